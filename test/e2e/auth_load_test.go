@@ -51,8 +51,8 @@ func TestAuthenticationIsEnabledAndDisabledUnderLoad(t *testing.T) {
 	c.expectHidden("root-first", "root-0", "root-4", "app-first", "app-4")
 }
 
-// TestAuthenticationWorksInEveryMinorVersion creates a cluster with authentication for the other minor versions of etcd. Later the operator
-// does not know root's password.
+// TestAuthenticationWorksInEveryMinorVersion creates a cluster with authentication for the other minor versions of etcd. Then it changes
+// root's password directly in etcd, which locks the operator out until the Secret has that password too.
 func TestAuthenticationWorksInEveryMinorVersion(t *testing.T) {
 	for _, version := range []string{"3.5.35", "3.7.3"} {
 		t.Run(version, func(t *testing.T) {

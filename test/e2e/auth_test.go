@@ -50,6 +50,8 @@ func authenticated(o *v1alpha2.EtcdCluster) {
 // account is a user with a password. The empty account connects without authentication.
 type account struct{ name, password string }
 
+// newClusterWithAuth is newCluster with Secrets for the passwords root-first and app-first. Only the option authenticated enables
+// authentication.
 func newClusterWithAuth(t *testing.T, options ...option) *cluster {
 	t.Helper()
 	namespace := testbed.Namespace(t)
@@ -143,7 +145,7 @@ func (c *cluster) expectHidden(passwords ...string) {
 		text, err := yaml.Marshal(o)
 		c.Expect(err).NotTo(gomega.HaveOccurred())
 		for _, p := range passwords {
-			c.Expect(strings.Contains(string(text), p)).To(gomega.BeFalse(), what+" tell "+p)
+			c.Expect(strings.Contains(string(text), p)).To(gomega.BeFalse(), what+" contain the password "+p)
 		}
 	}
 }

@@ -98,7 +98,7 @@ func TestIssuerCAIsReplacedWithAllCertificatesAtOnce(t *testing.T) {
 	removeCertManager(t)
 	c := newCluster(t, issuedByCertManager)
 	c.Expect(testbed.StartComponent(c.ctx, "cert-manager")).To(gomega.Succeed())
-	c.createIssuer(15 * time.Minute) // clients get a twelfth of this time to trust a new CA
+	c.createIssuer(15 * time.Minute) // the operator gives clients a twelfth of a short CA lifetime to trust a new CA
 	c.awaitReady(3)
 	before, load := c.identity(), c.startLoad()
 
@@ -151,7 +151,7 @@ func TestCAExpiringBeforeItsCertificatesLosesNoWrite(t *testing.T) {
 		c.Expect(err).NotTo(gomega.HaveOccurred(), name)
 	}
 	c.awaitReady(3)
-	c.deletePod(c.memberNames()[0], true) // it must connect to all other members again
+	c.deletePod(c.memberNames()[0], true) // forces new TLS handshakes with all other members
 	c.awaitReady(3)
 	c.Expect(c.identity()).To(gomega.Equal(before))
 	c.stopAndVerify(load)
@@ -193,7 +193,7 @@ func TestCertManagerSettingsChangeOnARunningCluster(t *testing.T) {
 	c.expectOnlyTrusted()
 	c.nameIssuers(v1alpha2.IssuerReference{Name: issuerName, Kind: cmv1.IssuerKind, Group: cmv1.SchemeGroupVersion.Group})
 	c.awaitCondition(v1alpha2.ConditionTLSReady, "True")
-	c.await("the members use what the former issuer has issued", c.expectIssuedInUse)
+	c.await("the members use the certificates of the former issuer", c.expectIssuedInUse)
 	c.awaitReady(3)
 	c.Expect(c.restartCounts()).To(gomega.Equal(starts), "a container was restarted")
 	c.Expect(c.identity()).To(gomega.Equal(before))

@@ -101,8 +101,8 @@ func killBetweenSteps(t *testing.T) (stop func() int) {
 	return stop
 }
 
-// memberVersions returns the resource versions of all EtcdMembers. Only operators write those, so they show how far a killed
-// operator got.
+// memberVersions returns the resource versions of all EtcdMembers. Only the operator writes EtcdMembers, so a change shows that it has
+// taken a step.
 func memberVersions(ctx context.Context) map[string]string {
 	var list v1alpha2.EtcdMemberList
 	if testbed.List(ctx, &list) != nil {

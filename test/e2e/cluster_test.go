@@ -31,7 +31,8 @@ import (
 // costs nothing if all is well.
 const waitLimit = 10 * time.Minute
 
-// cluster is an EtcdCluster under test. During await its Gomega is that of the wait, so that failed expectations lead to a retry.
+// cluster is an EtcdCluster under test. During await, the embedded Gomega is replaced by the one of Eventually, so that a failed c.Expect
+// leads to a retry instead of ending the test.
 type cluster struct {
 	gomega.Gomega
 	t         *testing.T
@@ -168,7 +169,7 @@ func (c *cluster) claims() []corev1.PersistentVolumeClaim {
 	return list.Items
 }
 
-// await waits until check passes. If it never does, the test fails with what and the last failed expectation.
+// await waits until check passes. If it never does, the test fails and prints the description "what" and the last failed expectation.
 func (c *cluster) await(what string, check func()) {
 	c.t.Helper()
 	c.awaitFor(waitLimit, what, check)

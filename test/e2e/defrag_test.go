@@ -17,8 +17,8 @@ import (
 	"github.com/cozystack/etcd-operator/test/e2e/traffic"
 )
 
-// fillAndThin writes 1 GB into the database, deletes half of it, and drops the history. The database files stay as large. It
-// returns when the disk has calmed down.
+// fillAndThin writes 1 GB into the database, deletes half of it, and drops the history. The database files keep their size, so half of each
+// is free space. It ends with 1000 small writes, to give the disk time to finish that work.
 func (w *cluster) fillAndThin() {
 	w.t.Helper()
 	const writers, values, size = 4, 1000, 256 << 10

@@ -118,7 +118,8 @@ func TestFullClusterAcceptsWritesAfterItsVolumeGrows(t *testing.T) {
 	w.stopAndVerify(w.load)
 }
 
-// TestFullClusterAcceptsWritesAfterKeysAreDeleted only deletes and compacts. The operator frees the space and disarms the alarm.
+// TestFullClusterAcceptsWritesAfterKeysAreDeleted fills the database up to etcd's quota, and then only deletes keys and compacts. The
+// operator must defragment the members and disarm the NOSPACE alarm.
 func TestFullClusterAcceptsWritesAfterKeysAreDeleted(t *testing.T) {
 	parallel(t, 3)
 	w := newBusyCluster(t, 3, func(o *v1alpha2.EtcdCluster) {

@@ -50,8 +50,8 @@ func TestNoMemberIsReplacedAfterAnAPIServerOutage(t *testing.T) {
 	w.stopAndVerify(w.load)
 }
 
-// awaitOperatorAndReady also waits for a leading operator. It lost its Lease during the outage of the API server, so status may
-// be outdated.
+// awaitOperatorAndReady waits until n members are ready and an operator is the leader. The operator lost its Lease during the outage of the
+// API server, so status may be outdated.
 func (w *busyCluster) awaitOperatorAndReady(n int32) {
 	w.t.Helper()
 	w.await(fmt.Sprintf("%d members are ready", n), func() {

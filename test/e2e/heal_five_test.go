@@ -15,8 +15,8 @@ import (
 )
 
 // TestReplacementJoinsBeforeOneOfFiveMembersIsRemoved replaces one of five voters, and then two at once. While one voter is lost, etcd
-// still allows adding a member, so the new member joins before the lost one is removed. While two are lost, etcd refuses that, so
-// both are removed first: three healthy voters are better than four of which one is lost.
+// still allows adding a member, so the new member joins before the lost one is removed. While two are lost, etcd refuses that, so both are
+// removed first: three healthy voters tolerate a failure, but four with a lost one do not.
 func TestReplacementJoinsBeforeOneOfFiveMembersIsRemoved(t *testing.T) {
 	parallel(t, 6)
 	w := newBusyCluster(t, 5, manyReplacements)

@@ -13,9 +13,9 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// TestLearnersJoinAnIdleClusterWithALongLog covers a problem of etcd: a learner that is more than 5000 entries behind
-// receives a snapshot. It may then lose its first request because its connections are replaced, and becomes ready only after the
-// next write. In an idle cluster the operator has to write.
+// TestLearnersJoinAnIdleClusterWithALongLog covers a problem of etcd: a learner that is more than 5000 entries behind receives a snapshot.
+// It may then lose its first request because its connections are replaced, and becomes ready only after the next write. In an idle cluster,
+// the operator must cause that write itself.
 func TestLearnersJoinAnIdleClusterWithALongLog(t *testing.T) {
 	parallel(t, 3)
 	c := newCluster(t)
@@ -38,7 +38,7 @@ func TestLearnersJoinAnIdleClusterWithALongLog(t *testing.T) {
 	}
 }
 
-// writeEntries writes that many keys.
+// writeEntries writes the given number of keys below fill/, each as its own entry in etcd's log.
 func (c *cluster) writeEntries(entries int) {
 	c.t.Helper()
 	etcd, next := c.dialAll(), make(chan int)

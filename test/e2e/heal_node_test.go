@@ -78,9 +78,9 @@ func TestMembersOfALostNodeAreReplacedOnlyAfterTheGracePeriod(t *testing.T) {
 	}
 }
 
-// This test is not parallel, because it stops a node. The node returns empty before its Pods are evicted. Its kubelet starts the
-// same Pods again, which were allowed to start without data the first time. etcd itself prevents that only for initial members,
-// not for those that joined later.
+// This test is not parallel, because it stops a node. The node returns with empty disks before its Pods are evicted, so its kubelet starts
+// the same Pods again. They were allowed to start without data the first time, but must not do so now. etcd itself refuses such a start
+// only for initial members, so the test uses members that joined later.
 func TestReinstalledNodeDoesNotStartMembersWithoutData(t *testing.T) {
 	disk, ram := newBusyCluster(t, 1), newBusyCluster(t, 1, memory)
 	initialNodes := []string{disk.pods()[0].Spec.NodeName, ram.pods()[0].Spec.NodeName}

@@ -13,8 +13,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// loseQuorum damages two of three volumes with one shell script and repairs them with another. In both, $1 is the volume and $2
-// is a folder beside it. While quorum is lost, condition kind must contain the text reported.
+// loseQuorum damages two of three volumes with one shell script and repairs them with another. In both, $1 is the volume and $2 is a folder
+// beside it. While quorum is lost, the condition of type "kind" must contain the text "reported".
 func loseQuorum(t *testing.T, damage, repair, kind, reported string) {
 	t.Helper()
 	w := newBusyCluster(t, 3, nodeGrace(shortGrace), volumeTTL(0))

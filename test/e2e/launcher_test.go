@@ -22,8 +22,9 @@ const (
 	moveDataBack = `rm -rf "$1"/* && mv "$2"/* "$1" && rmdir "$2"`
 )
 
-// volumeDamage describes how shell scripts damage and repair a volume, and how the launcher reacts. In the scripts, $1 is the
-// volume, $2 is a folder for its content on the same disk, $3 is another member's volume, and $4 is an older copy of that.
+// volumeDamage describes how shell scripts damage and repair a volume, and how the launcher, which checks the volume before it starts etcd,
+// refuses it. In the scripts, $1 is the volume, $2 is a folder for its content on the same disk, $3 is another member's volume, and $4 is
+// an older copy of $3.
 type volumeDamage struct {
 	claim, damage, repair string
 	code                  int32

@@ -10,7 +10,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// tlsCase is a combination of etcd version and TLS settings.
+// tlsCase is a combination of etcd version and TLS settings. planes says which connections use TLS: client, peer or both. source says where
+// the certificates come from.
 type tlsCase struct {
 	version, planes, source string
 	mutual                  bool // clients need certificates

@@ -14,8 +14,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// TestMigrationIsRepeatedOrUndoneAfterEachWrite kills a migration after each of its writes, twice: once it is undone, once repeated and
-// undone. The earlier objects are the same again, and no Pod restarts.
+// TestMigrationIsRepeatedOrUndoneAfterEachWrite interrupts the migration from another operator after its first write, then after its
+// second, and so on. At each point it tries both ways out: --undo at once, and a complete migration followed by --undo. Both must restore
+// the other operator's objects, and no Pod may restart.
 func TestMigrationIsRepeatedOrUndoneAfterEachWrite(t *testing.T) {
 	parallel(t, 5)
 	e := newStatefulSetCluster(t, "etcd.aenix.io")
@@ -58,7 +59,7 @@ func (e *earlierCluster) earlierObjects() map[string]string {
 		text, err := json.Marshal(content)
 		e.Expect(err).NotTo(gomega.HaveOccurred())
 		all[kind+" "+o.GetName()] = strings.Replace(string(text), `"ETCD_INITIAL_CLUSTER_STATE":"existing"`,
-			`"ETCD_INITIAL_CLUSTER_STATE":"new"`, 1) // this protection stays
+			`"ETCD_INITIAL_CLUSTER_STATE":"new"`, 1) // --undo keeps "existing", which stops empty members from forming a new cluster
 	}
 	for i := range sets.Items {
 		add("StatefulSet", &sets.Items[i], []any{identifying(&sets.Items[i]), sets.Items[i].Spec})

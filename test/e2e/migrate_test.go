@@ -28,8 +28,8 @@ import (
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
 
-// TestStatefulSetClusterIsMigratedWithoutARestart migrates a cluster of the operator of etcd.aenix.io, returns it, and migrates it again.
-// Clients use the same DNS name all the time.
+// TestStatefulSetClusterIsMigratedWithoutARestart migrates a cluster of the operator of etcd.aenix.io, undoes the migration, and migrates
+// it again. Clients use the same DNS name all the time.
 func TestStatefulSetClusterIsMigratedWithoutARestart(t *testing.T) {
 	parallel(t, 5)
 	migrateThereAndBack(newStatefulSetCluster(t, "etcd.aenix.io"), etcdVersion)
@@ -129,7 +129,7 @@ func newStatefulSetCluster(t *testing.T, group string, prepare ...func(*earlierC
 	return e
 }
 
-// awaitStatefulSet waits until all members are ready. A migration does not begin before.
+// awaitStatefulSet waits until all members are ready. A migration does not begin until they are.
 func (e *earlierCluster) awaitStatefulSet() {
 	e.t.Helper()
 	e.await("all members are ready", func() {
@@ -205,7 +205,7 @@ func (e *earlierCluster) statefulSetPod() corev1.PodSpec {
 	return pod
 }
 
-// secure gives the cluster certificates. Clients need that of root.
+// secure gives the cluster certificates and enables authentication in its spec. Clients need a certificate for the user root.
 func (e *earlierCluster) secure(owner *unstructured.Unstructured) {
 	e.t.Helper()
 	p := e.newUserCA()
@@ -287,7 +287,8 @@ func (e *earlierCluster) readIdentity() {
 	}
 }
 
-// createOfficialObjects creates what the operator of operator.etcd.io does: one Service, and the data in a directory named like the Pod.
+// createOfficialObjects creates the objects of a cluster as the operator of operator.etcd.io does. It has only one Service, and each member
+// keeps its data in a directory that is named like its Pod.
 func (e *earlierCluster) createOfficialObjects(owner *unstructured.Unstructured) {
 	e.t.Helper()
 	labels := map[string]string{"app": e.name, "controller": e.name}

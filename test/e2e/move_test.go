@@ -54,8 +54,8 @@ func (c *cluster) drain(node string) {
 	c.Expect(err).NotTo(gomega.HaveOccurred())
 }
 
-// This test is not parallel, because it drains nodes. A cluster of one or two members needs all of them, so that no Pod can be evicted
-// before its member has moved.
+// This test is not parallel, because it drains nodes. A cluster of one or two members needs all of them for its quorum, so no Pod can be
+// evicted before its member has moved.
 func TestDrainMovesMembersOfSmallClusters(t *testing.T) {
 	for _, size := range []int32{1, 2} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
@@ -82,7 +82,7 @@ func TestMemberStaysIfNoOtherNodeTakesIt(t *testing.T) {
 			gomega.HavePrefix("True"), gomega.ContainSubstring("is cordoned"), gomega.ContainSubstring("no other node can take it")))
 	})
 	open()
-	w.await("Ready says so no longer", func() {
+	w.await("Ready no longer mentions the cordon", func() {
 		w.Expect(condition(w.get(), v1alpha2.ConditionReady)).NotTo(gomega.ContainSubstring("cordoned"))
 	})
 	w.Expect(w.identity()).To(gomega.Equal(before))

@@ -39,6 +39,8 @@ func (w *busyCluster) expectQuotaWarning() {
 	w.awaitEvent(v1alpha2.ConditionQuotaNearVolumeSize)
 }
 
+// expectNoStartupCheck waits until the Pod of the startup check is gone. In that Pod, etcd tries new settings before any member gets them.
+// The API calls this check a rehearsal.
 func (w *busyCluster) expectNoStartupCheck() {
 	w.t.Helper()
 	w.await("the Pod of the startup check is deleted", func() {

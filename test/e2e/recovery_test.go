@@ -47,7 +47,8 @@ func (w *busyCluster) awaitQuorumLoss() *v1alpha2.QuorumLossStatus {
 	return loss
 }
 
-// recover recovers the cluster with the plugin, and checks that nothing is lost but what the status announces.
+// recover recovers the cluster with the plugin, and verifies that all acknowledged writes survive. The exception are writes in the period
+// for which the status announces a possible loss.
 func (w *busyCluster) recover(size int32, args ...string) {
 	w.t.Helper()
 	began := time.Now()
@@ -74,8 +75,8 @@ func (w *busyCluster) recover(size int32, args ...string) {
 	w.t.Logf("%d writes acknowledged, %d of them outside the announced window", w.load.Journal.Acks(), len(announced))
 }
 
-// killInEachPhase kills the leading operator a moment after the recovery has entered a phase, and returns the phases. Kills at each single
-// write are part of the simulation.
+// killInEachPhase kills the leading operator a moment after the recovery has entered a phase, once for each phase. The returned function
+// stops that and returns the phases. Kills after every single write are left to the simulation tests.
 func (w *busyCluster) killInEachPhase() (stop func() []v1alpha2.RecoveryPhase) {
 	w.t.Helper()
 	var phases []v1alpha2.RecoveryPhase
@@ -123,7 +124,7 @@ func TestClusterRecoversFromOneOfThreeVolumes(t *testing.T) {
 	w.expectSetAside("data-" + names[2])
 }
 
-// expectSetAside verifies that a volume still exists, and that its data was not changed.
+// expectSetAside verifies that a claim still exists, and has the label with which a recovery marks the volumes that it no longer uses.
 func (c *cluster) expectSetAside(name string) {
 	c.t.Helper()
 	claim := &corev1.PersistentVolumeClaim{}
@@ -131,8 +132,8 @@ func (c *cluster) expectSetAside(name string) {
 	c.Expect(claim.Labels).To(gomega.HaveKeyWithValue(v1alpha2.LabelSetAside, v1alpha2.SetAsideRecovered))
 }
 
-// TestClusterRecoversFromTwoOfFourVolumesWithoutLoss loses half of the members. Each acknowledged write is in three of four logs, so one of
-// the two remaining ones has it.
+// TestClusterRecoversFromTwoOfFourVolumesWithoutLoss loses half of the members. Each acknowledged write is in three of four logs, so at
+// least one of the two remaining members has it.
 func TestClusterRecoversFromTwoOfFourVolumesWithoutLoss(t *testing.T) {
 	parallel(t, 4)
 	w := newBusyCluster(t, 4)
@@ -188,7 +189,7 @@ func TestOnlyForceGivesUpMembersThatCouldComeBack(t *testing.T) {
 	hide := func(volume string) error { return os.Chmod(filepath.Join(volume, "data", "member"), 0) }
 	names := w.memberNames()
 	w.breakVolumes(map[string]func(string) error{names[0]: hide, names[1]: hide})
-	w.await("the operator reports that the quorum is away", func() {
+	w.await("the operator reports a loss of quorum that may be temporary", func() {
 		w.Expect(w.get().Status.QuorumLoss).To(gomega.HaveField("Permanent", false))
 	})
 	output, err := w.tryPlugin("recover", w.name, "--yes")
@@ -210,10 +211,10 @@ func TestClusterRecoversAfterTwoNodesAreDestroyed(t *testing.T) {
 		}
 	}
 	returning := w.pod(w.memberOn(off[0]))
-	w.Expect(testbed.CutNode(w.ctx, off[0])).To(gomega.Succeed()) // its member goes on
+	w.Expect(testbed.CutNode(w.ctx, off[0])).To(gomega.Succeed()) // its member keeps running
 	t.Cleanup(func() { w.Expect(testbed.HealNode(context.Background(), off[0])).To(gomega.Succeed()) })
 	killNode(t, off[1])
-	w.await("the operator reports that the quorum is away", func() {
+	w.await("the operator reports a loss of quorum that may be temporary", func() {
 		loss := w.get().Status.QuorumLoss
 		w.Expect(loss).NotTo(gomega.BeNil())
 		w.Expect(loss.Permanent).To(gomega.BeFalse())

@@ -55,14 +55,14 @@ func (c *cluster) forwardConnection(in net.Conn) {
 	}
 }
 
-// TestRestoreInPlaceShowsNoOldObjects runs a kube-apiserver on the cluster. It answers from its watch cache, which must never keep objects
-// from before a restore. The same snapshot is restored twice, and then the earlier data is taken back.
+// TestRestoreInPlaceShowsNoOldObjects runs a kube-apiserver that stores its objects in the cluster. Its watch cache must never keep objects
+// from before a restore. The test restores the same snapshot twice, and then goes back to the data that the last restore has replaced.
 func TestRestoreInPlaceShowsNoOldObjects(t *testing.T) {
 	parallel(t, 3)
 	c := newCluster(t)
 	c.awaitReady(3)
 	server := &envtest.Environment{ControlPlaneStartTimeout: waitLimit, BinaryAssetsDirectory: testbed.Programs()}
-	server.ControlPlane.GetAPIServer().Configure().Set("etcd-servers", c.forward()) // instead of the one that comes with it
+	server.ControlPlane.GetAPIServer().Configure().Set("etcd-servers", c.forward()) // instead of envtest's own etcd
 	config, err := server.Start()
 	c.Expect(err).NotTo(gomega.HaveOccurred())
 	t.Cleanup(func() { _ = server.Stop() })
@@ -106,14 +106,14 @@ func (w *watchedObject) write(value string) {
 	})
 }
 
-// expect waits until the watch cache has the value, and keeps it.
+// expect waits until the watch cache has the value, and verifies that the value stays for 3 s.
 func (w *watchedObject) expect(value string) {
 	w.t.Helper()
 	w.await("the watch cache has "+value, func() { w.Expect(w.cached(w.ctx)).To(gomega.Equal(value)) })
 	w.Consistently(func() (string, error) { return w.cached(w.ctx) }, "3s", "100ms").Should(gomega.Equal(value))
 }
 
-// cached returns the value that the API server has in its watch cache: resource version 0 accepts any.
+// cached returns the value that the API server has in its watch cache. A list with resource version 0 is served from that cache.
 func (w *watchedObject) cached(ctx context.Context) (string, error) {
 	var list corev1.ConfigMapList
 	err := w.kube.List(ctx, &list, client.InNamespace("default"), &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}})
@@ -125,4 +125,5 @@ func (w *watchedObject) cached(ctx context.Context) (string, error) {
 	return "", err
 }
 
+// isHigher reports whether resource version a is higher than b. Both are decimal numbers.
 func isHigher(a, b string) bool { return len(a) > len(b) || len(a) == len(b) && a > b }

@@ -122,8 +122,8 @@ func (c *cluster) expectRestored(p *savedState) {
 // anonymous connects without authentication.
 var anonymous = account{}
 
-// recreate deletes the EtcdCluster and creates it again with the same name, without waiting for its remaining objects. Drivers
-// that restore backups do the same.
+// recreate deletes the EtcdCluster and creates it again with the same name, without waiting for its remaining objects. Backup tools do the
+// same when they restore a cluster.
 func (c *cluster) recreate(options ...option) {
 	c.t.Helper()
 	o := c.get()
@@ -190,8 +190,8 @@ func (c *cluster) awaitNotReady(reason, word string) {
 	c.t.Logf("%s after %.1f s: %s", reason, time.Since(began).Seconds(), condition(c.get(), v1alpha2.ConditionReady))
 }
 
-// TestDeletedClusterIsRestoredUnderItsName restores from S3 a cluster with TLS and users, and with three members
-// instead of one.
+// TestDeletedClusterIsRestoredUnderItsName saves a cluster with one member, TLS and users to S3, deletes it, and restores it with three
+// members.
 func TestDeletedClusterIsRestoredUnderItsName(t *testing.T) {
 	parallel(t, 3)
 	c := newClusterWithAuth(t, encryptedOnly, authenticated, replicas(1))
@@ -265,14 +265,15 @@ func TestRestoreReportsMistakesAndContinuesWhenTheyAreCorrected(t *testing.T) {
 	c.expectRestored(p)
 }
 
-// retryFetch changes the Secret of the store, so that the operator retries at once. The kubelet's delay before a retry grows.
+// retryFetch changes the Secret of the store, so that the operator retries at once. Otherwise the test would wait for the kubelet, which
+// retries with growing delays.
 func (c *cluster) retryFetch(b *bed.Bucket) {
 	c.t.Helper()
 	c.writeStoreSecret(b, func(s *corev1.Secret) { s.Annotations = map[string]string{"hurry": time.Now().String()} })
 }
 
-// TestSnapshotOfANewerMinorVersionIsRefused restores from a claim a snapshot of a newer etcd. The restore continues as soon as the
-// version is corrected.
+// TestSnapshotOfANewerMinorVersionIsRefused tries to restore a snapshot of etcd 3.7 into a cluster of etcd 3.6. The restore continues as
+// soon as the version is corrected.
 func TestSnapshotOfANewerMinorVersionIsRefused(t *testing.T) {
 	parallel(t, 2)
 	old := newCluster(t, replicas(1), withVersion("3.7.3"))

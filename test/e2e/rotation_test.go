@@ -48,7 +48,8 @@ func (c *cluster) newUserCA() *userCA {
 	return p
 }
 
-// replaceCA creates a new CA that became valid some time ago. Clients get a twelfth of its life to trust it.
+// replaceCA creates a new CA that became valid some time ago. Before members use a new short-lived CA, the operator gives clients a twelfth
+// of its lifetime to trust it.
 func (p *userCA) replaceCA(generation int, life, ago time.Duration) {
 	p.t.Helper()
 	var err error

@@ -13,7 +13,8 @@ const spread = `[{"maxSkew":1,"topologyKey":"kubernetes.io/hostname","whenUnsati
 const apart = `{"podAntiAffinity":{"preferredDuringSchedulingIgnoredDuringExecution":[{"weight":7,"podAffinityTerm":` +
 	`{"topologyKey":"kubernetes.io/hostname","labelSelector":{"matchLabels":{"tried":"true"}}}}]}}`
 
-// fieldTests has an entry for every field of the spec that can be changed.
+// fieldTests says for every mutable field of the spec how it is tested on a running cluster. An entry names another test, or has a new
+// value and a check for TestEveryFieldOfTheSpecIsChangedOnARunningCluster.
 var fieldTests = map[string]fieldTest{
 	"recovery.token":                          {test: "TestClusterRecoversFromOneOfThreeVolumes"},
 	"recovery.snapshotRef":                    {test: "TestRestoreInPlaceShowsNoOldObjects"},

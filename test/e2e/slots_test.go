@@ -17,8 +17,8 @@ var (
 	memberSlots = semaphore.NewWeighted(int64(maxMembers))
 )
 
-// parallel runs a test in parallel with others, as soon as there is room for peak members, the highest number that it has at any
-// time. It reserves room for all of them at once, so that tests cannot block each other.
+// parallel runs a test in parallel with others, as soon as the limit on members allows it. peak is the highest number of members that the
+// test has at any time. All are reserved at once, so that tests cannot deadlock.
 func parallel(t *testing.T, peak int) {
 	t.Helper()
 	t.Parallel()

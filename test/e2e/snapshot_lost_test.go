@@ -22,7 +22,8 @@ import (
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
 
-// newRelayedBucket returns a bucket that Pods reach through a relay, the relay, and a location in the bucket.
+// newRelayedBucket returns a bucket, a TCP relay to it that the test can slow down or block, and a location that Pods reach through this
+// relay.
 func (c *cluster) newRelayedBucket() (*bed.Bucket, *bed.Relay, v1alpha2.SnapshotLocation) {
 	c.t.Helper()
 	store := c.newBucket()
@@ -35,7 +36,8 @@ func (c *cluster) newRelayedBucket() (*bed.Bucket, *bed.Relay, v1alpha2.Snapshot
 	return store, relay, at
 }
 
-// awaitAgent waits until exactly one Pod runs a task for a snapshot, and returns it.
+// awaitAgent waits until exactly one Pod runs a task for a snapshot, and returns the Pod. The task "save" takes the snapshot, and "drill"
+// verifies it.
 func (c *cluster) awaitAgent(snapshot, task string) *corev1.Pod {
 	c.t.Helper()
 	pod := &corev1.Pod{}

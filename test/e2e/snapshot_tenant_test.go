@@ -13,8 +13,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// withLimits gives members limits. It also keeps Pods with the cluster's instance label on different nodes: the Pods of snapshots must not
-// count as members.
+// withLimits gives members limits. It also adds a required anti-affinity on the cluster's instance label. If the Pod of a snapshot had that
+// label, it would find no node, because each node has a member.
 func withLimits(o *v1alpha2.EtcdCluster) {
 	limits := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("500m"), corev1.ResourceMemory: resource.MustParse("256Mi")}
 	requests := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("20m"), corev1.ResourceMemory: resource.MustParse("64Mi")}
@@ -27,7 +27,8 @@ func withLimits(o *v1alpha2.EtcdCluster) {
 	}}
 }
 
-// TestSnapshotsWorkInTheNamespaceOfATenant has a quota that requires limits, small default limits, and a member on every node.
+// TestSnapshotsWorkInTheNamespaceOfATenant takes, verifies and deletes a snapshot where a ResourceQuota requires limits, a LimitRange sets
+// small default limits, and every node has a member.
 func TestSnapshotsWorkInTheNamespaceOfATenant(t *testing.T) {
 	parallel(t, 3)
 	c := newCluster(t, replicas(3), withLimits)
@@ -46,7 +47,8 @@ func TestSnapshotsWorkInTheNamespaceOfATenant(t *testing.T) {
 	c.deleteSnapshot("now")
 }
 
-// TestTheDeadlineOfASnapshotNamesTheQuota has a quota for one Pod, which is the member, so the Pod of the snapshot cannot be created.
+// TestTheDeadlineOfASnapshotNamesTheQuota allows only one Pod in the namespace. The member is that Pod, so the Pod of the snapshot cannot
+// be created.
 func TestTheDeadlineOfASnapshotNamesTheQuota(t *testing.T) {
 	parallel(t, 1)
 	c := newCluster(t, replicas(1))

@@ -56,8 +56,8 @@ func TestEveryTestIsInOneSuite(t *testing.T) {
 	}
 }
 
-// TestQuickTestsAreDeterministic verifies that quick tests depend neither on which member leads, nor on how long something takes, nor
-// on events, which may get lost.
+// TestQuickTestsAreDeterministic verifies that quick tests depend neither on which member leads, nor on how long something takes, nor on
+// Kubernetes Events, which may get lost.
 func TestQuickTestsAreDeterministic(t *testing.T) {
 	doubtful := []string{"Sleep", "Since", "leader", "makeLeader", "follower", "awaitEvent", "nodeGrace"}
 	all := findTests(t)

@@ -30,19 +30,20 @@ import (
 // selfSignedPeers is the annotation of a cluster whose members version 0.5 starts with --peer-auto-tls.
 const selfSignedPeers = "etcd-operator.cozystack.io/peer-auto-tls"
 
-// earlierCluster is a cluster that version 0.5 of the operator created. Its clients know it only by its DNS names.
+// earlierCluster is a cluster that this operator takes over: from its own version 0.5, or in migration tests from another operator. Its
+// clients know it only by its DNS names.
 type earlierCluster struct {
 	*cluster
 	load       *traffic.Load
-	selfSigned bool        // members have certificates for each other that etcd created
+	selfSigned bool        // etcd generates its own peer certificates
 	official   bool        // the operator of operator.etcd.io created it
-	trust      *tls.Config // of the clients; nil without TLS
+	trust      *tls.Config // TLS settings of the clients; nil without TLS
 	before     identity
 	starts     map[string]int32 // restart counts by the UID of the Pod
 }
 
-// newEarlierCluster creates a cluster as version 0.5 of the operator leaves it. Its CustomResourceDefinitions must be installed. A
-// cluster of 0 members is paused: its first member has founded it and has stopped.
+// newEarlierCluster creates a cluster as version 0.5 of the operator leaves it. The CRDs of that version must be installed. A cluster of 0
+// members is paused: its first member has founded it and has stopped.
 func newEarlierCluster(t *testing.T, options ...option) *earlierCluster {
 	t.Helper()
 	c := &cluster{Gomega: gomega.NewWithT(t), t: t, ctx: t.Context(), namespace: testbed.Namespace(t), name: "main"}

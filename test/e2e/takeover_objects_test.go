@@ -71,7 +71,8 @@ func (e *earlierCluster) createServices(o *v1alpha2.EtcdCluster) {
 	}, nil)
 }
 
-// createEarlierMember creates the EtcdMember, the volume and the Pod of a member that knows the given ones, including itself.
+// createEarlierMember creates the EtcdMember, the volume and the Pod of a member. known lists the members for its --initial-cluster,
+// including itself.
 func (e *earlierCluster) createEarlierMember(o *v1alpha2.EtcdCluster, name string, known []string) {
 	e.t.Helper()
 	component := map[string]string{"app.kubernetes.io/component": name}

@@ -19,7 +19,8 @@ import (
 
 const operatorNamespace = "etcd-operator-system"
 
-// installDefinitionsOfVersion05 stops the operator and replaces its CustomResourceDefinitions. deploy brings both back.
+// installDefinitionsOfVersion05 stops the operator and installs the CustomResourceDefinitions of its version 0.5. A later call of deploy
+// restores the current operator and its definitions.
 func installDefinitionsOfVersion05(t *testing.T) {
 	t.Helper()
 	t.Cleanup(func() {
@@ -38,7 +39,8 @@ func installDefinitionsOfVersion05(t *testing.T) {
 	}
 }
 
-// holdLeaseOfVersion05 takes the Lease of version 0.5 and renews it until the returned function is called.
+// holdLeaseOfVersion05 simulates a running operator of version 0.5: it takes that version's leader election Lease, and renews it until the
+// returned function is called.
 func holdLeaseOfVersion05(t *testing.T) (release func()) {
 	t.Helper()
 	g := gomega.NewWithT(t)

@@ -20,8 +20,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// earlierWay is a cluster of version 0.5: how it is created, what happens to it before the operator is upgraded, and what must be true
-// afterwards.
+// earlierWay is a test case for a cluster that version 0.5 of the operator created: its options, what happens to it before the operator is
+// upgraded, and what must be true afterwards.
 type earlierWay struct {
 	options []option
 	before  func(*earlierCluster)
@@ -202,7 +202,7 @@ func (e *earlierCluster) restartMembers() {
 	e.Expect(stopped()).To(gomega.BeNumerically("<=", 1), "highest number of members that were stopped at once")
 }
 
-// scaleSaveAndUpgrade changes the cluster like any other.
+// scaleSaveAndUpgrade verifies that the cluster can be scaled, saved in a snapshot and upgraded like one that this operator created.
 func (e *earlierCluster) scaleSaveAndUpgrade(version string) {
 	e.t.Helper()
 	for _, size := range []int{5, 3} {

@@ -10,8 +10,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// TestWaitingUpgradeHoldsUpNoOtherSettings requests an upgrade whose snapshot waits for a missing claim. The status must say that, and
-// other settings must reach all members meanwhile. The upgrade continues when the claim exists.
+// TestWaitingUpgradeHoldsUpNoOtherSettings requests an upgrade. The operator takes a snapshot first, but the claim for it is missing. The
+// status must report that, and other settings must reach all members meanwhile. The upgrade continues when the claim exists.
 func TestWaitingUpgradeHoldsUpNoOtherSettings(t *testing.T) {
 	parallel(t, 3)
 	w := newBusyCluster(t, 3)
@@ -20,7 +20,7 @@ func TestWaitingUpgradeHoldsUpNoOtherSettings(t *testing.T) {
 	w.change(withVersion("3.7.3"))
 	w.awaitNotReady("AwaitingSnapshot", "backups")
 	w.change(func(o *v1alpha2.EtcdCluster) { o.Spec.Options = &v1alpha2.EtcdOptions{SnapshotCount: new(int64(7000))} })
-	w.await("all members have the option, and their version", func() {
+	w.await("all members have the new option, but still the old version", func() {
 		for _, p := range w.pods() {
 			w.Expect(p.Spec.Containers[0].Args).To(gomega.ContainElement("--snapshot-count=7000"))
 		}

@@ -1,5 +1,5 @@
-// Package bed gives end-to-end tests the Kubernetes that they run on: access to it, a namespace for each test, and faults that
-// need root on the testbed's machine. It does not depend on what is tested.
+// Package bed gives end-to-end tests the Kubernetes that they run on: access to it, a namespace for each test, and faults that need root on
+// the testbed's machine. The testbed (test/testbed) is a real Kubernetes whose nodes all run on this machine.
 package bed
 
 import (

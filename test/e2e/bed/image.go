@@ -22,8 +22,8 @@ func (b *Bed) Retag(t testing.TB, version, as string) error {
 	return b.onEveryNode(t.Context(), `ctr -n k8s.io images tag --force "$1" "$2"`, EtcdImage(version), EtcdImage(as))
 }
 
-// Break installs a broken etcd image on every node until the test ends: etcd starts without data, but exits if there is any. The
-// program is that of version, with the version number replaced by as. Both must have the same length.
+// Break installs a broken etcd image on every node until the test ends: etcd starts without data, but exits if there is any. The image is
+// made from the given version and claims to be the version "as". The number is patched into the binary, so both must have the same length.
 func (b *Bed) Break(t testing.TB, version, as string) error {
 	t.Helper()
 	dir := t.TempDir()

@@ -17,8 +17,9 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 )
 
-// InterruptAfter returns the path of a kubeconfig for a program that is killed after some writes, and the context of that program. It ends
-// after the last write, whose answer does not arrive.
+// InterruptAfter simulates a program that is killed after a number of writes to the API server. Run the program with the returned
+// kubeconfig, which leads to a proxy, and the returned context. When the last of these writes has succeeded, the proxy drops its answer and
+// cancels the context.
 func (b *Bed) InterruptAfter(t testing.TB, writes int32) (kubeconfig string, program context.Context) {
 	t.Helper()
 	cfg, err := clientcmd.BuildConfigFromFlags("", b.kubeconfig)
@@ -29,7 +30,7 @@ func (b *Bed) InterruptAfter(t testing.TB, writes int32) (kubeconfig string, pro
 		t.Fatal(err)
 	}
 	cfg.CertFile, cfg.KeyFile = "", ""    // connections would be closed whenever the files are read again
-	cfg.NextProtos = []string{"http/1.1"} // ports cannot be forwarded with a later version
+	cfg.NextProtos = []string{"http/1.1"} // port forwarding does not work over HTTP/2
 	transport, err := rest.TransportFor(cfg)
 	if err != nil {
 		t.Fatal(err)

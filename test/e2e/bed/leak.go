@@ -37,7 +37,7 @@ const minSecretLength = 8
 // publicKeys are the keys of Secrets whose values are not confidential.
 var publicKeys = []string{corev1.TLSCertKey, "ca.crt", "previous.crt", corev1.BasicAuthUsernameKey}
 
-// SecretValues are values that must not appear anywhere except in Secrets.
+// SecretValues collects the passwords and keys in Secrets, so that tests can detect if they leak into logs, metrics or other objects.
 type SecretValues struct {
 	mu      sync.Mutex
 	origins map[string]string // text to search for, and the Secret that it comes from

@@ -20,8 +20,8 @@ const (
 	peerPort = 2380
 )
 
-// The rules are in the Pod's own network namespace and come before connection tracking. So they also cut open connections, return
-// no error to either side, and apply between Pods of the same node.
+// cutRules is an nftables script that drops packets of a Pod. The rules are in the Pod's network namespace, before connection tracking. So
+// they also cut open connections, return no error to either side, and apply between Pods of the same node.
 const cutRules = `add table inet %[1]s
 delete table inet %[1]s
 table inet %[1]s {

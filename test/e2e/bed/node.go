@@ -111,7 +111,7 @@ func (b *Bed) TaintOutOfService(ctx context.Context, node string) error {
 	})
 }
 
-// UntaintOutOfService removes that taint.
+// UntaintOutOfService reverts TaintOutOfService.
 func (b *Bed) UntaintOutOfService(ctx context.Context, node string) error {
 	return b.changeNode(ctx, node, func(n *corev1.Node) {
 		n.Spec.Taints = slices.DeleteFunc(n.Spec.Taints, func(t corev1.Taint) bool { return t.Key == corev1.TaintNodeOutOfService })

@@ -16,7 +16,8 @@ import (
 // occupyVariable is the environment variable that makes Occupy listen on a port.
 const occupyVariable = "E2E_OCCUPY_PORT"
 
-// Occupy listens on a port and never returns if TakePort started this program. Otherwise it returns at once.
+// Occupy is the helper process of TakePort: if TakePort started this program, Occupy listens on the port and never returns. Otherwise it
+// returns at once.
 func Occupy() {
 	port := os.Getenv(occupyVariable)
 	if port == "" {
@@ -33,8 +34,8 @@ func Occupy() {
 	}
 }
 
-// TakePort listens on a port of a Pod as soon as the port is free, and until the context ends. The returned channel is closed
-// when it listens. TakePort starts this program again, so main must call Occupy first.
+// TakePort keeps a Pod from using a port: it listens there as soon as the port is free, until the context ends. The returned channel is
+// closed when it listens. TakePort starts this program again, so main must call Occupy first.
 func TakePort(ctx context.Context, pod *corev1.Pod, port int) (<-chan struct{}, error) {
 	pid, err := sandboxPID(pod)
 	if err != nil {

@@ -40,7 +40,8 @@ func (b *Bed) FreeVolume(ctx context.Context, node, dir string) error {
 		cp -a /run/real/copy/. "$1" && rm -rf /run/real`, dir)
 }
 
-// Squeeze sets the memory limit of a Pod's program close to its current use, so that the kernel kills it when it needs more.
+// Squeeze lowers the memory limit of a Pod's program to 4 MiB, or with cgroup v1 as far as its current use allows. So the kernel kills it
+// when it needs more.
 func Squeeze(pod *corev1.Pod, program string) error {
 	pids, err := Processes(pod, program)
 	if err != nil || len(pids) == 0 {

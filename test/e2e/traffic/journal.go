@@ -109,7 +109,7 @@ func (j *Journal) Acked() []string {
 	return slices.Collect(maps.Keys(j.acked))
 }
 
-// AckedOutside returns the keys of all writes that were not acknowledged between two times.
+// AckedOutside returns the keys of all writes that were acknowledged before from or after to.
 func (j *Journal) AckedOutside(from, to time.Time) (keys []string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -121,9 +121,9 @@ func (j *Journal) AckedOutside(from, to time.Time) (keys []string) {
 	return keys
 }
 
-// Check compares the stored data with the journal. Every acknowledged key must be stored, and every stored key must have been
-// sent with this value; otherwise the error is a Verdict. Writes without acknowledgement may be stored or not. The list of
-// acknowledged keys must be older than the stored data, because traffic may continue.
+// Check compares the stored data with the journal. Every acknowledged key must be stored, and every stored key must have been sent with
+// this value; otherwise the error is a Verdict. Writes without acknowledgement may be stored or not. Get the acknowledged keys before
+// reading the stored data: traffic may continue, and later writes would look lost.
 func (j *Journal) Check(acked []string, stored map[string]string) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -44,7 +44,7 @@ func TestJournalMeasuresTheLongestGap(t *testing.T) {
 		}
 	}
 	if j.TakeGap(); j.TakeGap() != (Gap{}) {
-		t.Error("the gap was not taken")
+		t.Error("TakeGap did not reset the gap")
 	}
 	if gap := j.LongestGap(); gap.Took != 800*time.Millisecond || !gap.From.Equal(start.Add(100*time.Millisecond)) {
 		t.Errorf("got %v", gap)

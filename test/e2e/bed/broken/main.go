@@ -9,6 +9,7 @@ import (
 	"syscall"
 )
 
+// whole is the path of the real etcd in the image. This program runs it if there is no data.
 const whole = "/usr/local/bin/etcd.real"
 
 func main() {

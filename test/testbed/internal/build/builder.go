@@ -28,7 +28,7 @@ type Builder struct {
 	Out *progress.Printer
 }
 
-// Stale returns the stamps of the targets that must be built, by their names.
+// Stale returns the targets that must be built. It maps the name of each to its stamp, which is the hash of its inputs.
 func (b Builder) Stale(ctx context.Context, targets []Target) (map[string]string, error) {
 	out, err := exec.CommandContext(ctx, "go", "env", "GOVERSION").Output()
 	if err != nil {

@@ -12,7 +12,8 @@ import (
 // cacheLifetime is the time after which unused programs are removed from the cache.
 const cacheLifetime = 30 * 24 * time.Hour
 
-// cacheFolder returns the folder in the cache for a target's programs, or an empty string if there is no cache.
+// cacheFolder returns the folder in the cache for a target's programs, or an empty string if there is no cache. All clones of the
+// repository share the cache. The stamp is the hash of the target's inputs.
 func (b Builder) cacheFolder(t Target, stamp string) string {
 	if b.Kept == "" {
 		return ""

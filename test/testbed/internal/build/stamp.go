@@ -12,7 +12,8 @@ import (
 	"strings"
 )
 
-// stamp hashes all inputs of a target. The content of modules is covered by go.sum.
+// stamp hashes all inputs of a target. A target is built again when its stamp differs from that of its last build. The content of modules
+// is covered by go.sum.
 func (t Target) stamp(source, goVersion string) (string, error) {
 	h := sha256.New()
 	_, _ = fmt.Fprintln(h, goVersion, runtime.GOARCH, t.LDFlags, t.Packages, t.Programs, buildFlags)

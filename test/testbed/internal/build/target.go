@@ -71,7 +71,7 @@ func EtcdVersions() []string {
 	return versions
 }
 
-// Basic returns the names of the targets that most tests need: the cluster, and the latest version of each minor version of etcd.
+// Basic returns the names of the targets that most tests need: the cluster, and the latest patch of each minor version of etcd.
 func Basic() []string {
 	names := []string{"kube", "pause"}
 	for _, v := range EtcdVersions() {
@@ -118,7 +118,8 @@ func kubeTarget() Target {
 	return t
 }
 
-// kubeStamps sets the version in both packages that contain one. Kubernetes compares them in its checks for version skew.
+// kubeStamps returns linker flags that set the version in both packages that contain one. Kubernetes compares them in its checks for
+// version skew.
 func kubeStamps() string {
 	minor := strings.Split(KubeVersion, ".")[1]
 	values := []string{

@@ -89,7 +89,8 @@ func stopGroup(table process.Table, names []string, grace time.Duration) []error
 	return errs
 }
 
-// killMarked kills processes that have the testbed's mark but no pid file, for example after a crash of the launcher.
+// killMarked kills processes that the testbed started but that have no pid file, for example after a crash of this program. It finds them
+// by the environment variable process.Mark.
 func killMarked() error {
 	var errs []error
 	for _, id := range process.Marked() {

@@ -5,7 +5,7 @@ import (
 	"github.com/cozystack/etcd-operator/test/testbed/internal/network"
 )
 
-// The registry stands in for all others: nodes that look for an image of any registry ask this one.
+// The add-on registry is an image registry on the host. Nodes pull from it, whichever registry an image's name contains.
 const (
 	registry    = "registry"
 	registryURL = "http://" + network.RegistryAddress

@@ -27,7 +27,7 @@ const (
 	S3TLSURL = "https://" + s3TLSAddr
 )
 
-// S3 clients know these variables, except the last one, which only the testbed uses.
+// s3Credentials is the template of the file s3.env. S3 clients know its variables, except the last one, which is specific to the testbed.
 const s3Credentials = `AWS_ACCESS_KEY_ID=testbed
 AWS_SECRET_ACCESS_KEY=%s
 AWS_REGION=` + s3Region + `

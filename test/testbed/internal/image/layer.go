@@ -33,7 +33,7 @@ func (i Image) writeLayer(w io.Writer) error {
 type layer struct {
 	w    *tar.Writer
 	dirs map[string]bool
-	// names are the names in the layer of the sources that it has already.
+	// names maps each source file that was already added to its name in the layer.
 	names map[string]string
 }
 

@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/test/testbed/internal/process"
 )
 
-// InitCommand is the launcher's hidden command that runs as PID 1 of a node.
+// InitCommand is the testbed program's hidden command that runs as PID 1 of a node.
 const InitCommand = "node-init"
 
 const namespaces = syscall.CLONE_NEWNS | syscall.CLONE_NEWPID | syscall.CLONE_NEWUTS | syscall.CLONE_NEWNET
@@ -28,7 +28,7 @@ func (n Node) Start(ctx context.Context, table process.Table) (started bool, err
 	}
 	exe, err := os.Executable()
 	if err != nil {
-		return false, fmt.Errorf("find the launcher: %w", err)
+		return false, fmt.Errorf("find the path of this program: %w", err)
 	}
 	_, err = table.Start(process.Program{
 		Name: n.Name(), Path: exe, Args: []string{InitCommand, n.Dir("node.json")},

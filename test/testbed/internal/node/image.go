@@ -45,7 +45,7 @@ func (n Node) importImages(s *supervisor) error {
 	return nil
 }
 
-// retry repeats an action until it succeeds. Not all services of containerd are available when its socket is.
+// retry repeats an action until it succeeds. Imports need that, because containerd opens its socket before all its services are available.
 func retry(times int, action func() error) error {
 	var err error
 	for range times {

@@ -190,7 +190,7 @@ func read(file string) ([]byte, error) {
 	}
 	block, _ := pem.Decode(raw)
 	if block == nil {
-		return nil, errors.New("find PEM data in " + filepath.Base(file))
+		return nil, errors.New("read " + filepath.Base(file) + ": it has no PEM data")
 	}
 	return block.Bytes, nil
 }

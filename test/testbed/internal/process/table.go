@@ -25,7 +25,7 @@ type Program struct {
 	Args  []string
 	Log   string
 	Owner string
-	// Env is added to the environment of the launcher.
+	// Env is added to the environment that the program inherits.
 	Env []string
 	// Namespaces are CLONE_NEW* flags for the new process.
 	Namespaces uintptr
