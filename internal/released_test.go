@@ -33,7 +33,7 @@ import (
 
 var update = flag.Bool("update", false, "add new formats to testdata/released.txt, for a release")
 
-// formats contains one line for everything that is stored, that versions exchange, or that users rely on.
+// formats is a set of lines. Each describes something that must stay compatible, such as a stored value, a name, a flag or a metric.
 type formats map[string]bool
 
 func (f formats) add(kind string, what ...any) {

@@ -49,8 +49,8 @@ func cacheOptions(namespaces []string) (cache.Options, error) {
 	return o, errors.Join(err, errJobs)
 }
 
-// maxCachedData is the size from which on the content of a Secret or ConfigMap is not cached. The operator's own
-// objects contain only a few certificates.
+// maxCachedData is the size above which the content of a Secret or ConfigMap is not cached. The operator's own objects
+// contain only a few certificates.
 const maxCachedData = 256 << 10 // bytes
 
 // dropLargeData removes the content of large objects from the cache, so that the operator sees them as empty.
@@ -91,7 +91,7 @@ func namespaceConfigs(namespaces []string) map[string]cache.Config {
 }
 
 // addSecretNameCache adds a cache of the names of all Secrets, so that the operator notices changes of Secrets that a
-// spec refers to. It does not contain their data, which the operator reads only when it needs them.
+// spec refers to. The cache does not contain their data: the operator reads that only when it needs it.
 func addSecretNameCache(mgr ctrl.Manager, namespaces []string) (cache.Cache, error) {
 	names, err := cache.New(mgr.GetConfig(), cache.Options{
 		HTTPClient: mgr.GetHTTPClient(), Scheme: mgr.GetScheme(), Mapper: mgr.GetRESTMapper(), DefaultNamespaces: namespaceConfigs(namespaces),

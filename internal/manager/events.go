@@ -20,7 +20,7 @@ func (r shortNotes) Eventf(regarding, related runtime.Object, kind, reason, acti
 	r.EventRecorder.Eventf(regarding, related, kind, reason, action, "%s", shorten(fmt.Sprintf(note, args...)))
 }
 
-// shorten cuts a note between two characters.
+// shorten cuts a note to maxNoteBytes, never in the middle of a UTF-8 character.
 func shorten(note string) string {
 	const more = "…"
 	if len(note) <= maxNoteBytes {

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
+// lastNote is an event recorder that keeps the note of the last Event.
 type lastNote string
 
 func (n *lastNote) Eventf(_, _ runtime.Object, _, _, _, note string, args ...any) {

@@ -23,8 +23,8 @@ func (c *candidate) GetClient() client.Client     { return c.api }
 func (c *candidate) Elected() <-chan struct{}     { return c.elected }
 func (c *candidate) Add(r manager.Runnable) error { c.added = r; return nil }
 
-// TestOnlyTheLeaderIsLabelled starts with a label from an earlier lead: a process that loses its lead exits, and its
-// container starts again in the same Pod.
+// TestOnlyTheLeaderIsLabelled starts with a Pod that still has the label of the leader. That happens when a process
+// loses the leadership: it exits, and its container starts again in the same Pod.
 func TestOnlyTheLeaderIsLabelled(t *testing.T) {
 	pod := &corev1.Pod{}
 	pod.Namespace, pod.Name, pod.Labels = "system", "operator-a", map[string]string{leaderLabel: "true"}
@@ -33,7 +33,7 @@ func TestOnlyTheLeaderIsLabelled(t *testing.T) {
 		t.Fatal(err)
 	}
 	if r, ok := c.added.(manager.LeaderElectionRunnable); !ok || r.NeedLeaderElection() {
-		t.Fatal("the function runs only on the leader, so the label of an earlier lead would stay")
+		t.Fatal("the function runs only on the leader, so the label of a former leader would stay")
 	}
 	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
 	defer stop()

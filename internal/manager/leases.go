@@ -20,25 +20,25 @@ import (
 // formerLeaseName is the name of the Lease that the leader of version 0.5 holds. The Role in the Helm chart contains it too.
 const formerLeaseName = "aa20b3a9.etcd-operator.cozystack.io"
 
-// bothLeases makes one lock of two Leases: the one of this operator, and the one of version 0.5, which knows no other. The
-// leader holds both, so the two versions never work at the same time, neither during an upgrade nor after a rollback.
+// bothLeases is a lock for leader election that consists of two Leases: this operator's own, and the only one that version 0.5
+// knows. The leader holds both, so the two versions never work at the same time, neither during an upgrade nor after a rollback.
 //
 //   - The elector leads only after Update has written both Leases, and it stops if that does not succeed again within renewDeadline.
-//   - It takes a Lease from somebody else only after neither of the two has changed for the time in the records.
+//   - It takes a Lease from another process only after both Leases have stayed unchanged for the longer of their two durations.
 //   - All replicas take the Leases in the same order, so two of them never wait for each other.
 type bothLeases struct {
 	own, former *optionalLease
-	// atWork returns the name of a Pod in which version 0.5 runs without leader election, so that no Lease shows it, or "".
+	// atWork returns the name of a Pod in which version 0.5 runs without leader election, or "". No Lease shows such an operator.
 	atWork func(context.Context) (string, error)
 	// leads is true from the time when this process has both Leases until it gives them back.
 	leads bool
-	// lost receives the identity of somebody who has taken a Lease from this process while it led.
+	// lost receives the identity of the process that has taken a Lease from this one while it led.
 	lost chan string
-	// awaited is the operator that this process last waited for.
+	// awaited describes the operator that this process last waited for, so that each wait is reported only once.
 	awaited string
 }
 
-// connect prepares the lock for use. The manager needs the lock first, and the lock needs the manager.
+// connect completes the lock after the manager was created. The two need each other, so the manager first gets an empty lock.
 func (b *bothLeases) connect(mgr ctrl.Manager, namespace string) error {
 	lock, err := leaderelection.NewResourceLock(rest.CopyConfig(mgr.GetConfig()), mgr, leaderelection.Options{
 		LeaderElection: true, LeaderElectionID: leaseName, LeaderElectionNamespace: namespace, RenewDeadline: renewDeadline,
@@ -61,17 +61,19 @@ func (b *bothLeases) connect(mgr ctrl.Manager, namespace string) error {
 	return mgr.Add(everyReplica(b.watch))
 }
 
-// watch ends the process when it has lost a Lease. The elector would try to get it back until renewDeadline.
+// watch ends the process as soon as it has lost a Lease. Otherwise the controllers would run on until renewDeadline,
+// while the elector tries to get the Lease back.
 func (b *bothLeases) watch(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 		return nil
 	case other := <-b.lost:
-		return fmt.Errorf("stop, because %s has taken a Lease of this leader", other)
+		return fmt.Errorf("this operator stops, because %s has taken over one of its Leases for leader election", other)
 	}
 }
 
-// Get returns the record of the Lease that somebody else holds. If nobody else holds any, the record says whether this process does.
+// Get presents both Leases to the elector as one record. If another process holds either Lease, the record names that
+// process. Otherwise it names this process if that holds a Lease, and else no holder.
 func (b *bothLeases) Get(ctx context.Context) (*resourcelock.LeaderElectionRecord, []byte, error) {
 	own, ownText, err := b.own.Get(ctx)
 	if err != nil {
@@ -100,8 +102,9 @@ func (b *bothLeases) isOther(record *resourcelock.LeaderElectionRecord) bool {
 	return record.HolderIdentity != "" && record.HolderIdentity != b.Identity()
 }
 
-// Update takes, renews or gives back both Leases. It must not take longer than the request for a single Lease may: the elector
-// counts renewDeadline from the end of Update, and other processes count from the change of each Lease.
+// Update takes, renews or releases both Leases. The two writes share the timeout of a single request, because the
+// elector counts renewDeadline from the end of Update, while other processes count from the change of each Lease. After
+// a slower Update, another process could take the first Lease while this one still leads.
 func (b *bothLeases) Update(ctx context.Context, record resourcelock.LeaderElectionRecord) error {
 	ctx, cancel := context.WithTimeout(ctx, renewDeadline/2)
 	defer cancel()
@@ -171,7 +174,8 @@ func (l *optionalLease) Update(ctx context.Context, record resourcelock.LeaderEl
 	return err
 }
 
-// findUnguarded returns the name of a Pod in which version 0.5 works without leader election, which only its chart turns on.
+// findUnguarded returns the name of a Pod in which version 0.5 runs without leader election, or "". That version has
+// leader election off by default; only its Helm chart turns it on.
 func findUnguarded(pods []corev1.Pod) string {
 	hasImage := func(v corev1.EnvVar) bool { return v.Name == "OPERATOR_IMAGE" } // other operators have a program /manager too
 	elects := func(arg string) bool {

@@ -31,7 +31,7 @@ type storedLease struct {
 	record  resourcelock.LeaderElectionRecord
 }
 
-// client returns the Lease as a process sees it that has the given identity.
+// client returns a connection to the Lease for the process with the given identity.
 func (l *storedLease) client(identity string, offline *atomic.Bool) *leaseClient {
 	return &leaseClient{stored: l, identity: identity, offline: offline}
 }
@@ -45,7 +45,7 @@ type leaseClient struct {
 	events   []string
 }
 
-// travel takes the time of a request or of a response.
+// travel waits for a random time, to simulate the latency of a request or of a response.
 func (c *leaseClient) travel(ctx context.Context) error {
 	if c.stored.latency == 0 {
 		return nil
@@ -112,7 +112,7 @@ func (c *leaseClient) RecordEvent(text string) { c.events = append(c.events, tex
 func (c *leaseClient) Identity() string        { return c.identity }
 func (c *leaseClient) Describe() string        { return "lease" }
 
-// world has the two Leases, and the processes that lead.
+// world is a simulated API server with the two Leases. It records which processes lead.
 type world struct {
 	own, former storedLease
 	mu          sync.Mutex
@@ -141,7 +141,8 @@ type process struct {
 	offline atomic.Bool
 }
 
-// start starts an operator: "ours", "0.5" with the former Lease only, or "released", the first version with the own Lease only.
+// start starts an operator of one of three versions: "ours" holds both Leases, "0.5" only formerLeaseName, and
+// "released", an earlier release of this operator, only leaseName.
 func (w *world) start(t *testing.T, version, identity string) *process {
 	t.Helper()
 	p := &process{}
@@ -214,7 +215,8 @@ func (w *world) check(t *testing.T) int {
 	return ours
 }
 
-// TestNoOtherVersionLeadsBesideThisOne lets operators of all versions start, end, crash and lose their connection for hours.
+// TestNoOtherVersionLeadsBesideThisOne lets operators of all versions start, end, crash and lose their connection, for
+// hours of simulated time.
 func TestNoOtherVersionLeadsBesideThisOne(t *testing.T) {
 	for seed := range uint64(20) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -238,7 +240,7 @@ func playVersions(t *testing.T, random *rand.Rand) {
 		case 0:
 			running[victim].stop()
 			running = slices.Delete(running, victim, victim+1)
-		case 1: // it stops leading by itself, and does not give anything back
+		case 1: // the process stops leading at renewDeadline, and cannot release its Leases
 			running[victim].offline.Store(true)
 		}
 		for range random.IntN(60) {
@@ -257,7 +259,7 @@ func playVersions(t *testing.T, random *rand.Rand) {
 	w.start(t, "ours", "last-b")
 	time.Sleep(2 * leaseDuration)
 	if w.check(t) != 1 {
-		t.Error("nobody leads, although only this version is left")
+		t.Error("no process leads, although only this version is left")
 	}
 	if !led["ours"] || !led["0.5"] || !led["released"] {
 		t.Errorf("only these versions have led: %v", led)
@@ -291,7 +293,7 @@ func TestFreeLeasesAreTakenAtOnce(t *testing.T) {
 	}
 }
 
-// TestLostLeaseIsReported takes each Lease from a leader, as somebody can who does not wait until it is free.
+// TestLostLeaseIsReported takes each Lease away from a leader, like a process that does not wait until the Lease is free.
 func TestLostLeaseIsReported(t *testing.T) {
 	for _, name := range []string{"own", "former"} {
 		t.Run(name, func(t *testing.T) {

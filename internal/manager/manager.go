@@ -50,7 +50,7 @@ const (
 	leaseDuration = 15 * time.Second
 	renewDeadline = 10 * time.Second
 	retryPeriod   = 2 * time.Second
-	// reconcileTimeout limits one pass. Each request to etcd and to the API server also has its own limit.
+	// reconcileTimeout limits one reconcile pass. Each request to etcd and to the API server also has its own limit.
 	reconcileTimeout = 30 * time.Second
 	// idleConnectionTimeout is how long an unused connection to a member stays open. It is longer than the time between
 	// two passes of an idle cluster.

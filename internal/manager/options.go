@@ -50,7 +50,7 @@ type Options struct {
 	ClusterDomain string
 	// OperatorImage is the operator's image, from which members copy the launcher.
 	OperatorImage string
-	// Proxy are the operator's own variables for a proxy, which agents of snapshots get too.
+	// Proxy holds the proxy variables of the operator's own environment. The Pods that save and fetch snapshots get them too.
 	Proxy []corev1.EnvVar
 	// EtcdImageRepository is the etcd image without its tag. The tag is "v" and the version.
 	EtcdImageRepository string

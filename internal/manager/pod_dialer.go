@@ -14,8 +14,8 @@ import (
 
 var errNoAddress = errors.New("it has no address yet")
 
-// podDialer connects to members at the addresses of their Pods. A DNS server may remember for 30 s that a name did not
-// exist, or where it led before, and a new Pod would count as down for so long.
+// podDialer connects to members at the IP addresses of their Pods, without DNS. A DNS server may cache a missing name
+// or an old address for 30 s, and a new Pod would count as down for that time.
 type podDialer struct {
 	pods client.Reader
 	tcp  net.Dialer

@@ -26,7 +26,7 @@ func TestOpenShiftChoosesUserIDs(t *testing.T) {
 		{"on OpenShift", "auto", "true", openShift},
 		{"elsewhere", "auto", "false", plain},
 		{"elsewhere, on request", "true", "true", plain},
-		{"not on OpenShift, on request", "false", "false", openShift},
+		{"on OpenShift, but turned off", "false", "false", openShift},
 		{"without an answer", "auto", "", unreachable{}},
 	} {
 		got, err := resolveUserIDs(tc.kinds, tc.option)

@@ -6,7 +6,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/version"
 )
 
-// AddBuildInfo registers the metric with what the operator was built from. Its value is always 1.
+// AddBuildInfo registers a metric whose labels show the operator's version, commit and date. Its value is always 1.
 func AddBuildInfo(r prometheus.Registerer, b version.Build) {
 	r.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name:        "etcd_operator_build_info",

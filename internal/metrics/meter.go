@@ -26,8 +26,8 @@ type Meter struct {
 	snapshots snapshots
 }
 
-// clusterLabels returns the labels of a cluster's metric. Two of them have the name of the cluster: Prometheus often uses
-// the label "cluster" for the Kubernetes cluster, and then etcd_cluster still distinguishes the clusters.
+// clusterLabels returns the label names of a cluster's metric. Both "cluster" and "etcd_cluster" carry the name of the
+// EtcdCluster, because many Prometheus setups overwrite "cluster" with the name of the Kubernetes cluster.
 func clusterLabels(more ...string) []string {
 	return append(append([]string{"namespace", "cluster"}, more...), "etcd_cluster")
 }
@@ -137,7 +137,7 @@ func (m *Meter) SetRollout(key types.NamespacedName, updated int, failed bool) {
 	m.failed.WithLabelValues(valuesOf(key)...).Set(value)
 }
 
-// SetRisk sets whether a check warns about a cluster.
+// SetRisk sets whether a check of "kubectl etcd doctor" warns about a cluster. The series exists only while the check warns.
 func (m *Meter) SetRisk(key types.NamespacedName, check string, warns bool) {
 	if !warns {
 		m.risks.DeleteLabelValues(valuesOf(key, check)...)
@@ -164,8 +164,8 @@ func (m *Meter) SetComparison(key types.NamespacedName, agreement plan.Agreement
 	}
 }
 
-// SetExpiry sets when the first certificate of a kind expires, for clients or peers (plane). A zero time removes the
-// gauge.
+// SetExpiry sets when the first certificate of a kind expires. plane says which connections it secures: "client" or
+// "peer". A zero time removes the gauge.
 func (m *Meter) SetExpiry(key types.NamespacedName, plane, kind string, at time.Time) {
 	if at.IsZero() {
 		m.expires.DeleteLabelValues(valuesOf(key, plane, kind)...)

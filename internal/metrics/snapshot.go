@@ -35,7 +35,7 @@ func newSnapshots(r prometheus.Registerer) snapshots {
 	return s
 }
 
-// CountAttempt counts an attempt to take a snapshot that has ended. result is Complete, or the reason of the failure.
+// CountAttempt counts a finished attempt to take a snapshot. result is Complete, or the reason of the failure.
 func (m *Meter) CountAttempt(cluster types.NamespacedName, result string) {
 	m.snapshots.attempts.WithLabelValues(valuesOf(cluster, result)...).Inc()
 }

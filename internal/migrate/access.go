@@ -26,7 +26,7 @@ func (a *etcdAccess) add(f *pflag.FlagSet) {
 	f.StringVar(&a.passwordFile, "password-file", "", "File with the password of that user")
 }
 
-// scheme returns how an endpoint without a scheme begins.
+// scheme returns the prefix for an endpoint that was given without a scheme.
 func (a *etcdAccess) scheme() string {
 	if a.ca+a.certificate != "" {
 		return "https://"
@@ -38,7 +38,7 @@ func (a *etcdAccess) scheme() string {
 func (a *etcdAccess) target() (etcd.Target, error) {
 	var target etcd.Target
 	if (a.certificate == "") != (a.key == "") || (a.user == "") != (a.passwordFile == "") {
-		return target, errors.New("--cert belongs to --key, and --user to --password-file")
+		return target, errors.New("a flag is missing: use --cert together with --key, and --user together with --password-file")
 	}
 	if a.ca+a.certificate != "" {
 		target.TLS = &tls.Config{MinVersion: tls.VersionTLS12}

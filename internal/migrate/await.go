@@ -18,7 +18,8 @@ import (
 // patience is how long the migration waits for Kubernetes, or for the operator.
 const patience = 5 * time.Minute
 
-// await calls isDone every second until that returns true, or an error that stays. It goes on while the API server is away.
+// await calls isDone every second until it returns true or a lasting error. Errors that only mean an outage of the API
+// server do not end the wait; if ctx ends during an outage, the result includes the last of them.
 func await(ctx context.Context, isDone func(context.Context) (bool, error)) error {
 	var last error
 	err := wait.PollUntilContextCancel(ctx, time.Second, true, func(ctx context.Context) (done bool, err error) {
@@ -33,6 +34,7 @@ func await(ctx context.Context, isDone func(context.Context) (bool, error)) erro
 	return err
 }
 
+// awaitGone waits until the object with this UID is deleted. A new object with the same name does not prolong the wait.
 func (m *migration) awaitGone(ctx context.Context, o client.Object, uid types.UID) error {
 	limited, end := context.WithTimeout(ctx, patience)
 	defer end()
@@ -50,6 +52,7 @@ func (m *migration) awaitGone(ctx context.Context, o client.Object, uid types.UI
 	return nil
 }
 
+// awaitTakeOver waits until the operator reports that it has taken the cluster over.
 func (m *migration) awaitTakeOver(ctx context.Context) error {
 	ctx, end := context.WithTimeout(ctx, patience)
 	defer end()

@@ -41,7 +41,7 @@ func (b *backupFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&b.pvc.ClaimName, "backup-pvc-claim", "",
 		"Save the snapshots to this PersistentVolumeClaim instead, in the namespace of each cluster")
 	f.StringVar(&b.pvc.SubPath, "backup-pvc-subpath", "", "Directory on that volume")
-	f.StringVar(&b.image, "agent-image", "", "Image that saves snapshots to a store (default: that of --new-controller)")
+	f.StringVar(&b.image, "agent-image", "", "Image that saves snapshots to a store (default: the image of --new-controller)")
 	f.DurationVar(&b.timeout, "backup-timeout", 30*time.Minute, "How long a snapshot may take")
 }
 
@@ -62,7 +62,7 @@ func (b *backupFlags) check() error {
 	hasS3, hasPVC := b.s3 != (v1alpha2.S3Location{}) || b.credentials != "", b.pvc != (v1alpha2.PVCLocation{})
 	switch {
 	case b.skip && (hasS3 || hasPVC):
-		return errors.New("--skip-backup excludes the other flags for backups")
+		return errors.New("--skip-backup cannot be combined with --backup-s3-* or --backup-pvc-*")
 	case hasS3 && hasPVC:
 		return errors.New("use either --backup-s3-* or --backup-pvc-*, not both")
 	case hasS3 && slices.Contains([]string{b.s3.Endpoint, b.s3.Bucket, b.credentials}, ""):

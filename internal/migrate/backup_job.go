@@ -18,7 +18,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// saveToStore runs the same Job as for an EtcdSnapshot, because this machine may not reach the store.
+// saveToStore saves a snapshot to an S3 store or a volume. This machine may not reach the store, so the work is done in
+// Kubernetes, by the same Job as for an EtcdSnapshot. The program in that Job is called the agent.
 func (c *command) saveToStore(ctx context.Context, s *Source, at v1alpha2.SnapshotLocation, name string) error {
 	image, err := c.agentImage(ctx)
 	if err != nil {
@@ -56,7 +57,7 @@ func (c *command) saveToStore(ctx context.Context, s *Source, at v1alpha2.Snapsh
 	return err
 }
 
-// checkStore returns an error if an object is missing for which the Pod would wait.
+// checkStore returns an error if the store's PersistentVolumeClaim or Secret is missing. The Job's Pod would wait for it until the timeout.
 func (c *command) checkStore(ctx context.Context, s *Source, at v1alpha2.SnapshotLocation) error {
 	if at.PVC != nil {
 		return c.reader.get(ctx, s.namespace(), at.PVC.ClaimName, &corev1.PersistentVolumeClaim{})

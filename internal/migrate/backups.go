@@ -20,7 +20,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// list reads the objects of a kind that belong to the cluster. Only some versions of one of the earlier operators have them.
+// list reads the cluster's backups or backup schedules, depending on kind. A missing CRD is no error, because only some
+// versions of one earlier operator have these kinds.
 func (r reader) list(ctx context.Context, s *Source, kind string, into *[]unstructured.Unstructured) error {
 	var list unstructured.UnstructuredList
 	list.SetGroupVersionKind(s.origin().kind.GroupVersion().WithKind(kind))
@@ -56,7 +57,8 @@ type earlierBackup struct {
 	} `json:"status"`
 }
 
-// translateBackups adds an EtcdSnapshot for each complete backup that one can describe, and an EtcdSnapshotSchedule for each schedule.
+// translateBackups adds an EtcdSnapshot for each complete EtcdBackup, and an EtcdSnapshotSchedule for each
+// EtcdBackupSchedule. An object that cannot be translated gets a note in the plan instead.
 func (t *Target) translateBackups(s *Source) {
 	for _, o := range s.Backups {
 		snapshot, err := translateBackup(s, &o)
@@ -81,7 +83,8 @@ func (t *Target) translateBackups(s *Source) {
 
 var errIncomplete = errors.New("it is not complete")
 
-// translateBackup returns the EtcdSnapshot that stands for a stored file. Its name follows from that of the file.
+// translateBackup returns an EtcdSnapshot for the file that an EtcdBackup has stored. An EtcdSnapshot keeps its data in
+// NAME.db, so it is named after the file: s3://backup/prod/nightly-7.db becomes nightly-7.
 func translateBackup(s *Source, o *unstructured.Unstructured) (*v1alpha2.EtcdSnapshot, error) {
 	var before earlierBackup
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &before); err != nil {
@@ -103,7 +106,7 @@ func translateBackup(s *Source, o *unstructured.Unstructured) (*v1alpha2.EtcdSna
 	}
 	name := strings.TrimSuffix(path.Base(stored), ".db")
 	if len(validation.IsDNS1123Subdomain(name)) > 0 || task.URI(task.StoredAt(name, at, v1alpha2.CompressionNone)) != file.URI {
-		return nil, fmt.Errorf("to restore it, use its location %s", file.URI)
+		return nil, fmt.Errorf("no EtcdSnapshot can refer to its file; to restore the backup, use its location %s", file.URI)
 	}
 	snapshot := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace(), Name: name}}
 	snapshot.Spec.ClusterRef.Name, snapshot.Spec.Destination = s.name(), at
@@ -114,8 +117,8 @@ func translateBackup(s *Source, o *unstructured.Unstructured) (*v1alpha2.EtcdSna
 	return snapshot, nil
 }
 
-// createSnapshots creates the EtcdSnapshots while their cluster does not exist. So the operator takes none before the status says that it
-// is complete.
+// createSnapshots creates the EtcdSnapshots for existing backups, and marks them as complete. It runs before the new
+// EtcdCluster exists. Otherwise the operator could start to take a new snapshot between these two writes.
 func (m *migration) createSnapshots(ctx context.Context) error {
 	for _, wanted := range m.target.Snapshots {
 		snapshot := wanted.DeepCopy()
@@ -134,7 +137,7 @@ func (m *migration) createSnapshots(ctx context.Context) error {
 			return err
 		}
 		if of := snapshot.Spec.ClusterRef.Name; of != m.source.name() {
-			fmt.Fprintf(m.out, "  %s gets no EtcdSnapshot, because %s has one with the name %s\n", wanted.Status.Artifact.URI, of, snapshot.Name)
+			fmt.Fprintf(m.out, "  %s gets no EtcdSnapshot, because cluster %s has one named %s\n", wanted.Status.Artifact.URI, of, snapshot.Name)
 		}
 	}
 	return nil
@@ -179,7 +182,8 @@ func (m *migration) returnSchedules(ctx context.Context) error {
 	return nil
 }
 
-// deleteOwn deletes o, unless the object with its name is of another cluster by now. of is the reference in o.
+// deleteOwn deletes o only if it still refers to the migrated cluster; another cluster may use its name by now. of must
+// point to the clusterRef inside o, so that reading o updates it.
 func (m *migration) deleteOwn(ctx context.Context, o client.Object, of *corev1.LocalObjectReference) error {
 	if err := m.Get(ctx, client.ObjectKeyFromObject(o), o); err != nil || of.Name != m.source.name() {
 		return client.IgnoreNotFound(err)

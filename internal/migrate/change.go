@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// change applies edit to the object as it is now. It writes nothing if there is no difference.
+// change reads the current state of o, applies edit, and writes the difference, if there is one. It retries after a conflict.
 func change[T client.Object](ctx context.Context, c client.Client, o T, edit func(T)) error {
 	err := retry.RetryOnConflict(retry.DefaultRetry, func() error {
 		if err := c.Get(ctx, client.ObjectKeyFromObject(o), o); err != nil {

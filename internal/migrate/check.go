@@ -20,11 +20,12 @@ import (
 var (
 	clusterName = regexp.MustCompile(`^[a-z]([-a-z0-9]{0,54}[a-z0-9])?$`)
 	etcdVersion = regexp.MustCompile(`^3\.[5-9]\.[0-9]+$`)
-	// silentVersion matches the versions that do not answer the readiness probe of the operator. The API refuses new clusters with them.
+	// silentVersion matches etcd 3.5.0 to 3.5.10, which do not answer the operator's readiness probe. The API refuses new
+	// clusters with these versions.
 	silentVersion = regexp.MustCompile(`^3\.5\.([0-9]|10)$`)
 )
 
-// check returns the reasons not to migrate a cluster. Each of them says what to do. It is asked only before the first change.
+// check returns the reasons not to migrate a cluster. Each of them says what to do. It runs only before the first change.
 func check(s *Source, answers map[string]answer, force bool) (reasons []string) {
 	refuse := func(format string, args ...any) {
 		if reason := fmt.Sprintf(format, args...); reason != "" && !slices.Contains(reasons, reason) {
@@ -36,7 +37,7 @@ func check(s *Source, answers map[string]answer, force bool) (reasons []string) 
 	}
 	reasons = append(reasons, s.conflicts...)
 	if name := resource.ClientServiceName(s.name()); s.clientService() == name || s.StatefulSet.Spec.ServiceName == name {
-		refuse("the operator needs the name of Service %s for its own: give that Service another name first", name)
+		refuse("the operator needs the name of Service %s for its own client Service: rename the existing Service first", name)
 	}
 	if s.manager != "" && !force {
 		refuse("the EtcdCluster comes from %s, which may create it again: remove it there, without deleting it, and then use --force", s.manager)
@@ -57,8 +58,8 @@ func check(s *Source, answers map[string]answer, force bool) (reasons []string) 
 	return reasons
 }
 
-// runningVersion returns the version of etcd in the first Pod. A migration that an earlier version of this program has begun did not store
-// it, and had only images whose tag names it.
+// runningVersion returns the version of etcd in the first Pod. It falls back to the tag of the image, because earlier
+// versions of this program did not store Running. They accepted only images whose tag is the version.
 func (s *Source) runningVersion() string {
 	if len(s.Pods) == 0 {
 		return ""
@@ -66,8 +67,8 @@ func (s *Source) runningVersion() string {
 	return cmp.Or(s.Running, resource.VersionOf(&s.Pods[0]))
 }
 
-// checkWantedVersion returns why the new cluster could not have the version in --version, or the one that runs. It returns an empty string
-// if it can.
+// checkWantedVersion returns why the new cluster cannot have the version in --version or, without that flag, the
+// running version. It returns an empty string if the version is acceptable.
 func checkWantedVersion(s *Source) string {
 	from, known := plan.ParseVersion(s.runningVersion())
 	to, wanted := plan.ParseVersion(s.Version)
@@ -160,7 +161,8 @@ func checkListed(s *Source, m etcd.Member) string {
 	return fmt.Sprintf("etcd lists the member %x (%s), which has no Pod: remove it with etcdctl, or bring its Pod back", m.ID, m.Name)
 }
 
-// checkPod returns what the operator could not continue with. running is the version that etcd reports, or empty if it does not answer.
+// checkPod returns the reasons why the operator could not take a Pod over. running is the version that etcd reports, or
+// empty if it does not answer.
 func checkPod(s *Source, pod *corev1.Pod, running string) (reasons []string) {
 	refuse := func(format string, args ...any) { reasons = append(reasons, pod.Name+" "+fmt.Sprintf(format, args...)) }
 	if !slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
@@ -181,7 +183,7 @@ func checkPod(s *Source, pod *corev1.Pod, running string) (reasons []string) {
 		refuse("runs etcd %s, which the operator does not support: change it to a release from 3.5.11 on first, or move the data with a "+
 			"snapshot", version)
 	}
-	if _, found := s.dataOf(pod); !found && startsEtcd { // otherwise the directory may only be hidden, too
+	if _, found := s.dataOf(pod); !found && startsEtcd { // a wrapper script may hide the data directory, and is reported above
 		refuse("does not keep its data in the root of a volume: move the data with a snapshot instead")
 	}
 	return reasons

@@ -33,7 +33,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/version"
 )
 
-// command has the flags, and what the command works with.
+// command is one run of etcd-migrate: its flags, and its clients for Kubernetes and etcd.
 type command struct {
 	genericiooptions.IOStreams
 	now   func() time.Time
@@ -205,7 +205,7 @@ func (c *command) findEarlier(ctx context.Context) (keys []types.NamespacedName,
 	return keys, nil
 }
 
-// findBegun adds the clusters whose migration has begun. Complete ones count only for their return.
+// findBegun adds the clusters whose migration has begun. It includes complete migrations only with --undo.
 func (c *command) findBegun(ctx context.Context, keys []types.NamespacedName) ([]types.NamespacedName, error) {
 	var begun corev1.SecretList
 	if err := c.reader.List(ctx, &begun, client.InNamespace(*c.flags.Namespace), client.HasLabels{labelMigration}); err != nil {
@@ -220,7 +220,8 @@ func (c *command) findBegun(ctx context.Context, keys []types.NamespacedName) ([
 	return keys, nil
 }
 
-// plan prints what happens to a cluster. It returns nil if the cluster cannot be migrated. A migration that has begun is not judged again.
+// plan prints what will happen to a cluster. It returns nil if the cluster cannot be migrated. A migration that has
+// begun continues with its stored plan, without the checks of inspect.
 func (c *command) plan(ctx context.Context, key types.NamespacedName) (*migration, error) {
 	s, err := c.loadBegun(ctx, key)
 	if err != nil {
@@ -279,7 +280,7 @@ func (c *command) explainMissing(ctx context.Context, key types.NamespacedName, 
 	return "an object is missing: " + missing.Error()
 }
 
-// loadBegun returns what the Secret of a migration that has begun says, or nil if none has.
+// loadBegun returns the objects that a migration stored in its Secret when it began, or nil if no migration has begun.
 func (c *command) loadBegun(ctx context.Context, key types.NamespacedName) (*Source, error) {
 	var stored corev1.Secret
 	err := c.reader.Get(ctx, types.NamespacedName{Namespace: key.Namespace, Name: secretName(key.Name)}, &stored)
@@ -312,7 +313,7 @@ func (c *command) inspect(ctx context.Context, key types.NamespacedName) (*Sourc
 	if len(reasons) > 0 {
 		return s, reasons, nil
 	}
-	// People may look at the plan without the right to create these objects, so only a judgement of their content counts.
+	// Users may view the plan without the permission to create these objects. So only "invalid" counts as a reason, not "forbidden".
 	if err := translate(s).tryCreation(ctx, c.reader); apierrors.IsInvalid(err) {
 		reasons = append(reasons, fmt.Sprintf("the API server refuses the new objects: correct the earlier EtcdCluster first, or move the "+
 			"data with a snapshot (%v)", err))

@@ -49,7 +49,7 @@ func (c *command) mayWrite(ctx context.Context) error {
 		}
 		for _, lease := range leases.Items {
 			if renewed := lease.Spec.RenewTime; renewed != nil && c.now().Sub(renewed.Time) < 30*time.Second {
-				return fmt.Errorf("an earlier operator in namespace %s has just renewed its Lease: stop it, and try again after 30 seconds",
+				return fmt.Errorf("an earlier operator in namespace %s runs and has just renewed its Lease: stop it, and try again after 30 seconds",
 					lease.Namespace)
 			}
 		}

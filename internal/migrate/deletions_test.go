@@ -18,8 +18,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// People who may not delete Secrets return a cluster, and later delete its schedule. Before the next migration, the command asks them to
-// finish the return.
+// A user runs --undo without the permission to delete Secrets, so the Secret of the migration stays. Later the user
+// deletes the backup schedule. Running --undo again must only delete the Secret, and not bring the schedule back.
 func TestFinishedReturnIsNotRepeated(t *testing.T) {
 	w := newBackupWorld(t)
 	w.must(w.plan().run(t.Context()))
@@ -63,7 +63,8 @@ func TestSnapshotsAndSchedulesOfAnotherClusterStay(t *testing.T) {
 	}
 }
 
-// A later run for all clusters finds the Secret of an interrupted migration, and would create the cluster again.
+// The cluster is deleted or replaced while its migration is interrupted. A later run for all clusters still finds the
+// Secret of the migration, and must not create the cluster again.
 func TestInterruptedMigrationDoesNotGoOnWithoutItsCluster(t *testing.T) {
 	deleteNew := func(w *world) error {
 		return w.DeleteAllOf(t.Context(), &v1alpha2.EtcdCluster{}, client.InNamespace("shop"))
@@ -94,7 +95,8 @@ func TestInterruptedMigrationDoesNotGoOnWithoutItsCluster(t *testing.T) {
 	}
 }
 
-// The same, but the cluster was deleted after it was scaled down. So no object shows that a member has left.
+// The command is interrupted while it waits for the operator. Later the cluster is scaled down, and then deleted, so no
+// object shows that a member has left. --undo must refuse, because etcd may have removed members.
 func TestDeletedClusterIsNotReturnedAfterAnInterruptedWait(t *testing.T) {
 	w := newWorld(t, nil)
 	w.takeSteps(8)

@@ -18,8 +18,8 @@ func digest(ctx context.Context, from etcd.Client, revision int64) (etcd.KeyDige
 	return etcd.DigestKeys(ctx, reader, revision)
 }
 
-// wasWritten reports whether clients have written to etcd since a revision, at which its keys had the given digest. Keys with a lease may
-// have expired since.
+// wasWritten reports whether clients have written to etcd since a revision, at which its keys had the digest before.
+// The expiry of a key with a lease does not count as a write.
 func wasWritten(ctx context.Context, from etcd.Client, before etcd.KeyDigest, revision int64) (bool, error) {
 	reader, able := etcd.SaverOf(from)
 	if !able {
@@ -30,12 +30,12 @@ func wasWritten(ctx context.Context, from etcd.Client, before etcd.KeyDigest, re
 	return now != before || present.last > revision, err
 }
 
-// writeRecorder finds the last write among the keys that are read through it, also of those that a digest leaves out.
+// writeRecorder finds the last write among the keys that are read through it. That includes keys with a lease, which a digest leaves out.
 //
 // etcd can search for later writes itself, but then it loads all keys into its memory at once.
 type writeRecorder struct {
 	etcd.Saver
-	last int64 // its revision
+	last int64 // highest ModRevision so far
 }
 
 // ReadKeys implements etcd.Saver.

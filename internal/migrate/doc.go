@@ -2,12 +2,12 @@
 // operator.etcd.io/v1alpha1 run as StatefulSets. No member restarts. It also copies the data of any other etcd into a
 // new cluster.
 //
-// To take a cluster over, it gives the objects the form in which version 0.5 of this operator leaves its own. The
-// operator then takes them over like any of version 0.5: members keep their Pods, volumes, names and IDs.
+// To take a cluster over, it rewrites the objects so that they look as if version 0.5 of this operator had created them. The
+// operator then takes them over like any cluster of version 0.5: members keep their Pods, volumes, names and IDs.
 //
 //   - source.go reads the cluster and asks its members, check.go finds reasons not to begin.
 //   - translate.go derives the new objects. It is a pure function of what was read.
-//   - steps.go has the writes in their order, undo.go the way back.
+//   - steps.go has the writes in their order, undo.go those of --undo. Giving a cluster back to the earlier operator is called a return.
 //   - from.go copies data, by a snapshot.
 //   - command.go is the command line, report.go what it prints.
 //

@@ -31,7 +31,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/upload"
 )
 
-// copying copies the data of any etcd into a new cluster.
+// copying is the command "etcd-migrate from". It copies the data of any etcd into a new cluster.
 type copying struct {
 	*command
 	to, manifest, directory, version string
@@ -42,7 +42,7 @@ type copying struct {
 	authentication bool        // clients have to log in
 	status         etcd.Status
 	cluster        *v1alpha2.EtcdCluster
-	activity       string // the last report
+	activity       string // the progress message that was printed last
 }
 
 func fromCommand(c *command) *cobra.Command {
@@ -178,7 +178,7 @@ func requiresLogin(ctx context.Context, member etcd.Client) (bool, error) {
 	}
 }
 
-// describeCluster builds the new cluster from the manifest, or from what the old one says about itself.
+// describeCluster builds the new EtcdCluster from the manifest or, without one, from the size and version of the old etcd.
 func (f *copying) describeCluster(key types.NamespacedName) error {
 	f.cluster = &v1alpha2.EtcdCluster{}
 	if f.manifest != "" {
@@ -190,7 +190,7 @@ func (f *copying) describeCluster(key types.NamespacedName) error {
 			return fmt.Errorf("read %s: %w", f.manifest, err)
 		}
 		if f.cluster.Kind != "EtcdCluster" {
-			return fmt.Errorf("%s has a %q instead of an EtcdCluster", f.manifest, f.cluster.Kind)
+			return fmt.Errorf("%s contains the kind %q instead of an EtcdCluster", f.manifest, f.cluster.Kind)
 		}
 	} else {
 		upload.MakeRoom(&f.cluster.Spec, f.status.DBSize)
@@ -199,13 +199,13 @@ func (f *copying) describeCluster(key types.NamespacedName) error {
 	f.cluster.Namespace, f.cluster.Name = key.Namespace, key.Name
 	f.cluster.Spec.Version = cmp.Or(f.version, f.cluster.Spec.Version, upload.VersionFor(f.status.Version))
 	if f.authentication && (f.cluster.Spec.Auth == nil || !f.cluster.Spec.Auth.Enabled) {
-		return errors.New("the new cluster gets the users of the old one, and the operator has to log in: add --file with a manifest that has " +
+		return errors.New("the old etcd has authentication on, so the operator must log in to the copy: add --file with a manifest that has " +
 			"spec.tls.client, and spec.auth with the same password for root")
 	}
 	return nil
 }
 
-// checkCluster lets the API server judge the new cluster before anything is saved.
+// checkCluster checks the version of the new cluster, and creates the cluster as a dry run, before any snapshot is saved.
 func (f *copying) checkCluster(ctx context.Context) error {
 	wanted, known := plan.ParseVersion(f.cluster.Spec.Version)
 	if old, _ := plan.ParseVersion(f.status.Version); known && wanted.LessMinor(old) {
@@ -272,7 +272,7 @@ func (f *copying) copy(ctx context.Context) error {
 		return fmt.Errorf("read the present keys of the old etcd: %w", err)
 	}
 	if written {
-		return fmt.Errorf("the old etcd was written to since the snapshot, and the new cluster lacks that: stop the writers, delete "+
+		return fmt.Errorf("the old etcd was written to since the snapshot, and the new cluster lacks these writes: stop the writers, delete "+
 			"EtcdCluster %s, and run this command again", f.to)
 	}
 	return f.printAddresses(ctx, key)

@@ -53,11 +53,11 @@ func TestWritesSinceTheSnapshotAreNoticed(t *testing.T) {
 		now  []etcd.KeyValue
 		want bool
 	}{
-		"nothing was written":          {[]etcd.KeyValue{lasting, leased}, false},
-		"a lease has expired":          {[]etcd.KeyValue{lasting}, false},
-		"a key was written":            {[]etcd.KeyValue{changed, leased}, true},
-		"a key with a lease, too":      {[]etcd.KeyValue{lasting, renewed}, true},
-		"a key without one is deleted": {[]etcd.KeyValue{leased}, true},
+		"nothing was written":         {[]etcd.KeyValue{lasting, leased}, false},
+		"a lease has expired":         {[]etcd.KeyValue{lasting}, false},
+		"a key was written":           {[]etcd.KeyValue{changed, leased}, true},
+		"a leased key was written":    {[]etcd.KeyValue{lasting, renewed}, true},
+		"an unleased key was deleted": {[]etcd.KeyValue{leased}, true},
 	} {
 		t.Run(claim, func(t *testing.T) {
 			if got, err := wasWritten(t.Context(), keyReader{keys: tc.now}, before, snapshot); got != tc.want || err != nil {
@@ -187,7 +187,7 @@ func TestLargeClusterHasTimeToStart(t *testing.T) {
 			t.Errorf("after %s: %v", time.Since(began), err)
 		}
 		if strings.Count(out.String(), "c copies the data") != 1 {
-			t.Errorf("the person reads %q", out)
+			t.Errorf("the command printed %q", out)
 		}
 	})
 }

@@ -22,7 +22,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 )
 
-// The person has changed her mind, and lets the command continue the migration.
+// A return (--undo) is killed after it has told the operator to ignore the cluster. The user then runs the migration
+// again instead of finishing the return.
 func TestKilledReturnDoesNotLeaveTheClusterWithoutAnOperator(t *testing.T) {
 	w := newWorld(t, nil)
 	w.must(w.plan().run(t.Context()))
@@ -35,7 +36,7 @@ func TestKilledReturnDoesNotLeaveTheClusterWithoutAnOperator(t *testing.T) {
 	c := &v1alpha2.EtcdCluster{}
 	w.must(w.Get(t.Context(), shop, c))
 	if err == nil && c.Annotations[v1alpha2.AnnotationReconcile] == v1alpha2.ReconcileDisabled {
-		t.Error("the command reports success, but the operator ignores the cluster for good")
+		t.Error("the command reports success, but the operator ignores the cluster permanently")
 	}
 }
 
@@ -72,7 +73,7 @@ func TestMigrationWithAuthenticationGoesOnAfterPodsAreLost(t *testing.T) {
 // The ConfigMap belongs to the Pods by then, so the garbage collector deletes it with the last one.
 func TestMigrationGoesOnAfterTheLastPodAndItsConfigMapAreLost(t *testing.T) {
 	w := newWorld(t, nil)
-	w.takeSteps(7) // all but the release
+	w.takeSteps(7) // all steps except the last, which lets the operator take over
 	for _, name := range []string{"etcd-0", "etcd-1", "etcd-2"} {
 		w.must(w.Delete(t.Context(), earlierPod(name)))
 	}
@@ -98,8 +99,8 @@ func TestMigrationGoesOnAfterPeopleDeleteObjects(t *testing.T) {
 	}
 }
 
-// After a return, the garbage collector may be late. If Pods and volumes are given to an EtcdMember of the deleted EtcdCluster, it deletes
-// them with that.
+// After --undo, the garbage collector may not have deleted the EtcdMembers yet. A second migration must not make them
+// the owners of Pods, because the garbage collector would then delete the Pods with them.
 func TestVolumesAreNotGivenToMembersOfADeletedCluster(t *testing.T) {
 	w := newWorld(t, nil)
 	clusters := 0
@@ -128,7 +129,8 @@ func TestVolumesAreNotGivenToMembersOfADeletedCluster(t *testing.T) {
 	}
 }
 
-// The operator logs in with the Secret that the EtcdCluster names.
+// Two runs of the command overlap, and only one has --auth-secret. In the end, root must have the password from the
+// Secret that the EtcdCluster names, because the operator logs in with that.
 func TestTwoRunsAtOnceGiveRootThePasswordThatTheOperatorUses(t *testing.T) {
 	w := newAuthWorld(t)
 	w.must(w.Create(t.Context(), &corev1.Secret{
@@ -186,7 +188,8 @@ func TestSeveralClustersCanBeReturnedOneAfterTheOther(t *testing.T) {
 	w.must(second.undo(t.Context()))
 }
 
-// The operator would create Pods beside those that the StatefulSet still runs.
+// --undo fails on a half-migrated cluster. The operator must still ignore that cluster, or it would create Pods beside
+// those of the StatefulSet.
 func TestFailedReturnDoesNotReleaseAHalfMigratedCluster(t *testing.T) {
 	w := newWorld(t, nil)
 	w.takeSteps(3) // the EtcdCluster exists, but no EtcdMember
@@ -219,7 +222,7 @@ func migrateWhileOperatorIsStopped(t *testing.T) *world {
 	return w
 }
 
-// Later the operator was started, and has taken the cluster over.
+// The migration ends while the operator is stopped, and the cluster is deleted later. Another run must not create it again.
 func TestClusterThatWasTakenOverLaterIsNotMigratedAgain(t *testing.T) {
 	w := migrateWhileOperatorIsStopped(t)
 	w.must(w.DeleteAllOf(t.Context(), &v1alpha2.EtcdCluster{}, client.InNamespace("shop")))
@@ -239,7 +242,8 @@ func TestShrunkClusterThatWasTakenOverLaterIsNotReturned(t *testing.T) {
 	}
 }
 
-// The earlier operator kept volumes, and docs/operations/migrating.md promises the same. The operator may be stopped for long.
+// The earlier operator kept the volumes of deleted clusters, and docs/operations/migrating.md promises the same. That
+// must also hold before the take-over, because the operator may stay stopped for a long time.
 func TestVolumesStayWhenAClusterIsDeletedBeforeItIsTakenOver(t *testing.T) {
 	w := migrateWhileOperatorIsStopped(t)
 	var claims corev1.PersistentVolumeClaimList
@@ -251,7 +255,7 @@ func TestVolumesStayWhenAClusterIsDeletedBeforeItIsTakenOver(t *testing.T) {
 			continue
 		}
 		if above := metav1.GetControllerOf(member); above != nil && above.Kind == "EtcdCluster" {
-			t.Errorf("%s goes with %s %s, and that goes with the EtcdCluster", claim.Name, owner.Kind, owner.Name)
+			t.Errorf("%s would be deleted with %s %s, which belongs to the EtcdCluster", claim.Name, owner.Kind, owner.Name)
 		}
 	}
 }

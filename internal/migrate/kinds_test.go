@@ -31,7 +31,7 @@ type users struct {
 	enabled   bool
 	passwords map[string]string
 	write     func() error
-	silent    int // that many requests for the state of authentication fail
+	silent    int // number of AuthStatus requests that still have to fail
 }
 
 func (m members) AuthStatus(context.Context) (etcd.AuthStatus, error) {

@@ -89,7 +89,8 @@ func (d dialer) Dial(target etcd.Target) (etcd.Client, error) {
 	return members{dialer: d, target: target}, nil
 }
 
-// world is a Kubernetes cluster that can fail after some writes, and in which the operator takes over what is released.
+// world is a fake Kubernetes cluster with a fake etcd. It can fail after a number of writes, as if the command were killed.
+// It also plays the operator: an EtcdCluster counts as taken over as soon as the migration removes its annotation.
 type world struct {
 	client.Client
 	t          *testing.T
@@ -277,7 +278,7 @@ func (w *world) plan() *migration {
 	}
 }
 
-// state returns all objects as text, without what the API server sets.
+// state returns all objects as text, without their UIDs and resource versions.
 func (w *world) state() map[string]string {
 	w.t.Helper()
 	all := map[string]string{}
@@ -369,7 +370,7 @@ func undoMigration(t *testing.T, create func(*testing.T) *world) {
 		}
 		w.imitateControllers()
 		now := w.state()
-		for name := range now { // this protection stays
+		for name := range now { // --undo keeps the state "existing" on purpose
 			now[name] = strings.Replace(now[name], `"ETCD_INITIAL_CLUSTER_STATE": "existing"`, `"ETCD_INITIAL_CLUSTER_STATE": "new"`, 1)
 		}
 		if diff := cmp.Diff(want, now); diff != "" {

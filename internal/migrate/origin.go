@@ -16,8 +16,8 @@ import (
 // origin describes the clusters of an earlier operator. Both run them in StatefulSets.
 type origin struct {
 	kind             schema.GroupVersionKind
-	lease            string // of its leader
-	state            string // end of the name of the ConfigMap with etcd's variables
+	lease            string // name of the Lease that the operator's leader holds
+	state            string // suffix of the name of the ConfigMap with etcd's environment variables
 	hasClientService bool
 }
 

@@ -28,7 +28,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 )
 
-// The operator verifies the members with ca.crt in the Secret of their certificate. Without it, it never takes the cluster over.
+// The operator verifies the members with ca.crt from the Secret of the server certificate. If that lacks the CA, the
+// operator can never take the cluster over.
 func TestServerCertificateWithoutItsCAIsRefused(t *testing.T) {
 	w := newWorld(t, func(all map[string]client.Object) {
 		if o, ok := all["etcd"].(*unstructured.Unstructured); ok {
@@ -93,7 +94,8 @@ func TestClusterWithoutStatefulSetDoesNotStopTheOthers(t *testing.T) {
 	}
 }
 
-// For example, the endpoint of an old EtcdBackup has a path. The stored file can still be restored by its location.
+// The API may refuse the EtcdSnapshot for an old EtcdBackup, for example if its endpoint has a path. The stored file
+// can still be restored by its location.
 func TestOldBackupThatTheAPIRefusesDoesNotPreventTheMigration(t *testing.T) {
 	w := newBackupWorld(t)
 	w.refuse = func(o client.Object) error {
@@ -105,7 +107,7 @@ func TestOldBackupThatTheAPIRefusesDoesNotPreventTheMigration(t *testing.T) {
 	w.must(w.plan().run(t.Context()))
 }
 
-// Hourly backups of a hundred days. Kubernetes accepts Secrets up to 1 MiB.
+// The cluster has hourly backups of a hundred days. They would not fit into the Secret of the migration, which is limited to 1 MiB.
 func TestClusterWithManyBackupsIsMigrated(t *testing.T) {
 	w := newBackupWorld(t)
 	one := &unstructured.Unstructured{}
@@ -334,7 +336,8 @@ func TestVersionWithoutReadinessProbesNeedsAnother(t *testing.T) {
 	}
 }
 
-// For example, the endpoint of an EtcdBackupSchedule has a path. People without the right to create objects still get the plan.
+// The API may refuse a new object as invalid, for example if the endpoint of a schedule has a path. A missing
+// permission to create objects is different: the user still gets the plan.
 func TestThePlanReportsObjectsThatTheAPIRefuses(t *testing.T) {
 	kind := v1alpha2.GroupVersion.WithKind("EtcdSnapshotSchedule").GroupKind()
 	for _, refusal := range []error{

@@ -24,7 +24,7 @@ func printSteps(out io.Writer, steps []step) {
 	}
 }
 
-// printPlan describes how the cluster is migrated. state is how far it was before.
+// printPlan describes how the cluster will be migrated. state says how far an earlier run got.
 func (m *migration) printPlan(state string) error {
 	s, t, out := m.source, m.target, m.out
 	fmt.Fprintf(out, "%s/%s  %d members, etcd %s, cluster ID %x\n", s.namespace(), s.name(), len(s.Pods), s.runningVersion(), s.Etcd.ClusterID)

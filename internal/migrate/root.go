@@ -19,12 +19,12 @@ import (
 // rootSecret returns the name of the Secret with the password of root.
 func (s *Source) rootSecret() string { return cmp.Or(s.RootSecret, s.name()+"-root-credentials") }
 
-// setRootPassword gives etcd's user root a password, because the operator logs in with one. The earlier operator created root without, and
-// then etcd accepts no new one: the user has to be created again, while authentication is off for a moment. Clients still need
-// certificates.
+// setRootPassword gives etcd's user root a password, because the operator logs in with one. The earlier operator
+// created root without a password, and etcd lets no such user get one later. So root is created again, and
+// authentication is off for a moment. Clients still need their certificates during that time.
 func (m *migration) setRootPassword(ctx context.Context) error {
 	if done, err := m.hasSetRootPassword(ctx); err != nil || done {
-		return err // by now, no member may answer
+		return err // do not ask etcd again: the Pods may be gone by now
 	}
 	password, err := m.rootPassword(ctx)
 	if err != nil {
@@ -51,7 +51,7 @@ func (m *migration) createRoot(ctx context.Context, target etcd.Target, password
 	for _, change := range []struct {
 		does string
 		call func() error
-		done error // it was done before
+		done error // error that only means that an earlier run has made this change
 	}{
 		{"turn authentication off", func() error { return member.DisableAuth(ctx) }, nil},
 		{"delete root", func() error { return member.DeleteUser(ctx, etcd.Root) }, etcd.ErrUserNotFound},
@@ -67,8 +67,8 @@ func (m *migration) createRoot(ctx context.Context, target etcd.Target, password
 	return nil
 }
 
-// hasSetRootPassword reports whether setRootPassword has finished. An existing EtcdCluster also shows that, because it is created later. A
-// missing one shows nothing, because a return deletes it.
+// hasSetRootPassword reports whether setRootPassword has finished. If the Secret of the migration does not record that, the new
+// EtcdCluster proves it, because it is created in a later step. A missing EtcdCluster proves nothing, because --undo deletes it.
 func (m *migration) hasSetRootPassword(ctx context.Context) (bool, error) {
 	if done, err := m.isRecorded(ctx, annotationRootDone); err != nil || done {
 		return done, err
@@ -119,7 +119,7 @@ func (m *migration) rootPassword(ctx context.Context) (etcd.Secret, error) {
 	return password, nil
 }
 
-// findRootSecret checks the Secret that people want to use.
+// findRootSecret checks the Secret for the password of root, and adds any problem with it to s.conflicts.
 func (r reader) findRootSecret(ctx context.Context, s *Source) error {
 	if !s.Authentication {
 		return nil

@@ -31,7 +31,7 @@ func TestAuthenticationIsOnAfterTheReturn(t *testing.T) {
 		w.writesLeft = -1
 		w.must(w.plan().undo(t.Context()))
 		if u := w.etcd.users; !u.enabled {
-			t.Fatalf("after %d writes and the return, authentication is off for good, and the users are %v", writes, u.passwords)
+			t.Fatalf("after %d writes and the return, authentication is still off, and the users are %v", writes, u.passwords)
 		}
 		if complete {
 			return
@@ -39,8 +39,8 @@ func TestAuthenticationIsOnAfterTheReturn(t *testing.T) {
 	}
 }
 
-// After the migration, people have turned authentication off with spec.auth.enabled. The return deletes the EtcdCluster, and is
-// interrupted after any of its writes. Secrets of earlier versions do not record that root has its password.
+// After the migration, a user turns authentication off with spec.auth.enabled. --undo deletes the EtcdCluster, and is interrupted
+// after each of its writes in turn. Without annotationRootDone, the Secret of the migration is as earlier versions wrote it.
 func TestAuthenticationThatWasTurnedOffStaysOffAfterAnInterruptedReturn(t *testing.T) {
 	for _, isRecorded := range []bool{true, false} {
 		for writes := 0; ; writes++ {
@@ -82,7 +82,8 @@ func TestAuthenticationStaysOnIfThePasswordIsUnusable(t *testing.T) {
 	}
 }
 
-// Otherwise the operator could not log in after the migration, because root would get no password.
+// If no member says whether authentication is on, the migration is refused. If it assumed "off", root would get no
+// password, and the operator could not log in.
 func TestAuthenticationIsNeverTakenForOff(t *testing.T) {
 	for silent := range 4 {
 		w := newAuthWorld(t)

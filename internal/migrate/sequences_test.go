@@ -28,6 +28,7 @@ func (w *world) must(err error) {
 	}
 }
 
+// takeSteps runs only the first n steps, like a migration that is interrupted.
 func (w *world) takeSteps(n int) {
 	w.t.Helper()
 	for _, s := range w.plan().steps()[:n] {
@@ -75,7 +76,7 @@ func TestShrunkClusterIsNotReturned(t *testing.T) {
 }
 
 func TestInterruptedReturnIsFinishedFirst(t *testing.T) {
-	for writes := 2; ; writes++ { // the first two only hold the operator and record the return
+	for writes := 2; ; writes++ { // the first two writes only pause the operator and set the state Returning
 		w := newWorld(t, nil)
 		w.must(w.plan().run(t.Context()))
 		w.writesLeft = writes
@@ -102,7 +103,7 @@ func TestPodsMayBeReplacedWhileAMigrationIsInterrupted(t *testing.T) {
 		state := &corev1.ConfigMap{}
 		w.must(w.Get(t.Context(), types.NamespacedName{Namespace: "shop", Name: "etcd-cluster-state"}, state))
 		if state.OwnerReferences[0].Kind != "EtcdCluster" {
-			t.Errorf("after %d steps, the ConfigMap goes with Pods that are gone", steps)
+			t.Errorf("after %d steps, the ConfigMap would be deleted with Pods that are gone", steps)
 		}
 		w.must(w.plan().run(t.Context()))
 		w.must(w.plan().undo(t.Context()))

@@ -26,7 +26,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 )
 
-// Source has the objects of a cluster of the earlier operator, as they were before the first change.
+// Source has the objects of a cluster of the earlier operator, as they were before the first change. The migration
+// stores it in a Secret as JSON, to continue after an interruption and for --undo.
 type Source struct {
 	Cluster     *unstructured.Unstructured     `json:"cluster"`
 	StatefulSet appsv1.StatefulSet             `json:"statefulSet"`
@@ -37,7 +38,7 @@ type Source struct {
 	Claims      []corev1.PersistentVolumeClaim `json:"claims"` // in the order of the Pods
 	Etcd        etcd.MemberList                `json:"etcd"`
 	Schedules   []unstructured.Unstructured    `json:"schedules,omitempty"` // of backups
-	// Backups are not stored, because there may be thousands, and they stay where they are.
+	// Backups are left out of the Secret: there may be thousands, and the migration does not change them.
 	Backups []unstructured.Unstructured `json:"-"`
 
 	Authentication bool   `json:"authentication,omitempty"` // clients have to log in
@@ -45,7 +46,7 @@ type Source struct {
 	Version        string `json:"version,omitempty"`        // of etcd, if people want another one
 	Running        string `json:"running,omitempty"`        // version of etcd in the first Pod, as etcd reports it
 
-	conflicts []string // reasons not to migrate the cluster that only other objects show
+	conflicts []string // reasons not to migrate that were found while reading, for check to report
 	manager   string   // tool that would create the EtcdCluster again, or an empty string
 }
 
@@ -98,7 +99,7 @@ func (r reader) load(ctx context.Context, stored *corev1.Secret) (*Source, error
 	return s, r.list(ctx, s, "EtcdBackup", &s.Backups)
 }
 
-// findCluster reads the EtcdCluster of the earlier operator that has it, with its managed fields.
+// findCluster reads the EtcdCluster, with its managed fields, from the API group of each earlier operator until it finds one.
 func (r reader) findCluster(ctx context.Context, key types.NamespacedName, into *unstructured.Unstructured) (missing error) {
 	for _, from := range origins {
 		into.SetGroupVersionKind(from.kind)
@@ -196,8 +197,8 @@ func (r reader) findConflicts(ctx context.Context, s *Source) error {
 			return err
 		}
 		if !bytes.Contains(used.Data["ca.crt"], bytes.TrimSpace(trusted.Data["ca.crt"])) {
-			s.conflicts = append(s.conflicts, fmt.Sprintf("members trust the CA in Secret %s, but the operator takes it from ca.crt in Secret %s: "+
-				"add it there, too", trusted.Name, used.Name))
+			s.conflicts = append(s.conflicts, fmt.Sprintf("members trust the CA in Secret %s, but the operator uses only ca.crt in Secret %s: "+
+				"add the CA there, too", trusted.Name, used.Name))
 		}
 	}
 	return nil
@@ -255,7 +256,7 @@ func (r reader) target(ctx context.Context, s *Source) (etcd.Target, error) {
 // ask reads the state of every member, and etcd's member list from the first one that has it.
 func (r reader) ask(ctx context.Context, s *Source, secure *tls.Config) map[string]answer {
 	answers := map[string]answer{}
-	knowsAuth, authErr := false, error(nil) // one member is enough, because the setting is that of the cluster
+	knowsAuth, authErr := false, error(nil) // one answer is enough, because the setting is the same for all members
 	for _, pod := range s.Pods {
 		member, err := r.dialer.Dial(etcd.Target{Endpoint: s.endpoint(pod.Name, secure != nil), TLS: secure})
 		if err != nil {

@@ -65,8 +65,8 @@ func (m *migration) isRecorded(ctx context.Context, done string) (bool, error) {
 	return secret.Annotations[done] != "", nil
 }
 
-// findSuccessor returns a reason not to go on if the EtcdCluster of the earlier operator is not the one that the Secret describes, but a
-// newer one with the same name. While --undo runs, a newer one is expected, because --undo creates it again.
+// findSuccessor returns a reason not to go on if the earlier operator's EtcdCluster was replaced: it has the same name as
+// the one in the Secret, but another UID. While --undo runs, that is expected, because --undo creates the EtcdCluster again.
 func (m *migration) findSuccessor(ctx context.Context, state string) (reason string, err error) {
 	if state == "" || state == stateReturning {
 		return "", nil
@@ -108,8 +108,8 @@ func (m *migration) findLoss(ctx context.Context, state string, isEarlierGone bo
 		deletionOf(v1alpha2.GroupVersion.Group, client.ObjectKeyFromObject(c))), nil
 }
 
-// deletionOf returns the command that deletes an EtcdCluster. It names the API group, because otherwise kubectl may delete that of another
-// operator.
+// deletionOf returns the command that deletes an EtcdCluster. It names the API group, because kubectl might otherwise
+// delete the EtcdCluster of another operator.
 func deletionOf(group string, key types.NamespacedName) string {
 	return fmt.Sprintf("kubectl delete etcdclusters.%s %s -n %s", group, key.Name, key.Namespace)
 }

@@ -30,7 +30,7 @@ type migration struct {
 	source *Source
 	target *Target
 	out    io.Writer
-	// mayWrite returns an error if the earlier operator runs. It would undo every step.
+	// mayWrite returns an error if the earlier operator runs, because that operator would undo every step.
 	mayWrite func(context.Context) error
 	reader   reader
 	isNew    bool // the source was read from the cluster, and not from the Secret
@@ -40,10 +40,10 @@ type migration struct {
 
 // steps are in this order for a reason:
 //
-//   - Nothing is deleted before all of it is stored.
-//   - The new objects exist before the earlier ones lose their owners, so nothing is ever without an owner that keeps it.
-//   - The StatefulSet goes before its Pods get another owner. Otherwise it would take them back.
-//   - The operator is held back until the last step. It would create the Pods that it does not recognize yet.
+//   - The earlier objects are stored in a Secret before any of them is changed or deleted.
+//   - The new objects exist before the earlier ones lose their owners, so the new objects are ready to become the owners.
+//   - The StatefulSet is deleted before its Pods get another owner. Otherwise it would take them back.
+//   - The operator ignores the cluster until the last step. Otherwise it would create Pods beside those that it does not recognize yet.
 //
 // etcd notices none of it.
 func (m *migration) steps() []step {
@@ -109,13 +109,13 @@ func (m *migration) checkComplete(ctx context.Context) error {
 		return err
 	}
 	if _, err := m.clusterOwner(ctx); err == nil {
-		return errors.New("the operator ignores the EtcdCluster, maybe because a return was interrupted: finish that with --undo, " +
+		return errors.New("the operator ignores the EtcdCluster, maybe because --undo was interrupted: finish that with --undo, " +
 			"or remove the annotation " + v1alpha2.AnnotationReconcile)
 	}
 	return nil
 }
 
-// take takes steps in their order.
+// take runs the steps in order. Before each one, it checks that the earlier operator is still stopped.
 func (m *migration) take(ctx context.Context, steps []step) error {
 	for _, s := range steps {
 		if err := m.mayWrite(ctx); err != nil {
@@ -129,8 +129,8 @@ func (m *migration) take(ctx context.Context, steps []step) error {
 	return nil
 }
 
-// tryObjects lets the API server judge the new objects, and the deletion of the earlier ones. Once something is stored, a refusal would be
-// too late.
+// tryObjects creates the new objects as a dry run, and checks that the earlier EtcdCluster can be deleted. A refusal
+// after the first real change would leave the cluster half migrated.
 func (m *migration) tryObjects(ctx context.Context) error {
 	if err := m.target.tryCreation(ctx, m); err != nil {
 		return err
@@ -151,7 +151,7 @@ func (t *Target) tryCreation(ctx context.Context, c client.Client) error {
 	return nil
 }
 
-// isReleased reports whether all steps were taken. From then on the objects belong to the operator.
+// isReleased reports whether the last step was taken: the new EtcdCluster exists, and no annotation tells the operator to ignore it.
 func (m *migration) isReleased(ctx context.Context) (bool, error) {
 	c := &v1alpha2.EtcdCluster{}
 	err := m.Get(ctx, client.ObjectKeyFromObject(m.target.Cluster), c)
@@ -183,13 +183,13 @@ func (m *migration) store(ctx context.Context) error {
 		return errors.New("another run of this command has just begun the migration")
 	}
 	if apierrors.IsAlreadyExists(err) {
-		return nil // it was read from there
+		return nil // an interrupted migration continues, and m.source comes from this Secret
 	}
 	return err
 }
 
-// forbidNewCluster corrects a setting that the earlier operator leaves as it was at the start: a member with an empty volume would form a
-// cluster of its own. Members read it when their containers restart.
+// forbidNewCluster sets ETCD_INITIAL_CLUSTER_STATE to "existing". The earlier operator leaves it at "new", so a member
+// with an empty volume would form a cluster of its own. Members read the variable when their containers restart.
 func (m *migration) forbidNewCluster(ctx context.Context) error {
 	if m.source.State == nil {
 		return nil
@@ -200,7 +200,7 @@ func (m *migration) forbidNewCluster(ctx context.Context) error {
 		}
 		o.Data["ETCD_INITIAL_CLUSTER_STATE"] = "existing"
 	})
-	return client.IgnoreNotFound(err) // it goes with the last Pod that reads it
+	return client.IgnoreNotFound(err) // the ConfigMap is deleted with the last Pod that reads it
 }
 
 func (m *migration) createCluster(ctx context.Context) error {
@@ -233,7 +233,7 @@ func (m *migration) createMembers(ctx context.Context) error {
 		if now == nil { // it was not created by this program
 			return fmt.Errorf("EtcdMember %s exists without an EtcdCluster: find out what created it, and delete it", member.Name)
 		}
-		if now.UID != owner.UID { // it would take its Pod and its volume along
+		if now.UID != owner.UID { // the garbage collector will delete this EtcdMember, and with it the Pod that it would own
 			return fmt.Errorf("EtcdMember %s belongs to an EtcdCluster that was deleted: wait until Kubernetes has deleted it, too", member.Name)
 		}
 		if err := m.changeStatus(ctx, member, func() { member.Status = wanted.Status }); err != nil {
@@ -280,7 +280,7 @@ func (m *migration) deleteEarlier(ctx context.Context) error {
 	for _, o := range []client.Object{m.source.Cluster.DeepCopy(), m.source.StatefulSet.DeepCopy()} {
 		uid := o.GetUID()
 		err := m.Delete(ctx, o, client.PropagationPolicy(metav1.DeletePropagationOrphan), client.Preconditions{UID: &uid})
-		if client.IgnoreNotFound(err) != nil && !apierrors.IsConflict(err) { // a conflict means that another one has the name by now
+		if client.IgnoreNotFound(err) != nil && !apierrors.IsConflict(err) { // a conflict means that a newer object has the name by now
 			return fmt.Errorf("delete %s: %w", o.GetName(), err)
 		}
 		if err := m.awaitGone(ctx, o, uid); err != nil {
@@ -290,8 +290,8 @@ func (m *migration) deleteEarlier(ctx context.Context) error {
 	return nil
 }
 
-// movePods gives the Pods to the EtcdMembers. The volumes get labels and no owner, because the earlier operator kept them when a cluster
-// was deleted. The ConfigMap goes with the last Pod that reads it.
+// movePods makes the EtcdMembers the owners of the Pods. The volumes get labels and no owner, because the earlier operator kept them when a
+// cluster was deleted. The Pods become the owners of the ConfigMap that they read, so it is deleted with the last of them.
 func (m *migration) movePods(ctx context.Context) error {
 	c := &v1alpha2.EtcdCluster{}
 	if err := m.Get(ctx, client.ObjectKeyFromObject(m.target.Cluster), c); err != nil {
@@ -332,6 +332,7 @@ func (m *migration) movePods(ctx context.Context) error {
 	return client.IgnoreNotFound(err)
 }
 
+// release lets the operator take the cluster over, by removing the annotation that makes it ignore the EtcdCluster.
 func (m *migration) release(ctx context.Context) error {
 	if err := m.record(ctx, annotationReleased); err != nil {
 		return err

@@ -32,9 +32,10 @@ type Target struct {
 	Notes     []string // differences that people should know
 }
 
-// translate derives the new objects from the Pods, because these have the settings in force. The earlier EtcdCluster lacks some of them.
+// translate derives the new objects from the Pods, because they show the settings that are really in use. The earlier
+// EtcdCluster lacks some of them.
 func translate(s *Source) *Target {
-	pod, template := &s.Pods[0], &s.StatefulSet.Spec.Template // Kubernetes adds settings of its own to Pods
+	pod, template := &s.Pods[0], &s.StatefulSet.Spec.Template // the template lacks the settings that Kubernetes adds to Pods
 	t := &Target{Cluster: &v1alpha2.EtcdCluster{
 		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha2.GroupVersion.String(), Kind: "EtcdCluster"},
 		ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace(), Name: s.name()},
@@ -131,7 +132,7 @@ func affinity(pod *corev1.PodSpec) *corev1.Affinity {
 		*required = &corev1.NodeSelector{NodeSelectorTerms: make([]corev1.NodeSelectorTerm, 1)}
 	}
 	terms := (*required).NodeSelectorTerms
-	for i := range terms { // one of the terms has to match, and the selector belongs to each
+	for i := range terms { // the terms are alternatives, so each one needs the whole selector
 		for _, label := range slices.Sorted(maps.Keys(pod.NodeSelector)) {
 			terms[i].MatchExpressions = append(terms[i].MatchExpressions, corev1.NodeSelectorRequirement{
 				Key: label, Operator: corev1.NodeSelectorOpIn, Values: []string{pod.NodeSelector[label]},
@@ -141,7 +142,8 @@ func affinity(pod *corev1.PodSpec) *corev1.Affinity {
 	return all
 }
 
-// memberLabels returns the labels of a member's objects. They are those of version 0.5 of this operator, whose clusters it can take over.
+// memberLabels returns the labels of a member's objects, as version 0.5 of this operator set them. The operator can
+// take over clusters that look like that.
 func memberLabels(cluster, member string) map[string]string {
 	return map[string]string{
 		"app.kubernetes.io/name": "etcd", "app.kubernetes.io/instance": cluster, "app.kubernetes.io/managed-by": "etcd-operator",
@@ -157,7 +159,8 @@ func initialCluster(s *Source) string {
 	return resource.InitialCluster(peers...)
 }
 
-// storage returns the storage of the volumes. The earlier operator kept them when a cluster was deleted, so they also stay from now on.
+// storage returns the size and class of the first volume. The earlier operator kept volumes when a cluster was deleted,
+// so the new EtcdCluster retains them too.
 func storage(s *Source) v1alpha2.StorageSpec {
 	claim := s.Claims[0]
 	return v1alpha2.StorageSpec{
@@ -168,7 +171,7 @@ func storage(s *Source) v1alpha2.StorageSpec {
 	}
 }
 
-// transport returns the Secrets with certificates.
+// transport returns spec.tls, which names the same Secrets as the earlier EtcdCluster. It returns nil if there are none.
 func transport(s *Source) *v1alpha2.EtcdClusterTLS {
 	secret := func(field string) *corev1.LocalObjectReference {
 		if name := s.secretName(field); name != "" {

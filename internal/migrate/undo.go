@@ -18,15 +18,15 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// undoSteps bring the earlier objects back. The StatefulSet takes its Pods back without a restart, because its template is the same. They
-// are without an owner only for the moment before.
-// If the cluster is returned already, only the Secret is left. The other steps would reverse what people have changed since.
+// undoSteps returns the steps of --undo, which gives a cluster back to the earlier operator (a "return"). The StatefulSet adopts
+// its Pods without a restart, because its template is the same. If isReturned, an earlier run has reached the last step, and
+// repeating the other steps would reverse what users have changed since.
 func (m *migration) undoSteps(isReturned bool) []step {
 	steps := []step{
 		{"create the earlier EtcdCluster again, and make it the owner of the Services", m.returnCluster},
 		{"give the Pods and the volumes their earlier labels, so that the StatefulSet adopts the Pods", m.returnPods},
 		{"create the StatefulSet again", m.returnStatefulSet},
-		{"return the schedules of backups", m.returnSchedules},
+		{"bring back the earlier schedules of backups", m.returnSchedules},
 		{"delete the new EtcdCluster", m.deleteCluster},
 		{"delete Secret " + secretName(m.source.name()), m.forget},
 	}
@@ -43,10 +43,10 @@ func (m *migration) undo(ctx context.Context) error {
 	} else if isReturned {
 		return m.take(ctx, m.undoSteps(true))
 	}
-	if err := m.suspendWebhooks(ctx); err != nil { // the return of another cluster has resumed them
+	if err := m.suspendWebhooks(ctx); err != nil { // --undo for another cluster may have resumed them
 		return err
 	}
-	if err := m.dryRun().resumeWebhooks(ctx); err != nil { // the last step does it
+	if err := m.dryRun().resumeWebhooks(ctx); err != nil { // fail now if the last step would not be allowed to do this
 		return err
 	}
 	if err := m.mayReturn(ctx); err != nil {
@@ -59,7 +59,7 @@ func (m *migration) undo(ctx context.Context) error {
 	if err := m.hold(ctx); err != nil {
 		return err
 	}
-	if err := m.mayReturn(ctx); err != nil { // a member has joined at the last moment
+	if err := m.mayReturn(ctx); err != nil { // a member may have joined just before the operator was paused
 		if wasReleased {
 			err = errors.Join(err, m.release(ctx))
 		}
@@ -74,7 +74,7 @@ func (m *migration) undo(ctx context.Context) error {
 	return m.take(ctx, m.undoSteps(false))
 }
 
-// keepIt is the way on for a cluster that cannot be returned.
+// keepIt is the advice for a cluster that cannot go back to the earlier operator.
 const keepIt = "keep the cluster, or move the data with a snapshot"
 
 // mayReturn returns an error if the StatefulSet cannot continue with the members of the cluster.
@@ -134,8 +134,8 @@ func (m *migration) hasSameMembers(ctx context.Context) error {
 	return nil
 }
 
-// mayHaveLeft reports whether members can have left the cluster. Otherwise a missing EtcdMember was not created yet, or the return has
-// deleted it.
+// mayHaveLeft reports whether the operator has had the chance to remove members. If not, a missing EtcdMember is
+// harmless: the migration has not created it yet, or --undo has deleted it.
 func (m *migration) mayHaveLeft(ctx context.Context) (bool, error) {
 	state, err := m.state(ctx)
 	if err != nil {
@@ -155,7 +155,7 @@ func (m *migration) mayHaveLeft(ctx context.Context) (bool, error) {
 	return c.Status.TakeOver != nil, nil
 }
 
-// hold stops the operator for this cluster.
+// hold makes the operator ignore this cluster.
 func (m *migration) hold(ctx context.Context) error {
 	err := change(ctx, m, m.target.Cluster.DeepCopy(), func(o *v1alpha2.EtcdCluster) {
 		metav1.SetMetaDataAnnotation(&o.ObjectMeta, v1alpha2.AnnotationReconcile, v1alpha2.ReconcileDisabled)
@@ -186,7 +186,7 @@ func (m *migration) returnPods(ctx context.Context) error {
 			return err
 		}
 		err = change(ctx, m, claim.DeepCopy(), func(o *corev1.PersistentVolumeClaim) { restoreMetadata(o, claim) })
-		if client.IgnoreNotFound(err) != nil { // and a missing volume
+		if client.IgnoreNotFound(err) != nil { // the StatefulSet also creates a missing volume
 			return err
 		}
 	}
@@ -280,7 +280,7 @@ func (m *migration) returnStatefulSet(ctx context.Context) error {
 	if err := m.createAgain(ctx, set); err != nil {
 		return err
 	}
-	// One that was never deleted has lost its owner with the earlier EtcdCluster.
+	// If the migration stopped before it deleted the StatefulSet, the StatefulSet has lost its owner when the earlier EtcdCluster was deleted.
 	return change(ctx, m, set, func(o *appsv1.StatefulSet) { o.OwnerReferences = owners })
 }
 
@@ -311,6 +311,7 @@ func (m *migration) deleteCluster(ctx context.Context) error {
 	return m.awaitGone(ctx, c, uid)
 }
 
+// forget is the last step of --undo: it resumes the webhooks of the earlier operator, and deletes the Secret of the migration.
 func (m *migration) forget(ctx context.Context) error {
 	if err := client.IgnoreNotFound(m.record(ctx, annotationReturned)); err != nil {
 		return err

@@ -13,11 +13,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// annotationWebhooks marks a configuration whose webhooks were required before the migration.
+// annotationWebhooks marks a webhook configuration in which the migration has changed the failure policy from Fail to Ignore.
 const annotationWebhooks = "etcd-operator.cozystack.io/webhooks-required"
 
-// suspendWebhooks lets the API server do without the webhooks of the earlier operator. That one is stopped, and they would block the
-// deletion of its EtcdClusters.
+// suspendWebhooks sets the failure policy of the earlier operator's webhooks to Ignore. That operator is stopped, so
+// its webhooks do not answer, and would block the deletion of its EtcdClusters.
 func (m *migration) suspendWebhooks(ctx context.Context) error {
 	_, err := m.setFailurePolicy(ctx, admissionv1.Ignore)
 	return err
@@ -29,15 +29,16 @@ func (m *migration) resumeWebhooks(ctx context.Context) error {
 	return err
 }
 
-// dryRun returns the same migration with a client whose changes the API server only judges.
+// dryRun returns a copy of the migration whose writes are dry runs.
 func (m *migration) dryRun() *migration {
 	trial := *m
 	trial.Client = client.NewDryRunClient(m.Client)
 	return &trial
 }
 
-// tryDeletion finds out whether the earlier EtcdCluster can be deleted. Kubernetes updates it before that, to keep what it owns. Webhooks
-// that have to be suspended first refuse every update until then.
+// tryDeletion finds out whether the earlier EtcdCluster can be deleted. A deletion that keeps the owned objects also
+// updates the EtcdCluster, so this tries an empty update as a dry run. It skips that if webhooks have yet to be
+// suspended, because they would refuse it.
 func (m *migration) tryDeletion(ctx context.Context) error {
 	trial := m.dryRun()
 	if required, err := trial.setFailurePolicy(ctx, admissionv1.Ignore); err != nil || required {
@@ -50,7 +51,7 @@ func (m *migration) tryDeletion(ctx context.Context) error {
 	return nil
 }
 
-// setFailurePolicy reports whether it has changed a webhook.
+// setFailurePolicy sets the failure policy of the earlier operator's webhooks, and reports whether it has changed one.
 func (m *migration) setFailurePolicy(ctx context.Context, to admissionv1.FailurePolicyType) (changed bool, err error) {
 	var validating admissionv1.ValidatingWebhookConfigurationList
 	var mutating admissionv1.MutatingWebhookConfigurationList
@@ -76,8 +77,8 @@ func (m *migration) setFailurePolicy(ctx context.Context, to admissionv1.Failure
 	return changed, nil
 }
 
-// changePolicies changes the webhooks of the earlier operator in one configuration. Only those that were required become required again.
-// It reports whether it has changed one.
+// changePolicies changes the earlier operator's webhooks in one configuration, and reports whether it has changed one.
+// It goes back to Fail only in a configuration that has annotationWebhooks.
 func (m *migration) changePolicies(o client.Object, to admissionv1.FailurePolicyType) bool {
 	annotations := maps.Clone(o.GetAnnotations())
 	if to == admissionv1.Fail && annotations[annotationWebhooks] == "" || !m.setPolicies(o, to) {
@@ -93,7 +94,7 @@ func (m *migration) changePolicies(o client.Object, to admissionv1.FailurePolicy
 	return true
 }
 
-// setPolicies reports whether it has changed a webhook.
+// setPolicies sets the failure policy of the webhooks in o that cover the earlier operator's API group. It reports whether one has changed.
 func (m *migration) setPolicies(o client.Object, to admissionv1.FailurePolicyType) (changed bool) {
 	set := func(policy **admissionv1.FailurePolicyType, rules []admissionv1.RuleWithOperations) {
 		isTheirs := slices.ContainsFunc(rules, func(r admissionv1.RuleWithOperations) bool {

@@ -1,4 +1,4 @@
-// Package outage recognizes errors that mean that the API server is away for a moment. Commands that wait for
+// Package outage recognizes errors that mean that the API server is briefly unavailable. Commands that wait for
 // something continue after such an error, and end after any other.
 package outage
 
@@ -10,7 +10,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 )
 
-// MayPass reports whether the same request may succeed later.
+// MayPass reports whether err may be temporary, so that the same request may succeed later.
 func MayPass(err error) bool {
 	if errors.Is(err, context.Canceled) {
 		return false

@@ -18,7 +18,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// Agent executes one task.
+// Agent executes one task in a Pod that the operator has started: it saves, deletes, fetches or verifies a snapshot, or
+// inspects the data of a member.
 type Agent struct {
 	Roots    Roots
 	Getenv   func(string) string
@@ -115,8 +116,8 @@ func (a *Agent) place(kind task.Kind, t task.Task) (store.Place, error) {
 	return nil, withReason(task.BadTask, fmt.Errorf("%w: the location has neither s3 nor pvc", errTask))
 }
 
-// requireComplete returns an error if the task does not identify the snapshot. Otherwise data without an owner could match a task without a
-// UID.
+// requireComplete returns an error if the task lacks a field that its kind needs. The UID matters most: stored data of
+// an unknown owner has an empty UID, so a task without a UID would treat that data as its own.
 func requireComplete(kind task.Kind, t task.Task) error {
 	if (kind == task.Save || kind == task.Delete) && t.UID == "" {
 		return fmt.Errorf("%w: it has no UID", errTask)

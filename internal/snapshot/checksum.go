@@ -16,8 +16,8 @@ var errTrailer = errors.New("it does not end with its sha256 checksum, so it is 
 // an incomplete snapshot is never stored as a complete one.
 type checksumReader struct {
 	from io.Reader
-	body hash.Hash // of everything except tail
-	tail []byte    // the last bytes so far, at most 32
+	body hash.Hash // sha256 of everything except tail
+	tail []byte    // the last 32 bytes so far, which are the checksum if the stream ends here
 	size int64
 	most int64  // announced size; 0 if unknown
 	sum  string // sha256 of the whole stream; empty before its end

@@ -23,7 +23,7 @@ type childOrder struct {
 	Kind  task.Kind
 	Task  task.Task
 	Roots Roots
-	Full  string // a directory in which a small file system is mounted
+	Full  string // directory that gets a file system of only 4 MiB, to simulate a full disk
 }
 
 func TestMain(m *testing.M) {
@@ -54,7 +54,7 @@ type child struct {
 	out, errors bytes.Buffer
 }
 
-// child starts an agent in its own process. If full is a directory, it has only 4 MiB for this process.
+// child starts an agent in its own process. If full names a directory, the process sees a file system of only 4 MiB there.
 func (w *testAgent) child(t *testing.T, kind task.Kind, what task.Task, full string) *child {
 	t.Helper()
 	text, err := json.Marshal(childOrder{Kind: kind, Task: what, Roots: w.agent.Roots, Full: full})

@@ -43,7 +43,7 @@ const (
 	// memoryTarget is the memory limit of the garbage collector. Buffers take 18 MiB, and data in transit 8 MiB. The program itself (34 MiB)
 	// and the mapped part of a database (up to 10 MiB) do not count here.
 	memoryTarget = 48 << 20
-	// gcPercent is low, so that little garbage collects between two runs.
+	// gcPercent is low, so that little garbage accumulates between two collections.
 	gcPercent = 30
 )
 

@@ -12,7 +12,7 @@ const (
 	// window limits the memory of the compressor and the decompressor. A small one is enough, because similar pages of etcd are close
 	// together.
 	window = 1 << 20
-	// maxWindow allows to read snapshots that other programs have compressed.
+	// maxWindow is larger, so that the agent can also read snapshots that other programs have compressed.
 	maxWindow = 32 << 20
 )
 
@@ -36,7 +36,7 @@ func compress(from io.Reader) (io.ReadCloser, error) {
 
 func isCompressed(name string) bool { return strings.HasSuffix(name, suffixZstd) }
 
-// decompress reverses compressed.
+// decompress reverses compress.
 func decompress(from io.Reader) (io.ReadCloser, error) {
 	decoder, err := zstd.NewReader(from, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(maxWindow))
 	if err != nil {

@@ -66,7 +66,8 @@ func reasonOf(ctx context.Context, err error) task.Reason {
 	return task.StoreFailed
 }
 
-// scratchError adds the reason to an error of the copy on the node's disk.
+// scratchError adds a reason to an error of the scratch directory, where the agent keeps temporary files on the node's
+// disk. A missing or forbidden path is a fault of the task; every other error counts as ScratchFull, which is retried.
 func scratchError(err error) error {
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
 		return withReason(task.ScratchFull, err)

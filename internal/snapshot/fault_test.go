@@ -65,7 +65,7 @@ func TestFaultsAreReported(t *testing.T) {
 		repair  func(f *faultyStore)
 		reason  task.Reason // empty: the save succeeds nevertheless
 		says    string      // part of the message
-		touches bool        // something may be stored already
+		touches bool        // the failed attempt may leave an object in the store
 	}{
 		{claim: "the store is down", reason: task.StoreUnreachable, says: "127.0.0.1",
 			cause: func(f *faultyStore) { f.proxy.setDown(true) }, repair: func(f *faultyStore) { f.proxy.setDown(false) }},
@@ -121,14 +121,14 @@ func TestFaultsAreReported(t *testing.T) {
 	}
 }
 
-// cutMember puts a connection before the member that breaks at the given position.
+// cutMember puts a proxy in front of the member. It breaks the connection after the member has sent that many bytes.
 func (f *faultyStore) cutMember(t *testing.T, at int64) {
 	w := newFaultProxy(t, f.member.url)
 	w.set(cutAt(back, at, 1000))
 	f.what.Endpoints[0].URL = w.url
 }
 
-// onDial calls run after the agent has looked into the store, and before it writes.
+// onDial calls run when the agent connects to a member: after it has checked the store for an existing object, and before it writes.
 func (w *testAgent) onDial(run func()) {
 	dial := w.agent.Dial
 	w.agent.Dial = func(t etcd.Target) (etcd.Saver, error) {

@@ -34,8 +34,8 @@ func (a *Agent) fetch(ctx context.Context, t task.Task, place source) error {
 	}
 	temporary := t.File + ".tmp"
 	defer func() { _ = os.Remove(temporary) }()
-	// Before the next container starts, containerd unmounts this one's root, and that flushes the node's disk. The file is written to the
-	// disk during the download, so that little is left then.
+	// Before the next container starts, containerd unmounts the root file system of this container, and that flushes the
+	// node's disk. Flushing the file during the download keeps that wait short.
 	defer launcher.FlushEarly(temporary)()
 	facts, err := a.downloadVerified(ctx, t, place, temporary)
 	if err != nil {
@@ -97,9 +97,9 @@ func (a *Agent) downloadVerified(ctx context.Context, t task.Task, place source,
 // errNoChecksum: somebody copied the database of a member instead of saving a snapshot.
 var errNoChecksum = errors.New("is a database file without the checksum that etcd adds to snapshots")
 
-// isDatabase reports whether a file is a complete database without a checksum. Databases consist of whole pages, and the checksum of a
-// snapshot adds 32 bytes. So a damaged snapshot never counts as a
-// plain copy; otherwise the advice would be to add a checksum to damaged data.
+// isDatabase reports whether a file is a complete database without a checksum. A database consists of whole pages, and
+// the checksum of a snapshot adds 32 bytes. So the size keeps a snapshot with a wrong checksum from counting as a plain
+// copy, for which users would get the advice to add a checksum.
 func isDatabase(file string) bool {
 	info, err := os.Stat(file)
 	if err != nil || info.Size()%512 != 0 {

@@ -15,7 +15,7 @@ var hints = map[task.Reason]string{
 	task.StoreFull:          "free space in the store, or keep fewer snapshots",
 	task.StoreFailed:        "check endpoint and region, the clock of the node, and the log of the store",
 	task.ForeignObject:      "move the other object away, or choose another name or prefix",
-	task.ReadBackDiffers:    "the store, or the connection to it, changes data",
+	task.ReadBackDiffers:    "check the store and the connection to it: one of them corrupts data",
 	task.SnapshotMissing:    "find out what deletes objects from the store",
 	task.SnapshotDamaged:    "do not rely on this snapshot: take another one",
 	task.SnapshotTooNew:     "use etcd of the same minor version or a newer one",

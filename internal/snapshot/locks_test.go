@@ -64,7 +64,8 @@ func TestASnapshotOnAFileSystemWithoutLocksIsNotDamaged(t *testing.T) {
 	w.wantEmptyScratch(t)
 }
 
-// TestAPlainCopyOfADatabaseNeedsItsChecksum follows docs/operations/backup.md.
+// TestAPlainCopyOfADatabaseNeedsItsChecksum restores a copied database file, which works only after a checksum is
+// appended, as docs/operations/backup.md describes.
 func TestAPlainCopyOfADatabaseNeedsItsChecksum(t *testing.T) {
 	w := newTestAgent(t)
 	file := filepath.Join(w.agent.Roots.Volume, "old.db")

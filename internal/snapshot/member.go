@@ -155,8 +155,8 @@ func checkSource(s memberSource, cluster string) error {
 	return nil
 }
 
-// sortSources sorts the members: the preferred one first, then healthy followers, lagging members last. Among equal members, the one with
-// the most recent data comes first.
+// sortSources sorts the members, best first: the one that the task prefers, healthy followers, the leader, members that
+// report errors, and lagging members. Among equal members, the one with the most recent data comes first.
 func sortSources(found []memberSource) {
 	most := uint64(0)
 	for _, s := range found {

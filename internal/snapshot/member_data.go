@@ -91,7 +91,7 @@ func (a *Agent) setAccess(t task.Task, db string) error {
 	return nil
 }
 
-// setSnapshotAccess does the same for a snapshot, and renews the checksum at its end.
+// setSnapshotAccess is setAccess for a snapshot file. It removes the checksum at the end first, and appends a new one afterwards.
 func (a *Agent) setSnapshotAccess(t task.Task, file string) error {
 	if t.Access == "" {
 		return nil

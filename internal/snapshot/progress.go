@@ -62,7 +62,7 @@ func (c counter) Read(p []byte) (int, error) {
 
 const headerTimeout = 5 * time.Second
 
-// Serve answers GET /progress, and passes on snapshots, until the context ends.
+// Serve answers GET /progress, and passes uploaded snapshots to uploads, until the context ends.
 func (p *Progress) Serve(ctx context.Context, listener net.Listener, uploads *Uploads) error {
 	mux := http.NewServeMux()
 	mux.Handle("PUT "+task.UploadPath, uploads)

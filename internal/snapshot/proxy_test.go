@@ -35,7 +35,7 @@ type packet struct {
 	hold   <-chan struct{} // wait until this channel is closed
 }
 
-// The directions of data.
+// The directions of data: to the server, and back from it.
 const to, back = 0, 1
 
 func newFaultProxy(t *testing.T, target string) *faultProxy {

@@ -41,8 +41,8 @@ func (a *Agent) save(ctx context.Context, t task.Task, place store.Place) (*v1al
 	return artifact, nil
 }
 
-// reuseOrSave uses the snapshot of an earlier attempt if it is intact, and otherwise stores a new one. noSource is the error of
-// findSources, if any.
+// reuseOrSave uses the snapshot of an earlier attempt if it is intact, and otherwise stores a new one. noSource is the
+// error of findSources, if any; it matters only if a new snapshot is needed.
 func (a *Agent) reuseOrSave(
 	ctx context.Context, t task.Task, place store.Place, stored *store.Stored, sources []memberSource, noSource error,
 ) (*v1alpha2.SnapshotArtifact, error) {
@@ -64,7 +64,8 @@ func (a *Agent) reuseOrSave(
 	return a.verifyStored(ctx, place, mark, sent)
 }
 
-// saveFromFirst stores a snapshot from the first member that can provide one. It returns the facts about the member and the sent data.
+// saveFromFirst stores a snapshot from the first member that can provide one. over is the stored object to replace, or
+// nil. It returns the facts about the member and the sent data.
 func (a *Agent) saveFromFirst(
 	ctx context.Context, t task.Task, place store.Place, over *store.Stored, sources []memberSource,
 ) (store.Mark, transfer, error) {
@@ -130,7 +131,7 @@ func (a *Agent) storeStream(
 		}
 		defer packed.Close()
 		data := newHashReader(packed)
-		data.most = snapshot.Bytes + snapshot.Bytes/100 // data that cannot be compressed become slightly larger
+		data.most = snapshot.Bytes + snapshot.Bytes/100 // data that cannot be compressed becomes slightly larger
 		sent, stored = data, &data.size
 	}
 	if err := place.Write(ctx, mark, over, sent); err != nil {

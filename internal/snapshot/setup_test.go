@@ -216,7 +216,7 @@ func (s *s3) location(key string) v1alpha2.SnapshotLocation {
 // file returns the path of an object on the server's disk.
 func (s *s3) file(key string) string { return filepath.Join(s.dir, bucket, filepath.FromSlash(key)) }
 
-// put stores an object of another owner.
+// put stores an object without a snapshot's UID, as another program would.
 func (s *s3) put(t *testing.T, key, data string) {
 	t.Helper()
 	_, err := s.client.PutObject(t.Context(), bucket, key, strings.NewReader(data), int64(len(data)), minio.PutObjectOptions{})

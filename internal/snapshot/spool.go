@@ -23,8 +23,8 @@ type spool struct {
 	finished chan struct{}
 }
 
-// newSpool begins to store the stream, which must end when its context ends. The file is deleted immediately, so its space is free once it
-// is closed.
+// newSpool begins to store the stream in the background. Close waits for the end of the stream, so cancel the stream first. The
+// file is unlinked immediately, so its space is free once it is closed.
 func newSpool(dir string, from io.Reader) (*spool, error) {
 	file, err := os.CreateTemp(dir, "spool-")
 	if err != nil {

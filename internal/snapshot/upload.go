@@ -11,8 +11,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// Uploads receives snapshots from people. Their requests come through the port forwarding of the API server, which connects within the Pod.
-// Requests from elsewhere are rejected.
+// Uploads receives a snapshot that a user sends from their machine (see package upload). Such requests come through the port
+// forwarding of the API server, and so from the Pod's loopback address. Requests from other addresses are rejected.
 type Uploads struct {
 	// IdleTimeout is how long an upload may stand still. After that, another one can begin.
 	IdleTimeout time.Duration
@@ -28,11 +28,11 @@ func NewUploads(now func() time.Time) *Uploads {
 	return &Uploads{IdleTimeout: idleTimeout, now: now, arrived: make(chan *upload)}
 }
 
-// upload is one request. It is a source.
+// upload is one PUT request with a snapshot. It implements source.
 type upload struct {
 	name     string
 	body     io.Reader
-	isIdle   func(bool) error // limits how long the next part may take, or nothing
+	isIdle   func(bool) error // true sets a deadline for the next read of body, false removes it
 	broken   bool             // the connection ended early
 	verdict  chan error       // receives the result of the verification
 	answered chan struct{}    // is closed when the sender knows the result

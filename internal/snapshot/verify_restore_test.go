@@ -53,7 +53,8 @@ func TestAStoredSnapshotIsVerified(t *testing.T) {
 	}
 }
 
-// TestTheRestoredMemberIsCompared checks that the data of the restored member count, not the downloaded file.
+// TestTheRestoredMemberIsCompared checks that the verification looks at the data of the restored member, not only at
+// the downloaded file. Each case replaces etcdutl with a script.
 func TestTheRestoredMemberIsCompared(t *testing.T) {
 	etcdtest.NeedReal(t)
 	w, m := newTestAgent(t), startEtcd(t, "3.6.16")
@@ -192,7 +193,7 @@ func TestOnlySomeErrorsOfEtcdutlCondemnASnapshot(t *testing.T) {
 	}
 }
 
-// Problems of the node do not condemn a snapshot.
+// Problems of the node must not mark a snapshot as damaged.
 func TestOnlyErrorsAboutTheSnapshotCondemnIt(t *testing.T) {
 	for text, damaged := range map[string]bool{
 		"no space left on device": false, "disk quota exceeded": false, "input/output error": false, "too many open files": false,

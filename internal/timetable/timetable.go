@@ -16,8 +16,8 @@ const minInterval = 10 * time.Second
 
 const everyPrefix = "@every "
 
-// Parse returns a function that returns the first run after a time. Runs of "@every" count from the creation of the object, so that they
-// do not depend on when they are computed.
+// Parse returns a function that returns the first run after a time. Runs of "@every" count from created, the creation
+// time of the object with the schedule, so that they do not depend on when they are computed.
 func Parse(spec, zone string, created time.Time) (next func(after time.Time) time.Time, err error) {
 	spec, zone = strings.Join(strings.Fields(spec), " "), strings.TrimSpace(zone) // also with line breaks, as YAML often adds them
 	if zone == "Local" {
@@ -27,7 +27,7 @@ func Parse(spec, zone string, created time.Time) (next func(after time.Time) tim
 	if err != nil {
 		return nil, fmt.Errorf("spec.timeZone: %w", err)
 	}
-	if strings.Contains(spec, "TZ=") { // the parser panics for some of them
+	if strings.Contains(spec, "TZ=") { // the cron parser panics on some schedules with a time zone
 		return nil, errors.New("spec.schedule: set the time zone in spec.timeZone")
 	}
 	if duration, ok := strings.CutPrefix(spec, everyPrefix); ok {
@@ -49,15 +49,15 @@ func Parse(spec, zone string, created time.Time) (next func(after time.Time) tim
 	return func(after time.Time) time.Time { return nextLocalRun(fields, after, location) }, nil
 }
 
-// hasHourInterval reports whether a schedule has an interval of hours, such as every hour or every 8 hours, instead of certain
-// hours. Such a schedule needs no correction when clocks change.
+// hasHourInterval reports whether the hour field is an interval, such as * or */8, instead of fixed hours, such as 2 or
+// 2,3. Such a schedule needs no correction when daylight saving time begins or ends.
 func hasHourInterval(spec string) bool {
 	fields := strings.Fields(spec)
 	return spec == "@hourly" || len(fields) > 1 && strings.ContainsAny(fields[1], "*?/")
 }
 
-// nextLocalRun returns the next run at certain hours. It first finds the next matching time on the clocks of the location, and
-// then the moment when they show it.
+// nextLocalRun returns the next run of a schedule with fixed hours. It first finds the next matching wall-clock time, and then the moment
+// when the clocks at the location show it. So "30 2 * * *" runs exactly once in a night in which 2:30 is skipped or repeated.
 func nextLocalRun(fields *cron.SpecSchedule, after time.Time, location *time.Location) time.Time {
 	for shown := wallClock(after.In(location)); ; {
 		if shown = fields.Next(shown); shown.IsZero() {

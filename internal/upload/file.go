@@ -29,7 +29,8 @@ type File struct {
 // suffixZstd is the end of the names of compressed snapshots.
 const suffixZstd = ".zst"
 
-// Describe reads the whole file once, and checks it. A compressed snapshot is checked only by its recipient.
+// Describe reads the whole snapshot once, checks it, and returns its facts. A compressed snapshot is only decompressed
+// to get its size; the member that receives it checks its content.
 func Describe(path string) (File, error) {
 	file, err := os.Open(path)
 	if err != nil {

@@ -38,12 +38,13 @@ type Sender struct {
 // pollInterval is how often the sender looks at the cluster.
 const pollInterval = time.Second
 
-// errRefused: the member refuses the snapshot, so sending it again does not help.
+// errRefused: the member refuses the snapshot, or the file cannot be read. Sending it again does not help.
 var errRefused = errors.New("the snapshot cannot be sent")
 
 // Send sends the snapshot to the first member of the cluster, and waits until the cluster has started from it. If the connection breaks, or
 // if the Pod is replaced before that, it starts again.
 func (s Sender) Send(ctx context.Context, cluster types.NamespacedName, f File) error {
+	// accepted is the run of the container that has received the snapshot. That run does not need it again.
 	accepted := ""
 	return wait.PollUntilContextCancel(ctx, pollInterval, true, func(ctx context.Context) (bool, error) {
 		c := &v1alpha2.EtcdCluster{}
@@ -73,7 +74,7 @@ func (s Sender) Send(ctx context.Context, cluster types.NamespacedName, f File) 
 	})
 }
 
-// reportOutage returns an error that stays. One that may pass only becomes the reason to wait.
+// reportOutage reports a temporary error of the API server and returns nil, so that the caller tries again. It returns other errors.
 func (s Sender) reportOutage(err error) error {
 	if !outage.MayPass(err) {
 		return err
@@ -85,7 +86,7 @@ func (s Sender) reportOutage(err error) error {
 // checkOrigin returns an error if the cluster did not start from the snapshot.
 func checkOrigin(c *v1alpha2.EtcdCluster, f File) error {
 	if b := c.Spec.Bootstrap; b == nil || b.Restore == nil || b.Restore.Upload == nil || b.Restore.Upload.Checksum != f.Checksum {
-		return fmt.Errorf("EtcdCluster %s is another one by now, and did not start from %s", c.Name, f.Path)
+		return fmt.Errorf("EtcdCluster %s did not start from %s: another cluster has taken its name meanwhile", c.Name, f.Path)
 	}
 	return nil
 }
@@ -98,7 +99,8 @@ func waitingText(c *v1alpha2.EtcdCluster) string {
 	return text
 }
 
-// receiver returns the Pod that waits for the snapshot, and which run of its container does. The Pod is nil if there is none.
+// receiver returns the Pod that waits for the snapshot, or nil if there is none. The string identifies the current run
+// of the receiving container: it changes when the container restarts or the Pod is replaced.
 func (s Sender) receiver(ctx context.Context, c *v1alpha2.EtcdCluster) (*corev1.Pod, string, error) {
 	var pods corev1.PodList
 	if err := s.Kube.List(ctx, &pods, client.InNamespace(c.Namespace), client.MatchingLabels(resource.MemberPodLabels(c.UID))); err != nil {

@@ -46,7 +46,7 @@ func TestUploadEndsIfTheFileHasShrunk(t *testing.T) {
 	}
 }
 
-// The laptop of the person was closed. The API server keeps such a connection for up to half an hour.
+// An earlier upload hangs, for example because the user closed the laptop. The API server keeps such a connection for up to half an hour.
 func TestUploadDoesNotWaitForOneThatHangs(t *testing.T) {
 	file, err := upload.Describe(saveSnapshot(t))
 	if err != nil {
@@ -149,7 +149,7 @@ func (s *restartingServer) Get(ctx context.Context, key client.ObjectKey, o clie
 	return s.Client.Get(ctx, key, o, opts...)
 }
 
-// List finds no Pod later, and the cluster starts after that.
+// List fails the first time. Later it finds no Pod, and marks the cluster as started.
 func (s *restartingServer) List(ctx context.Context, _ client.ObjectList, _ ...client.ListOption) error {
 	if s.lists++; s.lists == 1 {
 		return &url.Error{Op: "Get", URL: "https://10.96.0.1/api/v1/pods", Err: syscall.ECONNREFUSED}

@@ -127,7 +127,7 @@ func newCluster(t *testing.T, file upload.File, more ...client.Object) client.Cl
 	return fake.NewClientBuilder().WithScheme(scheme).WithObjects(append(more, c)...).Build()
 }
 
-// senderTo returns a sender whose connections fail in the middle until broken is 0.
+// senderTo returns a sender to r. Its first connections, as many as broken says, fail in the middle of the upload.
 func senderTo(t *testing.T, r receiver, broken int32) upload.Sender {
 	t.Helper()
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd-x", Labels: resource.MemberPodLabels("u")}}
@@ -193,7 +193,8 @@ func TestInterruptedUploadBeginsAgain(t *testing.T) {
 	}
 }
 
-// The person leaves after the connection broke. The status then has to say again how to send the file.
+// The connection breaks, and the user does not try again. The agent must report the step Waiting again, so that the
+// status says how to send the file.
 func TestInterruptedUploadIsAwaitedAgain(t *testing.T) {
 	file, err := upload.Describe(saveSnapshot(t))
 	if err != nil {

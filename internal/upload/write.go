@@ -8,7 +8,8 @@ import (
 	"os"
 )
 
-// WriteFile writes a stream of etcd to a file, which appears only when its checksum is verified. The checksum follows the data.
+// WriteFile writes a snapshot stream of etcd to a file. size includes the checksum at the end of the stream. The file
+// appears only after that checksum was verified.
 func WriteFile(file string, from io.Reader, size int64) error {
 	part, err := os.OpenFile(file+".part", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {

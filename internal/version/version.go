@@ -10,7 +10,7 @@ import (
 // A release sets these with the linker (hack/release.sh).
 var version, commit, date string
 
-// dirty is the end of a commit if the program was built from other files than those of the commit.
+// dirty is the suffix of Commit if the checkout had uncommitted changes.
 const dirty = "-dirty"
 
 // Build is what the program was built from. Commit and Date are empty if Go does not know them.
@@ -21,8 +21,8 @@ type Build struct {
 	Commit, Date string
 }
 
-// Get returns what this program was built from. Without a release, Go may have recorded it: "go install" knows the version, and
-// "go build" in a checkout the commit.
+// Get returns what this program was built from. If it is not a release build, Get uses what Go has recorded: the
+// version after "go install", or the commit after "go build" in a checkout.
 func Get() Build {
 	if version != "" {
 		return Build{Version: version, Commit: commit, Date: date}

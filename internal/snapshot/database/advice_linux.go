@@ -4,7 +4,7 @@ import "golang.org/x/sys/unix"
 
 func (p *pages) adviseReading() {
 	p.advise(unix.MADV_NORMAL)     // instead of MADV_RANDOM, which bbolt sets for etcd: here the file is read almost in order
-	p.advise(unix.MADV_NOHUGEPAGE) // otherwise Linux may map 2 MiB instead of a span
+	p.advise(unix.MADV_NOHUGEPAGE) // otherwise Linux may map 2 MiB instead of 64 KiB
 }
 
 func (p *pages) release() { p.advise(unix.MADV_DONTNEED) }

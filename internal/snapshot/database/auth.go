@@ -68,8 +68,9 @@ func SetRoot(path, password string) error {
 	return nil
 }
 
-// ReplaceRoot does the same if authentication is enabled in the database, and otherwise changes nothing. The log of a member may have
-// writes that the database lacks. They name no user if authentication was not enabled, and with it, etcd would reject them.
+// ReplaceRoot is like SetRoot, but changes nothing if authentication is disabled in the database. It is for the data
+// directory of a member, whose log may have writes that the database lacks. Writes from a time without authentication
+// name no user, so etcd would reject them if authentication were enabled now.
 func ReplaceRoot(path, password string) error {
 	enabled := false
 	err := update(path, func(tx *bbolt.Tx) error {

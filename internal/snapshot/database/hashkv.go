@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	revisionBytes = 17 // main, '_', sub
+	revisionBytes = 17 // a key of the bucket: 8 bytes of main revision, '_', 8 bytes of sub revision
 	tombstone     = 't'
 )
 
@@ -65,7 +65,7 @@ const maxChanged = 2 << 20
 type changedKeys struct {
 	seed    maphash.Seed
 	all     []uint64 // sorted after collect
-	hasNone bool     // has returns false for all keys
+	hasNone bool     // all keys are deleted, so the method has reports no key as changed
 }
 
 // has reports whether the key in value has changed.

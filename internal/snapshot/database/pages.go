@@ -16,11 +16,11 @@ type pages struct {
 }
 
 const (
-	// releaseAfter is how much of the file may count as memory of this process, measured in spans that were read. Since 6.18, Linux maps more
-	// around them, depending on the size of the pieces in its cache: up to 20 MiB were observed.
+	// releaseAfter is how much of the file may be mapped before it is released, counted in the spans that were read. The real amount
+	// can be larger: Linux 6.18 and later may map more than a span at once, depending on its page cache. Up to 20 MiB were observed.
 	releaseAfter = 1 << 20
-	// span is how much Linux maps around each byte that is read, if it is in the node's cache. So small values that are far apart cost a span
-	// each.
+	// span is how much Linux maps around each byte that is read, if that part of the file is in the page cache. So small
+	// values that are far apart cost a span each.
 	span = 64 << 10
 )
 

@@ -79,7 +79,8 @@ func (e *logEnd) read(log wal.Decoder) (err error) {
 	return nil
 }
 
-// add evaluates a record. Entries that were replaced by another leader's are followed by those, so the last entry is always the valid one.
+// add updates e with the next record. If a new leader has overwritten entries, its entries come later in the file, so
+// the last entry that is read is always the valid one.
 func (e *logEnd) add(log wal.Decoder, record *walpb.Record) error {
 	switch record.GetType() {
 	case wal.MetadataType:
@@ -110,8 +111,9 @@ func (e *logEnd) add(log wal.Decoder, record *walpb.Record) error {
 
 // commitWholeLog marks all entries of a log as committed.
 //
-// A member learns late which entries are committed, and writes that down even later. If etcd alone decided what to keep, it would drop the
-// last entries, although clients may have got an answer for them. Entries without an answer may appear, too: their clients do not know.
+// A member learns with a delay which entries are committed, and stores that even later. A cluster that is formed from
+// this log would drop the last entries, although clients may have got an acknowledgement for them. Committing all
+// entries may also keep unacknowledged writes. That is safe, because their clients cannot know the outcome.
 func commitWholeLog(dir string) error {
 	log, repaired := zap.NewNop(), false
 	for {

@@ -17,8 +17,8 @@ import (
 // DatabasePath returns the path of the database in a data directory.
 func DatabasePath(dir string) string { return filepath.Join(dir, "member", "snap", "db") }
 
-// Inspect reads the log and the database in a data directory, and changes nothing. While etcd runs, it has locked the database, and only
-// the log is read.
+// Inspect reads the log and the database in a data directory, and changes nothing. A running etcd locks the database;
+// then Inspect reads only the log, and Revision stays 0.
 func Inspect(dir string) (task.MemberData, error) {
 	end, err := readLog(dir)
 	if err != nil {

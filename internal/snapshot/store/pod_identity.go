@@ -37,7 +37,8 @@ func (w *podIdentity) credentials() (*credentials.Credentials, error) {
 	return credentials.New(w), nil
 }
 
-// typedCredentials returns credentials from a Secret. Its values often end in a line break, which is not part of them.
+// typedCredentials returns the credentials from the environment, without surrounding white space. They come from a
+// Secret, whose values often end in a line break by mistake.
 func typedCredentials(found credentials.Value) (*credentials.Credentials, error) {
 	id, secret, token := strings.TrimSpace(found.AccessKeyID), strings.TrimSpace(found.SecretAccessKey), strings.TrimSpace(found.SessionToken)
 	for key, value := range map[string]string{"AWS_ACCESS_KEY_ID": id, "AWS_SECRET_ACCESS_KEY": secret, "AWS_SESSION_TOKEN": token} {
@@ -48,8 +49,8 @@ func typedCredentials(found credentials.Value) (*credentials.Credentials, error)
 	return credentials.NewStaticV4(id, secret, token), nil
 }
 
-// RetrieveWithCredContext implements credentials.Provider. It is called long before the last credentials expire. So if the cloud does not
-// answer, the last ones are used until it does.
+// RetrieveWithCredContext implements credentials.Provider. It is called long before the last credentials expire. So if
+// the cloud does not answer, the last credentials are used until it does.
 func (w *podIdentity) RetrieveWithCredContext(cc *credentials.CredContext) (credentials.Value, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

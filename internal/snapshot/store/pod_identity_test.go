@@ -85,7 +85,7 @@ func answerEmpty(w http.ResponseWriter, r *http.Request) {
 	answer(w, http.StatusOK, "<ListBucketResult></ListBucketResult>")
 }
 
-// newIdentityStore returns a store with a certificate of its own CA. It accepts only the credentials from cloud.
+// newIdentityStore returns a store with a certificate of its own CA. It accepts only the credentials that fakeCloud provides.
 func newIdentityStore(t *testing.T) *Bucket {
 	t.Helper()
 	store := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

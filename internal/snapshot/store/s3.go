@@ -23,7 +23,7 @@ type Bucket struct {
 	core        *minio.Core
 	identity    *podIdentity
 	bucket, key string
-	pauses      wait.Backoff // while the store is overloaded or away
+	pauses      wait.Backoff // between retries while the store is overloaded or unreachable
 }
 
 var _ Place = (*Bucket)(nil)
@@ -77,7 +77,7 @@ func (b *Bucket) Look(ctx context.Context) (*Stored, error) {
 	case errors.Is(failure, ErrNothing):
 		return nil, b.confirmMissing(ctx)
 	case minio.ToErrorResponse(err).StatusCode != 0:
-		// The answer to a HEAD request has no text. The listing fails for the same reason, and its answer says which one.
+		// The answer to a HEAD request has no body, so it names no reason. A listing fails for the same reason, and its answer names it.
 		_, err = b.list(ctx)
 		return nil, cmp.Or(err, failure)
 	}
@@ -183,8 +183,9 @@ func withCRC(write func(crc bool) error) error {
 	return err
 }
 
-// conditionally checks again what is stored just before it writes, and lets the store refuse the write if that changes in between. Some
-// stores do not support such conditions: they reject or silently ignore them. Then only the check protects other objects.
+// conditionally calls write only if the stored object is still over (nil: no object). It checks that just before the
+// write, and also sends a condition, so that the store refuses the write if the object changes in between. Some stores
+// reject or silently ignore such conditions. Then only the check protects other objects.
 func (b *Bucket) conditionally(ctx context.Context, mark Mark, over *Stored, write func(minio.PutObjectOptions) error) error {
 	var now *Stored
 	err := b.retryWhileAway(ctx, func() (err error) {
@@ -215,7 +216,8 @@ func (b *Bucket) conditionally(ctx context.Context, mark Mark, over *Stored, wri
 // codeNoUpload is the error code for an upload that was completed or aborted.
 const codeNoUpload = "NoSuchUpload"
 
-// errConcurrentWrite: an answer of the store was lost, or another process writes the same snapshot. The next attempt clears that up.
+// errConcurrentWrite: an answer of the store was lost, or another process writes the same snapshot. The next attempt
+// finds out what is stored.
 var errConcurrentWrite = errors.New("the object was written or deleted at the same time")
 
 // conflict returns the error for a write that found another object than expected.
@@ -260,7 +262,7 @@ const (
 	abortSettle = time.Second
 )
 
-// abort releases the space of an upload, even after the context has ended. The next attempt removes what remains.
+// abort aborts a multipart upload to free its space, even after the context has ended. If that fails, the next attempt removes the parts.
 func (b *Bucket) abort(ctx context.Context, upload string) {
 	ctx, end := context.WithTimeout(context.WithoutCancel(ctx), abortTimeout)
 	defer end()
@@ -286,7 +288,7 @@ func (b *Bucket) storeError(ctx context.Context, action string, err error) error
 	}
 	answer := minio.ToErrorResponse(err)
 	if status := strconv.Itoa(answer.StatusCode) + " "; strings.HasPrefix(answer.Code, status) {
-		// The answer is not from an S3 store. Its text may be confidential, and the status is readable for others.
+		// The answer is not from an S3 store. Its text may be confidential, and would end up in a Kubernetes status that others can read.
 		answer.Message = "not an answer of S3"
 		err = answer
 	}

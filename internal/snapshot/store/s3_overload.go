@@ -51,8 +51,8 @@ func isOverloaded(err error) bool {
 		[]int{http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout}, answer.StatusCode)
 }
 
-// isAway reports whether the connection to the store failed, or the store had an internal error. It may report that with the status 200,
-// after it has begun to assemble an object.
+// isAway reports whether the connection to the store failed, or the store had an internal error. A store may send an
+// internal error with the HTTP status 200, if it has already begun to assemble an object.
 func isAway(err error) bool {
 	var answer minio.ErrorResponse
 	if errors.As(err, &answer) {

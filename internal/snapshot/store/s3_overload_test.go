@@ -107,8 +107,8 @@ func TestAStoreMayBeOverloadedForAMinute(t *testing.T) {
 	}
 }
 
-// TestTheReasonOfARejectedLookIsReported: answers to HEAD requests have no text, so the first request alone cannot tell a wrong key from a
-// wrong clock.
+// TestTheReasonOfARejectedLookIsReported: answers to HEAD requests have no body, so the first request alone cannot tell
+// wrong credentials from a wrong clock.
 func TestTheReasonOfARejectedLookIsReported(t *testing.T) {
 	for code, want := range map[string]error{
 		"SignatureDoesNotMatch": ErrDenied, "RequestTimeTooSkewed": errClock, "AuthorizationHeaderMalformed": nil,

@@ -82,7 +82,7 @@ func (b *Bucket) writeParts(ctx context.Context, mark Mark, over *Stored, first 
 	return err
 }
 
-// sendAll sends all parts up to the end of source. Without an error they are complete.
+// sendAll sends first, and then the rest of source, as parts. If it returns nil, u.parts lists all parts in order.
 func (u *upload) sendAll(ctx context.Context, first []byte, source *dataReader) error {
 	group, sending := errgroup.WithContext(ctx)
 	group.SetLimit(uploads)

@@ -13,7 +13,7 @@ import (
 	"github.com/minio/minio-go/v7"
 )
 
-// checksumStore is a bucket. It treats checksums as different stores do.
+// checksumStore is a fake S3 bucket. Its fields choose how it treats checksums, because real stores differ in that.
 type checksumStore struct {
 	refuses string // error code for headers with checksums; empty if they are supported
 	locked  bool   // it requires a checksum, as AWS does for buckets with Object Lock

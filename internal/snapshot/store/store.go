@@ -25,7 +25,7 @@ var (
 	ErrFull = errors.New("no space is left")
 )
 
-// Mark identifies a snapshot. It is stored with the data.
+// Mark identifies a snapshot. It is stored with the data: as metadata of an S3 object, or in a file beside the data on a volume.
 type Mark struct {
 	UID         string `json:"uid"`
 	Snapshot    string `json:"snapshot,omitempty"`
@@ -54,7 +54,7 @@ type Sized interface {
 	MaxSize() int64
 }
 
-// Place is a name in a store.
+// Place is the location of one snapshot: an object in a bucket, or a file on a volume.
 type Place interface {
 	// URI returns the place for messages.
 	URI() string

@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Volume is the place of a file on a mounted claim. A record beside the file contains its owner.
+// Volume is the place of a file on a mounted PersistentVolumeClaim. A second file, the record <Path>.json, says which snapshot owns it.
 type Volume struct {
 	Root  string // directory in which the claim is mounted
 	Claim string // name of the claim, for messages
@@ -79,7 +79,8 @@ func (v Volume) owner(ctx context.Context, root *os.Root) (Mark, error) {
 		if r.Stored {
 			return r.Mark, nil
 		}
-		// The writer may have ended just after it published the file, or the file belongs to another owner.
+		// The record does not say that the data was published. Either the writer died just after it published the file, or
+		// the file belongs to another owner. The checksum in the record decides.
 		if same, err := v.matches(ctx, root, *r); err != nil || same {
 			return r.Mark, err
 		}
@@ -109,7 +110,7 @@ func (v Volume) matches(ctx context.Context, root *os.Root, r record) (bool, err
 	return n == r.Bytes && hex.EncodeToString(hash.Sum(nil)) == r.Checksum, nil
 }
 
-// Write implements Place. If it fails, it releases the name.
+// Write implements Place. If it fails, it removes its temporary files and its reservation of the name.
 func (v Volume) Write(ctx context.Context, mark Mark, over *Stored, data Data) error {
 	writer := rand.Text()
 	err := v.write(ctx, mark, writer, over, data)

@@ -17,10 +17,10 @@ import (
 // creates it owns the name.
 type record struct {
 	Mark
-	Writer   string `json:"writer,omitempty"`   // the current one, if there are several writers for the same snapshot
+	Writer   string `json:"writer,omitempty"`   // random ID of the attempt that may write now; a later attempt replaces it
 	Checksum string `json:"checksum,omitempty"` // of the data that will be published next
 	Bytes    int64  `json:"bytes,omitempty"`
-	Stored   bool   `json:"stored,omitempty"` // the data was published
+	Stored   bool   `json:"stored,omitempty"` // the data file has got its final name
 }
 
 func (v Volume) recordPath() string { return v.Path + ".json" }
@@ -111,8 +111,8 @@ func (v Volume) reserveName(root *os.Root, mark Mark, writer string, replaced *S
 // abandonedAfter is the time without a write after which a writer counts as dead.
 const abandonedAfter = time.Hour
 
-// removeAbandoned removes the files of another snapshot whose writer was killed before it published its data. now is a file that was just
-// written, to compare the times.
+// removeAbandoned removes the files of another snapshot whose writer was killed before it published its data. now is
+// the path of a file that was just written: its modification time is the current time by the volume's own clock.
 func (v Volume) removeAbandoned(root *os.Root, uid, now string) error {
 	left := append(v.leftovers(root, uid), v.recordPath())
 	if _, err := root.Lstat(v.Path); uid == "" || !errors.Is(err, fs.ErrNotExist) || !isIdle(root, now, left...) {

@@ -17,7 +17,7 @@ import (
 
 const ownUID = "uid-1"
 
-// dataWithSum returns data with its checksum.
+// dataWithSum implements Data for tests.
 type dataWithSum struct {
 	io.Reader
 	hash hash.Hash
@@ -109,7 +109,7 @@ func TestARecordAloneProvesNothing(t *testing.T) {
 	}{
 		{"data that matches the record belongs to its owner", record{Mark: Mark{UID: ownUID}, Checksum: sum, Bytes: 4}, ownUID},
 		{"other data belongs to another owner", record{Mark: Mark{UID: ownUID}, Checksum: strings.Repeat("0", 64), Bytes: 4}, ""},
-		{"data from before the writer's first data belongs to another owner", record{Mark: Mark{UID: ownUID}}, ""},
+		{"data without a checksum in the record belongs to another owner", record{Mark: Mark{UID: ownUID}}, ""},
 		{"data that was damaged later still belongs to the owner", record{Mark: Mark{UID: ownUID}, Checksum: "x", Stored: true}, ownUID},
 	} {
 		t.Run(tc.claim, func(t *testing.T) {
@@ -275,7 +275,7 @@ func TestAnAbandonedAttemptDoesNoHarm(t *testing.T) {
 	}
 	late := v.Write(t.Context(), Mark{UID: ownUID}, nil, newData("later still"))
 	if got := v.mustLook(t); late == nil || v.mustRead(t, v.Path) != data || got == nil || got.UID != ownUID {
-		t.Errorf("the data of the second attempt belong to %+v; a late write returned %v", got, late)
+		t.Errorf("the data of the second attempt belongs to %+v; a late write returned %v", got, late)
 	}
 }
 

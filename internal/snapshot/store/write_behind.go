@@ -99,8 +99,8 @@ func fillBuffer(from io.Reader, p []byte) (n int, err error) {
 type behindWriter struct {
 	file     *os.File
 	flushed  int64 // up to here the data is on the disk
-	flushing int64 // up to here they are being flushed
-	written  int64 // up to here they were written to the file
+	flushing int64 // up to here it is being flushed
+	written  int64 // up to here it was written to the file
 }
 
 // Write implements io.Writer.

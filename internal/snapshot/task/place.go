@@ -8,7 +8,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// StoredAt returns the exact place of the data of the EtcdSnapshot with this name, below a prefix.
+// StoredAt returns where the data of the EtcdSnapshot with this name is stored: NAME.db, or NAME.db.zst, below the
+// prefix or directory in below.
 func StoredAt(name string, below v1alpha2.SnapshotLocation, c v1alpha2.SnapshotCompression) v1alpha2.SnapshotLocation {
 	file := name + ".db"
 	if c == v1alpha2.CompressionZstd {
@@ -26,8 +27,8 @@ func StoredAt(name string, below v1alpha2.SnapshotLocation, c v1alpha2.SnapshotC
 	return at
 }
 
-// tidy returns a location as its store understands it. Users also enter a bucket as a URL, such as s3://backups/prod/, or with a line break
-// at its end. Stores reject such names, so no existing snapshot can be stored under one.
+// tidy returns a location as its store understands it. Users sometimes enter a bucket as a URL, such as s3://backups/prod/, or with
+// a line break at its end. Stores reject such bucket names, so correcting them cannot move the place of an existing snapshot.
 func tidy(at v1alpha2.SnapshotLocation) v1alpha2.SnapshotLocation {
 	at = *at.DeepCopy()
 	if at.S3 == nil {
@@ -42,7 +43,8 @@ func tidy(at v1alpha2.SnapshotLocation) v1alpha2.SnapshotLocation {
 	return at
 }
 
-// Source returns the exact place of a snapshot that users name for a restore. They also enter the URI from the snapshot's status.
+// Source returns the exact place of a snapshot that a user names for a restore. Instead of a key or path, it also
+// accepts the whole URI from the snapshot's status.
 func Source(at v1alpha2.SnapshotLocation) v1alpha2.SnapshotLocation {
 	original := at
 	at = tidy(at)
@@ -50,7 +52,7 @@ func Source(at v1alpha2.SnapshotLocation) v1alpha2.SnapshotLocation {
 	case at.S3 != nil:
 		at.S3.Key = strings.TrimSpace(at.S3.Key)
 		if key, isURI := strings.CutPrefix(strings.TrimSpace(original.S3.Key), s3Scheme+at.S3.Bucket+"/"); isURI {
-			at.S3.Key = key // it has the prefix of the bucket already
+			at.S3.Key = key // the URI already includes any prefix that was entered with the bucket
 		}
 	case at.PVC != nil:
 		at.PVC.SubPath = strings.TrimPrefix(strings.TrimSpace(at.PVC.SubPath), pvcScheme+at.PVC.ClaimName+"/")

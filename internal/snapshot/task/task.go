@@ -31,7 +31,7 @@ const (
 type Task struct {
 	// Snapshot is the name of the EtcdSnapshot.
 	Snapshot string `json:"snapshot,omitempty"`
-	// UID is the UID of the EtcdSnapshot. It is stored with the data and identifies their owner.
+	// UID is the UID of the EtcdSnapshot. It is stored with the data and identifies its owner.
 	UID string `json:"uid,omitempty"`
 
 	// Location is the location in the store. For Save it is the prefix from the EtcdSnapshot, for all other kinds the exact place.
@@ -79,11 +79,11 @@ type Endpoint struct {
 	URL    string `json:"url"`
 	// MinPingInterval is the shortest interval at which the member allows pings, if it is not etcd's default.
 	MinPingInterval time.Duration `json:"minPingInterval,omitempty"`
-	// Preferred means that the agent tries this member first. After a failed attempt, the next one prefers another member.
+	// Preferred means that the agent tries this member first. After a failed attempt, the operator prefers another member for the next one.
 	Preferred bool `json:"preferred,omitempty"`
 }
 
-// The paths, variables and ports in the Pod of an agent. Files that are missing are not needed.
+// The paths, variables and ports in the Pod of an agent. The files with certificates are optional.
 const (
 	// VolumeRoot is the mount path of a PVC location's claim.
 	VolumeRoot = "/snapshots"
