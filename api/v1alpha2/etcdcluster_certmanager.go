@@ -56,7 +56,7 @@ type CertManagerCertificates struct {
 	// +kubebuilder:validation:Pattern=`^([0-9]+(s|m|h))+$`
 	// +optional
 	Duration *metav1.Duration `json:"duration,omitempty"`
-	// RenewBefore is how long before its end a certificate is renewed. cert-manager's default is a third of the duration.
+	// RenewBefore is how long before it expires a certificate is renewed. cert-manager's default is a third of the duration.
 	//
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32

@@ -52,7 +52,7 @@ type EtcdOptions struct {
 	//
 	// Unset means half of storage.size, and at most 2 GiB. 0 means 2 GiB, etcd's own default, whatever the size of the
 	// volume. Keep it below 80 % of the volume, because the log and snapshots need space too: above that, the condition
-	// QuotaNearVolumeSize is True. A quota that the database has nearly reached is not applied to any member. etcd advises
+	// QuotaNearVolumeSize is True. If the database has nearly reached a new quota, members keep their old one. etcd advises
 	// against more than 8 GiB.
 	//
 	// +kubebuilder:validation:Minimum=0
@@ -209,7 +209,7 @@ type EtcdOptions struct {
 	// +optional
 	WatchProgressNotifyInterval *metav1.Duration `json:"watchProgressNotifyInterval,omitempty"`
 
-	// WarningApplyDuration is the time to apply a request above which etcd logs a warning. Default 100ms.
+	// WarningApplyDuration is how long applying a request may take before etcd logs a warning. Default 100ms.
 	//
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
@@ -218,7 +218,7 @@ type EtcdOptions struct {
 	// +optional
 	WarningApplyDuration *metav1.Duration `json:"warningApplyDuration,omitempty"`
 
-	// WarningUnaryRequestDuration is the time to answer a request above which etcd logs a warning. Default 300ms. etcd 3.5
+	// WarningUnaryRequestDuration is how long answering a request may take before etcd logs a warning. Default 300ms. etcd 3.5
 	// does not support it.
 	//
 	// +kubebuilder:validation:Type=string

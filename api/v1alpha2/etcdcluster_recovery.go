@@ -8,7 +8,7 @@ import (
 // RecoverySpec asks the operator, once, to form the cluster again from one copy of its data.
 //
 // All members stop first. The cluster keeps its name, its Services, its certificates and its users. It gets new members
-// with new volumes, and a new cluster ID. The volumes of the previous members are set aside.
+// with new volumes, and a new cluster ID. The volumes of the previous members are set aside: unused, and deleted later.
 //
 // +kubebuilder:validation:XValidation:rule="[has(self.snapshotRef), has(self.source), has(self.volumes)].filter(x, x).size() <= 1",message="recovery needs at most one of snapshotRef, source and volumes"
 // +kubebuilder:validation:XValidation:rule="!self.token.startsWith('restore-') || has(self.snapshotRef) || has(self.source) || has(self.volumes)",message="a token that begins with restore- needs the data to restore: snapshotRef, source or volumes"
@@ -33,7 +33,7 @@ type RecoverySpec struct {
 	Source *SnapshotLocation `json:"source,omitempty"`
 
 	// Volumes are PersistentVolumeClaims of earlier members of this cluster. The one with the newest data is used. If
-	// snapshotRef, source and volumes are unset, these are the volumes of the present members, or else the last snapshot.
+	// snapshotRef, source and volumes are unset, the operator uses the volumes of the current members, or else the last snapshot.
 	//
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=16
@@ -58,7 +58,7 @@ type RecoverySpec struct {
 type QuorumLossStatus struct {
 	// Token permits the recovery from this loss, as spec.recovery.token.
 	Token string `json:"token"`
-	// Since is when the operator noticed the loss. Writes that were acknowledged later do not exist.
+	// Since is when the operator noticed the loss. The cluster has acknowledged no writes since then.
 	Since metav1.Time `json:"since"`
 	// Permanent is true if the data of a majority is gone, so that the cluster cannot come back by itself.
 	// +optional
@@ -103,10 +103,10 @@ type RemainingMember struct {
 type RecoveryData struct {
 	// Name of the PersistentVolumeClaim, or the name or location of the snapshot.
 	Name string `json:"name"`
-	// Revision is the newest revision that is known to be in it.
+	// Revision is the newest revision that the copy is known to contain.
 	// +optional
 	Revision int64 `json:"revision,omitempty"`
-	// WrittenAt is when it was last written.
+	// WrittenAt is when the copy was last written.
 	// +optional
 	WrittenAt *metav1.Time `json:"writtenAt,omitempty"`
 	// Complete is true if the data certainly has every write that was acknowledged before the loss of quorum. Otherwise,
@@ -121,7 +121,7 @@ type RecoveryData struct {
 type RecoveryPhase string
 
 const (
-	// RecoveryChecking: the operator reads the requested data once. The members go on.
+	// RecoveryChecking: the operator checks that the requested data can be read. The members keep running.
 	RecoveryChecking RecoveryPhase = "Checking"
 	// RecoveryStopping: all members stop. Then the operator chooses the newest data.
 	RecoveryStopping RecoveryPhase = "Stopping"
@@ -165,7 +165,7 @@ type RecoveryStatus struct {
 	Message string `json:"message,omitempty"`
 }
 
-// Names and reasons of recoveries.
+// The annotation, the label value and the condition reasons that recoveries use.
 const (
 	// AnnotationRecovery on a Pod that reads a copy of the data is the token of the recovery that it was created for. It is
 	// empty before a recovery.
@@ -179,6 +179,6 @@ const (
 	ReasonRecoveryFailed = "RecoveryFailed"
 	// ReasonNoUsableData: no volume of a member can be read, and there is no snapshot.
 	ReasonNoUsableData = "NoUsableData"
-	// ReasonSingleCopy: one disk has all data until another member has joined.
+	// ReasonSingleCopy: after a recovery, only one member has the data until another one has joined.
 	ReasonSingleCopy = "SingleCopy"
 )

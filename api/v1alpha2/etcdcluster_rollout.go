@@ -25,17 +25,17 @@ type UpdateStrategy struct {
 	// With RollingUpdate, the operator restarts one member at a time, the leader last. With OnDelete, members get new
 	// settings when you delete their Pods.
 	//
-	// Some settings need a new member, such as another storage class, and all settings of a cluster in memory. With
-	// OnDelete, these wait until you annotate each EtcdMember with etcd-operator.cozystack.io/replace. Changes of TLS are
-	// always rolled out by the operator.
+	// Some changes need new members instead of a restart: another storage class, for example, or any such change of a
+	// cluster in memory. With OnDelete, these wait until you annotate each EtcdMember with
+	// etcd-operator.cozystack.io/replace. Changes of TLS are always rolled out by the operator.
 	//
 	// +kubebuilder:default=RollingUpdate
 	// +optional
 	Type UpdateStrategyType `json:"type,omitempty"`
 }
 
-// MemberTemplate is the part of a cluster's spec that members get with a restart or as a new member, and that a member
-// may fail to start with. TLS is not part of it: it follows the certificates.
+// MemberTemplate is the part of a cluster's spec that members get when they are restarted or replaced. A member may fail
+// to start with these settings, and then they are rolled back. TLS settings are not included: they change with the certificates.
 type MemberTemplate struct {
 	// Version of etcd.
 	Version string `json:"version"`
@@ -167,7 +167,7 @@ type RehearsalStatus struct {
 // DowngradePhase is the phase of a downgrade.
 type DowngradePhase string
 
-// Phases of a downgrade. Package plan decides on them.
+// Phases of a downgrade. Package internal/plan decides when the phase changes.
 const (
 	// DowngradeEnabling: the downgrade is enabled in etcd, and every member converts its data for the older version.
 	DowngradeEnabling DowngradePhase = "Enabling"

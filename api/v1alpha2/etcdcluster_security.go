@@ -123,7 +123,7 @@ type TLSStatus struct {
 // TLSStage defines how members accept connections of one kind, from clients or from each other.
 type TLSStage string
 
-// Stages of TLS. Package plan decides on them.
+// Stages of TLS, as PlaneTLSStatus.Stage describes them. Package internal/plan decides when the stage changes.
 const (
 	TLSPlain    TLSStage = "Plain"
 	TLSPrepared TLSStage = "Prepared"
@@ -161,7 +161,8 @@ type PlaneTLSStatus struct {
 	//   - Expired: all certificates of the members have expired.
 	// +optional
 	Phase TLSPhase `json:"phase,omitempty"`
-	// Bundle is the hash of the trusted CAs that members are started with. The name of their ConfigMap ends with it.
+	// Bundle is the hash of the trusted CAs that members are started with. The name of the ConfigMap with these CAs ends
+	// with this hash.
 	// +optional
 	Bundle string `json:"bundle,omitempty"`
 	// CAs are the trusted CAs in the bundle.
@@ -189,7 +190,7 @@ type PlaneTLSStatus struct {
 type TrustedCA struct {
 	// Fingerprint is the beginning of the SHA-256 digest of the CA's certificate.
 	Fingerprint string `json:"fingerprint"`
-	// Since is when the CA was published; it has been published without interruption since then. Members use certificates
+	// Since is the time since which the CA has been published to clients without interruption. Members use certificates
 	// of a new CA only after clients have had time to trust it.
 	Since metav1.Time `json:"since"`
 }

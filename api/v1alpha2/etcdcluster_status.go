@@ -128,8 +128,8 @@ type EtcdClusterStatus struct {
 	// +optional
 	CorruptSince *metav1.Time `json:"corruptSince,omitempty"`
 
-	// Compaction is the last time that the operator dropped the history of the keys, or plans to. It is unset while the
-	// database has room.
+	// Compaction is the last compaction that the operator has planned or done to free space in a full database. It is unset
+	// while the database has room.
 	// +optional
 	Compaction *HistoryCompaction `json:"compaction,omitempty"`
 
@@ -154,7 +154,7 @@ type EtcdClusterStatus struct {
 	// +optional
 	Recovery *RecoveryStatus `json:"recovery,omitempty"`
 
-	// HighestRevision is a revision that the cluster has not exceeded so far, in steps of a million. After a recovery, all
+	// HighestRevision is an upper bound of the cluster's revisions so far, in steps of a million. After a recovery, all
 	// revisions are above it, so that clients never mistake old data for new.
 	// +optional
 	HighestRevision int64 `json:"highestRevision,omitempty"`
@@ -187,10 +187,10 @@ type EtcdClusterStatus struct {
 
 // HistoryCompaction says up to which revision the operator drops the history of the keys.
 type HistoryCompaction struct {
-	// Revision is the newest revision when the compaction was planned. Keys that were deleted until then leave the
-	// database.
+	// Revision is the newest revision when the compaction was planned. The compaction removes keys that were deleted before
+	// then from the database.
 	Revision int64 `json:"revision"`
-	// Time is when this was planned or done.
+	// Time is when the compaction was planned or done.
 	Time metav1.Time `json:"time"`
 	// Done is true once the history is gone.
 	// +optional
@@ -198,7 +198,7 @@ type HistoryCompaction struct {
 }
 
 // ObservedClusterSpec is the part of a cluster's spec that the operator is working towards, with the defaults of fields
-// that are not set. Version 0.5 of the operator creates members from it, so all its fields have to be there.
+// that are not set. Version 0.5 of the operator creates members from it, so it has every field that this version reads.
 type ObservedClusterSpec struct {
 	// Replicas is the number of members. 0 means that the cluster is paused.
 	Replicas int32 `json:"replicas"`
@@ -234,7 +234,7 @@ type TakeOverPhase string
 const (
 	// TakeOverPreparing means that the members get the records and labels of this operator.
 	TakeOverPreparing TakeOverPhase = "Preparing"
-	// TakeOverSettling means that all members have them, and that Services learn the new labels of the Pods.
+	// TakeOverSettling means that all members have these records and labels, and that Services pick up the new labels of the Pods.
 	TakeOverSettling TakeOverPhase = "Settling"
 	// TakeOverComplete means that the operator manages the cluster like any other.
 	TakeOverComplete TakeOverPhase = "Complete"
@@ -246,8 +246,8 @@ type TakeOverStatus struct {
 	Phase TakeOverPhase `json:"phase"`
 	// Since is when the phase began.
 	Since metav1.Time `json:"since"`
-	// Options are the settings that members ran with although spec.options does not have them. Members keep them until
-	// spec.options sets others. So the quota of the database does not fall below the size of the database.
+	// Options are settings that members ran with under version 0.5, but that spec.options does not set. Members keep them
+	// until spec.options sets other values. Otherwise the quota, for example, could drop below the size of the database.
 	// +optional
 	Options *EtcdOptions `json:"options,omitempty"`
 }
@@ -275,7 +275,7 @@ type ReplacementRecord struct {
 	Reason string `json:"reason"`
 	// Time is when the operator decided on the replacement.
 	Time metav1.Time `json:"time"`
-	// GivenUp says why the member stays although it was to move to another node.
+	// GivenUp says why the operator gave up moving the member to another node. The member then stays where it is.
 	// +optional
 	GivenUp string `json:"givenUp,omitempty"`
 }

@@ -122,7 +122,7 @@ type EtcdClusterSpec struct {
 	ClientService *ClientServiceSpec `json:"clientService,omitempty"`
 
 	// Bootstrap defines the initial data of the cluster, for example from a snapshot. It cannot be added or changed later.
-	// Remove it once the cluster has formed: if the EtcdCluster is deleted and created again with it, the old data return.
+	// Remove it once the cluster has formed: otherwise, deleting and recreating the EtcdCluster restores the old data again.
 	// +optional
 	Bootstrap *BootstrapSpec `json:"bootstrap,omitempty"`
 

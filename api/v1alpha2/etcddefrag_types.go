@@ -25,7 +25,7 @@ type EtcdDefrag struct {
 
 	// Spec defines which members to defragment.
 	Spec EtcdDefragSpec `json:"spec"`
-	// Status is the progress, and what each member gained.
+	// Status is the progress, and how much space each member got back.
 	// +optional
 	Status EtcdDefragStatus `json:"status,omitzero"`
 }
@@ -93,7 +93,8 @@ type DefragRule struct {
 	// +optional
 	QuotaUsageAbove string `json:"quotaUsageAbove,omitempty"`
 
-	// MinReclaim is the least free space with which freeShareAbove and quotaUsageAbove select a member. Default: 32Mi.
+	// MinReclaim is the free space that a database needs at least before freeShareAbove or quotaUsageAbove selects its
+	// member. Default: 32Mi.
 	// +optional
 	MinReclaim *resource.Quantity `json:"minReclaim,omitempty"`
 }
@@ -113,7 +114,7 @@ const (
 	EtcdDefragPhaseFailed EtcdDefragPhase = "Failed"
 )
 
-// DefragOutcome is what has become of one member.
+// DefragOutcome is the result of an EtcdDefrag for one member.
 type DefragOutcome string
 
 // Outcomes for a member.
@@ -124,7 +125,7 @@ const (
 	DefragOutcomeFailed       DefragOutcome = "Failed"
 )
 
-// EtcdDefragStatus is the progress of an EtcdDefrag, and what each member gained.
+// EtcdDefragStatus is the progress of an EtcdDefrag, and how much space each member got back.
 type EtcdDefragStatus struct {
 	// ObservedGeneration is the generation of the spec that this status describes.
 	// +optional
@@ -160,11 +161,11 @@ type EtcdDefragStatus struct {
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 }
 
-// MemberDefragStatus is what has become of one member.
+// MemberDefragStatus is the progress and the result of an EtcdDefrag for one member.
 type MemberDefragStatus struct {
 	// Name of the EtcdMember.
 	Name string `json:"name"`
-	// Role was leader or follower when the members were selected.
+	// Role is the role that the member had when the members were selected: leader or follower.
 	// +optional
 	Role string `json:"role,omitempty"`
 	// Outcome is Pending, Skipped, Defragmented or Failed.
@@ -173,16 +174,16 @@ type MemberDefragStatus struct {
 	// Reason explains the outcome in one word, if it is Skipped or Failed.
 	// +optional
 	Reason string `json:"reason,omitempty"`
-	// Message explains it in a sentence.
+	// Message explains the outcome in a sentence.
 	// +optional
 	Message string `json:"message,omitempty"`
-	// DBSizeBefore is the size of the database before, in bytes.
+	// DBSizeBefore is the size of the database before the defragmentation, in bytes.
 	// +optional
 	DBSizeBefore int64 `json:"dbSizeBefore,omitempty"`
-	// DBSizeAfter is its size after it was defragmented.
+	// DBSizeAfter is the size of the database after the defragmentation, in bytes.
 	// +optional
 	DBSizeAfter int64 `json:"dbSizeAfter,omitempty"`
-	// ReclaimedBytes is the difference.
+	// ReclaimedBytes is the difference between dbSizeBefore and dbSizeAfter.
 	// +optional
 	ReclaimedBytes int64 `json:"reclaimedBytes,omitempty"`
 	// FinishedAt is when the outcome was known.

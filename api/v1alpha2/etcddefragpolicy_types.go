@@ -5,8 +5,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// EtcdDefragPolicy creates an EtcdDefrag whenever members of a cluster are worth a defragmentation: at any time, or
-// only in windows of time.
+// EtcdDefragPolicy creates an EtcdDefrag whenever its rule selects members of a cluster: at any time, or only in
+// scheduled time windows.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:shortName=etcddp,categories={etcd-operator},path=etcddefragpolicies
@@ -51,7 +51,7 @@ type EtcdDefragPolicySpec struct {
 	// Schedule is when members may be defragmented, for example "0 2 * * *". It has the same form as the schedule of an
 	// EtcdSnapshotSchedule. There is at most one EtcdDefrag for each scheduled time.
 	//
-	// Unset means at any time, at most once an hour, and after a failure once a day.
+	// Unset means at any time, but at most once an hour, or once a day after a failure.
 	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=256
@@ -75,7 +75,7 @@ type EtcdDefragPolicySpec struct {
 	Suspend bool `json:"suspend,omitempty"`
 
 	// ConcurrencyPolicy defines what happens if an earlier EtcdDefrag of the policy is unfinished: Forbid waits for its end,
-	// Allow creates the next one, which waits itself.
+	// Allow creates the next EtcdDefrag, which then waits for the earlier one.
 	//
 	// +kubebuilder:validation:Enum=Allow;Forbid
 	// +kubebuilder:default=Forbid
@@ -86,7 +86,7 @@ type EtcdDefragPolicySpec struct {
 	// +optional
 	Rule *DefragRule `json:"rule,omitempty"`
 
-	// HistoryLimit is how many ended EtcdDefrags are kept. The last one always is, if it has failed.
+	// HistoryLimit is how many finished EtcdDefrags are kept. If the last one has failed, it is always kept.
 	//
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:default=3

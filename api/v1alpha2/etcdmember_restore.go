@@ -47,8 +47,8 @@ const (
 )
 
 const (
-	// AnnotationStoreAccess on the Pod of a member has the versions of the Secrets that the Pod uses to download its
-	// snapshot.
+	// AnnotationStoreAccess on the Pod of a member has the versions that the Secrets for downloading the snapshot had when
+	// the Pod was created.
 	AnnotationStoreAccess = "etcd-operator.cozystack.io/store-access"
 
 	// ReasonRestoring: the first member is being restored from a snapshot, or waits for the snapshot.

@@ -106,7 +106,7 @@ type EtcdMemberSpec struct {
 	// +optional
 	InitialCluster string `json:"initialCluster,omitempty"`
 
-	// ClusterToken is etcd's --initial-cluster-token. It is also part of the marker that binds a volume to its member.
+	// ClusterToken is etcd's --initial-cluster-token. It is also part of the marker, a file on the volume that names its owner.
 	//
 	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="clusterToken is immutable"
 	ClusterToken string `json:"clusterToken"`
@@ -126,7 +126,7 @@ type EtcdMemberSpec struct {
 	Replicas *int32 `json:"replicas,omitempty"`
 
 	// DataDirectory is the directory with etcd's data, relative to the root of the volume. If unset, it is "data". Members
-	// that version 0.5 of the operator created keep their data where they are, for example in ".".
+	// that version 0.5 of the operator created keep their data where it is, for example in ".".
 	//
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:Pattern=`^(\.|[A-Za-z0-9_][A-Za-z0-9._-]*)$`
@@ -183,7 +183,8 @@ type AvoidedPlaces struct {
 	// Zones as in the node label topology.kubernetes.io/zone.
 	// +optional
 	Zones []string `json:"zones,omitempty"`
-	// Strict means that the Pod waits for another place. Otherwise it runs there if no other place has room.
+	// Strict means that the Pod never runs on these nodes or in these zones, and waits instead. Otherwise it runs there if no
+	// other node has room.
 	// +optional
 	Strict bool `json:"strict,omitempty"`
 }
@@ -229,7 +230,7 @@ type EtcdMemberTLS struct {
 	// +optional
 	PeerTrustRef *corev1.LocalObjectReference `json:"peerTrustRef,omitempty"`
 	// PeerAutoTLS lets etcd create the certificate for other members by itself. It does not prove the identity of the
-	// member. Only members of clusters that an earlier operator created so have it, until spec.tls.peer is set.
+	// member. It is set only if an earlier operator created the cluster that way, and only until spec.tls.peer is set.
 	// +optional
 	PeerAutoTLS bool `json:"peerAutoTLS,omitempty"`
 }
@@ -252,7 +253,7 @@ type EtcdMemberStatus struct {
 	// +optional
 	MemberID string `json:"memberID,omitempty"`
 
-	// IsVoter is true once the member votes and its incarnation is recorded.
+	// IsVoter is true once the member votes, and status.incarnation records its member ID and its volume.
 	// +optional
 	IsVoter bool `json:"isVoter,omitempty"`
 
@@ -270,7 +271,7 @@ type EtcdMemberStatus struct {
 	// +optional
 	Failure *MemberFailure `json:"failure,omitempty"`
 
-	// Defragmentation is the last one that an EtcdDefrag requested.
+	// Defragmentation is the last defragmentation of the member that an EtcdDefrag requested.
 	// +optional
 	Defragmentation *MemberDefragmentation `json:"defragmentation,omitempty"`
 
@@ -339,12 +340,12 @@ type MemberDefragmentation struct {
 	// StartedAt is when etcd got the request. It is unset until then.
 	// +optional
 	StartedAt *metav1.Time `json:"startedAt,omitempty"`
-	// DBSizeBefore is the size of the database before, in bytes.
+	// DBSizeBefore is the size of the database before the defragmentation, in bytes.
 	DBSizeBefore int64 `json:"dbSizeBefore"`
 	// FinishedAt is when the member answered again.
 	// +optional
 	FinishedAt *metav1.Time `json:"finishedAt,omitempty"`
-	// DBSizeAfter is the size of the database then.
+	// DBSizeAfter is the size of the database after the defragmentation, in bytes.
 	// +optional
 	DBSizeAfter int64 `json:"dbSizeAfter,omitempty"`
 	// Reason is why the database was not defragmented, in one word. It is empty if it was.
@@ -369,8 +370,8 @@ type MemberFailure struct {
 	// end of a container.
 	// +optional
 	Times int32 `json:"times,omitempty"`
-	// Proven is true if etcd itself has found that its data cannot be used. Then the failure does not have to occur a
-	// second time.
+	// Proven is true if etcd itself has found that its data cannot be used. The operator then does not wait for the failure to
+	// repeat before it replaces the member.
 	// +optional
 	Proven bool `json:"proven,omitempty"`
 	// RestartCount of the etcd container when Times was last updated.

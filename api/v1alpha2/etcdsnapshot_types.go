@@ -150,7 +150,8 @@ type EtcdSnapshotStatus struct {
 	// +optional
 	LastAttemptEndedAt *metav1.Time `json:"lastAttemptEndedAt,omitempty"`
 
-	// LastProblem is why an agent last waited or failed. It is unset while the first attempt works, and after a success.
+	// LastProblem is why a Job of the snapshot last waited or failed. It is unset while the first attempt works, and after a
+	// success.
 	// +optional
 	LastProblem *SnapshotProblem `json:"lastProblem,omitempty"`
 
@@ -179,7 +180,7 @@ type EtcdSnapshotStatus struct {
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 }
 
-// SnapshotProblem is why the agent of a Job waited or failed.
+// SnapshotProblem is why a Job of a snapshot waited or failed.
 type SnapshotProblem struct {
 	// Job is the name of the Job.
 	Job string `json:"job"`

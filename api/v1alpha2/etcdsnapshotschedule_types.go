@@ -154,7 +154,7 @@ const (
 // etcd-operator.cozystack.io/schedule from it.
 //
 // etcd's revision defines which snapshot is older. If the cluster was restored or recreated between two snapshots, their
-// recorded times do.
+// recorded times decide instead.
 //
 // +kubebuilder:validation:XValidation:rule="has(self.keepLast) || has(self.keepFor)",message="retention needs keepLast, keepFor or both"
 // +kubebuilder:validation:XValidation:rule="!has(self.keepFor) || duration(self.keepFor) > duration('0s')",message="keepFor must be greater than zero, for example 168h"

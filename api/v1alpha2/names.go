@@ -13,7 +13,7 @@ const (
 	// LabelRole on the Pod of a member is RoleVoter or RoleLearner. The client Service uses it to select voters.
 	LabelRole = "etcd-operator.cozystack.io/role"
 
-	// RoleVoter marks the Pod of a member whose vote and incarnation are recorded.
+	// RoleVoter marks the Pod of a member that votes, once the operator has recorded its member ID and its volume.
 	RoleVoter = "voter"
 	// RoleLearner marks the Pod of every other member.
 	RoleLearner = "learner"
@@ -36,15 +36,16 @@ const (
 	//   - On a Pod: the member has run before. If its data is missing, it was lost.
 	//   - On an EtcdMember: the ID that etcd assigned to a joining member, recorded before its first start.
 	AnnotationMemberID = "etcd-operator.cozystack.io/member-id"
-	// AnnotationDataDirectory on a volume is EtcdMemberSpec.DataDirectory, if that is set. So the EtcdMember can be created
-	// again.
+	// AnnotationDataDirectory on a volume is EtcdMemberSpec.DataDirectory, if that is set. With this annotation and the
+	// next two, the operator can recreate a deleted EtcdMember from its volume.
 	AnnotationDataDirectory = "etcd-operator.cozystack.io/data-directory"
 	// AnnotationClaimName on a volume is EtcdMemberSpec.ClaimName, if that is set.
 	AnnotationClaimName = "etcd-operator.cozystack.io/claim-name"
 	// AnnotationHeadlessService on a volume is EtcdMemberSpec.HeadlessService, if that is set.
 	AnnotationHeadlessService = "etcd-operator.cozystack.io/headless-service"
-	// AnnotationUID on a Pod or a volume of a member is its own UID. In a copy, for example from a backup tool, it is the UID
-	// of the original. etcd never starts in a copied Pod, and no member uses a copied volume, because its data may be old.
+	// AnnotationUID on a Pod or a volume of a member repeats the UID of that object. A copy, for example from a backup tool, gets
+	// a new UID but keeps the annotation, and so can be recognized. etcd never starts in a copied Pod, and no member uses a copied
+	// volume, because its data may be old.
 	AnnotationUID = "etcd-operator.cozystack.io/uid"
 	// LabelSetAside on a volume is the reason why it was taken out of use. Such a volume is never used again.
 	LabelSetAside = "etcd-operator.cozystack.io/set-aside"
@@ -75,7 +76,8 @@ const (
 	AnnotationReplace = "etcd-operator.cozystack.io/replace"
 	// AnnotationAllowDeletion with the value "true" on an EtcdMember or a data volume allows people to delete it.
 	AnnotationAllowDeletion = "etcd-operator.cozystack.io/allow-deletion"
-	// GateFirstStart keeps a Pod from being scheduled until its start grant is recorded as used.
+	// GateFirstStart is a scheduling gate. It holds a Pod back until the operator has recorded that this Pod uses the member's
+	// StartGrant, the single permission to start on an empty volume.
 	GateFirstStart = "etcd-operator.cozystack.io/first-start"
 	// ReconcileDisabled is the only value of AnnotationReconcile that has an effect.
 	ReconcileDisabled = "disabled"
@@ -106,7 +108,7 @@ const (
 	// ConditionUpgradeReady is present while the spec requests another minor version of etcd. It is True when all checks
 	// in status.rollout.checks have passed. If it is False, its message names the failed ones.
 	ConditionUpgradeReady = "UpgradeReady"
-	// ConditionJoined (EtcdMember) is True once the member votes and its incarnation is recorded.
+	// ConditionJoined (EtcdMember) is True once the member votes, and the operator has recorded its member ID and its volume.
 	ConditionJoined = "Joined"
 	// ConditionVersionDrifted (EtcdMember) is True when the Pod runs another version than the spec requests.
 	ConditionVersionDrifted = "VersionDrifted"

@@ -1,6 +1,6 @@
 package v1alpha2
 
-// Names of defragmentations.
+// The label and the annotation that defragmentations use.
 const (
 	// LabelDefragPolicy is the name of the EtcdDefragPolicy that created an EtcdDefrag.
 	LabelDefragPolicy = "etcd-operator.cozystack.io/defrag-policy"

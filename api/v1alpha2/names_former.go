@@ -31,7 +31,7 @@ const (
 	EtcdSnapshotStatusPhaseFailed   = SnapshotFailed
 )
 
-// Messages with which the API refuses spec.auth. Changes of it are not refused any more, so no error has the last two.
+// Messages with which the API server rejects spec.auth. The last two no longer appear in any error, because spec.auth can now be changed.
 const (
 	MsgAuthRequiresClientTLS      = "auth.enabled and auth.users need tls.client"
 	MsgAuthRequiresCredentialsRef = "auth.enabled needs auth.rootCredentialsSecretRef" //nolint:gosec // a message

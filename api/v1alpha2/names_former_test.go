@@ -12,7 +12,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// TestProgramsForVersion05Compile uses the API as such programs do: with explicit types, and constants of these types.
+// TestProgramsForVersion05Compile uses the API as programs for version 0.5 of the operator do: with the former names of types
+// and constants.
 func TestProgramsForVersion05Compile(t *testing.T) {
 	var mode v1alpha2.AutoCompactionMode = v1alpha2.AutoCompactionModePeriodic //nolint:staticcheck // with its type, as programs have it
 	cluster := v1alpha2.EtcdCluster{
@@ -53,7 +54,7 @@ func TestProgramsForVersion05Compile(t *testing.T) {
 	}
 }
 
-// Such programs look for these texts in the errors of the API server.
+// Programs for version 0.5 of the operator look for these texts in the errors of the API server.
 func TestFormerMessagesAreThoseOfTheAPI(t *testing.T) {
 	crd, err := os.ReadFile("../../charts/etcd-operator/templates/crds/etcdclusters.yaml")
 	if err != nil {

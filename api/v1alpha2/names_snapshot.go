@@ -16,7 +16,7 @@ const (
 	// policy is set back to Retain.
 	AnnotationCondemnedAt = "etcd-operator.cozystack.io/condemned-at"
 	// AnnotationAgentResources on a Job has the resource requests and limits that the operator set for its container.
-	// Policies of the cluster may change those in the template.
+	// The Pod template of the Job is no reliable record, because admission policies may change it.
 	AnnotationAgentResources = "etcd-operator.cozystack.io/agent-resources"
 	// AnnotationVerify on an EtcdSnapshot requests a verification. Each new value requests another one.
 	AnnotationVerify = "etcd-operator.cozystack.io/verify"

@@ -77,7 +77,8 @@ func start(o options) error {
 			return err
 		}
 	}
-	known := "" // addresses that are ignored until they change, because a Pod that restarts may still have those of its last start
+	// After a restart of the container, the peers file may still have the addresses from before it. Follow ignores them until they change.
+	known := ""
 	if !o.launcher.IsFirstStart() {
 		known = launcher.ReadPeers(o.peers)
 	}
@@ -85,7 +86,7 @@ func start(o options) error {
 		return err
 	}
 	if o.peers != "" {
-		if err := o.hosts.Write(""); err != nil { // the disk of the node may be full; DNS has the names, too
+		if err := o.hosts.Write(""); err != nil { // not fatal: the disk of the node may be full, and DNS resolves the names too
 			fmt.Fprintln(os.Stderr, "etcd-launcher:", err)
 		}
 		go o.hosts.Follow(context.Background(), o.peers, known)
@@ -176,7 +177,8 @@ func startMember(o options) error {
 	return nil
 }
 
-// requireComplete returns an error if a flag is missing. An empty field of the marker would match another empty one.
+// requireComplete returns an error if a flag is missing. The marker is the file that names the owner of a volume. If its fields could be
+// empty, the markers of two members could be equal, and one member would accept the volume of the other.
 func requireComplete(l launcher.Launcher, command []string) error {
 	for name, value := range map[string]string{
 		"token": l.Marker.ClusterToken, "member": l.Marker.Member, "volume": l.Marker.VolumeUID,
@@ -208,7 +210,8 @@ func restoreData(o options) (bool, error) {
 	return err == nil, err
 }
 
-// awaitNames waits for the member's DNS name and, if it is an initial one, for the addresses of the others. It reports whether to proceed.
+// awaitNames waits until the member's DNS name resolves. An initial member of a new cluster also waits for the addresses of the other
+// members. awaitNames reports whether to proceed.
 func awaitNames(o options) bool {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
@@ -230,7 +233,7 @@ func joinCluster(command []string, metrics string) (bool, error) {
 	return again && ctx.Err() == nil, err
 }
 
-// exitCodeOf returns the exit code of a container whose first process ends like this.
+// exitCodeOf returns the exit code that the container would have had with etcd as PID 1: etcd's own, or 128 plus the number of the signal.
 func exitCodeOf(end *exec.ExitError) int {
 	if status, ok := end.Sys().(syscall.WaitStatus); ok && status.Signaled() {
 		return 128 + int(status.Signal())

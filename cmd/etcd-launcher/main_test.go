@@ -125,7 +125,8 @@ func TestMemberKnowsTheOthersWhenItsPodIsNew(t *testing.T) {
 	}
 }
 
-// etcd has its own volume, so it starts even if the disk of the node is full. Here a directory is in the way.
+// etcd has its own volume, so it must start even if the disk of the node is full and the hosts file cannot be written. The test makes that
+// write fail by passing a directory as --hosts.
 func TestMemberStartsWithoutTheAddressesOfTheOthers(t *testing.T) {
 	binary, _, _ := asNobody(t)
 	dir := t.TempDir()
@@ -153,8 +154,8 @@ func TestInstallCopiesTheLauncher(t *testing.T) {
 	}
 }
 
-// TestFetchingASnapshot checks that a command that fetches a snapshot finds the launcher installed and the volume admitted, also when it is
-// repeated, and that etcd can start afterwards.
+// TestFetchingASnapshot runs "start --install" as the container that fetches a snapshot does, with cat as its command. The command must
+// find the copy of the launcher and the marker of the volume: at the first run, at a repeated one, and when the copy itself is started.
 func TestFetchingASnapshot(t *testing.T) {
 	binary, _, _ := asNobody(t)
 	dir := t.TempDir()

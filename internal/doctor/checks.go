@@ -1,6 +1,6 @@
 package doctor
 
-// Checks are all checks. Those of problems come first, then warnings, then advice.
+// Checks lists all checks by severity: problems first, then warnings, then advice.
 var Checks = []Check{
 	{"Unavailable", Problem, "See `kubectl etcd explain CLUSTER`", unavailable},
 	{"MemberDown", Problem, "See `kubectl etcd explain CLUSTER`", memberDown},
@@ -24,7 +24,7 @@ var Checks = []Check{
 	{"NoRoomToHeal", Warning, "Raise the ResourceQuota. The operator needs one more Pod and volume to replace a member.", noRoomToHeal},
 	{"QuotaNearVolume", Warning, "Lower `options.quotaBackendBytes`, or enlarge `storage.size`.", quotaNearVolume},
 	{"DatabaseNearQuota", Warning, "Raise `options.quotaBackendBytes`, or find large keys: `kubectl etcd usage CLUSTER`", databaseNearQuota},
-	{"SlowDisk", Warning, "Use faster storage, or nodes with less load on it. Each write waits for the disks of a majority.", slowDisk},
+	{"SlowDisk", Warning, "Use faster storage, or nodes whose disks are less busy. Each write waits for the disks of a majority.", slowDisk},
 	{"SlowDatabase", Warning, "Use faster storage, or write less at a time.", slowDatabase},
 	{"SlowNetwork", Warning, "Keep members in one region, or raise `options.electionTimeoutMilliseconds`.", slowNetwork},
 	{"LeaderChanges", Warning, "Look for slow disks, a slow network, or too little CPU. Writes wait during each change.", leaderChanges},

@@ -48,7 +48,7 @@ func backupOld(s *Subject) string {
 
 func backupNotVerified(s *Subject) string {
 	if last := s.Cluster.Status.LastSnapshot; last != nil && !last.Verified {
-		return fmt.Sprintf("the last snapshot, %s, was not restored for a test", last.Name)
+		return fmt.Sprintf("the last snapshot, %s, has not been verified by a test restore", last.Name)
 	}
 	return ""
 }
@@ -57,7 +57,7 @@ func backupFailing(s *Subject) string {
 	for i := range s.Schedules {
 		schedule := &s.Schedules[i]
 		if n := schedule.Status.ConsecutiveFailures; n > 0 {
-			return fmt.Sprintf("the schedule %s had no success since %d failed snapshots; the last one: %s", schedule.Name, n,
+			return fmt.Sprintf("snapshots of the schedule %s fail (%d in a row); the last failure: %s", schedule.Name, n,
 				schedule.Status.LastFailure)
 		}
 		ready := meta.FindStatusCondition(schedule.Status.Conditions, v1alpha2.ConditionReady)

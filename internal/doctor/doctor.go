@@ -52,7 +52,7 @@ type Finding struct {
 type Check struct {
 	Name     string
 	Severity Severity
-	Remedy   string                // has CLUSTER, SNAPSHOT and VERSION for the names in its commands
+	Remedy   string                // its commands may have the placeholders CLUSTER, SNAPSHOT and VERSION
 	evidence func(*Subject) string // empty if there is nothing to report
 }
 
@@ -67,7 +67,7 @@ func Examine(s *Subject) []Finding {
 	return findings
 }
 
-// remedyNames replaces the names in the commands of remedies, so that they work when pasted.
+// remedyNames returns a Replacer that fills in the placeholders of remedies, so that their commands work when pasted.
 func remedyNames(s *Subject) *strings.Replacer {
 	snapshot := "SNAPSHOT"
 	if last := s.Cluster.Status.LastSnapshot; last != nil {

@@ -80,7 +80,7 @@ func (s *Subject) condition(kind string, status metav1.ConditionStatus, reason s
 	s.Cluster.Status.Conditions = []metav1.Condition{{Type: kind, Status: status, Reason: reason, Message: "because"}}
 }
 
-// risks has a change for each check that lets it find something.
+// risks has, for each check, a change to the healthy cluster that the check must report.
 var risks = map[string]func(*Subject){
 	"Unavailable":    func(s *Subject) { s.Planned.Members[1].Healthy, s.Planned.Members[2].Healthy = false, false },
 	"MemberDown":     func(s *Subject) { s.Planned.Members[1].Healthy = false },
@@ -134,7 +134,7 @@ func TestEachCheckFindsItsRisk(t *testing.T) {
 		t.Run(check.Name, func(t *testing.T) {
 			change, ok := risks[check.Name]
 			if !ok {
-				t.Fatal("no test makes this check speak")
+				t.Fatal("the map risks has no change for this check")
 			}
 			s := healthy()
 			change(s)
@@ -153,7 +153,7 @@ func TestTheCertificateThatExpiresFirstIsNamed(t *testing.T) {
 	s := healthy()
 	s.Cluster.Status.TLS.Client.NotAfter = &metav1.Time{Time: now.Add(5 * day)}
 	s.Cluster.Status.TLS.Peer.NotAfter = &metav1.Time{Time: now.Add(3 * day)}
-	for range 20 { // a random order would show
+	for range 20 { // repeated, in case the result depends on a random order
 		if got, want := certificateEnds(s), now.Add(3*day).Format(time.DateOnly); !strings.HasSuffix(got, "between members expires on "+want) {
 			t.Fatalf("got %q, want %s", got, want)
 		}

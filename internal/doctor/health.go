@@ -19,7 +19,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// isRunning reports whether the members were reached, and are wanted.
+// isRunning reports whether the members were reached, and the cluster is not paused.
 func (s *Subject) isRunning() bool { return s.State != nil && s.Planned.Want > 0 }
 
 func unavailable(s *Subject) string {
@@ -29,7 +29,7 @@ func unavailable(s *Subject) string {
 	return ""
 }
 
-// memberDown leaves out members that are restarting.
+// memberDown finds unhealthy voters. It leaves out those that are only restarting and have no known problem.
 func memberDown(s *Subject) string {
 	var found []string
 	for _, m := range s.Planned.Members {
@@ -100,7 +100,7 @@ func evenSize(s *Subject) string {
 	return ""
 }
 
-// sharedNode finds a node that would stop the cluster with it.
+// sharedNode finds a node with so many members that its failure would cost the quorum.
 func sharedNode(s *Subject) string {
 	return s.crowded("node", func(node string) string { return node })
 }
@@ -116,6 +116,7 @@ func sharedZone(s *Subject) string {
 	return s.crowded("zone", func(node string) string { return s.Zones[node] })
 }
 
+// crowded finds a node or zone with more members than the cluster can lose. place maps the name of a node to that node or to its zone.
 func (s *Subject) crowded(kind string, place func(node string) string) string {
 	if !s.isRunning() || s.Planned.Want < 3 {
 		return ""
@@ -148,7 +149,7 @@ func manualReplacement(s *Subject) string {
 	return ""
 }
 
-// noRoomToHeal finds a quota without room for one more member.
+// noRoomToHeal finds a ResourceQuota without room for one more member.
 func noRoomToHeal(s *Subject) string {
 	for _, quota := range s.Quotas {
 		needs := needsOfMember(s.Cluster)
@@ -165,7 +166,7 @@ func noRoomToHeal(s *Subject) string {
 	return ""
 }
 
-// needsOfMember returns what a new member takes from quotas, by the names that they use.
+// needsOfMember returns the resources that one more member needs, under every name that a ResourceQuota may use for them.
 func needsOfMember(c *v1alpha2.EtcdCluster) corev1.ResourceList {
 	one := *apiresource.NewQuantity(1, apiresource.DecimalSI)
 	needs := corev1.ResourceList{"pods": one, "count/pods": one}
@@ -177,7 +178,7 @@ func needsOfMember(c *v1alpha2.EtcdCluster) corev1.ResourceList {
 	etcd := pod.Spec.Containers[0].Resources
 	for name, limit := range etcd.Limits {
 		needs["limits."+name] = limit
-		needs[name], needs["requests."+name] = limit, limit // Kubernetes requests the limit, unless the spec has a request
+		needs[name], needs["requests."+name] = limit, limit // without a request, Kubernetes uses the limit as the request
 	}
 	for name, request := range etcd.Requests {
 		needs[name], needs["requests."+name] = request, request

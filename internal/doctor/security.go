@@ -22,7 +22,7 @@ func certificatesNotReady(s *Subject) string {
 	case v1alpha2.ReasonSecretMissing, v1alpha2.ReasonCertificateInvalid, v1alpha2.ReasonNameTaken, v1alpha2.ReasonCertManagerMissing:
 		return c.Message
 	}
-	return "" // the operator is still changing them
+	return "" // the other reasons mean that the operator is still issuing or changing certificates
 }
 
 func certificateEnds(s *Subject) string {
@@ -39,7 +39,7 @@ func authorityEnds(s *Subject) string {
 type plane struct {
 	connections string
 	status      *v1alpha2.PlaneTLSStatus
-	// How long before their ends certificates and their CA are renewed by the operator or by cert-manager. 0 means that people do that.
+	// How long before expiry the operator or cert-manager renews the certificates, and their CA. 0 means that they are renewed by hand.
 	renewCertificates, renewAuthority time.Duration
 }
 
@@ -64,20 +64,21 @@ func (s *Subject) planes() [2]plane {
 	return [2]plane{client, peer}
 }
 
-// renewAuto follows pki.RenewBefore: the last third of a lifetime is for the renewal.
+// renewAuto sets the renewal times of certificates that the operator issues: a third of their lifetime before expiry, as pki.RenewBefore.
 func (p *plane) renewAuto(of v1alpha2.AutoCertificates) {
 	p.renewCertificates = ptr.Deref(of.CertificateDuration, metav1.Duration{Duration: pki.DefaultLeafLife}).Duration / 3
 	p.renewAuthority = ptr.Deref(of.CADuration, metav1.Duration{Duration: pki.DefaultAuthorityLife}).Duration / 3
 }
 
-// renewByCertManager has the defaults of cert-manager.
+// renewByCertManager sets the renewal time from the spec, or else from cert-manager's defaults: a third of a lifetime of 90 days.
 func (p *plane) renewByCertManager(of v1alpha2.CertManagerCertificates) {
 	third := ptr.Deref(of.Duration, metav1.Duration{Duration: 90 * day}).Duration / 3
 	p.renewCertificates = ptr.Deref(of.RenewBefore, metav1.Duration{Duration: third}).Duration
 }
 
-// firstEnd reports what expires first, if that is within limit. If it is renewed without people, half of the time for that has to be over,
-// because the end of a short lifetime is always near.
+// firstEnd reports the certificate or CA that expires first, if it expires within limit. With automatic renewal, it reports only a late
+// renewal: one that was due 10 days before expiry, for example, when fewer than 5 are left. Otherwise it would keep reporting
+// short-lived certificates.
 func (s *Subject) firstEnd(what string, limit time.Duration, of func(plane) (*metav1.Time, time.Duration)) (finding string) {
 	first := s.Now.Add(limit)
 	for _, p := range s.planes() {

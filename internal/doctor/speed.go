@@ -15,7 +15,7 @@ const (
 	maxCommit  = 25 * time.Millisecond
 	// maxRoundTrip is half of the usual interval between two heartbeats.
 	maxRoundTrip = 50 * time.Millisecond
-	// maxClockDifference is larger than what the answers of several members can differ by, which have whole seconds.
+	// maxClockDifference leaves room for imprecision: members report their time in whole seconds, and not at the same moment.
 	maxClockDifference = 5 * time.Second
 	// maxLeaderChanges is how many changes of the leader in a day are not reported.
 	maxLeaderChanges = 10

@@ -193,7 +193,7 @@ func (a *certificateRequest) timeoutError(ctx context.Context) error {
 func issuedText(c *v1alpha2.EtcdCluster, secret *corev1.Secret) string {
 	m, err := pki.ParsePair(secret.Name, secret.Data)
 	if err != nil {
-		return "" // cannot happen: it was parsed before
+		return "" // cannot happen: awaitCertificate has parsed the same Secret
 	}
 	return fmt.Sprintf(`Secret %[1]s has a client certificate for %[2]s, valid until %[3]s. It is renewed in place: mount it, do not copy it.
 Applications that read ca.crt only at their start, such as kube-apiserver, must be restarted when the CA is replaced.

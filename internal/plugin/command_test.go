@@ -86,7 +86,7 @@ type testEnv struct {
 	state          *observe.State
 	forbidden      []string     // kinds, for example PodList
 	unreachable    error        // error of the port forwarding
-	role           *rbacv1.Role // has all rights of the user; nil if only forbidden counts
+	role           *rbacv1.Role // if set, the user has only the rights in this Role
 	noCRDs         bool         // the CRDs are not installed
 	noOperator     bool         // the operator is not installed
 	objects        []client.Object
@@ -256,7 +256,7 @@ func TestStatusObservesMembersAndSetsTheExitCode(t *testing.T) {
 func TestMissingRightsReduceTheOutput(t *testing.T) {
 	all := []string{"PersistentVolumeClaimList", "Service", "PodDisruptionBudget"}
 	for name, c := range map[string]struct {
-		stage  testEnv
+		env    testEnv
 		args   []string
 		output []string
 	}{
@@ -267,7 +267,7 @@ func TestMissingRightsReduceTheOutput(t *testing.T) {
 		"the rules are evaluated without them too": {testEnv{forbidden: all}, []string{"explain", "demo"}, []string{"AsDesired", "steady"}},
 		"a restart is planned without them and the snapshots": {
 			testEnv{forbidden: append([]string{"EtcdSnapshotList"}, all...)}, []string{"restart", "demo", "--plan"},
-			[]string{"UpdatingMember", "you may not read EtcdSnapshots, so none is assumed to run"},
+			[]string{"UpdatingMember", "you may not read EtcdSnapshots, so this plan assumes that no snapshot is being taken"},
 		},
 		"without Pods, the last status is shown": {
 			testEnv{forbidden: []string{"PodList"}}, []string{"status", "demo"},
@@ -285,12 +285,12 @@ func TestMissingRightsReduceTheOutput(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := demoState(3)
 			publishStatus(s, 0)
-			if c.stage.state = s; c.stage.unreachable != nil {
+			if c.env.state = s; c.env.unreachable != nil {
 				for _, m := range s.Members {
 					stopAnswering(m, true)
 				}
 			}
-			out, err := c.stage.run(t, c.args...)
+			out, err := c.env.run(t, c.args...)
 			if err != nil {
 				t.Error(err)
 			}
@@ -301,7 +301,7 @@ func TestMissingRightsReduceTheOutput(t *testing.T) {
 
 func TestErrorsSayWhatToDo(t *testing.T) {
 	for name, c := range map[string]struct {
-		stage  testEnv
+		env    testEnv
 		args   []string
 		output string
 	}{
@@ -317,7 +317,7 @@ func TestErrorsSayWhatToDo(t *testing.T) {
 		"a name and -A":   {testEnv{state: demoState(3)}, []string{"status", "demo", "-A"}, "remove the name"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := c.stage.run(t, c.args...)
+			_, err := c.env.run(t, c.args...)
 			if code, report := CodeOf(err); code != ExitError || !report {
 				t.Fatalf("exit code %d, %v", code, err)
 			}

@@ -66,7 +66,7 @@ func (k *keyCopy) connectTo(ctx context.Context, cluster string) (etcd.KeyCopier
 	}
 	copier, able := etcd.KeyCopierOf(voter)
 	if !able {
-		return nil, errors.New("this connection does not support it")
+		return nil, errors.New("this connection to etcd does not support copying keys")
 	}
 	return copier, nil
 }

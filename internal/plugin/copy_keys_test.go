@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 )
 
-// keyStore is a cluster with keys. Those that were written are in written.
+// keyStore is a fake cluster with these keys. It records the names of the keys that are written to it, or fails each write with refused.
 type keyStore struct {
 	etcd.Client
 	keys    []etcd.KeyValue

@@ -21,8 +21,8 @@ func (s *cli) addConnectionFlags(flags *pflag.FlagSet) {
 	flags.StringVarP(kubeconfig, "kubeconfig", "k", "", "Path to the kubeconfig file to use for CLI requests.")
 	flags.StringVar(&s.credentials, "credentials-secret", "",
 		"Secret with a username and a password for etcd, or with the password of a user in spec.auth (default: the operator's own). "+
-			"If the cluster requires client certificates, only exec and shell use it: the other commands are root, by the operator's "+
-			"certificate")
+			"If the cluster requires client certificates, only exec and shell use it: the other commands log in as root, with the "+
+			"operator's certificate")
 }
 
 // userDialer logs in to members as a certain user.

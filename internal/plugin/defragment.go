@@ -24,11 +24,11 @@ func defragCommand(s *cli) *cobra.Command {
 member has taken over. A member answers no requests meanwhile, about a second for each 100 MB of data. Clients that know
 several members use the others.
 
-A member follows only while all are healthy, none has to restart with new settings, and no snapshot is being taken. Its
-volume needs room for a copy of the data.`,
+The command begins with each member only if all members are healthy, none has to restart with new settings, and no
+snapshot is being taken. The volume of the member needs room for a copy of the data.`,
 		`  kubectl etcd defrag demo
   kubectl etcd defrag -p demo-x7k2b`, m.defragment)
-	cmd.Flags().BoolVarP(&m.yes, "yes", "y", false, "Do not ask, although a cluster of one or two members does not serve meanwhile")
+	cmd.Flags().BoolVarP(&m.yes, "yes", "y", false, "Do not ask, although a cluster of one or two members is unavailable during the command")
 	cmd.Annotations = requiresRights(readRights + "; also `list` on `etcdsnapshots`")
 	return cmd
 }
@@ -45,7 +45,7 @@ func (m *maintenance) defragment(ctx context.Context, o *observation) error {
 	}
 	for i, member := range m.answering(o) {
 		name := member.Object.Name
-		if i > 0 { // another member may have failed, or lead, by now
+		if i > 0 { // observe again: a member may have failed, or the leader may have changed
 			var err error
 			if o, err = m.find(ctx, []string{o.cluster.Name}); err == nil {
 				err = m.mayDefragment(ctx, o)
@@ -61,7 +61,7 @@ func (m *maintenance) defragment(ctx context.Context, o *observation) error {
 	return nil
 }
 
-// mayDefragment returns an error if no member may be defragmented now: it would not answer meanwhile.
+// mayDefragment returns an error if it is unsafe to defragment now. A member answers no requests while it is defragmented.
 func (m *maintenance) mayDefragment(ctx context.Context, o *observation) error {
 	if healthy, voters := o.planned.HealthyVoters(), o.planned.Voters(); healthy < voters || len(o.planned.Members) > voters {
 		return fmt.Errorf("%d of %d members are healthy voters: wait until all are; see kubectl etcd status %s", healthy,
@@ -96,8 +96,8 @@ func (m *maintenance) defragObstacle(o *observation) error {
 		case t.Fail != "":
 			return fmt.Errorf("%s is not defragmented: %s", t.Name, t.Message)
 		case resource.NeedsLongerProbe(member.Object, member.Pod, member.Answer.Status.DBSizeInUse):
-			return fmt.Errorf("the Pod of %s would be restarted before its database is copied: run \"kubectl etcd restart %s\" first",
-				t.Name, o.cluster.Name)
+			return fmt.Errorf("the liveness probe of %s would restart it during the defragmentation: to give its Pod a longer probe, "+
+				"run \"kubectl etcd restart %s\" first", t.Name, o.cluster.Name)
 		}
 	}
 	return nil
@@ -122,7 +122,7 @@ func (m *maintenance) defragmentOne(ctx context.Context, o *observation, member 
 	return err
 }
 
-// awaitAnswer waits until a member serves linearizable reads again. The next one must not stop before.
+// awaitAnswer waits until a member serves linearizable reads again. Only then may the next member be defragmented.
 func awaitAnswer(ctx context.Context, member etcd.Client) (status etcd.Status, err error) {
 	const patience = time.Minute
 	failed := error(nil)
@@ -138,7 +138,7 @@ func awaitAnswer(ctx context.Context, member etcd.Client) (status etcd.Status, e
 	return status, nil
 }
 
-// handOver lets another voter lead, and returns its name. A cluster of one member has no other.
+// handOver transfers leadership to another healthy voter, and returns its name. If there is none, it does nothing and returns "".
 func handOver(ctx context.Context, o *observation, from *observe.Member) (next string, err error) {
 	for i, to := range o.state.Members {
 		if to != from && o.planned.Members[i].Healthy && !to.Answer.Status.Learner {

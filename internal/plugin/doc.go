@@ -6,5 +6,6 @@
 //     output.
 //   - The files that end in _text.go render these models. They are pure.
 //
-// The plugin never changes a cluster directly: it sets a field or an annotation, and the operator makes the change.
+// To change members, versions or backups, the plugin writes a field, an annotation or an object, and the operator makes the change.
+// Maintenance commands such as defrag, compact, move-leader and exec work on the members directly (maintenance.go).
 package plugin

@@ -74,7 +74,7 @@ Exit codes:
 	return cmd
 }
 
-// exit returns the exit code. If members could not be reached, their checks have found nothing, so this is no success.
+// exit returns the exit code. Unreachable members count as an error even without findings, because their checks did not run.
 func (l DiagnosisList) exit() error {
 	if slices.ContainsFunc(l.Items, func(d Diagnosis) bool { return len(d.Findings) > 0 && d.Findings[0].Severity != doctor.Advice }) {
 		return Exit(ExitDegraded)
@@ -157,7 +157,8 @@ func (d *Diagnosis) noteError(doing string, err error) {
 	}
 }
 
-// readSurroundings reads what belongs to the namespace or to Kubernetes. Many users may not read all of that.
+// readSurroundings reads the snapshot schedules, the ResourceQuotas and the zones of the nodes. Many users lack the rights for some of
+// these, so an error only becomes a note.
 func (d *Diagnosis) readSurroundings(ctx context.Context, reader client.Reader, subject *doctor.Subject) {
 	var schedules v1alpha2.EtcdSnapshotScheduleList
 	var quotas corev1.ResourceQuotaList

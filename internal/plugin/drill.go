@@ -21,7 +21,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// drill recovers a copy of the cluster from a loss of quorum. The cluster itself only sends a snapshot.
+// drill is "recover --drill". It copies the cluster, destroys a majority of the copy, recovers the copy, and checks that its keys are
+// unchanged. The original cluster only sends a snapshot.
 func (r *recoverRequest) drill(ctx context.Context) (err error) {
 	if r.timeout = drillTimeout; r.snapshot != "" || r.yes || r.ask.Force || len(r.ask.NodesOff) > 0 {
 		return errors.New("--drill works on a copy, and allows no other flags")
@@ -57,7 +58,7 @@ func (r *recoverRequest) drill(ctx context.Context) (err error) {
 		return err
 	}
 	if after != before {
-		return fmt.Errorf("the recovered copy has other data: %d keys, and before %d", after.Keys, before.Keys)
+		return fmt.Errorf("the data of the copy has changed in the recovery: it has %d keys now, and had %d before", after.Keys, before.Keys)
 	}
 	return r.say(r.Out, "The drill has succeeded: a copy of %s lost its quorum permanently, served again after %s, and has all %s keys.\n",
 		original.Name, formatDuration(took), groupThousands(after.Keys))
@@ -105,11 +106,11 @@ func (r *recoverRequest) awaitCopy(ctx context.Context, what string, done func(*
 		c, err := r.get(ctx)
 		return err == nil && done(c), err
 	}, func() error {
-		return fmt.Errorf("wait until %s %s: not within %s", r.key.Name, what, r.timeout)
+		return fmt.Errorf("wait until %s %s: timed out after %s", r.key.Name, what, r.timeout)
 	})
 }
 
-// digestKeys reads the keys of the copy.
+// digestKeys reads all keys of the copy, and returns their digest.
 func (r *recoverRequest) digestKeys(ctx context.Context) (digest etcd.KeyDigest, err error) {
 	observer, err := r.newObserver()
 	if err != nil {
@@ -130,8 +131,8 @@ func (r *recoverRequest) digestKeys(ctx context.Context) (digest etcd.KeyDigest,
 	return etcd.DigestKeys(ctx, reader, 0)
 }
 
-// destroyMajority deletes the volumes of a majority of the copy. The operator is off meanwhile: it would replace the first members before
-// the others are gone.
+// destroyMajority deletes the volumes of a majority of the copy. It disables the operator for the copy meanwhile: otherwise the
+// operator would replace the first members before the others are gone.
 func (r *recoverRequest) destroyMajority(ctx context.Context) error {
 	if err := r.annotate(ctx, &v1alpha2.EtcdCluster{}, r.key.Name, v1alpha2.AnnotationReconcile, v1alpha2.ReconcileDisabled); err != nil {
 		return err

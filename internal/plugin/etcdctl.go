@@ -6,11 +6,12 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// etcdctlCommand has the words and the flags of a command of etcdctl.
+// etcdctlCommand is a parsed command line of etcdctl. The commands "exec" and "shell" parse it to find out whether etcdctl will read its
+// standard input.
 type etcdctlCommand struct{ *pflag.FlagSet }
 
-// Flags of etcdctl that take a value, and those that do not. These are the flags of all commands, and of the commands that may read their
-// standard input.
+// Flags of etcdctl that take a value, and those that do not. The lists have only the global flags, and the flags of the commands that may
+// read their standard input.
 const (
 	flagsWithText = "cacert cert command-timeout dial-timeout discovery-srv-name endpoints keepalive-time keepalive-timeout key lease " +
 		"max-recv-bytes max-request-bytes new-user-password password rev user"
@@ -21,7 +22,7 @@ const (
 func parseEtcdctl(args []string) (etcdctlCommand, error) {
 	flags := pflag.NewFlagSet("etcdctl", pflag.ContinueOnError)
 	flags.Usage = func() {}
-	flags.ParseErrorsAllowlist.UnknownFlags = true // some versions have more
+	flags.ParseErrorsAllowlist.UnknownFlags = true // some versions of etcdctl have more flags
 	for name := range strings.FieldsSeq(flagsWithText) {
 		flags.String(name, "", "")
 	}
@@ -34,7 +35,7 @@ func parseEtcdctl(args []string) (etcdctlCommand, error) {
 	return etcdctlCommand{flags}, flags.Parse(args)
 }
 
-// is reports whether this word names a command. etcdctl also accepts the beginning of a name.
+// is reports whether the argument at the position word names this command. etcdctl also accepts a prefix, such as "tx" for "txn".
 func (c etcdctlCommand) is(word int, command string) bool {
 	return c.Arg(word) != "" && strings.HasPrefix(command, c.Arg(word))
 }

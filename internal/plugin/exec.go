@@ -28,7 +28,7 @@ func execCommand(s *cli) *cobra.Command {
 		Short: "Run etcdctl in a healthy member, for example to read keys",
 		Long: `Run etcdctl in a healthy member, with its endpoint and certificates.
 
-Members that an earlier operator started give etcdctl neither, until their next restart.
+In members that an earlier operator started, etcdctl gets no endpoint and no certificates until their next restart.
 
 With authentication, etcdctl logs in as root, or as the user in --credentials-secret or in its own flag --user. The
 password goes through the standard input, and is on no command line.
@@ -80,7 +80,8 @@ func (m *maintenance) healthyPod(o *observation) (*corev1.Pod, error) {
 	return nil, fmt.Errorf("no member of %[1]s is healthy: see kubectl etcd status %[1]s", o.cluster.Name)
 }
 
-// login returns the arguments of etcdctl with its user, and what it reads before the rest of its input: the password.
+// login adds --user to the arguments of etcdctl, and returns the password, which etcdctl reads as the first line of its input. It changes
+// nothing if authentication is off, if the arguments name a user, or if no password is known.
 func (m *maintenance) login(ctx context.Context, o *observation, args []string) (all []string, password string, err error) {
 	named := slices.ContainsFunc(args, func(arg string) bool { return arg == "--user" || strings.HasPrefix(arg, "--user=") })
 	if named || !o.cluster.Status.AuthEnabled {
@@ -108,7 +109,7 @@ func (m *maintenance) runEtcdctl(ctx context.Context, o *observation, pod *corev
 	switch {
 	case passesInput:
 		streams.Stdin = io.MultiReader(strings.NewReader(password), m.In)
-	case password != "": // the rest of the input is for the next commands of a script
+	case password != "": // leave our own input unread: in a script, later commands read it
 		streams.Stdin = strings.NewReader(password)
 	}
 	executor, err := m.attach(pod, &corev1.PodExecOptions{

@@ -12,7 +12,7 @@ import (
 )
 
 // overdueSeconds is how long the operator may take for a step that is due. It covers the longest pause between two
-// passes (30 s) and a change of the leader among the operator's replicas.
+// reconcile passes (30 s) and a change of the leader among the operator's replicas.
 const overdueSeconds = 60
 
 // buildExplanation evaluates the operator's rules on an observation. It is pure.

@@ -23,7 +23,7 @@ func TestAClusterThatLacksASecretIsNotHealthy(t *testing.T) {
 	}
 }
 
-// The operator keeps a recorded size until it has changed enough, and each size by itself.
+// The operator updates each of the two sizes only when it has changed noticeably. So the size in use can exceed the recorded total.
 func TestNoMoreIsInUseThanThereIs(t *testing.T) {
 	size := func(text string) *resource.Quantity { return new(resource.MustParse(text)) }
 	m := recordedMember(&v1alpha2.MemberSummary{DBSize: size("24Ki"), DBSizeInUse: size("28Ki")}, "")

@@ -98,7 +98,7 @@ func listClusters(ctx context.Context, from client.Reader, namespace string) ([]
 	err := from.List(ctx, &list, client.InNamespace(namespace))
 	switch {
 	case apierrors.IsNotFound(err) || meta.IsNoMatchError(err):
-		return nil, errors.New("this Kubernetes cluster has no EtcdClusters: install the operator with " +
+		return nil, errors.New("this Kubernetes cluster does not know the kind EtcdCluster: install the operator with " +
 			"\"helm install etcd-operator charts/etcd-operator\" or \"kubectl apply -f dist/install.yaml\" of " +
 			"https://github.com/cozystack/etcd-operator")
 	case err != nil:
@@ -107,7 +107,7 @@ func listClusters(ctx context.Context, from client.Reader, namespace string) ([]
 	return list.Items, nil
 }
 
-// clusterNotFound returns an error that names the existing clusters.
+// clusterNotFound returns the error for a cluster that does not exist. To help with a typo, it names the clusters that do.
 func clusterNotFound(ctx context.Context, from client.Reader, key types.NamespacedName) error {
 	var member v1alpha2.EtcdMember
 	if err := from.Get(ctx, key, &member); err == nil {
@@ -115,7 +115,7 @@ func clusterNotFound(ctx context.Context, from client.Reader, key types.Namespac
 	}
 	all, err := listClusters(ctx, from, key.Namespace)
 	switch {
-	case apierrors.IsForbidden(err): // the name is wrong, whatever else there is
+	case apierrors.IsForbidden(err): // the user may not list the other clusters
 		return fmt.Errorf("there is no EtcdCluster %q in namespace %q", key.Name, key.Namespace)
 	case err != nil:
 		return err
@@ -131,8 +131,9 @@ func clusterNotFound(ctx context.Context, from client.Reader, key types.Namespac
 	return fmt.Errorf("no EtcdCluster %q in namespace %q, which has: %s", key.Name, key.Namespace, strings.Join(names, ", "))
 }
 
-// lenientReader tolerates objects that the user may not read, except the operator's own kinds and Pods. It assumes that
-// volumes are as recorded, and that the other objects of the cluster are as they should be.
+// lenientReader lets users observe a cluster without the right to read its Services, PodDisruptionBudget or PersistentVolumeClaims. It
+// makes up the claims from the status of the EtcdMembers. It reports the other objects as not found, and assumeCorrect later marks them
+// as correct.
 type lenientReader struct {
 	client.Reader
 	unreadable []string // kinds that the user may not read

@@ -37,7 +37,7 @@ func (p *locationFlags) addFlags(cmd *cobra.Command) {
 // isLocation reports whether text is a URI, and not the name of an object.
 func isLocation(text string) bool { return strings.Contains(text, "://") }
 
-// checkUnused returns an error if the flags describe a store. It is for locations that are not in one.
+// checkUnused returns an error if flags for an S3 store are set. Callers use it when the command names no s3:// location.
 func (p *locationFlags) checkUnused() error {
 	if p.endpoint+p.region+p.credentials+p.ca+p.serviceAccount != "" {
 		return errors.New("--endpoint, --region, --credentials, --ca and --service-account describe an S3 store: use them with a location " +
@@ -46,7 +46,8 @@ func (p *locationFlags) checkUnused() error {
 	return nil
 }
 
-// parse parses s3://bucket/key and pvc://claim/path. Fields whose flags are not given stay as in before, which may be nil.
+// parse parses s3://bucket/key and pvc://claim/path. before is the previous S3 location, or nil. Fields whose flags are not given
+// keep its values.
 func (p *locationFlags) parse(uri string, before *v1alpha2.S3Location) (v1alpha2.SnapshotLocation, error) {
 	scheme, rest, _ := strings.Cut(uri, "://")
 	first, below, _ := strings.Cut(rest, "/")
@@ -87,7 +88,7 @@ func flagsFor(at v1alpha2.SnapshotLocation) string {
 	return text
 }
 
-// applyTo changes only what the given flags name.
+// applyTo sets the fields whose flags are given. An endpoint of Amazon S3 follows a new region, and the path style follows a new endpoint.
 func (p *locationFlags) applyTo(at *v1alpha2.S3Location) error {
 	before := at.Endpoint
 	if p.region != "" && at.Endpoint == amazonEndpoint(at.Region) {

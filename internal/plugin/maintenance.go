@@ -19,9 +19,9 @@ import (
 // maintenance is a call of a command that works on the members of a cluster themselves.
 type maintenance struct {
 	*cli
-	pod string // the member that people name instead of the cluster, or in it
+	pod string // --pod: the member to work on; the name of the cluster may then be left out
 	yes bool
-	// observer is created by the first call of find. A new one would connect again.
+	// observer is created by the first call of find, and then reused to keep its connections.
 	observer *observer
 }
 
@@ -61,7 +61,7 @@ func (m *maintenance) find(ctx context.Context, args []string) (*observation, er
 		return nil, fmt.Errorf("reach the members: %w", o.unreachable)
 	}
 	if m.pod != "" && o.state.Find(m.pod) == nil {
-		return nil, fmt.Errorf("%s is no member of %s, which has: %s", m.pod, key.Name, strings.Join(memberNamesOf(o), ", "))
+		return nil, fmt.Errorf("%s is not a member of %s, whose members are: %s", m.pod, key.Name, strings.Join(memberNamesOf(o), ", "))
 	}
 	return o, nil
 }
@@ -120,7 +120,7 @@ func anyVoter(o *observation) (etcd.Client, error) {
 func membersCommand(s *cli) *cobra.Command {
 	m := &maintenance{cli: s}
 	return m.command("members CLUSTER", "List the members as etcd knows them",
-		"List the members as etcd knows them, with their addresses. \"kubectl etcd status\" shows how they are.",
+		"List the members as etcd knows them, with their addresses. \"kubectl etcd status\" shows their health.",
 		"  kubectl etcd members demo",
 		func(_ context.Context, o *observation) error {
 			if o.state.MemberList == nil {
@@ -160,7 +160,7 @@ func alarmCommand(s *cli) *cobra.Command {
 			}),
 		disarm.command("disarm CLUSTER", "Disarm the alarm NOSPACE",
 			`Disarm the alarm NOSPACE, so that etcd accepts writes again. The operator does that by itself as soon as every member
-has room. Free some first, or the alarm comes back: see "kubectl etcd defrag" and "kubectl etcd compact".
+has room. Free some space first, or the alarm comes back: see "kubectl etcd defrag" and "kubectl etcd compact".
 
 The alarm CORRUPT is not disarmed: the operator compares the data, and replaces the member that differs.`,
 			"  kubectl etcd alarm disarm demo", disarm.disarm))

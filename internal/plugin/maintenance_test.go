@@ -86,7 +86,7 @@ func TestTheLeaderIsDefragmentedLast(t *testing.T) {
 	}
 }
 
-// A second member must not stand still while another one is down.
+// A member does not answer while it is defragmented. If another one is down already, that would cost the quorum.
 func TestDefragmentationStopsIfAMemberFailsMeanwhile(t *testing.T) {
 	s, calls := roomyState(3), []string{}
 	leader := s.Leader()
@@ -121,7 +121,7 @@ func TestMaintenanceIsRefusedWhenItWouldHarm(t *testing.T) {
 		"a Pod with too little time":     {impatient, nil, "defrag demo", "run \"kubectl etcd -n default restart demo\" first"},
 		"CORRUPT, and a defragmentation": {corrupt, nil, "defrag demo", "etcd has raised CORRUPT"},
 		"the alarm CORRUPT":              {corrupt, nil, "alarm disarm demo", "the operator compares the data of the members first"},
-		"another cluster's member":       {demoState(3), nil, "defrag demo -p other-1", "is no member of demo, which has"},
+		"another cluster's member":       {demoState(3), nil, "defrag demo -p other-1", "is not a member of demo, whose members are"},
 		"no name":                        {demoState(3), nil, "compact", "name a cluster, or a member with --pod"},
 		"negative revisions":             {demoState(3), nil, "compact demo --keep -1", "must not be negative"},
 		"flags of etcdctl":               {demoState(3), nil, "exec demo get --prefix /", "put -- before the arguments of etcdctl"},
@@ -179,7 +179,7 @@ func TestVerifyComparesTheDataNow(t *testing.T) {
 	}
 }
 
-// lostMember stops the wait for it with its first answer.
+// lostMember is a member without a leader. Its first Read calls stop, so that the test does not wait for the timeout.
 type lostMember struct {
 	etcd.Client
 	stop func()

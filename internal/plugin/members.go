@@ -67,7 +67,7 @@ func recordedMember(summary *v1alpha2.MemberSummary, leader string) Member {
 	if summary.DBSize != nil {
 		m.Database = &Database{SizeBytes: summary.DBSize.Value()}
 		if summary.DBSizeInUse != nil {
-			// The operator records only larger changes of each size, so the older one may be smaller.
+			// The operator updates each size only when it has changed noticeably, so the size in use may exceed an outdated total.
 			m.Database.InUseBytes = min(summary.DBSizeInUse.Value(), m.Database.SizeBytes)
 		}
 	}
@@ -150,7 +150,7 @@ func failureReason(p plan.Member, from *observe.Member) string {
 	return p.LossReason
 }
 
-// unreachableState describes a member that did not answer, or as another one than the recorded one.
+// unreachableState describes a member that did not answer, or that answered with another identity than the recorded one.
 func unreachableState(p plan.Member, from *observe.Member) string {
 	switch {
 	case from.Answer.Status != nil:

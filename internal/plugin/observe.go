@@ -105,7 +105,7 @@ func (obs *observer) observe(ctx context.Context, key types.NamespacedName) (*ob
 // leaseTimeout is the age at which the operator's Lease counts as abandoned. Operators renew it every two seconds.
 const leaseTimeout = time.Minute
 
-// notInstalled is the absence of an operator that left neither a Lease nor a Pod.
+// notInstalled is the value of operatorAbsentFor if there is neither a Lease nor a Pod of an operator.
 const notInstalled = time.Duration(math.MaxInt64)
 
 // operatorAbsence returns the time since an operator last renewed its Lease, or 0 if one is running. Without this

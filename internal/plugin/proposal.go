@@ -24,7 +24,7 @@ type Proposal struct {
 	// FromVersion is the version in the spec, ToVersion the proposed one.
 	FromVersion string `json:"fromVersion"`
 	ToVersion   string `json:"toVersion"`
-	// ViaVersion is the patch that all members get first, because an upgrade from their older one is impossible.
+	// ViaVersion is a patch version that all members get first, because they cannot be upgraded directly from their current one.
 	ViaVersion string `json:"viaVersion,omitempty"`
 	// Down is true for a downgrade to the previous minor version.
 	Down bool `json:"down,omitempty"`

@@ -38,7 +38,7 @@ func recoverCommand(s *cli) *cobra.Command {
 		Short: "Show what is left after a loss of quorum, and recover the cluster",
 		Long: `Show what is left of a cluster that has lost its quorum, and which writes a recovery may lose. With --yes, recover it.
 
-The operator stops all members, reads the ends of their logs, and forms the cluster again from the newest one. The
+The operator stops all members, compares their write-ahead logs, and forms the cluster again from the newest data. The
 cluster keeps its name, Services, certificates and users. The old volumes are set aside, and nothing is written to them.
 
 A cluster whose members can still come back is not recovered: repair them instead. If you know that a node is switched
@@ -149,14 +149,14 @@ func (r *recoverRequest) request(ctx context.Context, c *v1alpha2.EtcdCluster) e
 }
 
 const (
-	// refusalPatience is how long the operator may take to accept a request.
+	// refusalPatience is how long follow waits before it treats a refusal by the operator as final.
 	refusalPatience = 10 * time.Second
-	// refusedRecovery begins the part of the operator's message that says why it does not accept one.
+	// refusedRecovery begins the part of the operator's message that says why it does not accept the request.
 	refusedRecovery = "spec.recovery has no effect: "
 )
 
-// follow prints what the operator does until the cluster serves again. If the operator refuses the request, follow takes it back: otherwise
-// it could take effect later, when nobody expects it.
+// follow prints what the operator does until the cluster serves again. If the operator refuses the request, follow removes it from the
+// spec: otherwise it could take effect later, when nobody expects it.
 func (r *recoverRequest) follow(ctx context.Context, token string) error {
 	line, began := r.progressLine(), r.Clock.Now()
 	line.keep = true
@@ -183,7 +183,7 @@ func (r *recoverRequest) follow(ctx context.Context, token string) error {
 		return fmt.Errorf("%s does not serve yet after %s, and the operator continues: %s", r.key.Name, r.timeout, text)
 	})
 	if errors.Is(err, context.Canceled) {
-		return fmt.Errorf("the operator continues, and kubectl etcd recover %s --yes follows it: %w", r.key.Name, err)
+		return fmt.Errorf("the operator continues the recovery; follow it again with \"kubectl etcd recover %s --yes\": %w", r.key.Name, err)
 	}
 	if err != nil {
 		return err
@@ -191,8 +191,8 @@ func (r *recoverRequest) follow(ctx context.Context, token string) error {
 	return r.say(r.Out, "%s", recoveredText(c, r.Clock.Since(began)))
 }
 
-// isServing reports whether the recovered cluster serves. The operator has recorded the request, so isServing takes it back: if its fields
-// stayed in the spec, they would also count for the next token.
+// isServing reports whether the recovered cluster serves. Once the operator has copied the request into the status, isServing removes it
+// from the spec. Otherwise fields such as force would stay there, and apply to the next recovery too.
 func (r *recoverRequest) isServing(ctx context.Context, c *v1alpha2.EtcdCluster) (bool, error) {
 	recovery, asked := c.Status.Recovery, c.Spec.Recovery
 	if recovery.Phase == v1alpha2.RecoveryFailed {

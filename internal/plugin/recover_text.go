@@ -15,12 +15,12 @@ import (
 
 func noLossText(c *v1alpha2.EtcdCluster) string {
 	if r := resource.ActiveRecovery(c); r != nil {
-		return fmt.Sprintf("%[1]s is being recovered since %[2]s.\nFollow it with: kubectl etcd status %[1]s -w\n",
+		return fmt.Sprintf("A recovery of %[1]s has been running since %[2]s.\nFollow it with: kubectl etcd status %[1]s -w\n",
 			c.Name, formatTime(r.StartedAt.Time))
 	}
 	ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady)
 	if ready != nil && ready.Reason == v1alpha2.ReasonQuorumLost {
-		return c.Name + " has lost its quorum just now. The operator finds out which data is left: try again in a few seconds.\n"
+		return c.Name + " has lost its quorum just now. The operator is checking which data is left: try again in a few seconds.\n"
 	}
 	return fmt.Sprintf("%[1]s has not lost its quorum, so there is nothing to recover.\n"+
 		"To go back to earlier data, use: kubectl etcd restore %[1]s --in-place --from SNAPSHOT\n", c.Name)

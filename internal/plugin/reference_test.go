@@ -12,7 +12,7 @@ import (
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 )
 
-// The flag -update writes the page again. It also writes the golden files.
+// docs/reference/plugin.md is generated from the help texts of the commands. The flag -update writes it again, like the golden files.
 func TestReferencePageIsUpToDate(t *testing.T) {
 	const path = "../../docs/reference/plugin.md"
 	page := pluginPage(command(&cli{flags: genericclioptions.NewConfigFlags(true)}))

@@ -56,7 +56,7 @@ The new cluster gets the spec of the cluster that the snapshot was taken from, i
 --like.
 
 With --in-place, the data of an existing cluster is replaced. The cluster keeps its name, Services, certificates and
-users, and does not serve for some seconds. The present data is saved first, and can be taken back with --from previous.
+users, and does not serve for some seconds. The present data is saved first, and --from previous brings it back.
 With --from present, the cluster keeps its data, and root gets its password again.`,
 		Example: `  kubectl etcd restore demo-2 --from nightly-20261121-020000
   kubectl etcd restore demo-2 --from nightly-20261121-020000 --apply
@@ -104,7 +104,7 @@ func (r *restoreRequest) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if r.apply && r.awaitsFile(ctx) { // an interrupted upload goes on, and its cluster has a spec already
+	if r.apply && r.awaitsFile(ctx) { // an interrupted run has created the cluster already: only send the file
 		return r.finish(ctx)
 	}
 	if err := r.copySpec(ctx); err != nil {
@@ -170,7 +170,7 @@ func (r *restoreRequest) restoreSource(ctx context.Context) (*v1alpha2.RestoreSp
 	if isLocation(r.from) {
 		return r.namedLocation()
 	}
-	if unused := r.checkUnused(); unused != nil { // the first release ignored them
+	if unused := r.checkUnused(); unused != nil { // only a note, for compatibility: the first release ignored these flags
 		r.note("%s", unused)
 	}
 	if isFile(r.from) {
@@ -210,8 +210,8 @@ func (r *restoreRequest) namedLocation() (*v1alpha2.RestoreSpec, error) {
 	return &v1alpha2.RestoreSpec{Source: &at}, err
 }
 
-// refuseUnverified returns an error with the command that restores the snapshot although its verification failed. From a location alone,
-// that command would know neither a spec nor a version.
+// refuseUnverified returns an error with the command that restores the snapshot although its verification failed. That command
+// names the location instead of the EtcdSnapshot, so it also needs --like or --version.
 func (r *restoreRequest) refuseUnverified(ctx context.Context, finding string) error {
 	from, like, etcdVersion := r.snapshot, r.likeCluster, r.version
 	if from.Namespace != r.cluster.Namespace {
@@ -288,7 +288,7 @@ func (r *restoreRequest) copySpec(ctx context.Context) error {
 		r.cluster.Spec.Replicas = nil
 		r.note("%s is paused; the new cluster has the default number of members", key.Name)
 	}
-	if key != client.ObjectKeyFromObject(r.cluster) { // the old cluster keeps them
+	if key != client.ObjectKeyFromObject(r.cluster) { // the old cluster still uses this Service name and this node port
 		r.cluster.Spec.HeadlessService = ""
 		if service := r.cluster.Spec.ClientService; service != nil {
 			service.NodePort = 0

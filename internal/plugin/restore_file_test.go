@@ -69,7 +69,8 @@ func packSnapshot(t *testing.T, plain string) string {
 	return to.Name()
 }
 
-// The status of the cluster names this command. Nothing else is known about a compressed file, but the cluster has its version already.
+// After an interrupted upload, the status of the cluster suggests this command, without --version. The version cannot be read from a
+// compressed file, but it is not needed: the cluster exists already.
 func TestInterruptedUploadOfACompressedFileGoesOn(t *testing.T) {
 	path := packSnapshot(t, writeSnapshot(t, "3.6.0", 0))
 	file, err := upload.Describe(path)
@@ -81,7 +82,7 @@ func TestInterruptedUploadOfACompressedFileGoesOn(t *testing.T) {
 	waiting.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Upload: &file.SnapshotUpload}}
 	env := restoreEnv(nil)
 	env.objects = append(env.objects, waiting)
-	env.forbidden = []string{"PodList"} // sending the file begins with that
+	env.forbidden = []string{"PodList"} // sending begins by listing Pods, so this error shows that it began
 	config := filepath.Join(t.TempDir(), "config")
 	if err := os.WriteFile(config, []byte(`{clusters: [{name: c, cluster: {server: "https://127.0.0.1:1"}}], current-context: c,
 contexts: [{name: c, context: {cluster: c}}]}`), 0o600); err != nil {

@@ -47,7 +47,7 @@ func (r *restoreRequest) restoreInPlace(ctx context.Context) error {
 	}
 	if !r.apply {
 		return r.say(r.Out, "With --apply, %s. All members stop for that, and the cluster serves again with new ones.\n"+
-			"%sThe present data can be taken back: kubectl etcd restore %s --in-place --from %s\n",
+			"%sTo get the present data back afterwards: kubectl etcd restore %s --in-place --from %s\n",
 			r.describeChange(existing, recovery.ask.Volumes), r.notesText("Note: "), existing.Name, previousData)
 	}
 	if r.from != presentData {
@@ -85,8 +85,8 @@ func (r *restoreRequest) nameSnapshot(ctx context.Context, into *v1alpha2.Recove
 	return nil
 }
 
-// previousVolumes returns the volumes that the last recovery has set aside. A failed one has replaced nothing. Then all earlier ones count,
-// and the operator uses the newest data.
+// previousVolumes returns the volumes that the last recovery has set aside. If that recovery failed, it has set none aside. The result
+// is then the volumes of all earlier recoveries, and the operator uses the one with the newest data.
 func (r *restoreRequest) previousVolumes(ctx context.Context, c *v1alpha2.EtcdCluster) (names []string, err error) {
 	var claims corev1.PersistentVolumeClaimList
 	err = r.kube.List(ctx, &claims, client.InNamespace(c.Namespace), client.MatchingLabels{
@@ -103,7 +103,8 @@ func (r *restoreRequest) previousVolumes(ctx context.Context, c *v1alpha2.EtcdCl
 		}
 	}
 	if len(names) == 0 {
-		return nil, fmt.Errorf("%s has no previous data: no recovery has replaced it, or storage.replacedVolumeTTLSeconds is over", c.Name)
+		return nil, fmt.Errorf("%s has no previous data: it was never recovered or restored in place, or the old volumes were deleted after "+
+			"storage.replacedVolumeTTLSeconds", c.Name)
 	}
 	slices.Sort(names)
 	return names, nil
@@ -144,7 +145,7 @@ func (r *restoreRequest) savePresentData(ctx context.Context, c *v1alpha2.EtcdCl
 		return fmt.Errorf("save the present data: %w", err)
 	}
 	if _, err := save.awaitEnd(ctx, o); err != nil {
-		return fmt.Errorf("save the present data, so nothing was replaced: %w", err)
+		return fmt.Errorf("the snapshot of the present data did not complete, so the restore was not started: %w", err)
 	}
 	return r.say(r.ErrOut, "The present data is saved as EtcdSnapshot %s.\n", o.Name)
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// readerRole is on the reference page.
+// readerRole is the example Role in docs/reference/plugin.md. It has the rights that "status" and "doctor" need in a namespace.
 const readerRole = `apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {name: etcd-reader}

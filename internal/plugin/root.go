@@ -137,7 +137,7 @@ PersistentVolumeClaims, Services and PodDisruptionBudgets. If you may not read t
 	return root
 }
 
-// addUsageToArgs lets the errors about the arguments of all commands end with the right usage.
+// addUsageToArgs appends the usage line to errors about wrong arguments, for cmd and all its subcommands.
 func addUsageToArgs(cmd *cobra.Command) {
 	if check := cmd.Args; check != nil {
 		cmd.Args = func(cmd *cobra.Command, args []string) error { return addUsage(cmd, check(cmd, args)) }
@@ -185,7 +185,7 @@ func (s *cli) connectLive() (client.Client, etcd.Dialer, func(pod string) error,
 	if err != nil {
 		return nil, nil, nil, fmt.Errorf("read kubeconfig: %w", err)
 	}
-	config.QPS, config.Burst = 50, 100 // a person is waiting
+	config.QPS, config.Burst = 50, 100 // above the defaults of client-go, because a person waits for the output
 	reader, forwarder, err := connectToKubernetes(config)
 	if err != nil {
 		return nil, nil, nil, err

@@ -31,7 +31,7 @@ func scheduleCommand(s *cli) *cobra.Command {
 	return cmd
 }
 
-// setSchedule is the suggested command for the cluster %[1]s without snapshots.
+// setSchedule is the command that the plugin suggests for a cluster without snapshots. %[1]s is the name of the cluster.
 const setSchedule = "kubectl etcd schedule set %[1]s --every 30m --keep 3"
 
 // scheduleRequest is a call of the command "schedule set".
@@ -157,17 +157,17 @@ func (s *ClusterStatus) findFirstSnapshot(ctx context.Context, from client.Reade
 		first, s.BackupMissing = due, false
 		switch {
 		case len(schedule.Status.Active) > 0:
-			s.firstSnapshot = "schedule " + schedule.Name + " is taking the first"
+			s.firstSnapshot = "schedule " + schedule.Name + " is taking the first one"
 		case schedule.Status.ConsecutiveFailures > 0:
 			s.firstSnapshot = "schedule " + schedule.Name + " has failed, and tries again in " + sinceText(now, due)
 		default:
-			s.firstSnapshot = "schedule " + schedule.Name + " takes the first in " + sinceText(now, due)
+			s.firstSnapshot = "schedule " + schedule.Name + " takes the first one in " + sinceText(now, due)
 		}
 	}
 }
 
-// check returns an error if the schedule could take no snapshot. Its Secrets and claims may also be created later, but people
-// would forget it.
+// check returns an error if the schedule could take no snapshot: its times are invalid or never come, or its claim is missing. The claim
+// could be created later, but that is easy to forget.
 func (r *scheduleRequest) check(ctx context.Context, kube client.Client, schedule *v1alpha2.EtcdSnapshotSchedule) error {
 	next, err := timetable.Parse(schedule.Spec.Schedule, schedule.Spec.TimeZone, r.Clock.Now())
 	if err != nil {
@@ -236,7 +236,7 @@ func (r *scheduleRequest) find(ctx context.Context, kube client.Client) (*v1alph
 // change applies the flags that were given.
 func (r *scheduleRequest) change(spec *v1alpha2.EtcdSnapshotScheduleSpec) error {
 	if r.given("every") && r.every <= 0 {
-		return errors.New("--every has to be a time, for example 30m")
+		return errors.New("--every must be a positive duration, for example 30m")
 	}
 	if r.every > 0 {
 		spec.Schedule = "@every " + r.every.String()
@@ -256,7 +256,7 @@ func (r *scheduleRequest) change(spec *v1alpha2.EtcdSnapshotScheduleSpec) error 
 	return r.changeDestination(spec)
 }
 
-// changeDestination changes only what --to and the flags of the store name.
+// changeDestination applies --to and the flags for an S3 store. Fields without a flag keep their values.
 func (r *scheduleRequest) changeDestination(spec *v1alpha2.EtcdSnapshotScheduleSpec) (err error) {
 	to, store := r.to, spec.Destination.S3
 	if to == "" && store != nil {
@@ -269,7 +269,7 @@ func (r *scheduleRequest) changeDestination(spec *v1alpha2.EtcdSnapshotScheduleS
 	return err
 }
 
-// changeRetention changes only the rules that were given. 0 removes one.
+// changeRetention changes only the rules whose flags were given. The value 0 removes a rule.
 func (r *scheduleRequest) changeRetention(spec *v1alpha2.EtcdSnapshotScheduleSpec) {
 	rules := v1alpha2.SnapshotRetention{}
 	if spec.Retention != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// "Only what the flags name is changed." Without keepFor, the operator deletes all but three snapshots, with their data.
+// If --keep 3 removed the rule keepFor, the operator would delete all but three snapshots, with their data.
 func TestScheduleSetKeepsTheOtherRetentionRule(t *testing.T) {
 	spec := &v1alpha2.EtcdSnapshotScheduleSpec{Retention: &v1alpha2.SnapshotRetention{KeepFor: &metav1.Duration{Duration: 720 * time.Hour}}}
 	r := &scheduleRequest{keep: 3}
@@ -63,7 +63,8 @@ func TestTheAddressOfAmazonFollowsTheRegion(t *testing.T) {
 	}
 }
 
-// commands.txt has a "put" with a value of 70 KiB, and etcd accepts 1.5 MiB. The rest of the file must not be left out silently.
+// A line of 70 KiB exceeds the default limit of bufio.Scanner, although etcd accepts values of up to 1.5 MiB. The shell must not mistake
+// such a line for the end of its input, and silently skip the remaining commands.
 func TestShellReportsALineThatIsTooLong(t *testing.T) {
 	s := &cli{}
 	s.In = strings.NewReader("put big " + strings.Repeat("x", 70<<10) + "\nput small y\n")

@@ -45,7 +45,7 @@ func TestScheduleIsCreatedOrChanged(t *testing.T) {
 		"--every 1h --name b":         {[]client.Object{existing("a"), existing("b")}, "b takes snapshots of demo: @every 1h0m0s", nil},
 		"--every 90s --to pvc://c/d":  {[]client.Object{claim}, "@every 1m30s, stored at pvc://c/d", nil},
 		"--every 90s --to pvc://x":    {nil, "there is no PersistentVolumeClaim x: create it first", nil},
-		"--every -5m":                 {[]client.Object{existing("nightly")}, "--every has to be a time, for example 30m", nil},
+		"--every -5m":                 {[]client.Object{existing("nightly")}, "--every must be a positive duration, for example 30m", nil},
 		"--cron @at-night":            {nil, "spec.schedule: ", nil},
 		"--cron @daily --time-zone X": {nil, "spec.timeZone: ", nil},
 
@@ -91,7 +91,7 @@ func TestStatusSaysWhenTheFirstSnapshotComes(t *testing.T) {
 		change func(*v1alpha2.EtcdSnapshotSchedule)
 		want   string
 	}{
-		"soon":             {func(*v1alpha2.EtcdSnapshotSchedule) {}, "none yet; schedule nightly takes the first in 29m"},
+		"soon":             {func(*v1alpha2.EtcdSnapshotSchedule) {}, "none yet; schedule nightly takes the first one in 29m"},
 		"now":              {func(o *v1alpha2.EtcdSnapshotSchedule) { o.Status.Active = []string{"a"} }, "nightly is taking the first"},
 		"after a failure":  {func(o *v1alpha2.EtcdSnapshotSchedule) { o.Status.ConsecutiveFailures = 1 }, "has failed, and tries again in 29m"},
 		"never, suspended": {func(o *v1alpha2.EtcdSnapshotSchedule) { o.Spec.Suspend = true }, "Backup     none; take snapshots with: "},

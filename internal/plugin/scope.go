@@ -2,7 +2,8 @@ package plugin
 
 import "github.com/spf13/cobra"
 
-// scopedError is an error whose text has the flags of the user in its commands.
+// scopedError wraps an error whose text may suggest a command. Its own text adds the scope of the current call to that command: the flags
+// --kubeconfig, --context and --namespace. For example, "kubectl etcd status demo" becomes "kubectl etcd -n team status demo".
 type scopedError struct {
 	error
 	text string
@@ -11,7 +12,7 @@ type scopedError struct {
 func (e scopedError) Error() string { return e.text }
 func (e scopedError) Unwrap() error { return e.error }
 
-// addScope lets the errors of all commands suggest commands that work when pasted.
+// addScope wraps the errors of cmd and all its subcommands in scopedError, so that the commands that they suggest work when pasted.
 func (s *cli) addScope(cmd *cobra.Command) {
 	if run := cmd.RunE; run != nil {
 		cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -57,7 +57,7 @@ func (m *maintenance) runLines(ctx context.Context, args []string) error {
 			return failed
 		case err == nil, typed && errors.Is(err, context.Canceled): // by Ctrl-C
 			continue
-		case !errors.As(err, &code): // etcdctl has reported its own errors
+		case !errors.As(err, &code): // an Exit comes from etcdctl, which has printed its error already
 			_, _ = fmt.Fprintln(m.ErrOut, "error:", err)
 		}
 		if !typed {
@@ -72,7 +72,7 @@ const maxCommand = 16 << 20
 
 var errEndOfShell = errors.New("the user has left the shell")
 
-// runLine runs one line of the shell. People also type the name of the program, as in other shells.
+// runLine runs one line of the shell. The line may begin with "etcdctl", which people type out of habit.
 func (m *maintenance) runLine(ctx context.Context, args []string, line string) error {
 	words, err := splitLine(line)
 	if err != nil {
@@ -87,7 +87,7 @@ func (m *maintenance) runLine(ctx context.Context, args []string, line string) e
 	if words[0] == "exit" || words[0] == "quit" {
 		return errEndOfShell
 	}
-	if readsInput(words) { // it would read the next commands
+	if readsInput(words) { // etcdctl would consume the following lines as its input
 		return fmt.Errorf("etcdctl reads more input for this command: use \"kubectl etcd exec %s -- %s ...\"", args[0], words[0])
 	}
 	ctx, end := m.untilInterrupt(ctx)
@@ -110,14 +110,14 @@ func splitLine(line string) ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the command cannot be read: %w", err)
 	}
-	if parser.Position >= 0 { // the words end there
+	if parser.Position >= 0 { // the parser has stopped at a shell operator, and left out the rest of the line
 		return nil, errors.New("the command has one of & ; | < > outside quotes: put the whole word in quotes, as in 'a&b'")
 	}
 	return words, nil
 }
 
-// untilInterrupt returns the context of one command. On a terminal, Ctrl-C ends only that command. The context of the process ends too, and
-// would stop all later commands.
+// untilInterrupt returns the context of one command. On a terminal, Ctrl-C must end only that command. But it also cancels the context of
+// the process, so the returned context is detached from that one.
 func (s *cli) untilInterrupt(ctx context.Context) (context.Context, context.CancelFunc) {
 	if !s.isInteractive() {
 		return ctx, func() {}
@@ -151,7 +151,7 @@ func (s *cli) lineReader(prompt string) func() (string, error) {
 		io.Reader
 		io.Writer
 	}{s.In, s.Out}, prompt)
-	return func() (string, error) { // commands need the terminal in its usual state
+	return func() (string, error) { // raw mode only while a line is read: commands need the terminal in its usual mode
 		before, err := term.MakeRaw(int(file.Fd()))
 		if err != nil {
 			return "", err

@@ -32,7 +32,7 @@ func openTerminal(t *testing.T) (keyboard, terminal *os.File) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = terminal.Close() })
-	if _, err := term.MakeRaw(int(terminal.Fd())); err != nil { // else it changes what is typed before the shell reads
+	if _, err := term.MakeRaw(int(terminal.Fd())); err != nil { // otherwise the terminal alters input that is typed before the shell reads
 		t.Fatal(err)
 	}
 	return keyboard, terminal

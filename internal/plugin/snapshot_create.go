@@ -121,7 +121,7 @@ func (c *createRequest) spec(ctx context.Context) (spec v1alpha2.EtcdSnapshotSpe
 		spec.Destination, err = c.parse(c.to, nil)
 		return spec, err
 	}
-	if unused := c.checkUnused(); unused != nil { // the first release ignored them
+	if unused := c.checkUnused(); unused != nil { // only a warning, for compatibility: the first release ignored these flags
 		fmt.Fprintln(c.ErrOut, "warning:", unused)
 	}
 	schedules, err := schedulesOf(ctx, c.kube, c.cluster.Namespace, "")
@@ -227,8 +227,8 @@ func waitingFor(s Snapshot) (activity, figures string) {
 	return s.Name + ": waiting for the operator", ""
 }
 
-// await calls done regularly until it returns true, or an error that does not pass by itself. After the timeout, it returns the error of
-// late, with that of an outage that lasts.
+// await polls done until it returns true or a permanent error. It retries temporary errors, such as an outage of the API server. After the
+// timeout, it returns the error from late, and adds the temporary error if the last call of done had one.
 func (s *cli) await(ctx context.Context, timeout time.Duration, done func() (bool, error), late func() error) error {
 	ticks, end := s.Clock.NewTicker(pollInterval), s.Clock.Now().Add(timeout)
 	defer ticks.Stop()

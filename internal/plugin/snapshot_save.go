@@ -128,7 +128,7 @@ func (m *maintenance) saveFromPod(ctx context.Context, file string, force bool) 
 	return m.saveSnapshot(ctx, o, m.answering(o), file, force)
 }
 
-// saveSnapshot saves the data of the first member that provides them.
+// saveSnapshot saves the data of the first member in from that accepts the request for a snapshot.
 func (s *cli) saveSnapshot(ctx context.Context, o *observation, from []*observe.Member, file string, force bool) error {
 	if o.unreachable != nil {
 		return fmt.Errorf("reach the members: %w", o.unreachable)
@@ -165,23 +165,23 @@ func (s *cli) writeSnapshotFile(ctx context.Context, member string, data io.Read
 		_ = os.Remove(partial.Name()) // does nothing after the file was renamed
 	}()
 	line, begun := s.progressLine(), s.Clock.Now()
-	sealed := &checksumWriter{to: partial, size: size, body: sha256.New(), whole: sha256.New()}
+	writer := &checksumWriter{to: partial, size: size, body: sha256.New(), whole: sha256.New()}
 	drawn := time.Time{}
-	sealed.report = func(done int64) {
+	writer.report = func(done int64) {
 		if now := s.Clock.Now(); now.Sub(drawn) >= redrawInterval {
 			drawn = now
 			line.update("streaming from "+member, bar(done, size, now.Sub(begun)))
 		}
 	}
-	_, err = io.Copy(sealed, data)
+	_, err = io.Copy(writer, data)
 	line.end()
 	switch {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	case err != nil:
-		return fmt.Errorf("stream from %s: after %s of %s: %w", member, binarySize(sealed.done), binarySize(size), err)
+		return fmt.Errorf("stream from %s: after %s of %s: %w", member, binarySize(writer.done), binarySize(size), err)
 	}
-	if err := sealed.verifyChecksum(); err != nil {
+	if err := writer.verifyChecksum(); err != nil {
 		return fmt.Errorf("stream from %s: %w", member, err)
 	}
 	if err := errors.Join(partial.Sync(), partial.Close()); err != nil {
@@ -195,7 +195,7 @@ func (s *cli) writeSnapshotFile(ctx context.Context, member string, data io.Read
 	}
 	took := s.Clock.Since(begun)
 	_, err = fmt.Fprintf(s.Out, "%s: %s from %s in %s (%s), checksum verified\nsha256:%s\n", file, binarySize(size), member,
-		formatDuration(took), rate(size, took), hex.EncodeToString(sealed.whole.Sum(nil)))
+		formatDuration(took), rate(size, took), hex.EncodeToString(writer.whole.Sum(nil)))
 	return err
 }
 
@@ -203,8 +203,8 @@ func (s *cli) writeSnapshotFile(ctx context.Context, member string, data io.Read
 type checksumWriter struct {
 	to          io.Writer
 	size, done  int64
-	body, whole hash.Hash
-	tail        []byte
+	body, whole hash.Hash // of the data before the checksum, and of the whole file
+	tail        []byte    // the checksum that the member has sent
 	report      func(done int64)
 }
 

@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/observe"
 )
 
-// snapshotData returns the data that a member streams, followed by their SHA-256 checksum.
+// snapshotData returns the data that a member streams, followed by its SHA-256 checksum.
 func snapshotData(size int) []byte {
 	data := bytes.Repeat([]byte("etcd"), size/4)
 	sum := sha256.Sum256(data)

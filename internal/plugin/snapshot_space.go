@@ -13,7 +13,7 @@ import (
 // spaceCheckInterval is how often the size of the member's database is checked during a stream.
 const spaceCheckInterval = 2 * time.Second
 
-// watchFreeSpace ends a stream when the database has used up half of its free space.
+// watchFreeSpace ends the stream of a snapshot when the member's database has used up half of the room that it had below its quota.
 //
 // etcd frees no pages while it streams. With a slow connection, the database grows with every write, and when it
 // reaches its quota, the whole cluster stops accepting writes.

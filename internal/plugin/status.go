@@ -126,7 +126,7 @@ func configuredQuota(c *v1alpha2.EtcdCluster) int64 {
 	return resource.Quota(c.Spec.Options, c.Spec.Storage.Size)
 }
 
-// statusAgeSeconds returns the age of the recorded status. The API server keeps the time of the last change.
+// statusAgeSeconds returns the age of the recorded status. The API server keeps the time of its last change in managedFields.
 func statusAgeSeconds(c *v1alpha2.EtcdCluster, now time.Time) *int64 {
 	var last time.Time
 	for _, f := range c.ManagedFields {
@@ -277,7 +277,7 @@ func operatorAbsentNote(o *observation) []string {
 	return []string{"the operator is not running: " + since + ". Members keep serving, but are not repaired or changed"}
 }
 
-// shortError returns the text of an error without a prefix that says nothing.
+// shortError returns the text of an error without the unhelpful prefix that port forwarding adds.
 func shortError(err error) string {
 	return strings.TrimPrefix(err.Error(), "unable to upgrade connection: ")
 }

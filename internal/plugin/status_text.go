@@ -161,7 +161,7 @@ func memberTable(s ClusterStatus, p page) string {
 		{head: "IN USE", right: true, priority: 6}, {head: "NODE", priority: 3}, {head: "RESTARTS", right: true, priority: 2}, {head: "STATUS"},
 	}}
 	if r := s.Rollout; r != nil && r.FromVersion != r.ToVersion {
-		t.columns[3].priority = 0 // during an upgrade, people look for it
+		t.columns[3].priority = 0 // never drop the column VERSION during an upgrade
 	}
 	turns := slices.ContainsFunc(s.Members, func(m Member) bool { return m.Turn != "" })
 	if turns {
@@ -220,7 +220,7 @@ func memberRow(m Member, live, wide bool) []cell {
 // shortID returns the beginning of an ID, which is enough to distinguish members.
 func shortID(id string) string { return id[:min(len(id), 8)] }
 
-// stateTexts are clearer words for some released values of Member.State.
+// stateTexts are the words that tables show for some values of Member.State. JSON and YAML keep the original values, which scripts compare.
 var stateTexts = map[string]string{"parked": "paused", "parking": "pausing", "not itself": "wrong identity", "not let in": "access denied"}
 
 func statePaint(state string) paint {

@@ -43,7 +43,7 @@ func shellWord(text string) string {
 	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
-// commands adds the flags of the user to the commands in a text, so that they work when pasted.
+// commands adds the user's --kubeconfig, --context and --namespace to each "kubectl etcd" command in a text, so that it works when pasted.
 func (p page) commands(text string) string {
 	program := "kubectl etcd "
 	for _, flag := range [][2]string{{"--kubeconfig", p.kubeconfig}, {"--context", p.context}, {"-n", p.namespace}} {

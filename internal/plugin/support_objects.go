@@ -93,13 +93,13 @@ func hideValues(o client.Object) {
 	}
 }
 
-// keepOwnAnnotations removes those of other programs: some repeat the object with its values, as kapp does.
+// keepOwnAnnotations removes all annotations except the operator's. Some tools, such as kapp, store a copy of the whole object in one.
 func keepOwnAnnotations(o client.Object) {
 	maps.DeleteFunc(o.GetAnnotations(), func(name, _ string) bool { return !strings.HasPrefix(name, v1alpha2.GroupVersion.Group+"/") })
 }
 
-// hideSettings removes the values of secret variables. Of other programs it keeps only what matters for the node, because people also have
-// passwords in arguments, addresses and probes.
+// hideSettings removes the values of environment variables with names like "password". If the Pod belongs to no etcd cluster, it keeps only
+// the name, image, ports and resources of the container, because arguments, URLs and probes can contain passwords too.
 func hideSettings(c *corev1.Container, ours bool) {
 	if !ours {
 		*c = corev1.Container{Name: c.Name, Image: c.Image, Ports: c.Ports, Resources: c.Resources}
@@ -120,7 +120,7 @@ var fieldsWithKeys = []string{"request", "detail", "steps", "key", "range_end", 
 // quotedKey matches keys and values in the text of a request.
 var quotedKey = regexp.MustCompile(`\b(key|range_end|value)(:|=) ?"([^"\\]|\\.)*"`)
 
-// cutKeys cuts keys of the data out of a line of etcd's log, which is JSON after the time.
+// cutKeys removes the keys and values of users from a line of etcd's log. Such a line is a timestamp, followed by a JSON object.
 func cutKeys(line string) string {
 	cut := func(text string) string { return quotedKey.ReplaceAllString(text, `$1$2(cut)`) }
 	begin := strings.IndexByte(line, '{')

@@ -27,8 +27,8 @@ type MemberLoad struct {
 	Watchers   int `json:"watchers"`
 	// Lag is how many entries of the leader's log the member has not applied.
 	Lag int64 `json:"lag"`
-	// One in a hundred operations took longer: writing to the log, writing to the database, and a message to another member and back.
-	// Without such operations, the duration is unknown and absent.
+	// The 99th percentiles of writing to the log, of writing to the database, and of a round trip to another member. Each is absent if there
+	// was no such operation.
 	LogMilliseconds      float64 `json:"logMilliseconds,omitempty"`
 	DatabaseMilliseconds float64 `json:"databaseMilliseconds,omitempty"`
 	NetworkMilliseconds  float64 `json:"networkMilliseconds,omitempty"`

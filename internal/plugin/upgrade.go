@@ -165,7 +165,7 @@ func (r *rolloutRequest) readSnapshots(ctx context.Context, o *observation) (not
 	}
 	switch err := o.state.ReadSnapshots(ctx, r.kube); {
 	case apierrors.IsForbidden(err):
-		return []string{"you may not read EtcdSnapshots, so none is assumed to run"}
+		return []string{"you may not read EtcdSnapshots, so this plan assumes that no snapshot is being taken"}
 	case err != nil:
 		return []string{"cannot see the snapshots of the cluster: " + shortError(err)}
 	}

@@ -51,7 +51,7 @@ type keyGroup struct {
 func readUsage(ctx context.Context, from etcd.Client, depth int) ([]*keyGroup, error) {
 	reader, able := etcd.SaverOf(from)
 	if !able {
-		return nil, errors.New("this connection does not support it")
+		return nil, errors.New("this connection to etcd does not support reading all keys")
 	}
 	groups := map[string]*keyGroup{}
 	err := reader.ReadKeys(ctx, 0, func(kv etcd.KeyValue) {

@@ -85,7 +85,7 @@ func (s *cli) print(r rendering, output string) error {
 	return err
 }
 
-// say prints a text with commands that work when pasted.
+// say prints a formatted text. It adds the user's --kubeconfig, --context and --namespace to the commands that the text suggests.
 func (s *cli) say(to io.Writer, format string, args ...any) error {
 	_, err := fmt.Fprint(to, s.page(false).commands(fmt.Sprintf(format, args...)))
 	return err

@@ -3,6 +3,7 @@ package reason
 // seeObstacle is the advice for changes that would be unsafe now.
 const seeObstacle = "The message says what the operator waits for. If that is a member that does not recover, repair it."
 
+// clusters explains the reasons in the conditions and Events of an EtcdCluster. Each entry has a name, a meaning, and what to do.
 var clusters = []Reason{
 	// All is well.
 	{"AsDesired", "The cluster matches its spec.", ""},
@@ -24,15 +25,15 @@ var clusters = []Reason{
 		"Remove the annotation that the message names.",
 	},
 	{"TakingOver", "Version 0.5 of cozystack/etcd-operator created this cluster. The operator records what it needs to manage it. Members " +
-		"go on meanwhile.", ""},
+		"keep running meanwhile.", ""},
 	{"MadeByEarlierOperator", "Version 0.5 of cozystack/etcd-operator created this cluster, and this version cannot take it over, for " +
 		"example because it is unknown which members form it. The operator changes nothing.",
 		"Repair what the message names. [Taking over clusters](../operations/migrating.md#clusters-of-version-05) has examples."},
 	{"NameTaken", "The cluster needs an object whose name is already used by an object that does not belong to it.",
 		"Check what uses the object that the message names. Then delete it, or choose another name for the cluster."},
 	{"AwaitingNamesake", "Objects of an earlier cluster with the same name still exist.",
-		"If they are being deleted and remain, check their finalizers. Kubernetes never deletes those without an owner, which the message " +
-			"names: delete each by its name when nothing needs it any more."},
+		"If their deletion hangs, check their finalizers. The message names those without an owner, which Kubernetes never deletes: " +
+			"delete each by its name when nothing needs it any more."},
 	{"DeletingCopies", "Pods or EtcdMembers come from a backup or an export. The operator deletes them, because it never used them.", ""},
 	{"VolumesFromBackup", "Volumes of an earlier cluster with the same name were restored from a backup. No member starts on them, because " +
 		"their data may be old, and the new cluster does not start empty beside them.",
@@ -71,10 +72,10 @@ var clusters = []Reason{
 	{"JoinRefused", "etcd cannot add a learner safely now.", seeObstacle},
 	{"AdmittingMember", "The new member may start.", ""},
 	{"LearnerStarting", "The operator waits for the learner to start.", ""},
-	{"AwaitingComparison", "A quota leaves no room for the volume of a new member. An empty volume is deleted once a comparison shows that " +
-		"all voters have the same data.", ""},
+	{"AwaitingComparison", "A ResourceQuota leaves no room for the volume of a new member. An empty volume is deleted once a comparison " +
+		"shows that all voters have the same data.", ""},
 	{"LearnerCatchingUp", "The learner copies the data of the leader.", ""},
-	{"LearnerStuck", "A learner did not start or catch up in the time that a database of this size needs. A new one replaces it.", ""},
+	{"LearnerStuck", "A learner did not start or catch up in the time that a database of this size needs. A new learner replaces it.", ""},
 	{"PromotingLearner", "The learner has all data and becomes a voter.", ""},
 	{"PromotionRefused", "The learner cannot become a voter safely now.", seeObstacle},
 	{"Shrinking", "The cluster has more members than `spec.replicas`, and one of them is being removed.", ""},

@@ -1,5 +1,6 @@
 package reason
 
+// defragmentations explains the reasons of EtcdDefrags and EtcdDefragPolicies. Each entry has a name, a meaning, and what to do.
 var defragmentations = []Reason{
 	{"Defragmenting", "Members are being defragmented.", ""},
 	{"Defragmented", "The selected members were defragmented.", ""},
@@ -15,12 +16,13 @@ var defragmentations = []Reason{
 	{"OutsideWindow", "The policy waits for the next time of `spec.schedule`. Without a schedule, it waits until an hour after its last " +
 		"EtcdDefrag.", ""},
 	{"Paused", "The cluster is paused.", ""},
-	{"DeadlineExceeded", "Members could not begin within `spec.startingDeadlineSeconds`.", "See what the EtcdCluster was waiting for."},
+	{"DeadlineExceeded", "The defragmentation of some members could not begin within `spec.startingDeadlineSeconds`.",
+		"See what the EtcdCluster was waiting for."},
 	{"Suspended", "`spec.suspend` is true.", ""},
 	{"InvalidSchedule", "`spec.schedule` or `spec.timeZone` is invalid.", "Correct it as the message says."},
 
 	// Members.
-	{"BelowThreshold", "`rule` of the EtcdDefrag does not select the member. Without it, members with more than 200 MiB of free " +
+	{"BelowThreshold", "`rule` of the EtcdDefrag does not select the member. Without a rule, members with more than 200 MiB of free " +
 		"space are selected.", ""},
 	{"MemberGone", "The member has left the cluster in the meantime.", ""},
 	{"Interrupted", "The container of etcd restarted before the defragmentation was done. The database is as before.",

@@ -1,5 +1,6 @@
 package reason
 
+// members explains the reasons in the conditions, failures and Events of an EtcdMember. Each entry has a name, a meaning, and what to do.
 var members = []Reason{
 	// Conditions.
 	{"Serving", "The member serves clients.", ""},

@@ -84,7 +84,7 @@ func TestOnlyANewClusterGetsAnotherBootstrap(t *testing.T) {
 	}
 }
 
-// TestEachReasonOfTheOperatorIsExplained finds reasons where the code makes them.
+// TestEachReasonOfTheOperatorIsExplained collects the reasons from the source code of the operator, and looks each one up.
 func TestEachReasonOfTheOperatorIsExplained(t *testing.T) {
 	used := map[string]string{}
 	inPlan(t, used)
@@ -135,7 +135,8 @@ func word(e ast.Expr) (string, bool) {
 // decisions are the functions of the planner that take a reason, and the position of that argument.
 var decisions = map[string]int{"takeStep": 1, "askEtcd": 1, "waitFor": 0, "waitForInvariant": 0, "stall": 0, "authStep": 1, "authWait": 1}
 
-// inPlan finds arguments of the functions above, and fields and elements of what the planner returns.
+// inPlan collects the reasons in internal/plan: in calls of report and of the functions in decisions, in fields named Reason, and in
+// literals of Verdict and Standing.
 func inPlan(t *testing.T, used map[string]string) {
 	t.Helper()
 	parse(t, "../plan", func(files *token.FileSet, n ast.Node) {
@@ -172,7 +173,7 @@ func inPlan(t *testing.T, used map[string]string) {
 	})
 }
 
-// constants finds the constants that are named, or of the type, Reason or Failure.
+// constants collects the constants of the type Reason, and untyped ones whose names begin with Reason or Failure.
 func constants(t *testing.T, dir string, used map[string]string) {
 	t.Helper()
 	parse(t, dir, func(files *token.FileSet, n ast.Node) {

@@ -1,5 +1,6 @@
 package reason
 
+// certificates explains the reasons of the condition TLSReady and of related Events. Each entry has a name, a meaning, and what to do.
 var certificates = []Reason{
 	{"CertificatesValid", "All members use valid, current certificates.", ""},
 	{"CertificatePending", "Certificates have not been issued yet.",
@@ -20,7 +21,7 @@ var certificates = []Reason{
 	{"ChangingTransport", "TLS is being turned on or off, one member at a time.", ""},
 	{"CertificateExpires", "A certificate expires in 30, 7 or 1 days, and was not renewed.", "See the condition `TLSReady`."},
 	{"CertificatesExpired", "All certificates have expired. Members get new ones and restart.", ""},
-	{"PublishingBundle", "Members and clients get the new CA before any certificate of it is used.", ""},
+	{"PublishingBundle", "Members and clients get the new CA before any certificate that it issues is used.", ""},
 	{"TrustingBothCAs", "Members restart one by one, to trust both the old and the new CA.", ""},
 	{"ReplacingCertificates", "Members get certificates of the new CA, without a restart.", ""},
 	{"DroppingOldCA", "Members restart one by one, to stop trusting the old CA.", ""},
@@ -38,6 +39,7 @@ var certificates = []Reason{
 	{"TLSSettled", "The change of certificates is complete.", ""},
 }
 
+// authentication explains the reasons of the condition AuthReady.
 var authentication = []Reason{
 	{"AsDesired", "Authentication, users and roles are as declared.", ""},
 	{"AuthAsDesired", "Authentication, users and roles are as declared.", ""},
@@ -51,7 +53,7 @@ var authentication = []Reason{
 	{"AwaitingWholeCluster", "Authentication is enabled once all members are healthy.", "See the condition `Ready`."},
 	{
 		"AwaitingTLS", "A member serves clients without TLS, and the operator does not send passwords unencrypted.",
-		"Set `spec.tls.client`, or wait until all members have restarted. If the cluster has not formed yet, create it again with it.",
+		"Set `spec.tls.client`, or wait until all members have restarted. If the cluster has not formed yet, create it again with TLS.",
 	},
 	{
 		"CredentialsMissing", "A Secret that `spec.auth` names does not exist, or holds no password that etcd accepts.",

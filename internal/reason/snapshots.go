@@ -1,5 +1,6 @@
 package reason
 
+// snapshots explains the reasons in the conditions and Events of an EtcdSnapshot. Each entry has a name, a meaning, and what to do.
 var snapshots = []Reason{
 	{"Saving", "A Job saves the snapshot.", ""},
 	{"Complete", "The snapshot is stored, and was read back.", ""},
@@ -15,7 +16,7 @@ var snapshots = []Reason{
 	{"ClaimMissing", "The PersistentVolumeClaim that the location names does not exist.", "Create it, or correct the name."},
 	{"StoreUnreadable", "The Secret or claim for the store cannot be read.", "See the message."},
 
-	// Causes of failed attempts. All but the marked ones are retried until the deadline.
+	// Causes of failed attempts. The operator retries until the deadline, unless the entry says otherwise.
 	{"NoHealthyMember", "No member could provide a snapshot.", "See the EtcdCluster."},
 	{
 		"StreamBroken", "The stream from the member ended early, or its checksum was wrong.",
@@ -71,6 +72,7 @@ var snapshots = []Reason{
 	{"SnapshotDrillWaiting", "A verification cannot begin yet.", "See the message."},
 }
 
+// schedules explains the reasons in the conditions and Events of an EtcdSnapshotSchedule.
 var schedules = []Reason{
 	{"SnapshotComplete", "The last snapshot is complete.", ""},
 	{"NoSnapshotYet", "No snapshot has been due yet.", ""},
