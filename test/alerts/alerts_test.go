@@ -121,7 +121,7 @@ func TestAlertsFireForTheirReason(t *testing.T) {
 	}
 }
 
-// replace adds series to others, and removes those with the same labels.
+// replace returns the added series, and every old series whose labels differ from all of them.
 func replace(old, added series) series {
 	for _, s := range old {
 		if !slices.ContainsFunc(added, func(a storage.Series) bool { return labels.Equal(a.Labels(), s.Labels()) }) {
@@ -131,7 +131,7 @@ func replace(old, added series) series {
 	return added
 }
 
-// evaluate returns the names of the alerts that fire after an hour. It ignores how long they have to be true.
+// evaluate returns the names of the alerts that fire after an hour. It ignores the "for" durations of the rules.
 func evaluate(t *testing.T, alerts map[string]string, metrics series) (firing []string) {
 	t.Helper()
 	engine := promql.NewEngine(promql.EngineOpts{

@@ -21,7 +21,7 @@ const step = time.Minute
 // series are the metrics that Prometheus has read.
 type series []storage.Series
 
-// labelsOf are the labels of a cluster in metrics of the operator, and those of its member in metrics of etcd.
+// labelsOf expands $cluster to the labels that the operator's metrics have, and $member to the labels that etcd's metrics have.
 var labelsOf = strings.NewReplacer(
 	"$cluster", `namespace="a", cluster="demo", etcd_cluster="demo"`,
 	"$member", `namespace="a", job="etcd", etcd_cluster="demo", instance="demo-x"`)
@@ -49,7 +49,7 @@ func parseSeries(t *testing.T, text string) (all series) {
 	return all
 }
 
-// Querier returns the series themselves, which are few.
+// Querier implements storage.Queryable. It selects series by their labels and ignores the time range, because there are few samples.
 func (all series) Querier(int64, int64) (storage.Querier, error) {
 	return &storage.MockQuerier{SelectMockFunction: func(_ bool, _ *storage.SelectHints, want ...*labels.Matcher) storage.SeriesSet {
 		return &results{left: slices.DeleteFunc(slices.Clone(all), func(s storage.Series) bool {

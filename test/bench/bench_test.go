@@ -26,7 +26,7 @@ const (
 	resume  operation = "resume 3 members"
 )
 
-// goals are only printed, not compared with the results.
+// goals are only printed, not compared with the results. The floor is the time that a plain StatefulSet needs for the same operation.
 var goals = []struct {
 	of   operation
 	goal string
@@ -39,7 +39,7 @@ var goals = []struct {
 	{resume, "1.5 x floor"},
 }
 
-// timings are the seconds that each operation took on one side, one for each round.
+// timings are the seconds that each operation took in each round, either with the operator or with the floor.
 type timings struct {
 	side string
 	took map[operation][]float64

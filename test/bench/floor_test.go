@@ -18,6 +18,7 @@ import (
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
 
+// measureFloor times the operations on a plain StatefulSet of etcd Pods. These times are the floor: the baseline for the operator.
 func measureFloor(t *testing.T, b *bed.Bed, all timings) {
 	ctx, ns := t.Context(), b.Namespace(t)
 	service, set := headless(ns), statefulSet(ns)

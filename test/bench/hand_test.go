@@ -22,14 +22,15 @@ import (
 	"github.com/cozystack/etcd-operator/test/e2e/traffic"
 )
 
-// Without an operator, users run the command plain, etcdutl and etcd. Their Pods request as much as those of the operator.
+// This file takes and restores snapshots without the operator, as a baseline. It uses the program in ./plain, etcdutl and etcd, in Pods
+// that request the same resources as the operator's Pods.
 const (
 	plainImage   = "localhost/plain:bench"
 	plainPath    = "/plain"
 	revisionBump = "--bump-revision=1000000000" // as with the operator
 )
 
-// installPlain copies the command plain to the nodes.
+// installPlain builds the program in ./plain, and gives the nodes an image that contains it.
 func (s *snapshotBench) installPlain() {
 	s.t.Helper()
 	s.plain = filepath.Join(s.t.TempDir(), "plain")
@@ -89,7 +90,7 @@ func (s *snapshotBench) restoreByHand() outcome {
 	return outcome{done: took}
 }
 
-// restoreWithoutPods does the same on this machine, without Kubernetes.
+// restoreWithoutPods runs the steps of restoreByHand on this machine, without Kubernetes.
 func (s *snapshotBench) restoreWithoutPods() outcome {
 	s.t.Helper()
 	const address = "127.0.0.1:24379"

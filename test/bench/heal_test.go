@@ -143,7 +143,7 @@ func (p *benchCluster) measureRecovery(h *harmCase) {
 	h.record(time.Since(began))
 }
 
-// measureGap harms the leader and measures how long writes have to wait.
+// measureGap harms the leader and measures how long writes have to wait. replaced says whether the leader is replaced or only restarts.
 func (p *benchCluster) measureGap(h *harmCase, replaced bool) {
 	p.t.Helper()
 	p.await("a leader", func() bool { return p.leader() != "" })

@@ -16,7 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
 
-// etcdVersion is the version on both sides.
+// etcdVersion is the version in the operator's clusters and in the baselines that they are compared with.
 const etcdVersion = "3.6.16"
 
 func measureOperator(t *testing.T, b *bed.Bed, all timings) {
@@ -46,7 +46,7 @@ func measureOperator(t *testing.T, b *bed.Bed, all timings) {
 		t.Fatal(err)
 	}
 	pod := &pods.Items[0]
-	if pod.Name == c.Status.Leader { // without a leader, both sides need an election, which is not measured here
+	if pod.Name == c.Status.Leader { // deleting the leader would add an election to the measured time
 		pod = &pods.Items[1]
 	}
 	all.measure(t, restart, func() error { return b.Delete(ctx, pod) }, func() bool { return isNew(ctx, b, pod) && ready(3)() })

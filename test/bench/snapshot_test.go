@@ -55,14 +55,14 @@ func TestSnapshots(t *testing.T) {
 	w.Flush()
 	fmt.Println("\nA client writes to the cluster during each snapshot. Manual snapshots are not read back." +
 		"\nDONE: all data is stored, without the start of the Pod; or the cluster is restored, from the creation of the cluster or Pod on." +
-		"\nVERIFIED: the stored data was read back. AS SEEN: the object reported it, from its creation on." +
-		"\nAGENT MB: maximum memory of the agent. ITS OWN: without pages of files, which the node can reclaim.")
+		"\nVERIFIED: the stored data was read back. AS SEEN: from the creation of the object until its status reported success." +
+		"\nAGENT MB: maximum memory of the agent. ITS OWN: the same without file-backed pages, which the node can reclaim.")
 }
 
 // outcome is the result of one round.
 type outcome struct {
 	done, verified, seen time.Duration // verified is 0 for a restore
-	resident, own        int64         // maximum memory of the agent in bytes, with and without pages of files
+	resident, own        int64         // maximum memory of the agent in bytes, with and without file-backed pages
 	gap                  time.Duration // longest time between two acknowledged writes
 }
 
@@ -94,7 +94,7 @@ func (c *comparison) printRow(w io.Writer, goal string) {
 type snapshotBench struct {
 	*benchCluster
 	bucket *bed.Bucket
-	// credentials are the environment with the credentials of the store, and plain is the path of the command on this machine.
+	// credentials are the environment variables for the store. plain is the path of the program built from ./plain.
 	credentials []string
 	plain       string
 	n           int
@@ -167,10 +167,10 @@ func (s *snapshotBench) takeSnapshot(to v1alpha2.SnapshotLocation) outcome {
 	return result
 }
 
-// pollInterval limits how much the measurement costs.
+// pollInterval is long enough that polling takes little CPU time from the measured work.
 const pollInterval = 200 * time.Millisecond
 
-// measureMemory updates the maximum memory of the agent, if it runs.
+// measureMemory updates the maximum memory of the agent, the process that takes the snapshot in a Job. It does nothing if none runs.
 func (s *snapshotBench) measureMemory(snapshot string, result *outcome) {
 	for _, pod := range s.agentPods(snapshot) {
 		if resident, own, err := bed.Memory(&pod, "etcd-operator"); err == nil {

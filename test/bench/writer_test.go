@@ -48,8 +48,8 @@ func (p *benchCluster) startWriter() *writer {
 	return p.startWriterWith(func(context.Context, *clientv3.Client) {})
 }
 
-// startWriterWith also runs besides until the writer is stopped.
-func (p *benchCluster) startWriterWith(besides func(context.Context, *clientv3.Client)) *writer {
+// startWriterWith is like startWriter, and runs background with the writer's client until the writer is stopped.
+func (p *benchCluster) startWriterWith(background func(context.Context, *clientv3.Client)) *writer {
 	p.t.Helper()
 	ctx, end := context.WithCancel(p.t.Context())
 	w, writing := &writer{end: end, ended: make(chan struct{})}, make(chan struct{})
@@ -59,7 +59,7 @@ func (p *benchCluster) startWriterWith(besides func(context.Context, *clientv3.C
 		defer etcd.Close()
 		w.run(ctx, etcd, writing)
 	}()
-	go besides(ctx, etcd)
+	go background(ctx, etcd)
 	select {
 	case <-writing:
 	case <-w.ended:
@@ -94,7 +94,7 @@ func (w *writer) run(ctx context.Context, etcd *clientv3.Client, writing chan st
 	}
 }
 
-// moreAcks returns a check for that many further acknowledged writes.
+// moreAcks returns a check that becomes true once the given number of further writes is acknowledged.
 func (w *writer) moreAcks(more int64) func() bool {
 	wanted := w.acks.Load() + more
 	return func() bool { return w.acks.Load() >= wanted }
@@ -110,7 +110,7 @@ func (w *writer) stop() (time.Duration, error) {
 	return w.longest, nil
 }
 
-// followEndpoints updates the addresses of the members, because Pods are created again.
+// followEndpoints keeps the endpoints of the client up to date, because a restarted member gets a new Pod with a new address.
 func (p *benchCluster) followEndpoints(ctx context.Context, etcd *clientv3.Client) {
 	for ctx.Err() == nil {
 		if endpoints, err := p.endpoints(ctx); err == nil && len(endpoints) > 0 {
@@ -140,7 +140,7 @@ func (p *benchCluster) dial() *clientv3.Client {
 	return etcd
 }
 
-// writeData writes some megabytes, and entries that stay in the log of every member.
+// writeData writes the given megabytes, and then 200 small keys, so that the write-ahead log of every member has recent entries.
 func (p *benchCluster) writeData(megabytes int) {
 	p.t.Helper()
 	etcd := p.dial()

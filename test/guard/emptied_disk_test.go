@@ -13,8 +13,8 @@ import (
 
 const ackedWhileDown = 50
 
-// emptyDiskOfVoter causes etcd's issue 21178. While a is down, the others acknowledge writes. Then they are killed, and the disk of b is
-// emptied. Now a and b start. Together they are a majority, but a never received the writes.
+// emptyDiskOfVoter reproduces etcd issue 21178 with three members. While a is down, b and the leader acknowledge writes. Then both are
+// killed, and the disk of b is emptied. Now a and b start. Together they are a majority, but neither has the writes.
 func emptyDiskOfVoter(t *testing.T, etcd, launcher string) (*cluster, *traffic.Journal) {
 	t.Helper()
 	j, err := traffic.NewJournal(filepath.Join(t.TempDir(), "journal"))

@@ -40,7 +40,8 @@ func everyOption(version string) *v1alpha2.EtcdOptions {
 	return o
 }
 
-// runStartupCheck runs the command of a startup check on this machine.
+// runStartupCheck runs the command of a startup check on this machine. The check starts etcd once without data, to see whether it accepts
+// the options.
 func runStartupCheck(t *testing.T, program, version string, o *v1alpha2.EtcdOptions) (code int, output string) {
 	t.Helper()
 	c := &v1alpha2.EtcdCluster{Spec: v1alpha2.EtcdClusterSpec{Version: version, Options: o}}
@@ -85,7 +86,7 @@ func TestEachMinorVersionAcceptsEveryOption(t *testing.T) {
 				t.Fatalf("exit code %d:\n%s", code, output)
 			}
 			for _, line := range strings.Split(output, "\n") {
-				if strings.Contains(strings.ToLower(line), "deprecated") && !strings.Contains(line, "--max-snapshots") { // it has no other name
+				if strings.Contains(strings.ToLower(line), "deprecated") && !strings.Contains(line, "--max-snapshots") { // this flag has no successor
 					t.Errorf("the operator uses a deprecated flag: %s", line)
 				}
 			}

@@ -30,7 +30,7 @@ func etcdProgram(t *testing.T, version string) string {
 func buildLauncher(t *testing.T) string {
 	t.Helper()
 	const source = "../../cmd/etcd-launcher"
-	if _, err := os.ReadDir(source); err != nil { // go test caches results only while the files that the test itself has read are unchanged
+	if _, err := os.ReadDir(source); err != nil { // makes the cached result of go test depend on the launcher's source files
 		t.Fatal(err)
 	}
 	path := filepath.Join(t.TempDir(), "etcd-launcher")
@@ -43,7 +43,7 @@ func buildLauncher(t *testing.T) string {
 // member is a member of a test cluster, with its disk.
 type member struct {
 	name, client, peer string
-	disk               string // has the data and the launcher's marker
+	disk               string // has the data, and the marker file in which the launcher records whose data it is
 	started            bool
 	restore            string // copy of the data of another member, for the first start
 	command            *exec.Cmd
@@ -54,7 +54,7 @@ type member struct {
 type cluster struct {
 	t        *testing.T
 	etcd     string
-	launcher string // if empty, etcd starts without it
+	launcher string // path of the launcher; if empty, etcd starts directly
 	members  []*member
 	// beforeReplay changes the copy of a data directory from which a member starts; nil changes nothing.
 	beforeReplay func(dir string) error
@@ -77,7 +77,7 @@ func newCluster(t *testing.T, etcd, launcher string, names ...string) *cluster {
 // revisionBump is added to all revisions of restored data.
 const revisionBump = 1_000_000_000
 
-// start starts a member like its Pod. The flags are always the same, except that the first start creates the cluster.
+// start starts a member as its Pod would. The flags are always the same, except that the first start creates the cluster.
 func (c *cluster) start(m *member) {
 	c.t.Helper()
 	state, grant := "existing", ""

@@ -117,7 +117,7 @@ func (c *cluster) moveNewestLast(members []*member) {
 }
 
 // TestARecoveryKeepsTheEndOfTheLog writes through a leader that has just lost its followers. The entry is in its log, but not committed.
-// etcd alone would drop it: --force-new-cluster discards what no quorum has confirmed to this member.
+// etcd alone would drop it: --force-new-cluster discards all entries that this member does not know to be committed.
 func TestARecoveryKeepsTheEndOfTheLog(t *testing.T) {
 	withEachEtcd(t, []string{"a", "b", "c"}, func(c *cluster, j *traffic.Journal) {
 		c.moveLeaderLast()
@@ -150,7 +150,7 @@ func TestARecoveryKeepsTheEndOfTheLog(t *testing.T) {
 }
 
 // TestARecoveryThatSetsRootsPasswordKeepsTheEndOfTheLog recovers a cluster whose spec asks for authentication, although etcd did not have
-// it enabled yet. The last entries name no user, and etcd would reject them with authentication.
+// it enabled yet. The last log entries name no user, so etcd would reject them if it replayed them with authentication enabled.
 func TestARecoveryThatSetsRootsPasswordKeepsTheEndOfTheLog(t *testing.T) {
 	withEachEtcd(t, []string{"a"}, func(c *cluster, j *traffic.Journal) {
 		c.writeUntilKilled(j)

@@ -36,6 +36,7 @@ func cutBeforeFirstEntry(t *testing.T, path string) {
 		t.Fatal(err)
 	}
 	end := 0
+	// Each record begins with 8 bytes: its length is in the low 56 bits, and the length of its padding in the next 3.
 	for range 3 {
 		frame := binary.LittleEndian.Uint64(log[end:])
 		end += 8 + int(frame&(1<<56-1)) + int(frame>>56&7)

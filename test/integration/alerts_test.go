@@ -131,7 +131,7 @@ func TestAlertsUseExistingMetrics(t *testing.T) {
 	metrics.New(known)
 	exists := map[string]func(string) bool{
 		"etcd_operator_": known.has,
-		// The operator has these from its library: TestOperatorWorksWithItsOwnPermissions looks for them.
+		// controller-runtime exports this metric. TestOperatorWorksWithItsOwnPermissions checks that it exists.
 		"controller_runtime_": func(name string) bool { return name == leaderMetric },
 		"etcd_":               etcdMetrics(t),
 	}
@@ -159,7 +159,7 @@ func TestAlertsUseExistingMetrics(t *testing.T) {
 		}
 	}
 	if _, found := alerts(t)["EtcdDatabaseNearlyFull"]; found {
-		t.Error("there are alerts for metrics of etcd, which Prometheus does not read")
+		t.Error("without podMonitor.members, Prometheus does not read the metrics of etcd, but there are alerts for them")
 	}
 }
 
@@ -187,7 +187,7 @@ func etcdMetrics(t *testing.T) func(string) bool {
 // leaderMetric exists only while an operator leads. The alert EtcdOperatorAway depends on that.
 const leaderMetric = "controller_runtime_max_concurrent_reconciles"
 
-// countLeaderMetric returns how many controllers of clusters run in this process.
+// countLeaderMetric returns how many series of leaderMetric this process has for the controller "cluster".
 func countLeaderMetric(t *testing.T) (n int) {
 	t.Helper()
 	families, err := ctrlmetrics.Registry.Gather()

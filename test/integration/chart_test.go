@@ -112,7 +112,8 @@ func TestChartExplainsMissingDefaults(t *testing.T) {
 	}
 }
 
-// TestTwoReleasesCanHaveTheSameName requires that their objects for the whole cluster have different names.
+// TestTwoReleasesCanHaveTheSameName renders two releases of one name in different namespaces, the second with fullnameOverride. Their
+// cluster-scoped objects must have different names.
 func TestTwoReleasesCanHaveTheSameName(t *testing.T) {
 	names := func(namespace string, settings ...string) map[string]bool {
 		args := []string{"--namespace", namespace, "--set", "watchNamespaces={" + namespace + "}"}
@@ -142,7 +143,7 @@ func TestTwoReleasesCanHaveTheSameName(t *testing.T) {
 	}
 }
 
-// additions are values that only pass something on to the operator's objects.
+// additions are values that the chart only copies into the objects that it renders.
 const additions = `
 global: {imagePullSecrets: [everywhere]}
 imagePullSecrets: [{name: here}, {name: everywhere}]
@@ -221,7 +222,7 @@ func deploymentOf(t *testing.T, objects []*unstructured.Unstructured) (deploymen
 	return deployment
 }
 
-// TestPlatformCanChooseTheUserOfTheOperator requires a Pod that OpenShift accepts.
+// TestPlatformCanChooseTheUserOfTheOperator requires that platformUserIDs=true leaves user and group unset, because OpenShift assigns them.
 func TestPlatformCanChooseTheUserOfTheOperator(t *testing.T) {
 	for setting, want := range map[string]bool{"auto": false, "false": false, "true": true} { // this Kubernetes is not OpenShift
 		objects, err := renderChart("--set", "platformUserIDs="+setting)

@@ -40,7 +40,7 @@ func TestChartTakesValuesOfVersion05(t *testing.T) {
 		"manager.watchNamespaces=":                   "",
 		"manager.resources.limits.memory=1Gi":        "resources.limits.memory=1Gi",
 		"manager.resources.limits.cpu=500m manager.resources.limits.memory=128Mi " +
-			"manager.resources.requests.cpu=10m manager.resources.requests.memory=64Mi": "", // its defaults
+			"manager.resources.requests.cpu=10m manager.resources.requests.memory=64Mi": "", // the defaults of version 0.5
 		"metrics.serviceMonitor.enabled=true":                       "podMonitor.enabled=true",
 		"metrics.serviceMonitor.enabled=false":                      "",
 		"namespace.create=true":                                     "createNamespace=true",
@@ -55,7 +55,8 @@ func TestChartTakesValuesOfVersion05(t *testing.T) {
 	}
 }
 
-// TestMetricsKeepTheirPort requires that the former value changes the Service only: the operator may not be able to listen on that port.
+// TestMetricsKeepTheirPort sets metricsService.port, a value of version 0.5. It must change only the Service, because the operator may not
+// be able to listen on that port.
 func TestMetricsKeepTheirPort(t *testing.T) {
 	objects, err := renderChart("--set", "metricsService.port=443")
 	if err != nil {
@@ -77,7 +78,7 @@ func TestMetricsKeepTheirPort(t *testing.T) {
 	}
 }
 
-// kubeconfig returns a file with which the chart looks up existing objects, as Helm does.
+// kubeconfig writes a kubeconfig for the API server of the tests, so that templates can look up existing objects.
 func kubeconfig(t *testing.T) string {
 	t.Helper()
 	config := clientcmdapi.NewConfig()
@@ -194,7 +195,8 @@ func TestScriptsFindTheOperator(t *testing.T) {
 	}
 }
 
-// TestUpgradeDeletesNoClusters removes the CustomResourceDefinitions from a release that did not mark them to be kept.
+// TestUpgradeDeletesNoClusters sets crds.enabled=false in a release that owns the CustomResourceDefinitions and has not marked them to be
+// kept. The chart must refuse, because Helm would delete them, and all clusters with them.
 func TestUpgradeDeletesNoClusters(t *testing.T) {
 	file, ns := kubeconfig(t), newNamespace(t)
 	render := func() error {

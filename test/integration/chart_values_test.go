@@ -40,7 +40,7 @@ func TestOperatorsWithoutElectionNeverOverlap(t *testing.T) {
 	}
 }
 
-// TestEnvironmentIsText gives numbers and truth values to all variables that users can set. Kubernetes accepts only text.
+// TestEnvironmentIsText gives numbers and booleans to all variables that users can set. Kubernetes accepts only strings.
 func TestEnvironmentIsText(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "values.yaml")
 	const values = "goMemLimit: 104857600\nextraEnv: [{name: FILE, value: 10000000}, {name: FIELD, valueFrom: {}}]\n"
@@ -93,7 +93,7 @@ func TestGoStaysBelowTheMemoryLimit(t *testing.T) {
 		"resources.limits.memory=134217728":         "115MiB",
 		"goMemLimit=1GiB":                           "230MiB",
 		"goMemLimit=,resources.limits.memory=128Mi": "",
-		// values of version 0.5, of which only the processor time was changed
+		// values of version 0.5, in which the user has changed only the CPU limit
 		"manager.resources.limits.memory=128Mi,manager.resources.limits.cpu=1": "115MiB",
 	} {
 		if got := environment(renderDeployment(t, settings))["GOMEMLIMIT"]; got != want {

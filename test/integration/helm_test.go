@@ -28,7 +28,7 @@ type helm struct {
 
 func newHelm(t *testing.T) helm { return helm{t, kubeconfig(t), newNamespace(t)} }
 
-// run requires that Helm succeeds, or that it fails with a text that contains refusal.
+// run requires that Helm succeeds if refusal is empty. Otherwise Helm must fail with output that contains refusal.
 func (h helm) run(refusal string, args ...string) {
 	h.t.Helper()
 	cmd := exec.Command(filepath.Join(repository, "bin/tools/helm"), append(args, "--namespace", h.namespace)...)
@@ -74,7 +74,8 @@ func TestUpgradeNeverReplacesACluster(t *testing.T) {
 	h.run("would delete EtcdCluster store with its data", "upgrade", "shop", clusterChart, "--reset-values")
 }
 
-// TestClustersOfOneParentChartAreSeparate adds a cluster to a parent chart that has one. With the same name, it would change the first.
+// TestClustersOfOneParentChartAreSeparate adds clusters to a parent chart that already has one. Each needs its own name, or it would
+// overwrite the first cluster.
 func TestClustersOfOneParentChartAreSeparate(t *testing.T) {
 	h, parent := newHelm(t), t.TempDir()
 	if err := os.CopyFS(filepath.Join(parent, "charts/etcd-cluster"), os.DirFS(clusterChart)); err != nil {
@@ -107,7 +108,7 @@ func TestClustersOfOneParentChartAreSeparate(t *testing.T) {
 	}
 }
 
-// TestPasswordsAreText requires quotes around digits. Helm would change 12345678 to 1.2345678e+07, and 0123 to 83.
+// TestPasswordsAreText requires that the chart refuses numbers as passwords. Helm would change 12345678 to 1.2345678e+07, and 0123 to 83.
 func TestPasswordsAreText(t *testing.T) {
 	h := newHelm(t)
 	for _, setting := range []string{"rootPassword=12345678", "rootPassword=x,users.app.password=12345678"} {
@@ -149,8 +150,8 @@ func TestPasswordsStayWithTheCluster(t *testing.T) {
 	}
 }
 
-// TestUpgradeChangesNothingIfAScheduleIsInvalid requires that Helm refuses names before it changes the cluster. With the earlier values,
-// the next upgrade would not change it back.
+// TestUpgradeChangesNothingIfAScheduleIsInvalid requires that the chart refuses an invalid name of a schedule before Helm changes the
+// cluster. After a half-applied upgrade, another upgrade with the earlier values would not change the cluster back.
 func TestUpgradeChangesNothingIfAScheduleIsInvalid(t *testing.T) {
 	h := newHelm(t)
 	h.run("", "install", "shop", clusterChart)
@@ -165,12 +166,12 @@ func TestUpgradeChangesNothingIfAScheduleIsInvalid(t *testing.T) {
 	}
 }
 
-// TestEmptySpecIsRefused has "spec:" without a setting, which is null. Helm then removes the defaults, and with them TLS.
+// TestEmptySpecIsRefused sets spec to null, as a line "spec:" without content does. Helm would remove the defaults, including TLS.
 func TestEmptySpecIsRefused(t *testing.T) {
 	newHelm(t).run("removes the defaults too, such as TLS", "install", "shop", clusterChart, "--set", "spec=null")
 }
 
-// TestOperatorForANamespaceNeedsNoOtherRights installs and upgrades it as a user with rights in this namespace only.
+// TestOperatorForANamespaceNeedsNoOtherRights installs and upgrades the operator as a user with rights in one namespace only.
 func TestOperatorForANamespaceNeedsNoOtherRights(t *testing.T) {
 	h := newHelm(t)
 	everything := []rbacv1.PolicyRule{{APIGroups: []string{"*"}, Resources: []string{"*"}, Verbs: []string{"*"}}}
@@ -187,7 +188,8 @@ func TestOperatorForANamespaceNeedsNoOtherRights(t *testing.T) {
 	}
 }
 
-// TestSecondOperatorForAllClustersIsRefused follows only half of the advice for a second release.
+// TestSecondOperatorForAllClustersIsRefused installs a second release. crds.enabled=false is not enough: it also needs watchNamespaces, or
+// two operators would manage the same clusters.
 func TestSecondOperatorForAllClustersIsRefused(t *testing.T) {
 	first, second := newHelm(t), newHelm(t)
 	chart := filepath.Join(repository, "charts/etcd-operator")
@@ -213,8 +215,9 @@ func TestUpgradeNeverDeletesTheNamespace(t *testing.T) {
 	h.run("would delete the namespace", "upgrade", "keeper", chart, "--reset-values", "--set", settings)
 }
 
-// TestUpgradeAfterAFailedInstallationKeepsTheNamespace has a Namespace of --create-namespace in the release. Helm reports an error, but
-// the operator runs. Its Deployment tells about the Namespace, and that of an earlier version does not.
+// TestUpgradeAfterAFailedInstallationKeepsTheNamespace installs with both --create-namespace and createNamespace. Helm fails, but the
+// operator runs, and the release contains the Namespace. An upgrade that would delete the Namespace must be refused, also if the Deployment
+// is from an earlier version and lacks the annotation creates-namespace.
 func TestUpgradeAfterAFailedInstallationKeepsTheNamespace(t *testing.T) {
 	h, chart := newHelm(t), filepath.Join(repository, "charts/etcd-operator")
 	h.namespace += "-new"
@@ -234,7 +237,7 @@ func TestUpgradeAfterAFailedInstallationKeepsTheNamespace(t *testing.T) {
 	h.run("would delete the namespace", upgrade...)
 }
 
-// TestNullRemovesASetting has values without content, as after all entries of a list have been removed.
+// TestNullRemovesASetting sets values to null, as happens when a user removes all entries below a key. The chart must still render.
 func TestNullRemovesASetting(t *testing.T) {
 	for _, value := range []string{"global", "imagePullSecrets", "podLabels", "commonLabels", "extraArgs"} {
 		if _, err := renderChart("--set", value+"=null"); err != nil {

@@ -12,7 +12,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// createUnchecked creates an object that the API refuses, but that version 0.5 of the operator accepted.
+// createUnchecked creates an object that the API refuses, but that version 0.5 of the operator accepted. It removes the schema from the
+// CustomResourceDefinition for a moment.
 func createUnchecked(t *testing.T, o *unstructured.Unstructured) {
 	t.Helper()
 	g := NewWithT(t)
@@ -36,7 +37,7 @@ func createUnchecked(t *testing.T, o *unstructured.Unstructured) {
 	g.Eventually(func() error { return kube.Create(t.Context(), o) }).Should(Succeed())
 }
 
-// TestObjectsOfVersion05CanBeUpdated: the rules for new objects must not keep the operator from serving stored ones.
+// TestObjectsOfVersion05CanBeUpdated stores objects that break today's validation rules. It must stay possible to update and delete them.
 func TestObjectsOfVersion05CanBeUpdated(t *testing.T) {
 	const snapshot = `{clusterRef: {name: demo}, destination: {s3: {endpoint: "https://s3.example.org/path", bucket: b}}}`
 	ns := newNamespace(t)
@@ -51,7 +52,7 @@ func TestObjectsOfVersion05CanBeUpdated(t *testing.T) {
 	} {
 		t.Run(tc.claim, func(t *testing.T) {
 			g, user := NewWithT(t), kube
-			if tc.kind == "EtcdMember" { // a policy protects members from others
+			if tc.kind == "EtcdMember" { // an admission policy lets only the operator change members
 				user = clientAs(t, operatorUser)
 			}
 			o := object(t, tc.kind, ns, tc.name, tc.spec)

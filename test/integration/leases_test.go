@@ -32,10 +32,10 @@ func leaseHolder(t *testing.T, name string) string {
 	return *lease.Spec.HolderIdentity
 }
 
-// formerOperator takes part in the election of version 0.5. Like that, it does not release its Lease.
+// formerOperator stands in for version 0.5 of the operator in leader election. Like that version, it keeps its Lease when it stops.
 type formerOperator struct {
 	leads  atomic.Bool
-	leader atomic.Value // the identity of the leader, as it sees it
+	leader atomic.Value // the identity of the last leader that it has observed
 	stop   func()
 }
 
@@ -66,7 +66,7 @@ func startFormerOperator(t *testing.T, identity string) *formerOperator {
 	return o
 }
 
-// checkWaiting requires that the manager leads only after the operator of version 0.5 has stopped, and says for whom it waits.
+// checkWaiting requires that the manager leads only after the operator of version 0.5 has stopped. Until then an Event names the holder.
 func checkWaiting(t *testing.T, before *formerOperator) {
 	t.Helper()
 	g := NewWithT(t)

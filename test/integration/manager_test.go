@@ -88,7 +88,7 @@ func TestOperatorWorksWithItsOwnPermissions(t *testing.T) {
 	t.Run("a foreign Service is not taken over", checkForeignService)
 	t.Run("a cluster of version 0.5 is taken over", func(t *testing.T) { checkTakeOver(t, inherited) })
 
-	g.Expect(countLeaderMetric(t)).To(Equal(1), "without it, an alert says that there is no operator")
+	g.Expect(countLeaderMetric(t)).To(Equal(1), "without this metric, the alert EtcdOperatorAway fires")
 	url := "https://" + metrics + "/metrics"
 	grantMetrics(t, "scraper")
 	g.Eventually(httpStatus(t, url, token(t, "scraper"))).Should(Equal(http.StatusOK)) // after the API server has seen the new binding
@@ -142,7 +142,7 @@ func checkForeignService(t *testing.T) {
 	}).Should(Succeed())
 }
 
-// startManager starts the manager. stop ends it and waits for that.
+// startManager starts the manager. stop cancels it and waits until it has ended.
 func startManager(t *testing.T, o manager.Options) (stop func()) {
 	t.Helper()
 	cfg := rest.AnonymousClientConfig(admin)

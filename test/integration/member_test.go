@@ -5,7 +5,7 @@ import "testing"
 const member = `{clusterName: demo, version: 3.6.16, clusterToken: t, peerURL: "http://demo-a.demo.ns.svc:2380"}`
 
 func TestImmutableFieldsOfAMemberCannotChange(t *testing.T) {
-	ns, operator := newNamespace(t), clientAs(t, operatorUser) // for other users, the policy would reject changes first
+	ns, operator := newNamespace(t), clientAs(t, operatorUser) // for other users, the admission policy would reject changes first
 	for _, tc := range []struct {
 		name   string
 		before string // change made first, if any

@@ -23,7 +23,7 @@ const (
 	allControllers      = "system:kube-controller-manager"
 )
 
-// clientAs returns a client for another user with all permissions, so that only the policy can refuse a request.
+// clientAs returns a client for another user with all permissions, so that only an admission policy can refuse a request.
 func clientAs(t *testing.T, user string) client.Client {
 	t.Helper()
 	cfg := rest.CopyConfig(admin)
@@ -61,7 +61,7 @@ func newClaim(namespace, name string) *corev1.PersistentVolumeClaim {
 	}
 }
 
-// awaitPolicy waits until the API server enforces the policy. This takes some time after the installation.
+// awaitPolicy waits until the API server enforces the admission policy that protects members. This takes a while after installing.
 func awaitPolicy(t *testing.T) {
 	t.Helper()
 	m, _ := createMemberAndVolume(t, newNamespace(t), "bait")

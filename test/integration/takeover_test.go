@@ -82,7 +82,7 @@ func createInheritedCluster(t *testing.T) inheritedObjects {
 	return objects
 }
 
-// createInvalid creates a member without the field peerURL, which was not required in earlier versions.
+// createInvalid creates a member without the field peerURL, as earlier versions did. It makes the field optional for a moment.
 func createInvalid(t *testing.T, m *unstructured.Unstructured) {
 	t.Helper()
 	crd := &apiextensionsv1.CustomResourceDefinition{}
@@ -104,8 +104,8 @@ func createInvalid(t *testing.T, m *unstructured.Unstructured) {
 	NewWithT(t).Eventually(func() error { return kube.Create(t.Context(), m) }, patience).Should(Succeed())
 }
 
-// checkTakeOver requires that the operator takes over a cluster of version 0.5 without a restart, with records alone: no etcd answers here.
-// Then the cluster can be deleted.
+// checkTakeOver requires that the operator takes over a cluster of version 0.5 without restarting its Pod. No etcd runs here, so the
+// Kubernetes objects alone must be enough. Afterwards the cluster can be deleted.
 func checkTakeOver(t *testing.T, old inheritedObjects) {
 	t.Helper()
 	g := NewWithT(t)
@@ -144,7 +144,7 @@ func checkTakeOver(t *testing.T, old inheritedObjects) {
 
 	g.Expect(kube.Delete(t.Context(), c)).To(Succeed())
 	before := m.DeepCopy()
-	metav1.SetMetaDataAnnotation(&m.ObjectMeta, v1alpha2.AnnotationAllowDeletion, "true") // the garbage collector needs no permission
+	metav1.SetMetaDataAnnotation(&m.ObjectMeta, v1alpha2.AnnotationAllowDeletion, "true") // no garbage collector runs in this test
 	g.Expect(kube.Patch(t.Context(), m, client.MergeFrom(before))).To(Succeed())
 	g.Expect(kube.Delete(t.Context(), m)).To(Succeed())
 	g.Eventually(func() error { return kube.Get(t.Context(), key(m), m) }).

@@ -95,7 +95,7 @@ func (d definitions) write(folder string) error {
 	}
 	for name, definition := range d {
 		kinds, _ := definition["x-kubernetes-group-version-kind"].([]any)
-		if len(kinds) != 1 { // options of requests belong to all groups
+		if len(kinds) != 1 { // not a kind of its own: DeleteOptions, for example, belongs to every group
 			continue
 		}
 		kind := kinds[0].(schema)
@@ -139,7 +139,7 @@ func (d definitions) collect(part any, used schema) {
 	}
 }
 
-// tighten rejects unknown fields, as "kubectl apply" does, and lets numbers stand where the API server takes them.
+// tighten makes a schema reject unknown fields, as "kubectl apply" does, and accept numbers for quantities and int-or-string fields.
 func tighten(name string, part any) {
 	switch part := part.(type) {
 	case []any:
@@ -162,9 +162,9 @@ func tighten(name string, part any) {
 	}
 }
 
-// tightenAll tightens the value of a word in a schema. The keys of "properties" are names of fields, not words.
-func tightenAll(word string, value any) {
-	if fields, is := value.(schema); is && word == "properties" {
+// tightenAll tightens the value of a schema keyword. The keys below "properties" are names of fields, and must not be read as keywords.
+func tightenAll(keyword string, value any) {
+	if fields, is := value.(schema); is && keyword == "properties" {
 		for _, field := range fields {
 			tighten("", field)
 		}

@@ -33,10 +33,11 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// versions are the etcd versions that the worlds use.
+// versions are the etcd versions of the tested clusters.
 var versions = []string{"3.6.16", "3.7.3", "3.5.35"}
 
-// harness is shared by all worlds.
+// harness is the kube-apiserver and the cache that all worlds share. A world is one etcd cluster with its own namespace, simulated nodes
+// and operator.
 type harness struct {
 	admin  *rest.Config
 	kube   client.WithWatch

@@ -27,7 +27,8 @@ func fiveOrMore(c config) bool { return c.size >= 5 }
 
 var canHeal = both(onVolumes, threeOrMore)
 
-// catalogue returns every kind of fault.
+// catalogue returns every kind of fault. keepsAll marks faults after which no member may be replaced, and losesMember marks faults after
+// which exactly the affected member must be replaced.
 func catalogue() []fault {
 	return append([]fault{
 		{name: "kill-follower", doc: "kill -9 of a follower", fits: threeOrMore, inject: keepsAll(onMember((*faultRun).follower, kill))},
@@ -125,7 +126,7 @@ func deleteTwoPods(s *faultRun) error {
 	return errors.Join(deletePod(s, all[0]), deletePod(s, all[1]))
 }
 
-// swapForAWhile swaps two volumes and swaps them back. The members may still be replaced until they have started on their own data again.
+// swapForAWhile swaps two volumes and swaps them back. The operator is allowed to replace the two members in the meantime.
 func swapForAWhile(s *faultRun) error {
 	all, err := s.followers()
 	if err != nil {
@@ -272,7 +273,7 @@ func emptyDisk(s *faultRun) error {
 	return err
 }
 
-// statusLost empties the status, which contains decisions that the operator makes only once.
+// statusLost empties the status, including the cluster ID and token, which the operator records only once.
 func statusLost(s *faultRun) error {
 	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: s.world.ns, Name: clusterName}}
 	return patchStatus(s.ctx, s.world.h.kube, c, map[string]any{
@@ -311,7 +312,7 @@ func loseLearner(s *faultRun) error {
 	return errors.Join(kill(s, learner), deleteClaimAndPod(s, learner))
 }
 
-// deleteOneMember deletes an EtcdMember. In memory, its data is deleted with the Pod.
+// deleteOneMember deletes an EtcdMember. The member must stay, unless it keeps its data in memory and so loses it with the Pod.
 func deleteOneMember(s *faultRun, r *podRunner) error {
 	s.keepMembers = !s.world.cfg.memory
 	return s.deleteMember(r)

@@ -23,8 +23,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// The kubelet restarts a container immediately, then after backOff, then after twice that, and so on. Once a container has run for
-// backOffReset, this starts again. The real numbers are 10 s, 5 min and 10 min.
+// The simulated kubelet restarts a container immediately, then after backOff, then after twice that, up to backOffMax. Once a container has
+// run for backOffReset, the delay is zero again. A real kubelet uses 10 s, 5 min and 10 min.
 const (
 	backOff      = time.Second
 	backOffMax   = 16 * time.Second
@@ -38,7 +38,7 @@ type process struct {
 	started time.Time
 	ended   chan struct{}
 	end     time.Time   // valid after ended is closed
-	frozen  atomic.Bool // stopped by a signal
+	frozen  atomic.Bool // stopped by a signal or disconnected, so queries skip it
 }
 
 func (p *process) hasEnded() bool {

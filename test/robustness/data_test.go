@@ -26,6 +26,7 @@ func (k *kubelet) claimOf(member string) *corev1.PersistentVolumeClaim {
 	return k.claims[resource.ClaimName(member)]
 }
 
+// wipe empties the volume at dir. Like most functions in this file, it damages the data of a member that is not running.
 func wipe(_ *faultRun, dir string) error {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
@@ -48,12 +49,12 @@ func readNewestLog(dir string) (string, []byte, error) {
 	return path, bytes.TrimRight(text, "\x00"), err
 }
 
-// indexOfLastValue returns the position of the last value in a log, or -1.
+// indexOfLastValue returns where the last value that the test's writer has put begins in a write-ahead log, or -1.
 func indexOfLastValue(log []byte) int { return bytes.LastIndex(log, []byte("of "+journalPrefix)) }
 
 var errNoValue = errors.New("the log has no value")
 
-// afterFirstValue waits until the log of the member has a value. Without it, the first fault could come before the first write.
+// afterFirstValue delays a fault until the member's log has a value of the test's writer. The first fault can come before the first write.
 func afterFirstValue(do func(*faultRun, *podRunner) error) func(*faultRun, *podRunner) error {
 	return func(s *faultRun, r *podRunner) error {
 		err := s.world.await(func(context.Context) error {
@@ -124,7 +125,7 @@ func overwrite(path string, at int64, text []byte) error {
 	return errors.Join(err, f.Close())
 }
 
-// swapData swaps the data and the markers of two volumes.
+// swapData swaps the data of two volumes, and the marker files in which the launcher records whose data it is.
 func swapData(a, b string) error {
 	for _, name := range []string{"data", "member.json"} {
 		err := errors.Join(

@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 )
 
-// dialer connects the operator to members.
+// dialer connects the operator to members. Its connections inject the operator's faults: crashes, errors and unreachable members.
 type dialer struct {
 	*interference
 	etcd.Adapter
@@ -70,6 +70,7 @@ type connection struct {
 
 func (m *connection) checkRead(ctx context.Context) error { return m.checkReachable(ctx, m.host) }
 
+// write makes a call that changes etcd. An injected error either prevents the call, or hides that it has succeeded.
 func (m *connection) write(ctx context.Context, name string, do func() error) error {
 	if err := m.checkRead(ctx); err != nil {
 		return err

@@ -22,12 +22,12 @@ import (
 type fault struct {
 	name string
 	doc  string
-	fits func(config) bool // nil means that it is possible in every world
+	fits func(config) bool // whether the fault is possible in such a cluster; nil means always
 	// inject causes the fault. It returns when the cause has ended.
 	inject func(*faultRun) error
 }
 
-// suits reports whether the fault is possible in such a world.
+// suits reports whether the fault is possible in a cluster with this configuration.
 func (f fault) suits(c config) bool { return f.fits == nil || f.fits(c) }
 
 // newRand returns the random numbers for a fault. They depend on the kind, so that different kinds with the same seed behave differently.
@@ -119,7 +119,8 @@ func (s *faultRun) anyMember() (*podRunner, error) {
 	return all[s.rng.IntN(len(all))], nil
 }
 
-// newestMember returns the member that joined last. The member list in its flags is still correct, so etcd itself would let it start empty.
+// newestMember returns the member that joined last. Its --initial-cluster still matches the member list, so etcd would start even on an
+// empty volume, and only the launcher can prevent that.
 func (s *faultRun) newestMember() (*podRunner, error) {
 	objects, err := s.world.members(s.ctx)
 	if err != nil {
@@ -245,7 +246,7 @@ func isolateMember(s *faultRun, r *podRunner) error {
 	return err
 }
 
-// deletePod deletes a Pod. In memory, its data is deleted with it.
+// deletePod deletes a Pod. A member that keeps its data in memory loses it, and must be replaced.
 func deletePod(s *faultRun, r *podRunner) error { return s.deletePod(r, 10) }
 
 func (s *faultRun) deletePod(r *podRunner, grace int64) error {

@@ -25,7 +25,7 @@ var (
 type crashPoint struct {
 	name  string // empty means any write
 	after bool   // the write still takes effect
-	skip  int    // number of matching writes before it
+	skip  int    // number of matching writes that pass before the crash
 }
 
 func (c crashPoint) String() string {
@@ -36,17 +36,17 @@ func (c crashPoint) String() string {
 	return when + " " + c.name
 }
 
-// interference is everything that goes wrong for one operator. The zero value changes nothing.
+// interference holds the faults that are injected into the calls of one operator, to the API server and to etcd. At first there are none.
 type interference struct {
 	mu      sync.Mutex
 	dead    bool
-	paused  chan struct{} // all calls wait until it is closed, unless it is nil
+	paused  chan struct{} // if not nil, all calls wait until it is closed
 	apiDown bool          // the API server cannot be reached
 	cutOff  bool          // no member can be reached
 	// cutOffFrom is a member that cannot be reached.
 	cutOffFrom     string
-	watchesStopped chan struct{} // watches wait until it is closed, unless it is nil
-	errorShares    map[string]float64
+	watchesStopped chan struct{}      // if not nil, watches wait until it is closed
+	errorShares    map[string]float64 // probability of each kind of error, see drawError
 	rng            *rand.Rand
 	crashAt        *crashPoint
 	died           chan struct{} // closed after the crash
@@ -98,7 +98,7 @@ func (m *interference) checkAlive(ctx context.Context) error {
 	return nil
 }
 
-// runEffect makes a write, unless the operator crashes before it. It may also crash after it.
+// runEffect makes a write. If this write is the crash point, the operator crashes just before or just after it.
 func (m *interference) runEffect(name string, do func() error) error {
 	m.mu.Lock()
 	hit := m.crashAt != nil && (m.crashAt.name == "" || m.crashAt.name == name)
@@ -125,7 +125,7 @@ func (m *interference) runEffect(name string, do func() error) error {
 	return errDead
 }
 
-// drawError chooses at random what goes wrong with a call.
+// drawError chooses at random how a call fails, or returns "" if it succeeds. "lost" means that it takes effect, but its answer is lost.
 func (m *interference) drawError() string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -141,7 +141,7 @@ func (m *interference) drawError() string {
 	return ""
 }
 
-// transport connects the operator to the API server.
+// transport connects the operator to the API server, and injects the faults.
 type transport struct {
 	*interference
 	next http.RoundTripper
@@ -263,7 +263,7 @@ func errorResponse(request *http.Request, code int, reason, retryAfter string) *
 	}
 }
 
-// staleBody is the response to a watch that may stop for a while.
+// staleBody is the body of a watch response. It holds events back while the operator is paused or its watches are stopped.
 type staleBody struct {
 	io.ReadCloser
 	*interference
@@ -293,7 +293,7 @@ func (b *staleBody) Read(p []byte) (int, error) {
 	}
 }
 
-// newGate passes a new channel to put. release closes the channel, and passes nil to put.
+// newGate installs an open channel with put, so that calls block on it. release removes the channel and closes it, so that they continue.
 func newGate(put func(chan struct{})) (release func()) {
 	gate := make(chan struct{})
 	put(gate)
@@ -309,7 +309,7 @@ func (m *interference) freeze() (thaw func()) {
 }
 
 // stopWatches stops all watches, so that the operator's cache becomes stale.
-func (m *interference) stopWatches() (see func()) {
+func (m *interference) stopWatches() (resume func()) {
 	return newGate(func(c chan struct{}) { m.update(func(m *interference) { m.watchesStopped = c }) })
 }
 

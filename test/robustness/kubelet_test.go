@@ -21,7 +21,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// kubelet does the work of the scheduler, the volume controller, the garbage collector and all kubelets of a world.
+// kubelet does the work of the scheduler, the volume controller, the garbage collector and all kubelets for one world, that is, for one
+// etcd cluster under test.
 type kubelet struct {
 	w *world
 
@@ -67,7 +68,7 @@ func newKubelet(w *world, nodes int) *kubelet {
 	return k
 }
 
-// start creates the nodes and starts to release claims.
+// start creates the nodes, and starts the loop that lets deleted claims go once no Pod uses them.
 func (k *kubelet) start(ctx context.Context) error {
 	for _, n := range k.nodes {
 		if err := k.addNode(ctx, n.name); err != nil {

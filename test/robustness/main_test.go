@@ -36,11 +36,12 @@ var (
 	flagKeep    = flag.String("keep", "", "folder for the logs of failures; empty means one in the temporary directory")
 )
 
-// Namespaces belong to a thread. The first thread keeps those of this process, because only the main goroutine runs on it.
+// Linux namespaces belong to a thread, and onThread changes them. Locking the main goroutine to the first thread keeps onThread away from
+// it, so the process as a whole stays in its namespaces.
 func init() { runtime.LockOSThread() }
 
-// TestMain runs the tests as the first process in new namespaces. When it ends, the kernel removes all processes, mounts, addresses and
-// links.
+// TestMain runs the tests as the first process in new Linux namespaces. When it ends, the kernel removes all processes, mounts, addresses
+// and links.
 func TestMain(m *testing.M) {
 	flag.Parse()
 	if os.Getenv(insideVariable) == "" {

@@ -66,8 +66,8 @@ func newPodNetwork() (*podNetwork, error) {
 }
 
 // setConnected connects or disconnects the Pod.
-func (s *podNetwork) setConnected(in bool) error {
-	if in {
+func (s *podNetwork) setConnected(connected bool) error {
+	if connected {
 		return ip("link set " + s.link + " up")
 	}
 	return ip("link set " + s.link + " down")

@@ -18,7 +18,8 @@ import (
 	"github.com/cozystack/etcd-operator/test/e2e/traffic"
 )
 
-// observer checks the invariants all the time. It reads from etcd and Kubernetes, and does not use the operator's status.
+// observer checks all the time that the cluster keeps its ID, has at most one learner, never reuses a name or peer URL, and loses no
+// voter's volume. It reads from etcd and Kubernetes, and does not use the operator's status.
 type observer struct {
 	w *world
 
@@ -30,7 +31,7 @@ type observer struct {
 	data       map[uint64]string  // data directory by member ID, since the start
 	voters     map[uint64]string  // name by member ID, as last read
 	expected   map[types.UID]bool // claims that a fault deletes
-	checked    map[types.UID]bool
+	checked    map[types.UID]bool // claims whose deletion was checked
 }
 
 func newObserver(w *world) *observer {
@@ -76,8 +77,8 @@ func (o *observer) expectDeletion(claim types.UID) {
 	o.expected[claim] = true
 }
 
-// checkRemoval runs before the operator removes a member. A majority of the remaining voters must be running, or must have been until just
-// now.
+// checkRemoval runs before the operator removes a member. A majority of the remaining voters must be running, or must have run in the last
+// 10 s.
 func (o *observer) checkRemoval(id uint64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -91,7 +92,7 @@ func (o *observer) checkRemoval(id uint64) {
 		}
 	}
 	if running < staying/2+1 {
-		o.addViolation("I5: %s is removed while %d of the %d remaining voters run", o.voters[id], running, staying)
+		o.addViolation("%s is removed while %d of the %d remaining voters run", o.voters[id], running, staying)
 	}
 }
 
@@ -132,12 +133,12 @@ func (o *observer) checkDeletion(claim *corev1.PersistentVolumeClaim) {
 			voters++
 		}
 		if m.Name == name && !m.IsLearner {
-			o.addViolation("I7: the volume %s of the voter %s was deleted", claim.Name, name)
+			o.addViolation("the volume %s of the voter %s was deleted", claim.Name, name)
 		}
 	}
 	want := min(*cluster.Spec.Replicas, o.w.cfg.size) // a fault may have increased the replicas since
 	if _, aside := claim.Labels[v1alpha2.LabelSetAside]; aside && voters < int(want) {
-		o.addViolation("I7: the volume %s was set aside and is deleted while there are %d of %d voters", claim.Name, voters, want)
+		o.addViolation("the volume %s was set aside and is deleted while there are %d of %d voters", claim.Name, voters, want)
 	}
 }
 
@@ -154,7 +155,7 @@ func (o *observer) check(ctx context.Context) {
 		return
 	}
 	if o.clusterID != 0 && list.Header.ClusterId != o.clusterID {
-		o.addViolation("I3: the cluster that answers is %x, want %x", list.Header.ClusterId, o.clusterID)
+		o.addViolation("the cluster that answers is %x, want %x", list.Header.ClusterId, o.clusterID)
 	}
 	o.clusterID = list.Header.ClusterId
 	o.checkMemberList(list)
@@ -182,10 +183,10 @@ func (o *observer) checkProcess(r *podRunner, status *clientv3.StatusResponse) {
 	defer o.mu.Unlock()
 	id, data := status.Header.MemberId, r.dataDir
 	if o.clusterID != 0 && status.Header.ClusterId != o.clusterID {
-		o.addViolation("I3: %s answers for cluster %x, want %x", r.name, status.Header.ClusterId, o.clusterID)
+		o.addViolation("%s answers for cluster %x, want %x", r.name, status.Header.ClusterId, o.clusterID)
 	}
 	if last, known := o.data[id]; known && last != data {
-		o.addViolation("I6: member %x runs on %s, and ran on %s before", id, data, last)
+		o.addViolation("member %x runs on %s, and ran on %s before", id, data, last)
 	}
 	o.data[id] = data
 }
@@ -202,18 +203,18 @@ func (o *observer) checkMemberList(list *clientv3.MemberListResponse) {
 		}
 		for _, url := range m.PeerURLs {
 			if last := o.urls[url]; last != 0 && last != m.ID {
-				o.addViolation("I9: the peer URL %s belongs to %x, and belonged to %x before", url, m.ID, last)
+				o.addViolation("the peer URL %s belongs to %x, and belonged to %x before", url, m.ID, last)
 			}
 			o.urls[url] = m.ID
 		}
 		if last := o.names[m.Name]; m.Name != "" && last != 0 && last != m.ID {
-			o.addViolation("I9: the name %s belongs to %x, and belonged to %x before", m.Name, m.ID, last)
+			o.addViolation("the name %s belongs to %x, and belonged to %x before", m.Name, m.ID, last)
 		}
 		if m.Name != "" {
 			o.names[m.Name] = m.ID
 		}
 	}
 	if learners > 1 {
-		o.addViolation("I4: %d learners", learners)
+		o.addViolation("etcd lists %d learners, want at most one", learners)
 	}
 }

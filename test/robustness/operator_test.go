@@ -29,13 +29,14 @@ import (
 // comparisonPeriod is how often the operator compares the members' data. The default is longer.
 const comparisonPeriod = 20 * time.Second
 
-// operator is one process of the operator. In this test, it consists of controllers that can be cut off from everything.
+// operator stands for one process of the operator. Its controllers run inside the test. A crash is simulated: all their calls fail from
+// then on, and the manager stops.
 type operator struct {
 	*interference
 	ended chan struct{}
 }
 
-// startOperator starts the controllers for one namespace with an empty memory.
+// startOperator starts the controllers for the namespace of this world, with no state from an earlier operator.
 func (w *world) startOperator() (*operator, error) {
 	o := &operator{interference: newInterference(w.rng.Uint64()), ended: make(chan struct{})}
 	cfg := rest.CopyConfig(w.h.admin)
@@ -137,7 +138,7 @@ func (w *world) setOperator(o *operator) {
 	w.op = o
 }
 
-// operator returns the current one.
+// operator returns the operator that was started last by keepOperatorRunning.
 func (w *world) operator() *operator {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -114,8 +114,8 @@ func operatorFaults() []fault {
 	}
 }
 
-// apiErrors lets calls fail while the cluster recovers, for two minutes at most. Five of six observations of the cluster fail, so each
-// deletion of a volume can take half a minute.
+// apiErrors lets calls fail while the cluster recovers, for two minutes at most. Meanwhile five of six attempts of the operator to read the
+// state of the cluster fail, so each deletion of a volume can take half a minute.
 func apiErrors(s *faultRun) error {
 	o := s.world.operator()
 	o.update(func(m *interference) {
@@ -144,6 +144,7 @@ func causeOutage(s *faultRun) error {
 	return err
 }
 
+// crashPoints lets the operator crash before or after one of its next 16 writes, and causes a disturbance that makes it write.
 func crashPoints(s *faultRun) error {
 	o := s.world.operator()
 	point := &crashPoint{after: s.rng.IntN(2) == 0, skip: s.rng.IntN(16)}
@@ -160,7 +161,7 @@ func crashPoints(s *faultRun) error {
 	if err := s.awaitHealthy(); err != nil || o.lastCrashPoint() != "" {
 		return err
 	}
-	// The fault needed fewer writes. Scaling needs more, and may remove any member.
+	// The repair ended before the crash point. Scaling causes more writes. It may remove any member, so the members are checked first.
 	if err := s.world.await(s.checkMembers); err != nil {
 		return err
 	}
@@ -168,6 +169,8 @@ func crashPoints(s *faultRun) error {
 	return scaleUpAndDown(s)
 }
 
+// twoOperators freezes the operator during a disturbance, and starts a second one. Then the first continues where it was, and both act for
+// some seconds, as after a leader election that the old leader has not noticed.
 func twoOperators(s *faultRun) error {
 	old := s.world.operator()
 	thawed := make(chan error, 1)

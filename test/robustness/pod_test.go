@@ -20,7 +20,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// podRunner runs a Pod. If the Pod is deleted by force, it continues for a while, because a kubelet would notice the deletion late.
+// podRunner runs one Pod as a kubelet would. If the Pod is deleted by force, its process continues for a while, because a kubelet would
+// notice the deletion late.
 type podRunner struct {
 	k         *kubelet
 	uid       types.UID

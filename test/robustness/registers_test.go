@@ -14,7 +14,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// registers are keys that two clients change concurrently. Each round uses new keys, so that the histories stay short.
+// registers are keys that two clients read and change concurrently. The recorded history of their operations must be linearizable. Each
+// fault starts a new round with new keys, so that the histories stay short.
 type registers struct {
 	w     *world
 	start time.Time
@@ -48,7 +49,7 @@ type request struct {
 type reply struct {
 	value string // current value after the operation
 	done  bool   // only for cas: the value was set
-	known bool
+	known bool   // false if the request got no answer
 }
 
 // startRound starts a new round, and returns the history of the last one.

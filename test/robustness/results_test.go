@@ -14,7 +14,7 @@ import (
 
 type result = report.Result
 
-// save writes the results so far. So there are results even if the session is interrupted.
+// save writes the results so far. It runs after each fault, so that an interrupted run leaves results, too.
 func (run *session) save() error {
 	if *flagResults == "" {
 		return nil
@@ -44,7 +44,7 @@ func (run *session) summarize(blocks []block) {
 	took := time.Since(run.began)
 	fmt.Printf("robustness: %d faults of %d kinds in %s (%.0f an hour), %d failed\n", len(run.results), len(played), took.Round(time.Second),
 		float64(len(run.results))/took.Hours(), failed)
-	fmt.Printf("robustness: run were %s\n", strings.Join(slices.Sorted(maps.Keys(played)), ", "))
+	fmt.Printf("robustness: kinds that ran: %s\n", strings.Join(slices.Sorted(maps.Keys(played)), ", "))
 	for _, b := range blocks {
 		for _, fault := range b.faults {
 			if !played[fault.name] {

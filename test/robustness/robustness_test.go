@@ -18,8 +18,8 @@ import (
 	"github.com/cozystack/etcd-operator/test/robustness/report"
 )
 
-// TestRobustness causes one fault after another in several worlds. After each fault the cluster must recover without losing an acknowledged
-// write, and no invariant may have been violated at any time.
+// TestRobustness causes one fault after another in several worlds, each with one etcd cluster and its own operator. After each fault the
+// cluster must recover without losing an acknowledged write, and no invariant may have been violated at any time.
 func TestRobustness(t *testing.T) {
 	blocks, err := selectBlocks()
 	must(t, err)
@@ -61,7 +61,7 @@ func (run *session) runBlock(b block) {
 	}
 }
 
-// runWorld returns how many faults of the block are done.
+// runWorld creates a world, and runs the faults of the block in it until one fails. It returns how many faults it has used up.
 func (run *session) runWorld(b block) int {
 	run.mu.Lock()
 	run.worlds++

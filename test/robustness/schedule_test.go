@@ -10,10 +10,11 @@ import (
 	"testing"
 )
 
-// blockSize is the number of faults in one world. Each seed belongs to a block, and a block is repeated from its first seed.
+// blockSize is the number of faults that run one after another in one world, that is, on one etcd cluster. Each fault has a seed: seeds 0
+// to 7 form the first block, 8 to 15 the second, and so on.
 const blockSize = 8
 
-// block is a world and its faults.
+// block is the configuration of a cluster, and the faults that run on it.
 type block struct {
 	cfg    config
 	faults []seededFault
@@ -49,12 +50,12 @@ func randomBlocks(kinds []fault, first uint64, count int) (blocks []block, err e
 	return blocks, nil
 }
 
-// randomConfig returns a random world in which at least one of the faults is possible. Most have three members.
+// randomConfig returns a random cluster in which at least one of the faults is possible. Most have three members.
 func randomConfig(rng *rand.Rand, kinds []fault) config {
 	for {
 		c := config{version: versions[rng.IntN(len(versions))], size: []int32{3, 3, 3, 3, 5, 5, 1}[rng.IntN(7)], memory: rng.IntN(6) == 0}
 		if c.memory {
-			c.size = 3 // in memory, smaller clusters cannot recover, and larger ones are not tested
+			c.size = 3 // with data in memory, smaller clusters cannot recover, and larger ones are not tested
 		}
 		if slices.ContainsFunc(kinds, func(f fault) bool { return f.suits(c) }) {
 			return c

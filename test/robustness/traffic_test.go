@@ -23,7 +23,8 @@ const (
 	writeInterval = 70 * time.Millisecond
 )
 
-// load is the constant traffic in a world. Its clients do not depend on the operator.
+// load is the constant client traffic on one cluster: writes that a journal records, watches, a lease, and the operations whose
+// linearizability is checked. Its clients do not depend on the operator.
 type load struct {
 	w         *world
 	journal   *traffic.Journal
@@ -134,7 +135,7 @@ func (l *load) stop() {
 	_ = l.journal.Close()
 }
 
-// write writes every key once. Each tenth key is written together with a second one.
+// write writes every key once. Every tenth transaction writes two keys, so that some revisions have several events.
 func (l *load) write(ctx context.Context, c *clientv3.Client) {
 	for n := 0; ctx.Err() == nil; n++ {
 		keys := []string{fmt.Sprintf("%s%07d", journalPrefix, n)}
@@ -191,11 +192,11 @@ func (l *load) verify(ctx context.Context) error {
 
 const leaseSeconds = 15
 
-// holdLease renews a lease and requires that its key exists for the promised time.
+// holdLease renews a lease and requires that its key exists until the last granted TTL has passed.
 func (l *load) holdLease(ctx context.Context, c *clientv3.Client) {
 	const key = "lease"
 	var id clientv3.LeaseID
-	var until time.Time // end of the promised time
+	var until time.Time // end of the last granted TTL
 	for ; ctx.Err() == nil; sleep(ctx, 700*time.Millisecond) {
 		limited, cancel := context.WithTimeout(ctx, clientTimeout)
 		began := time.Now()

@@ -20,7 +20,7 @@ type watchedEvent struct {
 	revision int64
 }
 
-// watchLog has all events since revision 1.
+// watchLog has all events that one watch has reported since revision 1. Each key is written once, so it must appear once.
 type watchLog struct {
 	mu     sync.Mutex
 	events []watchedEvent

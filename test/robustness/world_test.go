@@ -221,7 +221,7 @@ func (w *world) verdict() error {
 	return errors.Join(w.load.failureError(), w.observer.verdict())
 }
 
-// isFinal reports whether err contains a verdict. Waiting longer cannot change it.
+// isFinal reports whether err contains a traffic.Verdict: a violation, such as a lost write, that waiting longer cannot undo.
 func isFinal(err error) bool {
 	var v traffic.Verdict
 	return errors.As(err, &v)

@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// memberEvents are the random events that concern members and the operator.
+// memberEvents are the random events of an accessHistory that concern members and the operator. Repeated entries are more likely.
 var memberEvents = []func(*history, *v1alpha2.EtcdMember){
 	(*history).deletePodOf, (*history).killProcess, (*history).resize, (*history).deleteVolumeAndPod, (*history).failWrite,
 	(*history).failWrite, (*history).failWrite, (*history).restartOperator, (*history).hideFromOperator, (*history).changeSettings,
@@ -81,7 +81,7 @@ func (e *accessHistory) changePassword() {
 // advanceClock lets up to 25 days pass at once, in which the operator does not run.
 func (e *accessHistory) advanceClock() {
 	passes := []time.Duration{time.Minute, time.Hour, day, 10 * day, 25 * day}[e.rng.IntN(5)]
-	e.logf("%s pass", passes)
+	e.logf("the clock jumps by %s", passes)
 	e.clock.Step(passes)
 	e.tls.acceptExpiry()
 }

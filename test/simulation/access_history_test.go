@@ -16,14 +16,15 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// accessHistory is a history about certificates, users and passwords.
+// accessHistory is a simulated cluster in which random events change certificates, users and passwords.
 type accessHistory struct {
 	*history
 	user *user
 }
 
-// TestUsersMatchTheSpecAfterRandomEvents changes certificates, passwords and the spec for both in random order, while time passes and
-// other things fail. Members accept each other at all times. In the end exactly the users of the spec are authorized.
+// TestUsersMatchTheSpecAfterRandomEvents changes certificates, passwords, spec.tls and spec.auth in random order, while time passes and
+// members and the operator fail. The operator must never make members reject each other. In the end exactly the users of the spec are
+// authorized.
 func TestUsersMatchTheSpecAfterRandomEvents(t *testing.T) {
 	count, first := seedRange(t, 10, 1000)
 	for seed := first; seed < first+count; seed++ {

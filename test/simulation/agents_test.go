@@ -18,10 +18,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// agent is the running Pod of a Job.
+// agent is the running Pod of a Job that saves, verifies or deletes a snapshot.
 type agent struct {
 	endsAt    time.Time
-	abandoned bool // nothing waits for its end any more
+	abandoned bool // the operator may have stopped waiting for it
 }
 
 // runJobs does the work of the Job controller, the kubelets and the agents.
@@ -123,7 +123,7 @@ func (a *archive) deleteJobPod(pod *corev1.Pod) {
 	}
 }
 
-// finishJob adds a condition to a Job. Failed follows FailureTarget, which stays.
+// finishJob adds a condition to a Job. Like the Job controller, it adds FailureTarget before Failed, and keeps both.
 func (a *archive) finishJob(job *batchv1.Job, kind batchv1.JobConditionType, reason string) {
 	a.t.Helper()
 	if kind == batchv1.JobFailed {

@@ -140,14 +140,14 @@ func (a *archive) setClock() {
 	by := []time.Duration{-day, -time.Hour, -10 * time.Minute, time.Hour, day, 40 * day}[a.rng.IntN(6)]
 	a.logf("the clock jumps by %s", by)
 	a.clock.SetTime(a.clock.Now().Add(by))
-	a.abandonAgents(by > 0) // by the new clock, they have run for that long
+	a.abandonAgents(by > 0) // after a jump forward, running agents look overdue to the operator
 	for _, agent := range a.agents {
 		agent.endsAt = agent.endsAt.Add(by) // the task itself takes no longer
 	}
 }
 
-// abandonAgents marks the running agents as abandoned if lost is true. The operator does not wait for them forever, and cannot know what
-// they did last.
+// abandonAgents marks the running agents as abandoned if lost is true. The operator stops waiting for such agents and cannot know what they
+// do afterwards, so endJob does not let them finish their task.
 func (a *archive) abandonAgents(lost bool) {
 	for _, agent := range a.agents {
 		agent.abandoned = agent.abandoned || lost
@@ -161,7 +161,7 @@ func (a *archive) restartNow() { a.restartOperator(nil) }
 func (a *archive) toggleCluster() {
 	if a.clusterID() == "" {
 		a.createCluster()
-		a.logf("a new cluster has the name: %s", a.clusterID())
+		a.logf("the cluster is created again, with the ID %s", a.clusterID())
 		return
 	}
 	a.logf("the cluster is deleted")

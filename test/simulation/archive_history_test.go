@@ -130,7 +130,7 @@ func (a *archive) verifyStored() {
 	}
 }
 
-// stopLimit is how long a Job that deletes data may go on after people decided to keep the data.
+// stopLimit is how long a Job that deletes data may go on after a user has changed the deletion policy to Retain.
 const stopLimit = 5 * time.Minute
 
 // checkErasure requires that data is deleted from the store only with its EtcdSnapshot, and only if the deletion policy says so, or said so
@@ -147,8 +147,8 @@ func (a *archive) checkErasure(job *batchv1.Job, erased *storedSnapshot) {
 	a.t.Errorf("%s is deleted from the store, but its EtcdSnapshot does not ask for that", erased.artifact.URI)
 }
 
-// checkRetention requires that retention leaves at least the smallest number that was ever configured, and a verified snapshot if there was
-// one.
+// checkRetention runs when a snapshot is deleted. Unless a user deleted it, at least as many snapshots must be left as the smallest
+// keepLast that the schedule ever had, and the last verified snapshot must stay.
 func (a *archive) checkRetention(deleted *v1alpha2.EtcdSnapshot) {
 	a.t.Helper()
 	if a.deletedByUser[deleted.UID] || deleted.Status.Phase != v1alpha2.SnapshotComplete {

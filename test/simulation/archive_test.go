@@ -24,15 +24,15 @@ import (
 
 var scheduleKey = types.NamespacedName{Namespace: namespace, Name: "often"}
 
-// archive simulates a store, a schedule that saves snapshots there, and the controllers of both. No etcd runs in it: of a cluster there are
-// only the objects and a growing revision.
+// archive simulates a store for snapshots, a schedule that saves snapshots there, and the controllers for schedules and snapshots. No etcd
+// runs: the cluster consists only of its Kubernetes objects and a growing revision.
 type archive struct {
 	*history
 	scheduleReconciler, snapshotReconciler, lastSnapshotReconciler reconcile.Reconciler
 
 	stored       map[string]storedSnapshot // by URI
 	storeError   task.Reason               // error that the store returns; empty if it works
-	maxTaskTime  time.Duration             // that an agent needs at most
+	maxTaskTime  time.Duration             // longest time that the Pod of a Job needs for its task
 	nodeDown     bool                      // the node of the agents does not respond
 	agents       map[types.UID]*agent
 	clusterCount int
@@ -42,7 +42,7 @@ type archive struct {
 	deletedByUser map[types.UID]bool                            // EtcdSnapshots that users deleted
 	deleting      map[types.UID]bool                            // EtcdSnapshots that are being deleted
 	policyChanged map[types.UID]time.Time                       // when users last changed the deletion policy
-	minRetained   int                                           // smallest number of snapshots that the schedule ever retained
+	minRetained   int                                           // smallest keepLast that the schedule ever had
 }
 
 // storedSnapshot is one snapshot in the store.
@@ -151,9 +151,10 @@ func (a *archive) turn() {
 		a.syncCache()
 	}
 	for _, s := range a.listSnapshots() {
-		if s.Status.Phase == v1alpha2.SnapshotComplete { // others may have stored nothing, and the operator tries to delete that for an hour only
+		// Only complete snapshots count. Others may have stored nothing, and the operator gives up deleting their data after an hour.
+		if s.Status.Phase == v1alpha2.SnapshotComplete {
 			a.policies[s.UID] = v1alpha2.SnapshotRetain
-			if len(s.Finalizers) > 0 { // without it, the object was deleted before the operator knew that the data must go with it
+			if len(s.Finalizers) > 0 { // without a finalizer, the object can vanish before the operator deletes its data
 				a.policies[s.UID] = s.Spec.DeletionPolicy
 			}
 		}

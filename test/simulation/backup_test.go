@@ -58,13 +58,13 @@ func (w *world) claims() []corev1.PersistentVolumeClaim {
 	return claims.Items
 }
 
-// A backup tool restores a whole namespace, with Pods that name the former volumes and find their data.
+// A backup tool restores a whole namespace. The restored Pods still name the former volumes, and would find their old data there.
 func TestNoMemberStartsFromARestoredNamespace(t *testing.T) {
 	w := newWorld(t, 1)
 	w.createAndSettle(3, "")
 	copies := w.backUp()
 	for _, claim := range w.claims() {
-		claim.Finalizers = nil // the data outlive the claim, as in a snapshot of the storage
+		claim.Finalizers = nil // the data outlives the claim, as in a snapshot of the storage
 		w.must(w.store.Update(t.Context(), &claim))
 	}
 	w.watchdog.disabled = true
@@ -83,7 +83,7 @@ func TestNoMemberStartsFromARestoredNamespace(t *testing.T) {
 	if n := len(w.members()) + w.countPods(); n > 0 {
 		t.Errorf("%d EtcdMembers and Pods are left over", n)
 	}
-	for _, claim := range w.claims() { // the command in the message
+	for _, claim := range w.claims() { // remove the label, as the message of the condition advises
 		delete(claim.Labels, v1alpha2.LabelCluster)
 		w.must(w.store.Update(t.Context(), &claim))
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// TestDefragWithTheOldDefinitionOfMembersEnds: the kind EtcdDefrag exists, but "helm rollback" returned the older definition of
-// EtcdMembers. The API server then drops status.defragmentation.
+// TestDefragWithTheOldDefinitionOfMembersEnds simulates that "helm rollback" has brought back an older CustomResourceDefinition of
+// EtcdMember, so the API server drops status.defragmentation. The operator must not defragment the members again and again.
 func TestDefragWithTheOldDefinitionOfMembersEnds(t *testing.T) {
 	w := newWorld(t, 1)
 	runningRecorded(w)

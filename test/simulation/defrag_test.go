@@ -24,7 +24,7 @@ func defragment(w *world) {
 	w.must(w.store.Create(context.Background(), o))
 }
 
-// isDefragmented reports whether all members were defragmented, the leader last. It fails if two do not answer at the same time.
+// isDefragmented reports whether all members were defragmented, the leader last. It fails the test if two are defragmented at once.
 func isDefragmented(w *world) bool {
 	busy := 0
 	for _, p := range w.kubelet.processes {

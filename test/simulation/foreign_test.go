@@ -46,7 +46,7 @@ func (w *world) redirectDialer() (names *redirectingDialer, foreign string) {
 	return names, url
 }
 
-// Two members are scaled down to one. Meanwhile the member that stays restarts, and its name leads to a foreign etcd.
+// Two members are scaled down to one. Meanwhile the member that stays restarts, and its DNS name leads to a foreign etcd.
 func TestMemberListOfAnotherClusterIsIgnored(t *testing.T) {
 	w := newWorld(t, 1)
 	names, other := w.redirectDialer()
@@ -83,7 +83,8 @@ func TestMemberListOfAnotherClusterIsIgnored(t *testing.T) {
 	w.verify()
 }
 
-// While a cluster forms, there is no recorded ID to compare with. But each member knows its own ID.
+// While a cluster forms, the DNS name of its member leads to a foreign etcd. No cluster ID is recorded yet to compare with, but the
+// operator must still notice that another member answers.
 func TestIDOfAnotherClusterIsNotRecorded(t *testing.T) {
 	w := newWorld(t, 1)
 	names, other := w.redirectDialer()

@@ -47,7 +47,7 @@ func (w *world) loseVolumeOf(m string) {
 	w.deleteUnusedClaimOf(m)
 }
 
-// deleteUnusedClaimOf deletes a claim that no Pod uses. The watchdog ignores it, although etcd lists the member.
+// deleteUnusedClaimOf deletes a claim that no Pod uses. The test does this on purpose, so the watchdog must not report it.
 func (w *world) deleteUnusedClaimOf(m string) {
 	claim, before := w.claimOf(m), w.watchdog.disabled
 	w.watchdog.disabled = true
@@ -56,7 +56,7 @@ func (w *world) deleteUnusedClaimOf(m string) {
 	w.etcd.Wipe(string(claim.UID))
 }
 
-// wipeVolume empties the volume of a random member, including the marker.
+// wipeVolume empties the volume of a random member, including the launcher's marker file, which says whose data it is.
 func wipeVolume(w *world) {
 	m := w.randomMember()
 	claim := w.claimOf(m.Name)
@@ -94,6 +94,7 @@ func (w *world) verifyVolumes() {
 	}
 }
 
+// runningRecorded starts three members, and remembers their names, IDs and volumes for verifySameMembers.
 func runningRecorded(w *world) {
 	running(3, "")(w)
 	for range 50 { // until the volumes are annotated with the IDs of their members
@@ -114,6 +115,7 @@ func deleteMembers(n int) func(*world) {
 	}
 }
 
+// areMembersAdopted reports whether all three EtcdMembers exist again, with their member IDs and volumes recorded, and are ready.
 func areMembersAdopted(w *world) bool {
 	var members v1alpha2.EtcdMemberList
 	w.must(w.store.List(context.Background(), &members))
@@ -125,7 +127,7 @@ func areMembersAdopted(w *world) bool {
 	return len(members.Items) == 3 && len(w.kubelet.processes) == 3 && w.ready()
 }
 
-// fillQuota fills the database of a member up to its quota. Once the operator reports that, the database is defragmented.
+// fillQuota fills the database of a member up to its quota. Once the operator reports the alarm, the database shrinks again.
 func fillQuota(w *world) {
 	p := w.kubelet.processes[w.rng.IntN(len(w.kubelet.processes))]
 	p.SetDBSize(v1alpha2.DefaultQuotaBackendBytes, 0)

@@ -17,7 +17,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/observe"
 )
 
-// clusterEvents are the random events of a history. Those that happen more often are listed twice.
+// clusterEvents are the events that TestClustersRecoverAfterRandomEvents chooses from. Each gets a random member, which it may ignore.
+// Events that should happen more often are listed twice.
 var clusterEvents = []func(*history, *v1alpha2.EtcdMember){
 	(*history).resize, (*history).resize, (*history).pause, (*history).changeSettings, (*history).changeVersion, (*history).requestReplacement,
 	(*history).toggleReconcile, (*history).deletePodOf, (*history).killProcess, (*history).deleteVolumeAndPod, (*history).wipeVolumeOf,
@@ -122,7 +123,7 @@ func (h *history) reinstallNodeOf(m *v1alpha2.EtcdMember) {
 		return
 	}
 	if pod.Annotations[v1alpha2.AnnotationMemberID] == "" {
-		return // shortly after the first start, only the volume shows that the member has run
+		return // until the Pod has this annotation, the launcher cannot tell an emptied volume from a new one
 	}
 	h.logf("the node of %s is reinstalled", m.Name)
 	h.kubelet.find(pod.UID).Stop()

@@ -19,8 +19,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// history is a cluster in which random events happen. No event alone may cost an acknowledged write: a member loses its data only while a
-// majority of the others has them.
+// history is a simulated cluster in which random events happen. No event alone may lose an acknowledged write: a member loses its data only
+// while a majority of the voters has the data without it.
 type history struct {
 	*world
 	log        []string // the events so far
@@ -140,7 +140,7 @@ func (h *history) isRecovered() bool {
 		ready == *c.Spec.Replicas && len(c.Status.Members) == int(ready))
 }
 
-// runOldOperator runs the operator that was replaced. It does not know of its successor, and its cache is as old as the takeover.
+// runOldOperator runs the operator that was replaced. It does not know of its successor, and its cache has not been updated since.
 func (h *history) runOldOperator() {
 	if h.oldOperator.clusters == nil || h.rng.IntN(3) > 0 {
 		return

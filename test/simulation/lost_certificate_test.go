@@ -11,8 +11,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// A user deletes the CA of the peers, and some turns later the certificate of a member. The next certificate is from a CA that the other
-// members accept only after a restart.
+// A user deletes the CA of the peers, and some turns later the certificate of a member. The new certificate is from a new CA, which the
+// other members trust only after a restart.
 func TestMemberGetsANewCertificateWhileTheCAChanges(t *testing.T) {
 	for turns := 0; turns < 40; turns += 4 {
 		for member := range 3 {
@@ -51,7 +51,8 @@ func TestMembersGetNewCertificatesAfterAllSecretsAreDeleted(t *testing.T) {
 	}
 }
 
-// Members restart for new certificates although not all are healthy. A version that crashes must not spread with these restarts.
+// To repair lost certificates, the operator restarts members even while others are unhealthy. These restarts must not give a version that
+// crashes to more than one member.
 func TestLostCertificatesDoNotSpreadABrokenVersion(t *testing.T) {
 	for seed := range 8 {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -75,8 +76,8 @@ func TestLostCertificatesDoNotSpreadABrokenVersion(t *testing.T) {
 	}
 }
 
-// A user has deleted the CA of the peers, and a member joins while it is being replaced. The others accept its certificate only after a
-// restart.
+// A user has deleted the CA of the peers, and a member joins while the operator replaces that CA. The other members accept the certificate
+// of the new member only after a restart.
 func TestMemberJoinsWhileADeletedCAIsReplaced(t *testing.T) {
 	for turns := range 10 {
 		t.Run(fmt.Sprintf("%d turns", turns), func(t *testing.T) {
@@ -92,7 +93,7 @@ func TestMemberJoinsWhileADeletedCAIsReplaced(t *testing.T) {
 	}
 }
 
-// Members require a certificate that the operator no longer has, and the spec no longer asks for TLS.
+// Members require a client certificate, the operator has lost its own, and the spec no longer asks for TLS.
 func TestTLSIsTurnedOffWithoutTheCertificateOfTheOperator(t *testing.T) {
 	for turns := range 10 {
 		t.Run(fmt.Sprintf("%d turns", turns), func(t *testing.T) {

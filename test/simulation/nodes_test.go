@@ -27,7 +27,8 @@ func (w *world) addNodes() {
 	}
 }
 
-// schedule gives a Pod the open node with the fewest Pods. If there is none, it reports that in the Pod and returns false.
+// schedule assigns a Pod to the node with the fewest Pods among those that fit. If none fits, it marks the Pod unschedulable and
+// returns false.
 func (k *kubelet) schedule(ctx context.Context, pod *corev1.Pod) bool {
 	var nodes corev1.NodeList
 	var pods corev1.PodList
@@ -47,7 +48,7 @@ func (k *kubelet) schedule(ctx context.Context, pod *corev1.Pod) bool {
 		}
 	}
 	if len(nodes.Items) == 0 {
-		best = "node" // its object comes back
+		best = "node" // a test has deleted the only Node object for a moment, but the machine still runs
 	}
 	if best != "" {
 		pod.Spec.NodeName = best
@@ -115,8 +116,8 @@ func runningOnThreeNodes(n int32) func(*world) {
 	}
 }
 
-// TestMemberStaysWhereNoOtherNodeHasRoom cordons the node of the only member while the others are full. The new member must not stop other
-// changes for long.
+// TestMemberStaysWhereNoOtherNodeHasRoom cordons the node of the only member while the other nodes are full. The replacement cannot be
+// scheduled, so the operator must give up the move instead of blocking other changes.
 func TestMemberStaysWhereNoOtherNodeHasRoom(t *testing.T) {
 	w := newWorld(t, 1)
 	runningOnThreeNodes(1)(w)
@@ -136,14 +137,14 @@ func TestMemberStaysWhereNoOtherNodeHasRoom(t *testing.T) {
 	w.waitFor("only the old member is left", func() bool { return w.ready() && len(w.identities()) == 1 })
 	w.verifySameMembers()
 	w.change(func(s *v1alpha2.EtcdClusterSpec) { s.ImagePullSecrets = []corev1.LocalObjectReference{{Name: "new"}} })
-	w.uncordonAll() // its Pod restarts
+	w.uncordonAll() // the new settings restart the member, and its next Pod needs a node
 	w.waitFor("the settings are applied", func() bool { return w.ready() && w.cluster().Status.UpdatedMembers == 1 })
 	w.clock.Step(time.Hour)
 	w.verifySameMembers()
 }
 
-// Each node takes one member. So the old member leaves while the Pod of the new one already waits for a node. That Pod
-// knows the old list of members, with which etcd does not start.
+// Each node has room for one member. So the Pod of the replacement waits for a node until the old member has left. By then the member list
+// in the flags of that Pod is out of date, and etcd would not start with it. Still, one replacement must be enough.
 func TestMemberIsReplacedOnceWhereNoNodeHasRoom(t *testing.T) {
 	w := newWorld(t, 1)
 	runningOnThreeNodes(3)(w)

@@ -32,7 +32,8 @@ func newLists() []client.ObjectList {
 	}
 }
 
-// objectCache holds objects by type. They must not be changed.
+// objectCache holds objects by type, and stands in for the operator's informer cache. Copies of a cache share the objects, so they must
+// not be changed.
 type objectCache map[reflect.Type][]client.Object
 
 // itemType returns the type of the items of a list.

@@ -39,7 +39,7 @@ func (k *kubelet) volumeOf(t task.Task) string {
 	return string(claim.UID)
 }
 
-// recoveredVolume returns the volume from which a Pod starts its member, empty if there is none.
+// recoveredVolume returns the volume whose data a Pod copies to start its member in a recovery, or "" for any other Pod.
 func (k *kubelet) recoveredVolume(pod *corev1.Pod) string {
 	if t, ok := taskOf(pod); ok && t.MemberData {
 		return k.volumeOf(t)
@@ -47,7 +47,7 @@ func (k *kubelet) recoveredVolume(pod *corev1.Pod) string {
 	return ""
 }
 
-// readData is the agent that reads a copy of the data.
+// readData simulates the Pod that inspects a volume before a recovery. It reports where the log of etcd on that volume ends.
 func (k *kubelet) readData(ctx context.Context, pod *corev1.Pod) {
 	if pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed {
 		return
@@ -70,7 +70,7 @@ func (k *kubelet) readData(ctx context.Context, pod *corev1.Pod) {
 	k.w.must(k.w.store.Status().Update(ctx, pod))
 }
 
-// loseQuorumForGood deletes the volumes of two members, agrees to the recovery, and keeps one that has all acknowledged writes.
+// loseQuorumForGood deletes all volumes except one that has every acknowledged write. Then it requests the recovery, as a user would.
 func loseQuorumForGood(w *world) {
 	kept := ""
 	for _, p := range w.kubelet.processes {
@@ -92,7 +92,7 @@ func loseQuorumForGood(w *world) {
 	w.change(func(s *v1alpha2.EtcdClusterSpec) { s.Recovery = &v1alpha2.RecoverySpec{Token: token} })
 }
 
-// restoreInPlace replaces a working cluster by the newest of its own volumes.
+// restoreInPlace requests that the cluster forms again from the volume of its members that has the newest data.
 func restoreInPlace(w *world) {
 	request := &v1alpha2.RecoverySpec{Token: resource.RecoveryToken(resource.RestoreToken, w.cluster().UID, w.clock.Now().Unix())}
 	for _, m := range w.members() {
@@ -106,7 +106,8 @@ func isRecovered(w *world) bool {
 	return r != nil && r.Phase == v1alpha2.RecoveryComplete && w.ready()
 }
 
-// Somebody has deleted the only volume. Its data exists as long as the Pod runs. A restore from this very volume must not stop it.
+// A user has deleted the claim of the only member, so its data exists only as long as the Pod runs. A restore from that claim must be
+// refused, because it would stop the Pod.
 func TestARestoreDoesNotGiveUpTheVolumeThatItNames(t *testing.T) {
 	w := newWorld(t, 1)
 	running(1, "")(w)
@@ -145,7 +146,7 @@ func TestASecondLossDuringARecoveryIsRecoveredFromTheOldVolumes(t *testing.T) {
 	w.verify()
 }
 
-// The status of a restored cluster is lost, and its spec still asks for that restore. It must not happen again.
+// The status of a restored cluster is lost, and its spec still asks for that restore. The operator must not restore a second time.
 func TestARestoreIsNotRepeatedWithoutTheStatus(t *testing.T) {
 	w := newWorld(t, 1)
 	runningRecorded(w)

@@ -18,7 +18,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// limitMemory simulates a quota: it rejects Pods of members that request more memory than most.
+// limitMemory simulates a quota: it rejects Pods of members that request more memory than the given amount.
 func limitMemory(most string) func(client.Object) error {
 	limit := apiresource.MustParse(most)
 	return func(o client.Object) error {
@@ -134,7 +134,8 @@ func TestMembersRestartWithinAFullQuota(t *testing.T) {
 	w.verify()
 }
 
-// With the same quota, a member is replaced on request. It has to be removed before its replacement has room.
+// The quota permits as many Pods as there are, and a member is replaced on request. The old member has to be removed before the Pod of its
+// replacement is accepted.
 func TestReplacementWithinAFullQuotaJoinsAtItsFirstStart(t *testing.T) {
 	w := newWorld(t, 1)
 	w.createAndSettle(3, "")
@@ -156,7 +157,7 @@ func TestReplacementWithinAFullQuotaJoinsAtItsFirstStart(t *testing.T) {
 	w.verify()
 }
 
-// A rejected object that is not a Pod does not block the replacement of members, whatever the error of the API server.
+// A broken webhook rejects the PodDisruptionBudget with an internal error. That must not block the replacement of a member.
 func TestUnavailableWebhookDoesNotPreventReplacements(t *testing.T) {
 	w := newWorld(t, 1)
 	w.createAndSettle(3, "")
@@ -176,7 +177,7 @@ func TestUnavailableWebhookDoesNotPreventReplacements(t *testing.T) {
 	w.verify()
 }
 
-// The operator does not see an EtcdMember without labels, and cannot create another one with its name.
+// An EtcdMember loses its cluster label. The operator no longer lists it and cannot create another with its name, so it restores the label.
 func TestLabelsOfAnEtcdMemberAreRestored(t *testing.T) {
 	w := newWorld(t, 1)
 	w.createAndSettle(3, "")
@@ -191,7 +192,8 @@ func TestLabelsOfAnEtcdMemberAreRestored(t *testing.T) {
 	w.verifySameMembers()
 }
 
-// A cluster that cannot be paused without losing data is repaired until it can be.
+// A cluster in memory is changed to volumes and paused at once. The pause has to wait until all data is on volumes. Meanwhile the operator
+// must still replace a member that is lost.
 func TestClusterThatCannotPauseIsRepaired(t *testing.T) {
 	w := newWorld(t, 1)
 	w.createAndSettle(3, v1alpha2.StorageMediumMemory)
@@ -285,8 +287,8 @@ func TestARefusedVolumeGetsTheCorrectedSize(t *testing.T) {
 	w.waitFor("the cluster forms on smaller volumes", w.ready)
 }
 
-// The quota permits as many volumes as there are members, and the old volume of a replaced member counts too. It is empty, so it goes
-// after a comparison of the other members' data.
+// The quota permits as many volumes as there are members, and the old volume of a replaced member counts too. That volume is empty, so the
+// operator deletes it once a comparison has shown that the other members have the same data.
 func TestAnEmptyVolumeMakesRoomInAFullQuota(t *testing.T) {
 	w := newWorld(t, 1)
 	running(3, "")(w)
@@ -310,7 +312,8 @@ func TestAnEmptyVolumeMakesRoomInAFullQuota(t *testing.T) {
 	w.verify()
 }
 
-// With the same quota, a member is replaced on request. Its removal would leave no room for another volume, because its own is kept.
+// The quota permits as many volumes as there are members, and a member is replaced on request. Removing that member first would not make
+// room, because its volume is kept. So it has to keep serving.
 func TestNoVoterLeavesForAVolumeThatAQuotaRefuses(t *testing.T) {
 	w := newWorld(t, 1)
 	running(3, "")(w)

@@ -20,7 +20,8 @@ import (
 // full runs each scenario with every kind of fault at each write, and checks after each run that the operator stops writing.
 var full = os.Getenv("SIMULATION_FULL") != ""
 
-// scenario is one change of a cluster. Faults happen after begin has started.
+// scenario is one change of a cluster. setup runs without faults, and begin starts the change. The simulation runs until done is true, with
+// a fault at one of the operator's writes. Then after checks the result.
 type scenario struct {
 	name  string
 	setup func(*world)
@@ -187,7 +188,7 @@ func makeLeavingMemberLead(w *world) {
 	w.makeLeader(leaving)
 }
 
-// deletePodDuringRestore deletes the first Pod after its volume was admitted, and before the snapshot is restored.
+// deletePodDuringRestore deletes the first Pod after the launcher has accepted its volume, and before the snapshot is restored.
 func deletePodDuringRestore(w *world) {
 	w.restore(1)
 	w.waitFor("the volume is admitted", func() bool { return len(w.kubelet.prepared) > 0 })
@@ -238,6 +239,7 @@ func (w *world) isEmpty() bool {
 	return true
 }
 
+// verify requires that no acknowledged write is lost.
 func (w *world) verify() { w.writer.verify(w) }
 
 // identities returns the name, ID and volume of each member.
@@ -272,7 +274,8 @@ type checkpoint struct {
 	writes int
 }
 
-// play runs the scenario from a checkpoint to its end. It passes further checkpoints to keep, unless that is nil.
+// play runs the scenario from a checkpoint to its end, with the fault f. If keep is not nil, it gets a new checkpoint about every 8 writes,
+// so that runs with a later fault need not repeat the beginning.
 func (s scenario) play(t *testing.T, from checkpoint, f fault, keep func(checkpoint)) *world {
 	t.Helper()
 	const apart = 8

@@ -143,8 +143,8 @@ func TestLearnerWithoutAVolumeDoesNotBlockReplacements(t *testing.T) {
 	w.verify()
 }
 
-// Earlier operators did not record grants, and treated a missing record as an open grant. So a member that had not started before the
-// upgrade of the operator may still start.
+// A grant is the permission to start once on an empty volume. Earlier operators did not record grants, and treated a missing record as an
+// unused grant. So a member that had not started before the upgrade of the operator may still start.
 func TestMembersCanStillStartAfterAnOperatorUpgrade(t *testing.T) {
 	w := newWorld(t, 1)
 	rejected := ""
@@ -228,7 +228,8 @@ func TestClusterIsNotFormedTwice(t *testing.T) {
 	w.verify()
 }
 
-// etcd finds another difference half an hour after the first one was repaired. The earlier comparison does not prove anything about it.
+// etcd raises the alarm CORRUPT half an hour after diverged data was repaired. The comparison of the members' data from that time says
+// nothing about the new alarm, so the operator must wait for a new comparison.
 func TestOlderComparisonDoesNotDisarmAnAlarm(t *testing.T) {
 	w := newWorld(t, 1)
 	w.createAndSettle(3, "")
@@ -257,8 +258,8 @@ func TestOlderComparisonDoesNotDisarmAnAlarm(t *testing.T) {
 	w.waitFor("the alarm is cleared", w.ready)
 }
 
-// New settings are rolled out with new members. The operator is down for twelve minutes while the first one joins. This does not prove that
-// the settings fail.
+// Members in memory get new settings by being replaced. The operator is down for twelve minutes while the first new member joins. This
+// delay must not count as a failure of the settings.
 func TestOperatorDowntimeDoesNotFailTheRollout(t *testing.T) {
 	w := newWorld(t, 1)
 	w.createAndSettle(3, v1alpha2.StorageMediumMemory)
@@ -317,7 +318,7 @@ func TestVoterIsIdentifiedByItsVolumeImmediately(t *testing.T) {
 	}
 }
 
-// The Pod of a learner is evicted shortly before the promotion. It answers until it stops. In memory, its data is lost then.
+// The Pod of a learner is evicted shortly before the promotion. It answers until it stops, and then loses any data in memory.
 func TestStoppingLearnerIsNotPromoted(t *testing.T) {
 	for _, medium := range []v1alpha2.StorageMedium{"", v1alpha2.StorageMediumMemory} {
 		w := newWorld(t, 1)
@@ -352,7 +353,7 @@ func TestStoppingLearnerIsNotPromoted(t *testing.T) {
 	}
 }
 
-// A new member has just become a voter, and the operator crashes. The budget must already protect the larger quorum.
+// A new member has just become a voter, and the operator crashes. The PodDisruptionBudget must already protect the larger quorum.
 func TestDisruptionBudgetCountsNewVotersImmediately(t *testing.T) {
 	for _, n := range []int32{1, 3} {
 		w := newWorld(t, 1)

@@ -99,7 +99,7 @@ func (w *world) requestOneRestart() *v1alpha2.EtcdMember {
 	}
 }
 
-// requireServing takes turns, and fails the test if fewer members serve.
+// requireServing runs 400 turns of the simulation, and fails the test if fewer than the given number of members serve after any of them.
 func (w *world) requireServing(serving int) {
 	w.t.Helper()
 	for range 400 {

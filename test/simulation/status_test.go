@@ -57,7 +57,7 @@ func (h *objectStore) patchStatus(ctx context.Context, o client.Object, p client
 	return nil
 }
 
-// put stores an object without changes.
+// put stores an object exactly as it is, bypassing the fake client.
 func (h *objectStore) put(o client.Object) error {
 	kind, err := apiutil.GVKForObject(o, h.scheme)
 	if err != nil {
@@ -78,7 +78,7 @@ func (h *objectStore) stampDeletion(ctx context.Context, o client.Object, at tim
 		return client.IgnoreNotFound(err)
 	}
 	if time.Since(stored.GetDeletionTimestamp().Time).Abs() > time.Minute {
-		return nil // the time was set before
+		return nil // this is not the real time, so an earlier deletion has already set the simulated one
 	}
 	stored.SetDeletionTimestamp(&metav1.Time{Time: at})
 	h.invalidate(o)

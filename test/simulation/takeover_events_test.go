@@ -16,7 +16,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// TestInheritedClustersRecoverAfterRandomEvents is like TestClustersRecoverAfterRandomEvents, but the events begin with the take-over.
+// TestInheritedClustersRecoverAfterRandomEvents is like TestClustersRecoverAfterRandomEvents, but the events begin while the operator takes
+// over a cluster that version 0.5 has created.
 func TestInheritedClustersRecoverAfterRandomEvents(t *testing.T) {
 	count, first := seedRange(t, 40, 3000)
 	for seed := first; seed < first+count; seed++ {
@@ -103,7 +104,8 @@ func TestPausedInheritedClusterResumesWithoutItsStatus(t *testing.T) {
 	w.verifySameMembers()
 }
 
-// spec.tls changes together with the operator. The members would be recorded with settings that they do not run with.
+// A user changes spec.tls and upgrades the operator at the same time. The take-over has to wait, or it would record settings that the
+// members do not run with.
 func TestTakeOverWaitsIfTLSHasChanged(t *testing.T) {
 	w := newWorld(t, 1)
 	w.createAndSettle(3, "")
@@ -117,7 +119,8 @@ func TestTakeOverWaitsIfTLSHasChanged(t *testing.T) {
 	w.verifySameMembers()
 }
 
-// Members with certificates that etcd created keep them, and so do new ones. They get others when the spec asks for it.
+// The members of version 0.5 use self-signed peer certificates that etcd has created. They keep them after the take-over, and new members
+// do the same, until the spec asks for certificates from the operator.
 func TestSelfSignedMembersGoOnUntilTheyGetCertificates(t *testing.T) {
 	w := newWorld(t, 1)
 	w.createAndSettle(3, "")
@@ -178,7 +181,8 @@ func TestSelfSignedMembersGoOnWithoutTheStatus(t *testing.T) {
 	}
 }
 
-// The Service with the name of the cluster belongs to clients of an earlier operator.
+// A Service with the name of the cluster exists already, for clients of an earlier operator. With spec.headlessService, members get their
+// DNS names from another Service, and the existing one stays unchanged.
 func TestMembersHaveTheirNamesInAnotherService(t *testing.T) {
 	w := newWorld(t, 1)
 	clients := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: demo.Name}}

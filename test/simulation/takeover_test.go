@@ -57,7 +57,8 @@ func inheritedLabels(member string) map[string]string {
 	return labels
 }
 
-// inheritMember changes the EtcdMember, its Pod and its volume. The data lie at the root of the volume, without a marker.
+// inheritMember gives an EtcdMember, its Pod and its volume the form of version 0.5. The Pod has no launcher, and the data is at the root
+// of the volume, without the launcher's marker file.
 func (w *world) inheritMember(m *v1alpha2.EtcdMember) {
 	w.t.Helper()
 	ctx, key := context.Background(), client.ObjectKeyFromObject(m)

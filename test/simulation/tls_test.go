@@ -33,8 +33,8 @@ type tlsState struct {
 	cutPairs  map[[2]string]bool // peer URLs of members that do not accept each other
 	checkedAt time.Time          // when cutPairs was updated
 	changed   bool               // a certificate has changed, or a member has started or stopped
-	broken    bool               // by time or by the user, and not repaired yet
-	deleted   map[string]bool    // Secrets whose certificates the user deleted, while not everybody accepts the new one yet
+	broken    bool               // trust was broken by a jump of the clock, and is not repaired yet
+	deleted   map[string]bool    // Secrets that the user deleted; their new certificates may be rejected for a while
 }
 
 // tlsMember is a running member.
@@ -52,7 +52,8 @@ func (h *tlsMember) hasClientTLS() bool {
 	return secured
 }
 
-// mount returns what a Pod can be started with. It returns nil if an object is missing, because kubelets wait for it.
+// mount returns the certificates and CAs that a Pod starts with. It returns nil if a Secret or ConfigMap is missing, because a kubelet
+// would wait for it.
 func (k *tlsState) mount(pod *corev1.Pod) *tlsMember {
 	args := parseArgs(pod)
 	h := &tlsMember{
@@ -214,7 +215,7 @@ func (k *tlsState) findRejections() (rejections []string) {
 	for pair := range k.cutPairs {
 		for _, url := range pair {
 			if k.deleted[resource.AuthorityName(demo.Name, resource.PeerPlane)] && k.isLearner(url) {
-				k.deleted[peerSecret(url)] = true // it joined without a certificate of the deleted CA: the others accept it after a restart
+				k.deleted[peerSecret(url)] = true // its certificate is from the new CA, which the others trust only after a restart
 			}
 		}
 		add(fmt.Sprintf("%s and %s do not accept each other", pair[0], pair[1]), peerSecret(pair[0]), peerSecret(pair[1]))
@@ -235,8 +236,8 @@ func (k *tlsState) findRejections() (rejections []string) {
 	return rejections
 }
 
-// isPresented reports whether a running member presents the certificate in a Secret. A deleted CA of the peers is never forgotten. Other
-// Secrets only have to exist.
+// isPresented reports whether a deleted Secret is back in use: a running member presents its certificate, or, if the Secret belongs to no
+// member, it exists. For the CA of the peers it is always false, so that findRejections remembers that deletion.
 func (k *tlsState) isPresented(name string) bool {
 	secret := k.w.secret(name)
 	switch {
@@ -272,8 +273,8 @@ func (k *tlsState) operatorCertificate() (pki.Material, bool) {
 	return m, err == nil
 }
 
-// checkTrust requires that the operator never ends trust: members that accept each other continue to do so. Only time and users can end
-// that.
+// checkTrust requires that the operator never breaks trust: members, clients and the operator must keep accepting each other's
+// certificates. Only an expiry or a Secret that the user deleted excuses a rejection.
 func (k *tlsState) checkTrust() {
 	k.w.t.Helper()
 	rejections := k.findRejections()
@@ -284,7 +285,7 @@ func (k *tlsState) checkTrust() {
 	k.broken = len(rejections) > 0
 }
 
-// acceptExpiry notes which certificates have expired while the clock jumped.
+// acceptExpiry runs after a jump of the clock. If certificates have expired in the jump, checkTrust does not blame the operator for that.
 func (k *tlsState) acceptExpiry() {
 	k.clientsUpdatedAt, k.clientBundle = k.w.clock.Now(), k.publishedBundle()
 	k.broken = k.broken || len(k.findRejections()) > 0

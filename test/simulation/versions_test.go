@@ -78,8 +78,8 @@ func (w *world) setVersion(version string) {
 	w.change(func(s *v1alpha2.EtcdClusterSpec) { s.Version = version })
 }
 
-// crashAfterUpgrade lets a version crash permanently as soon as all members have agreed on it. The status does not record it yet as a
-// version to roll back to. Later the spec asks for another version.
+// crashAfterUpgrade lets a version crash at every start, as soon as etcd has raised the cluster version to it. status.template still has
+// the old version, to which etcd can no longer roll back. Later the spec asks for another version.
 func crashAfterUpgrade(version, then string) func(*world) {
 	return func(w *world) {
 		before := w.cluster().Spec.Version
@@ -194,7 +194,8 @@ func (w *world) runOtherControllers(ctx context.Context) {
 	}
 }
 
-// TestWaitingVersionHoldsUpNothingElse requests a version whose snapshot is impossible, and then corrects what the snapshot needs.
+// TestWaitingVersionHoldsUpNothingElse requests an upgrade, which waits for a snapshot. The snapshot succeeds only after the members have
+// got another setting. So the waiting upgrade must not block the rollout of that setting.
 func TestWaitingVersionHoldsUpNothingElse(t *testing.T) {
 	w := newWorld(t, 1)
 	runningVersion("3.6.16")(w)

@@ -26,7 +26,7 @@ func (f file) mode() os.FileMode {
 	return 0o644
 }
 
-// readFile reads a file from disk.
+// readFile reads the file at path, and gives it the name that it will have in an archive.
 func readFile(path, name string, executable bool) (file, error) {
 	content, err := os.ReadFile(path)
 	return file{name: name, content: content, executable: executable}, err

@@ -16,7 +16,7 @@ type change struct {
 	to   string
 }
 
-// writeCharts packages the charts with the version, and lets them install the image of this release.
+// writeCharts packages both charts. It puts the version and the registry of this release into their values, links and instructions.
 func (r release) writeCharts() error {
 	manual := "/blob/v" + r.version + "/" // the manual of this version
 	common := []change{
@@ -52,7 +52,7 @@ func (r release) writeChart(name string, changes []change) error {
 				continue
 			}
 			if !c.text.Match(content) {
-				return fmt.Errorf("%s does not have %s", c.file, c.text)
+				return fmt.Errorf("%s has no text that matches %s", c.file, c.text)
 			}
 			content = c.text.ReplaceAllLiteral(content, []byte(c.to))
 		}

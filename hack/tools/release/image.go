@@ -53,7 +53,7 @@ func (r release) writeImage() error {
 	return r.write("etcd-operator-image-"+r.version+".tar", packed)
 }
 
-// imageFor returns the image for one architecture. It has the same files as that of the Dockerfile.
+// imageFor returns the image for one architecture. It has the same files as the image that the Dockerfile builds.
 func (r release) imageFor(arch string) (v1.Image, error) {
 	files := []file{{name: "manager", link: "etcd-operator"}} // Deployments of version 0.5 run the operator under this name.
 	for _, program := range []string{"etcd-launcher", "etcd-operator"} {

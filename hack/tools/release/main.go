@@ -1,6 +1,6 @@
-// Command release packs the files of a release from compiled programs. hack/release.sh runs it, and says what a release has.
+// Command release packs the files of a release from compiled programs. hack/release.sh runs it, and lists these files.
 //
-// The same input results in the same bytes: all times in the files are that of the commit.
+// The same input results in the same bytes: every timestamp in the files is the time of the commit.
 package main
 
 import (
@@ -18,7 +18,7 @@ import (
 // source is where people find the project.
 const source = "https://github.com/cozystack/etcd-operator"
 
-// release is what is released.
+// release describes the release to pack, as the flags give it.
 type release struct {
 	version  string // without a leading v
 	registry string // with the folder of the images, for example registry.example/team
@@ -91,7 +91,8 @@ func parse(args []string) (release, error) {
 // image returns the name of the operator's image, without its tag.
 func (r release) image() string { return r.registry + "/etcd-operator" }
 
-// write writes a file of the release. Helm pushes a chart with the time of its file, which changes the digest.
+// write writes a file of the release, with the time of the commit. Helm records the time of a chart's file when it pushes the chart, so any
+// other time would change the digest.
 func (r release) write(file string, content []byte) error {
 	path := filepath.Join(r.out, file)
 	if err := os.WriteFile(path, content, 0o644); err != nil {

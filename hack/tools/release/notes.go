@@ -21,12 +21,12 @@ func (r release) writeNotes() error {
 		notes = section(string(changelog), "Unreleased")
 	}
 	if notes == "" {
-		return errors.New("CHANGELOG.md has no text about this version, nor about an unreleased one")
+		return errors.New("CHANGELOG.md has neither a section for this version nor a section [Unreleased]")
 	}
 	return r.write("notes.md", []byte(r.linkAbsolutely(notes)))
 }
 
-// linkAbsolutely lets relative links lead to the files of this version.
+// linkAbsolutely turns relative links into URLs of the files at the tag of this version.
 func (r release) linkAbsolutely(text string) string {
 	return link.ReplaceAllString(text, "]("+source+"/blob/v"+r.version+"/$1)")
 }

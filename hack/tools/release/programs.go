@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// platforms are those of the command line programs, as GOOS_GOARCH.
+// platforms are the platforms for which kubectl-etcd and etcd-migrate are released, as GOOS_GOARCH.
 var platforms = []string{"darwin_amd64", "darwin_arm64", "linux_amd64", "linux_arm64", "windows_amd64"}
 
 // krewPlatform is what krew installs on one platform.

@@ -63,7 +63,8 @@ func (r repository) tag(version string) (string, error) {
 	return r.try("env", "VERSION="+version, "hack/tag-release.sh")
 }
 
-// TestReleaseHasTheNotesOfItsCandidates tags a release candidate first. The users of the last release have not read its notes.
+// TestReleaseHasTheNotesOfItsCandidates tags a release candidate, and then the release. The notes belong to the release, because users who
+// skip the candidate have not read them.
 func TestReleaseHasTheNotesOfItsCandidates(t *testing.T) {
 	r := newRepository(t)
 	for _, version := range []string{"1.1.0-rc.1", "1.1.0"} {
@@ -76,7 +77,7 @@ func TestReleaseHasTheNotesOfItsCandidates(t *testing.T) {
 	}
 }
 
-// TestTagIsMadeOnce requires that a version that exists changes nothing, and that an interrupted run can be repeated.
+// TestTagIsMadeOnce requires that tagging an existing version changes nothing, and that an interrupted run can be repeated.
 func TestTagIsMadeOnce(t *testing.T) {
 	r := newRepository(t)
 	for _, version := range []string{"1.0.0", "1.1.0"} {

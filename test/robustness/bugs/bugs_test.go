@@ -101,7 +101,8 @@ func saveCatch(t *testing.T, c report.Catch) {
 	}
 }
 
-// TestSpecialSeedsPassWithoutABug requires that the tests with special seeds pass without a bug. CI runs all others anyway.
+// TestSpecialSeedsPassWithoutABug runs the suites with real processes, with their seeds, on the unchanged source. They must pass, or their
+// failure with a bug would prove nothing. CI runs the other suites anyway.
 func TestSpecialSeedsPassWithoutABug(t *testing.T) {
 	seen := map[string]bool{}
 	for _, b := range bugs {
@@ -170,7 +171,7 @@ func (b bug) run(overlay string) (string, error) {
 	cmd.Env = append(os.Environ(), "ROBUSTNESS_OVERLAY="+overlay)
 	out, err := cmd.CombinedOutput()
 	if err != nil && strings.Contains(string(out), "[build failed]") {
-		return string(out), nil // a bug that does not compile proves nothing
+		return string(out), nil // a bug that does not compile counts as not caught
 	}
 	return string(out), err
 }

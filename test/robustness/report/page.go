@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Page returns the report on these runs and caught bugs.
+// Page returns the content of docs/reference/robustness.md for these runs and caught bugs.
 func Page(runs []Sitting, catches []Catch) string {
 	p := &page{tiers: map[string]*tier{}, crashes: map[string]int{}, linear: map[string]int{}}
 	for _, s := range runs {
@@ -42,7 +42,7 @@ type page struct {
 	operations int
 }
 
-// tier has the results of all runs of one kind.
+// tier has the results of all runs in one environment: with plain processes, or on the testbed with real kubelets.
 type tier struct {
 	kinds  map[string]string // description by kind
 	byKind map[string][]Result

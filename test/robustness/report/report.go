@@ -22,9 +22,9 @@ type Result struct {
 	RecoveryMS int64  `json:"recoveryMS"`           // from the end of the cause until the cluster had recovered
 	GapMS      int64  `json:"gapMS"`                // the longest time without an acknowledged write
 	Crash      string `json:"crash,omitempty"`      // write at which the operator crashed
-	Linear     string `json:"linear,omitempty"`     // result of porcupine
-	Operations int    `json:"operations,omitempty"` // number of operations in the register history
-	Acked      int    `json:"acked,omitempty"`      // journal writes since the last fault
+	Linear     string `json:"linear,omitempty"`     // result of the linearizability check
+	Operations int    `json:"operations,omitempty"` // number of operations in that check
+	Acked      int    `json:"acked,omitempty"`      // acknowledged writes since the previous fault
 	Error      string `json:"error,omitempty"`
 }
 
@@ -34,7 +34,7 @@ type Sitting struct {
 	Began   string            `json:"began"`
 	Seconds int               `json:"seconds"`
 	Commit  string            `json:"commit,omitempty"` // of this repository; in another commit, a seed can mean another fault
-	Worlds  int               `json:"worlds"`           // at the same time
+	Worlds  int               `json:"worlds"`           // number of clusters at the same time
 	Seed    uint64            `json:"seed"`
 	Each    bool              `json:"each,omitempty"` // each kind ran once with this seed
 	Count   int               `json:"count"`
@@ -47,7 +47,7 @@ type Sitting struct {
 // OnTestbed is the tier with real kubelets. The tier with plain processes has no name.
 const OnTestbed = "testbed"
 
-// Catch is a seeded bug that a test has caught.
+// Catch is a bug that was put into the source on purpose, and that a test has caught.
 type Catch struct {
 	Bug     string `json:"bug"`
 	Breaks  string `json:"breaks"`

@@ -6,7 +6,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -65,13 +64,13 @@ func readYAML(file string) (*yaml.Node, error) {
 		return nil, fmt.Errorf("read %s: %w", file, err)
 	}
 	if len(document.Content) != 1 || document.Content[0].Kind != yaml.MappingNode {
-		return nil, fmt.Errorf("read %s: it is not an object", file)
+		return nil, fmt.Errorf("read %s: the top level is not a mapping", file)
 	}
 	return document.Content[0], nil
 }
 
-// collect returns the values of a mapping. A value without a comment has that of its parent. A mapping is one value, unless its keys have
-// comments.
+// collect returns the values below a mapping. A value without a comment inherits the comment of its parent. A nested mapping counts as one
+// value, unless one of its keys has a comment.
 func collect(mapping *yaml.Node, path []string, inherited string) (all []value) {
 	for i := 0; i < len(mapping.Content); i += 2 {
 		key, node := mapping.Content[i], mapping.Content[i+1]
@@ -119,7 +118,7 @@ func writeTable(file string, values []value) error {
 	before, rest, found := strings.Cut(string(text), tableBegin)
 	_, after, foundEnd := strings.Cut(rest, tableEnd)
 	if !found || !foundEnd {
-		return errors.New("README.md has no place for the table")
+		return fmt.Errorf("README.md needs the lines %q and %q around the table of values", tableBegin, tableEnd)
 	}
 	var table strings.Builder
 	table.WriteString("| Value | Default | Purpose |\n|---|---|---|\n")

@@ -28,7 +28,7 @@ func writeSchema(file string, values []value) error {
 				node = nil
 			}
 			if node == nil {
-				return fmt.Errorf("values.schema.json does not have %s", strings.Join(v.path, "."))
+				return fmt.Errorf("values.schema.json has no property for the value %s", strings.Join(v.path, "."))
 			}
 		}
 		setDescription(node, v.description)
