@@ -34,7 +34,7 @@ const (
 	maxAnswerBytes = 16 << 20
 )
 
-// Adapter connects to real members. Each connection has a single endpoint, so that every answer comes from that very member.
+// Adapter connects to real members. Each connection has a single endpoint, so that every answer comes from a known member.
 type Adapter struct {
 	// Connect opens a connection to a member's address (host and port); nil means TCP. TLS still verifies the name of the endpoint.
 	Connect func(ctx context.Context, address string) (net.Conn, error)
@@ -96,7 +96,7 @@ func failFast(
 type client struct {
 	config     clientv3.Config
 	session    *session
-	connecting chan struct{} // guards the fields "etcd" and "closed": a channel, so that a context can end the waiting
+	connecting chan struct{} // lock for the fields "etcd" and "closed"; a channel, so that a caller stops waiting when its context ends
 	etcd       *clientv3.Client
 	closed     bool
 }

@@ -292,7 +292,7 @@ func TestAdapterReachesAMemberAsSoonAsItIsUp(t *testing.T) {
 		err = client.Read(up)
 	}
 	if err != nil {
-		t.Errorf("it is up: %v", err)
+		t.Errorf("read after the member has started: %v", err)
 	}
 }
 

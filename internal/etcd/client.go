@@ -85,7 +85,7 @@ type Reader interface {
 	HashKV(ctx context.Context, revision int64) (HashKV, error)
 }
 
-// Changer changes the membership through one member.
+// Changer changes a cluster through one member: its membership, leader, alarms and database.
 type Changer interface {
 	// AddLearner adds a learner with peerURL. It is not idempotent: check first whether the member list has the URL already.
 	AddLearner(ctx context.Context, peerURL string) (Member, error)

@@ -62,7 +62,7 @@ type Role struct {
 // Authority reads and changes users and roles. Every call, even a read, needs a quorum and writes an entry to etcd's log, so do not use
 // them for polling. While authentication is on, all of them require root.
 //
-// The other calls then require the following rights. Package etcdtest checks this with real members.
+// The other calls of a Client then require these rights. Package etcdtest checks this with real members.
 //   - no login: AuthStatus on 3.7, and everything on the metrics port
 //   - any user: Status (root up to 3.5.31 and 3.6.11), Members, Alarms
 //   - a user with read access to ProbeKey: Read, ReadLocal
@@ -72,7 +72,7 @@ type Role struct {
 // changes, or 5 minutes pass without a request. A client certificate with the name root needs neither a quorum nor a voter.
 type Authority interface {
 	// LogIn checks the name and the password of the Target, even if a certificate would be enough. It returns ErrAuthFailed if they are
-	// wrong, ErrNoPassword if no password is right, and ErrAuthOff while etcd does not check them.
+	// wrong, ErrNoPassword if the user has no password, and ErrAuthOff while etcd does not check them.
 	LogIn(ctx context.Context) error
 	// AuthStatus reads whether authentication is on. If it returns ErrAuthRequired or ErrPermission, the call requires root, which means
 	// that authentication is on.

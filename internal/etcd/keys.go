@@ -22,10 +22,10 @@ type KeyValue struct {
 
 // ReadKeys implements Saver.
 func (c *client) ReadKeys(ctx context.Context, revision int64, visit func(KeyValue)) error {
-	return c.readRange(ctx, "\x00", "\x00", revision, visit) // the end stands for all keys that follow
+	return c.readRange(ctx, "\x00", "\x00", revision, visit) // in etcd, the range from "\x00" to "\x00" means all keys
 }
 
-// KeyCopier is a connection to a member from which keys can be copied, or to which.
+// KeyCopier is a connection to a member that can also read and write keys, to copy them from one cluster to another.
 type KeyCopier interface {
 	Client
 	// ReadPrefix reads the keys that begin with a prefix, and calls visit for each, in their order.
@@ -68,7 +68,7 @@ func (c *client) WriteKey(ctx context.Context, kv KeyValue, overwrite bool) (wri
 	return written, err
 }
 
-// readRange reads the keys from one key up to another one, which does not belong to them.
+// readRange reads the keys from next up to, but not including, end. It reads them in pages, all at one revision; 0 means the latest.
 func (c *client) readRange(ctx context.Context, next, end string, revision int64, visit func(KeyValue)) error {
 	limit := int64(keysPerPage)
 	for {
@@ -85,7 +85,7 @@ func (c *client) readRange(ctx context.Context, next, end string, revision int64
 			return fmt.Errorf("read keys: %w", err)
 		}
 		if revision == 0 {
-			revision = page.Header.Revision // the later pages have to belong to the first one
+			revision = page.Header.Revision // read the later pages at the revision of the first page
 		}
 		for _, kv := range page.Kvs {
 			next = string(kv.Key) + "\x00"

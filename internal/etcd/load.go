@@ -19,15 +19,15 @@ const (
 	watchersMetric    = "etcd_debugging_mvcc_watcher_total"
 )
 
-// Counters are what a member has counted since it started. Two of them give the Load between them.
+// Counters are what a member has counted since it started. Since computes the Load between two readings.
 type Counters struct {
 	at                          time.Time
 	requests, applied, slow     float64
 	watchers                    float64
-	logSync, commit, roundTrips map[float64]float64 // cumulative numbers of operations, by their longest duration in seconds
+	logSync, commit, roundTrips map[float64]float64 // histograms: upper bound in seconds -> cumulative number of operations
 }
 
-// Load is what a member did for some time. One in a hundred operations took longer than the given duration, which is 0 without operations.
+// Load is the work of a member between two readings of its Counters. The durations are 99th percentiles, and 0 without operations.
 type Load struct {
 	Requests   float64 // of clients, per second
 	Writes     float64 // changes that were applied, per second
@@ -98,7 +98,7 @@ func percentile99(now, before map[float64]float64) time.Duration {
 			return time.Duration(limit * float64(time.Second))
 		}
 	}
-	if total > 0 { // longer than the longest duration that etcd counts
+	if total > 0 { // the percentile is in the bucket +Inf, so return the highest finite bound
 		return time.Duration(limits[max(0, len(limits)-2)] * float64(time.Second))
 	}
 	return 0

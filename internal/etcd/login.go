@@ -135,7 +135,7 @@ func (s *session) requestToken(ctx context.Context, conn *grpc.ClientConn) (toke
 	return answer.Token, nil
 }
 
-// loginError wraps the reason why logging in failed. Unless the credentials were rejected, the login is simply missing: ErrAuthRequired.
+// loginError wraps the reason why logging in failed. The result is ErrAuthFailed if etcd rejected the credentials, else ErrAuthRequired.
 func loginError(err error) error {
 	if refusal := refusedErrors[errorText(err)]; errors.Is(refusal, ErrAuthFailed) {
 		return fmt.Errorf("%w: log in: %w", refusal, err)

@@ -39,7 +39,7 @@ func asRoot(endpoint, password string) etcd.Target {
 	return etcd.Target{Endpoint: endpoint, Username: "root", Password: etcd.NewSecret(password)}
 }
 
-// etcd's maintenance service rejects calls with other texts than the other services.
+// The refusals with codes.Unknown come from etcd's maintenance service, which words them differently from the other services.
 func TestAdapterLogsInWhenTheMemberRequiresIt(t *testing.T) {
 	for _, refusal := range []error{
 		rpctypes.ErrGRPCUserEmpty, rpctypes.ErrGRPCInvalidAuthToken, rpctypes.ErrGRPCPermissionDenied, rpctypes.ErrGRPCUserNotFound,

@@ -21,11 +21,11 @@ const (
 	startTimeMetric     = "process_start_time_seconds"
 )
 
-// minSamples is how many operations a percentile needs. The first ones after a start are slow, and say nothing.
+// minSamples is how many operations a percentile needs. The first ones after a start are slow, and not typical.
 const minSamples = 1000
 
-// Measurements are what a member has measured since it started. One in a hundred operations took longer than the given duration, which is
-// rounded down to a limit that etcd counts. It is 0 while there are too few of them.
+// Measurements are what a member has measured since it started. The durations are 99th percentiles, rounded down to the bound of a bucket
+// of etcd's histogram. A duration is 0 while there are fewer than minSamples operations.
 type Measurements struct {
 	LogSync       time.Duration // writing to the log, before each acknowledged change
 	Commit        time.Duration // writing to the database
@@ -83,7 +83,7 @@ func parseMeasurements(body io.Reader) (Measurements, error) {
 	return measured, nil
 }
 
-// parseFamilies parses some metrics of a member. Every member has leaderMetric, so that other programs are recognized.
+// parseFamilies parses the named metrics of a member. Every member reports leaderMetric, so an answer without it is not from etcd.
 func parseFamilies(body io.Reader, names ...string) (map[string]*dto.MetricFamily, error) {
 	wanted, err := filterMetrics(body, append(names, leaderMetric)...)
 	if err != nil {

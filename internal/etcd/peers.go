@@ -30,7 +30,7 @@ const (
 	sampleLifetime = time.Hour
 	// maxMetricsBytes limits how much of an answer is read. etcd's answers are well below 1 MiB.
 	maxMetricsBytes = 8 << 20
-	// maxParsedBytes limits how much of it is parsed: one line for each member that the cluster ever had.
+	// maxParsedBytes limits the size of the metrics that are parsed. It has room for a line for each member that the cluster ever had.
 	maxParsedBytes = 256 << 10
 )
 
@@ -126,14 +126,14 @@ func filterMetrics(body io.Reader, metrics ...string) (io.Reader, error) {
 			kept.WriteByte('\n')
 		}
 		if kept.Len() > maxParsedBytes {
-			return nil, errors.New("too many metrics of peers")
+			return nil, errors.New("the requested metrics are too large to parse")
 		}
 	}
 	return &kept, lines.Err()
 }
 
-// parseReceived returns the number of bytes that were received from each sender. A member without peers reports none, so leaderMetric shows
-// whether the text comes from a member at all. Sender 0 is left out: it only keeps connections alive.
+// parseReceived returns the number of bytes that were received from each sender; the map is empty for a member without peers. Sender 0 is
+// left out, because its messages only keep connections alive.
 func parseReceived(body io.Reader) (map[uint64]float64, error) {
 	families, err := parseFamilies(body, receivedMetric)
 	if err != nil {

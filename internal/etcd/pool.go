@@ -85,7 +85,7 @@ func (p *Pool) closeIdle() {
 	}
 }
 
-// lease is a connection of a Pool, as one of its users sees it.
+// lease is the Client that Pool.Dial returns: one caller's handle on a shared connection. It has nothing to do with etcd's leases.
 type lease struct {
 	Client
 	giveBack func()

@@ -41,7 +41,7 @@ type Snapshot struct {
 const checksumBytes = 32
 
 const (
-	// streamWindow is how much of a stream may be in transit. By default gRPC begins with too little and ends with four times as much.
+	// streamWindow is gRPC's flow-control window for a snapshot. By default the window starts too small, and grows to four times this size.
 	streamWindow = 4 << 20
 	// readBuffer is how much is read from the connection at a time. gRPC's default is two of its frames.
 	readBuffer = 256 << 10

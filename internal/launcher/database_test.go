@@ -50,7 +50,7 @@ func TestLengthInUseComesFromTheNewestValidHeader(t *testing.T) {
 	}
 }
 
-// Each time, the node of the member has failed while the member was defragmented.
+// Each file db.tmp.* is left over from a defragmentation that a failure of the node has interrupted.
 func TestInterruptedDefragmentationsDoNotFillTheVolume(t *testing.T) {
 	d := newDisk(t)
 	d.startFirst(GrantEmpty)

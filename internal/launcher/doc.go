@@ -4,10 +4,10 @@
 // Both can lose acknowledged writes. Therefore a marker beside the data identifies its owner, and etcd starts only if marker and data
 // match what the operator expects.
 //
-//   - volume.go inspects the volume, and refusal.go has the exit codes if etcd must not start.
+//   - launcher.go decides whether etcd may start, volume.go inspects the volume, and refusal.go has the exit codes if etcd must not start.
 //   - join.go restarts a joining member that is stuck.
 //   - restore.go starts the first member of a cluster from a snapshot, or from a copy of another member's data (member_copy.go).
-//   - hosts.go tells etcd the addresses of the other members while DNS is behind.
+//   - hosts.go tells etcd the addresses of the other members while DNS does not have them yet.
 //   - startup_check.go starts etcd once without data, to see whether it accepts its settings.
 //
 // The launcher is PID 1 of every member, and must start fast. So this package uses only the standard library.

@@ -15,8 +15,8 @@ type Resolver interface {
 }
 
 // AwaitHost returns at once if host has a DNS record, otherwise after recordDelay. The other members look for a new member by this name as
-// soon as they hear of it. If they asked too early, most DNS servers would answer for 30 s that the name does not exist. So AwaitHost
-// itself asks only once, and for the SRV record: DNS servers remember that separately from the missing address.
+// soon as it contacts them. If they asked too early, most DNS servers would answer for 30 s that the name does not exist. AwaitHost must
+// not cause such a cached answer itself. So it asks only once, and for the SRV record, which DNS servers cache separately from the address.
 func AwaitHost(ctx context.Context, r Resolver, host string) {
 	deadline := time.After(recordDelay)
 	ask, cancel := context.WithTimeout(ctx, recordDelay)

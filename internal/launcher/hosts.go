@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// denialLifetime is how long most DNS servers remember that a name did not exist, and a little more.
+	// denialLifetime is a little longer than most DNS servers cache the answer that a name does not exist.
 	denialLifetime = 45 * time.Second
-	// followInterval is the time between two looks at the addresses of the other members.
+	// followInterval is how often Follow reads the file with the addresses of the other members.
 	followInterval = 500 * time.Millisecond
 	// peersDelay is how much later the Pods of the other initial members may get their addresses: usually a second.
 	peersDelay = 3 * time.Second
@@ -25,12 +25,12 @@ type Hosts struct {
 	Own  string // the line with the member's own address and name: a joining member looks for itself before it starts
 }
 
-// Follow writes the addresses of other members whenever the file peers changes, until ctx ends. known is what the file contained when they
-// were written last.
+// Follow copies the addresses of other members from the file peers to the hosts file whenever peers changes, until ctx ends. known is the
+// content of peers that counts as unchanged at the beginning.
 //
 // While a Pod starts, the other members ask for its name again and again, and DNS servers remember for half a minute that it did not
-// exist. So the operator tells every member the new address. Each one is forgotten after denialLifetime: from then on DNS knows it, and
-// also the address after it, when no operator may be running.
+// exist. So the operator publishes the new address to every member in peers. Follow removes the addresses again after denialLifetime: DNS
+// has them by then, and an old line would hide the Pod's next address if no operator is running to update it.
 func (h Hosts) Follow(ctx context.Context, peers, known string) {
 	look := time.NewTicker(followInterval)
 	defer look.Stop()
@@ -50,9 +50,9 @@ func (h Hosts) Follow(ctx context.Context, peers, known string) {
 	}
 }
 
-// AwaitPeers waits until the file has the addresses of all members in etcd's --initial-cluster, at most for peersDelay. The initial members
-// of a cluster start at the same time. A member that looks for another one too early finds it 5 s later, because etcd keeps what it has
-// read from the file for so long, or even later if it asks DNS.
+// AwaitPeers waits until the hosts file has the addresses of all members in etcd's --initial-cluster, at most for peersDelay. The initial
+// members of a cluster start at the same time. If etcd looks for another member too early, it loses 5 s, because it caches the hosts file
+// for that long. It loses even more time if it asks DNS.
 func (h Hosts) AwaitPeers(ctx context.Context, command []string) {
 	ctx, cancel := context.WithTimeout(ctx, peersDelay)
 	defer cancel()
@@ -98,7 +98,7 @@ func ReadPeers(file string) string {
 	return string(text)
 }
 
-// Write writes localhost, the member itself and these lines. It changes the file in place, because the file is mounted by itself.
+// Write writes localhost, the member itself and these lines. It changes the file in place, because the file is a mount point.
 func (h Hosts) Write(lines string) error {
 	if err := os.WriteFile(h.Path, []byte("127.0.0.1 localhost\n::1 localhost\n"+h.Own+"\n"+lines+"\n"), 0o644); err != nil {
 		return fmt.Errorf("write the addresses of other members: %w", err)

@@ -45,7 +45,7 @@ func TestAFirstStartInTheRootOfAVolume(t *testing.T) {
 	d.must(d.admit(GrantNone))
 }
 
-// A voter that started without its data could break promises that it has given with its vote.
+// A voter that started without its data would have forgotten its votes and the writes that it has acknowledged.
 func TestAnInheritedVolumeNeverStartsEmpty(t *testing.T) {
 	for name, tt := range map[string]struct {
 		lose  func(*disk)
@@ -82,7 +82,7 @@ func (d *disk) wantRefusal(err error, reason Reason, empty bool) {
 // The root of a volume may have directories of its file system or storage, which only root can read. etcd ignores them.
 func TestUnreadableDirectoriesBesideTheDataDoNotMatter(t *testing.T) {
 	d := newInheritedDisk(t)
-	stopReadingEverything(t)
+	dropRootFileAccess(t)
 	d.runEtcd()
 	for _, name := range []string{"lost+found", ".snapshot"} {
 		dir := filepath.Join(d.Volume.DataDir, name)
@@ -97,9 +97,9 @@ func TestUnreadableDirectoriesBesideTheDataDoNotMatter(t *testing.T) {
 	d.wantRefusal(d.admit(GrantAdopted), DataUnreadable, false)
 }
 
-// stopReadingEverything takes root's access to all files from the test, if it runs as root. The directories of the test then belong to the
-// new user.
-func stopReadingEverything(t *testing.T) {
+// dropRootFileAccess makes file permissions apply to a test that runs as root. The test then accesses files as the unprivileged user
+// 65534, which also owns its directories.
+func dropRootFileAccess(t *testing.T) {
 	if os.Getuid() != 0 {
 		return
 	}
@@ -118,7 +118,7 @@ func stopReadingEverything(t *testing.T) {
 	}
 }
 
-// etcd may well run on a full volume, and must not stop there because of the marker.
+// etcd may still be able to run on a full volume, so the launcher must not refuse the start because the marker does not fit.
 func TestAFullVolumeIsAdoptedWithoutAMarker(t *testing.T) {
 	full := filepath.Join(t.TempDir(), "full")
 	if err := os.Symlink("/dev/full", full+temporarySuffix); err != nil {

@@ -28,7 +28,7 @@ func Join(ctx context.Context, command []string, metrics string) (bool, error) {
 }
 
 // isStuckJoining watches a joining member. It returns false when the member has published its name, and true when it has applied all data
-// and still waits.
+// and still waits for the entry that publishes its name.
 func isStuckJoining(ctx context.Context, metrics string) bool {
 	tick := time.NewTicker(joinInterval)
 	defer tick.Stop()

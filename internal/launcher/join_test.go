@@ -28,7 +28,8 @@ func metricsOf(t *testing.T, looks ...joinProgress) string {
 	return server.URL
 }
 
-// stuckProgress are the metrics of a member that waits for an entry that it has received already, fine those of a member that serves.
+// stuckProgress holds the metrics of a member that waits for an entry that it has received already, servingProgress those of a member that
+// serves.
 var (
 	stuckProgress   = joinProgress{committed: 1.2e6, applied: 1.2e6, pending: 1}
 	servingProgress = joinProgress{committed: 266, applied: 266}
@@ -77,16 +78,16 @@ func shellCommand(t *testing.T, script string) (command []string, begun string) 
 const forever = "while :; do sleep 0.01; done"
 
 func TestAJoiningMemberIsRestartedOnlyIfItIsStuck(t *testing.T) {
-	vain, fine := metricsOf(t, stuckProgress), metricsOf(t, servingProgress)
+	stuck, serving := metricsOf(t, stuckProgress), metricsOf(t, servingProgress)
 	for claim, tc := range map[string]struct {
 		script, metrics string
 		again           bool
 		code            int
 	}{
-		"stuck":          {forever, vain, true, 0},
-		"serves":         {"sleep 1", fine, false, 0},
-		"ends by itself": {"exit 3", fine, false, 3},
-		"is killed":      {"kill -9 $$", fine, false, -1},
+		"stuck":          {forever, stuck, true, 0},
+		"serves":         {"sleep 1", serving, false, 0},
+		"ends by itself": {"exit 3", serving, false, 3},
+		"is killed":      {"kill -9 $$", serving, false, -1},
 	} {
 		t.Run(claim, func(t *testing.T) {
 			t.Parallel()

@@ -19,19 +19,20 @@ const (
 	GrantAdopted Grant = "adopted"
 )
 
-// Launcher decides about one start of one member.
+// Launcher decides whether etcd may start on a member's volume. It compares the marker, a file on the volume that names the owner of the
+// data, with the owner that the operator expects. To "admit" means to allow the start; "log" means etcd's write-ahead log.
 type Launcher struct {
 	Marker   Marker // the owner of the data that the operator expects
 	Volume   Volume
 	Grant    Grant
 	HasRun   bool   // the operator has seen the member run; this is known even if StateDir is lost with the node
-	StateDir string // exists as long as the Pod, independently of the volume
-	// Pod is the UID of the Pod, and RecordedPod the one that the operator has recorded in it. In a copy of the Pod they differ.
+	StateDir string // directory outside the volume that exists as long as the Pod; records that the Pod was admitted
+	// Pod is the UID of the Pod, and RecordedPod the UID that the operator has annotated it with. In a copy of the Pod they differ.
 	// RecordedPod is empty until the operator has recorded it.
 	Pod, RecordedPod string
 }
 
-// Admit returns nil if etcd may start, and otherwise a *Refusal. It has written everything for the next start to the disk when it returns.
+// Admit returns nil if etcd may start, and otherwise a *Refusal. When it returns, the records for the next start are on the disk.
 func (l Launcher) Admit() error {
 	err := l.checkPod()
 	if err == nil {
@@ -43,7 +44,7 @@ func (l Launcher) Admit() error {
 	return err
 }
 
-// checkPod refuses a copy of a Pod. DataUnreadable is no evidence for a loss: the data of the member itself may be well.
+// checkPod refuses a copy of a Pod. The reason is DataUnreadable and not DataLost, because the data of the real member may be intact.
 func (l Launcher) checkPod() error {
 	if l.RecordedPod == "" || l.RecordedPod == l.Pod {
 		return nil
@@ -65,7 +66,7 @@ func (l Launcher) checkAndRecord() error {
 	case !found.hasLog:
 		return found.reportEmpty(l.admitWithoutLog(found, admitted))
 	case found.marker == nil && l.Grant != GrantAdopted:
-		return refuseStart(ForeignData, "the volume holds data without a marker, so its owner is unknown")
+		return refuseStart(ForeignData, "the volume holds data without a marker file that names its member, so its owner is unknown")
 	case found.marker != nil && *found.marker != l.Marker:
 		return refuseStart(ForeignData, "the volume holds the data of %s, not of %s", *found.marker, l.Marker)
 	}
@@ -82,7 +83,7 @@ func (l Launcher) checkAndRecord() error {
 	return l.recordAdmission(admitted)
 }
 
-// reportEmpty adds to a refusal of a volume without a log whether there is no data at all.
+// reportEmpty sets Refusal.Empty in err if a volume without a log has no other data either.
 func (found volumeContents) reportEmpty(err error) error {
 	if refusal := (*Refusal)(nil); errors.As(err, &refusal) {
 		refusal.Empty = refusal.Reason == DataLost && !found.hasOtherFiles
@@ -124,7 +125,7 @@ func (l Launcher) admitWithoutLog(found volumeContents, admitted bool) error {
 	switch {
 	case found.marker != nil && *found.marker != l.Marker:
 		return refuseStart(DataLost, "the volume holds no data, and belongs to %s instead of %s", *found.marker, l.Marker)
-	case found.marker != nil && found.neverStarted && !l.HasRun: // otherwise the storage has gone back to an earlier state
+	case found.marker != nil && found.neverStarted && !l.HasRun: // with HasRun, the volume was reset to an earlier state
 		if err := l.Volume.checkAccess(); err != nil {
 			return err
 		}
@@ -132,7 +133,7 @@ func (l Launcher) admitWithoutLog(found volumeContents, admitted bool) error {
 	case found.marker != nil:
 		return refuseStart(DataLost, "the write-ahead log is gone, although the member has run on this volume")
 	case found.hasOtherFiles:
-		return refuseStart(DataLost, "the write-ahead log and the marker are gone, but there is other data")
+		return refuseStart(DataLost, "etcd's write-ahead log and the marker file that names the member are gone, but the volume holds other data")
 	case admitted:
 		return refuseStart(DataLost, "the volume was emptied after this Pod had started for the first time")
 	case l.HasRun, l.Grant != GrantEmpty:

@@ -93,6 +93,7 @@ func (d *disk) emptyVolume() {
 	d.must(os.RemoveAll(d.Volume.Marker))
 }
 
+// admitted is the expected Reason if the launcher lets etcd start.
 const admitted = ""
 
 func TestAdmit(t *testing.T) {
@@ -148,7 +149,7 @@ func TestAdmit(t *testing.T) {
 				d.t.Error("the launcher does not wait for the DNS names before this start")
 			}
 		}, GrantNone, admitted},
-		{"a voter does not continue there", func(d *disk) {
+		{"a voter's start that was interrupted while etcd moved its log into place is refused", func(d *disk) {
 			d.must(d.admit(GrantEmpty))
 			d.prepareLog()
 			d.must(os.RemoveAll(d.Volume.walDir()))
@@ -287,8 +288,8 @@ func TestAdmit(t *testing.T) {
 	}
 }
 
-// TestAFirstStartSurvivesACrashAfterEachWrite simulates a crash between any two writes of the launcher.
-// TestCopiedPodDoesNotStart: a backup tool brings back the Pod and the volume of a voter, and both name the former volume.
+// TestCopiedPodDoesNotStart: a backup tool restores the Pod and the volume of a voter. Both still contain the UID of the former volume, so
+// the marker matches. Only the UID of the Pod shows that it is a copy.
 func TestCopiedPodDoesNotStart(t *testing.T) {
 	d := newDisk(t)
 	d.must(d.admit(GrantEmpty))
@@ -307,6 +308,7 @@ func TestCopiedPodDoesNotStart(t *testing.T) {
 	}
 }
 
+// TestAFirstStartSurvivesACrashAfterEachWrite simulates a crash between any two writes of the launcher.
 func TestAFirstStartSurvivesACrashAfterEachWrite(t *testing.T) {
 	writes := []func(*disk){
 		func(d *disk) { d.must(os.MkdirAll(d.Volume.walDir(), 0o700)) },
@@ -336,7 +338,7 @@ func TestAFirstStartSurvivesACrashAfterEachWrite(t *testing.T) {
 	}
 }
 
-// The operator may delete an empty volume early, so the launcher must not mistake other data for nothing.
+// The operator may delete an empty volume early, so the launcher must not report a volume with any data as empty.
 func TestOnlyAVolumeWithoutAnyDataIsEmpty(t *testing.T) {
 	for claim, tc := range map[string]struct {
 		lose  func(*disk)

@@ -10,8 +10,8 @@ import (
 )
 
 // These constants describe etcd's write-ahead log (go.etcd.io/etcd/server/v3/storage/wal, encoder.go and walpb.Record). A log is a sequence
-// of frames. A frame is a length, whose first byte also contains the padding, followed by a record that begins with its type. A new log
-// contains a checksum, metadata and an empty snapshot.
+// of frames. A frame is a length of 8 bytes, whose highest byte holds the size of the padding, followed by a record that begins with its
+// type. A new log contains a checksum, metadata and an empty snapshot.
 const (
 	frameHead    = 8
 	frameLength  = 1<<56 - 1

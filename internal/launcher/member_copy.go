@@ -36,7 +36,7 @@ func (s Snapshot) replayLog(ctx context.Context, etcd string) (string, error) {
 	err = StartupCheck{
 		Command: []string{
 			etcd, "--data-dir=" + s.File, "--force-new-cluster", "--unsafe-no-fsync", "--name=copy", "--log-level=warn",
-			"--quota-backend-bytes=-1", // an alarm would be restored, too
+			"--quota-backend-bytes=-1", // no quota: the recovered cluster would inherit an alarm NOSPACE
 			"--listen-client-urls=" + client, "--advertise-client-urls=" + client,
 			"--listen-peer-urls=" + peer, "--initial-advertise-peer-urls=" + peer, "--initial-cluster=copy=" + peer,
 		},

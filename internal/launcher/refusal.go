@@ -8,7 +8,7 @@ import (
 // Reason is the reason why a member must not start.
 type Reason string
 
-// The reasons. The operator reads these texts.
+// The reasons. The operator reads these strings from the container's termination message.
 const (
 	ForeignData    Reason = "ForeignData"    // the data belongs to another member, cluster or volume
 	DataLost       Reason = "DataLost"       // the member's own data is missing or incomplete
@@ -43,7 +43,7 @@ type Refusal struct {
 	Reason  Reason `json:"reason"`
 	Message string `json:"message"`
 	Volume  string `json:"volume"`          // UID of the member's volume
-	Empty   bool   `json:"empty,omitempty"` // there are no data on the volume at all
+	Empty   bool   `json:"empty,omitempty"` // there is no data on the volume at all
 }
 
 func (r *Refusal) Error() string { return fmt.Sprintf("%s: %s", r.Reason, r.Message) }

@@ -18,15 +18,15 @@ import (
 
 // Snapshot is the snapshot that a new cluster starts with.
 type Snapshot struct {
-	File string // ends with etcd's checksum; or a copy of the data directory of another member
+	File string // path of a snapshot file, which ends with etcd's checksum, or of a copy of another member's data directory
 	Bump int64  // is added to the revision, and all earlier revisions are marked as compacted; 0 changes nothing
 }
 
 // restorePath returns the directory in which etcdutl creates the data, in the root of the volume.
 func (v Volume) restorePath() string { return filepath.Join(v.root(), "restore") }
 
-// Restore creates the data for etcd's first start from a snapshot. It does nothing unless the volume was admitted and etcd has never run on
-// it. The name and the URLs of the member come from command, etcd's command line.
+// Restore creates the data for etcd's first start from a snapshot. It restores only if Admit has accepted the volume and etcd has never run
+// on it. The name and the URLs of the member come from command, etcd's command line.
 //
 // etcd recognizes existing data by the write-ahead log. Therefore the log is moved into place last, in one step. Until then
 // neverStartedFile exists, and an interrupted restore begins again. From then on nothing is restored on this volume any more.
@@ -47,7 +47,7 @@ func (l Launcher) makeData(ctx context.Context, s Snapshot, command []string) er
 	case found.hasLog:
 		return l.Volume.removeLeftovers(s)
 	case !found.neverStarted || found.marker == nil || *found.marker != l.Marker:
-		return refuseStart(DataLost, "the snapshot is not restored, because the volume was not admitted for a first start")
+		return refuseStart(DataLost, "the snapshot is not restored, because the volume is not marked as new and unused for this member")
 	}
 	if err := os.RemoveAll(l.Volume.restorePath()); err != nil {
 		return refuseUnreadable(err)

@@ -38,7 +38,7 @@ func runUntil(ctx context.Context, command []string, shouldEnd func(context.Cont
 	err := etcd.Wait()
 	end()
 	switch stopped := <-decision; {
-	case ctx.Err() != nil: // the launcher has to stop; etcd's exit code is then no error, and depends on whether etcd is PID 1
+	case ctx.Err() != nil: // the launcher has to stop; ignore etcd's exit code, which depends on whether etcd is PID 1
 		return false, nil
 	case stopped:
 		return true, nil

@@ -20,7 +20,7 @@ import (
 type StartupCheck struct {
 	Command []string
 	URL     string        // where etcd serves clients
-	Version string        // expected version of etcd; only major and minor count; empty expects none
+	Version string        // expected version of etcd; only major and minor count; empty accepts any
 	Limit   time.Duration // longest time until etcd must serve
 	// StopWithin is how long etcd may take to stop afterwards, so that its data is complete. With 0, etcd is killed.
 	StopWithin time.Duration
@@ -66,7 +66,7 @@ func (r StartupCheck) Run(ctx context.Context) error {
 	return r.judge(version, etcd.ProcessState, late, output)
 }
 
-// judge returns the result of a run in which etcd has served with this version, or not at all.
+// judge returns the result of a run. version is what etcd has reported, or empty if etcd never served. late means that Limit has passed.
 func (r StartupCheck) judge(version string, end *os.ProcessState, late bool, output *errorFinder) error {
 	switch {
 	case version != "" && r.StopWithin > 0 && !hasStopped(end):
@@ -81,7 +81,8 @@ func (r StartupCheck) judge(version string, end *os.ProcessState, late bool, out
 	return refuseStart(StartupCheckFailed, "etcd does not start (%s)%s", end, output.quote())
 }
 
-// hasStopped reports whether etcd has ended as it does after SIGTERM: once everything is stored, by the same signal, or with 0 as PID 1.
+// hasStopped reports whether etcd has shut down cleanly. After SIGTERM, etcd stores all data and then sends itself the same signal, or
+// exits with 0 if it is PID 1.
 func hasStopped(end *os.ProcessState) bool {
 	status, ok := end.Sys().(syscall.WaitStatus)
 	return end.Success() || ok && status.Signaled() && status.Signal() == syscall.SIGTERM
@@ -97,7 +98,7 @@ func (r StartupCheck) awaitVersion(ctx context.Context) string {
 			return ""
 		case <-tick.C:
 		}
-		// /readyz came with etcd 3.5.11. Alarms do not matter here.
+		// Use /health, because /readyz exists only since etcd 3.5.11. Alarms do not matter here.
 		if _, err := readURL(ctx, r.URL+"/health?exclude=NOSPACE&exclude=CORRUPT"); err != nil {
 			continue
 		}

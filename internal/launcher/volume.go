@@ -47,7 +47,7 @@ type volumeContents struct {
 	hasUnfinishedLog bool
 }
 
-// inspect reads what is on the volume. Read errors are refused as DataUnreadable, because they may go away; damaged data does not recover.
+// inspect reads what is on the volume. A read error is refused as DataUnreadable and not as DataLost, because it may go away.
 func (v Volume) inspect() (volumeContents, error) {
 	var found volumeContents
 	var err error
@@ -57,7 +57,7 @@ func (v Volume) inspect() (volumeContents, error) {
 	err = filepath.WalkDir(v.DataDir, func(path string, entry fs.DirEntry, err error) error {
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
-		case err != nil && !v.isEtcds(path):
+		case err != nil && !v.isUsedByEtcd(path):
 			found.hasOtherFiles = true
 			return fs.SkipDir
 		case err != nil:
@@ -77,13 +77,13 @@ func (v Volume) inspect() (volumeContents, error) {
 	return found, nil
 }
 
-// isEtcds reports whether etcd needs a directory. In the root of a volume there may be others, which it cannot read and ignores.
-func (v Volume) isEtcds(path string) bool {
+// isUsedByEtcd reports whether etcd needs path. The root of a volume may hold other directories, which etcd cannot read and ignores.
+func (v Volume) isUsedByEtcd(path string) bool {
 	own := filepath.Join(v.DataDir, "member")
 	return path == v.DataDir || path == own || strings.HasPrefix(path, own+string(filepath.Separator))
 }
 
-// NeverStarted reports whether etcd has never run on a volume that was admitted.
+// NeverStarted reports whether the launcher has prepared the volume for a first start, and etcd has not run on it yet.
 func (v Volume) NeverStarted() bool {
 	_, err := os.Stat(v.neverStartedPath())
 	return err == nil

@@ -91,8 +91,8 @@ func expectedID(m *Member) uint64 {
 	return 0
 }
 
-// queryLeader reads from the leader whether it hears the voters that did not answer. If the leader cannot be queried,
-// no voter counts as unheard.
+// queryLeader reads whether the leader receives raft messages from the voters that did not answer the operator. If the leader cannot be
+// queried, no voter counts as unheard.
 func (o *Observer) queryLeader(ctx context.Context, s *State) {
 	leader := s.Leader()
 	if o.Peers == nil || leader == nil || !slices.ContainsFunc(s.Members, isSilentVoter) {
@@ -112,7 +112,7 @@ func isSilentVoter(m *Member) bool {
 	return m.Entry != nil && !m.Entry.Learner && m.Answer.Status == nil && !m.Answer.AccessDenied()
 }
 
-// distrustsOperator reports whether the member was denied access because of the operator's certificate.
+// distrustsOperator reports whether the operator has no access because its client certificate is missing or the member rejects it.
 func (a Answer) distrustsOperator() bool {
 	return errors.Is(a.Err, errOperatorDistrusted) || errors.Is(a.Err, errNoOperatorCertificate)
 }
@@ -129,7 +129,7 @@ func (a Answer) AccessDenied() bool {
 	return false
 }
 
-// queryMember queries one member. If root may have several passwords, it tries them in turn.
+// queryMember queries one member. While root's password changes, several passwords may be right, so it tries them in turn.
 func (o *Observer) queryMember(ctx context.Context, s *State, m *Member) (a Answer) {
 	targets, err := o.loginTargets(s, m)
 	if err != nil {
@@ -204,7 +204,7 @@ func recordedID(m *v1alpha2.EtcdMember) uint64 {
 }
 
 // isRemoved reports whether etcd has removed m. Such members are not queried: etcd may panic when it is asked for its
-// status after its removal (etcd issue 21966).
+// status after its removal.
 func isRemoved(m *v1alpha2.EtcdMember) bool { return m.Spec.Removal != nil && m.Spec.Removal.Confirmed }
 
 func isRunning(p *corev1.Pod) bool { return runningEtcdOf(p) != nil }

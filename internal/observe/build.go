@@ -78,7 +78,8 @@ func BuildCluster(s *State, now time.Time) plan.Cluster {
 	return c
 }
 
-// remainingCopies returns the copies that are not being deleted yet. A node that is down, or a finalizer, may keep the others for long.
+// remainingCopies returns the Pods and EtcdMembers from a backup or an export that are not being deleted yet. It leaves out the others,
+// because a node that is down, or a finalizer, may delay their deletion for long.
 func (s *State) remainingCopies() (copies []plan.Copy) {
 	for _, o := range s.Copies {
 		if o.GetDeletionTimestamp() == nil {
@@ -96,14 +97,14 @@ func copyOf(o client.Object) plan.Copy {
 	return plan.Copy{Kind: "EtcdMember", Name: o.GetName()}
 }
 
-// FindCopy returns the object that a step names.
+// FindCopy returns the copied Pod or EtcdMember that a step of the planner names.
 func (s *State) FindCopy(named plan.Copy) client.Object {
 	return s.Copies[slices.IndexFunc(s.Copies, func(o client.Object) bool { return copyOf(o) == named })]
 }
 
-// chooseRoute decides which template members get now, and stores the decision in s.route. The members' health matters
-// for it, but not how they differ from their target, which is not known yet. It decides twice, because route and
-// startup check depend on each other: a refused version is not checked, and an unchecked one is not rolled out.
+// chooseRoute decides which template (version, options and other settings) members get now, and stores this "route" in s.route. It needs
+// the members' health, so it builds them with the spec as a provisional target. It decides twice, because route and startup check depend
+// on each other: a refused version is not checked, and an unchecked one is not rolled out.
 func (s *State) chooseRoute(c *plan.Cluster, now time.Time) {
 	bare := *c
 	if s.isMinorChanging() {
@@ -238,8 +239,8 @@ func carriesMemberID(m *Member) bool {
 	return m.Pod != nil && marked(m.Pod) && (memory || m.Claim != nil && marked(m.Claim))
 }
 
-// NextPeerURL returns the peer URL for the next start of m. It is the one that the spec asks for as soon as etcd lists
-// it.
+// NextPeerURL returns the peer URL for the next start of m. That is the URL that the spec asks for once etcd's member list has
+// it, and the URL in the EtcdMember until then.
 func (s *State) NextPeerURL(m *Member) string {
 	wanted := resource.WantedPeerURLOf(s.Cluster, m.Object)
 	if m.Entry != nil && slices.Equal(m.Entry.PeerURLs, []string{wanted}) {
@@ -277,6 +278,8 @@ func (s *State) setHealth(m *Member, p *plan.Member) {
 	}
 }
 
+// isExpectedMember reports whether the answer of m comes from the recorded cluster, member ID and volume. Until ID and volume are recorded
+// (status.incarnation), a new member must run on the volume for which its first start was permitted (status.grant).
 func (s *State) isExpectedMember(m *Member, p *plan.Member) bool {
 	st := m.Answer.Status
 	if id := ParseID(s.Cluster.Status.ClusterID); id != 0 && st.ClusterID != id {
@@ -315,8 +318,8 @@ func (s *State) unknownMembers() (out []plan.UnknownMember) {
 	return out
 }
 
-// memberWithPeerURL returns the name of the member to which this operator would give peerURL, or an empty string if it
-// is none of this cluster.
+// memberWithPeerURL returns the name of the member to which this operator would give peerURL, or an empty string if the
+// URL does not belong to this cluster.
 func (s *State) memberWithPeerURL(peerURL string) string {
 	host := strings.TrimPrefix(strings.TrimPrefix(peerURL, "http://"), "https://")
 	name, domain, _ := strings.Cut(host, ".")
@@ -326,7 +329,8 @@ func (s *State) memberWithPeerURL(peerURL string) string {
 	return ""
 }
 
-// hasMembersIn reports whether members of this cluster have their DNS names in a domain. Inherited ones may have another headless Service.
+// hasMembersIn reports whether members of this cluster have their DNS names in a domain. Members that were taken over from version 0.5 of
+// the operator may have another headless Service.
 func (s *State) hasMembersIn(domain string) bool {
 	isOf := func(service string) bool {
 		return domain == fmt.Sprintf("%s.%s.svc:2380", service, s.Cluster.Namespace)

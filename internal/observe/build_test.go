@@ -230,7 +230,7 @@ func TestRemovedMembersAreOverdue(t *testing.T) {
 		"nothing is being deleted":      {func(*Member) {}, 0},
 		"the Pod does not stop":         {func(m *Member) { m.Pod.DeletionTimestamp = since }, time.Hour},
 		"the volume waits for the Pod":  {func(m *Member) { m.Claim.DeletionTimestamp = since }, 0},
-		"the volume remains by itself":  {func(m *Member) { m.Pod, m.Claim.DeletionTimestamp = nil, since }, time.Hour},
+		"the volume outlasts the Pod":   {func(m *Member) { m.Pod, m.Claim.DeletionTimestamp = nil, since }, time.Hour},
 		"neither Pod nor volume remain": {func(m *Member) { m.Pod, m.Claim = nil, nil }, 0},
 	} {
 		s := healthyState()

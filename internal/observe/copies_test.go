@@ -21,7 +21,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// TestRestoredObjectsAreRecognized has objects of the previous cluster u0, and of the running cluster u1.
+// A backup tool has restored objects into the namespace. They belong to a previous cluster of the same name (UID u0) or to the running
+// one (UID u1). An object is a copy if the UID in its annotation differs from its own.
 func TestRestoredObjectsAreRecognized(t *testing.T) {
 	scheme := runtime.NewScheme()
 	if err := errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha2.AddToScheme(scheme)); err != nil {
@@ -59,7 +60,7 @@ func TestRestoredObjectsAreRecognized(t *testing.T) {
 		&corev1.PersistentVolumeClaim{ObjectMeta: ownedBy(about("data-orphan", "v4", "u1"), "EtcdCluster", "u1")},
 		&corev1.Service{ObjectMeta: about("demo", "s1", "u0")},
 		&corev1.Service{ObjectMeta: ownedBy(about("demo-client", "s2", "u0"), "EtcdCluster", "u0")},
-		&policyv1.PodDisruptionBudget{ObjectMeta: ownedBy(about("demo", "b1", "u0"), "EtcdCluster", "u1")}, // a person applied an export
+		&policyv1.PodDisruptionBudget{ObjectMeta: ownedBy(about("demo", "b1", "u0"), "EtcdCluster", "u1")}, // a user applied saved YAML
 	).Build()
 	s, err := readCluster(t.Context(), reader, reader, client.ObjectKeyFromObject(cluster))
 	if err != nil {

@@ -101,7 +101,7 @@ func (s *State) authPending() string {
 	return ""
 }
 
-// VoterTargets returns connections without credentials to the voters. Voters that answered a linearizable read come
+// VoterTargets returns how to connect to the voters, without username and password. Voters that answered a linearizable read come
 // first, then those that rejected the operator's credentials.
 func (o *Observer) VoterTargets(s *State) (all []etcd.Target) {
 	for _, healthy := range []bool{true, false} {

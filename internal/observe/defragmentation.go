@@ -18,7 +18,7 @@ import (
 )
 
 // readDefragRequests finds the members that an EtcdDefrag wants defragmented. A request ends with its EtcdDefrag, so people can cancel it.
-// It reads past the cache, which would wait without end if the operator may not read the kind.
+// It bypasses the cache, which would block forever if the operator lacks the permission to read EtcdDefrags.
 func (s *State) readDefragRequests(ctx context.Context, live client.Reader) error {
 	for _, m := range s.Members {
 		request := m.Object.Annotations[v1alpha2.AnnotationDefrag]
@@ -28,7 +28,7 @@ func (s *State) readDefragRequests(ctx context.Context, live client.Reader) erro
 		name, uid, _ := strings.Cut(request, "/")
 		var defrag v1alpha2.EtcdDefrag
 		err := live.Get(ctx, types.NamespacedName{Namespace: s.Cluster.Namespace, Name: name}, &defrag)
-		// People may have deleted the whole kind, or may not read it.
+		// The CRD may have been deleted, or the caller may lack the permission to read it. Both count as no request.
 		if client.IgnoreNotFound(err) != nil && !meta.IsNoMatchError(err) && !apierrors.IsForbidden(err) {
 			return fmt.Errorf("get EtcdDefrag %s: %w", name, err)
 		}

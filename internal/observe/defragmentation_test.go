@@ -45,7 +45,7 @@ func TestClusterIsObservedWithoutTheKindEtcdDefrag(t *testing.T) {
 	}
 }
 
-// The operator has lost the right to read EtcdDefrags, and a request is left that was never carried out. A cache then waits without end.
+// The operator has lost the right to read EtcdDefrags, and a request is left that was never carried out. A read from the cache would block.
 func TestClusterIsObservedWithoutTheRightToReadEtcdDefrags(t *testing.T) {
 	scheme := runtime.NewScheme()
 	if err := errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha2.AddToScheme(scheme)); err != nil {

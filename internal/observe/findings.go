@@ -31,7 +31,7 @@ func (s *State) setProblem(m *Member, p *plan.Member, now time.Time) {
 	}
 }
 
-// meansNo reports whether a person does not want what an annotation asks for.
+// meansNo reports whether the value of an annotation is empty or withdraws the request, such as "false" or "cancel".
 func meansNo(value string) bool {
 	return slices.Contains([]string{"", "false", "no", "off", "0", "cancel"}, strings.ToLower(strings.TrimSpace(value)))
 }
@@ -105,14 +105,14 @@ func (s *State) strongestFinding(m *Member, p *plan.Member, now time.Time) findi
 		f.Reason, f.message = v1alpha2.FailureDataLost, "it has voted, but the volume that it voted with is not recorded"
 	case m.UnheardByLeader && isRunning(m.Pod):
 		f.Reason, f.message = v1alpha2.FailureUnreachable, "the leader does not hear from it either"
-		// Its previous node may have been down: the time since its start counts at most.
+		// Count at most the time since etcd started: the member may just have left a node that was down.
 		f.SeenFor = min(s.unheardFor(m, now), runningFor(m.Pod, runningEtcdOf(m.Pod), now))
 	}
 	return f
 }
 
-// isPodQuotaFull reports whether a quota leaves no room for a Pod. A volume does not count: the removal of another member
-// would leave no room for it, because the volume of that one is set aside.
+// isPodQuotaFull reports whether the API server refused a Pod because a ResourceQuota is full. A quota for PersistentVolumeClaims does not
+// count: removing another member would not free it, because that member's volume is kept for a while (set aside).
 func isPodQuotaFull(refusal string) bool {
 	return strings.Contains(refusal, "exceeded quota") && !strings.Contains(refusal, "persistentvolumeclaims")
 }
@@ -132,7 +132,7 @@ func (s *State) setRecordedFailure(f *finding, o *v1alpha2.EtcdMember, now time.
 	f.countsWhileServing = slices.Contains([]string{
 		v1alpha2.FailurePodRefused, v1alpha2.FailureWebhookUnavailable, v1alpha2.FailureSidecarFailing,
 	}, failure.Reason)
-	if failure.Reason == v1alpha2.FailurePodRefused && o.Status.ObservedGeneration != o.Generation { // an earlier Pod was refused
+	if failure.Reason == v1alpha2.FailurePodRefused && o.Status.ObservedGeneration != o.Generation { // it concerns an older spec
 		return
 	}
 	if failure.Since != nil {
@@ -239,7 +239,8 @@ func (s *State) setVolumes(c *plan.Cluster, now time.Time) {
 	}
 }
 
-// isMemberName reports whether the member of an orphaned volume has this name.
+// isMemberName reports whether name, from the label of an orphaned volume, is the name that this cluster gives to the member with the
+// volume's ordinal. For volumes from version 0.5 of the operator, any name is accepted.
 func (s *State) isMemberName(name string, claim *corev1.PersistentVolumeClaim) bool {
 	return name == resource.MemberName(s.Cluster.Name, s.Cluster.UID, Ordinal(claim)) || resource.IsInheritedClaim(claim)
 }

@@ -128,9 +128,9 @@ func TestFailureDecidesAboutReplacement(t *testing.T) {
 		"a refused Pod is reported although it serves": {
 			whileServing(withFailure("PodRefused", minute, 0)), plan.Member{PodRefusedFor: minute, RecoversItself: true},
 		},
-		"a container of others fails: never replace": {whileServing(withFailure("SidecarFailing", 60*minute, 99)), keep},
-		"a webhook does not answer: never replace":   {withFailure("WebhookUnavailable", 60*minute, 0), keep},
-		"replacement requested, although it serves":  {requestReplacement, plan.Member{ReplacementRequested: true}},
+		"an injected sidecar fails: never replace":  {whileServing(withFailure("SidecarFailing", 60*minute, 99)), keep},
+		"a webhook does not answer: never replace":  {withFailure("WebhookUnavailable", 60*minute, 0), keep},
+		"replacement requested, although it serves": {requestReplacement, plan.Member{ReplacementRequested: true}},
 		"replacement requested, and the failure is shown": {
 			allOf(withFailure("DiskFull", 0, 1), requestReplacement), plan.Member{ReplacementRequested: true, RecoversItself: true},
 		},

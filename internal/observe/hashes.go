@@ -16,8 +16,8 @@ const (
 	// statusTimeout and hashTimeout limit one request. For a hash, etcd reads the whole database.
 	statusTimeout = 2 * time.Second
 	hashTimeout   = time.Minute
-	// latestRevision requests the hash of the latest revision. etcd always computes that one, while it returns stored hashes for
-	// revisions at which it was compacted.
+	// latestRevision requests the hash of the latest revision. etcd always computes that hash from the current data. For a revision
+	// at which it has compacted, it would return a stored hash.
 	latestRevision = 0
 )
 
@@ -47,7 +47,7 @@ func listVoters(s *State, observed plan.Cluster) []voter {
 			case m.Answer.Err != nil:
 				v.problem = m.Answer.Err.Error()
 			default:
-				v.problem = "at its address answers another member, or one on another volume or in another cluster"
+				v.problem = "the etcd at its address has another member ID, cluster ID or volume than the recorded one"
 			}
 		}
 		voters = append(voters, v)
@@ -99,8 +99,8 @@ func readHashes(ctx context.Context, voters []voter) []plan.Hash {
 	return all
 }
 
-// commonRevision returns a revision that all answering voters have reached, and a list of the voters that do not
-// answer. If all voters have the same revision, it returns latestRevision.
+// commonRevision returns a revision that all answering voters have reached, and an entry for each voter, with Missing set
+// if the voter does not answer. If all voters have the same revision, it returns latestRevision.
 func commonRevision(ctx context.Context, voters []voter) (int64, []plan.Hash) {
 	all := make([]plan.Hash, len(voters))
 	for i, v := range voters {

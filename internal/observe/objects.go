@@ -21,7 +21,7 @@ import (
 )
 
 // readCluster reads the objects of a cluster. If from does not have an object, it also looks in live, because a cache
-// that is restricted by labels does not contain objects of others.
+// that is restricted by labels does not contain objects that the operator did not create.
 func readCluster(ctx context.Context, from, live client.Reader, key types.NamespacedName) (*State, error) {
 	s := &State{
 		Cluster: &v1alpha2.EtcdCluster{}, Objects: map[plan.ObjectKind]client.Object{}, NameConflicts: map[plan.ObjectKind]string{},
@@ -47,8 +47,8 @@ func readCluster(ctx context.Context, from, live client.Reader, key types.Namesp
 	})
 	slices.Sort(s.CopiedVolumes)
 	slices.SortFunc(s.Copies, func(a, b client.Object) int { return cmp.Compare(a.GetUID(), b.GetUID()) })
-	// A cache lists objects in a different order each time. The second observation, past the cache, has to choose the same
-	// volume: a step is taken only if both agree.
+	// A cache lists objects in a different order each time. Before a step, the operator observes again without the cache, and takes the
+	// step only if both observations choose the same volume.
 	for _, claims := range [][]*corev1.PersistentVolumeClaim{s.Orphans, s.SetAside} {
 		slices.SortFunc(claims, func(a, b *corev1.PersistentVolumeClaim) int { return cmp.Compare(a.Name, b.Name) })
 	}
@@ -72,8 +72,8 @@ func listError(into client.ObjectList, err error) error {
 
 var errKindUnknown = errors.New("the API server does not know the kind")
 
-// isOurs reports whether o belongs to this very cluster, and notes its ordinal. Objects of a previous cluster of the
-// same name are added to PreviousObjects or LeftBehind.
+// isOurs reports whether o belongs to the cluster with this UID, and raises LastOrdinal to its ordinal. Objects of a previous cluster of
+// the same name are added to PreviousObjects or LeftBehind.
 func (s *State) isOurs(kind string, o client.Object) bool {
 	switch o.GetLabels()[v1alpha2.LabelClusterUID] {
 	case string(s.Cluster.UID):
@@ -159,8 +159,8 @@ func (s *State) readPods(ctx context.Context, from client.Reader) error {
 	return nil
 }
 
-// readClaims reads the volumes of the cluster. Those without an EtcdMember are in Orphans. There the planner finds the data of members that
-// lost theirs. A person's copy of a volume has the same labels, but another name, and is left alone.
+// readClaims reads the volumes of the cluster. Those without an EtcdMember go to Orphans, where the planner finds the data of members whose
+// EtcdMember was deleted. A user's clone of a volume has the same labels, but another name, and is left alone.
 func (s *State) readClaims(ctx context.Context, from client.Reader) error {
 	var list corev1.PersistentVolumeClaimList
 	if err := s.list(ctx, from, &list); err != nil {
@@ -189,7 +189,7 @@ func (s *State) readClaims(ctx context.Context, from client.Reader) error {
 	return nil
 }
 
-// isOwnClaim reports whether a volume belongs to this cluster. It records volumes that a previous one has retained.
+// isOwnClaim reports whether a volume belongs to this cluster. It adds retained volumes of a previous cluster to UnusedVolumes.
 func (s *State) isOwnClaim(c *corev1.PersistentVolumeClaim) bool {
 	uid := c.Labels[v1alpha2.LabelClusterUID]
 	if !resource.IsRetained(c) || uid == string(s.Cluster.UID) {
@@ -221,7 +221,7 @@ func (s *State) readObjects(ctx context.Context, from, live client.Reader) error
 		case apierrors.IsNotFound(err):
 		case err != nil:
 			return fmt.Errorf("get %s %s: %w", o.label, o.name, err)
-		case resource.ControlledBy(o.empty, s.Cluster.UID), // its label is not checked: if people applied an export, it names a previous cluster
+		case resource.ControlledBy(o.empty, s.Cluster.UID), // ignore its label: in YAML that a user saved, it may name a previous cluster
 			resource.IsLeftBehind(o.empty, s.Cluster.Name, s.Cluster.UID), // it has no owner: the cluster takes it over
 			s.isOurs(o.label, o.empty):
 			s.Objects[o.kind] = o.empty

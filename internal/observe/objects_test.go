@@ -44,7 +44,7 @@ func TestMissingKindIsNotReportedAsMissingCluster(t *testing.T) {
 	}
 }
 
-// A second observation past the cache lists volumes in a different order, and has to choose the same one.
+// A second observation without the cache lists volumes in a different order, and has to choose the same one.
 func TestVolumesAreSortedByName(t *testing.T) {
 	scheme := runtime.NewScheme()
 	if err := errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha2.AddToScheme(scheme)); err != nil {
@@ -84,7 +84,7 @@ func TestVolumesAreSortedByName(t *testing.T) {
 	}
 }
 
-// A person may clone a volume to look at its data, and keep its labels. The operator would delete the clone, or take it for the volume.
+// A person may clone a volume to look at its data, and keep its labels. The operator must neither delete the clone nor use it.
 func TestClonesOfVolumesAreLeftAlone(t *testing.T) {
 	scheme := runtime.NewScheme()
 	if err := errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha2.AddToScheme(scheme)); err != nil {
@@ -121,7 +121,7 @@ func TestClonesOfVolumesAreLeftAlone(t *testing.T) {
 	}
 }
 
-// The same holds if the spec does not name a version.
+// A spec without a version keeps the recorded one, so it does not count as a change of the minor version.
 func TestSnapshotsAreReadOnlyWhileTheMinorChanges(t *testing.T) {
 	scheme := runtime.NewScheme()
 	if err := errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha2.AddToScheme(scheme)); err != nil {

@@ -20,7 +20,7 @@ type Observer struct {
 	Dialer       etcd.Dialer
 	// Global reads Nodes, and the clusters of all namespaces. It is nil if the operator may not do that.
 	Global client.Reader
-	// Peers reads from a member which peers it hears. It is nil if members cannot be asked for that.
+	// Peers reads from which peers a member receives raft messages. It is nil if the members' metrics cannot be read.
 	Peers etcd.PeerReader
 	// ClientURL returns the URL where a member is reached.
 	ClientURL func(*v1alpha2.EtcdMember) string
@@ -36,12 +36,12 @@ func (o *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Stat
 	return o.observe(ctx, o.Cached, key)
 }
 
-// ObserveLive reads the cluster past the cache, which is necessary before a write.
+// ObserveLive reads the cluster without the cache, which is necessary before a write.
 func (o *Observer) ObserveLive(ctx context.Context, key types.NamespacedName) (*State, plan.Cluster, error) {
 	return o.observe(ctx, o.Live, key)
 }
 
-// ObserveCluster reads the cluster past the cache for callers that need no connections to its members.
+// ObserveCluster reads the cluster without the cache, for callers that need no connections to its members.
 func (o *Observer) ObserveCluster(ctx context.Context, key types.NamespacedName) (plan.Cluster, error) {
 	s, seen, err := o.ObserveLive(ctx, key)
 	if err != nil {

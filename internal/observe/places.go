@@ -16,8 +16,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// readPlaces reads the nodes of the members. If a member may have to move, it also reads which nodes could take it, and
-// how many other clusters are moving a member. If the operator cannot read that, no member moves.
+// readPlaces reads the nodes and zones ("places") of the members. To move a member means to replace it with one on another node. If a
+// member may have to move, readPlaces also reads which nodes could take it, and how many other clusters are moving a member. If the
+// operator cannot read that, no member moves.
 func (o *Observer) readPlaces(ctx context.Context, s *State) {
 	if o.Global == nil || s.Cluster.Status.ClusterID == "" {
 		return
@@ -51,7 +52,7 @@ func countMoves(clusters []v1alpha2.EtcdCluster, own types.UID, now time.Time) (
 	return n
 }
 
-// mayNeedMove reports whether a node is cordoned, or has several members, or a zone has most of them.
+// mayNeedMove reports whether a member's node is cordoned, a node has several members, or a zone has the majority of the members.
 func (s *State) mayNeedMove() bool {
 	onNode, inZone := map[string]int{}, map[string]int{}
 	for _, m := range s.Members {
@@ -139,7 +140,7 @@ func (s *State) setPlace(m *Member, p *plan.Member) {
 	}
 }
 
-// setMoves sets what decides whether a member may move.
+// setMoves gives the planner the nodes that could take a member, and the number of other clusters that are moving one.
 func (s *State) setMoves(c *plan.Cluster) {
 	c.FreePlaces, c.MovesElsewhere = s.freePlaces, s.movesElsewhere
 }

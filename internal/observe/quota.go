@@ -27,7 +27,7 @@ func (s *State) buildSpace() (space plan.Space) {
 	return space
 }
 
-// buildHistory returns how much history the database has, and what is planned for it.
+// buildHistory returns the newest revision, whether etcd compacts its history itself, and the compaction that the operator has planned.
 func (s *State) buildHistory(now time.Time) plan.History {
 	options := resource.OptionsOf(s.Cluster)
 	h := plan.History{Configured: options != nil && options.AutoCompactionRetention != "", Revision: s.Revision()}
@@ -47,8 +47,8 @@ func (s *State) Revision() (newest int64) {
 	return newest
 }
 
-// quotaOf returns the quota that a member runs with. If the member does not report it (etcd 3.5 never does), its Pod
-// tells. It returns 0 if the quota is unknown.
+// quotaOf returns the quota that a member runs with. If the member does not report it (etcd 3.5 never does), it comes from
+// the flags in its Pod. It returns 0 if the quota is unknown.
 func quotaOf(m *Member) int64 {
 	switch st := m.Answer.Status; {
 	case st != nil && st.DBSizeQuota > 0:

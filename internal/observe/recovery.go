@@ -25,7 +25,8 @@ type RecoverySource struct {
 	Voter   bool                    // it is the volume of a present voter
 }
 
-// clockSkew is how far in the future the number of a token may be. A number from the far future would make all later tokens invalid.
+// clockSkew is how far in the future the Unix time in spec.recovery.token may be. Each token must have a later time than the last one, so a
+// time in the far future would make all later tokens invalid.
 const clockSkew = 24 * time.Hour
 
 // readRecoverySources finds the copies of the data, if a recovery may need them.
@@ -51,8 +52,8 @@ func (o *Observer) readRecoverySources(ctx context.Context, from client.Reader, 
 	return s.addPresentData(ctx, from)
 }
 
-// addPresentData adds the volumes of the members, those without an EtcdMember, and the last snapshot. If no voter has a volume, the one
-// from which the cluster has formed again may still exist.
+// addPresentData adds the volumes of the members, those without an EtcdMember, and the last snapshot. If no voter has a volume, it also
+// adds the volume that the last recovery used, if that still exists.
 func (s *State) addPresentData(ctx context.Context, from client.Reader) error {
 	for _, m := range s.Members {
 		if hasPresentData(m) {
@@ -86,7 +87,7 @@ func (s *State) addLastSnapshot(ctx context.Context, from client.Reader) error {
 		return err
 	}
 	if snapshot := s.RecoverySources[len(s.RecoverySources)-1]; snapshot.State != plan.Unreadable {
-		snapshot.State = plan.Read // it was read back when it was saved, and is needed only if no volume is newer
+		snapshot.State = plan.Read // no Pod has to read it: it was checked when it was saved, and is needed only if no volume is newer
 	}
 	return nil
 }
@@ -114,7 +115,7 @@ func (s *State) isRecoveryRequested(now time.Time) bool {
 		return false
 	case kind == resource.QuorumToken:
 		return s.Cluster.Status.QuorumLoss != nil && s.Cluster.Status.QuorumLoss.Token == request.Token
-	case s.Cluster.Status.ObservedGeneration == 0: // the status may be lost, and with it the last token
+	case s.Cluster.Status.ObservedGeneration == 0: // the status may be lost, so it is unknown whether the token was used
 		return false
 	}
 	return number > resource.LastRecoveryNumber(s.Cluster) && number <= now.Add(clockSkew).Unix()
@@ -274,7 +275,7 @@ func (s *State) DescribeData(source *RecoverySource) *v1alpha2.RecoveryData {
 		return data
 	}
 	data.WrittenAt = &metav1.Time{Time: source.Read.WrittenAt}
-	// etcd also writes when it stops, so the first reading after the loss of quorum tells more about the last entry.
+	// etcd also writes when it stops, so the earliest recorded time is closest to the last write of a client.
 	for _, before := range s.earlierReadings() {
 		if before.Name == data.Name && before.WrittenAt != nil && before.WrittenAt.Before(data.WrittenAt) {
 			data.WrittenAt = before.WrittenAt
@@ -284,7 +285,7 @@ func (s *State) DescribeData(source *RecoverySource) *v1alpha2.RecoveryData {
 	return data
 }
 
-// isRecoveryComplete reports whether so many logs were read that the newest has every acknowledged write.
+// isRecoveryComplete reports whether the logs of enough voters were read to be sure that the newest one has every acknowledged write.
 func (s *State) isRecoveryComplete() bool {
 	logs, voters := 0, 0
 	for _, m := range s.Members {

@@ -18,7 +18,7 @@ func TestATokenPermitsOneRecoveryOfOneCluster(t *testing.T) {
 	number := noon.Unix()
 	restore, quorum := fmt.Sprintf("restore-uid-%d", number), fmt.Sprintf("quorum-uid-%d", number)
 	for claim, c := range map[string]struct {
-		token, lost, last string // the token in the spec, that of a present loss, and the last one that was used
+		token, lost, last string // the token in the spec, the token for the current loss of quorum, and the last one that was used
 		want              bool
 	}{
 		"a restore":                        {restore, "", "", true},

@@ -12,8 +12,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// isTemplateAllowed reports whether members may get the template of the spec, apart from the startup check. A template
-// that has failed is allowed only if members cannot be rolled back.
+// isTemplateAllowed reports whether members may get the template of the spec, apart from the startup check. A template is the settings that
+// a rollout gives to members, such as version and options. A template that has failed is allowed only if members cannot be rolled back.
 func (s *State) isTemplateAllowed() bool {
 	return (!s.hasTemplateFailed() || s.route.NoWayBack) && !s.templateObstacle().Holds
 }
@@ -148,8 +148,9 @@ func runningFor(pod *corev1.Pod, etcd *corev1.ContainerStateRunning, now time.Ti
 	return now.Sub(etcd.StartedAt.Time)
 }
 
-// unreadySince returns since when a Pod could have been ready and was not. It could not while it had no node, or while
-// its node was down: after an outage the kubelet creates the sandbox and runs the init containers again.
+// unreadySince returns the time since which a Pod has been unready although it could run. Time without a node, or on a node that was down,
+// does not count. The Pod's conditions show the end of an outage, because the kubelet then creates the sandbox and runs the init containers
+// again.
 func unreadySince(pod *corev1.Pod, now time.Time) time.Time {
 	since := pod.CreationTimestamp.Time
 	for _, c := range pod.Status.Conditions {
@@ -158,7 +159,7 @@ func unreadySince(pod *corev1.Pod, now time.Time) time.Time {
 			if c.LastTransitionTime.After(since) && !c.LastTransitionTime.After(now) {
 				since = c.LastTransitionTime.Time
 			}
-		default: // other conditions do not tell
+		default: // other conditions do not show when the Pod could start
 		}
 	}
 	return since

@@ -20,7 +20,7 @@ func TestNewTemplateIsRecognizedInAnyNotation(t *testing.T) {
 		claim  string
 		change func(*v1alpha2.EtcdClusterSpec)
 		joins  bool
-		trial  bool
+		isNew  bool
 	}{
 		{"another version", func(s *v1alpha2.EtcdClusterSpec) { s.Version = "3.6.16" }, false, true},
 		{"another version, and the same quantities in another notation", func(s *v1alpha2.EtcdClusterSpec) {
@@ -42,7 +42,7 @@ func TestNewTemplateIsRecognizedInAnyNotation(t *testing.T) {
 			if m.Spec.Storage.Size.Cmp(spec.Storage.Size) < 0 {
 				m.Spec.Storage.Size = spec.Storage.Size
 			}
-			if got := BuildCluster(s, noon).Members[0]; got.HasNewTemplate != tc.trial || got.HasRecordedTemplate == tc.trial {
+			if got := BuildCluster(s, noon).Members[0]; got.HasNewTemplate != tc.isNew || got.HasRecordedTemplate == tc.isNew {
 				t.Errorf("has the new template: %t, has the recorded template: %t", got.HasNewTemplate, got.HasRecordedTemplate)
 			}
 		})
@@ -64,7 +64,7 @@ func TestUnreadyTimeStartsWhenPodCouldRun(t *testing.T) {
 		{"since its node is back", []corev1.PodCondition{unready, condition(corev1.PodReadyToStartContainers, time.Second)}, time.Second},
 		{"since it was scheduled", []corev1.PodCondition{condition(corev1.PodScheduled, time.Second), unready}, time.Second},
 		{"ignoring a time in the future", []corev1.PodCondition{unready, condition(corev1.PodScheduled, -8*time.Hour)}, 4 * time.Minute},
-		{"ignoring conditions of others", []corev1.PodCondition{unready, condition("example.com/seen", 0)}, 4 * time.Minute},
+		{"ignoring custom conditions", []corev1.PodCondition{unready, condition("example.com/seen", 0)}, 4 * time.Minute},
 	} {
 		t.Run(tc.claim, func(t *testing.T) {
 			pod := &corev1.Pod{Status: corev1.PodStatus{Conditions: tc.conditions}}

@@ -71,8 +71,8 @@ func StartupCheckResult(t plan.StartupResult) v1alpha2.RehearsalResult {
 	return ""
 }
 
-// templateObstacle returns why no member may get the template of the spec, whatever the startup check finds. The
-// verdict holds if there is an obstacle.
+// templateObstacle returns why no member may get the template of the spec, whatever the startup check finds.
+// Verdict.Holds is true if there is an obstacle.
 func (s *State) templateObstacle() plan.Verdict {
 	if conflict := s.timerConflict(); conflict != "" {
 		return plan.Verdict{Holds: true, Reason: v1alpha2.ReasonTimersTooFarApart, Message: conflict}
@@ -142,7 +142,7 @@ func isEndedByNode(pod *corev1.Pod) bool {
 		}))
 }
 
-// launcherExitCode is the exit code of the launcher if etcd does not start.
+// launcherExitCode is the exit code of the launcher if etcd fails the startup check (launcher.StartupCheckFailed).
 const launcherExitCode = 45
 
 // startupCheckEnd returns the result of a startup check, as the ended containers of its Pod show it. Containers that
@@ -171,8 +171,8 @@ func startupCheckEnd(pod *corev1.Pod) (plan.StartupResult, string) {
 	return plan.StartupUnknown, ""
 }
 
-// preventedBySidecar returns which container that something else has added ended a startup check before etcd could
-// start, or an empty string.
+// preventedBySidecar returns a message if an init container that the operator did not add has failed, so that etcd could not start.
+// Otherwise it returns an empty string.
 func preventedBySidecar(pod *corev1.Pod) string {
 	for _, c := range pod.Status.InitContainerStatuses {
 		if end := c.State.Terminated; end != nil && end.ExitCode != 0 && !resource.IsOwnContainer(c.Name) {

@@ -133,18 +133,18 @@ func TestStartupCheckResultComesFromPod(t *testing.T) {
 		}, plan.StartupCheckPod{Result: plan.StartupPassed}},
 		{"image missing", waiting("ErrImagePull", "manifest unknown"),
 			plan.StartupCheckPod{Obstacle: "image etcd:v3.6.16: ErrImagePull: manifest unknown"}},
-		{"etcd served, and a container of others runs on", func(p *corev1.Pod) {
+		{"etcd served, and an injected sidecar still runs", func(p *corev1.Pod) {
 			ended(0, "Completed", "")(p)
 			p.Status.Phase = corev1.PodRunning
 			mesh := corev1.ContainerStatus{Name: "mesh", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}
 			p.Status.ContainerStatuses = append([]corev1.ContainerStatus{mesh}, p.Status.ContainerStatuses...)
 		}, plan.StartupCheckPod{Result: plan.StartupPassed}},
-		{"etcd served, and a container of others failed", func(p *corev1.Pod) {
+		{"etcd served, and an injected sidecar failed", func(p *corev1.Pod) {
 			ended(0, "Completed", "")(p)
 			end := corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 1}}
 			p.Status.ContainerStatuses = append([]corev1.ContainerStatus{{Name: "mesh", State: end}}, p.Status.ContainerStatuses...)
 		}, plan.StartupCheckPod{Result: plan.StartupPassed}},
-		{"a container of others prevents the start", func(p *corev1.Pod) {
+		{"an injected init container prevents the start", func(p *corev1.Pod) {
 			p.Status.Phase = corev1.PodFailed
 			end := corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 1}}
 			p.Status.InitContainerStatuses = []corev1.ContainerStatus{{Name: "mesh", State: end}}

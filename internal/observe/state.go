@@ -25,7 +25,7 @@ type State struct {
 	// Copies are Pods and EtcdMembers that were created from a backup or an export. CopiedVolumes are such volumes that no member uses.
 	Copies        []client.Object
 	CopiedVolumes []string
-	NameConflicts map[plan.ObjectKind]string // objects of others that have the name of a needed one, as "Kind name"
+	NameConflicts map[plan.ObjectKind]string // foreign objects with a name that the cluster needs, as "Kind name"
 	UnusedVolumes []string                   // volumes that a previous cluster of this name retained
 	// isTakeOverOpen is true while the operator takes over the cluster from version 0.5.
 	isTakeOverOpen bool
@@ -74,7 +74,7 @@ type State struct {
 	schedules []*v1alpha2.EtcdSnapshotSchedule
 	// route says which template members get now. BuildCluster sets it.
 	route plan.Route
-	// skipsStartupCheck is true if the settings that the startup check does not concern no longer wait for it.
+	// skipsStartupCheck is true if the startup check has failed or takes long. Settings that it does not cover then roll out without it.
 	skipsStartupCheck bool
 
 	MemberList *etcd.MemberList // nil if no voter could be queried
@@ -88,8 +88,8 @@ type Member struct {
 	Node   *corev1.Node // of the Pod; nil if it is unknown or does not exist
 	Answer Answer
 	Entry  *etcd.Member // nil if the member is not listed or the list is unknown
-	// HeardByLeader and UnheardByLeader say whether the leader hears a voter that did not answer the operator. Both are
-	// false if the leader could not be queried.
+	// HeardByLeader and UnheardByLeader say whether the leader receives raft messages from a voter that did not answer the operator. Both
+	// are false if the leader could not be queried.
 	HeardByLeader, UnheardByLeader bool
 
 	lacksCertificate bool // its next Pod needs a certificate that does not exist

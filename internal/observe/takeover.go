@@ -13,8 +13,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// inheritedOwner returns the member that controls a Pod or a volume without the labels of this operator, or nil. Such objects come from
-// version 0.5.
+// inheritedOwner returns the member that controls a Pod or a volume without the labels of this operator, or nil. Version 0.5 of the
+// operator has created such objects, which are called inherited.
 func (s *State) inheritedOwner(o metav1.Object) *Member {
 	owner := metav1.GetControllerOf(o)
 	if owner == nil || o.GetLabels()[v1alpha2.LabelClusterUID] != "" {
@@ -27,7 +27,7 @@ func (s *State) inheritedOwner(o metav1.Object) *Member {
 	return s.Members[i]
 }
 
-// buildTakeOver describes the take-over of a cluster of version 0.5.
+// buildTakeOver describes how far the operator has taken over a cluster that its version 0.5 has created.
 func (s *State) buildTakeOver(now time.Time) plan.TakeOver {
 	if !s.isTakeOverOpen {
 		return plan.TakeOver{}
@@ -59,7 +59,7 @@ func (s *State) takeOverConflict() string {
 	}
 	for _, unknown := range s.unknownMembers() {
 		// If somebody has deleted the EtcdMember of a voter, the operator deals with that afterwards, as in any other cluster. But an entry
-		// with the name of an existing EtcdMember, and with another URL than that has, is a riddle.
+		// with the name of an existing EtcdMember, but with another peer URL, has no safe explanation, so a person has to check it.
 		if !unknown.Learner && (unknown.Member == "" || s.Find(unknown.Member) != nil) {
 			return fmt.Sprintf("etcd lists the voter %x (%s), which has no EtcdMember", unknown.ID, unknown.PeerURL)
 		}
@@ -67,11 +67,11 @@ func (s *State) takeOverConflict() string {
 	return ""
 }
 
-// setInheritance describes how far m is converted.
+// setInheritance sets how far m, its Pod and its volume are converted from version 0.5 of the operator.
 func (s *State) setInheritance(m *Member, p *plan.Member) {
 	isLabelled := func(o metav1.Object) bool { return o.GetLabels()[v1alpha2.LabelClusterUID] == string(s.Cluster.UID) }
 	p.Inherited = resource.IsInherited(m.Object)
-	if p.Inherited && s.MemberList == nil && len(s.Members) == 1 { // a paused cluster keeps its last voter, which may lack that record
+	if p.Inherited && s.MemberList == nil && len(s.Members) == 1 { // a paused cluster keeps its last voter, even if status.isVoter is unset
 		p.Role, p.ID = plan.Voter, ParseID(m.Object.Status.MemberID)
 	}
 	p.BeingDeleted = p.Inherited && !m.Object.DeletionTimestamp.IsZero()

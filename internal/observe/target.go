@@ -11,8 +11,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// Target returns the cluster with the template that its members should have now. Settings that have to wait for long
-// hold up no others. If they come soon, the others wait for them, so that members restart only once.
+// Target returns the cluster with the template (version, options and other settings) that its members should have now. Some settings of the
+// spec may be blocked, such as a version that awaits its startup check. If the wait is short, the other changes wait too, so that members
+// restart only once. If it is long, the other changes go ahead.
 func (s *State) Target() *v1alpha2.EtcdCluster {
 	waits := s.templateObstacle().Holds || !s.passedStartupCheck()
 	switch {
@@ -28,11 +29,11 @@ func (s *State) Target() *v1alpha2.EtcdCluster {
 	return s.withRequestedSize(s.withFormerTemplate())
 }
 
-// withoutCheckedSettings returns the requested cluster, in which members keep all settings that the startup check covers.
+// withoutCheckedSettings returns the requested cluster, but with the former values of all settings that the startup check covers.
 func (s *State) withoutCheckedSettings() *v1alpha2.EtcdCluster {
 	former := s.withFormerTemplate()
 	c := resource.KeepCheckedSettings(s.Requested(), former)
-	if s.templateObstacle().Holds || !s.skipsStartupCheck { // the quota depends on the volume, and another volume may need another member
+	if s.templateObstacle().Holds || !s.skipsStartupCheck { // storage waits too: it affects the quota, and may need new members
 		c.Spec.Storage = s.withRequestedSize(former).Spec.Storage
 	}
 	return c

@@ -21,7 +21,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// readTLS reads the trusted CAs and the operator's certificate for the client plane. Without them the operator cannot
+// readTLS reads the trusted CAs and the operator's certificate for the members' client ports. Without them the operator cannot
 // query members with TLS, but the rest of the observation goes on.
 func (o *Observer) readTLS(ctx context.Context, from client.Reader, s *State) {
 	bundle := resource.BundleOf(s.Cluster, resource.ClientPlane)
@@ -31,7 +31,8 @@ func (o *Observer) readTLS(ctx context.Context, from client.Reader, s *State) {
 	s.ClientTLS, s.tlsError = o.clientTLS(ctx, from, s, bundle, slices.ContainsFunc(s.Members, requiresClientCertificates))
 }
 
-// findMissingCertificates finds members whose next Pod needs a certificate that was deleted. While certificates are settled, all exist.
+// findMissingCertificates finds members whose next Pod needs a certificate that was deleted. It checks only during a change of
+// certificates, because all of them exist while their phase is Settled.
 func (o *Observer) findMissingCertificates(ctx context.Context, s *State) {
 	settled := func(p *v1alpha2.PlaneTLSStatus) bool {
 		return p == nil || p.Phase == v1alpha2.TLSPhase(plan.TrustSettled)
@@ -65,7 +66,7 @@ func (o *Observer) rejectsOperatorCertificate(ctx context.Context, s *State, m *
 	return err == nil && len(pki.TrustedBy(s.operatorCertificate.Chain, trusted, pki.ClientUsages(), o.Now())) == 0
 }
 
-// readTrust reads the CA bundle with this hash, which members trust on the client plane.
+// readTrust reads the CA bundle with this hash, which members trust on their client ports.
 func readTrust(ctx context.Context, from client.Reader, c *v1alpha2.EtcdCluster, hash string) (pki.Bundle, error) {
 	var config corev1.ConfigMap
 	name := resource.TrustName(c.Name, resource.ClientPlane, hash)
@@ -121,7 +122,7 @@ func (s *State) HasPlainClients() bool {
 	return slices.ContainsFunc(s.Members, func(m *Member) bool { return !speaksTLS(m.Object) || !speaksTLS(asRunning(m)) })
 }
 
-// tlsProblem returns what users have to fix before certificates can be as declared, or an empty string.
+// tlsProblem returns the message of the condition TLSReady if it reports a problem that a user has to fix, or an empty string.
 func (s *State) tlsProblem() string {
 	c := meta.FindStatusCondition(s.Cluster.Status.Conditions, v1alpha2.ConditionTLSReady)
 	if c == nil {
@@ -153,7 +154,7 @@ func (o *Observer) clientTLS(ctx context.Context, from client.Reader, s *State, 
 	if !mutual {
 		return config, nil
 	}
-	name := resource.OperatorClientName(s.Cluster.Name) // holds the user's certificate, too, as the copy that was checked
+	name := resource.OperatorClientName(s.Cluster.Name) // if the user provides the certificate, this Secret holds a checked copy
 	var secret corev1.Secret
 	err = from.Get(ctx, types.NamespacedName{Namespace: s.Cluster.Namespace, Name: name}, &secret)
 	if apierrors.IsNotFound(err) {

@@ -83,8 +83,8 @@ func (s *State) recordedDowngrade() *v1alpha2.DowngradeStatus {
 	return nil
 }
 
-// readDowngrade reads from the answers whether a downgrade is enabled. It reports whether any member can tell: etcd 3.5
-// cannot.
+// readDowngrade reads from the answers whether a downgrade is enabled. It returns false if no answer shows that, which is always so with
+// etcd 3.5.
 func (s *State) readDowngrade() bool {
 	canTell := false
 	for _, m := range s.Members {
@@ -193,7 +193,7 @@ func (s *State) setUpgradeConditions(v *plan.Versions, now time.Time) {
 	v.UpgradeSnapshot = s.buildUpgradeSnapshot(now)
 }
 
-// expiringCertificates returns a message if certificates of a plane may expire while members are restarted.
+// expiringCertificates returns a message if server or peer certificates may expire while members are restarted.
 func (s *State) expiringCertificates(now time.Time) string {
 	tls, wanted := s.Cluster.Status.TLS, s.Cluster.Spec.TLS
 	if wanted == nil {
@@ -212,7 +212,7 @@ func (s *State) expiringCertificates(now time.Time) string {
 	return ""
 }
 
-// expiresSoon reports whether certificates of a plane expire within an hour or at an unknown time. An hour is enough
+// expiresSoon reports whether the server or peer certificates expire within an hour or at an unknown time. An hour is enough
 // for the restarts, and even certificates that are valid for a day are renewed long before.
 func expiresSoon(plane *v1alpha2.PlaneTLSStatus, now time.Time) bool {
 	return plane == nil || plane.NotAfter == nil || plane.NotAfter.Sub(now) < time.Hour
@@ -301,8 +301,8 @@ func readyMessage(o *v1alpha2.EtcdSnapshot) string {
 }
 
 // UpgradeSnapshot returns the EtcdSnapshot to take before the minor version changes, or nil if no destination is known.
-// It uses the destination and the settings of the oldest schedule, otherwise those of the last complete snapshot. The
-// destination of a suspended schedule or a failed snapshot may not exist.
+// It uses the destination and the settings of the oldest schedule, otherwise those of the last snapshot. It prefers active schedules and
+// complete snapshots, because the destination of a suspended schedule or a failed snapshot may not exist.
 func (s *State) UpgradeSnapshot(now time.Time) *v1alpha2.EtcdSnapshot {
 	var spec v1alpha2.EtcdSnapshotSpec
 	switch {

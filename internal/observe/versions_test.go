@@ -28,15 +28,15 @@ func TestTargetWhileVersionWaits(t *testing.T) {
 		{"a user has to fix something", plan.Route{Target: plan.TargetSpecWithoutVersion}, nil, false, "3.6.14", true},
 		{"members need another patch first", plan.Route{Target: plan.TargetSpecWithoutVersion, First: "3.6.15"}, nil, false, "3.6.15", true},
 		{"a user has to fix something, the rest is not checked", plan.Route{Target: plan.TargetSpecWithoutVersion}, nil, true, "3.6.14", false},
-		{"the version comes soon", plan.Route{Target: plan.TargetCurrent}, nil, false, "3.6.14", false},
-		{"the version comes soon, and a member already has the rest", plan.Route{Target: plan.TargetCurrent}, func(m *v1alpha2.EtcdMember) {
+		{"the version changes soon", plan.Route{Target: plan.TargetCurrent}, nil, false, "3.6.14", false},
+		{"the version changes soon, and a member has the new options", plan.Route{Target: plan.TargetCurrent}, func(m *v1alpha2.EtcdMember) {
 			m.Spec.Options = options
 		}, false, "3.6.14", true},
 		{"the template has failed", plan.Route{Target: plan.TargetLastCommon}, nil, false, "3.6.14", false},
-		{"no way back, and the rest is not checked", plan.Route{NoWayBack: true}, func(m *v1alpha2.EtcdMember) {
+		{"no rollback is possible, and the options are not checked", plan.Route{NoWayBack: true}, func(m *v1alpha2.EtcdMember) {
 			m.Spec.Version = "3.6.16"
 		}, true, "3.6.16", false},
-		{"no way back, but the spec asks for the old version", plan.Route{
+		{"no rollback is possible, but the spec asks for the old version", plan.Route{
 			NoWayBack: true, Target: plan.TargetSpecWithoutVersion,
 		}, func(m *v1alpha2.EtcdMember) { m.Spec.Version = "3.7.3" }, false, "3.7.3", true},
 	} {
@@ -58,8 +58,8 @@ func TestTargetWhileVersionWaits(t *testing.T) {
 	}
 }
 
-// TestRefusedSettingsHoldUpNothingElse requires that members get the settings that the startup check does not concern when it has failed or
-// takes long. Until then, one restart is enough for all.
+// If the startup check fails or takes long, members get the settings that it does not cover. Until then these settings wait for the check,
+// so that members restart only once.
 func TestRefusedSettingsHoldUpNothingElse(t *testing.T) {
 	spread := []corev1.TopologySpreadConstraint{{TopologyKey: "zone"}}
 	for _, tc := range []struct {
@@ -69,7 +69,7 @@ func TestRefusedSettingsHoldUpNothingElse(t *testing.T) {
 	}{
 		{"the check has not begun", func(*State) {}, false},
 		{"the check takes long", func(s *State) { s.skipsStartupCheck = true }, true},
-		{"a member already has the rest", func(s *State) {
+		{"a member already has the new placement", func(s *State) {
 			s.Members[0].Object.Spec.TopologySpreadConstraints = spread
 		}, true},
 		{"the timers conflict with those of a member", func(s *State) {
@@ -118,7 +118,7 @@ func TestVolumesGrowWhileOtherChangesWait(t *testing.T) {
 		change func(*State)
 		grows  bool
 	}{
-		{"the version comes soon", func(s *State) { s.route.Target = plan.TargetCurrent }, true},
+		{"the version changes soon", func(s *State) { s.route.Target = plan.TargetCurrent }, true},
 		{"etcd refuses the options", func(s *State) { s.recordStartupCheck(v1alpha2.RehearsalFailed) }, true},
 		{"a member failed to start with the template", func(s *State) {
 			s.Cluster.Status.Rollout = &v1alpha2.RolloutStatus{Failed: &v1alpha2.FailedRollout{

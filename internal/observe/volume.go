@@ -38,8 +38,8 @@ const resizeUnsupported = "must support resize"
 // before. Such a claim never gets the wanted size.
 const shrinkUnsupported = "can not be less than previous value"
 
-// nodeExpansionTimeout is how long a file system may wait for its node before the Pod is restarted. Nodes that can
-// expand it under a running Pod check about every second.
+// nodeExpansionTimeout is how long the operator waits for the kubelet to expand a file system before it restarts the Pod. A kubelet that
+// can expand it under a running Pod checks about every second.
 const nodeExpansionTimeout = time.Minute
 
 // readClasses reads the StorageClasses of volumes that have to grow. If there are none, it reads nothing.
@@ -99,8 +99,8 @@ func expansionCondition(m *Member) *metav1.Condition {
 	return meta.FindStatusCondition(m.Object.Status.Conditions, v1alpha2.ConditionVolumeExpanding)
 }
 
-// needsOtherSize reports whether the EtcdMember has to ask for another size. A smaller one is possible only as long as no volume has the
-// larger one.
+// needsOtherSize reports whether the size in the EtcdMember has to change to the wanted size. It can go down only as long as the volume has
+// not reached the larger size that the EtcdMember asks for.
 func needsOtherSize(m *Member, volume resource.VolumeSize, wanted apiresource.Quantity) bool {
 	requested := m.Object.Spec.Storage.Size
 	switch requested.Cmp(wanted) {

@@ -55,7 +55,7 @@ func (c *client) Disarm(ctx context.Context, alarm etcd.Alarm) error {
 		next := *p.state()
 		next.alarms = slices.DeleteFunc(slices.Clone(next.alarms), func(a etcd.Alarm) bool { return a == alarm })
 		if len(next.alarms) < len(p.state().alarms) && before36(p.args.Version) {
-			next.alarmsLifted = true // etcd 3.5 has only one reason to refuse writes at a time (apply.go); a restart restores the others
+			next.alarmsLifted = true // 3.5 accepts writes once any alarm is disarmed, even if others remain, until it restarts (apply.go)
 		}
 		return c.world.commit(p, &next, "")
 	})))

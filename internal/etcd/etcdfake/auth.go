@@ -29,11 +29,11 @@ type user struct {
 type token struct {
 	user           string
 	loggedIn       *entry // the log entry of the login
-	disabled       int    // authority.ended at that time
-	passwordChange uint64 // user.changed at that time
+	disabled       int    // authority.disabled at that time
+	passwordChange uint64 // user.passwordChange at that time
 }
 
-// clone returns a copy that may be modified.
+// clone returns a copy that may be modified, and counts one change in it.
 func (a authority) clone() authority {
 	a.users, a.roles = maps.Clone(a.users), maps.Clone(a.roles)
 	if a.users == nil {
@@ -54,7 +54,8 @@ func (p *Process) acceptsToken(t *token) bool {
 	return known && u.passwordChange == t.passwordChange && a.disabled == t.disabled
 }
 
-// caller returns the user as whom p sees the client. It logs in if necessary. It is empty if the client has no username.
+// caller returns the name of the user that the client is logged in as at p, and logs in if necessary. The name is empty if the client
+// has no username.
 func (c *client) caller(p *Process) (string, error) {
 	if c.target.Username == "" {
 		return "", nil

@@ -46,7 +46,8 @@ func (c *client) Close() error {
 	return nil
 }
 
-// call sends a request to the member, unless a fault was injected.
+// call runs do on the member at the client's endpoint, if that member answers. An injected Fault replaces the result, and skips do unless
+// Fault.Done is set.
 func (c *client) call(ctx context.Context, method string, changes bool, do func(p *Process) error) error {
 	if err := ctx.Err(); err != nil {
 		return fmt.Errorf("%w: %w", etcd.ErrUnreachable, err)
@@ -97,7 +98,7 @@ func changeError(err error) error {
 	return err
 }
 
-// checkAnswers returns an error if a member does not answer clients. A member that has not published itself yet refuses even the
+// checkAnswers returns an error if a member does not answer clients. A member that is still starting (see publishMembers) refuses even the
 // connection.
 func (w *World) checkAnswers(p *Process) error {
 	if p == nil || !p.serving {

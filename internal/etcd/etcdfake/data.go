@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
-// HashKV implements etcd.Reader: storage/mvcc.(*store).hashByRev. It needs no quorum.
+// HashKV implements etcd.Reader (etcd: storage/mvcc.(*store).hashByRev). It needs no quorum.
 func (c *client) HashKV(ctx context.Context, revision int64) (etcd.HashKV, error) {
 	var hash etcd.HashKV
 	err := c.call(ctx, "HashKV", false, refusedByLearner(c.asRoot(func(p *Process) error {
@@ -100,8 +100,8 @@ func (p *Process) compact(revision int64) error {
 	return nil
 }
 
-// compareHashes is etcdserver.(*corruptionChecker).CompactHashCheck: the leader raises an alarm for each member whose hash differs from
-// that of the majority. On 3.5, and if there is no majority, it raises a single alarm without a member ID.
+// compareHashes imitates etcdserver.(*corruptionChecker).CompactHashCheck: the leader raises an alarm for each member whose hash differs
+// from that of the majority. On 3.5, and if there is no majority, it raises a single alarm without a member ID.
 func (p *Process) compareHashes() error {
 	groups := map[uint32][]uint64{}
 	for _, m := range p.state().members {
@@ -134,8 +134,8 @@ func (p *Process) compareHashes() error {
 }
 
 // differsFromPeers reports whether a starting member and a serving peer have different data at the same revision, no matter which of them
-// is damaged (etcd: etcdserver.(*corruptionChecker).InitialCheck). On 3.5 a member knows its peers at start only from a snapshot; here it
-// always does.
+// is damaged (etcd: etcdserver.(*corruptionChecker).InitialCheck). A real member of 3.5 knows its peers at start only if it has written a
+// raft snapshot; a fake member always knows them.
 func (w *World) differsFromPeers(p *Process) bool {
 	mine, _ := p.data.hash(0)
 	for _, m := range p.state().members {

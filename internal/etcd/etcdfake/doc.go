@@ -5,7 +5,7 @@
 // server/etcdserver unless stated otherwise).
 //
 // Every member has its own log. A log is a chain of immutable entries, so members that agree share it. After every event the World settles
-// immediately: a member that can reach a majority becomes the leader, followers take over its log, and members that etcd would stop, stop.
+// immediately: a member that can reach a majority becomes the leader, followers copy its log, and members exit where a real etcd would.
 // Entries that no majority holds any more are lost, as with the real etcd. For example, if a voter restarts without its log, acknowledged
 // writes are lost if a majority forms without the members that have them.
 //

@@ -37,7 +37,7 @@ func TestAForkChangesIndependently(t *testing.T) {
 	b.Stop()
 	c.Stop()
 	if err := a.Put("alone"); err == nil {
-		t.Error("one of three takes writes")
+		t.Error("a write succeeded although only one of three members runs")
 	}
 	put(fork.Process("http://b:2379"), "there, too")
 	if got, want := a.Keys(), []string{"before", "here"}; !slices.Equal(got, want) {

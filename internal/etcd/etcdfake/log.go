@@ -12,7 +12,7 @@ type entry struct {
 	prev        *entry
 	index, term uint64
 	state       *state // after this entry was applied
-	key         string // that this entry writes; empty if it writes none
+	key         string // the key that this entry writes; empty if it writes none
 }
 
 // state is the result of applying a log, apart from the keys. It is never modified.

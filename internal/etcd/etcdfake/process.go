@@ -21,7 +21,7 @@ type Process struct {
 	peers            map[uint64]peer   // the members that it is connected to
 
 	dbSize, dbSizeInUse int64
-	defragmentsUntil    time.Time // it does not answer before
+	defragmentsUntil    time.Time // it answers no calls until then
 }
 
 type peer struct {

@@ -187,6 +187,7 @@ func (w *World) replicate() bool {
 	return changed
 }
 
+// follow makes p a follower of l and copies the log of l, unless p follows another leader. It reports whether anything changed.
 func (w *World) follow(p, l *Process) bool {
 	if p.leader != 0 && p.leader != l.data.memberID {
 		return false

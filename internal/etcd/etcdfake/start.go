@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 )
 
-// Args are the flags that etcd is started with, and its surroundings.
+// Args are the flags that etcd is started with, its volume and its version.
 type Args struct {
 	Name           string // --name
 	PeerURL        string // --initial-advertise-peer-urls

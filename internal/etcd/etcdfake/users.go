@@ -83,7 +83,7 @@ func (c *client) EnableAuth(ctx context.Context) error {
 			return etcd.ErrRootMissing
 		}
 		a.on = true
-		a.changes-- // changeAuth has counted one, but no user, role or permission has changed
+		a.changes-- // clone has counted a change, but no user, role or permission has changed
 		return nil
 	})
 }

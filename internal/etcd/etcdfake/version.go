@@ -13,8 +13,8 @@ import (
 // monitorInterval is how often leaders check the versions of members (etcd: etcdserver.monitorVersionInterval).
 const monitorInterval = 4 * time.Second
 
-// updateVersions updates the versions of clusters from those of their members, and later the versions of databases from those of their
-// clusters. It runs before each call, because a World changes only when it is called.
+// updateVersions imitates etcd's periodic checks: each database takes the version of its cluster, and each leader derives the cluster's
+// version from those of the members. So databases follow one check later. It runs before each call, because a World has no timers.
 func (w *World) updateVersions() {
 	now := w.clock.Now()
 	if now.Sub(w.versionsChecked) < monitorInterval {

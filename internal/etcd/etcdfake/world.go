@@ -127,7 +127,7 @@ type Call struct {
 	Changes  bool   // the call changes the cluster
 }
 
-// Fault is what goes wrong with a call. The zero Fault means that nothing does.
+// Fault is a failure that Inject adds to a call. The zero Fault lets the call run normally.
 type Fault struct {
 	Err  error // error for the caller
 	Done bool  // the member executes the call nevertheless

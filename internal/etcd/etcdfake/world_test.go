@@ -129,7 +129,7 @@ func wantKeys(t *testing.T, p *etcdfake.Process, n int) {
 	}
 }
 
-// These IDs are known from every etcd that was started without flags.
+// Every etcd that is started without flags has this member ID and this cluster ID.
 func TestIDsAreThoseThatEtcdComputes(t *testing.T) {
 	member := etcd.InitialMemberID("etcd-cluster", "http://localhost:2380")
 	if cluster := etcdfake.ClusterID(member); member != 0x8e9e05c52164694d || cluster != 0xcdf818194e3a8c32 {
@@ -137,7 +137,7 @@ func TestIDsAreThoseThatEtcdComputes(t *testing.T) {
 	}
 }
 
-// This is etcd issue 21178: a majority forms from a member that was away and one that lost its log.
+// A majority forms from a member that was stopped during the writes and a member that lost its log, so neither of them has the writes.
 func TestAVoterWithoutItsLogLosesAcknowledgedWrites(t *testing.T) {
 	for _, c := range []struct {
 		claim string

@@ -22,7 +22,7 @@ const (
 	healthInterval = 5 * time.Second        // etcd's HealthInterval
 )
 
-// cluster is the cluster of a scenario.
+// cluster is the etcd cluster of one scenario. Its methods start members through the Harness, call them by name, and wait for results.
 type cluster struct {
 	h     Harness
 	token string
@@ -30,7 +30,7 @@ type cluster struct {
 
 	nextVersion string // version of etcd for new processes; empty means that of the harness
 
-	checkAtStart, checkAtCompaction bool // checks of data to enable in new processes
+	checkAtStart, checkAtCompaction bool // enable etcd's corruption checks in new processes
 
 	emptyVolumes int // number of empty volumes that restartEmpty has used
 
@@ -259,18 +259,18 @@ func (c *cluster) join(t testing.TB, name string, beside ...string) {
 	c.waitServing(t, name)
 }
 
-// change repeats do until it succeeds, and retries after the errors in passing. If an attempt got no answer, etcd may have made the change
-// anyway. From then on, the error done counts as success.
-func (c *cluster) change(t testing.TB, what string, do func(context.Context) error, done error, passing ...error) {
+// change repeats do until it succeeds. It retries after the transient errors, and after an attempt without an answer. etcd may have made
+// the change in such an attempt, so from then on the error alreadyDone counts as success, such as ErrMemberNotFound for a removal.
+func (c *cluster) change(t testing.TB, what string, do func(context.Context) error, alreadyDone error, transient ...error) {
 	t.Helper()
 	lost := false
 	c.eventually(t, what, func() error {
 		err := do(within(t, patience))
-		if lost && errors.Is(err, done) {
+		if lost && errors.Is(err, alreadyDone) {
 			return nil
 		}
 		lost = lost || errors.Is(err, etcd.ErrAmbiguous)
-		return retryOnly(t, err, append(passing, etcd.ErrAmbiguous)...)
+		return retryOnly(t, err, append(transient, etcd.ErrAmbiguous)...)
 	})
 }
 
@@ -280,15 +280,15 @@ func (c *cluster) add(t testing.TB, via, name string) etcd.Member {
 	return c.addRetrying(t, via, name, etcd.ErrUnhealthyCluster)
 }
 
-// addRetrying adds a learner. It retries only after the errors in passing.
-func (c *cluster) addRetrying(t testing.TB, via, name string, passing ...error) etcd.Member {
+// addRetrying adds a learner. It retries only after the transient errors, or if it got no answer.
+func (c *cluster) addRetrying(t testing.TB, via, name string, transient ...error) etcd.Member {
 	t.Helper()
 	peerURL, _ := c.h.Address(name)
 	var added etcd.Member
 	c.change(t, "add "+name, func(ctx context.Context) (err error) {
 		added, err = c.dial(t, via).AddLearner(ctx, peerURL)
 		return err
-	}, etcd.ErrPeerURLExists, passing...)
+	}, etcd.ErrPeerURLExists, transient...)
 	if added.ID == 0 { // the answer was lost
 		added, _ = c.member(t, via, name)
 	}
@@ -302,18 +302,18 @@ func (c *cluster) promote(t testing.TB, via string, id uint64) {
 	c.change(t, "promote the learner", promote, etcd.ErrNotLearner, etcd.ErrLearnerNotReady)
 }
 
-// remove removes a member. It retries only after the errors in passing.
-func (c *cluster) remove(t testing.TB, via string, id uint64, passing ...error) {
+// remove removes a member. It retries only after the transient errors, or if it got no answer.
+func (c *cluster) remove(t testing.TB, via string, id uint64, transient ...error) {
 	t.Helper()
 	remove := func(ctx context.Context) error { return c.dial(t, via).Remove(ctx, id) }
-	c.change(t, "remove the member", remove, etcd.ErrMemberNotFound, passing...)
+	c.change(t, "remove the member", remove, etcd.ErrMemberNotFound, transient...)
 }
 
-// retryOnly returns err if it is nil or one of passing, and otherwise ends the test.
-func retryOnly(t testing.TB, err error, passing ...error) error {
+// retryOnly returns err if it is nil or one of the transient errors, and otherwise ends the test.
+func retryOnly(t testing.TB, err error, transient ...error) error {
 	t.Helper()
-	if err != nil && !slices.ContainsFunc(passing, func(p error) bool { return errors.Is(err, p) }) {
-		t.Fatalf("got %v, want nothing or %v", err, passing)
+	if err != nil && !slices.ContainsFunc(transient, func(p error) bool { return errors.Is(err, p) }) {
+		t.Fatalf("got %v, want no error or one of %v", err, transient)
 	}
 	return err
 }

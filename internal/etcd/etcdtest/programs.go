@@ -94,7 +94,7 @@ const (
 	portsOfAProcess       = 2000
 )
 
-// ports is the range of this process. The process owns it while it listens on the first port.
+// ports is the range of this process. The process reserves it by listening on its first port, so other test processes skip it.
 var ports struct {
 	sync.Mutex
 	claim       net.Listener

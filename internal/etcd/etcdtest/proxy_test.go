@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// proxy is a proxy between a member and its clients that can drop the member's answers.
+// proxy forwards TCP connections from clients to a member, and can drop the member's answers.
 type proxy struct {
 	listener net.Listener
 	target   string
@@ -71,15 +71,15 @@ func (f *proxy) serve() {
 	}
 }
 
-// pass copies data from one connection to the other. While keep returns true, it drops everything after the first bytes, which are HTTP/2's
+// pass copies data from one connection to the other. While drop returns true, it drops everything after the first bytes, which are HTTP/2's
 // settings: without them a client does not send.
-func pass(to, from net.Conn, keep func() bool) {
+func pass(to, from net.Conn, drop func() bool) {
 	defer to.Close()
 	defer from.Close()
 	buffer := make([]byte, 32<<10)
 	for first := true; ; first = false {
 		n, err := from.Read(buffer)
-		if n > 0 && (first || !keep()) {
+		if n > 0 && (first || !drop()) {
 			if _, err := to.Write(buffer[:n]); err != nil {
 				return
 			}

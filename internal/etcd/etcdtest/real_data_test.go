@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdfake"
 )
 
-// intactValue is the value of every key. Corrupt replaces it with rotten, which has the same length.
+// intactValue is the value of every key. Corrupt replaces it with corruptValue, which has the same length.
 const intactValue, corruptValue = "sound-value", "rottenvalue"
 
 // dataChecks returns the flags for etcd's own checks of its data. On 3.5 a member knows its peers at start only from a snapshot, so it has

@@ -20,8 +20,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdtest"
 )
 
-// TestMain sets the number of parallel tests. It may exceed the number of processors, because the scenarios often wait for etcd's 5
-// seconds, but it must not be so high that members have to wait for a processor.
+// TestMain sets the number of parallel tests. It may exceed the number of processors, because the scenarios often wait for etcd's
+// HealthInterval of 5 s. But it must not be so high that members have to wait for a processor.
 func TestMain(m *testing.M) {
 	flag.Parse()
 	if err := flag.Set("test.parallel", "4"); err != nil {

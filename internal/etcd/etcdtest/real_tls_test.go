@@ -239,7 +239,7 @@ func TestRealMembersUseTheNameInACertificateAsUser(t *testing.T) {
 	})
 }
 
-// Two calls that package etcd does not offer require root as well: streaming a snapshot with clientv3, and defragmenting.
+// Streaming a snapshot and defragmenting require root, also if the user is named by a client certificate.
 func TestRealMembersGiveSnapshotsOnlyToRoot(t *testing.T) {
 	onEachVersion(t, func(t *testing.T, version string) {
 		s, ctx := newTLSMember(t, version, net.IPv4(127, 0, 0, 1)), within(t, patience)

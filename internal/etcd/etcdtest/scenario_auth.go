@@ -37,7 +37,7 @@ func usersAndRoles(t *testing.T, c *cluster) {
 		wantErr(t, "enable without root", a.EnableAuth(within(t, patience)), etcd.ErrRootMissing)
 		wantOK(t, "add root", a.AddUser(within(t, patience), etcd.Root, rootPassword))
 		wantErr(t, "enable without the role", a.EnableAuth(within(t, patience)), etcd.ErrRootMissing)
-		wantOK(t, "disable what is off", a.DisableAuth(within(t, patience)))
+		wantOK(t, "disable while it is off", a.DisableAuth(within(t, patience)))
 	})
 	step(t, "users are listed with their roles, and roles with their permissions", func(t *testing.T) { c.checkUsers(t, a) })
 	step(t, "changes of missing users, roles and permissions are refused", func(t *testing.T) { checkMissing(t, a) })

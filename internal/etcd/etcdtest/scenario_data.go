@@ -97,7 +97,8 @@ func (c *cluster) hash(t testing.TB, name string, revision int64) etcd.HashKV {
 	return hash
 }
 
-// wantEqualHashes waits until the members have reached a revision, and compares their hashes up to the revision asked.
+// wantEqualHashes waits until the members have reached revision, and requests their hashes up to asked (0 means the latest). The hashes
+// must be equal and end at revision.
 func (c *cluster) wantEqualHashes(t testing.TB, revision, asked int64, names ...string) etcd.HashKV {
 	t.Helper()
 	first := etcd.HashKV{}
@@ -141,7 +142,7 @@ func replacingCorruptMember(t *testing.T, c *cluster) {
 			return nil
 		})
 	})
-	step(t, "while it is raised, writes are refused and everything else works", func(t *testing.T) {
+	step(t, "while the alarm is raised, writes are refused and everything else works", func(t *testing.T) {
 		wantRefused(t, c.h.Put(t, via, 1), refusedCorrupt)
 		for _, name := range []string{via, good, bad} {
 			wantOK(t, "read", c.dial(t, name).Read(within(t, patience)))
@@ -153,16 +154,16 @@ func replacingCorruptMember(t *testing.T, c *cluster) {
 		}
 	})
 	all := []string{via, good, bad}
-	c.stepWithLeader(t, "while it is raised, leadership can move", all, func(t testing.TB, leader string, followers []string) {
+	c.stepWithLeader(t, "while the alarm is raised, leadership can move", all, func(t testing.TB, leader string, followers []string) {
 		undamaged := slices.DeleteFunc(followers, func(name string) bool { return name == bad })
 		wantOK(t, "move leader", c.dial(t, leader).MoveLeader(within(t, patience), c.id(t, leader, undamaged[0])))
 	})
-	step(t, "while it is raised, a restarted member serves", func(t *testing.T) {
+	step(t, "while the alarm is raised, a restarted member serves", func(t *testing.T) {
 		c.h.Kill(t, bad)
 		c.restart(t, bad)
 		c.waitServing(t, bad)
 	})
-	step(t, "the member can be removed and replaced", func(t *testing.T) {
+	step(t, "the damaged member can be removed and replaced", func(t *testing.T) {
 		c.h.Kill(t, bad)
 		c.h.Pass(noticeTime)
 		c.remove(t, via, badID)
@@ -232,7 +233,7 @@ func separateAlarms(t *testing.T, c *cluster) {
 			wantOK(t, "put", c.h.Put(t, "a", 1)) // 3.5 refuses writes again once a member restarts
 		}
 	})
-	step(t, "then the other one is disarmed", func(t *testing.T) {
+	step(t, "writes succeed after the second alarm is disarmed too", func(t *testing.T) {
 		wantOK(t, "disarm", c.dial(t, "a").Disarm(within(t, patience), noSpace))
 		raised(t)
 		wantOK(t, "put", c.h.Put(t, "a", 1))

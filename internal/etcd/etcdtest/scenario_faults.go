@@ -27,7 +27,7 @@ func replacingDeadVoter(t *testing.T, c *cluster) {
 		wantErr(t, "read status", err, etcd.ErrUnreachable)
 		wantErr(t, "promote", c.dial(t, dead).Promote(within(t, patience), c.id(t, via, left[1])), etcd.ErrUnreachable)
 	})
-	c.stepWithLeader(t, "without its data it crashes, because the leader knows how much of the log it had", left,
+	c.stepWithLeader(t, "without its data the member crashes, because the leader knows how much of the log it had", left,
 		func(t testing.TB, _ string, _ []string) {
 			c.h.Kill(t, dead)
 			c.restart(t, dead) // so that the current leader knows its log
@@ -47,11 +47,11 @@ func replacingDeadVoter(t *testing.T, c *cluster) {
 				wantErr(t, "remove a living voter", c.dial(t, via).Remove(within(t, patience), living), etcd.ErrUnhealthyCluster)
 			}
 		})
-	c.stepWithLeader(t, "leadership cannot move to it", left, func(t testing.TB, leader string, _ []string) {
+	c.stepWithLeader(t, "leadership cannot move to the dead member", left, func(t testing.TB, leader string, _ []string) {
 		wantErr(t, "move leader", c.dialNow(t, leader).MoveLeader(within(t, deadline), deadID), etcd.ErrAmbiguous)
-		c.h.Pass(noticeTime) // the leader accepts no changes until it has given up
+		c.h.Pass(noticeTime) // the leader accepts no changes until it has given up the transfer
 	})
-	step(t, "it can be removed, but only once", func(t *testing.T) {
+	step(t, "the dead member can be removed, but only once", func(t *testing.T) {
 		c.remove(t, via, deadID)
 		wantErr(t, "remove again", c.dial(t, via).Remove(within(t, patience), deadID), etcd.ErrMemberNotFound)
 		wantErr(t, "promote it", c.dial(t, via).Promote(within(t, patience), deadID), etcd.ErrMemberNotFound)
@@ -59,9 +59,9 @@ func replacingDeadVoter(t *testing.T, c *cluster) {
 			t.Errorf("%d members are listed, want 2", n)
 		}
 	})
-	step(t, "after its removal it does not start", func(t *testing.T) {
+	step(t, "the removed member does not start", func(t *testing.T) {
 		c.restart(t, dead)
-		if exit := c.waitExit(t, dead); exit.Code > 1 { // which one depends on a race in etcd
+		if exit := c.waitExit(t, dead); exit.Code > 1 { // a race in etcd decides between 0 and 1
 			t.Errorf("got %v, want exit code 0 or 1", &exit)
 		}
 	})
@@ -178,6 +178,7 @@ func losingQuorum(t *testing.T, c *cluster) {
 	})
 }
 
+// checkSilent checks that a member's process runs, but that clients cannot reach it.
 func (c *cluster) checkSilent(t testing.TB, name string) {
 	t.Helper()
 	c.h.Pass(noticeTime)
@@ -211,14 +212,14 @@ func lateInitialMember(t *testing.T, c *cluster) {
 		c.waitServing(t, "c")
 		wantOK(t, "read", c.dial(t, "c").Read(within(t, patience)))
 	})
-	step(t, "it cannot form the cluster again", func(t *testing.T) {
+	step(t, "on an empty volume, the third member cannot start as an initial member again", func(t *testing.T) {
 		c.h.Kill(t, "c")
 		c.restartEmpty(t, "c", false)
 		wantExit(t, c.waitExit(t, "c"), 1, "has already been bootstrapped")
 	})
 }
 
-// singleMember runs a cluster with a single voter, and loses answers.
+// singleMember changes the membership of a cluster that starts with one voter, also while the answers of that voter get lost.
 func singleMember(t *testing.T, c *cluster) {
 	c.formCluster(t, "a")
 	step(t, "if the answer to adding a learner is lost, the member list still has its peer URL", func(t *testing.T) {
@@ -251,7 +252,7 @@ func singleMember(t *testing.T, c *cluster) {
 		c.promote(t, "a", added.ID)
 		c.checkAddIsRefusedAfterRestart(t, "a", "c")
 	})
-	step(t, "one of two voters cannot remove the other when that is dead", func(t *testing.T) {
+	step(t, "in a cluster of two voters, a dead voter cannot be removed", func(t *testing.T) {
 		id := c.id(t, "a", "c")
 		c.h.Kill(t, "c")
 		c.h.Pass(noticeTime)

@@ -52,7 +52,7 @@ type authRequest struct {
 	answer error
 }
 
-// requests returns calls that change nothing: changes of the membership name a missing member.
+// requests returns calls that leave members, users and roles as they are, even with all rights. For example, Remove names an unknown ID.
 func (c *cluster) requests() []authRequest {
 	ofStatus := root
 	if featuresOf(c.h.Version()).statusOfAuth {
@@ -105,7 +105,7 @@ func (c *cluster) requests() []authRequest {
 	}
 }
 
-// checkRights makes all requests with a client that has a right. Those that require more must fail with refusal.
+// checkRights makes all requests with a client that has the given right. Requests that need a higher right must fail with refusal.
 func (c *cluster) checkRights(t testing.TB, client etcd.Client, has requiredRight, refusal error) {
 	t.Helper()
 	for _, r := range c.requests() {
@@ -237,7 +237,7 @@ func loginsOfACluster(t *testing.T, c *cluster) {
 	})
 }
 
-// checkUserWithoutPassword deletes the user at the end.
+// checkUserWithoutPassword checks that the user "certified", which has no password, cannot log in. Then it deletes the user.
 func (c *cluster) checkUserWithoutPassword(t *testing.T) {
 	step(t, "a user that was created without a password never gets one", func(t *testing.T) {
 		certified := c.dialAs(t, "a", "certified", appPassword)

@@ -156,7 +156,7 @@ func addingLearner(t *testing.T, c *cluster) {
 	c.h.Pass(healthInterval)
 	learner := c.add(t, "a", "d")
 
-	step(t, "it is listed without a name", func(t *testing.T) {
+	step(t, "the learner is listed without a name", func(t *testing.T) {
 		m, listed := c.member(t, "b", "d")
 		if !listed || m.ID != learner.ID || m.Name != "" || len(m.ClientURLs) > 0 || !m.Learner {
 			t.Errorf("got %+v, want learner %x", m, learner.ID)
@@ -172,13 +172,13 @@ func addingLearner(t *testing.T, c *cluster) {
 			wantErr(t, "promote a voter", c.dial(t, via).Promote(within(t, patience), c.id(t, via, "a")), etcd.ErrNotLearner)
 			wantErr(t, "promote an unknown member", c.dial(t, via).Promote(within(t, patience), unknownID), etcd.ErrMemberNotFound)
 			wantErr(t, "remove an unknown member", c.dial(t, via).Remove(within(t, patience), unknownID), etcd.ErrMemberNotFound)
-			c.h.Pass(time.Second) // the next ID differs only then: it is a hash of the URL and the time in seconds
+			c.h.Pass(time.Second) // so that the next AddLearner gets another ID, which is a hash of the URL and the time in seconds
 		}
 	})
-	c.stepWithLeader(t, "it cannot become the leader", voters, func(t testing.TB, leader string, _ []string) {
+	c.stepWithLeader(t, "the learner cannot become the leader", voters, func(t testing.TB, leader string, _ []string) {
 		wantErr(t, "move leader", c.dial(t, leader).MoveLeader(within(t, patience), learner.ID), etcd.ErrBadTransferee)
 	})
-	step(t, "it starts only if its initial cluster matches the member list", func(t *testing.T) {
+	step(t, "the learner starts only if its initial cluster matches the member list", func(t *testing.T) {
 		c.start(t, "d", c.initialCluster("a", "b", "c", "d", "e"), true)
 		wantExit(t, c.waitExit(t, "d"), 1, "member count is unequal")
 		c.start(t, "d", c.initialCluster("a", "b", "e", "d"), true)
@@ -188,14 +188,14 @@ func addingLearner(t *testing.T, c *cluster) {
 		c.join(t, "d", voters...)
 	})
 	step(t, "a running learner answers only from its own state", func(t *testing.T) { c.checkLearner(t, "d", learner.ID, otherURL) })
-	c.stepWithLeader(t, "it is not promoted while it lags", voters, func(t testing.TB, leader string, followers []string) {
+	c.stepWithLeader(t, "the learner is not promoted while it lags", voters, func(t testing.TB, leader string, followers []string) {
 		c.h.Kill(t, "d")
 		wantOK(t, "put", c.h.Put(t, leader, 100))
 		for _, via := range []string{leader, followers[0]} {
 			wantErr(t, "promote", c.dial(t, via).Promote(within(t, patience), learner.ID), etcd.ErrLearnerNotReady)
 		}
 	})
-	c.stepWithLeader(t, "it is promoted once it has caught up, by a follower", voters, func(t testing.TB, leader string, followers []string) {
+	c.stepWithLeader(t, "a follower promotes the learner that has caught up", voters, func(t testing.TB, leader string, followers []string) {
 		if m, _ := c.member(t, followers[0], "d"); m.Learner {
 			c.h.Kill(t, "d")
 			c.restart(t, "d")

@@ -59,7 +59,7 @@ func streamingSnapshots(t *testing.T, c *cluster) {
 			wantSnapshot(t, anonymous(name))
 		}
 	})
-	step(t, "keys are counted at a revision, until that is compacted", func(t *testing.T) {
+	step(t, "keys can be counted at any revision that is not compacted", func(t *testing.T) {
 		for revision, want := range map[int64]int64{21: 20, 11: 10, 1: 0} {
 			got, err := anonymous(via).CountKeys(within(t, patience), revision)
 			wantOK(t, "count keys", err)

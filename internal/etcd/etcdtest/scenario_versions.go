@@ -61,7 +61,7 @@ func upgradeAndDowngrade(t *testing.T, c *cluster) {
 // cancellingDowngrades ends a downgrade at different points.
 func cancellingDowngrades(t *testing.T, c *cluster, newer, older string, names ...string) {
 	up, down := clusterVersion(newer), clusterVersion(older)
-	step(t, "if it is cancelled before a member was downgraded, the cluster version goes up again", func(t *testing.T) {
+	step(t, "if the downgrade is cancelled before a member was downgraded, the cluster version goes up again", func(t *testing.T) {
 		wantOK(t, "cancel", c.dial(t, "b").CancelDowngrade(within(t, patience)))
 		c.waitVersion(t, "a", up)
 		c.waitStorage(t, up, names...)
@@ -69,7 +69,7 @@ func cancellingDowngrades(t *testing.T, c *cluster, newer, older string, names .
 			t.Errorf("Status still reports a downgrade to %q", s.Downgrade)
 		}
 	})
-	step(t, "if it is cancelled after a member was downgraded, the cluster version stays, and members can join", func(t *testing.T) {
+	step(t, "a downgrade that is cancelled halfway keeps the lower cluster version, and members can join", func(t *testing.T) {
 		c.enableDowngrade(t, older, names...)
 		c.restartVersion(t, "a", older)
 		c.restartVersion(t, "b", newer) // a member of the newer version can restart
@@ -80,7 +80,7 @@ func cancellingDowngrades(t *testing.T, c *cluster, newer, older string, names .
 		c.restartVersion(t, "a", newer)
 		c.waitVersion(t, "a", up)
 	})
-	step(t, "it ends when the last member is downgraded", func(t *testing.T) {
+	step(t, "the downgrade ends when the last member is downgraded", func(t *testing.T) {
 		all := append(slices.Clone(names), "d")
 		c.enableDowngrade(t, older, all...)
 		for _, name := range all {
@@ -150,7 +150,7 @@ func (c *cluster) restartVersion(t testing.TB, name, version string) {
 	c.nextVersion = ""
 }
 
-// restartUpdated starts a member with the same arguments and the current version.
+// restartUpdated starts a member with its earlier arguments, but with the version in c.nextVersion.
 func (c *cluster) restartUpdated(t testing.TB, name string) {
 	t.Helper()
 	args := c.args[name]

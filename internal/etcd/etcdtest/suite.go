@@ -31,7 +31,7 @@ type Harness interface {
 	Exited(t testing.TB, name string) *etcdfake.Exit
 	// Kill ends a member's process immediately.
 	Kill(t testing.TB, name string)
-	// End stops a member's process as a kubelet does, and waits for its end. Its disk is complete then.
+	// End stops a member's process as a kubelet does, and waits for its end. The member has then written all its data to disk.
 	End(t testing.TB, name string)
 	// Freeze makes a member hang with open connections.
 	Freeze(t testing.TB, name string)
@@ -72,7 +72,7 @@ func Run(t *testing.T, start func(t *testing.T) Harness) {
 		{"users and roles can be changed while authentication is off", usersAndRoles},
 		{"with authentication on, each call requires the documented right", rightsOfUsers},
 		{"with authentication on, members restart, join and fail", loginsOfACluster},
-		{"a single member accepts a learner immediately, and lost answers can be cleared up", singleMember},
+		{"a single member accepts a learner immediately, and the member list shows the result of a call without an answer", singleMember},
 	} {
 		t.Run(scenario.name, func(t *testing.T) {
 			t.Parallel()

@@ -64,8 +64,8 @@ func nextOnPath(path string) (string, error) {
 	return "", errors.New("etcd's image has no etcdctl on its path")
 }
 
-// missingFlags returns the flags that are needed to reach the member, without those that the caller has given. Without TLS none are needed,
-// because etcd listens on etcdctl's default endpoint.
+// missingFlags returns the flags that are needed to reach the member, without those that the caller has given. It takes their values from
+// etcd, the command line of the member. Without TLS no flags are needed, because etcd listens on etcdctl's default endpoint.
 func missingFlags(given []string, env func(string) string, etcd []string) (add []string) {
 	certificate, url := flagValue("--cert-file", etcd), flagValue("--advertise-client-urls", etcd)
 	if certificate == "" {
@@ -87,7 +87,7 @@ func missingFlags(given []string, env func(string) string, etcd []string) (add [
 	}
 	trusted := flagValue("--trusted-ca-file", etcd)
 	if lacks("cacert") {
-		if trusted == "" { // then trust the server's own certificate
+		if trusted == "" { // etcd has no CA file, so trust the server's own certificate
 			trusted = certificate
 		}
 		add = append(add, "--cacert="+trusted)
