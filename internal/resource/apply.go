@@ -25,9 +25,9 @@ func IsCurrent(desired, actual Object) bool {
 	return equality.Semantic.DeepEqual(ApplyDesired(desired, actual), actual)
 }
 
-// ApplyDesired returns actual with everything set that desired asks for. Values that others or the API server added
-// stay. It corrects the metadata, the spec of Services and PodDisruptionBudgets, and the data of ConfigMaps. An object
-// without a controller, for example from a backup, gets that of desired.
+// ApplyDesired returns a copy of actual with everything set that desired asks for. Values that others or the API server added stay. It
+// corrects the metadata, the spec of Services and PodDisruptionBudgets, and the data of ConfigMaps. An object without a controller,
+// for example from a backup, gets the owners of desired.
 func ApplyDesired(desired, actual Object) Object {
 	corrected := actual.DeepCopyObject().(Object)
 	corrected.SetLabels(mergeMaps(actual.GetLabels(), desired.GetLabels()))
@@ -71,8 +71,7 @@ func SetLabels(desired, actual metav1.Object) {
 	actual.SetLabels(mergeMaps(actual.GetLabels(), desired.GetLabels()))
 }
 
-// AddMetadata gives an existing object of c the labels and annotations that users add. It reports whether any of them was
-// missing.
+// AddMetadata gives an existing object of c the labels and annotations of spec.additionalMetadata. It reports whether that changed o.
 func AddMetadata(c *v1alpha2.EtcdCluster, o metav1.Object) bool {
 	add := c.Spec.AdditionalMetadata
 	if add == nil {

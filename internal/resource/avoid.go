@@ -7,7 +7,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// avoidPlaces adds to the affinity of a Pod that it avoids places. The settings of users stay.
+// avoidPlaces extends the node affinity of a Pod so that it avoids the nodes and zones that already have enough members. With
+// places.Strict that is required, otherwise preferred. The affinity that users set stays.
 func avoidPlaces(places *v1alpha2.AvoidedPlaces, pod *corev1.Pod) {
 	if places == nil || len(places.Nodes)+len(places.Zones) == 0 {
 		return
@@ -37,7 +38,7 @@ func avoidPlaces(places *v1alpha2.AvoidedPlaces, pod *corev1.Pod) {
 	}
 }
 
-// requireElsewhere excludes the places from each alternative that users allow.
+// requireElsewhere excludes the places in every required term, because a node has to match only one of the terms.
 func requireElsewhere(places *v1alpha2.AvoidedPlaces, affinity *corev1.NodeAffinity) {
 	required := affinity.RequiredDuringSchedulingIgnoredDuringExecution
 	if required == nil {

@@ -9,12 +9,12 @@ import (
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
-// DisruptionBudget protects a quorum from eviction: of the existing voters, or of the wanted members if they are more.
-// While the cluster is paused (want 0), only the voters count. Ready learners are added, because Kubernetes counts them
-// as available and etcd does not count them for its quorum. Learners become ready only before etcd 3.5.19.
+// DisruptionBudget returns the PodDisruptionBudget that keeps a quorum of max(voters, want) members available. want is the wanted
+// number of members, 0 while the cluster is paused. learners is the number of ready learners (only before etcd 3.5.19). It is added,
+// because Kubernetes counts them as available although they do not vote.
 func DisruptionBudget(c *v1alpha2.EtcdCluster, voters, want, learners int32) *policyv1.PodDisruptionBudget {
 	selector := MemberPodLabels(c.UID)
-	if c.Status.TakeOver != nil { // version 0.5 never corrects a selector, and people may go back to it
+	if c.Status.TakeOver != nil { // users may go back to version 0.5 of the operator, which never corrects the selector
 		selector, learners = map[string]string{v1alpha2.LabelCluster: c.Name, v1alpha2.LabelRole: v1alpha2.RoleVoter}, 0
 	}
 	need := intstr.FromInt32(int32(quorum.Size(int(max(voters, want)))) + learners)

@@ -14,9 +14,8 @@ import (
 
 const componentCertificate = "certificate"
 
-// CertificateSecret returns a Secret for a certificate and its key, still without them. member is the member that it
-// belongs to, or empty. The cluster owns the Secret in any case, because members get their certificates before they
-// exist.
+// CertificateSecret returns an empty Secret for a certificate and its key. member is the name of the member that it belongs to, or
+// empty. The cluster owns the Secret in any case, because members get their certificates before they exist.
 func CertificateSecret(c *v1alpha2.EtcdCluster, name, member string) *corev1.Secret {
 	s := &corev1.Secret{
 		ObjectMeta: objectMeta(c.Namespace, name, Labels(c.Name, c.UID, componentCertificate), c.Spec.AdditionalMetadata),
@@ -43,8 +42,8 @@ func HasOwner(o metav1.Object, uid types.UID) bool {
 	return slices.ContainsFunc(o.GetOwnerReferences(), func(r metav1.OwnerReference) bool { return r.UID == uid })
 }
 
-// TrustConfigMap returns the ConfigMap with the CA bundle that members are started with on a plane, as PEM. Its name
-// contains the hash of the bundle, so a Pod shows which CAs its member trusts.
+// TrustConfigMap returns the ConfigMap with the CA bundle, as PEM, that members trust on a plane (connections of clients, or of
+// peers). Its name contains the hash of the bundle, so a Pod shows which CAs its member trusts.
 func TrustConfigMap(c *v1alpha2.EtcdCluster, p Plane, hash, text string) *corev1.ConfigMap {
 	m := &corev1.ConfigMap{
 		ObjectMeta: objectMeta(c.Namespace, TrustName(c.Name, p, hash), Labels(c.Name, c.UID, componentCertificate),

@@ -30,10 +30,9 @@ func Claim(m *v1alpha2.EtcdMember) *corev1.PersistentVolumeClaim {
 	return claim
 }
 
-// MarkClaim sets the labels and the added annotations on the claim of m and, as soon as the member has run on it, the
-// annotation with its member ID. That annotation outlives the EtcdMember and shows whose vote the volume holds, or will
-// hold after a promotion. The claim of an inherited member also says where its data is. Other annotations stay, because
-// they say for which member and as which object the claim was created.
+// MarkClaim updates the labels and annotations of the claim of m, so that the claim shows whose data it holds even after the
+// EtcdMember is gone. It records the member ID once the member has run on the claim and, for a member taken over from another
+// operator, where the data is. It keeps the annotations that say for which member and with which UID the claim was created.
 func MarkClaim(m *v1alpha2.EtcdMember, claim *corev1.PersistentVolumeClaim) {
 	SetLabels(Claim(m), claim)
 	keepFromTools(claim)

@@ -10,10 +10,11 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// Backup tools, and people with "kubectl get -o yaml", create objects of the operator again: with their labels and annotations, but with
-// another UID, mostly without owners, and without a status.
+// This file recognizes copies of the operator's objects. Backup tools, and users who apply the output of "kubectl get -o yaml", create
+// such copies. A copy has the original labels and annotations, but another UID, no status, and usually no owners.
 
-// Identify records the UID of an object in the object itself. In a copy it differs from the copy's own.
+// Identify records the UID of an object in an annotation of that object. A copy keeps the annotation but gets a new UID, which reveals
+// it.
 func Identify(o metav1.Object, uid types.UID) {
 	o.SetAnnotations(mergeMaps(o.GetAnnotations(), map[string]string{v1alpha2.AnnotationUID: string(uid)}))
 }
@@ -24,14 +25,15 @@ func IsCopy(o metav1.Object) bool {
 	return recorded != "" && recorded != string(o.GetUID())
 }
 
-// IsCopiedPod reports whether a Pod is a copy that can be deleted. The launcher never starts etcd in a copy, and the operator takes no copy
-// over. A Pod that has an owner or runs etcd is none, whatever its annotation says.
+// IsCopiedPod reports whether a Pod is a copy that can be deleted. The launcher never starts etcd in a copy, and the operator never
+// adopts one. A Pod that has a controller or runs etcd never counts as a copy, whatever its annotation says.
 func IsCopiedPod(pod *corev1.Pod) bool {
 	etcd := EtcdStatus(pod)
 	return metav1.GetControllerOf(pod) == nil && IsCopy(pod) && (etcd == nil || etcd.State.Running == nil)
 }
 
-// IsCopiedMember reports whether the operator has never acted on an EtcdMember: it has neither an owner nor a record of its start.
+// IsCopiedMember reports whether an EtcdMember is a copy that the operator has never acted on: it has no controller, and its status
+// shows neither a member ID nor a start.
 func IsCopiedMember(m *v1alpha2.EtcdMember) bool {
 	return metav1.GetControllerOf(m) == nil && !IsInherited(m) &&
 		m.Status.MemberID == "" && m.Status.Incarnation == nil && m.Status.Grant == nil
@@ -44,14 +46,15 @@ func IsLeftBehind(o metav1.Object, cluster string, uid types.UID) bool {
 		len(o.GetOwnerReferences()) == 0 && o.GetDeletionTimestamp() == nil
 }
 
-// TakeOver lets an update with o replace an object that was left behind.
+// TakeOver gives o the UID and the resource version of existing, so that an update with o overwrites an object that was left behind.
 func TakeOver(o, existing metav1.Object) {
 	o.SetUID(existing.GetUID())
 	o.SetResourceVersion(existing.GetResourceVersion())
 }
 
-// keepAnnotations keep tools that delete what is not in Git, or no longer in a chart, away from volumes. Such tools may find volumes by the
-// label app.kubernetes.io/instance. Kubernetes deletes volumes with their cluster, unless they are to be kept.
+// keepAnnotations tell Argo CD, Flux and Helm not to delete a volume. These tools prune objects that are not in Git or in the chart,
+// and may take a volume for theirs because of its label app.kubernetes.io/instance. The annotations do not keep Kubernetes from
+// deleting a volume with its cluster.
 var keepAnnotations = map[string]string{
 	"argocd.argoproj.io/sync-options":    "Prune=false,Delete=false",
 	"argocd.argoproj.io/compare-options": "IgnoreExtraneous",
@@ -59,7 +62,7 @@ var keepAnnotations = map[string]string{
 	"helm.sh/resource-policy":            "keep",
 }
 
-// keepFromTools sets the annotations that tools read. Values that others have set stay.
+// keepFromTools sets keepAnnotations on a claim. Values that others have set stay.
 func keepFromTools(claim metav1.Object) {
 	annotations := maps.Clone(keepAnnotations)
 	maps.Copy(annotations, claim.GetAnnotations())

@@ -9,7 +9,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// TestVolumesKeepPruningToolsAway covers new volumes, and those that exist since before the operator set these annotations.
+// TestVolumesKeepPruningToolsAway checks the annotations that keep Argo CD, Flux and Helm from deleting a volume: on a new volume, and
+// on an existing one that lacks them.
 func TestVolumesKeepPruningToolsAway(t *testing.T) {
 	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo", UID: "u1"}}
 	c.Spec.AdditionalMetadata = &v1alpha2.AdditionalMetadata{Annotations: map[string]string{

@@ -8,8 +8,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// minorFlags are flags that do not depend on options, and whose names depend on the minor version of etcd. They make
-// the leader compare the data of all members after a compaction.
+// minorFlags hold, for each minor version of etcd, the flag that makes the leader compare the data of all members after a compaction.
+// Members get it regardless of their options.
 var minorFlags = map[string]string{
 	"3.5": "--experimental-compact-hash-check-enabled=true",
 	"3.6": "--feature-gates=CompactHashCheck=true",
@@ -77,7 +77,7 @@ func minorOf(version string) string {
 	return version
 }
 
-// isOlder35 reports whether version is one of etcd 3.5 before this patch.
+// isOlder35 reports whether version is etcd 3.5.x with x below patch.
 func isOlder35(version string, patch int) bool {
 	text, is35 := strings.CutPrefix(version, "3.5.")
 	n, err := strconv.Atoi(text)

@@ -16,7 +16,7 @@ type etcdOptions = v1alpha2.EtcdOptions
 type option struct {
 	field      string // JSON name in EtcdOptions
 	flag       string // name of the flag since 3.6
-	prefixIn35 string // prefix of the flag in 3.5; absent if 3.5 does not have it
+	prefixIn35 string // prefix of the flag in 3.5, or the constant absent if 3.5 does not have the flag
 	value      func(*v1alpha2.EtcdOptions) string
 }
 

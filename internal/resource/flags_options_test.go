@@ -53,7 +53,8 @@ func TestFlagNamesMatchEtcdMinor(t *testing.T) {
 	}
 }
 
-// TestPatchesGetOnlyFlagsThatTheyKnow has the patches of 3.5 that brought a flag, as in server/etcdmain/config.go of their releases.
+// TestPatchesGetOnlyFlagsThatTheyKnow checks each flag against the patch of etcd 3.5 that introduced it, and the patch before. The
+// versions come from server/etcdmain/config.go of those releases.
 func TestPatchesGetOnlyFlagsThatTheyKnow(t *testing.T) {
 	o := &v1alpha2.EtcdOptions{
 		MaxConcurrentStreams: new(int64(7)), SnapshotCatchUpEntries: new(int64(7)),

@@ -12,8 +12,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// Members that version 0.5 of the operator created are inherited. They keep their data and their DNS names where they are
-// (docs/design/volumes.md). Their first Pods run until they restart for another reason.
+// Members that version 0.5 of the operator created are called inherited. They keep their data directory and their DNS name
+// (docs/design/volumes.md). The Pods that version 0.5 created keep running until the member has to restart for another reason.
 
 // IsInheritedPod reports whether version 0.5 of the operator created a member's Pod. Such a Pod starts etcd without the
 // launcher.
@@ -29,14 +29,14 @@ func IsInheritedClaim(claim *corev1.PersistentVolumeClaim) bool {
 		IsClaimOf(claim.Labels[v1alpha2.LabelMember], claim)
 }
 
-// HidesFailures reports whether a Pod does not tell why etcd ends, while the next Pod of the member will. An inherited Pod
-// has no termination messages.
+// HidesFailures reports whether the member needs a new Pod to show why etcd exits. An inherited Pod has no termination messages. It is
+// false for data in memory, which a new Pod would lose.
 func HidesFailures(pod *corev1.Pod) bool { return IsInheritedPod(pod) && isOnVolume(pod) }
 
-// DataDirectoryOf returns where a member has its data if its EtcdMember does not tell, relative to the root of the volume.
-// pod and claim are nil if they do not exist.
+// DataDirectoryOf returns the data directory of a member whose EtcdMember does not name it, relative to the root of the volume. pod
+// and claim are nil if they do not exist.
 //
-// The EtcdMember of one that this operator created does not tell either, if version 0.5 has written it since.
+// This also concerns members of this operator: version 0.5 drops the fields that it does not know when it writes an EtcdMember.
 func DataDirectoryOf(pod *corev1.Pod, claim *corev1.PersistentVolumeClaim) string {
 	if pod != nil {
 		if directory, err := filepath.Rel(DataRoot, flagOf(pod, dataDirFlag)); err == nil && filepath.IsLocal(directory) {
@@ -55,8 +55,8 @@ func DataDirectoryOf(pod *corev1.Pod, claim *corev1.PersistentVolumeClaim) strin
 	return path.Base(DataDir)
 }
 
-// OptionsOf returns the options that members of c should have. Where the spec sets nothing, those that inherited members ran
-// with apply.
+// OptionsOf returns the options that members of c should have. An option that the spec does not set keeps the value that the inherited
+// members ran with (status.takeOver.options).
 func OptionsOf(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdOptions {
 	inherited, set := c.Status.TakeOver, c.Spec.Options
 	if inherited == nil || inherited.Options == nil {
@@ -73,7 +73,7 @@ func OptionsOf(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdOptions {
 	return options
 }
 
-// inheritedTrust returns how an inherited Pod was started on a plane, with the same results as MemberTrust.
+// inheritedTrust returns whether an inherited Pod uses TLS for clients or for peers, and the hash of the CA bundle that it trusts.
 func inheritedTrust(pod *corev1.Pod, p Plane) (hash string, secured bool) {
 	if flagOf(pod, certificateFlags[p]) == "" {
 		return "", false
@@ -89,8 +89,8 @@ var trustAnnotations = map[Plane]string{
 	ClientPlane: v1alpha2.AnnotationClientTrust, PeerPlane: v1alpha2.AnnotationPeerTrust,
 }
 
-// RecordTrust records in an inherited Pod which CA bundles it was started with. They are those of m until m gets other
-// settings.
+// RecordTrust annotates an inherited Pod with the hashes of the CA bundles that it was started with. It takes them from m, so it does
+// nothing once a restart of m was requested: m may then name other bundles.
 func RecordTrust(m *v1alpha2.EtcdMember, pod metav1.Object) {
 	if m.Spec.Start > 0 {
 		return

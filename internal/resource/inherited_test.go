@@ -14,7 +14,8 @@ import (
 
 const inheritedName = "db-x7k2p"
 
-// inheritedClusters returns clusters of version 0.5 while they are taken over, with the options that their members run with.
+// inheritedClusters returns clusters that version 0.5 of the operator created and that this operator is taking over. Their members,
+// Pods and claims are called inherited.
 func inheritedClusters() map[string]*v1alpha2.EtcdCluster {
 	plain, memory, secured := plainCluster(), plainCluster(), plainCluster()
 	memory.Spec.Storage.Medium = v1alpha2.StorageMediumMemory
@@ -39,7 +40,7 @@ func inheritedClusters() map[string]*v1alpha2.EtcdCluster {
 	return all
 }
 
-// inheritedMember returns a member of such a cluster after it was converted.
+// inheritedMember returns a member of such a cluster, after this operator has added its own fields to the EtcdMember.
 func inheritedMember(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdMember {
 	m := &v1alpha2.EtcdMember{
 		ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: inheritedName, UID: "member-uid"},
@@ -267,7 +268,8 @@ func TestAnInheritedClaimBelongsToTheCluster(t *testing.T) {
 	}
 }
 
-// Without an EtcdMember, only the claim knows where the data is. A start elsewhere would find nothing.
+// Once the EtcdMember is gone, only the annotations of the claim name the data directory. With the default one, etcd would find no
+// data.
 func TestAnInheritedMemberIsCreatedAgainForItsVolume(t *testing.T) {
 	c, claim := plainCluster(), inheritedClaim()
 	m := inheritedMember(c)
@@ -323,7 +325,8 @@ func TestAnInheritedMemberCanHaveAnotherHeadlessService(t *testing.T) {
 	}
 }
 
-// Members that run under version 0.5 for a while lose the fields that only this operator has.
+// If version 0.5 manages a member for a while, it drops the fields of the EtcdMember that only this operator knows. The Pod or the
+// claim then has to show where the data is.
 func TestTheDataOfAMemberAreFoundWithoutItsRecords(t *testing.T) {
 	c := plainCluster()
 	m, marked := inheritedMember(c), inheritedClaim()

@@ -45,8 +45,8 @@ func MemberPodLabels(clusterUID types.UID) map[string]string {
 // Selector returns the selector for all member Pods of a cluster, for its scale subresource.
 func Selector(c *v1alpha2.EtcdCluster) string { return labels.Set(MemberPodLabels(c.UID)).String() }
 
-// PodSelector selects all Pods of a cluster, and the startup checks of other clusters. Those of startup checks have an
-// empty label, because people select members by its value.
+// PodSelector selects the Pods whose cluster label is the name of c or empty. Pods of startup checks and data readers have an empty
+// value, because users select members by that label. So the selector also matches such Pods of other clusters.
 func PodSelector(c *v1alpha2.EtcdCluster) labels.Selector {
 	named, err := labels.NewRequirement(v1alpha2.LabelCluster, selection.In, []string{c.Name, ""})
 	if err != nil { // version 0.5 accepted names that are too long for a label
@@ -108,8 +108,8 @@ func objectMeta(namespace, name string, own map[string]string, add *v1alpha2.Add
 // helperMeta returns the metadata of a Pod that the operator creates beside the members, such as that of a startup
 // check or a snapshot. own are the labels that the operator needs. members is the spec of the cluster, nil if unknown.
 //
-// People select, count and spread members by labels. A Pod with the same labels would count as a member, and a required
-// anti-affinity would keep it off the nodes of members. So it gets only the added labels that no such selector uses.
+// Users select, count and spread members by labels. A Pod with the same labels would count as a member, and a required anti-affinity
+// would keep it off the nodes of members. So it gets only those labels of spec.additionalMetadata that no such selector uses.
 func helperMeta(namespace, name string, own map[string]string, members *v1alpha2.EtcdClusterSpec) metav1.ObjectMeta {
 	if members == nil {
 		return objectMeta(namespace, name, own, nil)

@@ -21,7 +21,7 @@ type MemberIntent struct {
 	InitialCluster string
 	// Restore is the snapshot that the member starts from, nil if there is none.
 	Restore *v1alpha2.MemberRestore
-	// Volume is the volume of the member, if its EtcdMember is created again. It is nil for a new member.
+	// Volume is the existing claim if a deleted EtcdMember is created again for it. It is nil for a new member.
 	Volume *corev1.PersistentVolumeClaim
 	// Avoid lists where the first Pod of the member should not run, nil if it may run anywhere.
 	Avoid *v1alpha2.AvoidedPlaces

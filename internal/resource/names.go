@@ -85,7 +85,8 @@ func HostIn(c *v1alpha2.EtcdCluster, member string) string {
 	return hostUnder(HeadlessServiceOf(c), member, c.Namespace)
 }
 
-// HostOf returns the DNS name of m. An inherited member may have another headless Service than its cluster.
+// HostOf returns the DNS name of m. A member that was taken over from another operator may use a headless Service other than its
+// cluster's.
 func HostOf(m *v1alpha2.EtcdMember) string {
 	return hostUnder(headlessServiceOf(m), m.Name, m.Namespace)
 }
@@ -113,7 +114,7 @@ func hostUnder(service, member, namespace string) string {
 	return fmt.Sprintf("%s.%s.%s.svc", member, service, namespace)
 }
 
-// PodOfHost returns the Pod of the member with this DNS name. ok is false if host has another form than Host returns.
+// PodOfHost returns the Pod of the member with this DNS name. ok is false unless host has the form POD.SERVICE.NAMESPACE.svc.
 func PodOfHost(host string) (pod types.NamespacedName, ok bool) {
 	labels := strings.Split(host, ".")
 	if len(labels) != 4 || labels[3] != "svc" {

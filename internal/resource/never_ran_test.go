@@ -6,7 +6,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// If NeverRan is wrong, a member gets a second grant to start on an empty volume.
+// If NeverRan is wrongly true, a member whose etcd has run is allowed to start on an empty volume a second time.
 func TestNeverRan(t *testing.T) {
 	ended := corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 137, Reason: "ContainerStatusUnknown"}}
 	type pod = corev1.Pod

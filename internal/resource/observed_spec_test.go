@@ -11,7 +11,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// Version 0.5 of the operator creates members from status.observed alone, so each field of its spec that members get has to be there.
+// After a rollback, version 0.5 of the operator creates members from status.observed alone. So status.observed must contain every
+// field that this version passes to members.
 func TestObservedSpecHasWhatMembersNeed(t *testing.T) {
 	c := &v1alpha2.EtcdCluster{
 		Spec: v1alpha2.EtcdClusterSpec{

@@ -10,7 +10,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// etcdOf returns the etcd container that a member of version 0.5 gets with its next Pod.
+// etcdOf returns the etcd container in the next Pod of a member that was taken over from version 0.5 of the operator. version is that
+// of etcd.
 func etcdOf(version string) corev1.Container {
 	c := inheritedClusters()["plain"]
 	c.Spec.Version = version
@@ -39,7 +40,8 @@ func TestProbesFitTheVersion(t *testing.T) {
 	}
 }
 
-// TestOldPatchesGetNoUnknownFlag requires that members of version 0.5 can start again: etcd ends when it does not know a flag.
+// TestOldPatchesGetNoUnknownFlag checks that a member that was taken over with an old patch of etcd can start again: etcd exits if it
+// does not know a flag.
 func TestOldPatchesGetNoUnknownFlag(t *testing.T) {
 	for version, want := range map[string]bool{"3.5.0": false, "3.5.4": false, "3.5.5": true, "3.5.36": true} {
 		got := slices.ContainsFunc(etcdOf(version).Args, func(arg string) bool { return strings.Contains(arg, "compact-hash-check-enabled") })

@@ -33,7 +33,7 @@ func ParseOptions(pod *corev1.Pod) (*v1alpha2.EtcdOptions, []string) {
 	return parsed, other
 }
 
-// joinValues writes each flag together with its value, which may be an argument of its own.
+// joinValues turns a flag and its separate value into one argument: "--max-wals", "7" becomes "--max-wals=7".
 func joinValues(args []string) (joined []string) {
 	for _, arg := range args {
 		last := len(joined) - 1

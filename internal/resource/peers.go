@@ -12,9 +12,9 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// A member finds the addresses of the others in its /etc/hosts while DNS servers may still deny their names. The
-// operator keeps them in an annotation, the kubelet copies them to addressesFile, and the launcher copies that to hostsFile, which is
-// mounted as /etc/hosts.
+// Each member has the addresses of the others in its /etc/hosts, because DNS may not resolve the name of a new Pod yet. The operator
+// writes the addresses into an annotation of the Pod, and the kubelet copies it to addressesFile. The launcher, which starts etcd,
+// copies that file to hostsFile, which is mounted as /etc/hosts.
 const (
 	hostsFile       = "hosts"
 	hostsPath       = stateDir + "/" + hostsFile

@@ -13,8 +13,9 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// Paths in a member's container. The marker says whose data the volume holds. It lies beside the data directory, but an
-// inherited member may have its data there too.
+// Paths in a member's container. The launcher runs first in it, and starts etcd only if the volume belongs to the member. The marker
+// is the file that says whose data the volume holds. It normally lies beside the data directory; a member that was taken over from
+// another operator (an inherited member) may use DataRoot itself as its data directory.
 const (
 	DataRoot   = "/var/lib/etcd"
 	DataDir    = DataRoot + "/data"
@@ -47,7 +48,7 @@ const (
 	GrantNone Grant = ""
 	// GrantEmpty means that the volume may be empty, once.
 	GrantEmpty Grant = "empty"
-	// grantAdopted means that the data needs no marker, because an inherited member wrote them. They must exist.
+	// grantAdopted means that the data must exist, but needs no marker, because an inherited member wrote it.
 	grantAdopted Grant = "adopted"
 )
 
@@ -71,7 +72,7 @@ type PodIntent struct {
 	Peers map[string]string
 	// StoreAccess holds the versions of the Secrets that give access to the snapshot.
 	StoreAccess string
-	// Proxy are the variables that name the proxy to the store.
+	// Proxy holds the environment variables, such as HTTPS_PROXY, for the container that fetches the snapshot.
 	Proxy []corev1.EnvVar
 }
 
@@ -172,8 +173,9 @@ func roleLabelValue(m *v1alpha2.EtcdMember) string {
 	return v1alpha2.RoleLearner
 }
 
-// installContainer returns the init container that copies the launcher to where the etcd image can run it. It has the
-// same resources as etcd, because quotas and the Guaranteed class require them for every container. They do not add up.
+// installContainer returns the init container that copies the launcher to where the etcd image can run it. It has the same resources
+// as etcd, because quotas and the QoS class Guaranteed require them for every container. That costs nothing: Kubernetes does not add
+// the resources of an init container to those of etcd.
 func installContainer(m *v1alpha2.EtcdMember, in PodIntent) corev1.Container {
 	return corev1.Container{
 		Name:                     installerContainer,
@@ -222,9 +224,9 @@ func etcdContainer(m *v1alpha2.EtcdMember, in PodIntent) corev1.Container {
 	return c
 }
 
-// launcherEnv returns the variables in launcherArgs. The kubelet fills them in at every start of the container, with
-// role and member ID as the API server has them at that moment. So the grant of a Pod becomes void as soon as its
-// member is recorded, even if the node has lost all its data.
+// launcherEnv returns the variables that launcherArgs refers to. The kubelet fills them in at every start of the container, from the
+// Pod's current labels and annotations. So once the Pod is annotated with a member ID, its grant no longer permits a start on an empty
+// volume, even if the node has lost all its data.
 func launcherEnv() []corev1.EnvVar {
 	return []corev1.EnvVar{
 		podFieldEnv("MEMBER_ROLE", "metadata.labels['"+v1alpha2.LabelRole+"']"),

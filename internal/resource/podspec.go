@@ -30,18 +30,19 @@ func volumes(m *v1alpha2.EtcdMember) []corev1.Volume {
 	}, certificates...)
 }
 
-// annotationLocalVolumes names the local volumes that the cluster autoscaler may delete together with a node. If a Pod has others, the
-// autoscaler keeps the node.
+// annotationLocalVolumes lists the emptyDir volumes that the cluster autoscaler may delete together with a node. If a Pod has a local
+// volume that is not listed, the autoscaler keeps the node.
 const annotationLocalVolumes = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes"
 
-// annotateLocalVolumes names the local volumes of a Pod, unless one of them has the data.
+// annotateLocalVolumes lets the autoscaler evict a member's Pod, unless the data is in memory or users have set the annotation.
 func annotateLocalVolumes(m *v1alpha2.EtcdMember, pod *corev1.Pod) {
 	if _, set := pod.Annotations[annotationLocalVolumes]; !set && !inMemory(m) {
 		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, annotationLocalVolumes, volumeLauncher+","+volumeState)
 	}
 }
 
-// annotationDefaultContainer names the container that kubectl uses if a command names none. Without it, "kubectl exec" first lists all.
+// annotationDefaultContainer names the container that kubectl uses if a command names none. Without it, "kubectl exec" prints a notice
+// that lists all containers.
 const annotationDefaultContainer = "kubectl.kubernetes.io/default-container"
 
 func annotateDefaultContainer(pod *corev1.Pod) {
@@ -102,21 +103,21 @@ func containerSecurity() *corev1.SecurityContext {
 	}
 }
 
-// startupProbe gives etcd 30 minutes to open a large database. etcd does not listen before.
+// startupProbe gives etcd 30 minutes to open a large database. etcd does not listen until the database is open.
 func startupProbe(m *v1alpha2.EtcdMember) *corev1.Probe { return aliveProbe(m, 1, 5, 1800) }
 
 // defragmentedPerProbe is how much data even a slow disk copies in 15 seconds, in bytes.
 const defragmentedPerProbe = 300_000_000
 
-// livenessProbe uses kubeadm's numbers for etcd. /livez needs neither a quorum nor credentials. A defragmentation blocks
-// it, so large databases get the time for one: 15 s for each 300 MB, at most a quarter of an hour.
+// livenessProbe uses kubeadm's numbers for etcd. /livez needs neither a quorum nor credentials, but a defragmentation blocks it. So a
+// large quota allows more failed probes: one of 15 s for each 300 MB, at most a quarter of an hour in total.
 func livenessProbe(m *v1alpha2.EtcdMember) *corev1.Probe {
 	defragmentation := Quota(m.Spec.Options, m.Spec.Storage.Size) / defragmentedPerProbe
 	return aliveProbe(m, 10, 15, int32(min(max(8, defragmentation), 60)))
 }
 
-// probedSince is the first patch of etcd 3.5 that has /livez and /readyz. Only members of version 0.5 run older ones. They keep its probes:
-// a connection shows that etcd is alive, because /health also needs a quorum.
+// probedSince is the first patch of etcd 3.5 that has /livez and /readyz. Only members that were taken over run older patches. Their
+// liveness probe only opens a TCP connection, as in version 0.5 of the operator, because /health fails without a quorum.
 const probedSince = 11
 
 func aliveProbe(m *v1alpha2.EtcdMember, period, timeout, failures int32) *corev1.Probe {
@@ -127,8 +128,8 @@ func aliveProbe(m *v1alpha2.EtcdMember, period, timeout, failures int32) *corev1
 	return p
 }
 
-// NeedsLongerProbe reports whether the liveness probe of a running Pod gives too little time to defragment this much data, and a new Pod of
-// m would get more. Pods of earlier versions have two minutes, whatever their quota.
+// NeedsLongerProbe reports whether the liveness probe of a running Pod gives too little time to defragment inUse bytes, and a new Pod
+// of m would get more. Pods that earlier versions of the operator created allow two minutes, whatever their quota.
 func NeedsLongerProbe(m *v1alpha2.EtcdMember, pod *corev1.Pod, inUse int64) bool {
 	if m.Spec.Storage.Medium == v1alpha2.StorageMediumMemory { // a restart would lose its data
 		return false

@@ -6,7 +6,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// ProxyVariables returns the operator's own variables for a proxy. Agents get them too, because the store may only be reachable through it.
+// ProxyVariables returns the proxy variables that are set in the operator's environment. The containers that save or fetch snapshots
+// get them too, because the store may be reachable only through the proxy.
 func ProxyVariables(getenv func(string) string) (all []corev1.EnvVar) {
 	for _, name := range []string{"HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"} {
 		for _, name := range []string{name, strings.ToLower(name)} {

@@ -10,7 +10,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// A defragmentation blocks the probe, and takes longer for a larger database.
+// A defragmentation blocks the liveness probe, and takes longer for a larger database. So a larger quota must allow more failed
+// probes.
 func TestLivenessProbeAllowsForADefragmentation(t *testing.T) {
 	for quota, want := range map[int64]int32{2 << 30: 8, 8 << 30: 28, 100 << 30: 60} {
 		c := plainCluster()

@@ -14,7 +14,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// TokenKind is the first word of spec.recovery.token.
+// TokenKind is the first word of spec.recovery.token, which has the form KIND-UID-NUMBER. With such a token, users permit one recovery
+// of the cluster with that UID.
 type TokenKind string
 
 const (
@@ -49,7 +50,8 @@ func LastRecoveryNumber(c *v1alpha2.EtcdCluster) int64 {
 	return number
 }
 
-// ActiveRecovery returns the recovery from its first step until the cluster serves again, and otherwise nil.
+// ActiveRecovery returns status.recovery while a recovery is in progress, from its first step until the cluster serves again.
+// Otherwise it returns nil.
 func ActiveRecovery(c *v1alpha2.EtcdCluster) *v1alpha2.RecoveryStatus {
 	r := c.Status.Recovery
 	if r == nil || !slices.Contains([]v1alpha2.RecoveryPhase{
@@ -66,8 +68,8 @@ func IsFormingAgain(c *v1alpha2.EtcdCluster) bool {
 	return r != nil && r.Phase == v1alpha2.RecoveryForming
 }
 
-// RecoveryConsent returns the nodes that a person has declared as switched off for the current recovery, and whether it is forced. Both can
-// be added while the recovery waits.
+// RecoveryConsent returns the nodes that a user has declared as switched off for the current recovery, and whether the user forces the
+// recovery. Users can add both to spec.recovery while the recovery waits.
 func RecoveryConsent(c *v1alpha2.EtcdCluster) (nodesOff []string, force bool) {
 	r, asked := ActiveRecovery(c), c.Spec.Recovery
 	if r == nil {
@@ -80,7 +82,8 @@ func RecoveryConsent(c *v1alpha2.EtcdCluster) (nodesOff []string, force bool) {
 	return nodesOff, force
 }
 
-// GivesUpData reports whether m may stop although its data is lost with its Pod: the recovery uses other data.
+// GivesUpData reports whether a recovery may stop m even if the data of m is lost with its Pod. That is so while the recovery stops
+// the members, if the data is in memory or the recovery uses a snapshot or other volumes.
 func GivesUpData(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) bool {
 	r := ActiveRecovery(c)
 	if r == nil || r.Phase != v1alpha2.RecoveryStopping {
@@ -92,13 +95,14 @@ func GivesUpData(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) bool {
 
 const componentReader = "data-reader"
 
-// IsReader reports whether a Pod reads a copy of the data for a recovery.
+// IsReader reports whether a Pod is a data reader, as Reader returns it.
 func IsReader(pod *corev1.Pod) bool { return pod.Labels[labelComponent] == componentReader }
 
-// ReaderName returns the name of the Pod that reads a copy of the data.
+// ReaderName returns the name of the Pod that reads this source of a recovery.
 func ReaderName(cluster, source string) string { return cluster + "-read-" + digest(source, 8) }
 
-// Reader returns a Pod that reads a copy of the data, and changes nothing in it. A snapshot is fetched and checked as for a restore.
+// Reader returns a Pod that examines one possible source of a recovery, a member's volume or a snapshot, without changing it. A
+// snapshot is fetched and checked as for a restore.
 func Reader(c *v1alpha2.EtcdCluster, source string, from *v1alpha2.MemberRestore, in AgentIntent) *corev1.Pod {
 	t := task.Task{Snapshot: from.Snapshot, Location: from.Source, Exact: true, EtcdVersion: c.Spec.Version, File: fetchedPath(from)}
 	if from.Artifact != nil {
@@ -114,7 +118,7 @@ func Reader(c *v1alpha2.EtcdCluster, source string, from *v1alpha2.MemberRestore
 	pod := &corev1.Pod{
 		ObjectMeta: helperMeta(c.Namespace, ReaderName(c.Name, source), map[string]string{
 			labelName: "etcd-" + componentReader, labelComponent: componentReader, labelManagedBy: "etcd-operator",
-			v1alpha2.LabelCluster:    "", // as for a startup check
+			v1alpha2.LabelCluster:    "", // the cache needs the label, but with the cluster's name the Pod would be selected as a member
 			v1alpha2.LabelClusterUID: string(c.UID),
 		}, &c.Spec),
 		Spec: corev1.PodSpec{
@@ -144,7 +148,7 @@ func Reader(c *v1alpha2.EtcdCluster, source string, from *v1alpha2.MemberRestore
 	return pod
 }
 
-// RestoreMemberData returns how a member gets the data on the volume of an earlier one.
+// RestoreMemberData returns the spec.restore with which a new member copies the data directory from the claim of an earlier member.
 func RestoreMemberData(claim *corev1.PersistentVolumeClaim) *v1alpha2.MemberRestore {
 	dir := claim.Annotations[v1alpha2.AnnotationDataDirectory]
 	if dir == "" {

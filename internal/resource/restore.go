@@ -34,12 +34,13 @@ func RestoreOf(c *v1alpha2.EtcdCluster) *v1alpha2.RestoreSpec {
 	return c.Spec.Bootstrap.Restore
 }
 
-// StartsWithData reports whether a cluster that has not formed yet will have data from before, with users and passwords.
+// StartsWithData reports whether a cluster that has not formed yet starts with existing data, from a snapshot or a recovery. That data
+// may contain users and passwords.
 func StartsWithData(c *v1alpha2.EtcdCluster) bool { return RestoreOf(c) != nil || IsFormingAgain(c) }
 
-// startsFromSnapshot reports whether a Pod of m fetches the snapshot. It does not depend on the grant: the Pod with the
-// grant may disappear before the data is restored, and a later Pod must not start with an empty database instead. The
-// launcher decides by the volume whether to restore.
+// startsFromSnapshot reports whether a Pod of m fetches the snapshot. This is not limited to the first Pod, which has the grant to
+// start on an empty volume: that Pod may disappear before the data is restored, and a later Pod must not start with an empty database.
+// The launcher, which starts etcd, sees from the volume whether it still has to restore.
 func startsFromSnapshot(m *v1alpha2.EtcdMember, in PodIntent) bool {
 	return in.MayFormCluster && m.Spec.Bootstrap && m.Spec.Restore != nil
 }
@@ -56,10 +57,12 @@ func HoldsSource(pod *corev1.Pod) bool {
 	return slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.Name == volumeStore && v.PersistentVolumeClaim != nil })
 }
 
-// NeverRan reports whether a Pod has ended permanently before its etcd container was created. Without a status of that
-// container the answer is no, because the kubelet may have lost it. A Pod that starts from a snapshot has no etcd
-// before the snapshot is fetched. For other Pods the kubelet may be wrong after it lost its own state. They count only
-// if their data is on a volume, because the volume then shows what etcd has done.
+// NeverRan reports whether a Pod has ended permanently before its etcd container was created. It is false if the status of that
+// container is missing, because the kubelet may have lost it.
+//
+// A Pod that starts from a snapshot counts if it has not fetched the snapshot, because etcd starts only afterwards. Otherwise the
+// status may be wrong after the kubelet lost its own state. So such a Pod counts only if its data is on a volume, which then shows
+// whether etcd has run.
 func NeverRan(pod *corev1.Pod) bool {
 	hasEnded := pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded
 	etcd := EtcdStatus(pod)
@@ -73,8 +76,8 @@ func isOnVolume(pod *corev1.Pod) bool {
 	})
 }
 
-// wasContainerCreated reports whether a container exists or existed. Its present state does not tell, because in the
-// end the kubelet also reports containers as terminated that it never created.
+// wasContainerCreated reports whether a container exists or existed. The state Terminated does not prove that: when a Pod ends, the
+// kubelet also reports containers as terminated that it never created.
 func wasContainerCreated(c *corev1.ContainerStatus) bool {
 	return c.ContainerID != "" || c.RestartCount > 0 || c.State.Running != nil || c.LastTerminationState.Terminated != nil
 }
@@ -129,7 +132,7 @@ func StoreLacks(m *v1alpha2.EtcdMember, s *corev1.Secret) (keys []string) {
 	return keys
 }
 
-// StoreAccess returns with which versions of those objects a Pod was created.
+// StoreAccess returns the resource versions that the Secrets from StoreNeeds had when a Pod was created.
 func StoreAccess(pod *corev1.Pod) string { return pod.Annotations[v1alpha2.AnnotationStoreAccess] }
 
 // addSnapshotFetch adds the container that fetches the snapshot. That container first runs the launcher, which prepares
@@ -143,7 +146,7 @@ func addSnapshotFetch(m *v1alpha2.EtcdMember, in PodIntent, pod *corev1.Pod) {
 		fetch.Env = append(fetch.Env, secretKeyEnv(task.EnvEtcdPassword, OperatorRootName(m.Spec.ClusterName), rootPassword, true))
 	}
 	fetch.Env = slices.Concat(fetch.Env, in.Proxy, launcherEnv())
-	pod.Spec.InitContainers = fetchPod.Containers // it also installs the launcher, because each container takes a second
+	pod.Spec.InitContainers = fetchPod.Containers // replaces the installer and does its work: each init container costs a second
 	pod.Spec.Volumes = append(pod.Spec.Volumes, fetchPod.Volumes...)
 	etcd.VolumeMounts = append(etcd.VolumeMounts, corev1.VolumeMount{Name: volumeScratch, MountPath: task.ScratchRoot})
 	if s3 := m.Spec.Restore.Source.S3; s3 != nil {

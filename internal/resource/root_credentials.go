@@ -14,7 +14,7 @@ const (
 	rootPassword     = corev1.BasicAuthPasswordKey // the last password that etcd acknowledged
 	rootNextPassword = "next-password"             // the password that etcd is being given, and may already have
 	rootUsername     = corev1.BasicAuthUsernameKey // set if the operator manages the user root
-	rootDigest       = "digest-key"                // the key for the digests in the status
+	rootDigest       = "digest-key"                // the key for the password digests in status.auth
 )
 
 const componentAuth = "authentication"
@@ -22,11 +22,11 @@ const componentAuth = "authentication"
 // OperatorRootName returns the name of the Secret with the operator's credentials.
 func OperatorRootName(cluster string) string { return cluster + "-operator-root" }
 
-// Root is the content of that Secret.
+// Root is the content of the Secret in which the operator keeps the credentials of etcd's user root.
 type Root struct {
-	Digest         []byte // the key for the digests in the status
+	Digest         []byte // the key for the password digests in status.auth
 	Kept           bool   // the operator manages the user root
-	Password, Next string // empty if there is none
+	Password, Next string // the current password, and the one that is being set; empty if there is none
 }
 
 // ParseRoot reads the Secret. Without one it returns an empty Root.

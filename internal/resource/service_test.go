@@ -62,7 +62,8 @@ func TestExternalEndpoints(t *testing.T) {
 	}
 }
 
-// Kubernetes accepts such an entry. A certificate never covers an empty name, so it would be issued again and again.
+// Kubernetes accepts a load balancer ingress with neither an IP address nor a host name. No certificate covers an empty name, so with
+// such an endpoint the operator would issue certificates again and again.
 func TestLoadBalancerWithoutAnAddressIsNoEndpoint(t *testing.T) {
 	c, s := &v1alpha2.EtcdCluster{}, &corev1.Service{}
 	c.Spec.ClientService = &v1alpha2.ClientServiceSpec{Type: corev1.ServiceTypeLoadBalancer}

@@ -8,8 +8,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// SetAside marks a claim as taken out of use. reason is one word. The cluster still owns the claim, which is deleted
-// with it.
+// SetAside marks a claim that no member uses any more, but that may still hold data. reason is one word, and becomes the value of a
+// label. The owners of the claim do not change.
 func SetAside(claim metav1.Object, reason string, now time.Time) {
 	labels := mergeMaps(claim.GetLabels(), map[string]string{v1alpha2.LabelSetAside: reason})
 	claim.SetLabels(labels)

@@ -18,13 +18,13 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// AgentContainer is the name of the container that works on a snapshot.
+// AgentContainer is the name of the container that runs the agent: the process that saves, verifies or deletes a snapshot.
 const AgentContainer = "agent"
 
 // AgentIntent describes a Job of an EtcdSnapshot.
 type AgentIntent struct {
 	Kind    task.Kind
-	Number  int    // of the attempt
+	Number  int    // number of the attempt, starting at 1
 	Request string // value of AnnotationVerify that a verification answers
 	// Deadline is the number of seconds after which Kubernetes ends the Job.
 	Deadline int64
@@ -32,10 +32,11 @@ type AgentIntent struct {
 	OperatorImage, EtcdRepository string
 	// PlatformUserIDs leaves the user and group IDs of the Pod to the platform.
 	PlatformUserIDs bool
-	// Members is the spec of the cluster. If that no longer exists, Earlier is the Pod of an earlier agent.
+	// Members is the spec of the cluster, from which the Pod takes its placement and resources. If the cluster no longer exists, they
+	// come from Earlier, the Pod of an earlier Job of this snapshot.
 	Members *v1alpha2.EtcdClusterSpec
 	Earlier *corev1.PodSpec
-	// Proxy are the variables that name the proxy to the store.
+	// Proxy holds the environment variables, such as HTTPS_PROXY, with which the agent reaches the store.
 	Proxy []corev1.EnvVar
 	// Source is the etcd that a Save streams from.
 	Source AgentSource
@@ -165,8 +166,8 @@ func AttemptNumber(job *batchv1.Job) int {
 	return n
 }
 
-// Needs returns the objects without which the Pods of a Job cannot start, as "Kind name", and the resources that they
-// request. Those come from an annotation, because policies may change the template.
+// Needs returns the objects without which the Pods of a Job cannot start, as "Kind name", and the CPU and memory that they request.
+// The latter come from an annotation, because admission policies may change the Pod template.
 func Needs(job *batchv1.Job) map[string]bool {
 	needs := map[string]bool{"resources " + job.Annotations[v1alpha2.AnnotationAgentResources]: true}
 	for _, v := range job.Spec.Template.Spec.Volumes {

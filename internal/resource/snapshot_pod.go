@@ -29,6 +29,8 @@ const (
 	S3SessionToken = "AWS_SESSION_TOKEN" //nolint:gosec // the name of a key, not its value
 )
 
+// agentPod returns the Pod for the Job of an EtcdSnapshot. It runs the agent: the operator's binary, which saves, verifies or deletes
+// the snapshot as taskText says.
 func agentPod(s *v1alpha2.EtcdSnapshot, in AgentIntent, taskText string) corev1.PodSpec {
 	pod := corev1.PodSpec{
 		RestartPolicy:                corev1.RestartPolicyNever,
@@ -43,7 +45,7 @@ func agentPod(s *v1alpha2.EtcdSnapshot, in AgentIntent, taskText string) corev1.
 	agent := &pod.Containers[0]
 	agent.VolumeMounts = []corev1.VolumeMount{{Name: volumeScratch, MountPath: task.ScratchRoot}}
 	if s3 := s.Spec.Destination.S3; s3 != nil && s3.ServiceAccountName != "" {
-		pod.ServiceAccountName = s3.ServiceAccountName // clouds mount their own token for it
+		pod.ServiceAccountName = s3.ServiceAccountName // the cloud's webhook mounts its own token for this ServiceAccount
 	}
 	if in.Kind == task.Verify {
 		useEtcdImage(&pod, in)

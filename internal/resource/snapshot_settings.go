@@ -8,8 +8,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// followMembers lets an agent (the Pod that saves, verifies or deletes a snapshot) run where the members of its cluster run, and within the
-// same quotas. If the cluster no longer exists, the agent gets the settings of an earlier one.
+// followMembers lets an agent (the Pod that saves, verifies or deletes a snapshot) run where the members of its cluster run, and
+// within the same quotas. If the cluster no longer exists, the agent gets the settings of an earlier agent of this snapshot.
 func followMembers(pod *corev1.PodSpec, s *v1alpha2.EtcdSnapshot, in AgentIntent) {
 	resources := &pod.Containers[0].Resources
 	switch {
@@ -29,8 +29,8 @@ func followMembers(pod *corev1.PodSpec, s *v1alpha2.EtcdSnapshot, in AgentIntent
 	}
 }
 
-// agentAffinity returns the affinity of an agent. With a claim it only prefers the nodes of members, because the volume may be tied to
-// another node.
+// agentAffinity returns the node affinity of the members for an agent. If the snapshot is stored on a claim, required terms become
+// preferred ones, because the volume of that claim may be tied to another node.
 func agentAffinity(members *corev1.Affinity, at v1alpha2.SnapshotLocation) *corev1.Affinity {
 	nodes := nodeAffinity(members).DeepCopy()
 	if nodes == nil {
@@ -47,7 +47,8 @@ func agentAffinity(members *corev1.Affinity, at v1alpha2.SnapshotLocation) *core
 	return &corev1.Affinity{NodeAffinity: nodes}
 }
 
-// agentMemory is enough for an agent, whatever the size of the database. A verification also runs a member.
+// agentMemory is enough for an agent, whatever the size of the database. A verification also runs etcd, so it gets this much on top of
+// a member's limit.
 var agentMemory = resource.MustParse("128Mi")
 
 // agentResources returns small requests, and limits if members have them, because a quota may require limits. An agent never requests more

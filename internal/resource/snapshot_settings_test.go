@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// amounts returns requests or limits, such as "50m 64Mi". Without an amount there is none.
+// amounts returns requests or limits for CPU and memory, such as "50m" and "64Mi". It leaves out a resource whose amount is empty.
 func amounts(cpu, memory string) corev1.ResourceList {
 	all := corev1.ResourceList{}
 	for name, amount := range map[corev1.ResourceName]string{corev1.ResourceCPU: cpu, corev1.ResourceMemory: memory} {

@@ -13,7 +13,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// StartupCheckContainer is the name of the container in which the startup check runs etcd.
+// StartupCheckContainer is the name of the container in which the startup check runs etcd. Before a rollout, this check shows whether
+// etcd accepts the new version and options. Names and labels call it "rehearsal".
 const StartupCheckContainer = "rehearsal"
 
 // StartupCheckIntent is what the Pod of a startup check needs in addition to its cluster.
@@ -35,7 +36,7 @@ func StartupCheckHash(c *v1alpha2.EtcdCluster) string {
 	all := []any{
 		c.Spec.Version, OptionsOf(c), c.Spec.ImagePullSecrets, nodeAffinity(c.Spec.Affinity), c.Spec.Resources.Limits, restartedAt(c),
 	}
-	if len(c.Spec.Tolerations) > 0 || c.Spec.PriorityClassName != "" { // hashes of earlier versions lack them
+	if len(c.Spec.Tolerations) > 0 || c.Spec.PriorityClassName != "" { // only if set, so that hashes of earlier operators stay valid
 		all = append(all, c.Spec.Tolerations, c.Spec.PriorityClassName)
 	}
 	settings, err := json.Marshal(all)
@@ -45,8 +46,8 @@ func StartupCheckHash(c *v1alpha2.EtcdCluster) string {
 	return digest(string(settings), 16)
 }
 
-// KeepCheckedSettings returns c with those settings of former that the result of a startup check depends on. If a check
-// fails, any of them may be the reason.
+// KeepCheckedSettings returns a copy of c in which all settings that StartupCheckHash covers are taken from former. If a check fails,
+// any of these settings may be the cause.
 func KeepCheckedSettings(c, former *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster {
 	c, former = c.DeepCopy(), former.DeepCopy()
 	spec, kept := &c.Spec, &former.Spec
@@ -62,8 +63,8 @@ func KeepCheckedSettings(c, former *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster 
 	return c
 }
 
-// NeedsStartupCheck reports whether the second template gives etcd a version or flags that it may refuse, and that the
-// first one does not have.
+// NeedsStartupCheck reports whether after has another version of etcd than before, or options that result in other flags. etcd may
+// refuse to start with either.
 func NeedsStartupCheck(before, after *v1alpha2.EtcdCluster) bool {
 	flags := func(c *v1alpha2.EtcdCluster) string {
 		return fmt.Sprint(c.Spec.Version, tunedFlags(c.Spec.Version, OptionsOf(c)))
@@ -80,7 +81,7 @@ func StartupCheck(c *v1alpha2.EtcdCluster, in StartupCheckIntent) *corev1.Pod {
 			labelName:                "etcd-rehearsal",
 			labelComponent:           componentStartupCheck,
 			labelManagedBy:           "etcd-operator",
-			v1alpha2.LabelCluster:    "", // the cache needs the label, and its value selects members
+			v1alpha2.LabelCluster:    "", // the cache needs the label, but with the cluster's name the Pod would be selected as a member
 			v1alpha2.LabelClusterUID: string(c.UID),
 		}, &c.Spec),
 		Spec: corev1.PodSpec{

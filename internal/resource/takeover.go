@@ -12,8 +12,9 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// Version 0.5 of the operator created EtcdMembers without the fields and labels of this one. Its annotations say where a member that came
-// from a still earlier operator keeps its data and its name.
+// EtcdMembers that version 0.5 of the operator created are called inherited. They lack fields and labels that this operator needs, and
+// the take-over adds those. If a member came from a still earlier operator, two annotations name its data directory and its headless
+// Service.
 const (
 	inheritedFinalizer           = "etcd-operator.cozystack.io/member-cleanup"
 	inheritedDataDirectory       = "etcd-operator.cozystack.io/data-dir-subpath"
@@ -23,7 +24,8 @@ const (
 
 // IsTakeOverOpen reports whether version 0.5 of the operator created c, and c is not taken over yet. members may be those of all clusters.
 //
-// Both the members and the status count. So neither an outdated cache nor a lost status makes a half converted cluster look like any other.
+// It looks at both the members and the status, so that a half converted cluster is recognized even with an outdated cache or a lost
+// status.
 func IsTakeOverOpen(c *v1alpha2.EtcdCluster, members []v1alpha2.EtcdMember) bool {
 	complete := c.Status.TakeOver != nil && c.Status.TakeOver.Phase == v1alpha2.TakeOverComplete
 	return slices.ContainsFunc(members, func(m v1alpha2.EtcdMember) bool {
@@ -31,8 +33,9 @@ func IsTakeOverOpen(c *v1alpha2.EtcdCluster, members []v1alpha2.EtcdMember) bool
 	})
 }
 
-// IsInherited reports whether m is one of version 0.5 of the operator, and is not converted yet. This operator always sets the peer URL.
-// etcd-migrate does that too, because the API server demands it, but it leaves the labels to the operator.
+// IsInherited reports whether m is a member of version 0.5 of the operator that is not converted yet. Such a member has no peer URL,
+// which this operator always sets. A member that etcd-migrate created counts too: it has a peer URL, because the API server demands
+// one, but no label with the cluster's UID.
 func IsInherited(m *v1alpha2.EtcdMember) bool {
 	return m.Spec.PeerURL == "" || m.Annotations[inheritedServiceName] != "" && m.Labels[v1alpha2.LabelClusterUID] == ""
 }
@@ -44,8 +47,8 @@ func PeerURLOf(m *v1alpha2.EtcdMember) string {
 	return cmp.Or(m.Spec.PeerURL, PeerURL(m.Name, service, m.Namespace, tls != nil && (tls.PeerSecretRef != nil || tls.PeerAutoTLS)))
 }
 
-// HasWantedTLS reports whether the inherited member m uses TLS where c asks for it. Version 0.5 permits no change of spec.tls, so this is
-// true until somebody changes the spec together with the operator.
+// HasWantedTLS reports whether the inherited member m uses TLS exactly where c asks for it. Version 0.5 permits no change of spec.tls,
+// so this is false only if users changed spec.tls while they upgraded the operator.
 func HasWantedTLS(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) bool {
 	has := ptr.Deref(m.Spec.TLS, v1alpha2.EtcdMemberTLS{})
 	client, mutual := WantsTLS(c, ClientPlane)
@@ -59,7 +62,7 @@ func InheritedOptions() *v1alpha2.EtcdOptions {
 	return &v1alpha2.EtcdOptions{QuotaBackendBytes: new(inheritedQuota)}
 }
 
-// InheritSelfSigned records that the members of a cluster go on with certificates that etcd creates by itself, if m has such a certificate.
+// InheritSelfSigned records in status that the members keep using self-signed peer certificates (--peer-auto-tls), if m uses one.
 func InheritSelfSigned(m *v1alpha2.EtcdMember, status *v1alpha2.EtcdClusterStatus) {
 	if m.Spec.TLS == nil || !m.Spec.TLS.PeerAutoTLS {
 		return
@@ -98,24 +101,26 @@ func InheritedDirectory(m *v1alpha2.EtcdMember, pod *corev1.Pod, claim *corev1.P
 	return cmp.Or(strings.Trim(m.Annotations[inheritedDataDirectory], "/"), DataDirectoryOf(pod, claim))
 }
 
-// MarkInheritedClaim records on the claim of the inherited member m what nothing else tells once it has no owner.
+// MarkInheritedClaim records the data directory and the headless Service of the inherited member m on its claim, in addition to what
+// MarkClaim records. Once the claim has no owner, only these marks show how to use its data again.
 func MarkInheritedClaim(m *v1alpha2.EtcdMember, pod *corev1.Pod, claim *corev1.PersistentVolumeClaim) {
 	marked := m.DeepCopy()
 	marked.Spec.DataDirectory, marked.Spec.HeadlessService = InheritedDirectory(m, pod, claim), m.Annotations[inheritedServiceName]
 	MarkClaim(marked, claim)
 }
 
-// AwaitsRelease reports whether the deletion of m waits for the finalizer of the earlier operator.
+// AwaitsRelease reports whether m is being deleted and still has the finalizer of version 0.5.
 func AwaitsRelease(m *v1alpha2.EtcdMember) bool {
 	return !m.DeletionTimestamp.IsZero() && slices.Contains(m.Finalizers, inheritedFinalizer)
 }
 
-// AwaitsRemoval reports whether that finalizer keeps m until etcd has removed it. Until then, m may be needed, and keeps its Pod.
+// AwaitsRemoval reports whether the finalizer of version 0.5 has to keep the deleted m until it is removed from etcd. Until then, the
+// cluster may need m, so m keeps its Pod.
 func AwaitsRemoval(m *v1alpha2.EtcdMember) bool {
 	return AwaitsRelease(m) && m.Spec.Removal != nil && !m.Spec.Removal.Confirmed
 }
 
-// Release removes that finalizer.
+// Release removes the finalizer of version 0.5.
 func Release(m *v1alpha2.EtcdMember) {
 	m.Finalizers = slices.DeleteFunc(m.Finalizers, func(f string) bool { return f == inheritedFinalizer })
 }

@@ -32,9 +32,8 @@ type MemberField struct {
 	apply func(*v1alpha2.EtcdMember, *v1alpha2.EtcdCluster)
 }
 
-// ClassFor returns the class of the field for m. A member in memory is replaced instead of restarted, because a restart
-// would delete its data, unless it has never started. expands says whether the StorageClass of its volume allows
-// expansion.
+// ClassFor returns the class of the field for m. A restart would delete the data of a member in memory, so such a member is replaced
+// instead, unless it has never started. expands says whether the StorageClass of its volume allows expansion.
 func (f MemberField) ClassFor(m *v1alpha2.EtcdMember, expands bool) Class {
 	memory := m.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
 	if f.Class == Grow && !expands || memory && f.Class != Live && (f.Class != Restart || mayHaveStarted(m)) {
@@ -43,7 +42,8 @@ func (f MemberField) ClassFor(m *v1alpha2.EtcdMember, expands bool) Class {
 	return f.Class
 }
 
-// mayHaveStarted reports whether etcd may have started as m. Only an open grant proves that it has not.
+// mayHaveStarted reports whether etcd may have started as m. Only an unused grant, the permission for the first start, proves that it
+// has not.
 func mayHaveStarted(m *v1alpha2.EtcdMember) bool {
 	return m.Status.Incarnation != nil || m.Status.Grant == nil || m.Status.Grant.State != v1alpha2.GrantOpen
 }
@@ -118,7 +118,7 @@ func Differences(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, expands bool) 
 	return d
 }
 
-// Template returns the template that the spec of c describes.
+// Template returns the template that the spec of c describes: the settings that a rollout gives to the members, and can roll back.
 func Template(c *v1alpha2.EtcdCluster) v1alpha2.MemberTemplate {
 	var m v1alpha2.EtcdMember
 	for _, field := range MemberFields {
@@ -177,7 +177,8 @@ func StartHash(t v1alpha2.MemberTemplate) string {
 	return TemplateHash(t)
 }
 
-// ChangesPlacement reports whether members with one template may find no node although members with the other one do.
+// ChangesPlacement reports whether two templates differ in a setting that can affect scheduling, such as resources, affinity or
+// storage.
 func ChangesPlacement(a, b v1alpha2.MemberTemplate) bool {
 	a.Version, a.Options, a.ImagePullSecrets, a.RestartedAt = b.Version, b.Options, b.ImagePullSecrets, b.RestartedAt
 	return !equality.Semantic.DeepEqual(a, b)
@@ -191,8 +192,8 @@ func FailedRollout(c *v1alpha2.EtcdCluster) *v1alpha2.FailedRollout {
 	return c.Status.Rollout.Failed
 }
 
-// Target returns c with the template that its members should have now. If cleared is true, that is the template of the
-// spec; otherwise it is the last one that all members ran well with. Everything else follows the spec.
+// Target returns c with the template that its members should have now. cleared says that the spec may be rolled out: Target then
+// returns c itself. Otherwise it uses status.template, the last one that all members ran well with. Everything else follows the spec.
 func Target(c *v1alpha2.EtcdCluster, cleared bool) *v1alpha2.EtcdCluster {
 	if cleared || c.Status.Template == nil {
 		return c

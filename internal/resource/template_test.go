@@ -68,7 +68,7 @@ func TestOnDeletePodIsCurrentAgainAfterChangeIsReverted(t *testing.T) {
 	}
 }
 
-// One of two changes is reverted. The other one, of how clients connect, still requires a restart.
+// The test changes an option and stops accepting plaintext clients, then reverts only the option. The Pod still needs a restart.
 func TestPodWithOtherListenersIsStale(t *testing.T) {
 	c := plainCluster()
 	c.Spec.TLS = &v1alpha2.EtcdClusterTLS{Client: &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{}, AcceptPlaintext: true}}

@@ -21,7 +21,8 @@ func Timers(o *v1alpha2.EtcdOptions) (heartbeat, election time.Duration) {
 		milliseconds(o.ElectionTimeoutMilliseconds, v1alpha2.DefaultElectionTimeoutMilliseconds)
 }
 
-// MinPingInterval returns the shortest interval at which etcd allows pings with these options. Zero means its default.
+// MinPingInterval returns the shortest interval at which etcd allows gRPC keepalive pings with these options. Zero means etcd's
+// default.
 func MinPingInterval(o *v1alpha2.EtcdOptions) time.Duration {
 	if o == nil || o.GRPCKeepAliveMinTime == nil {
 		return 0

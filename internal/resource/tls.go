@@ -81,7 +81,8 @@ func WantsTLS(c *v1alpha2.EtcdCluster, p Plane) (wanted, mutual bool) {
 	return true, tls.Client.OperatorClientSecretRef != nil
 }
 
-// CanSecure reports whether the certificates and CAs that the members of a new cluster need are ready.
+// CanSecure reports whether both planes have reached the TLS stage that the spec asks for. The certificates and CAs that the members
+// of a new cluster need are then ready.
 func CanSecure(c *v1alpha2.EtcdCluster) bool {
 	for _, p := range []Plane{ClientPlane, PeerPlane} {
 		final := v1alpha2.TLSPlain
@@ -113,7 +114,8 @@ func BundleOf(c *v1alpha2.EtcdCluster, p Plane) string {
 	return ""
 }
 
-// StageOf returns how members should be started on a plane. The certificate controller decides it.
+// StageOf returns the TLS stage that members should be started with on a plane. TLS is turned on and off in stages, so that no
+// connection fails. The certificate controller decides on the stage.
 func StageOf(c *v1alpha2.EtcdCluster, p Plane) v1alpha2.TLSStage {
 	stage := v1alpha2.TLSStage("")
 	switch tls := c.Status.TLS; {
@@ -137,7 +139,7 @@ func peersListenSecured(c *v1alpha2.EtcdCluster) bool {
 	return stage == v1alpha2.TLSSecured || stage == v1alpha2.TLSSelfSigned
 }
 
-// WantedPeerURLOf returns the URL at which m should listen for other members. Its address never changes.
+// WantedPeerURLOf returns the URL at which m should listen for other members. Only its scheme ever changes, never its host and port.
 func WantedPeerURLOf(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) string {
 	if _, address, known := strings.Cut(m.Spec.PeerURL, "://"); known {
 		return scheme(peersListenSecured(c)) + "://" + address
@@ -156,7 +158,7 @@ func memberTLS(c *v1alpha2.EtcdCluster, member string) *v1alpha2.EtcdMemberTLS {
 		}
 	}
 	switch StageOf(c, PeerPlane) {
-	case v1alpha2.TLSPlain, v1alpha2.TLSMutual: // only clients can be at the second one
+	case v1alpha2.TLSPlain, v1alpha2.TLSMutual: // TLSMutual occurs only on the client plane
 	case v1alpha2.TLSSelfSigned, v1alpha2.TLSLeavingSelfSigned:
 		tls.PeerAutoTLS = true
 	case v1alpha2.TLSPrepared, v1alpha2.TLSSecured:
@@ -191,13 +193,13 @@ func Mounts(m *v1alpha2.EtcdMember) (all []Object) {
 // selfSignedFlag lets etcd create its own certificate for other members, and accept any certificate of theirs.
 const selfSignedFlag = "--peer-auto-tls"
 
-// IsSelfSigned reports whether the etcd of a Pod was started with that flag.
+// IsSelfSigned reports whether the etcd of a Pod was started with selfSignedFlag.
 func IsSelfSigned(pod *corev1.Pod) bool {
 	return pod != nil && slices.Contains(etcdCommand(pod), selfSignedFlag)
 }
 
-// tlsFlags returns etcd's arguments for the planes with TLS. With a CA for clients etcd requires client certificates,
-// so that flag is set only if they are wanted (transport.TLSInfo.ServerConfig).
+// tlsFlags returns etcd's arguments for the planes with TLS. etcd requires client certificates as soon as --trusted-ca-file is set
+// (transport.TLSInfo.ServerConfig), so that flag is set only if they are wanted.
 func tlsFlags(tls *v1alpha2.EtcdMemberTLS) (flags []string) {
 	if tls == nil {
 		return nil

@@ -42,14 +42,14 @@ func replaceAddedMetadata(have, previous, current map[string]string) map[string]
 	return out
 }
 
-// IsOnDelete reports whether a user has to delete the outdated Pod of m.
+// IsOnDelete reports whether m has the update strategy OnDelete: the operator leaves an outdated Pod running until a user deletes it.
 func IsOnDelete(m *v1alpha2.EtcdMember) bool {
 	return m.Spec.UpdateStrategy != nil && m.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete
 }
 
-// UpdateForRestart gives m the settings of its cluster that need a restart (class Restart), and its peer URL in etcd's
-// member list. It then requests a restart: by the operator or, with byHand, by a user who deletes the Pod. If a change
-// was reverted, an earlier Pod that was created with the same settings stays.
+// UpdateForRestart gives m the settings of its cluster that need a restart (class Restart), and its peer URL in etcd's member list. It
+// then requests a restart by incrementing spec.start. The operator restarts the Pod or, with byHand, a user deletes it. If the new
+// settings only revert a change that the running Pod never got, that Pod stays (see IsStale).
 func UpdateForRestart(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, peerURL string, byHand bool) {
 	before := StartHash(TemplateOf(m))
 	applyFields(c, m, Restart)
@@ -136,8 +136,7 @@ var creationAnnotations = []string{
 	v1alpha2.AnnotationStart, v1alpha2.AnnotationTemplate, v1alpha2.AnnotationRestartedAt, annotationLocalVolumes, annotationDefaultContainer,
 }
 
-// annotateStart records in a Pod for which start of the member it was created, with which template, and which restart
-// was requested last.
+// annotateStart records in a new Pod the hash of the member's settings, its spec.start, and when a user last requested a restart.
 func annotateStart(m *v1alpha2.EtcdMember, pod *corev1.Pod) {
 	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, v1alpha2.AnnotationTemplate, StartHash(TemplateOf(m)))
 	if m.Spec.Start > 0 {
@@ -156,7 +155,7 @@ func IsOrphaned(m *v1alpha2.EtcdMember, pod *corev1.Pod, volume types.UID) bool 
 		pod.Annotations[v1alpha2.AnnotationTemplate] == StartHash(TemplateOf(m)) && StartsOn(pod, volume)
 }
 
-// AdoptPod makes m the owner of an orphaned Pod, and sets the start that it counts for.
+// AdoptPod makes m the owner of an orphaned Pod. It annotates the Pod with the current spec.start of m, so that the Pod is not stale.
 func AdoptPod(m *v1alpha2.EtcdMember, pod metav1.Object) {
 	pod.SetOwnerReferences(append(pod.GetOwnerReferences(), memberOwner(m)...))
 	annotations := pod.GetAnnotations()

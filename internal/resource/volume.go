@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// VolumeSize compares the size of a volume in use with the wanted one.
+// VolumeSize holds three sizes of a member's volume: the size in the spec, the request of the claim, and the actual capacity.
 type VolumeSize struct{ Wanted, Asked, Has resource.Quantity }
 
 // SizeOf compares a claim with the wanted size. The result is empty if there is no bound volume, or if its size is
@@ -90,8 +90,8 @@ func claimCondition(claim *corev1.PersistentVolumeClaim, kind string) *corev1.Pe
 	return nil
 }
 
-// ShareClaim makes c an owner of an inherited claim, so that the claim does not go with its EtcdMember. The EtcdMember
-// still controls the claim, because version 0.5 of the operator uses no other.
+// ShareClaim makes c a second owner of a claim that version 0.5 of the operator created, so that the claim is not deleted with its
+// EtcdMember. The EtcdMember stays the controller, because version 0.5 would not use the claim otherwise after a rollback.
 func ShareClaim(c *v1alpha2.EtcdCluster, claim metav1.Object) {
 	AddOwner(claim, v1alpha2.GroupVersion.WithKind("EtcdCluster"), c)
 }
@@ -114,8 +114,8 @@ func IsRetained(claim metav1.Object) bool {
 		!slices.ContainsFunc(claim.GetOwnerReferences(), func(o metav1.OwnerReference) bool { return o.Kind == "EtcdCluster" })
 }
 
-// Retains reports whether the cluster wants a claim to stay when the cluster is deleted. Of the claims that were set
-// aside, only those from scaling down are worth keeping.
+// Retains reports whether the cluster wants a claim to stay when the cluster is deleted. Of the claims that no member uses any more
+// (set aside), only those from scaling down are worth keeping.
 func Retains(c *v1alpha2.EtcdCluster, claim metav1.Object) bool {
 	policy := c.Spec.Storage.PersistentVolumeClaimRetentionPolicy
 	useful := !IsAside(claim) || claim.GetLabels()[v1alpha2.LabelSetAside] == v1alpha2.SetAsideScaledDown
@@ -131,7 +131,7 @@ func ApplyRetention(c *v1alpha2.EtcdCluster, claim metav1.Object) {
 	}))
 	switch {
 	case retain:
-	case metav1.GetControllerOf(claim) != nil: // Kubernetes accepts only one
+	case metav1.GetControllerOf(claim) != nil: // Kubernetes accepts only one controller
 		ShareClaim(c, claim)
 	default:
 		claim.SetOwnerReferences(append(claim.GetOwnerReferences(), clusterOwner(c)...))

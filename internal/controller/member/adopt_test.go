@@ -10,8 +10,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// newRecreatedMember returns a world in which the EtcdMember of a voter was deleted, and created again for its
-// volume.
+// newRecreatedMember returns a world in which the EtcdMember of a voter was deleted and then created again for the existing volume.
+// The tests call such a member adopted. The Pod of the deleted EtcdMember still exists.
 func newRecreatedMember(t *testing.T) *world {
 	t.Helper()
 	w := newWorld(t, nil)
@@ -35,7 +35,7 @@ func newRecreatedMember(t *testing.T) *world {
 	return w
 }
 
-// restoreIdentity records the member ID from the volume, as the cluster controller does.
+// restoreIdentity copies the member ID from the annotation of the volume into the member's status, as the cluster controller does.
 func (w *world) restoreIdentity() {
 	edit(w, w.member(), func(m *v1alpha2.EtcdMember) {
 		claim := w.claim()
@@ -70,8 +70,8 @@ func TestAVolumeIsAnnotatedWithItsMemberID(t *testing.T) {
 	}
 }
 
-// TestAnAdoptedMemberStartsOnItsDataWhateverFails injects each fault at each write, and restores the identity at each
-// moment.
+// TestAnAdoptedMemberStartsOnItsDataWhateverFails injects each fault at each write, and varies after how many passes the member ID is
+// restored. The next Pod must always start on the old volume, without a grant (the permission to start on an empty volume).
 func TestAnAdoptedMemberStartsOnItsDataWhateverFails(t *testing.T) {
 	const limit = 4
 	for restoreAt := range limit {

@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	// crashLoopRestarts is the number of restarts from which on a container counts as crashing repeatedly.
+	// crashLoopRestarts is how often a container must have restarted before an exit with an unknown cause counts as a failure.
 	crashLoopRestarts = 2
-	// earlyExit is the time within which etcd exits without an error only if it was removed from the cluster.
+	// earlyExit limits what counts as an exit right after the start. etcd exits that early with code 0 only if its member was removed.
 	earlyExit = 30 * time.Second
 	// maxQuoteLength limits the part of a message that quotes etcd, in bytes.
 	maxQuoteLength = 250
@@ -98,7 +98,8 @@ func classifyExit(container string, end *corev1.ContainerStateTerminated) (reaso
 	return reason, message
 }
 
-// launcherExitCodes are the exit codes of the launcher, with the failures that they stand for.
+// launcherExitCodes are the exit codes of the launcher, with the failures that they stand for. The launcher runs first in the
+// container, and starts etcd only if the volume belongs to the member.
 var launcherExitCodes = map[int32]string{
 	41: v1alpha2.FailureForeignData,
 	42: v1alpha2.FailureDataLost,
@@ -132,7 +133,8 @@ func launcherReport(end *corev1.ContainerStateTerminated) refusal {
 	return report
 }
 
-// emptyVolume returns the UID of the volume if the launcher found no data on it at all. A log of etcd proves nothing.
+// emptyVolume returns the UID of the volume if the launcher found no data on it at all. Only the launcher's report counts: an error in
+// etcd's log does not prove that the volume is empty.
 func emptyVolume(end *corev1.ContainerStateTerminated) string {
 	if report := launcherReport(end); report.Reason == v1alpha2.FailureDataLost && report.Empty {
 		return report.Volume

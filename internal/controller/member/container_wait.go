@@ -12,10 +12,11 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// usualWaits are the reasons of the kubelet for a container that is about to start, or whose last exit tells more.
+// usualWaits are the kubelet's reasons for a waiting container that are no failure by themselves: the container is about to start, or
+// its last exit shows the real cause.
 var usualWaits = []string{"", "ContainerCreating", "PodInitializing", "CrashLoopBackOff"}
 
-// imageWaits are the reasons of the kubelet that concern the image, besides those that contain the word.
+// imageWaits are the kubelet's reasons that concern the image although they do not contain the word "Image".
 var imageWaits = []string{"RegistryUnavailable", "SignatureValidationFailed"}
 
 // waitingFailure returns why the node does not create a container, with the message of the kubelet. Both are empty if
@@ -36,8 +37,8 @@ func waitingFailure(c corev1.ContainerStatus) (reason, message string) {
 		observe.OneLine(w.Message))
 }
 
-// pullProblem returns why an image cannot be pulled. While the kubelet waits for its next attempt, it puts other words
-// around the same cause, or leaves it out.
+// pullProblem returns why an image cannot be pulled. Between two attempts (ImagePullBackOff), the kubelet wraps the cause in other
+// text or leaves it out. pullProblem drops that text, so that the message of the failure stays the same.
 func pullProblem(w *corev1.ContainerStateWaiting) string {
 	_, cause, found := strings.Cut(w.Message, "ErrImagePull: ")
 	switch {
@@ -49,14 +50,14 @@ func pullProblem(w *corev1.ContainerStateWaiting) string {
 	return observe.OneLine(w.Message)
 }
 
-// keepPullProblem keeps the recorded cause of a missing image while the kubelet does not report it any more.
+// keepPullProblem keeps the recorded message about an image that cannot be pulled if the new message only lacks the cause.
 func (f *finding) keepPullProblem(before *v1alpha2.MemberFailure) {
 	if (f.Reason == v1alpha2.FailureImage || f.Reason == v1alpha2.FailureSidecarFailing) && strings.HasPrefix(before.Message, f.Message) {
 		f.Message = before.Message
 	}
 }
 
-// sidecarFailure finds a container, not added by the operator, that keeps a Pod from being ready. It says nothing about
+// sidecarFailure finds a container, not added by the operator, that keeps a Pod from being ready. Such a failure says nothing about
 // etcd and its data.
 func sidecarFailure(all []corev1.ContainerStatus) *finding {
 	for _, c := range all {

@@ -49,10 +49,11 @@ func requiresReplacement(f *finding) bool {
 	return f != nil && plan.Judge(plan.Finding{Reason: f.Reason, Proven: f.Proven}).Lost
 }
 
-// finding is a failure as it is observed now. Times counts the exits of the container that are visible, at most two.
+// finding is a failure as this pass observes it, before it is merged with the recorded one. Its field Times counts the exits that the
+// status of the container shows, which are at most two.
 type finding struct {
 	v1alpha2.MemberFailure
-	previousDiffers bool // the exit before is visible, and has another reason
+	previousDiffers bool // the exit before the last one is known, and had another reason
 	accessDenied    bool // the store denies access to the snapshot
 }
 
@@ -73,7 +74,7 @@ func (s *memberState) mergeFailure(found *finding, now metav1.Time) *v1alpha2.Me
 	case found == nil:
 		return nil
 	case before == nil, before.Reason != found.Reason, before.Since == nil,
-		// The rejected Pod had other settings.
+		// The spec has changed since the recorded rejection, so this rejection is a new failure.
 		found.Reason == v1alpha2.FailurePodRefused && s.member.Status.ObservedGeneration != s.member.Generation:
 		found.Since = &now
 		return &found.MemberFailure
@@ -94,7 +95,7 @@ func (s *memberState) mergeFailure(found *finding, now metav1.Time) *v1alpha2.Me
 	return &found.MemberFailure
 }
 
-// noExitCounted stands for the restart count of a container of which no exit has been counted yet.
+// noExitCounted takes the place of the recorded restart count while no exit of the current Pod has been counted.
 const noExitCounted = -1
 
 // isRecordedPod reports whether the recorded status is about the current Pod.
@@ -120,7 +121,7 @@ func podFailure(pod *corev1.Pod) *finding {
 	for _, c := range all {
 		if f := containerFailure(c); f != nil && resource.IsOwnContainer(c.Name) {
 			if f.Reason == v1alpha2.FailureCrashing && resource.HidesFailures(pod) {
-				f.Times = 0 // the volume may be full, so this is no reason to replace the member
+				f.Times = 0 // this Pod does not show the cause, which may be a full volume: do not replace the member for it
 			}
 			return f
 		}

@@ -37,6 +37,8 @@ func waiting(reason string) corev1.ContainerState {
 	return corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: reason, Message: "back-off 10s"}}
 }
 
+// status returns the status of a Pod with an etcd container. A running container with exactly 9 restarts has passed its startup probe:
+// the tests use that number to say that etcd has started.
 func status(state, last corev1.ContainerState, restarts int32) corev1.PodStatus {
 	return corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{{
 		Name: "etcd", Image: "etcd:v3.6.16", State: state, LastTerminationState: last, RestartCount: restarts,
@@ -193,8 +195,8 @@ func TestAFailureOutlivesItsPod(t *testing.T) {
 	}
 }
 
-// TestAnExitOfAnEarlierPodIsNotCountedAgain: the cache still shows the Pod in which etcd has crashed, and the status is already about the
-// next one.
+// TestAnExitOfAnEarlierPodIsNotCountedAgain has a cache that still shows the Pod in which etcd crashed, while the status of the member
+// already describes the next Pod.
 func TestAnExitOfAnEarlierPodIsNotCountedAgain(t *testing.T) {
 	w := newWorld(t, nil)
 	w.settle()

@@ -31,7 +31,7 @@ func (r *Reconciler) updateFetchProgress(ctx context.Context, s *memberState) {
 	}
 }
 
-// describeFetch returns what the fetch container does.
+// describeFetch returns a message for users that says how far the fetch of the snapshot is, or that it waits for an upload.
 func (r *Reconciler) describeFetch(ctx context.Context, s *memberState) string {
 	text, file := "fetching the snapshot", s.member.Spec.Restore.Upload
 	if r.FetchProgress == nil || s.pod.Status.PodIP == "" {
@@ -39,7 +39,7 @@ func (r *Reconciler) describeFetch(ctx context.Context, s *memberState) string {
 	}
 	progress, err := r.FetchProgress(ctx, s.pod.Status.PodIP)
 	switch {
-	case err != nil && file != "": // perhaps nobody sends it now
+	case err != nil && file != "": // without an answer, it is unknown whether the upload has begun
 		return fmt.Sprintf("%s %s, which \"kubectl etcd restore\" sends", text, file)
 	case err != nil:
 		return text

@@ -12,8 +12,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// newInheritedWorld returns a world with a member whose Pod and claim version 0.5 of the operator created. The take-over
-// has converted the EtcdMember, and has changed nothing else.
+// newInheritedWorld returns a world with an inherited member: version 0.5 of the operator created its Pod and its claim. This operator
+// has converted the EtcdMember, and has not changed the Pod or the labels of the claim yet.
 func newInheritedWorld(t *testing.T, medium v1alpha2.StorageMedium) *world {
 	t.Helper()
 	w := newWorld(t, func(c *v1alpha2.EtcdCluster) { c.Spec.Storage.Medium, c.Status.ClusterID = medium, "c1" })
@@ -112,7 +112,8 @@ func (w *world) wantNextPod() {
 	}
 }
 
-// A full volume ends etcd with the exit code 1, like almost every other error. An inherited Pod tells nothing else.
+// etcd exits with code 1 on a full volume, as on almost every other error, and an inherited Pod reports nothing but that code. So the
+// operator replaces the Pod by one that reports the cause, and keeps the member.
 func TestACrashingInheritedPodIsReplacedNotItsMember(t *testing.T) {
 	w := newInheritedWorld(t, v1alpha2.StorageMediumDefault)
 	w.settle()

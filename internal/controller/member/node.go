@@ -35,7 +35,7 @@ type placement struct {
 	state           nodeState // state of the Pod's node
 	nodeExpired     bool      // the node has been gone for at least nodeQuarantine
 	dataUnreachable bool      // no node that is up can reach the member's data
-	dataOff         bool      // and all nodes that could were deleted or are shut down
+	dataOff         bool      // dataUnreachable, and every node that could reach the data is deleted or shut down
 	cordoned        string    // the node that has the data, if every node that is up and can reach the data is cordoned
 }
 
@@ -72,7 +72,7 @@ func (a *absentNodes) absentFor(node string, gone bool, now time.Time) time.Dura
 // needsAttention reports whether the placement requires a step or a report.
 func (o placement) needsAttention() bool { return o.state != nodeUp || o.dataUnreachable }
 
-// nodeFailure returns what is wrong with the node or the reach of the data, nil if nothing is.
+// nodeFailure returns the failure if the Pod's node is not up, or if no node can reach the member's data. Otherwise it returns nil.
 func (s *memberState) nodeFailure() *finding {
 	cause := map[nodeState]string{
 		nodeDown: "the node %s is down", nodeOff: "the node %s is shut down", nodeGone: "the node %s is gone",
@@ -127,7 +127,7 @@ func (r *Reconciler) readPlacement(ctx context.Context, from client.Reader, s *m
 	return r.readDataPlacement(ctx, s)
 }
 
-// stateOf returns the state of a node. If a person has declared it as switched off, that counts while Kubernetes does not hear from it.
+// stateOf returns the state of a node. During a recovery, a node that is down counts as shut down if spec.recovery.nodesOff lists it.
 func (s *memberState) stateOf(node *corev1.Node) nodeState {
 	state := nodeStateOf(node)
 	if state == nodeDown && s.cluster != nil && isDeclaredOff(s.cluster, node.Name) {
@@ -136,8 +136,8 @@ func (s *memberState) stateOf(node *corev1.Node) nodeState {
 	return state
 }
 
-// waitsForNode reports whether a member without a node may be waiting for one that never returns. A recorded loss of
-// the node counts, so that the failure does not disappear while the next Pod is being created.
+// waitsForNode reports whether a member without a scheduled Pod may be waiting for a node that never returns. A recorded failure
+// NodeLost counts too, so that it does not disappear while the next Pod is being created.
 func (s *memberState) waitsForNode() bool {
 	if s.pod != nil && (resource.IsGated(s.pod) || !s.pod.DeletionTimestamp.IsZero()) {
 		return false
@@ -179,7 +179,8 @@ func (r *Reconciler) readDataPlacement(ctx context.Context, s *memberState) erro
 	return nil
 }
 
-// cordonedNode returns a node that can reach the volume, if all that can and are up are cordoned. Otherwise it returns an empty string.
+// cordonedNode looks at the nodes that are up and can reach the volume. If all of them are cordoned, it returns the name of the first.
+// Otherwise it returns an empty string.
 func cordonedNode(nodes []corev1.Node, volume *corev1.PersistentVolume) (name string) {
 	for i := range nodes {
 		node := &nodes[i]

@@ -14,8 +14,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// Members of operator.etcd.io have the domain of the Kubernetes cluster in their peer URLs, and keep them. etcd looks for exactly this name
-// in /etc/hosts. DNS servers may deny it for half a minute after the restart of a member.
+// Members that were migrated from the operator of operator.etcd.io keep peer URLs that end with the cluster domain (cluster.local).
+// etcd looks up exactly that name, so /etc/hosts must contain it: DNS may not resolve it for half a minute after a member restarts.
 func TestAddressesOfPeersHaveTheNamesThatEtcdLooksFor(t *testing.T) {
 	scheme := runtime.NewScheme()
 	if err := errors.Join(corev1.AddToScheme(scheme), v1alpha2.AddToScheme(scheme)); err != nil {

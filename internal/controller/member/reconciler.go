@@ -34,7 +34,7 @@ type Reconciler struct {
 	EtcdRepository string // etcd image without its tag
 	// PlatformUserIDs leaves the user and group IDs of Pods to the platform.
 	PlatformUserIDs bool
-	// Proxy are the variables that name the proxy to the store of snapshots.
+	// Proxy holds the environment variables, such as HTTPS_PROXY, for the container that fetches a snapshot.
 	Proxy []corev1.EnvVar
 	// ObserveCluster queries all members of a cluster, past the cache.
 	ObserveCluster func(context.Context, types.NamespacedName) (plan.Cluster, error)
@@ -142,7 +142,8 @@ func (s *memberState) recheckAfter(next plan.MemberDecision) time.Duration {
 	return 0
 }
 
-// labelRetry is how long to wait before labels are corrected again. A policy may have changed, and nothing depends on it.
+// labelRetry is how long to wait before the next attempt to correct labels that Kubernetes refused. The member runs without them, so
+// there is no hurry.
 const labelRetry = 30 * time.Second
 
 // ignoreConflict turns a conflict with another writer into a new pass instead of an error.

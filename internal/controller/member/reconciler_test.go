@@ -23,8 +23,8 @@ import (
 
 func inMemory(c *v1alpha2.EtcdCluster) { c.Spec.Storage.Medium = v1alpha2.StorageMediumMemory }
 
-// firstStart are the writes of a first start. A grant permits one start on an empty volume, and is recorded as used before the
-// scheduling gate is removed: the volume, the gated Pod, the used grant, the removal of the gate, and the status.
+// firstStart lists the writes of a member's first start: create the volume, create the Pod behind a scheduling gate, record the grant
+// as used, remove the gate, and update the status. A grant is the permission to start etcd once on an empty volume.
 var firstStart = []string{"create data-a", "create a", "status", "patch a", "status"}
 
 func (w *world) wantWrites(want []string) {

@@ -46,7 +46,8 @@ func TestEachRefusalIsAFailureOfTheMember(t *testing.T) {
 	}
 }
 
-// The launcher reports by its exit code and its own words that a volume is empty. A log of etcd proves nothing.
+// Only the launcher, which checks the volume before it starts etcd, can prove that a volume is empty: by its exit code together with
+// its JSON report. The same text in etcd's log proves nothing.
 func TestOnlyTheLauncherProvesThatAVolumeIsEmpty(t *testing.T) {
 	const report = `{"reason":"DataLost","message":"gone","volume":"uid","empty":true}`
 	for claim, tc := range map[string]struct {
@@ -110,7 +111,8 @@ func (w *world) readyMessage() string {
 	return meta.FindStatusCondition(w.member().Status.Conditions, v1alpha2.ConditionReady).Message
 }
 
-// TestAMemberRunsWithWrongLabels: a policy forbids to change volumes, and the Pod of a voter was evicted.
+// TestAMemberRunsWithWrongLabels has a volume that lacks a label, and a policy that forbids the correction. The member must still get
+// a new Pod after it loses the old one.
 func TestAMemberRunsWithWrongLabels(t *testing.T) {
 	w := newWorld(t, nil)
 	w.settle()

@@ -13,13 +13,12 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// releaseMember removes the finalizer of an earlier operator from a deleted member, because that operator may no longer
-// run. Before that, it labels the volume of a cluster that stays: only the labels tell whose data it has once the
-// EtcdMember is gone.
+// releaseMember removes the finalizer of version 0.5 of the operator from a deleted EtcdMember, because that version may no longer
+// run. If the cluster stays, releaseMember first labels the volume: once the EtcdMember is gone, only the labels show whose data the
+// volume holds.
 //
-// A member that the earlier operator created keeps the finalizer until its cluster is deleted too. If users delete such
-// a member of a cluster that stays, the earlier operator first has to remove it from etcd. If a namespace is deleted, a
-// member can be deleted before its cluster.
+// A member of version 0.5 that is not taken over yet keeps the finalizer while its cluster exists, because the member first has to be
+// removed from etcd. It is checked again later: when a namespace is deleted, a member may be deleted before its cluster.
 func (r *Reconciler) releaseMember(ctx context.Context, key types.NamespacedName) (reconcile.Result, error) {
 	s, err := readState(ctx, r.Live, key)
 	if err != nil {
@@ -43,8 +42,8 @@ func (r *Reconciler) releaseMember(ctx context.Context, key types.NamespacedName
 	return reconcile.Result{}, nil
 }
 
-// mayRelease reports whether a deleted member may go now: its cluster goes too, or this operator created it, or has taken it over, and it
-// does not wait for its removal from etcd.
+// mayRelease reports whether a deleted member may lose the finalizer now. It may if its cluster is deleted too. Otherwise this
+// operator must have created the member or taken it over, and the member must not be waiting for its removal from etcd.
 func (s *memberState) mayRelease() bool {
 	return s.isClusterGone() || !resource.IsInherited(s.member) && !resource.AwaitsRemoval(s.member)
 }

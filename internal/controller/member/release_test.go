@@ -13,8 +13,8 @@ import (
 
 const finalizerOfVersion05 = "etcd-operator.cozystack.io/member-cleanup"
 
-// TestALegacyMemberLosesItsFinalizerOnlyWithItsCluster uses a member without the UID label, as an earlier operator
-// creates it. That operator removes the finalizer itself after it has removed the member from etcd.
+// TestALegacyMemberLosesItsFinalizerOnlyWithItsCluster uses a member as version 0.5 of the operator creates it: without a peer URL and
+// the label with the cluster's UID. That version removes the finalizer itself after it has removed the member from etcd.
 func TestALegacyMemberLosesItsFinalizerOnlyWithItsCluster(t *testing.T) {
 	w := newWorld(t, nil)
 	m := w.member()
@@ -47,8 +47,8 @@ func TestALegacyMemberLosesItsFinalizerOnlyWithItsCluster(t *testing.T) {
 	}
 }
 
-// An earlier operator that runs at the same time adds its finalizer to the members of this operator too. Without that
-// operator, nothing else removes it.
+// If version 0.5 runs at the same time, it adds its finalizer to the members of this operator too. Once version 0.5 is gone, only this
+// operator can remove the finalizer.
 func TestLegacyFinalizerDoesNotKeepAMemberOfThisOperator(t *testing.T) {
 	w := newWorld(t, nil)
 	m := w.member()

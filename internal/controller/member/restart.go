@@ -35,7 +35,7 @@ func (r *Reconciler) restartPod(ctx context.Context, s *memberState, next plan.M
 	}
 	clusterUID := resource.ClusterUID(s.member)
 	if _, busy := r.restarting.LoadOrStore(clusterUID, nil); busy { // two checks at the same time would both find the other member healthy
-		s.deletionWithheld = "another member is being restarted"
+		s.deletionWithheld = "not restarting the Pod: another member is being restarted"
 		return nil
 	}
 	defer r.restarting.Delete(clusterUID)
@@ -56,7 +56,7 @@ func (r *Reconciler) restartPod(ctx context.Context, s *memberState, next plan.M
 	return nil
 }
 
-// canStop reports whether the other members can do without this one now.
+// canStop reports whether the cluster can do without this member now. If not, it records the reason in s.deletionWithheld.
 func (r *Reconciler) canStop(ctx context.Context, s *memberState) (bool, error) {
 	cluster, err := r.observeCluster(ctx, s)
 	if err != nil {
@@ -124,7 +124,7 @@ func (r *Reconciler) dryRunNextPod(ctx context.Context, s *memberState) error {
 	pod.Name += "-next"
 	err := r.Client.Create(ctx, pod, client.DryRunAll)
 	if isRejected(err) && !fitsInPlaceOf(s.pod, apiMessage(err)) {
-		message := strings.ReplaceAll(apiMessage(err), pod.Name, s.pod.Name) // users do not know the other name
+		message := strings.ReplaceAll(apiMessage(err), pod.Name, s.pod.Name) // users never see a Pod with the name of the dry run
 		s.podRefused = message + resource.RefusalHint(message)
 		return nil
 	}

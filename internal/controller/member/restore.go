@@ -13,8 +13,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// isRestoring reports whether the first data of the member come from a snapshot. Once the cluster has formed, no
-// member restores any more.
+// isRestoring reports whether the member gets its initial data from a snapshot. Once the cluster has formed, no member restores any
+// more.
 func (s *memberState) isRestoring() bool {
 	return s.cluster != nil && s.cluster.Status.ClusterID == "" && s.member.Spec.Bootstrap && s.member.Spec.Restore != nil
 }
@@ -54,7 +54,8 @@ func (s *memberState) shouldRefetch() bool {
 		podFailure(s.pod) != nil && resource.StoreAccess(s.pod) != strings.Join(s.credentialVersions, ",")
 }
 
-// neverRan reports whether the Pod that used the grant still exists, and ended before etcd started in it.
+// neverRan reports whether the Pod that used the grant (the permission to start once on an empty volume) still exists, and ended
+// before etcd started in it.
 func (s *memberState) neverRan() bool {
 	return s.ownsPod() && string(s.pod.UID) == s.member.Status.Grant.PodUID && resource.NeverRan(s.pod)
 }
@@ -94,17 +95,17 @@ func (s *memberState) accessHint() string {
 	case restore != nil && restore.Source.PVC != nil:
 		return "; give the group of the Pod read permission for the snapshot on the volume"
 	case restore != nil && restore.Source.S3 != nil && restore.Source.S3.CredentialsSecretRef == nil:
-		return "; allow the identity of serviceAccountName s3:GetObject and s3:ListBucket"
+		return "; grant s3:GetObject and s3:ListBucket to the cloud identity of the ServiceAccount in serviceAccountName"
 	}
-	return "; correct the credentials in the Secret of credentialsSecretRef, and the fetch is retried at once; if they are correct, allow " +
-		"their S3 user s3:GetObject and s3:ListBucket"
+	return "; correct the credentials in the Secret of credentialsSecretRef, and the fetch is retried at once; if they are correct, grant " +
+		"s3:GetObject and s3:ListBucket to their S3 user"
 }
 
 func restoreFailure(reason, message string) *finding {
 	return &finding{MemberFailure: v1alpha2.MemberFailure{Reason: reason, Message: message}}
 }
 
-// fetchHints are instructions for users.
+// fetchHints say what users can do about each reason of a failed fetch. They are appended to the message of the failure.
 var fetchHints = map[task.Reason]string{
 	task.StoreUnreachable: "; the fetch is retried",
 	task.StoreMissing:     "; create the bucket, or create the cluster again with the right bucket",

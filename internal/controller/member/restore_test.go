@@ -106,7 +106,8 @@ func TestARestoringMemberWaitsForTheCredentialsOfItsSnapshot(t *testing.T) {
 	}
 }
 
-// TestNoPodOfARestoringMemberStartsEmpty deletes the Pod that held the grant before the data was restored.
+// TestNoPodOfARestoringMemberStartsEmpty deletes the first Pod, which holds the grant to start on an empty volume, before the data is
+// restored. The next Pod must restore the snapshot too.
 func TestNoPodOfARestoringMemberStartsEmpty(t *testing.T) {
 	w := newRestoringMember(t, nil)
 	w.settle()
@@ -199,7 +200,8 @@ func TestNewCredentialsRestartOnlyAPodWhoseFetchFailed(t *testing.T) {
 	}
 }
 
-// TestARestoringMemberInMemoryStartsOverOnlyIfEtcdNeverRan protects the writes that etcd has acknowledged.
+// TestARestoringMemberInMemoryStartsOverOnlyIfEtcdNeverRan deletes the Pod in various states. If etcd may have run in it, a second
+// restore would silently drop the writes that etcd acknowledged, so the member must report its data as lost.
 func TestARestoringMemberInMemoryStartsOverOnlyIfEtcdNeverRan(t *testing.T) {
 	etcdOf := func(pod *corev1.Pod) *corev1.ContainerStatus { return &pod.Status.ContainerStatuses[0] }
 	for claim, tc := range map[string]struct {

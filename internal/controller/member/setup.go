@@ -135,18 +135,19 @@ func addressOf(o client.Object) string {
 	return ""
 }
 
-// neverStartedPods remembers, for each member, the last Pod that held a grant and ended before etcd started in it. A
-// restart of the operator clears this memory. The grant of such a Pod then stays used, which is the safe choice.
+// neverStartedPods remembers, for each member, the last Pod that held a grant (the permission to start once on an empty volume) and
+// ended before etcd started in it. The next Pod may then get the grant. A restart of the operator clears this memory, and the grant
+// stays used, which is the safe choice.
 type neverStartedPods struct {
 	mu   sync.Mutex
 	pods map[types.NamespacedName]types.UID
 }
 
-// record remembers the Pod if it is certain that etcd never started in it.
+// record remembers a Pod with a grant if it is certain that etcd never started in it.
 //
-// A Pod that is deleted before it has a node is never scheduled later, so both facts together are proof. That a Pod
-// has disappeared is no proof: the cache selects by label, so it also loses a running Pod whose label is removed. For
-// a Pod that had a node, the final status from the kubelet shows whether etcd ran.
+// A Pod that is being deleted and has no node is never scheduled, so etcd never starts in it. For a Pod with a node, the final status
+// from the kubelet shows whether etcd ran. A Pod that merely disappears proves nothing: the cache selects by label, so it also drops a
+// running Pod whose label is removed.
 func (s *neverStartedPods) record(pod *corev1.Pod) {
 	unscheduled := pod.DeletionTimestamp != nil && pod.Spec.NodeName == ""
 	if !resource.HoldsGrant(pod) || !unscheduled && !resource.NeverRan(pod) {

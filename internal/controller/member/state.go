@@ -35,7 +35,7 @@ type memberState struct {
 	// labelsRefused says why Kubernetes refused to correct the labels of the Pod or the volume, by step.
 	labelsRefused map[plan.MemberStep]string
 
-	neverStarted bool // the Pod that used the grant ended before etcd started
+	neverStarted bool // the Pod that was allowed to start on an empty volume (the grant) ended before etcd started
 
 	missingMounts []string // missing certificate objects that the Pod has to mount, as "Kind name"
 	serials       []string // serial numbers of the existing certificates
@@ -202,9 +202,8 @@ func (s *memberState) refreshedPod() *corev1.Pod {
 	return pod
 }
 
-// needsConfirmingExit reports whether etcd should start once more to confirm a failure: it has exited once for a
-// reason that counts as proven after the second exit, the failure is recorded, and the Pod is waiting to restart the
-// container.
+// needsConfirmingExit reports whether etcd should start once more to confirm a failure. Some failures count as proven only after the
+// second exit. It is true if the first such exit is recorded, and the kubelet has not restarted the container yet.
 func (s *memberState) needsConfirmingExit() bool {
 	f, end := s.member.Status.Failure, podFailure(s.pod)
 	if f == nil || end == nil || !s.isRecordedPod() || isEtcdRunning(s.pod) {
@@ -214,14 +213,15 @@ func (s *memberState) needsConfirmingExit() bool {
 	return counted.Reason == f.Reason && counted.Times == f.Times && !f.Proven && plan.NeedsAnotherRun(f.Reason, int(f.Times))
 }
 
-// needsReason reports whether etcd keeps exiting in a Pod that does not tell why. The next Pod will.
+// needsReason reports whether etcd keeps exiting in a Pod of version 0.5 of the operator, which does not report the cause. A new Pod
+// will report it.
 func (s *memberState) needsReason() bool {
 	f := podFailure(s.pod)
 	return f != nil && f.Reason == v1alpha2.FailureCrashing && s.ownsPod() && resource.HidesFailures(s.pod) && !isEtcdRunning(s.pod)
 }
 
-// hasFailure reports whether the member has a failure, or had one until now. An outdated Pod would change its record: one exit
-// of etcd would count twice.
+// hasFailure reports whether the status or the Pod shows a failure. The pass then reads past the cache, because an outdated Pod in the
+// cache could make one exit of etcd count twice.
 func (s *memberState) hasFailure() bool {
 	return s.member.Status.Failure != nil || podFailure(s.pod) != nil
 }
@@ -240,7 +240,8 @@ func (s *memberState) grantUsed() bool {
 	return grant != nil && grant.State == v1alpha2.GrantUsed
 }
 
-// recordedVolumeUID returns the UID of the volume that holds, or may hold, the data of the member's vote.
+// recordedVolumeUID returns the UID of the volume that etcd has run on according to the status, or was allowed to start on. It is
+// empty if the status names no such volume.
 func (s *memberState) recordedVolumeUID() string {
 	switch {
 	case s.member.Status.Incarnation != nil:
@@ -252,8 +253,8 @@ func (s *memberState) recordedVolumeUID() string {
 	}
 }
 
-// volumeUID returns the UID of the member's volume, or "" if it has none. Data in memory belong to the Pod, so its
-// UID counts.
+// volumeUID returns the UID of the member's volume, or "" if it has none. Data in memory lives as long as the Pod, so the UID of the
+// Pod takes the place of the volume's.
 func (s *memberState) volumeUID() types.UID {
 	switch {
 	case s.inMemory() && s.ownsPod():

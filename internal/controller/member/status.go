@@ -102,7 +102,7 @@ func (s *memberState) isServing(st *v1alpha2.EtcdMemberStatus) bool {
 	return isPodReady(s.pod) && (st.Failure == nil || concernsNextPod(st.Failure.Reason))
 }
 
-// concernsNextPod reports whether a failure does not concern the Pod that is running.
+// concernsNextPod reports whether a failure only prevents the creation of the next Pod, and leaves the running one unaffected.
 func concernsNextPod(reason string) bool {
 	return reason == v1alpha2.FailurePodRefused || reason == v1alpha2.FailureWebhookUnavailable
 }
@@ -140,7 +140,7 @@ func (s *memberState) driftedCondition(st *v1alpha2.EtcdMemberStatus) metav1.Con
 	}
 	return metav1.Condition{
 		Type: v1alpha2.ConditionVersionDrifted, Status: metav1.ConditionFalse, Reason: v1alpha2.ReasonMemberVersionAsDesired,
-		Message: "no Pod of the member runs another version than the spec asks for",
+		Message: "no Pod of the member runs a version other than the one in the spec",
 	}
 }
 

@@ -121,8 +121,8 @@ func (s *memberState) recordRejection(err error) error {
 	return err
 }
 
-// recordMissingWebhook turns an error into a failure of the member if an admission webhook does not answer. The request
-// is repeated, because that may pass.
+// recordMissingWebhook records a failure of the member if err says that an admission webhook does not answer. Callers still return the
+// error, so that the request is retried: the webhook may recover.
 func (s *memberState) recordMissingWebhook(err error) {
 	if isWebhookDown(err) {
 		s.webhookDown = apiMessage(err)
@@ -133,8 +133,8 @@ func isWebhookDown(err error) bool {
 	return err != nil && strings.Contains(apiMessage(err), "failed calling webhook")
 }
 
-// recordRefusedLabels reports whether err means that Kubernetes refuses to correct labels. The next decision then takes them
-// as they are.
+// recordRefusedLabels reports whether err means that Kubernetes refuses to correct labels, and records the refusal. The planner then
+// treats the labels as correct for the rest of this pass.
 func (s *memberState) recordRefusedLabels(step plan.MemberStep, err error) bool {
 	if step != plan.LabelPod && step != plan.LabelVolume || !isRejected(err) && !isWebhookDown(err) {
 		return false
@@ -174,6 +174,7 @@ func (r *Reconciler) patchObject(ctx context.Context, original client.Object, ch
 	return nil
 }
 
+// recordGrant writes the state of the grant, which is the member's single permission to start etcd on an empty volume.
 func (r *Reconciler) recordGrant(ctx context.Context, m *v1alpha2.EtcdMember, grant v1alpha2.StartGrant) error {
 	changed := m.DeepCopy()
 	changed.Status.Grant = &grant

@@ -68,7 +68,7 @@ func (s *memberState) setExpanding(st *v1alpha2.EtcdMemberStatus, now metav1.Tim
 	meta.SetStatusCondition(&st.Conditions, c)
 }
 
-// recordExpansionEvent records an Event when a volume capacity grown, and when its expansion is refused or fails.
+// recordExpansionEvent records an Event when a volume has grown, and when its expansion is refused or fails.
 func (r *Reconciler) recordExpansionEvent(s *memberState, changed *v1alpha2.EtcdMember) {
 	before := meta.FindStatusCondition(s.member.Status.Conditions, v1alpha2.ConditionVolumeExpanding)
 	after := meta.FindStatusCondition(changed.Status.Conditions, v1alpha2.ConditionVolumeExpanding)

@@ -44,9 +44,10 @@ type world struct {
 
 	writes      []string           // all writes in order
 	fault       func(n int) fault  // the fault at the n-th write, counted from 0
-	grantedPods map[types.UID]bool // Pods that were released with a grant to start empty
+	grantedPods map[types.UID]bool // Pods that may be scheduled and hold a grant: the permission to start on an empty volume
 }
 
+// fault is what goes wrong at one write of the operator.
 type fault int
 
 const (
@@ -150,6 +151,8 @@ func (w *world) interceptors() interceptor.Funcs {
 	}
 }
 
+// write records a write, injects the fault that the test has chosen for it, and otherwise performs it. The record shortens the name of
+// the member to "a", as in "create a" for its Pod and "patch data-a" for its volume.
 func (w *world) write(action string, do func() error) error {
 	n := len(w.writes)
 	w.writes = append(w.writes, strings.ReplaceAll(action, w.key.Name, "a"))
@@ -171,7 +174,8 @@ func (w *world) write(action string, do func() error) error {
 	return err
 }
 
-// checkGrant fails the test if a Pod with a grant is released before the grant is recorded as used for it.
+// checkGrant fails the test if a Pod with a grant loses its scheduling gate before the status records the grant as used for that Pod,
+// or if this happens to more than one Pod.
 func (w *world) checkGrant() {
 	w.t.Helper()
 	pod := w.pod()

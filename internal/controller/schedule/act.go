@@ -19,8 +19,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// createSnapshot creates the EtcdSnapshot of a run, and returns the decision, changed if that failed. The name contains the time
-// of the run, so that there cannot be two for one run.
+// createSnapshot creates the EtcdSnapshot of a scheduled run. Its name contains the time of the run, so one run cannot get two
+// snapshots. It returns d, or another decision if the name is taken or Kubernetes rejects the EtcdSnapshot.
 func (r *Reconciler) createSnapshot(
 	ctx context.Context, s *scheduleState, d plan.ScheduleDecision, step plan.TakeSnapshot,
 ) (plan.ScheduleDecision, error) {
@@ -29,7 +29,7 @@ func (r *Reconciler) createSnapshot(
 	switch {
 	case apierrors.IsAlreadyExists(err):
 		d.Step, d.Missed, d.Reason = plan.SkipRun(step), d.Missed+1, v1alpha2.ReasonNameTaken
-		d.Message = fmt.Sprintf("EtcdSnapshot %s already exists, but not for this run, which is skipped", snapshot.Name)
+		d.Message = fmt.Sprintf("EtcdSnapshot %s already exists and does not belong to this run: the run is skipped", snapshot.Name)
 		return d, nil
 	case prerequisite.IsRejection(err) && !apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
 		s.plan.Refused = fmt.Sprintf("EtcdSnapshot %s cannot be created: %s", snapshot.Name, err)
@@ -67,7 +67,7 @@ func buildSnapshot(schedule *v1alpha2.EtcdSnapshotSchedule, due time.Time) *v1al
 // before its controller sees that it has to delete the data.
 func (r *Reconciler) markForDeletion(ctx context.Context, snapshot *v1alpha2.EtcdSnapshot) error {
 	return r.patch(ctx, snapshot, func() {
-		if snapshot.Spec.DeletionPolicy != v1alpha2.SnapshotDelete { // otherwise people have set it
+		if snapshot.Spec.DeletionPolicy != v1alpha2.SnapshotDelete { // without the annotation, a Delete that users have set never expires
 			metav1.SetMetaDataAnnotation(&snapshot.ObjectMeta, v1alpha2.AnnotationCondemnedAt, r.Now().UTC().Format(time.RFC3339))
 		}
 		snapshot.Spec.DeletionPolicy = v1alpha2.SnapshotDelete

@@ -17,8 +17,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// createClaim creates the claim for the snapshots of a schedule without a destination. It has no owner, so the snapshots outlive the
-// schedule and the cluster. If Kubernetes rejects the claim, that changes the decision about the schedule, which is then returned.
+// createClaim creates the PersistentVolumeClaim for the snapshots of a schedule without a destination. The claim has no owner, so the
+// snapshots outlive the schedule and the cluster. If Kubernetes rejects the claim, createClaim plans again and returns the new
+// decision instead of d.
 func (r *Reconciler) createClaim(ctx context.Context, s *scheduleState, d plan.ScheduleDecision) (plan.ScheduleDecision, error) {
 	size, _ := s.plan.ClaimSize(databaseSize(s.cluster))
 	requests := corev1.ResourceList{corev1.ResourceStorage: *resource.NewQuantity(size, resource.BinarySI)}
@@ -43,7 +44,8 @@ func (r *Reconciler) createClaim(ctx context.Context, s *scheduleState, d plan.S
 	return d, nil
 }
 
-// enlargeClaim enlarges that claim if the database has outgrown it. If that is impossible, the next snapshot says that there is no space.
+// enlargeClaim enlarges the claim that createClaim created if the snapshots to keep would no longer fit. A failure is only logged: a
+// snapshot that finds no space reports that itself.
 func (r *Reconciler) enlargeClaim(ctx context.Context, s *scheduleState) {
 	if _, operatorProvides := task.DestinationOf(s.schedule); !operatorProvides || s.cluster == nil {
 		return

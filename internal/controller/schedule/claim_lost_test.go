@@ -11,7 +11,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// The node of a local volume is gone, so Kubernetes marks the claim as Lost. The snapshot that waits for it says so.
+// The claim for the snapshots has lost its volume (phase Lost), and a snapshot that waits for it reports ClaimMissing. The claim still
+// exists, so the schedule must not try to create it in every pass.
 func TestLostClaimDoesNotCauseEndlessWrites(t *testing.T) {
 	w := newWorld(t, "* * * * *", withoutDestination)
 	w.pass()

@@ -63,12 +63,12 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	return reconcile.Result{RequeueAfter: max(d.Recheck, plan.CacheDelay)}, client.IgnoreNotFound(err)
 }
 
-// missesSnapshot reports whether a snapshot that was in progress no longer exists. The cache may only be outdated.
+// missesSnapshot reports whether status.active names a snapshot that was not found. Either it was deleted, or the cache is outdated.
 func (s *scheduleState) missesSnapshot() bool {
 	return slices.ContainsFunc(s.schedule.Status.Active, func(name string) bool { return s.snapshots[name] == nil })
 }
 
-// applyStep takes a step. Steps that only change the record are written with the status.
+// applyStep takes a step. Steps that only change the status, such as skipping a run, need nothing here: updateStatus writes them.
 func (r *Reconciler) applyStep(ctx context.Context, s *scheduleState, d plan.ScheduleDecision) (plan.ScheduleDecision, error) {
 	var about client.Object
 	var err error
@@ -89,7 +89,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *scheduleState, d plan.Sch
 	case plan.AddFinalizer, plan.RemoveFinalizer:
 		about, err = s.schedule, r.setFinalizer(ctx, s.schedule, step == plan.ScheduleStep(plan.AddFinalizer{}))
 	}
-	if prerequisite.IsRejection(err) { // the status says so, and everything else in it stays up to date
+	if prerequisite.IsRejection(err) { // no error, so that the status is still updated and reports the rejection
 		s.plan.ChangeRefused = fmt.Sprintf("%s cannot be changed or deleted: %s (%s)", about.GetName(), err, d.Message)
 		return plan.ScheduleDecision{Step: plan.Nothing{}, Recheck: requeue.MaxDelay}, nil
 	}

@@ -54,7 +54,7 @@ func TestFifteenMinutesWithFailures(t *testing.T) {
 		if created := strings.Join(w.created, " "); created != wantCreated {
 			t.Errorf("created %s", created)
 		}
-		verified := strings.Join(slices.Compact(w.verified), " ") // the last one repeatedly, while the store fails
+		verified := strings.Join(slices.Compact(w.verified), " ") // while the store fails, one snapshot is verified repeatedly
 		if verified != strings.Replace(wantCreated, "08:05:00 08:06:00 08:07:00 ", "", 1) {
 			t.Errorf("verified %s", verified)
 		}

@@ -14,7 +14,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// TestRefusedChangesAreReported has a policy that denies what retention needs. Snapshots continue, and the status shows them.
+// TestRefusedChangesAreReported has an admission policy that forbids deleting or changing EtcdSnapshots, which retention has to do.
+// The schedule must report the refusal, keep taking snapshots, and keep its status up to date.
 func TestRefusedChangesAreReported(t *testing.T) {
 	refusal := apierrors.NewBadRequest(`admission webhook "policies" denied the request: backups are protected`)
 	isSnapshot := func(o client.Object) bool { _, is := o.(*v1alpha2.EtcdSnapshot); return is }
@@ -72,8 +73,8 @@ func TestARefusedDeletionIsReportedWhileTheScheduleIsDeleted(t *testing.T) {
 	}
 }
 
-// TestARefusedDeletionIsReportedOnce plays the snapshot controller, which takes the mark back after a minute, so that the schedule sets it
-// again.
+// TestARefusedDeletionIsReportedOnce sets deletionPolicy back to Retain every minute, as the snapshot controller does when a snapshot
+// that is marked for deletion is not deleted. The schedule then marks it and is refused again, but must record only one Event.
 func TestARefusedDeletionIsReportedOnce(t *testing.T) {
 	w := newWorld(t, "@daily", func(spec *v1alpha2.EtcdSnapshotScheduleSpec) { spec.Retention = keepLast(1) })
 	for _, due := range []time.Time{eight, eight.Add(time.Hour)} {

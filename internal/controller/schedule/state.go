@@ -47,7 +47,7 @@ func (r *Reconciler) readState(ctx context.Context, from client.Reader, key type
 	return s, nil
 }
 
-// specSchedule converts the spec.
+// specSchedule converts an EtcdSnapshotSchedule into the input of the planner, still without its cluster and its snapshots.
 func specSchedule(schedule *v1alpha2.EtcdSnapshotSchedule) plan.Schedule {
 	spec := &schedule.Spec
 	p := plan.Schedule{
@@ -124,9 +124,9 @@ func (s *scheduleState) readSnapshots(ctx context.Context, from client.Reader) e
 	return nil
 }
 
-// checkStore checks whether a snapshot could be stored. The operator does not watch the Secrets and PersistentVolumeClaims of users. So it
-// reads them when the spec is new, and as long as the schedule or one of its snapshots reports that something is missing. That may be the
-// cluster: the operator creates a claim for the snapshots only once the cluster exists.
+// checkStore checks that the Secrets or the claim of the destination exist. The operator does not watch these objects, so it reads
+// them only after a change of the spec, and while the schedule or one of its snapshots reports something as missing. A missing cluster
+// counts too, because the operator creates a claim for snapshots only once the cluster exists.
 func (r *Reconciler) checkStore(ctx context.Context, s *scheduleState) {
 	doubt := s.schedule.Status.ObservedGeneration != s.schedule.Generation || isStoreMissing(s.schedule.Status.Conditions)
 	for _, snapshot := range s.snapshots {
@@ -150,6 +150,7 @@ func isStoreMissing(conditions []metav1.Condition) bool {
 			v1alpha2.ReasonClusterMissing}, ready.Reason)
 }
 
+// planSnapshot converts an EtcdSnapshot into the input of the planner.
 func planSnapshot(snapshot *v1alpha2.EtcdSnapshot) plan.ScheduledSnapshot {
 	due, _ := time.Parse(time.RFC3339, snapshot.Annotations[v1alpha2.AnnotationScheduledAt]) // zero if the annotation is invalid
 	planned := plan.ScheduledSnapshot{

@@ -22,7 +22,7 @@ import (
 func (r *Reconciler) updateStatus(ctx context.Context, s *scheduleState, d plan.ScheduleDecision) error {
 	switch d.Step.(type) {
 	case plan.MarkForDeletion:
-		return nil // the next pass deletes the snapshot, and only then it is known whether Kubernetes allows that
+		return nil // wait for the next pass, which deletes the snapshot and shows whether Kubernetes allows that
 	case plan.RemoveFinalizer:
 		if s.plan.Deleting {
 			return nil // the schedule is gone
@@ -55,7 +55,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *scheduleState, d plan.
 	return nil
 }
 
-// lastRecordedRun returns the time after which the next pass looks for runs.
+// lastRecordedRun returns the value of status.lastScheduleTime after a step. The next pass looks only for runs that are due later.
 func (s *scheduleState) lastRecordedRun(step plan.ScheduleStep) time.Time {
 	switch step := step.(type) {
 	case plan.TakeSnapshot:
@@ -69,6 +69,7 @@ func (s *scheduleState) lastRecordedRun(step plan.ScheduleStep) time.Time {
 	}
 }
 
+// readRecord returns what the status remembers of earlier snapshots, even of deleted ones.
 func readRecord(status *v1alpha2.EtcdSnapshotScheduleStatus) plan.ScheduleRecord {
 	return plan.ScheduleRecord{
 		Active:   status.Active,

@@ -39,8 +39,8 @@ type world struct {
 	store            client.Client
 	recorder         *events.FakeRecorder
 	registry         *prometheus.Registry
-	now              time.Time // of the operator
-	skew             time.Duration
+	now              time.Time     // of the operator
+	skew             time.Duration // how far the operator's clock is ahead of the API server's
 	writes           []string
 	failAt           int  // number of the write that fails
 	failAfterWrite   bool // that write takes effect, but returns an error
@@ -53,7 +53,7 @@ type world struct {
 	deleted          []string // runs whose snapshot was deleted with its data, as hh:mm
 }
 
-// newWorld returns a schedule with a spec such as "* * * * *" or "@every 90s", and the given changes.
+// newWorld returns a world whose schedule has an expression such as "* * * * *" or "@every 90s". change, if not nil, edits its spec.
 func newWorld(t *testing.T, spec string, change func(*v1alpha2.EtcdSnapshotScheduleSpec)) *world {
 	t.Helper()
 	scheme := runtime.NewScheme()

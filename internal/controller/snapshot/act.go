@@ -37,7 +37,7 @@ func (r *Reconciler) setFinalizer(ctx context.Context, s *v1alpha2.EtcdSnapshot,
 	return nil
 }
 
-// cancelDeletion makes the data outlive the EtcdSnapshot again.
+// cancelDeletion sets deletionPolicy back to Retain after a schedule has marked the snapshot for deletion but has not deleted it.
 func (r *Reconciler) cancelDeletion(ctx context.Context, s *v1alpha2.EtcdSnapshot) error {
 	before := s.DeepCopy()
 	s.Spec.DeletionPolicy = v1alpha2.SnapshotRetain
@@ -48,7 +48,7 @@ func (r *Reconciler) cancelDeletion(ctx context.Context, s *v1alpha2.EtcdSnapsho
 	return nil
 }
 
-// deleteJob deletes a Job. The Job stays until its Pods have ended, so that they cannot disturb the next one.
+// deleteJob deletes a Job. The Job stays until its Pods have ended, so that they cannot disturb the next attempt.
 func (r *Reconciler) deleteJob(ctx context.Context, s *snapshotState, name string) error {
 	job := s.jobs[name]
 	if job == nil {
@@ -62,7 +62,7 @@ func (r *Reconciler) deleteJob(ctx context.Context, s *snapshotState, name strin
 	return nil
 }
 
-// runAgent creates the Job of an attempt.
+// runAgent creates the Job of an attempt. The agent is the process in that Job that saves, verifies or deletes the snapshot.
 func (r *Reconciler) runAgent(
 	ctx context.Context, s *snapshotState, d plan.SnapshotDecision, step plan.RunAgent,
 ) (plan.SnapshotDecision, error) {
@@ -95,8 +95,8 @@ func (r *Reconciler) buildJob(s *snapshotState, step plan.RunAgent) (*batchv1.Jo
 	return job, nil
 }
 
-// adoptExistingJob handles a Job that exists already. One of this EtcdSnapshot was created before a crash, or is missing in an
-// outdated cache.
+// adoptExistingJob decides to wait because a Job of this name already exists. If this EtcdSnapshot owns the Job, a later pass finds
+// it: it was created before a crash, or the cache is outdated. Otherwise the status reports that the name is taken.
 func (r *Reconciler) adoptExistingJob(
 	ctx context.Context, s *snapshotState, d plan.SnapshotDecision, job *batchv1.Job,
 ) (plan.SnapshotDecision, error) {
@@ -111,8 +111,8 @@ func (r *Reconciler) adoptExistingJob(
 		"delete the Job, or use another name for the snapshot", job.Name)), nil
 }
 
-// readNamespaceEnd checks whether the namespace is being deleted. Then no Job can be created in it, and the Secrets that a Job
-// needs may be gone.
+// readNamespaceEnd checks with a dry run of the next Job whether the namespace is being deleted. Then no Job can be created in it, and
+// the Secrets that a Job needs may be gone.
 func (r *Reconciler) readNamespaceEnd(ctx context.Context, s *snapshotState, last *plan.Attempt) error {
 	next := plan.RunAgent{Kind: plan.DeleteAgent, Number: 1}
 	if last != nil {
@@ -127,7 +127,7 @@ func (r *Reconciler) readNamespaceEnd(ctx context.Context, s *snapshotState, las
 	return nil
 }
 
-// waitInstead returns the decision to wait without changing the record.
+// waitInstead returns the decision to wait, in place of a step that could not be taken. It counts no new attempt.
 func (s *snapshotState) waitInstead(reason, message string) plan.SnapshotDecision {
 	d := plan.SnapshotDecision{
 		Step: plan.Nothing{}, Record: s.input.Record, Status: plan.StatusWaiting, Reason: reason, Message: message, Recheck: plan.ObstacleRecheck,

@@ -21,7 +21,8 @@ import (
 // does not answer. A second attempt next to the first does no harm, because both store data of the same EtcdSnapshot.
 const podEndTimeout = time.Minute
 
-// attemptOf returns what the Job itself says about an attempt.
+// attemptOf returns the state of an attempt as far as its Job shows it. An attempt is one Job, in which a process, the agent, saves,
+// verifies or deletes a snapshot.
 func attemptOf(job *batchv1.Job, now time.Time) plan.Attempt {
 	t := plan.Attempt{
 		Job: job.Name, Number: resource.AttemptNumber(job), Request: job.Annotations[v1alpha2.AnnotationVerify], EndsBy: deadlineOf(job),
@@ -37,7 +38,7 @@ func attemptOf(job *batchv1.Job, now time.Time) plan.Attempt {
 		case c.Type == batchv1.JobComplete:
 			t.State, t.Ended = plan.AttemptSucceeded, since
 		case c.Type == batchv1.JobFailed:
-			t.State, t.Ended, t.PodRemains = plan.AttemptFailed, since, false // Kubernetes keeps FailureTarget, which comes first
+			t.State, t.Ended, t.PodRemains = plan.AttemptFailed, since, false // overrides FailureTarget, which is listed earlier and stays
 		case c.Type == batchv1.JobFailureTarget && t.State == plan.AttemptRunning && now.Sub(since) > podEndTimeout:
 			t.State, t.Ended, t.PodRemains = plan.AttemptFailed, since.Add(podEndTimeout), true
 		}
@@ -55,7 +56,7 @@ func deadlineOf(job *batchv1.Job) time.Time {
 	return start.Add(time.Duration(ptr.Deref(job.Spec.ActiveDeadlineSeconds, 0)) * time.Second)
 }
 
-// readOutcome adds what the agent reported, or otherwise the state of its Pod.
+// readOutcome adds to the attempt t what its agent reported. Without a report, it adds why the Pod waits or how it ended.
 func (s *snapshotState) readOutcome(t *plan.Attempt, job *batchv1.Job, pod *corev1.Pod) {
 	judgeByAgent(t, pod)
 	if t.State == plan.AttemptRunning {
@@ -88,8 +89,8 @@ func (s *snapshotState) readOutcome(t *plan.Attempt, job *batchv1.Job, pod *core
 	}
 }
 
-// judgeByAgent makes the end of the agent the end of its attempt. The Job also counts containers that others add to its Pod: one that runs
-// forever, or fails, would hide the result.
+// judgeByAgent ends an attempt when its agent exits, and takes the result from the agent's exit code. The state of the Job is not
+// enough: it includes containers that others add to the Pod, and one that runs forever or fails would hide the result.
 func judgeByAgent(t *plan.Attempt, pod *corev1.Pod) {
 	ended := agentEnd(pod)
 	if ended == nil {
@@ -103,8 +104,8 @@ func judgeByAgent(t *plan.Attempt, pod *corev1.Pod) {
 	}
 }
 
-// hasOnlySidecars reports whether other containers keep a Pod running although its agent has ended. Kubernetes itself ends those that are
-// declared as sidecars, which are init containers.
+// hasOnlySidecars reports whether other containers keep a Pod running although its agent has ended. Native sidecars, which are init
+// containers, do not count, because Kubernetes stops them itself.
 func hasOnlySidecars(pod *corev1.Pod) bool {
 	runs := func(c corev1.ContainerStatus) bool { return c.State.Running != nil }
 	return agentEnd(pod) != nil && slices.ContainsFunc(pod.Status.ContainerStatuses, runs)
@@ -165,7 +166,7 @@ func hitDeadline(job *batchv1.Job) bool {
 	})
 }
 
-// describeProgress returns how far an agent came, to be appended to a message.
+// describeProgress returns how far an agent got, to be appended to a message.
 func describeProgress(p *v1alpha2.SnapshotProgress) string {
 	if p == nil {
 		return ""

@@ -127,8 +127,8 @@ func (w *world) rejectPods(err error) {
 	})
 }
 
-// TestRejectedPodIsReported has a namespace that accepts the Job, but not its Pod. Only Events of the Job show that. Webhooks deny with any
-// status, and if one does not answer, that is an internal error.
+// TestRejectedPodIsReported has a namespace that accepts the Job, but not its Pod. Kubernetes shows that only in Events of the Job. A
+// webhook may deny the Pod with any HTTP status, and a webhook that does not answer causes an internal error.
 func TestRejectedPodIsReported(t *testing.T) {
 	quota := errors.New("must specify limits.memory")
 	for reason, err := range map[string]error{

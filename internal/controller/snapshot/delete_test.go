@@ -175,7 +175,8 @@ func TestDataThatMayNotExistDelaysTheDeletionForAnHour(t *testing.T) {
 	}
 }
 
-// TestADeletionGoesOnAfterAMistakeIsCorrected has a Secret whose ca.crt is no certificate, which makes the task invalid.
+// TestADeletionGoesOnAfterAMistakeIsCorrected lets the first attempt to delete fail because ca.crt in a Secret is no certificate.
+// Users can correct the Secret, so another attempt must follow.
 func TestADeletionGoesOnAfterAMistakeIsCorrected(t *testing.T) {
 	w := worldWithStoredSnapshot(t, withDeletePolicy)
 	must(t, w.store.Delete(t.Context(), w.snapshot()))

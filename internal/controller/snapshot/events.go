@@ -44,7 +44,7 @@ func (r *Reconciler) recordEvents(before, after *v1alpha2.EtcdSnapshot, d plan.S
 	r.recordVerificationEvents(before, after, d)
 }
 
-// eventFor returns the Event for a change of status, without a reason if there is none.
+// eventFor returns the reason and the message of the Event for a change of status. The reason is empty if no Event is due.
 func eventFor(before, after *v1alpha2.EtcdSnapshot, d plan.SnapshotDecision) (reason, message string) {
 	was, ready := readyCondition(before), readyCondition(after)
 	ended := before.Status.Phase != after.Status.Phase

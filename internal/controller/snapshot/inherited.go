@@ -15,8 +15,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// readInheritedJob finds the Job with which version 0.5 of the operator began to take the snapshot. The cache does not hold it, but the
-// operator reads past the cache before each step.
+// readInheritedJob finds the Job with which version 0.5 of the operator began to take the snapshot. The cache does not hold that Job.
+// It is still found in time, because the controller reads the state again from the API server before each step.
 func (r *Reconciler) readInheritedJob(ctx context.Context, from client.Reader, s *snapshotState) error {
 	if s.input.Record.Final() || s.input.Record.Attempts > 0 {
 		return nil
@@ -42,7 +42,8 @@ func (r *Reconciler) readInheritedJob(ctx context.Context, from client.Reader, s
 	return nil
 }
 
-// inheritedEnd returns when version 0.5 of the operator recorded a snapshot as Complete or Failed. Only the condition Ready shows that.
+// inheritedEnd returns when version 0.5 of the operator recorded a snapshot as Complete or Failed. That version sets no completedAt,
+// so the transition time of the condition Ready is used, or else the creation time.
 func inheritedEnd(s *v1alpha2.EtcdSnapshot) *metav1.Time {
 	if ready := readyCondition(s); !ready.LastTransitionTime.IsZero() {
 		return &ready.LastTransitionTime

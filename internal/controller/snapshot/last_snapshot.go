@@ -69,13 +69,13 @@ func isOfCluster(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) bool {
 		return false
 	}
 	if a.ClusterID != "" && c.Status.ClusterID != "" {
-		recovered := c.Status.Recovery // the cluster has continued with data from before
+		recovered := c.Status.Recovery // a recovery changes the cluster ID, but earlier snapshots still count
 		return a.ClusterID == c.Status.ClusterID || recovered != nil && a.ClusterID == recovered.PreviousClusterID
 	}
 	return !s.Status.CompletedAt.Before(&c.CreationTimestamp)
 }
 
-// isNewer compares revisions, which do not depend on clocks. Snapshots of the same revision are in the order of their times.
+// isNewer compares revisions, which do not depend on clocks. For equal revisions, the time of completion decides, and then the name.
 func isNewer(s, than *v1alpha2.EtcdSnapshot) bool {
 	if than == nil {
 		return true

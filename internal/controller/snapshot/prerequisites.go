@@ -20,7 +20,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// prerequisites are the things that an agent needs: a cluster to read from, and a store.
+// prerequisites are what the agent (the process in a snapshot's Job) needs: a cluster to read from, and a store.
 type prerequisites struct {
 	cluster *v1alpha2.EtcdCluster // nil if it does not exist
 	source  resource.AgentSource
@@ -35,7 +35,7 @@ func (a *prerequisites) firstObstacle() plan.Obstacle {
 	return a.storeObstacle
 }
 
-// readPrerequisites reads what the next agent would get, and what is missing.
+// readPrerequisites reads the settings for the next agent, and finds the obstacles that keep it from starting.
 func (r *Reconciler) readPrerequisites(ctx context.Context, from client.Reader, s *snapshotState, kind task.Kind) error {
 	c := &v1alpha2.EtcdCluster{}
 	err := from.Get(ctx, clusterKey(s.snapshot), c)
@@ -46,7 +46,7 @@ func (r *Reconciler) readPrerequisites(ctx context.Context, from client.Reader, 
 		s.prerequisites.cluster = c
 	}
 	if kind == task.Save {
-		if err := readSource(ctx, from, s); err != nil { // an error must not stop the deadline
+		if err := readSource(ctx, from, s); err != nil { // not returned, so that the snapshot still fails at its deadline
 			s.prerequisites.clusterObstacle = plan.Obstacle{
 				Reason: v1alpha2.ReasonClusterNotReady, Message: "cannot read how to connect to members: " + err.Error(),
 			}
@@ -86,8 +86,8 @@ func clusterObstacle(name string, c *v1alpha2.EtcdCluster) plan.Obstacle {
 	return plan.Obstacle{}
 }
 
-// clusterUID returns the UID of the cluster to save. The Job of the first attempt also contains it, in case a crash kept it off
-// the record.
+// clusterUID returns the UID of the cluster to save. The Jobs have it in an annotation too, in case the operator crashed before it
+// wrote the UID to the status.
 func (s *snapshotState) clusterUID() types.UID {
 	if s.snapshot.Status.ClusterUID != "" {
 		return s.snapshot.Status.ClusterUID
@@ -107,7 +107,7 @@ func readSource(ctx context.Context, from client.Reader, s *snapshotState) error
 		s.input.Replaced = true
 		a.clusterObstacle = plan.Obstacle{
 			Reason:  v1alpha2.ReasonClusterMissing,
-			Message: "the EtcdCluster to save is gone, and another one has the name " + a.cluster.Name,
+			Message: "EtcdCluster " + a.cluster.Name + " was deleted and created again: create another EtcdSnapshot to save the new cluster",
 		}
 		return nil
 	}
@@ -123,7 +123,7 @@ func readSource(ctx context.Context, from client.Reader, s *snapshotState) error
 		return secured
 	}
 	a.source.ClusterID, a.source.UID = a.cluster.Status.ClusterID, a.cluster.UID
-	// The agent chooses the member of the first attempt. That one may only look healthy, so each further attempt begins with another one.
+	// In the first attempt, the agent chooses the member. That member may only look healthy, so later attempts prefer the voters in turn.
 	failed := s.input.Record.Attempts
 	for i, m := range voters {
 		a.source.Endpoints = append(a.source.Endpoints, task.Endpoint{
@@ -142,7 +142,7 @@ func readSource(ctx context.Context, from client.Reader, s *snapshotState) error
 	return readPasswords(ctx, from, a, s.input.Record.Attempts)
 }
 
-// findVoters returns the voters of the cluster. If there are none to save from, it sets the reason.
+// findVoters returns the voters of the cluster, sorted by name. If there are none to save from, it sets a.clusterObstacle.
 func findVoters(ctx context.Context, from client.Reader, a *prerequisites) (voters []*v1alpha2.EtcdMember, err error) {
 	c := a.cluster
 	var members v1alpha2.EtcdMemberList
@@ -229,7 +229,7 @@ func (s *snapshotState) agentIntent(kind task.Kind) resource.AgentIntent {
 	deadline := s.input.Deadline
 	if kind == task.Save {
 		in.Source = s.prerequisites.source
-		if s.input.Record.Attempts > 0 { // the first attempt gets all the time
+		if s.input.Record.Attempts > 0 { // the first attempt gets the full deadline, later ones what is left of it
 			deadline = s.input.Created.Add(deadline).Sub(s.input.Now)
 		}
 	}

@@ -19,7 +19,7 @@ const (
 	maxProgressBytes = 4096 // of a response
 )
 
-// ReadAgentProgress queries the agent at an IP address for its progress.
+// ReadAgentProgress queries an agent, the process that saves or fetches a snapshot, for its progress. ip is the address of its Pod.
 func ReadAgentProgress(ctx context.Context, ip string) (*v1alpha2.SnapshotProgress, error) {
 	ctx, cancel := context.WithTimeout(ctx, progressTimeout)
 	defer cancel()

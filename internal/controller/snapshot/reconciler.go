@@ -38,12 +38,12 @@ type Reconciler struct {
 	Recorder events.EventRecorder
 	Meter    Meter
 	Now      func() time.Time
-	// Progress queries the agent at this IP address for its progress.
+	// Progress queries the agent (the process in a snapshot's Job) at this IP address for its progress.
 	Progress func(ctx context.Context, ip string) (*v1alpha2.SnapshotProgress, error)
 
 	OperatorImage, EtcdRepository string
 	PlatformUserIDs               bool // leaves the user and group IDs of Pods to the platform
-	// Proxy are the variables that name the proxy to the store.
+	// Proxy holds the environment variables, such as HTTPS_PROXY, with which agents reach the store.
 	Proxy []corev1.EnvVar
 }
 
@@ -112,7 +112,7 @@ func (r *Reconciler) readProgress(ctx context.Context, s *snapshotState) *v1alph
 	return progress
 }
 
-// applyStep takes a step, and returns the decision, changed if the step had another result.
+// applyStep takes a step. It returns d, or the decision to wait if the Job of an attempt could not be created.
 func (r *Reconciler) applyStep(ctx context.Context, s *snapshotState, d plan.SnapshotDecision) (plan.SnapshotDecision, error) {
 	var err error
 	switch step := d.Step.(type) {

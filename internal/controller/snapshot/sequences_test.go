@@ -96,8 +96,8 @@ func TestDataIsKeptWhileAClusterIsRestoredFromIt(t *testing.T) {
 	}
 }
 
-// TestMarkForDeletionExpires marks a snapshot for deletion as its schedule does, but then does
-// not delete it.
+// TestMarkForDeletionExpires marks a snapshot for deletion as its schedule does, but then does not delete it. deletionPolicy must go
+// back to Retain.
 func TestMarkForDeletionExpires(t *testing.T) {
 	w := worldWithStoredSnapshot(t, withDeletePolicy)
 	s := &v1alpha2.EtcdSnapshot{}
@@ -193,7 +193,7 @@ func TestAnotherClusterOfTheSameNameIsNotSavedAfterACrash(t *testing.T) {
 	}
 }
 
-// The member of the first attempt may only look healthy.
+// The member that the first attempt streamed from may only look healthy, so later attempts must not all depend on it.
 func TestEachFurtherAttemptPrefersAnotherMember(t *testing.T) {
 	w := newWorld(t, nil)
 	w.member("demo-b", nil)

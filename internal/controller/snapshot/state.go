@@ -36,13 +36,13 @@ type snapshotState struct {
 	jobs     map[string]*batchv1.Job
 
 	prerequisites prerequisites
-	agentAddress  string // of the agent that saves, empty if none runs
+	agentAddress  string // IP address of the Pod that saves the snapshot, empty if none runs
 	progress      *v1alpha2.SnapshotProgress
 	artifact      *v1alpha2.SnapshotArtifact // the result of a successful attempt
 }
 
-// readState reads the EtcdSnapshot and its Jobs through from. It looks for missing prerequisites only if another attempt may be
-// needed.
+// readState reads the EtcdSnapshot and its Jobs, from the cache or the API server. Each Job is one attempt, in which a process, the
+// agent, saves, verifies or deletes the snapshot. readState looks for missing prerequisites only if another attempt may be needed.
 func (r *Reconciler) readState(ctx context.Context, from client.Reader, key types.NamespacedName) (*snapshotState, error) {
 	s := &snapshotState{snapshot: &v1alpha2.EtcdSnapshot{}, jobs: map[string]*batchv1.Job{}}
 	if err := from.Get(ctx, key, s.snapshot); err != nil {
@@ -65,7 +65,7 @@ func (r *Reconciler) readState(ctx context.Context, from client.Reader, key type
 	return s, r.readNextAttempt(ctx, from, s, kind, attempts)
 }
 
-// readNextAttempt reads the state of the last attempt, and what the next one would get.
+// readNextAttempt reads the state of the last attempt and, unless that attempt runs normally, the prerequisites of the next one.
 func (r *Reconciler) readNextAttempt(
 	ctx context.Context, from client.Reader, s *snapshotState, kind task.Kind, attempts *[]plan.Attempt,
 ) error {
@@ -106,7 +106,8 @@ func (r *Reconciler) readRestoringCluster(ctx context.Context, s *snapshotState)
 	return nil
 }
 
-// planInput converts the EtcdSnapshot itself.
+// planInput converts the EtcdSnapshot into the input of the planner, still without its Jobs. The deadline counts from the first pass
+// (status.acceptedAt), so that a snapshot does not fail only because the operator was down when it was created.
 func planInput(s *v1alpha2.EtcdSnapshot, now time.Time) plan.Snapshot {
 	st := s.Status.DeepCopy()
 	resource.ClampFuture(metav1.NewTime(now), st.AcceptedAt, st.LastAttemptEndedAt)
@@ -194,7 +195,7 @@ func lastAttempt(attempts []plan.Attempt) *plan.Attempt {
 	return &attempts[len(attempts)-1]
 }
 
-// readLastPod adds what the Pod of the last attempt says.
+// readLastPod completes the last attempt with what its Pod shows: the result, or why it waits.
 func (r *Reconciler) readLastPod(ctx context.Context, s *snapshotState, attempts *[]plan.Attempt) error {
 	t := lastAttempt(*attempts)
 	if t == nil {
@@ -228,7 +229,8 @@ func (r *Reconciler) explainWaiting(ctx context.Context, job *batchv1.Job, pod *
 	return message
 }
 
-// findSidecars finds Jobs that run although the result of their agent is on record.
+// findSidecars marks earlier attempts whose agent has ended, but whose Job still runs because others added a container to its Pod. It
+// skips the last attempt of the current task, which readLastPod handles.
 func (r *Reconciler) findSidecars(ctx context.Context, s *snapshotState) error {
 	_, current := s.currentTask()
 	for _, attempts := range []*[]plan.Attempt{&s.input.Saves, &s.input.Verifications} {
@@ -279,7 +281,8 @@ func (s *snapshotState) isSlow(t *plan.Attempt) bool {
 	return t.Message != "" && s.input.Now.Sub(s.jobs[t.Job].CreationTimestamp.Time) > podStartTimeout
 }
 
-// compareNeeds checks whether an attempt waits for objects that a new one would not need.
+// compareNeeds marks a waiting attempt as outdated if a new Job would need other Secrets, ConfigMaps, claims or resources. For
+// example, its Pod may wait for a CA bundle that has been replaced since.
 func (r *Reconciler) compareNeeds(s *snapshotState, t *plan.Attempt, kind task.Kind) error {
 	wanted, err := r.buildJob(s, plan.RunAgent{Kind: plan.AgentKind(kind), Number: t.Number, Request: t.Request})
 	if err != nil {
@@ -301,8 +304,8 @@ func equalSets(a, b map[string]bool) bool {
 	return true
 }
 
-// alreadyRecorded reports whether the decision changes nothing on record. Then it can be published without reading past the
-// cache.
+// alreadyRecorded reports whether the decision brings no new result of an attempt or a verification. The status can then be written
+// without reading past the cache.
 func (s *snapshotState) alreadyRecorded(d plan.SnapshotDecision) bool {
 	return d.Failed == nil && d.Basis == nil && d.Outcome == ""
 }

@@ -156,7 +156,7 @@ const (
 	verificationWaiting = "Waiting"
 )
 
-// setVerifying sets the condition Drilling while a verification runs or waits.
+// setVerifying sets the condition Drilling while a verification runs or waits. Drill is the API's word for a verification.
 func setVerifying(conditions *[]metav1.Condition, s *snapshotState, now plan.Verifying) {
 	if now.Message == "" {
 		meta.RemoveStatusCondition(conditions, v1alpha2.ConditionDrilling)
@@ -172,7 +172,8 @@ func setVerifying(conditions *[]metav1.Condition, s *snapshotState, now plan.Ver
 	})
 }
 
-// setConditions sets the conditions of kstatus, of which only Ready always exists, and Complete and Failed, which a Job has too.
+// setConditions sets Ready, Reconciling and Stalled as kstatus defines them, and Complete and Failed as a Job has them. Ready always
+// exists; the others exist only while they are true.
 func setConditions(conditions *[]metav1.Condition, s *snapshotState, d plan.SnapshotDecision) {
 	set := func(kind string, holds, always bool) {
 		if !holds && !always {

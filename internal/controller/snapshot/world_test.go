@@ -36,7 +36,8 @@ var (
 	snapshotKey = types.NamespacedName{Namespace: "ns", Name: "now"}
 )
 
-// world is a cluster of one member and an EtcdSnapshot of it, in a fake API server. The test plays the part of Jobs and agents.
+// world is a cluster of one member and an EtcdSnapshot of it, in a fake API server. No Jobs run: the tests set the status of each Job,
+// and the report of its agent (the process that saves, verifies or deletes the snapshot).
 type world struct {
 	*Reconciler
 	t              *testing.T
@@ -215,7 +216,7 @@ func (w *world) endAgent(job string, report *task.Report) {
 	w.endJob(job, kind, "")
 }
 
-// endJob sets a condition of a Job. Failed follows FailureTarget, which stays.
+// endJob adds a condition to a Job. As in Kubernetes, Failed comes after FailureTarget, and both stay.
 func (w *world) endJob(job string, kind batchv1.JobConditionType, reason string) {
 	w.t.Helper()
 	j := w.job(job)
@@ -306,7 +307,7 @@ func (w *world) taskOf(job string) (kind string, of task.Task) {
 	return c.Command[2], of
 }
 
-// mustNotLeak checks that the content of Secrets is nowhere else.
+// mustNotLeak checks that these secret values appear neither in the EtcdSnapshot nor in a Job.
 func (w *world) mustNotLeak(secrets ...string) {
 	w.t.Helper()
 	var jobs batchv1.JobList

@@ -115,7 +115,7 @@ func differentValue(v reflect.Value) reflect.Value {
 		to.SetMapIndex(reflect.New(v.Type().Key()).Elem(), reflect.Zero(v.Type().Elem()))
 	case reflect.Pointer:
 		to.Set(reflect.New(v.Type().Elem()))
-	case reflect.Struct: // of Kubernetes: changing the first field is enough
+	case reflect.Struct: // a type of Kubernetes: changing its first field is enough
 		to.Set(v)
 		to.Field(0).Set(differentValue(v.Field(0)))
 	default:
