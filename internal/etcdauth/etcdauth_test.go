@@ -189,7 +189,7 @@ func TestOperatorKeepsAccessAfterAnyInterruptedCall(t *testing.T) {
 	t.Logf("%d calls", complete.calls)
 }
 
-// TestUsersAndRolesOfOthersAreNotReadOneByOne checks that a pass takes the same number of requests however many users others have.
+// TestUsersAndRolesOfOthersAreNotReadOneByOne checks that a pass takes the same number of requests however many unmanaged users etcd has.
 func TestUsersAndRolesOfOthersAreNotReadOneByOne(t *testing.T) {
 	o := newOperator(t, "3.6.16")
 	o.auth.Want = plan.AuthWant{

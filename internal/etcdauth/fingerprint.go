@@ -11,8 +11,8 @@ import (
 // Passwords are the passwords that the operator has, by their fingerprints.
 type Passwords map[string]etcd.Secret
 
-// Fingerprint identifies a password without revealing anything about it to readers that do not have the key. So it may be stored where the
-// key must not be. If the key is replaced, no fingerprint matches any more, and all passwords are set again.
+// Fingerprint returns an HMAC of a password. It reveals nothing to readers that lack the key, so it may be stored outside a Secret, such as
+// in a status. If the key is replaced, no fingerprint matches any more, and the operator sets all passwords again.
 func Fingerprint(key []byte, password etcd.Secret) string {
 	if password.Reveal() == "" {
 		return ""

@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-// Connection connects to one cluster.
+// Connection reads and changes the users and roles of one etcd cluster, through one of its members.
 type Connection struct {
 	Dialer    etcd.Dialer
 	Target    etcd.Target // a voter that reaches a quorum; without user name and password
@@ -75,10 +75,11 @@ func isRefused(err error) bool {
 	return errors.Is(err, etcd.ErrAuthRequired) || errors.Is(err, etcd.ErrPermission) || errors.Is(err, etcd.ErrUserNotFound)
 }
 
-// logInAsRoot logs in with a password. Usually it only lists the users: this proves the password too, and costs less on a shared connection
-// that is already logged in. With a client certificate it really logs in, because the certificate alone could be enough for the list.
-func (d Connection) logInAsRoot(ctx context.Context, password string) (etcd.Client, error) {
-	secret, held := d.Passwords[password]
+// logInAsRoot logs in with the password that has this fingerprint. Usually it only lists the users: this proves the password too, and costs
+// less on a shared connection that is already logged in. With a client certificate it sends a real login, because the certificate alone
+// could be enough for the list.
+func (d Connection) logInAsRoot(ctx context.Context, fingerprint string) (etcd.Client, error) {
+	secret, held := d.Passwords[fingerprint]
 	if !held {
 		return nil, fmt.Errorf("%w: the operator does not have the recorded password of root", etcd.ErrAuthFailed)
 	}
@@ -104,8 +105,8 @@ func hasCertificate(t etcd.Target) bool {
 	return t.TLS != nil && (len(t.TLS.Certificates) > 0 || t.TLS.GetClientCertificate != nil)
 }
 
-// readUsersAndRoles lists all users and roles, but reads what is granted only to those that the operator may change: each one takes a
-// request of its own, and there may be hundreds of others.
+// readUsersAndRoles lists all users and roles. It reads the roles of a user, and the permissions of a role, only if the operator may change
+// them: each takes a request of its own, and etcd may have hundreds that the operator does not manage.
 func (d Connection) readUsersAndRoles(ctx context.Context, client etcd.Client, a plan.Auth, observed *plan.AuthObserved) error {
 	users, err := client.Users(ctx)
 	if err != nil {
@@ -131,8 +132,8 @@ func (d Connection) readUsersAndRoles(ctx context.Context, client etcd.Client, a
 	return readRoles(ctx, client, a, observed)
 }
 
-// lacksPassword reports whether a user was created without a password. etcd ignores a new one then, and says so only when the user logs in.
-// It is called only before a password is set, because etcd takes long to check one.
+// lacksPassword reports whether a user was created without a password. etcd silently ignores a new password for such a user, and reveals
+// that only at a login. A login is slow, so lacksPassword tries one only if next, the fingerprint of a password to set, is known.
 func (d Connection) lacksPassword(ctx context.Context, user, next string, authOn bool) (bool, error) {
 	secret, held := d.Passwords[next]
 	if !held || !authOn || d.Target.TLS == nil {

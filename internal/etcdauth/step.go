@@ -9,11 +9,11 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-// ErrNotForEtcd means that the step only changes the record.
+// ErrNotForEtcd means that a step changes only the operator's record of users and roles, and nothing in etcd.
 var ErrNotForEtcd = errors.New("step is not for etcd")
 
-// TakeStep carries out a step that is one write to etcd. It ignores the error that a role or permission already exists, or that something
-// to delete is already gone. An existing user is an error, because its password is unknown.
+// TakeStep carries out a step that is one write to etcd. It succeeds if a role to add already exists, or if something to delete or revoke
+// is already gone. Adding a user that exists is an error, because its password is unknown.
 func (d Connection) TakeStep(ctx context.Context, client etcd.Authority, step plan.AuthStep) error {
 	switch s := step.(type) {
 	case plan.EnableAuth:
@@ -50,8 +50,8 @@ func takeRoleStep(ctx context.Context, client etcd.Authority, step plan.AuthStep
 	}
 }
 
-func (d Connection) withPassword(ctx context.Context, user, password string, do func(context.Context, string, etcd.Secret) error) error {
-	secret, held := d.Passwords[password]
+func (d Connection) withPassword(ctx context.Context, user, fingerprint string, do func(context.Context, string, etcd.Secret) error) error {
+	secret, held := d.Passwords[fingerprint]
 	switch {
 	case !held:
 		return fmt.Errorf("set the password of user %s: the operator does not have it", user)
@@ -65,7 +65,7 @@ func toPermission(p plan.Permission) etcd.Permission {
 	return etcd.Permission{Key: p.Key, RangeEnd: p.RangeEnd, Access: etcd.Access(p.Access)}
 }
 
-// ignoreDone returns nil if err is done, which means that the change was already made.
+// ignoreDone returns err, or nil if err matches done: the error with which etcd says that the change was already made.
 func ignoreDone(done, err error) error {
 	if errors.Is(err, done) {
 		return nil

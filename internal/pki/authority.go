@@ -43,8 +43,8 @@ type AuthorityRequest struct {
 	Random     io.Reader
 }
 
-// clockTolerance is how long before its creation a certificate becomes valid. So members accept it even if the operator's clock is ahead of
-// theirs by a time zone, and it stays usable after the clock was corrected.
+// clockTolerance is the longest time by which a certificate is valid before its creation. So members accept it even if the operator's clock
+// is ahead of theirs by a time zone, and it stays usable after that clock was corrected.
 const clockTolerance = 24 * time.Hour
 
 // NewAuthority creates a CA that can issue certificates but no other CAs. Every CA has a new key.
@@ -81,7 +81,7 @@ func ParseAuthority(data map[string][]byte) (Authority, error) {
 // Certificate returns the certificate that clients and members trust.
 func (a Authority) Certificate() *x509.Certificate { return a.material.Leaf() }
 
-// Data returns the data for the Secret of the authority. Its ca.crt contains trust, which may have more CAs during a replacement.
+// Data returns the data for the Secret of the authority. Its ca.crt contains the CAs in trust, which are several while a CA is replaced.
 func (a Authority) Data(trust Bundle) (map[string][]byte, error) { return a.material.Data(trust) }
 
 // String describes the certificate, without its key.
@@ -90,8 +90,8 @@ func (a Authority) String() string { return a.material.String() }
 // GoString is like String, so that %#v does not print the key either.
 func (a Authority) GoString() string { return a.material.String() }
 
-// LeafRequest describes a certificate for a member or a client. On the client plane, etcd takes CommonName for the name of a user. The
-// certificates of members can also be used by clients, so theirs must not be the name of a user.
+// LeafRequest describes a certificate for a member or a client. etcd takes the CommonName of a client for the name of a user. A member's
+// certificate is also valid for a client, so its CommonName must not be the name of a user.
 type LeafRequest struct {
 	CommonName string
 	DNSNames   []string
@@ -140,7 +140,7 @@ func (a Authority) Issue(r LeafRequest) (Material, error) {
 func RenewAt(c *x509.Certificate, member string) time.Time { return RenewBefore(c.NotAfter, c, member) }
 
 // RenewBefore returns when c has to be renewed if it is usable until end: after two thirds of its lifetime, or up to 5 % of the lifetime
-// earlier. The difference depends on the name of the member, so members renew at different times, but each one always at the same.
+// earlier. That offset comes from a hash of the member's name, so members renew at different times, and the result is repeatable.
 func RenewBefore(end time.Time, c *x509.Certificate, member string) time.Time {
 	life := end.Sub(c.NotBefore)
 	sum := sha256.Sum256([]byte(member))

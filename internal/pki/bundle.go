@@ -25,8 +25,8 @@ func NewBundle(certificates ...*x509.Certificate) Bundle {
 // blockStart begins every block of a PEM file.
 const blockStart = "-----BEGIN "
 
-// separateBlocks inserts the line break that is missing if a file without a final one was joined with another. pem.Decode would skip both
-// blocks.
+// separateBlocks inserts the line break that is missing between two PEM blocks if files were concatenated and the first had no final line
+// break. pem.Decode would skip both blocks.
 func separateBlocks(text []byte) []byte {
 	return bytes.ReplaceAll(text, []byte("-----"+blockStart), []byte("-----\n"+blockStart))
 }

@@ -28,9 +28,10 @@ func PeerUsages() []x509.ExtKeyUsage {
 	return []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
 }
 
-// ServerUsages returns the usages that the certificate for clients needs. If clients need certificates, etcd's JSON gateway uses it to
-// connect to its own member: server/embed/etcd.go, grpcGatewayDial in 3.5.35, 3.6.16 and 3.7.3 (etcd-io/etcd#9785, #16590). Without
-// clientAuth gRPC works, but /v3/ returns errors. Before 3.7, which connects only on demand, these errors also fill the log.
+// ServerUsages returns the usages of the certificate that a member presents to clients. If clients need certificates (mutual), it needs
+// clientAuth too, because etcd's JSON gateway uses it to connect to its own member: server/embed/etcd.go, grpcGatewayDial in 3.5.35, 3.6.16
+// and 3.7.3 (etcd-io/etcd#9785, #16590). Without clientAuth gRPC works, but /v3/ returns errors. Before 3.7, which connects only on demand,
+// these errors also fill the log.
 func ServerUsages(mutual bool) []x509.ExtKeyUsage {
 	if mutual {
 		return PeerUsages()
@@ -41,7 +42,7 @@ func ServerUsages(mutual bool) []x509.ExtKeyUsage {
 // ClientUsages returns the usages that the certificate of a client needs.
 func ClientUsages() []x509.ExtKeyUsage { return []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth} }
 
-// Need describes what a certificate is needed for.
+// Need has the requirements that Check verifies for a certificate.
 type Need struct {
 	Names  []string // DNS names and IP addresses that the certificate must cover
 	Usages []x509.ExtKeyUsage
@@ -137,7 +138,7 @@ func (p *Problems) checkTime(leaf *x509.Certificate, now time.Time) {
 	}
 }
 
-// checkTrust verifies the chain at a time at which the certificate is valid, because checkTime already reports that it has expired.
+// checkTrust verifies the chain at a time at which the certificate is valid, so that an expiry is not reported twice: checkTime reports it.
 func (p *Problems) checkTrust(chain []*x509.Certificate, trust Bundle, need Need) {
 	leaf, at := chain[0], need.Now
 	if at.After(leaf.NotAfter) {
@@ -208,7 +209,8 @@ func TrustedBy(chain []*x509.Certificate, trust Bundle, usages []x509.ExtKeyUsag
 	return all
 }
 
-// UsableUntil returns when a chain stops being usable: when one of its certificates expires, or the last CA in trust that has issued it.
+// UsableUntil returns when a chain stops being usable: when one of its certificates expires, or when its CA in trust does. If several CAs
+// verify the chain, such as a CA and its renewal with the same key, the one that expires last counts.
 func UsableUntil(chain []*x509.Certificate, trust Bundle) time.Time {
 	end := chain[0].NotAfter
 	for _, c := range chain[1:] {

@@ -19,7 +19,7 @@ var noon = time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)
 
 const day = 24 * time.Hour
 
-// certificateForm describes a certificate for a test. It is created without the code under test.
+// certificateForm describes a certificate for a test. Its method make creates the certificate without the code under test.
 type certificateForm struct {
 	name          string
 	ca            bool

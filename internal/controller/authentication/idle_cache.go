@@ -29,23 +29,24 @@ type idleEntry struct {
 	until  time.Time
 }
 
-// timeLeft returns how long nothing has to be done, provided that the inputs are the same.
-func (c *idleCache) timeLeft(key types.NamespacedName, known string, now time.Time) time.Duration {
+// timeLeft returns how much longer etcd need not be queried for a cluster. It is not positive if the entry has expired, or if the inputs
+// have changed since the pass that found nothing to do.
+func (c *idleCache) timeLeft(key types.NamespacedName, inputs string, now time.Time) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if was := c.all[key]; was.inputs == known {
+	if was := c.all[key]; was.inputs == inputs {
 		return was.until.Sub(now)
 	}
 	return 0
 }
 
-func (c *idleCache) remember(key types.NamespacedName, known string, until time.Time) {
+func (c *idleCache) remember(key types.NamespacedName, inputs string, until time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.all == nil {
 		c.all = map[types.NamespacedName]idleEntry{}
 	}
-	c.all[key] = idleEntry{known, until}
+	c.all[key] = idleEntry{inputs, until}
 }
 
 func (c *idleCache) forget(key types.NamespacedName) {
@@ -54,7 +55,8 @@ func (c *idleCache) forget(key types.NamespacedName) {
 	delete(c.all, key)
 }
 
-// readInputs returns everything in Kubernetes that steps depend on, as one text.
+// readInputs returns everything in Kubernetes that the next step depends on, as one string. The string is only compared with that of an
+// earlier pass.
 func (r *Reconciler) readInputs(ctx context.Context, c *v1alpha2.EtcdCluster) (string, error) {
 	record, err := json.Marshal(c.Status.Auth)
 	if err != nil {
@@ -69,7 +71,7 @@ func (r *Reconciler) readInputs(ctx context.Context, c *v1alpha2.EtcdCluster) (s
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %d %t %s %d/%d", c.UID, c.Generation, c.Status.AuthEnabled, record, healthy, len(c.Status.Members))
 	if ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady); c.Status.ClusterID == "" && ready != nil {
-		b.WriteString(" " + ready.Reason) // a snapshot may come with authentication
+		b.WriteString(" " + ready.Reason) // a cluster that starts from a snapshot may require a login before it has formed
 	}
 	for _, name := range append(referencedSecrets(c), resource.OperatorRootName(c.Name)) {
 		secret, err := r.readSecret(ctx, c.Namespace, name)

@@ -46,8 +46,8 @@ type Reconciler struct {
 // +kubebuilder:rbac:groups="",resources=secrets,verbs=get;list;watch;create;update;delete
 // +kubebuilder:rbac:groups=events.k8s.io,resources=events,verbs=create;patch
 
-// Reconcile takes the next step. It queries etcd only if something has changed, because reading users and roles goes through
-// etcd's log.
+// Reconcile takes the next step. It queries etcd only if the inputs have changed or a recheck is due, because each read of users and roles
+// adds entries to etcd's raft log.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	cluster := &v1alpha2.EtcdCluster{}
 	if err := r.Client.Get(ctx, req.NamespacedName, cluster); err != nil {
@@ -90,8 +90,8 @@ func isIdle(c *v1alpha2.EtcdCluster) bool {
 // isUndeclared reports whether nothing is declared and authentication is off.
 func isUndeclared(c *v1alpha2.EtcdCluster) bool { return c.Spec.Auth == nil && !c.Status.AuthEnabled }
 
-// recordWithoutSpec returns what status.auth contains without spec.auth. Usually that is nothing. In a cluster that was restored from a
-// snapshot, it says that the operator no longer takes over users and roles of the snapshot, even if the spec declares them later.
+// recordWithoutSpec returns the value of status.auth for a cluster without spec.auth: usually nil. A cluster that was restored from a
+// snapshot keeps Adopted, so that the operator does not take over existing users and roles if the spec declares them later.
 func recordWithoutSpec(c *v1alpha2.EtcdCluster) *v1alpha2.AuthStatus {
 	adopted := c.Status.Auth != nil && c.Status.Auth.Adopted // spec.bootstrap may have been removed since
 	if resource.RestoreOf(c) == nil && !adopted || c.Status.ClusterID == "" {
@@ -114,7 +114,7 @@ func (r *Reconciler) reconcileLive(ctx context.Context, key types.NamespacedName
 	if observed.Cluster.Status.ClusterID == "" && !seen.IsAccessDenied() {
 		return plan.AuthRetry, nil
 	}
-	if isUndeclared(observed.Cluster) && observed.Cluster.Status.Auth == nil { // it was restored
+	if isUndeclared(observed.Cluster) && observed.Cluster.Status.Auth == nil { // restored from a snapshot: only record Adopted
 		return plan.CacheDelay, r.updateStatus(ctx, &authState{cluster: observed.Cluster, hasNoRecord: true}, plan.AuthDecision{}, false)
 	}
 	s, err := r.readState(ctx, observed, seen.IsWhole())
@@ -145,9 +145,9 @@ func (r *Reconciler) ensureSecret(ctx context.Context, s *authState) (time.Durat
 }
 
 // openEtcd observes etcd through the first voter that answers.
-func (r *Reconciler) openEtcd(ctx context.Context, s *authState, entrances []etcd.Target) (etcd.Client, error) {
+func (r *Reconciler) openEtcd(ctx context.Context, s *authState, voters []etcd.Target) (etcd.Client, error) {
 	err := errNoVoterAnswers
-	for _, target := range entrances {
+	for _, target := range voters {
 		s.connection = etcdauth.Connection{Dialer: r.Dialer, Target: target, Passwords: s.passwords}
 		var client etcd.Client
 		if s.auth.Observed, client, err = r.observeEtcd(ctx, s); err == nil {
@@ -165,7 +165,7 @@ func (r *Reconciler) observeEtcd(ctx context.Context, s *authState) (plan.AuthOb
 
 var errNoVoterAnswers = errors.New("no voter answers")
 
-// waitForMembers waits until a member answers.
+// waitForMembers returns the decision to wait until a member answers.
 func waitForMembers(err error) plan.AuthDecision {
 	return plan.AuthDecision{
 		Step: plan.Nothing{}, Status: plan.StatusWaiting, Reason: v1alpha2.ReasonAwaitingWholeCluster, Recheck: plan.AuthRetry,
@@ -173,7 +173,7 @@ func waitForMembers(err error) plan.AuthDecision {
 	}
 }
 
-// waitForPermission waits until people change the quota or policy that rejects the operator's own Secret.
+// waitForPermission returns the decision to wait until a user changes the quota or policy that rejects the operator's own Secret.
 func waitForPermission(err error) plan.AuthDecision {
 	return plan.AuthDecision{
 		Step: plan.Nothing{}, Status: plan.StatusStalled, Reason: v1alpha2.ReasonSecretRefused, Recheck: plan.AuthRetry,
@@ -191,7 +191,7 @@ func waitForName(name string) plan.AuthDecision {
 // applyStep takes the next step. A password that etcd has acknowledged is recorded at once, because etcd never shows passwords.
 func (r *Reconciler) applyStep(ctx context.Context, s *authState, client etcd.Client) (time.Duration, error) {
 	d := plan.NextAuth(s.auth)
-	if _, rests := d.Step.(plan.Nothing); rests {
+	if _, isNothing := d.Step.(plan.Nothing); isNothing {
 		if d.Status == plan.StatusReady && s.canForget() {
 			return 0, r.deleteRecord(ctx, s)
 		}

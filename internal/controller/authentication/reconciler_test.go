@@ -29,6 +29,7 @@ func fullAuth() *v1alpha2.AuthSpec {
 	}
 }
 
+// settledWorld returns a cluster in which the operator has set up everything that fullAuth declares.
 func settledWorld(t *testing.T) *world {
 	t.Helper()
 	w := newWorld(t, fullAuth())
@@ -91,7 +92,7 @@ func TestPasswordsFollowTheirSecrets(t *testing.T) {
 	w.mustHaveAccess()
 }
 
-// TestPasswordWithALineBreakIsReported has a password with a line break, as people get from "echo password | base64".
+// TestPasswordWithALineBreakIsReported uses a password that ends with a line break, as "echo password | base64" produces.
 func TestPasswordWithALineBreakIsReported(t *testing.T) {
 	w := settledWorld(t)
 	w.putSecret("app", "apps-second\n")
@@ -100,8 +101,8 @@ func TestPasswordWithALineBreakIsReported(t *testing.T) {
 	w.expectLogin("app", "apps-second\n", nil)
 }
 
-// TestNoFailedWriteLocksOutTheOperator repeats the life of a cluster, and each time another write fails, to the API server
-// or to etcd, before or after it takes effect.
+// TestNoFailedWriteLocksOutTheOperator enables authentication, changes root's password, and disables it again. It repeats that twice for
+// each write to the API server or etcd: the write fails once before and once after it takes effect.
 func TestNoFailedWriteLocksOutTheOperator(t *testing.T) {
 	scenario := func(w *world) {
 		w.putSecret("root", "first-secret")

@@ -17,10 +17,13 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
+// This file stores the record: the users, roles and passwords that the operator manages in etcd. Root's passwords are in the operator's
+// Secret <cluster>-operator-root, and the rest is in status.auth.
+
 const digestKeySize = 32 // bytes
 
-// ownsSecret reports whether the operator's Secret exists, and whether a Secret of others has its name. The operator never writes
-// to the latter.
+// ownsSecret reports whether the Secret with the name of the operator's Secret belongs to this cluster (owned) or to another owner
+// (foreign). Both are false if the Secret is missing or left behind. The operator never writes to a foreign Secret.
 func (s *authState) ownsSecret() (owned, foreign bool) {
 	if s.secret == nil {
 		return false, false
@@ -29,12 +32,14 @@ func (s *authState) ownsSecret() (owned, foreign bool) {
 	return owned, !owned && !s.isSecretLeftBehind()
 }
 
-// isSecretLeftBehind reports whether the Secret is that of a previous cluster of this name, without an owner. It is replaced.
+// isSecretLeftBehind reports whether a previous cluster of this name has left the Secret behind without an owner. The operator replaces
+// such a Secret.
 func (s *authState) isSecretLeftBehind() bool {
 	return s.secret != nil && resource.IsLeftBehind(s.secret, s.cluster.Name, s.cluster.UID)
 }
 
-// ensureDigestKey adds a key for digests to the Secret, and keeps everything else in it.
+// ensureDigestKey generates the key for the digests of passwords and writes it to the operator's Secret. It creates a missing Secret and
+// replaces one that was left behind. Otherwise the Secret keeps its passwords.
 func (r *Reconciler) ensureDigestKey(ctx context.Context, s *authState) error {
 	root := s.root
 	root.Digest = make([]byte, digestKeySize)

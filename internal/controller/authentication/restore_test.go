@@ -9,8 +9,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// restoredWorld returns a cluster whose members have started from a snapshot that was taken with authentication on. Nothing is on
-// record yet.
+// restoredWorld returns a cluster whose members have started from a snapshot that was taken with authentication on. The operator has
+// recorded neither the cluster ID nor any users or passwords yet.
 func restoredWorld(t *testing.T) *world {
 	t.Helper()
 	w := settledWorld(t)
@@ -40,8 +40,8 @@ func (w *world) changedEtcd() bool {
 	return slices.ContainsFunc(w.writes, func(what string) bool { return strings.HasPrefix(what, "etcd ") })
 }
 
-// TestOperatorLogsInToARestoredClusterBeforeItHasFormed checks that the operator gets access in time: the
-// cluster ID is recorded only once a member has answered.
+// TestOperatorLogsInToARestoredClusterBeforeItHasFormed checks that the login does not wait for status.clusterID. The ID is recorded only
+// after a member has answered, and the members answer only after a login.
 func TestOperatorLogsInToARestoredClusterBeforeItHasFormed(t *testing.T) {
 	w := restoredWorld(t)
 	w.putSecret("root", "another-secret")

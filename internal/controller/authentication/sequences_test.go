@@ -171,8 +171,8 @@ func TestRootIsCreatedAgainAfterOthersDisabledAuthentication(t *testing.T) {
 	w.mustHaveAccess()
 }
 
-// TestAuthenticationIsEnabledAgainWithoutSecrets first deletes Secrets, which must not change anything. Then authentication is
-// disabled for a moment, in which root may have changed.
+// TestAuthenticationIsEnabledAgainWithoutSecrets deletes Secrets that the spec names. Then a user disables authentication by hand and
+// changes root's password. The operator must enable it again with the last known passwords.
 func TestAuthenticationIsEnabledAgainWithoutSecrets(t *testing.T) {
 	for _, gone := range [][]string{{"app"}, {"root"}, {"app", "root"}} {
 		w := settledWorld(t)
@@ -194,8 +194,8 @@ func TestAuthenticationIsEnabledAgainWithoutSecrets(t *testing.T) {
 	}
 }
 
-// TestRootIsCreatedAgainAfterAnyFailedWrite does the same, and each time another write of the operator fails, before or after it takes
-// effect.
+// TestRootIsCreatedAgainAfterAnyFailedWrite deletes root's Secret, disables authentication by hand and changes root's password. In each
+// run, a different write of the operator's repair fails, before or after it takes effect.
 func TestRootIsCreatedAgainAfterAnyFailedWrite(t *testing.T) {
 	scenario := func(failAt int, done bool) int {
 		w := settledWorld(t)
@@ -219,7 +219,7 @@ func TestRootIsCreatedAgainAfterAnyFailedWrite(t *testing.T) {
 	}
 }
 
-// TestRejectedSecretIsReported has a full quota of Secrets. A policy can have the same effect.
+// TestRejectedSecretIsReported lets a full ResourceQuota reject the operator's Secret. An admission policy can have the same effect.
 func TestRejectedSecretIsReported(t *testing.T) {
 	w := newWorld(t, fullAuth())
 	w.putSecret("root", "first-secret")

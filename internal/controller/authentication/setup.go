@@ -19,8 +19,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/controller/watch"
 )
 
-// SetupWithManager watches EtcdClusters, whose status says when members are healthy, and the operator's own Secrets. The Secrets
-// that specs name belong to others: of those, only the metadata is cached and watched.
+// SetupWithManager watches EtcdClusters, whose status says when members are healthy, and the operator's own Secrets. The Secrets that specs
+// name belong to users, so only their metadata is cached and watched.
 func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int, metadata cache.Cache) error {
 	secrets := &metav1.PartialObjectMetadata{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"}}
 	err := ctrl.NewControllerManagedBy(mgr).

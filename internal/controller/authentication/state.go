@@ -24,17 +24,18 @@ type authState struct {
 	root        resource.Root  // content of that Secret
 	passwords   etcdauth.Passwords
 	auth        plan.Auth
-	problems    []string // missing or invalid Secrets, for people
-	remarks     []string // unusual but valid Secrets, for people
+	problems    []string // messages about missing or invalid Secrets, for the condition AuthReady
+	remarks     []string // messages about unusual but valid Secrets, for the same condition
 	connection  etcdauth.Connection
 	hasNoRecord bool // neither the spec nor etcd has users, roles or authentication: the record in status is removed
 }
 
-// readState reads what is declared and what is on record.
-func (r *Reconciler) readState(ctx context.Context, observed *observe.State, whole bool) (*authState, error) {
+// readState reads the users and roles that the spec declares, and the operator's record of those that it manages. allHealthy says whether
+// all wanted members are healthy voters.
+func (r *Reconciler) readState(ctx context.Context, observed *observe.State, allHealthy bool) (*authState, error) {
 	c := observed.Cluster
 	s := &authState{cluster: c, passwords: etcdauth.Passwords{}, auth: plan.Auth{
-		AllHealthy: whole, PlainClients: observed.HasPlainClients(), Forming: c.Status.ClusterID == "",
+		AllHealthy: allHealthy, PlainClients: observed.HasPlainClients(), Forming: c.Status.ClusterID == "",
 		Restored: resource.RestoreOf(c) != nil || hasRestoredMember(observed), WasOn: c.Status.AuthEnabled,
 	}}
 	var err error
@@ -98,8 +99,9 @@ func (r *Reconciler) readSpec(ctx context.Context, s *authState) (err error) {
 	return nil
 }
 
-// readPassword returns the digest of the password in a Secret, empty if the Secret has no valid one.
-func (r *Reconciler) readPassword(ctx context.Context, s *authState, name, username, of string) (string, error) {
+// readPassword returns the digest of the password in a Secret. If the Secret has no valid password, the digest is empty, and s.problems
+// gets a message that names the purpose of the Secret. If username is set, the Secret must not name another user.
+func (r *Reconciler) readPassword(ctx context.Context, s *authState, name, username, purpose string) (string, error) {
 	secret, err := r.readSecret(ctx, s.cluster.Namespace, name)
 	if err != nil {
 		return "", err
@@ -111,7 +113,7 @@ func (r *Reconciler) readPassword(ctx context.Context, s *authState, name, usern
 	case len(secret.Data[corev1.BasicAuthPasswordKey]) == 0:
 		problem = "has no value for the key " + corev1.BasicAuthPasswordKey
 	case username != "" && cmp.Or(string(secret.Data[corev1.BasicAuthUsernameKey]), username) != username:
-		problem = "is for another user than " + username
+		problem = "has a username other than " + username
 	default:
 		password := etcd.NewSecret(string(secret.Data[corev1.BasicAuthPasswordKey]))
 		if strings.HasSuffix(password.Reveal(), "\n") {
@@ -122,7 +124,7 @@ func (r *Reconciler) readPassword(ctx context.Context, s *authState, name, usern
 		}
 		problem = fmt.Sprintf("has a password of %d bytes, but etcd accepts 1 to %d", len(password.Reveal()), etcd.MaxPasswordLength)
 	}
-	s.problems = append(s.problems, fmt.Sprintf("Secret %s (%s) %s", name, of, problem))
+	s.problems = append(s.problems, fmt.Sprintf("Secret %s (%s) %s", name, purpose, problem))
 	return "", nil
 }
 
@@ -148,7 +150,8 @@ var accessTypes = map[v1alpha2.AuthAccess]etcd.Access{
 	v1alpha2.AuthRead: etcd.Read, v1alpha2.AuthWrite: etcd.Write, v1alpha2.AuthReadWrite: etcd.ReadWrite,
 }
 
-// canForget reports whether nothing is declared, and etcd has nothing left of what was.
+// canForget reports whether the operator may delete its record and its Secret: spec.auth is not set, authentication is off, and the record
+// has no roles and no users except root.
 func (s *authState) canForget() bool {
 	users := len(s.auth.Record.Users)
 	if _, root := s.auth.Record.Users[resource.RootUser]; root {

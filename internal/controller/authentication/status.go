@@ -67,8 +67,8 @@ func (r *Reconciler) readyCondition(c *v1alpha2.EtcdCluster, d plan.AuthDecision
 	}
 }
 
-// recordEvents records an Event for every change in etcd, when everything is as declared, and for problems that people have to
-// solve. Steps that only change the operator's own record get none.
+// recordEvents records an Event for every change in etcd, when AuthReady turns True, and for a new problem that a user has to solve. Steps
+// that only change the operator's record in status.auth or in its Secret get no Event.
 func (r *Reconciler) recordEvents(c *v1alpha2.EtcdCluster, d plan.AuthDecision, acted bool) {
 	was := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionAuthReady)
 	_, changesOnlyRecord := (plan.AuthRecord{}).With(d.Step)

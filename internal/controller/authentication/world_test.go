@@ -206,7 +206,7 @@ func (w *world) cluster() *v1alpha2.EtcdCluster {
 	return c
 }
 
-// changeSpec changes the spec.
+// changeSpec changes the spec of the EtcdCluster and raises its generation.
 func (w *world) changeSpec(change func(*v1alpha2.EtcdClusterSpec)) {
 	w.t.Helper()
 	c := w.cluster()
@@ -215,7 +215,7 @@ func (w *world) changeSpec(change func(*v1alpha2.EtcdClusterSpec)) {
 	must(w.t, w.store.Update(w.t.Context(), c))
 }
 
-// putSecret replaces a Secret as people do. An empty password deletes it.
+// putSecret creates or replaces a Secret with a password, as a user would. An empty password deletes the Secret.
 func (w *world) putSecret(name, password string) {
 	w.t.Helper()
 	s := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: demo.Namespace, Name: name}}
@@ -323,7 +323,7 @@ func (w *world) expectLogin(user, password string, want error) {
 	}
 }
 
-// enableAuth creates root with this password and enables authentication, as others do.
+// enableAuth creates root with this password and enables authentication directly in etcd, without the operator.
 func (w *world) enableAuth(password string) {
 	w.t.Helper()
 	others, ctx := w.dialAs("", ""), w.t.Context()

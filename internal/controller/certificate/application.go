@@ -57,7 +57,8 @@ func (s *clusterState) readApplications(ctx context.Context, names, live client.
 	return nil
 }
 
-// key identifies the application among the holders of certificates. The prefix is needed because its Secret may be called like a member.
+// key identifies the application in plane.certificates, which also has the names of members as keys. The prefix is needed because the
+// Secret may have the same name as a member.
 func (a *application) key() string { return "Secret " + a.secret.Name }
 
 // holdsForeignData reports whether the Secret contains a certificate, key or CA that the operator has not written.
@@ -70,7 +71,7 @@ func (a *application) holdsForeignData() bool {
 
 func (a *application) isImmutable() bool { return a.secret.Immutable != nil && *a.secret.Immutable }
 
-// secretProblem returns why the Secret cannot get a certificate. It is empty if it can.
+// secretProblem returns why the Secret cannot get a certificate, or "" if it can.
 func (a *application) secretProblem() string {
 	switch {
 	case a.isImmutable():
@@ -101,8 +102,8 @@ func (p *plane) findApplication(key string) *application {
 	return p.clientApplications()[i]
 }
 
-// buildApplicationClient describes an application for plan.NextTrust. Its certificate counts even if it can get no other one: the CA stays
-// trusted as long as the application depends on it.
+// buildApplicationClient describes an application for plan.NextTrust. It does so even if the application cannot get a new certificate: the
+// CA of its current certificate has to stay trusted as long as the application depends on it.
 func (p *plane) buildApplicationClient(a *application) plan.TrustClient {
 	var offers []offer
 	if p.refusalReason(a) == "" {
@@ -152,12 +153,12 @@ func (p *plane) updateApplicationTrust() *step {
 	return nil
 }
 
-// giveApplicationCertificate writes the first certificate for an application into its Secret.
+// giveApplicationCertificate returns the step that writes the next decided certificate for an application into its Secret.
 func (p *plane) giveApplicationCertificate() *step {
 	return p.giveFirst(func(a *application) bool { return a != nil && a.failed == nil })
 }
 
-// applicationProblems returns the Secrets of applications that could not be written in this pass.
+// applicationProblems returns a problem for each Secret of an application that could not be written in this pass.
 func (s *clusterState) applicationProblems() (problems []problem) {
 	for _, a := range s.applications {
 		if a.failed != nil {

@@ -299,7 +299,7 @@ func TestRefusalIsRemovedWhenTheRequestIsCorrected(t *testing.T) {
 		t.Errorf("the Secret has %s", m)
 	}
 	if reason, exists := w.secret("odd").Annotations[v1alpha2.AnnotationCertificateRefused]; exists {
-		t.Errorf("it is still refused: %s", reason)
+		t.Errorf("the request is still refused: %s", reason)
 	}
 }
 

@@ -111,8 +111,8 @@ func TestMembersThatRejectTheOperatorAreRestartedOneAtATime(t *testing.T) {
 	w.expectCondition(v1alpha2.ReasonCertificatesValid)
 }
 
-// The operator's clock is ahead when it creates a CA, and is then corrected. In one case it is ahead by a time zone from the beginning, in
-// the other by a year for a short time.
+// The operator's clock is ahead when it creates a CA, and is then corrected. In the first case, the clock is 8 hours ahead from the
+// beginning. In the second, it jumps a year ahead for a short time while the cluster runs.
 func TestCAOfAClockThatWasAheadIsReplaced(t *testing.T) {
 	for _, ahead := range []time.Duration{8 * time.Hour, 365 * day} {
 		w := newWorld(t, autoTLS(90*day, 300*day))

@@ -13,11 +13,12 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// previousKey is a key in the Secret of a member's certificate. It holds the certificate that the member still shows after the Secret got
-// a new one.
+// previousKey is a key in the Secret of a member's certificate. After the Secret got a new certificate, this key holds the old one for as
+// long as the member still presents it.
 const previousKey = "previous.crt"
 
-// certificateSecret is the content of the Secret with the certificate of a member, the operator or an application.
+// certificateSecret is the content of the Secret with the certificate of a holder: a member, the operator or an application. The Secret
+// also records which certificate a member shows in TLS handshakes, because the kubelet delivers a new one only after a delay.
 type certificateSecret struct {
 	secret   *corev1.Secret // nil if there is none
 	material pki.Material   // certificate, private key and CAs
@@ -59,17 +60,17 @@ func (s certificateSecret) holds(c *x509.Certificate) bool {
 	return s.usable && c.Equal(s.material.Leaf())
 }
 
-// shownChain returns the certificate that the holder shows, with its intermediates, or nil if it is unknown. now is the certificate from a
-// handshake in this pass. If it is nil, the recorded one counts.
-func (s certificateSecret) shownChain(now *x509.Certificate) []*x509.Certificate {
+// shownChain returns the certificate that the holder shows, with its intermediates, or nil if it is unknown. seen is the certificate from a
+// handshake in this pass. If seen is nil, the record in the Secret counts.
+func (s certificateSecret) shownChain(seen *x509.Certificate) []*x509.Certificate {
 	hasPrevious := len(s.previousChain) > 0
 	switch {
-	case now != nil && s.holds(now), now == nil && s.usable && s.shownID == certificateID(s.material.Leaf()):
+	case seen != nil && s.holds(seen), seen == nil && s.usable && s.shownID == certificateID(s.material.Leaf()):
 		return s.material.Chain
-	case hasPrevious && (now == nil || now.Equal(s.previousChain[0])):
+	case hasPrevious && (seen == nil || seen.Equal(s.previousChain[0])):
 		return s.previousChain
-	case now != nil:
-		return []*x509.Certificate{now}
+	case seen != nil:
+		return []*x509.Certificate{seen}
 	}
 	return nil
 }

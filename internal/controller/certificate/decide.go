@@ -16,7 +16,8 @@ import (
 // unknownSerial stands for a certificate whose private key is gone, or that never existed.
 const unknownSerial = "lost"
 
-// decide passes the state of the plane to plan.NextTrust and keeps its decision.
+// decide describes the members, clients and CAs of one plane (client or peer connections) to plan.NextTrust, and keeps its decision: which
+// CAs members have to trust, and which member or client gets a new certificate next.
 func (p *plane) decide() {
 	want := p.source.wantedCAs
 	if want.Len() == 0 && p.source.firstStep == nil {
@@ -57,8 +58,8 @@ func (p *plane) formerClientsMessage() string {
 	annotation := v1alpha2.AnnotationFormerClientCAs + "=" + v1alpha2.FormerClientCAsDrop
 	switch n := len(p.formerClientCAs); {
 	case n > 0:
-		return fmt.Sprintf("; clients of former CAs (%d) are accepted until these CAs expire; to reject them now, set the annotation %s",
-			n, annotation)
+		return fmt.Sprintf("; members still trust former CAs (%d in all) and accept their client certificates until these CAs expire; "+
+			"to reject them now, set the annotation %s", n, annotation)
 	case p.kind == resource.ClientPlane && p.requiresCertificates && p.dropsFormerClientCAs():
 		return fmt.Sprintf("; the annotation %s is still set: with each change of the CA, members reject all clients of the former one; "+
 			"remove the annotation when the current change is complete", annotation)
@@ -122,8 +123,8 @@ func (p *plane) buildTrustMember(m *member) plan.TrustMember {
 	return t
 }
 
-// hasLostSecret reports whether m needs another certificate now. Its certificate was deleted, or it joins and has none yet. While a running
-// member does not answer, the certificate that it presents is unknown, and there is no hurry to replace it.
+// hasLostSecret reports whether m urgently needs a certificate: its Secret was deleted, or it joins and has none yet. The result is false
+// while a running member does not answer handshakes, because the certificate that it presents is unknown then.
 func (p *plane) hasLostSecret(m *member) bool {
 	_, secured := resource.MemberTrust(m.object, p.kind)
 	if !secured || m.object.Spec.InitialCluster == "" || p.certificates[m.name].usable {
@@ -136,8 +137,8 @@ func (p *plane) hasLostSecret(m *member) bool {
 	return isKnown && !p.awaitsClientCertificate(m)
 }
 
-// awaitsClientCertificate reports whether m gets its certificate for clients before the one for peers. It needs both to restart, and until
-// then its peers may reject the new one.
+// awaitsClientCertificate reports whether the peer certificate of m has to wait, because the Secret of its certificate for clients is
+// missing too. m needs both to restart, and until it restarts, its peers may reject a new peer certificate.
 func (p *plane) awaitsClientCertificate(m *member) bool {
 	_, secured := resource.MemberTrust(m.object, resource.ClientPlane)
 	return p.kind == resource.PeerPlane && secured && p.secrets[resource.LeafName(m.name, resource.ClientPlane)] == nil
@@ -177,8 +178,8 @@ func (p *plane) bundleFingerprints(hash string) plan.TrustedCAs {
 	return bundle.Fingerprints()
 }
 
-// decideForOperator gives an operator without a certificate one that not all members trust yet: some access is better than none. For that
-// it decides again as if the operator had an expired certificate.
+// decideForOperator handles an operator that has no client certificate and would get none, because not all members trust the CA yet. Access
+// to some members is better than none, so the decision is made again as if the operator had an expired certificate.
 func (p *plane) decideForOperator() {
 	if p.operatorSecret() == "" || p.trustInput.Clients[0].Given.Serial != "" || p.receivesCertificate(p.operatorSecret()) {
 		return

@@ -15,12 +15,12 @@ func (p *plane) memberNames(member string) (dns []string, ips []net.IP) {
 	if p.kind == resource.ClientPlane {
 		dns = append(dns, p.clientServiceNames()...)
 	}
-	return p.withOuterNames(dns)
+	return p.withLocalAndExternalNames(dns)
 }
 
-// withOuterNames adds the names and addresses of the member's own machine, which every certificate has. For the client plane, it also adds
-// those at which clients outside Kubernetes reach the cluster.
-func (p *plane) withOuterNames(dns []string) ([]string, []net.IP) {
+// withLocalAndExternalNames adds localhost and the loopback addresses, which every certificate of a member has. For connections from
+// clients, it also adds the names and addresses at which clients outside Kubernetes reach the cluster.
+func (p *plane) withLocalAndExternalNames(dns []string) ([]string, []net.IP) {
 	dns, ips := append(dns, "localhost"), []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback}
 	if p.kind == resource.PeerPlane {
 		return dns, ips
@@ -54,7 +54,7 @@ func (p *plane) sharedNames() (dns []string, ips []net.IP) {
 			dns = append(dns, p.withClusterDomain(host)...)
 		}
 	}
-	return p.withOuterNames(dns)
+	return p.withLocalAndExternalNames(dns)
 }
 
 func (p *plane) clientServiceNames() (dns []string) {
@@ -66,8 +66,8 @@ func (p *plane) clientServiceNames() (dns []string) {
 	return append(dns, p.withClusterDomain(resource.HostIn(p.cluster, "*"))...)
 }
 
-// clientServices returns the Services that clients may use. If the members have their names in another Service than usual, the one with the
-// usual name belongs to clients.
+// clientServices returns the names of the Services that clients may use. Usually the Service with the name of the cluster is the headless
+// one that gives members their DNS names. If another Service does that, clients may use both.
 func (p *plane) clientServices() []string {
 	usual, headless := resource.HeadlessServiceName(p.cluster.Name), resource.HeadlessServiceOf(p.cluster)
 	if headless != usual {
@@ -80,8 +80,8 @@ func (p *plane) withClusterDomain(host string) []string {
 	return []string{host, host + "." + p.clusterDomain}
 }
 
-// requiredNames returns the names that a certificate must cover if all members share it. has are the names in the certificate. The wildcard
-// covers every member, also those that are created later.
+// requiredNames returns the names that a certificate must cover if all members share it. The parameter has lists the names that the
+// certificate contains. The wildcard covers every member, also those that are created later.
 //
 // For peers, the wildcard is not enough. A member that accepts a connection checks whether the peer's IP address belongs to a name in the
 // certificate. It cannot resolve a wildcard: that counts only if the reverse record of the address matches it. Such a record usually ends

@@ -15,11 +15,12 @@
 // trust both CAs while demo-b still trusts only CA 1: both accept the certificates of CA 1 that all members show. Clients get the same
 // CAs in the Secrets and the ConfigMap that they read. The phase Leaves begins after they had time to load them (Reconciler.Grace).
 //
-// There are two exceptions. A CA that the operator did not create stays trusted on the client plane until it expires, because the operator
-// does not know all its clients (keepFormerClientCAs). And if so much has expired that no quorum of peers trusts each other, the peers
-// restart together (decideJointRestart).
+// There are two exceptions. A CA that the operator did not create stays trusted for clients until it expires, because the operator does
+// not know all its clients (keepFormerClientCAs). And if so many certificates or CAs have expired that no quorum of peers trusts each
+// other, the peers restart together (decideJointRestart).
 //
-// Each plane, client and peer, has its own CAs and its own phase. One pass works as follows:
+// A plane is one kind of connection: from clients to members, or between peers. Each plane has its own CAs and its own phase. A holder is
+// the owner of a certificate: a member, the operator or an application. One pass works as follows:
 //
 //   - state.go reads the objects of the cluster, and handshake.go reads which certificates the members show.
 //   - The source of the spec (source*.go) offers CAs and certificates: from a CA of the operator, from Secrets of the user, or from

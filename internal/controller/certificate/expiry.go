@@ -137,7 +137,8 @@ type warnings struct {
 	all map[warning]int
 }
 
-// isFirst reports whether no warning for this number of days, or a smaller one, has been recorded yet. It remembers this one.
+// isFirst reports whether a warning is new: none has been recorded for this certificate at the same or a smaller number of days before its
+// expiry. It remembers a new warning.
 func (w *warnings) isFirst(about warning, days int) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -13,8 +13,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// handshakeTimeout limits one handshake. Without a quorum, etcd accepts connections from clients, but does not answer. New certificates may
-// restore the quorum, but each pass writes only one and makes the handshakes first, so they must be short.
+// handshakeTimeout limits one TLS handshake with a member. Without a quorum, etcd accepts connections from clients but does not answer, so
+// handshakes time out. New certificates may restore the quorum, and each of them takes a pass that begins with handshakes. A long timeout
+// would delay that repair.
 const handshakeTimeout = time.Second
 
 // isSettled reports whether, according to the records of earlier passes, all members show the certificates that they should. Then no
@@ -62,7 +63,7 @@ func (r *Reconciler) readShownCertificate(ctx context.Context, m *member, p *pla
 	return c
 }
 
-// copyShownCertificates copies the results of earlier handshakes in the same pass, except of members whose Pod was replaced since.
+// copyShownCertificates copies the results of earlier handshakes in the same pass. It skips members whose Pod was replaced since.
 func (s *clusterState) copyShownCertificates(before *clusterState) {
 	for _, m := range s.members {
 		m.shownCertificates = map[resource.Plane]*x509.Certificate{}

@@ -19,32 +19,34 @@ import (
 
 // This file has what differs for inherited clusters, which version 0.5 of the operator created.
 //
-// Their Pods mount the Secrets that the spec names, or that cert-manager writes. So each of them shows a new certificate as soon as its
-// Secret has one. A member mounts copies, like all others, after its next restart.
+// Their Pods mount the Secrets that the spec names, or that cert-manager writes. So each of these members shows a new certificate as soon
+// as that Secret has one. After its next restart, a member mounts a copy in a Secret of its own, as in all other clusters.
 //
-// While a take-over is prepared, the members count as not created yet: they get copies of what they run with, whatever is wrong with it.
-// Otherwise a certificate that was good enough so far would leave the cluster without an operator.
+// A take-over converts such a cluster for this operator. In its phase Preparing, the members count as not created yet, and get copies of
+// the certificates that they run with, even flawed ones. Otherwise a certificate that has worked so far would block the take-over.
 
 // isInherited reports whether version 0.5 of the operator created the cluster.
 func (s *clusterState) isInherited() bool { return s.cluster.Status.TakeOver != nil }
 
 func (s *clusterState) isBeingInherited() bool { return isBeingInherited(s.cluster) }
 
-// isBeingInherited reports whether a take-over is prepared: the objects of the members do not have the labels of this operator yet.
+// isBeingInherited reports whether the take-over is in the phase Preparing: the objects of the members do not have the labels of this
+// operator yet.
 func isBeingInherited(c *v1alpha2.EtcdCluster) bool {
 	return c.Status.TakeOver != nil && c.Status.TakeOver.Phase == v1alpha2.TakeOverPreparing
 }
 
-// followsSource reports whether a member shows the certificate in another Secret than its own.
+// followsSource reports whether the Pod of a member mounts the Secret of the user or of cert-manager, instead of the member's own copy.
 func (m *member) followsSource(kind resource.Plane) bool {
 	if m.pod == nil || !resource.IsInheritedPod(m.pod) {
 		return false
 	}
-	return !mountsSecret(m.pod, resource.LeafName(m.name, kind)) // that one is mounted if version 0.5 was installed again for a while
+	// If version 0.5 was installed again for a while, its Pods mount the member's own Secret.
+	return !mountsSecret(m.pod, resource.LeafName(m.name, kind))
 }
 
-// staysConnected reports whether a quorum is connected although new certificates may have separated inherited members: connections that
-// exist outlast a change of certificates.
+// staysConnected reports whether a cluster with inherited Pods is still available. Its members may show new certificates that their peers
+// would reject in a handshake, but connections that already exist keep working.
 func (p *plane) staysConnected() bool {
 	follows := func(m *member) bool { return m.followsSource(p.kind) }
 	return slices.ContainsFunc(p.members, follows) && meta.IsStatusConditionTrue(p.cluster.Status.Conditions, v1alpha2.ConditionAvailable)
@@ -70,7 +72,8 @@ func (s *clusterState) isSecretMounted(name string) bool {
 	return s.isBeingInherited()
 }
 
-// copyForInherited decides that every member, and the operator, gets the certificate in use. Most of them would get it anyway.
+// copyForInherited replaces the decision of plan.NextTrust: every member, and the operator, that has no certificate of its own gets a copy
+// of the one that is in use.
 func (p *plane) copyForInherited() {
 	p.decision.Give = nil
 	for _, m := range p.members {
@@ -87,8 +90,9 @@ func (p *plane) giveFirstOffer(holder string) {
 	}
 }
 
-// suffices reports whether members of an inherited cluster can use a certificate although it fails the check: it covers the present
-// members, and has the usages that the other side verifies. Version 0.5 checked nothing, so such certificates are in use.
+// suffices reports whether members of an inherited cluster can use a certificate although it fails pki.Check. Version 0.5 checked nothing,
+// so such certificates are in use. In the phase Preparing, a matching key and a CA are enough. Later, the certificate must cover the
+// present members and have the usages that the other side verifies.
 func (p *plane) suffices(secret *corev1.Secret, need pki.Need) bool {
 	switch {
 	case p.isBeingInherited():

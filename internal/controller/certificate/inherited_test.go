@@ -19,7 +19,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// newInheritedCluster returns a cluster of version 0.5 with certificates from the Secrets of a user. change alters them.
+// newInheritedCluster returns an inherited cluster, one that version 0.5 of the operator created, with certificates from the Secrets of a
+// user. change may alter these Secrets before the members start.
 func newInheritedCluster(t *testing.T, tls v1alpha2.EtcdClusterTLS, change func(*world, userCA)) (*world, userCA) {
 	t.Helper()
 	w := newWorld(t, tls)
@@ -57,7 +58,7 @@ func TestInheritedMembersKeepTheirCertificatesAndCAs(t *testing.T) {
 	}
 }
 
-// Inherited members show a new certificate as soon as the Secret has it, before they have a copy.
+// Inherited members mount the user's Secret, so they show a new certificate before the operator has copied it into their own Secrets.
 func TestInheritedMembersMayShowNewCertificatesFirst(t *testing.T) {
 	w, ca := newInheritedCluster(t, secretTLS(), nil)
 	w.takeOver()
@@ -74,8 +75,8 @@ func TestInheritedMembersMayShowNewCertificatesFirst(t *testing.T) {
 	}
 }
 
-// A user replaces the CA in one step. Inherited members show certificates of the new one at once, while all of them trust the old one. They
-// would reject each other now, but they are connected. Each member that restarts has to get on with all others.
+// A user replaces the CA in one step. Inherited members at once show certificates of the new CA, but trust only the old one. They would
+// reject each other in a handshake, but their connections still exist. Each member that restarts must be able to connect to all others.
 func TestInheritedMembersAreNotCutOffWhenTheCAChanges(t *testing.T) {
 	w, _ := newInheritedCluster(t, secretTLS(), nil)
 	w.takeOver()
@@ -95,7 +96,7 @@ func TestInheritedMembersAreNotCutOffWhenTheCAChanges(t *testing.T) {
 	mustTrustInSecrets(t, w)
 }
 
-// An earlier release wrote status.tls for clusters of version 0.5, although their members had no certificates of it.
+// An earlier release wrote status.tls for clusters of version 0.5 without giving certificates to their members.
 func TestRecordedStageDoesNotReplaceCertificates(t *testing.T) {
 	w, _ := newInheritedCluster(t, secretTLS(), nil)
 	w.change(func(c *v1alpha2.EtcdCluster) {
@@ -270,7 +271,7 @@ func TestIssuedSecretsStayWhileInheritedPodsMountThem(t *testing.T) {
 	m.restartAll()
 	m.expectCondition(v1alpha2.ReasonCertificatesValid)
 	if m.secret("demo-server-tls") != nil || m.certificate("demo-server") != nil {
-		t.Errorf("they are left over: %v", m.certificateNames())
+		t.Errorf("the issued Secret or its Certificate is left over: %v", m.certificateNames())
 	}
 }
 
@@ -289,7 +290,8 @@ func TestPodWithTheSecretOfItsMemberShowsWhatTheMemberIsGiven(t *testing.T) {
 	}
 }
 
-// Earlier platforms issued certificates for each present member by name. The others reject a member that shows one without its name.
+// The certificates of some inherited clusters list each present member by name, without a wildcard. The members would reject a new member
+// that shows such a certificate, because it lacks the new name.
 func TestNewMembersOfInheritedClustersWaitForTheirName(t *testing.T) {
 	secrets := []string{"theirs", "theirs-peer"}
 	w, ca := newInheritedCluster(t, secretTLS(), func(w *world, ca userCA) {

@@ -10,8 +10,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// updateMetadata gives the first Secret or ConfigMap of the cluster the labels and annotations that users have added to the spec since it
-// was created.
+// updateMetadata returns the step that copies the labels and annotations of spec.additionalMetadata to the first Secret or ConfigMap of the
+// cluster that lacks them. It returns nil if all have them.
 func (s *clusterState) updateMetadata() *step {
 	var all []client.Object
 	for _, name := range slices.Sorted(maps.Keys(s.secrets)) {

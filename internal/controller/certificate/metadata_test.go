@@ -27,11 +27,11 @@ func TestAddedMetadataReachesExistingSecretsAndConfigMaps(t *testing.T) {
 	for _, o := range objects {
 		labels, annotations := o.GetLabels(), o.GetAnnotations()
 		if labels["team"] != "storage" || annotations["prune"] != "no" {
-			t.Errorf("%s lacks what was added: %v %v", o.GetName(), labels, annotations)
+			t.Errorf("%s lacks the added label or annotation: %v %v", o.GetName(), labels, annotations)
 		}
 		if labels[v1alpha2.LabelClusterUID] != "u1" || labels["app.kubernetes.io/instance"] != "demo" ||
 			annotations[v1alpha2.AnnotationCertificate] == "1" {
-			t.Errorf("%s lost what belongs to the operator: %v %v", o.GetName(), labels, annotations)
+			t.Errorf("%s lost a label or annotation of the operator: %v %v", o.GetName(), labels, annotations)
 		}
 	}
 	if !w.certificateIn("demo-ca").material.Leaf().Equal(before) {

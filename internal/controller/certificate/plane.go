@@ -13,16 +13,16 @@ import (
 
 type usages = []x509.ExtKeyUsage
 
-// plane is the state of one plane, client or peer, and the decision about it.
+// plane is the TLS state of one kind of connection, from clients to members or between peers, and the decision about it.
 type plane struct {
 	*clusterState
 	kind resource.Plane
 
 	// wanted is true if the spec enables TLS on this plane. If it is false, members still use TLS here and are about to stop.
 	wanted bool
-	// mutual is true if the spec also requires certificates of those that connect. It is always true for peers.
+	// mutual is true if the spec also requires a certificate from the side that connects. Peers with TLS always need one.
 	mutual bool
-	// requiresCertificates is true if mutual is, or if a member still requires certificates from before the spec changed.
+	// requiresCertificates is true if mutual is true, or if a member still requires certificates because of an earlier spec.
 	requiresCertificates bool
 
 	clusterDomain string        // DNS domain of the Kubernetes cluster, from Reconciler.ClusterDomain

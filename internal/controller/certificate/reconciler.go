@@ -122,8 +122,8 @@ func (r *Reconciler) confirmStep(ctx context.Context, req reconcile.Request, bef
 	return r.finishPass(ctx, s, planes, taken, err)
 }
 
-// takeStep returns the step that it has taken. If the Secret of an application cannot be written, it takes the next step instead, because
-// users can protect these Secrets, and that must not stop all other work.
+// takeStep runs a step and returns it. If the step cannot write the Secret of an application, takeStep runs and returns the next step
+// instead: users can protect these Secrets, and that must not stop all other work.
 func (r *Reconciler) takeStep(ctx context.Context, s *clusterState, planes []*plane, first *step) (taken *step, err error) {
 	for taken = first; taken != nil; taken = nextStep(s, planes) {
 		err = taken.run(ctx, r)

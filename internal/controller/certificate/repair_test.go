@@ -119,7 +119,7 @@ func TestSharedCertificateIsRestoredUnchanged(t *testing.T) {
 	w.deleteSecret(w.memberNames()[1] + "-peer-tls") // members are about to trust both CAs
 	w.settle()
 	if got := w.certificateIn(w.memberNames()[1] + "-peer-tls").material.String(); got != before[w.memberNames()[1]+"-peer-tls"] {
-		t.Errorf("it got %s", got)
+		t.Errorf("the member got another certificate than before: %s", got)
 	}
 	w.runAll()
 	w.expectCondition(v1alpha2.ReasonCertificatesValid)
@@ -160,7 +160,7 @@ func TestNameConflictIsReported(t *testing.T) {
 	}
 	w.expectCondition(v1alpha2.ReasonCertificatePending, "a previous cluster of this name")
 	left = w.secret("demo-ca")
-	left.OwnerReferences = nil // a backup tool has brought it back
+	left.OwnerReferences = nil // as if a backup tool had restored the Secret
 	must(t, w.store.Update(t.Context(), left))
 	w.settle()
 	if now := w.secret("demo-ca"); !resource.ControlledBy(now, "u1") || now.Data["x"] != nil || !resource.CanSecure(w.cluster()) {
@@ -168,8 +168,8 @@ func TestNameConflictIsReported(t *testing.T) {
 	}
 }
 
-// TestOldCAStaysTrustedWhileAMemberIsSilent: all members have got certificates of the new CA, and the last one stops answering when it gets
-// its own. The operator keeps no memory of it, but must know that the member may still show a certificate of the old CA.
+// TestOldCAStaysTrustedWhileAMemberIsSilent: all Secrets have certificates of the new CA, but one member stops answering before it shows
+// its new certificate. The operator keeps no state in memory, and must still know that this member may show the old one.
 func TestOldCAStaysTrustedWhileAMemberIsSilent(t *testing.T) {
 	w, _ := newSecretCluster(t)
 	next := newUserCA(t, w, 2)

@@ -2,5 +2,6 @@
 
 package certificate
 
-// crashOneIn limits the crash tests to one in so many writes. With the build tag exhaustive, they let every write fail.
+// crashOneIn keeps the crash tests quick: they let only every ninth write of the operator fail. With the build tag exhaustive, they try
+// every write.
 const crashOneIn = 9

@@ -23,7 +23,7 @@ import (
 type certManager struct {
 	*world
 	issuers  map[string]pki.Authority     // by the name of the issuer
-	shortCAs map[string]*x509.Certificate // are written into ca.crt instead of the issuer's own CA, by the name of the issuer
+	shortCAs map[string]*x509.Certificate // short-lived CAs that replace the issuer's own CA in ca.crt, by the name of the issuer
 	omitCA   bool                         // leaves out ca.crt, as some issuers do
 }
 

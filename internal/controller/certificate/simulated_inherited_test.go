@@ -15,8 +15,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// inherit makes w a running cluster of version 0.5: its Pods mount the Secrets of the user or of cert-manager, and no object has the labels
-// of this operator. The take-over is being prepared.
+// inherit makes w a running cluster that version 0.5 of the operator created: its Pods mount the Secrets of the user or of cert-manager,
+// and no object has the labels of this operator. The take-over by this operator is in the phase Preparing.
 func (w *world) inherit() {
 	w.t.Helper()
 	w.change(func(c *v1alpha2.EtcdCluster) {
@@ -128,7 +128,7 @@ func (w *world) sourceSecret(kind resource.Plane) string {
 	return source[0].name
 }
 
-// mustConnectRestarted checks that members that are no longer inherited can connect to all others, and these to them.
+// mustConnectRestarted checks that each member that this operator has restarted and every other member accept each other's certificates.
 func (w *world) mustConnectRestarted() {
 	w.t.Helper()
 	accepts := func(p, other *process) bool {

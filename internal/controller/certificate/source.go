@@ -11,26 +11,27 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// certificateSource has the certificates and CAs for one plane. Each kind of source has a file with the function that builds it:
-// autoSource, secretSource and certManagerSource.
+// certificateSource has the certificates and CAs that are available for one plane (client or peer connections). autoSource, secretSource
+// and certManagerSource build it from a CA of the operator, from Secrets of the user, and from cert-manager.
 type certificateSource struct {
 	wantedCAs    pki.Bundle // the CAs to trust once all changes are complete; empty while they are unknown
 	issues       bool       // true if every holder gets a certificate of its own, false if all members share one
 	memberOffers []offer    // certificates for a member, the best first
-	// coversPresent is the first of memberOffers, if it covers the present members of an inherited cluster, but not every new one.
+	// coversPresent is the certificate of memberOffers[0] in a cluster of version 0.5 of the operator. It covers the present members, but may
+	// lack the name of a new one, which then does not get it.
 	coversPresent *x509.Certificate
 	clientOffers  []offer   // certificates for the operator and for applications, the best first
 	problems      []problem // why certificates or CAs are missing or invalid
 
 	firstStep *step                // is taken before all other steps of the plane; nil if none is due
 	maintain  func(p *plane) *step // keeps the Secrets of the source up to date; nil if there is nothing to maintain
-	lastStep  *step                // is a request that cert-manager may reject, so no other step except deletions waits for it
+	lastStep  *step                // a request to cert-manager; it may be rejected, so only cleanup and metadata come after it
 }
 
 // problem is a reason and a message for the condition TLSReady.
 type problem struct{ reason, message string }
 
-// offer is a certificate that a holder could get.
+// offer is a certificate that a holder (a member, the operator or an application) could get.
 type offer struct {
 	leaf        plan.Leaf                                                   // describes it for plan.NextTrust
 	description string                                                      // describes it in logs
@@ -70,8 +71,8 @@ func (r *Reconciler) specSource(p *plane) certificateSource {
 	}}}
 }
 
-// formerSource returns the source for a plane on which the spec no longer enables TLS. A CA of the operator continues to issue. The other
-// sources are unknown by now, so members keep the certificates that they have.
+// formerSource returns the source for a plane on which the spec no longer enables TLS, while members still use it. A CA of the operator
+// continues to issue. The spec no longer names any other source, so members keep the certificates that they have.
 func (r *Reconciler) formerSource(p *plane) certificateSource {
 	if p.secrets[resource.AuthorityName(p.cluster.Name, p.kind)] == nil {
 		return certificateSource{}
@@ -114,8 +115,8 @@ func (p *plane) offerCopy(m pki.Material, from string, usages usages) offer {
 
 // offersForMember returns the certificates that a member could get, the best first.
 //
-// If all members share a certificate, or did so until now, those of the other members are offers too, as far as they are valid for this
-// one. A member that joins while the CA is replaced needs such a certificate, because the others do not trust the new CA yet.
+// If all members share a certificate, or did so until now, the certificates of the other members are offers too, if they are valid for m. A
+// member that joins while the CA is replaced needs such a certificate, because the others do not trust the new CA yet.
 //
 // While the source has no valid certificate, a member's own is its best offer, so nothing is replaced.
 func (p *plane) offersForMember(m *member) []offer {

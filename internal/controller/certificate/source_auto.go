@@ -19,8 +19,8 @@ import (
 
 // This file has the source "auto": the operator creates a CA for each plane and issues all certificates.
 //
-// The CA is in a Secret of its own. After a replacement, the Secret also contains the previous CA. That one issues certificates until all
-// members trust the new CA, for members that join or whose certificates are renewed in the meantime.
+// The CA is in a Secret of its own. After a replacement, the Secret also contains the previous CA. Until all members trust the new CA, the
+// previous one issues the certificates for members that join and for renewals.
 
 // Keys of the previous CA in that Secret.
 const (
@@ -129,7 +129,8 @@ func (p *plane) createAuthority(before *authorities, durations v1alpha2.AutoCert
 	}}
 }
 
-// keepFormer copies the previous CA into the new data of the Secret. It is for the replacement of a current CA that was never usable.
+// keepFormer copies the previous CA into the new data of the Secret. It is used when the current CA is replaced before it became valid, so
+// that the previous CA stays the one that members rely on.
 func (a *authorities) keepFormer(data map[string][]byte) {
 	for _, key := range []string{formerChain, formerKey} {
 		if text, exists := a.secret.Data[key]; exists {

@@ -296,7 +296,7 @@ func TestExpiredCertificatesAreReplacedAtOnce(t *testing.T) {
 			w.updatePods()
 			w.settle()
 			if c.restarts > 0 && !w.cluster().Status.TLS.Peer.AtOnce {
-				t.Errorf("they are not restarted together: %+v", w.cluster().Status.TLS.Peer)
+				t.Errorf("the members are not restarted together: %+v", w.cluster().Status.TLS.Peer)
 			}
 			w.restartOutdated()
 			if c.restarts > 0 && w.restarts != 3 {

@@ -29,7 +29,8 @@ import (
 
 // +kubebuilder:rbac:groups=cert-manager.io,resources=certificates,verbs=list;create;update;delete
 
-// wantedCertificate is a Certificate that the spec requires. It refers to the Secret: see certificateName.
+// wantedCertificate is a Certificate that the spec requires. Its name is that of the Secret that cert-manager writes; certificateName
+// derives the name of the Certificate from it.
 type wantedCertificate struct {
 	secretReference
 	issuer   v1alpha2.IssuerReference
@@ -133,7 +134,8 @@ func certManagerSource(p *plane) (s certificateSource) {
 	return s
 }
 
-// needOfOperator returns what the operator's certificate is needed for. If its issuer publishes no CA, the CA of the members counts.
+// needOfOperator returns the requirements for the operator's client certificate. If its Secret has no ca.crt, the certificate must verify
+// against the CAs of the members.
 func (p *plane) needOfOperator(o wantedCertificate, members pki.Bundle) pki.Need {
 	need := pki.Need{Usages: pki.ClientUsages(), Now: p.now}
 	if secret := p.specSecrets[o.name]; secret != nil && len(secret.Data[pki.BundleEntry]) == 0 {
@@ -161,7 +163,7 @@ const reissueInterval = 5 * time.Minute
 // only the certificate's own end, but it issues a new one when the Secret is deleted.
 //
 // The issuer may still have the same CA then. So the step is repeated: after two thirds of the remaining time, and every few minutes once
-// the CA has expired. The Secret's time of creation tells when the last certificate was issued. Its NotBefore does not: it may be earlier.
+// the CA has expired. The creation time of the Secret tells when the last certificate was issued. NotBefore may be earlier than that.
 func (p *plane) reissueBeforeCAExpires(o wantedCertificate, m pki.Material) *step {
 	if len(m.Chain) == 0 || p.isSecretMounted(o.name) {
 		return nil
@@ -336,7 +338,8 @@ func (p *plane) deleteUnwantedCertificates() *step {
 	return nil
 }
 
-// isCertificateWanted reports whether the spec requires a Certificate, or whether it is the operator's and members still require one of it.
+// isCertificateWanted reports whether the spec requires the Certificate for this Secret. The operator's client Certificate also stays while
+// members still require client certificates.
 func (p *plane) isCertificateWanted(name string) bool {
 	return name == resource.IssuedClientName(p.cluster.Name) && p.operatorSecret() == "" && p.membersRequireCertificates() ||
 		slices.ContainsFunc(wantedCertificates(p.cluster, p.kind), func(o wantedCertificate) bool { return o.name == name })

@@ -110,7 +110,7 @@ func TestIssuerCAReplacementKeepsAllConnections(t *testing.T) {
 		tls      v1alpha2.EtcdClusterTLS
 		issuer   string
 		secrets  []string // that are reissued first
-		restarts int      // peers trust the new CA after one restart of all, and drop the old one with another
+		restarts int      // of all 3 members: each restarts once to trust a new CA, and once more to drop an old peer CA
 		inTurns  bool     // the other Secrets are reissued later, one by one
 	}{
 		"one CA for all":              {certManagerTLS("one", "one", "one"), "one", nil, 6, false},

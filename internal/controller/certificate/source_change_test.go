@@ -33,7 +33,7 @@ func TestClientsOfAFormerCAStayAcceptedUntilItIsDropped(t *testing.T) {
 	m.replaceCA("one")
 	m.reissue()
 	m.runAll()
-	m.expectCondition(v1alpha2.ReasonCertificatesValid, "clients of former CAs (1) are accepted")
+	m.expectCondition(v1alpha2.ReasonCertificatesValid, "members still trust former CAs (1 in all)")
 	if !m.isAccepted(shop) {
 		t.Error("members reject an application whose certificate is valid for 90 days")
 	}

@@ -98,7 +98,7 @@ func secretSource(p *plane) (s certificateSource) {
 	return s
 }
 
-// needOfMembers returns what the certificate in this Secret is needed for. All members of the plane share it.
+// needOfMembers returns the names and usages that the certificate in this Secret must have. All members of the plane share it.
 func (p *plane) needOfMembers(n secretReference) pki.Need {
 	var names []string
 	if secret := p.specSecrets[n.name]; secret != nil {
@@ -138,8 +138,8 @@ func (p *plane) checkNewMembers(n secretReference, c *x509.Certificate) []proble
 	return nil
 }
 
-// checkRootName checks the common name of the operator's certificate. With authentication, etcd takes it for the name of the user, unless
-// the operator logs in with a password. In inherited clusters it always does.
+// checkRootName checks that the operator's certificate has the common name root if authentication is on, because etcd takes that name for
+// the user. Clusters of version 0.5 of the operator are exempt: there the operator always logs in with a password.
 func (p *plane) checkRootName(n secretReference, m pki.Material) *problem {
 	auth := p.cluster.Spec.Auth
 	if name := m.Leaf().Subject.CommonName; auth != nil && auth.Enabled && name != rootUser && !p.isInherited() {

@@ -242,7 +242,7 @@ func TestMemberJoiningDuringCAReplacementGetsATrustedCertificate(t *testing.T) {
 	w.settle()
 	name := w.memberNames()[3]
 	if got := certificateID(w.certificateIn(resource.LeafName(name, resource.PeerPlane)).material.Leaf()); got != old {
-		t.Errorf("it got %s, but the others show %s", got, old)
+		t.Errorf("the new member got %s, but the others show %s", got, old)
 	}
 	w.startPod(name)
 	w.runAll()

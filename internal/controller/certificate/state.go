@@ -19,7 +19,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// bothPlanes are all planes, in the order in which messages mention them.
+// bothPlanes are the two kinds of connections, each with its own certificates and CAs, in the order in which messages mention them.
 var bothPlanes = []resource.Plane{resource.ClientPlane, resource.PeerPlane}
 
 // clusterState is what one pass has read about a cluster.
@@ -86,7 +86,8 @@ func (s *clusterState) readMembers(ctx context.Context, from client.Reader) erro
 	for i := range members.Items {
 		s.members = append(s.members, &member{name: members.Items[i].Name, object: &members.Items[i]})
 	}
-	// Later, an initial member without EtcdMember is one that has left the cluster.
+	// Initial members get certificates before their EtcdMembers exist. Once the cluster has formed, an initial member without an EtcdMember
+	// has left the cluster.
 	if s.cluster.Status.ClusterID == "" || s.isBeingInherited() {
 		for _, name := range s.cluster.Status.InitialMembers {
 			if s.findMember(name) == nil {

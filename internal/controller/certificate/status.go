@@ -17,8 +17,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// updateStatus writes status.tls and the condition TLSReady, and nothing else. Only if publish is true, it changes the CAs that members and
-// clients have to trust. extra are problems of this pass that the sources do not know.
+// updateStatus writes status.tls and the condition TLSReady, and nothing else. It changes the CAs that members and clients have to trust
+// only if publish is true. extra are problems of the writes in this pass, which are reported with those of the certificate sources.
 func (r *Reconciler) updateStatus(ctx context.Context, s *clusterState, planes []*plane, publish bool, extra []problem) error {
 	before := s.cluster
 	after := before.DeepCopy()
@@ -111,7 +111,7 @@ func (p *plane) planeStatus(publish bool) *v1alpha2.PlaneTLSStatus {
 	return status
 }
 
-// setBundleTimes writes the decided CAs into the status. A CA that was already published keeps the time since when it is.
+// setBundleTimes writes the decided CAs into the status. A CA that was already published keeps its time of publication.
 func (p *plane) setBundleTimes(status *v1alpha2.PlaneTLSStatus) {
 	bundle := p.memberBundle()
 	before := status.CAs
@@ -211,5 +211,5 @@ func (r *Reconciler) warnPlainClients(c *v1alpha2.EtcdCluster, was, is *v1alpha2
 		return
 	}
 	r.Recorder.Eventf(c, nil, corev1.EventTypeWarning, "PlainClientsRefused", "Rotate", "members restart with TLS, one at a time, and then "+
-		"reject clients without TLS; to accept these until they have moved, set spec.tls.client.acceptPlaintext=true")
+		"reject clients without TLS; to accept such clients until they use TLS, set spec.tls.client.acceptPlaintext=true")
 }

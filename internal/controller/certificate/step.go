@@ -24,8 +24,8 @@ import (
 type step struct {
 	description   string
 	run           func(ctx context.Context, r *Reconciler) error
-	updatesStatus bool         // publishes the decided CAs in status.tls, which run leaves to updateStatus
-	application   *application // the one whose Secret is written; nil for all other objects
+	updatesStatus bool         // the step publishes the decided CAs in status.tls; updateStatus writes them, not run
+	application   *application // the application whose Secret is written; nil for all other objects
 }
 
 // nameConflict is the error for an object that has a needed name and does not belong to this cluster.
@@ -50,7 +50,7 @@ func (c *nameConflict) problem() problem {
 
 // nextStep returns the first write that is due, or nil. The order keeps connections alive:
 //
-//   - What members show is recorded before a decision relies on it.
+//   - The certificates that members show are recorded before a decision relies on them.
 //   - A CA bundle exists before status.tls names it.
 //   - Clients can read a CA before status.tls starts its grace period.
 //   - Members get certificates of a CA only after that.
@@ -133,8 +133,8 @@ func (p *plane) updateClientTrust() *step {
 	return p.updateConnectionTrust()
 }
 
-// updateMemberTrust writes the decided CAs into the Secrets of members. Their Pods mount the CAs from elsewhere, but Pods of version 0.5 of
-// the operator take them from there, if it is installed again.
+// updateMemberTrust writes the decided CAs into the Secrets of members. Current Pods mount the CAs from a ConfigMap instead. The copy is
+// for a return to version 0.5 of the operator, whose Pods read the CAs from these Secrets.
 func (p *plane) updateMemberTrust() *step {
 	if !p.decided {
 		return nil
@@ -194,7 +194,7 @@ func (p *plane) isBundlePublished() bool {
 	return p.recordedStatus(p.kind).Bundle == bundle.Hash() && slices.Equal(p.publishedFingerprints(), bundle.Fingerprints())
 }
 
-// giveCertificate writes the first certificate for a member or the operator into its Secret, once status.tls has the decided CAs.
+// giveCertificate writes the next decided certificate for a member or the operator into its Secret, once status.tls has the decided CAs.
 func (p *plane) giveCertificate() *step {
 	if !p.decided || !p.isBundlePublished() {
 		return nil
@@ -202,8 +202,8 @@ func (p *plane) giveCertificate() *step {
 	return p.giveFirst(func(a *application) bool { return a == nil })
 }
 
-// giveFirst gives the first certificate of the decision whose holder may get one now. The argument of mayGet is nil unless the holder is an
-// application.
+// giveFirst returns the step that writes the first certificate in decision.Give whose holder mayGet accepts. mayGet receives nil if the
+// holder is not an application.
 func (p *plane) giveFirst(mayGet func(*application) bool) *step {
 	i := slices.IndexFunc(p.decision.Give, func(g plan.GivenLeaf) bool { return mayGet(p.findApplication(g.To)) })
 	if i < 0 {
@@ -217,9 +217,8 @@ func (p *plane) giveFirst(mayGet func(*application) bool) *step {
 	}
 }
 
-// writeCertificate writes the certificate o into the Secret of its holder: a member, the operator or an application. The operator and
-// applications also get the CAs of all members there. The previous certificate stays in the Secret under another key, because the holder
-// shows it until it has loaded the new one.
+// writeCertificate writes the certificate o and the decided CAs into the Secret of its holder: a member, the operator or an application.
+// The certificate that a member shows stays in the Secret under another key, because the member uses it until it has loaded the new one.
 func (p *plane) writeCertificate(ctx context.Context, r *Reconciler, holder string, o offer) error {
 	m, err := o.material(holder, r.Random)
 	if err != nil {
@@ -249,8 +248,8 @@ func (p *plane) writeCertificate(ctx context.Context, r *Reconciler, holder stri
 	return r.update(ctx, secret)
 }
 
-// sameCAsSince returns since when the holder of m has had certificates of the same CAs. A holder without a usable certificate before has
-// no old one that it could still show, so its grace period counts as over.
+// sameCAsSince returns since when the holder of m has had certificates of the same CAs. If the holder had no usable certificate before, it
+// cannot still show an old one, so the result is early enough for its grace period to be over.
 func (p *plane) sameCAsSince(before certificateSecret, m pki.Material, usages usages) time.Time {
 	trustedBy := func(m pki.Material) plan.TrustedCAs { return p.describeLeaf(m.Chain, "", usages).TrustedBy }
 	switch {
@@ -349,8 +348,8 @@ func deleteStep(o client.Object, kind string) *step {
 	}}
 }
 
-// create creates an object. The live read has found none of this cluster with its name, so an existing one is a name conflict, unless a
-// previous cluster has left it behind: then it is replaced.
+// create creates an object. The live read has found no object of this cluster with that name, so an existing one is a name conflict. The
+// exception is an object that a previous cluster has left behind without an owner: create replaces it.
 func (r *Reconciler) create(ctx context.Context, o client.Object) error {
 	err := r.Client.Create(ctx, o)
 	if apierrors.IsAlreadyExists(err) {

@@ -11,7 +11,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// nextStage returns the stage at which members have to be started on this plane: Plain, Prepared, Secured or Mutual.
+// nextStage returns the stage at which members have to be started on this plane (client or peer connections). TLS is turned on and off in
+// stages, so that restarted members still understand the others: Plain, Prepared (peers have certificates but listen without TLS), Secured,
+// and Mutual (clients need certificates too).
 func (p *plane) nextStage() plan.TLSStage { return plan.NextStage(p.transportState()) }
 
 func (p *plane) transportState() plan.Transport {
@@ -126,12 +128,12 @@ func (p *plane) stageProgress() string {
 	if stage == final && reached == all {
 		return ""
 	}
-	message := fmt.Sprintf("%s: %d of %d members are %s", p.kind, reached, all, stage)
+	message := fmt.Sprintf("%s: %d of %d members run at the TLS stage %s", p.kind, reached, all, stage)
 	switch {
 	case stage != final && !p.wanted && usesPasswords(p.cluster) && p.kind == resource.ClientPlane:
-		message += fmt.Sprintf("; they stay %s while authentication is on", stage)
+		message += fmt.Sprintf("; they stay at %s while authentication is on", stage)
 	case stage != final:
-		message += fmt.Sprintf("; then they become %s", final)
+		message += fmt.Sprintf("; the final stage is %s", final)
 	}
 	return message
 }

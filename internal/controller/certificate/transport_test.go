@@ -7,8 +7,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// TestTLSIsTurnedOnAndOffOneMemberAtATime counts restarts. Peers need two: first they get certificates, then they listen with TLS. All
-// other changes need one.
+// TestTLSIsTurnedOnAndOffOneMemberAtATime counts the restarts of each member. Turning TLS for peers on takes two: first members get
+// certificates, then they listen with TLS. Turning it off takes two as well. All other changes take one.
 func TestTLSIsTurnedOnAndOffOneMemberAtATime(t *testing.T) {
 	w := newWorld(t, v1alpha2.EtcdClusterTLS{})
 	w.change(func(c *v1alpha2.EtcdCluster) { c.Spec.TLS = nil })

@@ -18,12 +18,12 @@ import (
 // errOldDefinition means that the API server drops the record of a defragmentation.
 var errOldDefinition = errors.New("the CustomResourceDefinition of EtcdMembers is older than the operator: upgrade it")
 
-// defragmentOnRequest defragments a member for an EtcdDefrag, in two passes. The first one records the request in the
-// EtcdMember. Without a record, the member would be defragmented again and again. The second one sends it to etcd, and records
-// that. After a crash in between, the member is defragmented once more, which only takes time.
+// defragmentOnRequest defragments a member for an EtcdDefrag, in two passes. The first pass records the request in the EtcdMember; without
+// that record, the member would be defragmented again and again. The second pass sends the request to etcd and records the start. If the
+// operator crashes before that write, the member is defragmented once more, which only takes time.
 //
-// The API server may have begun to refuse writes since the first pass. So the second one begins with a write too. That differs
-// each time, because Kubernetes does not store a patch that changes nothing.
+// The API server may have begun to refuse writes since the first pass, so the second pass also writes before it calls etcd. That write
+// contains the current time, because Kubernetes does not store a patch that changes nothing.
 func (r *Reconciler) defragmentOnRequest(ctx context.Context, s *observe.State, ref plan.Ref) error {
 	m := s.Find(ref.Name)
 	record := m.Object.Status.Defragmentation.DeepCopy()
@@ -60,7 +60,7 @@ func (r *Reconciler) recordDefrag(ctx context.Context, m *observe.Member, record
 	return nil
 }
 
-// endReasons explain why a database is as before.
+// endReasons are the messages for the reasons for which a defragmentation ends without shrinking the database.
 var endReasons = map[string]string{
 	v1alpha2.ReasonInterrupted:   "the container of etcd restarted before the defragmentation was done",
 	v1alpha2.ReasonNoRoomForCopy: "the volume has no room for a copy of the data; raise spec.storage.size",

@@ -25,7 +25,8 @@ func (d *defragCounter) Defragment(context.Context) error {
 	return nil
 }
 
-// The etcd of Kubernetes itself becomes full after some writes. The API server then answers reads, and refuses all writes.
+// The etcd behind the API server becomes full after 0 to 3 writes of the operator. The API server then answers reads, but refuses all
+// writes.
 func TestMemberIsNotDefragmentedAgainAndAgainWhileNothingCanBeRecorded(t *testing.T) {
 	for allowed := range 4 {
 		member := &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{
@@ -58,7 +59,7 @@ func TestMemberIsNotDefragmentedAgainAndAgainWhileNothingCanBeRecorded(t *testin
 			}
 		}
 		if asked.calls > 1 || allowed == 3 && (last.StartedAt == nil || last.Message != "") {
-			t.Errorf("%d writes: it was defragmented %d times, and the record is %+v", allowed, asked.calls, last)
+			t.Errorf("%d writes: the member was defragmented %d times, and the record is %+v", allowed, asked.calls, last)
 		}
 	}
 }

@@ -57,8 +57,8 @@ func (r *Reconciler) createMember(ctx context.Context, s *observe.State, intent 
 	return nil
 }
 
-// restoreLabels restores the labels of an existing EtcdMember of this cluster. The operator finds members by their
-// labels, so it tries to create a member whose labels were removed.
+// restoreLabels restores the labels of an existing EtcdMember of this cluster. The operator finds members by their labels. If these were
+// removed, the member seems to be missing, and the attempt to create it leads here.
 func (r *Reconciler) restoreLabels(ctx context.Context, wanted *v1alpha2.EtcdMember) error {
 	existing := &v1alpha2.EtcdMember{}
 	if err := r.Observer.Live.Get(ctx, client.ObjectKeyFromObject(wanted), existing); err != nil {
@@ -78,7 +78,7 @@ func (r *Reconciler) deleteMember(ctx context.Context, m *v1alpha2.EtcdMember) e
 	return nil
 }
 
-// deleteCopy deletes a copied Pod or EtcdMember, unless it has changed since it was observed.
+// deleteCopy deletes a Pod or EtcdMember that is a copy, such as a backup tool restores, unless it has changed since it was observed.
 func (r *Reconciler) deleteCopy(ctx context.Context, o client.Object) error {
 	err := r.Client.Delete(ctx, o, client.Preconditions{UID: ptr.To(o.GetUID()), ResourceVersion: ptr.To(o.GetResourceVersion())})
 	if err != nil && !apierrors.IsNotFound(err) {

@@ -44,8 +44,8 @@ func addLearner(ctx context.Context, s *observe.State, m *v1alpha2.EtcdMember) e
 	})
 }
 
-// nudgeLearner writes an entry to etcd's log that changes nothing, so that a learner has an entry to apply. It
-// disarms an alarm that a learner never has.
+// nudgeLearner writes an entry without effect to etcd's raft log, by disarming an alarm that a learner never has. A learner that has
+// received a large snapshot begins to serve only after it has applied one more entry.
 func nudgeLearner(ctx context.Context, s *observe.State, m plan.Ref) error {
 	return callEtcd(ctx, s.VoterClient(), "write an entry for learner "+m.Name, nil, func(ctx context.Context, c etcd.Client) error {
 		return c.Disarm(ctx, etcd.Alarm{MemberID: m.ID, Type: etcd.AlarmNoSpace})
@@ -84,14 +84,15 @@ func disarmAlarm(ctx context.Context, s *observe.State, a plan.Alarm) error {
 	return callEtcd(ctx, s.VoterClient(), doing, nil, func(ctx context.Context, c etcd.Client) error { return c.Disarm(ctx, alarm) })
 }
 
-// defragment does not wait for the end: etcd goes on after the request was cancelled, and answers no reads until it is done.
+// defragment starts the defragmentation of a member, and waits at most etcdTimeout for its end. etcd continues after the request was
+// cancelled, and answers no reads until it is done.
 func defragment(ctx context.Context, s *observe.State, m plan.Ref) error {
 	return callEtcd(ctx, s.Find(m.Name).Answer.Client, "defragment "+m.Name, nil, func(ctx context.Context, c etcd.Client) error {
 		return c.Defragment(ctx)
 	})
 }
 
-// compactHistory also records that the history is gone.
+// compactHistory compacts etcd's history up to revision, and marks status.compaction as done.
 func (r *Reconciler) compactHistory(ctx context.Context, s *observe.State, revision int64) error {
 	doing := fmt.Sprintf("drop the history before revision %d", revision)
 	err := callEtcd(ctx, s.VoterClient(), doing, etcd.ErrCompacted, func(ctx context.Context, c etcd.Client) error {

@@ -15,8 +15,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-// moves lets clusters begin their moves one after the other. Each cluster counts those before it, and the cache shows them after
-// moveInterval at the latest.
+// moves spaces out the moves of all clusters. A move replaces a healthy member with one on another node, and only a few clusters may move a
+// member at the same time. Each cluster counts the moves of the others in the cache, so a new move begins only after the cache had
+// moveInterval to show the previous one.
 type moves struct {
 	mu   sync.Mutex
 	last time.Time

@@ -14,7 +14,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-// TestMovesBeginOneAfterTheOther: two clusters that begin at the same moment would not count each other.
+// TestMovesBeginOneAfterTheOther: only a few clusters may move a member to another node at the same time. Two clusters that begin at the
+// same moment would not see each other's move, and could exceed that limit.
 func TestMovesBeginOneAfterTheOther(t *testing.T) {
 	var m moves
 	move := plan.RecordReplacement{Name: "a", Reason: "NodeCordoned"}
@@ -58,10 +59,10 @@ func TestACordonWakesTheClustersOnTheNode(t *testing.T) {
 	closed.Spec.Unschedulable = true
 	got := b.clustersOnNode(t.Context(), closed)
 	if want := (reconcile.Request{NamespacedName: client.ObjectKey{Namespace: "ns", Name: "one"}}); len(got) != 1 || got[0] != want {
-		t.Errorf("woke %v, want %v", got, want)
+		t.Errorf("enqueued %v, want %v", got, want)
 	}
 	if changed := cordonChanged(); !changed.Update(event.UpdateEvent{ObjectOld: open, ObjectNew: closed}) ||
 		changed.Update(event.UpdateEvent{ObjectOld: closed, ObjectNew: closed}) {
-		t.Error("a heartbeat wakes clusters, or a cordon does not")
+		t.Error("a cordon must enqueue the clusters on the node, and other updates of the node must not")
 	}
 }

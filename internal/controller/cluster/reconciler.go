@@ -29,7 +29,7 @@ type Meter interface {
 	SetCluster(key types.NamespacedName, c plan.Cluster)
 	// SetRollout sets how many members have the settings of the spec, and whether a member failed with them.
 	SetRollout(key types.NamespacedName, updated int, failed bool)
-	// SetRisk sets whether a check of the doctor warns about a cluster.
+	// SetRisk sets whether a check of "kubectl etcd doctor" warns about a cluster.
 	SetRisk(key types.NamespacedName, check string, warns bool)
 	// Forget removes the gauges of a deleted cluster.
 	Forget(key types.NamespacedName)
@@ -45,7 +45,7 @@ type Reconciler struct {
 	Now      func() time.Time
 
 	OperatorImage, EtcdRepository string          // images of the startup check
-	PlatformUserIDs               bool            // leaves the user and group IDs of its Pod to the platform
+	PlatformUserIDs               bool            // Pods get no user and group IDs, so that the platform assigns them
 	Proxy                         []corev1.EnvVar // variables that name the proxy to the store of snapshots
 
 	moves moves
@@ -155,8 +155,8 @@ func (r *Reconciler) finishPass(
 	return reconcile.Result{RequeueAfter: max(next.Recheck, plan.CacheDelay)}, nil
 }
 
-// updateMetrics sets the gauges of the cluster. A cluster of an earlier operator has none until this operator can query
-// its members.
+// updateMetrics sets the gauges of the cluster. A cluster that version 0.5 of the operator created has no gauges until this operator has
+// the certificates to query its members.
 func (r *Reconciler) updateMetrics(c *v1alpha2.EtcdCluster, observed plan.Cluster) {
 	if observed.TakeOver.Open && !observed.TakeOver.Secured {
 		return

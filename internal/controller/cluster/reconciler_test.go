@@ -166,7 +166,8 @@ func TestAClusterThatIsGoneIsForgotten(t *testing.T) {
 	}
 }
 
-// TestTheDroppedHistoryEndsNow: the step does not say where, because clients go on writing.
+// TestTheDroppedHistoryEndsNow checks that a compaction is scheduled for the highest revision that the members report. The step itself has
+// no revision: clients keep writing, so it would differ between the decision and its confirmation.
 func TestTheDroppedHistoryEndsNow(t *testing.T) {
 	b := newTestReconciler(t, nil, []client.Object{etcdCluster(unchanged)})
 	s := &observe.State{Cluster: &v1alpha2.EtcdCluster{}}

@@ -43,7 +43,8 @@ func (r *Reconciler) recordReplacement(ctx context.Context, s *observe.State, st
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.Replacements = append(st.Replacements, record) })
 }
 
-// giveUpMove records why a member stays on its node. Only the last attempt is kept.
+// giveUpMove records why the move of a member to another node was given up. It deletes the records of earlier moves of that member that
+// were given up too.
 func (r *Reconciler) giveUpMove(ctx context.Context, s *observe.State, step plan.GiveUpMove) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		st.Replacements = slices.DeleteFunc(st.Replacements, func(old v1alpha2.ReplacementRecord) bool {
@@ -120,9 +121,8 @@ func clearEmptyRollout(st *v1alpha2.EtcdClusterStatus) {
 	}
 }
 
-// clearOutdatedFailure removes the record of a failed rollout once the spec asks for other settings, or once all
-// members run well with the failed ones. The latter happens if no rollback was possible and the settings were
-// retried.
+// clearOutdatedFailure removes the record of a failed rollout once the spec asks for other settings, or once all members run well with the
+// settings that failed. The second case happens if no rollback was possible and a retry succeeded.
 func clearOutdatedFailure(c *v1alpha2.EtcdCluster, st *v1alpha2.EtcdClusterStatus) {
 	f := resource.FailedRollout(c)
 	succeeded := f != nil && st.Template != nil && f.Template == resource.TemplateHash(*st.Template)

@@ -20,6 +20,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
+// This file has the steps and the status of a recovery. After a lost quorum, or to go back to a snapshot, the operator stops all members,
+// and forms the cluster again with one new member that starts from a copy of the data.
+
 // beginRecovery records the request, so that a later change of the spec does not stop it halfway. Before that, it checks that Kubernetes
 // accepts the volume of the first new member.
 func (r *Reconciler) beginRecovery(ctx context.Context, s *observe.State, phase plan.RecoveryPhase) error {
@@ -30,7 +33,7 @@ func (r *Reconciler) beginRecovery(ctx context.Context, s *observe.State, phase 
 		Request: *s.Cluster.Spec.Recovery.DeepCopy(), Phase: v1alpha2.RecoveryPhase(phase), StartedAt: metav1.NewTime(r.Now()),
 		PreviousClusterID: s.Cluster.Status.ClusterID,
 	}
-	if before := s.Cluster.Status.Recovery; before != nil && recovery.PreviousClusterID == "" { // that one has not formed a cluster yet
+	if before := s.Cluster.Status.Recovery; before != nil && recovery.PreviousClusterID == "" { // the last recovery formed no cluster
 		recovery.PreviousClusterID = before.PreviousClusterID
 	}
 	if loss := s.Cluster.Status.QuorumLoss; loss != nil {
@@ -49,14 +52,14 @@ func (r *Reconciler) checkRoomForCopy(ctx context.Context, s *observe.State) err
 	}
 	claim := resource.Claim(m)
 	if err := r.Client.Create(ctx, claim, client.DryRunAll); err != nil {
-		return fmt.Errorf("there is no room for a copy of the data, so no member was stopped: %w", err)
+		return fmt.Errorf("the recovery cannot get a volume for a copy of the data, so no member was stopped: %w", err)
 	}
 	name := ptr.Deref(claim.Spec.StorageClassName, "")
 	if name == "" {
 		return nil
 	}
 	if err := r.Observer.Live.Get(ctx, types.NamespacedName{Name: name}, &storagev1.StorageClass{}); apierrors.IsNotFound(err) {
-		return fmt.Errorf("there is no room for a copy of the data, so no member was stopped: %w: %s", errNoClass, name)
+		return fmt.Errorf("the recovery cannot get a volume for a copy of the data, so no member was stopped: %w: %s", errNoClass, name)
 	}
 	return nil
 }
@@ -64,8 +67,9 @@ func (r *Reconciler) checkRoomForCopy(ctx context.Context, s *observe.State) err
 func (r *Reconciler) recordRecovery(ctx context.Context, s *observe.State, step plan.RecordRecovery) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		st.Recovery.Phase, st.Recovery.Message = v1alpha2.RecoveryPhase(step.Phase), step.Why
-		if again := st.Recovery.Restore; again != nil && step.Phase == plan.RecoveryReplacing { // clients may have seen the first attempt
-			again.RevisionBump += revisionGap
+		if restore := st.Recovery.Restore; restore != nil && step.Phase == plan.RecoveryReplacing {
+			// The recovery starts over. Clients may have seen revisions of the previous attempt, so the next one begins above them.
+			restore.RevisionBump += revisionGap
 			st.HighestRevision += revisionGap
 		}
 	})
@@ -90,7 +94,8 @@ func (r *Reconciler) endReading(ctx context.Context, s *observe.State, name stri
 	return nil
 }
 
-// revisionGap is added to the highest revision that was seen. The cluster may have got further since, but not by a billion.
+// revisionGap is added to the highest revision that the operator has seen, so that clients never see revisions go back after a recovery.
+// The cluster may have had more writes since, but not a billion.
 const revisionGap = 1_000_000_000
 
 // chooseData records from which copy of the data the cluster forms again, and how the first member gets it.
@@ -144,8 +149,8 @@ func (r *Reconciler) formAgain(ctx context.Context, s *observe.State) error {
 	})
 }
 
-// forgottenRecovery returns the last recovery. If the status was lost, the one in the spec may have happened already, and must not begin
-// again. A new request has a higher number.
+// forgottenRecovery returns the value for status.recovery, which is usually the current one. If the whole status was lost, the recovery in
+// the spec may have happened already and must not run again. It is then recorded as failed, until a new token requests it.
 func forgottenRecovery(c *v1alpha2.EtcdCluster, now metav1.Time) *v1alpha2.RecoveryStatus {
 	asked := c.Spec.Recovery
 	if c.Status.ObservedGeneration != 0 || c.Status.Recovery != nil || asked == nil {
@@ -153,7 +158,7 @@ func forgottenRecovery(c *v1alpha2.EtcdCluster, now metav1.Time) *v1alpha2.Recov
 	}
 	return &v1alpha2.RecoveryStatus{
 		Request: *asked.DeepCopy(), Phase: v1alpha2.RecoveryFailed, StartedAt: now,
-		Message: "it may have happened before the status of the cluster was lost: request it again with a new token",
+		Message: "the status of the cluster was lost, so this recovery may have happened already; to run it, request it again with a new token",
 	}
 }
 
@@ -172,7 +177,7 @@ func recoveryProgress(st *v1alpha2.EtcdClusterStatus, observed plan.Cluster, now
 	return r
 }
 
-// revisionStep is how much the highest revision grows at a time, so that the status is not written after every write to etcd.
+// revisionStep is the unit to which status.highestRevision is rounded up, so that the status is not written after every write to etcd.
 const revisionStep = 1_000_000
 
 func highestRevision(s *observe.State, before int64) int64 {
@@ -182,18 +187,19 @@ func highestRevision(s *observe.State, before int64) int64 {
 	return before
 }
 
-// quorumLossReasons are the reasons of decisions while a quorum is away.
+// quorumLossReasons are the reasons that decisions have while the cluster has no quorum.
 var quorumLossReasons = []string{v1alpha2.ReasonQuorumLost, v1alpha2.ReasonClusterUnreachable}
 
 var remainingStates = map[plan.Remains]v1alpha2.RemainingState{
 	plan.Running: v1alpha2.MemberRunning, plan.Startable: v1alpha2.MemberStartable, plan.Gone: v1alpha2.MemberLost,
 }
 
-// quorumLoss describes a loss of quorum, nil if there is none. Its token stays the same until the quorum is back.
+// quorumLoss returns status.quorumLoss, or nil if the quorum is not lost. Its token, which users copy into spec.recovery to permit a
+// recovery, stays the same until the quorum is back.
 func quorumLoss(
 	s *observe.State, observed plan.Cluster, d plan.Decision, st *v1alpha2.EtcdClusterStatus, now metav1.Time,
 ) *v1alpha2.QuorumLossStatus {
-	isAway := observed.HasLostQuorum() && slices.Contains(quorumLossReasons, d.Reason) // not while the members only start
+	isAway := observed.HasLostQuorum() && slices.Contains(quorumLossReasons, d.Reason) // false while the members are just starting
 	if observed.Recovery.HasStopped() || !observed.IsQuorumGone() && !isAway {
 		return nil
 	}

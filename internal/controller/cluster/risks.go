@@ -16,8 +16,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-// setRisks sets the condition AtRisk and its metric, by the checks of the doctor that need no further requests. The condition has only the
-// names of the checks, because the evidence changes all the time.
+// setRisks sets the condition AtRisk and its metric. It runs those checks of "kubectl etcd doctor" that need no further requests. The
+// condition has only the names of the checks that warn, because their details change all the time.
 func (r *Reconciler) setRisks(ctx context.Context, s *observe.State, observed plan.Cluster) {
 	subject := &doctor.Subject{Now: r.Now(), Cluster: s.Cluster, State: s, Planned: observed}
 	var schedules v1alpha2.EtcdSnapshotScheduleList

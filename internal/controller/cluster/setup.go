@@ -28,7 +28,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
 	} {
 		b = b.Watches(o, handler.EnqueueRequestsFromMapFunc(watch.ByCluster))
 	}
-	if r.Observer.Global != nil {
+	if r.Observer.Global != nil { // the operator may read Nodes
 		b = b.Watches(&corev1.Node{}, handler.EnqueueRequestsFromMapFunc(r.clustersOnNode), builder.WithPredicates(cordonChanged()))
 	}
 	if err := b.Complete(requeue.Wrap(r)); err != nil {

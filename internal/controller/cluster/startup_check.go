@@ -13,9 +13,13 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
+// The startup check starts etcd once with a new version or new options, in a separate Pod without data, before a rollout restarts the first
+// member with them.
+
 // +kubebuilder:rbac:groups="",resources=pods,verbs=create;delete
 
-// deleteStartupCheck deletes the Pod of the startup check. With forced, it does not wait for the node of the Pod.
+// deleteStartupCheck deletes the Pod of the startup check. If forced is true, Kubernetes does not wait for the node to confirm that the Pod
+// has stopped.
 func (r *Reconciler) deleteStartupCheck(ctx context.Context, s *observe.State, forced bool) error {
 	options := []client.DeleteOption{client.Preconditions{UID: ptr.To(s.StartupCheck.UID)}}
 	if forced {

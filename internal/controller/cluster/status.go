@@ -95,7 +95,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 	st.WantedVersion = s.Cluster.Spec.Version
 	st.Recovery = forgottenRecovery(s.Cluster, metav1.NewTime(now.Truncate(time.Second)))
 	if observed.TakeOver.Open && !observed.TakeOver.Secured {
-		return st // the operator cannot query the members yet, so the earlier one knows better
+		return st // the members of version 0.5 of the operator cannot be queried yet, so keep the status that it wrote
 	}
 	st.Observed = resource.ObservedSpec(s.Cluster)
 	clients, _ := s.Objects[plan.ClientService].(*corev1.Service)
@@ -135,7 +135,8 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 	return st
 }
 
-// selectorOf returns the selector for the Pods of the members. During a take-over, some may lack the labels.
+// selectorOf returns the selector for the Pods of the members. While a cluster of version 0.5 of the operator is taken over, some Pods may
+// lack the new labels, so the old selector stays.
 func selectorOf(c *v1alpha2.EtcdCluster, observed plan.Cluster) string {
 	if observed.TakeOver.Open {
 		return c.Status.Selector
@@ -155,7 +156,8 @@ func corruptSince(s *observe.State, observed plan.Cluster, before *metav1.Time, 
 	return before
 }
 
-// currentCompaction returns the record of a compaction for as long as an alarm may need it.
+// currentCompaction returns status.compaction. The operator compacts to clear a NOSPACE alarm, so the record is removed once the cluster
+// answers and has no alarm.
 func currentCompaction(observed plan.Cluster, before *v1alpha2.HistoryCompaction) *v1alpha2.HistoryCompaction {
 	if observed.ObservedID != 0 && len(observed.Alarms) == 0 {
 		return nil
@@ -204,7 +206,7 @@ func countMembers(observed plan.Cluster) (ready, updated, broken int32) {
 			broken++
 		}
 	}
-	if observed.Lacks(plan.ClientService) { // scripts connect as soon as all members are ready
+	if observed.Lacks(plan.ClientService) { // scripts connect as soon as all members are ready, so one fewer counts until the Service exists
 		ready = min(ready, int32(max(observed.Want-1, 0)))
 	}
 	return ready, updated, broken

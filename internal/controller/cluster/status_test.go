@@ -140,6 +140,7 @@ func TestAMissedProgressDeadlineIsReportedAndDoesNotStallTheCluster(t *testing.T
 	}
 }
 
+// A nudge is a write without effect that helps a learner start. It may be repeated for ever, so it must not reset the progress deadline.
 func TestANudgeDoesNotCountAsProgress(t *testing.T) {
 	for step, want := range map[plan.Step]bool{plan.Nudge{}: false, plan.Nothing{}: false, plan.Promote{}: true} {
 		s := &observe.State{Cluster: &v1alpha2.EtcdCluster{}}

@@ -15,8 +15,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// recordTakeOver records how far a take-over is. The first one also sets the cluster token, the
-// initial members and the last number of a member, as for a new cluster.
+// recordTakeOver records the phase of a take-over, in which this operator converts a cluster that version 0.5 created. In the phase
+// Preparing, it also sets the cluster token, the initial members and the last ordinal, as for a new cluster.
 func (r *Reconciler) recordTakeOver(ctx context.Context, s *observe.State, phase v1alpha2.TakeOverPhase) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		record := v1alpha2.TakeOverStatus{Phase: phase, Since: metav1.NewTime(r.Now()), Options: resource.InheritedOptions()}
@@ -47,15 +47,15 @@ func (r *Reconciler) recordTakeOver(ctx context.Context, s *observe.State, phase
 	})
 }
 
-// convertMember gives a member of version 0.5 the fields and labels that this operator needs. Its number is its place among the initial
-// members.
+// convertMember gives a member of version 0.5 the fields and labels that this operator needs. Its ordinal is its position in
+// status.initialMembers, counted from 1.
 func (r *Reconciler) convertMember(ctx context.Context, s *observe.State, m *observe.Member) error {
 	ordinal := int64(slices.Index(s.Cluster.Status.InitialMembers, m.Object.Name) + 1)
 	directory := resource.InheritedDirectory(m.Object, m.Pod, m.Claim)
 	return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) { resource.Convert(s.Cluster, o, ordinal, directory) })
 }
 
-// shareVolume makes the cluster an owner of a volume. Its member stays the controller, as the earlier operator expects it.
+// shareVolume makes the cluster an additional owner of a volume. The EtcdMember stays its controller, as version 0.5 expects.
 func (r *Reconciler) shareVolume(ctx context.Context, s *observe.State, claim *corev1.PersistentVolumeClaim) error {
 	changed := claim.DeepCopy()
 	resource.ShareClaim(s.Cluster, changed)

@@ -97,8 +97,8 @@ func unhealthySince(p plan.Member, before *metav1.Time, now time.Time) *metav1.T
 	return &metav1.Time{Time: now.Truncate(time.Second)}
 }
 
-// unheardSince returns since when neither the operator nor the leader has heard a voter. If the leader could not be
-// queried, the previous value stays.
+// unheardSince returns since when a voter has answered neither the operator nor the leader, or nil if it answers. If the leader could not
+// be queried, the previous value stays.
 func unheardSince(m *observe.Member, p plan.Member, before *metav1.Time, now time.Time) *metav1.Time {
 	switch {
 	case p.Answered || p.AccessDenied || m.HeardByLeader || p.Role != plan.Voter || p.ShouldPause:

@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-// Set sets the condition Ready, and whichever of Reconciling and Stalled applies.
+// Set sets the condition Ready. It sets Reconciling or Stalled to True if standing calls for it, and removes them otherwise.
 func Set(conditions *[]metav1.Condition, generation int64, now time.Time, standing plan.Standing) {
 	holds := map[string]bool{
 		v1alpha2.ConditionReady:       standing.Status == plan.StatusReady,

@@ -18,7 +18,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// conflictRecheck is the delay after a name conflict. The cache has no ConfigMaps of others, so their deletion does not start a pass.
+// conflictRecheck is the delay after a name conflict. The cache holds only the operator's ConfigMaps, so the deletion of a user's ConfigMap
+// does not start a pass.
 const conflictRecheck = 30 * time.Second
 
 // Reconciler writes the ConfigMap of a cluster, at most once per pass.
@@ -47,7 +48,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if s.have != nil && !s.isOurs() {
 		if !s.isOfPreviousCluster() {
 			r.Recorder.Eventf(s.cluster, nil, corev1.EventTypeWarning, v1alpha2.ReasonNameTaken, "Connect",
-				"ConfigMap %s exists and does not belong to this cluster, so clients cannot read there how to connect: delete it", s.want.Name)
+				"ConfigMap %s exists and does not belong to this cluster, so the operator cannot publish the addresses for clients: delete it",
+				s.want.Name)
 		}
 		return reconcile.Result{RequeueAfter: conflictRecheck}, nil
 	}
@@ -70,7 +72,7 @@ func (r *Reconciler) write(ctx context.Context, s *connectionState) error {
 	return r.Client.Update(ctx, corrected)
 }
 
-// connectionState has the existing ConfigMap and the right one.
+// connectionState has the existing ConfigMap and the desired one.
 type connectionState struct {
 	cluster *v1alpha2.EtcdCluster
 	have    *corev1.ConfigMap // nil if there is none
@@ -125,8 +127,8 @@ func (r *Reconciler) readState(ctx context.Context, from client.Reader, key type
 	return s, nil
 }
 
-// trustedCAs returns the CAs for the ConfigMap. The certificate controller updates those that it has, so they stay. If it has none, it gets
-// those that members are started with. The result is empty if TLS is off.
+// trustedCAs returns the CAs for the ConfigMap, or "" if TLS is off. CAs that are already in the ConfigMap stay, because the certificate
+// controller updates them. A ConfigMap without CAs gets those that members are started with.
 func (r *Reconciler) trustedCAs(ctx context.Context, from client.Reader, s *connectionState) (string, error) {
 	bundle := resource.BundleOf(s.cluster, resource.ClientPlane)
 	wanted, _ := resource.WantsTLS(s.cluster, resource.ClientPlane)

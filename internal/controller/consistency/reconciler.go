@@ -21,7 +21,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-// Meter receives the recorded results of comparisons; none if the time is zero. All methods are safe for concurrent use.
+// Meter receives the result of the last comparison of each cluster. A zero time means that there is no result. All methods are safe for
+// concurrent use.
 type Meter interface {
 	SetComparison(key types.NamespacedName, agreement plan.Agreement, at time.Time)
 }
@@ -45,8 +46,8 @@ type Reconciler struct {
 // +kubebuilder:rbac:groups="",resources=pods;persistentvolumeclaims,verbs=get;list;watch
 // +kubebuilder:rbac:groups=events.k8s.io,resources=events,verbs=create;patch
 
-// Reconcile runs a comparison if one is due. It reads that from Kubernetes objects, and queries etcd only for the
-// comparison itself.
+// Reconcile runs a comparison if one is due. It decides that from Kubernetes objects alone, and queries etcd only for the comparison
+// itself.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	var known plan.Comparisons
 	for _, from := range []client.Reader{r.Client, r.Observer.Live} { // the cache may not show the last comparison yet
@@ -140,8 +141,8 @@ func (r *Reconciler) knownComparisons(c *v1alpha2.EtcdCluster, members []v1alpha
 	return known
 }
 
-// coversVoters reports whether another comparison could include no other voters than check. A voter that is down cannot be
-// compared, and does not have to be if the result is clear without it.
+// coversVoters reports whether check still covers the current voters, so that repeating it would compare the same members. A voter that is
+// down may be missing from check, unless the verdict is Unclear without it.
 func coversVoters(check *v1alpha2.ConsistencyCheck, members []v1alpha2.MemberSummary) bool {
 	var voters []string
 	for _, m := range members {
@@ -173,7 +174,8 @@ func isAwaited(c *v1alpha2.EtcdCluster) bool {
 	return fails(plan.DataAgree) && !fails(plan.MembersHealthy)
 }
 
-// hasDivergedLeft reports whether a member that held other data is no voter any more. The verdict counts it until the next comparison.
+// hasDivergedLeft reports whether a member whose data differed is no longer a voter. The recorded verdict is then outdated, and only a new
+// comparison corrects it.
 func hasDivergedLeft(c *v1alpha2.EtcdCluster) bool {
 	return c.Status.Consistency != nil && slices.ContainsFunc(c.Status.Consistency.Diverged, func(id string) bool {
 		return !slices.ContainsFunc(c.Status.Members, func(m v1alpha2.MemberSummary) bool {

@@ -26,7 +26,7 @@ func TestTheDataOfAllVotersAreCompared(t *testing.T) {
 		diverged       []string
 		event          string
 	}{
-		{claim: "equal data agree", want: v1alpha2.ConsistencyAgreed, compared: []string{"a", "b", "c"}},
+		{claim: "members with equal data agree", want: v1alpha2.ConsistencyAgreed, compared: []string{"a", "b", "c"}},
 		{claim: "one of three differs", change: func(w *world) { w.etcd.Corrupt("b") }, want: v1alpha2.ConsistencyDiverged,
 			compared: []string{"a", "b", "c"}, diverged: []string{"b"}, event: "Warning DataDiverged"},
 		{claim: "one of two differs, but not clear which", initialMembers: []string{"a", "b"}, change: func(w *world) { w.etcd.Corrupt("b") },
@@ -45,7 +45,7 @@ func TestTheDataOfAllVotersAreCompared(t *testing.T) {
 			compared: []string{"a", "b", "c"}},
 		{claim: "an answer with another identity does not count", change: (*world).swapVolumeOfC, want: v1alpha2.ConsistencyAgreed,
 			compared: []string{"a", "b"}},
-		{claim: "a lost hash causes no difference", change: func(w *world) {
+		{claim: "a failed request for a hash causes no difference", change: func(w *world) {
 			w.fault = func(c etcdfake.Call) (f etcdfake.Fault) {
 				if c.Method == "HashKV" && c.Endpoint == clientURL("c") {
 					f.Err = etcd.ErrUnreachable
@@ -77,6 +77,7 @@ func TestTheDataOfAllVotersAreCompared(t *testing.T) {
 	}
 }
 
+// ids returns the member IDs of these members, in numerical order.
 func (w *world) ids(names []string) (ids []string) {
 	for _, name := range names {
 		ids = append(ids, w.id(name))
@@ -130,6 +131,7 @@ func (w *world) compact(revision int64) {
 	}
 }
 
+// swapVolumeOfC makes c answer with different data, from another volume than its EtcdMember records.
 func (w *world) swapVolumeOfC() {
 	var m v1alpha2.EtcdMember
 	if err := w.store.Get(w.t.Context(), client.ObjectKey{Namespace: demo.Namespace, Name: "c"}, &m); err != nil {
@@ -202,7 +204,8 @@ func TestMembersAreHashedOncePerPeriod(t *testing.T) {
 	}
 }
 
-// TestARegularComparisonRunsOnce runs a comparison as soon as it is due, which may be within a second. The status records full seconds.
+// TestARegularComparisonRunsOnce runs a comparison as soon as it is due, which may be in the middle of a second. The status records only
+// full seconds, so the recorded time may be before the due time. That must not cause a second comparison.
 func TestARegularComparisonRunsOnce(t *testing.T) {
 	w := newWorld(t, "a", "b", "c")
 	w.clock.Step(w.reconcileOnce().RequeueAfter)

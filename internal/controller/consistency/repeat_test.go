@@ -12,8 +12,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-// TestNoComparisonIsMadeForAnUpgradeThatWaitsForAMember: while a voter is down, no comparison can include all of them, and each one delays
-// the writes of the others.
+// TestNoComparisonIsMadeForAnUpgradeThatWaitsForAMember: an upgrade needs a comparison of all voters, which is impossible while one is
+// down. Each useless attempt would delay the writes on the other members.
 func TestNoComparisonIsMadeForAnUpgradeThatWaitsForAMember(t *testing.T) {
 	w := newWorld(t, "a", "b", "c")
 	w.etcd.Process(clientURL("c")).Stop()
@@ -65,7 +65,7 @@ func TestASuspicionDoesNotRepeatComparisonsWithoutAMember(t *testing.T) {
 	}
 }
 
-// TestMembersRestBetweenSlowComparisons uses a comparison that takes longer than the time between two of them.
+// TestMembersRestBetweenSlowComparisons uses a comparison that takes longer than plan.CompareRetry. The next one must not begin at once.
 func TestMembersRestBetweenSlowComparisons(t *testing.T) {
 	w := newWorld(t, "a", "b", "c")
 	w.Period = 0 // no regular comparisons

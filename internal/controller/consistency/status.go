@@ -51,7 +51,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, found p
 	return nil
 }
 
-// listedAsDiverged returns the members that an earlier comparison found to hold other data, and that etcd still lists.
+// listedAsDiverged returns the members that an earlier comparison found to have different data, and that etcd still lists.
 func listedAsDiverged(before *v1alpha2.ConsistencyCheck, list *etcd.MemberList) (diverged []uint64) {
 	for _, m := range list.Members {
 		if before != nil && slices.Contains(before.Diverged, observe.FormatID(m.ID)) {

@@ -27,7 +27,7 @@ import (
 // recheckInterval is the time between two passes if no watch reports a change.
 const recheckInterval = 10 * time.Second
 
-const nothingToReclaim = "nothing to defragment: the rule selects no member; deleted keys count as free space only after a compaction"
+const nothingToReclaim = "nothing to defragment: spec.rule selects no member; deleted keys count as free space only after a compaction"
 
 // Reconciler carries out EtcdDefrags, with one write per pass.
 type Reconciler struct {
@@ -70,8 +70,8 @@ func hasEnded(defrag *v1alpha2.EtcdDefrag) bool {
 	return defrag.Status.Phase == v1alpha2.EtcdDefragPhaseComplete || defrag.Status.Phase == v1alpha2.EtcdDefragPhaseFailed
 }
 
-// deleteExpired deletes an EtcdDefrag that has ended long enough ago. Its policy has no other record of a failure, and would try again too
-// soon without it.
+// deleteExpired deletes an EtcdDefrag once its ttlSecondsAfterFinished has passed. A failed EtcdDefrag of a policy stays for at least
+// plan.DefragRetry: it is the policy's only record of the failure, and without it the policy would try again too soon.
 func (r *Reconciler) deleteExpired(ctx context.Context, defrag *v1alpha2.EtcdDefrag) (reconcile.Result, error) {
 	ttl, ended := defrag.Spec.TTLSecondsAfterFinished, defrag.Status.CompletedAt
 	if ttl == nil || ended == nil {
@@ -100,10 +100,11 @@ func (r *Reconciler) advance(ctx context.Context, before *v1alpha2.EtcdDefrag) (
 	switch {
 	case before.Status.StartedAt == nil && r.isTooLate(before):
 		standing = plan.Standing{
-			Status: plan.StatusStalled, Reason: v1alpha2.ReasonDeadlineExceeded, Message: "it could not begin within startingDeadlineSeconds",
+			Status: plan.StatusStalled, Reason: v1alpha2.ReasonDeadlineExceeded,
+			Message: "the defragmentation could not begin within spec.startingDeadlineSeconds",
 		}
 	case earlier != "":
-		standing = waiting(v1alpha2.ReasonAwaitingDefrag, "waiting for the end of "+earlier)
+		standing = waiting(v1alpha2.ReasonAwaitingDefrag, "waiting for the end of EtcdDefrag "+earlier)
 	case before.Status.StartedAt == nil:
 		standing, err = r.selectMembers(ctx, after)
 	default:
@@ -203,7 +204,7 @@ func (r *Reconciler) followMembers(ctx context.Context, defrag *v1alpha2.EtcdDef
 			break
 		}
 		m.Outcome, m.Reason, m.FinishedAt = v1alpha2.DefragOutcomeFailed, v1alpha2.ReasonDeadlineExceeded, &metav1.Time{Time: r.Now()}
-		m.Message = "its turn did not come within startingDeadlineSeconds"
+		m.Message = "the defragmentation of this member could not begin within spec.startingDeadlineSeconds"
 	}
 	standing := standingOf(&defrag.Status)
 	if next != nil && standing.Status == plan.StatusProgressing && !hasBegun(next, defrag) {
@@ -217,7 +218,7 @@ func hasBegun(m *v1alpha2.EtcdMember, defrag *v1alpha2.EtcdDefrag) bool {
 	return record != nil && record.Request == requestOf(defrag) && record.StartedAt != nil
 }
 
-// isTooLate reports whether no other member may begin.
+// isTooLate reports whether spec.startingDeadlineSeconds has passed, so that no further defragmentation of a member may begin.
 func (r *Reconciler) isTooLate(defrag *v1alpha2.EtcdDefrag) bool {
 	deadline := defrag.Spec.StartingDeadlineSeconds
 	return deadline != nil && r.Now().Sub(defrag.CreationTimestamp.Time) > time.Duration(*deadline)*time.Second
@@ -259,10 +260,10 @@ func copyResult(result *v1alpha2.MemberDefragmentation, request string, into *v1
 	return true
 }
 
-// requestOf is the value with which EtcdMembers name an EtcdDefrag.
+// requestOf returns the value that identifies an EtcdDefrag in the annotation and in the status of an EtcdMember.
 func requestOf(defrag *v1alpha2.EtcdDefrag) string { return defrag.Name + "/" + string(defrag.UID) }
 
-// request names the EtcdDefrag in the member that it wants defragmented next.
+// request annotates an EtcdMember with the EtcdDefrag, so that the cluster controller defragments this member next.
 func (r *Reconciler) request(ctx context.Context, defrag *v1alpha2.EtcdDefrag, m *v1alpha2.EtcdMember) error {
 	if m.Annotations[v1alpha2.AnnotationDefrag] == requestOf(defrag) {
 		return nil
@@ -296,7 +297,7 @@ func standingOf(status *v1alpha2.EtcdDefragStatus) plan.Standing {
 	case failure != "":
 		return plan.Standing{Status: plan.StatusStalled, Reason: v1alpha2.ReasonDefragFailed, Message: summary + "; " + failure}
 	case status.Defragmented == 0 && gone > 0:
-		return plan.Standing{Status: plan.StatusReady, Reason: v1alpha2.ReasonMemberGone, Message: "the members have left the cluster"}
+		return plan.Standing{Status: plan.StatusReady, Reason: v1alpha2.ReasonMemberGone, Message: "the selected members have left the cluster"}
 	case status.Defragmented == 0:
 		return plan.Standing{Status: plan.StatusReady, Reason: v1alpha2.ReasonNothingToReclaim, Message: nothingToReclaim}
 	}

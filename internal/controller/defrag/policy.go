@@ -88,7 +88,7 @@ func (r *PolicyReconciler) advance(
 	lastFailed := len(ended) > 0 && ended[len(ended)-1].Status.Phase == v1alpha2.EtcdDefragPhaseFailed
 	limit := int(ptr.Deref(policy.Spec.HistoryLimit, 3))
 	if lastFailed {
-		limit = max(limit, 1)
+		limit = max(limit, 1) // the failed EtcdDefrag is the only record of the failure, which delays the next attempt
 	}
 	if len(ended) > limit {
 		oldest := &ended[0]
@@ -97,7 +97,7 @@ func (r *PolicyReconciler) advance(
 	}
 	standing, next, err := r.runIfDue(ctx, policy, lastFailed)
 	if standing.Status == plan.StatusReady && lastFailed {
-		standing = waiting(v1alpha2.ReasonDefragFailed, ended[len(ended)-1].Name+" failed: see its status")
+		standing = waiting(v1alpha2.ReasonDefragFailed, "EtcdDefrag "+ended[len(ended)-1].Name+" failed: see its status")
 	}
 	condition.Set(&st.Conditions, policy.Generation, r.Now(), standing)
 	return next, err
@@ -146,7 +146,7 @@ func (r *PolicyReconciler) runIfDue(
 	return ready(v1alpha2.ReasonDefragmenting, "see "+created.Name), plan.DefragRecheck, nil
 }
 
-// stateOf converts a policy, or returns why its schedule is invalid.
+// stateOf describes a policy for package plan, or returns why its schedule is invalid.
 func (r *PolicyReconciler) stateOf(policy *v1alpha2.EtcdDefragPolicy) (state plan.DefragPolicy, problem string) {
 	const hour = 3600 // the default window, in seconds
 	window := time.Duration(ptr.Deref(policy.Spec.StartingDeadlineSeconds, hour)) * time.Second

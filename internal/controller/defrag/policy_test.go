@@ -20,6 +20,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
+// two is 2:00 at night, the time of the schedules in these tests.
 var two = time.Date(2026, 3, 1, 2, 0, 0, 0, time.UTC)
 
 // world has one policy for a cluster of one member.
@@ -139,7 +140,7 @@ func TestPolicyReportsAnInvalidSchedule(t *testing.T) {
 	w.expect("invalid", v1alpha2.ReasonInvalidSchedule)
 }
 
-// TestDefragsOfAClusterRunOneAfterTheOther also checks that an ended one is deleted in time.
+// TestDefragsOfAClusterRunOneAfterTheOther also checks that an ended EtcdDefrag is deleted after its time to live.
 func TestDefragsOfAClusterRunOneAfterTheOther(t *testing.T) {
 	w := newWorld(t, v1alpha2.EtcdDefragPolicySpec{Suspend: true})
 	w.expect("suspended", v1alpha2.ReasonSuspended)
@@ -174,7 +175,7 @@ func TestDefragsOfAClusterRunOneAfterTheOther(t *testing.T) {
 		}
 		return states + member.Annotations[v1alpha2.AnnotationDefrag]
 	}
-	const begun = "Running 0 of 1 members defragmented, which freed 0 MiB so far\nPending waiting for the end of first\nfirst/first"
+	const begun = "Running 0 of 1 members defragmented, which freed 0 MiB so far\nPending waiting for the end of EtcdDefrag first\nfirst/first"
 	if got := both(); got != begun {
 		t.Errorf("got %s", got)
 	}
@@ -192,6 +193,6 @@ func TestDefragsOfAClusterRunOneAfterTheOther(t *testing.T) {
 	}
 	w.now = w.now.Add(time.Hour)
 	if both(); len(w.defrags()) != 1 {
-		t.Error("the ended one still exists")
+		t.Error("the ended EtcdDefrag still exists")
 	}
 }

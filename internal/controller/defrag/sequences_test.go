@@ -55,7 +55,7 @@ func TestFailureOutlivesAShortTimeToLive(t *testing.T) {
 	}
 }
 
-// A person deleted an ended EtcdDefrag, and a finalizer of another tool keeps it.
+// The policy deletes an ended EtcdDefrag, but a finalizer of another tool keeps it. The policy must not repeat the deletion in a fast loop.
 func TestPolicyDoesNotDeleteAgainAndAgain(t *testing.T) {
 	w := newWorld(t, v1alpha2.EtcdDefragPolicySpec{HistoryLimit: new(int32(0))})
 	w.reconcile()
@@ -79,7 +79,8 @@ func TestPolicyDoesNotDeleteAgainAndAgain(t *testing.T) {
 	}
 }
 
-// A node was down from 1:00 to 12:00. No member may stop answering at noon: the window ended at 3:00.
+// A node is down from 1:00 to 12:00. The window of the policy ends at 3:00, so the defragmentation must not begin at noon: a member does
+// not answer while it is defragmented.
 func TestDefragOfAPolicyDoesNotBeginAfterItsWindow(t *testing.T) {
 	w := newWorld(t, v1alpha2.EtcdDefragPolicySpec{Schedule: "0 2 * * *"})
 	w.cluster.Members = append(w.cluster.Members, plan.Member{Name: "b"})
@@ -99,7 +100,7 @@ func TestDefragOfAPolicyDoesNotBeginAfterItsWindow(t *testing.T) {
 	}
 }
 
-// A person deletes an unfinished EtcdDefrag, which a finalizer of another tool keeps. It counts as unfinished for ever.
+// A user deletes an unfinished EtcdDefrag, which a finalizer of another tool keeps. It never ends, so the policy must not wait for it.
 func TestDeletedDefragDoesNotBlockItsPolicy(t *testing.T) {
 	w := newWorld(t, v1alpha2.EtcdDefragPolicySpec{})
 	w.reconcile()

@@ -17,8 +17,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/controller/requeue"
 )
 
-// SetupWithManager starts both controllers. People may upgrade the operator before its CustomResourceDefinitions or its rights. Until those
-// are upgraded too and the operator restarts, there are no defragmentations, and everything else works.
+// SetupWithManager starts the controllers of EtcdDefrags and EtcdDefragPolicies. Users may upgrade the operator before its
+// CustomResourceDefinitions or its ClusterRole. These two controllers then stay off until both are upgraded and the operator restarts;
+// everything else works.
 func SetupWithManager(ctx context.Context, mgr ctrl.Manager, r *Reconciler, workers int, namespaces []string) error {
 	for _, list := range []client.ObjectList{&v1alpha2.EtcdDefragList{}, &v1alpha2.EtcdDefragPolicyList{}} {
 		err := mgr.GetAPIReader().List(ctx, list, client.InNamespace(append(namespaces, "")[0]), client.Limit(1))
@@ -29,7 +30,7 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, r *Reconciler, work
 			return nil
 		}
 		if err != nil {
-			return fmt.Errorf("look for defragmentations: %w", err)
+			return fmt.Errorf("list EtcdDefrags and EtcdDefragPolicies: %w", err)
 		}
 	}
 	options := controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()}

@@ -20,9 +20,9 @@ import (
 
 // +kubebuilder:rbac:groups="",resources=secrets;persistentvolumeclaims,verbs=get
 
-// MissingFor returns what is missing for a store; without a reason nothing is. live reads past the cache, which does not hold the
-// objects of users. An object that cannot be read counts as missing: an error would stop the reconciler, and with it all
-// deadlines.
+// MissingFor checks the Secrets or the claim that a snapshot store needs. The result has an empty Reason if nothing is missing. live reads
+// past the cache, which does not hold the objects of users. An object that cannot be read counts as missing: an error would end the
+// reconcile pass before it checks its deadlines.
 func MissingFor(ctx context.Context, live client.Reader, namespace string, at v1alpha2.SnapshotLocation) plan.Obstacle {
 	lacks, err := findMissing(ctx, live, namespace, at)
 	if err != nil {
@@ -116,12 +116,13 @@ func RestoresFrom(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) bool {
 	return task.URI(task.Source(*spec.Source)) == s.Status.Artifact.URI
 }
 
-// restoreOf returns what a cluster that has not formed yet starts from, or what it forms again from. Otherwise it returns nil.
+// restoreOf returns the snapshot that a cluster is being restored from, at its creation or in a recovery. It returns nil if no restore or
+// recovery needs one.
 func restoreOf(c *v1alpha2.EtcdCluster) *v1alpha2.RestoreSpec {
 	over := []v1alpha2.RecoveryPhase{v1alpha2.RecoveryGrowing, v1alpha2.RecoveryComplete, v1alpha2.RecoveryFailed}
 	if r := c.Status.Recovery; r != nil && !slices.Contains(over, r.Phase) {
 		spec := &v1alpha2.RestoreSpec{SnapshotRef: r.Request.SnapshotRef, Source: r.Request.Source}
-		if r.Restore != nil && r.Restore.Snapshot != "" { // the last snapshot, if no volume can be used
+		if r.Restore != nil && r.Restore.Snapshot != "" { // the operator has chosen the last snapshot, because no volume is usable
 			spec.SnapshotRef = &corev1.LocalObjectReference{Name: r.Restore.Snapshot}
 		}
 		return spec

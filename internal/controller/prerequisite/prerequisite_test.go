@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// While a cluster is restored in place, a schedule may find that the snapshot has expired.
+// A schedule may want to delete an expired snapshot while an existing cluster is being restored from it.
 func TestASnapshotIsNeededUntilTheClusterHasFormedAgain(t *testing.T) {
 	for phase, want := range map[v1alpha2.RecoveryPhase]bool{
 		v1alpha2.RecoveryChecking: true, v1alpha2.RecoveryForming: true, v1alpha2.RecoveryGrowing: false,

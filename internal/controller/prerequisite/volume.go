@@ -16,8 +16,8 @@ import (
 // annotationSelectedNode is on a claim whose volume is being created for a Pod.
 const annotationSelectedNode = "volume.kubernetes.io/selected-node"
 
-// ExplainUnscheduled returns why no node accepts a Pod. message is the scheduler's explanation. It does not say why a claim has no volume,
-// so ExplainUnscheduled does.
+// ExplainUnscheduled returns why no node accepts a Pod. message is the scheduler's explanation, which does not say why a claim of the Pod
+// has no volume. ExplainUnscheduled adds that, or names the missing StorageClass instead.
 func ExplainUnscheduled(ctx context.Context, live client.Reader, pod *corev1.Pod, message string) string {
 	for _, v := range pod.Spec.Volumes {
 		if v.PersistentVolumeClaim == nil {
@@ -40,8 +40,8 @@ func ExplainUnscheduled(ctx context.Context, live client.Reader, pod *corev1.Pod
 	return message
 }
 
-// missingClass returns which StorageClass a claim without a volume lacks. waits is true if the claim gets its volume only when the Pod
-// has a node, so that something else keeps the Pod from one.
+// missingClass returns a message if a pending claim has no StorageClass that exists. waits is true if the claim only waits for its Pod to
+// get a node (WaitForFirstConsumer), so the claim is not why the Pod has none.
 func missingClass(ctx context.Context, live client.Reader, claim *corev1.PersistentVolumeClaim) (missing string, waits bool) {
 	name := claim.Spec.StorageClassName
 	if name == nil { // Kubernetes would have set the default one

@@ -27,8 +27,8 @@ func RateLimiter() workqueue.TypedRateLimiter[reconcile.Request] {
 	return workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](FirstDelay, MaxDelay)
 }
 
-// slowPass is the duration from which on a pass gives its object a low priority. A member that hangs blocks a worker
-// for two seconds.
+// slowPass is the duration above which a reconcile pass gives its object a low priority. For comparison, a member that hangs blocks a
+// worker for two seconds.
 const slowPass = time.Second
 
 // Wrap returns a reconciler that calls r, with two changes:

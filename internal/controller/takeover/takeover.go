@@ -15,17 +15,18 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// Part says in which part of a take-over a controller works. Outside a take-over, every controller works.
+// Part reports whether a controller may work on a cluster in the current phase of its take-over. Outside a take-over, every controller
+// works.
 type Part func(*v1alpha2.EtcdCluster) bool
 
 // Never is for controllers that wait until the take-over is complete.
 func Never(*v1alpha2.EtcdCluster) bool { return false }
 
-// Settling is for controllers that prepare what the operator needs to manage the cluster, once all members have their labels.
+// Settling is for controllers that already work in the phase Settling, in which all members have the labels of this operator.
 func Settling(c *v1alpha2.EtcdCluster) bool { return phaseOf(c) == v1alpha2.TakeOverSettling }
 
-// Securing is for the controller that creates certificates: before the members are converted, because their records name the certificates,
-// and again once all of them have their labels.
+// Securing is for the controller that creates certificates. It works in the phase Preparing until the certificates exist, because the
+// converted EtcdMembers refer to them, and again in the phase Settling.
 func Securing(c *v1alpha2.EtcdCluster) bool {
 	return Settling(c) || phaseOf(c) == v1alpha2.TakeOverPreparing && !resource.CanSecure(c)
 }
@@ -37,8 +38,7 @@ func phaseOf(c *v1alpha2.EtcdCluster) v1alpha2.TakeOverPhase {
 	return c.Status.TakeOver.Phase
 }
 
-// Await returns a reconciler that calls r, a controller of EtcdClusters, for all clusters except those in a part of a take-over in which r
-// does not work.
+// Await wraps r, a reconciler of EtcdClusters. The result skips a cluster while it is being taken over, unless works returns true for it.
 func Await(from client.Reader, works Part, r reconcile.Reconciler) reconcile.Reconciler {
 	return reconcile.Func(func(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 		waits, err := mustWait(ctx, from, req.NamespacedName, works)
