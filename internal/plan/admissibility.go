@@ -44,9 +44,9 @@ func MayPromote(c Cluster, m Member) Refusal { return checkInvariants(PromotionI
 // MayRestart decides whether m may be restarted now. No other code in this repository decides that.
 func MayRestart(c Cluster, m Member) Refusal { return checkInvariants(RestartInvariants, c, m) }
 
-// MayStillRestart decides whether the Pod of a member may still be deleted for a planned restart. The other members were healthy when it
-// was planned, and that may have changed. The first case permits restarts that interrupt nothing, or that are the repair: members without
-// mutual trust can connect again only after a restart.
+// MayStillRestart decides whether the Pod of a member may still be deleted for a planned restart. The other members were healthy when the
+// restart was planned, and that may have changed. The first case permits restarts that interrupt nothing, and restarts that are the repair:
+// members that reject each other's certificates can connect again only after a restart.
 func MayStillRestart(c Cluster, name string) Refusal {
 	m, ok := c.findMember(name)
 	switch wanted := cmp.Or(c.Want, c.SizeBeforePause); {
@@ -61,7 +61,7 @@ func MayStillRestart(c Cluster, name string) Refusal {
 	return MayRestart(c, m)
 }
 
-// returningVoter finds a voter with another name that has just restarted and is healthy, but whose Pod is not ready yet.
+// returningVoter finds a voter other than except that has just restarted and is healthy, but whose Pod is not ready yet.
 func returningVoter(c Cluster, except string) (Member, bool) {
 	return c.firstMember(func(m Member) bool {
 		return m.Name != except && isHealthyVoter(m) && !m.Ready && m.UpFor < lastingFailureTimeout
@@ -181,7 +181,8 @@ func quorumAfterRemoval(c Cluster, m Member) string {
 	return ""
 }
 
-// surviveOneMoreAfterRemoval concerns healthy voters only: without an unhealthy one, the cluster tolerates as many failures as before.
+// surviveOneMoreAfterRemoval limits only the removal of a healthy voter. Removing an unhealthy voter never lowers the number of failures
+// that the cluster tolerates.
 func surviveOneMoreAfterRemoval(c Cluster, m Member) string {
 	n, healthy := votersWithout(c, m)
 	if !isHealthyVoter(m) || n < 3 || healthy-1 >= quorum.Size(n) {
@@ -210,6 +211,7 @@ func quorumWithOneMore(c Cluster, _ Member) string {
 	return fmt.Sprintf("%d of %d voters are healthy; etcd needs %d to add one", healthy, n, need)
 }
 
+// incarnationRecorded requires that the status of m records its incarnation, which is its member ID together with its volume.
 func incarnationRecorded(_ Cluster, m Member) string {
 	if m.Recorded {
 		return ""
@@ -250,9 +252,9 @@ func quorumAfterPromotion(c Cluster, _ Member) string {
 	return ""
 }
 
-// MayServeClients decides whether the client Service may be created. The cluster ID, and the member IDs and volumes of a majority of the
-// voters, have to be recorded first, and the volumes and Pods annotated. Otherwise a voter with data of clients could be mistaken for a new
-// one.
+// MayServeClients decides whether the client Service may be created. First the status has to record the cluster ID. A majority of the
+// voters also needs its member IDs and volumes recorded, and its volumes and Pods annotated. Otherwise a voter that holds data of clients
+// could be mistaken for a new member, which may start on an empty volume.
 func MayServeClients(c Cluster) bool {
 	onRecord := c.count(func(m Member) bool { return isVoter(m) && m.Recorded && m.RecordedVoter && m.VolumeMarked })
 	return c.isFormed() && c.Listed && onRecord >= quorum.Size(c.Voters())

@@ -5,8 +5,9 @@ import (
 	"slices"
 )
 
-// adoptVolumes handles volumes whose EtcdMember is gone. The annotation of a volume, or etcd's member list, says whether a voter needs it.
-// While neither is known, the volume is left unchanged.
+// adoptVolumes handles volumes whose EtcdMember is gone. If the volume belongs to a voter, the EtcdMember is created again. Otherwise the
+// volume is set aside: taken out of use, but kept for a while. etcd's member list decides which case applies. Without the list, only a
+// volume that is annotated as a voter's is adopted, and the others are left unchanged.
 func adoptVolumes(c Cluster) (Decision, bool) {
 	if !c.isFormed() {
 		return noDecision()
@@ -28,17 +29,19 @@ func adoptVolumes(c Cluster) (Decision, bool) {
 	return noDecision()
 }
 
+// restoreRecords fills in the status of a voter that lacks its member ID, from the annotation of its volume. This is needed, for example,
+// after adoptVolumes has created the EtcdMember again.
 func restoreRecords(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(func(m Member) bool { return m.VolumeRecordsVote && !m.Recorded && !m.Leaving })
 	if !ok {
 		return noDecision()
 	}
 	return takeStep(RestoreRecord{m.Name}, "RecordingMember",
-		fmt.Sprintf("recording again that %s is a voter, and its member ID, as its volume says", m.Name))
+		fmt.Sprintf("restoring the member ID and the voter role in the status of %s, from the annotation of its volume", m.Name))
 }
 
-// grantLateMember permits the first start of an initial member that was missing when the others formed the cluster. According to etcd, it
-// has never served.
+// grantLateMember lets an initial member start on an empty volume although the others have formed the cluster without it. That is safe
+// because etcd reports that the member has never served, so it has no data to lose.
 func grantLateMember(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(func(m Member) bool {
 		return m.InitialMember && m.Role == Voter && m.NeverServed && !m.StartGranted && !m.Recorded && !m.Leaving
@@ -50,6 +53,8 @@ func grantLateMember(c Cluster) (Decision, bool) {
 		fmt.Sprintf("%s has never served: permitting it to start on an empty volume, once", m.Name))
 }
 
+// removeUnknownMember handles an entry of etcd's member list that has no EtcdMember. It removes the entry only if the operator once added
+// that member, and its Pod and volume are gone.
 func removeUnknownMember(c Cluster) (Decision, bool) {
 	if len(c.UnknownMembers) == 0 {
 		return noDecision()

@@ -14,7 +14,7 @@ const rootName = "root"
 type Auth struct {
 	AllHealthy   bool // every member exists and is healthy
 	PlainClients bool // at least one member serves clients without TLS: no password is sent until that changes
-	Forming      bool // the cluster has not formed yet: its members cannot get TLS before
+	Forming      bool // the cluster has not formed yet, and its members cannot switch to TLS until it has
 	Restored     bool // the cluster was created from a snapshot
 	WasOn        bool // authentication was on when etcd was last observed
 	Want         AuthWant
@@ -35,7 +35,7 @@ type AuthWant struct {
 // operator, because the Secret that the spec names can change at any time.
 type AuthRecord struct {
 	Enabled bool              // the operator keeps authentication on
-	Users   map[string]string // users that the operator manages, with the password that etcd acknowledged last
+	Users   map[string]string // users that the operator manages, each with the password that etcd acknowledged last; empty if unknown
 	Roles   []string          // roles that the operator manages
 	Next    string            // root's new password while it changes: etcd may or may not have it already
 	Adopted bool              // declared users and roles that came with a snapshot have been taken over
@@ -45,9 +45,9 @@ type AuthRecord struct {
 type AuthObserved struct {
 	Enabled  bool
 	LoggedIn bool       // the operator can act as root: authentication is off, or etcd accepts a password or certificate of root
-	Password string     // the one of Passwords that etcd accepts for root; known only while authentication is on
-	Users    []AuthUser // all of them; their roles are known only if NeedsUser is true
-	Roles    []AuthRole // all of them; their permissions are known only if NeedsRole is true
+	Password string     // the password from Auth.Passwords that etcd accepts for root; known only while authentication is on
+	Users    []AuthUser // all users in etcd; their roles are known only if NeedsUser is true
+	Roles    []AuthRole // all roles in etcd; their permissions are known only if NeedsRole is true
 }
 
 // AuthUser is a user. Password is known only for declared users.
@@ -55,7 +55,7 @@ type AuthUser struct {
 	Name       string
 	Roles      []string
 	Password   string
-	NoPassword bool // etcd accepts no password for it, whatever is set; known only if NextPassword is not empty and authentication is on
+	NoPassword bool // created without a password, so etcd accepts none; known only if NextPassword is not empty and authentication is on
 }
 
 // AuthRole is a role.
@@ -151,7 +151,8 @@ func (a Auth) NeedsUser(name string) bool {
 	return recorded || name == rootName || slices.ContainsFunc(a.Want.Users, func(u AuthUser) bool { return u.Name == name })
 }
 
-// NextPassword returns the declared password of a user of the operator while none is on record for it, and otherwise an empty string.
+// NextPassword returns the password that the operator is about to set for a user: the declared one, if the operator manages the user and
+// has no password on record for it. Otherwise it returns an empty string.
 func (a Auth) NextPassword(name string) string {
 	known, ours := a.Record.Users[name]
 	i := slices.IndexFunc(a.Want.Users, func(u AuthUser) bool { return u.Name == name })
@@ -194,7 +195,7 @@ func awaitAccess(a Auth) (AuthDecision, bool) {
 	}
 }
 
-// adviseAccess says how a cluster that has formed accepts the operator again without the password.
+// adviseAccess says how to regain access if root's password is lost. The remedy works only for a cluster that has formed.
 func adviseAccess(a Auth) string {
 	if a.Forming {
 		return ""
@@ -214,9 +215,9 @@ func disableAuth(a Auth) (AuthDecision, bool) {
 	}
 }
 
-// enableAuth waits until root is ready, every declared user can log in, and all members are healthy: a member that starts later would
-// need a login before it answers. If others disabled authentication, it is enabled again without waiting for users that could not log
-// in before either.
+// enableAuth enables authentication once root is ready, every declared user can log in, and all members are healthy: a member that starts
+// later would need a login before it answers. If others have disabled authentication that the operator keeps on, it is enabled again
+// without waiting for the declared users.
 func enableAuth(a Auth) (AuthDecision, bool) {
 	switch {
 	case !a.Want.Enabled || a.Observed.Enabled || !a.isRootReady() || !a.Record.Enabled && len(a.missing())+len(a.conflicts()) > 0:
@@ -234,7 +235,7 @@ func enableAuth(a Auth) (AuthDecision, bool) {
 // although they are not on record: a cluster that is restored under its old name keeps its users.
 func (a Auth) isAdopting() bool { return a.Restored && !a.Record.Adopted }
 
-// finishAdoption ends the takeover. Users and roles that people create later are theirs.
+// finishAdoption ends the takeover of a snapshot's users and roles. The operator does not manage those that others create later.
 func finishAdoption(a Auth) (AuthDecision, bool) {
 	if !a.isAdopting() {
 		return AuthDecision{}, false
@@ -255,8 +256,8 @@ func sendsPassword(s AuthStep) bool {
 // reportUnresolved reports what people have to resolve. Everything else is done by then.
 func reportUnresolved(a Auth) (AuthDecision, bool) {
 	if conflicts := a.conflicts(); len(conflicts) > 0 {
-		message := fmt.Sprintf("in use in etcd, but not managed by the operator (%d): %s; choose other names, or delete these in etcd",
-			len(conflicts), joinNames(conflicts))
+		message := fmt.Sprintf("spec.auth declares names that are in use in etcd, but not managed by the operator (%d): %s; "+
+			"choose other names, or delete these in etcd", len(conflicts), joinNames(conflicts))
 		if a.Want.Enabled && !a.Observed.Enabled && !a.Record.Enabled {
 			message += "; authentication stays off until then"
 		}
@@ -289,7 +290,7 @@ func (a Auth) conflicts() (names []string) {
 	return names
 }
 
-// missing returns what the declared users still lack.
+// missing names the Secrets and roles that root and the declared users still lack, for messages.
 func (a Auth) missing() (what []string) {
 	if a.Want.Enabled && a.Want.Root == "" {
 		what = append(what, "the Secret with the password of root")

@@ -5,11 +5,11 @@ import (
 	"testing"
 )
 
-// mostAuthSteps is more than the operator needs from any state until there is nothing left to do.
+// mostAuthSteps limits the steps from any state until nothing is left to do. The operator needs fewer.
 const mostAuthSteps = 40
 
 // TestAuthSettlesFromEveryStateWithoutLockingOutTheOperator begins in every possible state. From there it follows every step,
-// including steps that stop before they are recorded, every change of the spec, and every harmful change that others may make.
+// including steps whose record is lost in a crash, every change of the spec, and every harmful change that others may make.
 // Without the build tag exhaustive, it tries only some of those changes while the operator works.
 func TestAuthSettlesFromEveryStateWithoutLockingOutTheOperator(t *testing.T) {
 	seen, rests := map[authWorld]bool{}, map[authWorld]bool{}
@@ -103,7 +103,8 @@ func checkAuthDecision(t *testing.T, w authWorld, d AuthDecision) {
 	}
 }
 
-// checkAuthRests follows the steps until there are none, and checks the state then.
+// checkAuthRests follows the steps from w until there are none, and checks the final state. rests has the states that are known to end
+// well.
 func checkAuthRests(t *testing.T, w authWorld, d AuthDecision, rests map[authWorld]bool) {
 	t.Helper()
 	var path []authWorld
@@ -125,6 +126,7 @@ func checkAuthRests(t *testing.T, w authWorld, d AuthDecision, rests map[authWor
 	}
 }
 
+// checkAuthRest checks a state in which the operator takes no more steps: etcd matches the spec, or the decision reports the obstacle.
 func checkAuthRest(t *testing.T, w authWorld, d AuthDecision) {
 	t.Helper()
 	want, in := authWants[w.want], w.auth().Observed.LoggedIn
@@ -147,7 +149,7 @@ func checkAuthRest(t *testing.T, w authWorld, d AuthDecision) {
 	}
 	checkAuthUsers(t, w, want)
 	conflict := len(want.Users) > 0 && (w.foreignU || w.u.password == passwordless) || len(want.Roles) > 0 && w.foreignR
-	missing := w.want == 4 || w.want == 6
+	missing := w.want == 4 || w.want == 6 // the entries of authWants that lack a Secret
 	waiting := want.Enabled && !w.authOn
 	if fulfilled := d.Status == StatusReady; fulfilled != (!conflict && !missing && !waiting) {
 		t.Fatalf("conflict %t, missing %t, waiting %t, and %+v: %+v", conflict, missing, waiting, d, w)

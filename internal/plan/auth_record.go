@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// With returns the record after a step, and false if the step is one for etcd.
+// With returns the record as it is after the step s. It returns false if s changes etcd instead of the record.
 func (r AuthRecord) With(s AuthStep) (AuthRecord, bool) {
 	next := r
 	next.Users, next.Roles = maps.Clone(r.Users), slices.Clone(r.Roles)

@@ -7,8 +7,8 @@ import (
 
 // ensureRoot creates user and role root before authentication is enabled, and gives root the password in its Secret.
 //
-// A password changes in three steps: the new one is recorded next to the old one, etcd gets it, and it is recorded as the only
-// one. If the operator stops in between, one of the two recorded passwords works, whatever the Secret says by then.
+// A password changes in three steps: the operator records the new password next to the old one, sets it in etcd, and then drops
+// the old one. If the operator stops in between, one of the two recorded passwords works, whatever the Secret says by then.
 func ensureRoot(a Auth) (AuthDecision, bool) {
 	_, ours := a.Record.Users[rootName]
 	switch {
@@ -35,15 +35,16 @@ func (a Auth) wantedRootPassword() string {
 	return a.Want.Root
 }
 
-// recordRootPassword records the working password of root if others keep authentication on, so that the operator has access to
-// every member. While authentication is off, others can change the password, so it is forgotten.
+// recordRootPassword applies while the spec does not enable authentication. If others have enabled it, the password that etcd accepts for
+// root is recorded, so that the operator keeps its access. While authentication is off, others can change that password, so it is dropped
+// from the record.
 func recordRootPassword(a Auth) (AuthDecision, bool) {
-	known, in := a.Record.Users[rootName], a.Observed.Password
+	known, accepted := a.Record.Users[rootName], a.Observed.Password
 	switch {
 	case a.Want.Enabled:
 		return AuthDecision{}, false
-	case a.Observed.Enabled && in != "" && in != known:
-		return takeAuthStep(RecordPassword{rootName, in}, "KeepingAccess", "recording the password that etcd accepts for root")
+	case a.Observed.Enabled && accepted != "" && accepted != known:
+		return takeAuthStep(RecordPassword{rootName, accepted}, "KeepingAccess", "recording the password that etcd accepts for root")
 	case !a.Observed.Enabled && known != "":
 		return takeAuthStep(RecordAuth{false}, "KeepingAccess",
 			"forgetting the recorded password of root: authentication is off, so others may change it")
@@ -51,22 +52,23 @@ func recordRootPassword(a Auth) (AuthDecision, bool) {
 	return AuthDecision{}, false
 }
 
-// changeRootPassword changes the password while authentication is on, when a login shows which one root has.
+// changeRootPassword changes root's password while authentication is on. In that state, a login shows which password root has.
 func (a Auth) changeRootPassword() (AuthDecision, bool) {
-	known, next, in := a.Record.Users[rootName], a.Record.Next, a.Observed.Password
+	known, next, accepted := a.Record.Users[rootName], a.Record.Next, a.Observed.Password
 	switch {
-	case next != "" && in == next:
+	case next != "" && accepted == next:
 		return takeAuthStep(RecordPassword{rootName, next}, "ChangingRootPassword", "recording that root has its new password")
 	case next != "":
 		d, ok := takeAuthStep(SetPassword{rootName, next}, "ChangingRootPassword", "changing the password of root")
-		if in == "" { // root logged in with a certificate: a user created without a password never gets one
+		if accepted == "" { // root logged in with a certificate: a user created without a password never gets one
 			d.Recheck = repairDelay
-			d.Message += "; if this repeats, root was created without a password: disable authentication for a moment"
+			d.Message += "; if this repeats, root was created without a password: disable authentication for a moment, " +
+				"so that the operator can create root again"
 		}
 		return d, ok
-	case in == a.Want.Root && known != in:
-		return takeAuthStep(RecordPassword{rootName, in}, "ChangingRootPassword", "recording that root has the password in its Secret")
-	case in != a.Want.Root:
+	case accepted == a.Want.Root && known != accepted:
+		return takeAuthStep(RecordPassword{rootName, accepted}, "ChangingRootPassword", "recording that root has the password in its Secret")
+	case accepted != a.Want.Root:
 		return a.recordNextPassword()
 	case !a.Record.Enabled:
 		return takeAuthStep(RecordAuth{true}, "EnablingAuth", "authentication is on already: recording that the operator keeps it on")

@@ -12,15 +12,15 @@ type (
 	// RecordAuth records whether the operator keeps authentication on. If not, it also forgets root's password, which others can
 	// change from then on.
 	RecordAuth struct{ Enabled bool }
-	// RecordAdopted records that the operator now manages the declared users and roles that came with a snapshot. A user that it finds later
-	// was created by others.
+	// RecordAdopted records that the operator has taken over the declared users and roles that came with a snapshot. From then on, a user or
+	// role that is not on record belongs to others.
 	RecordAdopted struct{}
 	// RecordRole records that the operator manages a role, before the role is created.
 	RecordRole struct{ Role string }
 	// ForgetRole records that a role of the operator is gone.
 	ForgetRole struct{ Role string }
-	// RecordUser records that the operator manages a user, before the user is created, and that its password is unknown, before the
-	// password changes.
+	// RecordUser records that the operator manages a user whose password is unknown. This step comes before the user is created, and before
+	// its password changes.
 	RecordUser struct{ User string }
 	// ForgetUser records that a user of the operator is gone.
 	ForgetUser struct{ User string }

@@ -81,7 +81,7 @@ func TestNextAuth(t *testing.T) {
 			RevokePermission{"r", Permission{"z", "\x00", AccessRead}}, StatusProgressing, "KeepingRoles", `keys from "z" on: it is not declared`},
 		{"another kind of access is granted beside the old one", withPermissions([]Permission{key(AccessWrite)}, key(AccessRead)),
 			GrantPermission{"r", key(AccessReadWrite)}, StatusProgressing, "KeepingRoles", `granting role r readwrite access to key "a"`},
-		{"after that the old one is revoked", withPermissions([]Permission{key(AccessReadWrite)}, key(AccessRead)),
+		{"once both kinds of access are granted, the old one is revoked", withPermissions([]Permission{key(AccessReadWrite)}, key(AccessRead)),
 			GrantPermission{"r", key(AccessRead)}, StatusProgressing, "KeepingRoles", `limiting role r to read access to key "a"`},
 		{"next to a permission with the same first key, the old one is revoked first",
 			withPermissions([]Permission{key(AccessRead), prefix(AccessWrite)}, key(AccessRead), prefix(AccessRead)),
@@ -98,8 +98,8 @@ func TestNextAuth(t *testing.T) {
 			"the password of user u"},
 		{"a new password is recorded first", func(a *Auth) { a.Want.Users = userU("B", "r") }, RecordUser{"u"}, StatusProgressing,
 			"KeepingUsers", "the password of user u changes"},
-		{"after that the password is set", func(a *Auth) { a.Want.Users, a.Record.Users["u"] = userU("B", "r"), "" }, SetPassword{"u", "B"},
-			StatusProgressing, "KeepingUsers", "setting the password of user u"},
+		{"a password is set after its change is recorded", func(a *Auth) { a.Want.Users, a.Record.Users["u"] = userU("B", "r"), "" },
+			SetPassword{"u", "B"}, StatusProgressing, "KeepingUsers", "setting the password of user u"},
 		{"users and roles of others stay unchanged", func(a *Auth) {
 			a.Record.Roles = nil
 			delete(a.Record.Users, "u")
@@ -109,13 +109,14 @@ func TestNextAuth(t *testing.T) {
 			a.Observed.Enabled, a.Observed.Password, a.Record.Enabled = false, "", false
 			delete(a.Record.Users, "u")
 		}, Nothing{}, StatusStalled, "AuthConflict", "or delete these in etcd; authentication stays off until then"},
-		{"a conflict does not keep others from losing access again", func(a *Auth) {
+		{"authentication that others disabled is enabled again despite a conflict", func(a *Auth) {
 			a.Observed.Enabled, a.Observed.Password = false, ""
 			delete(a.Record.Users, "u")
 		}, EnableAuth{}, StatusProgressing, "EnablingAuth", "enabling authentication"},
-		{"declared ones that came with a snapshot are taken over", func(a *Auth) { a.Restored, a.Record.Roles = true, nil },
+		{"declared roles that came with a snapshot are taken over", func(a *Auth) { a.Restored, a.Record.Roles = true, nil },
 			RecordRole{"r"}, StatusProgressing, "KeepingRoles", "the operator manages role r"},
-		{"taking over ends", func(a *Auth) { a.Restored = true }, RecordAdopted{}, StatusProgressing, "KeepingUsers", "were taken over"},
+		{"the end of the takeover is recorded", func(a *Auth) { a.Restored = true }, RecordAdopted{},
+			StatusProgressing, "KeepingUsers", "were taken over"},
 		{"root cannot be declared as a user", func(a *Auth) {
 			a.Want.Users = []AuthUser{{Name: "root", Password: "B"}}
 			delete(a.Record.Users, "u")

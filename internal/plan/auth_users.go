@@ -6,12 +6,13 @@ import (
 	"slices"
 )
 
-// isForeignRole reports whether a declared role has a name that belongs to others or to etcd.
+// isForeignRole reports whether the operator must leave a declared role unchanged: it is etcd's role root, or it exists in etcd and the
+// operator did not create it. Roles that came with a snapshot are not foreign while they are being taken over.
 func (a Auth) isForeignRole(name string) bool {
 	return name == rootName || !a.isAdopting() && a.Observed.hasRole(name) && !slices.Contains(a.Record.Roles, name)
 }
 
-// isForeignUser reports whether a declared user has a name that belongs to others or to etcd.
+// isForeignUser is like isForeignRole, for a declared user.
 func (a Auth) isForeignUser(name string) bool {
 	_, exists := a.Observed.user(name)
 	_, ours := a.Record.Users[name]
@@ -62,8 +63,8 @@ func (p Permission) sameKeys(other Permission) bool {
 	return p.Key == other.Key && p.RangeEnd == other.RangeEnd
 }
 
-// grantPermissions grants what a role lacks, and revokes nothing: a role that gets another kind of access to the same keys has both
-// for now.
+// grantPermissions grants the permissions that a role lacks, and revokes nothing. For example, a role that changes from write to read
+// access gets readwrite first, and revokePermissions limits it to read later.
 func grantPermissions(role string, want, have []Permission) (AuthDecision, bool) {
 	for _, p := range want {
 		if i := slices.IndexFunc(have, p.sameKeys); i >= 0 {
@@ -143,11 +144,11 @@ func ensureUsers(a Auth) (AuthDecision, bool) {
 	return AuthDecision{}, false
 }
 
-// ensureUser creates a user and sets its password. A change of the password is recorded first. Otherwise, if the operator stopped
-// in between and the Secret were set back, it would not notice that etcd has another password.
+// ensureUser creates a user and sets its password. Before a password changes, the operator records it as unknown. Otherwise, after a crash
+// and a revert of the Secret, the record would match the Secret although etcd has another password.
 //
-// A user that was created without a password never gets one. While authentication is off, nothing shows that and nobody needs the user, so
-// it is created again.
+// etcd never gives a password to a user that was created without one. While authentication is off, the operator cannot detect such a user,
+// and no client needs to log in. So a user with an unknown password is then deleted and created again.
 func (a Auth) ensureUser(want, have AuthUser, exists bool) (AuthDecision, bool) {
 	known, ours := a.Record.Users[want.Name]
 	switch {

@@ -5,10 +5,10 @@ import (
 	"testing"
 )
 
-// authWorld is the state of etcd, the operator's record and the spec. User u and role r may belong to others; user f and role g
-// always do. Users and roles of others must never change.
+// authWorld is the model for auth_converge_test.go: the state of etcd, the operator's record and the spec. User u and role r may belong to
+// others; user f and role g always do. Users and roles of others must never change.
 type authWorld struct {
-	authOn, allHealthy, certificate bool
+	authOn, allHealthy, certificate bool // certificate: the operator can log in as root with a client certificate
 	root, u                         account
 	roleRoot, r                     bool
 	accessOne, accessMany           Access // access of role r to each of its keys
@@ -22,11 +22,11 @@ type authWorld struct {
 	recordedRoot, recordedU string // recorded passwords; absent if the user is not on record
 	recordedR               bool
 	next                    string
-	want                    int
+	want                    int // index in authWants
 }
 
 type account struct {
-	exists, r, root bool
+	exists, r, root bool // r and root: the user has the role of that name
 	password        string
 }
 
@@ -143,7 +143,8 @@ func (w *authWorld) recordedPassword(name string) *string {
 	return &w.recordedU
 }
 
-// afterStep returns the state after a step. If the step is cut off, a new password is not recorded.
+// afterStep returns the state after a step. If cut is true, the operator crashes after etcd has taken the step, so a new password is not
+// recorded.
 func (w authWorld) afterStep(t *testing.T, s AuthStep, cut bool) authWorld {
 	t.Helper()
 	if next, ours := w.afterRecord(s); ours {

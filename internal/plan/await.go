@@ -7,6 +7,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
+// awaitHealth waits until all members are healthy and ready. Like all rules in this file, it takes no step and only reports what the
+// cluster waits for. A rule that waits keeps the later rules in next.go from running.
 func awaitHealth(c Cluster) (Decision, bool) {
 	if failing := c.membersThat(func(m Member) bool { return m.AwaitsFirst != "" }); len(failing) > 0 {
 		return waitFor("MemberFailing", fmt.Sprintf("%d of %d members have failed%s; %s %s", len(failing), len(c.Members),
@@ -28,6 +30,8 @@ func awaitHealth(c Cluster) (Decision, bool) {
 		memberNames(unready), memberProblems(unready), c.Rollout.rollbackMessage()), every)
 }
 
+// awaitDeletion names the members that get new settings only when a person deletes their Pods or has them replaced (update strategy
+// OnDelete).
 func awaitDeletion(c Cluster) (Decision, bool) {
 	if held := c.membersThat(awaitsPodDeletion); len(held) > 0 {
 		return waitFor("AwaitingPodDeletion", fmt.Sprintf("%d of %d members get their new settings when you delete their Pods: %s",
@@ -61,6 +65,7 @@ func awaitAuthentication(c Cluster) (Decision, bool) {
 	return waitFor("AuthPending", c.AuthPending, repairDelay)
 }
 
+// desiredMessage returns the message for a cluster that matches its spec.
 func desiredMessage(c Cluster) string {
 	if len(c.Members) == 1 {
 		return "the only member is healthy; the cluster tolerates no failure" + cordonNote(c)

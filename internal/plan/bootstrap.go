@@ -16,7 +16,8 @@ func reportDisabled(c Cluster) (Decision, bool) {
 		"the annotation etcd-operator.cozystack.io/reconcile=disabled stops the operator for this cluster; remove it to continue", idleDelay)
 }
 
-// reportNameConflicts leaves a formed cluster, and one that forms again, to awaitObjects, which comes after the repair of members.
+// reportNameConflicts keeps a new cluster from forming while a foreign object has a name that the cluster needs. For a cluster that has
+// formed or is being recovered, the later rule awaitObjects reports the conflict instead, so that members are still repaired.
 func reportNameConflicts(c Cluster) (Decision, bool) {
 	if len(c.NameConflicts) == 0 || c.isFormed() || c.Recovery.HasStopped() {
 		return noDecision()
@@ -58,6 +59,8 @@ func awaitObjects(c Cluster) (Decision, bool) {
 	return noDecision()
 }
 
+// createInitialMembers records the names of the members that will form a new cluster; awaitFormation then creates them. If members or
+// volumes exist that the status does not record, the cluster may have formed before, so no second one is started.
 func createInitialMembers(c Cluster) (Decision, bool) {
 	switch {
 	case c.isFormed() || len(c.InitialMembers) > 0:
@@ -69,7 +72,7 @@ func createInitialMembers(c Cluster) (Decision, bool) {
 	case len(c.Members) > 0:
 		return stall("StatusLost", fmt.Sprintf("status.initialMembers is empty, but there are %d members, and none answers: "+
 			"not forming a second cluster; repair one of them, and the operator records the status again", len(c.Members)))
-	case len(c.Orphans)+len(c.SetAside) > 0: // those that were set aside may be all that a recovery has left
+	case len(c.Orphans)+len(c.SetAside) > 0: // volumes that were set aside may be the only data that is left after a recovery
 		return stall("VolumesWithoutMembers", fmt.Sprintf("the cluster has volumes, but no members: %s: "+
 			"not forming a second cluster; restore the status of this EtcdCluster, or save the data of a volume first and start a new cluster from "+
 			"it, as docs/operations/storage.md describes: the volumes may be deleted together with this EtcdCluster", c.volumesWithoutMembers()))
@@ -96,6 +99,7 @@ func resumeUnrecorded(c Cluster) (Decision, bool) {
 	return resumeMembers(c)
 }
 
+// awaitFormation creates the initial members, lets them start, and records the cluster ID once they have formed the cluster.
 func awaitFormation(c Cluster) (Decision, bool) {
 	if c.isFormed() {
 		return noDecision()
@@ -106,7 +110,7 @@ func awaitFormation(c Cluster) (Decision, bool) {
 				fmt.Sprintf("creating %s, one of %d initial members", name, len(c.InitialMembers)))
 		}
 	}
-	// A member without a grant must not count as lost if it starts late, so this comes before the cluster ID is recorded.
+	// Every member gets its permission to start empty before the cluster ID is recorded. Otherwise a late starter would count as lost.
 	if m, ok := c.firstMember(func(m Member) bool { return !m.StartGranted && !m.Recorded }); ok {
 		return takeStep(GrantEmptyStart{m.Ref()}, "Bootstrapping", fmt.Sprintf("permitting %s to start on an empty volume, once", m.Name))
 	}
@@ -133,13 +137,14 @@ func awaitFormation(c Cluster) (Decision, bool) {
 	return waitFor("Bootstrapping", message, etcdDelay)
 }
 
-// cannotStart reports whether the initial member m cannot start and may get the current settings of the spec. Restarting it harms nothing:
-// it does not serve, and its volume keeps what it has written. In memory, that is so only without a Pod.
+// cannotStart reports whether the initial member m cannot start and may get the current settings of the spec. A restart does no harm: m
+// does not serve, and its volume keeps its data. A member that keeps its data in memory qualifies only while it has no Pod.
 func (c Cluster) cannotStart(m Member) bool {
 	return m.InitialMember && m.Down && m.Problem != "" && m.NeedsRestart != "" && !m.Urgent && (!c.InMemory || m.Stopped)
 }
 
-// frozenSettings names the changed settings that initial members cannot get any more, or returns an empty string.
+// frozenSettings returns a note for a message if the spec has changed settings that only a new member can get. No member can be replaced
+// before the cluster has formed. Without such a change, it returns an empty string.
 func (c Cluster) frozenSettings() string {
 	m, ok := c.firstMember(needsReplacement)
 	if !ok {

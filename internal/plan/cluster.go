@@ -28,7 +28,7 @@ type Cluster struct {
 
 	Objects         []Object // Services and PodDisruptionBudget whose names are free, in the order in which they are created
 	PreviousObjects []string // objects that are left of a previous cluster with the same name, as "Kind name"
-	LeftBehind      []string // those of them that have no owner, so that Kubernetes does not delete them
+	LeftBehind      []string // the PreviousObjects that have no owner, so that Kubernetes does not delete them
 	Copies          []Copy   // objects that a backup tool or a person has created from an export of the operator's objects
 	CopiedVolumes   []string // such copies of volumes that no member uses: their data may be old
 	NameConflicts   []string // objects outside this cluster that have a needed name, as "Kind name"
@@ -37,7 +37,7 @@ type Cluster struct {
 	Orphans            []Orphan         // volumes of this cluster without an EtcdMember
 	SetAside           []SetAsideVolume // volumes that were taken out of use and are kept for a while
 	KeepSetAsideFor    time.Duration    // how long they are kept
-	WrongOwners        []Ownership      // volumes that would stay or go with the cluster against its retention policy
+	WrongOwners        []Ownership      // volumes whose owner references do not match the retention policy
 	KeepRemovedVolumes bool             // the retention policy keeps the volumes of members that scaling down removes
 
 	ManualReplacement      bool                // spec.memberReplacement.mode is Manual: voters are replaced only on request
@@ -62,7 +62,7 @@ type Cluster struct {
 	AuthPending string // reason why authentication, users and roles do not match the spec yet; empty if they do
 
 	Alarms     []Alarm // alarms that etcd has raised
-	DataAgrees bool    // a comparison of exactly the voters that are listed now found the same data
+	DataAgrees bool    // a comparison covered exactly the current voters, and found the same data on all of them
 
 	SnapshotRunning bool // a member may be sending its database to a snapshot; only known while a defragmentation is requested
 
@@ -190,7 +190,7 @@ type Member struct {
 	CaughtUp     bool          // it is a learner that etcd would promote
 	SilentFor    time.Duration // how long its etcd process has been running without an answer
 
-	ShouldPause       bool          // its EtcdMember says that it is paused
+	ShouldPause       bool          // its EtcdMember says that it has to be paused
 	Stopping          bool          // its Pod is being deleted, or it has none
 	Evicted           bool          // its Pod is about to be deleted: the API server has just granted an eviction
 	Stopped           bool          // it has no Pod
@@ -198,7 +198,7 @@ type Member struct {
 	Leaving           bool          // its EtcdMember says that it has to be removed
 	RemovalConfirmed  bool          // its EtcdMember says that etcd has removed it
 	Gone              bool          // it has neither a Pod nor a volume
-	DistrustsOperator bool          // it rejects the operator's certificate, not the user
+	DistrustsOperator bool          // it rejects the operator's TLS certificate, as opposed to the login as an etcd user
 	EndOverdueFor     time.Duration // time since its Pod should have stopped or, without a Pod, since its volume was deleted
 	PodOutdated       bool          // its Pod was created with other settings than its EtcdMember has now
 	LacksCertificate  bool          // its next Pod needs a certificate that does not exist
@@ -211,9 +211,9 @@ type Member struct {
 	DowngradesTo        string // minor version, if NeedsRestart includes an older one than it has; otherwise empty
 	Urgent              bool   // some of these settings do not wait for a person, such as certificates and the peer URL
 	NeedsLiveUpdate     string // settings that it lacks and gets without a restart; empty if none
-	HasRecordedTemplate bool   // it was given the template that is recorded in the status of the cluster
-	HasNewTemplate      bool   // it was given the target template, and that is not the recorded one
-	HasRequested        bool   // it was given everything that the spec asks for, even if the target is another template
+	HasRecordedTemplate bool   // it was given the settings that the status of the cluster records for a rollback; see Rollout
+	HasNewTemplate      bool   // it was given the settings that members get now, and these are not the recorded ones
+	HasRequested        bool   // it was given everything that the spec asks for, even if members get other settings now
 
 	UpFor               time.Duration // how long its etcd process has been running
 	Lag                 uint64        // how many log entries it is behind the leader
@@ -223,7 +223,7 @@ type Member struct {
 	Defragmentation     Defragmentation
 	UnreadyFor          time.Duration // how long its current Pod has not been ready, not counting time without a working node
 	ProblemOfEarlierPod bool          // its failure was observed on an earlier Pod
-	LacksVolumeQuota    bool          // a quota refuses its volume
+	LacksVolumeQuota    bool          // a ResourceQuota refuses its volume
 	PodRefusedFor       time.Duration // how long Kubernetes has refused its next Pod
 
 	NextPeerURL   string // peer URL with which it starts next time
@@ -233,15 +233,15 @@ type Member struct {
 	ReplacementRequested bool   // an annotation asks for its replacement
 	Lost                 bool   // the evidence is sufficient to replace it
 	LossReason           string // reason of its failure, as in EvidenceClasses, even if it is not lost; empty if there is none
-	MaybeEnvironment     bool   // the cause may be its environment, which a new member would meet too
+	MaybeEnvironment     bool   // the cause of its failure may be the environment, which would affect a new member too
 	LacksRoom            bool   // no node takes its Pod, or a quota for Pods is full: it could start if another member left
-	AwaitsFirst          string // when it is replaced, such as "is replaced if this lasts 5m0s"; empty if now or never
-	DataUnusable         bool   // it cannot use its data as they are
+	AwaitsFirst          string // condition for its replacement, as in "is replaced if this lasts 5m0s"; empty if it is due or never comes
+	DataUnusable         bool   // it cannot use its data in the present state
 	DataLost             bool   // its data cannot be recovered
 	NodeOff              bool   // its data is only on nodes that were deleted or are shut down
 	RecoversItself       bool   // its failure can be repaired without a replacement
 	ReplacementRecorded  bool   // the status of the cluster records that it has to be replaced
-	VolumeRecordsVote    bool   // its volume is annotated with the member ID whose vote it holds
+	VolumeRecordsVote    bool   // its volume is annotated as a voter's, with the member ID
 
 	Inherited    bool // version 0.5 of the operator created it, and its EtcdMember is not converted yet
 	BeingDeleted bool // its EtcdMember is being deleted; only an inherited one still exists then
@@ -261,17 +261,19 @@ func isJoiner(m Member) bool    { return m.Role != Voter && !m.Leaving }
 // isHealthyVoter reports whether m is a healthy voter that goes on serving. A Pod that is being deleted may still answer for a moment.
 func isHealthyVoter(m Member) bool { return m.Role == Voter && m.Healthy && !m.Stopping }
 
-// isServing reports whether m is a voter that seems to serve. If it rejects the operator's credentials, its ready Pod has to be sufficient.
+// isServing reports whether m is a voter that seems to serve clients. If m rejects the operator's credentials, its health cannot be
+// checked, so a ready Pod counts instead.
 func isServing(m Member) bool {
 	return !m.Evicted && (isHealthyVoter(m) || m.Role == Voter && m.AccessDenied && m.Ready && !m.Stopping)
 }
 
-// isReplacementPending reports whether the replacement of m is recorded but not started. A voter can still recover; a learner cannot.
+// isReplacementPending reports whether the replacement of m is recorded, but m is not leaving yet. The replacement of a voter is no longer
+// pending if the voter recovers. That of any other member goes ahead.
 func isReplacementPending(m Member) bool {
 	return m.ReplacementRecorded && !m.Leaving && (isLost(m) || m.Role != Voter)
 }
 
-// isLost reports whether m has to be replaced.
+// isLost reports whether m has to be replaced: it has failed, a person has asked for that, or it moves to another node.
 func isLost(m Member) bool { return m.Lost || m.ReplacementRequested || m.Moving != "" }
 
 // IsReplacing reports whether the replacement of a member has begun and is not finished.
@@ -282,18 +284,18 @@ func (c Cluster) IsReplacing(name string) bool {
 // Restore describes the snapshot that a cluster starts from. It matters until the cluster has formed.
 type Restore struct {
 	Wanted   bool
-	Name     string // of the data, if a recovery has chosen it
+	Name     string // name of the volume or snapshot, if a recovery has chosen it
 	Obstacle string // why no member can start from the snapshot yet; empty if one can
 	Reason   string // reason for the condition; Restoring if the obstacle may pass by itself
 }
 
-// Copy is a copy of a Pod or an EtcdMember. The operator has never acted on it.
+// Copy is a Pod or an EtcdMember that was created from a backup or an export of the operator's objects. The operator has never used it.
 type Copy struct{ Kind, Name string }
 
 // Orphan is a volume of this cluster without an EtcdMember.
 type Orphan struct {
 	Volume, Member string
-	Voter          bool // the volume is annotated with the member ID whose vote it holds
+	Voter          bool // the volume is annotated as a voter's, with the member ID
 }
 
 // RecentReplacement is a recorded replacement.
@@ -306,9 +308,9 @@ type RecentReplacement struct {
 // SetAsideVolume is a volume that was taken out of use.
 type SetAsideVolume struct {
 	Volume        string
-	Since         time.Duration // time since then
+	Since         time.Duration // time since it was set aside
 	Empty         bool          // the launcher found no data on it at all
-	ComparedSince bool          // a comparison since then found the same data on all current voters
+	ComparedSince bool          // a comparison after it was set aside found the same data on all current voters
 }
 
 // Alarm is an alarm that etcd has raised.
@@ -347,7 +349,7 @@ const (
 	DisruptionBudget ObjectKind = "PodDisruptionBudget"
 )
 
-// Object is the observed state of such an object.
+// Object is the observed state of a Service or the PodDisruptionBudget of the cluster.
 type Object struct {
 	Kind    ObjectKind
 	Exists  bool

@@ -7,17 +7,18 @@ import (
 	"time"
 )
 
-// keptHistory is how much history stays when the operator drops the rest, so that watches that were interrupted for a moment can go on.
+// keptHistory is how much of the history of the keys stays when the operator compacts a full database. Watches that were interrupted for a
+// moment can then resume.
 const keptHistory = 30 * time.Second
 
 const (
 	// countingTimeout limits how long the operator waits until all members have counted their free space, once one has found some.
 	// Meanwhile, the rules after "compact" in next.go do not run.
 	countingTimeout = 3 * time.Minute
-	// firstCount is that limit while no member has found any. Most likely there is none.
+	// firstCount applies instead of countingTimeout while no member has reported free space. Most likely there is none.
 	firstCount = 10 * time.Second
-	// recountInterval is how soon members count again. The history may have been dropped without the operator, or while it was down. The
-	// interval is longer than every timeout that begins with the last step.
+	// recountInterval is how soon members count their free space again: the history may have been dropped without the operator, or while it
+	// was down. Each count is a step, so the interval has to be longer than every timeout that is measured from the last step.
 	recountInterval = 30 * time.Minute
 )
 
@@ -26,10 +27,10 @@ type History struct {
 	Configured bool  // the options say how long etcd keeps it
 	Revision   int64 // the newest revision
 
-	// Planned is the revision up to which the operator drops the history once Since has reached keptHistory. 0 means that none is.
+	// Planned is the revision up to which the operator drops the history once Since has reached keptHistory; 0 if nothing is planned.
 	Planned int64
-	Dropped bool          // that is done, or etcd does it
-	Since   time.Duration // time since that was planned or, if it is done, since then
+	Dropped bool          // the operator has dropped the history up to Planned, or etcd compacts by itself
+	Since   time.Duration // time since the compaction was planned or, once it is done, since it was done
 }
 
 // isDue reports whether the history has to be dropped, or the free space counted again.
@@ -37,8 +38,8 @@ func (h History) isDue() bool {
 	return h.Planned == 0 || h.Dropped && (h.Since >= recountInterval || h.Revision > h.Planned && !h.Configured)
 }
 
-// compactHistory drops the history of a full database, if the options do not say how long to keep it. Deleted keys use space until then, so
-// the database would stay full although its keys were deleted. Then it lets the members count the space that this has freed.
+// compactHistory compacts a full database, unless the options say how long etcd keeps the history. Deleted keys use space until a
+// compaction, so the database would otherwise stay full. Afterwards the members have to count the space that is now free.
 func compactHistory(c Cluster) (Decision, bool) {
 	h := c.History
 	full := c.membersThat(isFull)
@@ -61,9 +62,9 @@ func compactHistory(c Cluster) (Decision, bool) {
 		fmt.Sprintf("the database is full; dropping its history before revision %d", h.Planned))
 }
 
-// countFreeSpace lets every member write something into its database. Members count the space of the dropped history only then, except for
-// the one that the operator asked to drop it. While the alarm is raised, etcd accepts no keys, so an entry of the member list is written
-// unchanged.
+// countFreeSpace makes every member write to its database, because a member counts the space that a compaction has freed only at its next
+// write. The exception is the member that got the request to compact. During the NOSPACE alarm, etcd accepts no keys, so the operator
+// rewrites a peer URL in the member list with its current value.
 func countFreeSpace(c Cluster, full []Member) (Decision, bool) {
 	timeout := firstCount
 	if slices.ContainsFunc(full, func(m Member) bool { return hasFreeSpace(c, m) }) {

@@ -42,8 +42,8 @@ func Available(c Cluster) Verdict {
 	return noQuorumVerdict(c, counts)
 }
 
-// ExplainedBy returns v, or the cause if v says that the cluster has not formed and cert-manager is missing: no member starts without
-// certificates. The cause is the verdict of the condition TLSReady.
+// ExplainedBy returns cause instead of v if the cluster has not formed and cert-manager is missing: no member starts without certificates,
+// so that is the better explanation. cause is the verdict of the condition TLSReady.
 func (v Verdict) ExplainedBy(cause Verdict) Verdict {
 	if cause.Reason != "CertManagerNotInstalled" || v.Reason != reasonBootstrapping && v.Reason != reasonBootstrapFailed {
 		return v
@@ -78,7 +78,7 @@ func formingVerdict(c Cluster) Verdict {
 	return Verdict{false, reasonBootstrapping, "the cluster has not formed yet"}
 }
 
-// Degraded reports whether a member is broken, or the cluster tolerates fewer failures than one of the wanted size.
+// Degraded reports whether a member is broken, or whether the cluster has fewer healthy voters than it should have.
 func Degraded(c Cluster) Verdict {
 	n, healthy := c.Voters(), c.HealthyVoters()
 	broken := c.membersThat(IsDataUnusable)
@@ -111,7 +111,8 @@ func degradedWhileForming(c Cluster) Verdict {
 	return v
 }
 
-// isGrowing reports whether members are missing only because more are wanted than before, and they join without a problem.
+// isGrowing reports whether missing members are most likely due to scaling up: no member was replaced recently, and the progress deadline
+// has not passed.
 func isGrowing(c Cluster) bool {
 	return c.Voters() > 0 && len(c.RecentReplacements) == 0 && !c.isOverdue()
 }

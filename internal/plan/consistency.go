@@ -18,8 +18,8 @@ const (
 	Unclear  Agreement = "Unclear"
 )
 
-// Comparable reports whether a database is small enough to be hashed regularly. Meanwhile the writes of the member's clients wait for up to
-// 2 s for each GiB. For larger databases, etcd itself compares the changes between compactions.
+// Comparable reports whether a database of this size, in bytes, is small enough to be hashed regularly. While a member computes the hash,
+// the writes of its clients wait for up to 2 s for each GiB. For larger databases, etcd itself compares the changes between compactions.
 func Comparable(database int64) bool { return database <= 2<<30 }
 
 // Hash is the answer of a listed voter to a request for the hash of its data.
@@ -35,8 +35,8 @@ type Hash struct {
 type Consistency struct {
 	Agreement Agreement
 	Revision  int64
-	Compared  []uint64 // sorted
-	Diverged  []uint64 // sorted
+	Compared  []uint64 // IDs of the members whose hashes were comparable, sorted
+	Diverged  []uint64 // IDs of the members whose data differs from that of the majority, sorted
 	Message   string
 	Answers   []Hash // the hashes that were compared
 	// Incomparable means that some hashes cover other revisions than the rest. This happens while etcd is written to or compacted.
@@ -96,8 +96,8 @@ func hashIDs(hashes []Hash) []uint64 {
 	return all
 }
 
-// WithEarlier adds the members that earlier comparisons found to hold other data, unless c has compared them again. That they do not answer
-// now does not make their data right. They count only while a majority agrees.
+// WithEarlier adds the members whose data differed in earlier comparisons, unless c has compared them again. A member that does not answer
+// now still has its wrong data. Such members turn the result Agreed into Diverged, but Unclear stays Unclear.
 func (c Consistency) WithEarlier(diverged []uint64) Consistency {
 	missed := slices.DeleteFunc(slices.Clone(diverged), func(id uint64) bool { return slices.Contains(c.Compared, id) })
 	if len(missed) == 0 {
@@ -111,8 +111,9 @@ func (c Consistency) WithEarlier(diverged []uint64) Consistency {
 	return c
 }
 
-// Repeated returns the result of two comparisons. A member counts as diverged only if both found it, because it is then replaced. If its
-// hash of the same revisions has changed in between, it was only busy with a compaction.
+// Repeated combines c with a second comparison. A diverged member gets replaced, so a divergence in c counts only if the second comparison
+// finds the same members. It does not count if a member's hash of the same revisions has changed in between: that member was only busy with
+// a compaction.
 func (c Consistency) Repeated(second Consistency) Consistency {
 	if c.Agreement != Diverged || second.Agreement == Diverged && slices.Equal(c.Diverged, second.Diverged) && !c.isUnsettled(second) {
 		return second
@@ -134,13 +135,15 @@ func (c Consistency) isUnsettled(second Consistency) bool {
 const (
 	// CompareRetry is the shortest time from the end of a comparison to the next one while something waits for one.
 	CompareRetry = 10 * time.Second
-	// compareRest is how many times longer than the last comparison the members then rest, because nothing urgent waits.
+	// compareRest sets the pause before a comparison that is awaited but not urgent, as a multiple of the duration of the last one.
+	// Comparisons delay writes, and this limits them to a tenth of the time.
 	compareRest = 9
 	// clockResolution is the resolution of the times in status. Within it, the order of a comparison and another event is unknown.
 	clockResolution = time.Second
 )
 
-// MembersHealthy is the name of the check that all members are healthy voters. A comparison has to include all of them, so it comes later.
+// MembersHealthy is the name of the preflight check that all members are healthy voters. The comparison before a change of the minor
+// version has to include every member, so it comes after this check has passed.
 const MembersHealthy = "MembersHealthy"
 
 // Comparisons is the state that decides when the data of a cluster is compared next.
@@ -154,10 +157,10 @@ type Comparisons struct {
 	Took time.Duration
 	// SuspectSince is the time since which etcd or a member has reported inconsistent data; zero if neither does.
 	SuspectSince time.Time
-	// CoversVoters means that another comparison could include no other voters than the last one.
+	// CoversVoters means that the last comparison included every voter that a new one could include.
 	CoversVoters bool
-	// Awaited means that a change of the minor version, or the deletion of an empty volume, waits for a comparison, or that a member which
-	// held other data has left.
+	// Awaited means that a comparison is needed soon: a change of the minor version or the deletion of an empty volume waits for one, or a
+	// member with diverged data has left.
 	Awaited bool
 }
 
@@ -172,7 +175,7 @@ func (c Comparisons) Due() (time.Duration, bool) {
 	var next time.Time
 	if c.Period > 0 {
 		next = c.Last.Add(-c.Phase).Truncate(c.Period).Add(c.Period + c.Phase)
-		// A comparison within a second would be recorded as one before it, and run again.
+		// Round up to a full second. Status drops fractions, so the comparison would seem to have begun before it was due, and run again.
 		next = next.Add(clockResolution - 1).Truncate(clockResolution)
 	}
 	if !c.SuspectSince.IsZero() && (!c.CoversVoters || !c.Last.After(c.SuspectSince)) {

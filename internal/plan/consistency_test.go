@@ -43,8 +43,8 @@ func TestOnlyAMajorityDecidesWhichDataAreRight(t *testing.T) {
 		{claim: "there are no voters", want: Unclear},
 		{claim: "a hash of other revisions is not compared", hashes: []Hash{hashOf(1, 6), hashOf(2, 6), otherRevisions}, want: Agreed,
 			compared: []uint64{1, 2}, again: true, says: "1 could not be compared"},
-		{claim: "even if it is equal", hashes: []Hash{hashOf(1, 7), noAnswer(2), otherRevisions}, want: Unclear,
-			compared: []uint64{1}, again: true},
+		{claim: "a hash of other revisions does not count even if it is equal", hashes: []Hash{hashOf(1, 7), noAnswer(2), otherRevisions},
+			want: Unclear, compared: []uint64{1}, again: true},
 		{claim: "a single voter is a majority", hashes: []Hash{hashOf(1, 7)}, want: Agreed, compared: []uint64{1}},
 	} {
 		t.Run(tc.claim, func(t *testing.T) {
@@ -106,7 +106,8 @@ func TestADivergedMemberIsRemembered(t *testing.T) {
 	}
 }
 
-// TestComparisonsWaitForARealCheck: the status of a cluster names the checks, and another controller looks for these two.
+// TestComparisonsWaitForARealCheck makes sure that Preflight returns the checks DataAgree and MembersHealthy. The controller that compares
+// the data looks for these names in the status of a cluster.
 func TestComparisonsWaitForARealCheck(t *testing.T) {
 	for _, name := range []string{DataAgree, MembersHealthy} {
 		if !slices.ContainsFunc(Preflight(Cluster{}), func(c Check) bool { return c.Name == name }) {
@@ -135,20 +136,21 @@ func TestWhenComparisonsAreDue(t *testing.T) {
 			SuspectSince: minute(80)}, never: true},
 		{claim: "at once when inconsistent data is reported", known: Comparisons{Period: time.Hour, Now: minute(5), Last: minute(1),
 			SuspectSince: minute(4), CoversVoters: true}},
-		{claim: "then even without a period", known: Comparisons{Now: minute(5), Last: minute(1), SuspectSince: minute(4), CoversVoters: true}},
+		{claim: "at once on such a report, even without a period",
+			known: Comparisons{Now: minute(5), Last: minute(1), SuspectSince: minute(4), CoversVoters: true}},
 		{claim: "not in the same second, because times in status have that resolution",
 			known: Comparisons{Now: minute(5), Last: minute(1), SuspectSince: minute(5), CoversVoters: true}, in: time.Second},
 		{claim: "not again after a comparison since then", known: Comparisons{Period: time.Hour, Now: minute(5), Last: minute(4),
 			SuspectSince: minute(3), CoversVoters: true}, in: 55 * time.Minute},
 		{claim: "at once when a change of the minor version waits for it", known: Comparisons{Period: time.Hour, Now: minute(20), Last: minute(1),
 			CoversVoters: true, Awaited: true}},
-		{claim: "and then every 10 s", known: Comparisons{Now: minute(5), Last: minute(5), CoversVoters: true, Awaited: true},
-			in: 10 * time.Second},
+		{claim: "every 10 s while one is awaited",
+			known: Comparisons{Now: minute(5), Last: minute(5), CoversVoters: true, Awaited: true}, in: 10 * time.Second},
 		{claim: "counted from the end of the last one",
 			known: Comparisons{Now: minute(5), Last: minute(5).Add(-time.Second), Took: time.Second, Awaited: true}, in: 10 * time.Second},
 		{claim: "but at most for a tenth of the time, because members delay writes meanwhile",
 			known: Comparisons{Now: minute(5), Last: minute(4), Took: time.Minute, Awaited: true}, in: 9 * time.Minute},
-		{claim: "a suspicion does not wait for that",
+		{claim: "a report of inconsistent data ignores the limit of a tenth",
 			known: Comparisons{Now: minute(5), Last: minute(4), Took: time.Minute, SuspectSince: minute(3)}, in: 10 * time.Second},
 		{claim: "never while comparisons are off, whatever waits for one",
 			known: Comparisons{Off: true, Now: minute(90), Last: minute(0), Awaited: true}, never: true},

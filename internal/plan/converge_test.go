@@ -6,13 +6,14 @@ import (
 	"testing"
 )
 
-// outcome is the state in which a world comes to rest.
+// outcome is the state in which a simulated cluster (see world) stops changing, and the reason of the last decision.
 type outcome struct {
 	end    world
 	reason string
 }
 
-// simulator lets worlds develop until they come to rest. It remembers the outcomes, because equal worlds have equal ones.
+// simulator runs the planner against simulated clusters until they come to rest, that is, stop changing. It remembers the outcomes, because
+// equal worlds have equal ones.
 type simulator struct {
 	t        *testing.T
 	observed Cluster

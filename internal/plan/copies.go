@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// deleteCopies deletes copies, so that their names and labels mislead nothing and their EtcdMembers do not count as members. If a voter has
-// lost its EtcdMember, adoptVolumes creates it again from the volume.
+// deleteCopies deletes Pods and EtcdMembers that were created from a backup or an export. Otherwise their names and labels could pass for
+// those of real members. If a voter has lost its EtcdMember, adoptVolumes creates it again from the volume.
 func deleteCopies(c Cluster) (Decision, bool) {
 	for _, o := range c.Copies {
 		if !c.wasRefused(DeleteCopy(o)) {
@@ -17,6 +17,7 @@ func deleteCopies(c Cluster) (Decision, bool) {
 	return noDecision()
 }
 
+// awaitPreviousCluster keeps a new cluster from forming while objects of a previous cluster with the same name still exist.
 func awaitPreviousCluster(c Cluster) (Decision, bool) {
 	switch {
 	case c.isFormed(), c.Recovery.HasStopped():
@@ -31,8 +32,9 @@ func awaitPreviousCluster(c Cluster) (Decision, bool) {
 	return noDecision()
 }
 
-// askAboutCopiedVolumes keeps a cluster from starting empty beside volumes that a person has probably restored for it. No member starts on
-// them: a voter with old data has forgotten what it has voted for. All names are listed, because the command has to cover them.
+// askAboutCopiedVolumes keeps a cluster from starting empty while volumes exist that a person has probably restored for it. No member
+// starts on them, because a voter with old data has forgotten its later votes. The message lists all names, unlike joinNames, because the
+// suggested command needs every one.
 func askAboutCopiedVolumes(c Cluster) (Decision, bool) {
 	return stall("VolumesFromBackup", fmt.Sprintf("volumes of a previous cluster with this name were restored from a backup, and no member "+
 		"starts on them, because their data may be old: %s; docs/operations/gitops.md explains how to start with the data of one of them; to "+

@@ -2,8 +2,8 @@ package plan
 
 import "fmt"
 
-// mayFindNoNode reports whether a restart could stop m for long: the cluster needs every member, and the node of m is cordoned. Such a
-// member keeps its Pod until it has moved, or until its node is uncordoned.
+// mayFindNoNode reports whether a restart of m could cause a long outage: its node is cordoned, so its next Pod may find no node, and a
+// cluster of one or two members needs all of them. Such a member keeps its Pod until it has moved, or until its node is uncordoned.
 func mayFindNoNode(c Cluster, m Member) bool {
 	return c.Want <= 2 && m.Cordoned == Yes && isHealthyVoter(m) && isStaying(m) && !m.Urgent && !c.Rollout.OnDelete
 }
@@ -11,7 +11,8 @@ func mayFindNoNode(c Cluster, m Member) bool {
 // mayNotReturn reports whether m would stay down after a restart, because it finds no node or because its certificate was deleted.
 func mayNotReturn(c Cluster, m Member) bool { return m.LacksCertificate || mayFindNoNode(c, m) }
 
-// awaitNode comes after the rule that moves members, because a new member gets all settings without a restart.
+// awaitNode reports a restart that waits because of a cordoned node. It comes after the rule that moves members: a move creates a new
+// member with the current settings, which makes the restart unnecessary.
 func awaitNode(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(func(m Member) bool { return c.needsRoll(m) && mayFindNoNode(c, m) })
 	if !ok {
@@ -21,7 +22,8 @@ func awaitNode(c Cluster) (Decision, bool) {
 		"serve%s", m.Name, m.NeedsRestart, cordonNote(c)), repairDelay)
 }
 
-// moveAfterDowngrade returns why a downgrade has to be cancelled for a member that cannot restart, but could move.
+// moveAfterDowngrade returns a reason to cancel a downgrade if a member cannot restart on its cordoned node, but could move to another
+// node. A move adds a member, which is impossible during a downgrade. Otherwise it returns an empty string.
 func (c Cluster) moveAfterDowngrade() string {
 	m, ok := c.firstMember(func(m Member) bool { return mayFindNoNode(c, m) })
 	if !ok || forbidsMoves(c) || len(c.FreePlaces) == 0 {

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// disarmAlarms disarms CORRUPT alarms whose members are gone, once the remaining voters hold the same data. Only then it disarms NOSPACE
-// alarms, once every member has room, because etcd 3.5 accepts writes again as soon as any alarm is disarmed.
+// disarmAlarms disarms a CORRUPT alarm once its member is gone and the remaining voters hold the same data. It disarms a NOSPACE alarm once
+// every member has room, but never while CORRUPT is raised: etcd 3.5 accepts writes again as soon as any alarm is disarmed.
 func disarmAlarms(c Cluster) (Decision, bool) {
 	for _, a := range c.Alarms {
 		switch {

@@ -9,18 +9,18 @@ type MemberObjects struct {
 	Memory           bool // the data is in the memory of the Pod, and is lost with it
 	InitialMember    bool // it is one of the members that form the cluster: from its first start on, the others count on its vote
 	Recorded         bool // its status records its member ID and its volume: it may vote
-	Adopted          bool // its EtcdMember was created again for an existing volume: the data must be there
+	Adopted          bool // its EtcdMember was created again for an existing volume, so it must not start without data
 	Admitted         bool // its EtcdMember contains the list of members to join, so its Pod may start
 	ShouldPause      bool // it has to be paused
-	DataGivenUp      bool // a recovery stops it even if its data is lost with its Pod
+	DataGivenUp      bool // a recovery may stop its Pod even if that loses its data
 	RemovalConfirmed bool // etcd has removed it
-	KeepVolume       bool // its volume is set aside when it is removed
+	KeepVolume       bool // after its removal, its volume is set aside (kept for a while) instead of deleted
 
-	GrantOpen       bool   // its status permits a start on an empty volume; without such a record, none is permitted
+	GrantOpen       bool   // its status records an unused grant: the permission to start on an empty volume; see DecideMember
 	GrantUsed       bool   // a Pod may have used this permission
 	MissingMounts   string // certificates that its Pod has to mount and that do not exist; empty if none are missing
 	PodOutdated     bool   // its Pod was created with other settings than the EtcdMember has now
-	NeedsAnotherRun bool   // its container ended in a way that proves a failure if it happens once more
+	NeedsAnotherRun bool   // etcd has crashed, and one more crash for the same reason would prove that the member is lost
 	NeverStarted    bool   // the Pod that used the permission ended before etcd started in it
 	Restoring       bool   // it starts from a snapshot, and the cluster has not formed yet
 	MissingSource   string // object that is needed to fetch the snapshot and does not exist; empty if none is missing, or nothing is fetched
@@ -41,7 +41,7 @@ type MemberVolume struct {
 	Lost          bool // its PersistentVolume is gone
 	SetAside      bool // it was taken out of use
 
-	Labelled       bool // its labels are right, and it is annotated with the member ID whose vote it holds; or Kubernetes refuses that
+	Labelled       bool // its labels and its annotation with the voter's member ID are right, or Kubernetes refuses to correct them
 	NeedsExpansion bool // it is smaller than the wanted size and does not ask for that size yet
 }
 
@@ -51,7 +51,7 @@ type MemberPod struct {
 	Exists           bool
 	Ours             bool // the EtcdMember owns it
 	OfPreviousMember bool // an earlier EtcdMember with the same name owned it
-	Orphaned         bool // an earlier EtcdMember was deleted without its Pod: it has no owner, and is the Pod that this one would get
+	Orphaned         bool // it outlived an earlier EtcdMember and has no owner, and it matches the Pod that this EtcdMember would get
 	Deleting         bool // it is being deleted
 	Ended            bool // it has failed or succeeded: none of its containers will run again
 	Gated            bool // it has a scheduling gate, and was never scheduled
@@ -59,7 +59,7 @@ type MemberPod struct {
 	UsedGrant        bool // the status records that this Pod used the permission
 	OnVolume         bool // it was created for the current volume
 	HasOldList       bool // it has no node yet, and the list of members to join has changed since it was created
-	Labelled         bool // its labels are right, and it names the current certificates; or Kubernetes refuses that
+	Labelled         bool // its labels are right and it names the current certificates, or Kubernetes refuses to correct that
 	NodeDead         bool // its node is gone or known to be shut down: nothing can be running there
 	NodeDown         bool // its node does not respond, and the Pod may still be running
 }
@@ -71,8 +71,8 @@ type MemberStep string
 const (
 	NoMemberStep     MemberStep = ""
 	CreateVolume     MemberStep = "CreateVolume"
-	CreatePod        MemberStep = "CreatePod"        // its data must be there
-	CreateGrantedPod MemberStep = "CreateGrantedPod" // create it with a scheduling gate: it may start empty after UseGrant
+	CreatePod        MemberStep = "CreatePod"        // create a Pod that starts etcd only if the data exists
+	CreateGrantedPod MemberStep = "CreateGrantedPod" // create a Pod with a scheduling gate: it may start empty after UseGrant
 	UseGrant         MemberStep = "UseGrant"         // record that the Pod may have started on the empty volume
 	ReopenGrant      MemberStep = "ReopenGrant"      // record that another Pod may start on the empty volume
 	ReleasePod       MemberStep = "ReleasePod"       // remove the scheduling gate
@@ -81,8 +81,8 @@ const (
 	LabelVolume      MemberStep = "LabelVolume"
 	DeletePod        MemberStep = "DeletePod"
 	RestartPod       MemberStep = "RestartPod"     // delete a working Pod, if the others can do without it and Kubernetes accepts the next one
-	AbandonPod       MemberStep = "AbandonPod"     // delete it without waiting for its dead node, unless etcd still answers
-	ForceDeletePod   MemberStep = "ForceDeletePod" // delete it without waiting for its node
+	AbandonPod       MemberStep = "AbandonPod"     // delete the Pod without waiting for its dead node, unless etcd still answers
+	ForceDeletePod   MemberStep = "ForceDeletePod" // delete the Pod without waiting for its node
 	SetVolumeAside   MemberStep = "SetVolumeAside"
 	DeleteVolume     MemberStep = "DeleteVolume"
 	ExpandVolume     MemberStep = "ExpandVolume" // request the wanted size in its claim
@@ -144,8 +144,8 @@ func chooseMemberStep(p MemberObjects) MemberDecision {
 	}
 }
 
-// nameConflict describes the foreign object that has a needed name, or returns an empty string. The volume may belong to the member without
-// having its label.
+// nameConflict describes a foreign Pod or volume that has the name that the member needs, or returns an empty string. The message does not
+// suggest deleting a volume, because that may be the member's own volume that has lost its label.
 func (p MemberObjects) nameConflict() string {
 	switch {
 	case p.Pod.Exists && !p.Pod.Ours:
@@ -237,13 +237,15 @@ func restartOutdatedPod(p MemberObjects) MemberDecision {
 			Step: RestartPod, Message: "the member has new settings", Recheck: retryDelay,
 		}
 	case p.NeedsAnotherRun && p.Recorded:
-		return MemberDecision{Step: DeletePod, Message: "a restart without the kubelet's delay shows whether etcd can use the data"}
+		return MemberDecision{Step: DeletePod,
+			Message: "etcd has crashed; a new Pod shows at once, without the kubelet's back-off, whether etcd can use the data"}
 	default:
 		return MemberDecision{}
 	}
 }
 
-// keepLastUser keeps a Pod running because Kubernetes deletes the data as soon as it stops (finalizer pvc-protection).
+// keepLastUser keeps the Pod that uses a deleted PersistentVolumeClaim. Kubernetes deletes the data as soon as that Pod stops (finalizer
+// pvc-protection).
 func (p MemberObjects) keepLastUser() MemberDecision {
 	return MemberDecision{Message: "not stopping the Pod: the PersistentVolumeClaim " + p.Volume.Name +
 		" was deleted, and its data is lost as soon as the Pod stops"}
@@ -323,9 +325,9 @@ func (p MemberObjects) mayStartEmpty() bool {
 	return p.GrantOpen && !p.GrantUsed && !p.Recorded && !p.Adopted && (p.Memory || p.Volume.Exists && p.Volume.MadeForMember)
 }
 
-// mayReopen reports whether a used grant may be opened again after its Pod is gone. The others count on the vote of an initial member from
-// its first start on, so it must not have started. They do not count on a learner until it is recorded. But a learner needs the same
-// volume, because etcd does not accept it again without its data.
+// mayReopen reports whether a used grant may be opened again after its Pod is gone. The other members count on the vote of an initial
+// member from its first start on, so that member must never have started. They do not count on a learner until it is recorded. But a
+// learner that has started must still have the same volume, because etcd does not accept it again without its data.
 func (p MemberObjects) mayReopen() bool {
 	isFreshLearner := !p.InitialMember && !p.Memory && p.Volume.Exists && p.Volume.Known && !p.Volume.Deleting && !p.Volume.isUnusable()
 	return p.GrantUsed && !p.Recorded && (p.NeverStarted || isFreshLearner)

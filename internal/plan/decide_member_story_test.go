@@ -2,12 +2,13 @@ package plan
 
 import "testing"
 
-// memberHistory is the state of one member, with what has happened to it before. Pods and volumes may disappear at any time, and the
-// operator may lose its records.
+// memberHistory models one member and its past, to check that DecideMember never lets it start on an empty volume after others have counted
+// on its vote. Pods and volumes may disappear at any time, and the operator may lose its records. Pods and volumes are numbered from 1, and
+// 0 means none.
 type memberHistory struct {
 	initialMember, memory bool
 	recorded, grantUsed   bool
-	grantPod, grantVolume int
+	grantPod, grantVolume int // the Pod and the volume that used the grant: the permission to start on an empty volume
 	volume, volumes       int // number of the current volume, and how many there were
 	data, started         bool
 	pod, pods, onVolume   int
@@ -18,7 +19,7 @@ type memberHistory struct {
 	wrongEmptyStart       bool // a recorded member started empty, or an initial member did so twice
 	wasRecorded           bool // it was recorded once, so its vote counts even if its EtcdMember is gone
 	adoptions             int  // how often its EtcdMember was created again
-	volumeOf, podOf       int  // for which EtcdMember they were created
+	volumeOf, podOf       int  // value of adoptions when the volume and the Pod were created: identifies their EtcdMember
 	podOrphaned           bool // its Pod has no owner any more
 }
 

@@ -112,7 +112,7 @@ func checkMemberObjects(t *testing.T, p MemberObjects) {
 	}
 }
 
-// everyHead returns all combinations of facts about the EtcdMember, without volume and Pod.
+// everyHead returns all combinations of facts about the EtcdMember itself. The caller adds the volume and the Pod.
 func everyHead() []MemberObjects {
 	heads := []MemberObjects{{RemovalConfirmed: true}, {Wanted: true, Disabled: true}}
 	for bits := range 1 << 10 {
@@ -164,6 +164,7 @@ func everyPod() []MemberPod {
 	return pods
 }
 
+// bitsOf returns a function that yields the bits of a number one by one, the lowest first.
 func bitsOf(bits int) func() bool {
 	return func() bool {
 		bit := bits & 1
@@ -172,7 +173,7 @@ func bitsOf(bits int) func() bool {
 	}
 }
 
-// partClaims have to be true for every step.
+// partClaims have to be true for every decision of DecideMember. A grant is the permission to start on an empty volume.
 var partClaims = []struct {
 	claim  string
 	broken func(MemberObjects, MemberDecision) bool

@@ -6,11 +6,13 @@ import (
 	"time"
 )
 
-// DefragRule selects the members whose databases are worth a defragmentation. Sizes are in bytes, shares in percent; 0 means not set.
+// DefragRule selects the members whose databases are worth a defragmentation: all of them, or those with more free space than FreeSpace. A
+// database with at least MinReclaim of free space also qualifies if its free share exceeds FreeShare, or if it uses more of its quota than
+// QuotaUsage.
 type DefragRule struct {
 	All                   bool
-	FreeSpace, MinReclaim int64
-	FreeShare, QuotaUsage int64
+	FreeSpace, MinReclaim int64 // bytes
+	FreeShare, QuotaUsage int64 // percent; 0 means not set
 }
 
 // Selects reports whether the rule selects m, whose database holds inUse bytes.
@@ -30,8 +32,8 @@ func (r DefragRule) SelectsAny(c Cluster) bool {
 	return slices.ContainsFunc(c.Members, func(m Member) bool { return r.Selects(m, dataSize(c)) })
 }
 
-// dataSize returns how much data the databases hold. All members hold the same, but a member counts the space of deleted keys only when it
-// writes the next time. So the smallest number counts.
+// dataSize returns how many bytes of data each database holds. All members hold the same data, but a member counts the space of deleted
+// keys as free only at its next write. So the smallest reported size is the right one.
 func dataSize(c Cluster) (size int64) {
 	for _, m := range c.Members {
 		if m.DBInUse > 0 && (size == 0 || m.DBInUse < size) {
@@ -41,15 +43,15 @@ func dataSize(c Cluster) (size int64) {
 	return size
 }
 
-// DefragTarget is a member for which an EtcdDefrag has decided, or has yet to decide, whether to defragment it.
+// DefragTarget is a member that an EtcdDefrag considers. It is defragmented unless Skip or Fail is set.
 type DefragTarget struct {
 	Member
-	Skip, Fail string // why it is not defragmented, in one word
+	Skip, Fail string // reason, in one word, why a defragmentation is unnecessary (Skip) or impossible (Fail)
 	Message    string
 }
 
-// SelectDefragTargets lists all members in the order in which they are defragmented, the leader last. If that is not known yet, or must
-// not happen, it returns why.
+// SelectDefragTargets lists all members that are not leaving, in the order in which they are defragmented, the leader last. If the cluster
+// is not in a state for a defragmentation, it returns no members, and the Standing says why.
 func SelectDefragTargets(c Cluster, rule DefragRule) ([]DefragTarget, Standing) {
 	members := c.membersThat(isStaying)
 	switch {
@@ -112,7 +114,8 @@ type DefragPolicy struct {
 const (
 	// minDefragInterval is the time between two EtcdDefrags of a policy without a schedule.
 	minDefragInterval = time.Hour
-	// DefragRetry is that time after a failure. The next one may fail in the same way, and meanwhile its member does not answer.
+	// DefragRetry replaces minDefragInterval after a failure. The next EtcdDefrag may fail in the same way, and each attempt keeps a member
+	// from answering.
 	DefragRetry = 24 * time.Hour
 	// DefragRecheck is how often a policy looks at the databases.
 	DefragRecheck = 5 * time.Minute
@@ -152,7 +155,8 @@ func (p DefragPolicy) WhyNotNow(due time.Time) (Standing, bool) {
 	case p.Unfinished != "" && (p.Next == nil || !p.MayOverlap):
 		return Standing{StatusReady, "Defragmenting", "see " + p.Unfinished}, true
 	case due.IsZero() && p.Next == nil:
-		return Standing{StatusReady, "OutsideWindow", "the last EtcdDefrag was created a short time ago"}, true
+		return Standing{StatusReady, "OutsideWindow", "the last EtcdDefrag is too recent: without a schedule, the policy waits an hour " +
+			"for the next one, or a day after a failure"}, true
 	case due.IsZero():
 		return Standing{StatusReady, "OutsideWindow", "waiting for the next scheduled time"}, true
 	}

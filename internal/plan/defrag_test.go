@@ -24,7 +24,7 @@ func TestDefragRuleSelectsMembersWithFreeSpace(t *testing.T) {
 		"a small share":                           {share, 100, 60, false},
 		"a large share of a very small database":  {share, 40, 10, false},
 		"a nearly full database":                  {quota, 1700, 1600, true},
-		"a nearly full database without free":     {quota, 1700, 1690, false},
+		"nearly full, with little free space":     {quota, 1700, 1690, false},
 		"a small database with little free space": {quota, 300, 200, false},
 	} {
 		if got := tc.rule.Selects(Member{DBSize: tc.size * mib, Quota: 2048 * mib}, tc.inUse*mib); got != tc.want {
@@ -109,13 +109,13 @@ func TestDefragPolicyRunsOnceInEachWindow(t *testing.T) {
 	}{
 		"in the window":             {DefragPolicy{Now: noon.Add(30 * time.Minute), Next: daily, LastRun: yesterday}, noon},
 		"once in each window":       {DefragPolicy{Now: noon.Add(30 * time.Minute), Next: daily, LastRun: noon}, time.Time{}},
-		"not after it":              {DefragPolicy{Now: noon.Add(90 * time.Minute), Next: daily, LastRun: yesterday}, time.Time{}},
-		"not before it":             {DefragPolicy{Now: noon.Add(-time.Minute), Next: daily}, time.Time{}},
-		"also after a wrong clock":  {DefragPolicy{Now: noon.Add(time.Minute), Next: daily, LastRun: noon.Add(999 * time.Hour)}, noon},
-		"at any time":               {DefragPolicy{Now: noon}, noon},
-		"but at most once an hour":  {DefragPolicy{Now: noon, LastRun: noon.Add(-59 * time.Minute)}, time.Time{}},
-		"and again after that":      {DefragPolicy{Now: noon, LastRun: noon.Add(-time.Hour)}, noon},
-		"a day after a failure":     {DefragPolicy{Now: noon, LastRun: noon.Add(-23 * time.Hour), LastFailed: true}, time.Time{}},
+		"not after the window":      {DefragPolicy{Now: noon.Add(90 * time.Minute), Next: daily, LastRun: yesterday}, time.Time{}},
+		"not before the window":     {DefragPolicy{Now: noon.Add(-time.Minute), Next: daily}, time.Time{}},
+		"last run in the future":    {DefragPolicy{Now: noon.Add(time.Minute), Next: daily, LastRun: noon.Add(999 * time.Hour)}, noon},
+		"no schedule: at any time":  {DefragPolicy{Now: noon}, noon},
+		"no schedule: hourly limit": {DefragPolicy{Now: noon, LastRun: noon.Add(-59 * time.Minute)}, time.Time{}},
+		"no schedule: after 1 h":    {DefragPolicy{Now: noon, LastRun: noon.Add(-time.Hour)}, noon},
+		"not soon after a failure":  {DefragPolicy{Now: noon, LastRun: noon.Add(-23 * time.Hour), LastFailed: true}, time.Time{}},
 		"not before it was created": {DefragPolicy{Now: noon.Add(time.Minute), Next: daily, Created: noon.Add(time.Second)}, time.Time{}},
 	} {
 		tc.policy.Window = time.Hour

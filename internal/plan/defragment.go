@@ -6,26 +6,26 @@ import (
 )
 
 const (
-	// maxUsedShare is how much of its quota a database may use after it was defragmented, in percent. It is lower than maxQuotaShare, so that
-	// a database is not defragmented again and again.
+	// maxUsedShare is how much of its quota the data may use for a defragmentation to be worthwhile, in percent. It is lower than
+	// maxQuotaShare, above which a database counts as full, so that a database is not defragmented again and again.
 	maxUsedShare = 80
-	// maxCopied is how much data the operator defragments, in bytes. Meanwhile a member answers no reads, and Kubernetes restarts it after
-	// two minutes.
+	// maxCopied is the most data that the operator defragments on its own, in bytes. A member answers no reads during a defragmentation, and
+	// Kubernetes restarts it after two minutes of that.
 	maxCopied = 2 << 30
-	// logSize is the usual size of a member's log, in bytes.
+	// logSize is the usual size of a member's write-ahead log, in bytes: six files of 64 MiB.
 	logSize = 6 * 64 << 20
 )
 
-// hasFreeSpace reports whether the database of m would be well below its quota without the space of deleted data. Every database uses some
-// space, so 0 means unknown.
+// hasFreeSpace reports whether a defragmentation would bring the database of m well below its quota. Every database holds some data, so a
+// used space of 0 means that it is unknown.
 func hasFreeSpace(c Cluster, m Member) bool {
 	used := usedSpace(c, m)
 	return used > 0 && used <= m.Quota/100*maxUsedShare
 }
 
-// usedSpace returns how much data the database of m holds. Before 3.5.20, etcd writes nothing into its database when an entry of the member
-// list is written again (unsafeSaveMemberToBackend). So it does not count its free space while the database is full, and another member's
-// count applies.
+// usedSpace returns how much data the database of m holds. A member updates this number only when it writes, so countFreeSpace rewrites an
+// entry of the member list. Before 3.5.20, etcd skips that write (unsafeSaveMemberToBackend). For such a member, the smallest number that
+// any member reports applies.
 func usedSpace(c Cluster, m Member) int64 {
 	if runs, known := c.Versions.runningOn(m.Name); known && runs.Less(Version{3, 5, 20}) {
 		return dataSize(c)
@@ -43,8 +43,8 @@ func hasRoomForCopy(c Cluster, m Member) bool {
 	return c.Space.Volume == 0 || m.DBSize+dataSize(c)+logSize <= c.Space.Volume
 }
 
-// defragment frees the space of deleted data, so that a database that was full accepts writes again. etcd refuses them until every member
-// has room, so it begins only if that is possible for all.
+// defragment frees the space of deleted data, so that a database that was full accepts writes again. etcd refuses writes until every member
+// has room, so the rule begins only if every full database can be defragmented.
 func defragment(c Cluster) (Decision, bool) {
 	full := c.membersThat(isFull)
 	if len(c.Alarms) == 0 || isCorrupt(c) || len(full) == 0 || !c.Listed || c.HealthyVoters() < c.Voters() ||

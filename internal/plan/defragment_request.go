@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// Defragmentation is how far the defragmentation of a member has got that an EtcdDefrag requested.
+// Defragmentation is the progress of a member's defragmentation that an EtcdDefrag has requested.
 type Defragmentation struct {
-	Requested bool          // it has not begun
+	Requested bool          // it is requested, and has not begun
 	Running   bool          // it has begun, and its result is not recorded
 	Since     time.Duration // time since it began
 }
@@ -17,9 +17,9 @@ func isDefragmenting(m Member) bool {
 	return m.Defragmentation.Running && m.UpFor >= m.Defragmentation.Since
 }
 
-// defragmentOnRequest begins a defragmentation that an EtcdDefrag requested. This rule is reached only while every member is
-// healthy and ready, and nothing else changes. A snapshot that a member is sending would hold up the defragmentation, and with
-// it the member. A Pod that waits for a person to delete it may have too little time for a defragmentation.
+// defragmentOnRequest begins a defragmentation that an EtcdDefrag requested. This rule is reached only while every member is healthy and
+// ready, and nothing else changes. It waits for a running snapshot, which would block the defragmentation and thereby the member. It skips
+// a member with an outdated Pod, because that Pod may allow too little time for a defragmentation.
 func defragmentOnRequest(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(func(m Member) bool { return m.Defragmentation.Requested && !m.PodOutdated })
 	if !ok || c.SnapshotRunning {
@@ -43,14 +43,14 @@ func defragmentOnRequest(c Cluster) (Decision, bool) {
 	return d, ok
 }
 
-// Reasons why a database is as before.
+// Reasons why a requested defragmentation has left the database unchanged.
 const (
 	noRoomForCopy = "NoRoomForCopy"
 	interrupted   = "Interrupted"
 )
 
-// awaitDefragmentation waits until a member answers again, and then records what it gained. If its container has restarted meanwhile, the
-// database is as before.
+// awaitDefragmentation waits until a member that is being defragmented answers again, and then records the result. If its container has
+// restarted meanwhile, the defragmentation was interrupted and the database is unchanged.
 func awaitDefragmentation(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(func(m Member) bool { return m.Defragmentation.Running })
 	switch {

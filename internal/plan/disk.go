@@ -32,7 +32,8 @@ type Growth struct {
 	Failed bool // a member failed to start with the settings of the spec, and the size may be the cause
 }
 
-// CanGrowAhead reports whether volumes get the new size before the other settings. These may be waiting because a volume is full.
+// CanGrowAhead reports whether volumes get the new size before members get the other new settings. A full volume may be the very reason why
+// those settings have to wait.
 func CanGrowAhead(g Growth) bool { return g.Larger && !g.Moves && !g.Fixed && !g.Failed }
 
 // expansionTimeout is how long restarts, and the expansion of other volumes, wait for a volume that is being expanded.
@@ -50,7 +51,8 @@ func isExpanding(m Member) bool {
 		m.Healthy && m.NeedsReplacement == "" && !m.Leaving
 }
 
-// updateRetention comes early among the rules, because the cluster may be deleted at any moment.
+// updateRetention corrects the owner reference of a volume, which decides whether the volume is deleted with the cluster. It comes early
+// among the rules, because the cluster may be deleted at any moment.
 func updateRetention(c Cluster) (Decision, bool) {
 	if len(c.WrongOwners) == 0 {
 		return noDecision()
@@ -62,8 +64,8 @@ func updateRetention(c Cluster) (Decision, bool) {
 	return takeStep(SetVolumeRetention(o), "OwningVolume", fmt.Sprintf("setting %s to be deleted with the cluster", o.Volume))
 }
 
-// expandVolumes does not require healthy members, because a full volume may be the reason why a member is unhealthy. It expands one volume
-// at a time, so that the first one shows whether the storage supports it. After expansionTimeout, the next one follows anyway.
+// expandVolumes expands one volume at a time, so that the first one shows whether the storage supports that. After expansionTimeout, the
+// next one follows anyway. Members need not be healthy, because a full volume may be the reason why one is not.
 func expandVolumes(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(needsExpansion)
 	if _, busy := c.firstMember(isExpanding); !ok || busy || c.Want == 0 {
@@ -104,13 +106,14 @@ func awaitVolumes(c Cluster) (Decision, bool) {
 	return waitFor("ExpandingVolume", fmt.Sprintf("%s; the volume of %s: %s", n, m.Name, m.Disk.Progress), repairDelay)
 }
 
-// awaitsLargerVolume reports whether m is down because its volume is full, and only a new member can have a larger one. No other member is
-// renewed until then.
+// awaitsLargerVolume reports whether m is down because its volume is full, and only a new member can have a larger one. While m is down, no
+// other member is replaced to get a larger volume.
 func awaitsLargerVolume(c Cluster, m Member) bool {
 	return m.LossReason == "DiskFull" && m.Disk.TooSmall && m.Disk.Fixed && !m.Leaving && MayRemove(c, m).Allowed()
 }
 
-// awaitLargerVolume leaves the replacement to a person, because the data of the member is intact.
+// awaitLargerVolume asks a person to have such a member replaced. The operator does not decide that itself, because the data of the member
+// is intact.
 func awaitLargerVolume(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(func(m Member) bool { return awaitsLargerVolume(c, m) })
 	if !ok {
@@ -126,8 +129,8 @@ func (v MemberVolume) canGrow() bool {
 	return v.Exists && v.Ours && !v.Deleting && !v.SetAside && !v.Lost && v.NeedsExpansion
 }
 
-// expandClaim expands the volume if r has nothing else to do. The API server may refuse that repeatedly, and the member has to start
-// anyway.
+// expandClaim replaces the decision r by an expansion of the volume, but only if r has no step and no failure. The expansion comes last
+// because the API server may refuse it again and again, which must not keep the member from starting.
 func expandClaim(p MemberObjects, r MemberDecision) MemberDecision {
 	if r.Step != NoMemberStep || r.Failure != "" || !p.Wanted || p.Disabled || p.RemovalConfirmed || !p.Volume.canGrow() {
 		return r

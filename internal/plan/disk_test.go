@@ -44,6 +44,8 @@ func TestAllVolumesAreExpandedOneByOne(t *testing.T) {
 	}
 }
 
+// playGrowth runs the planner until every volume is expanded or its expansion has timed out. It returns the members then, or nil if that
+// never happens.
 func playGrowth(t *testing.T, c Cluster, drivers [3]storageDriver, random *rand.Rand) []Member {
 	t.Helper()
 	for range 1000 {
@@ -52,7 +54,7 @@ func playGrowth(t *testing.T, c Cluster, drivers [3]storageDriver, random *rand.
 			for i := range c.Members {
 				m := &c.Members[i]
 				if m.Disk.TooSmall && !m.Disk.NotRequested && m.Healthy && !m.Disk.Refused && m.Disk.RequestedFor < expansionTimeout {
-					t.Fatalf("the volume of %s is expanded while that of %s is: %+v", s.Name, m.Name, c)
+					t.Fatalf("the expansion for %s begins while that for %s is still running: %+v", s.Name, m.Name, c)
 				}
 				if m.Name == s.Name {
 					m.Disk.NotRequested, m.Disk.RequestedFor, m.Disk.Refused = false, 0, drivers[i] == refusing

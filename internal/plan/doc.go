@@ -6,6 +6,9 @@
 // state goes in as a Cluster, and a Decision comes out. The rules are in next.go, in the order in which they apply. If
 // the state of a member is unknown, it counts as unhealthy.
 //
+// A pass is one reconciliation: it observes, decides, and takes at most one step. To record something means to write it to the
+// status of an object, so that later passes know it.
+//
 //   - May a member be added, promoted, removed or restarted? Only admissibility.go decides that.
 //   - Is a member lost, and when is it replaced? evidence.go and replace.go
 //   - On which node does a member run, and when does it move? place.go and move.go

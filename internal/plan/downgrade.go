@@ -27,8 +27,8 @@ func cancelDowngrade(c Cluster) (Decision, bool) {
 	return noDecision()
 }
 
-// hasToAddMembers reports whether a member has to join, now or when all others are healthy. A cluster that starts from a snapshot counts
-// until then, because the downgrade may have come with the snapshot.
+// hasToAddMembers reports whether a member has to join, now or once all others are healthy. It is also true for a restored cluster that has
+// only one voter so far, because a snapshot may contain an enabled downgrade.
 func (c Cluster) hasToAddMembers() bool {
 	return c.Restore.Wanted && c.Voters() == 1 || c.joinReason() != "" || c.moveAfterDowngrade() != "" || c.count(c.mayRenew) > 0
 }
@@ -74,6 +74,7 @@ func runDowngrade(c Cluster) (Decision, bool) {
 	return raiseMembers(c)
 }
 
+// enableDowngrade handles the phase Enabling: it enables the downgrade in etcd, and waits until all data has the older format.
 func enableDowngrade(c Cluster) (Decision, bool) {
 	v := c.Versions
 	target, _ := ParseVersion(v.Downgrade.Target)
@@ -93,6 +94,8 @@ func enableDowngrade(c Cluster) (Decision, bool) {
 		fmt.Sprintf("the data of all members is ready for etcd %s; the members restart with it next", v.Downgrade.Target))
 }
 
+// lowerMembers handles the phase Lowering, in which rollMembers restarts the members with the older version. The downgrade is finished when
+// all members have that version and etcd has ended the downgrade.
 func lowerMembers(c Cluster) (Decision, bool) {
 	v := c.Versions
 	target, _ := ParseVersion(v.Downgrade.Target)
@@ -116,8 +119,8 @@ func finishDowngrade(v Versions) (Decision, bool) {
 	return takeStep(RecordDowngrade{}, "Downgraded", fmt.Sprintf("the downgrade is finished: all members run etcd %s", v.Downgrade.Target))
 }
 
-// raiseMembers finishes a cancelled downgrade when all members are back on the newer version. They are restarted as in an upgrade. If all
-// had the older version already, and keep it, the downgrade is finished instead.
+// raiseMembers handles the phase Cancelling, in which members restart with the newer version as in an upgrade. The cancellation is complete
+// when all of them have it. If all had the older version already, and keep it, the downgrade counts as finished instead.
 func raiseMembers(c Cluster) (Decision, bool) {
 	v := c.Versions
 	target, _ := ParseVersion(v.Downgrade.Target)
@@ -138,7 +141,7 @@ func raiseMembers(c Cluster) (Decision, bool) {
 		fmt.Sprintf("the downgrade is cancelled: all members run etcd %s", low.MinorString()))
 }
 
-// noDowngradeEnabled refuses to add members while a downgrade is enabled: a member that starts for the first time would end at once.
+// noDowngradeEnabled refuses to add members while a downgrade is enabled: a member that starts for the first time would exit at once.
 func noDowngradeEnabled(c Cluster, _ Member) string {
 	v := c.Versions
 	switch {

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// maxSize is the largest number of members in an enumerated cluster.
+// maxSize is the largest number of members in an enumerated cluster. This file enumerates small simulated clusters (see world), and checks
+// that the planner's next step is safe in each of them.
 const maxSize = 5
 
 var (
@@ -30,7 +31,7 @@ var memberStates = []realMember{
 	serving.with(func(m *realMember) { m.process, m.orphaned, m.lost = noPod, true, true }),
 	serving.with(func(m *realMember) {
 		m.process, m.volumeRecordsVote, m.recorded, m.recordedVoter = noPod, true, false, false
-	}), // adopted
+	}), // its EtcdMember was just created again for its volume
 	serving.with(func(m *realMember) { m.process = starting }),
 	serving.with(func(m *realMember) { m.ready = false }),
 	serving.with(func(m *realMember) { m.initialMember, m.recorded, m.recordedVoter = true, false, false }),
@@ -68,7 +69,7 @@ func (m realMember) with(change func(*realMember)) realMember {
 }
 
 // eachMultiset calls visit for the formed clusters with up to size members: one for each multiset of memberStates that etcd allows. It
-// visits only one in sampleInterval of them, and of these only the part of this shard.
+// visits only one in sampleInterval of them, and splits these among the shards, which run in parallel.
 func eachMultiset(shard, shards, size int, visit func(world)) {
 	number := 0
 	var choose func(w world, from int)
@@ -224,7 +225,7 @@ const minClusters = 8_900_000
 // when this package has changed.
 var sampleInterval = map[bool]int{true: 1, false: 5}[os.Getenv("PLAN_FULL") != ""]
 
-const shards = 2 // with more shards, more worlds would be played twice
+const shards = 2 // shards do not share the outcomes that they remember, so more of them would repeat more work
 
 // checkDecision checks the next step, and the one that follows at once if Kubernetes refuses it.
 func checkDecision(t *testing.T, w *world, c *Cluster) {

@@ -27,20 +27,20 @@ type Evidence struct {
 	// spec.memberReplacement.nodeLossGracePeriodSeconds applies instead.
 	Grace  time.Duration
 	ByNode bool
-	// Times is how many times in a row the container of etcd has to end this way, unless one end proves the failure.
+	// Times is how many times in a row etcd has to exit for this reason before the member is replaced, unless one exit is proof.
 	Times int
 	// Compared means that a comparison of the data has to find, after the failure, that a majority of the voters agrees.
 	Compared bool
-	// Unheard means that the leader must not hear the member either.
+	// Unheard means that the member is replaced only if the leader cannot reach it either.
 	Unheard bool
 	// Definite means that the failure does not pass by itself. If the member has new settings, they are rolled back soon.
 	Definite bool
 	// External means that the cause is outside the member. Settings are not rolled back for it.
 	External bool
-	// ByPlacement means that the cause is where the member may run. Settings are rolled back only if they have changed that.
+	// ByPlacement means that the cause is the choice of nodes for the member. Settings are rolled back only if they changed that choice.
 	ByPlacement bool
-	// MaybeEnvironment means that the cause may be in the environment, which a new member would meet too. Replacements for such failures
-	// begin some time apart.
+	// MaybeEnvironment means that the cause may be in the environment, which would affect a new member too. Replacements for such failures
+	// begin at least replacementPace apart.
 	MaybeEnvironment bool
 }
 
@@ -150,8 +150,8 @@ func evidenceFor(reason string) Evidence {
 	return Evidence{}
 }
 
-// NeedsAnotherRun reports whether the member is replaced as soon as its container ends once more for this reason. So far it has done so
-// as many times in a row as times says.
+// NeedsAnotherRun reports whether one more crash for this reason would prove the failure. times is how many times in a row etcd has crashed
+// for this reason so far.
 func NeedsAnotherRun(reason string, times int) bool {
 	return evidenceFor(reason).Times == repeatedCrashes && times == repeatedCrashes-1
 }
@@ -163,7 +163,7 @@ type Finding struct {
 	Times   int           // how many times in a row the container has ended this way
 	Proven  bool          // one crash is proof, for example because a checksum does not match
 	Agreed  bool          // a comparison since then found a majority of the voters with the same data
-	Unheard bool          // the leader does not hear the member, or the member has no process that it could hear
+	Unheard bool          // the leader cannot reach the member, or the member has no running process
 	ByNode  time.Duration // spec.memberReplacement.nodeLossGracePeriodSeconds
 }
 
@@ -172,7 +172,7 @@ type Judgement struct {
 	Class Evidence
 	Lost  bool // the member has to be replaced now
 	// AwaitsFirst says what has to happen before the member is replaced, as in "is replaced if this lasts 5m0s". It is empty if the member
-	// is never replaced, or now.
+	// has to be replaced now, or is never replaced for this failure.
 	AwaitsFirst string
 }
 

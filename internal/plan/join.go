@@ -2,6 +2,8 @@ package plan
 
 import "fmt"
 
+// bringUpJoining takes the next step for a new member. It is added to etcd as a learner, gets the permission to start on an empty volume,
+// gets the member list, starts, and is promoted once it has caught up. etcd accepts only one learner, so an existing learner comes first.
 func bringUpJoining(c Cluster) (Decision, bool) {
 	if m, ok := c.firstMember(func(m Member) bool { return isJoiner(m) && m.Role == Learner }); ok {
 		return bringUpMember(c, m)
@@ -50,8 +52,9 @@ func updateMemberList(c Cluster) (Decision, bool) {
 		fmt.Sprintf("%s has not started yet: giving it the current member list", m.Name))
 }
 
-// awaitStart waits for a learner to start. If its process runs without answering, it may need one more log entry: after receiving more than
-// 5000 entries in a snapshot, etcd counts them as applied, and serves, only when it sees another one (maxGapBetweenApplyAndCommitIndex).
+// awaitStart waits for a learner to start. If its process runs without answering, the operator writes one more log entry (Nudge). A learner
+// that has received more than 5000 entries in a snapshot counts them as applied, and serves, only after it sees another entry (etcd:
+// maxGapBetweenApplyAndCommitIndex).
 func awaitStart(c Cluster, m Member) (Decision, bool) {
 	message := fmt.Sprintf("waiting until the learner %s has started%s%s", m.Name, memberProblems([]Member{m}), c.quotaAdvice(m))
 	if m.SilentFor < repairDelay {
@@ -62,6 +65,7 @@ func awaitStart(c Cluster, m Member) (Decision, bool) {
 	return d, ok
 }
 
+// addMembers creates an EtcdMember if the cluster has fewer members than wanted, not counting those that leave or are being replaced.
 func addMembers(c Cluster) (Decision, bool) {
 	pending := c.count(isReplacementPending)
 	have := c.count(isStaying) - pending
@@ -79,8 +83,8 @@ func addMembers(c Cluster) (Decision, bool) {
 	return takeStep(CreateMember{}, "Growing", fmt.Sprintf("the cluster has %d of %d members: creating one", have, c.Want))
 }
 
-// isOnlyVoterRestarting reports whether the only voter restarts soon anyway. Then it does so first: a learner could not reach it under its
-// new peer URL until then, and the voter must not stop while a learner joins.
+// isOnlyVoterRestarting reports whether the only voter is about to restart. No member is added until then: a learner could not reach the
+// voter under a new peer URL, and the voter must not stop while a learner joins.
 func isOnlyVoterRestarting(c Cluster) bool {
 	return c.Voters() == 1 && c.count(func(m Member) bool { return isPeerURLChanging(m) || isRestarting(m) && m.Healthy }) > 0
 }

@@ -5,6 +5,8 @@ import (
 	"time"
 )
 
+// finishDeparture records that etcd no longer lists a leaving member. A member leaves in four steps: it is marked as leaving, it is removed
+// from etcd, its Pod and volume go, and then forgetRemoved deletes its EtcdMember.
 func finishDeparture(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(func(m Member) bool { return m.Leaving && !m.RemovalConfirmed && c.Listed && m.Role == Unlisted })
 	if !ok {
@@ -27,7 +29,7 @@ func forgetRemoved(c Cluster) (Decision, bool) {
 		fmt.Sprintf("deleting the EtcdMember of %s: its Pod is gone, and its volume was deleted or set aside", m.Name))
 }
 
-// replaceExpelled finds members that were removed from etcd without the operator.
+// replaceExpelled marks a member as leaving that was removed from etcd without the operator. Other rules then clean up and add a new one.
 func replaceExpelled(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(func(m Member) bool { return m.Admitted && m.Role == Unlisted && !m.Leaving })
 	if !ok {
@@ -46,8 +48,8 @@ func removeLeaving(c Cluster) (Decision, bool) {
 	return noDecision()
 }
 
-// removeMember removes m from etcd. If m leads, it hands over leadership first. All writes would wait for a new leader that etcd has just
-// connected, or that lags behind.
+// removeMember removes m from etcd. If m leads, it hands over leadership first. The handover waits up to settleTimeout for a successor that
+// has only just started or lags behind, because all writes would stall until that successor can lead.
 func removeMember(c Cluster, m Member) (Decision, bool) {
 	if to, ok := nextLeader(c, m); ok && m.Leader {
 		if isSettling(to) && c.SinceLastStep < settleTimeout {
@@ -59,7 +61,7 @@ func removeMember(c Cluster, m Member) (Decision, bool) {
 	return askEtcd(Remove{m.Ref()}, "RemovingMember", fmt.Sprintf("removing %s from etcd", m.Name))
 }
 
-// settleTimeout is how long a removal waits for the next leader to settle.
+// settleTimeout is how long a removal waits until the next leader has run for some seconds and caught up (see isSettling).
 const settleTimeout = 30 * time.Second
 
 // nextLeader finds the member that leads after m: a healthy voter that stays, preferably a settled one, otherwise any healthy voter.
@@ -68,8 +70,8 @@ func nextLeader(c Cluster, m Member) (Member, bool) {
 	return healthyVoterExcept(c, m, isSettled, isStaying, func(Member) bool { return true })
 }
 
-// healthyVoterExcept finds a healthy voter other than m, of the first kind that matches any. All writes wait while a voter fails to take
-// over leadership, so another one is chosen every few seconds.
+// healthyVoterExcept finds a healthy voter other than m. It tries the filters in kinds in order, and uses the first that any voter passes.
+// Among those voters the choice rotates every few seconds, because all writes wait while the chosen one fails to take over leadership.
 func healthyVoterExcept(c Cluster, m Member, kinds ...func(Member) bool) (Member, bool) {
 	for _, is := range kinds {
 		if fit := c.membersThat(func(o Member) bool { return isHealthyVoter(o) && o.Name != m.Name && is(o) }); len(fit) > 0 {
@@ -79,7 +81,8 @@ func healthyVoterExcept(c Cluster, m Member, kinds ...func(Member) bool) (Member
 	return Member{}, false
 }
 
-// awaitRemoval waits until a leaving member may be removed. The last voter does not count: its replacement has to join first.
+// awaitRemoval waits until a leaving member may be removed. If only one voter is left, it does not wait, so that a later rule can create
+// the replacement that has to join first.
 func awaitRemoval(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(isListedAsLeaving)
 	if !ok || c.Voters() == 1 {
@@ -89,6 +92,8 @@ func awaitRemoval(c Cluster) (Decision, bool) {
 	return waitForInvariant("RemovalRefused", fmt.Sprintf("cannot remove %s yet: %s", m.Name, refusal), refusal, retryDelay)
 }
 
+// removeSurplus marks the least needed member as leaving if there are more members than wanted. One extra member is allowed while it joins
+// to replace a voter with old settings.
 func removeSurplus(c Cluster) (Decision, bool) {
 	staying, pending := c.membersThat(isStaying), c.count(isReplacementPending)
 	_, busy := c.firstMember(func(m Member) bool { return m.Leaving && !m.RemovalConfirmed })
@@ -128,7 +133,8 @@ func awaitDeparture(c Cluster) (Decision, bool) {
 		fmt.Sprintf("waiting until the Pods and volumes of removed members are gone: %s", memberNames(going)), retryDelay)
 }
 
-// awaitEnd comes late among the rules: etcd has removed the member, so its Pod and its volume do no harm.
+// awaitEnd reports removed members whose Pod or volume still exists after endTimeout. It comes late among the rules: etcd has removed these
+// members, so their Pods and volumes do no harm.
 func awaitEnd(c Cluster) (Decision, bool) {
 	pods := c.membersThat(func(m Member) bool { return isEndOverdue(m) && !m.Stopped })
 	volumes := c.membersThat(func(m Member) bool { return isEndOverdue(m) && m.Stopped })

@@ -19,13 +19,13 @@ const (
 	moveTimeout = 2 * time.Minute
 	// cordonRetry is the time between two attempts to move a member from a cordoned node.
 	cordonRetry = 5 * time.Minute
-	// crowdedPace and crowdedRetry are the times between two attempts to spread the members of a cluster, after a success and a failure.
+	// crowdedPace is the time between two moves that spread the members of a cluster. crowdedRetry applies if the last one was given up.
 	crowdedPace, crowdedRetry = time.Hour, 24 * time.Hour
 	// calmTime is how long all members have to be running before the operator spreads them: nodes may be restarting one after the other.
 	calmTime = 5 * time.Minute
 )
 
-// IsMove reports whether a recorded replacement moves a healthy member. Its reason is then no failure.
+// IsMove reports whether a replacement with this reason moves a healthy member to another node, instead of replacing a failed one.
 func IsMove(reason string) bool { return reason == reasonNodeCordoned || reason == reasonNodeCrowded }
 
 // IsRecent reports whether r still matters for the next replacement.
@@ -85,9 +85,9 @@ func cordonedMember(c Cluster) (Member, bool) {
 	return c.firstMember(func(m Member) bool { return m.Cordoned == Yes && isStaying(m) })
 }
 
-// crowdedMember finds a member that shares its node or its zone with too many others, if a free node is clearly better. Example: with three
-// members on node a and none on node b, one moves to b. With two on a and one on b, none moves, because that would only swap the nodes: a
-// difference of at least two makes sure that moves come to an end. Zones matter only if a majority of the members would be lost with one.
+// crowdedMember finds a member that shares its node or its zone with too many others. The target must have at least two members fewer, so
+// that moves come to an end. Example: with three members on node a and none on b, one moves to b. With two on a and one on b, none moves,
+// because that would only swap the counts. A zone counts as crowded only if it has a majority of the members.
 func crowdedMember(c Cluster) (Member, bool) {
 	nodes, zones := countPlaces(c, nodeOf), countPlaces(c, zoneOf)
 	node, onNode := fullestPlace(nodes)
@@ -118,8 +118,8 @@ func moveReason(c Cluster, m Member, reason string) string {
 	return cmp.Or(concentration(c), fmt.Sprintf("%s runs %d of %d members", m.Place.Node, onNode, len(c.Members)))
 }
 
-// endMove takes a move back that has lost its reason, or that cannot succeed now. The new member is then one too many, and is removed. So
-// a move never stops other changes for long.
+// endMove gives up a move that is no longer needed, or that cannot succeed now. The new member is then surplus, and is removed. So a move
+// never blocks other changes for long.
 func endMove(c Cluster) (Decision, bool) {
 	for _, m := range c.membersThat(func(m Member) bool { return isMoving(m) && isReplacementPending(m) }) {
 		if why := moveObstacle(c, m); why != "" {

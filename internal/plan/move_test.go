@@ -57,15 +57,15 @@ func TestNewMembersAvoidTheNodesOfThoseThatStay(t *testing.T) {
 		nodes, zones []string
 		strict       bool
 	}{
-		"a cluster that grows leaves it to the scheduler": {members: placesOf("n1", "n2", "n3")},
-		"the node of the one that leaves is free": {
+		"a cluster that only grows avoids no node": {members: placesOf("n1", "n2", "n3")},
+		"the new member may use the node of the member that it replaces": {
 			members: placesOf("n1/a", "n2/b", "n3/c"), nodes: []string{"n1", "n2"}, zones: []string{"a", "b"},
 			change: func(m *Member) { m.ReplacementRequested, m.ReplacementRecorded = true, true },
 		},
-		"also after it has left": {
+		"the node of a member that is already leaving may be used too": {
 			members: placesOf("n1", "n2", "n3"), nodes: []string{"n1", "n2"}, change: func(m *Member) { m.Leaving = true },
 		},
-		"a move to where it is no better is prevented": {
+		"a member must not move to a node that would be as crowded": {
 			members: placesOf("n1", "n2", "n2"), nodes: []string{"n1", "n2"}, strict: true,
 			change: func(m *Member) { m.Moving, m.ReplacementRecorded = reasonNodeCrowded, true },
 		},

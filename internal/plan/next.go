@@ -34,8 +34,8 @@ var optionalRules = []string{
 	"read-remains",
 }
 
-// WithoutStep returns c with the step of d recorded as refused, so that Next decides without it. It returns false if no other step may be
-// taken before that one.
+// WithoutStep returns c with the step of d recorded as refused, so that Next decides without it. It returns false if the step cannot be
+// skipped: its rule is not one of optionalRules, or the cluster has not formed.
 func WithoutStep(c Cluster, d Decision, why string) (Cluster, bool) {
 	c.RefusedSteps = append(slices.Clone(c.RefusedSteps), RefusedStep{d.Step, d.Message + ": " + why})
 	return c, c.isFormed() && slices.Contains(optionalRules, d.Rule)
@@ -198,6 +198,7 @@ func waitForInvariant(reason, message string, refusal Refusal, recheck time.Dura
 	return d, ok
 }
 
+// stall returns a decision to wait until a person acts.
 func stall(reason, message string) (Decision, bool) {
 	return Decision{Step: Nothing{}, Status: StatusStalled, Reason: reason, Message: message, Recheck: repairDelay}, true
 }

@@ -2,7 +2,8 @@ package plan
 
 import "time"
 
-// observe fills c with what the operator would observe of w. It reuses the memory of c.
+// observe fills c with the planner's input for the simulated cluster w: the part of the true state that the operator could see. It reuses
+// the memory of c.
 func (w *world) observe(c *Cluster) {
 	members, objects := c.Members[:0], c.Objects[:0]
 	*c = Cluster{

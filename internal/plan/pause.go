@@ -11,7 +11,7 @@ func isNotPaused(m Member) bool { return !m.ShouldPause && !m.RemovalConfirmed }
 // holdsDeletedVolume reports whether the volume of m was deleted and only exists until its Pod stops (finalizer pvc-protection).
 func holdsDeletedVolume(m Member) bool { return isNotPaused(m) && m.LossReason == "VolumeTerminating" }
 
-// pauseObstacle returns which data would be lost if all members stopped, or an empty string if none would.
+// pauseObstacle returns a message if stopping all members would lose data, and otherwise an empty string.
 func pauseObstacle(c Cluster) string {
 	if len(c.Members) == 0 {
 		return ""
@@ -33,7 +33,8 @@ func awaitPause(c Cluster) (Decision, bool) {
 	return stall("CannotPause", pauseObstacle(c))
 }
 
-// pauseMembers pauses one member after the other. The leader comes when the Pods of all others are being deleted, so no new one is elected.
+// pauseMembers pauses one member after the other. The leader is paused last, once the Pods of all others are being deleted, so that no new
+// leader is elected.
 func pauseMembers(c Cluster) (Decision, bool) {
 	if c.Want != 0 || len(c.Members) == 0 { // other rules report missing members
 		return noDecision()
@@ -66,7 +67,7 @@ func stopMembers(c Cluster) (Decision, bool) {
 	return noDecision()
 }
 
-// reportPaused reports that the cluster is paused, and members that have lost their data: a pause must not hide that.
+// reportPaused reports that the cluster is paused. It also names members that have lost their data, because a pause must not hide that.
 func reportPaused(c Cluster) (Decision, bool) {
 	lost := c.membersThat(func(m Member) bool { return m.Role == Voter && m.DataLost && !m.RemovalConfirmed })
 	isPresent := func(m Member) bool { return !m.RemovalConfirmed } // learners, too: one may have been promoted just before the pause

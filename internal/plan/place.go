@@ -14,7 +14,7 @@ type Place struct{ Node, Zone string }
 // CrowdedPlaces are the nodes and zones that a new member avoids, because members that stay are there.
 type CrowdedPlaces struct {
 	Nodes, Zones []string
-	Strict       bool // the new member waits if only these are free: the move would improve nothing
+	Strict       bool // the new member stays unscheduled rather than run there, because the move would then improve nothing
 }
 
 // PlacesToAvoid returns where the next new member should not run. While the old member still occupies its node, all nodes can look equally
@@ -36,8 +36,9 @@ func PlacesToAvoid(c Cluster) (avoid CrowdedPlaces) {
 	return avoid
 }
 
-// noBetterPlaces returns the places that are no better than the old place of a member, which has atOldPlace members together with it.
-// Example: if two members share a node and one of them moves, a node with one member is no better, because it would then have two.
+// noBetterPlaces returns the nodes or zones in counts where a new member would be no better off than the member that it replaces.
+// atOldPlace is the number of members at the old place, including the one that leaves. Example: if one of two members on a node moves, a
+// node with one member is no better, because it would then have two.
 func noBetterPlaces(counts map[string]int, atOldPlace int) (places []string) {
 	for place, n := range counts {
 		if n >= max(atOldPlace-1, 1) {
@@ -72,8 +73,8 @@ func fullestPlace(counts map[string]int) (place string, most int) {
 	return place, most
 }
 
-// concentration names a node or zone whose loss the cluster does not survive, although it survives the loss of a member. It returns an
-// empty string if there is none. A single zone for all members says nothing, because there may be no other one.
+// concentration names a node or zone with so many members that its loss would cost the quorum, or returns an empty string. It ignores
+// clusters that tolerate no failure anyway. It also ignores a zone that has all members, because there may be no other zone.
 func concentration(c Cluster) string {
 	tolerance := quorum.Tolerance(len(c.Members))
 	if tolerance == 0 {

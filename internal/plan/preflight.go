@@ -11,7 +11,7 @@ import (
 type Check struct {
 	Name    string
 	OK      bool
-	Later   bool   // it fails now, and the operator will fulfil it by itself
+	Later   bool   // it fails now, but is expected to pass later without the help of a person
 	Message string // the result, for messages
 }
 
@@ -73,7 +73,7 @@ func checkMembers(c Cluster) Check {
 	return check
 }
 
-// checkNodes returns a failed check if a member might find no node after its restart, and otherwise the check itself.
+// checkNodes makes check fail if a member might find no node after its restart. Otherwise it returns check unchanged.
 func checkNodes(c Cluster, check Check) Check {
 	if m, cordoned := c.firstMember(func(m Member) bool { return mayFindNoNode(c, m) }); cordoned {
 		check.OK, check.Message = false, m.Name+" cannot restart: it might find no node, and the cluster would not serve"+cordonNote(c)
@@ -97,7 +97,7 @@ func checkVersions(c Cluster) Check {
 
 // unfinishedChange returns what is left of the previous change of the version, or an empty string.
 func (v Versions) unfinishedChange() string {
-	if v.Enabled == Yes && v.Downgrade.Target == "" { // it changes the cluster version, too
+	if v.Enabled == Yes && v.Downgrade.Target == "" { // checked first, because such a downgrade also changes the cluster version
 		return "etcd has a downgrade enabled that the operator did not begin: end it with etcdctl downgrade cancel"
 	}
 	low, high, known := v.givenRange()
@@ -117,7 +117,8 @@ func (v Versions) unfinishedChange() string {
 	return ""
 }
 
-// checkStartup comes before a snapshot is taken, because a refused change needs none.
+// checkStartup requires that etcd has started once with the wanted version and options, in a separate Pod. This check comes before the
+// snapshot, because a change that etcd refuses needs no snapshot.
 func checkStartup(r StartupCheck, wanted string) Check {
 	const name = startupCheckName
 	what := fmt.Sprintf("etcd %s with the options of the spec", wanted)
@@ -148,7 +149,7 @@ func checkSnapshot(s UpgradeSnapshot) Check {
 	case s.Failed != "":
 		return Check{Name: name, Message: s.Failed}
 	}
-	return Check{Name: name, Message: "one is taken first", Later: true}
+	return Check{Name: name, Message: "a snapshot is taken first", Later: true}
 }
 
 // progress returns what the snapshot does or waits for, to be appended to a message.
@@ -167,16 +168,16 @@ func needsPeople(checks []Check) bool {
 	return slices.ContainsFunc(checks, func(c Check) bool { return !c.OK && !c.Later && c.Name != startupCheckName })
 }
 
-// takesLong reports whether a check that will pass by itself takes too long for the other settings of the spec to wait for it. They may be
-// what it needs.
+// takesLong reports whether a check that should pass by itself is taking too long. Members then get the other settings of the spec without
+// the new version, because the check may need these settings to pass.
 func takesLong(c Cluster) bool {
 	snapshot := c.Versions.UpgradeSnapshot
 	return snapshot.Taken == "" && snapshot.TakingFor >= snapshotHold || c.Versions.Compared.Reason == ComparedUnclear ||
 		c.count(func(m Member) bool { return !m.Leaving && isUnreadyTooLong(c, m) }) > 0
 }
 
-// prepareVersionChange fulfils the conditions for a change of the minor version, and reports those that it waits for. It comes late among
-// the rules, after everything that has to be finished first.
+// prepareVersionChange prepares a change of the minor version: it reports failing checks, takes the snapshot, and begins a downgrade. It
+// comes late among the rules, after everything that has to be finished first.
 func prepareVersionChange(c Cluster) (Decision, bool) {
 	r, v := ChooseRoute(c), c.Versions
 	if !r.Pending || r.Kind == SameMinor || r.First != "" || v.Downgrade.Target != "" {

@@ -7,6 +7,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
+// reportAccessDenied reports that the operator reaches no quorum because members reject its credentials. This file has the rules for a
+// cluster whose quorum the operator cannot reach, whether the quorum is lost or only the access.
 func reportAccessDenied(c Cluster) (Decision, bool) {
 	if c.Listed || !c.IsAccessDenied() {
 		return noDecision()
@@ -16,7 +18,7 @@ func reportAccessDenied(c Cluster) (Decision, bool) {
 }
 
 // restartDeniedMembers restarts members that reject the operator's credentials, if new certificates or TLS would change that. The operator
-// only knows whether their Pods are ready, so it restarts one at a time.
+// cannot check their health, so it restarts one at a time and relies on the readiness of their Pods.
 func restartDeniedMembers(c Cluster) (Decision, bool) {
 	denied := c.membersThat(func(m Member) bool { return m.AccessDenied && m.Urgent && needsRestart(m) && !m.LacksCertificate })
 	if len(denied) == 0 || c.LacksMutualTrust {

@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
-// Remains is the state of a voter after a loss of quorum.
+// Remains says how much is left of a voter after a loss of quorum: its process, only its data, or nothing.
 type Remains int
 
 // The states, from the best to the worst.
@@ -46,9 +46,9 @@ func (c Cluster) HasLostQuorum() bool {
 	return c.isFormed() && !c.Listed && !c.IsAccessDenied() && c.HealthyVoters() < quorum.Size(c.Voters()) && !c.Recovery.HasStopped()
 }
 
-// IsDataComplete reports whether the newest of some logs has every write that was acknowledged. Each such write is in the logs of a
-// quorum, so enough logs include one of these. Examples: one of two voters, or two of four. In a cluster of an odd size, that many voters
-// are a quorum themselves.
+// IsDataComplete reports whether the logs of some voters are sure to include every acknowledged write; logs is their number. A quorum has
+// stored each such write, so the logs have to overlap with every possible quorum. Examples: one of two voters, two of three, or two of
+// four.
 func IsDataComplete(voters, logs int) bool { return voters > 0 && logs >= voters-quorum.Size(voters)+1 }
 
 // memberStandings lists the voters that answer, those that could start, and those that have lost their data.
@@ -71,8 +71,11 @@ func memberStandings(c Cluster) string {
 	return text + "; " + strings.Join(parts, "; ") + c.Rollout.rollbackMessage()
 }
 
-// RestoredAccess returns who gets access to restored data, with the same values as in package v1alpha2: root, everyone, or, if it is empty,
-// the same users as in the data. These may have other passwords than now, which would lock the operator out.
+// RestoredAccess returns how authentication in restored data has to change, so that the old passwords in it cannot lock the operator out.
+// The values are those of package v1alpha2: Root gives root the password that the operator knows, Everyone turns authentication off, and an
+// empty string changes nothing.
+//
+// wanted means that the spec enables authentication, enabled that it is on now, and knowsRoot that the operator has root's password.
 func RestoredAccess(wanted, enabled, knowsRoot bool) string {
 	switch {
 	case wanted && knowsRoot:

@@ -28,12 +28,12 @@ type Recovery struct {
 	Phase     RecoveryPhase // of the last recovery, as recorded in status; empty if there was none
 	Requested bool          // the spec permits a recovery that has not begun
 	AfterLoss bool          // this permission counts only while the quorum is lost
-	Force     bool          // it also counts if the quorum could come back, or if not all data can be read
-	NamesData bool          // the request names the data
+	Force     bool          // the permission also counts if the quorum could come back, or if not all data can be read
+	NamesData bool          // spec.recovery names the snapshot or the volumes to recover from
 	NodesOff  []string      // nodes that a person knows to be switched off
 	Sources   []DataSource  // copies of the data that can be used
-	Readers   []string      // Pods that read or have read one
-	Agreed    string        // the copy that a person has agreed to; empty if it was not known
+	Readers   []string      // Pods that read or have read one of the Sources
+	Agreed    string        // name of the copy that a person has agreed to recover from; empty if none was known then
 }
 
 // ReadingState is how far the operator has read a copy of the data.
@@ -60,9 +60,9 @@ type DataSource struct {
 	Term, Index uint64 // of the last entry in its log; 0 for a snapshot
 }
 
-// isNewerThan compares two copies. Logs are compared as in an election of etcd: by the last entry, not by what was applied. A snapshot can
-// be newer than a log, if the member with that log has been away for long. Logs from before and after a recovery have other terms, and only
-// the revision always grows.
+// isNewerThan compares two copies. Logs of the same cluster are compared as in a Raft election: by the term and index of the last entry.
+// Otherwise the revision decides, because a snapshot has no log, and terms begin again after a recovery. A snapshot can be newer than the
+// log of a member that was down for long.
 func (s DataSource) isNewerThan(other DataSource) bool {
 	switch isLog, otherIsLog := s.Index > 0, other.Index > 0; {
 	case isLog != otherIsLog:
@@ -137,7 +137,8 @@ func RecoveryObstacle(c Cluster) string {
 	return ""
 }
 
-// mayMissNewestData reports whether a restore names volumes of members while others, which may have newer data, are only away.
+// mayMissNewestData reports whether the request names volumes of members while the quorum is lost, but could come back. Members that are
+// only down may then have newer data than the named volumes.
 func (c Cluster) mayMissNewestData() bool {
 	return c.HasLostQuorum() && !c.IsQuorumGone() && slices.ContainsFunc(c.Recovery.Sources, func(s DataSource) bool { return s.InUse })
 }
@@ -158,7 +159,7 @@ func stopForRecovery(s Step) (Decision, bool) {
 // checkRequestedData reads the requested data while the cluster goes on. Otherwise a damaged snapshot would be noticed only when nothing
 // serves any more. A volume that a member uses is read once that member has stopped.
 func checkRequestedData(c Cluster) (Decision, bool) {
-	// A volume that was deleted exists until its member stops.
+	// A volume in use can be known to be unusable already: if it was deleted, it disappears as soon as its member stops.
 	if i := slices.IndexFunc(c.Recovery.Sources, func(s DataSource) bool { return s.InUse && s.State == Unreadable }); i >= 0 {
 		return failRecovery(c.Recovery.Sources[i].Name + ": " + c.Recovery.Sources[i].Why)
 	}
@@ -278,7 +279,8 @@ func stopObstacle(c Cluster) string {
 	return ""
 }
 
-// startOver starts over if the first member has lost its copy of the data before the cluster had formed. No client had access to it yet.
+// startOver goes back to the phase Replacing if the first new member has lost its copy of the data before the cluster has formed. That
+// loses no write, because no client has had access yet.
 func startOver(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(func(m Member) bool { return c.RemainsOf(m) == Gone && !m.RemovalConfirmed })
 	if !ok || c.ObservedID != 0 {
@@ -288,7 +290,8 @@ func startOver(c Cluster) (Decision, bool) {
 		fmt.Sprintf("copying the data again, because %s has lost its copy (%s)", m.Name, m.Problem))
 }
 
-// replaceAllMembers sets all volumes aside, and then gives the cluster a new identity.
+// replaceAllMembers retires all previous members and sets their volumes aside, which keeps their data. Then it gives the cluster a new
+// identity, so that it forms again.
 func replaceAllMembers(c Cluster) (Decision, bool) {
 	if len(c.Recovery.Readers) > 0 {
 		return takeStep(EndReading{c.Recovery.Readers[0]}, reasonRecovering, "deleting a Pod that has read a copy of the data")

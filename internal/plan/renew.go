@@ -5,8 +5,8 @@ import "fmt"
 // needsReplacement reports whether m lacks settings that only a new member can have.
 func needsReplacement(m Member) bool { return m.NeedsReplacement != "" && !m.Leaving }
 
-// mayRenew reports whether the operator replaces m because of its settings. With OnDelete a person decides that, except for urgent settings
-// that a restart does not bring.
+// mayRenew reports whether the operator may renew m, that is, replace it by a new member to apply settings. With the update strategy
+// OnDelete, a person decides that, except for urgent settings that a restart cannot apply.
 func (c Cluster) mayRenew(m Member) bool {
 	return needsReplacement(m) && (!c.Rollout.OnDelete || m.Urgent && m.NeedsRestart == "")
 }
@@ -29,7 +29,7 @@ func renewMembers(c Cluster) (Decision, bool) {
 		return d, wait
 	}
 	if refusal := MayAdd(c, Member{}); !refusal.Allowed() {
-		return waitForInvariant("RenewalRefused", fmt.Sprintf("%s; cannot add one yet: %s", done, refusal), refusal, retryDelay)
+		return waitForInvariant("RenewalRefused", fmt.Sprintf("%s; cannot add a new member yet: %s", done, refusal), refusal, retryDelay)
 	}
 	return takeStep(CreateMember{}, "RenewingMembers",
 		fmt.Sprintf("%s; creating a member with the new %s to replace an old one", done, old[0].NeedsReplacement))

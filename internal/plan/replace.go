@@ -27,7 +27,8 @@ const (
 )
 
 // replaceLost continues recorded replacements before it starts another one. A member that must not be removed yet does not block others.
-// For example, one of three members is healthy but has to be replaced on request, and another one has lost its data: the lost one is first.
+// For example, one of three members is healthy but has to be replaced on request, and another one has lost its data. Then the member
+// without data is replaced first.
 func replaceLost(c Cluster) (Decision, bool) {
 	for _, m := range c.membersThat(isReplacementPending) {
 		if d, ok := startRemoval(c, m); ok {
@@ -57,8 +58,8 @@ func startRemoval(c Cluster, m Member) (Decision, bool) {
 //   - A healthy voter stays, for example if a person requested its replacement.
 //   - A broken voter stays only in a cluster of five or more, and only with an etcd that adds a member while one is down. Otherwise the
 //     broken one is removed first.
-//   - While another member is leaving, m does not stay, because no member can join until that one is gone. Only a member that moves to
-//     another node waits for that.
+//   - While another member is leaving, m does not stay, because no member can join until the leaving one is gone. The exception is
+//     a member that moves to another node: it stays and waits.
 func replacementFirst(c Cluster, m Member) bool {
 	_, leaving := c.firstMember(isListedAsLeaving)
 	switch {
@@ -85,8 +86,8 @@ func hasSuccessor(c Cluster) bool {
 	return c.count(func(m Member) bool { return isVoter(m) && isStaying(m) && !isReplacementPending(m) }) >= c.Want
 }
 
-// shouldAwaitJoiner reports whether m still has to stay although joiner has begun to join. A useful m stays until joiner can vote. A broken
-// one gives way as soon as something keeps joiner from becoming a voter, because the removal of m may be what joiner needs.
+// shouldAwaitJoiner reports whether m still has to stay although joiner has begun to join. If m still serves, it stays until joiner can
+// vote. If m is broken, it leaves as soon as something keeps joiner from becoming a voter, because m itself may be the obstacle.
 func shouldAwaitJoiner(c Cluster, joiner, m Member) bool {
 	switch {
 	case joiner.Lost, isLearnerStuck(c, joiner):
@@ -99,9 +100,11 @@ func shouldAwaitJoiner(c Cluster, joiner, m Member) bool {
 	return MayAdd(c, joiner).Allowed()
 }
 
-// mustMakeRoom reports whether the healthy voter m has to leave before joiner can start. With three voters or more, the others have a
-// majority meanwhile. A cordoned node would not take the joiner either, and the volume of m would still count towards a quota. For some
-// seconds, a Pod may only wait for its volume.
+// mustMakeRoom reports whether the healthy voter m has to leave first, because no node or Pod quota has room for joiner. That needs three
+// voters or more, so that the others keep a majority. It does not help if the node of m is cordoned, or if a quota refuses the new volume:
+// the volume of m is kept and still counts.
+//
+// An unscheduled Pod counts only after lastingFailureTimeout, because until then it may just be waiting for its volume.
 func mustMakeRoom(c Cluster, joiner, m Member) bool {
 	lasts := joiner.UnreadyFor >= lastingFailureTimeout || joiner.PodRefusedFor > 0
 	return joiner.LacksRoom && !joiner.LacksVolumeQuota && lasts && c.Voters() >= 3 && !isMoving(m) && m.Cordoned != Yes
@@ -110,8 +113,8 @@ func mustMakeRoom(c Cluster, joiner, m Member) bool {
 // isUseful reports whether m serves the cluster until it is replaced.
 func isUseful(m Member) bool { return m.Healthy && !m.DataLost }
 
-// nextLost finds the member to replace next: preferably one whose replacement may start now. While another member can still join, no voter
-// is replaced. Leaving members need no attention here: they have been removed before, or wait until a lost one is gone.
+// nextLost finds the member to replace next, and the reason. It prefers a member whose replacement may start now. While another member is
+// joining, it chooses no voter. It skips leaving members: removeLeaving removes them as soon as that is allowed.
 func nextLost(c Cluster) (Member, string, bool) {
 	joining := isJoinProgressing(c) || c.count(func(m Member) bool { return isReplacementPending(m) && replacementFirst(c, m) }) > 0
 	lost := c.membersThat(func(m Member) bool {
@@ -141,7 +144,8 @@ func lossReason(c Cluster, m Member) string {
 	return m.LossReason
 }
 
-// isJoinProgressing reports whether a member is joining without an obstacle. A member without a node may need the node of a lost one.
+// isJoinProgressing reports whether a member is joining without an obstacle. A joining member that has an obstacle must not delay
+// replacements: for example, it may need the node of a lost member.
 func isJoinProgressing(c Cluster) bool {
 	m, ok := c.firstMember(func(m Member) bool { return isJoiner(m) && m.LossReason == "" })
 	switch {

@@ -27,7 +27,7 @@ type Source struct {
 }
 
 // Usable decides whether a cluster with this version of etcd, and this quota in bytes, can start from the snapshot. Unknown properties are
-// no obstacle: the agent checks them when it reads the snapshot.
+// no obstacle: they are checked later, when the snapshot is read for the restore.
 func (s Source) Usable(etcdVersion string, quota int64) Restore {
 	obstacle := func(reason, format string, args ...any) Restore {
 		return Restore{Wanted: true, Reason: reason, Obstacle: fmt.Sprintf(format, args...)}
@@ -60,14 +60,16 @@ func (s Source) Usable(etcdVersion string, quota int64) Restore {
 	return Restore{Wanted: true}
 }
 
-// isNewerMinor reports whether version written has a newer minor version than version than, which then cannot read its data.
-func isNewerMinor(written, than string) bool {
-	a, known := ParseVersion(written)
-	b, also := ParseVersion(than)
-	return known && also && b.LessMinor(a)
+// isNewerMinor reports whether the etcd that wrote some data has a newer minor version than the etcd that has to read it. The older etcd
+// cannot read such data.
+func isNewerMinor(writer, reader string) bool {
+	w, writerKnown := ParseVersion(writer)
+	r, readerKnown := ParseVersion(reader)
+	return writerKnown && readerKnown && r.LessMinor(w)
 }
 
-// checkRestoreSource comes before any object is created, so that an unusable snapshot leaves nothing behind.
+// checkRestoreSource holds a new cluster back until its snapshot is usable. It comes before any object is created, so that an unusable
+// snapshot leaves nothing behind.
 func checkRestoreSource(c Cluster) (Decision, bool) {
 	paused := c.Want == 0 && len(c.InitialMembers) == 0
 	switch {

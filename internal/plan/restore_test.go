@@ -18,15 +18,18 @@ func TestWhichSnapshotsAreUsable(t *testing.T) {
 		{"a newer patch", func(s *Source) { s.EtcdVersion = "3.6.99" }, "", ""},
 		{"an unknown version", func(s *Source) { s.EtcdVersion = "" }, "", ""},
 		{"an invalid version", func(s *Source) { s.EtcdVersion = "new" }, "", ""},
-		{"not a newer minor version", func(s *Source) { s.EtcdVersion = "3.7.0" }, reasonSnapshotTooNew, "spec.version to 3.7.0"},
-		{"not a newer major version", func(s *Source) { s.EtcdVersion = "4.0.0" }, reasonSnapshotTooNew, "cannot read"},
+		{"unusable: a newer minor version", func(s *Source) { s.EtcdVersion = "3.7.0" }, reasonSnapshotTooNew, "spec.version to 3.7.0"},
+		{"unusable: a newer major version", func(s *Source) { s.EtcdVersion = "4.0.0" }, reasonSnapshotTooNew, "cannot read"},
 		{"a database with room below the quota", func(s *Source) { s.SizeBytes = 460 << 20 }, "", ""},
-		{"not a database as large as the quota", func(s *Source) { s.SizeBytes = 500 << 20 }, "QuotaBelowDatabase", "at least 582542300, and"},
-		{"not a missing snapshot", func(s *Source) { *s = Source{Name: "nightly"} }, reasonRestoring, "does not exist"},
-		{"not an incomplete snapshot", func(s *Source) { s.Complete, s.Message = false, "12 MiB" }, reasonRestoring, "complete: 12 MiB"},
-		{"not a failed snapshot that is being deleted", func(s *Source) { s.Failed, s.Leaving = true, true }, reasonRestoreFailed, "failed"},
-		{"not a snapshot that is being deleted", func(s *Source) { s.Leaving = true }, reasonRestoring, "being deleted"},
-		{"not a snapshot whose verification failed", func(s *Source) {
+		{"unusable: a database as large as the quota", func(s *Source) { s.SizeBytes = 500 << 20 },
+			"QuotaBelowDatabase", "at least 582542300, and"},
+		{"unusable: a missing snapshot", func(s *Source) { *s = Source{Name: "nightly"} }, reasonRestoring, "does not exist"},
+		{"unusable: an incomplete snapshot", func(s *Source) { s.Complete, s.Message = false, "12 MiB" },
+			reasonRestoring, "complete: 12 MiB"},
+		{"unusable: a failed snapshot that is being deleted", func(s *Source) { s.Failed, s.Leaving = true, true },
+			reasonRestoreFailed, "failed"},
+		{"unusable: a snapshot that is being deleted", func(s *Source) { s.Leaving = true }, reasonRestoring, "being deleted"},
+		{"unusable: a snapshot whose verification failed", func(s *Source) {
 			s.VerificationFailed, s.Finding = true, "other keys"
 		}, reasonRestoreFailed, "other keys; to use it anyway, delete this EtcdCluster, and create it again"},
 	} {

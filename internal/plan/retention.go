@@ -55,15 +55,16 @@ func (r Retention) String() string {
 }
 
 const (
-	// keptWithoutRule is for how many snapshots a claim has room if retention does not limit their number.
+	// keptWithoutRule is how many snapshots ClaimSize assumes if retention does not limit their number.
 	keptWithoutRule = 10
 	gib             = 1 << 30
 	// minExpected is the size that a new database is expected to reach, in bytes.
 	minExpected = 128 << 20
 )
 
-// ClaimSize returns how large a new claim has to be for the snapshots that the schedule keeps, and for one more, in bytes. A claim that is
-// smaller than enough has to grow to size.
+// ClaimSize returns two sizes in bytes for the PersistentVolumeClaim that stores the snapshots of a database of the given size. enough is
+// the minimum: it holds the snapshots that retention keeps, plus one. size is at least twice that, in whole GiB. The controller creates a
+// new claim with size, and enlarges an existing one to size once it is smaller than enough.
 func (s Schedule) ClaimSize(database int64) (size, enough int64) {
 	young := int64(0)
 	if s.Retention.KeepFor > 0 && s.Next != nil {
@@ -75,7 +76,7 @@ func (s Schedule) ClaimSize(database int64) (size, enough int64) {
 	if kept == 0 {
 		kept = keptWithoutRule
 	}
-	kept += s.countFormerClusters() // one of each is always kept
+	kept += s.countFormerClusters() // retention always keeps one snapshot of each former cluster
 	wanted := 2 * max(database, minExpected) * (kept + 1)
 	return max(gib, (wanted+gib-1)/gib*gib), database * (kept + 1)
 }
@@ -102,9 +103,9 @@ func (s Schedule) Expired() (expired []ScheduledSnapshot) {
 	return expired
 }
 
-// alwaysKept returns the names of snapshots that are kept regardless of the rules: the newest one, the newest verified one, and of
-// each cluster the newest one whose verification has not failed. Those of former clusters are for people who delete a cluster by
-// accident, create it again empty, perhaps more than once, and notice that late.
+// alwaysKept returns the names of snapshots that are kept regardless of the rules: the newest one, the newest verified one, and for each
+// cluster ID the newest one whose verification has not failed. The last kind protects users who delete a cluster by accident, create it
+// again empty, perhaps more than once, and notice the loss late.
 func alwaysKept(complete []ScheduledSnapshot) map[string]bool {
 	always, intact, verified := map[string]bool{}, map[string]bool{}, false // intact is by cluster ID
 	for _, snapshot := range slices.Backward(complete) {
@@ -116,7 +117,7 @@ func alwaysKept(complete []ScheduledSnapshot) map[string]bool {
 	return always
 }
 
-// countFormerClusters returns of how many clusters before the last one there are complete snapshots.
+// countFormerClusters counts the cluster IDs among the complete snapshots, except that of the latest cluster.
 func (s Schedule) countFormerClusters() int64 {
 	clusters := map[string]bool{}
 	for _, snapshot := range s.Completed() {
@@ -125,9 +126,9 @@ func (s Schedule) countFormerClusters() int64 {
 	return int64(max(len(clusters)-1, 0))
 }
 
-// isYoung reports whether keepFor keeps a snapshot. It is old only if two clocks say so, because one may be ahead: the operator's, and the
-// API server's, which the creation time of the newest snapshot shows. A suspended schedule has no newer snapshots; then the
-// operator's clock is enough.
+// isYoung reports whether keepFor keeps a snapshot. A clock may be ahead, so a snapshot expires only if it is too old by two clocks: the
+// operator's and the API server's. The creation time of the newest snapshot stands in for the API server's clock. A suspended schedule
+// creates no newer snapshots, so there the operator's clock decides alone.
 func (s Schedule) isYoung(snapshot ScheduledSnapshot) bool {
 	if s.Retention.KeepFor == 0 {
 		return false

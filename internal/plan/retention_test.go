@@ -86,8 +86,8 @@ func TestRetentionRules(t *testing.T) {
 		"one rule is enough":                      {Retention{KeepLast: 3, KeepFor: 3 * time.Minute}, 10, "a@1 b@2 c@6 d@10", "a", false},
 		"the newest is always kept":               {Retention{KeepFor: time.Minute}, 100, "a@1 b@2", "a", true},
 		"the newest verified one is kept":         {Retention{KeepLast: 1}, 10, "a@1,V b@2,V c@3 d@4", "a c", false},
-		"however old it is":                       {Retention{KeepFor: time.Minute}, 100, "a@1,V b@2 c@99", "b", false},
-		"also after an inconclusive one":          {Retention{KeepLast: 1}, 10, "a@1,V,? b@2 c@3", "b", false},
+		"the newest verified one never ages out":  {Retention{KeepFor: time.Minute}, 100, "a@1,V b@2 c@99", "b", false},
+		"an inconclusive retry keeps it verified": {Retention{KeepLast: 1}, 10, "a@1,V,? b@2 c@3", "b", false},
 		"keepLast ignores failed verifications":   {Retention{KeepLast: 2}, 10, "a@1 b@2 c@3,F d@4", "a", false},
 		"a failed verification does not protect":  {Retention{KeepLast: 2}, 10, "a@1 b@2,F c@3 d@4", "a b", false},
 		"inconclusive ones do not hide a failure": {Retention{KeepLast: 2}, 10, "a@1 b@2 c@3,F,? d@4", "a", false},
@@ -96,7 +96,7 @@ func TestRetentionRules(t *testing.T) {
 		"one that is being verified is kept":      {Retention{KeepLast: 1}, 10, "a@1 b@2,~ c@3", "a", false},
 		"one that a cluster needs is kept":        {Retention{KeepLast: 1}, 10, "a@1,* b@2 c@3", "b", false},
 		"revisions order a cluster's snapshots":   {Retention{KeepLast: 2}, 10, "a@1 b@9000,r2 c@3 d@4", "a b", false},
-		"also if the clock was years behind":      {Retention{KeepLast: 2}, 10, "a@1 b@2 c@-5000000 d@-4999999", "a b", false},
+		"revisions win over a clock far behind":   {Retention{KeepLast: 2}, 10, "a@1 b@2 c@-5000000 d@-4999999", "a b", false},
 		"different clusters are ordered by time":  {Retention{KeepLast: 2}, 10, "a@1,c1,r900 b@2,c1,r901 c@3,c2,r5 d@4,c2,r6", "a", false},
 		"the previous cluster's newest is kept":   {Retention{KeepLast: 1}, 10, "a@1,c1 b@2,c1 c@3,c1,F d@4,c2 e@5,c2,V", "a c d", false},
 		"the newest of every former one is kept":  {Retention{KeepLast: 2}, 10, "a@1,c1 b@2,c1 c@3,c2 d@4,c3 e@5,c3 f@6,c3", "a d", false},
@@ -184,21 +184,21 @@ func TestNewestSnapshotIsVerifiedOncePerPeriod(t *testing.T) {
 		change    func(*Schedule)
 		want      ScheduleStep
 	}{
-		"the first verification begins at once":         {5, "b@1 a@2", nil, RequestVerification{"a"}},
-		"without a complete snapshot there is none":     {5, "a@1,!", nil, Nothing{}},
-		"there is no second one within the period":      {5, "a@1,V b@2", nil, Nothing{}},
-		"there is another one after the period":         {11.5, "a@1.5,V b@2", nil, RequestVerification{"b"}},
-		"also of the same snapshot":                     {11, "a@1,V", nil, RequestVerification{"a"}},
-		"but not while a newer snapshot is in progress": {11, "a@1,V", addActiveSnapshot, Nothing{}},
-		"unless the deletion of that one hangs":         {11, "a@1,V", addHangingSnapshot, RequestVerification{"a"}},
-		"also after a failed verification":              {11, "a@1,F", nil, RequestVerification{"a"}},
-		"only one at a time":                            {11, "a@1,~ b@2", nil, Nothing{}},
-		"none without a period":                         {5, "a@1", func(s *Schedule) { s.VerificationPeriod = 0 }, Nothing{}},
-		"verifications from the future do not count":    {5, "a@500,V b@2", nil, RequestVerification{"b"}},
-		"also while the schedule is suspended":          {5, "a@1", func(s *Schedule) { s.Suspended = true }, RequestVerification{"a"}},
-		"an inconclusive one is repeated soon":          {11.5, "a@1.5", lastWasInconclusive(time.Hour), RequestVerification{"a"}},
-		"but not at once":                               {11, "a@1.5", lastWasInconclusive(time.Hour), Nothing{}},
-		"and not more often than the period":            {6, "a@1.5", lastWasInconclusive(5 * time.Minute), Nothing{}},
+		"the first verification begins at once":           {5, "b@1 a@2", nil, RequestVerification{"a"}},
+		"without a complete snapshot there is none":       {5, "a@1,!", nil, Nothing{}},
+		"there is no second one within the period":        {5, "a@1,V b@2", nil, Nothing{}},
+		"there is another one after the period":           {11.5, "a@1.5,V b@2", nil, RequestVerification{"b"}},
+		"the same snapshot may be verified again":         {11, "a@1,V", nil, RequestVerification{"a"}},
+		"no repeat while a newer snapshot is being taken": {11, "a@1,V", addActiveSnapshot, Nothing{}},
+		"a newer one whose deletion hangs is ignored":     {11, "a@1,V", addHangingSnapshot, RequestVerification{"a"}},
+		"a failed verification is repeated too":           {11, "a@1,F", nil, RequestVerification{"a"}},
+		"only one at a time":                              {11, "a@1,~ b@2", nil, Nothing{}},
+		"none without a period":                           {5, "a@1", func(s *Schedule) { s.VerificationPeriod = 0 }, Nothing{}},
+		"verifications from the future do not count":      {5, "a@500,V b@2", nil, RequestVerification{"b"}},
+		"a suspended schedule still verifies":             {5, "a@1", func(s *Schedule) { s.Suspended = true }, RequestVerification{"a"}},
+		"an inconclusive one is repeated soon":            {11.5, "a@1.5", lastWasInconclusive(time.Hour), RequestVerification{"a"}},
+		"an inconclusive one is not repeated at once":     {11, "a@1.5", lastWasInconclusive(time.Hour), Nothing{}},
+		"an inconclusive one waits for a short period":    {6, "a@1.5", lastWasInconclusive(5 * time.Minute), Nothing{}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := Schedule{Now: at(c.now), Snapshots: parseSnapshots(t, c.snapshots), VerificationPeriod: 10 * time.Minute, Overlap: OverlapForbid}
@@ -294,7 +294,7 @@ func TestClaimHasRoomForTheSnapshotsThatRetentionKeeps(t *testing.T) {
 		s := Schedule{Now: at(0), Retention: tc.keep, Snapshots: parseSnapshots(t, tc.snapshots)}
 		s.Next = func(after time.Time) time.Time { return after.Truncate(time.Minute).Add(time.Minute) }
 		if size, enough := s.ClaimSize(database); enough != (tc.count+1)*database || size != 2*enough {
-			t.Errorf("%s: got %d GiB, enough are %d GiB", claim, size>>30, enough>>30)
+			t.Errorf("%s: got a size of %d GiB and a minimum of %d GiB", claim, size>>30, enough>>30)
 		}
 	}
 }

@@ -10,8 +10,9 @@ import (
 // needsRestart reports whether m lacks settings that it gets with a restart.
 func needsRestart(m Member) bool { return m.NeedsRestart != "" && !m.Leaving }
 
-// isRestarting reports whether the operator is about to restart m with new settings. A member that runs and whose certificate was deleted
-// keeps its Pod. Perhaps the others have to restart first, because they do not trust the CA of its next certificate yet.
+// isRestarting reports whether the operator is about to restart m with new settings. A running member whose certificate was deleted does
+// not count, because it keeps its Pod until it has a new certificate. That may take until the other members have restarted to trust the CA
+// of that certificate.
 func isRestarting(m Member) bool {
 	return m.PodOutdated && !m.Leaving && !m.Stopped && !m.OnDelete && (!m.LacksCertificate || m.Stopping)
 }
@@ -57,8 +58,8 @@ func mayRestartUnhealthy(c Cluster, m Member) bool {
 	return idle && versionAllows(c, m) == "" || MayRestart(c, m).Allowed()
 }
 
-// correctSidecar restarts a healthy member whose Pod is not ready because of a container that something else has added.
-// The new settings may correct that, and the Service leads no clients to this Pod.
+// correctSidecar restarts a healthy member whose Pod is not ready because a container fails that the operator did not add. The new settings
+// may correct that, and the client Service sends no traffic to this Pod anyway.
 func correctSidecar(c Cluster, m Member) (Decision, bool) {
 	if to, ok := nextLeader(c, m); ok && m.Leader {
 		return askEtcd(MoveLeader{m.Ref(), to.Ref()}, "MovingLeader",
@@ -95,8 +96,8 @@ func mayStillStart(m Member) bool {
 		(m.Stopping || m.Down || isRestarting(m) || !isAnswering(m) && m.UpFor < lastingFailureTimeout)
 }
 
-// mayComeBack reports whether m may recover with its current settings. If so, it does not get untested ones: those go to a healthy member
-// first.
+// mayComeBack reports whether the unhealthy member m may still recover with its current settings, which have worked before. If so, m does
+// not get the new settings yet: these are untested, and go to a healthy member first.
 func mayComeBack(c Cluster, m Member) bool {
 	return c.Rollout.IsNew && m.HasRecordedTemplate && !c.Versions.needsNewerEtcd() && !m.Urgent && !isUnreadyTooLong(c, m)
 }
@@ -120,7 +121,8 @@ func (c Cluster) needsRoll(m Member) bool {
 	return !c.mayRenew(m) && (needsRestart(m) || isListed(m) && m.NextPeerURL != m.WantedPeerURL)
 }
 
-// updatePeerURLs comes before all rules that wait for a member, because the others may be unable to reach it until then.
+// updatePeerURLs corrects a wrong peer URL in etcd's member list. It comes before all rules that wait for a member, because the other
+// members may be unable to reach that member until then.
 func updatePeerURLs(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(isListedElsewhere)
 	if !ok {
@@ -188,7 +190,8 @@ func nextToRoll(old []Member) Member {
 	return m
 }
 
-// awaitRestart comes before the rules that look at the health of members, because the health of a Pod that is about to stop means nothing.
+// awaitRestart waits until the Pods of restarting members are replaced. It comes before the rules that look at the health of members,
+// because the health of a Pod that is about to stop means nothing.
 func awaitRestart(c Cluster) (Decision, bool) {
 	restarting := c.membersThat(isRestarting)
 	if len(restarting) == 0 {
@@ -202,7 +205,8 @@ func awaitRestart(c Cluster) (Decision, bool) {
 		fmt.Sprintf("waiting until the Pod of %s is replaced%s", memberNames(restarting), memberProblems(restarting)), etcdDelay)
 }
 
-// quorumWithout exempts clusters of one or two voters: they need all voters for a majority, so a restart always interrupts them.
+// quorumWithout returns a message if too few voters would serve while m restarts, and otherwise an empty string. Clusters of one or two
+// voters are exempt: they need all voters for a majority, so a restart always interrupts them.
 func quorumWithout(c Cluster, m Member) string {
 	n, left := c.Voters(), c.count(isServing)
 	if isServing(m) {

@@ -2,7 +2,8 @@ package plan
 
 import "slices"
 
-// isWhole reports whether the cluster has as many members as wanted, and all of them are healthy and up to date.
+// isWhole reports whether the simulated cluster has as many members as wanted, and all of them are healthy and up to date. This file has
+// the safety checks of the simulation for rollouts. A template is a numbered set of member settings; see world_test.go.
 func (w *world) isWhole() bool {
 	isWell := func(m realMember) bool { return healthyVoter(m) && m.ready && !m.leaving && !isPodOutdated(m) }
 	return w.count(isStayingMember) == w.want && w.count(isWell) == w.n

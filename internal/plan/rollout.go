@@ -26,8 +26,8 @@ const (
 	healthInterval = 5 * time.Second
 	// maxLag is how many log entries a member may be behind the leader while another one restarts.
 	maxLag = 1000
-	// lastingFailureTimeout and unreadyTimeout limit how long a member may be unready with a new template: the first one if the failure
-	// does not pass by itself, the second one otherwise. The time to read the database at startRate is added to the second one.
+	// lastingFailureTimeout is how long a member may be unready with a new template if its failure does not pass by itself. Otherwise
+	// unreadyTimeout applies, plus the time to read the database at startRate.
 	lastingFailureTimeout = 30 * time.Second
 	unreadyTimeout        = 2 * time.Minute
 	// startRate is how fast a starting member reads its database at least, in bytes per second: a third of the usual 20 MB/s.
@@ -39,6 +39,7 @@ const (
 // isSettling reports whether m has only just started, or is still far behind the leader.
 func isSettling(m Member) bool { return !m.Leaving && (m.UpFor < healthInterval || m.Lag >= maxLag) }
 
+// awaitSettled waits while any member has only just started or is far behind the leader. The message begins with prefix.
 func awaitSettled(c Cluster, prefix string) (Decision, bool) {
 	settling := c.membersThat(isSettling)
 	if len(settling) == 0 {
@@ -72,8 +73,8 @@ func (c Cluster) isTooLong(unready time.Duration) bool {
 	return unready >= unreadyTimeout+time.Duration(c.DBSize/startRate)*time.Second
 }
 
-// excusedByOthers reports whether m cannot serve because too many others are down: etcd answers only when it has found a leader. Members
-// that are down with the same new template do not count as an excuse.
+// excusedByOthers reports whether m cannot serve because too many other members are down: etcd answers only once it has a leader. The
+// template of m is then not to blame. Members that fail with the same new template do not count as down here.
 func excusedByOthers(c Cluster, m Member) bool {
 	others := c.count(func(o Member) bool {
 		return o.Role != Learner && (isAnswering(o) || o.HasNewTemplate && isUnreadyTooLong(c, o)) && o.Name != m.Name
@@ -89,7 +90,8 @@ func failedWithNewTemplate(c Cluster) (Member, bool) {
 	})
 }
 
-// rollBack comes before all rules that change members or wait for them, so that no other member gets the failed settings.
+// rollBack records that a member has failed with the new template, which makes the previous template the target. It comes before all rules
+// that change members or wait for them, so that no other member gets the failed settings.
 func rollBack(c Cluster) (Decision, bool) {
 	m, ok := failedWithNewTemplate(c)
 	if !ok || c.Versions.needsNewerEtcd() {
@@ -140,7 +142,8 @@ func reportStuckRollout(c Cluster) (Decision, bool) {
 		m.Name, m.Name, memberProblems([]Member{m})))
 }
 
-// recordTemplate records the settings to roll back to. The first record does not wait for settled members, because there is no older one.
+// recordTemplate records the settings to roll back to, once all members have run with them for some seconds and caught up. If no settings
+// are recorded yet, it does not wait for that.
 func recordTemplate(c Cluster) (Decision, bool) {
 	if !c.Rollout.Unrecorded || c.count(func(m Member) bool { return m.PodOutdated }) > 0 {
 		return noDecision()
@@ -167,7 +170,7 @@ func (r Rollout) rollbackMessage() string {
 	return "; rolled back to the previous settings, because those of the spec failed: " + r.Failed
 }
 
-// reportRolloutFailure comes late among the rules, because a failed template stops no other step.
+// reportRolloutFailure reports a rollback. It comes late among the rules, because a failed template stops no other step.
 func reportRolloutFailure(c Cluster) (Decision, bool) {
 	if c.Rollout.Failed == "" {
 		return noDecision()

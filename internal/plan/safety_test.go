@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// violation returns what is wrong with a decision, or "" if nothing is. It judges by the true state of the world, and does not use the
-// functions that make the decisions.
+// violation returns why a decision is wrong or unsafe, or "" if it is not. It judges by the true state of the simulated cluster w, and does
+// not use the functions that make the decisions.
 func violation(w *world, d Decision) string {
 	switch {
 	case d.Rule == "" || d.Reason == "" || d.Message == "" || strings.Contains(d.Reason, " "):
@@ -299,8 +299,8 @@ func TestForbiddenClusterIsLeftAlone(t *testing.T) {
 	})
 }
 
-// TestTakenNameStopsNoRepair checks that a formed cluster gets the same steps with an object of others that has a needed name, up to the
-// rule that reports the object.
+// TestTakenNameStopsNoRepair gives a formed cluster a name conflict with a foreign object. All rules before await-objects have to decide as
+// they do without the conflict. Otherwise the decision has to report the conflict.
 func TestTakenNameStopsNoRepair(t *testing.T) {
 	place := func(d Decision) int {
 		i := slices.IndexFunc(rules, func(r rule) bool { return r.name == d.Rule })

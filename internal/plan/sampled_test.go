@@ -2,5 +2,6 @@
 
 package plan
 
-// disturbOneIn: one in so many worlds is also played with an interruption. With the build tag exhaustive, all are.
+// disturbOneIn keeps the simulations short: they disturb only one in this many states, for example by stopping a member. With the build tag
+// exhaustive, they disturb all.
 const disturbOneIn = 8

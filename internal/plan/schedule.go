@@ -15,7 +15,7 @@ const (
 	OverlapReplace Overlap = "Replace"
 )
 
-// Schedule is the state of an EtcdSnapshotSchedule in one pass.
+// Schedule is the state of an EtcdSnapshotSchedule in one pass. A run is a time at which the schedule asks for a snapshot.
 type Schedule struct {
 	Now          time.Time
 	Created      time.Time
@@ -31,7 +31,7 @@ type Schedule struct {
 	ClusterPaused  bool // the cluster is paused
 	ClusterID      string
 	Obstacle       Obstacle // something that people have to provide before a snapshot can be stored
-	// LacksClaim means that the claim that the operator provides for the snapshots does not exist.
+	// LacksClaim means that the operator has to provide a PersistentVolumeClaim for the snapshots, and it does not exist yet.
 	LacksClaim bool
 	Refused    string // why Kubernetes rejected a new EtcdSnapshot in this pass
 	// ChangeRefused is why Kubernetes rejected a change of the schedule or of a snapshot, or a deletion, in this pass.
@@ -109,7 +109,7 @@ type (
 	TakeSnapshot struct{ Due time.Time }
 	// SkipRun records that no snapshot is taken for this run and those before it.
 	SkipRun struct{ Due time.Time }
-	// ResetRuns makes runs count from now on.
+	// ResetRuns makes the schedule continue from the present time, after the clock was set back.
 	ResetRuns struct{}
 	// MarkForDeletion makes the later deletion of an EtcdSnapshot delete its data too.
 	MarkForDeletion struct{ Snapshot string }
@@ -214,7 +214,7 @@ func keepFinalizer(s Schedule) (ScheduleDecision, bool) {
 	return ScheduleDecision{}, false
 }
 
-// provideClaim creates the claim as soon as there is a cluster, so that snapshots by hand can use it too.
+// provideClaim creates the PersistentVolumeClaim as soon as the cluster exists, so that manual snapshots can use it before the first run.
 func provideClaim(s Schedule) (ScheduleDecision, bool) {
 	if !s.LacksClaim || s.ClusterMissing || s.Suspended || s.Refused != "" {
 		return ScheduleDecision{}, false
@@ -306,8 +306,8 @@ func (s Schedule) LastRun() (last time.Time) {
 // clock.
 func (s Schedule) isFuture(t time.Time) bool { return t.After(s.Now.Add(clockSkew)) }
 
-// lastRun returns the last run after from that is due by now, and the number of runs before it. The number of steps is limited,
-// however long the time between from and now. If that limit is reached, the number of runs is a lower bound.
+// lastRun returns the latest run that lies after from and is due by now, and how many runs it skips. It counts at most maxCountedRuns one
+// by one. Beyond that, a binary search finds the run, and missed is only a lower bound.
 func lastRun(next func(time.Time) time.Time, from, now time.Time) (due time.Time, missed int64, found bool) {
 	over := func(t time.Time) bool { return !t.IsZero() && !t.After(now) }
 	if due = next(from); !over(due) {

@@ -102,9 +102,11 @@ func (s Schedule) laterMilestone(before, now Milestone) Milestone {
 	return now
 }
 
-// countFailures sets the number of failures since the last success, and the last one. It counts the failed snapshots that exist, but
-// retention may have deleted others. So the number never falls until the next success: the recorded number grows by the snapshots that
-// were active in the last pass and have failed or disappeared since. One that was deleted before it was complete counts as a failure too.
+// countFailures sets the number of failures since the last success, and describes the last failure. Retention deletes failed snapshots, so
+// counting the existing ones is not enough. The recorded number therefore grows by the snapshots that were active in the last pass and have
+// failed or disappeared since, and it never falls until the next success.
+//
+// since is the creation time of the newest complete snapshot.
 func (s Schedule) countFailures(before ScheduleRecord, after *ScheduleRecord, since time.Time) {
 	var last ScheduledSnapshot
 	existing, deleted := 0, s.deletedNames(before.Active)
@@ -137,15 +139,15 @@ func (s Schedule) countFailures(before ScheduleRecord, after *ScheduleRecord, si
 	}
 }
 
-// deletedNames returns the names of snapshots that no longer exist.
+// deletedNames returns those of the given snapshot names that no longer exist.
 func (s Schedule) deletedNames(names []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
 		return slices.ContainsFunc(s.Snapshots, func(o ScheduledSnapshot) bool { return o.Name == name })
 	})
 }
 
-// isOvertaken reports whether a snapshot began by a clock that was ahead, and another one has succeeded since the clock was set
-// back.
+// isOvertaken reports whether the failed snapshot o only seems newer than the last success, because a clock was ahead when o was created.
+// by is that success, and since is its creation time.
 func (s Schedule) isOvertaken(o ScheduledSnapshot, by Milestone, since time.Time) bool {
 	return s.isFuture(o.Created) && !since.IsZero() && !s.isFuture(since) && (s.isFuture(o.EndedAt) || o.EndedAt.Before(by.At))
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Standing is the status of a schedule, for its conditions.
+// Standing is a status with its reason and message, for the conditions of a snapshot schedule, an EtcdDefrag or an EtcdDefragPolicy.
 type Standing struct {
 	Status  Status
 	Reason  string
@@ -58,7 +58,8 @@ func (s Schedule) deletionStanding() (Standing, bool) {
 			return standing, true
 		}
 	}
-	return Standing{StatusProgressing, "Deleting", fmt.Sprintf("snapshots to delete first: %d", len(s.Snapshots))}, s.Deleting
+	return Standing{StatusProgressing, "Deleting", fmt.Sprintf("the schedule is being deleted; snapshots to delete first: %d",
+		len(s.Snapshots))}, s.Deleting
 }
 
 // obstacleStanding returns why no snapshot can be taken at all.
@@ -78,7 +79,7 @@ func (s Schedule) obstacleStanding() (Standing, bool) {
 	return Standing{}, false
 }
 
-// damageStanding reports that the newest snapshot with a finding has failed its verification.
+// damageStanding reports that the newest snapshot with a conclusive verification has failed that verification.
 func (s Schedule) damageStanding() (Standing, bool) {
 	var latest ScheduledSnapshot
 	for _, snapshot := range s.Completed() {

@@ -11,9 +11,10 @@ var eight = time.Date(2026, 3, 1, 8, 0, 0, 0, time.UTC)
 // minutely is a schedule with a run at every full minute.
 func minutely(after time.Time) time.Time { return after.Truncate(time.Minute).Add(time.Minute) }
 
+// at returns the time that is the given minutes after eight o'clock.
 func at(minutes float64) time.Time { return eight.Add(time.Duration(minutes * float64(time.Minute))) }
 
-// scheduleAt returns a schedule that was created at eight, some minutes later.
+// scheduleAt returns a schedule that was created at eight o'clock and runs every minute, as observed the given minutes later.
 func scheduleAt(minutes float64, change func(*Schedule)) Schedule {
 	s := Schedule{Now: at(minutes), Created: eight, Next: minutely, Overlap: OverlapForbid}
 	if change != nil {
@@ -37,7 +38,7 @@ func TestRunIsTakenOrSkipped(t *testing.T) {
 		"nothing is due before the first run": {0.9, nil, Nothing{}, 0, ""},
 		"a run is taken when it is due":       {1, nil, TakeSnapshot{at(1)}, 0, "taking the snapshot of 2026-03-01T08:01:00Z"},
 		"a run is taken only once":            {1.5, func(s *Schedule) { s.LastRecorded = at(1) }, Nothing{}, 0, ""},
-		"a snapshot of the run is enough to know that": {1.5, func(s *Schedule) {
+		"an existing snapshot shows that its run was taken": {1.5, func(s *Schedule) {
 			s.Snapshots = []ScheduledSnapshot{{Name: "a", Due: at(1), Complete: true}}
 		}, Nothing{}, 0, ""},
 		"only the latest of several missed runs is taken": {5.5, func(s *Schedule) { s.LastRecorded = at(1) }, TakeSnapshot{at(5)}, 3,
@@ -156,7 +157,7 @@ func TestClockChangesNeverRepeatARun(t *testing.T) {
 				t.Fatalf("%d snapshots in 30 minutes", n)
 			}
 			s.Now = s.Now.Add(c.jump)
-			if c.jump < 0 { // snapshots of this hour exist only by name, which the API server keeps unique
+			if c.jump < 0 { // the same times come again; in reality, the names of their snapshots exist, so the API server refuses duplicates
 				clear(taken)
 			}
 			if n := run(30); n < c.want-1 || n > c.want+1 {
@@ -283,7 +284,7 @@ func TestStandingOfASchedule(t *testing.T) {
 		"paused cluster": {func(s *Schedule) { s.ClusterPaused = true }, ScheduleRecord{},
 			Standing{StatusReady, "ClusterPaused", "no snapshots are taken while the cluster is paused"}},
 		"deleted schedule": {func(s *Schedule) { s.Deleting, s.Problem = true, "why" }, ScheduleRecord{},
-			Standing{StatusProgressing, "Deleting", "snapshots to delete first: 0"}},
+			Standing{StatusProgressing, "Deleting", "the schedule is being deleted; snapshots to delete first: 0"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := scheduleAt(1, c.change).Standing(c.record); got != c.want {
@@ -323,7 +324,7 @@ func TestDueTimesFollowTheSchedule(t *testing.T) {
 	}
 	expect("the first snapshot is due at the first run", 60, 180)
 	s.Now = at(300)
-	expect("that does not change later", 60, 180)
+	expect("the due time stays while no snapshot is taken", 60, 180)
 	s.Snapshots = []ScheduledSnapshot{verifiedAt("a", 241, VerificationPassed), verifiedAt("b", 301, "")}
 	expect("the next one is due at the run after the last one", 360, 420)
 	s.Snapshots = append(s.Snapshots, verifiedAt("c", 90000, ""))
@@ -335,7 +336,7 @@ func TestDueTimesFollowTheSchedule(t *testing.T) {
 	s.Now, s.ClusterPaused, s.Suspended = at(5000), false, true
 	expect("nothing is due while the schedule is suspended", -1, -1)
 	s.Suspended = false
-	expect("a break does not count", 5040, -1)
+	expect("the time while the schedule was suspended does not count", 5040, -1)
 	s.VerificationPeriod = 2 * time.Hour
 	s.Next = func(time.Time) time.Time { return time.Time{} }
 	expect("a schedule that never runs is overdue", 5000, 5120)

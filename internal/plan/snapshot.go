@@ -7,7 +7,7 @@ import (
 
 // Times for snapshots.
 const (
-	// AgentRecheck is the time between two passes while an agent runs.
+	// AgentRecheck is the time between two passes while an agent runs: the process in a Job that saves, deletes or verifies a snapshot.
 	AgentRecheck = 2 * time.Second
 	// ObstacleRecheck is the time between two passes while something is missing.
 	ObstacleRecheck = 3 * time.Second
@@ -61,7 +61,8 @@ type Attempt struct {
 	// PodRemains means that its Pod may still run, whatever State says. JobDeleting means that its Job is being deleted.
 	PodRemains, JobDeleting bool
 	JobDeletingSince        time.Time
-	// Outdated means that it waits for an object that a new Job would not use. Late means that its Pod takes too long to start.
+	// Outdated means that it waits, and a new Job would need other objects, such as another CA bundle. Late means that its Pod takes too long
+	// to start.
 	Outdated, Late bool
 	// TimedOut means that Kubernetes stopped it at its deadline.
 	TimedOut bool
@@ -72,8 +73,8 @@ type Attempt struct {
 	// Reason and Message say why it failed, or what it waits for.
 	Reason, Message string
 	Final           bool // it failed, and any further attempt would fail too
-	Foreign         bool // it failed because an object of others is stored there
-	ConcernsStored  bool // it failed because of the stored data
+	Foreign         bool // it failed because the store has something else under the name of this snapshot
+	ConcernsStored  bool // it failed because the stored data is missing or differs from the saved data
 	Ended           time.Time
 }
 
@@ -88,7 +89,7 @@ type SnapshotRecord struct {
 	Phase           SnapshotPhase
 	Attempts        int       // attempts that have begun
 	Ended           time.Time // when the last attempt failed; zero while one runs
-	AnsweredRequest string    // the last requested verification that has an outcome
+	AnsweredRequest string    // the last value of Snapshot.Request whose verification has an outcome
 }
 
 // Final reports whether the snapshot is complete or has failed permanently.
@@ -110,10 +111,10 @@ type Snapshot struct {
 	Saves, Deletes, Verifications []Attempt
 	// Inherited is the Job with which version 0.5 of the operator began to take the snapshot. It is Outdated unless its agent works.
 	Inherited      []Attempt
-	Cluster, Store Obstacle
-	Refused        string // why Kubernetes rejected the last Job
+	Cluster, Store Obstacle // why the cluster cannot be read, and why the store cannot be used
+	Refused        string   // why Kubernetes rejected the last Job
 	Problem        Problem
-	Request        string // the requested verification
+	Request        string // identifies the requested verification; empty if there is none
 }
 
 // SnapshotStep is one write for an EtcdSnapshot. Steps are comparable.
@@ -235,7 +236,8 @@ func (s Snapshot) run(kind AgentKind, number int, request string) SnapshotDecisi
 	return s.take(RunAgent{Kind: kind, Number: number, Request: request})
 }
 
-// countAttempts returns the number of attempts to save. An attempt with a Job counts even if a crash kept it off the record.
+// countAttempts returns the number of attempts to save. An attempt with a Job counts even if the operator crashed before it recorded that
+// attempt.
 func (s Snapshot) countAttempts() int {
 	if last := lastAttempt(s.Saves); last != nil {
 		return max(last.Number, s.Record.Attempts)
@@ -263,6 +265,7 @@ func doubledDelay(number int, longest time.Duration) time.Duration {
 	return wait
 }
 
+// addFinalizer keeps the finalizer in line with deletionPolicy: it adds the finalizer for Delete, and removes it for Retain.
 func addFinalizer(s Snapshot) (SnapshotDecision, bool) {
 	switch {
 	case s.Deleting && !s.HasFinalizer:

@@ -24,8 +24,8 @@ func interruptAttempts(s Snapshot) (SnapshotDecision, bool) {
 	return s.stopFirstRunning(slices.Concat(s.Inherited, s.Saves, s.Verifications), "Deleting", "stopping the running attempt")
 }
 
-// stopDeletion stops the deletion of data that is to be kept after all. It does not wait forever, because the node may never
-// answer.
+// stopDeletion stops a running deletion of the stored data after deletionPolicy has changed to Retain. It waits at most hangTimeout for the
+// Job to end, because its node may never answer.
 func (s Snapshot) stopDeletion() (SnapshotDecision, bool) {
 	endless := func(t Attempt) bool { return t.JobDeleting && s.Now.Sub(t.JobDeletingSince) > hangTimeout }
 	return s.stopFirstRunning(slices.DeleteFunc(slices.Clone(s.Deletes), endless), "DeletionStopped",
@@ -84,15 +84,16 @@ func (s Snapshot) canGiveUpDeletion(t *Attempt) bool {
 	return t.State == AttemptFailed && !t.Foreign && (over || t.Final)
 }
 
+// release lets Kubernetes delete the EtcdSnapshot. last is the attempt to delete the data that this decision is based on.
 func (s Snapshot) release(last *Attempt) SnapshotDecision {
 	d := s.take(RemoveSnapshotFinalizer{})
 	d.Basis = last
 	return d
 }
 
-// deleteAfter returns the decision after an attempt to delete. It checks every minute, because the namespace may be deleted in
-// the meantime, but attempts become less and less frequent. None is the last one: people can correct even an invalid task, for
-// example the CAs of the store.
+// deleteAfter returns the decision that follows the attempt t to delete the data. Retries become less and less frequent, but never end,
+// because users can correct any cause, such as wrong CAs for the store. The next pass still comes within a minute, because the namespace
+// may be deleted in the meantime.
 func (s Snapshot) deleteAfter(t *Attempt) SnapshotDecision {
 	switch {
 	case t.State == AttemptRunning:

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// awaitInherited lets the agent of version 0.5 of the operator end before the first attempt, because two agents must not write the same
-// snapshot. The first attempt uses what that agent has stored, or replaces it. A Job whose agent does not work is deleted.
+// awaitInherited waits for a Job that version 0.5 of the operator created for this snapshot, because two Jobs must not write the same
+// snapshot. Attempt 1 follows, and uses or replaces the data that the old Job has stored. An old Job whose Pod is not running is deleted.
 func awaitInherited(s Snapshot) (SnapshotDecision, bool) {
 	if !s.hasInheritedAgent() {
 		return SnapshotDecision{}, false
@@ -25,8 +25,8 @@ func (s Snapshot) hasInheritedAgent() bool {
 	return slices.ContainsFunc(s.Inherited, func(t Attempt) bool { return t.State == AttemptRunning || t.PodRemains || t.JobDeleting })
 }
 
-// beganBefore reports whether version 0.5 of the operator began to take the snapshot, and no attempt of this operator followed. It recorded
-// the phase, but counted no attempts.
+// beganBefore reports whether version 0.5 of the operator began to take the snapshot, and no attempt of this operator followed. Version 0.5
+// recorded the phase, but counted no attempts.
 func (s Snapshot) beganBefore() bool {
 	return s.Record.Attempts == 0 && (s.Record.Phase == SnapshotStarted || s.Record.Phase == SnapshotComplete)
 }

@@ -7,7 +7,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-// TestTheAgentOfVersion05EndsFirst: two agents would write the same snapshot.
+// TestTheAgentOfVersion05EndsFirst checks that no attempt begins while a Job of version 0.5 of the operator may still run. Otherwise two
+// Jobs would write the same snapshot.
 func TestTheAgentOfVersion05EndsFirst(t *testing.T) {
 	first := plan.RunAgent{Kind: plan.SaveAgent, Number: 1}
 	for claim, tc := range map[string]struct {
@@ -17,14 +18,14 @@ func TestTheAgentOfVersion05EndsFirst(t *testing.T) {
 		phase     plan.SnapshotPhase
 		message   string
 	}{
-		"an agent that works is waited for": {plan.Attempt{}, 60, plan.Nothing{}, plan.SnapshotStarted, "the end of Job s-snapshot"},
-		"one that does not work is removed": {plan.Attempt{Outdated: true}, 60, plan.DeleteJob{Job: "s-snapshot"}, plan.SnapshotStarted, ""},
-		"until its Pod has ended": {plan.Attempt{Outdated: true, JobDeleting: true}, 60, plan.Nothing{}, plan.SnapshotStarted,
+		"a running old Job is waited for": {plan.Attempt{}, 60, plan.Nothing{}, plan.SnapshotStarted, "the end of Job s-snapshot"},
+		"a stuck old Job is deleted":      {plan.Attempt{Outdated: true}, 60, plan.DeleteJob{Job: "s-snapshot"}, plan.SnapshotStarted, ""},
+		"a deleted old Job is waited for": {plan.Attempt{Outdated: true, JobDeleting: true}, 60, plan.Nothing{}, plan.SnapshotStarted,
 			"the end of Job s-snapshot"},
-		"also after its Job has failed": {plan.Attempt{State: plan.AttemptFailed, PodRemains: true}, 60, plan.Nothing{}, plan.SnapshotStarted,
+		"a failed old Job's Pod is awaited": {plan.Attempt{State: plan.AttemptFailed, PodRemains: true}, 60, plan.Nothing{}, plan.SnapshotStarted,
 			"the end of Job s-snapshot"},
-		"then the snapshot is taken":   {plan.Attempt{State: plan.AttemptFailed}, 60, first, plan.SnapshotStarted, "attempt 1"},
-		"or the stored one is checked": {plan.Attempt{State: plan.AttemptSucceeded}, 60, first, plan.SnapshotStarted, "attempt 1"},
+		"attempt 1 follows a failed old Job": {plan.Attempt{State: plan.AttemptFailed}, 60, first, plan.SnapshotStarted, "attempt 1"},
+		"attempt 1 follows a successful one": {plan.Attempt{State: plan.AttemptSucceeded}, 60, first, plan.SnapshotStarted, "attempt 1"},
 		"the wait ends with the deadline": {plan.Attempt{JobDeleting: true}, 3600, plan.Nothing{}, plan.SnapshotFailed,
 			"Job s-snapshot of version 0.5 of the operator did not end"},
 	} {

@@ -5,10 +5,12 @@ import (
 	"slices"
 )
 
-// Problem is why an agent last waited or failed. It is remembered, because the Pod that showed it is gone at the deadline.
+// Problem is why a Job of the snapshot last waited or failed. The status remembers it, because Kubernetes deletes the Pod that showed the
+// problem when the Job reaches its deadline.
 type Problem struct{ Job, Message string }
 
-// lastTask returns the attempts of the task that is due, nil if none is.
+// lastTask points to the attempts of the current task, which is to delete, to save or to verify. Without a task, it points to an empty
+// list.
 func (s *Snapshot) lastTask() *[]Attempt {
 	switch {
 	case s.Deleting:
@@ -38,7 +40,8 @@ func (s Snapshot) explainTimeout() Snapshot {
 	return s
 }
 
-// nextProblem returns the problem to remember. Every Pod waits for a moment, which does not replace the failure of an earlier attempt.
+// nextProblem returns the problem to remember. Every new Pod waits for a moment, so such a wait replaces the failure of an earlier attempt
+// only once the Pod is late.
 func (s Snapshot) nextProblem() Problem {
 	t := lastAttempt(*s.lastTask())
 	switch {
@@ -56,7 +59,7 @@ func (s Snapshot) nextProblem() Problem {
 	return s.Problem
 }
 
-// failure returns why an attempt failed. A deadline is never the reason itself.
+// failure returns why an attempt failed. After a timeout it leaves out the reason, which would only name the deadline and not the cause.
 func (t *Attempt) failure() string {
 	if t.TimedOut {
 		return t.Message
@@ -64,8 +67,8 @@ func (t *Attempt) failure() string {
 	return t.Reason + ": " + t.Message
 }
 
-// endSidecars deletes a Job whose agent has ended, and whose Pod runs on because of containers that others have added. The result is on
-// record by then.
+// endSidecars deletes a Job whose own container has ended, but whose Pod keeps running because of injected sidecars. It does so only after
+// the result of the attempt is recorded.
 func endSidecars(s Snapshot) (SnapshotDecision, bool) {
 	if s.Deleting {
 		return SnapshotDecision{}, false

@@ -42,8 +42,9 @@ func (s Snapshot) currentSave() *Attempt {
 	return last
 }
 
-// isHanging reports whether an attempt should have ended long ago. Two clocks have to say so, because one may be ahead: the operator's,
-// which recorded Created, and that of Kubernetes, which started the Job. Kubernetes would also have stopped an agent that still works.
+// isHanging reports whether an attempt should have ended long ago. A clock may be ahead, so the deadline must have passed by two clocks:
+// the operator's, which recorded Created, and that of Kubernetes, which started the Job. An agent that still runs does not hang: Kubernetes
+// would have stopped it if the deadline had really passed.
 func (s Snapshot) isHanging(t *Attempt) bool {
 	return !t.Works && s.Now.Sub(s.end()) > hangTimeout && s.Now.Sub(t.EndsBy) > hangTimeout
 }

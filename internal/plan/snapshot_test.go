@@ -62,7 +62,7 @@ func TestNextStepOfASnapshot(t *testing.T) {
 			s.Now, s.Store = after(3600), plan.Obstacle{Reason: "SecretMissing", Message: "no s"}
 		}), plan.Nothing{}, plan.SnapshotFailed, "DeadlineExceeded", "not complete within 1h0m0s: no s"},
 		{"a running attempt continues", snapshotWithAttempt(running, started), plan.Nothing{}, plan.SnapshotStarted, "Saving", "Job s-1"},
-		{"also if a crash kept it off the record", snapshotWithAttempt(running, plan.SnapshotRecord{}),
+		{"a running attempt continues even if it is not recorded", snapshotWithAttempt(running, plan.SnapshotRecord{}),
 			plan.Nothing{}, plan.SnapshotStarted, "Saving", "Job s-1"},
 		{"an attempt that waits for an outdated object is ended", snapshotWithAttempt(stuck, started),
 			plan.DeleteJob{Job: "s-1"}, plan.SnapshotStarted, "Saving", "a ConfigMap is gone"},
@@ -71,7 +71,7 @@ func TestNextStepOfASnapshot(t *testing.T) {
 		}), plan.Nothing{}, plan.SnapshotStarted, "Saving", "Job s-1"},
 		{"a successful attempt completes the snapshot", snapshotWithAttempt(succeeded, started), plan.Nothing{}, plan.SnapshotComplete,
 			"Complete", ""},
-		{"also after the deadline", with(snapshotWithAttempt(succeeded, started), func(s *plan.Snapshot) { s.Now = after(4000) }),
+		{"a success after the deadline counts", with(snapshotWithAttempt(succeeded, started), func(s *plan.Snapshot) { s.Now = after(4000) }),
 			plan.Nothing{}, plan.SnapshotComplete, "Complete", ""},
 		{"a failed attempt is recorded first", snapshotWithAttempt(failed, started), plan.Nothing{}, plan.SnapshotStarted, "StoreUnreachable",
 			"attempt 1 failed: connection refused; the next one begins 5s later"},
@@ -80,7 +80,7 @@ func TestNextStepOfASnapshot(t *testing.T) {
 		{"after a final failure there is no other attempt", snapshotWithAttempt(final, started), plan.Nothing{}, plan.SnapshotFailed,
 			"StoreUnreachable", "too"},
 		{"the next attempt waits", snapshotWithAttempt(failed, broken), plan.Nothing{}, plan.SnapshotStarted, "", ""},
-		{"then it begins", with(snapshotWithAttempt(failed, broken), func(s *plan.Snapshot) { s.Now = after(63) }),
+		{"the next attempt begins after the delay", with(snapshotWithAttempt(failed, broken), func(s *plan.Snapshot) { s.Now = after(63) }),
 			plan.RunAgent{Kind: plan.SaveAgent, Number: 2}, plan.SnapshotStarted, "Saving", "attempt 2"},
 		{"without enough time there is no other attempt", over, plan.Nothing{}, plan.SnapshotFailed, "DeadlineExceeded",
 			"attempt 1 failed: StoreUnreachable: connection refused"},
@@ -130,7 +130,7 @@ func TestDataIsDeletedBeforeItsEtcdSnapshot(t *testing.T) {
 		}), plan.Nothing{}, "attempt 1 had begun"},
 		{"a running attempt is stopped first", with(func(s *plan.Snapshot) { s.Saves = []plan.Attempt{{Job: "s-1", Number: 1}} }),
 			plan.DeleteJob{Job: "s-1"}, ""},
-		{"also if only its Pod is left", with(func(s *plan.Snapshot) {
+		{"an attempt is stopped even if only its Pod is left", with(func(s *plan.Snapshot) {
 			s.Saves = []plan.Attempt{{Job: "s-1", Number: 1, State: plan.AttemptFailed, PodRemains: true}}
 		}), plan.DeleteJob{Job: "s-1"}, ""},
 		{"the end of the attempt is waited for", with(func(s *plan.Snapshot) {
@@ -153,33 +153,33 @@ func TestDataIsDeletedBeforeItsEtcdSnapshot(t *testing.T) {
 		{"a failed deletion is reported with the way out", with(func(s *plan.Snapshot) { s.Deletes = deleteAttempt(plan.AttemptFailed) }),
 			plan.Nothing{},
 			"403; to keep the data and delete only the EtcdSnapshot, set deletionPolicy to Retain"},
-		{"a failure from the future is retried at once", with(func(s *plan.Snapshot) {
+		{"a failure with a time in the future is retried at once", with(func(s *plan.Snapshot) {
 			s.Deletes = deleteAttempt(plan.AttemptFailed)
 			s.Deletes[0].Ended = after(86400)
 		}), plan.RunAgent{Kind: plan.DeleteAgent, Number: 2}, ""},
-		{"also if the task was invalid, because people may correct that", with(func(s *plan.Snapshot) {
+		{"even a final failure is retried, because people may correct its cause", with(func(s *plan.Snapshot) {
 			s.Deletes, s.Now = deleteAttempt(plan.AttemptFailed), after(63)
 			s.Deletes[0].Final = true
 		}), plan.RunAgent{Kind: plan.DeleteAgent, Number: 2}, ""},
 		{"a failed deletion is retried", with(func(s *plan.Snapshot) { s.Deletes, s.Now = deleteAttempt(plan.AttemptFailed), after(63) }),
 			plan.RunAgent{Kind: plan.DeleteAgent, Number: 2}, ""},
-		{"data that may not exist does not wait forever", with(func(s *plan.Snapshot) {
+		{"the deletion of a failed snapshot's data is given up after an hour", with(func(s *plan.Snapshot) {
 			s.Record.Phase, s.Now, s.DeletedAt, s.Deletes = plan.SnapshotFailed, after(3600), noon, deleteAttempt(plan.AttemptFailed)
 		}), plan.RemoveSnapshotFinalizer{}, ""},
-		{"for that, deletion is retried for an hour", with(func(s *plan.Snapshot) {
+		{"the deletion of a failed snapshot's data is retried within that hour", with(func(s *plan.Snapshot) {
 			s.Record.Phase, s.Now, s.DeletedAt, s.Deletes = plan.SnapshotFailed, after(3599), noon, deleteAttempt(plan.AttemptFailed)
 		}), plan.RunAgent{Kind: plan.DeleteAgent, Number: 2}, ""},
-		{"and for at least one attempt", with(func(s *plan.Snapshot) {
+		{"a deletion is not given up before its first attempt", with(func(s *plan.Snapshot) {
 			s.Record.Phase, s.Now, s.DeletedAt = plan.SnapshotFailed, after(9000), noon
 		}), plan.RunAgent{Kind: plan.DeleteAgent, Number: 1}, ""},
-		{"unless no attempt is possible", with(func(s *plan.Snapshot) {
+		{"a deletion is given up without an attempt if none is possible", with(func(s *plan.Snapshot) {
 			s.Record.Phase, s.Now, s.DeletedAt, s.Store = plan.SnapshotFailed, after(3600), noon, plan.Obstacle{Reason: "SecretMissing"}
 		}), plan.RemoveSnapshotFinalizer{}, ""},
-		{"that an attempt stored data need not be recorded yet", with(func(s *plan.Snapshot) {
+		{"a deletion is not given up after a successful save that is not recorded yet", with(func(s *plan.Snapshot) {
 			s.Record.Phase, s.Now, s.DeletedAt, s.Deletes = plan.SnapshotStarted, after(3600), noon, deleteAttempt(plan.AttemptFailed)
 			s.Saves = []plan.Attempt{{Job: "s-1", Number: 1, State: plan.AttemptSucceeded}}
 		}), plan.RunAgent{Kind: plan.DeleteAgent, Number: 2}, ""},
-		{"stored data waits forever", with(func(s *plan.Snapshot) {
+		{"the deletion of a complete snapshot's data is never given up", with(func(s *plan.Snapshot) {
 			s.Now, s.DeletedAt, s.Deletes = after(90000), noon, deleteAttempt(plan.AttemptFailed)
 		}), plan.RunAgent{Kind: plan.DeleteAgent, Number: 2}, ""},
 		{"a missing Secret is waited for", with(func(s *plan.Snapshot) {
@@ -290,7 +290,7 @@ func TestEachRequestedVerificationHasOneOutcome(t *testing.T) {
 			plan.VerificationFailed},
 		{"other failures are retried", []func(*plan.Snapshot){verification(1, plan.AttemptFailed, false)},
 			plan.RunAgent{Kind: plan.VerifyAgent, Number: 2, Request: "r2"}, ""},
-		{"three times at most", []func(*plan.Snapshot){
+		{"a verification has three attempts at most", []func(*plan.Snapshot){
 			verification(1, plan.AttemptFailed, false), verification(2, plan.AttemptFailed, false), verification(3, plan.AttemptFailed, false),
 		}, plan.Nothing{}, plan.VerificationInconclusive},
 		{"without credentials it is inconclusive", []func(*plan.Snapshot){func(s *plan.Snapshot) { s.Store.Reason = "SecretMissing" }},

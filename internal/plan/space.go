@@ -29,7 +29,7 @@ func FitsQuota(database, quota int64) bool { return database <= quota/100*maxQuo
 func leastQuotaFor(database int64) int64 { return (database/maxQuotaShare + 1) * 100 }
 
 // QuotaBelowDatabase reports whether a quota is too small for the database. No member gets such a quota, because etcd refuses all writes as
-// soon as one member has reached its own.
+// soon as a single member has reached its quota.
 func QuotaBelowDatabase(quota, database int64) Verdict {
 	if FitsQuota(database, quota) {
 		return Verdict{}
@@ -49,7 +49,7 @@ func hasRoom(c Cluster) bool {
 
 // fullMembers names a member without room and the remedy, to be appended to a message.
 func fullMembers(c Cluster) string {
-	m, ok := c.firstMember(func(m Member) bool { return isFull(m) && !canDefragment(c, m) }) // it holds up the others
+	m, ok := c.firstMember(func(m Member) bool { return isFull(m) && !canDefragment(c, m) }) // while it is full, no member is defragmented
 	if !ok {
 		m, ok = c.firstMember(isFull)
 	}

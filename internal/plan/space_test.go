@@ -49,8 +49,8 @@ func TestNoSpaceIsNotAvailable(t *testing.T) {
 	}{
 		"the message names the full member": {"database-full",
 			"the database of b uses 2000 MiB of its quota of 2048 MiB; raise options.quotaBackendBytes"},
-		"or what the operator does":     {"database-fragmented", "of which 1900 MiB are free; the operator defragments it"},
-		"or when the alarm is disarmed": {"database-fits", "disarms the alarm when every member answers and has room"},
+		"the message announces a defragmentation": {"database-fragmented", "of which 1900 MiB are free; the operator defragments it"},
+		"the message says when the alarm ends":    {"database-fits", "disarms the alarm when every member answers and has room"},
 	} {
 		t.Run(claim, func(t *testing.T) {
 			c := Cluster{Want: 2, ClusterID: 1, Listed: true, Alarms: []Alarm{{ID: 2}}, Members: []Member{{Name: "a"}, {Name: "b"}}}

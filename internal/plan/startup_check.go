@@ -38,22 +38,22 @@ type StartupCheck struct {
 type StartupCheckPod struct {
 	Exists        bool
 	Deleting      bool          // it is being deleted
-	EndOverdueFor time.Duration // time since it should have stopped, unless something else than its node keeps it
+	EndOverdueFor time.Duration // time since it should have stopped; 0 once it has been deleted by force
 	Current       bool          // it was created for the current template
 	EndedByNode   bool          // it was stopped from outside, for example by an eviction
 	Result        StartupResult
 	Message       string
 	Obstacle      string // why it does not start, in the words of the kubelet
 	Unscheduled   string // why no node can take it, in the words of the scheduler
-	Repelled      bool   // the anti-affinity of members may keep it off nodes that could run a member
+	Repelled      bool   // the required anti-affinity of the members may keep it off their nodes
 	Age           time.Duration
 }
 
 const (
-	// pullTimeout is how long the image may be unavailable before that becomes the result.
+	// pullTimeout is how long the Pod may be unable to start, for example without its image, before the result is StartupPrevented.
 	pullTimeout = 20 * time.Second
-	// schedulingTimeout is how long the Pod may wait for a node if members repel it. Then the check is skipped, and the first member shows
-	// whether etcd starts.
+	// schedulingTimeout is how long the Pod may wait for a node if the anti-affinity of the members may be the cause. Then the check is
+	// skipped, and the first member that restarts shows whether etcd starts.
 	schedulingTimeout = 20 * time.Second
 	// preventedRetry is how long to wait before a check is repeated that was impossible.
 	preventedRetry = 5 * time.Minute
@@ -108,7 +108,7 @@ func runStartupCheck(c Cluster) (Decision, bool) {
 	}
 }
 
-// servedMessage returns that etcd serves with the checked settings, or why this is unknown.
+// servedMessage returns the message for a passed check of subject. If the check was skipped, unknown says why.
 func servedMessage(subject, unknown string) string {
 	if unknown != "" {
 		return subject + ": " + unknown
@@ -135,7 +135,8 @@ func awaitStartupCheck(c Cluster) (Decision, bool) {
 	return reportStartupCheck(c)
 }
 
-// reportStartupCheck comes late among the rules, because a failed startup check stops no other step.
+// reportStartupCheck reports a startup check that has failed or is still running. It comes late among the rules, because a failed startup
+// check stops no other step.
 func reportStartupCheck(c Cluster) (Decision, bool) {
 	r := c.StartupCheck
 	failure := fmt.Sprintf("no member gets the settings that were checked, because the startup check of etcd %s failed: %s",

@@ -43,7 +43,7 @@ type (
 	GrantEmptyStart struct{ Member Ref }
 	// AdmitMember writes etcd's current member list into the EtcdMember of a learner, so that its Pod may start.
 	AdmitMember struct{ Member Ref }
-	// Nudge writes an entry without effect to etcd, so that a learner has one to apply.
+	// Nudge writes a log entry without effect to etcd. A learner may need one more entry before it serves; see awaitStart.
 	Nudge struct{ Member Ref }
 	// Promote makes a learner that has caught up a voter.
 	Promote struct{ Member Ref }
@@ -73,13 +73,13 @@ type (
 	RemoveUnknownMember struct{ ID uint64 }
 	// AdoptVolume creates the EtcdMember of an existing volume again.
 	AdoptVolume struct{ Name string }
-	// RestoreRecord records a member as the voter that its volume is annotated with.
+	// RestoreRecord copies the member ID from the annotation of a volume into the status of its EtcdMember, and records it as a voter.
 	RestoreRecord struct{ Name string }
-	// SetAside takes a volume out of use that no voter needs.
+	// SetAside takes a volume that no voter needs out of use. The volume is kept for a while.
 	SetAside struct{ Volume string }
-	// DropVolume deletes a volume that was set aside long enough ago.
+	// DropVolume deletes a volume that was set aside: it has expired, or it is empty and a quota leaves no room for a new one.
 	DropVolume struct{ Volume string }
-	// DeleteCopy deletes a copy of a Pod or an EtcdMember.
+	// DeleteCopy deletes a Pod or an EtcdMember that was created from a backup or an export.
 	DeleteCopy Copy
 	// DisarmAlarm disarms an alarm whose cause is gone.
 	DisarmAlarm struct{ Alarm Alarm }
@@ -87,10 +87,10 @@ type (
 	Defragment struct{ Member Ref }
 	// DefragmentOnRequest does the same for an EtcdDefrag, and records in the EtcdMember that it has begun.
 	DefragmentOnRequest struct{ Member Ref }
-	// RecordDefragmentation records the result of that.
+	// RecordDefragmentation records the result of a requested defragmentation.
 	RecordDefragmentation struct {
 		Member Ref
-		Reason string // why the database is as before; empty if it was defragmented
+		Reason string // why the database is unchanged; empty if it was defragmented
 	}
 	// ScheduleCompaction records in status that the history up to the current revision will be dropped. The step does not contain that
 	// revision, because it changes with every write.
@@ -137,9 +137,9 @@ type (
 	CancelDowngrade struct{}
 	// RecordTakeOver records in status how far the take-over of a cluster of version 0.5 is.
 	RecordTakeOver struct{ Phase TakeOverPhase }
-	// ShareVolume makes the cluster a second owner of the volume of an inherited member.
+	// ShareVolume makes the cluster a second owner of the volume of an inherited member: one that version 0.5 of the operator created.
 	ShareVolume struct{ Name string }
-	// ConvertMember gives the EtcdMember of an inherited member what those of this operator have.
+	// ConvertMember records the address, the data directory and the settings of an inherited member in its EtcdMember.
 	ConvertMember struct{ Name string }
 	// ReleaseMember removes the finalizer of the earlier operator from the EtcdMember of a member that has left etcd.
 	ReleaseMember struct{ Name string }
@@ -160,7 +160,7 @@ type (
 	EndReading struct{ Pod string }
 	// ChooseData records in status from which copy of the data the cluster forms again.
 	ChooseData struct{ Source string }
-	// RetireMember marks a member as removed. No cluster is left that could remove it. Its volume is set aside.
+	// RetireMember marks a member as removed during a recovery, when no etcd is left to remove it from. Its volume is set aside.
 	RetireMember struct{ Name string }
 	// FormAgain gives the cluster a new identity: in one write, it forgets its cluster ID, and gets a token and an initial member.
 	FormAgain struct{}

@@ -8,8 +8,8 @@ import (
 // TakeOver is the state of a cluster that version 0.5 of the operator created, until this operator manages it like any other. Such a
 // cluster keeps its Pods, volumes, names and settings. Only its records and labels change.
 //
-// Facts come first and labels last, each step for all members before the next one begins. Every step can be repeated, and none of them
-// matters to the earlier operator, so it can manage the cluster again until the first new member has joined.
+// The operator first records the state of the members, and changes labels last. It takes each step for all members before the next one
+// begins. Every step can be repeated, and none affects version 0.5, which can manage the cluster again until the first new member joins.
 type TakeOver struct {
 	Open      bool          // a member is not converted yet, or the status does not say that the take-over is complete
 	Unstarted bool          // no member has ever had a Pod
@@ -25,7 +25,7 @@ type TakeOverPhase string
 // Phases of a take-over.
 const (
 	TakeOverPreparing TakeOverPhase = "Preparing" // members get records and labels
-	TakeOverSettling  TakeOverPhase = "Settling"  // all Pods have their labels, and endpoints learn them
+	TakeOverSettling  TakeOverPhase = "Settling"  // all Pods have their labels, and the endpoints of the Services catch up
 	TakeOverComplete  TakeOverPhase = "Complete"
 )
 
@@ -41,14 +41,14 @@ func isInherited(m Member) bool { return m.Inherited }
 // isVoterOnRecord reports whether m is known to vote, by etcd's member list or by its records while that cannot be read.
 func isVoterOnRecord(m Member) bool { return m.Role == Voter && m.ID != 0 }
 
-// takeOver decides the next step of a take-over. While it is open, no other rule changes the cluster: members without labels would look
-// like missing ones, and their data like those of others.
+// takeOver decides the next step of a take-over. Until that is complete, no other rule changes the cluster: members without the new labels
+// would seem to be missing, and their volumes would seem to belong to others.
 func takeOver(c Cluster) (Decision, bool) {
 	t := c.TakeOver
 	switch {
 	case !t.Open:
 		return noDecision()
-	case len(c.WrongOwners) > 0 && c.WrongOwners[0].Retain: // the cluster may be deleted because it cannot be taken over
+	case len(c.WrongOwners) > 0 && c.WrongOwners[0].Retain: // first, because a user may delete a cluster that cannot be taken over
 		return updateRetention(c)
 	case t.Unstarted:
 		return startAgain(c)
@@ -151,7 +151,7 @@ func removeUnfinishedMembers(c Cluster) (Decision, bool) {
 
 func lacksLabels(m Member) bool { return !m.Labelled }
 
-// finishTakeOver waits until everything in Kubernetes knows the converted members by their labels. It needs neither etcd nor certificates,
+// finishTakeOver waits until all Pods and volumes have their labels, and then for settlingTime. It needs neither etcd nor certificates,
 // because people may pause the cluster or change its settings meanwhile.
 func finishTakeOver(c Cluster) (Decision, bool) {
 	m, unlabelled := c.firstMember(lacksLabels)
@@ -161,7 +161,7 @@ func finishTakeOver(c Cluster) (Decision, bool) {
 	case t.Phase == TakeOverPreparing:
 		return takeStep(RecordTakeOver{TakeOverSettling}, reasonTakingOver, "all members have their labels")
 	case t.PhaseFor < settlingTime:
-		return waitFor(reasonTakingOver, "waiting until endpoints know the labels of the members", settlingTime-t.PhaseFor)
+		return waitFor(reasonTakingOver, "waiting until the Services' endpoints reflect the new labels of the Pods", settlingTime-t.PhaseFor)
 	}
 	return takeStep(RecordTakeOver{TakeOverComplete}, reasonTakingOver, "the cluster of version 0.5 of the operator is taken over")
 }

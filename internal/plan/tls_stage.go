@@ -2,7 +2,8 @@ package plan
 
 import "slices"
 
-// TLSStage says how the members of a cluster use TLS on a plane, which is either among peers or with clients.
+// TLSStage says how the members of a cluster use TLS on one plane. A cluster has two planes: the connections among its members (peers), and
+// the connections from clients.
 type TLSStage string
 
 // Stages of a plane. Members move to the next stage by restarts, one at a time. Meanwhile members of two stages have to
@@ -13,8 +14,8 @@ const (
 	StageSecured  TLSStage = "Secured"
 	StageMutual   TLSStage = "Mutual" // clients only: clients need certificates too, as peers always do
 
-	// Peers of an earlier operator may have certificates that etcd creates by itself and nobody can verify. They connect to each other, and
-	// to peers that listen without TLS, but not to those with real certificates.
+	// Members that an earlier operator created may use peer certificates that etcd signs itself, and that cannot be verified. They can
+	// connect to each other and to peers that listen without TLS, but not to peers with certificates of a CA.
 	StageSelfSigned        TLSStage = "SelfSigned"
 	StageLeavingSelfSigned TLSStage = "LeavingSelfSigned" // members listen without TLS, but can connect to self-signed peers
 )
@@ -26,17 +27,17 @@ type Transport struct {
 	Mutual        bool // the spec asks for client certificates
 	UsesPasswords bool // clients log in with passwords: TLS is not removed while they do
 
-	Forming          bool // initial members exist, but the cluster has not formed
-	TrustPublished   bool // the trusted CAs are published
-	OperatorAccepted bool // members will accept the operator's client certificate
-	Now              TLSStage
+	Forming          bool     // initial members exist, but the cluster has not formed
+	TrustPublished   bool     // the trusted CAs are published
+	OperatorAccepted bool     // members will accept the operator's client certificate
+	Now              TLSStage // the current stage
 	Members          []TransportMember
 }
 
 // TransportMember is a member on a plane.
 type TransportMember struct {
 	HasCertificate bool // a certificate for it exists
-	Prepared       bool // its process has the certificate, and will have it after a restart
+	Prepared       bool // its process has the certificate, and will still have it after a restart
 	Secured        bool // its process listens with TLS, or will after a restart
 }
 
@@ -86,7 +87,8 @@ func (t Transport) nextPeerStage() TLSStage {
 	return StagePlain
 }
 
-// nextSelfSignedStage keeps members on their own certificates until all of them can get others.
+// nextSelfSignedStage keeps members on self-signed certificates until all of them have certificates of a CA. The two kinds cannot connect
+// to each other, so all members then pass through a stage in which they listen without TLS.
 func (t Transport) nextSelfSignedStage() TLSStage {
 	switch {
 	case !t.Wanted:
@@ -99,7 +101,7 @@ func (t Transport) nextSelfSignedStage() TLSStage {
 	return StagePrepared
 }
 
-// listensSecured reports whether a member needs TLS to connect to another one.
+// listensSecured reports whether any member listens with TLS, now or after its next restart.
 func (t Transport) listensSecured() bool {
 	return slices.ContainsFunc(t.Members, func(m TransportMember) bool { return m.Secured })
 }

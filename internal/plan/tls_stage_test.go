@@ -49,10 +49,10 @@ func (s settings) connectsTo(other settings) bool {
 	return !other.listens || other.selfSigned && s.selfSigned || other.certificate && s.certificate
 }
 
-// transportWorld is a set of members that get new settings, restart and join in any order, while the spec changes.
+// transportWorld models the peer TLS of three members that get new settings, restart and join in any order, while the spec changes.
 type transportWorld struct {
 	wanted  bool
-	changes int
+	changes int // how many more times the spec turns TLS on or off
 	stage   TLSStage
 	exists  [3]bool
 	given   [3]settings

@@ -7,8 +7,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
-// The policy for the certificates of one plane. It is a function of what is observed. The only things remembered between passes
-// are the certificates and CA bundles that members and clients were given.
+// This file decides on the certificates of one plane: either the connections among members (peers), or those from clients. Between
+// passes, only the certificates and CA bundles that members and clients were given are remembered. An offer is a certificate that
+// a member or client could get next. The source of offers is the operator, cert-manager or a Secret of the user.
 //
 // etcd reads its certificate and key at each handshake, but its trusted CAs only when it starts (sources: package pki). So a
 // certificate changes without a restart, and a CA bundle with one. A CA is replaced in three phases, each of which can be
@@ -23,7 +24,7 @@ import (
 // TrustedCAs is a CA bundle, as the fingerprints of its CAs.
 type TrustedCAs []string
 
-// accepts reports whether a process that trusts a accepts l.
+// accepts reports whether a process with this bundle accepts the certificate l.
 func (a TrustedCAs) accepts(l Leaf) bool {
 	return slices.ContainsFunc(l.TrustedBy, func(v string) bool { return slices.Contains(a, v) })
 }
@@ -38,7 +39,7 @@ func (a TrustedCAs) equal(b TrustedCAs) bool { return slices.Equal(a.with(nil), 
 
 // Leaf is a certificate of a member or a client.
 type Leaf struct {
-	Serial    string     // empty if there is none, or if it is an offer that is issued only when it is taken
+	Serial    string     // empty if there is no certificate, or if it is an offer that will be issued only once it is chosen
 	TrustedBy TrustedCAs // all known CAs, valid now, that it verifies with for its usages
 	Renew     time.Time
 	Expires   time.Time
@@ -61,9 +62,9 @@ type TrustMember struct {
 	// cannot change under the process: it has to be mounted from an immutable object, which the Pod names by its hash.
 	Has   Holding
 	Given Holding // on record for it: the bundle for its next start, and the certificate that it should present
-	// FollowsSource means that its process presents what the source of certificates has. The certificate given to it is for its next start.
+	// FollowsSource means that its Pod mounts the source's Secret, as Pods of operator version 0.5 do. Given.Leaf applies from its next start.
 	FollowsSource bool
-	// SecretLost means that it has no certificate for its next start: that was deleted, or the member joins.
+	// SecretLost means that it has no certificate for its next start, because the Secret was deleted or the member is new.
 	SecretLost bool
 	Offers     []Leaf // certificates that it could get: the best first, the last one that worked at the end
 }
@@ -83,8 +84,8 @@ type Trust struct {
 	Mutual  bool       // members require certificates, as they always do among peers
 	Want    TrustedCAs // the CAs to trust in the end
 	Members []TrustMember
-	// Connected means that a quorum of the members is connected, even if they would not accept each other again. So they never restart
-	// together.
+	// Connected means that a quorum of the members is connected, even if new handshakes between them would fail. In that case they are never
+	// restarted together.
 	Connected bool
 
 	Clients   []TrustClient
@@ -180,7 +181,7 @@ func (t Trust) shownLeaves() (leaves []Leaf) {
 	return slices.DeleteFunc(leaves, func(l Leaf) bool { return !t.isAccepted(l) })
 }
 
-// isAccepted returns false if l has expired, or if all CAs that it verifies with have.
+// isAccepted reports whether l exists and is valid: it has not expired, and at least one of its CAs is still valid.
 func (t Trust) isAccepted(l Leaf) bool {
 	return l.exists() && t.Now.Before(l.Expires) && len(l.TrustedBy) > 0
 }
@@ -193,8 +194,8 @@ func (t Trust) clientInGracePeriod() (TrustClient, bool) {
 	return t.Clients[i], true
 }
 
-// showsGiven returns false while a member may still present its previous certificate. A member without a Pod does not count as
-// confirmed: its Pod may have been created a moment ago with the previous one.
+// showsGiven reports whether m was seen to present the certificate that it was given, or follows the source anyway. A member without a Pod
+// is no exception: a Pod with the previous certificate may have been created a moment ago.
 func (m TrustMember) showsGiven() bool {
 	return m.FollowsSource || m.Has.Leaf.Serial == m.Given.Leaf.Serial
 }
@@ -259,8 +260,8 @@ func (t Trust) canReplaceLost(m TrustMember, l Leaf) bool {
 	return m.SecretLost && others.isTrustedByAll(l) && t.isTrustedByClients(l)
 }
 
-// cannotWait reports whether nothing is gained if m waits for a certificate that all others accept. m does not run, or all members
-// that have to restart have lost their certificates too, so one of them has to begin.
+// cannotWait reports whether m gains nothing by waiting for a certificate that all others accept. Either m presents no certificate at all,
+// or all members that have to restart have lost their certificates too, so that one of them has to go first.
 func (t Trust) cannotWait(m TrustMember) bool {
 	bundle := t.nextBundle()
 	return !m.Has.Leaf.exists() || t.Peers && !slices.ContainsFunc(t.Members, func(o TrustMember) bool {
@@ -274,9 +275,9 @@ func (t Trust) chooseClientOffer(c TrustClient) int {
 	})
 }
 
-// isOfferDue reports whether an offer should replace the certificate given. If the offer exists already, only the best one
-// replaces a valid certificate. If it is issued when it is taken, it is due when the certificate has to be renewed, or when its CA
-// is no longer wanted.
+// isOfferDue reports whether offers[i] should replace the certificate given. An invalid certificate is always replaced. Of offers that
+// exist already, only the best one replaces a valid certificate. An offer that has yet to be issued replaces it when its renewal is due, or
+// when its CA is no longer wanted.
 func (t Trust) isOfferDue(given Leaf, offers []Leaf, i int) bool {
 	offer := offers[i]
 	switch {
@@ -354,8 +355,7 @@ func (t Trust) rejectsRestartedMember() bool {
 	})
 }
 
-// canFormQuorum reports whether some of the candidates, together with the members in in, form a group of the given size in which
-// all accept each other.
+// canFormQuorum reports whether the group in can be extended by some of the candidates to size members that all accept each other.
 func (t Trust) canFormQuorum(in, candidates []TrustMember, size int) bool {
 	if len(in) >= size {
 		return true
@@ -369,6 +369,7 @@ func (t Trust) canFormQuorum(in, candidates []TrustMember, size int) bool {
 	return false
 }
 
+// accepts reports whether the running process of m accepts the certificate of other. An unknown bundle counts as accepting it.
 func (t Trust) accepts(m, other TrustMember) bool {
 	l := other.Given.Leaf
 	if !t.isAccepted(l) || other.FollowsSource && other.Has.Leaf.exists() {

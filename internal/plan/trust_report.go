@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// explain fills in the progress of the change, and what it waits for.
+// explain fills in the phase, status and message of a decision about certificates: how far the change is, and what it waits for.
 func (t Trust) explain(d *TrustDecision) {
 	d.Status, d.Recheck = StatusProgressing, retryDelay
 	if len(d.Publish)+len(d.Give) > 0 {
@@ -153,7 +153,7 @@ func (t Trust) certificatesMessage(d *TrustDecision) string {
 	return message
 }
 
-// membersLacking returns the members that should get their best offer.
+// membersLacking returns the members that need another certificate: theirs is invalid, or a better one is due.
 func (t Trust) membersLacking() (names []string) {
 	for _, m := range t.Members {
 		if !t.isAccepted(m.Given.Leaf) || len(m.Offers) > 0 && t.isOfferDue(m.Given.Leaf, m.Offers, 0) {
@@ -226,7 +226,7 @@ func (t Trust) reportSettled(d *TrustDecision) {
 	}
 }
 
-// formatTimeIn returns the time after left as text. It is rounded, so that it stays the same in all passes.
+// formatTimeIn formats the point in time t.Now plus left. It rounds to seconds, so that the message stays the same in all passes.
 func (t Trust) formatTimeIn(left time.Duration) string {
 	return t.Now.Add(left).Round(time.Second).UTC().Format(time.RFC3339)
 }

@@ -2,11 +2,12 @@ package plan
 
 import "testing"
 
-// withCAChanges sets how often the CA changes. withIssuedLeaves also sets how often certificates have to be renewed, and lets the
-// operator issue them.
+// withCAChanges sets how often the CA changes.
 func withCAChanges(swaps int) func(*trustWorld) { return func(w *trustWorld) { w.caChanges = swaps } }
-func withIssuedLeaves(swaps, ages int) func(*trustWorld) {
-	return func(w *trustWorld) { w.caChanges, w.renewals, w.issued = swaps, ages, true }
+
+// withIssuedLeaves lets the operator issue the certificates, and sets how often the CA changes and how often they are renewed.
+func withIssuedLeaves(swaps, renewals int) func(*trustWorld) {
+	return func(w *trustWorld) { w.caChanges, w.renewals, w.issued = swaps, renewals, true }
 }
 
 // TestMembersAlwaysAcceptEachOther visits every state that is possible while CAs change, with members that restart and get
@@ -43,7 +44,7 @@ func TestMembersAlwaysAcceptEachOther(t *testing.T) {
 	}
 }
 
-// sampleOneIn is the number of visited states for each one that is also followed to its end.
+// sampleOneIn: from one in this many visited states, the test also checks that the change of certificates comes to an end.
 const sampleOneIn = 10
 
 // explore visits every reachable state, and checks for a sample of them that the change can end.

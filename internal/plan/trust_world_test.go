@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// A trustWorld is the connections among members, or between clients and members, while their CA changes. At any time,
-// members may restart with the bundle that is on record, present the certificate that they were given, crash, or stop answering.
+// A trustWorld models the TLS connections among members, or between clients and members, while their CA changes. At any time, members may
+// restart with the bundle that is on record, present the certificate that they were given, crash, or stop answering.
 type trustWorld struct {
 	n         int
 	members   [3]worldMember
@@ -17,7 +17,7 @@ type trustWorld struct {
 	caChanges int   // changes of the CA that are still to come
 	renewals  int   // renewals that are still to come
 
-	clients                 bool // this is the plane of clients
+	clients                 bool // the model covers connections from clients, instead of those among members
 	published, clientsTrust caSet
 	client                  worldLeaf // certificate on record for the client
 	clientMayShow           caSet     // CAs of the certificates that it may still use
@@ -260,8 +260,7 @@ func (w *trustWorld) String() string {
 	return b.String()
 }
 
-// steadyTrust returns a cluster in which nothing is to do, except that the last members (as many as blank says) have yet to
-// start.
+// steadyTrust returns a cluster of n members whose certificates need no change. The last blank of them have not started yet.
 func steadyTrust(n, blank int) trustWorld {
 	w := trustWorld{n: n, want: 1}
 	for i := range n - blank {

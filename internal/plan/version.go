@@ -53,8 +53,8 @@ type Minor struct {
 	// AdvisedPatch is the first patch with the fixes of all known security issues, data losses and failed upgrades. One fault is open in 3.5
 	// and 3.6: a transaction that writes, and also reads at a compacted revision, fails on one member and is applied by the others.
 	AdvisedPatch int
-	// MinimumPatch is the oldest patch that members can change to, except from an even older one. It is also the oldest patch from which they
-	// can be upgraded to the next minor version: older members get NewestPatch first.
+	// MinimumPatch is the oldest patch that members can change to, unless they run an even older patch of this minor version. It is also
+	// the oldest patch from which they can be upgraded to the next minor version: members with an older one get NewestPatch first.
 	MinimumPatch int
 }
 
@@ -127,7 +127,8 @@ func CheckVersionChange(from, to Version, memory bool) VersionPath {
 	start, known := minorOf(from)
 	switch {
 	case !known:
-		return VersionPath{Refusal: fmt.Sprintf("members run etcd %s, which is not supported, so the way to %s is unknown", from, to)}
+		return VersionPath{Refusal: fmt.Sprintf(
+			"members run etcd %s, which is not supported, so whether they can change to %s is unknown", from, to)}
 	case target > start:
 		return upgradePath(start, target, from, to)
 	}

@@ -30,7 +30,7 @@ type Versions struct {
 type MemberVersion struct {
 	Name              string
 	Given             string // version in its EtcdMember
-	KeepsUntilDeleted string // version of its Pod, if a person has to delete that Pod for the given one; otherwise empty
+	KeepsUntilDeleted string // version of its Pod, if it gets Given only when a person deletes that Pod; otherwise empty
 	Runs              string // version that its etcd reports
 	Storage           string // version of its data format; etcd 3.5 does not report it
 }
@@ -83,7 +83,7 @@ const (
 	TargetSpec VersionTarget = iota
 	// TargetSpecWithoutVersion: those of the spec, except the version, which has to wait.
 	TargetSpecWithoutVersion
-	// TargetCurrent: no new ones. The version will change within a minute, and the other settings with it.
+	// TargetCurrent: members keep their settings. The version is expected to change soon, and the other settings change with it.
 	TargetCurrent
 	// TargetLastCommon: the previous ones that all members had.
 	TargetLastCommon
@@ -99,8 +99,8 @@ type Route struct {
 	First     string // patch that members get before the next minor version; empty if they keep theirs until then
 }
 
-// ChooseRoute decides which settings members get now. They get an impossible version never, and another minor version only when all checks
-// pass. Until then, existing and new members have the previous version.
+// ChooseRoute decides which settings members get now. They never get a version that the cluster cannot change to, and they get another
+// minor version only when all checks pass. Until then, existing and new members have the previous version.
 func ChooseRoute(c Cluster) Route {
 	v := c.Versions
 	low, high, known := v.givenRange()
@@ -125,7 +125,7 @@ func (v Versions) chooseRoute(c Cluster, low, high Version) Route {
 		return Route{Target: TargetLastCommon}
 	case low.withoutPatch() != high.withoutPatch():
 		return v.routeWhileMixed(wanted, base, low, high, c.InMemory)
-	case wanted.LessMinor(high) && base.LessMinor(high): // the upgrade has to be confirmed before the way back begins
+	case wanted.LessMinor(high) && base.LessMinor(high): // the last upgrade has to be recorded before a downgrade begins
 		return Route{Target: TargetSpecWithoutVersion, Kind: DowngradeToMinor, Pending: true}
 	}
 	return v.routeToStart(c, wanted, low)
@@ -163,8 +163,8 @@ func (v Versions) routeToStart(c Cluster, wanted, low Version) Route {
 	return Route{Target: TargetCurrent, Kind: way.Kind, Pending: true}
 }
 
-// patchBefore returns the patch that members need before they can be upgraded to the wanted minor version, or an empty string. It counts
-// until the template with that patch is recorded, because members would return to the recorded one.
+// patchBefore returns the patch that members need before they can be upgraded to the wanted minor version, or an empty string. It keeps
+// returning that patch until the status records it, because members would otherwise go back to the recorded, older patch.
 func (v Versions) patchBefore(wanted Version) string {
 	low, high, known := v.givenRange()
 	if !known || low.withoutPatch() != high.withoutPatch() {
@@ -277,8 +277,8 @@ func (v Versions) runningOn(member string) (Version, bool) {
 	return ParseVersion(v.Members[i].Runs)
 }
 
-// addsOnlyToWhole reports whether a member runs an etcd that adds others only while all voters are up (etcd: mayAddMember before 3.5.30 and
-// 3.6.11). Later ones need a majority.
+// addsOnlyToWhole reports whether any member runs an etcd that adds a member only while all voters are up (etcd: mayAddMember before 3.5.30
+// and 3.6.11). Later versions need only a majority.
 func (v Versions) addsOnlyToWhole() bool {
 	return slices.ContainsFunc(v.Members, func(m MemberVersion) bool {
 		runs, known := ParseVersion(m.Runs)
@@ -299,7 +299,8 @@ func (v Versions) memberNotOnStorage(minor Version) string {
 	return ""
 }
 
-// reportRefusedVersion comes late among the rules, because an impossible version stops no other step.
+// reportRefusedVersion reports a version that the cluster cannot change to. It comes late among the rules, because such a version stops no
+// other step.
 func reportRefusedVersion(c Cluster) (Decision, bool) {
 	if r := ChooseRoute(c); r.Refusal != "" {
 		return stall("VersionRefused", r.Refusal)

@@ -205,8 +205,8 @@ func TestNoRollbackBelowTheData(t *testing.T) {
 	}
 }
 
-// TestMembersGetANewEnoughPatchFirst requires that members keep the patch in between until it is recorded. They would return to the old
-// one otherwise.
+// TestMembersGetANewEnoughPatchFirst checks the intermediate patch that members with a very old patch need before an upgrade. The route has
+// to name it until the status records it. Otherwise members would return to the old patch.
 func TestMembersGetANewEnoughPatchFirst(t *testing.T) {
 	for _, tc := range []struct {
 		claim string
@@ -287,7 +287,7 @@ func TestStepsOfAnUpgrade(t *testing.T) {
 		{"then etcd has to agree on the cluster version", after(func(c *Cluster) {
 			c.Versions.Cluster = "3.5.0"
 		}), "confirm-version", "AwaitingClusterVersion", "Nothing{}"},
-		{"and the data of every member have to follow", after(func(c *Cluster) {
+		{"then the data of every member has to get the new version", after(func(c *Cluster) {
 			c.Versions.Members[2].Storage = "3.5.0"
 		}), "confirm-version", "AwaitingClusterVersion", "Nothing{}"},
 		{"then the new settings are recorded", after(func(*Cluster) {}), "record-template", "RecordingTemplate", "RecordTemplate{}"},
@@ -362,7 +362,7 @@ func TestStepsOfADowngrade(t *testing.T) {
 		{"the downgrade is recorded first", up(func(*Cluster) {}), "preflight", "RecordDowngrade{{3.5 Enabling}}"},
 		{"then it is enabled in etcd", up(func(c *Cluster) { in(c, Enabling, No) }), "downgrade", "EnableDowngrade{3.5}"},
 		{"the cluster version has to follow", up(func(c *Cluster) { in(c, Enabling, Yes) }), "downgrade", "Nothing{}"},
-		{"and the data of every member", up(func(c *Cluster) {
+		{"the data of every member has to follow too", up(func(c *Cluster) {
 			in(c, Enabling, Yes)
 			down(c, 0)
 			c.Versions.Members[2].Storage = "3.6.0"
@@ -376,21 +376,22 @@ func TestStepsOfADowngrade(t *testing.T) {
 		{"then it is finished", up(func(c *Cluster) { in(c, Lowering, No); down(c, 3) }), "downgrade", "RecordDowngrade{{ }}"},
 		{"a lost member cancels it", up(func(c *Cluster) { in(c, Lowering, Yes); c.Members[0].Lost = true }), "cancel-downgrade",
 			"RecordDowngrade{{3.5 Cancelling}}"},
-		{"so does a change of the spec", up(func(c *Cluster) { in(c, Lowering, Yes); c.Versions.Wanted = "3.6.16" }), "cancel-downgrade",
+		{"a change of the spec cancels it", up(func(c *Cluster) { in(c, Lowering, Yes); c.Versions.Wanted = "3.6.16" }), "cancel-downgrade",
 			"RecordDowngrade{{3.5 Cancelling}}"},
-		{"so does an additional member", up(func(c *Cluster) { in(c, Lowering, Yes); c.Want = 5 }), "cancel-downgrade",
+		{"an additional member cancels it", up(func(c *Cluster) { in(c, Lowering, Yes); c.Want = 5 }), "cancel-downgrade",
 			"RecordDowngrade{{3.5 Cancelling}}"},
 		{"it is cancelled in etcd until etcd reports that",
 			up(func(c *Cluster) { in(c, Cancelling, Yes) }), "cancel-downgrade", "CancelDowngrade{}"},
-		{"even if no member can report that", up(func(c *Cluster) { in(c, Cancelling, Unknown) }), "cancel-downgrade", "CancelDowngrade{}"},
+		{"it is also cancelled in etcd if no member reports its state",
+			up(func(c *Cluster) { in(c, Cancelling, Unknown) }), "cancel-downgrade", "CancelDowngrade{}"},
 		{"if all members keep the older version, it is finished", up(func(c *Cluster) { in(c, Cancelling, No); down(c, 3) }), "downgrade",
 			"RecordDowngrade{{ }}"},
-		{"even if the next upgrade waits for that already", up(func(c *Cluster) {
+		{"it is also finished if the spec already asks for the next upgrade", up(func(c *Cluster) {
 			in(c, Cancelling, No)
 			down(c, 3)
 			c.Versions.Wanted, c.Versions.LastCommon = "3.6.16", "3.5.35"
 		}), "downgrade", "RecordDowngrade{{ }}"},
-		{"but not if they have to return to the newer version", up(func(c *Cluster) {
+		{"it is not finished if members have to return to the newer version", up(func(c *Cluster) {
 			in(c, Cancelling, No)
 			down(c, 3)
 			c.Versions.Failed = true

@@ -2,11 +2,12 @@ package plan
 
 import "fmt"
 
-// AwaitingComparison is the reason while an empty volume is deleted only after a comparison of the members' data.
+// AwaitingComparison is the reason while the deletion of an empty volume waits for a comparison of the members' data.
 const AwaitingComparison = "AwaitingComparison"
 
-// makeRoom deletes an empty volume that was set aside, if a ResourceQuota leaves no room for the volume of a new member. The launcher found
-// it empty, but a disk that is not mounted looks empty too. So the other members must have all data.
+// makeRoom deletes an empty volume that was set aside (taken out of use, but kept), if a ResourceQuota leaves no room for the volume of a
+// new member. A disk that is not mounted looks empty too, so the volume may still hold data. It is therefore deleted only if all voters are
+// healthy, and a comparison has found the same data on them.
 func makeRoom(c Cluster) (Decision, bool) {
 	m, short := c.firstMember(func(m Member) bool { return m.LacksVolumeQuota && !m.Leaving })
 	if !short || !c.Listed || c.Voters() < 2 || c.HealthyVoters() < c.Voters() || len(c.UnknownMembers) > 0 {
@@ -18,7 +19,7 @@ func makeRoom(c Cluster) (Decision, bool) {
 		case a.ComparedSince:
 			return takeStep(DropVolume{a.Volume}, "DeletingVolume", fmt.Sprintf("deleting %s, which is empty: a quota leaves no room for the "+
 				"volume of %s, and all %d voters have the same data", a.Volume, m.Name, c.Voters()))
-		case m.Role != Unlisted: // one that etcd does not list yet is added meanwhile, by a later rule
+		case m.Role != Unlisted: // no wait while etcd does not list m, so that a later rule can add it meanwhile
 			return waitFor(AwaitingComparison, fmt.Sprintf("a quota leaves no room for the volume of %s; to make room, the operator deletes the "+
 				"empty volume %s as soon as a comparison shows that all voters have the same data", m.Name, a.Volume), retryDelay)
 		}

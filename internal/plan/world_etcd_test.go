@@ -2,7 +2,8 @@ package plan
 
 import "errors"
 
-// The following functions refuse what etcd 3.7.3 refuses in server/etcdserver/server.go.
+// This file simulates etcd's membership API for the model in world_test.go. The functions refuse the same changes as etcd 3.7.3 does in
+// server/etcdserver/server.go.
 
 func (w *world) addLearner(m *realMember) error {
 	switch {

@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// realMember is the true state of one member: its role in etcd, its process, its data and its EtcdMember. The operator knows only a part.
+// realMember is the true state of one member of a simulated cluster (see world): its role in etcd, its process, its data and its
+// EtcdMember. The operator observes only a part of it.
 type realMember struct {
 	role     Role
 	process  process
@@ -71,7 +72,8 @@ const (
 	testClusterID = 0xc1
 )
 
-// world is the true state of a whole cluster. Equal worlds develop in the same way.
+// world is a model of a whole cluster, against which tests run the planner: observe yields the planner's input, act takes its step, and
+// tick lets Kubernetes and etcd react. Equal worlds develop in the same way.
 type world struct {
 	members           [maxMembers]realMember
 	n                 int
