@@ -92,12 +92,14 @@ func (b Bundle) Fingerprints() []string {
 }
 
 // Hash identifies the set of certificates. It does not depend on their order in a file, and can be part of an object's name.
-func (b Bundle) Hash() string {
+func (b Bundle) Hash() string { return hex.EncodeToString(b.digest()[:10]) }
+
+func (b Bundle) digest() []byte {
 	h := sha256.New()
 	for _, c := range b.certificates {
 		h.Write(digest(c))
 	}
-	return hex.EncodeToString(h.Sum(nil)[:10])
+	return h.Sum(nil)
 }
 
 // PEM returns the bundle as a PEM file. The same certificates always give the same bytes.

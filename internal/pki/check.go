@@ -239,13 +239,6 @@ func earlierOf(a, b time.Time) time.Time {
 	return a
 }
 
-func verify(chain []*x509.Certificate, trust Bundle, usage x509.ExtKeyUsage, at time.Time) error {
-	_, err := chain[0].Verify(x509.VerifyOptions{
-		Roots: trust.Pool(), Intermediates: NewBundle(chain[1:]...).Pool(), CurrentTime: at, KeyUsages: []x509.ExtKeyUsage{usage},
-	})
-	return err
-}
-
 // allows follows package x509: a certificate without usages allows all of them.
 func allows(leaf *x509.Certificate, usage x509.ExtKeyUsage) bool {
 	return len(leaf.ExtKeyUsage) == 0 && len(leaf.UnknownExtKeyUsage) == 0 ||
