@@ -47,7 +47,7 @@ func Preflight(c Cluster) []Check {
 			Later: v.Compared.Reason == NotCompared || v.Compared.Reason == ComparedUnclear,
 		},
 		checkOf("DatabaseBelowQuota", v.FullestDB < maxQuotaUsage, fmt.Sprintf("at most %d %% of the quota is used", v.FullestDB),
-			fmt.Sprintf("%d %% of the quota is used, and at most %d %% is allowed: compact and defragment, or raise options.quotaBackendBytes",
+			fmt.Sprintf("%d %% of the quota is used, but it must be below %d %%: compact and defragment, or raise options.quotaBackendBytes",
 				v.FullestDB, maxQuotaUsage)),
 		checkStartup(c.StartupCheck, v.Wanted),
 		checkSnapshot(v.UpgradeSnapshot),
