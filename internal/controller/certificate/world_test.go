@@ -26,12 +26,12 @@ import (
 	"k8s.io/client-go/tools/events"
 	testingclock "k8s.io/utils/clock/testing"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -84,7 +84,7 @@ func newWorld(t *testing.T, tls v1alpha2.EtcdClusterTLS) *world {
 		t: t, clock: testingclock.NewFakeClock(noon), recorder: events.NewFakeRecorder(1000), running: map[string]*process{},
 		expiries: map[string]time.Time{},
 	}
-	w.store = fake.NewClientBuilder().WithScheme(scheme).WithStatusSubresource(&v1alpha2.EtcdCluster{}, &v1alpha2.EtcdMember{}).Build()
+	w.store = kubetest.NewClientBuilder(scheme).WithStatusSubresource(&v1alpha2.EtcdCluster{}, &v1alpha2.EtcdMember{}).Build()
 	w.Reconciler = &Reconciler{
 		Client: w.countingClient(), Live: w.apiServer(), Names: w.store, Certificates: w, Recorder: w.recorder, Meter: w, Now: w.clock.Now,
 		Random:    rand.Reader,
@@ -371,7 +371,7 @@ func must(t *testing.T, err error) {
 // copyStore returns a copy of the API server.
 func (w *world) copyStore() client.Client {
 	w.t.Helper()
-	b := fake.NewClientBuilder().WithScheme(w.store.Scheme())
+	b := kubetest.NewClientBuilder(w.store.Scheme())
 	for _, list := range []client.ObjectList{
 		&v1alpha2.EtcdClusterList{}, &v1alpha2.EtcdMemberList{}, &corev1.PodList{}, &corev1.SecretList{}, &corev1.ConfigMapList{},
 	} {

@@ -16,15 +16,14 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/managedfields"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -82,8 +81,7 @@ func newWorld(t *testing.T, change func(*v1alpha2.EtcdCluster)) *world {
 		grantedPods: map[types.UID]bool{},
 	}
 	m.Status.Grant = &v1alpha2.StartGrant{State: v1alpha2.GrantOpen}
-	w.api = fake.NewClientBuilder().WithScheme(scheme).WithObjects(c, m).WithStatusSubresource(m, c, &corev1.Pod{}).
-		WithTypeConverters(managedfields.NewDeducedTypeConverter()).
+	w.api = kubetest.NewClientBuilder(scheme).WithObjects(c, m).WithStatusSubresource(m, c, &corev1.Pod{}).
 		WithInterceptorFuncs(w.interceptors()).Build()
 	w.restartOperator()
 	return w

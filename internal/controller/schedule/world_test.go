@@ -18,12 +18,12 @@ import (
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/metrics"
 )
 
@@ -60,7 +60,7 @@ func newWorld(t *testing.T, spec string, change func(*v1alpha2.EtcdSnapshotSched
 	must(t, errors.Join(corev1.AddToScheme(scheme), v1alpha2.AddToScheme(scheme)))
 	w := &world{t: t, recorder: events.NewFakeRecorder(10000), registry: prometheus.NewRegistry(), now: eight, failAt: -1,
 		snapshotDuration: 5 * time.Second, fails: func(time.Time) bool { return false }}
-	w.store = fake.NewClientBuilder().WithScheme(scheme).
+	w.store = kubetest.NewClientBuilder(scheme).
 		WithStatusSubresource(&v1alpha2.EtcdSnapshotSchedule{}, &v1alpha2.EtcdSnapshot{}, &v1alpha2.EtcdCluster{}).Build()
 	w.Reconciler = &Reconciler{
 		Client: w.recordingClient(), Live: w.store, Recorder: w.recorder, Meter: metrics.New(w.registry), Now: func() time.Time { return w.now },
