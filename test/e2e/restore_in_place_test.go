@@ -87,6 +87,22 @@ func TestRestoreInPlaceShowsNoOldObjects(t *testing.T) {
 	c.awaitReady(3)
 }
 
+// TestRestoreInPlaceFromAnS3Store sets every field of spec.recovery.source.s3. The store uses TLS with a CA of its own.
+func TestRestoreInPlaceFromAnS3Store(t *testing.T) {
+	parallel(t, 3)
+	c := newBucketCluster(t)
+	c.awaitReady(3)
+	saved := c.writeAndSnapshotDirectly(anonymous)
+	c.Expect(c.bucket.Put(c.ctx, "saved.db", saved.snapshot)).To(gomega.Succeed())
+	reader := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: "reader"}}
+	c.Expect(testbed.Create(c.ctx, reader)).To(gomega.Succeed())
+	s3 := c.bucket.Location("saved.db", true).S3
+	t.Log(c.runPlugin("restore", c.name, "--in-place", "--apply", "--from", "s3://"+s3.Bucket+"/"+s3.Key, "--endpoint", s3.Endpoint,
+		"--region", s3.Region, "--credentials", s3.CredentialsSecretRef.Name, "--ca", s3.CASecretRef.Name, "--service-account", reader.Name))
+	c.awaitReady(3)
+	c.expectRestored(saved)
+}
+
 // watchedObject is an object in a kube-apiserver. Its resource version may only grow.
 type watchedObject struct {
 	*cluster

@@ -66,6 +66,7 @@ var suites = map[string][]string{
 		"TestClusterRecoversFromTwoOfFiveVolumes",
 		"TestClusterRecoversFromTwoOfFourVolumesWithoutLoss",
 		"TestOnlyForceGivesUpMembersThatCouldComeBack",
+		"TestRestoreInPlaceFromAnS3Store",
 		"TestRestoreInPlaceShowsNoOldObjects",
 	},
 	"nodes": {

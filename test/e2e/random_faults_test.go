@@ -88,6 +88,11 @@ var randomFaults = []randomFault{
 
 // TestFaultsOnRealKubelets injects faults one after another into clusters of all minor versions of etcd, and saves the results.
 func TestFaultsOnRealKubelets(t *testing.T) {
+	for kind := range strings.SplitSeq(*flagFaults, ",") {
+		if kind != "" && !slices.ContainsFunc(randomFaults, func(f randomFault) bool { return f.kind == kind }) {
+			t.Fatalf("-faults: there is no fault %q on real kubelets; randomFaults lists the kinds", kind)
+		}
+	}
 	run := &faultRun{began: time.Now(), commit: report.Commit(), seeds: make(chan uint64, *flagCount)}
 	for i := range uint64(*flagCount) {
 		run.seeds <- *flagSeed + i
