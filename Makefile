@@ -19,7 +19,7 @@ GOTESTSUM := $(TOOLS)/gotestsum
 TEST = GOGC=400 $(GOTESTSUM) --format $(or $(FORMAT),pkgname) --format-hide-empty-pkg --hide-summary skipped \
 	--jsonfile .testbed/logs/tests/$@.json --
 # A full run is never taken from Go's cache, which does not know what a test reads before it begins.
-ANEW = $(if $(PLAN_FULL)$(SIMULATION_FULL)$(CONTRACT_FULL),-count=1)
+UNCACHED = $(if $(PLAN_FULL)$(SIMULATION_FULL)$(CONTRACT_FULL),-count=1)
 UNIT_PACKAGES := ./api/... ./cmd/... ./internal/... ./test/e2e ./test/e2e/traffic ./test/wording
 ROBUSTNESS = $(TEST) -tags=$(TAGS),robustness -count=1 -timeout 6h ./test/robustness/
 
@@ -64,12 +64,16 @@ test-full: ## Run "make test" and every other suite, and record that in test/res
 	$(MAKE) --no-print-directory test
 	hack/suites.sh all
 
+.PHONY: test-repeat
+test-repeat: ## Repeat parts of "make test" to find tests that fail by chance, and count the passes; PARTS="contract e2e" MINUTES=60
+	hack/repeat.sh
+
 .PHONY: align-modules
 align-modules: ## Give operator, generators and the testbed's Kubernetes the same versions of the modules that they share
 	hack/align-modules.sh
 
 .PHONY: generate
-generate: $(TOOLS)/controller-gen $(TOOLS)/chart-render $(TOOLS)/chart-docs $(TOOLS)/crd-ref-docs ## Make all generated files anew
+generate: $(TOOLS)/controller-gen $(TOOLS)/chart-render $(TOOLS)/chart-docs $(TOOLS)/crd-ref-docs ## Write all generated files again
 	hack/generate.sh
 
 ##@ Build
@@ -122,11 +126,15 @@ test-unit: $(GOTESTSUM) ## Run the unit tests
 
 .PHONY: test-plan
 test-plan: $(GOTESTSUM) ## Run the tests of the planner; PLAN_FULL=1 plays every cluster of up to five members
-	$(TEST) $(ANEW) -timeout 30m ./internal/plan/
+	$(TEST) $(UNCACHED) -timeout 30m ./internal/plan/
+
+.PHONY: test-certificate-crashes
+test-certificate-crashes: $(GOTESTSUM) ## Crash the certificate controller at every write; the unit tests take a sample
+	CERTIFICATE_FULL=1 $(TEST) -count=1 -timeout 30m -run Crash ./internal/controller/certificate/
 
 .PHONY: test-simulation
 test-simulation: $(GOTESTSUM) ## Run the whole loop against a fake API server and a strict fake etcd, with a fault at every write (SIMULATION_FULL=1: with all of them)
-	$(TEST) $(ANEW) -timeout 30m ./test/simulation/... $(ARGS)
+	$(TEST) $(UNCACHED) -timeout 30m ./test/simulation/... $(ARGS)
 
 .PHONY: test-integration
 test-integration: $(GOTESTSUM) $(TESTBED) $(TOOLS)/chart-render $(TOOLS)/helm ## Run the API and RBAC tests against a real kube-apiserver
@@ -136,7 +144,7 @@ test-integration: $(GOTESTSUM) $(TESTBED) $(TOOLS)/chart-render $(TOOLS)/helm ##
 .PHONY: test-contract
 test-contract: $(GOTESTSUM) $(TESTBED) ## Run what wants real etcd: the contract, what the launcher is for, snapshots in a real S3 server; CONTRACT_VERSIONS=3.5.35,3.7.3
 	$(TESTBED) build etcd-3.5.35 etcd-3.6.16 $(addprefix etcd-,$(subst $(comma), ,$(CONTRACT_VERSIONS))) s3
-	ETCD_CONTRACT_REAL=1 $(TEST) $(ANEW) -p 2 ./internal/etcd/etcdtest/ ./test/guard/ ./internal/snapshot/... $(ARGS)
+	ETCD_CONTRACT_REAL=1 $(TEST) $(UNCACHED) -p 2 ./internal/etcd/etcdtest/ ./test/guard/ ./internal/snapshot/... $(ARGS)
 
 .PHONY: test-alerts
 test-alerts: $(TOOLS)/chart-render ## Evaluate the alerts of the chart with the engine of Prometheus

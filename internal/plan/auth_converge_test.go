@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"os"
 	"strings"
 	"testing"
 )
@@ -8,9 +9,13 @@ import (
 // mostAuthSteps limits the steps from any state until nothing is left to do. The operator needs fewer.
 const mostAuthSteps = 40
 
+// disturbOneIn says how many states there are for each one in which others interfere while the operator works. With PLAN_FULL=1, they
+// interfere in every state.
+var disturbOneIn = map[bool]int{true: 1, false: 8}[os.Getenv("PLAN_FULL") != ""]
+
 // TestAuthSettlesFromEveryStateWithoutLockingOutTheOperator begins in every possible state. From there it follows every step,
 // including steps whose record is lost in a crash, every change of the spec, and every harmful change that others may make.
-// Without the build tag exhaustive, it tries only some of those changes while the operator works.
+// Without PLAN_FULL=1, it tries only some of those changes while the operator works.
 func TestAuthSettlesFromEveryStateWithoutLockingOutTheOperator(t *testing.T) {
 	seen, rests := map[authWorld]bool{}, map[authWorld]bool{}
 	queue := allAuthWorlds()

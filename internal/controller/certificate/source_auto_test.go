@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -313,6 +314,9 @@ func TestExpiredCertificatesAreReplacedAtOnce(t *testing.T) {
 		})
 	}
 }
+
+// crashOneIn limits the crash tests to one in so many writes. With CERTIFICATE_FULL=1, they let every write fail.
+var crashOneIn = map[bool]int{true: 1, false: 9}[os.Getenv("CERTIFICATE_FULL") != ""]
 
 // TestRenewalSurvivesACrashAtAnyWrite lets each write of a cluster's lifetime fail once, before or after it takes effect.
 func TestRenewalSurvivesACrashAtAnyWrite(t *testing.T) {
