@@ -17,25 +17,26 @@ import (
 
 const module = "github.com/cozystack/etcd-operator/"
 
-// TestDependencyRule uses the dependency list of the compiler, so that it also finds indirect dependencies.
+// TestDependencyRule checks which packages each package of this module may depend on. It reads the output of "go list", so that it also
+// finds indirect dependencies.
 func TestDependencyRule(t *testing.T) {
 	kubernetes := []string{"k8s.io/api", "k8s.io/apimachinery", "k8s.io/client-go", "sigs.k8s.io"}
 	etcd := []string{"go.etcd.io/"}
 	rules := []struct {
 		claim   string
-		from    string // packages of this module, by prefix
-		never   []string
-		onlyStd bool // except for packages below from and those in also
+		from    string   // the packages of this module that the rule applies to, by prefix
+		never   []string // forbidden dependencies, by prefix
+		onlyStd bool     // allows only the standard library, the packages below from, and those in also
 		also    []string
 	}{
 		{claim: "quorum uses only the standard library", from: "internal/quorum", onlyStd: true, never: []string{"context", "net"}},
-		{claim: "plan has no access to anything outside", from: "internal/plan", onlyStd: true,
+		{claim: "plan uses only quorum and the standard library", from: "internal/plan", onlyStd: true,
 			also: []string{"internal/quorum"}, never: []string{"context", "net"}},
 		{claim: "pki uses only the standard library", from: "internal/pki", onlyStd: true},
 		{claim: "the launcher uses only the standard library", from: "internal/launcher", onlyStd: true},
 		{claim: "etcd-launcher uses only the launcher", from: "cmd/etcd-launcher", onlyStd: true,
 			also: []string{"internal/launcher", "internal/version"}},
-		{claim: "resource has no clients", from: "internal/resource", never: slices.Concat(etcd,
+		{claim: "resource uses no client of Kubernetes or etcd", from: "internal/resource", never: slices.Concat(etcd,
 			[]string{"k8s.io/client-go/", "sigs.k8s.io/controller-runtime/", module + "internal/plan", module + "internal/etcd"})},
 		{claim: "etcd works without Kubernetes", from: "internal/etcd", never: slices.Concat(kubernetes,
 			[]string{module + "api", module + "internal/plan"})},
@@ -56,7 +57,7 @@ func TestDependencyRule(t *testing.T) {
 		{claim: "the authentication controller uses no other controller", from: "internal/controller/authentication",
 			never: []string{module + "internal/controller/cluster", module + "internal/controller/member",
 				module + "internal/controller/consistency", module + "internal/controller/certificate"}},
-		{claim: "the schedule controller uses no other controller and no resource", from: "internal/controller/schedule",
+		{claim: "the schedule controller uses no other controller and not package resource", from: "internal/controller/schedule",
 			never: []string{module + "internal/controller/cluster", module + "internal/controller/member", module + "internal/controller/snapshot",
 				module + "internal/etcd", module + "internal/resource"}},
 		{claim: "the snapshot controller uses no other controller", from: "internal/controller/snapshot", never: slices.Concat(etcd,
@@ -135,8 +136,8 @@ func TestNamesAreSpecific(t *testing.T) {
 	})
 }
 
-// TestRequeueDelaysComeFromDecisions rejects literals for RequeueAfter. How long to wait is part of a decision, which
-// tests can check.
+// TestRequeueDelaysComeFromDecisions rejects code such as "RequeueAfter: 5 * time.Second". The delay must come from the pure function that
+// decides on the next step, where unit tests can check it.
 func TestRequeueDelaysComeFromDecisions(t *testing.T) {
 	eachFile(t, func(path string) {
 		if !strings.HasPrefix(path, "internal/") || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
@@ -160,7 +161,7 @@ func TestRequeueDelaysComeFromDecisions(t *testing.T) {
 	})
 }
 
-// isLiteral reports whether e consists only of numbers and the units of package time.
+// isLiteral reports whether e contains a literal or a name of package time, such as time.Second.
 func isLiteral(e ast.Expr) bool {
 	literal := false
 	ast.Inspect(e, func(n ast.Node) bool {

@@ -40,8 +40,9 @@ func (f formats) add(kind string, what ...any) {
 	f[kind+" "+strings.TrimSpace(fmt.Sprintln(what...))] = true
 }
 
-// testdata/released.txt contains the formats of all releases. New lines are welcome. A missing line breaks existing
-// clusters, volumes, snapshots, manifests, scripts or programs, unless something else still understands the old format.
+// TestReleasedFormatsStay collects the formats of the current code, and compares them with testdata/released.txt, which lists those of all
+// releases. The code may add formats. It must not drop one: that breaks existing clusters, volumes, snapshots, manifests, scripts or
+// programs, unless other code still understands the old format.
 func TestReleasedFormatsStay(t *testing.T) {
 	f := formats{}
 	f.constants(t)
@@ -95,8 +96,8 @@ func parseDir(t *testing.T, dir string) (files []*ast.File) {
 	return files
 }
 
-// constants adds the API's constants by name, the strings that other packages write (labels, keys, files), and the
-// planner's reasons.
+// constants adds the API's exported string constants with their names, the string constants of packages that write labels, keys and files,
+// and the reasons in package plan. Each string there that is one capitalized word counts as a reason.
 func (f formats) constants(t *testing.T) {
 	word := regexp.MustCompile(`^"[A-Z][A-Za-z]+"$`)
 	for _, dir := range []string{"../api/v1alpha2", "resource", "pki", "launcher", "snapshot/task", "controller/certificate"} {
@@ -127,7 +128,7 @@ func (f formats) constants(t *testing.T) {
 	}
 }
 
-// fields adds the Go names of the API.
+// fields adds the Go names of the API's exported types and of their fields.
 func (f formats) fields(t *testing.T) {
 	for _, file := range parseDir(t, "../api/v1alpha2") {
 		ast.Inspect(file, func(n ast.Node) bool {
@@ -236,8 +237,8 @@ func (f formats) names() {
 	}
 }
 
-// hashes adds hashes of templates. They are recorded in the status and in annotations of Pods, so a changed hash would
-// restart all members.
+// hashes adds the hashes of the member settings of two sample specs. The operator records such hashes in the status and in annotations of
+// Pods, so a changed hash would restart all members.
 func (f formats) hashes() {
 	full := v1alpha2.EtcdClusterSpec{
 		Version: "3.6.16",
@@ -260,8 +261,8 @@ func (f formats) hashes() {
 	}
 }
 
-// launcher adds the exit codes, the flags and the marker of the launcher, and the fields of snapshot tasks. Members of
-// other versions use them, and markers stay on volumes.
+// launcher adds the exit codes and flags of the launcher, which starts etcd in a member's Pod, and its marker file, which says to which
+// member a volume belongs. It also adds the fields of snapshot tasks. Pods and volumes of earlier releases still use these.
 func (f formats) launcher(t *testing.T) {
 	for _, r := range []launcher.Reason{
 		launcher.ForeignData, launcher.DataLost, launcher.DataUnreadable, launcher.RestoreFailed,
@@ -302,7 +303,7 @@ func (f formats) json(kind, path string, of reflect.Type) {
 	}
 }
 
-// commands adds the operator's flags and metrics.
+// commands adds the operator's flags, environment variables and metrics.
 func (f formats) commands() {
 	flags, o := pflag.NewFlagSet("", pflag.ContinueOnError), manager.Options{}
 	o.AddFlags(flags, func(name string) string { f.add("variable", name); return "" })
@@ -314,7 +315,7 @@ func (f formats) commands() {
 	}))
 }
 
-// describer is a registry that passes on the descriptions of all metrics.
+// describer is a Prometheus registry that calls the function with the description of each metric that is registered.
 type describer func(*prometheus.Desc)
 
 func (d describer) Register(c prometheus.Collector) error { d.MustRegister(c); return nil }

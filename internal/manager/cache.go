@@ -18,7 +18,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/controller/certificate"
 )
 
-// labelSelector selects the objects that have a label, which marks the objects of a cluster or of a snapshot.
+// labelSelector selects the objects that have this label, with any value.
 func labelSelector(label string) (labels.Selector, error) {
 	has, err := labels.NewRequirement(label, selection.Exists, nil)
 	if err != nil {
@@ -27,8 +27,8 @@ func labelSelector(label string) (labels.Selector, error) {
 	return labels.NewSelector().Add(*has), nil
 }
 
-// cacheOptions limits the cache to objects of the operator, to save memory. It also drops the managed fields of
-// server-side apply.
+// cacheOptions saves memory: Pods, Secrets and other built-in kinds are cached only if they have the operator's label of a cluster or a
+// snapshot. All Nodes are cached, but with few fields. Managed fields are dropped. Without namespaces, the cache covers all.
 func cacheOptions(namespaces []string) (cache.Options, error) {
 	ofClusters, err := labelSelector(v1alpha2.LabelCluster)
 	ofSnapshots, errJobs := labelSelector(v1alpha2.LabelSnapshot)
@@ -102,6 +102,7 @@ func addSecretNameCache(mgr ctrl.Manager, namespaces []string) (cache.Cache, err
 			}
 			trimmed := certificate.SecretMetadata()
 			trimmed.Namespace, trimmed.Name, trimmed.UID, trimmed.ResourceVersion = o.Namespace, o.Name, o.UID, o.ResourceVersion
+			// With this label, a Secret requests a client certificate for a cluster.
 			if cluster, found := o.Labels[v1alpha2.LabelClientCertificateOf]; found {
 				trimmed.Labels = map[string]string{v1alpha2.LabelClientCertificateOf: cluster}
 			}

@@ -18,7 +18,7 @@ func (n *lastNote) Eventf(_, _ runtime.Object, _, _, _, note string, args ...any
 	*n = lastNote(args[0].(string))
 }
 
-func TestNotesOfEventsAreAsLongAsKubernetesAccepts(t *testing.T) {
+func TestNotesOfEventsAreCutTo1024Bytes(t *testing.T) {
 	var got lastNote
 	for _, note := range []string{
 		"100 % of them", strings.Repeat("x", 1024), strings.Repeat("ä", 512), strings.Repeat("y", 1025), "z" + strings.Repeat("ä", 2000),

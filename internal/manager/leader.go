@@ -46,13 +46,15 @@ func (f everyReplica) Start(ctx context.Context) error { return f(ctx) }
 // NeedLeaderElection returns false. Without this method, the manager would run the function only on the leader.
 func (everyReplica) NeedLeaderElection() bool { return false }
 
-// setLeaderLabel retries until it has changed the label of the Pod. It returns false if the process ends first.
+// setLeaderLabel retries until it has changed the label of the Pod. value is JSON, and null removes the label. It returns false if ctx
+// ends first.
 func setLeaderLabel(ctx context.Context, c client.Client, pod *corev1.Pod, value string) bool {
 	patch := client.RawPatch("application/merge-patch+json", fmt.Appendf(nil, `{"metadata":{"labels":{%q:%s}}}`, leaderLabel, value))
 	return wait.PollUntilContextCancel(ctx, time.Second, true, func(ctx context.Context) (bool, error) {
 		err := c.Patch(ctx, pod.DeepCopy(), patch)
 		if err != nil {
-			log.FromContext(ctx).Info("cannot label the operator's Pod, so the metrics Service may select the wrong one", "error", err.Error())
+			log.FromContext(ctx).Info("cannot update the leader label of the operator's Pod; retrying. "+
+				"Until then, the metrics Service may not select the leading Pod", "error", err.Error())
 		}
 		return err == nil, nil
 	}) == nil

@@ -17,19 +17,20 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 )
 
-// formerLeaseName is the name of the Lease that the leader of version 0.5 holds. The Role in the Helm chart contains it too.
+// formerLeaseName is the Lease that version 0.5 of this operator uses for leader election. The Role in the Helm chart contains the name
+// too.
 const formerLeaseName = "aa20b3a9.etcd-operator.cozystack.io"
 
 // bothLeases is a lock for leader election that consists of two Leases: this operator's own, and the only one that version 0.5
 // knows. The leader holds both, so the two versions never work at the same time, neither during an upgrade nor after a rollback.
 //
-//   - The elector leads only after Update has written both Leases, and it stops if that does not succeed again within renewDeadline.
+//   - The elector of client-go leads only after Update has written both Leases, and stops if it cannot renew both within renewDeadline.
 //   - It takes a Lease from another process only after both Leases have stayed unchanged for the longer of their two durations.
 //   - All replicas take the Leases in the same order, so two of them never wait for each other.
 type bothLeases struct {
 	own, former *optionalLease
-	// atWork returns the name of a Pod in which version 0.5 runs without leader election, or "". No Lease shows such an operator.
-	atWork func(context.Context) (string, error)
+	// findOldPod returns the name of a Pod in which version 0.5 runs without leader election, or "". No Lease shows such an operator.
+	findOldPod func(context.Context) (string, error)
 	// leads is true from the time when this process has both Leases until it gives them back.
 	leads bool
 	// lost receives the identity of the process that has taken a Lease from this one while it led.
@@ -53,10 +54,10 @@ func (b *bothLeases) connect(mgr ctrl.Manager, namespace string) error {
 	former := *own
 	former.LeaseMeta.Name = formerLeaseName
 	b.own, b.former, b.lost = &optionalLease{Interface: own}, &optionalLease{Interface: &former}, make(chan string, 1)
-	b.atWork = func(ctx context.Context) (string, error) {
+	b.findOldPod = func(ctx context.Context) (string, error) {
 		var pods corev1.PodList
 		err := mgr.GetAPIReader().List(ctx, &pods, client.InNamespace(own.LeaseMeta.Namespace))
-		return findUnguarded(pods.Items), err
+		return findPodWithoutElection(pods.Items), err
 	}
 	return mgr.Add(everyReplica(b.watch))
 }
@@ -68,7 +69,7 @@ func (b *bothLeases) watch(ctx context.Context) error {
 	case <-ctx.Done():
 		return nil
 	case other := <-b.lost:
-		return fmt.Errorf("this operator stops, because %s has taken over one of its Leases for leader election", other)
+		return fmt.Errorf("this operator process stops, because it lost the leader election: %s now holds a Lease that it held", other)
 	}
 }
 
@@ -93,7 +94,7 @@ func (b *bothLeases) Get(ctx context.Context) (*resourcelock.LeaderElectionRecor
 		b.leads = false
 		b.lost <- record.HolderIdentity // the process ends, so this happens once
 	case b.isOther(former) && former.HolderIdentity != own.HolderIdentity:
-		b.await(ctx, b.former, former.HolderIdentity+", which holds the Lease of version 0.5")
+		b.await(ctx, b.former, former.HolderIdentity+", which holds the leader election Lease of operator version 0.5")
 	}
 	return record, slices.Concat(ownText, formerText), nil
 }
@@ -112,7 +113,7 @@ func (b *bothLeases) Update(ctx context.Context, record resourcelock.LeaderElect
 		return err
 	}
 	if !b.leads {
-		if pod, err := b.atWork(ctx); err != nil {
+		if pod, err := b.findOldPod(ctx); err != nil {
 			return fmt.Errorf("look for an operator of version 0.5: %w", err)
 		} else if pod != "" {
 			b.await(ctx, b.own, "Pod "+pod+", in which version 0.5 of the operator runs without leader election")
@@ -126,7 +127,8 @@ func (b *bothLeases) Update(ctx context.Context, record resourcelock.LeaderElect
 	return nil
 }
 
-// await says once, in the log and in an Event about a Lease, which operator has to stop before this process leads.
+// await reports that this process cannot lead until another operator stops, which "who" describes. It writes to the log and records an
+// Event about a Lease, once for each operator that it waits for.
 func (b *bothLeases) await(ctx context.Context, about resourcelock.Interface, who string) {
 	if b.awaited != who {
 		b.awaited = who
@@ -174,9 +176,9 @@ func (l *optionalLease) Update(ctx context.Context, record resourcelock.LeaderEl
 	return err
 }
 
-// findUnguarded returns the name of a Pod in which version 0.5 runs without leader election, or "". That version has
+// findPodWithoutElection returns the name of a Pod in which version 0.5 runs without leader election, or "". That version has
 // leader election off by default; only its Helm chart turns it on.
-func findUnguarded(pods []corev1.Pod) string {
+func findPodWithoutElection(pods []corev1.Pod) string {
 	hasImage := func(v corev1.EnvVar) bool { return v.Name == "OPERATOR_IMAGE" } // other operators have a program /manager too
 	elects := func(arg string) bool {
 		name, value, _ := strings.Cut(strings.TrimLeft(arg, "-"), "=")

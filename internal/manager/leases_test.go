@@ -112,7 +112,8 @@ func (c *leaseClient) RecordEvent(text string) { c.events = append(c.events, tex
 func (c *leaseClient) Identity() string        { return c.identity }
 func (c *leaseClient) Describe() string        { return "lease" }
 
-// world is a simulated API server with the two Leases. It records which processes lead.
+// world is a simulated API server with two Leases for leader election: this operator's own, and the former one that its version 0.5 uses.
+// It records which processes lead.
 type world struct {
 	own, former storedLease
 	mu          sync.Mutex
@@ -126,12 +127,13 @@ func newWorld() *world {
 	return w
 }
 
+// both returns the lock under test for the process with this identity.
 func (w *world) both(identity string, offline *atomic.Bool) *bothLeases {
 	return &bothLeases{
-		own:    &optionalLease{Interface: w.own.client(identity, offline)},
-		former: &optionalLease{Interface: w.former.client(identity, offline)},
-		atWork: func(context.Context) (string, error) { return w.pod.Load().(string), nil },
-		lost:   make(chan string, 1),
+		own:        &optionalLease{Interface: w.own.client(identity, offline)},
+		former:     &optionalLease{Interface: w.former.client(identity, offline)},
+		findOldPod: func(context.Context) (string, error) { return w.pod.Load().(string), nil },
+		lost:       make(chan string, 1),
 	}
 }
 
@@ -225,6 +227,7 @@ func TestNoOtherVersionLeadsBesideThisOne(t *testing.T) {
 	}
 }
 
+// playVersions runs one random sequence of starts, stops and lost connections, and checks the leaders every simulated second.
 func playVersions(t *testing.T, random *rand.Rand) {
 	w := newWorld()
 	w.own.latency, w.former.latency = 400*time.Millisecond, 400*time.Millisecond
@@ -270,7 +273,7 @@ func TestFreeLeasesAreTakenAtOnce(t *testing.T) {
 	free := storedLease{version: 7, record: resourcelock.LeaderElectionRecord{LeaseDurationSeconds: 1}}
 	for _, tc := range []struct {
 		claim       string
-		own, former int // the version of each Lease; 0 if it does not exist
+		own, former int // the resource version of each Lease; 0 if it does not exist
 	}{
 		{"a new installation", 0, 0},
 		{"after an operator that knew only its own Lease", free.version, 0},
@@ -324,7 +327,7 @@ func TestLostLeaseIsReported(t *testing.T) {
 	}
 }
 
-func TestWaitingIsExplained(t *testing.T) {
+func TestEventsNameTheOperatorOfVersion05ThatKeepsThisOneFromLeading(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
 		w.pod.Store("old-pod")
@@ -335,7 +338,7 @@ func TestWaitingIsExplained(t *testing.T) {
 		events := func(l *optionalLease) string { return strings.Join(l.Interface.(*leaseClient).events, "; ") }
 
 		time.Sleep(time.Hour)
-		if got := events(lock.former); got != "waits for old-leader, which holds the Lease of version 0.5" {
+		if got := events(lock.former); got != "waits for old-leader, which holds the leader election Lease of operator version 0.5" {
 			t.Errorf("events about the Lease of version 0.5: %s", got)
 		}
 		before.stop()
@@ -351,7 +354,7 @@ func TestWaitingIsExplained(t *testing.T) {
 	})
 }
 
-func TestOperatorWithoutLeaseIsFoundByItsPod(t *testing.T) {
+func TestVersion05WithoutLeaderElectionIsFoundByItsPod(t *testing.T) {
 	pod := func(phase corev1.PodPhase, variable string, command ...string) corev1.Pod {
 		p := corev1.Pod{Status: corev1.PodStatus{Phase: phase}}
 		p.Name = "old"
@@ -373,7 +376,7 @@ func TestOperatorWithoutLeaseIsFoundByItsPod(t *testing.T) {
 		{"an operator for something else", pod(corev1.PodRunning, "WATCH_NAMESPACE", "/manager"), false},
 		{"this operator", pod(corev1.PodRunning, "OPERATOR_IMAGE", "/etcd-operator"), false},
 	} {
-		if got := findUnguarded([]corev1.Pod{tc.pod}); (got == "old") != tc.found {
+		if got := findPodWithoutElection([]corev1.Pod{tc.pod}); (got == "old") != tc.found {
 			t.Errorf("%s: found %q", tc.claim, got)
 		}
 	}

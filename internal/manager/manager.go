@@ -93,9 +93,9 @@ func build(ctx context.Context, cfg *rest.Config, o Options) (ctrl.Manager, erro
 		Metrics:                             metricsOptions(o.MetricsAddress),
 		HealthProbeBindAddress:              o.ProbeAddress,
 		LeaderElection:                      o.LeaderElect,
-		LeaderElectionID:                    leaseName, // the name in metrics
+		LeaderElectionID:                    leaseName, // only names the election in metrics, because the next field provides the lock
 		LeaderElectionResourceLockInterface: leases,
-		LeaderElectionReleaseOnCancel:       true, // the process ends when Run returns
+		LeaderElectionReleaseOnCancel:       true, // safe, because the process ends when Run returns
 		LeaseDuration:                       ptr.To(leaseDuration),
 		RenewDeadline:                       ptr.To(renewDeadline),
 		RetryPeriod:                         ptr.To(retryPeriod),
@@ -253,7 +253,7 @@ func addProbes(mgr ctrl.Manager) error {
 		ctx, cancel := context.WithTimeout(r.Context(), syncTimeout)
 		defer cancel()
 		if !mgr.GetCache().WaitForCacheSync(ctx) {
-			return errors.New("caches are not filled yet")
+			return errors.New("the operator has not loaded all Kubernetes objects into its caches yet")
 		}
 		return nil
 	}

@@ -28,7 +28,7 @@ const (
 	defaultWorkers = 16
 	// platformIDsAuto leaves user and group IDs to the platform if it is OpenShift.
 	platformIDsAuto = "auto"
-	// minConsistencyInterval keeps members from reading their databases all the time.
+	// minConsistencyInterval is the shortest time between comparisons of the members' data. Each one reads every database.
 	minConsistencyInterval = 10 * time.Second
 )
 
@@ -48,11 +48,11 @@ type Options struct {
 	PodName, PodNamespace string
 	// ClusterDomain is the DNS domain of the Kubernetes cluster.
 	ClusterDomain string
-	// OperatorImage is the operator's image, from which members copy the launcher.
+	// OperatorImage is the operator's image. The Pods of members copy the launcher from it, the program that starts etcd.
 	OperatorImage string
 	// Proxy holds the proxy variables of the operator's own environment. The Pods that save and fetch snapshots get them too.
 	Proxy []corev1.EnvVar
-	// EtcdImageRepository is the etcd image without its tag. The tag is "v" and the version.
+	// EtcdImageRepository is the etcd image without its tag. The tag comes from a cluster's version, for example v3.6.16.
 	EtcdImageRepository string
 	// PlatformUserIDs says whether the platform chooses the user and group IDs of Pods: true, false, or auto, which means
 	// on OpenShift.
@@ -74,15 +74,16 @@ func (o *Options) AddFlags(fs *pflag.FlagSet, getenv func(string) string) {
 	fs.StringVar(&o.MetricsAddress, "metrics-bind-address", ":8443",
 		"address for metrics, served over HTTPS with authentication and authorization; 0 disables them")
 	fs.StringVar(&o.ProbeAddress, "health-probe-bind-address", ":8081", "address for the probes /healthz and /readyz; 0 disables them")
-	fs.BoolVar(&o.LeaderElect, "leader-elect", false, "elect a leader; required with more than one replica")
+	fs.BoolVar(&o.LeaderElect, "leader-elect", false,
+		"elect a leader among the operator's replicas; required with more than one replica")
 	fs.StringVar(&o.LeaderElectionNamespace, "leader-election-namespace", "",
 		"namespace of the Lease for leader election; empty means the namespace of the operator's Pod")
 	fs.StringVar(&o.ClusterDomain, "cluster-domain", "cluster.local",
 		"DNS domain of the Kubernetes cluster, for the full names in certificates; members are addressed by names that end in .svc")
 	fs.StringVar(&o.OperatorImage, "operator-image", getenv("OPERATOR_IMAGE"),
-		"image of the operator, from which members copy the launcher (OPERATOR_IMAGE)")
+		"image of the operator; the Pods of members copy the launcher, which starts etcd, from it (OPERATOR_IMAGE)")
 	fs.StringVar(&o.EtcdImageRepository, "etcd-image-repository", cmp.Or(getenv("ETCD_IMAGE_REPOSITORY"), defaultEtcdImageRepository),
-		"etcd image without its tag; the tag is v and the version (ETCD_IMAGE_REPOSITORY)")
+		"etcd image without its tag; the tag comes from spec.version, for example v3.6.16 (ETCD_IMAGE_REPOSITORY)")
 	fs.StringVar(&o.PlatformUserIDs, "platform-user-ids", cmp.Or(getenv("PLATFORM_USER_IDS"), platformIDsAuto),
 		"leave the user and group IDs of Pods to the platform: true, false, or auto, which means on OpenShift (PLATFORM_USER_IDS)")
 	fs.StringSliceVar(&o.WatchNamespaces, "watch-namespace", splitList(getenv("WATCH_NAMESPACE")),
@@ -90,8 +91,8 @@ func (o *Options) AddFlags(fs *pflag.FlagSet, getenv func(string) string) {
 	fs.IntVar(&o.Workers, "max-concurrent-reconciles", defaultWorkers, "number of clusters, and of members, to reconcile at the same time")
 
 	fs.DurationVar(&o.ConsistencyInterval, "consistency-check-interval", time.Hour,
-		"time between comparisons of the members' data; it grows with databases larger than 256 MiB; "+
-			"0 compares them only when etcd reports an inconsistency")
+		"time between comparisons of the data of a cluster's members; databases larger than 256 MiB are compared less often; "+
+			"0 compares the data only when etcd reports an inconsistency")
 
 	fs.BoolVar(&o.ProtectDefinitions, "protect-definitions", getenv("PROTECT_DEFINITIONS") == "true",
 		"prevent the deletion of the CustomResourceDefinitions while there are clusters, which would be deleted too (PROTECT_DEFINITIONS)")
@@ -112,14 +113,15 @@ func (o *Options) AddFlags(fs *pflag.FlagSet, getenv func(string) string) {
 func (o *Options) Validate() error {
 	var errs []error
 	if o.OperatorImage == "" {
-		errs = append(errs, errors.New("set --operator-image or OPERATOR_IMAGE: members copy the launcher from this image"))
+		errs = append(errs, errors.New(
+			"set --operator-image or OPERATOR_IMAGE to the operator's own image: the Pods of members copy a program from it that starts etcd"))
 	}
 	if o.EtcdImageRepository == "" {
 		errs = append(errs, errors.New("--etcd-image-repository must not be empty"))
 	}
 	if name := path.Base(o.EtcdImageRepository); strings.ContainsAny(name, ":@") {
 		errs = append(errs, fmt.Errorf(
-			"--etcd-image-repository must not end in a tag or digest, as %s does: the tag is v and the version of each cluster", name))
+			"--etcd-image-repository must not end in a tag or digest, as %s does: the operator adds the tag from spec.version", name))
 	}
 	if !slices.Contains([]string{platformIDsAuto, "true", "false"}, o.PlatformUserIDs) {
 		errs = append(errs, fmt.Errorf("--platform-user-ids must be true, false or auto, not %q", o.PlatformUserIDs))

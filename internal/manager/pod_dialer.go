@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-var errNoAddress = errors.New("it has no address yet")
+var errNoAddress = errors.New("the Pod has no IP address yet")
 
 // podDialer connects to members at the IP addresses of their Pods, without DNS. A DNS server may cache a missing name
 // or an old address for 30 s, and a new Pod would count as down for that time.
@@ -21,7 +21,8 @@ type podDialer struct {
 	tcp  net.Dialer
 }
 
-// connect connects to the port of a member. address contains the member's DNS name.
+// connect connects to address, which is a host and a port. If the host is the DNS name of a member, it uses the IP address of that
+// member's Pod instead.
 func (d *podDialer) connect(ctx context.Context, address string) (net.Conn, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {

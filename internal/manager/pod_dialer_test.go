@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// No DNS server knows these names, so only the Pod can tell the address.
+// TestOperatorFindsMembersWithoutDNS connects to names that no DNS server knows, so the address must come from the Pod's status.
 func TestOperatorFindsMembersWithoutDNS(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

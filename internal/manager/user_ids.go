@@ -20,7 +20,7 @@ func resolveUserIDs(kinds meta.RESTMapper, option string) (string, error) {
 	case meta.IsNoMatchError(err):
 		return "false", nil
 	case err != nil:
-		return "", fmt.Errorf("find out whether this is OpenShift (--platform-user-ids=true or false skips this): %w", err)
+		return "", fmt.Errorf("check whether Kubernetes is OpenShift (set --platform-user-ids to true or false to skip the check): %w", err)
 	}
 	return "true", nil
 }

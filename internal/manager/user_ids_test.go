@@ -15,7 +15,7 @@ func (unreachable) RESTMapping(schema.GroupKind, ...string) (*meta.RESTMapping, 
 	return nil, errors.New("connection refused")
 }
 
-func TestOpenShiftChoosesUserIDs(t *testing.T) {
+func TestPlatformUserIDsAutoMeansTrueOnlyOnOpenShift(t *testing.T) {
 	kind := securityConstraints.WithVersion("v1")
 	plain, openShift := meta.NewDefaultRESTMapper(nil), meta.NewDefaultRESTMapper([]schema.GroupVersion{kind.GroupVersion()})
 	openShift.Add(kind, meta.RESTScopeRoot)

@@ -43,7 +43,8 @@ func New(r prometheus.Registerer) *Meter {
 		schedules: newSchedules(),
 		members: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "etcd_operator_cluster_members",
-			Help: "Members of a cluster: wanted, healthy voters, voters with a ready Pod, broken, updated to the spec.",
+			Help: "Number of a cluster's members by state: wanted (by the spec), healthy (voters), " +
+				"ready (voters with a ready Pod), broken (data lost or unusable), updated (have the settings of the spec).",
 		}, clusterLabels("state")),
 		available: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "etcd_operator_cluster_available",
@@ -59,7 +60,7 @@ func New(r prometheus.Registerer) *Meter {
 		}, clusterLabels("check")),
 		steps: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "etcd_operator_steps_total",
-			Help: "Steps taken, by the rule that decided, the step, and its result (ok or error).",
+			Help: "Steps (writes) of the operator, by the rule that chose the step, the step, and its result (ok or error).",
 		}, []string{"rule", "step", "result"}),
 		refusals: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "etcd_operator_refusals_total",
@@ -67,7 +68,7 @@ func New(r prometheus.Registerer) *Meter {
 		}, []string{"rule", "invariant"}),
 		durations: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "etcd_operator_step_duration_seconds",
-			Help:    "Duration of steps: each step is one write to Kubernetes or etcd.",
+			Help:    "Duration of the operator's steps. Each step is one write to Kubernetes or etcd.",
 			Buckets: prometheus.ExponentialBuckets(0.001, 3, 9), // 1 ms to 6.6 s
 		}, []string{"step"}),
 		compared: prometheus.NewGaugeVec(prometheus.GaugeOpts{
@@ -80,7 +81,7 @@ func New(r prometheus.Registerer) *Meter {
 		}, clusterLabels("verdict")),
 		expires: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "etcd_operator_certificate_expiration_timestamp_seconds",
-			Help: "When the first certificate of each kind expires, in seconds since 1970.",
+			Help: "Earliest expiry of a cluster's certificates of a kind, in seconds since 1970.",
 		}, clusterLabels("plane", "kind")),
 	}
 	r.MustRegister(m.members, m.available, m.failed, m.risks, m.steps, m.refusals, m.durations, m.compared, m.agreement, m.expires)
@@ -91,7 +92,8 @@ func New(r prometheus.Registerer) *Meter {
 	return m
 }
 
-// CountStep counts a step with its duration and its error, nil if it succeeded.
+// CountStep counts a step, which is one write to Kubernetes or etcd, and records its duration. rule is the rule of package plan that chose
+// the step. err is nil if the step succeeded.
 func (m *Meter) CountStep(rule, step string, took time.Duration, err error) {
 	result := "ok"
 	if err != nil {
@@ -106,7 +108,7 @@ func (m *Meter) CountRefusal(rule, invariant string) {
 	m.refusals.WithLabelValues(rule, invariant).Inc()
 }
 
-// SetCluster sets the gauges of a cluster.
+// SetCluster sets the gauges for the numbers of a cluster's members and for its availability.
 func (m *Meter) SetCluster(key types.NamespacedName, c plan.Cluster) {
 	ready, broken := 0, 0
 	for _, member := range c.Members {
@@ -164,8 +166,8 @@ func (m *Meter) SetComparison(key types.NamespacedName, agreement plan.Agreement
 	}
 }
 
-// SetExpiry sets when the first certificate of a kind expires. plane says which connections it secures: "client" or
-// "peer". A zero time removes the gauge.
+// SetExpiry sets the earliest expiry of the certificates of a kind, such as "leaf" or "ca". plane says which connections they secure:
+// "client" or "peer". A zero time removes the gauge.
 func (m *Meter) SetExpiry(key types.NamespacedName, plane, kind string, at time.Time) {
 	if at.IsZero() {
 		m.expires.DeleteLabelValues(valuesOf(key, plane, kind)...)
@@ -174,7 +176,7 @@ func (m *Meter) SetExpiry(key types.NamespacedName, plane, kind string, at time.
 	m.expires.WithLabelValues(valuesOf(key, plane, kind)...).Set(float64(at.Unix()))
 }
 
-// Forget removes the gauges of a deleted cluster.
+// Forget removes all series of a deleted cluster, except those of its snapshot schedules.
 func (m *Meter) Forget(key types.NamespacedName) {
 	of := prometheus.Labels{"namespace": key.Namespace, "cluster": key.Name}
 	m.members.DeletePartialMatch(of)

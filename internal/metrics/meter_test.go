@@ -38,7 +38,8 @@ func TestGaugesShowTheStateOfACluster(t *testing.T) {
 # HELP etcd_operator_cluster_available 1 if a cluster serves linearizable reads and writes, 0 if it does not or is paused.
 # TYPE etcd_operator_cluster_available gauge
 etcd_operator_cluster_available{cluster="demo",etcd_cluster="demo",namespace="a"} 1
-# HELP etcd_operator_cluster_members Members of a cluster: wanted, healthy voters, voters with a ready Pod, broken, updated to the spec.
+# HELP etcd_operator_cluster_members Number of a cluster's members by state: wanted (by the spec), healthy (voters), `+
+		`ready (voters with a ready Pod), broken (data lost or unusable), updated (have the settings of the spec).
 # TYPE etcd_operator_cluster_members gauge
 etcd_operator_cluster_members{cluster="demo",etcd_cluster="demo",namespace="a",state="broken"} 1
 etcd_operator_cluster_members{cluster="demo",etcd_cluster="demo",namespace="a",state="healthy"} 2
@@ -51,7 +52,7 @@ etcd_operator_cluster_rollout_failed{cluster="demo",etcd_cluster="demo",namespac
 `)
 }
 
-func TestRisksDisappear(t *testing.T) {
+func TestARiskHasASeriesOnlyWhileItsCheckWarns(t *testing.T) {
 	r := prometheus.NewPedanticRegistry()
 	m := metrics.New(r)
 	m.SetRisk(demo, "NoBackup", true)
@@ -88,7 +89,7 @@ func TestTheExpiryOfCertificatesIsMeasured(t *testing.T) {
 	m.SetExpiry(demo, "client", "leaf", time.Time{})
 	m.Forget(other)
 	expect(t, r, `
-# HELP etcd_operator_certificate_expiration_timestamp_seconds When the first certificate of each kind expires, in seconds since 1970.
+# HELP etcd_operator_certificate_expiration_timestamp_seconds Earliest expiry of a cluster's certificates of a kind, in seconds since 1970.
 # TYPE etcd_operator_certificate_expiration_timestamp_seconds gauge
 etcd_operator_certificate_expiration_timestamp_seconds{cluster="demo",etcd_cluster="demo",kind="ca",namespace="a",plane="peer"} 3000
 `)
@@ -116,7 +117,7 @@ func TestStepsAndRefusalsAreCounted(t *testing.T) {
 # HELP etcd_operator_refusals_total How often a safety invariant forbade a step, by the rule that wanted the step, and the invariant.
 # TYPE etcd_operator_refusals_total counter
 etcd_operator_refusals_total{invariant="QuorumToAgree",rule="remove-leaving"} 1
-# HELP etcd_operator_steps_total Steps taken, by the rule that decided, the step, and its result (ok or error).
+# HELP etcd_operator_steps_total Steps (writes) of the operator, by the rule that chose the step, the step, and its result (ok or error).
 # TYPE etcd_operator_steps_total counter
 etcd_operator_steps_total{result="error",rule="join",step="Promote"} 1
 etcd_operator_steps_total{result="ok",rule="join",step="Promote"} 1

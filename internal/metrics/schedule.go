@@ -51,6 +51,7 @@ func (s schedules) all() []*prometheus.GaugeVec {
 // SetSchedule sets the gauges of a schedule.
 func (m *Meter) SetSchedule(key types.NamespacedName, s Schedule) {
 	labels := []string{key.Namespace, key.Name, s.Cluster, s.Cluster}
+	// The gauge of the last verified snapshot exists only if the schedule verifies snapshots. It is 0 until one is verified.
 	switch {
 	case !s.Verifies:
 		s.Verified = time.Time{}

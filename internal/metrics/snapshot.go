@@ -27,7 +27,7 @@ func newSnapshots(r prometheus.Registerer) snapshots {
 		verified: gauge("etcd_operator_snapshot_last_verified_timestamp_seconds",
 			"When the newest verified snapshot was stored, in seconds since 1970; 0 if there is none."),
 		bytes:    gauge("etcd_operator_snapshot_last_size_bytes", "Size of the newest snapshot before compression."),
-		revision: gauge("etcd_operator_snapshot_last_revision", "Revision that the newest snapshot contains."),
+		revision: gauge("etcd_operator_snapshot_last_revision", "The etcd revision of a cluster's newest snapshot."),
 		seconds: gauge("etcd_operator_snapshot_last_duration_seconds",
 			"How long the newest snapshot took, including the check of the stored data."),
 	}

@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-func TestOnlyOutagesPass(t *testing.T) {
+func TestOnlyOutagesOfTheAPIServerCountAsTemporary(t *testing.T) {
 	pods := schema.GroupResource{Resource: "pods"}
 	for err, want := range map[error]bool{
 		fmt.Errorf("get Pod: %w", &url.Error{Op: "Get", Err: syscall.ECONNREFUSED}): true,

@@ -14,9 +14,9 @@ func TestVersionOfBuilds(t *testing.T) {
 	}{
 		{"go install knows the version", "v1.2.3", nil, "1.2.3"},
 		{"go build in a checkout knows the commit", "v0.0.0-20261222-0123456789ab", revision, "dev (commit 0123456, 2026-12-22T10:00:00Z)"},
-		{"go build in a checkout with changes tells that", "v0.0.0-20261222-0123456789ab+dirty",
+		{"go build in a checkout with changes adds -dirty", "v0.0.0-20261222-0123456789ab+dirty",
 			append(revision, debug.BuildSetting{Key: "vcs.modified", Value: "true"}), "dev (commit 0123456-dirty, 2026-12-22T10:00:00Z)"},
-		{"a test knows nothing", "", nil, "dev"},
+		{"a build without version and commit is dev", "", nil, "dev"},
 	} {
 		info := &debug.BuildInfo{Main: debug.Module{Version: tc.version}, Settings: tc.settings}
 		if got := fromGo(info).String(); got != tc.want {

@@ -23,7 +23,7 @@ import (
 func TestAuthenticationIsEnabledAndDisabledUnderLoad(t *testing.T) {
 	c := newClusterWithAuth(t, autoTLS)
 	c.awaitReady(3)
-	load := c.startLoad() // its certificate has the common name root
+	load := c.startLoad() // these clients keep their access, because their certificate has the common name root
 	c.change(authenticated)
 	c.awaitReady(3)
 	c.Expect(c.get().Status.AuthEnabled).To(gomega.BeTrue())
@@ -51,8 +51,8 @@ func TestAuthenticationIsEnabledAndDisabledUnderLoad(t *testing.T) {
 	c.expectHidden("root-first", "root-0", "root-4", "app-first", "app-4")
 }
 
-// TestAuthenticationWorksInEveryMinorVersion creates a cluster with authentication for the other minor versions of etcd. Then it changes
-// root's password directly in etcd, which locks the operator out until the Secret has that password too.
+// TestAuthenticationWorksInEveryMinorVersion creates a cluster with authentication for etcd 3.5 and 3.7; other tests use 3.6. Then it
+// changes root's password directly in etcd, which locks the operator out until the Secret has that password too.
 func TestAuthenticationWorksInEveryMinorVersion(t *testing.T) {
 	for _, version := range []string{"3.5.35", "3.7.3"} {
 		t.Run(version, func(t *testing.T) {

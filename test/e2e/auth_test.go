@@ -50,8 +50,8 @@ func authenticated(o *v1alpha2.EtcdCluster) {
 // account is a user with a password. The empty account connects without authentication.
 type account struct{ name, password string }
 
-// newClusterWithAuth is newCluster with Secrets for the passwords root-first and app-first. Only the option authenticated enables
-// authentication.
+// newClusterWithAuth is newCluster with two Secrets: root with the password "root-first", and app with "app-first". The cluster uses them
+// only if it gets the option authenticated.
 func newClusterWithAuth(t *testing.T, options ...option) *cluster {
 	t.Helper()
 	namespace := testbed.Namespace(t)
@@ -106,6 +106,7 @@ func gotNoAnswer(err error) bool {
 	return errors.Is(err, context.DeadlineExceeded) || status.Code(err) == codes.Unavailable
 }
 
+// tryAs is doAs with a single attempt.
 func (c *cluster) tryAs(who account, do func(context.Context, *clientv3.Client) error) error {
 	c.t.Helper()
 	endpoints, err := c.endpoints(c.ctx)

@@ -92,13 +92,13 @@ func (c *cluster) expectReissued(secret string) {
 	c.Expect(c.restartCounts()).To(gomega.Equal(starts), "a container was restarted")
 }
 
-// TestIssuerCAIsReplacedWithAllCertificatesAtOnce replaces a CA by another with the same name, and has all certificates issued again at
-// once.
+// TestIssuerCAIsReplacedWithAllCertificatesAtOnce replaces the issuer's CA by another with the same name, and makes cert-manager issue all
+// certificates again at once. Members trust the former CA for clients until an annotation tells the operator to drop it.
 func TestIssuerCAIsReplacedWithAllCertificatesAtOnce(t *testing.T) {
 	removeCertManager(t)
 	c := newCluster(t, issuedByCertManager)
 	c.Expect(testbed.StartComponent(c.ctx, "cert-manager")).To(gomega.Succeed())
-	c.createIssuer(15 * time.Minute) // the operator gives clients a twelfth of a short CA lifetime to trust a new CA
+	c.createIssuer(15 * time.Minute) // short, because the operator waits a twelfth of this time for clients to trust a new CA
 	c.awaitReady(3)
 	before, load := c.identity(), c.startLoad()
 

@@ -19,7 +19,7 @@ import (
 // parallel, because other tests would have to wait for each new operator.
 func TestOperatorCanBeKilledAtAnyTime(t *testing.T) {
 	kills := killBetweenSteps(t)
-	t.Run("lives", func(t *testing.T) {
+	t.Run("lives", func(t *testing.T) { // returns only when both parallel subtests have ended
 		t.Run("of a cluster with volumes", runWithVolumes)
 		t.Run("of a cluster in memory", runInMemory)
 	})
@@ -28,6 +28,7 @@ func TestOperatorCanBeKilledAtAnyTime(t *testing.T) {
 	}
 }
 
+// runWithVolumes scales, pauses and resumes a cluster, and deletes each of its Pods. No acknowledged write may be lost.
 func runWithVolumes(t *testing.T) {
 	parallel(t, 5)
 	c := newCluster(t)
@@ -57,6 +58,7 @@ func runWithVolumes(t *testing.T) {
 	c.stopAndVerify(load)
 }
 
+// runInMemory deletes the Pod of the leader of a cluster that keeps its data in memory. The member loses its data and must be replaced.
 func runInMemory(t *testing.T) {
 	parallel(t, 3)
 	c := newCluster(t, memory)

@@ -42,6 +42,7 @@ type cluster struct {
 	secured   atomic.Bool // clients use TLS
 }
 
+// option changes an EtcdCluster, before its creation or in a later patch.
 type option func(*v1alpha2.EtcdCluster)
 
 func replicas(n int32) option { return func(c *v1alpha2.EtcdCluster) { c.Spec.Replicas = &n } }
@@ -93,11 +94,12 @@ func (c *cluster) get() *v1alpha2.EtcdCluster {
 	return o
 }
 
+// selectOwn selects the objects that have this cluster's label.
 func (c *cluster) selectOwn() []client.ListOption {
 	return []client.ListOption{client.InNamespace(c.namespace), client.MatchingLabels{v1alpha2.LabelCluster: c.name}}
 }
 
-// selectMembers selects the Pods of members. The Pod of a startup check also belongs to the cluster, but is not a member.
+// selectMembers selects the Pods of members. It leaves out the Pod in which the operator tries new settings before a rollout.
 func (c *cluster) selectMembers() []client.ListOption {
 	return append(c.selectOwn(), client.MatchingLabels{v1alpha2.LabelCluster: c.name, "app.kubernetes.io/component": "member"})
 }
@@ -289,8 +291,8 @@ func (c *cluster) verify(l *traffic.Load) {
 	})
 }
 
-// failOnVerdict ends the test at once if data is lost or differs. Other errors mean that a member did not answer, and lead to a
-// retry.
+// failOnVerdict ends the test at once if err is a traffic.Verdict, which means that data is lost or differs. Other errors mean that a
+// member did not answer; inside await they lead to a retry.
 func (c *cluster) failOnVerdict(err error, what string) {
 	c.t.Helper()
 	var verdict traffic.Verdict

@@ -14,8 +14,8 @@ import (
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
 
-// TestHangingClusterDoesNotDelayOthers stops a member with SIGSTOP. It keeps its connections but never answers, so every call
-// to it lasts until its timeout.
+// TestHangingClusterDoesNotDelayOthers stops the only member of one of eight clusters with SIGSTOP. It keeps its connections but never
+// answers, so each call of the operator to it lasts until its timeout. The operator must still scale and pause the other clusters.
 func TestHangingClusterDoesNotDelayOthers(t *testing.T) {
 	parallel(t, 14)
 	namespace := testbed.Namespace(t)

@@ -17,9 +17,9 @@ import (
 	"github.com/cozystack/etcd-operator/test/e2e/traffic"
 )
 
-// fillAndThin writes 1 GB into the database, deletes half of it, and drops the history. The database files keep their size, so half of each
-// is free space. It ends with 1000 small writes, to give the disk time to finish that work.
-func (w *cluster) fillAndThin() {
+// fragmentDatabase writes 1 GB into the database, deletes half of it, and compacts. The database files keep their size, so half of each is
+// free space. It ends with 1000 small writes, to give the disk time to finish that work.
+func (w *cluster) fragmentDatabase() {
 	w.t.Helper()
 	const writers, values, size = 4, 1000, 256 << 10
 	etcd := w.dial(endpoint(w.pod(w.memberNames()[0])))
@@ -55,7 +55,7 @@ func TestPolicyDefragmentsALargeDatabaseUnderLoad(t *testing.T) {
 	parallel(t, 3)
 	c := newCluster(t, replicas(3), withSize("8Gi"))
 	c.awaitReady(3)
-	c.fillAndThin()
+	c.fragmentDatabase()
 	w := &busyCluster{c, c.startLoadWith(traffic.StartFailingOver)}
 	before, starts := w.identity(), w.podUIDs()
 	policy := &v1alpha2.EtcdDefragPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, Name: "tidy"}}

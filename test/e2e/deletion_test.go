@@ -22,6 +22,8 @@ func TestForegroundDeletionLeavesNothingBehind(t *testing.T) {
 	expectNothingLeft(t, metav1.DeletePropagationForeground)
 }
 
+// expectNothingLeft creates a cluster and deletes it with this propagation policy. The namespace must then have the same objects as
+// before, and no volume may remain.
 func expectNothingLeft(t *testing.T, cascade metav1.DeletionPropagation) {
 	t.Helper()
 	namespace := testbed.Namespace(t)

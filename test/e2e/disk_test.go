@@ -151,8 +151,8 @@ func TestFullClusterAcceptsWritesAfterKeysAreDeleted(t *testing.T) {
 	w.stopAndVerify(w.load)
 }
 
-// TestRetainedVolumesAreNotUsedByTheNextCluster also verifies that scaling down keeps the member's volume only if
-// whenScaled is Retain.
+// TestRetainedVolumesAreNotUsedByTheNextCluster deletes a cluster that retains its volumes, and creates another with the same name, which
+// must leave these volumes alone. Before that, it verifies that scaling down keeps a member's volume only if whenScaled is Retain.
 func TestRetainedVolumesAreNotUsedByTheNextCluster(t *testing.T) {
 	parallel(t, 3)
 	retain := func(whenScaled v1alpha2.VolumeRetention) option {

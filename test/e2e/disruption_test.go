@@ -58,6 +58,7 @@ func TestDrainOfASecondNodeIsRefusedWhileAMemberIsDown(t *testing.T) {
 	c.stopAndVerify(load)
 }
 
+// allNodes returns a set of all three nodes of the testbed, to which a test can restrict its members.
 func allNodes(t *testing.T) *nodeSet {
 	t.Helper()
 	p := newNodeSet(t)
@@ -69,8 +70,9 @@ func evict(ctx context.Context, p *corev1.Pod) error {
 	return testbed.SubResource("eviction").Create(ctx, p, &policyv1.Eviction{})
 }
 
-// TestSimultaneousDrainAndRestartStopOnlyOneMember evicts another member whenever the operator restarts one. The
-// PodDisruptionBudget counts an evicted Pod at once, but a deleted Pod only a moment later.
+// TestSimultaneousDrainAndRestartStopOnlyOneMember tries to evict another member whenever the operator restarts one. That is a race: the
+// PodDisruptionBudget counts an evicted Pod at once, but a Pod that the operator deletes only a moment later. Still, two members must
+// never be stopped at once.
 func TestSimultaneousDrainAndRestartStopOnlyOneMember(t *testing.T) {
 	parallel(t, 3)
 	w := newBusyCluster(t, 3)

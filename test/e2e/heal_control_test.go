@@ -69,7 +69,7 @@ func TestTwoOperatorsReplaceALostMemberOnlyOnce(t *testing.T) {
 	parallel(t, 3)
 	w := newBusyCluster(t, 3, manyReplacements)
 	w.startSecondOperator()
-	w.expectKept(func() func() {
+	w.expectKept(func() func() { // a deleted Pod must cause no replacement, and needs no repair
 		name := follower(w.cluster)
 		w.deletePod(name, true)
 		return func() {}
@@ -103,8 +103,8 @@ func (w *busyCluster) startSecondOperator() {
 	})
 }
 
-// TestNoMemberIsReplacedWhileWritesConflict changes all objects continuously, so that most writes of the operator fail with a
-// conflict.
+// TestNoMemberIsReplacedWhileWritesConflict changes all objects continuously, so that most writes of the operator fail with a conflict.
+// The operator must replace no healthy member, and a member that loses its data exactly once.
 func TestNoMemberIsReplacedWhileWritesConflict(t *testing.T) {
 	parallel(t, 3)
 	w := newBusyCluster(t, 3, manyReplacements)

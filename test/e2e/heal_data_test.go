@@ -16,7 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
 
-// fault is a failure that a test causes at one member.
+// fault is a failure that a test causes at one member. reason is the reason for which the operator must replace the member.
 type fault struct {
 	name   string
 	reason string
@@ -67,6 +67,8 @@ func (w *busyCluster) killLeader() {
 	w.awaitReady(3)
 }
 
+// TestMemberWithADeletedClaimIsReplaced also covers other ways to lose a volume's data: a deleted write-ahead log, a deleted
+// PersistentVolume, and the data of another member.
 func TestMemberWithADeletedClaimIsReplaced(t *testing.T) {
 	parallel(t, 3)
 	w := newBusyCluster(t, 3, manyReplacements)
@@ -149,6 +151,7 @@ func (w *busyCluster) corruptValue(victim string) {
 	w.Expect(bed.Holds(w.volumeDir(victim), []byte(recognizableValue))).To(gomega.BeFalse(), "etcd has overwritten the flipped bit")
 }
 
+// compact compacts etcd's history up to the current revision.
 func (w *busyCluster) compact() {
 	w.t.Helper()
 	client := w.dialAll()

@@ -45,6 +45,8 @@ func TestMemberIsNotReplacedForProblemsOfItsEnvironment(t *testing.T) {
 	w.stopAndVerify(w.load)
 }
 
+// makeDataUnreadable removes all permissions from a member's data. Like the next three functions, it causes a fault and returns the
+// function that repairs it.
 func (w *busyCluster) makeDataUnreadable(victim string) func() {
 	data := filepath.Join(w.volumeDir(victim), "data", "member")
 	w.harmVolume(victim, func(string) error { return os.Chmod(data, 0) })
@@ -162,7 +164,7 @@ func TestMemberReachableFromOneSideIsNotReplaced(t *testing.T) {
 				w.await(victim+" is reported as not ready", func() {
 					w.Expect(condition(w.get(), v1alpha2.ConditionReady)).To(gomega.HavePrefix("False"))
 				})
-				w.awaitCondition(v1alpha2.ConditionAvailable, "True") // unavailable until a new leader is elected if the leader was disconnected
+				w.awaitCondition(v1alpha2.ConditionAvailable, "True") // if the victim was the leader, this waits for an election
 				return func() { w.Expect(bed.Heal(w.ctx, w.pod(victim))).To(gomega.Succeed()) }
 			})
 		}
@@ -228,7 +230,8 @@ func TestMembersThatHangOrCrashTogetherAreNotReplaced(t *testing.T) {
 	w.stopAndVerify(w.load)
 }
 
-// namesOnly returns an identity with only the names of the members. It queries only Kubernetes, because etcd may not respond.
+// namesOnly returns the names of the members as an identity without IDs, for expectNoReplacement. It queries only Kubernetes, because etcd
+// may not respond.
 func (w *busyCluster) namesOnly() identity {
 	id := identity{Members: map[string]string{}}
 	for _, name := range w.memberNames() {

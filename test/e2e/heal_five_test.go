@@ -14,9 +14,9 @@ import (
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
 
-// TestReplacementJoinsBeforeOneOfFiveMembersIsRemoved replaces one of five voters, and then two at once. While one voter is lost, etcd
-// still allows adding a member, so the new member joins before the lost one is removed. While two are lost, etcd refuses that, so both are
-// removed first: three healthy voters tolerate a failure, but four with a lost one do not.
+// TestReplacementJoinsBeforeOneOfFiveMembersIsRemoved replaces one of five voters, and then two at once. With one voter lost, etcd allows
+// adding a member, so the new one joins first. With two lost, etcd refuses that, so the operator removes both first: three healthy voters
+// tolerate another failure, but three healthy voters and a lost one do not.
 func TestReplacementJoinsBeforeOneOfFiveMembersIsRemoved(t *testing.T) {
 	parallel(t, 6)
 	w := newBusyCluster(t, 5, manyReplacements)

@@ -13,9 +13,9 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// TestLearnersJoinAnIdleClusterWithALongLog covers a problem of etcd: a learner that is more than 5000 entries behind receives a snapshot.
-// It may then lose its first request because its connections are replaced, and becomes ready only after the next write. In an idle cluster,
-// the operator must cause that write itself.
+// TestLearnersJoinAnIdleClusterWithALongLog covers a problem of etcd. A learner that is more than 5000 entries behind receives a snapshot,
+// and etcd then replaces its connections. The learner may lose its first request that way, and becomes ready only after the next write. In
+// an idle cluster, the operator must cause that write itself.
 func TestLearnersJoinAnIdleClusterWithALongLog(t *testing.T) {
 	parallel(t, 3)
 	c := newCluster(t)

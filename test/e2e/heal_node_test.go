@@ -49,24 +49,24 @@ func (c *cluster) memberOn(node string) string {
 	return ""
 }
 
-// This test is not parallel, because it stops a node. Two clusters have a short grace period for lost nodes, and one has enough
-// time to wait for the node.
+// TestMembersOfALostNodeAreReplacedOnlyAfterTheGracePeriod is not parallel, because it stops a node. Two clusters have a grace period of 5
+// s and must replace their member on that node. The third has the default period and must keep its member until the node is back.
 func TestMembersOfALostNodeAreReplacedOnlyAfterTheGracePeriod(t *testing.T) {
 	short := newBusyCluster(t, 3, nodeGrace(5))
 	long := newBusyCluster(t, 3)
 	memory := newBusyCluster(t, 3, memory, nodeGrace(5))
 	before, kept := short.identity(), long.identity()
-	memories := memory.identity()
-	victim, patient, forgetful := short.memberOn("node3"), long.memberOn("node3"), memory.memberOn("node3")
+	memoryBefore := memory.identity()
+	victim, keptMember, memoryVictim := short.memberOn("node3"), long.memberOn("node3"), memory.memberOn("node3")
 	restore := killNode(t, "node3")
 
-	long.awaitFailure(patient, v1alpha2.FailureNodeLost)
+	long.awaitFailure(keptMember, v1alpha2.FailureNodeLost)
 	short.awaitReplaced(victim, v1alpha2.FailureNodeLost)
-	memory.awaitReplaced(forgetful, v1alpha2.FailureNodeLost)
+	memory.awaitReplaced(memoryVictim, v1alpha2.FailureNodeLost)
 	short.awaitReady(3)
 	memory.awaitReady(3)
 	short.expectSurvivors(before, victim)
-	memory.expectSurvivors(memories, forgetful)
+	memory.expectSurvivors(memoryBefore, memoryVictim)
 	short.Expect(short.claim(victim).Labels).To(gomega.HaveKey(v1alpha2.LabelSetAside))
 
 	long.Expect(long.replacements()).To(gomega.BeEmpty())
@@ -78,9 +78,9 @@ func TestMembersOfALostNodeAreReplacedOnlyAfterTheGracePeriod(t *testing.T) {
 	}
 }
 
-// This test is not parallel, because it stops a node. The node returns with empty disks before its Pods are evicted, so its kubelet starts
-// the same Pods again. They were allowed to start without data the first time, but must not do so now. etcd itself refuses such a start
-// only for initial members, so the test uses members that joined later.
+// TestReinstalledNodeDoesNotStartMembersWithoutData is not parallel, because it stops a node. The node returns with empty disks, and its
+// kubelet starts the same Pods again. Only their first start may be without data. etcd itself refuses a second such start only for initial
+// members, so the test uses members that joined later.
 func TestReinstalledNodeDoesNotStartMembersWithoutData(t *testing.T) {
 	disk, ram := newBusyCluster(t, 1), newBusyCluster(t, 1, memory)
 	initialNodes := []string{disk.pods()[0].Spec.NodeName, ram.pods()[0].Spec.NodeName}
@@ -88,19 +88,19 @@ func TestReinstalledNodeDoesNotStartMembersWithoutData(t *testing.T) {
 	for n := 2; slices.Contains(initialNodes, node); n++ {
 		node = fmt.Sprintf("node%d", n)
 	}
-	wards, before := map[*busyCluster]string{disk: "", ram: ""}, map[*busyCluster]identity{}
-	for w := range wards {
+	victims, before := map[*busyCluster]string{disk: "", ram: ""}, map[*busyCluster]identity{}
+	for w := range victims {
 		w.scale(3)
 		w.awaitReady(3)
-		wards[w], before[w] = w.memberOn(node), w.identity()
-		w.makeLeader(wards[w])
+		victims[w], before[w] = w.memberOn(node), w.identity()
+		w.makeLeader(victims[w])
 	}
-	volume := disk.volumeDir(wards[disk])
+	volume := disk.volumeDir(victims[disk])
 	restore := killNode(t, node)
 	disk.Expect(bed.Wipe(volume)).To(gomega.Succeed())
 	disk.Expect(testbed.ReinstallNode(t.Context(), node)).To(gomega.Succeed())
 	restore()
-	for w, victim := range wards {
+	for w, victim := range victims {
 		w.awaitReplaced(victim, v1alpha2.FailureDataLost)
 		w.awaitReady(3)
 		w.expectSurvivors(before[w], victim)

@@ -13,8 +13,9 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// loseQuorum damages two of three volumes with one shell script and repairs them with another. In both, $1 is the volume and $2 is a folder
-// beside it. While quorum is lost, the condition of type "kind" must contain the text "reported".
+// loseQuorum damages two of three volumes with the shell script damage, verifies that the operator replaces nothing, and runs the script
+// repair. In both, $1 is the volume and $2 is a folder beside it. While quorum is lost, the condition of type "kind" must contain the text
+// "reported".
 func loseQuorum(t *testing.T, damage, repair, kind, reported string) {
 	t.Helper()
 	w := newBusyCluster(t, 3, nodeGrace(shortGrace), volumeTTL(0))
@@ -55,11 +56,15 @@ func loseQuorum(t *testing.T, damage, repair, kind, reported string) {
 	w.stopAndVerify(w.load)
 }
 
+// TestOperatorWaitsForALostQuorum makes the data of two members unreadable. Their data still exists, so the status must say that they
+// could start.
 func TestOperatorWaitsForALostQuorum(t *testing.T) {
 	parallel(t, 3)
 	loseQuorum(t, `chmod 0 "$1/data/member"`, `chmod 700 "$1/data/member"`, v1alpha2.ConditionReady, "could start: ")
 }
 
+// TestPermanentLossOfQuorumIsReportedAndNothingElseIsDeleted empties the volumes of two members. The operator must report that their data
+// is lost, and keep all members and claims.
 func TestPermanentLossOfQuorumIsReportedAndNothingElseIsDeleted(t *testing.T) {
 	parallel(t, 3)
 	loseQuorum(t, moveDataAway, moveDataBack, v1alpha2.ConditionStalled, "data lost: ")

@@ -24,8 +24,8 @@ func manualReplacement(o *v1alpha2.EtcdCluster) {
 	o.Spec.MemberReplacement.Mode = v1alpha2.ReplacementManual
 }
 
-// shortGrace is the shortest grace period, in seconds, for tests in which a member must not be replaced. On a busy machine any
-// member may miss a few heartbeats. A wrong replacement would begin within pastShortGrace.
+// shortGrace is the shortest value of nodeGrace, in seconds, for tests in which a member must not be replaced. With less, a member that
+// misses a few heartbeats on a busy machine could be replaced. A wrong replacement would begin within pastShortGrace.
 const (
 	shortGrace     = 15
 	pastShortGrace = 35 * time.Second
@@ -36,6 +36,7 @@ func nodeGrace(seconds int32) option {
 	return func(o *v1alpha2.EtcdCluster) { o.Spec.MemberReplacement.NodeLossGracePeriodSeconds = &seconds }
 }
 
+// volumeTTL sets the time in seconds after which the volume of a replaced member is deleted.
 func volumeTTL(seconds int64) option {
 	return func(o *v1alpha2.EtcdCluster) { o.Spec.Storage.ReplacedVolumeTTLSeconds = &seconds }
 }
@@ -118,7 +119,8 @@ func contains(all []string, one string) bool {
 	return false
 }
 
-// expectKept runs harm, which must not lead to a replacement, then repair. Afterwards all members must be the same as before.
+// expectKept verifies that a fault leads to no replacement. It runs harm, watches the cluster for 6 s, and calls the repair function that
+// harm returned. Afterwards all members must be the same as before.
 func (w *busyCluster) expectKept(harm func() (repair func())) {
 	w.t.Helper()
 	w.expectKeptFor(6*time.Second, harm)
@@ -136,7 +138,8 @@ func (w *busyCluster) expectKeptFor(during time.Duration, harm func() (repair fu
 	w.Expect(w.replacements()).To(gomega.Equal(recorded))
 }
 
-// expectNoReplacement verifies for some time that no replacement begins.
+// expectNoReplacement verifies for some time that no replacement begins: the members keep the names in before, and the status lists only
+// the replacements in recorded.
 func (w *busyCluster) expectNoReplacement(during time.Duration, before identity, recorded []string) {
 	w.t.Helper()
 	w.Consistently(func(g gomega.Gomega) {
@@ -163,7 +166,7 @@ func (c *cluster) awaitFailure(name, reason string) *v1alpha2.MemberFailure {
 	return failure
 }
 
-// harmVolume stops etcd, changes its volume, and kills it. The next start of etcd finds the changed data.
+// harmVolume freezes a member's etcd with SIGSTOP, changes its volume, and kills etcd. The next start of etcd finds the changed data.
 func (c *cluster) harmVolume(name string, change func(volume string) error) {
 	c.t.Helper()
 	pod, volume := c.pod(name), c.volumeDir(name)

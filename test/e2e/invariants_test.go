@@ -22,8 +22,8 @@ import (
 // checkInterval is the time between two checks of the invariants.
 const checkInterval = time.Second
 
-// invariants must hold throughout the life of a cluster. Observations are kept by the UID of the EtcdCluster: a new cluster with
-// the same name is another cluster and must not share anything with the previous one.
+// invariants checks, in the background of a test, what must hold throughout the life of a cluster. It remembers cluster IDs by the UID of
+// the EtcdCluster: a new cluster with the same name must not share anything with the previous one.
 type invariants struct {
 	*cluster
 	clusterIDs map[string]string // UID of the EtcdCluster by etcd's cluster ID
@@ -94,6 +94,7 @@ func (w *invariants) check(ctx context.Context) {
 	}
 }
 
+// checkClusterID verifies that the cluster ID in the status changes only in a recovery, and never belonged to another EtcdCluster.
 func (w *invariants) checkClusterID(o *v1alpha2.EtcdCluster) {
 	id, uid := o.Status.ClusterID, string(o.UID)
 	if was := w.currentIDs[uid]; was != "" && was != id && o.Status.Recovery == nil { // a recovery forms the cluster again
@@ -108,6 +109,7 @@ func (w *invariants) checkClusterID(o *v1alpha2.EtcdCluster) {
 	w.currentIDs[uid], w.clusterIDs[id] = id, uid
 }
 
+// checkNames verifies that no new member gets the name of an earlier one.
 func (w *invariants) checkNames(ctx context.Context) {
 	var list v1alpha2.EtcdMemberList
 	if testbed.List(ctx, &list, w.selectOwn()...) != nil {
@@ -129,6 +131,7 @@ func (w *invariants) isRecreated(ctx context.Context, m *v1alpha2.EtcdMember) bo
 	return err == nil && claim.Annotations[v1alpha2.AnnotationMemberID] != "" && claim.Labels[v1alpha2.LabelSetAside] == ""
 }
 
+// checkBudget verifies that a cluster has a PodDisruptionBudget once it has formed.
 func (w *invariants) checkBudget(ctx context.Context, o *v1alpha2.EtcdCluster) {
 	if o.Status.ClusterID == "" {
 		return
@@ -145,7 +148,8 @@ func (w *invariants) stillExists(ctx context.Context, o *v1alpha2.EtcdCluster) b
 	return testbed.Get(ctx, client.ObjectKeyFromObject(o), &now) == nil && now.UID == o.UID && now.DeletionTimestamp == nil
 }
 
-// checkMembership checks the member list that one member returns. It reports whether the member answered.
+// checkMembership checks the member list that one member returns: it has the cluster ID of the status, no reused peer URL, and at most one
+// learner. It reports whether the member answered.
 func (w *invariants) checkMembership(ctx context.Context, o *v1alpha2.EtcdCluster, p *corev1.Pod) bool {
 	etcd, err := w.dialer()(endpoint(p))
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
 
+// Shell scripts that move the content of the volume $1 to the folder $2, and back.
 const (
 	moveDataAway = `mkdir "$2" && mv "$1"/* "$2"`
 	moveDataBack = `rm -rf "$1"/* && mv "$2"/* "$1" && rmdir "$2"`
@@ -27,8 +28,8 @@ const (
 // an older copy of $3.
 type volumeDamage struct {
 	claim, damage, repair string
-	code                  int32
-	reason                string
+	code                  int32  // exit code of the launcher
+	reason                string // failure reason in the status of the member
 	words                 string // part of the message, with %s for the name of the other member
 }
 

@@ -38,7 +38,8 @@ func tlsCases() (all []tlsCase) {
 	return all
 }
 
-// TestEveryCombinationOfTLSSources is not parallel, because it starts and removes cert-manager.
+// TestEveryCombinationOfTLSSources scales, damages and pauses a cluster for each of tlsCases. It is not parallel, because it starts and
+// removes cert-manager.
 func TestEveryCombinationOfTLSSources(t *testing.T) {
 	ctx := context.Background() // the test's context has already ended during cleanup
 	t.Cleanup(func() {
@@ -49,7 +50,7 @@ func TestEveryCombinationOfTLSSources(t *testing.T) {
 	if err := testbed.StartComponent(t.Context(), "cert-manager"); err != nil {
 		t.Fatal(err)
 	}
-	t.Run("of", func(t *testing.T) {
+	t.Run("of", func(t *testing.T) { // returns only when all parallel subtests have ended
 		for _, m := range tlsCases() {
 			t.Run(m.String(), func(t *testing.T) {
 				parallel(t, 4)
@@ -75,7 +76,7 @@ func (m tlsCase) run(t *testing.T) {
 	if m.planes != "peer" && m.mutual {
 		w.expectOnlyTrusted()
 	}
-	w.exercise()
+	w.scaleHealAndPause()
 }
 
 // configure applies the combination to the spec of a cluster.

@@ -169,6 +169,7 @@ func (c *cluster) awaitEvent(reason string) {
 	})
 }
 
+// awaitCondition waits until the condition of type kind, formatted as "Status Reason: message", begins with want.
 func (c *cluster) awaitCondition(kind, want string) *v1alpha2.EtcdCluster {
 	c.t.Helper()
 	var o *v1alpha2.EtcdCluster

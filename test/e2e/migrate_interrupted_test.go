@@ -21,13 +21,13 @@ func TestMigrationIsRepeatedOrUndoneAfterEachWrite(t *testing.T) {
 	parallel(t, 5)
 	e := newStatefulSetCluster(t, "etcd.aenix.io")
 	before := e.earlierObjects()
-	for writes, whole := int32(1), false; !whole; writes++ {
+	for writes, completed := int32(1), false; !completed; writes++ { // until the migration ends before the interruption
 		for _, repeat := range []bool{false, true} {
 			e.awaitStatefulSet()
 			kubeconfig, program := testbed.InterruptAfter(t, writes)
 			err := e.migrate(program, kubeconfig, "")
 			e.Expect(program.Err() == nil).To(gomega.Equal(err == nil), "the migration ended with %v", err)
-			if whole = err == nil; whole {
+			if completed = err == nil; completed {
 				e.Expect(writes).To(gomega.BeNumerically(">", 20))
 				break
 			}
@@ -78,7 +78,7 @@ func (e *earlierCluster) earlierObjects() map[string]string {
 	return all
 }
 
-// identifying returns the metadata of o that a user compares: its labels, its annotations and the names of its owners.
+// identifying returns the metadata of o that --undo must restore: its labels, its annotations, and its owners without their UIDs.
 func identifying(o client.Object) []any {
 	owners := []metav1.OwnerReference{}
 	for _, owner := range o.GetOwnerReferences() {

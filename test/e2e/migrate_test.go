@@ -47,6 +47,8 @@ func TestStatefulSetClusterKeepsItsAuthentication(t *testing.T) {
 	migrateThereAndBack(newStatefulSetCluster(t, "etcd.aenix.io", (*earlierCluster).secure), etcdVersion)
 }
 
+// migrateThereAndBack migrates a cluster to this operator, undoes that, and migrates it again, all without a restart of a Pod. Then it
+// verifies that the operator can restart, scale, save and upgrade the cluster.
 func migrateThereAndBack(e *earlierCluster, nextVersion string) {
 	e.t.Helper()
 	for _, undo := range []string{"", "--undo", ""} {
@@ -63,6 +65,7 @@ func migrateThereAndBack(e *earlierCluster, nextVersion string) {
 	e.stopAndVerify(e.load)
 }
 
+// runMigration runs the migration command, which must succeed. undo is "--undo" or empty.
 func (e *earlierCluster) runMigration(undo string) {
 	e.t.Helper()
 	e.Expect(e.migrate(e.ctx, testbed.Kubeconfig(), undo)).To(gomega.Succeed())
@@ -94,7 +97,8 @@ func (e *earlierCluster) podUIDs() map[string]int32 {
 	return all
 }
 
-// newStatefulSetCluster creates a cluster as the operator with this API group does.
+// newStatefulSetCluster creates a cluster as another etcd operator does, without running that operator. group is its API group:
+// etcd.aenix.io or operator.etcd.io.
 func newStatefulSetCluster(t *testing.T, group string, prepare ...func(*earlierCluster, *unstructured.Unstructured)) *earlierCluster {
 	t.Helper()
 	c := &cluster{Gomega: gomega.NewWithT(t), t: t, ctx: t.Context(), namespace: testbed.Namespace(t), name: "main"}

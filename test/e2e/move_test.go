@@ -23,8 +23,8 @@ func (c *cluster) nodesOf() sets.Set[string] {
 	return nodes
 }
 
-// TestReplacementsKeepMembersOnDifferentNodes replaces the oldest of three members again and again. Each new member starts while all three
-// nodes are taken, and its volume ties it to its node.
+// TestReplacementsKeepMembersOnDifferentNodes replaces the oldest of three members seven times. Each new member starts while all three
+// nodes have a member, and its local volume then ties it to its node. So it must start on the node of the member that it replaces.
 func TestReplacementsKeepMembersOnDifferentNodes(t *testing.T) {
 	parallel(t, 4)
 	w := newBusyCluster(t, 3)
@@ -37,7 +37,7 @@ func TestReplacementsKeepMembersOnDifferentNodes(t *testing.T) {
 		w.Expect(w.nodesOf()).To(gomega.HaveLen(3), "nodes with members after replacement %d", n+1)
 		w.Expect(condition(o, v1alpha2.ConditionReady)).To(gomega.HaveSuffix("1 may fail"))
 	}
-	w.Expect(w.replacements()).To(gomega.HaveLen(7), "the operator had to correct the placement")
+	w.Expect(w.replacements()).To(gomega.HaveLen(7), "the operator needed additional replacements to spread the members")
 	w.stopAndVerify(w.load)
 }
 
@@ -76,7 +76,7 @@ func TestMemberStaysIfNoOtherNodeTakesIt(t *testing.T) {
 	w := newBusyCluster(t, 1)
 	before, own := w.identity(), w.pods()[0].Spec.NodeName
 	others := slices.DeleteFunc([]string{"node1", "node2", "node3"}, func(node string) bool { return node == own })
-	open := cordonNodes(t, append(others, own)...) // its own node last, or it would move
+	open := cordonNodes(t, append(others, own)...) // the member's node last, or the member would move
 	w.await("Ready says why the node cannot be drained", func() {
 		w.Expect(condition(w.get(), v1alpha2.ConditionReady)).To(gomega.And(
 			gomega.HavePrefix("True"), gomega.ContainSubstring("is cordoned"), gomega.ContainSubstring("no other node can take it")))

@@ -21,8 +21,8 @@ import (
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
 
-// expectOptionsInEffect verifies that a member runs with the options in its Pod, by the arguments of the process and by etcd's
-// metrics.
+// expectOptionsInEffect verifies that the running etcd has the arguments in the spec of its Pod. etcd's metrics must also show the quota
+// of 1 GB and the extensive metrics that fieldTests sets.
 func (w *busyCluster) expectOptionsInEffect(p *corev1.Pod) {
 	w.t.Helper()
 	args := p.Spec.Containers[0].Args // arguments of the launcher, followed by -- and those of etcd

@@ -30,7 +30,8 @@ var (
 	flagResults  = flag.String("results", "", "folder for the results; empty means that they are not saved")
 )
 
-// randomFault is a fault for clusters on real kubelets. The cluster must recover from it without help.
+// randomFault is a fault that TestFaultsOnRealKubelets can inject. The cluster must recover from it without help. kind is its name for the
+// flag -faults, and doc describes it in the saved results.
 type randomFault struct {
 	kind, doc   string
 	replacedFor string // reason of the expected replacement; empty if no member may be replaced
@@ -126,7 +127,8 @@ type faultRun struct {
 	results []report.Result
 }
 
-// inject injects the fault of a seed and verifies that the cluster recovers. If a check fails, the test of this cluster ends.
+// inject injects the fault of a seed and verifies that the cluster recovers. world describes the cluster in the result. If a check fails,
+// the test of this cluster ends.
 func (run *faultRun) inject(w *busyCluster, seed uint64, world string) {
 	w.t.Helper()
 	s, leads := pickFault(seed)

@@ -34,7 +34,7 @@ func (w *busyCluster) breakVolumes(harm map[string]func(volume string) error) {
 	}
 }
 
-// awaitQuorumLoss waits until the operator reports a permanent loss of quorum, and has read the remaining data.
+// awaitQuorumLoss waits until the operator reports a permanent loss of quorum, and names the data from which a recovery would start.
 func (w *busyCluster) awaitQuorumLoss() *v1alpha2.QuorumLossStatus {
 	w.t.Helper()
 	var loss *v1alpha2.QuorumLossStatus
@@ -47,32 +47,32 @@ func (w *busyCluster) awaitQuorumLoss() *v1alpha2.QuorumLossStatus {
 	return loss
 }
 
-// recover recovers the cluster with the plugin, and verifies that all acknowledged writes survive. The exception are writes in the period
-// for which the status announces a possible loss.
+// recover runs "kubectl etcd recover", and verifies that all acknowledged writes survive, except those in the period for which the status
+// announces a possible loss.
 func (w *busyCluster) recover(size int32, args ...string) {
 	w.t.Helper()
 	began := time.Now()
 	w.t.Log(w.runPlugin(append([]string{"recover", w.name, "--yes"}, args...)...))
-	w.t.Logf("%s serves again %.1f s after the consent", w.name, time.Since(began).Seconds())
+	w.t.Logf("%s serves again %.1f s after the recover command began", w.name, time.Since(began).Seconds())
 	w.awaitAcks(w.load, 20)
 	w.awaitReady(size)
 	recovery := w.get().Status.Recovery
 	w.Expect(recovery.Phase).To(gomega.Equal(v1alpha2.RecoveryComplete))
 	w.Expect(w.load.Stop()).To(gomega.Succeed())
-	announced := w.load.Journal.Acked()
+	mustSurvive := w.load.Journal.Acked()
 	if data := recovery.Data; !data.Complete {
 		w.Expect(data.WrittenAt).NotTo(gomega.BeNil())
 		w.Expect(recovery.LostSince).NotTo(gomega.BeNil())
-		announced = w.load.Journal.AckedOutside(data.WrittenAt.Time, recovery.LostSince.Add(time.Second)) // the status has whole seconds
+		mustSurvive = w.load.Journal.AckedOutside(data.WrittenAt.Time, recovery.LostSince.Add(time.Second)) // the status has whole seconds
 	}
 	w.await("every member has the writes", func() {
 		all, err := w.endpoints(w.ctx)
 		w.Expect(err).NotTo(gomega.HaveOccurred())
 		for _, e := range all {
-			w.failOnVerdict(w.load.VerifyKeys(w.ctx, e, announced), "journal on "+e)
+			w.failOnVerdict(w.load.VerifyKeys(w.ctx, e, mustSurvive), "journal on "+e)
 		}
 	})
-	w.t.Logf("%d writes acknowledged, %d of them outside the announced window", w.load.Journal.Acks(), len(announced))
+	w.t.Logf("%d writes acknowledged, %d of them outside the announced window", w.load.Journal.Acks(), len(mustSurvive))
 }
 
 // killInEachPhase kills the leading operator a moment after the recovery has entered a phase, once for each phase. The returned function
@@ -104,7 +104,8 @@ func (w *busyCluster) killInEachPhase() (stop func() []v1alpha2.RecoveryPhase) {
 	}
 }
 
-// TestClusterRecoversFromOneOfThreeVolumes also kills the operator in each phase. The cluster has TLS and authentication.
+// TestClusterRecoversFromOneOfThreeVolumes empties two of three volumes of a cluster with TLS and authentication, and recovers it from the
+// third. It kills the operator in each phase of the recovery.
 func TestClusterRecoversFromOneOfThreeVolumes(t *testing.T) {
 	c := newClusterWithAuth(t, autoTLS, authenticated, manyReplacements)
 	c.awaitReady(3)
@@ -182,7 +183,8 @@ func TestClusterRecoversFromItsLastSnapshot(t *testing.T) {
 	c.Expect(c.doAs(account{"app", "app-second"}, putKey("/app/c"))).To(gomega.Succeed())
 }
 
-// TestOnlyForceGivesUpMembersThatCouldComeBack makes the data of two members unreadable for a while.
+// TestOnlyForceGivesUpMembersThatCouldComeBack makes the data of two of three members unreadable. They could start again later, so the
+// plugin must refuse a recovery without --force.
 func TestOnlyForceGivesUpMembersThatCouldComeBack(t *testing.T) {
 	parallel(t, 3)
 	w := newBusyCluster(t, 3)

@@ -15,8 +15,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 )
 
-// forward accepts connections on loopback and forwards each one to a member that is ready now. So a program keeps one address for the
-// cluster, as through its Service.
+// forward accepts connections on loopback and forwards each one to the first member that accepts it. So a program keeps one address for
+// the cluster, as through its Service.
 func (c *cluster) forward() (url string) {
 	c.t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

@@ -35,13 +35,14 @@ func withVersion(v string) option { return func(o *v1alpha2.EtcdCluster) { o.Spe
 // savedState describes a snapshot and the data in it.
 type savedState struct {
 	snapshot []byte
-	revision int64
+	revision int64 // of the write that followed the snapshot
 	lease    clientv3.LeaseID
 	who      account // account with access to everything
 	users    []string
 }
 
-// writeAndSnapshotDirectly writes data and takes a snapshot of it. Then it writes another key, which is not in the snapshot.
+// writeAndSnapshotDirectly writes data and takes a snapshot of it with etcd's client, without the operator. Then it writes the key "late",
+// which is not in the snapshot.
 func (c *cluster) writeAndSnapshotDirectly(who account) *savedState {
 	c.t.Helper()
 	p := &savedState{who: who}
@@ -96,7 +97,7 @@ func (c *cluster) expectRestored(p *savedState) {
 			keys = append(keys, string(kv.Key))
 		}
 		c.Expect(keys).To(gomega.Equal([]string{"a", "leased"}))
-		c.Expect(all.Header.Revision).To(gomega.BeNumerically(">", p.revision+900_000_000))
+		c.Expect(all.Header.Revision).To(gomega.BeNumerically(">", p.revision+900_000_000)) // a restore raises the revision
 		a, err := etcd.Get(ctx, "a")
 		if err != nil {
 			return err
@@ -216,7 +217,8 @@ func TestDeletedClusterIsRestoredUnderItsName(t *testing.T) {
 	c.awaitComplete("after-the-restore")
 }
 
-// expectFetchedOnce verifies that only the first initial member restores the snapshot, and only in its first Pod.
+// expectFetchedOnce verifies that only the member that founded the cluster restores the snapshot. Unless its data is in memory, it also
+// deletes the Pod of that member: the next Pod must not fetch the snapshot again.
 func (c *cluster) expectFetchedOnce() {
 	c.t.Helper()
 	for _, m := range c.members() {

@@ -23,15 +23,15 @@ import (
 
 // restoreCase is a combination of versions, store and settings for a restore.
 type restoreCase struct {
-	from, to        string // versions of etcd before and after
-	store, security string
-	members         int32
-	memory, packed  bool
+	from, to           string // versions of etcd before and after
+	store, security    string
+	members            int32
+	memory, compressed bool
 }
 
 func (r restoreCase) String() string {
 	return fmt.Sprintf("%s to %s from %s, %s, %d members, memory %t, compressed %t", r.from, r.to, r.store, r.security, r.members, r.memory,
-		r.packed)
+		r.compressed)
 }
 
 // restoreCases returns combinations in which each pair of properties occurs.
@@ -101,7 +101,7 @@ func (c *cluster) deleteKeyWrittenAfterSnapshot(p *savedState) {
 // saveSnapshot stores the snapshot and returns the option to restore it.
 func (r restoreCase) saveSnapshot(old *cluster, p *savedState) option {
 	key, data := "db/now.db", p.snapshot
-	if r.packed && r.store != "an EtcdSnapshot" {
+	if r.compressed && r.store != "an EtcdSnapshot" {
 		pack, err := zstd.NewWriter(nil)
 		old.Expect(err).NotTo(gomega.HaveOccurred())
 		key, data = "db/now.db.zst", pack.EncodeAll(p.snapshot, nil)
@@ -131,7 +131,7 @@ func (r restoreCase) saveByOperator(old *cluster, p *savedState) option {
 			ClusterRef: corev1.LocalObjectReference{Name: old.name}, Destination: store.Location("db", false),
 		},
 	}
-	if r.packed {
+	if r.compressed {
 		s.Spec.Compression = v1alpha2.CompressionZstd
 	}
 	old.Expect(testbed.Create(old.ctx, s)).To(gomega.Succeed())

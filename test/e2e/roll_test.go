@@ -69,7 +69,8 @@ func (w *busyCluster) watchStopped() (most func() int) {
 	return most
 }
 
-// stoppedMembers has the names of members that were ready before, and of those of them that are stopped.
+// stoppedMembers tracks members by name. served has those that were ready at some time, and stopped those among them whose Pod was deleted
+// and is not ready again yet.
 type stoppedMembers struct{ served, stopped sets.Set[string] }
 
 // count updates the sets and returns the number of stopped members, without those that are being removed.

@@ -48,8 +48,8 @@ func (c *cluster) newUserCA() *userCA {
 	return p
 }
 
-// replaceCA creates a new CA that became valid some time ago. Before members use a new short-lived CA, the operator gives clients a twelfth
-// of its lifetime to trust it.
+// replaceCA creates a new CA that is valid for the duration life, which began the duration ago before now. Tests choose a short life to
+// save time: the operator waits a twelfth of it for clients to trust a new CA before members use it.
 func (p *userCA) replaceCA(generation int, life, ago time.Duration) {
 	p.t.Helper()
 	var err error

@@ -23,9 +23,9 @@ func TestScheduledSnapshotsSurviveFaultsUnderLoad(t *testing.T) {
 	d.awaitReady(3)
 	load := d.startLoad()
 	at := d.bucket.Location("often", false)
-	behind, err := url.Parse(at.S3.Endpoint)
+	server, err := url.Parse(at.S3.Endpoint)
 	d.Expect(err).NotTo(gomega.HaveOccurred())
-	relay := bed.NewRelay(t, behind.Host)
+	relay := bed.NewRelay(t, server.Host)
 	at.S3.Endpoint = "http://" + relay.Address
 	made := time.Now()
 	d.schedule("* * * * *", func(spec *v1alpha2.EtcdSnapshotScheduleSpec) { spec.Destination = at })
@@ -33,12 +33,12 @@ func TestScheduledSnapshotsSurviveFaultsUnderLoad(t *testing.T) {
 	name := func(n int) string {
 		return "often-" + first.Add(time.Duration(n)*time.Minute).UTC().Format("20060102-150405")
 	}
-	ends := func(n int, phase v1alpha2.SnapshotPhase) {
+	awaitPhase := func(n int, phase v1alpha2.SnapshotPhase) {
 		t.Helper()
 		d.await(name(n)+" is "+string(phase), func() { d.Expect(namesOf(d.snapshots(phase))).To(gomega.ContainElement(name(n))) })
 	}
 
-	ends(0, v1alpha2.SnapshotComplete)
+	awaitPhase(0, v1alpha2.SnapshotComplete)
 	relay.Down(true)
 	d.await("the first attempt fails without the store", func() {
 		d.Expect(namesOf(d.snapshots(v1alpha2.SnapshotStarted))).To(gomega.ContainElement(name(1)))
@@ -47,7 +47,7 @@ func TestScheduledSnapshotsSurviveFaultsUnderLoad(t *testing.T) {
 		}
 	})
 	relay.Down(false)
-	ends(1, v1alpha2.SnapshotComplete)
+	awaitPhase(1, v1alpha2.SnapshotComplete)
 	relay.Slow(1 << 10)
 	d.await("the Pod of a snapshot runs", func() {
 		var pods corev1.PodList
@@ -58,7 +58,7 @@ func TestScheduledSnapshotsSurviveFaultsUnderLoad(t *testing.T) {
 		d.Expect(testbed.Delete(d.ctx, &pods.Items[0])).To(gomega.Succeed())
 	})
 	relay.Slow(0)
-	ends(2, v1alpha2.SnapshotComplete)
+	awaitPhase(2, v1alpha2.SnapshotComplete)
 	d.changeSchedule(`{"spec":{"suspend":true}}`)
 	d.await("no snapshot is in progress", func() {
 		d.Expect(d.snapshots("", v1alpha2.SnapshotPending, v1alpha2.SnapshotStarted)).To(gomega.BeEmpty())

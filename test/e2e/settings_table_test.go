@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
+// spread and apart are values for spec.topologySpreadConstraints and spec.affinity, as JSON.
 const spread = `[{"maxSkew":1,"topologyKey":"kubernetes.io/hostname","whenUnsatisfiable":"ScheduleAnyway",` +
 	`"labelSelector":{"matchLabels":{"tried":"true"}}}]`
 

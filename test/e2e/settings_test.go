@@ -103,8 +103,8 @@ func testSources(t *testing.T) string {
 	return all.String()
 }
 
-// changeFields changes all fields with this effect in one patch, and waits until every member's Pod has the new values. It skips
-// fields that another test covers.
+// changeFields changes all fields with this effect, such as a restart of the members, in one patch. It then calls meanwhile, and waits
+// until every member's Pod has the new values. It skips fields that another test covers.
 func (w *busyCluster) changeFields(effect settings.Effect, meanwhile func()) {
 	w.t.Helper()
 	patch, mine := map[string]any{}, map[string]fieldTest{}
@@ -170,16 +170,16 @@ func (w *busyCluster) expectImmutable(path string) {
 	w.Expect(w.patchSpec(patch)).NotTo(gomega.Succeed(), path)
 }
 
-// etcdFlag tests an option by the flag with which etcd is started.
+// etcdFlag returns a test that sets an option to value, and expects this flag in the arguments of etcd.
 func etcdFlag(value, flag string) fieldTest {
 	return fieldTest{value: value, check: func(w *busyCluster, p *corev1.Pod) {
 		w.Expect(p.Spec.Containers[0].Args).To(gomega.ContainElement(flag))
 	}}
 }
 
-// podSetting tests a field by its effect on a member's Pod.
-func podSetting(value string, see func(*busyCluster, *corev1.Pod)) fieldTest {
-	return fieldTest{value: value, check: see}
+// podSetting returns a test that sets a field to value, and calls check for each member's Pod.
+func podSetting(value string, check func(*busyCluster, *corev1.Pod)) fieldTest {
+	return fieldTest{value: value, check: check}
 }
 
 // TestCertificateSettingsAreApplied enables TLS on a running cluster, with short-lived certificates and without client

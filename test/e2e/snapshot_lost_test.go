@@ -171,13 +171,13 @@ func TestKilledVerificationIsRetried(t *testing.T) {
 	c.Expect(keys).To(gomega.Equal([]string{"db/now.db"}))
 }
 
-// writeMiB writes random data, which cannot be compressed.
+// writeMiB writes this many MiB of random data, as versions of one key.
 func (c *cluster) writeMiB(megabytes int) {
 	c.t.Helper()
 	noise := make([]byte, 1<<20)
 	_, _ = rand.Read(noise)
 	c.Expect(c.doAs(anonymous, func(_ context.Context, etcd *clientv3.Client) error {
-		for range megabytes { // as versions of the same key
+		for range megabytes {
 			if _, err := etcd.Put(c.callContext(), "a", string(noise)); err != nil {
 				return err
 			}

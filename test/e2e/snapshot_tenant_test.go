@@ -48,7 +48,7 @@ func TestSnapshotsWorkInTheNamespaceOfATenant(t *testing.T) {
 }
 
 // TestTheDeadlineOfASnapshotNamesTheQuota allows only one Pod in the namespace. The member is that Pod, so the Pod of the snapshot cannot
-// be created.
+// be created. The snapshot must fail at its deadline, with a message that names the ResourceQuota as the cause.
 func TestTheDeadlineOfASnapshotNamesTheQuota(t *testing.T) {
 	parallel(t, 1)
 	c := newCluster(t, replicas(1))

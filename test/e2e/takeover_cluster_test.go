@@ -35,10 +35,10 @@ const selfSignedPeers = "etcd-operator.cozystack.io/peer-auto-tls"
 type earlierCluster struct {
 	*cluster
 	load       *traffic.Load
-	selfSigned bool        // etcd generates its own peer certificates
-	official   bool        // the operator of operator.etcd.io created it
-	trust      *tls.Config // TLS settings of the clients; nil without TLS
-	before     identity
+	selfSigned bool             // etcd generates its own peer certificates
+	official   bool             // the operator of operator.etcd.io created it
+	trust      *tls.Config      // TLS settings of the clients; nil without TLS
+	before     identity         // IDs and volumes before the takeover
 	starts     map[string]int32 // restart counts by the UID of the Pod
 }
 
@@ -65,7 +65,7 @@ func newEarlierCluster(t *testing.T, options ...option) *earlierCluster {
 		e.enableAuth()
 	}
 	e.startLoad()
-	e.record(o, names)
+	e.writeEarlierStatus(o, names)
 	if size == 0 {
 		e.pause(names[0])
 	}
@@ -162,8 +162,8 @@ func (e *earlierCluster) enableAuth() {
 	})
 }
 
-// record writes the status that version 0.5 writes.
-func (e *earlierCluster) record(o *v1alpha2.EtcdCluster, names []string) {
+// writeEarlierStatus writes the status of the cluster and its members as version 0.5 does.
+func (e *earlierCluster) writeEarlierStatus(o *v1alpha2.EtcdCluster, names []string) {
 	e.t.Helper()
 	ids := map[string]string{}
 	e.readIdentity()

@@ -106,7 +106,7 @@ func TestDamagedClustersOfVersion05AreRepaired(t *testing.T) {
 			},
 			after: func(e *earlierCluster) {
 				e.awaitReady(3)
-				e.Eventually(e.identity).Should(gomega.Equal(e.before)) // when the volume of the learner is gone
+				e.Eventually(e.identity).Should(gomega.Equal(e.before)) // equal once the learner's volume is deleted
 			},
 		},
 		"with a member that is being deleted": {
@@ -124,7 +124,8 @@ func TestDamagedClustersOfVersion05AreRepaired(t *testing.T) {
 	})
 }
 
-// upgradeFromVersion05 creates clusters of version 0.5 and then installs the operator of this tree.
+// upgradeFromVersion05 creates a cluster of version 0.5 for each case, in parallel subtests. When all exist, another subtest installs the
+// operator of this tree. Then each case checks its cluster.
 func upgradeFromVersion05(t *testing.T, ways map[string]earlierWay) {
 	t.Helper()
 	installDefinitionsOfVersion05(t)
@@ -132,7 +133,7 @@ func upgradeFromVersion05(t *testing.T, ways map[string]earlierWay) {
 	upgraded, succeeded := make(chan struct{}), false
 	for name, way := range ways {
 		t.Run(name, func(t *testing.T) {
-			created.Add(1) // before Parallel, so that a run of some clusters waits only for these
+			created.Add(1) // here, so that the upgrade does not wait for subtests that -run leaves out
 			t.Parallel()
 			e := func() *earlierCluster {
 				defer created.Done()
@@ -226,7 +227,7 @@ func (e *earlierCluster) expectDeletion() {
 	})
 }
 
-// watchStatus verifies that status never reports a problem that needs help, until the returned function is called.
+// watchStatus fails the test if the cluster gets the condition Stalled before the returned function is called.
 func (e *earlierCluster) watchStatus() (stop func()) {
 	ctx, cancel := context.WithCancel(e.ctx)
 	var running sync.WaitGroup

@@ -37,11 +37,12 @@ func TestClusterWithItsOwnCAServesOnlyTrustedClients(t *testing.T) {
 	parallel(t, 4)
 	w := newBusyCluster(t, 3, autoTLS)
 	w.expectOnlyTrusted()
-	w.exercise()
+	w.scaleHealAndPause()
 }
 
-// exercise scales a cluster, empties a volume, pauses and resumes the cluster.
-func (w *busyCluster) exercise() {
+// scaleHealAndPause scales a cluster up and down, empties a volume, and pauses and resumes the cluster. Then it stops the load and
+// verifies that no acknowledged write was lost.
+func (w *busyCluster) scaleHealAndPause() {
 	w.t.Helper()
 	w.scale(4)
 	w.awaitReady(4)

@@ -9,9 +9,9 @@ import (
 	"github.com/onsi/gomega"
 )
 
-// TestUpgradeExerciseOfTheEtcdCourse follows the exercise in the official operator's course, with our API. It inspects a cluster of
-// etcd 3.5 from inside a member, takes a snapshot, upgrades, and inspects the cluster again. An upgrade by two minor versions is
-// refused with an explanation. Finally it downgrades.
+// TestUpgradeExerciseOfTheEtcdCourse repeats the upgrade exercise of a course for the official etcd operator, with this operator's API. It
+// upgrades from etcd 3.5 to 3.6, which takes a snapshot first, and runs etcdctl in a member before and after. Then it requests 3.8, which
+// must be refused with an explanation, and downgrades to 3.5.
 func TestUpgradeExerciseOfTheEtcdCourse(t *testing.T) {
 	parallel(t, 3)
 	w := newBusyCluster(t, 3, autoTLS, withVersion("3.5.35"))
@@ -49,10 +49,10 @@ func TestUpgradeExerciseOfTheEtcdCourse(t *testing.T) {
 // etcdctl runs etcdctl in a member with kubectl exec and returns the lines of its output.
 func (c *cluster) etcdctl(args ...string) []string {
 	c.t.Helper()
-	const held = "/etc/etcd/tls/client/"
+	const tlsDir = "/etc/etcd/tls/client/"
 	out, err := testbed.Kubectl(c.t, append([]string{
 		"exec", "--namespace=" + c.namespace, c.leader(), "--container=etcd", "--", "etcdctl", "--endpoints=https://127.0.0.1:2379",
-		"--cacert=" + held + "ca.crt", "--cert=" + held + "tls.crt", "--key=" + held + "tls.key",
+		"--cacert=" + tlsDir + "ca.crt", "--cert=" + tlsDir + "tls.crt", "--key=" + tlsDir + "tls.key",
 	}, args...)...)
 	c.Expect(err).NotTo(gomega.HaveOccurred())
 	return strings.Split(strings.TrimSpace(out), "\n")

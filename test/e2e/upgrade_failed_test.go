@@ -10,8 +10,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// TestVersionThatCannotStartReachesNoMember upgrades to a version that cannot start. The startup check must detect that before any
-// member changes.
+// TestVersionThatCannotStartReachesNoMember upgrades to a version that cannot start. The startup check, which tries the version in a
+// separate Pod without data, must detect that before any member changes. The API calls this check a rehearsal.
 func TestVersionThatCannotStartReachesNoMember(t *testing.T) {
 	parallel(t, 3)
 	w := newBusyCluster(t, 3)

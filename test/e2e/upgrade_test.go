@@ -110,7 +110,8 @@ func (w *busyCluster) expectVersionRefused(version, why string) {
 	w.Expect(w.restartCounts()).To(gomega.Equal(starts), "a container was restarted")
 }
 
-// expectVersionStalled waits until status reports why the cluster cannot change to a version. No member may restart.
+// expectVersionStalled sets a version that the API server accepts, and waits until the status reports why the cluster cannot change to it.
+// No member may restart: the restart counts must still equal starts.
 func (w *busyCluster) expectVersionStalled(version, reason, why string, starts map[string]int32) {
 	w.t.Helper()
 	w.change(withVersion(version))

@@ -10,6 +10,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
+// TestEveryMinorVersionIsCreatedScaledAndPaused covers etcd 3.5 and 3.7. TestScaleAndPauseLoseNoWrite covers 3.6, the default of these
+// tests.
 func TestEveryMinorVersionIsCreatedScaledAndPaused(t *testing.T) {
 	for _, version := range []string{"3.5.35", "3.7.3"} {
 		t.Run(version, func(t *testing.T) {

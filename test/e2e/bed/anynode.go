@@ -42,6 +42,7 @@ func (b *Bed) SharedDir(class string, i int) string {
 	return filepath.Join(b.home, "volumes", sharedName(class, i))
 }
 
+// sharedVolume creates a hostPath PersistentVolume and its folder, until the test ends.
 func (b *Bed) sharedVolume(t testing.TB, class, name string) error {
 	dir := filepath.Join(b.home, "volumes", name)
 	if err := os.MkdirAll(dir, 0o755); err != nil {

@@ -67,7 +67,7 @@ func Connect() (*Bed, error) {
 // Kubeconfig returns the path of the kubeconfig in use.
 func (b *Bed) Kubeconfig() string { return b.kubeconfig }
 
-// findRepository returns the closest parent folder that has a go.mod.
+// findRepository returns the current folder or its closest parent that has a go.mod.
 func findRepository() (string, error) {
 	dir, err := os.Getwd()
 	if err != nil {

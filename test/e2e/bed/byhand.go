@@ -14,7 +14,8 @@ import (
 
 func conflict(err error) bool { return apierrors.IsConflict(err) }
 
-// Unlock annotates an object so that the chart's admission policy allows its deletion.
+// Unlock annotates an EtcdMember or its claim so that it can be deleted. Without the annotation, an admission policy of the operator's
+// Helm chart rejects the deletion.
 func (b *Bed) Unlock(ctx context.Context, o client.Object) error {
 	key := client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"annotations":{"`+v1alpha2.AnnotationAllowDeletion+`":"true"}}}`))
 	if err := b.Patch(ctx, o, key); err != nil {

@@ -57,7 +57,7 @@ func ScrambleDatabase(volume string) error { return Flip(Database(volume), 0, 2*
 func ScramblePages(volume string) error {
 	info, err := os.Stat(Database(volume))
 	if err != nil {
-		return fmt.Errorf("damage: %w", err)
+		return fmt.Errorf("find the database to damage: %w", err)
 	}
 	return Flip(Database(volume), 2*pageSize, int(info.Size())-2*pageSize)
 }
@@ -103,7 +103,7 @@ func Wipe(volume string) error {
 func editFile(path string, change func(*os.File) error) error {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
-		return fmt.Errorf("damage: %w", err)
+		return fmt.Errorf("open the file to damage: %w", err)
 	}
 	if err := errors.Join(change(f), f.Sync(), f.Close()); err != nil {
 		return fmt.Errorf("damage %s: %w", path, err)

@@ -23,7 +23,8 @@ func (b *Bed) Retag(t testing.TB, version, as string) error {
 }
 
 // Break installs a broken etcd image on every node until the test ends: etcd starts without data, but exits if there is any. The image is
-// made from the given version and claims to be the version "as". The number is patched into the binary, so both must have the same length.
+// made from the given version and claims to be the version "as". Break overwrites the version string in the binary, so both versions must
+// have the same length.
 func (b *Bed) Break(t testing.TB, version, as string) error {
 	t.Helper()
 	dir := t.TempDir()
@@ -32,8 +33,8 @@ func (b *Bed) Break(t testing.TB, version, as string) error {
 		return fmt.Errorf("read etcd %s: %w", version, err)
 	}
 	program = bytes.ReplaceAll(program, []byte(version), []byte(as))
-	whole, broken := filepath.Join(dir, "real"), filepath.Join(dir, "broken")
-	if err := os.WriteFile(whole, program, 0o755); err != nil {
+	original, broken := filepath.Join(dir, "real"), filepath.Join(dir, "broken")
+	if err := os.WriteFile(original, program, 0o755); err != nil {
 		return err
 	}
 	build := exec.CommandContext(t.Context(), "go", "build", "-o", broken, "./bed/broken")
@@ -43,7 +44,7 @@ func (b *Bed) Break(t testing.TB, version, as string) error {
 	}
 	const bin = "=/usr/local/bin/"
 	b.removeImageAtEnd(t, as)
-	return b.Image(t, EtcdImage(as), broken+bin+"etcd", whole+bin+"etcd.real")
+	return b.Image(t, EtcdImage(as), broken+bin+"etcd", original+bin+"etcd.real")
 }
 
 // Image creates an image from files of this machine, each given as FILE=/PATH, and loads it into every node.

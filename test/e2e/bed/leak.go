@@ -40,7 +40,7 @@ var publicKeys = []string{corev1.TLSCertKey, "ca.crt", "previous.crt", corev1.Ba
 // SecretValues collects the passwords and keys in Secrets, so that tests can detect if they leak into logs, metrics or other objects.
 type SecretValues struct {
 	mu      sync.Mutex
-	origins map[string]string // text to search for, and the Secret that it comes from
+	origins map[string]string // maps each text to search for to the key and Secret that it comes from
 }
 
 // Keep remembers the confidential values of a Secret.
@@ -121,7 +121,8 @@ func (b *Bed) collectSecrets(t testing.TB, namespace string) (end func()) {
 	}
 }
 
-// findLeaks searches everything in a namespace that is readable without access to its Secrets.
+// findLeaks searches a namespace for the remembered values of Secrets: its EtcdClusters, EtcdMembers, Pods, ConfigMaps and Events, and the
+// logs and metrics of its Pods. It returns a description of each leak.
 func (b *Bed) findLeaks(ctx context.Context, namespace string) (found []string) {
 	search := func(where, text string) {
 		for _, what := range b.FindIn(text) {
@@ -192,7 +193,7 @@ func (b *Bed) FindLeakedSecrets(ctx context.Context) error {
 	return errors.Join(found...)
 }
 
-// fetchOperatorMetrics reads the metrics with a ServiceAccount that is authorized to.
+// fetchOperatorMetrics reads the metrics of an operator Pod. It creates a temporary ServiceAccount that may read them.
 func (b *Bed) fetchOperatorMetrics(ctx context.Context, p *corev1.Pod) (string, error) {
 	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{GenerateName: "e2e-metrics-", Namespace: p.Namespace}}
 	if err := b.Create(ctx, account); err != nil {

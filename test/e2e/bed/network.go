@@ -62,7 +62,7 @@ func CutAll(ctx context.Context, pod *corev1.Pod) error {
 	return nft(ctx, pod, rules)
 }
 
-// Heal removes all cuts of a Pod. A recreated Pod has none.
+// Heal removes the rules of CutPeers, CutPods and CutAll from a Pod. A recreated Pod needs no call, because it starts without rules.
 func Heal(ctx context.Context, pod *corev1.Pod) error {
 	return nft(ctx, pod, fmt.Sprintf("add table inet %[1]s\ndelete table inet %[1]s\n", cutTable))
 }
@@ -86,7 +86,7 @@ func nft(ctx context.Context, pod *corev1.Pod, rules string) error {
 	return nil
 }
 
-// sandboxPID returns the pause process, which holds the Pod's namespaces as long as the Pod exists.
+// sandboxPID returns the PID of the pause process, which holds the Pod's namespaces as long as the Pod exists.
 func sandboxPID(pod *corev1.Pod) (int, error) {
 	pids, err := Processes(pod, "pause")
 	if err != nil || len(pids) == 0 {

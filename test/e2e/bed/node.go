@@ -50,7 +50,8 @@ func (b *Bed) CutNodeFromHost(ctx context.Context, node string) error {
 // HealNode reverts CutNode and CutNodeFromHost.
 func (b *Bed) HealNode(ctx context.Context, node string) error { return b.testbed(ctx, "heal", node) }
 
-// StopComponent kills a program of the control plane, such as kube-apiserver, or an add-on.
+// StopComponent kills a program of the control plane, such as kube-apiserver, or an add-on of the testbed, such as cert-manager or the S3
+// server.
 func (b *Bed) StopComponent(ctx context.Context, name string) error {
 	return b.testbed(ctx, "stop", name)
 }
@@ -88,7 +89,7 @@ func (b *Bed) NodeReady(ctx context.Context, node string) (bool, error) {
 	}), nil
 }
 
-// NodeFree reports whether a node has no taints. They are removed shortly after the node becomes ready.
+// NodeFree reports whether a node has no taints. Kubernetes removes the taints of a lost node shortly after it is ready again.
 func (b *Bed) NodeFree(ctx context.Context, node string) (bool, error) {
 	n := &corev1.Node{}
 	if err := b.Get(ctx, client.ObjectKey{Name: node}, n); err != nil {

@@ -35,7 +35,7 @@ func Occupy() {
 }
 
 // TakePort keeps a Pod from using a port: it listens there as soon as the port is free, until the context ends. The returned channel is
-// closed when it listens. TakePort starts this program again, so main must call Occupy first.
+// closed when it listens. TakePort starts this program again, so main or TestMain must call Occupy first.
 func TakePort(ctx context.Context, pod *corev1.Pod, port int) (<-chan struct{}, error) {
 	pid, err := sandboxPID(pod)
 	if err != nil {

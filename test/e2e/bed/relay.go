@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// Relay forwards connections to a server of the testbed and can disturb them. Pods reach it at the host's address.
+// Relay is a TCP proxy to a server of the testbed, such as the S3 server. Tests use it to slow down, stall or cut the connections of Pods
+// to that server.
 type Relay struct {
 	Address string // host and port that Pods connect to
 
@@ -97,7 +98,7 @@ func (r *Relay) serve() {
 	}
 }
 
-// copyBytes forwards one direction until either end closes.
+// copyBytes forwards one direction until either end closes. If counted is true, the limits of Slow and CutAfter apply.
 func (r *Relay) copyBytes(to, from net.Conn, counted bool) {
 	defer to.Close()
 	defer from.Close()

@@ -34,7 +34,8 @@ func (b *Bed) EmptyVolume(ctx context.Context, node, dir string) error {
 	return b.OnNode(ctx, node, `rm -f "$1/`+filler+`"`, dir)
 }
 
-// FreeVolume removes the limit and keeps everything that was written in the meantime. No Pod may use the volume.
+// FreeVolume removes the limit of LimitVolume and keeps everything that was written in the meantime. No Pod may use the volume during the
+// call.
 func (b *Bed) FreeVolume(ctx context.Context, node, dir string) error {
 	return b.OnNode(ctx, node, `mkdir /run/real && cp -a "$1" /run/real/copy && umount "$1" && find "$1" -mindepth 1 -delete &&
 		cp -a /run/real/copy/. "$1" && rm -rf /run/real`, dir)

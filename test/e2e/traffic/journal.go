@@ -16,11 +16,11 @@ import (
 type Journal struct {
 	mu     sync.Mutex
 	file   *os.File
-	value  map[string]string    // of every key that was sent
+	value  map[string]string    // the value of every key that was sent
 	acked  map[string]time.Time // when etcd acknowledged a key
 	last   time.Time            // time of the last acknowledgement
-	gap    Gap                  // the longest of the whole run
-	recent Gap                  // the longest since the last call of TakeGap
+	gap    Gap                  // the longest gap of the whole run
+	recent Gap                  // the longest gap since the last call of TakeGap
 }
 
 // Gap is a period without acknowledgements.

@@ -79,7 +79,8 @@ func StartFailingOver(ctx context.Context, j *Journal, prefix string, find Endpo
 	return start(ctx, &Load{Journal: j, prefix: prefix, keys: prefix, find: find, dial: dial, timeout: failoverTimeout, failsOver: true})
 }
 
-// Moved starts writers with another Dialer that continue the journal of l. The writers of l may still be running.
+// Moved starts new writers that connect with another Dialer, for example with TLS, and record in the journal of l. The writers of l may
+// still be running.
 func (l *Load) Moved(ctx context.Context, dial Dialer) *Load {
 	return start(ctx, &Load{
 		Journal: l.Journal, prefix: l.prefix, keys: l.keys + "moved/", find: l.find, dial: dial, timeout: l.timeout, failsOver: l.failsOver,

@@ -60,7 +60,8 @@ func SameData(ctx context.Context, dial Dialer, endpoints []string) error {
 		return err
 	}
 	defer client.Close()
-	// After a linearizable read, a member has at least the revision that is hashed below.
+	// Read from each member first; the key does not matter. After a linearizable read, a member has at least the revision of the
+	// first answer, which is hashed below.
 	var revision int64
 	for _, e := range endpoints {
 		one, err := dial(e)

@@ -9,8 +9,8 @@ import (
 	"syscall"
 )
 
-// whole is the path of the real etcd in the image. This program runs it if there is no data.
-const whole = "/usr/local/bin/etcd.real"
+// realEtcd is the path of the real etcd in the image. This program runs it if there is no data.
+const realEtcd = "/usr/local/bin/etcd.real"
 
 func main() {
 	for _, arg := range os.Args[1:] {
@@ -20,6 +20,6 @@ func main() {
 			os.Exit(1)
 		}
 	}
-	fmt.Fprintln(os.Stderr, syscall.Exec(whole, os.Args, os.Environ()))
+	fmt.Fprintln(os.Stderr, syscall.Exec(realEtcd, os.Args, os.Environ()))
 	os.Exit(1)
 }

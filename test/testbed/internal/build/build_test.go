@@ -22,6 +22,7 @@ func put(t *testing.T, file, content string) {
 	}
 }
 
+// module creates a tiny Go module, and returns a target for it and the folder of the sources.
 func module(t *testing.T) (Target, string) {
 	t.Helper()
 	source := t.TempDir()
@@ -31,6 +32,8 @@ func module(t *testing.T) (Target, string) {
 	return Target{Name: "x", Module: "m", Packages: []string{"./cmd/x"}, Programs: map[string]string{"x": "x"}}, source
 }
 
+// stampOf returns the stamp of a target: the hash of its inputs. A target is fresh, and needs no build, while its last build had this
+// stamp.
 func stampOf(t *testing.T, target Target, source, goVersion string) string {
 	t.Helper()
 	stamp, err := target.stamp(source, goVersion)
@@ -40,7 +43,7 @@ func stampOf(t *testing.T, target Target, source, goVersion string) string {
 	return stamp
 }
 
-func TestStampFollowsTheInputs(t *testing.T) {
+func TestStampChangesOnlyWithTheInputsOfABuild(t *testing.T) {
 	target, source := module(t)
 	first := stampOf(t, target, source, "go1")
 	put(t, filepath.Join(source, "m", "README.md"), "text")
@@ -62,7 +65,7 @@ func TestStampFollowsTheInputs(t *testing.T) {
 	}
 }
 
-func TestFreshNeedsStampAndPrograms(t *testing.T) {
+func TestTargetIsFreshOnlyWithItsStampProgramsAndLinks(t *testing.T) {
 	target, _ := module(t)
 	target.Links = map[string]string{"y": "x"}
 	bin := t.TempDir()
@@ -87,7 +90,7 @@ func TestFreshNeedsStampAndPrograms(t *testing.T) {
 	}
 }
 
-func TestAFolderOfAModuleComesWithThePrograms(t *testing.T) {
+func TestBuildCopiesTheFolderOfAModuleBesideThePrograms(t *testing.T) {
 	target, source := module(t)
 	plain := stampOf(t, target, source, "go1")
 	put(t, filepath.Join(source, "m", "go.mod"), "module example.org/m\n\ngo 1.26.0\n")
@@ -127,7 +130,7 @@ func TestAFolderOfAModuleComesWithThePrograms(t *testing.T) {
 	}
 }
 
-func TestAnotherCloneTakesWhatWasBuilt(t *testing.T) {
+func TestAnotherCloneGetsBuiltProgramsFromTheCache(t *testing.T) {
 	target, source := module(t)
 	put(t, filepath.Join(source, "m", "go.mod"), "module example.org/m\n\ngo 1.26.0\n")
 	put(t, filepath.Join(source, "m", "cmd", "x", "main.go"), "package main\n\nfunc main() {}\n")
@@ -181,8 +184,8 @@ func TestLookupKnowsEveryName(t *testing.T) {
 	}
 }
 
-// TestModulesPinWhatTheyAreCalled compares the versions in the code with those in go.mod.
-func TestModulesPinWhatTheyAreCalled(t *testing.T) {
+// TestModulesPinTheVersionsThatTheCodeNames compares the versions in the code with those in go.mod.
+func TestModulesPinTheVersionsThatTheCodeNames(t *testing.T) {
 	want := map[string]string{
 		"kube":        "k8s.io/kubernetes v" + KubeVersion,
 		"certmanager": "github.com/cert-manager/cert-manager v" + CertManagerVersion,
@@ -202,7 +205,7 @@ func TestModulesPinWhatTheyAreCalled(t *testing.T) {
 	}
 }
 
-func TestCounter(t *testing.T) {
+func TestCounterCountsDownloadedModulesAndCompiledPackages(t *testing.T) {
 	var log bytes.Buffer
 	c := &counter{log: &log}
 	c.lines.Add(1)

@@ -50,7 +50,7 @@ func (c *counter) readOutput(r io.Reader) {
 		switch {
 		case strings.HasPrefix(line, "go: downloading "):
 			c.downloaded.Add(1)
-		case line != "" && !strings.ContainsAny(line, " #:\t"):
+		case line != "" && !strings.ContainsAny(line, " #:\t"): // go build -v prints the bare path of each package that it compiles
 			c.compiled.Add(1)
 		}
 	}
@@ -85,7 +85,7 @@ func (b Builder) compile(ctx context.Context, t Target, out string) error {
 	return nil
 }
 
-// countPackages determines how many packages the target has. This also downloads the modules.
+// countPackages counts the packages that the target needs, as the total for the progress output. This also downloads the modules.
 func (b Builder) countPackages(ctx context.Context, t Target, c *counter) error {
 	var list bytes.Buffer
 	if err := b.runGo(ctx, t, c, &list, append([]string{"list", "-deps"}, t.Packages...)...); err != nil {

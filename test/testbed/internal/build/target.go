@@ -82,7 +82,7 @@ func Basic() []string {
 	return names
 }
 
-// Names returns the names of all targets. Those that are not basic take minutes to build, so they are built only on request.
+// Names returns the names of all targets. Those that Basic leaves out take minutes to build, so they are built only on request.
 func Names() []string { return append(Basic(), "etcd-"+olderEtcd, "cert-manager", "s3", "registry") }
 
 // Lookup returns the target with this name.
@@ -104,13 +104,15 @@ func Lookup(name string) (Target, error) {
 	return Target{}, fmt.Errorf("unknown target %q: use one of %s, or all", name, strings.Join(Names(), ", "))
 }
 
+// kubeTarget builds all Kubernetes components as one program, kube, with a link under the name of each component. It also builds CoreDNS
+// and the volume provisioner.
 func kubeTarget() Target {
 	t := Target{
 		Name: "kube", Module: "modules/kube",
 		Packages: []string{"./cmd/kube", "./cmd/coredns", "./cmd/provisioner"},
 		Programs: map[string]string{"kube": "kube", "coredns": "coredns", "provisioner": "provisioner"},
 		Links:    map[string]string{},
-		LDFlags:  "-s -w" + kubeStamps(),
+		LDFlags:  "-s -w" + kubeVersionFlags(),
 	}
 	for _, c := range []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy", "kubectl"} {
 		t.Links[c] = "kube"
@@ -118,9 +120,9 @@ func kubeTarget() Target {
 	return t
 }
 
-// kubeStamps returns linker flags that set the version in both packages that contain one. Kubernetes compares them in its checks for
-// version skew.
-func kubeStamps() string {
+// kubeVersionFlags returns linker flags that set the Kubernetes version in the two packages that contain it. Kubernetes compares them in
+// its checks for version skew.
+func kubeVersionFlags() string {
 	minor := strings.Split(KubeVersion, ".")[1]
 	values := []string{
 		"gitVersion=v" + KubeVersion, "gitMajor=1", "gitMinor=" + minor, "gitTreeState=clean",

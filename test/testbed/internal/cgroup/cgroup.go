@@ -43,7 +43,7 @@ func (t Tree) hierarchies() ([]string, error) {
 	}
 	var roots []string
 	for _, e := range entries {
-		// Links such as cpu,cpuacct point to hierarchies that have their own entries.
+		// Skip symbolic links, such as cpu to cpu,cpuacct: their targets are in the list too.
 		if e.IsDir() {
 			roots = append(roots, filepath.Join(t.Root, e.Name()))
 		}

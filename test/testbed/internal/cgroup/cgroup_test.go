@@ -52,7 +52,7 @@ func TestMakeV1(t *testing.T) {
 	}
 }
 
-func TestMakeV2EnablesControllersAllTheWay(t *testing.T) {
+func TestMakeV2EnablesControllersAtEveryLevel(t *testing.T) {
 	root := t.TempDir()
 	dirs := []string{"", "etcd-operator-testbed", "etcd-operator-testbed/node1"}
 	for _, dir := range dirs {

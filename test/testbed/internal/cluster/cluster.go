@@ -73,7 +73,7 @@ func (c *Cluster) node(number int) node.Node {
 	return node.Node{Number: number, Layout: c.Layout, Tools: tools}
 }
 
-// isOwner reports whether the machine's testbed belongs to this folder.
+// isOwner reports whether the testbed that was last started on this machine is the one of this folder. A machine runs only one testbed.
 func (c *Cluster) isOwner() bool { return c.State.Owner() == c.Layout.Root }
 
 // programNames returns the names of all processes of a cluster with this many nodes.

@@ -18,6 +18,7 @@ import (
 	"github.com/cozystack/etcd-operator/test/testbed/internal/progress"
 )
 
+// stopped returns a testbed in a temporary folder, of which nothing runs.
 func stopped(t *testing.T) *Cluster {
 	t.Helper()
 	dir := t.TempDir()
@@ -68,7 +69,7 @@ func TestAddOnsAreKeptUntilTheyAreStopped(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoAddOnIsRefused(t *testing.T) {
+func TestControlPlaneProgramsAreRefusedAsAddOns(t *testing.T) {
 	c := stopped(t)
 	if err := c.State.SetOwner(c.Layout.Root); err != nil {
 		t.Fatal(err)
@@ -113,7 +114,7 @@ func TestStatusOfAStoppedCluster(t *testing.T) {
 	}
 }
 
-func TestFaultsNeedThisTestbed(t *testing.T) {
+func TestFaultsAreRefusedForUnknownOrStoppedNodes(t *testing.T) {
 	c := stopped(t)
 	if err := c.saveSettings(3, nil); err != nil {
 		t.Fatal(err)
@@ -164,7 +165,7 @@ func TestLoadImagesKeepsACopy(t *testing.T) {
 	}
 }
 
-func TestNewer(t *testing.T) {
+func TestImageIsNewerOnlyIfNoSourceChangedAfterIt(t *testing.T) {
 	dir := t.TempDir()
 	file, source := filepath.Join(dir, "image"), filepath.Join(dir, "program")
 	sources := []image.File{{Source: source}}

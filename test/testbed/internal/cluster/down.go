@@ -19,8 +19,8 @@ import (
 	"github.com/cozystack/etcd-operator/test/testbed/internal/process"
 )
 
-// grace is the time that a program has to end before it is killed. Only etcd has data to save. The API server would wait for its
-// last watch to end.
+// grace is the time that a program has to end before it is killed. It is short, because only etcd has data to save, and the API server
+// would otherwise wait for its last watch to end.
 const grace = time.Second
 
 // Down stops the testbed of this folder. With wipe it also removes its state and volumes.
@@ -47,7 +47,8 @@ func (c *Cluster) sayWaiting() { c.Out.Say("waiting for another testbed command 
 func (c *Cluster) stop(ctx context.Context) error {
 	table := c.table()
 	errs := c.stopNodes(ctx)
-	// Stop in the reverse order of the start, so that no program loses its connections before it stops.
+	// Stop in the reverse order of the start, so that no program loses its connections before it stops: first the add-ons, then the four
+	// controllers, then the API server, then etcd.
 	programs := controlplane.Names()
 	slices.Reverse(programs)
 	for _, group := range [][]string{controlplane.AddOnPrograms(controlplane.AddOns()), programs[:4], programs[4:5], programs[5:]} {

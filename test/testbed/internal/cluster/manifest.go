@@ -13,7 +13,8 @@ import (
 	"github.com/cozystack/etcd-operator/test/testbed/internal/controlplane"
 )
 
-// applyManifests creates the objects that every cluster has, unless they are already in the cluster's state.
+// applyManifests creates the objects that every cluster has. It skips that if a file records that the same manifests were applied before,
+// and the StorageClass standard still exists.
 func (c *Cluster) applyManifests(ctx context.Context, client *controlplane.Client) error {
 	sum := sha256.Sum256(controlplane.Manifests)
 	mark, file := hex.EncodeToString(sum[:]), c.Layout.Run("manifests.applied")

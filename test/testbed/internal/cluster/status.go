@@ -19,7 +19,7 @@ type Status struct {
 	// Up is true only if all parts are running.
 	Up         bool              `json:"up"`
 	Dir        string            `json:"dir"`
-	Owner      string            `json:"owner"`
+	Owner      string            `json:"owner"` // folder of the testbed that runs on this machine; it may differ from Dir
 	Kubeconfig string            `json:"kubeconfig"`
 	Kubernetes string            `json:"kubernetes"`
 	Components []ComponentStatus `json:"components"`

@@ -149,7 +149,8 @@ func (c *Cluster) installTools(ctx context.Context) error {
 	return nil
 }
 
-// startControlPlane also starts the nodes early, so that they boot and import images while the API server starts.
+// startControlPlane sets up the network and starts the control plane. It starts the nodes too, so that they boot and import images while
+// the API server starts.
 func (c *Cluster) startControlPlane(ctx context.Context, o UpOptions) error {
 	if err := network.Up(ctx); err != nil {
 		return err
@@ -281,7 +282,7 @@ func (c *Cluster) await(ctx context.Context, limit time.Duration, programs []str
 		}
 		for _, p := range programs {
 			if !c.table().Running(p) {
-				return fmt.Errorf("%s has ended, see %s", p, c.Layout.Logs(p+".log"))
+				return fmt.Errorf("the program %s has ended; its log is %s", p, c.Layout.Logs(p+".log"))
 			}
 		}
 		if time.Now().After(end) {

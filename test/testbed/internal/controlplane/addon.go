@@ -82,7 +82,7 @@ func FindAddOn(l layout.Layout, name string) (AddOn, error) {
 	return AddOn{}, fmt.Errorf("%w %q: use one of %s", ErrNoAddOn, name, strings.Join(AddOns(), ", "))
 }
 
-// Answers returns nil once the add-on works.
+// Answers returns nil if all Ready URLs of the add-on answer, with any HTTP status.
 func (c *Client) Answers(ctx context.Context, a AddOn) error {
 	for _, url := range a.Ready {
 		req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)

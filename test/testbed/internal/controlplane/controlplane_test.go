@@ -59,7 +59,7 @@ func TestConfigure(t *testing.T) {
 	}
 }
 
-func TestTheS3ServerKeepsItsCredentialsToItself(t *testing.T) {
+func TestS3CredentialsAreInTheEnvironmentAndAPrivateFileButNotInArguments(t *testing.T) {
 	l := layout.Layout{Root: t.TempDir()}
 	var secrets []string
 	for _, name := range []string{s3Plain, s3TLS, s3Plain} {
@@ -74,7 +74,7 @@ func TestTheS3ServerKeepsItsCredentialsToItself(t *testing.T) {
 		secrets = append(secrets, secret)
 	}
 	if secrets[0] != secrets[1] || secrets[1] != secrets[2] {
-		t.Error("its processes have different credentials")
+		t.Error("the processes of the S3 server have different credentials")
 	}
 	raw, err := os.ReadFile(l.S3Credentials())
 	if err != nil {
@@ -92,7 +92,7 @@ func TestTheS3ServerKeepsItsCredentialsToItself(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := Program(l, s3Plain); err == nil {
-		t.Error("it is started without a secret")
+		t.Error("the S3 server would start without a secret key")
 	}
 }
 

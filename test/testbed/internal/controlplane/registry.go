@@ -5,7 +5,7 @@ import (
 	"github.com/cozystack/etcd-operator/test/testbed/internal/network"
 )
 
-// The add-on registry is an image registry on the host. Nodes pull from it, whichever registry an image's name contains.
+// The add-on named "registry" is an image registry on the host. Nodes pull from it, whichever registry an image's name contains.
 const (
 	registry    = "registry"
 	registryURL = "http://" + network.RegistryAddress

@@ -25,8 +25,8 @@ type Layout struct {
 	Root string
 }
 
-// Find returns the layout for dir. If dir is empty, it uses the environment variable, and otherwise the repository that contains
-// the current folder.
+// Find returns the layout for dir. If dir is empty, it uses $TESTBED_DIR. If that is empty too, it uses .testbed in the repository that
+// contains the current folder or this program.
 func Find(dir string) (Layout, error) {
 	if dir == "" {
 		dir = os.Getenv(EnvDir)
@@ -71,7 +71,7 @@ func repository() (string, error) {
 	return "", ErrNoSource
 }
 
-// findSource returns the closest parent folder of dir that has the testbed's sources, or an empty string.
+// findSource returns dir or its closest parent that has the testbed's sources, or an empty string.
 func findSource(dir string) string {
 	for {
 		if _, err := os.Stat(filepath.Join(dir, sourceMark)); err == nil {
@@ -114,7 +114,7 @@ func (l Layout) PKI(name ...string) string {
 // Kubeconfig returns the path of the administrator's kubeconfig.
 func (l Layout) Kubeconfig() string { return filepath.Join(l.Root, "kubeconfig") }
 
-// Make creates all folders.
+// Make creates the folders for programs, images, volumes, logs, state and keys.
 func (l Layout) Make() error {
 	for _, d := range []string{l.Bin(), l.Images(), l.Volumes(), l.Logs(), l.Run(), l.PKI()} {
 		if err := os.MkdirAll(d, 0o755); err != nil {

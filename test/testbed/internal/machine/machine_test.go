@@ -26,7 +26,7 @@ func TestOwner(t *testing.T) {
 	}
 }
 
-func TestLockIsForOne(t *testing.T) {
+func TestSecondLockWaitsUntilTheFirstIsReleased(t *testing.T) {
 	s := State{Dir: t.TempDir()}
 	release, err := s.Lock(t.Context(), nil)
 	if err != nil {

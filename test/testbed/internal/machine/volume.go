@@ -9,7 +9,7 @@ import (
 	"syscall"
 )
 
-// volumeSource is the mount source of volumes with an enforced size, which identifies them.
+// volumeSource is the source name in the mount table of the volumes whose size the testbed enforces. It identifies their mounts.
 const volumeSource = "etcd-operator-testbed"
 
 // ShareVolumes makes the folder of volumes a shared mount. Nodes that start afterwards see volumes that are mounted while they run.

@@ -28,7 +28,7 @@ func (n Node) configs() map[string]string {
 	}
 	for name, tmpl := range files {
 		var b bytes.Buffer
-		// The templates are part of the program, so the unit test would find an error.
+		// The templates are embedded, so an error here is a bug, which TestConfigs would find.
 		if err := configTemplates.ExecuteTemplate(&b, tmpl, values); err != nil {
 			panic(err)
 		}

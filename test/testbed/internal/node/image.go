@@ -94,6 +94,7 @@ func (n Node) recordImage(file, mark string) error {
 	return nil
 }
 
+// fileVersion returns the size and modification time of a file as text, to detect that an archive has changed since its import.
 func fileVersion(file string) (string, error) {
 	info, err := os.Stat(file)
 	if err != nil {

@@ -45,7 +45,7 @@ func TestConfigs(t *testing.T) {
 	}
 }
 
-func TestHasImageFollowsTheFile(t *testing.T) {
+func TestHasImageIsTrueFromTheImportUntilTheArchiveChanges(t *testing.T) {
 	n := Node{Number: 1, Layout: layout.Layout{Root: t.TempDir()}}
 	file := n.Layout.Images("x.tar")
 	for _, d := range []string{filepath.Dir(file), n.Dir("imported")} {

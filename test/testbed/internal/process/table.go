@@ -24,14 +24,14 @@ type Program struct {
 	Path  string
 	Args  []string
 	Log   string
-	Owner string
+	Owner string // the testbed's folder, which the process gets in the environment variable Mark
 	// Env is added to the environment that the program inherits.
 	Env []string
 	// Namespaces are CLONE_NEW* flags for the new process.
 	Namespaces uintptr
 }
 
-// Start starts a program in its own session and records it. It does nothing if the program is running.
+// Start starts a program in its own process session and writes its pid file. It does nothing if the program is running.
 func (t Table) Start(p Program) (started bool, err error) {
 	if t.Running(p.Name) {
 		return false, nil
