@@ -174,7 +174,7 @@ func (c *client) change(ctx context.Context, call func(context.Context, *clientv
 	return changeError(err, state)
 }
 
-// maintenance returns a client that uses the open connection. clientv3's own Status would dial again for each call.
+// maintenance returns a maintenance client on the open connection. clientv3's own Status would dial again for each call.
 func maintenance(etcd *clientv3.Client) etcdserverpb.MaintenanceClient {
 	return clientv3.RetryMaintenanceClient(etcd, etcd.ActiveConnection())
 }

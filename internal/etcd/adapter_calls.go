@@ -171,7 +171,7 @@ func (c *client) Disarm(ctx context.Context, alarm Alarm) error {
 	})
 }
 
-// Compact implements Changer. It returns when the space of the old revisions can be used again.
+// Compact implements Changer. It waits until the member has deleted the old revisions, so that their space can be used again.
 func (c *client) Compact(ctx context.Context, revision int64) error {
 	return c.change(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
 		_, err := etcd.Compact(ctx, revision, clientv3.WithCompactPhysical())

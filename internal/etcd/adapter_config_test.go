@@ -6,7 +6,7 @@ import (
 )
 
 // etcd disconnects clients that ping more often than spec.options.grpcKeepAliveMinTime allows.
-func TestPingsFollowTheLimitOfTheMember(t *testing.T) {
+func TestPingsAreNoMoreFrequentThanTheMemberAllows(t *testing.T) {
 	for limit, want := range map[time.Duration]time.Duration{0: keepaliveTime, 5 * time.Second: keepaliveTime, time.Minute: 61 * time.Second} {
 		if got := clientConfig(Target{MinPingInterval: limit}, nil).DialKeepAliveTime; got != want {
 			t.Errorf("with a limit of %s, pings are sent every %s, want %s", limit, got, want)

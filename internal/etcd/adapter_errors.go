@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// refusedErrors maps etcd's refusals to sentinels. After a refusal it is certain that nothing was changed.
+// refusedErrors maps the texts of etcd's refusals to the sentinels in errors.go. After a refusal it is certain that nothing was changed.
 var refusedErrors = map[string]error{
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCMemberNotFound):                ErrMemberNotFound,
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCLearnerNotReady):               ErrLearnerNotReady,
@@ -41,7 +41,7 @@ var refusedErrors = map[string]error{
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCAuthOldRevision):                    ErrAuthChanged,
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCRootUserNotExist):                   ErrRootMissing,
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCRootRoleNotExist):                   ErrRootMissing,
-	rpctypes.ErrorDesc(rpctypes.ErrGRPCInvalidAuthMgmt):                    ErrRootProtected, // also for bad ranges, which are never sent
+	rpctypes.ErrorDesc(rpctypes.ErrGRPCInvalidAuthMgmt):                    ErrRootProtected, // or a bad range, but Check stops those
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCUserAlreadyExist):                   ErrUserExists,
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCUserNotFound):                       ErrUserNotFound,
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCRoleAlreadyExist):                   ErrRoleExists,
@@ -146,7 +146,7 @@ func trackCall(ctx context.Context) (context.Context, *callState) {
 	return context.WithValue(ctx, callKey{}, c), c
 }
 
-// callOf returns the callState that ctx carries. For other requests, such as logins, it returns an unused one.
+// callOf returns the callState that ctx carries. If ctx has none, it returns a new one, so that callers need not check for nil.
 func callOf(ctx context.Context) *callState {
 	if c, ok := ctx.Value(callKey{}).(*callState); ok {
 		return c

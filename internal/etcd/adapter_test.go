@@ -130,7 +130,7 @@ func within(t *testing.T, d time.Duration) context.Context {
 func TestAdapterTranslatesErrorsOfEtcd(t *testing.T) {
 	for _, c := range []struct {
 		answer       error
-		change, read error // nil: it matches no sentinel
+		change, read error // sentinels that a change and a read return after this answer; nil means none
 	}{
 		{rpctypes.ErrGRPCMemberNotFound, etcd.ErrMemberNotFound, etcd.ErrMemberNotFound},
 		{rpctypes.ErrGRPCLearnerNotReady, etcd.ErrLearnerNotReady, etcd.ErrLearnerNotReady},
@@ -173,7 +173,7 @@ func TestAdapterTranslatesErrorsOfEtcd(t *testing.T) {
 	}
 }
 
-// wantNamed checks that err matches the sentinel and no other one, and still contains etcd's text.
+// wantNamed checks that err matches the given sentinel and no other, and still contains the text of etcd's answer.
 func wantNamed(t *testing.T, what string, err, sentinel, answer error) {
 	t.Helper()
 	if err == nil || !strings.Contains(err.Error(), rpctypes.ErrorDesc(answer)) {
@@ -247,7 +247,7 @@ func TestAdapterCallsAChangeAmbiguousOnlyIfItWasSent(t *testing.T) {
 	}
 }
 
-func TestAdapterReadsReturnTheExpiredDeadline(t *testing.T) {
+func TestAnUnansweredReadReturnsDeadlineExceeded(t *testing.T) {
 	var silent atomic.Bool
 	m := serverWith(nil).withAnswer(func(ctx context.Context) error {
 		if silent.Load() {
@@ -277,7 +277,7 @@ func TestAdapterReachesAMemberAsSoonAsItIsUp(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = client.Close() })
-	for range 10 { // until gRPC's pauses are longer than the retries of a read
+	for range 10 { // enough failures for gRPC's backoff to outlast all retries of one read
 		before := attempts.Load()
 		if err := client.Read(within(t, patience)); !errors.Is(err, etcd.ErrUnreachable) || errors.Is(err, context.DeadlineExceeded) {
 			t.Fatalf("got %v, want %v before the deadline", err, etcd.ErrUnreachable)

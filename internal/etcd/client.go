@@ -69,9 +69,9 @@ const ProbeKey = "etcd-operator/probe"
 type Reader interface {
 	// Status reads the member's own state. No quorum is needed.
 	Status(ctx context.Context) (Status, error)
-	// Read reads a key linearizably, through the member's log. It needs a quorum.
+	// Read reads ProbeKey linearizably, to check that the member serves consistent reads. It needs a quorum.
 	Read(ctx context.Context) error
-	// ReadLocal reads a key serializably, from the member's own state. No quorum is needed.
+	// ReadLocal reads ProbeKey serializably, from the member's own state. No quorum is needed.
 	ReadLocal(ctx context.Context) error
 	// Members reads the member list linearizably.
 	Members(ctx context.Context) (MemberList, error)

@@ -59,10 +59,10 @@ type Role struct {
 	Permissions []Permission
 }
 
-// Authority reads and changes users and roles. Every call, even a read, needs a quorum and writes an entry to etcd's log, so do not use
+// Authority reads and changes users and roles. All calls, even reads, need a quorum and write an entry to etcd's log, so do not use
 // them for polling. While authentication is on, all of them require root.
 //
-// The other calls of a Client then require these rights. Package etcdtest checks this with real members.
+// While authentication is on, the other calls of a Client require these rights. Package etcdtest checks this with real members.
 //   - no login: AuthStatus on 3.7, and everything on the metrics port
 //   - any user: Status (root up to 3.5.31 and 3.6.11), Members, Alarms
 //   - a user with read access to ProbeKey: Read, ReadLocal

@@ -13,7 +13,7 @@ import (
 // keysPerPage is how many keys are read at once, if the answer is not too large.
 const keysPerPage = 1000
 
-// KeyValue is a key, as etcd stores it.
+// KeyValue is a key with its value and metadata, as etcd stores it.
 type KeyValue struct {
 	Key, Value           []byte
 	ModRevision, Version int64
@@ -104,7 +104,7 @@ type KeyDigest struct {
 	Sum  [sha256.Size]byte
 }
 
-// DigestKeys reads all keys at a revision, or the latest ones if it is 0.
+// DigestKeys reads all keys at a revision, and returns their digest. Revision 0 means the latest.
 func DigestKeys(ctx context.Context, from Saver, revision int64) (digest KeyDigest, err error) {
 	sum := sha256.New()
 	err = from.ReadKeys(ctx, revision, func(kv KeyValue) {

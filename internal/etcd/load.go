@@ -11,7 +11,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// The metrics that only ReadLoad reads.
+// The metrics that only ReadCounters reads.
 const (
 	requestsMetric    = "grpc_server_handled_total"
 	appliedMetric     = "etcd_server_proposals_applied_total"
@@ -60,7 +60,7 @@ func parseCounters(body io.Reader, now time.Time) (Counters, error) {
 	}, nil
 }
 
-// buckets adds up the histograms of a family.
+// buckets merges the histograms of a metric family. It returns the cumulative count for each upper bound.
 func buckets(family *dto.MetricFamily) map[float64]float64 {
 	all := map[float64]float64{}
 	for _, metric := range family.GetMetric() {
@@ -71,7 +71,7 @@ func buckets(family *dto.MetricFamily) map[float64]float64 {
 	return all
 }
 
-// Since returns the load since an earlier reading. If the member has restarted in between, it counts from its start.
+// Since returns the load since an earlier reading. If the member has restarted in between, the earlier counts are taken as 0.
 func (c Counters) Since(before Counters) Load {
 	if c.applied < before.applied || c.requests < before.requests {
 		before = Counters{at: before.at}

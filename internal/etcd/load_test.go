@@ -7,6 +7,7 @@ import (
 	"time"
 )
 
+// countersAt parses the metrics of a member that has synced its log "all" times: "fast" of them within 8 ms, the rest within 16 ms.
 func countersAt(t *testing.T, now time.Time, requests, applied, fast, all int) Counters {
 	t.Helper()
 	c, err := parseCounters(strings.NewReader(fmt.Sprintf(`# TYPE etcd_server_has_leader gauge
@@ -30,7 +31,7 @@ etcd_disk_wal_fsync_duration_seconds_count %d
 	return c
 }
 
-func TestLoadCountsBetweenTwoReadings(t *testing.T) {
+func TestLoadCoversOnlyTheWorkBetweenTwoReadings(t *testing.T) {
 	begin := time.Unix(1000, 0)
 	before := countersAt(t, begin, 100, 50, 100, 1000) // the disk was slow before
 	got := countersAt(t, begin.Add(2*time.Second), 300, 70, 200, 1100).Since(before)

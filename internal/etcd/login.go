@@ -93,7 +93,7 @@ func needsLogin(err error, token string) bool {
 // login gets a token from the member. If the member is a learner, login tries the voters in turn. If the connection to the member uses TLS,
 // the password is never sent to a voter without TLS.
 func (s *session) login(ctx context.Context, conn *grpc.ClientConn) (token string, err error) {
-	ctx = context.WithValue(ctx, callKey{}, new(callState))
+	ctx = context.WithValue(ctx, callKey{}, new(callState)) // so that sending the login does not mark the caller's request as sent
 	token, err = s.requestToken(ctx, conn)
 	if refusedErrors[errorText(err)] != ErrLearnerRefuses { //nolint:errorlint // this very value
 		return token, err

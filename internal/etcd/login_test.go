@@ -131,7 +131,7 @@ func TestAdapterSendsNoPasswordToAVoterWithoutTLS(t *testing.T) {
 	}
 }
 
-func TestAChangeThatWaitsForALoginIsNotAmbiguous(t *testing.T) {
+func TestAChangeWhoseLoginTimesOutIsNotAmbiguous(t *testing.T) {
 	m := serverWithLogin(rpctypes.ErrGRPCUserEmpty)
 	m.login = rpctypes.ErrGRPCTimeout
 	err := addLearner(within(t, patience), connect(t, asRoot("http://"+m.serve(t, "127.0.0.1:0"), "right")))

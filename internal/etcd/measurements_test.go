@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestMeasurementsAreTheSlowestPercent(t *testing.T) {
+func TestMeasuredDurationsAre99thPercentilesRoundedDown(t *testing.T) {
 	got, err := parseMeasurements(strings.NewReader(`# TYPE etcd_server_has_leader gauge
 etcd_server_has_leader 1
 # TYPE etcd_server_leader_changes_seen_total counter
@@ -36,7 +36,7 @@ etcd_network_peer_round_trip_time_seconds_count{To="a"} 0
 	}
 }
 
-func TestMeasurementsOfAnotherProgramAreRefused(t *testing.T) {
+func TestMetricsThatAreNotFromEtcdAreRefused(t *testing.T) {
 	if _, err := parseMeasurements(strings.NewReader("# TYPE up gauge\nup 1\n")); !errors.Is(err, ErrNoMetrics) {
 		t.Errorf("got %v", err)
 	}

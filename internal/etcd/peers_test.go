@@ -36,7 +36,7 @@ func TestConnectedPeersAreReadFromTheMetricsOfAMember(t *testing.T) {
 		{claim: "an invalid ID is an error", answer: respondWith(strings.Replace(exampleMetrics, "b2", "zz", 1)), err: etcd.ErrNoMetrics},
 		{claim: "an endless answer is cut off", answer: endless, err: etcd.ErrNoMetrics},
 		{claim: "other metrics are skipped", answer: respondWith(others + exampleMetrics), want: []uint64{0xb2, 0xc3}},
-		{claim: "too many peers are an error", answer: respondWith(exampleMetrics + tooMany), err: etcd.ErrNoMetrics},
+		{claim: "too many lines of the wanted metrics are an error", answer: respondWith(exampleMetrics + tooMany), err: etcd.ErrNoMetrics},
 		{claim: "status 404 is an error", answer: http.NotFound, err: etcd.ErrNoMetrics},
 		{claim: "redirects are not followed", answer: http.RedirectHandler("/elsewhere", http.StatusFound).ServeHTTP, err: etcd.ErrNoMetrics},
 	} {

@@ -149,7 +149,7 @@ func TestPoolDialsAgainAfterAFailure(t *testing.T) {
 	wantRead(t, dial(t, pool, etcd.Target{Endpoint: "a"}))
 }
 
-func TestPoolNeverClosesUnderACall(t *testing.T) {
+func TestPoolNeverClosesAConnectionThatIsInUse(t *testing.T) {
 	pool, _, clock := newPool()
 	var wg sync.WaitGroup
 	for range 8 {

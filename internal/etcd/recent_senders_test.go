@@ -20,7 +20,7 @@ func TestAMemberThatSendsNothingIsNotConnected(t *testing.T) {
 		{"a short silence is ignored", 9 * time.Second, map[uint64]float64{1: 11, 2: 20}, []uint64{1, 2}},
 		{"after a long silence a member is missing", time.Second, map[uint64]float64{1: 11, 2: 20}, []uint64{1}},
 		{"a member that sends again is connected", time.Second, map[uint64]float64{1: 12, 2: 21}, []uint64{1, 2}},
-		{"a counter that starts again counts as growing", time.Hour, map[uint64]float64{1: 1, 2: 22}, []uint64{1, 2}},
+		{"a counter that was reset by a restart counts as growing", time.Hour, map[uint64]float64{1: 1, 2: 22}, []uint64{1, 2}},
 	} {
 		now = now.Add(tc.pass)
 		if got := m.recentSenders("http://leader", tc.received); !slices.Equal(got, tc.want) {

@@ -24,7 +24,7 @@ type Saver interface {
 	ReadKeys(ctx context.Context, revision int64, visit func(KeyValue)) error
 }
 
-// Snapshot is a stream of a member's database: the bytes of the file, followed by their sha256 (32 bytes). The reader has to verify it.
+// Snapshot is a stream of a member's database: the bytes of the file, followed by their sha256 (32 bytes). The caller has to check the sum.
 type Snapshot struct {
 	// Bytes is the size of the whole stream, including the checksum, as announced by the member.
 	Bytes int64
@@ -80,8 +80,8 @@ func (c *client) Snapshot(ctx context.Context) (*Snapshot, error) {
 	return s, nil
 }
 
-// stream opens a stream, and logs in first if the member requires it, as intercept does for calls. A member that requires a login reports
-// that instead of the first message.
+// stream opens a snapshot stream. If the member answers that it requires a login instead of sending the first message, stream logs in
+// and tries once more, as intercept does for unary calls.
 func (s *session) stream(ctx context.Context, conn *grpc.ClientConn) (*Snapshot, error) {
 	token, state := s.token(), callOf(ctx)
 	snapshot, err := openStream(withToken(ctx, token), conn)

@@ -33,7 +33,7 @@ func TestAStreamThatStopsSendingTimesOut(t *testing.T) {
 		s := &Snapshot{stream: &haltingStream{ctx: ctx, left: 3}, stop: stop, call: new(callState)}
 		began, page := time.Now(), make([]byte, 4)
 		for range 3 {
-			time.Sleep(time.Hour) // a slow reader does not count
+			time.Sleep(time.Hour) // the time that the reader takes does not count towards the timeout
 			if _, err := io.ReadFull(s, page); err != nil {
 				t.Fatal(err)
 			}

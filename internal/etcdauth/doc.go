@@ -1,5 +1,6 @@
 // Package etcdauth observes the users, roles and permissions of an etcd cluster, and carries out the steps that plan.NextAuth decides.
 //
-// It translates between the plan, which knows only fingerprints of passwords, and etcd, which never returns passwords. The caller provides
-// the wanted users and roles and the record of earlier steps, and also stores the record.
+// It translates between package plan, which knows only fingerprints of passwords, and etcd, which never returns passwords. The caller
+// provides the wanted users and roles. It also provides and stores plan.AuthRecord, in which the operator notes the users and roles that
+// it manages and the passwords that it has set.
 package etcdauth

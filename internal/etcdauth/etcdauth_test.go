@@ -20,7 +20,8 @@ const (
 	maxPasses = 200
 )
 
-// operator simulates an operator that may restart after every call: only its record stays.
+// operator simulates an operator that may restart after every call to etcd. Between two reconcile passes it keeps only auth.Record: its
+// notes of the users, roles and passwords that it has set.
 type operator struct {
 	world      *etcdfake.World
 	connection etcdauth.Connection
@@ -225,9 +226,9 @@ func TestUserKeepsAccessThatMovesToAnotherRole(t *testing.T) {
 		before, after []string          // roles of the user
 		one           []plan.Permission // permissions that role one has in the end
 	}{
-		"to a role that the user has":               {before: []string{"one", "two"}, after: []string{"one", "two"}},
-		"to a role that the user gets":              {before: []string{"one"}, after: []string{"two"}},
-		"while the first role gets the other right": {[]string{"one", "two"}, []string{"one", "two"}, probe(plan.AccessWrite)},
+		"to a role that the user has":            {before: []string{"one", "two"}, after: []string{"one", "two"}},
+		"to a role that the user gets":           {before: []string{"one"}, after: []string{"two"}},
+		"while the first role gets write access": {[]string{"one", "two"}, []string{"one", "two"}, probe(plan.AccessWrite)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := newOperator(t, "3.6.16")

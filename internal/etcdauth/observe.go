@@ -32,7 +32,8 @@ func (d Connection) Observe(ctx context.Context, a plan.Auth) (plan.AuthObserved
 	return observed, client, nil
 }
 
-// logIn reads whether authentication is on, and logs in as root if it is.
+// logIn reads whether authentication is on. If it is, logIn tries each password that root may have, and then the client certificate alone.
+// If none is accepted, that is not an error: LoggedIn is false.
 func (d Connection) logIn(ctx context.Context, a plan.Auth) (plan.AuthObserved, etcd.Client, error) {
 	client, err := d.Dialer.Dial(d.Target)
 	if err != nil {
@@ -133,7 +134,7 @@ func (d Connection) readUsersAndRoles(ctx context.Context, client etcd.Client, a
 }
 
 // lacksPassword reports whether a user was created without a password. etcd silently ignores a new password for such a user, and reveals
-// that only at a login. A login is slow, so lacksPassword tries one only if next, the fingerprint of a password to set, is known.
+// that only at a login. A login is slow, so lacksPassword tries one only if a password is about to be set; next is its fingerprint.
 func (d Connection) lacksPassword(ctx context.Context, user, next string, authOn bool) (bool, error) {
 	secret, held := d.Passwords[next]
 	if !held || !authOn || d.Target.TLS == nil {

@@ -54,9 +54,9 @@ func (d Connection) withPassword(ctx context.Context, user, fingerprint string, 
 	secret, held := d.Passwords[fingerprint]
 	switch {
 	case !held:
-		return fmt.Errorf("set the password of user %s: the operator does not have it", user)
+		return fmt.Errorf("set the password of user %s: the operator does not know the new password", user)
 	case d.Target.TLS == nil:
-		return fmt.Errorf("set the password of user %s: %s does not use TLS", user, d.Target.Endpoint)
+		return fmt.Errorf("set the password of user %s: %s does not use TLS, and passwords are sent only over TLS", user, d.Target.Endpoint)
 	}
 	return do(ctx, user, secret)
 }

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// newDatabase returns a bbolt file with that many pages. Its first meta page is the newer one.
+// newDatabase returns a bbolt file with the given number of pages. Its first meta page is the newer one.
 func newDatabase(pages int) string {
 	size := os.Getpagesize()
 	file := make([]byte, pages*size)

@@ -23,15 +23,15 @@ func (s *dnsServer) LookupSRV(context.Context, string, string, string) (string, 
 	return "", s.records, nil
 }
 
-func TestMemberWaitsAMomentForItsName(t *testing.T) {
+func TestAwaitHostAsksDNSOnceAndWaitsOnlyIfTheNameIsMissing(t *testing.T) {
 	for name, c := range map[string]struct {
 		server dnsServer
-		endsIn time.Duration // until the member is asked to end
+		endsIn time.Duration // until the context ends
 		waited time.Duration
 	}{
-		"the name exists":       {server: dnsServer{records: []*net.SRV{{Target: "10.0.0.1."}}}, endsIn: time.Hour},
-		"the name is missing":   {endsIn: time.Hour, waited: recordDelay},
-		"the member should end": {endsIn: recordDelay / 2, waited: recordDelay / 2},
+		"the name exists":        {server: dnsServer{records: []*net.SRV{{Target: "10.0.0.1."}}}, endsIn: time.Hour},
+		"the name is missing":    {endsIn: time.Hour, waited: recordDelay},
+		"the context ends early": {endsIn: recordDelay / 2, waited: recordDelay / 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

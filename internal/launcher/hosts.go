@@ -25,8 +25,8 @@ type Hosts struct {
 	Own  string // the line with the member's own address and name: a joining member looks for itself before it starts
 }
 
-// Follow copies the addresses of other members from the file peers to the hosts file whenever peers changes, until ctx ends. known is the
-// content of peers that counts as unchanged at the beginning.
+// Follow copies the addresses of other members from the file peers to the hosts file whenever peers changes, until ctx ends. known is an
+// earlier content of peers: nothing is copied until the file differs from it.
 //
 // While a Pod starts, the other members ask for its name again and again, and DNS servers remember for half a minute that it did not
 // exist. So the operator publishes the new address to every member in peers. Follow removes the addresses again after denialLifetime: DNS

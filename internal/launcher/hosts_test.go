@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestMemberKnowsNewAddressesForAWhile(t *testing.T) {
+func TestChangedPeerAddressesStayInTheHostsFileUntilDNSHasThem(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		hosts, peers := Hosts{Path: filepath.Join(dir, "hosts"), Own: "10.0.0.1 demo-b.demo.team.svc"}, filepath.Join(dir, "peers")
@@ -42,7 +42,7 @@ func TestMemberKnowsNewAddressesForAWhile(t *testing.T) {
 	})
 }
 
-func TestInitialMemberAwaitsTheOthers(t *testing.T) {
+func TestInitialMemberWaitsForTheAddressesOfTheOthersUpToALimit(t *testing.T) {
 	command := []string{"etcd", "--initial-cluster=demo-a=http://demo-a.demo.team.svc:2380,demo-b=https://demo-b.demo.team.svc:2380"}
 	for name, published := range map[string]time.Duration{"the address comes late": time.Second, "the other Pod is not scheduled": time.Hour} {
 		t.Run(name, func(t *testing.T) {

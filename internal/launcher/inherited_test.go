@@ -10,7 +10,8 @@ import (
 	"testing"
 )
 
-// newInheritedDisk returns a volume with the data directory in its root, as version 0.5 of the operator used it.
+// newInheritedDisk returns a volume with the data directory in its root, as version 0.5 of the operator used it. Such a volume has no
+// marker, the file that names the owner of the data. With GrantAdopted the launcher accepts the data and writes the marker.
 func newInheritedDisk(t *testing.T) *disk {
 	d := newDisk(t)
 	d.Volume.DataDir = filepath.Dir(d.Volume.Marker)
@@ -34,7 +35,7 @@ func TestAnInheritedVolumeIsAdopted(t *testing.T) {
 	d.wantRefusal(d.admit(GrantAdopted), ForeignData, false)
 }
 
-func TestAFirstStartInTheRootOfAVolume(t *testing.T) {
+func TestAFirstStartIsAdmittedWithTheDataDirectoryInTheRootOfTheVolume(t *testing.T) {
 	d := newInheritedDisk(t)
 	d.HasRun = false
 	d.must(d.admit(GrantEmpty))

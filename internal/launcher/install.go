@@ -12,15 +12,15 @@ import (
 )
 
 // Install copies the running program to the file to, so that a container of another image can run it. The copy is complete or does not
-// exist. Install also creates a link bin/etcdctl beside it.
+// exist. Install also creates the link bin/etcdctl beside the copy: under that name, the launcher acts as a wrapper for etcdctl.
 func Install(to string) error {
 	self, err := os.Executable()
 	if err != nil {
-		return fmt.Errorf("find the program: %w", err)
+		return fmt.Errorf("find the launcher's own executable: %w", err)
 	}
 	source, err := os.Open(self)
 	if err != nil {
-		return fmt.Errorf("open the program: %w", err)
+		return fmt.Errorf("open the launcher's own executable: %w", err)
 	}
 	defer func() { _ = source.Close() }()
 	target, err := os.OpenFile(to+temporarySuffix, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o755)

@@ -20,9 +20,9 @@ const (
 // Join runs etcd as a joining member without data, until etcd or ctx ends. It returns true if it stopped etcd because etcd was stuck. Then
 // etcd must be started again.
 //
-// etcd can get stuck for this reason: a starting member publishes its name to the other members, and serves when it has applied this entry
-// of the log itself. If it receives its data as a snapshot that was taken after the entry, it never applies the entry. Only after 7 s it
-// publishes its name again (publishV3). A restart with the received data takes less than a second.
+// A starting member publishes its name as an entry of the raft log, and serves only after it has applied this entry itself. If it
+// receives its data as a snapshot that already includes the entry, it never applies the entry, and is stuck until it publishes its name
+// again 7 s later (publishV3). A restart with the received data takes less than a second.
 func Join(ctx context.Context, command []string, metrics string) (bool, error) {
 	return runUntil(ctx, command, func(ctx context.Context) bool { return isStuckJoining(ctx, metrics) })
 }

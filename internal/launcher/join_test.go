@@ -28,8 +28,8 @@ func metricsOf(t *testing.T, looks ...joinProgress) string {
 	return server.URL
 }
 
-// stuckProgress holds the metrics of a member that waits for an entry that it has received already, servingProgress those of a member that
-// serves.
+// stuckProgress holds the metrics of a joining member that has all data, but still waits for the log entry that publishes its name.
+// servingProgress holds those of a member that serves.
 var (
 	stuckProgress   = joinProgress{committed: 1.2e6, applied: 1.2e6, pending: 1}
 	servingProgress = joinProgress{committed: 266, applied: 266}

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 )
 
-// Grant is the operator's permission to start on a volume without a marker.
+// Grant is the operator's permission to start on a volume without a marker, the file that names the owner of the data.
 type Grant string
 
 const (
@@ -91,8 +91,8 @@ func (found volumeContents) reportEmpty(err error) error {
 	return err
 }
 
-// inspectVolume returns the contents of the volume. If etcd was interrupted while it created its log, inspectVolume first restores the
-// state before that.
+// inspectVolume returns the contents of the volume. If etcd was interrupted while it created its log, and the member has never run,
+// inspectVolume first marks the volume as never started again, so that the first start can be repeated.
 func (l Launcher) inspectVolume() (volumeContents, error) {
 	found, err := l.Volume.inspect()
 	switch {
@@ -175,5 +175,5 @@ func (l Launcher) recordAdmission(admitted bool) error {
 
 // String describes the owner of the data in messages.
 func (m Marker) String() string {
-	return "member " + m.Member + " of " + m.ClusterToken + " on volume " + m.VolumeUID
+	return "member " + m.Member + " of cluster " + m.ClusterToken + " on volume " + m.VolumeUID
 }

@@ -10,7 +10,8 @@ import (
 
 var ownMarker = Marker{ClusterToken: "prod-db-uid", Member: "db-a", VolumeUID: "volume"}
 
-// disk is a volume, with the launcher of the Pod that mounts it.
+// disk is a volume, with the launcher of the Pod that mounts it. In these tests, "log" is etcd's write-ahead log, "marker" is the file
+// that names the owner of the data, and "grant" is the operator's permission to start without a marker. A "voter" has HasRun set.
 type disk struct {
 	t *testing.T
 	Launcher
@@ -146,7 +147,7 @@ func TestAdmit(t *testing.T) {
 			d.must(os.RemoveAll(d.Volume.walDir()))
 			d.must(d.admit(GrantNone))
 			if !d.Volume.NeverStarted() {
-				d.t.Error("the launcher does not wait for the DNS names before this start")
+				d.t.Error("the volume is not marked as never started, so the launcher would not wait for DNS names")
 			}
 		}, GrantNone, admitted},
 		{"a voter's start that was interrupted while etcd moved its log into place is refused", func(d *disk) {
@@ -363,7 +364,7 @@ func TestOnlyAVolumeWithoutAnyDataIsEmpty(t *testing.T) {
 	}
 }
 
-func TestTheReasonIsOneLineOfJSON(t *testing.T) {
+func TestARefusalIsOneLineOfJSON(t *testing.T) {
 	d := newDisk(t)
 	err := d.admit(GrantNone)
 	var refusal *Refusal

@@ -24,8 +24,9 @@ const (
 	recordSnapshot = 5
 )
 
-// removeEmptyLog removes a log that etcd has created but not written to. Such a member has not acknowledged anything yet. If it continued
-// with this log, it would have no member list, so it could not elect a leader: a cluster of one member would never serve.
+// removeEmptyLog removes a log that etcd has created but not written to, with the database, and marks the volume as never started. Such a
+// member has not acknowledged anything yet. If it continued with this log, it would have no member list, so it could not elect a leader:
+// a cluster of one member would never serve.
 func (v Volume) removeEmptyLog(m Marker, found *volumeContents) error {
 	logs, err := filepath.Glob(filepath.Join(v.walDir(), "*.wal"))
 	if err != nil || len(logs) != 1 {

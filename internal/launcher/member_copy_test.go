@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// With etcd's default quota of 2 GiB, the last entries of a larger database would raise the alarm NOSPACE. The recovered cluster would
-// inherit it, and refuse all writes.
+// A recovery lets etcd replay the write-ahead log in a copy of a member's data. With etcd's default quota of 2 GiB, a larger database
+// would then raise the alarm NOSPACE. The recovered cluster would inherit the alarm, and refuse all writes.
 func TestTheLogIsReplayedWithoutAQuota(t *testing.T) {
 	dir := t.TempDir()
 	program, flags := filepath.Join(dir, "etcd"), filepath.Join(dir, "flags")

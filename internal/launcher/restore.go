@@ -19,7 +19,7 @@ import (
 // Snapshot is the snapshot that a new cluster starts with.
 type Snapshot struct {
 	File string // path of a snapshot file, which ends with etcd's checksum, or of a copy of another member's data directory
-	Bump int64  // is added to the revision, and all earlier revisions are marked as compacted; 0 changes nothing
+	Bump int64  // amount by which the revision is raised; earlier revisions are then marked as compacted; 0 changes nothing
 }
 
 // restorePath returns the directory in which etcdutl creates the data, in the root of the volume.
@@ -130,7 +130,7 @@ func restoreArgs(s Snapshot, command []string) ([]string, error) {
 			}
 		}
 		if given == "" {
-			return nil, refuseStart(RestoreFailed, "etcd's flag %s is missing", strings.TrimSuffix(flag, "="))
+			return nil, refuseStart(RestoreFailed, "the restore needs etcd's flag %s, which is missing", strings.TrimSuffix(flag, "="))
 		}
 		args = append(args, given)
 	}
@@ -189,7 +189,7 @@ func (v Volume) removeNeverStartedFile() error {
 	return nil
 }
 
-// removeLeftovers removes the temporary directory and the snapshot.
+// removeLeftovers removes etcdutl's output directory and the local copy of the snapshot.
 func (v Volume) removeLeftovers(s Snapshot) error {
 	if err := errors.Join(os.RemoveAll(v.restorePath()), os.RemoveAll(s.File)); err != nil {
 		return refuseUnreadable(err)

@@ -46,7 +46,7 @@ func newRestoreTest(t *testing.T, script string) *restoreTest {
 	return b
 }
 
-// restore restores the snapshot without admission.
+// restore calls Restore without admission, that is, without letting Admit check and prepare the volume first.
 func (b *restoreTest) restore() error { return b.Restore(context.Background(), b.snapshot, b.command) }
 
 // startPod is one start of the Pod's container, up to the start of etcd.
@@ -223,8 +223,8 @@ func TestARestoreSurvivesACrashAfterEachStep(t *testing.T) {
 	}
 }
 
-// TestALogNeverExistsBesideNeverStartedFile: with both, a later loss of the log would look as if there had never been one.
-func TestALogNeverExistsBesideNeverStartedFile(t *testing.T) {
+// TestAdmitRemovesTheNeverStartedFileBesideALog: if the file stayed, a later loss of the log would look as if etcd had never run.
+func TestAdmitRemovesTheNeverStartedFileBesideALog(t *testing.T) {
 	b := newRestoreTest(t, fakeRestore)
 	b.must(b.admit(GrantEmpty))
 	b.write(filepath.Join(b.Volume.walDir(), "0-0.wal"), "log\n")

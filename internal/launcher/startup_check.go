@@ -72,7 +72,7 @@ func (r StartupCheck) judge(version string, end *os.ProcessState, late bool, out
 	case version != "" && r.StopWithin > 0 && !hasStopped(end):
 		return refuseStart(StartupCheckFailed, "etcd may not have written all data before it ended (%s)%s", end, output.quote())
 	case version != "" && r.Version != "" && !strings.HasPrefix(version+".", minorOf(r.Version)+"."):
-		return refuseStart(StartupCheckFailed, "the image of %s holds etcd %s", r.Version, version)
+		return refuseStart(StartupCheckFailed, "the image for version %s contains etcd %s, which is another minor version", r.Version, version)
 	case version != "":
 		return nil
 	case late:
@@ -162,8 +162,8 @@ func (w *errorFinder) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// considerLine checks whether a line explains why etcd ended. After an error about a flag etcd prints its usage, so the last line does not
-// help then.
+// considerLine stores a line as the last one, and also as the last error if it looks like one. The last line alone is not enough: after
+// an error about a flag, etcd prints its usage.
 func (w *errorFinder) considerLine(line string) {
 	var entry struct{ Level, Msg, Error string }
 	switch {
@@ -184,7 +184,7 @@ func (w *errorFinder) considerLine(line string) {
 	w.lastLine = line
 }
 
-// quote returns the line as the end of a message.
+// quote returns etcd's last error, or else its last line, in a form that can be appended to a message.
 func (w *errorFinder) quote() string {
 	w.considerLine(strings.TrimSpace(string(w.line)))
 	text := w.lastError

@@ -28,7 +28,7 @@ func TestAStartupCheckReportsWhyEtcdDoesNotStart(t *testing.T) {
 	for _, tc := range []struct{ claim, script, url, want string }{
 		{"it serves", "sleep 60", serveVersion(t, "3.6.16"), ""},
 		{"a later patch serves", "sleep 60", serveVersion(t, "3.6.99"), ""},
-		{"another minor serves", "sleep 60", serveVersion(t, "3.60.1"), "the image of 3.6.16 holds etcd 3.60.1"},
+		{"another minor serves", "sleep 60", serveVersion(t, "3.60.1"), "the image for version 3.6.16 contains etcd 3.60.1"},
 		{"it ends without output", "exit 3", nowhere, "etcd does not start (exit status 3), and its output is empty"},
 		{"it ends with 0 before it serves", "exit 0", nowhere, "etcd does not start (exit status 0), and its output is empty"},
 		{"a flag is unknown", `printf 'flag provided but not defined: -x\nUsage:\n\n  etcd [flags]\n'; exit 2`, nowhere,
@@ -60,8 +60,9 @@ exit 1`, nowhere, ": failed to verify flags: too short"},
 	}
 }
 
-// A recovery uses the database that this etcd leaves behind. If its disk was full at the end, the last writes are missing.
-func TestDataCountsOnlyIfEtcdHasStoppedWithoutAnError(t *testing.T) {
+// A recovery runs etcd with StopWithin, and then uses its database. If etcd fails while it stops, for example on a full disk, the last
+// writes may be missing.
+func TestARunWithStopWithinFailsUnlessEtcdStopsCleanly(t *testing.T) {
 	for script, want := range map[string]string{
 		"exec sleep 60": "",
 		`trap "exit 0" TERM; while :; do sleep 0.02; done`: "",

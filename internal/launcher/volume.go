@@ -114,12 +114,12 @@ func readMarker(path string) (*Marker, error) {
 	}
 	var m Marker
 	if err := json.Unmarshal(text, &m); err != nil {
-		return nil, refuseStart(ForeignData, "the marker %s is damaged, so the owner of the data is unknown: %v", path, err)
+		return nil, refuseStart(ForeignData, "the file %s, which names the owner of the data, is damaged: %v", path, err)
 	}
 	return &m, nil
 }
 
-// checkAccess checks whether etcd can use its files. So a wrong owner or a read-only volume is reported clearly.
+// checkAccess checks whether etcd can write to its files, so that a wrong owner or a read-only volume is reported clearly.
 func (v Volume) checkAccess() error {
 	const writable = 0x2
 	for _, dir := range []string{v.DataDir, filepath.Join(v.DataDir, "member"), v.walDir(), v.snapDir()} {

@@ -91,8 +91,8 @@ func expectedID(m *Member) uint64 {
 	return 0
 }
 
-// queryLeader reads whether the leader receives raft messages from the voters that did not answer the operator. If the leader cannot be
-// queried, no voter counts as unheard.
+// queryLeader reads whether the leader receives raft messages from the voters that did not answer the operator, and sets HeardByLeader or
+// UnheardByLeader for each. If the leader cannot be queried, both stay false.
 func (o *Observer) queryLeader(ctx context.Context, s *State) {
 	leader := s.Leader()
 	if o.Peers == nil || leader == nil || !slices.ContainsFunc(s.Members, isSilentVoter) {

@@ -97,7 +97,7 @@ func copyOf(o client.Object) plan.Copy {
 	return plan.Copy{Kind: "EtcdMember", Name: o.GetName()}
 }
 
-// FindCopy returns the copied Pod or EtcdMember that a step of the planner names.
+// FindCopy returns the Pod or EtcdMember in s.Copies that a step of the planner names. It panics if there is none.
 func (s *State) FindCopy(named plan.Copy) client.Object {
 	return s.Copies[slices.IndexFunc(s.Copies, func(o client.Object) bool { return copyOf(o) == named })]
 }
@@ -221,7 +221,7 @@ func (s *State) hasOutdatedList(m *Member) bool {
 	return !hasStarted && m.Entry != nil && m.Entry.Learner && given != "" && given != s.InitialCluster()
 }
 
-// isEvicted reports whether the API server has counted an eviction of m and not deleted its Pod yet.
+// isEvicted reports whether the API server has allowed an eviction of m's Pod, and the PodDisruptionBudget still lists it as pending.
 func (s *State) isEvicted(m *Member) bool {
 	budget, ok := s.Objects[plan.DisruptionBudget].(*policyv1.PodDisruptionBudget)
 	if !ok || budget == nil {

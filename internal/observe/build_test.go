@@ -17,7 +17,8 @@ import (
 
 var noon = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 
-// healthyState is a healthy cluster c1 with one member a1 on the volume v1.
+// healthyState is a healthy cluster with ID c1 and one member with ID a1 on the volume v1. The member is "recorded": status.incarnation
+// has its ID and volume. Its "grant", the operator's permission for a first start, was used on that volume.
 func healthyState() *State {
 	entry := etcd.Member{ID: 0xa1, Name: "demo-a", PeerURLs: []string{"http://demo-a.demo.ns.svc:2380"}}
 	m := &Member{
@@ -221,7 +222,7 @@ func TestOrdinalsAreNotReusedAfterStatusLoss(t *testing.T) {
 }
 
 // The planner waits for removed members, but not forever: neither for a Pod on a dead node, nor for a volume that another Pod mounts.
-func TestRemovedMembersAreOverdue(t *testing.T) {
+func TestOverdueTimeCountsFromTheDeletionOfThePodOrElseOfTheVolume(t *testing.T) {
 	since := &metav1.Time{Time: noon.Add(-time.Hour)}
 	for claim, tc := range map[string]struct {
 		change func(*Member)
@@ -241,7 +242,7 @@ func TestRemovedMembersAreOverdue(t *testing.T) {
 	}
 }
 
-func TestTakenNamesAreNotMissingObjects(t *testing.T) {
+func TestAServiceWhoseNameIsTakenIsAConflictAndNotMissing(t *testing.T) {
 	s := healthyState()
 	s.NameConflicts = map[plan.ObjectKind]string{plan.ClientService: "Service demo-client"}
 	c := BuildCluster(s, noon)

@@ -17,8 +17,8 @@ import (
 )
 
 // readCredentials reads the passwords with which the operator logs in as root. They come from the operator's own
-// Secret, because the user's Secret may already hold a newer password. Without them, members that require a login
-// reject the operator; other members do not need them.
+// Secret, because the user's Secret may already hold a newer password. If they cannot be read, the observation goes on:
+// only members that require a login reject the operator then.
 func (o *Observer) readCredentials(ctx context.Context, from client.Reader, s *State) {
 	if s.Cluster.Spec.Auth == nil && s.Cluster.Status.Auth == nil && !s.Cluster.Status.AuthEnabled {
 		return
@@ -94,7 +94,7 @@ func (s *State) authPending() string {
 	c := meta.FindStatusCondition(s.Cluster.Status.Conditions, v1alpha2.ConditionAuthReady)
 	switch {
 	case c == nil || c.ObservedGeneration != s.Cluster.Generation:
-		return "authentication, users and roles have not been checked yet"
+		return "the operator has not compared spec.auth with etcd's authentication, users and roles yet"
 	case c.Status != metav1.ConditionTrue:
 		return c.Message
 	}

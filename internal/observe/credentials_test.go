@@ -58,7 +58,7 @@ func TestUnreachableMemberIsSilent(t *testing.T) {
 	}
 }
 
-// stateWithPasswords is a cluster with TLS whose Secret with the operator's passwords is labelled with uid.
+// stateWithPasswords returns a cluster with TLS and the UID u1. It has read root's passwords from a Secret that is labelled with uid.
 func stateWithPasswords(t *testing.T, uid string, root resource.Root) *State {
 	t.Helper()
 	scheme := runtime.NewScheme()
@@ -129,7 +129,7 @@ func TestTLSProblemNamesOnlyWhatUsersMustFix(t *testing.T) {
 	}
 }
 
-func TestAuthPendingNeedsCurrentCondition(t *testing.T) {
+func TestAuthIsPendingUntilAuthReadyIsTrueForTheCurrentSpec(t *testing.T) {
 	condition := func(status metav1.ConditionStatus, generation int64) metav1.Condition {
 		return metav1.Condition{Type: v1alpha2.ConditionAuthReady, Status: status, Message: "said", ObservedGeneration: generation}
 	}

@@ -56,7 +56,8 @@ func buildDefragmentation(m *Member, now time.Time) plan.Defragmentation {
 	return d
 }
 
-// needsLongerProbe reports whether Kubernetes would restart m while it is defragmented, and a new Pod would get more time.
+// needsLongerProbe reports whether m needs a new Pod before its requested defragmentation: the liveness probe of its current Pod would
+// restart it meanwhile, and that of a new Pod would wait longer.
 func needsLongerProbe(m *Member) bool {
 	st := m.Answer.Status
 	return m.defragRequested && st != nil && m.Pod != nil && resource.NeedsLongerProbe(m.Object, m.Pod, st.DBSizeInUse)

@@ -36,7 +36,7 @@ func meansNo(value string) bool {
 	return slices.Contains([]string{"", "false", "no", "off", "0", "cancel"}, strings.ToLower(strings.TrimSpace(value)))
 }
 
-// applyFinding sets the problem of a member. A failure seen in Kubernetes is outdated if the member answers.
+// applyFinding sets the problem of a member. If the member answers, the finding is outdated, unless it has countsWhileServing.
 func (s *State) applyFinding(m *Member, p *plan.Member, f finding) {
 	switch {
 	case f.Reason != "" && (f.countsWhileServing || isSilent(p)):
@@ -102,9 +102,9 @@ func (s *State) strongestFinding(m *Member, p *plan.Member, now time.Time) findi
 		f.Reason, f.countsWhileServing = v1alpha2.FailureVolumeTerminating, true
 		f.message = "the PersistentVolumeClaim " + m.Claim.Name + " was deleted, and disappears with the Pod"
 	case s.isUnrecordedVoter(m, p):
-		f.Reason, f.message = v1alpha2.FailureDataLost, "it has voted, but the volume that it voted with is not recorded"
+		f.Reason, f.message = v1alpha2.FailureDataLost, "etcd lists it as a voter that has run, but no volume is known to hold its data"
 	case m.UnheardByLeader && isRunning(m.Pod):
-		f.Reason, f.message = v1alpha2.FailureUnreachable, "the leader does not hear from it either"
+		f.Reason, f.message = v1alpha2.FailureUnreachable, "it does not answer the operator, and the leader does not hear from it either"
 		// Count at most the time since etcd started: the member may just have left a node that was down.
 		f.SeenFor = min(s.unheardFor(m, now), runningFor(m.Pod, runningEtcdOf(m.Pod), now))
 	}
@@ -189,7 +189,8 @@ func (s *State) dataAgrees() bool {
 	return voters == len(check.Compared)
 }
 
-// setOtherRecords sets what is recorded about m outside its own status.
+// setOtherRecords sets where m runs, whether its node is off, whether a quota prevents its volume, and whether its volume is annotated with
+// a member ID.
 func (s *State) setOtherRecords(m *Member, p *plan.Member) {
 	s.setPlace(m, p)
 	f := m.Object.Status.Failure

@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
+// withFailure returns a change after which the member does not answer, and its status has a failure of this age and count.
 func withFailure(reason string, since time.Duration, times int32) func(*State) {
 	return func(s *State) {
 		s.Members[0].Answer = Answer{}
@@ -177,7 +178,7 @@ func TestVeryLargeDatabaseIsNotComparedBeforeUpgrade(t *testing.T) {
 	}
 }
 
-func TestARecentComparisonWithoutAVoterDoesNotCountAsOld(t *testing.T) {
+func TestARecentComparisonThatMissesAVoterIsReportedAsIncomplete(t *testing.T) {
 	s := healthyState()
 	s.Cluster.Spec.Version = "3.7.3"
 	withDataCheck("Agreed", 0)(s)

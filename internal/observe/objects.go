@@ -70,7 +70,7 @@ func listError(into client.ObjectList, err error) error {
 	return nil
 }
 
-var errKindUnknown = errors.New("the API server does not know the kind")
+var errKindUnknown = errors.New("the API server does not know this kind of object")
 
 // isOurs reports whether o belongs to the cluster with this UID, and raises LastOrdinal to its ordinal. Objects of a previous cluster of
 // the same name are added to PreviousObjects or LeftBehind.

@@ -122,7 +122,7 @@ func TestClonesOfVolumesAreLeftAlone(t *testing.T) {
 }
 
 // A spec without a version keeps the recorded one, so it does not count as a change of the minor version.
-func TestSnapshotsAreReadOnlyWhileTheMinorChanges(t *testing.T) {
+func TestSnapshotsAreNotListedUnlessTheMinorVersionChanges(t *testing.T) {
 	scheme := runtime.NewScheme()
 	if err := errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha2.AddToScheme(scheme)); err != nil {
 		t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
+// The cluster is changing to peer TLS. A member restarts with its https URL only after etcd's member list has that URL.
 func TestNextPeerURLFollowsMemberList(t *testing.T) {
 	const plain, secured = "http://c-a.c.n.svc:2380", "https://c-a.c.n.svc:2380"
 	for name, tc := range map[string]struct {

@@ -72,7 +72,7 @@ func (s *State) mayNeedMove() bool {
 
 func zoneOf(node *corev1.Node) string { return node.Labels[corev1.LabelTopologyZone] }
 
-// findFreePlaces returns the nodes that accept a new member, apart from their free capacity, which only the scheduler knows.
+// findFreePlaces returns the nodes that accept a new member. It ignores their free capacity, which only the scheduler knows.
 func (s *State) findFreePlaces(nodes []corev1.Node) (places []plan.Place) {
 	pod := resource.Pod(s.Members[0].Object, resource.PodIntent{})
 	wanted := nodeaffinity.GetRequiredNodeAffinity(pod)
@@ -119,7 +119,7 @@ func isMoving(c *v1alpha2.EtcdCluster, now time.Time) bool {
 	})
 }
 
-// setPlace sets where m runs, and whether the status records that it moves.
+// setPlace sets where m runs, whether its node is cordoned, and whether the status records that m is being replaced or moved.
 func (s *State) setPlace(m *Member, p *plan.Member) {
 	if m.Pod != nil {
 		p.Place.Node = m.Pod.Spec.NodeName
@@ -153,7 +153,7 @@ func (s *State) AvoidedPlaces() *v1alpha2.AvoidedPlaces {
 	return &v1alpha2.AvoidedPlaces{Nodes: s.avoid.Nodes, Zones: s.avoid.Zones, Strict: s.avoid.Strict}
 }
 
-// recentReplacements returns the recorded replacements that still matter.
+// recentReplacements returns the replacements in the status that are recent enough to matter to the planner.
 func (s *State) recentReplacements(now time.Time) (recent []plan.RecentReplacement) {
 	for _, r := range s.Cluster.Status.Replacements {
 		if known := Replacement(r, now); known.IsRecent() {

@@ -51,12 +51,13 @@ func TestFreePlacesAreNodesThatAcceptTheMember(t *testing.T) {
 	}
 }
 
-func TestANodeWithoutAnObjectIsNeitherCordonedNorOpen(t *testing.T) {
+func TestCordonedIsUnknownIfTheNodeObjectIsMissing(t *testing.T) {
 	if m := observeOn(t, healthyState()).Members[0]; m.Cordoned != plan.Unknown || m.Place.Node != "n1" {
 		t.Errorf("the member is at %v, cordoned: %v", m.Place, m.Cordoned)
 	}
 }
 
+// To move a member means to replace it with one on another node. Moves that are finished, given up or an hour old do not count.
 func TestMovesOfOtherClustersAreCounted(t *testing.T) {
 	began := noon.Add(-time.Minute)
 	moving := func(name, reason, givenUp string, members ...string) client.Object {
@@ -78,7 +79,7 @@ func TestMovesOfOtherClustersAreCounted(t *testing.T) {
 	}
 }
 
-// observeOn observes s with these objects outside its namespace.
+// observeOn reads the placement of s from a fake API server with these Nodes and EtcdClusters, and returns the planner's input.
 func observeOn(t *testing.T, s *State, objects ...client.Object) plan.Cluster {
 	t.Helper()
 	scheme := runtime.NewScheme()

@@ -89,8 +89,8 @@ func (s *State) quotaTooSmall() plan.Verdict {
 	return plan.QuotaBelowDatabase(quota, s.databaseSize())
 }
 
-// outgrewQuota reports whether m needs a larger quota and its volume has room for one. This happens because volumes
-// grow without a restart, and quotas do not.
+// outgrewQuota reports whether the database of m is near its quota, and a restart would give it a larger one. This happens
+// because a volume grows while etcd runs, but the quota that is derived from its size changes only at a restart.
 func outgrewQuota(m *Member, d plan.Disk) bool {
 	st, quota := m.Answer.Status, quotaOf(m)
 	possible := resource.Quota(m.Object.Spec.Options, m.Object.Spec.Storage.Size)

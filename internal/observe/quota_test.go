@@ -14,7 +14,7 @@ import (
 
 const mib = 1 << 20
 
-func TestSmallestVolumeCounts(t *testing.T) {
+func TestSpaceIsThatOfTheSmallestVolume(t *testing.T) {
 	s := stateWithNewVersion()
 	s.Cluster.Spec.Options = &v1alpha2.EtcdOptions{QuotaBackendBytes: new(int64(900))}
 	s.Members[0].Object.Spec.Storage.Size = apiresource.MustParse("2000")
@@ -65,7 +65,7 @@ func stateWithLargeDatabase() *State {
 	return s
 }
 
-func TestQuotaBelowDatabaseIsWithheld(t *testing.T) {
+func TestQuotaIsNotLoweredBelowWhatTheDatabaseNeeds(t *testing.T) {
 	quota := func(bytes int64) func(*State) {
 		return func(s *State) { s.Cluster.Spec.Options.QuotaBackendBytes = &bytes }
 	}
@@ -91,7 +91,7 @@ func TestQuotaBelowDatabaseIsWithheld(t *testing.T) {
 			s.Cluster.Status.DBSize = apiresource.NewQuantity(5<<30, apiresource.BinarySI)
 			quota(4 << 30)(s)
 		}, true},
-		"without a recorded template there is no alternative": {func(s *State) {
+		"too small, but no earlier settings are recorded": {func(s *State) {
 			quota(4 << 30)(s)
 			s.Cluster.Status.Template = nil
 		}, false},
@@ -111,7 +111,7 @@ func TestQuotaBelowDatabaseIsWithheld(t *testing.T) {
 	}
 }
 
-func TestQuotaGrowsWithVolumeWhenNeeded(t *testing.T) {
+func TestMemberRestartsForALargerQuotaWhenItsDatabaseIsNearlyFull(t *testing.T) {
 	for claim, tc := range map[string]struct {
 		change func(*Member)
 		want   bool

@@ -137,7 +137,8 @@ func (s *State) addSnapshot(ctx context.Context, from client.Reader, name string
 	return nil
 }
 
-// addVolumes adds volumes of earlier members.
+// addVolumes adds the named volumes, of present or earlier members, as sources. A volume that is unknown or being deleted is added as
+// unreadable.
 func (s *State) addVolumes(names []string) {
 	claims := slices.Concat(s.SetAside, s.Orphans)
 	for _, m := range s.Members {
@@ -149,7 +150,7 @@ func (s *State) addVolumes(names []string) {
 		i := slices.IndexFunc(claims, func(c *corev1.PersistentVolumeClaim) bool { return c.Name == name })
 		if i < 0 {
 			missing := s.addSource(name, nil)
-			missing.State, missing.Why = plan.Unreadable, "it is no volume of this cluster"
+			missing.State, missing.Why = plan.Unreadable, "this cluster has no PersistentVolumeClaim of this name"
 			continue
 		}
 		source := s.addVolume(claims[i], s.Find(claims[i].Labels[v1alpha2.LabelMember]))
@@ -174,7 +175,8 @@ func (s *State) addVolume(claim *corev1.PersistentVolumeClaim, m *Member) *Recov
 	return source
 }
 
-// addSource adds a copy of the data, with what the Pod that reads it has found.
+// addSource adds a copy of the data to RecoverySources. If there is a Pod that inspects this copy (a "reader"), it sets the Pod's result.
+// A result is outdated unless the Pod was created with the token of the active recovery, or without a token if none is active.
 func (s *State) addSource(name string, restore *v1alpha2.MemberRestore) *RecoverySource {
 	source := &RecoverySource{DataSource: plan.DataSource{Name: name}, Restore: restore}
 	s.RecoverySources = append(s.RecoverySources, source)
@@ -189,7 +191,7 @@ func (s *State) addSource(name string, restore *v1alpha2.MemberRestore) *Recover
 		token = r.Request.Token
 	}
 	if s.readers[i].DeletionTimestamp != nil {
-		source.State, source.Why = plan.Reading, ": waiting for an earlier Pod to stop"
+		source.State, source.Why = plan.Reading, ": waiting for the Pod of an earlier attempt to stop"
 	} else if s.readers[i].Annotations[v1alpha2.AnnotationRecovery] != token {
 		source.State = plan.Outdated
 	}
@@ -249,12 +251,12 @@ func (s *State) buildRecovery(now time.Time) plan.Recovery {
 	return r
 }
 
-// FindRecoverySource returns the copy of the data with this name.
+// FindRecoverySource returns the copy of the data with this name. It panics if there is none.
 func (s *State) FindRecoverySource(name string) *RecoverySource {
 	return s.RecoverySources[slices.IndexFunc(s.RecoverySources, func(r *RecoverySource) bool { return r.Name == name })]
 }
 
-// earlierReadings returns what the status says about copies of the data.
+// earlierReadings returns the copies of the data that status.quorumLoss and the active recovery describe.
 func (s *State) earlierReadings() (all []*v1alpha2.RecoveryData) {
 	if loss := s.Cluster.Status.QuorumLoss; loss != nil && loss.Data != nil {
 		all = append(all, loss.Data)

@@ -48,8 +48,9 @@ func TestATokenPermitsOneRecoveryOfOneCluster(t *testing.T) {
 	}
 }
 
-// A Pod that ended without a result says nothing about the data.
-func TestOnlyAResultOfAReaderCounts(t *testing.T) {
+// Before a recovery, a "reader" Pod inspects each copy of the data. A reader that ended without a result says nothing about the data, so
+// its state is Outdated and it is created again.
+func TestDataIsUnreadableOnlyIfItsReaderReportsThat(t *testing.T) {
 	read := task.Report{Succeeded: true, Member: &task.MemberData{Term: 3, Index: 40, Revision: 35}}
 	for claim, c := range map[string]struct {
 		phase corev1.PodPhase

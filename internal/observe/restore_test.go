@@ -124,7 +124,7 @@ func TestRestoreCarriesSnapshotDetails(t *testing.T) {
 	}
 }
 
-func TestSnapshotIsReadOnlyBeforeFirstMember(t *testing.T) {
+func TestSnapshotIsLookedUpOnlyUntilTheFirstMemberExists(t *testing.T) {
 	s := restoringState()
 	s.mustFindSnapshot(t)
 	got := s.restoreSource

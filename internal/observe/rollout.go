@@ -75,7 +75,7 @@ func (s *State) buildRollout(a rolloutTarget, now time.Time) plan.Rollout {
 }
 
 // setDifferences sets which settings m still lacks, and whether it gets them with a restart, with a replacement, or while it runs. Urgent
-// ones, such as certificates and the peer URL, do not wait for a person, even if updateStrategy is OnDelete.
+// ones, such as certificates and the peer URL, are applied even if updateStrategy is OnDelete.
 func (s *State) setDifferences(a rolloutTarget, m *Member, p *plan.Member, now time.Time) {
 	o := m.Object
 	p.NextPeerURL, p.WantedPeerURL = o.Spec.PeerURL, resource.WantedPeerURLOf(s.Cluster, o)
@@ -124,7 +124,7 @@ func (a rolloutTarget) setChanges(o *v1alpha2.EtcdMember, d resource.Changes, p 
 	p.HasNewTemplate = a.isNew(hash) && given == hash(a.wanted)
 }
 
-// setTimes sets how long m has been running or unready, and how far it is behind the leader.
+// setTimes sets how long m has been running or unready, how far it is behind the leader, and whether its failure is from an earlier Pod.
 func (s *State) setTimes(m *Member, p *plan.Member, now time.Time) {
 	if etcd := runningEtcdOf(m.Pod); etcd != nil {
 		p.UpFor = runningFor(m.Pod, etcd, now)

@@ -12,6 +12,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
+// A template is the settings that a rollout gives to members. The recorded one is the last that all members ran well with. A quantity in
+// another notation, such as 1073741824 for 1Gi, does not make a template new.
 func TestNewTemplateIsRecognizedInAnyNotation(t *testing.T) {
 	limits := func(cpu string) corev1.ResourceRequirements {
 		return corev1.ResourceRequirements{Limits: corev1.ResourceList{corev1.ResourceCPU: apiresource.MustParse(cpu)}}
@@ -76,6 +78,7 @@ func TestUnreadyTimeStartsWhenPodCouldRun(t *testing.T) {
 	}
 }
 
+// The election timeout of the spec must not be too far from those of the members. Until a member has restarted, its old timeout counts too.
 func TestTimerConflictConsidersRunningPods(t *testing.T) {
 	elections := func(milliseconds int32) *v1alpha2.EtcdOptions {
 		return &v1alpha2.EtcdOptions{ElectionTimeoutMilliseconds: &milliseconds}

@@ -17,7 +17,8 @@ import (
 )
 
 // needsStartupCheck reports whether the spec asks for a version or options that etcd may refuse and that no member has
-// yet. If a member already has them, that member shows whether they work.
+// yet. The startup check starts etcd once with them, in a separate Pod and without data; the API calls it a rehearsal. If a
+// member already has them, that member shows whether they work.
 func (s *State) needsStartupCheck() bool {
 	asked := s.Requested()
 	return s.Cluster.Status.Template != nil && resource.NeedsStartupCheck(resource.Target(s.Cluster, false), asked) &&
@@ -27,7 +28,7 @@ func (s *State) needsStartupCheck() bool {
 		})
 }
 
-// passedStartupCheck reports whether the startup check allows the template of the spec.
+// passedStartupCheck reports whether the settings of the spec (its "template") have passed the startup check, or need none.
 func (s *State) passedStartupCheck() bool {
 	record := s.startupCheckRecord()
 	return !s.needsStartupCheck() || record != nil && record.Result == v1alpha2.RehearsalPassed
@@ -156,7 +157,7 @@ func startupCheckEnd(pod *corev1.Pod) (plan.StartupResult, string) {
 		case end.ExitCode == 0:
 			return plan.StartupPassed, ""
 		case end.Reason == "OOMKilled":
-			return plan.StartupRefused, "it was killed at its memory limit: spec.resources is too small for etcd to start"
+			return plan.StartupRefused, "the container was killed at its memory limit: spec.resources is too small for etcd to start"
 		}
 		var report struct{ Reason, Message string }
 		switch isReport := json.Unmarshal([]byte(end.Message), &report) == nil && report.Message != ""; {

@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// stateWithNewVersion is a cluster of one member whose template is recorded, and whose spec asks for another version.
+// stateWithNewVersion is a cluster of one member of 3.6.14, whose spec asks for 3.6.16. status.template records the member's settings.
 func stateWithNewVersion() *State {
 	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "db", UID: "uid"}}
 	c.Spec.Version, c.Spec.Replicas = "3.6.14", new(int32(1))
@@ -113,7 +113,7 @@ func TestStartupCheckResultComesFromPod(t *testing.T) {
 			plan.StartupCheckPod{Result: plan.StartupPrevented, Message: "etcd has not served within 1m0s"}},
 		{"killed at its memory limit", ended(137, "OOMKilled", ""),
 			plan.StartupCheckPod{
-				Result: plan.StartupRefused, Message: "it was killed at its memory limit: spec.resources is too small for etcd to start",
+				Result: plan.StartupRefused, Message: "the container was killed at its memory limit: spec.resources is too small for etcd to start",
 			}},
 		{"the launcher fails", ended(1, "Error", "etcd-launcher: \n no"),
 			plan.StartupCheckPod{Result: plan.StartupPrevented, Message: "container rehearsal ended with exit code 1: Error etcd-launcher: no"}},

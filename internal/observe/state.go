@@ -72,7 +72,7 @@ type State struct {
 	// requested.
 	snapshots []*v1alpha2.EtcdSnapshot
 	schedules []*v1alpha2.EtcdSnapshotSchedule
-	// route says which template members get now. BuildCluster sets it.
+	// route says which template (version, options and other settings) members get now. BuildCluster sets it.
 	route plan.Route
 	// skipsStartupCheck is true if the startup check has failed or takes long. Settings that it does not cover then roll out without it.
 	skipsStartupCheck bool

@@ -46,7 +46,7 @@ func (s *State) isUnstarted() bool {
 	})
 }
 
-// takeOverConflict returns why a person has to repair something before the cluster can be taken over, or an empty string.
+// takeOverConflict returns the problem that a person has to repair before the cluster can be taken over, or an empty string.
 func (s *State) takeOverConflict() string {
 	for _, m := range s.Members {
 		if resource.IsInherited(m.Object) && !resource.HasWantedTLS(s.Cluster, m.Object) {
@@ -54,7 +54,7 @@ func (s *State) takeOverConflict() string {
 				"repeat the change after the take-over"
 		}
 		if errors.Is(m.Answer.Err, errForeignEtcd) {
-			return fmt.Sprintf("%s answers for another cluster than %s: %s", m.Object.Name, s.Cluster.Status.ClusterID, m.Answer.Err)
+			return fmt.Sprintf("%s does not answer with the recorded cluster ID %s: %s", m.Object.Name, s.Cluster.Status.ClusterID, m.Answer.Err)
 		}
 	}
 	for _, unknown := range s.unknownMembers() {

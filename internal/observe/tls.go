@@ -143,7 +143,7 @@ func (s *State) TLSError() error {
 	return cmp.Or(s.tlsError, errNoCertificates)
 }
 
-var errNoCertificates = errors.New("the CAs to trust are not known yet")
+var errNoCertificates = errors.New("the CAs that verify the members' server certificates are not known yet")
 
 func (o *Observer) clientTLS(ctx context.Context, from client.Reader, s *State, bundle string, mutual bool) (*tls.Config, error) {
 	trusted, err := readTrust(ctx, from, s.Cluster, bundle)

@@ -155,7 +155,7 @@ func TestMemberIsQueriedAsItsPodWasStarted(t *testing.T) {
 	}
 }
 
-func TestMemberIsPingedAsOftenAsItAllows(t *testing.T) {
+func TestMemberTargetHasTheMinimumPingIntervalOfTheMember(t *testing.T) {
 	m := &Member{Object: &v1alpha2.EtcdMember{Spec: v1alpha2.EtcdMemberSpec{ClusterName: "c", Options: &v1alpha2.EtcdOptions{
 		GRPCKeepAliveMinTime: &metav1.Duration{Duration: time.Minute},
 	}}}}
@@ -174,7 +174,7 @@ func TestEvictionCountsBeforePodIsDeleted(t *testing.T) {
 	}
 }
 
-func TestMemberOnlyLacksCertificatesOfItsNextPod(t *testing.T) {
+func TestAMissingCertificateCountsOnlyIfTheNextPodNeedsIt(t *testing.T) {
 	scheme := runtime.NewScheme()
 	if err := corev1.AddToScheme(scheme); err != nil {
 		t.Fatal(err)

@@ -165,6 +165,8 @@ func (s *State) isMinorChanging() bool {
 	})
 }
 
+// setUpgradeConditions sets what a change of the minor version depends on: the lifetime of certificates, a recent comparison of the
+// members' data, the fullest database, and a recent snapshot.
 func (s *State) setUpgradeConditions(v *plan.Versions, now time.Time) {
 	v.ShortLived = s.expiringCertificates(now)
 	v.Compared = plan.Verdict{
@@ -177,7 +179,9 @@ func (s *State) setUpgradeConditions(v *plan.Versions, now time.Time) {
 		case check.Verdict == v1alpha2.ConsistencyDiverged:
 			v.Compared = plan.Verdict{Reason: "Diverged", Message: check.Message}
 		case check.Verdict == v1alpha2.ConsistencyUnclear:
-			v.Compared = plan.Verdict{Reason: plan.ComparedUnclear, Message: "the comparison is repeated: " + check.Message}
+			v.Compared = plan.Verdict{
+				Reason: plan.ComparedUnclear, Message: "the members' data is compared again, because the last result was unclear: " + check.Message,
+			}
 		default:
 			v.Compared.Message = "the data is compared again first, because the last comparison does not cover all current members: " + check.Message
 		}
@@ -270,7 +274,8 @@ func (s *State) isRestorable(o *v1alpha2.EtcdSnapshot) bool {
 		!meta.IsStatusConditionFalse(o.Status.Conditions, v1alpha2.ConditionVerified)
 }
 
-// buildUpgradeSnapshot returns whether there is a snapshot that allows a change of the minor version.
+// buildUpgradeSnapshot returns the state of the snapshot that precedes a change of the minor version: taken recently, being taken, or
+// failed. It is wanted only if the cluster has snapshots or schedules.
 func (s *State) buildUpgradeSnapshot(now time.Time) (g plan.UpgradeSnapshot) {
 	g.Wanted = len(s.schedules)+len(s.snapshots) > 0
 	var taking *v1alpha2.EtcdSnapshot
@@ -281,7 +286,7 @@ func (s *State) buildUpgradeSnapshot(now time.Time) (g plan.UpgradeSnapshot) {
 		case o.Status.Phase == v1alpha2.SnapshotComplete && recent && s.isRestorable(o):
 			g.Taken = cmp.Or(g.Taken, o.Name)
 		case o.Status.Phase == v1alpha2.SnapshotFailed && recent && isForThisVersion && g.Failed == "":
-			g.Failed = fmt.Sprintf("%s failed: %s; the next one is taken after %s", o.Name, readyMessage(o), maxCheckAge)
+			g.Failed = fmt.Sprintf("EtcdSnapshot %s failed: %s; the operator tries again after %s", o.Name, readyMessage(o), maxCheckAge)
 		case isForThisVersion && !isFinished(o):
 			taking = cmp.Or(taking, o)
 		}

@@ -14,6 +14,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
+// The spec asks for a new version and new options. The target is the settings that members get now; the planner's route says whether the
+// version has to wait. "Checked" refers to the startup check, which tries new settings in a separate Pod.
 func TestTargetWhileVersionWaits(t *testing.T) {
 	options := &v1alpha2.EtcdOptions{MaxTxnOps: new(int32(3))}
 	for _, tc := range []struct {
@@ -60,7 +62,7 @@ func TestTargetWhileVersionWaits(t *testing.T) {
 
 // If the startup check fails or takes long, members get the settings that it does not cover. Until then these settings wait for the check,
 // so that members restart only once.
-func TestRefusedSettingsHoldUpNothingElse(t *testing.T) {
+func TestSettingsThatTheStartupCheckDoesNotCoverGoAheadIfItIsDelayed(t *testing.T) {
 	spread := []corev1.TopologySpreadConstraint{{TopologyKey: "zone"}}
 	for _, tc := range []struct {
 		claim  string
@@ -97,7 +99,7 @@ func TestRefusedSettingsHoldUpNothingElse(t *testing.T) {
 	}
 }
 
-func TestWaitingSnapshotIsQuoted(t *testing.T) {
+func TestUpgradeSnapshotReportsTheMessageOfItsReadyCondition(t *testing.T) {
 	s := stateWithNewVersion()
 	o := resource.UpgradeSnapshot(s.Cluster, v1alpha2.EtcdSnapshotSpec{}, metav1.NewTime(noon))
 	o.CreationTimestamp = metav1.NewTime(noon.Add(-time.Minute))
@@ -107,7 +109,8 @@ func TestWaitingSnapshotIsQuoted(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	o.Status.Phase, o.Status.CompletedAt = v1alpha2.SnapshotFailed, &metav1.Time{Time: noon}
-	if got := s.buildUpgradeSnapshot(noon).Failed; got != o.Name+" failed: no node takes its Pod; the next one is taken after 10m0s" {
+	want := "EtcdSnapshot " + o.Name + " failed: no node takes its Pod; the operator tries again after 10m0s"
+	if got := s.buildUpgradeSnapshot(noon).Failed; got != want {
 		t.Error(got)
 	}
 }

@@ -165,7 +165,7 @@ func growsAtRestart(m *Member, now time.Time) bool {
 	return pending && m.Pod != nil && m.Pod.CreationTimestamp.Before(&since) && now.Sub(since.Time) >= nodeExpansionTimeout
 }
 
-// wrongOwners lists the volumes whose owner does not match the retention policy of the cluster.
+// wrongOwners lists the volumes whose owner references do not match the cluster's persistentVolumeClaimRetentionPolicy.
 func (s *State) wrongOwners() (differing []plan.Ownership) {
 	claims := s.SetAside
 	for _, m := range s.Members {

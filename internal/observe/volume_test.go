@@ -68,7 +68,7 @@ func TestDiskState(t *testing.T) {
 }
 
 // Before Kubernetes 1.32, a claim can never ask for less than before, so its volume never gets the wanted size.
-func TestSizeThatCannotBeTakenBackNeedsAnotherVolume(t *testing.T) {
+func TestMemberIsReplacedIfItsClaimCannotLowerATooLargeRequest(t *testing.T) {
 	s := healthyState()
 	m := s.Members[0]
 	s.Cluster.Spec.Storage.Size, m.Object.Spec.Storage.Size = resource.MustParse("2Gi"), resource.MustParse("2Gi")

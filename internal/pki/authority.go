@@ -27,7 +27,7 @@ const (
 // Errors of authorities.
 var (
 	ErrNotAuthority = errors.New("not a CA")
-	ErrTooLate      = errors.New("outside the lifetime of the CA")
+	ErrTooLate      = errors.New("the CA has expired or is not valid yet")
 	ErrRequest      = errors.New("invalid request")
 )
 
@@ -37,7 +37,7 @@ type Authority struct{ material Material }
 // AuthorityRequest describes a new authority.
 type AuthorityRequest struct {
 	Cluster    string
-	Generation int           // is part of the name, so that users can distinguish the CAs of a cluster
+	Generation int           // part of the CA's name, so that users can distinguish the CAs of a cluster
 	Life       time.Duration // DefaultAuthorityLife if zero
 	Now        time.Time
 	Random     io.Reader
@@ -188,8 +188,8 @@ func authorityName(cluster string, generation int) string {
 	return cluster[:min(len(cluster), maxCommonNameLength-len(suffix))] + suffix
 }
 
-// IsAuthorityOf reports whether c has the name of a CA that the operator creates for this cluster. The operator knows all clients of such a
-// CA.
+// IsAuthorityOf reports whether c has the name of a CA that the operator creates for this cluster. The operator issues the certificates
+// of such a CA itself, so it knows all clients that have one.
 func IsAuthorityOf(cluster string, c *x509.Certificate) bool {
 	name := c.Subject.CommonName
 	number, err := strconv.Atoi(name[strings.LastIndex(name, " ")+1:])

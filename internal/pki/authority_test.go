@@ -102,7 +102,7 @@ func TestInvalidAuthorityIsRejected(t *testing.T) {
 	}
 }
 
-func TestIncompleteRequestsAreRejected(t *testing.T) {
+func TestRequestsThatAreInvalidOrOutsideTheLifetimeOfTheCAAreRejected(t *testing.T) {
 	a, ended := newAuthority(t, 1, 0), newAuthority(t, 1, time.Hour)
 	fine := LeafRequest{CommonName: "root", Usages: ClientUsages(), Now: noon, Random: rand.Reader}
 	for name, c := range map[string]struct {

@@ -128,7 +128,7 @@ func (p *Problems) checkKey(m Material) {
 	}
 }
 
-// checkTime reports absolute times, so that the message does not change with every pass.
+// checkTime reports a certificate that has expired or is not valid yet. It prints absolute times, so that the message stays the same.
 func (p *Problems) checkTime(leaf *x509.Certificate, now time.Time) {
 	switch {
 	case now.After(leaf.NotAfter):
@@ -239,7 +239,7 @@ func earlierOf(a, b time.Time) time.Time {
 	return a
 }
 
-// allows follows package x509: a certificate without usages allows all of them.
+// allows reports whether a certificate allows a usage. As in package x509, a certificate without usages allows all of them.
 func allows(leaf *x509.Certificate, usage x509.ExtKeyUsage) bool {
 	return len(leaf.ExtKeyUsage) == 0 && len(leaf.UnknownExtKeyUsage) == 0 ||
 		slices.Contains(leaf.ExtKeyUsage, x509.ExtKeyUsageAny) || slices.Contains(leaf.ExtKeyUsage, usage)

@@ -25,7 +25,7 @@ type certificateForm struct {
 	ca            bool
 	dns           []string
 	usages        []x509.ExtKeyUsage
-	before, after time.Time
+	before, after time.Time // NotBefore and NotAfter; by default a day before and a day after noon
 	key           crypto.Signer
 }
 
@@ -101,6 +101,7 @@ func pkcs8(t *testing.T, key any) []byte {
 	return pemOf("PRIVATE KEY", der)
 }
 
+// secret returns the data of a TLS Secret with this ca.crt, key and chain.
 func secret(t *testing.T, ca []byte, key crypto.Signer, chain ...issued) map[string][]byte {
 	t.Helper()
 	var all []*x509.Certificate

@@ -9,7 +9,7 @@ import (
 
 // verify checks that chain leads to a CA in trust, for this usage and at this time.
 //
-// The operator verifies the same chains in every pass, and checking their signatures again would take most of the time of that pass.
+// The operator verifies the same chains in every reconcile pass, and checking their signatures again would take most of its time.
 // So verify remembers each success, together with the period in which all certificates up to the CA are valid.
 func verify(chain []*x509.Certificate, trust Bundle, usage x509.ExtKeyUsage, at time.Time) error {
 	intermediates := NewBundle(chain[1:]...)

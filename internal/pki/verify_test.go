@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// TestRememberedSuccessAppliesOnlyToTheSameInput verifies a chain, and then changes one input at a time.
+// TestRememberedSuccessAppliesOnlyToTheSameInput checks the cache of verify: it verifies a chain, and then changes one input at a time.
 func TestRememberedSuccessAppliesOnlyToTheSameInput(t *testing.T) {
 	const server = x509.ExtKeyUsageServerAuth
 	ca := certificateForm{name: "ca", ca: true, after: noon.Add(time.Hour)}.make(t, nil)

@@ -19,7 +19,7 @@ import (
 // startupCheckFailed is the exit code of a startup check if etcd does not start.
 var startupCheckFailed = launcher.StartupCheckFailed.ExitCode()
 
-// everyOption sets all options to other values than etcd's defaults.
+// everyOption returns options in which every field that this version of etcd supports differs from etcd's default.
 func everyOption(version string) *v1alpha2.EtcdOptions {
 	lasting := func(d time.Duration) *metav1.Duration { return &metav1.Duration{Duration: d} }
 	o := &v1alpha2.EtcdOptions{
@@ -99,7 +99,7 @@ func TestEachMinorVersionAcceptsEveryOption(t *testing.T) {
 	}
 }
 
-func TestRejectionsByEtcdAreQuoted(t *testing.T) {
+func TestFailedStartupCheckQuotesTheErrorOfEtcd(t *testing.T) {
 	program := buildLauncher(t)
 	for _, version := range etcdtest.Versions(t) {
 		for claim, tc := range map[string]struct {
@@ -143,7 +143,7 @@ func TestImageOfAnotherMinorVersionIsDetected(t *testing.T) {
 		"--data-dir="+t.TempDir(), "--listen-client-urls="+client, "--advertise-client-urls="+client, "--listen-peer-urls="+peer,
 		"--initial-advertise-peer-urls="+peer, "--initial-cluster=r="+peer)
 	out, _ := command.CombinedOutput()
-	code, want := command.ProcessState.ExitCode(), "the image of 3.7.3 holds etcd 3.6.16"
+	code, want := command.ProcessState.ExitCode(), "the image for version 3.7.3 contains etcd 3.6.16"
 	if code != startupCheckFailed || !strings.Contains(string(out), want) {
 		t.Errorf("exit code %d, want %q:\n%s", code, want, out)
 	}

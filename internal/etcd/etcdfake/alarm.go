@@ -63,7 +63,7 @@ func (c *client) Disarm(ctx context.Context, alarm etcd.Alarm) error {
 
 func before36(version string) bool { return strings.HasPrefix(version, "3.5.") }
 
-// RaiseFor makes the member raise an alarm for another member (0: for none), as etcd does when it compares the data of members.
+// RaiseFor makes the member raise an alarm for another member (id 0 names no member), as etcd does when it compares members' data.
 func (p *Process) RaiseFor(id uint64, kind etcd.AlarmType) error {
 	p.world.mu.Lock()
 	defer p.world.mu.Unlock()

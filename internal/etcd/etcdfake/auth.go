@@ -125,7 +125,7 @@ func (c *client) loginAt(p *Process) error {
 	return nil
 }
 
-// withRight runs do only if check accepts the caller. While authentication is off, every caller is accepted.
+// withRight wraps do, so that it runs only if check accepts the caller. While authentication is off, every caller is accepted.
 func (c *client) withRight(check func(a authority, caller string) error, do func(p *Process) error) func(p *Process) error {
 	return func(p *Process) error {
 		if a := p.state().auth; a.on {
@@ -141,6 +141,7 @@ func (c *client) withRight(check func(a authority, caller string) error, do func
 	}
 }
 
+// asUser, asRoot and asReader wrap do, so that it requires any user, the role root, or read access to etcd.ProbeKey.
 func (c *client) asUser(do func(p *Process) error) func(p *Process) error {
 	return c.withRight(anyUser, do)
 }

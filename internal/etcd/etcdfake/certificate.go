@@ -17,7 +17,7 @@ func (w *World) PresentCertificate(endpoint string, certificate *x509.Certificat
 	w.presented[endpoint] = certificate
 }
 
-// CertificateReader returns a CertificateReader that connects to the members.
+// CertificateReader returns a reader for the certificates that PresentCertificate has set. Only running members present theirs.
 func (w *World) CertificateReader() etcd.CertificateReader { return certificateReader{w} }
 
 type certificateReader struct{ world *World }

@@ -32,6 +32,7 @@ func checkURL(s string) error {
 	return err
 }
 
+// client implements etcd.Client for the member of a World that has the client URL endpoint.
 type client struct {
 	world    *World
 	endpoint string
@@ -119,7 +120,8 @@ func (w *World) checkRead(p *Process) error {
 	return nil
 }
 
-// commit proposes s through p, and waits until p has applied it (etcd: server.go, configure).
+// commit appends an entry with the new state s to the log, through the leader of p; the entry also writes key unless it is empty. It
+// returns errNoAnswer if there is no quorum, or if p is stalled (etcd: server.go, configure).
 func (w *World) commit(p *Process, s *state, key string) error {
 	if w.stalled[p.args.PeerURL] || !w.propose(w.leaderOf(p), s, key) {
 		return errNoAnswer
@@ -134,7 +136,7 @@ func (s *state) isLearner(id uint64) bool {
 	return listed && m.Learner
 }
 
-// refusedByLearner runs do unless the member is a learner.
+// refusedByLearner wraps do, so that a learner returns etcd.ErrLearnerRefuses instead of running it.
 func refusedByLearner(do func(p *Process) error) func(p *Process) error {
 	return func(p *Process) error {
 		if p.state().isLearner(p.data.memberID) {

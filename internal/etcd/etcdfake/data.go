@@ -34,7 +34,7 @@ func (c *client) Defragment(ctx context.Context) error {
 	})))
 }
 
-// SetDefragmentationTime sets how long members do not answer while they are defragmented.
+// SetDefragmentationTime sets how long a defragmentation takes. If d is not 0, Defragment times out and the member answers no calls for d.
 func (w *World) SetDefragmentationTime(d time.Duration) {
 	w.change(func() { w.defragmentationTime = d })
 }

@@ -7,7 +7,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
-// entry is the last entry of a log, and through prev also stands for the whole log. A nil entry is the empty log.
+// entry is an entry of a raft log. Entries are linked backwards, so an entry also stands for the whole log that ends with it. A nil entry
+// is the empty log.
 type entry struct {
 	prev        *entry
 	index, term uint64
@@ -105,7 +106,7 @@ func (s *state) majority() int { return quorum.Size(len(s.voters())) }
 
 // The functions below check a change as api/membership.(*RaftCluster).ValidateConfigurationChange does when etcd applies it.
 
-// add lists another learner. If its ID was used before, etcd answers that the member was removed or exists already.
+// add returns the state with m as a learner. If its ID was used before, etcd answers that the member was removed or exists already.
 func (s *state) add(m etcd.Member) (*state, error) {
 	if slices.Contains(s.removed, m.ID) {
 		return nil, etcd.ErrMemberNotFound

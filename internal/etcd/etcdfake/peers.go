@@ -14,7 +14,8 @@ func (w *World) Peers() etcd.PeerReader { return peerReader{w} }
 
 type peerReader struct{ world *World }
 
-// ConnectedPeers implements etcd.PeerReader. For a leader it returns the members that follow it and are not stalled.
+// ConnectedPeers implements etcd.PeerReader. It returns the members that are connected to the one at metricsURL. A leader leaves out
+// those that World.Stall has stopped.
 func (r peerReader) ConnectedPeers(ctx context.Context, metricsURL string) ([]uint64, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("%w: %w", etcd.ErrUnreachable, err)

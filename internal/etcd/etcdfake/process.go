@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 )
 
-// Process is a running or ended etcd process.
+// Process is a simulated etcd process, running or ended.
 type Process struct {
 	world *World
 	args  Args

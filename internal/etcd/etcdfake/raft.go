@@ -8,7 +8,8 @@ import (
 // lostLogMessage is the message of raft's crash when the leader knows that a member had more entries than it has now.
 const lostLogMessage = "tocommit is out of range [lastIndex]. Was the raft log corrupted, truncated, or lost?"
 
-// settle handles all consequences of an event until nothing changes any more.
+// settle simulates raft after an event, such as a start or a write: it elects leaders and replicates logs until nothing changes any more.
+// Each step in the condition reports whether it changed something, and the loop then begins again.
 func (w *World) settle() {
 	for {
 		w.updateConnections()
@@ -98,8 +99,8 @@ func (w *World) countSupporters(p *Process) int {
 	return count
 }
 
-// electLeader elects a voter without a leader if its log is at least as recent as the others and a majority would vote for it (etcd:
-// raft.(*raft).campaign).
+// electLeader elects at most one leader among the voters that have none, and reports whether it did. A candidate needs a majority of
+// connected voters without a leader whose logs are not newer than its own (etcd: raft.(*raft).campaign).
 func (w *World) electLeader() bool {
 	candidates := slices.DeleteFunc(slices.Clone(w.processes), func(p *Process) bool {
 		return p.leader != 0 || !p.state().votes(p.data.memberID)

@@ -34,8 +34,8 @@ type Exit struct {
 // Error implements error.
 func (e *Exit) Error() string { return fmt.Sprintf("etcd exited with %d: %s", e.Code, e.Message) }
 
-// Start runs etcd. The error is an *Exit if etcd refuses to start. A process may also end later, because of events after its start: see
-// Process.Exited.
+// Start starts a fake etcd. The error is an *Exit if etcd refuses to start. A process may also end later, because of events after its
+// start: see Process.Exited.
 func (w *World) Start(a Args) (*Process, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -13,8 +13,9 @@ import (
 // monitorInterval is how often leaders check the versions of members (etcd: etcdserver.monitorVersionInterval).
 const monitorInterval = 4 * time.Second
 
-// updateVersions imitates etcd's periodic checks: each database takes the version of its cluster, and each leader derives the cluster's
-// version from those of the members. So databases follow one check later. It runs before each call, because a World has no timers.
+// updateVersions imitates etcd's periodic checks. First each member sets its storage version to the cluster version, then each leader
+// derives the cluster version from the versions of the members. So storage versions follow one check later. It runs before each call of
+// a client, because a World has no timers.
 func (w *World) updateVersions() {
 	now := w.clock.Now()
 	if now.Sub(w.versionsChecked) < monitorInterval {

@@ -66,7 +66,7 @@ func (w *World) HasData(volume string) bool {
 	return v != nil && v.formatted
 }
 
-// LogEnd returns the cluster of the log on a volume, the term and index of its last entry, and its revision.
+// LogEnd describes the log on the named volume: its cluster ID, the term and index of its last entry, and its revision.
 func (w *World) LogEnd(name string) (clusterID, term, index uint64, revision int64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -95,7 +95,8 @@ func (w *World) Copy(from, to string) {
 	w.volumes[to] = &data
 }
 
-// Corrupt changes a value on the volume, to another value with each call. This remains unnoticed until hashes are compared.
+// Corrupt damages the data on a volume, so that its hash differs from that of every other volume, even of another corrupted one. This
+// remains unnoticed until hashes are compared.
 func (w *World) Corrupt(volume string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -147,6 +148,7 @@ func (w *World) Process(clientURL string) *Process {
 	return w.find(func(p *Process) bool { return p.args.ClientURL == clientURL })
 }
 
+// change runs f under the lock, and then lets the members react to it.
 func (w *World) change(f func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -234,7 +234,7 @@ func TestAMemberWithAnOlderCopyOfItsVolumeCrashes(t *testing.T) {
 	}
 }
 
-func TestAMemberServesTheDataOnItsVolume(t *testing.T) {
+func TestAMemberOnAForeignVolumeServesTheForeignCluster(t *testing.T) {
 	w := newWorld()
 	w.formCluster(t, "a.one", "b.one", "c.one")
 	w.formCluster(t, "a.two")
@@ -264,7 +264,7 @@ func TestClustersOfOneWorldDoNotMix(t *testing.T) {
 	}
 }
 
-func TestFaultsComeBeforeOrAfterTheChange(t *testing.T) {
+func TestACallWithAnInjectedFaultTakesEffectOnlyIfDoneIsSet(t *testing.T) {
 	for _, c := range []struct {
 		fault  etcdfake.Fault
 		listed int
@@ -299,7 +299,7 @@ func TestFaultsComeBeforeOrAfterTheChange(t *testing.T) {
 	}
 }
 
-func TestAHiddenMemberLeavesCallsUnansweredAndUndone(t *testing.T) {
+func TestAHiddenMemberNeitherAnswersNorExecutesCalls(t *testing.T) {
 	w := newWorld()
 	w.formCluster(t, "a", "b", "c")
 	w.pass(time.Minute)
@@ -353,7 +353,7 @@ func TestAStalledLearnerIsNotPromotedAndDoesNotServe(t *testing.T) {
 	}
 }
 
-func TestAlarmsStopWritesAndReadiness(t *testing.T) {
+func TestNoSpaceStopsWritesButOnlyCorruptEndsReadiness(t *testing.T) {
 	w := newWorld()
 	a := w.formCluster(t, "a")[0]
 	wantErr(t, a.RaiseAlarm(etcd.AlarmNoSpace), nil)
@@ -367,7 +367,7 @@ func TestAlarmsStopWritesAndReadiness(t *testing.T) {
 	}
 }
 
-func TestEtcdRefusesToStart(t *testing.T) {
+func TestInvalidOrConflictingFlagsEndEtcdWithExitCode1(t *testing.T) {
 	for message, change := range map[string]func(a *etcdfake.Args){
 		"address already in use":          func(a *etcdfake.Args) { a.ClientURL = clientURL("a") },
 		"flocked by another process":      func(a *etcdfake.Args) { a.Volume = "a" },

@@ -101,7 +101,7 @@ func (c *cluster) dialNow(t testing.TB, name string) etcd.Client {
 	return client
 }
 
-// dialAs returns a client with the given credentials. It can log in at all other members.
+// dialAs returns a client with the given credentials. If the member is a learner, the client logs in at one of the other members.
 func (c *cluster) dialAs(t testing.TB, name, user string, password etcd.Secret) etcd.Client {
 	t.Helper()
 	_, clientURL := c.h.Address(name)
@@ -138,7 +138,7 @@ func (c *cluster) list(t testing.TB, from string) etcd.MemberList {
 	return list
 }
 
-// member returns the entry of the member list with the peer URL of name.
+// member reads the member list from the member "from", and returns the entry with the peer URL of name.
 func (c *cluster) member(t testing.TB, from, name string) (etcd.Member, bool) {
 	t.Helper()
 	peerURL, _ := c.h.Address(name)
@@ -253,9 +253,9 @@ func (c *cluster) eventually(t testing.TB, what string, try func() error) {
 }
 
 // join starts a listed learner with the named members in its initial cluster, and waits until it serves.
-func (c *cluster) join(t testing.TB, name string, beside ...string) {
+func (c *cluster) join(t testing.TB, name string, others ...string) {
 	t.Helper()
-	c.start(t, name, c.initialCluster(append(beside, name)...), true)
+	c.start(t, name, c.initialCluster(append(others, name)...), true)
 	c.waitServing(t, name)
 }
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// collector is a testing.TB that collects failures instead of failing the test.
+// collector is a testing.TB that collects failures instead of failing the test, so that a step can be repeated after an election.
 type collector struct {
 	testing.TB
 	failures []string

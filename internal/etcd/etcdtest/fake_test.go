@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdtest"
 )
 
+// TestFake runs the scenarios of package etcdtest on the simulated etcd, once for each version that it imitates.
 func TestFake(t *testing.T) {
 	for _, version := range etcdtest.Known {
 		t.Run(version, func(t *testing.T) {

@@ -33,7 +33,7 @@ func NeedReal(t testing.TB) {
 	}
 }
 
-// Versions returns the etcd versions for tests with real programs: those in CONTRACT_VERSIONS, by default one.
+// Versions returns the etcd versions for tests with real programs: those in CONTRACT_VERSIONS, or else defaultVersion.
 func Versions(t testing.TB) []string {
 	t.Helper()
 	versions, err := parseVersions(os.Getenv(versionsVariable))
@@ -59,7 +59,7 @@ func parseVersions(list string) ([]string, error) {
 // Full reports whether randomized tests should run for long, and differently each time.
 func Full() bool { return os.Getenv(fullVariable) == "1" }
 
-// Program returns the path of a program that the testbed builds, such as etcd-v3.6.16/etcd.
+// Program returns the path of a program that "make test-contract" builds, such as etcd-v3.6.16/etcd. It ends the test if that is missing.
 func Program(t testing.TB, name string) string {
 	t.Helper()
 	dir := os.Getenv(binVariable)

@@ -14,8 +14,8 @@ import (
 // intactValue is the value of every key. Corrupt replaces it with corruptValue, which has the same length.
 const intactValue, corruptValue = "sound-value", "rottenvalue"
 
-// dataChecks returns the flags for etcd's own checks of its data. On 3.5 a member knows its peers at start only from a snapshot, so it has
-// to write one early.
+// dataChecks returns the flags for etcd's corruption checks. On 3.5 the check at start knows the peers only from a raft snapshot, so a low
+// --snapshot-count makes members write one early.
 func dataChecks(args etcdfake.Args) []string {
 	flags := []string{"--snapshot-count=10"}
 	if strings.HasPrefix(args.Version, "3.5.") {
@@ -34,7 +34,7 @@ func dataChecks(args etcdfake.Args) []string {
 	return flags
 }
 
-// Corrupt replaces the values in the database file. etcd does not notice that when it opens the file.
+// Corrupt implements etcdtest.Harness. It replaces the values in the database file. etcd does not notice that when it opens the file.
 func (r *processes) Corrupt(t testing.TB, name string) {
 	t.Helper()
 	path := filepath.Join(r.dir, name, "member", "snap", "db")

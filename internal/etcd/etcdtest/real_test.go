@@ -38,6 +38,7 @@ func before(version string) string {
 	return ""
 }
 
+// TestReal runs the scenarios of package etcdtest on real etcd processes.
 func TestReal(t *testing.T) {
 	onEachVersion(t, func(t *testing.T, version string) {
 		start := func(t *testing.T) etcdtest.Harness { return newProcesses(t, version) }

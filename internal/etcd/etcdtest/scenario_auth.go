@@ -18,7 +18,7 @@ var (
 	newPassword  = etcd.NewSecret("another one")
 )
 
-// usersAndRoles changes users and roles.
+// usersAndRoles is the scenario that adds, changes and deletes users, roles and permissions while authentication is off.
 func usersAndRoles(t *testing.T, c *cluster) {
 	c.formCluster(t, "a")
 	a := c.dial(t, "a")
@@ -58,7 +58,7 @@ func usersAndRoles(t *testing.T, c *cluster) {
 			t.Error("an empty name is accepted")
 		}
 	})
-	step(t, "a new permission replaces the old one, unless the role has another one with the same key", func(t *testing.T) {
+	step(t, "granting a range again replaces its access, unless another permission begins at the same key", func(t *testing.T) {
 		checkPermissions(t, a)
 	})
 	step(t, "a deleted role is removed from its users, and users with roles can be deleted", func(t *testing.T) {

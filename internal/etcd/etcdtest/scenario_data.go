@@ -20,7 +20,7 @@ const (
 // writeTime is the longest time until etcd has written acknowledged entries from its log to its database.
 const writeTime = 500 * time.Millisecond
 
-// comparingHashes compares the hashes of members.
+// comparingHashes is the scenario that checks when members return a hash of their data, and when their hashes are equal.
 func comparingHashes(t *testing.T, c *cluster) {
 	names := []string{"a", "b", "c"}
 	c.formCluster(t, names...)
@@ -69,7 +69,7 @@ func comparingHashes(t *testing.T, c *cluster) {
 			t.Error("member b has the same hash as the others, although its data differs")
 		}
 	})
-	step(t, "no quorum is needed", func(t *testing.T) {
+	step(t, "a member returns its hash without a quorum", func(t *testing.T) {
 		before := c.hash(t, "c", 0)
 		c.h.Kill(t, "a")
 		c.h.Kill(t, "b")
@@ -191,7 +191,7 @@ func wantRefused(t testing.TB, err error, reason string) {
 	}
 }
 
-// separateAlarms raises and disarms alarms.
+// separateAlarms raises NOSPACE and CORRUPT together, and checks that each is disarmed on its own.
 func separateAlarms(t *testing.T, c *cluster) {
 	c.formCluster(t, "a", "b", "c")
 	noSpace := etcd.Alarm{MemberID: c.id(t, "a", "a"), Type: etcd.AlarmNoSpace}
@@ -224,7 +224,7 @@ func separateAlarms(t *testing.T, c *cluster) {
 		}
 		raised(t, noSpace, corrupt)
 	})
-	step(t, "an alarm is disarmed through a follower, and the other one stays", func(t *testing.T) {
+	step(t, "disarming one alarm leaves the other one raised", func(t *testing.T) {
 		wantOK(t, "disarm", c.dial(t, "c").Disarm(within(t, patience), corrupt))
 		raised(t, noSpace)
 		if featuresOf(c.h.Version()).separateAlarms {

@@ -12,7 +12,7 @@ import (
 // noticeTime is how long peers may take to notice that a member was killed.
 const noticeTime = time.Second
 
-// replacingDeadVoter replaces a dead voter.
+// replacingDeadVoter is the scenario that kills one of three voters, checks what etcd refuses then, and replaces the voter.
 func replacingDeadVoter(t *testing.T, c *cluster) {
 	c.formCluster(t, "a", "b", "c")
 	via, followers := c.roles(t, "a", "b", "c")
@@ -75,7 +75,8 @@ func replacingDeadVoter(t *testing.T, c *cluster) {
 	})
 }
 
-// checkHealthyRemoval removes the leader of three members: first too early, then successfully.
+// checkHealthyRemoval checks that etcd refuses to remove the leader of three members just after a follower has restarted, and removes it
+// later. If the test is so slow that the first removal succeeds, it adds a new member and tries again.
 func (c *cluster) checkHealthyRemoval(t testing.TB, members []string) {
 	t.Helper()
 	var leader, via, other string
@@ -124,7 +125,7 @@ func addingWithDeadVoters(t *testing.T, c *cluster) {
 	step(t, "a learner can still be removed", func(t *testing.T) { c.remove(t, via, c.id(t, via, "f")) })
 }
 
-// losingQuorum kills two of three voters.
+// losingQuorum kills two of three voters, and checks which calls the last one still answers.
 func losingQuorum(t *testing.T, c *cluster) {
 	c.formCluster(t, "a", "b", "c")
 	last, others := c.roles(t, "a", "b", "c")

@@ -34,7 +34,7 @@ func (c *cluster) wantAuth(t testing.TB, via string, on bool) {
 	}
 }
 
-// requiredRight is what a call requires. Each right includes those above it.
+// requiredRight is the right that a call requires while authentication is on. A higher value includes all lower ones.
 type requiredRight int
 
 const (
@@ -83,7 +83,7 @@ func (c *cluster) requests() []authRequest {
 			return err
 		}, etcd.ErrPeerURLExists},
 		{"promote", root, func(ctx context.Context, e etcd.Client) error { return e.Promote(ctx, unknownID) }, etcd.ErrMemberNotFound},
-		{"readdress", root, func(ctx context.Context, e etcd.Client) error {
+		{"update a peer URL", root, func(ctx context.Context, e etcd.Client) error {
 			return e.UpdatePeerURL(ctx, unknownID, "http://127.0.0.1:1")
 		}, etcd.ErrMemberNotFound},
 		{"remove", root, func(ctx context.Context, e etcd.Client) error { return e.Remove(ctx, unknownID) }, etcd.ErrMemberNotFound},
@@ -99,7 +99,7 @@ func (c *cluster) requests() []authRequest {
 		{"revoke role", root, func(ctx context.Context, e etcd.Client) error {
 			return e.RevokeRole(ctx, etcd.Root, etcd.Root)
 		}, etcd.ErrRootProtected},
-		{"permit", root, func(ctx context.Context, e etcd.Client) error {
+		{"grant a permission", root, func(ctx context.Context, e etcd.Client) error {
 			return e.GrantPermission(ctx, "nothing", etcd.Prefix("", etcd.Read))
 		}, etcd.ErrRoleNotFound},
 	}
@@ -119,7 +119,7 @@ func (c *cluster) checkRights(t testing.TB, client etcd.Client, has requiredRigh
 	}
 }
 
-// rightsOfUsers checks the rights of users on a single member.
+// rightsOfUsers is the scenario that checks on a single member which right each call requires, and how passwords affect logins.
 func rightsOfUsers(t *testing.T, c *cluster) {
 	c.formCluster(t, "a")
 	c.waitVersion(t, "a", clusterVersion(c.version())) // some requests are about a downgrade
@@ -131,7 +131,7 @@ func rightsOfUsers(t *testing.T, c *cluster) {
 	c.enableAuth(t, "a")
 	app := c.dialAs(t, "a", "app", appPassword)
 
-	step(t, "root has all rights, also over an older connection", func(t *testing.T) {
+	step(t, "root has all rights, also over a connection from before authentication was enabled", func(t *testing.T) {
 		c.checkRights(t, early, root, nil)
 		c.checkRights(t, c.dial(t, "a"), root, nil)
 	})

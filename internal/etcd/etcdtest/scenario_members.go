@@ -16,7 +16,7 @@ import (
 // unknownID is an ID that no member has.
 const unknownID = 0xbad
 
-// newCluster forms a cluster of three members.
+// newCluster is the scenario that forms a cluster of three members, and checks their IDs, status and basic calls.
 func newCluster(t *testing.T, c *cluster) {
 	names := []string{"a", "b", "c"}
 	c.formCluster(t, names...)
@@ -72,8 +72,8 @@ func newCluster(t *testing.T, c *cluster) {
 	})
 }
 
-// checkAddIsRefusedAfterRestart restarts a voter and checks that no member can be added then. It repeats that if the test was so slow that
-// etcd did not have to refuse.
+// checkAddIsRefusedAfterRestart restarts a voter and checks that no member can be added then. etcd refuses only for 5 s after the voter
+// has connected again, so the check is repeated if the test was slower than that.
 func (c *cluster) checkAddIsRefusedAfterRestart(t testing.TB, voters ...string) {
 	t.Helper()
 	peerURL, _ := c.h.Address("z")

@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 )
 
-// connectedPeers checks which members the leader is connected to.
+// connectedPeers is the scenario for etcd.PeerReader: the leader's metrics list the members that run, but not those that are dead or hang.
 func connectedPeers(t *testing.T, c *cluster) {
 	names := []string{"a", "b", "c"}
 	c.formCluster(t, names...)

@@ -12,7 +12,7 @@ import (
 
 // RunReal tests the calls that etcdfake does not have: downloading snapshots.
 func RunReal(t *testing.T, start func(t *testing.T) Harness) {
-	t.Run("members stream snapshots to clients that may read everything", func(t *testing.T) {
+	t.Run("members stream snapshots, but only to root while authentication is on", func(t *testing.T) {
 		t.Parallel()
 		streamingSnapshots(t, &cluster{h: start(t), token: "saving", args: map[string]etcdfake.Args{}})
 	})
@@ -83,7 +83,7 @@ func streamingSnapshots(t *testing.T, c *cluster) {
 		wantErr(t, "begin a snapshot as a user who is not root", err, etcd.ErrPermission)
 		wantSnapshot(t, c.saver(t, others[0], etcd.Root, rootPassword))
 	})
-	step(t, "a login is valid until the member restarts", func(t *testing.T) {
+	step(t, "one client downloads several snapshots, also after a restart of the member has ended its login", func(t *testing.T) {
 		saver := c.saver(t, others[0], etcd.Root, rootPassword)
 		wantSnapshot(t, saver)
 		wantSnapshot(t, saver)

@@ -33,7 +33,7 @@ func upgradeAndDowngrade(t *testing.T, c *cluster) {
 		c.waitVersion(t, "a", up)
 		c.waitStorage(t, up, names...)
 	})
-	step(t, "then an older etcd does not start", func(t *testing.T) {
+	step(t, "after the upgrade, a member does not start with the older version", func(t *testing.T) {
 		c.h.Kill(t, "a")
 		c.nextVersion = older
 		c.restartUpdated(t, "a")
@@ -58,7 +58,7 @@ func upgradeAndDowngrade(t *testing.T, c *cluster) {
 	cancellingDowngrades(t, c, newer, older, names...)
 }
 
-// cancellingDowngrades ends a downgrade at different points.
+// cancellingDowngrades cancels the enabled downgrade before any member is downgraded, cancels a second one halfway, and completes a third.
 func cancellingDowngrades(t *testing.T, c *cluster, newer, older string, names ...string) {
 	up, down := clusterVersion(newer), clusterVersion(older)
 	step(t, "if the downgrade is cancelled before a member was downgraded, the cluster version goes up again", func(t *testing.T) {
@@ -137,8 +137,8 @@ func minorBefore(version string) string {
 	return fmt.Sprintf("%d.%d.0", major, minor-1)
 }
 
-// restartVersion restarts a member with another version. It ends the process properly: after a kill, its disk may not contain the changes
-// for the downgrade yet.
+// restartVersion restarts a member with another version. It stops the process gracefully: after a kill, its disk may not contain the
+// changes for the downgrade yet.
 func (c *cluster) restartVersion(t testing.TB, name, version string) {
 	t.Helper()
 	if c.h.Exited(t, name) == nil {
@@ -166,7 +166,7 @@ func (c *cluster) enableDowngrade(t testing.TB, version string, names ...string)
 	c.waitStorage(t, clusterVersion(version), names...)
 }
 
-// joinVersion adds another voter to the members a, b and c.
+// joinVersion adds a voter that runs the given version to the members a, b and c.
 func (c *cluster) joinVersion(t testing.TB, name, version string) {
 	t.Helper()
 	c.eventually(t, "reach c after the restarts", func() error { return c.dial(t, "c").Read(within(t, patience)) })

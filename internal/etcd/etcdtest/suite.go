@@ -16,7 +16,7 @@ import (
 type Harness interface {
 	// Version returns the version of etcd that the members run.
 	Version() string
-	// Before returns a version of the previous minor, or nothing if that is not supported.
+	// Before returns an etcd version of the minor before Version, or "" if the operator does not support that minor.
 	Before() string
 	// Dialer returns a Dialer for the members.
 	Dialer() etcd.Dialer
@@ -35,7 +35,7 @@ type Harness interface {
 	End(t testing.TB, name string)
 	// Freeze makes a member hang with open connections.
 	Freeze(t testing.TB, name string)
-	// Put writes that many keys through a member. It returns an error if etcd refuses a write.
+	// Put writes the given number of keys through a member. It returns an error if etcd refuses a write.
 	Put(t testing.TB, name string, keys int) error
 	// AddUserWithoutPassword adds a user through a member, while authentication is off.
 	AddUserWithoutPassword(t testing.TB, name, user string)
@@ -51,7 +51,7 @@ type Harness interface {
 	Pass(d time.Duration)
 }
 
-// Run runs all scenarios in parallel, each with members of its own that start provides.
+// Run runs all scenarios in parallel. It calls start once for each, so that each scenario has its own Harness and members.
 func Run(t *testing.T, start func(t *testing.T) Harness) {
 	for _, scenario := range []struct {
 		name string

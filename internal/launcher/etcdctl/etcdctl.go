@@ -19,7 +19,8 @@ import (
 // Name is the program name under which the launcher acts as etcdctl.
 const Name = "etcdctl"
 
-// Exec replaces the process with the next etcdctl on the PATH. It returns only if that fails.
+// Exec replaces the process with the next etcdctl on the PATH, and passes it the given arguments and the missing flags. It derives those
+// from the command line of PID 1, which has etcd's flags. It returns only if it fails.
 func Exec(given []string) error {
 	command, err := os.ReadFile("/proc/1/cmdline")
 	if err != nil {
@@ -53,7 +54,7 @@ func Exec(given []string) error {
 func nextOnPath(path string) (string, error) {
 	self, err := os.Executable()
 	if err != nil {
-		return "", fmt.Errorf("find the program: %w", err)
+		return "", fmt.Errorf("find the launcher's own executable: %w", err)
 	}
 	for _, dir := range filepath.SplitList(path) {
 		file, err := filepath.EvalSymlinks(filepath.Join(dir, Name))
@@ -64,8 +65,8 @@ func nextOnPath(path string) (string, error) {
 	return "", errors.New("etcd's image has no etcdctl on its path")
 }
 
-// missingFlags returns the flags that are needed to reach the member, without those that the caller has given. It takes their values from
-// etcd, the command line of the member. Without TLS no flags are needed, because etcd listens on etcdctl's default endpoint.
+// missingFlags returns the flags that are needed to reach the member, without those that the caller has given. Their values come from the
+// parameter etcd, which is the member's command line. Without TLS no flags are needed, because etcd listens on etcdctl's default endpoint.
 func missingFlags(given []string, env func(string) string, etcd []string) (add []string) {
 	certificate, url := flagValue("--cert-file", etcd), flagValue("--advertise-client-urls", etcd)
 	if certificate == "" {

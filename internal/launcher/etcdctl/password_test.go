@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestUserWithoutAPassword(t *testing.T) {
+func TestTheUserFlagIsTakenOutOnlyIfNoPasswordIsGiven(t *testing.T) {
 	for given, want := range map[string]string{
 		"--user=root get a":                 "root: get a",
 		"get --user root a":                 "root: get a",
