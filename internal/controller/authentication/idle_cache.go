@@ -17,8 +17,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// idleCache remembers the inputs of the last pass that found nothing to do, so that etcd is seldom queried for such clusters. If
-// an entry is lost, the next pass queries etcd again.
+// idleCache remembers the inputs of each cluster's last pass, and when the next pass is due. Until then, etcd is queried only if the
+// inputs change. If an entry is lost, the next pass queries etcd again.
 type idleCache struct {
 	mu  sync.Mutex
 	all map[types.NamespacedName]idleEntry
@@ -30,7 +30,7 @@ type idleEntry struct {
 }
 
 // timeLeft returns how much longer etcd need not be queried for a cluster. It is not positive if the entry has expired, or if the inputs
-// have changed since the pass that found nothing to do.
+// have changed since the entry was stored.
 func (c *idleCache) timeLeft(key types.NamespacedName, inputs string, now time.Time) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -90,8 +90,9 @@ func isIdle(c *v1alpha2.EtcdCluster) bool {
 // isUndeclared reports whether nothing is declared and authentication is off.
 func isUndeclared(c *v1alpha2.EtcdCluster) bool { return c.Spec.Auth == nil && !c.Status.AuthEnabled }
 
-// recordWithoutSpec returns the value of status.auth for a cluster without spec.auth: usually nil. A cluster that was restored from a
-// snapshot keeps Adopted, so that the operator does not take over existing users and roles if the spec declares them later.
+// recordWithoutSpec returns the value of status.auth for a cluster without spec.auth: usually nil. Only right after a restore from a
+// snapshot may the operator begin to manage users and roles that already exist in etcd. So a restored cluster keeps Adopted, which says
+// that this moment has passed.
 func recordWithoutSpec(c *v1alpha2.EtcdCluster) *v1alpha2.AuthStatus {
 	adopted := c.Status.Auth != nil && c.Status.Auth.Adopted // spec.bootstrap may have been removed since
 	if resource.RestoreOf(c) == nil && !adopted || c.Status.ClusterID == "" {
@@ -104,7 +105,7 @@ func recordWithoutSpec(c *v1alpha2.EtcdCluster) *v1alpha2.AuthStatus {
 func (r *Reconciler) reconcileLive(ctx context.Context, key types.NamespacedName) (time.Duration, error) {
 	observed, seen, err := r.Observer.ObserveLive(ctx, key)
 	if err != nil {
-		return 0, fmt.Errorf("observe: %w", err)
+		return 0, fmt.Errorf("read the state of the cluster: %w", err)
 	}
 	defer observed.Close()
 	if isIdle(observed.Cluster) {
@@ -135,7 +136,7 @@ func (r *Reconciler) reconcileLive(ctx context.Context, key types.NamespacedName
 	return r.applyStep(ctx, s, client)
 }
 
-// ensureSecret creates the operator's own Secret, or reports why that is impossible.
+// ensureSecret creates or completes the operator's own Secret, or reports that Kubernetes rejects it.
 func (r *Reconciler) ensureSecret(ctx context.Context, s *authState) (time.Duration, error) {
 	err := r.ensureDigestKey(ctx, s)
 	if apierrors.IsForbidden(err) || apierrors.IsInvalid(err) {
@@ -144,7 +145,7 @@ func (r *Reconciler) ensureSecret(ctx context.Context, s *authState) (time.Durat
 	return 0, err
 }
 
-// openEtcd observes etcd through the first voter that answers.
+// openEtcd reads users and roles into s.auth.Observed through the first voter that answers, and returns the client for that voter.
 func (r *Reconciler) openEtcd(ctx context.Context, s *authState, voters []etcd.Target) (etcd.Client, error) {
 	err := errNoVoterAnswers
 	for _, target := range voters {
@@ -163,7 +164,7 @@ func (r *Reconciler) observeEtcd(ctx context.Context, s *authState) (plan.AuthOb
 	return s.connection.Observe(ctx, s.auth)
 }
 
-var errNoVoterAnswers = errors.New("no voter answers")
+var errNoVoterAnswers = errors.New("no voting member answers")
 
 // waitForMembers returns the decision to wait until a member answers.
 func waitForMembers(err error) plan.AuthDecision {
@@ -181,6 +182,7 @@ func waitForPermission(err error) plan.AuthDecision {
 	}
 }
 
+// waitForName returns the decision to wait while a Secret of another owner has the name that the operator needs for its own.
 func waitForName(name string) plan.AuthDecision {
 	return plan.AuthDecision{
 		Step: plan.Nothing{}, Status: plan.StatusStalled, Reason: v1alpha2.ReasonNameTaken, Recheck: plan.AuthRetry,

@@ -135,7 +135,7 @@ func TestNoFailedWriteLocksOutTheOperator(t *testing.T) {
 	t.Logf("%d writes", len(first.writes))
 }
 
-func TestDeletedSecretsChangeNoPassword(t *testing.T) {
+func TestMissingOrInvalidSecretsChangeNoPassword(t *testing.T) {
 	w := settledWorld(t)
 	w.putSecret("root", "")
 	w.putSecret("app", "")
@@ -194,7 +194,7 @@ func TestWrongPasswordIsReportedAndNoMemberCountsAsLost(t *testing.T) {
 	w.mustNotLeak("theirs", "wrong-secret", "ours-now")
 }
 
-func TestOnlyUsersAndRolesOfTheOperatorChange(t *testing.T) {
+func TestOperatorChangesOnlyUsersAndRolesThatItCreated(t *testing.T) {
 	w := newWorld(t, fullAuth())
 	must(t, w.dialAs("", "").AddUser(t.Context(), "app", etcd.NewSecret("theirs")))
 	w.putSecret("root", "first-secret")
@@ -228,7 +228,7 @@ func TestOnlyUsersAndRolesOfTheOperatorChange(t *testing.T) {
 	w.expectLogin("app", "apps-secret", etcd.ErrAuthFailed)
 }
 
-func TestSecretOfOthersIsNeverChanged(t *testing.T) {
+func TestForeignSecretWithTheNameOfTheOperatorsSecretIsNotChanged(t *testing.T) {
 	w := newWorld(t, fullAuth())
 	w.putSecret("root", "first-secret")
 	w.putSecret("app", "apps-secret")
@@ -240,6 +240,7 @@ func TestSecretOfOthersIsNeverChanged(t *testing.T) {
 	}
 }
 
+// A backup tool has restored the operator's Secret of an earlier cluster with the same name: it has another cluster UID and no owner.
 func TestSecretFromABackupIsReplaced(t *testing.T) {
 	w := newWorld(t, fullAuth())
 	w.putSecret("root", "first-secret")
@@ -255,7 +256,7 @@ func TestSecretFromABackupIsReplaced(t *testing.T) {
 	}
 }
 
-func TestIdleClusters(t *testing.T) {
+func TestClustersWithNothingToManageAreIdle(t *testing.T) {
 	for name, change := range map[string]func(*v1alpha2.EtcdCluster){
 		"a paused cluster":                func(c *v1alpha2.EtcdCluster) { c.Spec.Replicas = new(int32(0)) },
 		"a cluster that has not formed":   func(c *v1alpha2.EtcdCluster) { c.Status.ClusterID = "" },

@@ -64,7 +64,7 @@ func (r *Reconciler) ensureDigestKey(ctx context.Context, s *authState) error {
 }
 
 // writeRecord writes root's part of the record to the Secret. The rest goes to status at the end of the pass. If the operator
-// stops between the two writes, the step is repeated.
+// stops between the two writes, the next pass takes the same step again.
 func (r *Reconciler) writeRecord(ctx context.Context, s *authState, record plan.AuthRecord) error {
 	root := s.root
 	var digest string

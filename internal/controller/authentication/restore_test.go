@@ -58,8 +58,9 @@ func TestOperatorLogsInToARestoredClusterBeforeItHasFormed(t *testing.T) {
 	w.mustNotLeak("first-secret", "another-secret", "apps-secret")
 }
 
-// TestRestoredUserWithoutAPasswordIsReported has a user that etcd accepts only with a certificate, although the spec declares a password.
-func TestRestoredUserWithoutAPasswordIsReported(t *testing.T) {
+// The snapshot has a user that etcd accepts only with a certificate, although the spec declares a password. While authentication is on, the
+// operator reports that until the user is deleted. While it is off, the user gets the declared password without manual help.
+func TestRestoredUserWithoutAPasswordIsReportedOrRepaired(t *testing.T) {
 	for _, on := range []bool{true, false} {
 		w := newWorld(t, &v1alpha2.AuthSpec{})
 		w.markRestored()

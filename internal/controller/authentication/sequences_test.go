@@ -70,6 +70,7 @@ func (w *world) markRestored() {
 	must(w.t, w.store.Update(w.t.Context(), m))
 }
 
+// makeUser creates a user directly in etcd, without the operator.
 func (w *world) makeUser(name string) {
 	w.t.Helper()
 	must(w.t, w.dialAs("", "").AddUser(w.t.Context(), name, etcd.NewSecret("theirs")))
@@ -109,6 +110,7 @@ func TestAuthenticationWaitsForAllDeclaredUsers(t *testing.T) {
 	must(t, w.dialAs("app", "apps-secret").Read(t.Context()))
 }
 
+// To take over a user means that the operator begins to manage a user of the spec that already exists in etcd, and sets its password.
 func TestUserOfASnapshotIsTakenOverBeforeItsSecretExists(t *testing.T) {
 	for _, name := range []string{"spec.bootstrap stays", "spec.bootstrap is removed"} {
 		t.Run(name, func(t *testing.T) {
@@ -132,7 +134,7 @@ func TestUserOfASnapshotIsTakenOverBeforeItsSecretExists(t *testing.T) {
 // TestUserCreatedAfterARestoreIsNotTakenOver checks that only users of the snapshot are taken over, with or without
 // spec.auth at the time of the restore.
 func TestUserCreatedAfterARestoreIsNotTakenOver(t *testing.T) {
-	for name, auth := range map[string]*v1alpha2.AuthSpec{"without spec.auth": nil, "with it": fullAuth()} {
+	for name, auth := range map[string]*v1alpha2.AuthSpec{"without spec.auth": nil, "with spec.auth": fullAuth()} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, auth)
 			w.markRestored()
@@ -171,9 +173,9 @@ func TestRootIsCreatedAgainAfterOthersDisabledAuthentication(t *testing.T) {
 	w.mustHaveAccess()
 }
 
-// TestAuthenticationIsEnabledAgainWithoutSecrets deletes Secrets that the spec names. Then a user disables authentication by hand and
-// changes root's password. The operator must enable it again with the last known passwords.
-func TestAuthenticationIsEnabledAgainWithoutSecrets(t *testing.T) {
+// TestAuthenticationIsEnabledAgainAlthoughSecretsAreMissing deletes Secrets that the spec names. Then a user disables authentication by
+// hand and changes root's password. The operator must enable it again with the last known passwords.
+func TestAuthenticationIsEnabledAgainAlthoughSecretsAreMissing(t *testing.T) {
 	for _, gone := range [][]string{{"app"}, {"root"}, {"app", "root"}} {
 		w := settledWorld(t)
 		for _, name := range gone {

@@ -57,7 +57,7 @@ func hasRestoredMember(observed *observe.State) bool {
 	return slices.ContainsFunc(observed.Members, func(m *observe.Member) bool { return m.Object.Spec.Restore != nil })
 }
 
-// planRecord returns the record from status and from the operator's Secret.
+// planRecord returns the users, roles and passwords that the operator manages, as recorded in status.auth and in its own Secret.
 func (s *authState) planRecord() plan.AuthRecord {
 	record := plan.AuthRecord{Users: map[string]string{}, Next: s.passwordDigest(s.root.Next)}
 	if kept := s.cluster.Status.Auth; kept != nil {
@@ -72,6 +72,7 @@ func (s *authState) planRecord() plan.AuthRecord {
 	return record
 }
 
+// passwordDigest returns the digest of a password, and stores the password under that digest in s.passwords.
 func (s *authState) passwordDigest(password string) string {
 	return s.passwords.Add(s.root.Digest, etcd.NewSecret(password))
 }
@@ -113,7 +114,7 @@ func (r *Reconciler) readPassword(ctx context.Context, s *authState, name, usern
 	case len(secret.Data[corev1.BasicAuthPasswordKey]) == 0:
 		problem = "has no value for the key " + corev1.BasicAuthPasswordKey
 	case username != "" && cmp.Or(string(secret.Data[corev1.BasicAuthUsernameKey]), username) != username:
-		problem = "has a username other than " + username
+		problem = "has a value other than " + username + " for the key " + corev1.BasicAuthUsernameKey
 	default:
 		password := etcd.NewSecret(string(secret.Data[corev1.BasicAuthPasswordKey]))
 		if strings.HasSuffix(password.Reveal(), "\n") {

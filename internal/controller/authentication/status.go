@@ -28,8 +28,8 @@ func (r *Reconciler) finishPass(ctx context.Context, s *authState, d plan.AuthDe
 	return d.Recheck, r.updateStatus(ctx, s, d, acted)
 }
 
-// updateStatus writes status.auth (the operator's record of users, roles and passwords), status.authEnabled and the condition AuthReady.
-// The rest of status belongs to other controllers.
+// updateStatus writes status.auth (the operator's record of users, roles and passwords), status.authEnabled and the condition AuthReady,
+// and records Events. acted is true if the step of d was taken. The rest of status belongs to other controllers.
 func (r *Reconciler) updateStatus(ctx context.Context, s *authState, d plan.AuthDecision, acted bool) error {
 	before := s.cluster
 	after := before.DeepCopy()
@@ -46,7 +46,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *authState, d plan.Auth
 	if !equality.Semantic.DeepEqual(before.Status, after.Status) {
 		lock := client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})
 		if err := r.Client.Status().Patch(ctx, after.DeepCopy(), lock); err != nil {
-			return fmt.Errorf("publish status: %w", err)
+			return fmt.Errorf("update the status of the EtcdCluster: %w", err)
 		}
 	}
 	r.recordEvents(before, d, acted)

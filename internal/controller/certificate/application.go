@@ -86,7 +86,8 @@ func (a *application) secretProblem() string {
 	return ""
 }
 
-// clientApplications returns the applications that are clients on this plane, without those whose Secret has foreign data.
+// clientApplications returns the applications, except those whose Secret has foreign data. It returns none if p is the plane (the kind of
+// connection) between peers.
 func (p *plane) clientApplications() []*application {
 	if p.kind != resource.ClientPlane {
 		return nil
@@ -131,12 +132,12 @@ func (p *plane) refusalReason(a *application) string {
 	}
 	if !p.source.issues {
 		return fmt.Sprintf("the operator does not issue the client certificates of %s, because spec.tls.client.auto is not set: "+
-			"request one from the issuer of the cluster's certificates", p.cluster.Name)
+			"request a client certificate from the issuer of the cluster's other certificates", p.cluster.Name)
 	}
 	return ""
 }
 
-// updateApplicationTrust writes the decided CAs into the Secrets of applications.
+// updateApplicationTrust returns the step that writes the decided CAs into the first Secret of an application that lacks them.
 func (p *plane) updateApplicationTrust() *step {
 	if !p.decided {
 		return nil
@@ -168,7 +169,8 @@ func (s *clusterState) applicationProblems() (problems []problem) {
 	return problems
 }
 
-// recordRefusals writes into the Secrets of applications why they get no certificate, and removes reasons that no longer apply.
+// recordRefusals returns the step that annotates the next Secret of an application with why it gets no certificate, or that removes an
+// annotation that no longer applies.
 func (p *plane) recordRefusals() *step {
 	if p.kind != resource.ClientPlane {
 		return nil
@@ -183,8 +185,9 @@ func (p *plane) recordRefusals() *step {
 			metav1.SetMetaDataAnnotation(&secret.ObjectMeta, v1alpha2.AnnotationCertificateRefused, why)
 		}
 		return &step{
-			description: fmt.Sprintf("set the refusal reason of Secret %s to %q", secret.Name, why), application: a,
-			run: func(ctx context.Context, r *Reconciler) error { return r.update(ctx, secret) },
+			description: fmt.Sprintf("set the annotation %s of Secret %s to %q", v1alpha2.AnnotationCertificateRefused, secret.Name, why),
+			application: a,
+			run:         func(ctx context.Context, r *Reconciler) error { return r.update(ctx, secret) },
 		}
 	}
 	return nil

@@ -46,7 +46,8 @@ func (w *world) updateApplications() (updated bool) {
 	return updated
 }
 
-// mustAcceptApplications checks that a member accepts the certificates that applications show, and those in their Secrets.
+// mustAcceptApplications checks that a member accepts the certificates that applications show now, and those in their Secrets, which
+// they will show next.
 func (w *world) mustAcceptApplications(member string, accepts func(string, pki.Bundle, pki.Material, usages)) {
 	w.t.Helper()
 	trust := w.running[member].trusts[resource.ClientPlane]

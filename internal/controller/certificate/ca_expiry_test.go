@@ -113,7 +113,7 @@ func TestMembersThatRejectTheOperatorAreRestartedOneAtATime(t *testing.T) {
 
 // The operator's clock is ahead when it creates a CA, and is then corrected. In the first case, the clock is 8 hours ahead from the
 // beginning. In the second, it jumps a year ahead for a short time while the cluster runs.
-func TestCAOfAClockThatWasAheadIsReplaced(t *testing.T) {
+func TestCACreatedWhileTheClockWasAheadIsReplaced(t *testing.T) {
 	for _, ahead := range []time.Duration{8 * time.Hour, 365 * day} {
 		w := newWorld(t, autoTLS(90*day, 300*day))
 		w.mayReject = true

@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-func TestSettingsOfTheSpecReachAllCertificates(t *testing.T) {
+func TestSettingsOfTheSpecReachAllCertificatesAndStayWhenRemovedFromIt(t *testing.T) {
 	m := newCertManagerCluster(t, certManagerTLS("one", "one", "one"))
 	wanted := v1alpha2.CertManagerCertificates{
 		Duration: &metav1.Duration{Duration: 40 * day}, RenewBefore: &metav1.Duration{Duration: day},
@@ -43,7 +43,7 @@ func TestSettingsOfTheSpecReachAllCertificates(t *testing.T) {
 	m.expectCondition(v1alpha2.ReasonCertificatesValid)
 }
 
-func TestCertificatesHaveShortECDSAKeysByDefault(t *testing.T) {
+func TestCertificatesHave256BitECDSAKeysByDefault(t *testing.T) {
 	newCertManagerCluster(t, certManagerTLS("one", "one", "one")).expectSettings(0, cmv1.ECDSAKeyAlgorithm, 256)
 }
 
@@ -62,6 +62,7 @@ func (m *certManager) expectSettings(duration time.Duration, algorithm cmv1.Priv
 	}
 }
 
+// Some issuers write no ca.crt. The operator's client certificate is then accepted only if it comes from the same CA as those of members.
 func TestOperatorCertificateOfTheMembersCANeedsNoCAFile(t *testing.T) {
 	m := newCertManagerCluster(t, certManagerTLS("one", "one", "one"))
 	m.omitCA = true

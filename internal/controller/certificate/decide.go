@@ -53,7 +53,8 @@ func (p *plane) decide() {
 	p.decision.Message += p.formerClientsMessage()
 }
 
-// formerClientsMessage says what happens to clients of former CAs, and how to change that.
+// formerClientsMessage returns the end of a status message: whether members accept client certificates of replaced CAs, and how users can
+// change that. It is empty if there is nothing to say.
 func (p *plane) formerClientsMessage() string {
 	annotation := v1alpha2.AnnotationFormerClientCAs + "=" + v1alpha2.FormerClientCAsDrop
 	switch n := len(p.formerClientCAs); {
@@ -61,8 +62,8 @@ func (p *plane) formerClientsMessage() string {
 		return fmt.Sprintf("; members still trust former CAs (%d in all) and accept their client certificates until these CAs expire; "+
 			"to reject them now, set the annotation %s", n, annotation)
 	case p.kind == resource.ClientPlane && p.requiresCertificates && p.dropsFormerClientCAs():
-		return fmt.Sprintf("; the annotation %s is still set: with each change of the CA, members reject all clients of the former one; "+
-			"remove the annotation when the current change is complete", annotation)
+		return fmt.Sprintf("; the annotation %s is still set: whenever the CA is replaced, members reject all clients with certificates "+
+			"of the previous CA; remove the annotation when the current replacement is complete", annotation)
 	}
 	return ""
 }

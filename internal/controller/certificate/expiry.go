@@ -30,7 +30,8 @@ type expiry struct {
 	*x509.Certificate
 }
 
-// expiries returns the first expiry of every kind on this plane. Its certificate is nil if there is none of that kind.
+// expiries returns, for each kind, the certificate that expires first on this plane (client or peer connections). The field Certificate is
+// nil if there is none of that kind.
 func (p *plane) expiries() []expiry {
 	leaf, ca := expiry{kind: kindLeaf}, expiry{kind: kindCA}
 	operator, application := expiry{kind: kindOperator}, expiry{kind: kindApplication}

@@ -18,7 +18,7 @@ import (
 // would delay that repair.
 const handshakeTimeout = time.Second
 
-// isSettled reports whether, according to the records of earlier passes, all members show the certificates that they should. Then no
+// isSettled reports whether no change of certificates or CAs is in progress on this plane (client or peer connections). Then no
 // handshake is necessary. Needless handshakes are avoided because etcd logs every connection without a client certificate.
 func (p *plane) isSettled() bool {
 	return p.decided && p.decision.Phase == plan.TrustSettled

@@ -91,8 +91,8 @@ func (p *plane) giveFirstOffer(holder string) {
 }
 
 // suffices reports whether members of an inherited cluster can use a certificate although it fails pki.Check. Version 0.5 checked nothing,
-// so such certificates are in use. In the phase Preparing, a matching key and a CA are enough. Later, the certificate must cover the
-// present members and have the usages that the other side verifies.
+// so such certificates are in use. In the phase Preparing, a matching key and a CA are enough. Later, the certificate must name the
+// existing members and have the usages that the other side verifies.
 func (p *plane) suffices(secret *corev1.Secret, need pki.Need) bool {
 	switch {
 	case p.isBeingInherited():

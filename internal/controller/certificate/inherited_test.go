@@ -97,7 +97,7 @@ func TestInheritedMembersAreNotCutOffWhenTheCAChanges(t *testing.T) {
 }
 
 // An earlier release wrote status.tls for clusters of version 0.5 without giving certificates to their members.
-func TestRecordedStageDoesNotReplaceCertificates(t *testing.T) {
+func TestRecordedTLSStageDoesNotAllowRestartsWithoutCertificates(t *testing.T) {
 	w, _ := newInheritedCluster(t, secretTLS(), nil)
 	w.change(func(c *v1alpha2.EtcdCluster) {
 		c.Status.TLS = &v1alpha2.TLSStatus{
@@ -122,7 +122,7 @@ func TestFlawedCertificatesOfInheritedMembersStayInUse(t *testing.T) {
 		"peers have wildcards only, as documented": {issue("theirs-peer", func(r *pki.LeafRequest) {
 			r.DNSNames = []string{"*.demo.ns.svc", "*.demo.ns.svc.cozy.local"}
 		}), v1alpha2.ReasonCertificatesValid, ""},
-		"the server's certificate is not for clients": {issue("theirs", func(r *pki.LeafRequest) {
+		"the server's certificate lacks clientAuth": {issue("theirs", func(r *pki.LeafRequest) {
 			r.Usages = pki.ServerUsages(false)
 		}), v1alpha2.ReasonCertificatesValid, "serverSecretRef): the certificate lacks the extended key usage clientAuth"},
 		"all members are listed one by one": {func(w *world, ca userCA) {
@@ -140,7 +140,7 @@ func TestFlawedCertificatesOfInheritedMembersStayInUse(t *testing.T) {
 		"expired": {issue("theirs-peer", func(r *pki.LeafRequest) {
 			r.Now, r.Life = r.Now.Add(-time.Hour), time.Minute
 		}), v1alpha2.ReasonCertificateInvalid, "Secret theirs-peer (spec.tls.peer.secretRef): the certificate expired at"},
-		"a peer's certificate is not for clients": {issue("theirs-peer", func(r *pki.LeafRequest) {
+		"a peer's certificate lacks clientAuth": {issue("theirs-peer", func(r *pki.LeafRequest) {
 			r.Usages = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
 		}), v1alpha2.ReasonCertificateInvalid, "lacks the extended key usage clientAuth"},
 	} {
@@ -169,7 +169,7 @@ func TestFlawedCertificatesOfInheritedMembersStayInUse(t *testing.T) {
 	}
 }
 
-func TestTakeOverWaitsForSecretsThatEtcdRejects(t *testing.T) {
+func TestTakeOverWaitsWhileASecretLacksItsCAOrKey(t *testing.T) {
 	for _, key := range []string{pki.BundleEntry, pki.PrivateKeyEntry} {
 		w, ca := newInheritedCluster(t, secretTLS(), nil)
 		data := ca.issue(nil)
@@ -276,7 +276,7 @@ func TestIssuedSecretsStayWhileInheritedPodsMountThem(t *testing.T) {
 }
 
 // If version 0.5 was installed again for a while, its Pods mount the Secrets that this operator made for the members.
-func TestPodWithTheSecretOfItsMemberShowsWhatTheMemberIsGiven(t *testing.T) {
+func TestInheritedPodFollowsTheUsersSecretUnlessItMountsTheMembersOwn(t *testing.T) {
 	for secret, want := range map[string]bool{"theirs-peer": true, "a-peer-tls": false} {
 		pod := &corev1.Pod{Spec: corev1.PodSpec{
 			Containers: []corev1.Container{{Name: resource.EtcdContainer, Command: []string{"etcd"}}},
@@ -292,7 +292,7 @@ func TestPodWithTheSecretOfItsMemberShowsWhatTheMemberIsGiven(t *testing.T) {
 
 // The certificates of some inherited clusters list each present member by name, without a wildcard. The members would reject a new member
 // that shows such a certificate, because it lacks the new name.
-func TestNewMembersOfInheritedClustersWaitForTheirName(t *testing.T) {
+func TestNewMemberOfAnInheritedClusterWaitsForACertificateThatCoversIt(t *testing.T) {
 	secrets := []string{"theirs", "theirs-peer"}
 	w, ca := newInheritedCluster(t, secretTLS(), func(w *world, ca userCA) {
 		for _, name := range secrets {

@@ -18,7 +18,7 @@ type plane struct {
 	*clusterState
 	kind resource.Plane
 
-	// wanted is true if the spec enables TLS on this plane. If it is false, members still use TLS here and are about to stop.
+	// wanted is true if the spec enables TLS on this plane. If it is false, members may still use TLS here until they restart.
 	wanted bool
 	// mutual is true if the spec also requires a certificate from the side that connects. Peers with TLS always need one.
 	mutual bool
@@ -80,8 +80,8 @@ func (r *Reconciler) buildPlanes(s *clusterState) (planes []*plane) {
 	return planes
 }
 
-// readApplications reads the certificates of applications. Their CAs are ignored: users that can write such a Secret must not choose the
-// CAs that members trust.
+// readApplications reads the certificates in the Secrets of applications, and warns of immutable Secrets. The CAs in them are ignored:
+// users that can write such a Secret must not choose the CAs that members trust.
 func (p *plane) readApplications() {
 	for _, a := range p.clientApplications() {
 		p.certificates[a.key()] = readCertificateSecret(a.secret)

@@ -115,7 +115,7 @@ func (r *Reconciler) confirmStep(ctx context.Context, req reconcile.Request, bef
 	decideAll(planes)
 	confirmed := nextStep(s, planes)
 	if confirmed == nil || confirmed.description != step.description {
-		log.FromContext(ctx).V(1).Info("the cache was stale: deciding again", "cached", step.description)
+		log.FromContext(ctx).V(1).Info("the cache is outdated, so the step is not taken", "cached", step.description)
 		return reconcile.Result{RequeueAfter: plan.CacheDelay}, nil
 	}
 	taken, err := r.takeStep(ctx, s, planes, confirmed)

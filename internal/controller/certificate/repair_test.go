@@ -46,7 +46,7 @@ func (w *world) replaceData(name string, data map[string][]byte) {
 	must(w.t, w.store.Update(w.t.Context(), s))
 }
 
-func TestDeletedObjectsAreRestored(t *testing.T) {
+func TestDeletedOrDamagedObjectsAreRestored(t *testing.T) {
 	for name, c := range map[string]struct {
 		harm      func(*world)
 		restarts  int
@@ -111,7 +111,7 @@ func TestDeniedAccessOfTheOperatorIsReported(t *testing.T) {
 	}
 }
 
-func TestSharedCertificateIsRestoredUnchanged(t *testing.T) {
+func TestMemberWhoseSecretIsDeletedDuringACAChangeGetsTheSameCertificateBack(t *testing.T) {
 	w, _ := newSecretCluster(t)
 	before := w.tlsState()
 	newUserCA(t, w, 2).putSecrets()
@@ -266,7 +266,7 @@ func TestDisabledClusterGetsOnlyStatusUpdates(t *testing.T) {
 	}
 }
 
-func TestDeletedClusterIsLeftUnchanged(t *testing.T) {
+func TestClusterThatIsBeingDeletedIsLeftUnchanged(t *testing.T) {
 	w := newWorld(t, autoTLS(90*day, 900*day))
 	c := w.cluster()
 	c.Finalizers = []string{"example.org/test"}
@@ -282,6 +282,7 @@ func TestDeletedClusterIsLeftUnchanged(t *testing.T) {
 	w.settle()
 }
 
+// The certificates are valid for 365 days. Events are due 30, 7 and 1 days before they expire: one for clients and one for peers.
 func TestExpiryEventsAreSentInTime(t *testing.T) {
 	w, _ := newSecretCluster(t)
 	for _, c := range []struct {

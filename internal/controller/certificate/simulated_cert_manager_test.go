@@ -27,7 +27,7 @@ type certManager struct {
 	omitCA   bool                         // leaves out ca.crt, as some issuers do
 }
 
-// certManagerTLS secures both planes with these issuers. If operator is empty, clients need no certificates.
+// certManagerTLS returns a spec.tls for clients and peers with these issuers. If operator is empty, clients need no certificates.
 func certManagerTLS(server, operator, peer string) v1alpha2.EtcdClusterTLS {
 	tls := v1alpha2.EtcdClusterTLS{
 		Client: &v1alpha2.ClientTLS{CertManager: &v1alpha2.ClientCertManagerTLS{ServerIssuerRef: v1alpha2.IssuerReference{Name: server}}},

@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// startMembers creates and starts the EtcdMembers, as the cluster controller does once the CAs are published.
+// startMembers creates and starts the EtcdMembers, as the cluster controller does once status.tls has the CAs to trust.
 func (w *world) startMembers() {
 	w.t.Helper()
 	c := w.cluster()

@@ -17,8 +17,8 @@ type certificateSource struct {
 	wantedCAs    pki.Bundle // the CAs to trust once all changes are complete; empty while they are unknown
 	issues       bool       // true if every holder gets a certificate of its own, false if all members share one
 	memberOffers []offer    // certificates for a member, the best first
-	// coversPresent is the certificate of memberOffers[0] in a cluster of version 0.5 of the operator. It covers the present members, but may
-	// lack the name of a new one, which then does not get it.
+	// coversPresent is the certificate of memberOffers[0], set only for clusters that version 0.5 of the operator created. It has the DNS
+	// names of the existing members. A new member whose name it lacks does not get this certificate.
 	coversPresent *x509.Certificate
 	clientOffers  []offer   // certificates for the operator and for applications, the best first
 	problems      []problem // why certificates or CAs are missing or invalid
@@ -100,7 +100,7 @@ func (p *plane) keepFormerClientCAs(want pki.Bundle) pki.Bundle {
 	return all
 }
 
-// dropsFormerClientCAs reports whether the user wants members to reject clients of former CAs.
+// dropsFormerClientCAs reports whether an annotation of the cluster makes members reject client certificates of replaced CAs.
 func (p *plane) dropsFormerClientCAs() bool {
 	return p.cluster.Annotations[v1alpha2.AnnotationFormerClientCAs] == v1alpha2.FormerClientCAsDrop
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// This file has the source "auto": the operator creates a CA for each plane and issues all certificates.
+// This file has the source "auto": the operator creates a CA for each plane (client or peer connections) and issues all certificates.
 //
 // The CA is in a Secret of its own. After a replacement, the Secret also contains the previous CA. Until all members trust the new CA, the
 // previous one issues the certificates for members that join and for renewals.
@@ -111,7 +111,7 @@ func (p *plane) createAuthority(before *authorities, durations v1alpha2.AutoCert
 		trust := pki.NewBundle(fresh.Certificate()).With(p.publishedCAs())
 		data, err := fresh.Data(trust)
 		if err != nil {
-			return fmt.Errorf("write CA: %w", err)
+			return fmt.Errorf("encode the new CA for Secret %s: %w", name, err)
 		}
 		if before == nil {
 			secret := resource.CertificateSecret(p.cluster, name, "")
@@ -139,7 +139,8 @@ func (a *authorities) keepFormer(data map[string][]byte) {
 	}
 }
 
-// maintainSecret writes the decided CAs into ca.crt of the CA's Secret, and removes the previous CA once no member or client needs it.
+// maintainSecret returns the step that writes the decided CAs into ca.crt of the CA's Secret, and removes the previous CA once no member or
+// client needs it. It returns nil if the Secret is up to date.
 func (a *authorities) maintainSecret(p *plane) *step {
 	secret := a.secret.DeepCopy()
 	description := "publish CAs " + p.decision.Bundle.Short() + " in Secret " + secret.Name

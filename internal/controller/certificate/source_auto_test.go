@@ -20,7 +20,7 @@ import (
 
 const day = 24 * time.Hour
 
-// autoTLS secures both planes with CAs of the operator. The arguments are the lifetimes of certificates and of CAs.
+// autoTLS returns a spec.tls for clients and peers with CAs of the operator. The arguments are the lifetimes of certificates and of CAs.
 func autoTLS(leaf, ca time.Duration) v1alpha2.EtcdClusterTLS {
 	durations := v1alpha2.AutoCertificates{CertificateDuration: &metav1.Duration{Duration: leaf}, CADuration: &metav1.Duration{Duration: ca}}
 	return v1alpha2.EtcdClusterTLS{
@@ -238,7 +238,7 @@ func TestPreviousCAIssuesUntilAllMembersTrustTheNewOne(t *testing.T) {
 	w.expectCondition(v1alpha2.ReasonCertificatesValid)
 }
 
-func TestCertificateIsRenewedWhenANameIsMissing(t *testing.T) {
+func TestCertificatesAreRenewedWhenTheClusterDomainChanges(t *testing.T) {
 	w := newAutoCluster(t)
 	w.ClusterDomain = "example.org"
 	w.runAll()

@@ -21,8 +21,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// This file has the source "certManager". The operator creates a Certificate for all members of a plane, and one for itself. It checks and
-// copies the Secrets that cert-manager writes, like the Secrets of a user.
+// This file has the source "certManager". The operator creates one Certificate that all members share for each plane (client or peer
+// connections), and one for itself. It checks and copies the Secrets that cert-manager writes, like the Secrets of a user.
 //
 // cert-manager may be installed or removed while the operator runs. So Certificates are read live instead of watched. Their Secrets are
 // watched.
@@ -88,7 +88,7 @@ func (s *clusterState) readCertificates(ctx context.Context, live client.Reader)
 	return err
 }
 
-// certificateNames returns the names of the Secrets of all Certificates that a plane may have.
+// certificateNames returns the names of all Secrets that cert-manager may write for a plane. certificateName maps each to its Certificate.
 func certificateNames(c *v1alpha2.EtcdCluster, kind resource.Plane) []string {
 	if kind == resource.PeerPlane {
 		return []string{resource.LeafName(c.Name, kind)}
@@ -144,7 +144,8 @@ func (p *plane) needOfOperator(o wantedCertificate, members pki.Bundle) pki.Need
 	return need
 }
 
-// combineWithPublished returns the CAs to trust. While a certificate is missing or invalid, its CA is unknown, so the published CAs stay.
+// combineWithPublished returns the CAs to trust. delivered are the CAs in the valid Secrets of cert-manager. incomplete means that a
+// certificate is missing or invalid: its CA is then unknown, so the CAs in status.tls stay too.
 func (p *plane) combineWithPublished(incomplete bool, delivered pki.Bundle) pki.Bundle {
 	switch published := p.publishedCAs(); {
 	case !incomplete:
@@ -201,7 +202,7 @@ func (p *plane) certificateProgress(o wantedCertificate) (problems []problem, re
 	}
 	want := existing.DeepCopy()
 	if p.setCertificateSpec(want, o); !equality.Semantic.DeepEqual(want.Spec, existing.Spec) {
-		request = certManagerRequest("correct", want, func(ctx context.Context, r *Reconciler) error { return r.update(ctx, want) })
+		request = certManagerRequest("update", want, func(ctx context.Context, r *Reconciler) error { return r.update(ctx, want) })
 	}
 	if message, ready := certificateMessage(existing); !ready {
 		problems = []problem{{v1alpha2.ReasonCertificatePending, fmt.Sprintf("Certificate %s: %s", name, message)}}
@@ -291,7 +292,7 @@ func (p *plane) issuedMaterial(o wantedCertificate, need pki.Need) (pki.Material
 	return m, err
 }
 
-// isIssued reports whether cert-manager wrote a Secret for the Certificate that the cluster has for it.
+// isIssued reports whether cert-manager wrote a Secret, and did so for the cluster's own Certificate of that Secret.
 func (s *clusterState) isIssued(secret client.Object) bool {
 	return secret.GetAnnotations()[cmv1.CertificateNameKey] == certificateName(s.cluster, secret.GetName())
 }

@@ -252,7 +252,7 @@ func TestNameConflictPreventsCertificateRequests(t *testing.T) {
 	m.expectCondition(v1alpha2.ReasonNameTaken, "Certificate demo-server-tls")
 }
 
-func TestCertificateSpecIsCorrectedExceptDuration(t *testing.T) {
+func TestCertificatesFollowTheSpecButKeepADurationSetByHand(t *testing.T) {
 	m := newCertManagerCluster(t, certManagerTLS("one", "one", "one"))
 	c := m.certificate("demo-server-tls")
 	c.Spec.DNSNames, c.Spec.Duration = []string{"demo"}, &metav1.Duration{Duration: day}

@@ -24,7 +24,7 @@ func (w *world) isAccepted(m pki.Material) bool {
 	return true
 }
 
-func TestClientsOfAFormerCAStayAcceptedUntilItIsDropped(t *testing.T) {
+func TestClientsOfAReplacedCAStayAcceptedUntilAnAnnotationDropsIt(t *testing.T) {
 	m := newCertManagerCluster(t, certManagerTLS("one", "one", "three"))
 	shop, err := m.issuers["one"].Issue(pki.LeafRequest{
 		CommonName: "shop", Usages: pki.ClientUsages(), Life: 90 * day, Now: m.clock.Now(), Random: rand.Reader,
@@ -47,7 +47,7 @@ func TestClientsOfAFormerCAStayAcceptedUntilItIsDropped(t *testing.T) {
 	}
 }
 
-func TestRemainingPlaintextIsReported(t *testing.T) {
+func TestMembersThatStillAcceptClientsWithoutTLSAreReported(t *testing.T) {
 	tls := autoTLS(90*day, 900*day)
 	tls.Client.AcceptPlaintext = true
 	w := newWorld(t, tls)
@@ -87,7 +87,8 @@ func TestCertificatesAreRenewedUntilMembersStopUsingThem(t *testing.T) {
 	}
 }
 
-func TestNewApplicationDoesNotRestoreTheOldCA(t *testing.T) {
+// An application requests its first certificate while members restart to stop trusting the old CA. Each must still restart only once.
+func TestNewApplicationCausesNoExtraRestartsWhileTheOldCAIsDropped(t *testing.T) {
 	w := newAutoCluster(t)
 	w.deleteSecret("demo-ca")
 	for range 200 {

@@ -12,8 +12,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// This file has the source of the user's own Secrets: one certificate for all members of a plane, and one for the operator. The operator
-// checks and copies them. It reports the problem of an invalid one, and members keep the certificates that they have.
+// This file has the source of the user's own Secrets: one certificate that all members share for each plane (client or peer connections),
+// and one for the operator. The operator checks them and copies them into Secrets of its own. If a certificate is invalid, the operator
+// reports why, and members keep the certificates that they have.
 
 // secretReference is the name of a Secret, and the field below spec.tls that refers to it.
 type secretReference struct{ name, field string }
@@ -120,7 +121,7 @@ func (p *plane) checkSecret(n secretReference, need pki.Need) (pki.Material, *pr
 	case err == nil:
 		return m, nil
 	case p.suffices(secret, need):
-		p.warnings = append(p.warnings, fmt.Sprintf("%v: the present members work with it, but new ones may not", err))
+		p.warnings = append(p.warnings, fmt.Sprintf("%v: the existing members work with this certificate, but new members may not", err))
 		return m, nil
 	}
 	return m, &problem{v1alpha2.ReasonCertificateInvalid, err.Error()}
@@ -144,7 +145,7 @@ func (p *plane) checkRootName(n secretReference, m pki.Material) *problem {
 	auth := p.cluster.Spec.Auth
 	if name := m.Leaf().Subject.CommonName; auth != nil && auth.Enabled && name != rootUser && !p.isInherited() {
 		return &problem{v1alpha2.ReasonCertificateInvalid,
-			fmt.Sprintf("%s: the common name is %q, but with spec.auth it must be %s", n, name, rootUser)}
+			fmt.Sprintf("%s: the certificate has the common name %q, but with spec.auth.enabled it must be %s", n, name, rootUser)}
 	}
 	return nil
 }

@@ -267,7 +267,7 @@ func TestMemberJoiningDuringSourceChangeGetsATrustedCertificate(t *testing.T) {
 	}
 }
 
-func TestOperatorCAIsUsedUntilTheSecretExists(t *testing.T) {
+func TestOperatorCAKeepsIssuingUntilTheUsersSecretsExist(t *testing.T) {
 	w := newAutoCluster(t)
 	w.change(func(c *v1alpha2.EtcdCluster) { c.Spec.TLS = new(secretTLS()) })
 	for range 20 {
@@ -324,7 +324,7 @@ func TestCertificatesWithTheSameSerialNumberAreDistinguished(t *testing.T) {
 	}
 }
 
-func TestBundleStaysWhileAPodUsesIt(t *testing.T) {
+func TestConfigMapWithOldCAsStaysWhileAPodMountsIt(t *testing.T) {
 	w, _ := newSecretCluster(t)
 	before := w.cluster().Status.TLS.Peer.Bundle
 	newUserCA(t, w, 2).putSecrets()
@@ -340,7 +340,9 @@ func TestBundleStaysWhileAPodUsesIt(t *testing.T) {
 	must(t, w.store.Get(t.Context(), key, trust))
 }
 
-func TestGracePeriodContinuesWhileOtherCAsChange(t *testing.T) {
+// The time that clients get to load a CA or certificate counts from a recorded time. The old CA must keep its time in status.tls, while the
+// operator's certificate must get a new time once it comes from the new CA.
+func TestOldCAKeepsItsPublicationTimeWhenANewCAIsAdded(t *testing.T) {
 	w, _ := newSecretCluster(t)
 	before := w.cluster().Status.TLS.Client.CAs
 	since := w.secret("demo-operator-tls").Annotations[v1alpha2.AnnotationCertificateSince]

@@ -45,7 +45,8 @@ type member struct {
 	shownCertificates map[resource.Plane]*x509.Certificate // from handshakes in this pass; absent if the member did not answer
 }
 
-// readState reads the objects of a cluster. Secrets without the cluster's labels are always read live, by name: no cache has them.
+// readState reads the objects of a cluster through from, which is the cache or the API server. names lists the metadata of all Secrets.
+// The content of Secrets without the cluster's labels always comes from the API server, because no cache has it.
 func (r *Reconciler) readState(ctx context.Context, from, names client.Reader, key types.NamespacedName) (*clusterState, error) {
 	s := &clusterState{now: r.Now(), cluster: &v1alpha2.EtcdCluster{}}
 	if err := from.Get(ctx, key, s.cluster); err != nil {
@@ -58,7 +59,7 @@ func (r *Reconciler) readState(ctx context.Context, from, names client.Reader, k
 		s.readCertificates(ctx, r.Live), s.readApplications(ctx, names, r.Live))
 }
 
-// isIdle reports whether there is nothing to do: the cluster is being deleted, or has never used TLS.
+// isIdle reports whether there is nothing to do: the cluster is being deleted, or has neither spec.tls nor status.tls.
 func (s *clusterState) isIdle() bool {
 	return !s.cluster.DeletionTimestamp.IsZero() || s.cluster.Spec.TLS == nil && s.cluster.Status.TLS == nil
 }

@@ -17,8 +17,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// updateStatus writes status.tls and the condition TLSReady, and nothing else. It changes the CAs that members and clients have to trust
-// only if publish is true. extra are problems of the writes in this pass, which are reported with those of the certificate sources.
+// updateStatus writes status.tls and the condition TLSReady, and records Events. planes are the kinds of connections (client, peer) with
+// TLS. The CAs that members and clients have to trust change only if publish is true. extra are problems of the writes in this pass,
+// which are reported with those of the certificate sources.
 func (r *Reconciler) updateStatus(ctx context.Context, s *clusterState, planes []*plane, publish bool, extra []problem) error {
 	before := s.cluster
 	after := before.DeepCopy()
@@ -35,7 +36,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *clusterState, planes [
 	}
 	lock := client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})
 	if err := client.IgnoreNotFound(r.Client.Status().Patch(ctx, after.DeepCopy(), lock)); err != nil {
-		return fmt.Errorf("publish status: %w", err)
+		return fmt.Errorf("update the status of the EtcdCluster: %w", err)
 	}
 	r.recordEvents(before, after)
 	return nil
@@ -145,7 +146,7 @@ func (s *clusterState) readyCondition(planes []*plane, problems []problem) metav
 	for _, p := range planes {
 		switch {
 		case !p.decided:
-			c.Reason, c.Message = v1alpha2.ReasonCertificatePending, fmt.Sprintf("%s: there is no CA yet: creating it", p.kind)
+			c.Reason, c.Message = v1alpha2.ReasonCertificatePending, fmt.Sprintf("there is no CA for %s connections yet: creating it", p.kind)
 			return c
 		case p.decision.Phase != plan.TrustSettled || !p.isBundlePublished():
 			c.Reason, c.Message = p.decision.Reason, fmt.Sprintf("%s: %s", p.kind, p.decision.Message)

@@ -48,7 +48,8 @@ func (c *nameConflict) problem() problem {
 	return problem{v1alpha2.ReasonNameTaken, c.Error()}
 }
 
-// nextStep returns the first write that is due, or nil. The order keeps connections alive:
+// nextStep returns the first write that is due, or nil. It asks a list of methods, each of which returns its next write for a plane (client
+// or peer connections) as a step, or nil if it has nothing to do. Their order keeps connections alive:
 //
 //   - The certificates that members show are recorded before a decision relies on them.
 //   - A CA bundle exists before status.tls names it.
@@ -93,7 +94,7 @@ func (p *plane) recordShownCertificates() *step {
 		}
 		secret := stored.recordShown(stored.shownChain(shown))
 		return &step{
-			description: fmt.Sprintf("record that %s shows %s on the %s plane", m.name, certificateID(shown), p.kind),
+			description: fmt.Sprintf("record that member %s presents certificate %s on %s connections", m.name, certificateID(shown), p.kind),
 			run:         func(ctx context.Context, r *Reconciler) error { return r.update(ctx, secret) },
 		}
 	}
@@ -184,7 +185,7 @@ func (p *plane) publishBundle() *step {
 		return nil
 	}
 	return &step{
-		description: fmt.Sprintf("publish CA bundle %s of the %s plane", p.memberBundle().Hash(), p.kind), updatesStatus: true,
+		description: fmt.Sprintf("publish CA bundle %s for %s connections in status.tls", p.memberBundle().Hash(), p.kind), updatesStatus: true,
 		run: func(context.Context, *Reconciler) error { return nil },
 	}
 }
@@ -212,7 +213,7 @@ func (p *plane) giveFirst(mayGet func(*application) bool) *step {
 	next := p.decision.Give[i]
 	o := p.offers[next.To][next.Offer]
 	return &step{
-		description: fmt.Sprintf("give %s %s on the %s plane", next.To, o.description, p.kind), application: p.findApplication(next.To),
+		description: fmt.Sprintf("give %s %s for %s connections", next.To, o.description, p.kind), application: p.findApplication(next.To),
 		run: func(ctx context.Context, r *Reconciler) error { return p.writeCertificate(ctx, r, next.To, o) },
 	}
 }
@@ -230,7 +231,7 @@ func (p *plane) writeCertificate(ctx context.Context, r *Reconciler, holder stri
 	}
 	data, err := m.Data(p.memberBundle())
 	if err != nil {
-		return fmt.Errorf("write certificate for %s: %w", holder, err)
+		return fmt.Errorf("encode the certificate for %s: %w", holder, err)
 	}
 	before, secret := p.certificates[holder], p.secretToWrite(holder)
 	if secret.Data = data; p.findApplication(holder) != nil {
@@ -261,7 +262,7 @@ func (p *plane) sameCAsSince(before certificateSecret, m pki.Material, usages us
 	return p.now
 }
 
-// deleteUnneeded deletes the first object that nothing needs any more.
+// deleteUnneeded returns the step that deletes the first object that nothing needs any more, or nil.
 func (s *clusterState) deleteUnneeded(planes []*plane) *step {
 	if s.isBeingInherited() {
 		return nil // the members are not known yet

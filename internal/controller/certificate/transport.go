@@ -118,7 +118,8 @@ func (p *plane) countPlain() (n int) {
 	return n
 }
 
-// stageProgress returns how many members have reached the current stage, and the stage after it. It is empty once all run as the spec says.
+// stageProgress returns a message that says how many members have reached the current stage, and which stage is the final one. It is empty
+// once all members run as the spec says.
 func (p *plane) stageProgress() string {
 	stage, final := resource.StageOf(p.cluster, p.kind), v1alpha2.TLSStage(p.transportState().FinalStage())
 	reached, all := p.countAtStage(stage)
@@ -128,10 +129,10 @@ func (p *plane) stageProgress() string {
 	if stage == final && reached == all {
 		return ""
 	}
-	message := fmt.Sprintf("%s: %d of %d members run at the TLS stage %s", p.kind, reached, all, stage)
+	message := fmt.Sprintf("TLS for %s connections changes in stages: %d of %d members have reached the stage %s", p.kind, reached, all, stage)
 	switch {
 	case stage != final && !p.wanted && usesPasswords(p.cluster) && p.kind == resource.ClientPlane:
-		message += fmt.Sprintf("; they stay at %s while authentication is on", stage)
+		message += "; TLS is not turned off while authentication is on"
 	case stage != final:
 		message += fmt.Sprintf("; the final stage is %s", final)
 	}

@@ -353,7 +353,7 @@ func (w *world) expectCondition(reason string, parts ...string) {
 	}
 }
 
-// serials returns the certificates that the members show on a plane.
+// serials returns the IDs of the certificates that the members show on a plane (client or peer connections).
 func (w *world) serials(kind resource.Plane) (all []string) {
 	for _, name := range slices.Sorted(maps.Keys(w.running)) {
 		all = append(all, certificateID(w.running[name].shows[kind].Leaf()))

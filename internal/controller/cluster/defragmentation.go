@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-// errOldDefinition means that the API server drops the record of a defragmentation.
+// errOldDefinition means that the API server drops status.defragmentation of an EtcdMember, because its schema lacks that field.
 var errOldDefinition = errors.New("the CustomResourceDefinition of EtcdMembers is older than the operator: upgrade it")
 
 // defragmentOnRequest defragments a member for an EtcdDefrag, in two passes. The first pass records the request in the EtcdMember; without
@@ -30,7 +30,7 @@ func (r *Reconciler) defragmentOnRequest(ctx context.Context, s *observe.State, 
 	if request := m.Object.Annotations[v1alpha2.AnnotationDefrag]; record == nil || record.Request != request {
 		return r.recordDefrag(ctx, m, &v1alpha2.MemberDefragmentation{Request: request, DBSizeBefore: m.Answer.Status.DBSize})
 	}
-	record.Message = "beginning at " + r.Now().UTC().Format(time.RFC3339Nano)
+	record.Message = "the defragmentation begins at " + r.Now().UTC().Format(time.RFC3339Nano)
 	if err := r.recordDefrag(ctx, m, record); err != nil {
 		return err
 	}
@@ -66,7 +66,8 @@ var endReasons = map[string]string{
 	v1alpha2.ReasonNoRoomForCopy: "the volume has no room for a copy of the data; raise spec.storage.size",
 }
 
-// recordDefragmentation records the result. If etcd returned an error, the size of the database says whether it was defragmented anyway.
+// recordDefragmentation records in the EtcdMember that its defragmentation has ended. reason is a key of endReasons, or empty if the
+// operator saw no obstacle. If etcd returned an error, the size of the database says whether it was defragmented anyway.
 func (r *Reconciler) recordDefragmentation(ctx context.Context, m *observe.Member, reason string) error {
 	now := metav1.NewTime(r.Now())
 	record := m.Object.Status.Defragmentation.DeepCopy()

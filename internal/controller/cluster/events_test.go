@@ -32,7 +32,7 @@ func TestAQuotaNearTheVolumeSizeSetsAConditionAndRecordsOneEvent(t *testing.T) {
 	observed.Space.Volume = 200
 	if st := buildStatus(s, observed, plan.Next(observed), noon.Add(time.Second)); meta.FindStatusCondition(st.Conditions,
 		v1alpha2.ConditionQuotaNearVolumeSize) != nil {
-		t.Error("the condition stays although there is room")
+		t.Error("the condition stays although the volume is now much larger than the quota")
 	}
 }
 

@@ -19,9 +19,11 @@ import (
 var (
 	errNameConflict = errors.New("a member of another cluster has this name")
 	// errNoSnapshot keeps a cluster that should start from a snapshot from starting empty.
-	errNoSnapshot = errors.New("the snapshot that the cluster starts from is not known")
+	errNoSnapshot = errors.New("the cluster has to start from existing data, but the snapshot or volume with that data is not known")
 )
 
+// createInitialMember creates the EtcdMember for a name in status.initialMembers, the members that form the cluster. The name is derived
+// from the member's ordinal, so the ordinal is found by trying all that were given out.
 func (r *Reconciler) createInitialMember(ctx context.Context, s *observe.State, name string) error {
 	intent := resource.MemberIntent{InitialMember: true, Restore: s.Restore}
 	if resource.StartsWithData(s.Cluster) && intent.Restore == nil {
@@ -82,7 +84,7 @@ func (r *Reconciler) deleteMember(ctx context.Context, m *v1alpha2.EtcdMember) e
 func (r *Reconciler) deleteCopy(ctx context.Context, o client.Object) error {
 	err := r.Client.Delete(ctx, o, client.Preconditions{UID: ptr.To(o.GetUID()), ResourceVersion: ptr.To(o.GetResourceVersion())})
 	if err != nil && !apierrors.IsNotFound(err) {
-		return fmt.Errorf("delete the copy %s: %w", o.GetName(), err)
+		return fmt.Errorf("delete %s, a Pod or EtcdMember that was copied from a backup or an export: %w", o.GetName(), err)
 	}
 	return nil
 }

@@ -17,7 +17,7 @@ import (
 // etcdTimeout limits one request to etcd that changes the cluster.
 const etcdTimeout = 5 * time.Second
 
-var errNoHealthyVoter = errors.New("no healthy voter can take the request")
+var errNoHealthyVoter = errors.New("there is no healthy voting member to send the request to")
 
 // callEtcd sends one request to etcd through a member that can carry it out. The error alreadyDone means that an
 // earlier request had the same effect, and counts as success. A request that timed out may still take effect, so
@@ -47,7 +47,8 @@ func addLearner(ctx context.Context, s *observe.State, m *v1alpha2.EtcdMember) e
 // nudgeLearner writes an entry without effect to etcd's raft log, by disarming an alarm that a learner never has. A learner that has
 // received a large snapshot begins to serve only after it has applied one more entry.
 func nudgeLearner(ctx context.Context, s *observe.State, m plan.Ref) error {
-	return callEtcd(ctx, s.VoterClient(), "write an entry for learner "+m.Name, nil, func(ctx context.Context, c etcd.Client) error {
+	doing := "write a raft entry without effect, so that learner " + m.Name + " begins to serve"
+	return callEtcd(ctx, s.VoterClient(), doing, nil, func(ctx context.Context, c etcd.Client) error {
 		return c.Disarm(ctx, etcd.Alarm{MemberID: m.ID, Type: etcd.AlarmNoSpace})
 	})
 }

@@ -25,7 +25,8 @@ type moves struct {
 
 const moveInterval = time.Second
 
-// mayBegin reports whether a step may be taken now. It is false if the step begins a move too soon after that of another cluster.
+// mayBegin reports whether a step may be taken now. It is false if the step begins a move too soon after the previous move of any
+// cluster. Otherwise it remembers the time of the move.
 func (m *moves) mayBegin(step plan.Step, now time.Time) bool {
 	replacement, ok := step.(plan.RecordReplacement)
 	if !ok || !plan.IsMove(replacement.Reason) {

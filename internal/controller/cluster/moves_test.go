@@ -27,7 +27,7 @@ func TestMovesBeginOneAfterTheOther(t *testing.T) {
 	}
 }
 
-func TestOnlyTheLastAttemptToMoveAMemberIsKept(t *testing.T) {
+func TestGivingUpAMoveDeletesTheRecordsOfEarlierAbandonedMoves(t *testing.T) {
 	c := etcdCluster(func(c *v1alpha2.EtcdCluster) {
 		c.Status.Replacements = []v1alpha2.ReplacementRecord{
 			{Member: "a", Reason: "NodeCordoned", GivenUp: "no node"}, {Member: "b", Reason: v1alpha2.FailureDataLost},
@@ -47,7 +47,7 @@ func TestOnlyTheLastAttemptToMoveAMemberIsKept(t *testing.T) {
 	}
 }
 
-func TestACordonWakesTheClustersOnTheNode(t *testing.T) {
+func TestCordoningANodeEnqueuesTheClustersOnIt(t *testing.T) {
 	pod := func(name, cluster, node string) client.Object {
 		return &corev1.Pod{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: name, Labels: map[string]string{v1alpha2.LabelCluster: cluster}},

@@ -72,7 +72,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		return reconcile.Result{}, nil
 	}
 	if err != nil {
-		return reconcile.Result{}, fmt.Errorf("observe: %w", err)
+		return reconcile.Result{}, fmt.Errorf("read the state of the cluster: %w", err)
 	}
 	defer state.Close()
 	if !state.Cluster.DeletionTimestamp.IsZero() {
@@ -92,7 +92,7 @@ func (r *Reconciler) confirmStep(ctx context.Context, req reconcile.Request, nex
 		return reconcile.Result{}, nil
 	}
 	if err != nil {
-		return reconcile.Result{}, fmt.Errorf("observe again: %w", err)
+		return reconcile.Result{}, fmt.Errorf("read the state of the cluster again: %w", err)
 	}
 	defer state.Close()
 	if confirmed := plan.Next(observed); confirmed.Step != next.Step || !state.Cluster.DeletionTimestamp.IsZero() {

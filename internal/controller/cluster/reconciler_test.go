@@ -132,7 +132,7 @@ func TestAPassMakesOneWrite(t *testing.T) {
 	}
 }
 
-func TestARefusedStepIsNoProgress(t *testing.T) {
+func TestAStepThatKubernetesRejectsIsReportedAndDoesNotCountAsProgress(t *testing.T) {
 	waiting := etcdCluster(func(c *v1alpha2.EtcdCluster) {
 		c.Status.ObservedGeneration, c.Status.LastReplicas = 1, 3
 		c.Status.LastProgressTime = &metav1.Time{Time: noon.Add(-time.Minute)}
@@ -156,7 +156,7 @@ func TestARefusedStepIsNoProgress(t *testing.T) {
 	}
 }
 
-func TestAClusterThatIsGoneIsForgotten(t *testing.T) {
+func TestADeletedClusterIsNotReconciledAgain(t *testing.T) {
 	b := newTestReconciler(t, nil, nil)
 	if res := b.reconcileOnce(t); res != (reconcile.Result{}) {
 		t.Errorf("a deleted cluster is reconciled again: %v", res)
@@ -166,9 +166,9 @@ func TestAClusterThatIsGoneIsForgotten(t *testing.T) {
 	}
 }
 
-// TestTheDroppedHistoryEndsNow checks that a compaction is scheduled for the highest revision that the members report. The step itself has
-// no revision: clients keep writing, so it would differ between the decision and its confirmation.
-func TestTheDroppedHistoryEndsNow(t *testing.T) {
+// TestACompactionIsScheduledForTheHighestRevision checks that the revision comes from what the members report. The step itself has no
+// revision: clients keep writing, so it would differ between the decision and its confirmation.
+func TestACompactionIsScheduledForTheHighestRevision(t *testing.T) {
 	b := newTestReconciler(t, nil, []client.Object{etcdCluster(unchanged)})
 	s := &observe.State{Cluster: &v1alpha2.EtcdCluster{}}
 	if err := b.live.Get(t.Context(), demo, s.Cluster); err != nil {
@@ -197,7 +197,7 @@ func (h *eventCounter) Patch(ctx context.Context, o client.Object, p client.Patc
 	return h.Client.Patch(ctx, o, p, opts...)
 }
 
-func TestAnOutageIsAnnouncedBeforeItBegins(t *testing.T) {
+func TestAStepThatCausesAnOutageGetsItsEventBeforeItsWrite(t *testing.T) {
 	for _, outage := range []bool{true, false} {
 		c := etcdCluster(unchanged)
 		m := &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: demo.Namespace, Name: "demo-a"}}

@@ -19,13 +19,14 @@ func (r *Reconciler) recordStatus(ctx context.Context, s *observe.State, change 
 	c := s.Cluster.DeepCopy()
 	change(&c.Status)
 	if err := r.Client.Status().Patch(ctx, c, client.MergeFromWithOptions(s.Cluster, client.MergeFromWithOptimisticLock{})); err != nil {
-		return fmt.Errorf("record in status: %w", err)
+		return fmt.Errorf("update the status of the EtcdCluster: %w", err)
 	}
 	c.Spec = s.Cluster.Spec // the observed spec has a version even if the object has none
 	c.DeepCopyInto(s.Cluster)
 	return nil
 }
 
+// nameInitialMembers records the names of the members that form a new cluster, with the cluster token and the version of etcd.
 func (r *Reconciler) nameInitialMembers(ctx context.Context, s *observe.State, count int) error {
 	r.warnUnusedVolumes(s)
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
@@ -58,6 +59,7 @@ func (r *Reconciler) giveUpMove(ctx context.Context, s *observe.State, step plan
 	})
 }
 
+// planCompaction records the current revision in status.compaction. A later step compacts etcd's history up to it.
 func (r *Reconciler) planCompaction(ctx context.Context, s *observe.State) error {
 	planned := &v1alpha2.HistoryCompaction{Revision: s.Revision(), Time: metav1.NewTime(r.Now())}
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.Compaction = planned })
@@ -84,7 +86,7 @@ func (r *Reconciler) recordRollout(ctx context.Context, s *observe.State, change
 	})
 }
 
-// recordFailure records that a member failed to start with the settings of the spec.
+// recordFailure records in status.rollout that a member failed to start with the settings of the spec, and when to retry, if at all.
 func (r *Reconciler) recordFailure(ctx context.Context, s *observe.State, step plan.RecordFailure) error {
 	failed := &v1alpha2.FailedRollout{
 		Template: resource.TemplateHash(resource.Template(s.Cluster)), Member: step.Name, Reason: step.Reason, Time: metav1.NewTime(r.Now()),

@@ -75,7 +75,7 @@ func (r *Reconciler) recordRecovery(ctx context.Context, s *observe.State, step 
 	})
 }
 
-// readData creates the Pod that reads a copy of the data.
+// readData creates the Pod that examines one possible source of the recovery: a member's volume or a snapshot.
 func (r *Reconciler) readData(ctx context.Context, s *observe.State, name string) error {
 	pod := resource.Reader(s.Cluster, name, s.FindRecoverySource(name).Restore, resource.AgentIntent{
 		OperatorImage: r.OperatorImage, PlatformUserIDs: r.PlatformUserIDs, Proxy: r.Proxy,
@@ -86,6 +86,7 @@ func (r *Reconciler) readData(ctx context.Context, s *observe.State, name string
 	return nil
 }
 
+// endReading deletes a Pod that readData created.
 func (r *Reconciler) endReading(ctx context.Context, s *observe.State, name string) error {
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: s.Cluster.Namespace, Name: name}}
 	if err := r.Client.Delete(ctx, pod); client.IgnoreNotFound(err) != nil {
@@ -115,7 +116,8 @@ func (r *Reconciler) chooseData(ctx context.Context, s *observe.State, name stri
 	})
 }
 
-// restoredAccess returns how authentication in the data has to change.
+// restoredAccess returns how the restore has to change the authentication settings in the data, which may be older than the spec, so that
+// the operator has access afterwards. The empty value changes nothing.
 func (r *Reconciler) restoredAccess(ctx context.Context, s *observe.State) (v1alpha2.RestoredAccess, error) {
 	auth := s.Cluster.Spec.Auth
 	if auth == nil {
@@ -137,7 +139,8 @@ func (r *Reconciler) retireMember(ctx context.Context, s *observe.State, name st
 	})
 }
 
-// formAgain gives the cluster a new identity in one write. After a crash, it has either the old one or the new one.
+// formAgain gives the cluster a new identity: a new token, one new initial member, and no cluster ID yet. It takes one write, so that a
+// crash cannot leave a mix of the old and the new identity.
 func (r *Reconciler) formAgain(ctx context.Context, s *observe.State) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		s.LastOrdinal++
@@ -158,7 +161,8 @@ func forgottenRecovery(c *v1alpha2.EtcdCluster, now metav1.Time) *v1alpha2.Recov
 	}
 	return &v1alpha2.RecoveryStatus{
 		Request: *asked.DeepCopy(), Phase: v1alpha2.RecoveryFailed, StartedAt: now,
-		Message: "the status of the cluster was lost, so this recovery may have happened already; to run it, request it again with a new token",
+		Message: "the status of the cluster was lost, so this recovery may have happened already; " +
+			"to run it, request it again with a new spec.recovery.token",
 	}
 }
 
@@ -187,7 +191,7 @@ func highestRevision(s *observe.State, before int64) int64 {
 	return before
 }
 
-// quorumLossReasons are the reasons that decisions have while the cluster has no quorum.
+// quorumLossReasons are the reasons that the planner reports while the cluster has no quorum.
 var quorumLossReasons = []string{v1alpha2.ReasonQuorumLost, v1alpha2.ReasonClusterUnreachable}
 
 var remainingStates = map[plan.Remains]v1alpha2.RemainingState{
@@ -199,8 +203,8 @@ var remainingStates = map[plan.Remains]v1alpha2.RemainingState{
 func quorumLoss(
 	s *observe.State, observed plan.Cluster, d plan.Decision, st *v1alpha2.EtcdClusterStatus, now metav1.Time,
 ) *v1alpha2.QuorumLossStatus {
-	isAway := observed.HasLostQuorum() && slices.Contains(quorumLossReasons, d.Reason) // false while the members are just starting
-	if observed.Recovery.HasStopped() || !observed.IsQuorumGone() && !isAway {
+	isReportedLost := observed.HasLostQuorum() && slices.Contains(quorumLossReasons, d.Reason) // false while the members are just starting
+	if observed.Recovery.HasStopped() || !observed.IsQuorumGone() && !isReportedLost {
 		return nil
 	}
 	loss := &v1alpha2.QuorumLossStatus{Since: unavailableSince(st, now), Permanent: observed.IsQuorumGone()}

@@ -12,7 +12,7 @@ import (
 
 // The first member of a recovery may serve clients before the operator notices. If its disk is lost then, another member starts from the
 // same data. That member must begin at a higher revision than those clients have seen.
-func TestAnotherStartOfARecoveryHasHigherRevisions(t *testing.T) {
+func TestARecoveryThatStartsOverBeginsAtHigherRevisions(t *testing.T) {
 	c := etcdCluster(func(c *v1alpha2.EtcdCluster) {
 		c.Status.Recovery = &v1alpha2.RecoveryStatus{Phase: v1alpha2.RecoveryStopping}
 	})

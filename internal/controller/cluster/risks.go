@@ -46,5 +46,5 @@ func (r *Reconciler) setRisks(ctx context.Context, s *observe.State, observed pl
 		return
 	}
 	conditions.set(v1alpha2.ConditionAtRisk, true, v1alpha2.ReasonRisksFound,
-		fmt.Sprintf("%s; \"kubectl etcd doctor %s\" explains them", strings.Join(risks, ", "), s.Cluster.Name))
+		fmt.Sprintf("these checks found risks: %s; \"kubectl etcd doctor %s\" explains them", strings.Join(risks, ", "), s.Cluster.Name))
 }

@@ -34,7 +34,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, observe
 	}
 	lock := client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})
 	if err := client.IgnoreNotFound(r.Client.Status().Patch(ctx, s.Cluster, lock)); err != nil {
-		return fmt.Errorf("update status: %w", err)
+		return fmt.Errorf("update the status of the EtcdCluster: %w", err)
 	}
 	r.recordSpaceEvents(before, s.Cluster)
 	if !d.Advances() {
@@ -238,12 +238,15 @@ func (w conditionWriter) setWhile(kind string, holds bool, reason, message strin
 	meta.RemoveStatusCondition(w.conditions, kind)
 }
 
+// setStatus sets the conditions Ready, Reconciling and Stalled from the decision.
 func (w conditionWriter) setStatus(d plan.Decision) {
 	w.set(v1alpha2.ConditionReady, d.Status == plan.StatusReady, d.Reason, d.Message)
 	w.setWhile(v1alpha2.ConditionReconciling, d.Status == plan.StatusProgressing || d.Status == plan.StatusWaiting, d.Reason, d.Message)
 	w.setWhile(v1alpha2.ConditionStalled, d.Status == plan.StatusStalled, d.Reason, d.Message)
 }
 
+// setConditions sets the conditions that describe the health of the cluster and its progress. It also records the checks for an upgrade in
+// status.rollout.
 func setConditions(st *v1alpha2.EtcdClusterStatus, observed plan.Cluster, d plan.Decision, conditions conditionWriter) {
 	if ready := upgradeReadiness(st, observed); ready.Reason != "" {
 		conditions.set(v1alpha2.ConditionUpgradeReady, ready.Holds, ready.Reason, ready.Message)

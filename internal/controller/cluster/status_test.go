@@ -150,7 +150,7 @@ func TestANudgeDoesNotCountAsProgress(t *testing.T) {
 	}
 }
 
-func TestRecordedFactsAreKept(t *testing.T) {
+func TestStatusKeepsTheIdentityAndVersionOfTheClusterWhileNothingIsObserved(t *testing.T) {
 	s := &observe.State{Cluster: &v1alpha2.EtcdCluster{Status: v1alpha2.EtcdClusterStatus{
 		ClusterID: "c1", ClusterToken: "t", InitialMembers: []string{"a"}, LastOrdinal: 7, ClusterVersion: "3.6",
 	}}}
@@ -164,7 +164,7 @@ func TestRecordedFactsAreKept(t *testing.T) {
 	}
 }
 
-func TestAFailureIsClearedWhenAllMembersRunItsTemplate(t *testing.T) {
+func TestAFailedRolloutIsClearedWhenAllMembersRunWithItsSettings(t *testing.T) {
 	c := etcdCluster(unchanged)
 	template := resource.Template(c)
 	c.Status.Rollout = &v1alpha2.RolloutStatus{Failed: &v1alpha2.FailedRollout{Template: resource.TemplateHash(template)}}
@@ -209,7 +209,7 @@ func TestTimesInTheFutureAreSetToNow(t *testing.T) {
 	}
 }
 
-func TestAMemberIsMissedOnlyWhileNeitherOperatorNorLeaderHearsIt(t *testing.T) {
+func TestMissedSinceIsKeptOnlyWhileAMemberAnswersNeitherOperatorNorLeader(t *testing.T) {
 	hour := metav1.NewTime(noon.Add(-time.Hour))
 	silent := voter("a")
 	silent.Healthy, silent.Answered = false, false
@@ -264,7 +264,7 @@ func quantity(bytes int64) *apiresource.Quantity {
 	return apiresource.NewQuantity(bytes, apiresource.BinarySI)
 }
 
-func TestMembersAreReadyOnceClientsCanConnect(t *testing.T) {
+func TestReadyMembersStaysBelowReplicasUntilTheClientServiceExists(t *testing.T) {
 	c := healthyCluster(3)
 	for exists, want := range map[bool]int32{true: 3, false: 2} {
 		c.Objects = []plan.Object{{Kind: plan.ClientService, Exists: exists}}

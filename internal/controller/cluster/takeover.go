@@ -24,7 +24,7 @@ func (r *Reconciler) recordTakeOver(ctx context.Context, s *observe.State, phase
 			record.Options = st.TakeOver.Options
 		} else {
 			if phase == v1alpha2.TakeOverPreparing {
-				st.TLS = nil // version 0.5 may have recorded something without having created certificates
+				st.TLS = nil // version 0.5 may have written status.tls without having created certificates
 			}
 			for _, m := range s.Members {
 				resource.InheritSelfSigned(m.Object, st)
@@ -35,7 +35,7 @@ func (r *Reconciler) recordTakeOver(ctx context.Context, s *observe.State, phase
 			return
 		}
 		if id := observe.ParseID(st.ClusterID); id != 0 {
-			st.ClusterID = observe.FormatID(id) // the earlier operator wrote leading zeros
+			st.ClusterID = observe.FormatID(id) // version 0.5 wrote leading zeros
 		}
 		st.ClusterToken = cmp.Or(st.ClusterToken, resource.ClusterToken(s.Cluster.Namespace, s.Cluster.Name, s.Cluster.UID))
 		for _, m := range s.Members {

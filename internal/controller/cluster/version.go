@@ -26,7 +26,8 @@ func (r *Reconciler) takeSnapshot(ctx context.Context, s *observe.State) error {
 	return nil
 }
 
-// upgradeReadiness records the checks for a change of the minor version in status, and returns their verdict.
+// upgradeReadiness writes the checks that must pass before a change of etcd's minor version into st.Rollout.Checks, and returns their
+// verdict for the condition UpgradeReady.
 func upgradeReadiness(st *v1alpha2.EtcdClusterStatus, observed plan.Cluster) plan.Verdict {
 	verdict, list := plan.UpgradeReady(observed)
 	var checks []v1alpha2.RolloutCheck

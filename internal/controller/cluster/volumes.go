@@ -26,7 +26,7 @@ func hasName(name string) func(*corev1.PersistentVolumeClaim) bool {
 	return func(c *corev1.PersistentVolumeClaim) bool { return c.Name == name }
 }
 
-// adoptVolume creates the EtcdMember of a volume again, under its old name. The initial cluster only needs an entry
+// adoptVolume creates a deleted EtcdMember again for its existing volume, under its old name. etcd's --initial-cluster only needs an entry
 // for the member itself, because etcd ignores the others if the member has data.
 func (r *Reconciler) adoptVolume(ctx context.Context, s *observe.State, name string) error {
 	claim := findClaim(s.Orphans, func(c *corev1.PersistentVolumeClaim) bool { return resource.IsClaimOf(name, c) })
@@ -59,7 +59,7 @@ func (r *Reconciler) setRetention(ctx context.Context, s *observe.State, step pl
 	changed := claim.DeepCopy()
 	for _, m := range s.Members {
 		if m.Claim == claim && resource.IsInherited(m.Object) {
-			resource.MarkInheritedClaim(m.Object, m.Pod, changed) // without an owner, only these marks tell how to adopt the volume
+			resource.MarkInheritedClaim(m.Object, m.Pod, changed) // a volume of version 0.5 needs these marks to be reused without an owner
 		}
 	}
 	resource.ApplyRetention(s.Cluster, changed)
@@ -109,7 +109,7 @@ func unheardSince(m *observe.Member, p plan.Member, before *metav1.Time, now tim
 	return &metav1.Time{Time: now.Truncate(time.Second)}
 }
 
-// warnUnusedVolumes names the volumes of a previous cluster of the same name, because users may expect the new
+// warnUnusedVolumes records an Event that names the volumes of a previous cluster of the same name, because users may expect the new
 // cluster to use them.
 func (r *Reconciler) warnUnusedVolumes(s *observe.State) {
 	if len(s.UnusedVolumes) == 0 {

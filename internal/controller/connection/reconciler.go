@@ -48,7 +48,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if s.have != nil && !s.isOurs() {
 		if !s.isOfPreviousCluster() {
 			r.Recorder.Eventf(s.cluster, nil, corev1.EventTypeWarning, v1alpha2.ReasonNameTaken, "Connect",
-				"ConfigMap %s exists and does not belong to this cluster, so the operator cannot publish the addresses for clients: delete it",
+				"ConfigMap %s exists and does not belong to this cluster, so the operator cannot publish the addresses for clients: "+
+					"delete the ConfigMap",
 				s.want.Name)
 		}
 		return reconcile.Result{RequeueAfter: conflictRecheck}, nil
@@ -85,7 +86,7 @@ func (s *connectionState) isCurrent() bool {
 }
 
 // isOurs reports whether the ConfigMap belongs to this cluster, and not to a previous one of the same name or to something else. A
-// ConfigMap that a previous one has left behind without an owner belongs to this cluster from now on.
+// ConfigMap that a previous cluster has left behind without an owner belongs to this cluster from now on.
 func (s *connectionState) isOurs() bool {
 	return resource.ControlledBy(s.have, s.cluster.UID) || resource.IsLeftBehind(s.have, s.cluster.Name, s.cluster.UID)
 }

@@ -213,6 +213,7 @@ func TestNameConflictIsReported(t *testing.T) {
 	}
 }
 
+// A backup tool has restored the ConfigMap of an earlier cluster with the same name: it has another cluster UID and no owner.
 func TestConfigMapFromABackupIsTakenOver(t *testing.T) {
 	w := newWorld(t, nil)
 	must(t, w.store.Create(t.Context(), &corev1.ConfigMap{
@@ -261,5 +262,5 @@ func TestCAsAreWrittenOnceAndThenLeftToTheCertificateController(t *testing.T) {
 	m.Data["ca.crt"] = "new"
 	must(t, w.store.Update(t.Context(), m))
 	w.settle()
-	w.expectValue("ca.crt", "new") // the certificate controller has written it first
+	w.expectValue("ca.crt", "new") // the certificate controller writes the CA here before it writes status.tls
 }

@@ -67,6 +67,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	return r.runComparison(ctx, req.NamespacedName, known)
 }
 
+// readComparisons reads the objects that show whether a comparison is due, and sets the metrics to the last recorded result.
 func (r *Reconciler) readComparisons(ctx context.Context, from client.Reader, key types.NamespacedName) (plan.Comparisons, error) {
 	cluster := &v1alpha2.EtcdCluster{}
 	if err := from.Get(ctx, key, cluster); err != nil {
@@ -89,7 +90,7 @@ func (r *Reconciler) runComparison(ctx context.Context, key types.NamespacedName
 		return reconcile.Result{}, nil
 	}
 	if err != nil {
-		return reconcile.Result{}, fmt.Errorf("observe: %w", err)
+		return reconcile.Result{}, fmt.Errorf("read the state of the cluster: %w", err)
 	}
 	defer state.Close()
 	if state.MemberList == nil {
@@ -98,7 +99,7 @@ func (r *Reconciler) runComparison(ctx context.Context, key types.NamespacedName
 	begun := r.Now()
 	outcome := state.CompareData(ctx, observed)
 	if ctx.Err() != nil {
-		return reconcile.Result{}, fmt.Errorf("compare: %w", ctx.Err())
+		return reconcile.Result{}, fmt.Errorf("compare the data of the members: %w", ctx.Err())
 	}
 	known.Last, known.Took = begun, r.Now().Sub(begun)
 	r.took.Store(key, known.Took)
@@ -160,7 +161,7 @@ func coversVoters(check *v1alpha2.ConsistencyCheck, members []v1alpha2.MemberSum
 }
 
 // isAwaited reports whether a change of the minor version, or the deletion of an empty volume, waits for a comparison. While a
-// member is down, the change waits for that member first.
+// member is down, the change of the version waits for that member first, so no comparison is needed yet.
 func isAwaited(c *v1alpha2.EtcdCluster) bool {
 	ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady)
 	if ready != nil && ready.Reason == plan.AwaitingComparison {
@@ -209,7 +210,7 @@ func (r *Reconciler) comparisonPeriod(c *v1alpha2.EtcdCluster) time.Duration {
 	return r.Period * time.Duration(max(1, (c.Status.DBSize.Value()+small-1)/small))
 }
 
-// comparisonPhase spreads the comparisons of all clusters evenly over the period.
+// comparisonPhase returns a cluster's fixed offset within the period, which spreads the comparisons of all clusters evenly.
 func comparisonPhase(uid types.UID, period time.Duration) time.Duration {
 	h := fnv.New64a()
 	_, _ = h.Write([]byte(uid))

@@ -16,7 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-func TestTheDataOfAllVotersAreCompared(t *testing.T) {
+func TestTheDataOfAllVotersIsCompared(t *testing.T) {
 	for _, tc := range []struct {
 		claim          string
 		initialMembers []string
@@ -43,7 +43,7 @@ func TestTheDataOfAllVotersAreCompared(t *testing.T) {
 			want: v1alpha2.ConsistencyAgreed, compared: []string{"a", "b"}},
 		{claim: "a compaction in between causes no difference", change: (*world).compactOnce, want: v1alpha2.ConsistencyAgreed,
 			compared: []string{"a", "b", "c"}},
-		{claim: "an answer with another identity does not count", change: (*world).swapVolumeOfC, want: v1alpha2.ConsistencyAgreed,
+		{claim: "a member on an unexpected volume does not count", change: (*world).swapVolumeOfC, want: v1alpha2.ConsistencyAgreed,
 			compared: []string{"a", "b"}},
 		{claim: "a failed request for a hash causes no difference", change: func(w *world) {
 			w.fault = func(c etcdfake.Call) (f etcdfake.Fault) {
@@ -144,7 +144,7 @@ func (w *world) swapVolumeOfC() {
 	w.etcd.Corrupt("c")
 }
 
-func TestADifferenceCountsOnlyIfTwoComparisonsFindIt(t *testing.T) {
+func TestAMemberCountsAsDivergedOnlyIfTwoRoundsOfHashesAgree(t *testing.T) {
 	w := newWorld(t, "a", "b", "c")
 	hashes := 0
 	w.etcd.Corrupt("b")
@@ -218,9 +218,9 @@ func TestARegularComparisonRunsOnce(t *testing.T) {
 	}
 }
 
-// TestAVeryLargeDatabaseIsComparedOnlyOnSuspicion uses a database whose comparison would delay the writes of a member
+// TestAVeryLargeDatabaseIsComparedOnlyAfterASignOfCorruption uses a database whose comparison would delay the writes of a member
 // for a quarter of a minute.
-func TestAVeryLargeDatabaseIsComparedOnlyOnSuspicion(t *testing.T) {
+func TestAVeryLargeDatabaseIsComparedOnlyAfterASignOfCorruption(t *testing.T) {
 	w := newWorld(t, "a", "b", "c")
 	w.changeCluster(func(c *v1alpha2.EtcdCluster) { c.Status.DBSize = new(resource.MustParse("8Gi")) })
 	w.clock.Step(1000 * time.Hour)
@@ -258,7 +258,7 @@ func TestLargeDatabasesAreComparedLessOften(t *testing.T) {
 	}
 }
 
-func TestASuspicionTriggersAComparisonAtOnce(t *testing.T) {
+func TestASignOfCorruptionTriggersOneComparisonInTheNextSecond(t *testing.T) {
 	for claim, suspect := range map[string]func(*world){
 		"an alarm": func(w *world) {
 			w.changeCluster(func(c *v1alpha2.EtcdCluster) { c.Status.CorruptSince = new(metav1.NewTime(w.clock.Now())) })
@@ -313,7 +313,7 @@ func TestAComparisonIsMadeWhenAMinorUpgradeWaitsForIt(t *testing.T) {
 	}
 }
 
-func TestAComparisonIsMadeWhenAnEmptyVolumeWaitsForIt(t *testing.T) {
+func TestAComparisonIsMadeWhenTheDeletionOfAnEmptyVolumeWaitsForIt(t *testing.T) {
 	w := newWorld(t, "a", "b", "c")
 	w.compareWhenDue()
 	w.clock.Step(plan.CompareRetry)

@@ -33,8 +33,8 @@ func TestNoComparisonIsMadeForAnUpgradeThatWaitsForAMember(t *testing.T) {
 	}
 }
 
-// TestASuspicionDoesNotRepeatComparisonsWithoutAMember: a member refuses to start because its data differs, and is not replaced yet.
-func TestASuspicionDoesNotRepeatComparisonsWithoutAMember(t *testing.T) {
+// etcd has raised CORRUPT, and one member is down. The other two have been compared, so a second comparison of them would show nothing new.
+func TestAComparisonAfterAnAlarmIsRepeatedOnlyWhenTheMissingMemberReturns(t *testing.T) {
 	w := newWorld(t, "a", "b", "c")
 	w.Period = 0 // no regular comparisons
 	healthy := func(names ...string) {
@@ -65,8 +65,8 @@ func TestASuspicionDoesNotRepeatComparisonsWithoutAMember(t *testing.T) {
 	}
 }
 
-// TestMembersRestBetweenSlowComparisons uses a comparison that takes longer than plan.CompareRetry. The next one must not begin at once.
-func TestMembersRestBetweenSlowComparisons(t *testing.T) {
+// TestASlowComparisonIsFollowedByAPause uses a comparison that takes longer than plan.CompareRetry. The next one must not begin at once.
+func TestASlowComparisonIsFollowedByAPause(t *testing.T) {
 	w := newWorld(t, "a", "b", "c")
 	w.Period = 0 // no regular comparisons
 	w.changeCluster(func(c *v1alpha2.EtcdCluster) {
@@ -113,8 +113,8 @@ func TestMetricsShowTheRecordedVerdict(t *testing.T) {
 	}
 }
 
-// TestADivergedMemberThatHasLeftDoesNotCount replaces the member long before the next regular comparison.
-func TestADivergedMemberThatHasLeftDoesNotCount(t *testing.T) {
+// A member with different data is removed from the cluster. The verdict must not stay Diverged until the next regular comparison.
+func TestTheRemovalOfADivergedMemberTriggersOneComparison(t *testing.T) {
 	w := newWorld(t, "a", "b", "c")
 	w.etcd.Corrupt("c")
 	w.compareWhenDue()

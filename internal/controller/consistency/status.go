@@ -18,7 +18,8 @@ import (
 )
 
 // updateStatus writes only status.consistency. The cluster controller owns the rest of the status and may write at
-// the same time. After a conflict, updateStatus reads the object again.
+// the same time. After a conflict, updateStatus reads the object again. It records an Event if the verdict changes to one other than
+// Agreed.
 func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, found plan.Consistency, begun time.Time) error {
 	var before *v1alpha2.ConsistencyCheck
 	outcome, observed, cluster := found, s.Cluster, &v1alpha2.EtcdCluster{}
@@ -39,7 +40,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, found p
 		return r.Client.Status().Patch(ctx, cluster, client.MergeFromWithOptions(old, client.MergeFromWithOptimisticLock{}))
 	})
 	if err != nil {
-		return fmt.Errorf("record the comparison in status: %w", err)
+		return fmt.Errorf("write the result of the comparison of the members' data to status.consistency: %w", err)
 	}
 	previous := v1alpha2.ConsistencyAgreed
 	if before != nil {

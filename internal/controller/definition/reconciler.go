@@ -1,5 +1,5 @@
 // Package definition protects the CustomResourceDefinitions from deletion while there are EtcdClusters, because
-// Kubernetes would delete all clusters with them. For example, "kubectl delete -f install.yaml" contains them. It also
+// Kubernetes would delete all clusters with them. For example, "kubectl delete -f install.yaml" would delete them. It also
 // protects them while there are EtcdSnapshots with the policy Delete: these may be the last copies of a lost cluster, and
 // the operator would delete the stored data.
 //
@@ -112,8 +112,8 @@ func buildPolicy() *applyv1.ValidatingAdmissionPolicyApplyConfiguration {
 	ours := `oldObject.metadata.name in ["` + strings.Join(definitions, group+`", "`) + group + `"]`
 	allowed := `oldObject.metadata.?annotations["` + v1alpha2.AnnotationAllowDeletion + `"].orValue("") == "true"`
 	message := "deleting the CustomResourceDefinitions of the operator would delete all etcd clusters and all their data, and stored " +
-		"snapshots. To remove only the operator, keep them and delete the rest. To delete this one anyway, first annotate it with " +
-		v1alpha2.AnnotationAllowDeletion + "=true."
+		"snapshots. To remove only the operator, keep the definitions and delete the rest of the installation. " +
+		"To delete this definition anyway, first annotate it with " + v1alpha2.AnnotationAllowDeletion + "=true."
 	return applyv1.ValidatingAdmissionPolicy(Name).WithSpec(applyv1.ValidatingAdmissionPolicySpec().
 		WithFailurePolicy(admissionv1.Fail).
 		WithMatchConstraints(applyv1.MatchResources().WithResourceRules(deletions)).

@@ -29,6 +29,8 @@ const recheckInterval = 10 * time.Second
 
 const nothingToReclaim = "nothing to defragment: spec.rule selects no member; deleted keys count as free space only after a compaction"
 
+const allSelectedGone = "nothing was defragmented: the members that spec.rule selected have left the cluster"
+
 // Reconciler carries out EtcdDefrags, with one write per pass.
 type Reconciler struct {
 	Client client.Client
@@ -143,7 +145,8 @@ func (r *Reconciler) earlierDefrag(ctx context.Context, defrag *v1alpha2.EtcdDef
 	return "", nil
 }
 
-// selectMembers decides which members are defragmented, by what they report now.
+// selectMembers starts the EtcdDefrag: it lists the members in its status, and marks by their current database sizes which of them are
+// defragmented. If the cluster is not ready for that, it only returns why.
 func (r *Reconciler) selectMembers(ctx context.Context, defrag *v1alpha2.EtcdDefrag) (plan.Standing, error) {
 	key := client.ObjectKey{Namespace: defrag.Namespace, Name: defrag.Spec.ClusterRef.Name}
 	cluster, err := r.ObserveCluster(ctx, key)
@@ -177,7 +180,8 @@ func (r *Reconciler) selectMembers(ctx context.Context, defrag *v1alpha2.EtcdDef
 	return standingOf(&defrag.Status), nil
 }
 
-// followMembers copies the results of members into the status, and returns the EtcdMember whose turn it is.
+// followMembers copies the results of members into the status, and returns the EtcdMember whose turn it is. It skips members that have
+// left, and fails those that have not begun within spec.startingDeadlineSeconds.
 func (r *Reconciler) followMembers(ctx context.Context, defrag *v1alpha2.EtcdDefrag) (plan.Standing, *v1alpha2.EtcdMember, error) {
 	var members v1alpha2.EtcdMemberList
 	err := r.Client.List(ctx, &members, client.InNamespace(defrag.Namespace),
@@ -232,7 +236,7 @@ func (r *Reconciler) obstacle(ctx context.Context, defrag *v1alpha2.EtcdDefrag) 
 	}
 	ready := meta.FindStatusCondition(cluster.Status.Conditions, v1alpha2.ConditionReady)
 	if ready != nil && ready.Status != metav1.ConditionTrue && ready.Reason != v1alpha2.ReasonDefragmenting {
-		return "; the next member waits for the cluster, whose status is " + ready.Reason
+		return "; the next member waits until the EtcdCluster is ready; its condition Ready has the reason " + ready.Reason
 	}
 	var snapshots v1alpha2.EtcdSnapshotList
 	if r.Client.List(ctx, &snapshots, client.InNamespace(defrag.Namespace)) != nil {
@@ -240,7 +244,7 @@ func (r *Reconciler) obstacle(ctx context.Context, defrag *v1alpha2.EtcdDefrag) 
 	}
 	for i := range snapshots.Items {
 		if o := &snapshots.Items[i]; o.Spec.ClusterRef == defrag.Spec.ClusterRef && o.Status.Phase == v1alpha2.SnapshotStarted {
-			return "; the next member waits for the end of the snapshot " + o.Name
+			return "; the next member waits for the end of EtcdSnapshot " + o.Name
 		}
 	}
 	return ""
@@ -276,7 +280,7 @@ func (r *Reconciler) request(ctx context.Context, defrag *v1alpha2.EtcdDefrag, m
 	return nil
 }
 
-// standingOf summarizes the outcomes of all members.
+// standingOf summarizes the outcomes of all members as the status, reason and message for the conditions. It also sets status.Defragmented.
 func standingOf(status *v1alpha2.EtcdDefragStatus) plan.Standing {
 	count, gone, reclaimed, failure := map[v1alpha2.DefragOutcome]int{}, 0, int64(0), ""
 	for _, m := range status.Members {
@@ -297,7 +301,7 @@ func standingOf(status *v1alpha2.EtcdDefragStatus) plan.Standing {
 	case failure != "":
 		return plan.Standing{Status: plan.StatusStalled, Reason: v1alpha2.ReasonDefragFailed, Message: summary + "; " + failure}
 	case status.Defragmented == 0 && gone > 0:
-		return plan.Standing{Status: plan.StatusReady, Reason: v1alpha2.ReasonMemberGone, Message: "the selected members have left the cluster"}
+		return plan.Standing{Status: plan.StatusReady, Reason: v1alpha2.ReasonMemberGone, Message: allSelectedGone}
 	case status.Defragmented == 0:
 		return plan.Standing{Status: plan.StatusReady, Reason: v1alpha2.ReasonNothingToReclaim, Message: nothingToReclaim}
 	}
@@ -326,7 +330,7 @@ func (r *Reconciler) setStatus(defrag *v1alpha2.EtcdDefrag, standing plan.Standi
 func (r *Reconciler) publish(ctx context.Context, before, after *v1alpha2.EtcdDefrag, standing plan.Standing) error {
 	lock := client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})
 	if err := r.Client.Status().Patch(ctx, after.DeepCopy(), lock); err != nil {
-		return fmt.Errorf("publish status: %w", err)
+		return fmt.Errorf("update the status of the EtcdDefrag: %w", err)
 	}
 	if hasEnded(after) {
 		kind := corev1.EventTypeNormal

@@ -103,7 +103,8 @@ func (r *PolicyReconciler) advance(
 	return next, err
 }
 
-// runIfDue creates an EtcdDefrag if its time has come and the rule selects a member.
+// runIfDue creates an EtcdDefrag if its time has come and the rule selects a member. It returns the state for the conditions of the policy,
+// and when to look again.
 func (r *PolicyReconciler) runIfDue(
 	ctx context.Context, policy *v1alpha2.EtcdDefragPolicy, lastFailed bool,
 ) (plan.Standing, time.Duration, error) {
@@ -143,7 +144,7 @@ func (r *PolicyReconciler) runIfDue(
 		return plan.Standing{}, 0, fmt.Errorf("create EtcdDefrag %s: %w", created.Name, err)
 	}
 	policy.Status.LastScheduleTime = &metav1.Time{Time: due}
-	return ready(v1alpha2.ReasonDefragmenting, "see "+created.Name), plan.DefragRecheck, nil
+	return ready(v1alpha2.ReasonDefragmenting, "EtcdDefrag "+created.Name+" was created and has not finished yet"), plan.DefragRecheck, nil
 }
 
 // stateOf describes a policy for package plan, or returns why its schedule is invalid.

@@ -106,6 +106,7 @@ func (w *world) expect(claim, reason string, names ...string) {
 	}
 }
 
+// A window begins at each scheduled time and lasts an hour by default. A defragmentation may begin only within it.
 func TestPolicyCreatesOneDefragInEachWindow(t *testing.T) {
 	w := newWorld(t, v1alpha2.EtcdDefragPolicySpec{Schedule: "0 2 * * *", HistoryLimit: new(int32(1))})
 	w.now = two.Add(-time.Minute)
@@ -123,7 +124,7 @@ func TestPolicyCreatesOneDefragInEachWindow(t *testing.T) {
 	w.expect("the history is limited, and failures are reported", v1alpha2.ReasonDefragFailed, "tidy-20260303-020000")
 }
 
-func TestPolicyWithoutAScheduleFollowsTheDatabases(t *testing.T) {
+func TestPolicyWithoutAScheduleCreatesADefragWhenADatabaseHasFreeSpace(t *testing.T) {
 	w := newWorld(t, v1alpha2.EtcdDefragPolicySpec{})
 	w.cluster.Members[0].DBSize = 150 << 20
 	w.expect("little free space", v1alpha2.ReasonNothingToReclaim)

@@ -18,7 +18,7 @@ import (
 )
 
 // A volume without room for the copy fails every EtcdDefrag.
-func TestPolicyDoesNotRepeatAFailureForEver(t *testing.T) {
+func TestPolicyDoesNotRetryAFailedDefragEveryHour(t *testing.T) {
 	w := newWorld(t, v1alpha2.EtcdDefragPolicySpec{HistoryLimit: new(int32(100))})
 	for range 24 {
 		w.reconcile()
@@ -31,7 +31,7 @@ func TestPolicyDoesNotRepeatAFailureForEver(t *testing.T) {
 }
 
 // The only record of a failure is the EtcdDefrag, and a short time to live would delete it within the hour.
-func TestFailureOutlivesAShortTimeToLive(t *testing.T) {
+func TestFailedDefragOfAPolicyIsKeptDespiteAShortTimeToLive(t *testing.T) {
 	w := newWorld(t, v1alpha2.EtcdDefragPolicySpec{TTLSecondsAfterFinished: new(int32(60))})
 	r := &Reconciler{Client: w.store, ObserveCluster: w.observe, Recorder: events.NewFakeRecorder(10), Now: func() time.Time { return w.now }}
 	created := map[string]bool{}

@@ -56,7 +56,7 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, r *Reconciler, work
 	return nil
 }
 
-// unfinishedDefrags returns the EtcdDefrags that the changed object may have held up.
+// unfinishedDefrags returns all unfinished EtcdDefrags in the namespace of the changed object, because they may be waiting for it.
 func (r *Reconciler) unfinishedDefrags(ctx context.Context, o client.Object) (requests []reconcile.Request) {
 	var defrags v1alpha2.EtcdDefragList
 	if r.Client.List(ctx, &defrags, client.InNamespace(o.GetNamespace()), client.UnsafeDisableDeepCopy) != nil {

@@ -44,7 +44,7 @@ func (w *world) restoreIdentity() {
 	})
 }
 
-func TestAVolumeIsAnnotatedWithItsMemberID(t *testing.T) {
+func TestVolumeAndPodAreAnnotatedWithTheMemberID(t *testing.T) {
 	w := newWorld(t, nil)
 	w.settle()
 	record := func(voter bool) {

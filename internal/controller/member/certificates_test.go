@@ -26,7 +26,7 @@ func (w *world) certificate(serial string) *corev1.Secret {
 	}}
 }
 
-func TestAPodIsCreatedOnceItsCertificateExistsAndIsAnnotatedWithTheNextOne(t *testing.T) {
+func TestAPodWaitsForItsCertificateAndIsAnnotatedWithTheCurrentSerialNumber(t *testing.T) {
 	w := newTLSMember(t)
 	w.settle()
 	if w.pod() != nil {

@@ -24,8 +24,8 @@ const (
 	maxQuoteLength = 250
 )
 
-// exitFailure returns the failure that the last exit of a container shows. It is nil if the container is up, or has
-// not exited yet.
+// exitFailure returns the failure that the last exit of a container shows. It is nil if the container is up, has not exited yet, or has
+// exited for an unknown cause and restarted fewer than crashLoopRestarts times.
 func exitFailure(c corev1.ContainerStatus) *finding {
 	last, previous, restarts := lastExits(c)
 	if last == nil {
@@ -147,7 +147,7 @@ var failureMessages = map[string]string{
 	v1alpha2.FailureDiskFull:             "the volume is full",
 	v1alpha2.FailureDataUnreadable:       "etcd cannot read or write its files",
 	v1alpha2.FailureDataInconsistent:     "the member's data differs from that of the other members",
-	v1alpha2.FailureMembershipMoved:      "the membership has changed since the member got its member list",
+	v1alpha2.FailureMembershipMoved:      "members were added or removed after this member's --initial-cluster was set",
 	v1alpha2.FailurePeerURLMismatch:      "etcd lists the member under another peer URL",
 	v1alpha2.FailureDataLost:             "the volume is empty, but the member has run before",
 	v1alpha2.FailureVersionRefused:       "this version of etcd cannot use the data of another version",

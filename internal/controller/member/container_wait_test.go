@@ -48,7 +48,7 @@ func TestEachReasonOfTheKubeletIsNamedWithItsMessage(t *testing.T) {
 }
 
 // Kubelets before Kubernetes 1.32 leave out the cause while they wait for the next attempt.
-func TestTheCauseOfAMissingImageStays(t *testing.T) {
+func TestTheCauseOfAFailedImagePullStaysInTheMessageDuringBackOff(t *testing.T) {
 	w := newWorld(t, nil)
 	w.settle()
 	for _, state := range []corev1.ContainerState{
@@ -75,7 +75,7 @@ func TestTheCauseOfAMissingImageStays(t *testing.T) {
 }
 
 // A service mesh or a mutating policy adds containers. Their failures never lead to the replacement of a member.
-func TestContainersOfOthersDoNotCountAsEtcd(t *testing.T) {
+func TestAFailingSidecarIsNotReportedAsAFailureOfEtcd(t *testing.T) {
 	added := func(state, last corev1.ContainerState, ready bool) corev1.ContainerStatus {
 		return corev1.ContainerStatus{Name: "mesh", Image: "mesh:1", State: state, LastTerminationState: last, RestartCount: 99, Ready: ready}
 	}
@@ -86,7 +86,7 @@ func TestContainersOfOthersDoNotCountAsEtcd(t *testing.T) {
 	}{
 		"it runs":           {added(running, noState, true), "", ""},
 		"it is starting":    {added(running, noState, false), "", ""},
-		"it has crashed":    {added(running, exited(1, "x"), true), "", ""},
+		"it has recovered":  {added(running, exited(1, "x"), true), "", ""},
 		"it keeps crashing": {added(backOff, exited(3, "x"), false), v1alpha2.FailureSidecarFailing, "the container mesh ends with exit code 3"},
 		"it keeps ending":   {added(backOff, exited(0, ""), false), v1alpha2.FailureSidecarFailing, "the container mesh ends with exit code 0"},
 		"it has no image":   {added(waitingFor("ErrImagePull", "no"), noState, false), v1alpha2.FailureSidecarFailing, "mesh:1 cannot be pulled"},

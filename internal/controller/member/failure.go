@@ -134,7 +134,7 @@ func (s *memberState) unscheduledMessage() string {
 	if s.placement.cordoned == "" {
 		return s.unscheduled
 	}
-	return fmt.Sprintf("its volume is on the node %s, which is cordoned: uncordon the node, or replace the member with "+
+	return fmt.Sprintf("the member's volume is on the node %s, which is cordoned: uncordon the node, or replace the member with "+
 		"\"kubectl -n %s annotate etcdmember %s %s=true\"", s.placement.cordoned, s.member.Namespace, s.member.Name, v1alpha2.AnnotationReplace)
 }
 

@@ -47,6 +47,7 @@ func status(state, last corev1.ContainerState, restarts int32) corev1.PodStatus 
 }
 
 const (
+	// dataLostOutput is the report of the launcher, which checks the volume before it starts etcd. It exits with 42 if the data is lost.
 	dataLostOutput = `{"reason":"DataLost","message":"the volume is empty","volume":"v"}` + "\n"
 	crashOutput    = `{"level":"info","ts":"1","msg":"starting"}
 {"level":"fatal","ts":"2","caller":"etcdmain/etcd.go:1","msg":"discovery failed","error":"something new"}
@@ -61,7 +62,7 @@ var (
 	backOff = waiting("CrashLoopBackOff")
 )
 
-func TestPodFailure(t *testing.T) {
+func TestTheFailureOfAMemberIsDerivedFromTheStatusOfItsPod(t *testing.T) {
 	dataLost := func(times, restarts int32) *v1alpha2.MemberFailure {
 		return &v1alpha2.MemberFailure{
 			Reason: v1alpha2.FailureDataLost, Message: "the volume is empty", ExitCode: new(int32(42)), Times: times, RestartCount: restarts,
@@ -85,7 +86,7 @@ func TestPodFailure(t *testing.T) {
 		{"rejected data, in back-off", status(backOff, exited(42, "etcd-launcher: waiting\n"+dataLostOutput), 1), dataLost(1, 1)},
 		{"rejected data, running again", status(running, exited(42, dataLostOutput), 3), dataLost(1, 2)},
 		{"rejected data, but started since", status(running, exited(42, dataLostOutput), 9), nil},
-		{"the same code from etcd itself", status(exited(42, "killed"), noState, 0), nil},
+		{"the launcher's exit code without its report", status(exited(42, "killed"), noState, 0), nil},
 		{"exited once", status(exited(1, crashOutput), noState, 0), nil},
 		{"keeps exiting", status(backOff, exited(1, crashOutput), 2), crashing(1, "discovery failed: something new")},
 		{"keeps panicking", status(backOff, exited(2, "{}\npanic: tocommit is out of range\n"), 2),
@@ -171,7 +172,7 @@ func TestEachExitIsCountedOnce(t *testing.T) {
 	}
 }
 
-func TestAFailureOutlivesItsPod(t *testing.T) {
+func TestAFailureStaysRecordedAcrossPodsUntilEtcdStarts(t *testing.T) {
 	w := newWorld(t, nil)
 	w.settle()
 	edit(w, w.pod(), func(p *corev1.Pod) { p.Status = status(exited(1, corruptLogOutput), noState, 0) })
@@ -235,7 +236,9 @@ func TestAnIdleMemberIsReadOnlyFromTheCache(t *testing.T) {
 	w.wantWrites(nil)
 }
 
-func TestAnExitThatNeedsConfirmationIsRetriedOnceAndAtOnce(t *testing.T) {
+// Some errors prove damaged data only if etcd exits with them twice. A new Pod gets that second run without waiting for the kubelet's
+// back-off.
+func TestThePodIsReplacedOnceIfOnlyASecondExitWouldProveTheFailure(t *testing.T) {
 	for _, tt := range []struct {
 		name     string
 		recorded bool
@@ -316,7 +319,7 @@ func TestAnUnschedulableNewMemberIsReportedToNeedRoomForOneMore(t *testing.T) {
 	}
 }
 
-func TestReadyNamesTheCause(t *testing.T) {
+func TestTheConditionReadySaysWhyAMemberDoesNotServe(t *testing.T) {
 	ready := corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}}
 	broken := status(exited(42, `{"reason":"DataLost","message":"gone"}`), corev1.ContainerState{}, 0)
 	up := status(corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}, corev1.ContainerState{}, 9)

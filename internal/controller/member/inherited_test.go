@@ -83,7 +83,7 @@ func TestInheritedObjectsOnlyGetLabels(t *testing.T) {
 	}
 }
 
-func TestALostInheritedPodContinuesOnItsData(t *testing.T) {
+func TestADeletedInheritedPodIsReplacedUnlessItsDataWasInMemory(t *testing.T) {
 	w := newInheritedWorld(t, v1alpha2.StorageMediumDefault)
 	w.settle()
 	w.removeObject(w.pod())
@@ -113,8 +113,9 @@ func (w *world) wantNextPod() {
 }
 
 // etcd exits with code 1 on a full volume, as on almost every other error, and an inherited Pod reports nothing but that code. So the
-// operator replaces the Pod by one that reports the cause, and keeps the member.
-func TestACrashingInheritedPodIsReplacedNotItsMember(t *testing.T) {
+// operator replaces the Pod by one that reports the cause, and keeps the member. Data in memory would be lost with the Pod, so there the
+// exits count towards replacing the member.
+func TestACrashingInheritedPodIsReplacedUnlessItsDataIsInMemory(t *testing.T) {
 	w := newInheritedWorld(t, v1alpha2.StorageMediumDefault)
 	w.settle()
 	edit(w, w.pod(), func(p *corev1.Pod) { p.Status = status(backOff, exited(1, ""), 9) })

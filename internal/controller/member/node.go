@@ -52,7 +52,7 @@ type absentNodes struct {
 	since map[string]time.Time
 }
 
-// absentFor records whether a node is gone, and returns for how long it has been.
+// absentFor records whether a node is gone, and returns for how long it has been gone.
 func (a *absentNodes) absentFor(node string, gone bool, now time.Time) time.Duration {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -96,7 +96,8 @@ func (s *memberState) nodeFailure() *finding {
 		f.Message = fmt.Sprintf("%s: the member continues on another node once the node has been gone for %s", cause, nodeQuarantine)
 	case s.placement.state == nodeDown:
 		f.Reason = v1alpha2.FailureNodeDown
-		f.Message = cause + ": the member continues on another node once this one is deleted or tainted " + corev1.TaintNodeOutOfService
+		f.Message = cause + ": the member continues on another node once the Node object is deleted or has the taint " +
+			corev1.TaintNodeOutOfService
 	default:
 		return nil
 	}

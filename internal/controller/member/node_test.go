@@ -33,7 +33,7 @@ func node(name string, ready bool, taints ...string) *corev1.Node {
 	return n
 }
 
-func TestTheStateOfANode(t *testing.T) {
+func TestTheStateOfANodeFollowsItsConditionAndTaints(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		node *corev1.Node
@@ -110,7 +110,7 @@ var (
 	shutDownNode = node("n1", false, corev1.TaintNodeUnreachable, corev1.TaintNodeOutOfService)
 )
 
-func TestAMemberOfANodeThatIsDown(t *testing.T) {
+func TestAMemberOnADownNodeIsLostOnlyIfItsDataIsTiedToThatNode(t *testing.T) {
 	local := onNodes(corev1.LabelHostname, corev1.NodeSelectorOpIn, "n1.example")
 	for _, tt := range []struct {
 		name     string
@@ -146,7 +146,7 @@ func TestAMemberOfANodeThatIsDown(t *testing.T) {
 	}
 }
 
-func TestLostDataOutweighANodeThatIsDown(t *testing.T) {
+func TestProvenLossOfDataIsReportedInsteadOfANodeThatIsDown(t *testing.T) {
 	for reason, end := range map[string]corev1.ContainerState{
 		v1alpha2.FailureDataLost: exited(42, dataLostOutput), v1alpha2.FailureNodeLost: exited(1, "no known error"),
 		v1alpha2.FailureCorruptLog: exited(1, corruptLogOutput),
@@ -253,7 +253,7 @@ func TestALostNodeStaysReportedWhileThePodIsCreatedAgain(t *testing.T) {
 	}
 }
 
-func TestAnUnschedulablePodIsNotLost(t *testing.T) {
+func TestAnUnschedulableMemberIsNotLostWhileANodeMayReachItsVolume(t *testing.T) {
 	for name, affinity := range map[string]*corev1.VolumeNodeAffinity{
 		"any node": nil, "a node that is up": onNodes(corev1.LabelHostname, corev1.NodeSelectorOpIn, "n2.example"),
 		"a zone":                   onNodes("topology.example/zone", corev1.NodeSelectorOpIn, "y"),
@@ -275,7 +275,7 @@ func TestAnUnschedulablePodIsNotLost(t *testing.T) {
 	}
 }
 
-func TestAMemberWhoseNodeIsCordonedSaysHowToContinue(t *testing.T) {
+func TestACordonIsReportedIfAllNodesThatReachTheVolumeAreCordoned(t *testing.T) {
 	for name, tt := range map[string]struct {
 		affinity *corev1.VolumeNodeAffinity
 		cordoned []string
@@ -390,7 +390,7 @@ func TestANodeEnqueuesItsMembers(t *testing.T) {
 	}
 }
 
-func TestAReplacedMembersVolumeIsSetAside(t *testing.T) {
+func TestAReplacedMembersVolumeIsKeptAndLabelledAsSetAside(t *testing.T) {
 	w := newWorld(t, nil)
 	w.settle()
 	edit(w, w.member(), func(m *v1alpha2.EtcdMember) {

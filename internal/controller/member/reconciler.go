@@ -113,16 +113,16 @@ func (r *Reconciler) decideConfirmed(ctx context.Context, req reconcile.Request)
 func (r *Reconciler) decide(ctx context.Context, from client.Reader, req reconcile.Request) (*memberState, plan.MemberDecision, error) {
 	s, err := readState(ctx, from, req.NamespacedName)
 	if err != nil {
-		return nil, plan.MemberDecision{}, fmt.Errorf("observe: %w", err)
+		return nil, plan.MemberDecision{}, fmt.Errorf("read the state of the member: %w", err)
 	}
 	if err := r.readPlacement(ctx, from, s); err != nil {
-		return nil, plan.MemberDecision{}, fmt.Errorf("observe: %w", err)
+		return nil, plan.MemberDecision{}, fmt.Errorf("read the state of the member: %w", err)
 	}
 	if c := unscheduledCondition(s.pod); c != nil {
 		s.unscheduled = prerequisite.ExplainUnscheduled(ctx, r.Live, s.pod, c.Message)
 	}
 	if err := s.readFetchInputs(ctx, r.Live); err != nil {
-		return nil, plan.MemberDecision{}, fmt.Errorf("observe: %w", err)
+		return nil, plan.MemberDecision{}, fmt.Errorf("read the state of the member: %w", err)
 	}
 	s.neverStarted = s.grantUsed() && (r.neverStarted.contains(req.NamespacedName, s.member.Status.Grant.PodUID) || s.neverRan())
 	return s, plan.DecideMember(s.planObjects()), nil

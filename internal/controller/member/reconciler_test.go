@@ -34,7 +34,7 @@ func (w *world) wantWrites(want []string) {
 	}
 }
 
-func TestTheGrantIsRecordedAsUsedBeforeThePodIsReleased(t *testing.T) {
+func TestTheGrantIsRecordedAsUsedBeforeThePodLosesItsSchedulingGate(t *testing.T) {
 	w := newWorld(t, nil)
 	w.wantWrites(firstStart)
 	m, pod := w.member(), w.pod()
@@ -82,7 +82,7 @@ func TestADeletedPodIsCreatedAgainWithoutAGrant(t *testing.T) {
 	}
 }
 
-func TestAnInitialMemberMayNotFormAnotherClusterOnceTheFirstIsRecorded(t *testing.T) {
+func TestAnInitialMemberMayNotFormANewClusterOnceAClusterIDIsRecorded(t *testing.T) {
 	w := newWorld(t, nil)
 	cluster := &v1alpha2.EtcdCluster{}
 	w.get(cluster, "db")
@@ -95,7 +95,7 @@ func TestAnInitialMemberMayNotFormAnotherClusterOnceTheFirstIsRecorded(t *testin
 	}
 }
 
-func TestAPodThatNeverStartedEtcdReturnsItsGrant(t *testing.T) {
+func TestTheNextPodGetsTheGrantOnlyIfEtcdProvablyNeverStarted(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
 		change  func(*corev1.Pod)
@@ -223,7 +223,7 @@ func TestARemovedMemberLosesItsPodThenItsVolume(t *testing.T) {
 	w.wantWrites([]string{"delete a", "delete data-a", "status"})
 }
 
-func TestAChangedPodIsNotDeleted(t *testing.T) {
+func TestAPodThatChangedSinceItWasReadIsNotDeleted(t *testing.T) {
 	w := newWorld(t, nil)
 	w.settle()
 	edit(w, w.member(), func(m *v1alpha2.EtcdMember) { m.Spec.Dormant = true })
@@ -238,7 +238,7 @@ func TestAChangedPodIsNotDeleted(t *testing.T) {
 	}
 }
 
-func TestAGrantIsNotUsedOnceTheMemberHasChanged(t *testing.T) {
+func TestAGrantIsNotUsedIfTheMemberChangedSinceItWasRead(t *testing.T) {
 	w := newWorld(t, nil)
 	for w.pod() == nil {
 		if _, err := w.r.Reconcile(t.Context(), requestFor(w)); err != nil {
@@ -330,7 +330,7 @@ func TestNothingIsCreatedWithoutAnEnabledCluster(t *testing.T) {
 	}
 }
 
-func TestTheRoleOfThePodFollowsTheVote(t *testing.T) {
+func TestTheRoleLabelOfThePodShowsWhetherTheMemberVotes(t *testing.T) {
 	w := newWorld(t, nil)
 	w.settle()
 	if got := w.pod().Labels[v1alpha2.LabelRole]; got != v1alpha2.RoleLearner {

@@ -16,7 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-func TestEachRefusalIsAFailureOfTheMember(t *testing.T) {
+func TestEachWayOfRejectingThePodIsReportedAsAFailureOfTheMember(t *testing.T) {
 	for claim, tc := range map[string]struct {
 		err          error
 		reason, says string
@@ -54,11 +54,11 @@ func TestOnlyTheLauncherProvesThatAVolumeIsEmpty(t *testing.T) {
 		end  corev1.ContainerState
 		want bool
 	}{
-		"the launcher found nothing":          {exited(42, report), true},
-		"the launcher found other files":      {exited(42, strings.Replace(report, "true", "false", 1)), false},
-		"an earlier launcher does not say it": {exited(42, dataLostOutput), false},
-		"etcd has written the same text":      {exited(1, report), false},
-		"a member was removed before": {
+		"the launcher found nothing":                            {exited(42, report), true},
+		"the launcher found other files":                        {exited(42, strings.Replace(report, "true", "false", 1)), false},
+		"the report of an older launcher lacks the field empty": {exited(42, dataLostOutput), false},
+		"etcd has written the same text":                        {exited(1, report), false},
+		"etcd logs that the member was already bootstrapped": {
 			exited(1, `{"level":"fatal","msg":"x","error":"member 1 has already been bootstrapped"}`), false,
 		},
 	} {
@@ -133,7 +133,7 @@ func TestAMemberRunsWithWrongLabels(t *testing.T) {
 	}
 }
 
-func TestAMemberRestartsWithWrongLabels(t *testing.T) {
+func TestAMemberRestartsAlthoughItsLabelsCannotBeCorrected(t *testing.T) {
 	w := newWorld(t, nil)
 	w.settle()
 	edit(w, w.member(), func(m *v1alpha2.EtcdMember) { m.Status.IsVoter = true; m.Spec.Start++ })

@@ -13,9 +13,9 @@ import (
 
 const finalizerOfVersion05 = "etcd-operator.cozystack.io/member-cleanup"
 
-// TestALegacyMemberLosesItsFinalizerOnlyWithItsCluster uses a member as version 0.5 of the operator creates it: without a peer URL and
+// TestALegacyMemberKeepsItsFinalizerUntilItsClusterIsGone uses a member as version 0.5 of the operator creates it: without a peer URL and
 // the label with the cluster's UID. That version removes the finalizer itself after it has removed the member from etcd.
-func TestALegacyMemberLosesItsFinalizerOnlyWithItsCluster(t *testing.T) {
+func TestALegacyMemberKeepsItsFinalizerUntilItsClusterIsGone(t *testing.T) {
 	w := newWorld(t, nil)
 	m := w.member()
 	m.Labels, m.Spec.PeerURL = map[string]string{v1alpha2.LabelCluster: "db"}, ""

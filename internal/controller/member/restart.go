@@ -117,8 +117,8 @@ func (r *Reconciler) observeCluster(ctx context.Context, s *memberState) (plan.C
 	return cluster, nil
 }
 
-// dryRunNextPod checks with a dry run whether Kubernetes would accept the next Pod. It uses another name, because the
-// current Pod still exists.
+// dryRunNextPod checks with a dry run whether Kubernetes would accept the next Pod, and records a rejection in s.podRefused. It uses
+// another name, because the current Pod still exists.
 func (r *Reconciler) dryRunNextPod(ctx context.Context, s *memberState) error {
 	pod := resource.Pod(s.member, r.podIntent(s, resource.GrantNone))
 	pod.Name += "-next"
@@ -130,7 +130,7 @@ func (r *Reconciler) dryRunNextPod(ctx context.Context, s *memberState) error {
 	}
 	s.recordMissingWebhook(err)
 	if err != nil && !isRejected(err) && !isDryRunUnsupported(err) {
-		return fmt.Errorf("create the next Pod in a dry run: %w", err)
+		return fmt.Errorf("check with a dry run whether Kubernetes accepts the new Pod of the member: %w", err)
 	}
 	return nil
 }

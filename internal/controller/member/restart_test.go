@@ -91,7 +91,7 @@ func TestAPodIsRestartedOnlyIfTheOthersCanDoWithoutItAndTheNextOneIsAccepted(t *
 // disruption budget reveals it.
 func TestASimultaneousDrainPreventsTheRestart(t *testing.T) {
 	for _, stop := range []func(*plan.Member){
-		func(m *plan.Member) { m.Stopping = true }, func(m *plan.Member) { m.Evicted = true }, // the eviction comes a moment earlier
+		func(m *plan.Member) { m.Stopping = true }, func(m *plan.Member) { m.Evicted = true }, // Evicted comes just before Stopping
 	} {
 		testDrainAfterCheck(t, stop)
 	}

@@ -19,7 +19,7 @@ func (s *memberState) isRestoring() bool {
 	return s.cluster != nil && s.cluster.Status.ClusterID == "" && s.member.Spec.Bootstrap && s.member.Spec.Restore != nil
 }
 
-// readFetchInputs checks the objects that are needed to fetch the snapshot. It reads them from the API server,
+// readFetchInputs records in s.missingSource which objects and keys for fetching the snapshot are missing. It reads from the API server,
 // because the cache does not contain objects of users.
 func (s *memberState) readFetchInputs(ctx context.Context, live client.Reader) error {
 	if !s.isRestoring() {
@@ -93,7 +93,7 @@ func fetchFailure(c corev1.ContainerStatus) *finding {
 func (s *memberState) accessHint() string {
 	switch restore := s.member.Spec.Restore; {
 	case restore != nil && restore.Source.PVC != nil:
-		return "; give the group of the Pod read permission for the snapshot on the volume"
+		return "; make the snapshot file on the volume readable for the group ID that the member's Pod runs with"
 	case restore != nil && restore.Source.S3 != nil && restore.Source.S3.CredentialsSecretRef == nil:
 		return "; grant s3:GetObject and s3:ListBucket to the cloud identity of the ServiceAccount in serviceAccountName"
 	}
@@ -109,7 +109,7 @@ func restoreFailure(reason, message string) *finding {
 var fetchHints = map[task.Reason]string{
 	task.StoreUnreachable: "; the fetch is retried",
 	task.StoreMissing:     "; create the bucket, or create the cluster again with the right bucket",
-	task.SnapshotMissing:  "; put the snapshot there, or create the cluster again with the right location",
+	task.SnapshotMissing:  "; put the snapshot at that location, or create the cluster again with the right location",
 	task.SnapshotDamaged:  "; no data was written: create the cluster again from another snapshot",
 	task.ChecksumMissing:  "; add the checksum as docs/operations/backup.md describes, and the fetch is retried",
 	task.SnapshotTooNew:   "; set spec.version to the minor version of the snapshot or a newer one",

@@ -163,7 +163,7 @@ func TestAFailedFetchIsReportedAndRetriedWithNewCredentials(t *testing.T) {
 	}
 }
 
-func TestAdviceForADeniedFetchFitsTheStore(t *testing.T) {
+func TestAdviceForAnUnreadableSnapshotOnAVolumeDoesNotMentionASecret(t *testing.T) {
 	onVolume := v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "snapshots"}}
 	s := &memberState{member: &v1alpha2.EtcdMember{}}
 	s.member.Spec.Restore = &v1alpha2.MemberRestore{Source: onVolume}

@@ -66,7 +66,7 @@ func (r *Reconciler) membersWith(ctx context.Context, namespace, clusterUID stri
 	return requests
 }
 
-// membersOnNode returns the members whose Pod runs on the node, and those that wait for a node.
+// membersOnNode returns the members whose Pod runs on the node, and all members with a failure that a new or returning node may end.
 func (r *Reconciler) membersOnNode(ctx context.Context, node client.Object) []reconcile.Request {
 	var pods corev1.PodList
 	var members v1alpha2.EtcdMemberList
@@ -100,7 +100,8 @@ func nodeChanged() predicate.Predicate {
 	}}
 }
 
-// podHandler enqueues the member of a Pod. Before that, it records the Pod if etcd never started in it.
+// podHandler enqueues the member of a Pod. Before that, it records the Pod if etcd never started in it. If the Pod's IP address changes, it
+// enqueues all members of the cluster, because their Pods list the addresses of their peers.
 func (r *Reconciler) podHandler() handler.EventHandler {
 	enqueue := func(ctx context.Context, o client.Object, q workqueue.TypedRateLimitingInterface[reconcile.Request]) {
 		if pod, ok := o.(*corev1.Pod); ok {

@@ -94,8 +94,8 @@ func (s *memberState) readPeers(ctx context.Context, from client.Reader) error {
 	return nil
 }
 
-// readMounts finds missing objects that the Pod has to mount. The Pod is created only once they exist, because the
-// kubelet retries a missing mount only after a while.
+// readMounts reads the objects that the Pod has to mount: it notes the missing ones, and the serial numbers of certificates. The Pod is
+// created only once all exist, because the kubelet retries a missing mount only after a while.
 func (s *memberState) readMounts(ctx context.Context, from client.Reader) error {
 	for _, o := range resource.Mounts(s.member) {
 		err := from.Get(ctx, client.ObjectKeyFromObject(o), o)
@@ -141,7 +141,8 @@ func (s *memberState) planObjects() plan.MemberObjects {
 	}
 }
 
-// keepsVolume reports whether the volume stays when the member is removed.
+// keepsVolume reports whether the volume stays when the member is removed: the removal asks for that, or the claim is a copy, such as a
+// backup tool restores.
 func (s *memberState) keepsVolume() bool {
 	removal := s.member.Spec.Removal
 	return removal != nil && (removal.KeepVolume || s.claim != nil && resource.IsCopy(s.claim))

@@ -19,7 +19,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// updateStatus writes the status of the member if it has changed. stepErr is the error of this pass's step, if any.
+// updateStatus writes the status of the member if it has changed, and records Events for a new failure and for the expansion of the volume.
+// stepErr is the error of this pass's step, if any.
 func (r *Reconciler) updateStatus(ctx context.Context, s *memberState, next plan.MemberDecision, stepErr error) error {
 	if !s.member.DeletionTimestamp.IsZero() {
 		return nil
@@ -72,7 +73,7 @@ func (s *memberState) readyCondition(st *v1alpha2.EtcdMemberStatus, next plan.Me
 	spec := s.member.Spec
 	switch {
 	case spec.Removal != nil:
-		c.Reason, c.Message = v1alpha2.ReasonMemberLeaving, "the member is being removed from the cluster: "+spec.Removal.Reason
+		c.Reason, c.Message = v1alpha2.ReasonMemberLeaving, "the member is being removed from the cluster, for the reason "+spec.Removal.Reason
 	case spec.Dormant:
 		c.Reason, c.Message = v1alpha2.ReasonMemberDormant, "the member is paused and keeps its volume"
 	case s.isServing(st):
@@ -110,7 +111,7 @@ func concernsNextPod(reason string) bool {
 func (s *memberState) servingMessage() string {
 	text := "etcd serves linearizable reads"
 	if s.podRefused != "" {
-		text += "; the Pod is not restarted, because Kubernetes rejects the next one: " + s.podRefused
+		text += "; the Pod is not restarted, because Kubernetes rejects the Pod that would replace it: " + s.podRefused
 	}
 	if s.deletionWithheld != "" {
 		text += "; " + s.deletionWithheld

@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// volumeSize compares the size of the member's volume with the requested size.
+// volumeSize returns the size that the member wants, that its claim requests, and that its volume has. It is empty without a bound volume.
 func (s *memberState) volumeSize() resource.VolumeSize {
 	if s.inMemory() || !s.ownsClaim() {
 		return resource.VolumeSize{}
@@ -48,14 +48,14 @@ func apiMessage(err error) string {
 func (s *memberState) setExpanding(st *v1alpha2.EtcdMemberStatus, now metav1.Time) {
 	size := s.volumeSize()
 	before := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionVolumeExpanding)
-	if !size.Short() {
+	if !size.Short() { // the volume is large enough
 		meta.RemoveStatusCondition(&st.Conditions, v1alpha2.ConditionVolumeExpanding)
 		return
 	}
 	c := metav1.Condition{
 		Type: v1alpha2.ConditionVolumeExpanding, Status: metav1.ConditionTrue, ObservedGeneration: s.member.Generation, LastTransitionTime: now,
 	}
-	switch {
+	switch { // Unasked: the claim does not request the wanted size yet
 	case s.expansionRefused != "":
 		c.Reason, c.Message = v1alpha2.ReasonExpansionRefused, s.expansionRefused
 	case size.Unasked() && before != nil && before.Reason == v1alpha2.ReasonExpansionRefused:

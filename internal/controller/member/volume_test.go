@@ -72,13 +72,13 @@ func TestAVolumeGrowsWithoutARestartAndItsProgressIsReported(t *testing.T) {
 		t.Fatalf("the claim requests %s, the condition is %s", w.requestedSize(), w.expandingCondition())
 	}
 	for _, stage := range []struct{ kind, want string }{
-		{"Resizing", "Resizing: at it"},
-		{"FileSystemResizePending", "FileSystemResizePending: at it"},
-		{"NodeResizeError", "Failed: at it"},
+		{"Resizing", "Resizing: text from the storage"},
+		{"FileSystemResizePending", "FileSystemResizePending: text from the storage"},
+		{"NodeResizeError", "Failed: text from the storage"},
 	} {
 		edit(w, w.claim(), func(c *corev1.PersistentVolumeClaim) {
 			c.Status.Conditions = []corev1.PersistentVolumeClaimCondition{{
-				Type: corev1.PersistentVolumeClaimConditionType(stage.kind), Status: corev1.ConditionTrue, Message: "at it",
+				Type: corev1.PersistentVolumeClaimConditionType(stage.kind), Status: corev1.ConditionTrue, Message: "text from the storage",
 			}}
 		})
 		w.now = w.now.Add(time.Minute)
@@ -140,7 +140,9 @@ func TestARefusedExpansionIsReportedAndBlocksNothing(t *testing.T) {
 	}
 }
 
-func TestAClaimMayRequestLessThanBeforeButNeverLessThanItsVolumeHas(t *testing.T) {
+// The volume has 1Gi and does not grow to the requested 100Gi. The claim follows a correction to 2Gi. It does not follow one to 1Gi,
+// because Kubernetes accepts a lower request only if it is still above the capacity.
+func TestAPendingExpansionCanBeLoweredButOnlyToMoreThanTheCurrentCapacity(t *testing.T) {
 	w := newBoundMember(t)
 	w.requestSize("100Gi")
 	w.settle()
@@ -156,7 +158,8 @@ func TestAClaimMayRequestLessThanBeforeButNeverLessThanItsVolumeHas(t *testing.T
 	}
 }
 
-func TestARetainedVolumeStillBelongsToTheMember(t *testing.T) {
+// A claim that has to outlive its cluster has no owner reference. Its labels alone then show that it belongs to the cluster.
+func TestAMemberUsesAClaimWithoutAnOwnerButNotOneWithAForeignOwner(t *testing.T) {
 	w := newBoundMember(t)
 	edit(w, w.claim(), func(c *corev1.PersistentVolumeClaim) { c.OwnerReferences = nil })
 	w.wantWrites(nil)

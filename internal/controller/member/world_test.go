@@ -37,7 +37,7 @@ type world struct {
 	events chan string
 	now    time.Time
 
-	observed *plan.Cluster // the other members; nil if all of them are healthy
+	observed *plan.Cluster // the result of observeCluster; nil for a cluster whose other members are healthy
 
 	dryRunErr, createPodErr, evictionErr error // answers of the API server to dry runs, new Pods and evictions
 

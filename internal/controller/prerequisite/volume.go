@@ -45,7 +45,7 @@ func ExplainUnscheduled(ctx context.Context, live client.Reader, pod *corev1.Pod
 func missingClass(ctx context.Context, live client.Reader, claim *corev1.PersistentVolumeClaim) (missing string, waits bool) {
 	name := claim.Spec.StorageClassName
 	if name == nil { // Kubernetes would have set the default one
-		return "it names no StorageClass, and none is the default: annotate one with " +
+		return "it names no StorageClass, and none is the default: annotate a StorageClass with " +
 			"storageclass.kubernetes.io/is-default-class=true", false
 	}
 	if *name == "" {

@@ -39,7 +39,7 @@ func TestTheWaitAfterManyErrorsIsLimitedToSeconds(t *testing.T) {
 	}
 }
 
-func TestOnlyADeletedNamespaceSuppressesErrors(t *testing.T) {
+func TestOnlyErrorsFromANamespaceThatIsBeingDeletedAreSuppressed(t *testing.T) {
 	forbid := func() *apierrors.StatusError {
 		return apierrors.NewForbidden(corev1.Resource("pods"), "db-0", errors.New("unable to create new content"))
 	}

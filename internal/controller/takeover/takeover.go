@@ -15,8 +15,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// Part reports whether a controller may work on a cluster in the current phase of its take-over. Outside a take-over, every controller
-// works.
+// Part is the part that a controller plays in a take-over: a function that reports whether the controller may work on a cluster in the
+// current phase. The phases are Preparing, Settling and Complete. Outside a take-over, every controller works.
 type Part func(*v1alpha2.EtcdCluster) bool
 
 // Never is for controllers that wait until the take-over is complete.
