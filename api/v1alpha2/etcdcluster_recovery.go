@@ -32,7 +32,7 @@ type RecoverySpec struct {
 	// +optional
 	Source *SnapshotLocation `json:"source,omitempty"`
 
-	// Volumes are PersistentVolumeClaims of earlier members of this cluster. The one with the newest data is used. If
+	// Volumes are PersistentVolumeClaims of present or earlier members of this cluster. The one with the newest data is used. If
 	// snapshotRef, source and volumes are unset, the operator uses the volumes of the current members, or else the last snapshot.
 	//
 	// +kubebuilder:validation:MinItems=1
@@ -41,8 +41,8 @@ type RecoverySpec struct {
 	// +optional
 	Volumes []string `json:"volumes,omitempty"`
 
-	// NodesOff are nodes that you know to be switched off, although Kubernetes only sees that they do not respond. If a
-	// member still ran on one of them, it would serve old data.
+	// NodesOff are nodes that you know to be switched off, although Kubernetes only sees that they do not respond. The
+	// recovery does not wait for members on them to stop. Be sure: a member that still ran there would serve old data.
 	//
 	// +kubebuilder:validation:MaxItems=64
 	// +listType=set

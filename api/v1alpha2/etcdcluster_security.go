@@ -208,8 +208,8 @@ type AuthSpec struct {
 	// bytes.
 	// +optional
 	RootCredentialsSecretRef *corev1.LocalObjectReference `json:"rootCredentialsSecretRef,omitempty"`
-	// Users that the operator creates and keeps as declared, even while authentication is off. Users that were created
-	// elsewhere are not changed. Users need tls.client.
+	// Users that the operator creates in etcd and keeps equal to this list, even while authentication is off. Users that
+	// were created elsewhere are not changed. Users need tls.client.
 	//
 	// +kubebuilder:validation:MaxItems=64
 	// +listType=map
@@ -318,8 +318,8 @@ type AuthStatus struct {
 	// +listType=set
 	// +optional
 	Roles []string `json:"roles,omitempty"`
-	// Adopted is true once the operator has taken over the declared users and roles that came with a snapshot. After that,
-	// it changes only users and roles that it created.
+	// Adopted matters for a cluster that was restored from a snapshot, whose data may already have users and roles of
+	// spec.auth. It is true once the operator has recorded those as its own. After that, it changes only recorded ones.
 	// +optional
 	Adopted bool `json:"adopted,omitempty"`
 }

@@ -171,8 +171,8 @@ type EtcdClusterStatus struct {
 	// +optional
 	ExternalEndpoints []string `json:"externalEndpoints,omitempty"`
 
-	// Observed is the part of the spec that the operator is working towards. readyMembers is observed.replicas once all
-	// members are ready.
+	// Observed is a copy of the part of the spec that the operator is working towards, with defaults filled in. All members
+	// are ready when readyMembers equals observed.replicas.
 	//
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
@@ -198,7 +198,7 @@ type HistoryCompaction struct {
 }
 
 // ObservedClusterSpec is the part of a cluster's spec that the operator is working towards, with the defaults of fields
-// that are not set. Version 0.5 of the operator creates members from it, so it has every field that this version reads.
+// that are not set. Version 0.5 of the operator creates members from it, so it has every field that version 0.5 reads.
 type ObservedClusterSpec struct {
 	// Replicas is the number of members. 0 means that the cluster is paused.
 	Replicas int32 `json:"replicas"`

@@ -39,16 +39,16 @@ type MemberRestore struct {
 type RestoredAccess string
 
 const (
-	// AccessRoot: authentication is on, and root has the password that the operator knows. The operator then gives all
-	// declared users their passwords.
+	// AccessRoot: authentication is on, and root has the password that the operator knows. The operator then sets the
+	// passwords of all users in spec.auth of the cluster.
 	AccessRoot RestoredAccess = "Root"
 	// AccessEveryone: authentication is off.
 	AccessEveryone RestoredAccess = "Everyone"
 )
 
 const (
-	// AnnotationStoreAccess on the Pod of a member has the versions that the Secrets for downloading the snapshot had when
-	// the Pod was created.
+	// AnnotationStoreAccess on the Pod of a member identifies the Secrets for downloading the snapshot, in the versions
+	// that they had when the Pod was created.
 	AnnotationStoreAccess = "etcd-operator.cozystack.io/store-access"
 
 	// ReasonRestoring: the first member is being restored from a snapshot, or waits for the snapshot.

@@ -11,7 +11,7 @@ const (
 	ReasonRootRefused = "RootRefused"
 	// ReasonSecretRefused: Kubernetes rejects the operator's own Secret.
 	ReasonSecretRefused = "SecretRefused"
-	// ReasonAuthConflict: a declared user or role already exists, and was not created by the operator.
+	// ReasonAuthConflict: a user or role of spec.auth already exists in etcd, and was not created by the operator.
 	ReasonAuthConflict = "AuthConflict"
 	// ReasonCredentialsMissing: a Secret in the spec does not exist, or has no password that etcd accepts.
 	ReasonCredentialsMissing = "CredentialsMissing"

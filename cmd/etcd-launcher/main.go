@@ -1,11 +1,12 @@
-// Command etcd-launcher is PID 1 of every member. It checks the volume, and then runs etcd, or becomes the program that fetches a snapshot.
+// Command etcd-launcher is PID 1 of every member. It checks that the volume belongs to the member, and then runs a command: etcd, or
+// the program that fetches a snapshot for a restore.
 //
 //	etcd-launcher install TARGET [HOSTS]          copies itself to TARGET, and creates the file HOSTS
 //	etcd-launcher start FLAGS -- COMMAND ARGS...  starts a member; with --install=TARGET it also copies itself
 //	etcd-launcher rehearse FLAGS -- ETCD ARGS...  is a startup check: it starts etcd alone on an empty directory
 //	etcd-launcher --version                       prints its version
 //
-// If its name is etcdctl, it calls etcdctl for the member in whose container it runs.
+// If it is called through a link named etcdctl, it runs the real etcdctl with the endpoint and certificates of the member.
 package main
 
 import (
@@ -151,7 +152,8 @@ func parseArgs(args []string) (options, error) {
 	return o, requireComplete(*l, o.command)
 }
 
-// startMember runs the command, or replaces the process with it if no addresses of other members have to be followed.
+// startMember prepares a first start, if this is one, and then runs the command. With --peers, the command runs as a child, because the
+// launcher has to keep /etc/hosts up to date. Otherwise the command replaces the launcher's process.
 func startMember(o options) error {
 	if o.snapshot.File != "" {
 		if proceed, err := restoreData(o); !proceed {
@@ -191,7 +193,7 @@ func requireComplete(l launcher.Launcher, command []string) error {
 	switch l.Grant {
 	case launcher.GrantNone, launcher.GrantEmpty, launcher.GrantAdopted:
 	default:
-		return fmt.Errorf("unknown grant %q", l.Grant)
+		return fmt.Errorf("unknown grant %q: --grant must be \"\", empty or adopted", l.Grant)
 	}
 	if len(command) == 0 {
 		return errors.New("no command after --")

@@ -31,10 +31,10 @@ func asNobody(t *testing.T) (binary string, as *syscall.SysProcAttr, owner int) 
 	return binary, &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}, nobody
 }
 
-// etcd is a script that replaces the log directory as etcd does when it starts.
+// etcd is a shell script that stands in for etcd. It creates a write-ahead log in the data directory $0, and prints "became".
 const etcd = `rm -r "$0/member/wal"; mkdir "$0/member/wal"; > "$0/member/wal/0.wal"; echo became`
 
-func TestTheLauncherBecomesItsCommandOrReportsTheReason(t *testing.T) {
+func TestTheLauncherRunsItsCommandOrSaysWhyItRefuses(t *testing.T) {
 	binary, as, owner := asNobody(t)
 	root := filepath.Dir(binary)
 	state, volume := filepath.Join(root, "state"), filepath.Join(root, "volume")
@@ -95,8 +95,9 @@ func TestTheLauncherBecomesItsCommandOrReportsTheReason(t *testing.T) {
 	}
 }
 
-// While the launcher follows the addresses of other members, etcd is its child. The exit code stays that of etcd.
-func TestMemberKnowsTheOthersWhenItsPodIsNew(t *testing.T) {
+// In a new Pod, the launcher copies the addresses of other members from the peers file to the hosts file. After a restart of the container
+// it does not, because they may be outdated. In both cases, the exit code is that of the command, which runs as its child.
+func TestOnlyANewPodGetsTheExistingAddressesOfOtherMembers(t *testing.T) {
 	binary, _, _ := asNobody(t)
 	dir := t.TempDir()
 	hosts, peers := filepath.Join(dir, "hosts"), filepath.Join(dir, "peers")

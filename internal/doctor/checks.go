@@ -1,22 +1,24 @@
 package doctor
 
-// Checks lists all checks by severity: problems first, then warnings, then advice.
+// Checks lists all checks by severity: problems first, then warnings, then advice. Each entry has a name, a severity, the remedy that
+// users see below the finding, and the function that looks for the risk.
 var Checks = []Check{
 	{"Unavailable", Problem, "See `kubectl etcd explain CLUSTER`", unavailable},
 	{"MemberDown", Problem, "See `kubectl etcd explain CLUSTER`", memberDown},
-	{"AlarmRaised", Problem, "Delete keys, or raise `options.quotaBackendBytes`. For CORRUPT, wait for the operator.", alarmRaised},
+	{"AlarmRaised", Problem, "For NOSPACE, delete keys or raise `options.quotaBackendBytes`. For CORRUPT, wait for the operator.",
+		alarmRaised},
 	{"OperatorAbsent", Problem, "Start the operator. Until then, nothing heals the cluster.", operatorAbsent},
 	{"SpecNotMet", Problem, "See `kubectl etcd explain CLUSTER`", specNotMet},
 	{"CertificatesNotReady", Problem, "See the condition `TLSReady`.", certificatesNotReady},
 	{"BackupFailing", Problem, "See `kubectl describe etcdsnapshotschedule`", backupFailing},
 
-	{"CertificateEnds", Warning, "Renew them. For `auto` and `certManager`, see the condition `TLSReady`.", certificateEnds},
+	{"CertificateEnds", Warning, "Renew the certificates. With `auto` or `certManager`, see the condition `TLSReady`.", certificateEnds},
 	{"CAEnds", Warning, "Replace the CA early, so that clients have time to trust the new one.", authorityEnds},
 	{"OneMember", Warning, "Set `replicas` to 3. One member stops with each restart, and its volume is the only copy of the data.", oneMember},
 	{"TwoMembers", Warning, "Set `replicas` to 3. Two members tolerate no failure, and block the drain of their nodes.", twoMembers},
 	{"SharedNode", Warning, "Add nodes, or correct `affinity` and `topologySpreadConstraints`. The operator then moves members.", sharedNode},
 	{"SharedZone", Warning, "Add nodes in other zones. The operator then moves members.", sharedZone},
-	{"InMemory", Warning, "Use volumes, unless the data can be lost. It is gone when a majority restarts together.", inMemory},
+	{"InMemory", Warning, "Use volumes, unless you can afford to lose the data. It is gone when a majority restarts together.", inMemory},
 	{"NoBackup", Warning, "Take snapshots regularly: `kubectl etcd schedule set CLUSTER --every 30m --keep 3`", noBackup},
 	{"BackupOld", Warning, "Look at the schedule, if there is one. Take a snapshot: `kubectl etcd snapshot create CLUSTER`", backupOld},
 	{"OperatorDisabled", Warning, "Remove the annotation `etcd-operator.cozystack.io/reconcile`.", operatorDisabled},
@@ -35,8 +37,8 @@ var Checks = []Check{
 	{"PlainPeers", Warning, "Set `tls.peer`. Anyone on the network can read and change the data.", plainPeers},
 	{"NoAuthentication", Warning, "Require client certificates, or turn on `auth`.", noAuthentication},
 
-	{"EvenSize", Advice, "Use an odd number. One member less tolerates as many failures.", evenSize},
-	{"BackupNotVerified", Advice, "Set `verify` in the schedule, or do it now: `kubectl etcd snapshot verify SNAPSHOT`", backupNotVerified},
-	{"Fragmented", Advice, "Return the space: `kubectl etcd defrag CLUSTER`", fragmented},
+	{"EvenSize", Advice, "Set `replicas` to an odd number. A cluster with one member less tolerates as many failures.", evenSize},
+	{"BackupNotVerified", Advice, "Set `verify` in the schedule, or verify now: `kubectl etcd snapshot verify SNAPSHOT`", backupNotVerified},
+	{"Fragmented", Advice, "Return the free space to the volumes: `kubectl etcd defrag CLUSTER`", fragmented},
 	{"NoMemoryRequest", Advice, "Set `resources.requests.memory`. Kubernetes evicts Pods without a request first.", noMemoryRequest},
 }

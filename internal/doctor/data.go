@@ -20,6 +20,7 @@ const (
 	minFragmented = 100 << 20
 )
 
+// inMemory finds a cluster without volumes. Like each function in Checks, it returns a description of what it has found, or "".
 func inMemory(s *Subject) string {
 	if s.Cluster.Spec.Storage.Medium == v1alpha2.StorageMediumMemory {
 		return "the members keep their data in memory"

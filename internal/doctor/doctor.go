@@ -17,7 +17,7 @@ type Subject struct {
 	Now     time.Time
 	Cluster *v1alpha2.EtcdCluster
 	State   *observe.State // nil if the members could not be reached
-	Planned plan.Cluster
+	Planned plan.Cluster   // the cluster as the operator's rules see it
 
 	OperatorAbsentFor time.Duration
 	Schedules         []v1alpha2.EtcdSnapshotSchedule // those of the cluster
@@ -33,8 +33,8 @@ type Severity string
 // The severities.
 const (
 	Problem Severity = "Problem" // something is broken
-	Warning Severity = "Warning" // the next failure or the passing of time may break something
-	Advice  Severity = "Advice"  // it could be better
+	Warning Severity = "Warning" // a risk, such as a missing backup or a certificate that expires soon
+	Advice  Severity = "Advice"  // an improvement that is not urgent
 )
 
 // Finding is something that a check has found.

@@ -22,6 +22,7 @@ import (
 // isRunning reports whether the members were reached, and the cluster is not paused.
 func (s *Subject) isRunning() bool { return s.State != nil && s.Planned.Want > 0 }
 
+// unavailable finds a cluster that does not serve. Like each function in Checks, it returns a description of what it has found, or "".
 func unavailable(s *Subject) string {
 	if available := plan.Available(s.Planned); s.isRunning() && !available.Holds {
 		return available.Message
@@ -64,7 +65,7 @@ func alarmRaised(s *Subject) string {
 
 func operatorAbsent(s *Subject) string {
 	switch {
-	case s.OperatorAbsentFor > 365*24*time.Hour:
+	case s.OperatorAbsentFor > 365*24*time.Hour: // the plugin passes the longest possible duration if no operator is installed
 		return "no operator was found"
 	case s.OperatorAbsentFor > 0:
 		return fmt.Sprintf("the operator was last active %s ago", apiduration.HumanDuration(s.OperatorAbsentFor))
@@ -137,7 +138,7 @@ func (s *Subject) crowded(kind string, place func(node string) string) string {
 
 func operatorDisabled(s *Subject) string {
 	if s.Cluster.Annotations[v1alpha2.AnnotationReconcile] == v1alpha2.ReconcileDisabled {
-		return "an annotation stops the operator for this cluster"
+		return "the operator changes nothing in this cluster, because an annotation disables it"
 	}
 	return ""
 }

@@ -13,6 +13,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
+// certificatesNotReady finds a problem with certificates that the operator cannot solve by itself. Like each function in Checks, it
+// returns a description of what it has found, or "".
 func certificatesNotReady(s *Subject) string {
 	c := meta.FindStatusCondition(s.Cluster.Status.Conditions, v1alpha2.ConditionTLSReady)
 	if c == nil || c.Status == metav1.ConditionTrue {
@@ -35,7 +37,7 @@ func authorityEnds(s *Subject) string {
 	return s.firstEnd("a trusted CA", 30*day, func(p plane) (*metav1.Time, time.Duration) { return p.status.RootsNotAfter, p.renewAuthority })
 }
 
-// plane is TLS for one kind of connections.
+// plane has the state and the renewal times of the certificates for one kind of connections: from clients, or between members.
 type plane struct {
 	connections string
 	status      *v1alpha2.PlaneTLSStatus

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// maxLogSync and maxCommit are the limits that etcd recommends for 99 % of the writes (FAQ, "what does the etcd warning … mean").
+	// maxLogSync and maxCommit are the limits that etcd recommends for 99 % of the writes (see the FAQ of etcd).
 	maxLogSync = 10 * time.Millisecond
 	maxCommit  = 25 * time.Millisecond
 	// maxRoundTrip is half of the usual interval between two heartbeats.
@@ -21,11 +21,11 @@ const (
 	maxLeaderChanges = 10
 )
 
-// slowMember reports the first member whose value exceeds a limit.
+// slowMember describes the first member whose 99th percentile of a duration reaches the limit. It returns "" if there is none.
 func (s *Subject) slowMember(what string, limit time.Duration, value func(etcd.Measurements) time.Duration) string {
 	for _, name := range slices.Sorted(maps.Keys(s.Measurements)) {
 		if took := value(s.Measurements[name]); took >= limit {
-			return fmt.Sprintf("one in a hundred %s takes more than %s in %s; at most %s is recommended", what, took, name, limit)
+			return fmt.Sprintf("in %s, 1 %% of the %s take more than %s; at most %s is recommended", name, what, took, limit)
 		}
 	}
 	return ""
@@ -40,7 +40,7 @@ func slowDatabase(s *Subject) string {
 }
 
 func slowNetwork(s *Subject) string {
-	return s.slowMember("messages to another member and back", maxRoundTrip, func(m etcd.Measurements) time.Duration { return m.RoundTrip })
+	return s.slowMember("round trips to another member", maxRoundTrip, func(m etcd.Measurements) time.Duration { return m.RoundTrip })
 }
 
 func leaderChanges(s *Subject) string {

@@ -15,7 +15,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// operatedClock lets the fake operator act, and a poll interval pass, each time a command waits for the next tick.
+// operatedClock is a fake clock for commands that poll. Each time a command waits for the next tick, the clock calls operate, which plays
+// the operator, and advances by pollInterval. So no test has to sleep.
 type operatedClock struct {
 	*clocktesting.FakeClock
 	operate func()

@@ -63,13 +63,13 @@ You can run the command again: it then uses the existing Secret. The output cont
 	return cmd
 }
 
-// certificateRequest requests a client certificate.
+// certificateRequest is a call of the command "certificate".
 type certificateRequest struct {
 	*cli
 	kube    client.Client
 	cluster *v1alpha2.EtcdCluster
-	name    string // common name
-	key     types.NamespacedName
+	name    string               // common name of the certificate
+	key     types.NamespacedName // of the Secret
 	timeout time.Duration
 }
 
@@ -177,7 +177,7 @@ func (a *certificateRequest) awaitCertificate(ctx context.Context) (secret *core
 	return secret, err
 }
 
-// timeoutError says what may delay the certificate.
+// timeoutError returns the error for a certificate that did not arrive in time. It adds the condition TLSReady, which may have the cause.
 func (a *certificateRequest) timeoutError(ctx context.Context) error {
 	late := fmt.Errorf("the Secret %s got no certificate within %s", a.key.Name, a.timeout)
 	if err := a.kube.Get(ctx, client.ObjectKeyFromObject(a.cluster), a.cluster); err != nil {

@@ -35,7 +35,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/observe"
 )
 
-// stateDialer connects to the members of a state. They answer as recorded in it.
+// stateDialer connects to fake members of etcd. Each one gives the answers that its entry in the observe.State has.
 type stateDialer struct {
 	*observe.State
 	hashes map[string]uint32 // of the members' data, by name
@@ -81,10 +81,10 @@ func (c stateClient) Members(context.Context) (etcd.MemberList, error) {
 func (c stateClient) Alarms(context.Context) ([]etcd.Alarm, error) { return nil, nil }
 func (c stateClient) Close() error                                 { return nil }
 
-// testEnv is a fake Kubernetes with the objects of a state. The user of the plugin lacks the forbidden rights.
+// testEnv runs commands of the plugin against a fake Kubernetes and fake members, which it builds from state.
 type testEnv struct {
 	state          *observe.State
-	forbidden      []string     // kinds, for example PodList
+	forbidden      []string     // kinds that the user may not read or create, for example PodList
 	unreachable    error        // error of the port forwarding
 	role           *rbacv1.Role // if set, the user has only the rights in this Role
 	noCRDs         bool         // the CRDs are not installed
@@ -264,8 +264,10 @@ func TestMissingRightsReduceTheOutput(t *testing.T) {
 			testEnv{forbidden: all}, []string{"status", "demo"},
 			[]string{"HEALTHY", "12,004,118", "assumed to be correct: PersistentVolumeClaim, Service, PodDisruptionBudget"},
 		},
-		"the rules are evaluated without them too": {testEnv{forbidden: all}, []string{"explain", "demo"}, []string{"AsDesired", "steady"}},
-		"a restart is planned without them and the snapshots": {
+		"the rules are evaluated without volumes, Services and budget": {
+			testEnv{forbidden: all}, []string{"explain", "demo"}, []string{"AsDesired", "steady"},
+		},
+		"a restart is planned without volumes, Services, budget and snapshots": {
 			testEnv{forbidden: append([]string{"EtcdSnapshotList"}, all...)}, []string{"restart", "demo", "--plan"},
 			[]string{"UpdatingMember", "you may not read EtcdSnapshots, so this plan assumes that no snapshot is being taken"},
 		},
@@ -305,15 +307,15 @@ func TestErrorsSayWhatToDo(t *testing.T) {
 		args   []string
 		output string
 	}{
-		"another name": {testEnv{state: demoState(3)}, []string{"status", "dmeo"}, `"dmeo" in namespace "default", which has: demo`},
+		"a misspelt name": {testEnv{state: demoState(3)}, []string{"status", "dmeo"}, `"dmeo" in namespace "default", which has: demo`},
 		"no right to list": {testEnv{state: demoState(3), forbidden: []string{"EtcdClusterList"}}, []string{"status", "dmeo"},
 			`there is no EtcdCluster "dmeo" in namespace "default"`},
 		"a member":        {testEnv{state: demoState(3)}, []string{"explain", "demo-7x2kb"}, "is a member: use the name of its cluster, demo"},
 		"a Pod":           {testEnv{state: demoState(3)}, []string{"status", "pod/demo-7x2kb"}, "is not an EtcdCluster"},
 		"no CRDs":         {testEnv{noCRDs: true}, []string{"status"}, "install the operator with"},
 		"no CRDs, a name": {testEnv{noCRDs: true}, []string{"status", "demo"}, "install the operator with"},
-		"an output":       {testEnv{state: demoState(3)}, []string{"status", "-o", "xml"}, `--output is "xml": use one of`},
-		"a colour":        {testEnv{state: demoState(3)}, []string{"status", "--color=blue"}, "use auto, always or never"},
+		"a wrong format":  {testEnv{state: demoState(3)}, []string{"status", "-o", "xml"}, `--output is "xml": use one of`},
+		"a wrong colour":  {testEnv{state: demoState(3)}, []string{"status", "--color=blue"}, "use auto, always or never"},
 		"a name and -A":   {testEnv{state: demoState(3)}, []string{"status", "demo", "-A"}, "remove the name"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -361,7 +363,7 @@ func TestJSONOutputHasASchema(t *testing.T) {
 }
 
 // Without an operator, members keep serving, and the last status still looks fine.
-func TestAStoppedOperatorIsReported(t *testing.T) {
+func TestStatusSaysIfNoOperatorRuns(t *testing.T) {
 	lease := func(ago time.Duration) client.Object {
 		l := &coordinationv1.Lease{Spec: coordinationv1.LeaseSpec{RenewTime: &metav1.MicroTime{Time: now.Add(-ago)}}}
 		l.Namespace, l.Name = "anywhere-"+ago.String(), operatorLease
@@ -373,13 +375,13 @@ func TestAStoppedOperatorIsReported(t *testing.T) {
 		uninstalled bool
 		says        string
 	}{
-		"a running one":                {leases: []client.Object{lease(2 * time.Second)}},
-		"a stopped one":                {leases: []client.Object{lease(3 * time.Minute)}, says: "it was last active 3m ago"},
-		"one of two runs":              {leases: []client.Object{lease(time.Hour), lease(time.Second)}},
-		"one without a Lease":          {},
-		"an uninstalled one":           {uninstalled: true, says: "no operator was found"},
-		"one that may not be seen":     {uninstalled: true, forbidden: []string{"LeaseList"}},
-		"one with an unreadable Lease": {leases: []client.Object{lease(time.Hour)}, forbidden: []string{"LeaseList"}},
+		"the operator runs":            {leases: []client.Object{lease(2 * time.Second)}},
+		"the operator has stopped":     {leases: []client.Object{lease(3 * time.Minute)}, says: "it was last active 3m ago"},
+		"one of two operators runs":    {leases: []client.Object{lease(time.Hour), lease(time.Second)}},
+		"it runs without a Lease":      {},
+		"it is not installed":          {uninstalled: true, says: "no operator was found"},
+		"Leases may not be listed":     {uninstalled: true, forbidden: []string{"LeaseList"}},
+		"an old Lease may not be read": {leases: []client.Object{lease(time.Hour)}, forbidden: []string{"LeaseList"}},
 	} {
 		t.Run(claim, func(t *testing.T) {
 			env := testEnv{state: demoState(3), objects: tc.leases, forbidden: tc.forbidden, noOperator: tc.uninstalled}

@@ -50,7 +50,7 @@ func explainCommand(s *cli) *cobra.Command {
 		Long: `Explain what the operator does with a cluster and why, and which changes it refuses.
 
 The plugin runs the operator's own rules on what it sees. So it also shows what the operator would do while it is not
-running, and whether the operator's last decision was another one.`,
+running, and whether the decision that the operator last reported differs from the plugin's result.`,
 		Example:           `  kubectl etcd explain demo`,
 		Annotations:       requiresRights(readRights),
 		Args:              cobra.ExactArgs(1),

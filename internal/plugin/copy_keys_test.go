@@ -50,9 +50,9 @@ func TestOnlyMissingKeysAreCopied(t *testing.T) {
 	}{
 		"with a prefix": {keyCopy{prefix: "/app/"}, nil, "/app/b",
 			"1 copied; 1 exists already and stays as it is; 1 with a lease is left out"},
-		"unless all are wanted": {keyCopy{prefix: "/app/", overwrite: true}, nil, "/app/a /app/b", "2 copied; 1 with a lease is left out"},
-		"also without a prefix": {keyCopy{}, nil, "/app/b /other", "2 copied; 1 exists already"},
-		"until one is refused":  {keyCopy{}, etcd.ErrPermission, "", "0 copied"},
+		"with --overwrite":   {keyCopy{prefix: "/app/", overwrite: true}, nil, "/app/a /app/b", "2 copied; 1 with a lease is left out"},
+		"without a prefix":   {keyCopy{}, nil, "/app/b /other", "2 copied; 1 exists already"},
+		"a write is refused": {keyCopy{}, etcd.ErrPermission, "", "0 copied"},
 	} {
 		t.Run(claim, func(t *testing.T) {
 			to := &keyStore{keys: from.keys[:1], refused: c.refused}

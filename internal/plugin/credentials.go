@@ -25,7 +25,7 @@ func (s *cli) addConnectionFlags(flags *pflag.FlagSet) {
 			"operator's certificate")
 }
 
-// userDialer logs in to members as a certain user.
+// userDialer logs in to members as the user in --credentials-secret, instead of with the operator's credentials.
 type userDialer struct {
 	etcd.Dialer
 	name     string

@@ -24,8 +24,8 @@ func defragCommand(s *cli) *cobra.Command {
 member has taken over. A member answers no requests meanwhile, about a second for each 100 MB of data. Clients that know
 several members use the others.
 
-The command begins with each member only if all members are healthy, none has to restart with new settings, and no
-snapshot is being taken. The volume of the member needs room for a copy of the data.`,
+Before each member, the command checks that all members are healthy, that none has to restart with new settings, and
+that no snapshot is being taken. Otherwise it stops. Each volume needs room for a copy of the data.`,
 		`  kubectl etcd defrag demo
   kubectl etcd defrag -p demo-x7k2b`, m.defragment)
 	cmd.Flags().BoolVarP(&m.yes, "yes", "y", false, "Do not ask, although a cluster of one or two members is unavailable during the command")
@@ -133,7 +133,7 @@ func awaitAnswer(ctx context.Context, member etcd.Client) (status etcd.Status, e
 		return failed == nil, nil
 	})
 	if err != nil {
-		return status, fmt.Errorf("wait until it serves again: %w", errors.Join(err, failed))
+		return status, fmt.Errorf("wait until the member serves again: %w", errors.Join(err, failed))
 	}
 	return status, nil
 }
@@ -143,7 +143,7 @@ func handOver(ctx context.Context, o *observation, from *observe.Member) (next s
 	for i, to := range o.state.Members {
 		if to != from && o.planned.Members[i].Healthy && !to.Answer.Status.Learner {
 			if err := from.Answer.Client.MoveLeader(ctx, to.Answer.Status.MemberID); err != nil && !errors.Is(err, etcd.ErrNotLeader) {
-				return "", fmt.Errorf("let %s lead: %w", to.Object.Name, err)
+				return "", fmt.Errorf("transfer the leadership to %s: %w", to.Object.Name, err)
 			}
 			return to.Object.Name, nil
 		}
@@ -153,7 +153,7 @@ func handOver(ctx context.Context, o *observation, from *observe.Member) (next s
 
 func moveLeaderCommand(s *cli) *cobra.Command {
 	m := &maintenance{cli: s}
-	cmd := m.command("move-leader CLUSTER", "Let another member lead", "Let another member lead. Clients notice nothing.",
+	cmd := m.command("move-leader CLUSTER", "Make another member the leader", "Make another member the leader. Clients notice nothing.",
 		"  kubectl etcd move-leader demo", func(ctx context.Context, o *observation) error {
 			leader := o.state.Leader()
 			switch {
@@ -163,7 +163,7 @@ func moveLeaderCommand(s *cli) *cobra.Command {
 				_, err := fmt.Fprintf(m.Out, "%s does not lead: nothing to do.\n", m.pod)
 				return err
 			case o.planned.Voters() < 2:
-				return errors.New("there is no other voter")
+				return errors.New("the leader is the only voter, so no other member can lead")
 			}
 			next, err := handOver(ctx, o, leader)
 			if err == nil {

@@ -55,7 +55,7 @@ Exit codes:
 		Example: `  kubectl etcd doctor demo
   kubectl etcd doctor -A
   kubectl etcd doctor demo -o json | jq '.items[].findings[].check'`,
-		Annotations: requiresRights(readRights + "; without a name, `list` on `etcdclusters`. Checks of what you may not read are left out: " +
+		Annotations: requiresRights(readRights + "; without a name, `list` on `etcdclusters`. Without these rights, some checks are left out: " +
 			"`list` on `etcdsnapshotschedules`, core `resourcequotas` and core `nodes`"),
 		Args: cobra.MaximumNArgs(1), ValidArgsFunction: s.completeCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -74,7 +74,8 @@ Exit codes:
 	return cmd
 }
 
-// exit returns the exit code. Unreachable members count as an error even without findings, because their checks did not run.
+// exit returns the exit code as an error, or nil for 0. Problems and warnings give ExitDegraded. Without any, unreachable members give
+// ExitError, because their checks did not run.
 func (l DiagnosisList) exit() error {
 	if slices.ContainsFunc(l.Items, func(d Diagnosis) bool { return len(d.Findings) > 0 && d.Findings[0].Severity != doctor.Advice }) {
 		return Exit(ExitDegraded)
@@ -144,7 +145,7 @@ func (s *cli) examine(ctx context.Context, obs *observer, key types.NamespacedNa
 	if o.unreachable == nil {
 		subject.State = o.state
 		subject.Measurements, err = forEachMember(ctx, o, s.measure)
-		d.noteError("read what the members measure", err)
+		d.noteError("read the metrics of the members", err)
 	}
 	d.readSurroundings(ctx, obs.reader, subject)
 	d.Findings = doctor.Examine(subject)
@@ -182,8 +183,8 @@ func (d *Diagnosis) readSurroundings(ctx context.Context, reader client.Reader, 
 	}
 }
 
-// forEachMember calls read for all members that answer, at the same time, with the address of their metrics. The error is one of those that
-// occurred.
+// forEachMember calls read for all members that answer, at the same time, with the address of their metrics. It returns the results by
+// the name of the member. If some calls fail, it returns the other results together with one of the errors.
 func forEachMember[T any](
 	ctx context.Context, o *observation, read func(ctx context.Context, metricsURL string) (T, error),
 ) (map[string]T, error) {

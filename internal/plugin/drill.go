@@ -25,12 +25,13 @@ import (
 // unchanged. The original cluster only sends a snapshot.
 func (r *recoverRequest) drill(ctx context.Context) (err error) {
 	if r.timeout = drillTimeout; r.snapshot != "" || r.yes || r.ask.Force || len(r.ask.NodesOff) > 0 {
-		return errors.New("--drill works on a copy, and allows no other flags")
+		return errors.New("--drill works on a copy of the cluster: remove --yes, --from, --force and --node-off")
 	}
 	original := r.key
 	r.key.Name += "-drill"
 	if err := r.kube.Get(ctx, r.key, &v1alpha2.EtcdCluster{}); !apierrors.IsNotFound(err) {
-		return errors.Join(fmt.Errorf("EtcdCluster %s exists: delete it, if it is left from an earlier drill", r.key.Name), err)
+		return errors.Join(fmt.Errorf("--drill needs the name %s for its copy of the cluster: if an EtcdCluster with that name is left from "+
+			"an earlier drill, delete it", r.key.Name), err)
 	}
 	defer func() { // also after Ctrl-C
 		err = errors.Join(err, client.IgnoreNotFound(r.kube.Delete(context.WithoutCancel(ctx), &v1alpha2.EtcdCluster{
@@ -80,7 +81,7 @@ func (r *recoverRequest) copyCluster(ctx context.Context, original types.Namespa
 		return err
 	}
 	if wantedMembers(o.cluster) < 2 {
-		return fmt.Errorf("%s has fewer than two members, so nothing is left after the loss of a majority", original.Name)
+		return fmt.Errorf("--drill needs at least two members, but %s has fewer: none would be left after the loss of a majority", original.Name)
 	}
 	restore := &restoreRequest{
 		cli: r.cli, kube: r.kube, from: filepath.Join(dir, "drill.db"), likeCluster: original.Name, apply: true,
@@ -126,7 +127,7 @@ func (r *recoverRequest) digestKeys(ctx context.Context) (digest etcd.KeyDigest,
 	}
 	reader, able := etcd.SaverOf(voter)
 	if !able {
-		return digest, errors.New("this connection does not support reading all keys")
+		return digest, errors.New("this connection to etcd does not support reading all keys")
 	}
 	return etcd.DigestKeys(ctx, reader, 0)
 }

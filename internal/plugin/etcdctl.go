@@ -35,9 +35,9 @@ func parseEtcdctl(args []string) (etcdctlCommand, error) {
 	return etcdctlCommand{flags}, flags.Parse(args)
 }
 
-// is reports whether the argument at the position word names this command. etcdctl also accepts a prefix, such as "tx" for "txn".
-func (c etcdctlCommand) is(word int, command string) bool {
-	return c.Arg(word) != "" && strings.HasPrefix(command, c.Arg(word))
+// is reports whether the argument at this position names the command. etcdctl also accepts a prefix, such as "tx" for "txn".
+func (c etcdctlCommand) is(position int, command string) bool {
+	return c.Arg(position) != "" && strings.HasPrefix(command, c.Arg(position))
 }
 
 func (c etcdctlCommand) has(flag string) bool {

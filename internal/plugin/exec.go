@@ -42,8 +42,8 @@ and for watch -i.`,
 		Annotations: requiresRights(readRights + "; also `create` on core `pods/exec`"),
 		Args:        cobra.MinimumNArgs(1), ValidArgsFunction: s.completeCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			cluster := 1
-			if cmd.ArgsLenAtDash() == 0 { // with --pod
+			cluster := 1                  // how many arguments name the cluster; the rest is for etcdctl
+			if cmd.ArgsLenAtDash() == 0 { // --pod names a member instead
 				cluster = 0
 			}
 			if len(args) == cluster {
@@ -158,12 +158,14 @@ func (s *cli) attachLive(pod *corev1.Pod, command *corev1.PodExecOptions) (remot
 	return executor, nil
 }
 
-// replacedCommands are commands of etcdctl that would work against the operator, with what to do instead.
+// replacedCommands returns hidden commands for adding and removing members by hand, which would work against the operator. Each of them
+// only fails, with a message that says what to do instead.
 func replacedCommands() (all []*cobra.Command) {
 	for use, instead := range map[string]string{
 		"add-member": "the operator adds members: raise spec.replicas, for example with \"kubectl scale etcd CLUSTER --replicas=5\"",
-		"leave":      "the operator would add another member: lower spec.replicas, for example with \"kubectl scale etcd CLUSTER --replicas=3\"",
-		"remove-member": "the operator would add another member: to replace one, use " +
+		"leave": "the operator would replace a member that leaves: to have fewer members, lower spec.replicas, for example with " +
+			"\"kubectl scale etcd CLUSTER --replicas=3\"",
+		"remove-member": "the operator would add a new member for one that you remove: to replace a member, use " +
 			"\"kubectl annotate etcdm MEMBER etcd-operator.cozystack.io/replace=true\"; to have fewer, lower spec.replicas",
 	} {
 		all = append(all, &cobra.Command{

@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// etcdctl records its calls, each with its input.
+// etcdctl is a fake of etcdctl in a Pod. It records each call as "COMMAND < INPUT".
 type etcdctl struct {
 	calls  []string
 	during func(context.Context) // happens during each call; may be nil
@@ -50,7 +50,8 @@ func (c etcdctlCall) StreamWithContext(ctx context.Context, streams remotecomman
 	return ctx.Err()
 }
 
-// In "while read k; do kubectl etcd exec demo -- del $k; done < keys", the input belongs to the loop.
+// In "while read k; do kubectl etcd exec demo -- del $k; done < keys", the input belongs to the loop. If exec read it, the loop would end
+// after the first key.
 func TestExecPassesItsInputOnlyIfEtcdctlReadsIt(t *testing.T) {
 	for args, reads := range map[string]bool{
 		"get a": false, "del a": false, "put a b": false, "put --prev-kv a b": false, "put a --ignore-value": false, "put --help": false,
@@ -92,8 +93,9 @@ func TestShellRunsEachLineOfAFile(t *testing.T) {
 	}
 }
 
-// "del --prefix /cache/a&b/" would delete everything below /cache/a.
-func TestShellRunsNoPartOfALine(t *testing.T) {
+// The parser stops at an unquoted shell operator. Running the part before it is dangerous: "del --prefix /cache/a&b/" would delete
+// everything below /cache/a.
+func TestShellRejectsLinesWithUnquotedShellOperators(t *testing.T) {
 	m := &maintenance{}
 	for _, line := range []string{"put a x/?a=1&b=2", "del --prefix /cache/a&b/", "get a; del b", "get a | x", "put a 2>b", "put a <b"} {
 		if err := m.runLine(t.Context(), nil, line); err == nil || !strings.Contains(err.Error(), "put the whole word in quotes") {

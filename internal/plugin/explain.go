@@ -48,7 +48,7 @@ func decisionOf(d plan.Decision) *Decision {
 	}
 }
 
-// explainDifference says what it may mean that the operator's last decision was another one.
+// explainDifference returns the likely causes why the operator's last reported decision differs from the one that the plugin has made.
 func explainDifference(e Explanation) string {
 	switch {
 	case e.OperatorAgeSeconds == nil:
@@ -60,8 +60,8 @@ func explainDifference(e Explanation) string {
 	case e.Operator.Outlook == plan.StatusProgressing.String():
 		return "the operator is making changes, and may be between two steps"
 	}
-	return "the operator checks at least every 30 s: if this is still here in a minute, it is not running, or gets other answers than " +
-		"this command"
+	return "the operator checks at least every 30 s: if its decision still differs in a minute, it is not running, or gets other " +
+		"answers from Kubernetes and etcd than this command"
 }
 
 // stepText names a step with its arguments, for example "Promote demo-abc12". It is empty if there is no step.

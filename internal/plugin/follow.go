@@ -73,8 +73,8 @@ func rolloutOutcome(c *v1alpha2.EtcdCluster) (done bool, text string, err error)
 	}
 }
 
-// isOtherFailure reports whether the recorded failure belongs to an earlier request. The generation cannot answer that:
-// a restart is requested by an annotation, and annotations do not change the generation.
+// isOtherFailure reports whether the failed rollout or startup check in the status belongs to earlier settings than the present ones.
+// observedGeneration cannot answer that: a restart is requested by an annotation, and annotations do not change the generation.
 func isOtherFailure(c *v1alpha2.EtcdCluster, o Operator) bool {
 	r := c.Status.Rollout
 	switch {

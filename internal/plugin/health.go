@@ -55,7 +55,7 @@ func clusterHealth(v healthInputs) Health {
 	return Healthy
 }
 
-// recordedHealth returns the health according to the published conditions.
+// recordedHealth returns the health according to the conditions that the operator has written. alarmed is true if etcd has an alarm.
 func recordedHealth(c *v1alpha2.EtcdCluster, alarmed bool, published Answer) Health {
 	available := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionAvailable)
 	if available == nil {

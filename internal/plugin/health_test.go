@@ -24,7 +24,7 @@ func TestAClusterThatLacksASecretIsNotHealthy(t *testing.T) {
 }
 
 // The operator updates each of the two sizes only when it has changed noticeably. So the size in use can exceed the recorded total.
-func TestNoMoreIsInUseThanThereIs(t *testing.T) {
+func TestSizeInUseNeverExceedsTheDatabaseSize(t *testing.T) {
 	size := func(text string) *resource.Quantity { return new(resource.MustParse(text)) }
 	m := recordedMember(&v1alpha2.MemberSummary{DBSize: size("24Ki"), DBSizeInUse: size("28Ki")}, "")
 	if m.Database.InUseBytes != 24<<10 {

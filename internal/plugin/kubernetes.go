@@ -35,7 +35,7 @@ func newScheme() (*runtime.Scheme, error) {
 	return scheme, nil
 }
 
-// newMapper maps these kinds to their resources, so that the plugin needs no discovery requests.
+// newMapper returns a fixed mapping from the kinds that the plugin uses to their resources, so that it needs no discovery requests.
 func newMapper() meta.RESTMapper {
 	mapper := meta.NewDefaultRESTMapper(nil)
 	for _, kind := range []schema.GroupVersionKind{

@@ -46,8 +46,8 @@ func (p *locationFlags) checkUnused() error {
 	return nil
 }
 
-// parse parses s3://bucket/key and pvc://claim/path. before is the previous S3 location, or nil. Fields whose flags are not given
-// keep its values.
+// parse converts s3://bucket/key or pvc://claim/path, and the flags, into a location. before is the S3 location that is being changed,
+// or nil. Fields whose flags are not given keep the values that they have in before.
 func (p *locationFlags) parse(uri string, before *v1alpha2.S3Location) (v1alpha2.SnapshotLocation, error) {
 	scheme, rest, _ := strings.Cut(uri, "://")
 	first, below, _ := strings.Cut(rest, "/")
@@ -65,7 +65,7 @@ func (p *locationFlags) parse(uri string, before *v1alpha2.S3Location) (v1alpha2
 	return v1alpha2.SnapshotLocation{}, fmt.Errorf("%q is not a location: use s3://bucket/prefix or pvc://claim/directory", uri)
 }
 
-// flagsFor returns the flags that name a location and its store, as parse reads them.
+// flagsFor is the reverse of parse: it returns --from and the flags of the store for a location, to suggest a command to the user.
 func flagsFor(at v1alpha2.SnapshotLocation) string {
 	text := "--from " + shellWord(task.URI(at))
 	if at.S3 == nil {
@@ -88,7 +88,8 @@ func flagsFor(at v1alpha2.SnapshotLocation) string {
 	return text
 }
 
-// applyTo sets the fields whose flags are given. An endpoint of Amazon S3 follows a new region, and the path style follows a new endpoint.
+// applyTo sets the fields whose flags are given, and those that depend on them. With Amazon S3, a new region also changes the endpoint.
+// A new endpoint also resets the path style to the default for that endpoint, unless --path-style is given.
 func (p *locationFlags) applyTo(at *v1alpha2.S3Location) error {
 	before := at.Endpoint
 	if p.region != "" && at.Endpoint == amazonEndpoint(at.Region) {
@@ -101,7 +102,7 @@ func (p *locationFlags) applyTo(at *v1alpha2.S3Location) error {
 	setGiven(p, "ca", &at.CASecretRef, secretNamed(p.ca))
 	switch {
 	case at.Endpoint == "" && at.Region == "":
-		return errors.New("no store for the snapshot: add --endpoint https://..., or --region for Amazon S3")
+		return errors.New("the address of the S3 store is missing: add --endpoint https://..., or --region for Amazon S3")
 	case at.Endpoint == "":
 		at.Endpoint = amazonEndpoint(at.Region)
 	}

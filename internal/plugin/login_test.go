@@ -32,15 +32,15 @@ func (d loginDialer) Dial(t etcd.Target) (etcd.Client, error) {
 	return stateClient{state: d.State, member: &observe.Member{Answer: observe.Answer{Err: refusal}}}, nil
 }
 
-func TestLoginWithTheRightsOfTheUser(t *testing.T) {
+func TestStatusLogsInAsRootIfTheUserMayReadThePassword(t *testing.T) {
 	for name, c := range map[string]struct {
-		password  string // of root
+		password  string // of root in etcd; the operator's Secret has "first", and "second" as the next one
 		forbidden []string
 		code      int
 		output    []string
 	}{
 		"with the operator's password": {"first", nil, ExitHealthy, []string{"HEALTHY", "12,004,118"}},
-		"with the next password":       {"second", nil, ExitHealthy, []string{"HEALTHY", "12,004,118"}},
+		"during a password change":     {"second", nil, ExitHealthy, []string{"HEALTHY", "12,004,118"}},
 		"without the right to read it, the last status is shown": {"first", []string{"Secret"}, ExitHealthy,
 			[]string{"HEALTHY", "from the last status", "the members need a login, and the password of root cannot be read", "jane may not"}},
 		"with a wrong password, members do not count as lost": {"other", nil, ExitUnavailable,
@@ -64,7 +64,7 @@ func TestLoginWithTheRightsOfTheUser(t *testing.T) {
 	}
 }
 
-func TestUserOfASecretLogsIn(t *testing.T) {
+func TestCredentialsSecretSelectsTheEtcdUser(t *testing.T) {
 	s, _, objects := securedState(t, false)
 	objects = append(objects, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "jane"}, Data: map[string][]byte{
 		"username": []byte("root"), "password": []byte("swordfish"),
@@ -94,6 +94,7 @@ func TestUserOfASecretLogsIn(t *testing.T) {
 	}
 }
 
+// dialed is a dialer that passes each target to the function, and returns a member that does not answer.
 type dialed func(etcd.Target)
 
 func (d dialed) Dial(to etcd.Target) (etcd.Client, error) {

@@ -16,7 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/observe"
 )
 
-// maintenance is a call of a command that works on the members of a cluster themselves.
+// maintenance is a call of a command that sends requests to etcd directly, such as defrag, instead of asking the operator for a change.
 type maintenance struct {
 	*cli
 	pod string // --pod: the member to work on; the name of the cluster may then be left out
@@ -44,7 +44,8 @@ func (m *maintenance) command(
 	return cmd
 }
 
-// find observes the cluster that the arguments name.
+// find observes the cluster that the arguments or --pod name. It fails if the cluster is paused, if no member can be reached, or if --pod
+// is not one of its members.
 func (m *maintenance) find(ctx context.Context, args []string) (*observation, error) {
 	key, err := m.findKey(ctx, args)
 	if err != nil {
@@ -66,7 +67,7 @@ func (m *maintenance) find(ctx context.Context, args []string) (*observation, er
 	return o, nil
 }
 
-// findKey returns the cluster that the arguments name, and connects to Kubernetes.
+// findKey returns the namespace and name of the cluster that the arguments or --pod name. Its first call connects to Kubernetes.
 func (m *maintenance) findKey(ctx context.Context, args []string) (key types.NamespacedName, err error) {
 	if m.observer == nil {
 		if m.observer, err = m.newObserver(); err != nil {
@@ -109,7 +110,7 @@ func (m *maintenance) answering(o *observation) []*observe.Member {
 
 func isLeader(m *observe.Member) bool { return m.Answer.Status.Leader == m.Answer.Status.MemberID }
 
-// anyVoter returns a connection that can change the cluster.
+// anyVoter returns the connection to any healthy voter.
 func anyVoter(o *observation) (etcd.Client, error) {
 	if to := o.state.VoterClient(); to != nil {
 		return to, nil
@@ -198,8 +199,8 @@ func (m *maintenance) disarm(ctx context.Context, o *observation) error {
 	disarmed := 0
 	for _, a := range alarmsOf(o) {
 		if a.Type != etcd.AlarmNoSpace {
-			return fmt.Errorf("the alarm %s is raised on %s: the operator compares the data of the members first; see kubectl etcd explain %s",
-				a.Type, memberWithID(o, a.MemberID), o.cluster.Name)
+			return fmt.Errorf("this command does not disarm the alarm %s on %s: the operator compares the data of the members first; "+
+				"see kubectl etcd explain %s", a.Type, memberWithID(o, a.MemberID), o.cluster.Name)
 		}
 		if err := to.Disarm(ctx, a); err != nil {
 			return fmt.Errorf("disarm %s: %w", a.Type, err)

@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/observe"
 )
 
-// changeRecorder records the changes that the members of a state are asked for.
+// changeRecorder connects to fake members that record each request for a change, for example as "defragment demo-7x2kb".
 type changeRecorder struct {
 	stateDialer
 	calls  *[]string
@@ -97,7 +97,7 @@ func TestDefragmentationStopsIfAMemberFailsMeanwhile(t *testing.T) {
 	}
 }
 
-func TestMaintenanceIsRefusedWhenItWouldHarm(t *testing.T) {
+func TestHarmfulOrMalformedMaintenanceCommandsAreRefused(t *testing.T) {
 	saving := snapshotObject("now", 0, v1alpha2.SnapshotStarted)
 	unhealthy := demoState(3)
 	unhealthy.Members[2].Answer = observe.Answer{Err: etcd.ErrUnreachable}
@@ -118,7 +118,7 @@ func TestMaintenanceIsRefusedWhenItWouldHarm(t *testing.T) {
 		"the only member":                {roomyState(1), nil, "defrag demo", "add --yes to confirm"},
 		"a volume without room":          {demoState(3), nil, "defrag demo", "has no room for a copy of 255 MiB"},
 		"a rollout is under way":         {restarting, nil, "defrag demo", "has to restart with new settings first"},
-		"a Pod with too little time":     {impatient, nil, "defrag demo", "run \"kubectl etcd -n default restart demo\" first"},
+		"a too short liveness probe":     {impatient, nil, "defrag demo", "run \"kubectl etcd -n default restart demo\" first"},
 		"CORRUPT, and a defragmentation": {corrupt, nil, "defrag demo", "etcd has raised CORRUPT"},
 		"the alarm CORRUPT":              {corrupt, nil, "alarm disarm demo", "the operator compares the data of the members first"},
 		"another cluster's member":       {demoState(3), nil, "defrag demo -p other-1", "is not a member of demo, whose members are"},
@@ -168,9 +168,9 @@ func TestVerifyComparesTheDataNow(t *testing.T) {
 		want   string
 		code   int
 	}{
-		"equal":      {nil, "3 of 3 voters hold the same data", ExitHealthy},
-		"one differ": {map[string]uint32{one: 7}, "these members hold other data", ExitDegraded},
-		"all differ": {map[string]uint32{one: 7, other: 8}, "a majority needs 2", ExitError},
+		"equal":       {nil, "3 of 3 voters hold the same data", ExitHealthy},
+		"one differs": {map[string]uint32{one: 7}, "these members hold other data", ExitDegraded},
+		"all differ":  {map[string]uint32{one: 7, other: 8}, "a majority needs 2", ExitError},
 	} {
 		out, err := testEnv{state: s, dialer: stateDialer{State: s, hashes: tc.hashes}}.run(t, "verify", "demo")
 		if code, _ := CodeOf(err); code != tc.code || !strings.Contains(out, tc.want) {

@@ -9,7 +9,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-// buildMembers describes each member: with its own answer, or else with what the operator has recorded last.
+// buildMembers describes each member for the output of "status". The figures come from the member itself if it has answered, and
+// otherwise from the last status that the operator has written.
 func buildMembers(o *observation) []Member {
 	if o.state == nil {
 		out := []Member{}
@@ -56,7 +57,7 @@ func recordedMember(summary *v1alpha2.MemberSummary, leader string) Member {
 	case leader != "" && summary.Role == v1alpha2.MemberRoleVoter:
 		m.Role = "follower"
 	}
-	switch reason, _, found := strings.Cut(summary.Message, ": "); {
+	switch reason, _, found := strings.Cut(summary.Message, ": "); { // such as "DataLost: the volume is empty"
 	case found && !strings.Contains(reason, " "):
 		m.State = reason
 	case !summary.Healthy:

@@ -114,7 +114,7 @@ type LastSnapshot struct {
 	Verified bool `json:"verified"`
 }
 
-// Answer is the result of the operator's rules.
+// Answer is what the operator's rules say about a cluster. The operator reports it in the conditions, and the plugin computes it too.
 type Answer struct {
 	// Outlook is the status of the cluster: fulfilled, working, waiting or stuck.
 	Outlook string `json:"outlook,omitempty"`
@@ -180,7 +180,7 @@ type Explanation struct {
 	Rollout *Rollout `json:"rollout,omitempty"`
 	// Agrees is true if the operator has reported the same as Decision.
 	Agrees bool `json:"agrees"`
-	// Difference says what it may mean that the operator has reported something else. It is empty if they agree.
+	// Difference has the likely causes why the operator has reported something else than Decision. It is empty if Agrees is true.
 	Difference string `json:"difference,omitempty"`
 	// Verdicts say which changes of each member are allowed now.
 	Verdicts []Verdict `json:"verdicts"`

@@ -44,15 +44,15 @@ type observation struct {
 	at      time.Time
 	cluster *v1alpha2.EtcdCluster
 
-	// unreachable is the reason why no member could be reached. Then only cluster and, if it is set, state have
-	// information.
+	// unreachable is the reason why no member could be reached, or nil. If it is set, do not rely on decision or on the health of
+	// members: only the Kubernetes objects in cluster and state are known.
 	unreachable error
-	state       *observe.State // nil if the user may not read its objects
+	state       *observe.State // nil if the user may not read the objects of the cluster, such as its Pods
 
 	operatorAbsentFor time.Duration // time since the operator was last active; 0 if it runs, or if this is unknown
 
-	planned    plan.Cluster
-	decision   plan.Decision
+	planned    plan.Cluster     // the input of the operator's rules; its Members have the same order as those of state
+	decision   plan.Decision    // the result of these rules
 	unreadable []string         // kinds that the user may not read; they are assumed to be correct
 	failures   map[string]error // by member: why it could not be reached through the API server
 }
@@ -163,7 +163,8 @@ func (obs *observer) unreachableReason(o *observation) error {
 	return blocked
 }
 
-// extraTimeout returns a longer timeout as long as there are members without an earlier connection.
+// extraTimeout returns firstConnectTimeout if the plugin is about to connect to a member for the first time. Otherwise it returns 0, which
+// means the operator's own timeout.
 func (obs *observer) extraTimeout(ctx context.Context, key types.NamespacedName) (extra time.Duration) {
 	var members v1alpha2.EtcdMemberList
 	err := obs.reader.List(ctx, &members, client.InNamespace(key.Namespace), client.MatchingLabels{v1alpha2.LabelCluster: key.Name})

@@ -60,7 +60,7 @@ type Check struct {
 	Message string `json:"message,omitempty"`
 }
 
-// Stop is the update of one member.
+// Stop is one entry of Proposal.Order: a member that is stopped to update it.
 type Stop struct {
 	Member string `json:"member"`
 	// Leads is true if the member first transfers leadership to another one.
@@ -114,7 +114,8 @@ func buildProposal(o *observation, change func(*v1alpha2.EtcdCluster)) Proposal 
 	return p
 }
 
-// checkVersions checks whether etcd supports the change from the current version of each member.
+// checkVersions checks whether etcd supports the change from the current version of each member, and sets Refused, Down and ViaVersion
+// accordingly. It returns whether the minor version changes, and in which direction.
 func (p *Proposal) checkVersions(s *observe.State) (kind plan.VersionChange) {
 	to, ok := plan.ParseVersion(p.ToVersion)
 	if !ok {
@@ -139,7 +140,7 @@ func (p *Proposal) checkVersions(s *observe.State) (kind plan.VersionChange) {
 	return kind
 }
 
-// orderMembers sets the order in which members are updated.
+// orderMembers sets Order to the members that need an update, the leader last, and Changes to the fields that differ.
 func (p *Proposal) orderMembers(s *observe.State, seen plan.Cluster) {
 	var leader []Stop
 	for i, m := range s.Members {

@@ -62,7 +62,7 @@ func impactText(r Proposal, p page) string {
 		duration(r.EstimateSeconds)), plain)
 }
 
-// title names the proposed change.
+// title names the proposed change, for example "3.6.16 -> 3.7.3".
 func (r Proposal) title() string {
 	switch {
 	case r.ViaVersion != "":

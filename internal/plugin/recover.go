@@ -138,7 +138,7 @@ func (r *recoverRequest) get(ctx context.Context) (*v1alpha2.EtcdCluster, error)
 	return c, nil
 }
 
-// request writes the request into the spec.
+// request writes r.ask into spec.recovery, which makes the operator begin the recovery.
 func (r *recoverRequest) request(ctx context.Context, c *v1alpha2.EtcdCluster) error {
 	changed := c.DeepCopy()
 	changed.Spec.Recovery = &r.ask
@@ -206,13 +206,13 @@ func (r *recoverRequest) isServing(ctx context.Context, c *v1alpha2.EtcdCluster)
 	return serves, nil
 }
 
-// takeBack removes the request from the spec, unless the spec has changed meanwhile.
+// takeBack removes spec.recovery. It does nothing if the EtcdCluster has changed since c was read.
 func (r *recoverRequest) takeBack(ctx context.Context, c *v1alpha2.EtcdCluster) error {
 	changed := c.DeepCopy()
 	changed.Spec.Recovery = nil
 	err := r.kube.Patch(ctx, changed, client.MergeFromWithOptions(c, client.MergeFromWithOptimisticLock{}))
 	if err != nil && !apierrors.IsConflict(err) {
-		return fmt.Errorf("take back the request in spec.recovery: %w", err)
+		return fmt.Errorf("remove spec.recovery from the EtcdCluster: %w", err)
 	}
 	return nil
 }

@@ -74,7 +74,7 @@ func TestARefusedRecoveryIsTakenBack(t *testing.T) {
 	}
 }
 
-// A recovery waits for nodes that may be off. A second call names them.
+// A running recovery waits for nodes that do not respond. A second call with --node-off adds them to the request, and keeps its token.
 func TestNodesAreAddedToARecovery(t *testing.T) {
 	env := lossEnv(func(c *v1alpha2.EtcdCluster) {
 		request := v1alpha2.RecoverySpec{Token: lossToken, NodesOff: []string{"worker-2"}}

@@ -57,7 +57,8 @@ The new cluster gets the spec of the cluster that the snapshot was taken from, i
 
 With --in-place, the data of an existing cluster is replaced. The cluster keeps its name, Services, certificates and
 users, and does not serve for some seconds. The present data is saved first, and --from previous brings it back.
-With --from present, the cluster keeps its data, and root gets its password again.`,
+With --from present, the cluster keeps its data, and the password of etcd's user root is reset to the one that the
+operator knows.`,
 		Example: `  kubectl etcd restore demo-2 --from nightly-20261121-020000
   kubectl etcd restore demo-2 --from nightly-20261121-020000 --apply
   kubectl etcd restore demo -n elsewhere --from prod/nightly-20261121-020000 > demo.yaml
@@ -92,7 +93,7 @@ With --from present, the cluster keeps its data, and root gets its password agai
 	flags.StringVar(&r.from, "from", "", "Snapshot to restore: an EtcdSnapshot, s3://bucket/key, pvc://claim/file or ./file")
 	flags.StringVar(&r.likeCluster, "like", "", "EtcdCluster whose spec is copied (default: the one that the snapshot was taken from)")
 	flags.StringVar(&r.version, "version", "", "Version of etcd (default: that of the copied spec, or of the snapshot)")
-	flags.BoolVar(&r.apply, "apply", false, "Create the cluster instead of printing its manifest, or replace its data")
+	flags.BoolVar(&r.apply, "apply", false, "Create the cluster instead of printing its manifest; with --in-place, replace the data")
 	outputFlag(cmd, &r.output, "yaml", "json")
 	_ = cmd.MarkFlagRequired("from") // fails only for a flag that does not exist
 	_ = cmd.RegisterFlagCompletionFunc("from", s.completeSnapshot)
@@ -140,7 +141,7 @@ func (r *restoreRequest) create(ctx context.Context) error {
 	return nil
 }
 
-// adviseForExisting returns how to restore into a cluster that exists already.
+// adviseForExisting returns the advice for a user who has named a cluster that exists already.
 func (r *restoreRequest) adviseForExisting() string {
 	if isFile(r.from) {
 		return "use another name, because a file can only be restored into a new cluster"
@@ -153,7 +154,7 @@ func (r *restoreRequest) adviseForExisting() string {
 		"another name", r.cluster.Name, from)
 }
 
-// finish sends the file, if there is one, to the cluster that was created.
+// finish sends the file, if there is one, to the cluster that was created, and prints the result with the notes.
 func (r *restoreRequest) finish(ctx context.Context) error {
 	if r.file != nil {
 		if err := r.sendFile(ctx); err != nil {
@@ -262,7 +263,8 @@ func (r *restoreRequest) note(format string, args ...any) {
 	r.notes = append(r.notes, fmt.Sprintf(format, args...))
 }
 
-// copySpec copies the spec of an existing cluster.
+// copySpec gives the new cluster the spec of the one in --like, or of the one that the snapshot was taken from. Without such a cluster,
+// it uses plainSpec.
 func (r *restoreRequest) copySpec(ctx context.Context) error {
 	key := types.NamespacedName{Namespace: r.cluster.Namespace, Name: r.likeCluster}
 	if r.likeCluster == "" && r.snapshot != nil {
@@ -275,7 +277,8 @@ func (r *restoreRequest) copySpec(ctx context.Context) error {
 	err := r.kube.Get(ctx, key, model)
 	switch {
 	case apierrors.IsNotFound(err) && r.likeCluster == "":
-		r.note("%s does not exist any more, and only its version and size are known: complete the spec", key.Name)
+		r.note("EtcdCluster %s does not exist any more, so this spec has only the version and size from the snapshot: add the other settings",
+			key.Name)
 		return r.plainSpec()
 	case apierrors.IsNotFound(err):
 		return clusterNotFound(ctx, r.kube, key)
@@ -299,7 +302,8 @@ func (r *restoreRequest) copySpec(ctx context.Context) error {
 	return nil
 }
 
-// noteSecrets adds notes about Secrets in the spec that are valid for one cluster only.
+// noteSecrets adds notes about Secrets in the copied spec that may not fit the new cluster: certificates for the DNS names of the old
+// cluster, and a password of root that differs from the one in the snapshot.
 func (r *restoreRequest) noteSecrets(model *v1alpha2.EtcdCluster) {
 	if tls := model.Spec.TLS; tls != nil {
 		var secrets []string
@@ -327,7 +331,8 @@ func (r *restoreRequest) plainSpec() error {
 	}
 	if r.snapshot == nil || r.snapshot.Status.Artifact == nil {
 		if r.version == "" {
-			return errors.New("nothing is known about this snapshot: add --version for the version of etcd, or --like with a cluster")
+			return errors.New("the version of etcd in this snapshot is unknown: add --version VERSION, or --like CLUSTER " +
+				"to copy the spec of a cluster")
 		}
 		r.note("the size of the snapshot is unknown: set storage.size as in the old cluster; the default is 1Gi")
 		return nil
@@ -338,7 +343,7 @@ func (r *restoreRequest) plainSpec() error {
 	return nil
 }
 
-// checkVersion returns an error if the version cannot read the snapshot.
+// checkVersion returns an error if the new cluster would run an older minor version of etcd than the snapshot comes from.
 func (r *restoreRequest) checkVersion() error {
 	of := ""
 	switch {

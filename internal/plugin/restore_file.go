@@ -34,14 +34,15 @@ func (r *restoreRequest) describeFile() (*v1alpha2.RestoreSpec, error) {
 // specForFile derives the spec from the file itself.
 func (r *restoreRequest) specForFile() error {
 	if r.version == "" && r.file.Revision == 0 {
-		return errors.New("the version of etcd is unknown, because the snapshot is compressed: add --version, or --like with a cluster")
+		return errors.New("the version of etcd is unknown, because the snapshot is compressed: add --version VERSION, or " +
+			"--like CLUSTER to copy the spec of a cluster")
 	}
 	r.cluster.Spec.Version = upload.VersionFor(r.file.ClusterVersion)
 	upload.MakeRoom(&r.cluster.Spec, r.file.DatabaseBytes)
 	return nil
 }
 
-// awaitsFile reports whether the existing cluster still waits for the same file.
+// awaitsFile reports whether the cluster exists already, and still waits for this same file. That happens after an interrupted upload.
 func (r *restoreRequest) awaitsFile(ctx context.Context) bool {
 	existing := &v1alpha2.EtcdCluster{}
 	if r.file == nil || r.kube.Get(ctx, client.ObjectKeyFromObject(r.cluster), existing) != nil || existing.Status.ClusterID != "" {

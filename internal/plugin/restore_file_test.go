@@ -69,8 +69,8 @@ func packSnapshot(t *testing.T, plain string) string {
 	return to.Name()
 }
 
-// After an interrupted upload, the status of the cluster suggests this command, without --version. The version cannot be read from a
-// compressed file, but it is not needed: the cluster exists already.
+// After an interrupted upload, the status of the cluster suggests "restore --from FILE --apply", without --version. The version cannot be
+// read from a compressed file, but it is not needed: the cluster exists already.
 func TestInterruptedUploadOfACompressedFileGoesOn(t *testing.T) {
 	path := packSnapshot(t, writeSnapshot(t, "3.6.0", 0))
 	file, err := upload.Describe(path)
@@ -94,7 +94,7 @@ contexts: [{name: c, context: {cluster: c}}]}`), 0o600); err != nil {
 	}
 }
 
-// The restore would fail for lack of space, and the volume of a cluster that has not formed does not grow.
+// With the default volume, the restore would fail for lack of space, and the volume of a cluster that has not formed does not grow.
 func TestVolumeHasRoomForTheDecompressedSnapshot(t *testing.T) {
 	path := packSnapshot(t, writeSnapshot(t, "3.6.0", 2<<30))
 	out, err := restoreEnv(nil).run(t, "restore", "copy", "--from", path, "--version", "3.6.17")
@@ -107,7 +107,7 @@ func TestVolumeHasRoomForTheDecompressedSnapshot(t *testing.T) {
 	}
 }
 
-// The cluster would be created, and its member would refuse the snapshot for ever.
+// Otherwise the cluster would be created, and its member would refuse the snapshot for ever.
 func TestFileOfANewerVersionIsRefusedBeforeTheClusterIsCreated(t *testing.T) {
 	path := writeSnapshot(t, "3.7.0", 0)
 	out, err := restoreEnv(nil).run(t, "restore", "copy", "--from", path, "--version", "3.6.17")

@@ -75,7 +75,8 @@ func (r *restoreRequest) describeChange(c *v1alpha2.EtcdCluster, volumes []strin
 
 func (r *restoreRequest) nameSnapshot(ctx context.Context, into *v1alpha2.RecoverySpec) error {
 	if isFile(r.from) {
-		return errors.New("a file cannot be restored in place: restore it into a new cluster, or put it into a store first")
+		return errors.New("a file cannot be restored in place: restore it into a new cluster, or copy it to an S3 store or a " +
+			"PersistentVolumeClaim, and name that location in --from")
 	}
 	from, err := r.restoreSource(ctx)
 	if err != nil {
@@ -122,12 +123,13 @@ func (r *restoreRequest) presentVolumes(ctx context.Context, c *v1alpha2.EtcdClu
 		}
 	}
 	if len(names) == 0 {
-		return nil, fmt.Errorf("%s has no voter whose data could be used", c.Name)
+		return nil, fmt.Errorf("--from present needs the data of a voter, but %s has no voter", c.Name)
 	}
 	return names, nil
 }
 
-// savePresentData takes a snapshot before the data is replaced. The volumes have the data too, but only for a while.
+// savePresentData takes a snapshot before the data is replaced, because the old volumes keep that data only for a while. If the cluster
+// does not serve, or if no location for snapshots is known, it only prints that no snapshot is taken.
 func (r *restoreRequest) savePresentData(ctx context.Context, c *v1alpha2.EtcdCluster) error {
 	save := &createRequest{cli: r.cli, kube: r.kube, cluster: client.ObjectKeyFromObject(c), timeout: time.Hour}
 	save.given = func(string) bool { return false }

@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// restoreEnv has a snapshot that was complete two hours ago. Its cluster exists, unless change sets another one.
+// restoreEnv has the cluster "demo", and a complete EtcdSnapshot of it with the name "now". change, if not nil, alters that snapshot.
 func restoreEnv(change func(*v1alpha2.EtcdSnapshot)) testEnv {
 	s := demoState(3)
 	s.Cluster.Spec.Auth = &v1alpha2.AuthSpec{Enabled: true, RootCredentialsSecretRef: &corev1.LocalObjectReference{Name: "demo-root"}}
@@ -70,7 +70,7 @@ func TestRestoreRejectsUnsuitableSnapshots(t *testing.T) {
 		"a missing snapshot": {nil, "copy --from then", `no EtcdSnapshot "then"`},
 		"an older etcd": {nil, "copy --from now --version 3.6.16",
 			"etcd 3.6.16 cannot read a snapshot of etcd 3.7.3: use --version 3.7.3 or newer"},
-		"no version":  {nil, "copy --from pvc://c/f.db", "add --version for the version of etcd, or --like with a cluster"},
+		"no version":  {nil, "copy --from pvc://c/f.db", "add --version VERSION, or --like CLUSTER"},
 		"a directory": {nil, "copy --from pvc://c --version 3.6.16", "is not the exact location"},
 		"a volume in another namespace": {onVolumeOfProd, "copy --from prod/now",
 			"which Pods in other namespaces cannot mount"},
@@ -79,7 +79,7 @@ func TestRestoreRejectsUnsuitableSnapshots(t *testing.T) {
 			"already exists: to replace its data, use: kubectl etcd -n default restore demo --in-place --apply --from now; "},
 		"an existing cluster, from a store": {nil, "demo --from s3://b/k --region x --credentials s3 --like demo --apply",
 			"restore demo --in-place --apply --from s3://b/k --endpoint https://s3.x.amazonaws.com --region x --credentials s3; "},
-		"nothing": {nil, "copy", `required flag(s) "from" not set`},
+		"no --from": {nil, "copy", `required flag(s) "from" not set`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := restoreEnv(c.change).run(t, append([]string{"restore"}, strings.Fields(c.args)...)...)

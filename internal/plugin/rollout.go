@@ -40,7 +40,7 @@ type Rollout struct {
 	cluster string // its name, for commands
 }
 
-// Turn is the progress of a rollout for one member.
+// Turn says where one member stands in a rollout: whether it has had its turn, has it now, or still waits for it.
 type Turn string
 
 // The values of Turn.
@@ -95,7 +95,8 @@ func buildRollout(o *observation, published Operator) (*Rollout, []Turn) {
 	return r, turns
 }
 
-// turnOf returns the turn of a member. It does not decide which of the remaining members is next.
+// turnOf returns the turn of member i. differs is true if its EtcdMember lacks settings of the cluster's spec. All such members get
+// TurnLater here; markNext then picks the next one.
 func turnOf(o *observation, i int, differs bool) Turn {
 	switch p := o.planned.Members[i]; {
 	case differs:

@@ -10,8 +10,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// upgrading is a cluster that is upgraded from 3.6.16 to 3.7.3. The first n followers already run the new version. The functions in this
-// file build on it the stages of a rollout that golden_test.go renders.
+// upgrading returns a cluster that is being upgraded from 3.6.16 to 3.7.3. The first n followers already run the new version. This file
+// has no tests: its other functions turn this cluster into the stages of a rollout that golden_test.go renders.
 func upgrading(n int) *observe.State {
 	s := demoState(3)
 	for i, m := range s.Members {

@@ -213,7 +213,7 @@ func (s *cli) namespace() (string, error) {
 	return namespace, nil
 }
 
-// key returns the name of the cluster that an argument refers to.
+// key returns the namespace and name of the cluster that an argument refers to.
 func (s *cli) key(arg string) (types.NamespacedName, error) {
 	name, err := clusterName(arg)
 	if err != nil {

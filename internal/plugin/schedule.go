@@ -50,11 +50,11 @@ func setScheduleCommand(s *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "set CLUSTER",
 		Short: "Take snapshots regularly, or change an existing schedule",
-		Long: `Take snapshots of a cluster regularly, or change the existing schedule. Only what the flags name is changed.
+		Long: `Take snapshots of a cluster regularly, or change the existing schedule. Settings without a flag stay as they are.
 
 Without --to, a new schedule stores its snapshots on a PersistentVolumeClaim that the operator creates, with room for
-the snapshots that are kept. It stays when the cluster is deleted. To survive the loss of the whole Kubernetes cluster,
-store them elsewhere, in S3.`,
+the snapshots that are kept. That claim stays when the etcd cluster is deleted. If the snapshots must survive the loss
+of the whole Kubernetes cluster, store them elsewhere, in S3.`,
 		Example: `  kubectl etcd schedule set demo --every 30m --keep 3
   kubectl etcd schedule set demo --cron "0 2 * * *" --time-zone Europe/Berlin --keep-for 168h --verify-every 24h
   kubectl etcd schedule set demo --every 1h --to s3://backup/demo --endpoint https://s3.example.com:9000 --credentials s3`,
@@ -115,13 +115,13 @@ func (r *scheduleRequest) run(ctx context.Context) error {
 		return fmt.Errorf("write EtcdSnapshotSchedule %s: %w", schedule.Name, err)
 	}
 	at, _ := task.DestinationOf(schedule)
-	next := "It is suspended"
+	next := "The schedule is suspended"
 	if due := nextRun(schedule, r.Clock.Now()); !due.IsZero() {
-		next = "The next one comes in " + sinceText(r.Clock.Now(), due)
+		next = "The next snapshot is due in " + sinceText(r.Clock.Now(), due)
 	}
-	return r.say(r.Out, `%[1]s takes snapshots of %[2]s: %[3]s, stored at %[4]s
-%[5]s. Take one now with: kubectl etcd snapshot create %[2]s --like %[1]s
-See them with: kubectl etcd snapshot list %[2]s
+	return r.say(r.Out, `Schedule %[1]s takes snapshots of %[2]s: %[3]s, stored at %[4]s
+%[5]s. Take a snapshot now with: kubectl etcd snapshot create %[2]s --like %[1]s
+List the snapshots with: kubectl etcd snapshot list %[2]s
 `, schedule.Name, r.cluster.Name, schedule.Spec.Schedule, strings.TrimSuffix(task.URI(at), "/"), next)
 }
 
@@ -138,7 +138,8 @@ func nextRun(schedule *v1alpha2.EtcdSnapshotSchedule, now time.Time) time.Time {
 	return next(now)
 }
 
-// findFirstSnapshot finds the schedule that takes the first snapshot. The operator's status may not know the schedule yet.
+// findFirstSnapshot sets s.firstSnapshot for a cluster that has no snapshot yet: which schedule takes the first one, and when. It reads
+// the schedules itself, because the status of the cluster may still report a missing backup just after a schedule was created.
 func (s *ClusterStatus) findFirstSnapshot(ctx context.Context, from client.Reader, now time.Time) {
 	if s.LastSnapshot != nil || s.ClusterID == "" {
 		return
@@ -174,7 +175,7 @@ func (r *scheduleRequest) check(ctx context.Context, kube client.Client, schedul
 		return err
 	}
 	if next(r.Clock.Now()).IsZero() {
-		return fmt.Errorf("%q names a date that never comes", schedule.Spec.Schedule)
+		return fmt.Errorf("the schedule %q names a date that never comes: correct --cron", schedule.Spec.Schedule)
 	}
 	claim := schedule.Spec.Destination.PVC
 	if claim == nil {
@@ -223,7 +224,7 @@ func (r *scheduleRequest) find(ctx context.Context, kube client.Client) (*v1alph
 		return nil, fmt.Errorf("%s has several schedules: add --name %s", r.cluster.Name, namesOf(existing, " or --name "))
 	}
 	if r.every == 0 && r.cron == "" {
-		return nil, errors.New("when to take snapshots? Add --every 30m, or --cron \"0 2 * * *\"")
+		return nil, errors.New("a new schedule needs times for its snapshots: add --every 30m, or --cron \"0 2 * * *\"")
 	}
 	created := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: r.cluster.Namespace, Name: r.name}}
 	if created.Name == "" {

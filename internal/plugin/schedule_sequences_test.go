@@ -24,7 +24,7 @@ func TestScheduleSetKeepsTheOtherRetentionRule(t *testing.T) {
 	}
 }
 
-func TestScheduleSetKeepsTheRestOfTheStore(t *testing.T) {
+func TestScheduleSetKeepsS3SettingsWithoutAFlag(t *testing.T) {
 	for args, change := range map[string]func(*v1alpha2.S3Location){
 		"--every 1h":        func(*v1alpha2.S3Location) {},
 		"--credentials new": func(s *v1alpha2.S3Location) { s.CredentialsSecretRef.Name = "new" },
@@ -55,7 +55,7 @@ func TestScheduleSetKeepsTheRestOfTheStore(t *testing.T) {
 	}
 }
 
-func TestTheAddressOfAmazonFollowsTheRegion(t *testing.T) {
+func TestANewRegionChangesTheEndpointOfAmazonS3(t *testing.T) {
 	at := &v1alpha2.S3Location{Endpoint: "https://s3.eu-west-1.amazonaws.com", Region: "eu-west-1"}
 	p := locationFlags{region: "us-east-1", given: func(flag string) bool { return flag == "region" }}
 	if err := p.applyTo(at); err != nil || at.Endpoint != "https://s3.us-east-1.amazonaws.com" {
@@ -65,7 +65,7 @@ func TestTheAddressOfAmazonFollowsTheRegion(t *testing.T) {
 
 // A line of 70 KiB exceeds the default limit of bufio.Scanner, although etcd accepts values of up to 1.5 MiB. The shell must not mistake
 // such a line for the end of its input, and silently skip the remaining commands.
-func TestShellReportsALineThatIsTooLong(t *testing.T) {
+func TestShellDoesNotMistakeALongLineForTheEndOfItsInput(t *testing.T) {
 	s := &cli{}
 	s.In = strings.NewReader("put big " + strings.Repeat("x", 70<<10) + "\nput small y\n")
 	if line, err := s.lineReader("> ")(); errors.Is(err, io.EOF) {

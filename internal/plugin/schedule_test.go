@@ -28,7 +28,7 @@ func TestScheduleIsCreatedOrChanged(t *testing.T) {
 		changed   func(*v1alpha2.EtcdSnapshotScheduleSpec) bool
 	}{
 		"--every 30m --keep 3": {nil, "demo takes snapshots of demo: @every 30m0s, stored at pvc://demo-snapshots\n" +
-			"The next one comes in 30m. Take one now with: kubectl etcd -n default snapshot create demo --like demo\n",
+			"The next snapshot is due in 30m. Take a snapshot now with: kubectl etcd -n default snapshot create demo --like demo\n",
 			func(s *v1alpha2.EtcdSnapshotScheduleSpec) bool {
 				return s.Schedule == "@every 30m0s" && *s.Retention.KeepLast == 3 && s.Destination == (v1alpha2.SnapshotLocation{})
 			}},
@@ -37,7 +37,7 @@ func TestScheduleIsCreatedOrChanged(t *testing.T) {
 				return s.Schedule == "@daily" && s.TimeZone == "Europe/Berlin" && s.Retention.KeepLast == nil &&
 					s.Retention.KeepFor.Duration == 48*time.Hour && s.Verify.Period.Duration == 24*time.Hour
 			}},
-		"--keep 3":                    {nil, "when to take snapshots? Add --every 30m", nil},
+		"--keep 3":                    {nil, "needs times for its snapshots: add --every 30m", nil},
 		"--every 1h --cron @daily":    {nil, "use either --every or --cron", nil},
 		"--every 1h":                  {[]client.Object{existing("a"), existing("b")}, "has several schedules: add --name a or --name b", nil},
 		"--every 1h --to s3://b/k":    {nil, "add --endpoint https://..., or --region for Amazon S3", nil},
@@ -49,7 +49,7 @@ func TestScheduleIsCreatedOrChanged(t *testing.T) {
 		"--cron @at-night":            {nil, "spec.schedule: ", nil},
 		"--cron @daily --time-zone X": {nil, "spec.timeZone: ", nil},
 
-		"--every 1h --to s3://b/k --region x --credentials no": {nil, "no Secret no. Snapshots fail until you create it.\ndemo takes", nil},
+		"--every 1h --to s3://b/k --region x --credentials no": {nil, "no Secret no. Snapshots fail until you create it.\nSchedule demo", nil},
 	} {
 		t.Run(args, func(t *testing.T) {
 			var spec *v1alpha2.EtcdSnapshotScheduleSpec

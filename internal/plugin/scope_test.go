@@ -7,7 +7,8 @@ import (
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 )
 
-// People paste the commands that the plugin suggests. All tests run with --namespace=default.
+// People paste the commands that the plugin suggests, so these must repeat --namespace and --context of the call. testEnv.run always adds
+// --namespace=default.
 func TestSuggestedCommandsWorkWhenPasted(t *testing.T) {
 	for args, want := range map[string]string{
 		"doctor demo":                      "kubectl etcd -n default schedule set demo --every 30m --keep 3\n",
@@ -36,7 +37,7 @@ func TestSuggestedCommandsWorkWhenPasted(t *testing.T) {
 	}
 }
 
-func TestSuggestedCommandsKeepTheirWords(t *testing.T) {
+func TestSuggestedCommandsQuoteValuesForTheShell(t *testing.T) {
 	for text, want := range map[string]string{
 		"/home/jane/.kube/config": "/home/jane/.kube/config", "my cluster": "'my cluster'", "it's; $(rm)": `'it'\''s; $(rm)'`,
 	} {

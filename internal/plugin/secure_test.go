@@ -80,7 +80,7 @@ func (d strictDialer) Dial(t etcd.Target) (etcd.Client, error) {
 	return d.stateDialer.Dial(t)
 }
 
-func TestTLSWithTheRightsOfTheUser(t *testing.T) {
+func TestStatusUsesTLSIfTheUserMayReadTheCertificates(t *testing.T) {
 	for name, c := range map[string]struct {
 		mutual    bool
 		forbidden []string
@@ -88,7 +88,7 @@ func TestTLSWithTheRightsOfTheUser(t *testing.T) {
 	}{
 		"with the right to read the CAs": {false, nil,
 			[]string{"HEALTHY   3/3 members ready", "https://demo-client.default.svc:2379"}},
-		"and the right to read the certificate":                  {true, nil, []string{"HEALTHY   3/3 members ready"}},
+		"with the right to read the client certificate":          {true, nil, []string{"HEALTHY   3/3 members ready"}},
 		"without the right to read Secrets, which is not needed": {false, []string{"Secret"}, []string{"HEALTHY   3/3 members ready"}},
 		"without the right to read Secrets, which is needed": {true, []string{"Secret"},
 			[]string{"the members use TLS, and you may not read the certificates", "jane may not"}},
@@ -152,7 +152,7 @@ func TestErrorsOfCertificateRequests(t *testing.T) {
 		args   []string
 		output string
 	}{
-		"in plain": {nil, nil, nil, "they connect without TLS"},
+		"without TLS": {nil, nil, nil, "they connect without TLS"},
 		"own certificates": {&v1alpha2.ClientTLS{ServerSecretRef: ref("theirs"), OperatorClientSecretRef: ref("mine")}, nil, nil,
 			"from the CA that issued the one in Secret mine; members accept it if it verifies with the ca.crt of Secret theirs"},
 		"own certificates, and clients need none": {&v1alpha2.ClientTLS{ServerSecretRef: ref("theirs")}, nil, nil,

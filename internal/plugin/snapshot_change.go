@@ -155,7 +155,7 @@ func (d *deleteRequest) run(ctx context.Context, o *v1alpha2.EtcdSnapshot) error
 	return err
 }
 
-// markForDeletion sets the deletion policy to Delete. It adds the finalizer in the same request: without it, the
+// markForDeletion sets the deletion policy to Delete if --with-data is given. It adds the finalizer in the same request: without it, the
 // EtcdSnapshot could be gone before the operator sees that it has to delete the data.
 func (d *deleteRequest) markForDeletion(ctx context.Context, o *v1alpha2.EtcdSnapshot) error {
 	if !d.withData || !o.DeletionTimestamp.IsZero() && o.Spec.DeletionPolicy == v1alpha2.SnapshotDelete {
@@ -194,6 +194,7 @@ func (d *deleteRequest) awaitDeletion(ctx context.Context, o *v1alpha2.EtcdSnaps
 		line.update("deleting "+o.Name+last, "")
 		return false, nil
 	}, func() error {
-		return fmt.Errorf("%s was not deleted within %s: the operator deletes its data first%s", o.Name, d.timeout, last)
+		return fmt.Errorf("EtcdSnapshot %s was not deleted within %s: it stays until the operator has deleted its stored data%s",
+			o.Name, d.timeout, last)
 	})
 }

@@ -114,7 +114,8 @@ func createdText(s Snapshot) string {
 		groupThousands(s.Artifact.Revision), s.URI)
 }
 
-// spec returns the location in the flags, or else the one that the cluster's snapshots used before.
+// spec returns the spec of the new EtcdSnapshot. Its location comes from --to, or else from the schedule in --like, the cluster's only
+// schedule, or the cluster's last complete snapshot, in this order.
 func (c *createRequest) spec(ctx context.Context) (spec v1alpha2.EtcdSnapshotSpec, err error) {
 	spec.ClusterRef.Name = c.cluster.Name
 	if c.to != "" {
@@ -171,7 +172,7 @@ func (c *createRequest) copyLastLocation(ctx context.Context, spec *v1alpha2.Etc
 	}
 	if last == nil {
 		return fmt.Errorf("no location for the snapshot: add --to s3://bucket/prefix or --to pvc://claim/directory, because %[1]s has no "+
-			"schedule and no complete snapshot yet. A schedule needs no location: "+setSchedule, c.cluster.Name)
+			"schedule and no complete snapshot yet. Or create a schedule, which gets a volume of its own: "+setSchedule, c.cluster.Name)
 	}
 	from := &last.Spec
 	spec.Destination, spec.Compression, spec.ActiveDeadlineSeconds = from.Destination, from.Compression, from.ActiveDeadlineSeconds
@@ -181,7 +182,7 @@ func (c *createRequest) copyLastLocation(ctx context.Context, spec *v1alpha2.Etc
 // pollInterval is how often the plugin reads an object that it waits for.
 const pollInterval = 500 * time.Millisecond
 
-// awaitEnd waits until a snapshot is complete, and returns it as it is then.
+// awaitEnd waits until a snapshot is complete, and returns its latest state. A failed snapshot is an error.
 func (c *createRequest) awaitEnd(ctx context.Context, o *v1alpha2.EtcdSnapshot) (*v1alpha2.EtcdSnapshot, error) {
 	line := c.progressLine()
 	defer line.end()
@@ -208,7 +209,7 @@ func (c *createRequest) awaitEnd(ctx context.Context, o *v1alpha2.EtcdSnapshot) 
 	return o, err
 }
 
-// waitingFor returns the current activity for a snapshot, and its figures.
+// waitingFor returns the two parts of the progress line for a snapshot, such as "demo-1: streaming from demo-a" and "50%  1 GiB of 2 GiB".
 func waitingFor(s Snapshot) (activity, figures string) {
 	switch {
 	case s.Progress != nil:

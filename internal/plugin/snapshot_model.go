@@ -128,7 +128,7 @@ func scheduleOf(s *v1alpha2.EtcdSnapshotSchedule) Schedule {
 	return out
 }
 
-// sortSnapshots sorts snapshots by cluster, and the newest first.
+// sortSnapshots sorts snapshots by namespace and cluster. Within a cluster, the newest comes first.
 func sortSnapshots(all []Snapshot) {
 	slices.SortFunc(all, func(a, b Snapshot) int {
 		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Cluster, b.Cluster), b.CreatedAt.Compare(a.CreatedAt.Time),

@@ -70,7 +70,7 @@ func checkOverwrite(file string, force bool) error {
 	if _, err := os.Lstat(file); err == nil && !force {
 		return fmt.Errorf("%s already exists: use another name, or add --force", file)
 	} else if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return fmt.Errorf("check the file: %w", err)
+		return fmt.Errorf("check whether the file exists: %w", err)
 	}
 	return nil
 }
@@ -82,7 +82,7 @@ type streamer func(ctx context.Context, from etcd.Client) (stream io.Reader, siz
 func stream(ctx context.Context, from etcd.Client) (io.Reader, int64, error) {
 	saver, able := etcd.SaverOf(from)
 	if !able {
-		return nil, 0, errors.New("this connection does not support streaming")
+		return nil, 0, errors.New("this connection to etcd does not support snapshots")
 	}
 	snapshot, err := saver.Snapshot(ctx)
 	if err != nil {
@@ -91,8 +91,8 @@ func stream(ctx context.Context, from etcd.Client) (io.Reader, int64, error) {
 	return snapshot, snapshot.Bytes, nil
 }
 
-// snapshotSources returns the members that can provide a snapshot: followers first, and the most up-to-date ones first
-// among them.
+// snapshotSources returns the members that can provide a snapshot: healthy voters without the alarm CORRUPT. The most up-to-date
+// follower comes first, and the leader last.
 func snapshotSources(o *observation) (all []*observe.Member) {
 	if o.unreachable != nil {
 		return nil

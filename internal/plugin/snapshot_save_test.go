@@ -39,12 +39,12 @@ func TestASavedFileIsCompleteOrMissing(t *testing.T) {
 		output string
 		want   []byte
 	}{
-		"whole":                          {given(whole, len(whole), nil), false, nil, "1 MiB from demo-", whole},
-		"cut off":                        {given(whole[:500000], len(whole), nil), false, nil, "ended after 500000 of 1048608 bytes", nil},
-		"flipped":                        {given(flipped, len(whole), nil), false, nil, "does not match its checksum", nil},
+		"a complete stream":              {given(whole, len(whole), nil), false, nil, "1 MiB from demo-", whole},
+		"a stream that ends early":       {given(whole[:500000], len(whole), nil), false, nil, "ended after 500000 of 1048608 bytes", nil},
+		"a flipped bit":                  {given(flipped, len(whole), nil), false, nil, "does not match its checksum", nil},
 		"more than announced":            {given(append(bytes.Clone(whole), 1), len(whole), nil), false, nil, "received more data than", nil},
-		"broken":                         {cut, false, nil, "the connection is broken", nil},
-		"refused":                        {given(nil, 0, etcd.ErrPermission), false, nil, "request a snapshot from demo-", nil},
+		"a broken connection":            {cut, false, nil, "the connection is broken", nil},
+		"a refused request":              {given(nil, 0, etcd.ErrPermission), false, nil, "request a snapshot from demo-", nil},
 		"an existing file":               {given(whole, len(whole), nil), true, nil, "already exists: use another name", []byte("old")},
 		"an existing file, with --force": {given(whole, len(whole), nil), true, []string{"--force"}, "checksum verified", whole},
 		"an error, with --force":         {given(flipped, len(whole), nil), true, []string{"--force"}, "does not match", []byte("old")},

@@ -46,8 +46,8 @@ func (o *observation) quotaOf(member string) int64 {
 	return v1alpha2.DefaultQuotaBackendBytes
 }
 
-// hasTooLittleSpace reports whether less than half of the initial free space is left. A database that was full from the
-// beginning has none to lose, and can always be saved.
+// hasTooLittleSpace reports whether the room below the quota is less than half of before, the room when the stream began. A database
+// that was full from the beginning has none to lose, and can always be saved.
 func hasTooLittleSpace(now etcd.Status, quota, before int64) bool {
 	return before > 0 && quota-now.DBSize < before/2
 }

@@ -56,7 +56,7 @@ func TestASlowStreamStopsBeforeTheDatabaseIsFull(t *testing.T) {
 		"kubectl etcd -n default snapshot create")
 }
 
-func TestAFullDatabaseCanAlwaysBeSaved(t *testing.T) {
+func TestSavingStopsAtHalfOfTheRoomUnlessTheDatabaseWasFullBefore(t *testing.T) {
 	for size, stops := range map[int64]bool{40: false, 60: true} {
 		if got := hasTooLittleSpace(etcd.Status{DBSize: size}, 100, 90); got != stops {
 			t.Errorf("grown from 10 to %d of 100: stops %t", size, got)

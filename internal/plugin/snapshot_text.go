@@ -82,7 +82,7 @@ func schedulesText(schedules []Schedule, p page, now time.Time, all bool) string
 	return t.render(p)
 }
 
-// removeColumn removes a column.
+// removeColumn removes the column with this index, and its cell in each row.
 func (t *table) removeColumn(at int) {
 	t.columns = append(t.columns[:at:at], t.columns[at+1:]...)
 	for i, row := range t.rows {
@@ -104,7 +104,7 @@ func retentionText(r *v1alpha2.SnapshotRetention) string {
 	return strings.Join(rules, ", ")
 }
 
-// phaseOf returns the phase with its progress.
+// phaseOf returns the phase of a snapshot, and its colour. For a running snapshot of known size, it returns the step: "Streaming 42%".
 func phaseOf(s Snapshot) (string, paint) {
 	switch v1alpha2.SnapshotPhase(s.Phase) {
 	case v1alpha2.SnapshotComplete:
@@ -248,7 +248,7 @@ func takenText(s Snapshot, now time.Time) string {
 	return text
 }
 
-// formatDuration returns a duration with two or three digits.
+// formatDuration rounds a duration to milliseconds below one second, and to tenths of a second above: 412ms, 3.1s.
 func formatDuration(d time.Duration) string {
 	if d < time.Second {
 		return d.Round(time.Millisecond).String()

@@ -105,7 +105,7 @@ func addMember(s *observe.State, i int) {
 	}})
 }
 
-// stopAnswering makes a member stop answering.
+// stopAnswering makes a member unreachable. With ready, its Pod still counts as ready.
 func stopAnswering(m *observe.Member, ready bool) {
 	m.Answer.Status, m.Answer.Healthy, m.Answer.Err = nil, false, etcd.ErrUnreachable
 	if !ready {
@@ -163,7 +163,7 @@ func publishStatus(s *observe.State, ago time.Duration) {
 	}
 }
 
-// observationOf returns what the plugin observes.
+// observationOf returns the observation that the plugin would make of a cluster in this state.
 func observationOf(s *observe.State) *observation {
 	seen := observe.BuildCluster(s, now)
 	return &observation{at: now, cluster: s.Cluster, state: s, planned: seen, decision: plan.Next(seen), failures: map[string]error{}}

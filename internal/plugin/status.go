@@ -140,7 +140,7 @@ func statusAgeSeconds(c *v1alpha2.EtcdCluster, now time.Time) *int64 {
 	return new(max(int64(now.Sub(last)/time.Second), 0))
 }
 
-// publishedAnswer converts the published conditions back into the answer of the planner.
+// publishedAnswer returns the operator's last decision, as far as the conditions Ready and Stalled of the cluster show it.
 func publishedAnswer(c *v1alpha2.EtcdCluster) Operator {
 	ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady)
 	if ready == nil || c.Status.ObservedGeneration == 0 {
@@ -160,8 +160,8 @@ func publishedAnswer(c *v1alpha2.EtcdCluster) Operator {
 	return o
 }
 
-// answerOf returns the planner's answer in a form that can be compared with publishedAnswer. The conditions do not
-// distinguish waiting from working.
+// answerOf converts a decision of the operator's rules, so that it can be compared with publishedAnswer. Waiting becomes progressing,
+// because the conditions do not distinguish the two.
 func answerOf(d plan.Decision) Answer {
 	outlook := d.Status
 	if outlook == plan.StatusWaiting {
@@ -170,7 +170,8 @@ func answerOf(d plan.Decision) Answer {
 	return Answer{Outlook: outlook.String(), Reason: d.Reason, Message: d.Message}
 }
 
-// setFigures sets the figures that the members have reported themselves.
+// setFigures sets the figures of the cluster from the members that have answered: the lowest versions, the largest database and the
+// newest revision.
 func (s *ClusterStatus) setFigures(o *observation) {
 	s.Version, s.StorageVersion, s.Database = "", "", nil
 	for _, m := range s.Members {

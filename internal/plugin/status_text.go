@@ -183,7 +183,8 @@ func memberTable(s ClusterStatus, p page) string {
 	return t.render(p)
 }
 
-// memberRow renders one member. Old figures of a member that did not answer are dimmed if other members did.
+// memberRow renders one member. live is true if the plugin has reached the cluster. A member that did not answer then has only the older
+// figures from the status, so they are dimmed.
 func memberRow(m Member, live, wide bool) []cell {
 	figures := plain
 	if live && m.Source != Live {

@@ -29,7 +29,7 @@ func (b *bundle) collectObjects(ctx context.Context, reader client.Reader) {
 		{"etcdsnapshots", "snapshots", &v1alpha2.EtcdSnapshotList{}},
 		{"etcdsnapshotschedules", "schedules of snapshots", &v1alpha2.EtcdSnapshotScheduleList{}},
 		{"etcddefrags", "defragmentations", &v1alpha2.EtcdDefragList{}},
-		{"etcddefragpolicies", "their policies", &v1alpha2.EtcdDefragPolicyList{}},
+		{"etcddefragpolicies", "policies for defragmentations", &v1alpha2.EtcdDefragPolicyList{}},
 		{"pods", "Pods", &corev1.PodList{}},
 		{"persistentvolumeclaims", "claims", &corev1.PersistentVolumeClaimList{}},
 		{"services", "Services", &corev1.ServiceList{}},

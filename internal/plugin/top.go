@@ -22,7 +22,7 @@ type MemberLoad struct {
 	// RequestsPerSecond are those of clients, WritesPerSecond the changes that the member applied.
 	RequestsPerSecond float64 `json:"requestsPerSecond"`
 	WritesPerSecond   float64 `json:"writesPerSecond"`
-	// SlowWrites took more than 100 ms to apply.
+	// SlowWrites is how many requests took more than 100 ms to apply, or more than spec.options.warningApplyDuration if that is set.
 	SlowWrites int `json:"slowWrites"`
 	Watchers   int `json:"watchers"`
 	// Lag is how many entries of the leader's log the member has not applied.
@@ -51,9 +51,16 @@ func topCommand(s *cli) *cobra.Command {
 		Long: `Show what the members do now: requests, writes, slow disks and networks. The figures are those of the last two
 seconds. Until you stop it, the command updates them; without a terminal, or with --once, it shows them once.
 
-LOG, DATABASE and NETWORK are the durations that one operation in a hundred exceeds: writing to the log, writing to the
-database, and a message to another member and back. etcd recommends at most 10 ms for the log, and 25 ms for the
-database. LAG is how many entries of the leader's log a member has not applied yet.`,
+Columns:
+  REQUESTS/S  requests of clients per second
+  WRITES/S    changes that the member applied per second
+  SLOW        how many requests took more than 100 ms to apply (or more than spec.options.warningApplyDuration)
+  WATCHERS    how many watches are open on the member
+  LAG         how many entries of the leader's log the member has not applied yet
+  LOG         duration of a write to the write-ahead log; etcd recommends at most 10 ms
+  DATABASE    duration of a write to the database; etcd recommends at most 25 ms
+  NETWORK     duration of a round trip to another member
+The durations are 99th percentiles: one operation in a hundred takes longer. "-" means that there was no such operation.`,
 		Example: `  kubectl etcd top demo
   kubectl etcd top demo -o json`,
 		Annotations: requiresRights(readRights), Args: cobra.ExactArgs(1), ValidArgsFunction: s.completeCluster,
@@ -73,7 +80,8 @@ database. LAG is how many entries of the leader's log a member has not applied y
 	return cmd
 }
 
-// loadView takes the first reading. Each view then shows what has happened since the last one.
+// loadView reads the counters of the members, waits for one refreshInterval, and returns a function. Each call of that function reads the
+// counters again, and renders how they have changed since the previous reading.
 func (m *maintenance) loadView(ctx context.Context, args []string) (viewFunc, error) {
 	o, err := m.find(ctx, args)
 	if err != nil {
@@ -119,7 +127,7 @@ func loadOf(o *observation, before, now map[string]etcd.Counters) ClusterLoad {
 	milliseconds := func(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 	for _, name := range slices.Sorted(maps.Keys(now)) {
 		earlier, known := before[name]
-		if !known { // it shows up with the next update
+		if !known { // a rate needs two readings, so this member appears with the next update
 			continue
 		}
 		i := slices.IndexFunc(o.state.Members, func(m *observe.Member) bool { return m.Object.Name == name })

@@ -41,7 +41,7 @@ func upgradeCommand(s *cli) *cobra.Command {
 	var to string
 	cmd := &cobra.Command{
 		Use:   "upgrade CLUSTER --to VERSION",
-		Short: "Upgrade or downgrade etcd, or show how that would go",
+		Short: "Upgrade or downgrade etcd, or only show the plan for that",
 		Long: `Upgrade or downgrade etcd: one minor version up, one minor version down, or to another patch.
 
 The command first shows what the operator would do: the checks, the order of the members, and its first decision. With
@@ -175,7 +175,8 @@ func (r *rolloutRequest) readSnapshots(ctx context.Context, o *observation) (not
 // mustWait reports whether the operator would have to wait before its first step.
 func (p Proposal) mustWait() bool { return p.First != nil && p.First.Step == "" && len(p.Order) > 0 }
 
-// dryRun sends the change to the API server without applying it, to see whether it would be accepted.
+// dryRun sends the change to the API server without applying it. It records a rejection in p, and adds a note if another tool, such as
+// Argo CD, may revert the change.
 func (r *rolloutRequest) dryRun(ctx context.Context, o *observation, p *Proposal) error {
 	err := r.patch(ctx, o.cluster, client.DryRunAll)
 	switch {

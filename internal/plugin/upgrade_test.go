@@ -186,7 +186,8 @@ func TestWatchFollowsTheUpgradeToItsEnd(t *testing.T) {
 	}
 }
 
-// A restart is requested by an annotation, which does not change the generation.
+// --watch must not take the result of an earlier rollout for that of a new restart. observedGeneration does not tell them apart, because
+// a restart is requested by an annotation, which does not change the generation.
 func TestWatchFollowsTheLatestRequest(t *testing.T) {
 	restart := func(c *v1alpha2.EtcdCluster) {
 		c.Annotations = map[string]string{v1alpha2.AnnotationRestartedAt: "now"}
@@ -212,7 +213,7 @@ func TestWatchFollowsTheLatestRequest(t *testing.T) {
 		"all members are updated":                   {nil, true, "done: 3 members, version 3.7.3", false},
 		"a restart is not seen yet":                 {[]func(*v1alpha2.EtcdCluster){restart}, false, notSeenYet, false},
 		"a rollout has failed":                      {[]func(*v1alpha2.EtcdCluster){rolloutFailed}, false, "0/3  RolloutFailed", true},
-		"a restart after that is not seen yet":      {[]func(*v1alpha2.EtcdCluster){rolloutFailed, restart}, false, notSeenYet, false},
+		"a restart after a failure is not seen yet": {[]func(*v1alpha2.EtcdCluster){rolloutFailed, restart}, false, notSeenYet, false},
 		"the startup check has failed":              {[]func(*v1alpha2.EtcdCluster){checkFailed}, false, "0/3  RehearsalFailed", true},
 		"a restart after the check is not seen yet": {[]func(*v1alpha2.EtcdCluster){checkFailed, restart}, false, notSeenYet, false},
 		"the annotation was removed":                {[]func(*v1alpha2.EtcdCluster){wasRestarted}, true, "done: 3 members", false},
@@ -242,7 +243,7 @@ func setConditions(c *v1alpha2.EtcdCluster, ready, stalled metav1.ConditionStatu
 	}
 }
 
-func TestManagersOfTheVersionAreNamed(t *testing.T) {
+func TestToolsThatMayRevertTheVersionAreNamed(t *testing.T) {
 	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{ManagedFields: []metav1.ManagedFieldsEntry{
 		{Manager: "argocd-controller", FieldsV1: metav1.NewFieldsV1(`{"f:spec":{"f:version":{}}}`)},
 		{Manager: "autoscaler", FieldsV1: metav1.NewFieldsV1(`{"f:spec":{"f:replicas":{}}}`)},

@@ -12,8 +12,8 @@ import (
 func verifyDataCommand(s *cli) *cobra.Command {
 	m := &maintenance{cli: s}
 	cmd := m.command("verify CLUSTER", "Compare the data of the members",
-		`Compare the data of the members now. The operator does that regularly. Each member reads its whole database for it, one
-after the other, and answers writes more slowly meanwhile.
+		`Compare the data of the members now, as the operator does regularly. One after the other, the members read their whole
+database to compute its hash, and answer writes more slowly meanwhile.
 
 Exit codes:
   0  all members hold the same data

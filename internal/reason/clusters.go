@@ -16,8 +16,9 @@ var clusters = []Reason{
 	{"EvenSizeGainsNothing", "`spec.replicas` is even. Such a cluster tolerates no more failures than one with one member fewer.",
 		"Use 1, 3 or 5 members."},
 
-	{"RisksFound", "The next failure, or the passing of time, may interrupt the cluster. The message names the checks that have found this.",
-		"Run `kubectl etcd doctor`, which has the evidence and the remedies."},
+	{"RisksFound", "The cluster has risks that may cause an outage or a loss of data later: for example, two of three members are on one " +
+		"node, a certificate expires soon, or there is no backup. The message names the checks that have found them.",
+		"Run `kubectl etcd doctor`, which describes each risk and its remedy."},
 
 	// The operator does not act.
 	{
@@ -70,7 +71,7 @@ var clusters = []Reason{
 	},
 	{"AddingLearner", "etcd adds the new member as a learner, which has no vote yet.", ""},
 	{"JoinRefused", "etcd cannot add a learner safely now.", seeObstacle},
-	{"AdmittingMember", "The new member may start.", ""},
+	{"AdmittingMember", "The operator permits a new member to start.", ""},
 	{"LearnerStarting", "The operator waits for the learner to start.", ""},
 	{"AwaitingComparison", "A ResourceQuota leaves no room for the volume of a new member. An empty volume is deleted once a comparison " +
 		"shows that all voters have the same data.", ""},
@@ -109,15 +110,15 @@ var clusters = []Reason{
 		"Find out why members fail. To replace one anyway, annotate its EtcdMember with `etcd-operator.cozystack.io/replace=true`."},
 	{"MovingMember", "A new member on another node replaces a healthy one: see [draining nodes](../operations/healing.md#drain-a-node).", ""},
 	{
-		"MoveGivenUp", "The member stays on its node, and the new member that should replace it is removed.",
-		"See the message for what the new member lacked.",
+		"MoveGivenUp", "The operator gave up moving a member to another node. The member stays, and its intended replacement is removed.",
+		"See the message for why the replacement could not take over.",
 	},
 	{"NodeCordoned",
 		"The member moved because its node is cordoned. Draining the node with the member on it would have interrupted the cluster.", ""},
 	{"NodeCrowded", "The member moved because too many members were on its node or in its zone.", ""},
 	{"AwaitingReplacement", "A new setting requires new members, and with `spec.updateStrategy` `OnDelete` you choose when.",
 		"Annotate the EtcdMembers one by one with `etcd-operator.cozystack.io/replace=true`."},
-	{"RenewingMembers", "New members replace those that cannot change to a new setting.", ""},
+	{"RenewingMembers", "A new setting, such as another storage class, needs more than a restart. New members replace the old ones.", ""},
 	{"RenewalRefused", "The next member cannot be replaced safely now.", seeObstacle},
 	{"Renewed", "The member is removed because a new one with the new settings has replaced it.", ""},
 	{"RemovedFromEtcd", "The member is removed because etcd does not list it any more.", ""},
@@ -146,7 +147,7 @@ var clusters = []Reason{
 	{"Recovering", "The cluster forms again from [one copy of its data](../operations/recovery.md): a volume or a snapshot.",
 		"The message says what the operator waits for. If a node does not respond, delete it, or name it in `spec.recovery.nodesOff`."},
 	{"RecoveryFailed", "The data that `spec.recovery` names cannot be used. No member was stopped.",
-		"Choose other data, with a new token."},
+		"Name another snapshot or volume in `spec.recovery`, with a new token."},
 	{"NoUsableData", "All members are stopped for a recovery, and no copy of their data can be read.",
 		"Restore a snapshot with `kubectl etcd restore --in-place`."},
 	{"SingleCopy", "The cluster serves again after a recovery, but so far only one member has the data.",
@@ -179,7 +180,8 @@ var clusters = []Reason{
 		"The database is full, and old values and deleted keys still use space. The operator compacts the history, unless " +
 			"`options.autoCompactionRetention` is set, and finds out how much space is free. Current keys stay.", "",
 	},
-	{"Defragmenting", "A database was full, and keys have been deleted since. The operator frees their space, one member at a time.", ""},
+	{"Defragmenting", "The operator returns the free space of the databases to the volumes, one member at a time. Either an EtcdDefrag " +
+		"has requested this, or a database was full and keys have been deleted since.", ""},
 
 	// Settings.
 	{"UpdatingMember", "A member gets the settings of the spec and restarts.", ""},
@@ -189,7 +191,7 @@ var clusters = []Reason{
 		"RestartRefused", "No member can be restarted safely now.",
 		seeObstacle,
 	},
-	{"Settling", "A member has just restarted. The next one waits until it has caught up.", ""},
+	{"Settling", "A member has just restarted. The operator restarts the next one only after this member has caught up.", ""},
 	{
 		"AwaitingPodDeletion", "`spec.updateStrategy` is `OnDelete`: members get new settings when you delete their Pods.",
 		"Delete the Pods one by one, and wait each time until the new Pod is ready.",
@@ -255,13 +257,13 @@ var clusters = []Reason{
 	{"Pausing", "Members are being stopped because `spec.replicas` is 0.", ""},
 	{
 		"CannotPause", "Data would be lost if all Pods stopped, so they keep running.",
-		"See the message. Restore `spec.replicas`, or first replace the members that the message names.",
+		"See the message. Set `spec.replicas` above 0 again, or first replace the members that the message names.",
 	},
 	{"Resuming", "Members are being started again.", ""},
 
 	// Access.
 	{"AwaitingCertificates", "Certificates are missing or invalid. Members keep their current ones.", "See the condition `TLSReady`."},
-	{"AuthPending", "Users, roles or passwords are not as declared yet.", "See the condition `AuthReady`."},
+	{"AuthPending", "Users, roles or passwords do not match `spec.auth` yet.", "See the condition `AuthReady`."},
 	{"AuthRequiredNotConfigured", "etcd requires a password, and the operator has none that works.",
 		"Set `spec.auth.rootCredentialsSecretRef` to a Secret with the password of user root."},
 	{

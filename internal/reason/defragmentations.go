@@ -4,7 +4,7 @@ package reason
 var defragmentations = []Reason{
 	{"Defragmenting", "Members are being defragmented.", ""},
 	{"Defragmented", "The selected members were defragmented.", ""},
-	{"NothingToReclaim", "The rule selects no member.",
+	{"NothingToReclaim", "No database has enough free space for `spec.rule` to select its member.",
 		"If keys were deleted, drop the history first: `kubectl etcd compact CLUSTER`."},
 	{"AwaitingDefrag", "An earlier EtcdDefrag of the same cluster is unfinished.", ""},
 	{"ClusterMissing", "The EtcdCluster does not exist.", "Correct `spec.clusterRef`."},

@@ -49,7 +49,7 @@ var members = []Reason{
 	{"DataInconsistent", "When the member started, it found that its data differs from that of its peers.",
 		"If this happens again, check the disk of the node."},
 	{"DataDiverged", "The member's data differs from that of the majority.", "If this happens again, check the disk of the node."},
-	{"MembershipMoved", "Members joined or left before this one started for the first time.", ""},
+	{"MembershipMoved", "Members joined or left before this one started for the first time, so its configuration is outdated.", ""},
 	{"PeerURLMismatch", "etcd lists the new member under another peer URL.", ""},
 	{"RemovedFromEtcd", "etcd reports that the member was removed.", ""},
 
@@ -83,7 +83,7 @@ var members = []Reason{
 	},
 	{
 		"SidecarFailing", "A container that something else has added to the Pod fails, such as the proxy of a service mesh. " +
-			"The Service leads no clients to this member.",
+			"The Service sends no clients to this member.",
 		"See the logs of the container that the message names.",
 	},
 	{

@@ -73,8 +73,8 @@ func TestFieldsExist(t *testing.T) {
 	}
 }
 
-// The API server refuses a change of spec.bootstrap.
-func TestOnlyANewClusterGetsAnotherBootstrap(t *testing.T) {
+// The API server refuses a change of spec.bootstrap, so advice that mentions this field must say to create the cluster again.
+func TestAdviceNeverAsksToEditBootstrapInPlace(t *testing.T) {
 	for _, topic := range Topics {
 		for _, r := range topic.Reasons {
 			if strings.Contains(r.Do, "`spec.bootstrap") && !strings.Contains(r.Do, "delete the EtcdCluster and create it again") {

@@ -41,15 +41,15 @@ var certificates = []Reason{
 
 // authentication explains the reasons of the condition AuthReady.
 var authentication = []Reason{
-	{"AsDesired", "Authentication, users and roles are as declared.", ""},
-	{"AuthAsDesired", "Authentication, users and roles are as declared.", ""},
+	{"AsDesired", "Authentication, users and roles match `spec.auth`.", ""},
+	{"AuthAsDesired", "Authentication, users and roles match `spec.auth`.", ""},
 	{"EnablingAuth", "Authentication is being enabled.", ""},
 	{"DisablingAuth", "Authentication is being disabled.", ""},
 	{"PreparingRoot", "The user root and the role root are being created.", ""},
 	{"ChangingRootPassword", "The password of root is being changed to the one in its Secret.", ""},
 	{"KeepingAccess", "The operator records the password with which root logs in.", ""},
-	{"KeepingUsers", "Declared users are being created, changed or deleted.", ""},
-	{"KeepingRoles", "Declared roles are being created, changed or deleted.", ""},
+	{"KeepingUsers", "Users in etcd are being created, changed or deleted to match `spec.auth.users`.", ""},
+	{"KeepingRoles", "Roles in etcd are being created, changed or deleted to match `spec.auth.roles`.", ""},
 	{"AwaitingWholeCluster", "Authentication is enabled once all members are healthy.", "See the condition `Ready`."},
 	{
 		"AwaitingTLS", "A member serves clients without TLS, and the operator does not send passwords unencrypted.",
@@ -66,7 +66,7 @@ var authentication = []Reason{
 	},
 	{"SecretRefused", "Kubernetes refuses the Secret for the operator's own credentials.", "Correct the cause that the message quotes."},
 	{
-		"AuthConflict", "A declared user or role exists in etcd, and the operator did not create it.",
+		"AuthConflict", "A user or role of `spec.auth` already exists in etcd, and the operator did not create it.",
 		"Delete it in etcd, or remove it from the spec.",
 	},
 	{
