@@ -23,7 +23,7 @@ func (a *etcdAccess) add(f *pflag.FlagSet) {
 	f.StringVar(&a.certificate, "cert", "", "File with a client certificate")
 	f.StringVar(&a.key, "key", "", "File with the key of the client certificate")
 	f.StringVar(&a.user, "user", "", "User of the old etcd, who needs the role root")
-	f.StringVar(&a.passwordFile, "password-file", "", "File with the password of that user")
+	f.StringVar(&a.passwordFile, "password-file", "", "File with the password of --user")
 }
 
 // scheme returns the prefix for an endpoint that was given without a scheme.
@@ -34,7 +34,7 @@ func (a *etcdAccess) scheme() string {
 	return "http://"
 }
 
-// target returns the credentials, without an endpoint.
+// target returns the TLS settings and the credentials from the flags. The caller sets the endpoint.
 func (a *etcdAccess) target() (etcd.Target, error) {
 	var target etcd.Target
 	if (a.certificate == "") != (a.key == "") || (a.user == "") != (a.passwordFile == "") {

@@ -46,7 +46,7 @@ func (m *migration) awaitGone(ctx context.Context, o client.Object, uid types.UI
 		return ctx.Err()
 	}
 	if err != nil {
-		return fmt.Errorf("wait until %s is deleted: %w; a webhook of the earlier operator may block this: delete its configuration",
+		return fmt.Errorf("wait until %s is deleted: %w; if a webhook of the earlier operator blocks this, delete its configuration",
 			o.GetName(), err)
 	}
 	return nil
@@ -71,5 +71,5 @@ func (m *migration) awaitTakeOver(ctx context.Context) error {
 			err = errors.Join(err, errors.New(condition.Message))
 		}
 	}
-	return fmt.Errorf("wait for the operator, which must be running: %w", err)
+	return fmt.Errorf("wait until the operator has taken the cluster over (check that the operator runs): %w", err)
 }

@@ -36,7 +36,7 @@ func restarting(c client.Client) client.Client {
 	})
 }
 
-func TestWaitsGoOnAfterTheAPIServerWasAway(t *testing.T) {
+func TestWaitsContinueAfterAnOutageOfTheAPIServer(t *testing.T) {
 	for claim, wait := range map[string]func(*testing.T) error{
 		"for a deletion": func(t *testing.T) error {
 			m := newWorld(t, nil).plan()
@@ -79,7 +79,7 @@ func TestWaitsGoOnAfterTheAPIServerWasAway(t *testing.T) {
 	}
 }
 
-func TestWaitsNameTheLastOutage(t *testing.T) {
+func TestTimeoutOfAWaitIncludesTheLastErrorOfTheAPIServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newWorld(t, nil).plan()
 		m.Client = interceptor.NewClient(m.Client.(client.WithWatch), interceptor.Funcs{

@@ -18,7 +18,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/upload"
 )
 
-// backupFlags say where the snapshot before the first change goes. Without any, it is saved on this machine.
+// backupFlags say where to save the snapshot that is taken before a migration changes anything. The default is a file on this machine.
 type backupFlags struct {
 	skip             bool
 	directory, image string
@@ -31,16 +31,16 @@ type backupFlags struct {
 func (b *backupFlags) add(f *pflag.FlagSet) {
 	f.BoolVar(&b.skip, "skip-backup", false, "Take no snapshot before the first change")
 	f.StringVar(&b.directory, "backup-dir", ".", "Directory on this machine for the snapshots")
-	f.StringVar(&b.s3.Endpoint, "backup-s3-endpoint", "", "Save the snapshots to an S3 store instead: its URL")
-	f.StringVar(&b.s3.Bucket, "backup-s3-bucket", "", "Bucket in that store")
+	f.StringVar(&b.s3.Endpoint, "backup-s3-endpoint", "", "URL of an S3 store for the snapshots, instead of --backup-dir")
+	f.StringVar(&b.s3.Bucket, "backup-s3-bucket", "", "S3 bucket for the snapshots")
 	f.StringVar(&b.credentials, "backup-s3-credentials-secret", "",
 		"Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, in the namespace of each cluster")
 	f.StringVar(&b.s3.Key, "backup-s3-key", "", "Prefix for the names of the snapshots in the bucket")
 	f.StringVar(&b.s3.Region, "backup-s3-region", "", "Region of the bucket")
 	f.BoolVar(&b.s3.ForcePathStyle, "backup-s3-force-path-style", false, "Put the bucket into the path of the URL instead of the host name")
 	f.StringVar(&b.pvc.ClaimName, "backup-pvc-claim", "",
-		"Save the snapshots to this PersistentVolumeClaim instead, in the namespace of each cluster")
-	f.StringVar(&b.pvc.SubPath, "backup-pvc-subpath", "", "Directory on that volume")
+		"PersistentVolumeClaim for the snapshots, in the namespace of each cluster, instead of --backup-dir")
+	f.StringVar(&b.pvc.SubPath, "backup-pvc-subpath", "", "Directory on the volume of --backup-pvc-claim")
 	f.StringVar(&b.image, "agent-image", "", "Image that saves snapshots to a store (default: the image of --new-controller)")
 	f.DurationVar(&b.timeout, "backup-timeout", 30*time.Minute, "How long a snapshot may take")
 }
@@ -114,7 +114,7 @@ func saveSnapshot(ctx context.Context, dialer etcd.Dialer, target etcd.Target, f
 	defer func() { _ = member.Close() }()
 	saver, able := etcd.SaverOf(member)
 	if !able {
-		return errors.New("this connection does not support snapshots")
+		return errors.New("the etcd client of this program cannot take snapshots")
 	}
 	reading, end := context.WithTimeout(ctx, answerTimeout)
 	defer end()

@@ -37,7 +37,7 @@ func (c *command) saveToStore(ctx context.Context, s *Source, at v1alpha2.Snapsh
 	}
 	job, err := agentJob(s, at, name, image, trust)
 	if err != nil {
-		return fmt.Errorf("describe the Job: %w", err)
+		return fmt.Errorf("build the Job that saves the snapshot: %w", err)
 	}
 	job.Spec.ActiveDeadlineSeconds = new(int64(c.backup.timeout / time.Second))
 	if err := c.reader.Create(ctx, job); err != nil {
@@ -75,8 +75,8 @@ func (c *command) agentImage(ctx context.Context) (string, error) {
 		return "", err
 	}
 	if operator == nil {
-		return "", fmt.Errorf("the image of the operator saves the snapshot to the store, but there is no Deployment %s: name the operator's "+
-			"Deployment with --new-controller, or the image with --agent-image", c.operator)
+		return "", fmt.Errorf("saving a snapshot to a store needs the operator's image, but there is no Deployment %s to read it from: "+
+			"name the operator's Deployment with --new-controller, or the image with --agent-image", c.operator)
 	}
 	return operator.Spec.Template.Spec.Containers[0].Image, nil
 }
@@ -120,7 +120,7 @@ func agentJob(s *Source, at v1alpha2.SnapshotLocation, name, image string, trust
 	return job, nil
 }
 
-var errNoPod = errors.New("its Pod is gone")
+var errNoPod = errors.New("the Pod of the Job is gone, so its result is unknown")
 
 // awaitReport waits until the agent has ended, and returns its report.
 func (c *command) awaitReport(ctx context.Context, job *batchv1.Job) (report task.Report, err error) {
@@ -146,7 +146,7 @@ func (c *command) awaitReport(ctx context.Context, job *batchv1.Job) (report tas
 			}
 		}
 		if status := pods.Items[0].Status; status.Phase == corev1.PodFailed { // it was evicted before the agent could start
-			return false, fmt.Errorf("its Pod has failed: %s: %s", status.Reason, status.Message)
+			return false, fmt.Errorf("the Pod of the Job has failed: %s: %s", status.Reason, status.Message)
 		}
 		return false, nil
 	})

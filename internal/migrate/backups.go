@@ -20,8 +20,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// list reads the cluster's backups or backup schedules, depending on kind. A missing CRD is no error, because only some
-// versions of one earlier operator have these kinds.
+// list reads the EtcdBackups or EtcdBackupSchedules that the earlier operator, from which the cluster is migrated, has for it.
+// A missing CRD is no error, because only some versions of etcd.aenix.io have these kinds.
 func (r reader) list(ctx context.Context, s *Source, kind string, into *[]unstructured.Unstructured) error {
 	var list unstructured.UnstructuredList
 	list.SetGroupVersionKind(s.origin().kind.GroupVersion().WithKind(kind))
@@ -63,7 +63,7 @@ func (t *Target) translateBackups(s *Source) {
 	for _, o := range s.Backups {
 		snapshot, err := translateBackup(s, &o)
 		if err != nil {
-			t.Notes = append(t.Notes, fmt.Sprintf("EtcdBackup %s gets no EtcdSnapshot: %v", o.GetName(), err))
+			t.Notes = append(t.Notes, fmt.Sprintf("EtcdBackup %s is not converted to an EtcdSnapshot: %v", o.GetName(), err))
 			continue
 		}
 		t.Snapshots = append(t.Snapshots, snapshot)
@@ -71,7 +71,7 @@ func (t *Target) translateBackups(s *Source) {
 	for _, o := range s.Schedules {
 		var before earlierBackup
 		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &before); err != nil {
-			t.Notes = append(t.Notes, fmt.Sprintf("EtcdBackupSchedule %s gets no EtcdSnapshotSchedule: %v", o.GetName(), err))
+			t.Notes = append(t.Notes, fmt.Sprintf("EtcdBackupSchedule %s is not converted to an EtcdSnapshotSchedule: %v", o.GetName(), err))
 			continue
 		}
 		schedule := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace(), Name: o.GetName()}}
@@ -81,7 +81,7 @@ func (t *Target) translateBackups(s *Source) {
 	}
 }
 
-var errIncomplete = errors.New("it is not complete")
+var errIncomplete = errors.New("the backup is not complete")
 
 // translateBackup returns an EtcdSnapshot for the file that an EtcdBackup has stored. An EtcdSnapshot keeps its data in
 // NAME.db, so it is named after the file: s3://backup/prod/nightly-7.db becomes nightly-7.
@@ -106,7 +106,7 @@ func translateBackup(s *Source, o *unstructured.Unstructured) (*v1alpha2.EtcdSna
 	}
 	name := strings.TrimSuffix(path.Base(stored), ".db")
 	if len(validation.IsDNS1123Subdomain(name)) > 0 || task.URI(task.StoredAt(name, at, v1alpha2.CompressionNone)) != file.URI {
-		return nil, fmt.Errorf("no EtcdSnapshot can refer to its file; to restore the backup, use its location %s", file.URI)
+		return nil, fmt.Errorf("no EtcdSnapshot can refer to a file with this name or path; to restore the backup, use %s directly", file.URI)
 	}
 	snapshot := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace(), Name: name}}
 	snapshot.Spec.ClusterRef.Name, snapshot.Spec.Destination = s.name(), at
@@ -123,7 +123,7 @@ func (m *migration) createSnapshots(ctx context.Context) error {
 	for _, wanted := range m.target.Snapshots {
 		snapshot := wanted.DeepCopy()
 		if err := m.Create(ctx, snapshot); apierrors.IsInvalid(err) {
-			fmt.Fprintf(m.out, "  %s gets no EtcdSnapshot: %v\n", wanted.Status.Artifact.URI, err)
+			fmt.Fprintf(m.out, "  skipping the backup %s: the API server refuses an EtcdSnapshot for it: %v\n", wanted.Status.Artifact.URI, err)
 			continue
 		} else if err != nil && !apierrors.IsAlreadyExists(err) {
 			return fmt.Errorf("create EtcdSnapshot %s: %w", snapshot.Name, err)
@@ -137,7 +137,8 @@ func (m *migration) createSnapshots(ctx context.Context) error {
 			return err
 		}
 		if of := snapshot.Spec.ClusterRef.Name; of != m.source.name() {
-			fmt.Fprintf(m.out, "  %s gets no EtcdSnapshot, because cluster %s has one named %s\n", wanted.Status.Artifact.URI, of, snapshot.Name)
+			fmt.Fprintf(m.out, "  skipping the backup %s, because cluster %s already has an EtcdSnapshot named %s\n",
+				wanted.Status.Artifact.URI, of, snapshot.Name)
 		}
 	}
 	return nil
@@ -182,10 +183,10 @@ func (m *migration) returnSchedules(ctx context.Context) error {
 	return nil
 }
 
-// deleteOwn deletes o only if it still refers to the migrated cluster; another cluster may use its name by now. of must
-// point to the clusterRef inside o, so that reading o updates it.
-func (m *migration) deleteOwn(ctx context.Context, o client.Object, of *corev1.LocalObjectReference) error {
-	if err := m.Get(ctx, client.ObjectKeyFromObject(o), o); err != nil || of.Name != m.source.name() {
+// deleteOwn deletes o only if it still refers to the migrated cluster; another cluster may use its name by now. clusterRef must
+// point into o, so that reading o updates it.
+func (m *migration) deleteOwn(ctx context.Context, o client.Object, clusterRef *corev1.LocalObjectReference) error {
+	if err := m.Get(ctx, client.ObjectKeyFromObject(o), o); err != nil || clusterRef.Name != m.source.name() {
 		return client.IgnoreNotFound(err)
 	}
 	return client.IgnoreNotFound(m.Delete(ctx, o))

@@ -28,7 +28,7 @@ func change[T client.Object](ctx context.Context, c client.Client, o T, edit fun
 	return nil
 }
 
-// changeStatus writes the status that edit gives to o.
+// changeStatus reads the current state of o, calls edit, which changes the status of o, and writes the difference.
 func (m *migration) changeStatus(ctx context.Context, o client.Object, edit func()) error {
 	if err := m.Get(ctx, client.ObjectKeyFromObject(o), o); err != nil {
 		return fmt.Errorf("get %s: %w", o.GetName(), err)

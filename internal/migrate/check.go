@@ -20,12 +20,13 @@ import (
 var (
 	clusterName = regexp.MustCompile(`^[a-z]([-a-z0-9]{0,54}[a-z0-9])?$`)
 	etcdVersion = regexp.MustCompile(`^3\.[5-9]\.[0-9]+$`)
-	// silentVersion matches etcd 3.5.0 to 3.5.10, which do not answer the operator's readiness probe. The API refuses new
+	// versionWithoutProbes matches etcd 3.5.0 to 3.5.10, which do not answer the operator's readiness probe. The API refuses new
 	// clusters with these versions.
-	silentVersion = regexp.MustCompile(`^3\.5\.([0-9]|10)$`)
+	versionWithoutProbes = regexp.MustCompile(`^3\.5\.([0-9]|10)$`)
 )
 
-// check returns the reasons not to migrate a cluster. Each of them says what to do. It runs only before the first change.
+// check returns the reasons not to migrate a cluster, each with advice for the user. answers has the reply of each Pod's etcd.
+// The check runs only before the migration changes anything.
 func check(s *Source, answers map[string]answer, force bool) (reasons []string) {
 	refuse := func(format string, args ...any) {
 		if reason := fmt.Sprintf(format, args...); reason != "" && !slices.Contains(reasons, reason) {
@@ -33,14 +34,16 @@ func check(s *Source, answers map[string]answer, force bool) (reasons []string) 
 		}
 	}
 	if !clusterName.MatchString(s.name()) {
-		refuse("the operator accepts only names of at most 56 lowercase letters, digits and hyphens: move the data with a snapshot instead")
+		refuse("the operator accepts only cluster names of at most 56 lowercase letters, digits and hyphens: move the data with a " +
+			"snapshot instead")
 	}
 	reasons = append(reasons, s.conflicts...)
 	if name := resource.ClientServiceName(s.name()); s.clientService() == name || s.StatefulSet.Spec.ServiceName == name {
 		refuse("the operator needs the name of Service %s for its own client Service: rename the existing Service first", name)
 	}
 	if s.manager != "" && !force {
-		refuse("the EtcdCluster comes from %s, which may create it again: remove it there, without deleting it, and then use --force", s.manager)
+		refuse("the EtcdCluster comes from %[1]s, which may create it again: remove it from %[1]s in a way that keeps the object in "+
+			"Kubernetes, and then use --force", s.manager)
 	}
 	if len(s.Pods) == 0 {
 		refuse("no member runs: scale the cluster up first")
@@ -59,7 +62,7 @@ func check(s *Source, answers map[string]answer, force bool) (reasons []string) 
 }
 
 // runningVersion returns the version of etcd in the first Pod. It falls back to the tag of the image, because earlier
-// versions of this program did not store Running. They accepted only images whose tag is the version.
+// versions of this program did not store s.Running in the Secret of a migration. They accepted only images whose tag is the version.
 func (s *Source) runningVersion() string {
 	if len(s.Pods) == 0 {
 		return ""
@@ -77,8 +80,8 @@ func checkWantedVersion(s *Source) string {
 			return refusal
 		}
 	}
-	if version := cmp.Or(s.Version, s.runningVersion()); silentVersion.MatchString(version) {
-		return fmt.Sprintf("the operator accepts no new cluster with etcd %s, which does not answer its readiness probes: add --version %s; "+
+	if version := cmp.Or(s.Version, s.runningVersion()); versionWithoutProbes.MatchString(version) {
+		return fmt.Sprintf("the operator does not accept etcd %s, because this version does not answer readiness probes: add --version %s; "+
 			"the take-over still restarts no member, but the operator then restarts them one at a time with that version", version,
 			plan.Minors[0].Newest())
 	}
@@ -95,7 +98,8 @@ func checkVolumes(s *Source) string {
 	}
 	for claim, n := range users {
 		if n > 1 {
-			return fmt.Sprintf("the members share the volume %s: move the data with a snapshot instead", claim)
+			return fmt.Sprintf("the members share the volume %s, but the operator needs one for each member: move the data with a "+
+				"snapshot instead", claim)
 		}
 	}
 	return ""
@@ -142,7 +146,7 @@ func checkMember(s *Source, pod string, a answer) string {
 	case m == nil:
 		return fmt.Sprintf("etcd does not list %s as a member: add the member, or scale the StatefulSet down", pod)
 	case m.Learner:
-		return pod + " has not joined yet: wait until it votes"
+		return pod + " is still a learner: wait until it is promoted to a voter"
 	case len(a.status.Alarms) > 0:
 		return fmt.Sprintf("%s reports the alarm %s: resolve it first", pod, a.status.Alarms[0].Type)
 	}
@@ -180,7 +184,7 @@ func checkPod(s *Source, pod *corev1.Pod, running string) (reasons []string) {
 			"snapshot", through)
 	}
 	if version := cmp.Or(running, resource.VersionOf(pod)); version != "" && !etcdVersion.MatchString(version) {
-		refuse("runs etcd %s, which the operator does not support: change it to a release from 3.5.11 on first, or move the data with a "+
+		refuse("runs etcd %s, which the operator does not support: change to etcd 3.5.11 or a later release first, or move the data with a "+
 			"snapshot", version)
 	}
 	if _, found := s.dataOf(pod); !found && startsEtcd { // a wrapper script may hide the data directory, and is reported above

@@ -80,7 +80,7 @@ func (c *command) addFlags(f *pflag.FlagSet) {
 	f.BoolVar(&c.apply, "apply", false, "Make the changes")
 	f.BoolVarP(&c.yes, "yes", "y", false, "Do not ask before the changes")
 	f.BoolVar(&c.undo, "undo", false, "Return clusters to the earlier operator, as long as no Pod was replaced")
-	f.BoolVar(&c.force, "force", false, "Also migrate clusters that come from Helm, Flux or Argo CD; remove them there first")
+	f.BoolVar(&c.force, "force", false, "Also migrate clusters that come from Helm, Flux or Argo CD; first make that tool stop managing them")
 	f.StringVar(&c.version, "version", "", "Version of etcd after the migration, as X.Y.Z (default: the version that runs)")
 	f.StringVar(&c.rootSecret, "auth-secret", "",
 		"Secret with the password that etcd's user root gets, in the namespace of each cluster (default: a new one, CLUSTER-root-credentials)")
@@ -101,7 +101,7 @@ func versionCommand(out io.Writer) *cobra.Command {
 	}
 }
 
-// connect creates the clients.
+// connect creates the client for Kubernetes, and the dialer that reaches etcd through port forwarding.
 func (c *command) connect() error {
 	config, err := c.flags.ToRESTConfig()
 	if err != nil {
@@ -166,7 +166,8 @@ func (c *command) run(ctx context.Context, args []string) error {
 	return nil
 }
 
-// find returns the given clusters, or those of the earlier operator and those whose migration has begun.
+// find returns the clusters named in args. Without args, it returns all clusters of the earlier operators and those whose migration is
+// unfinished; with --undo, only those whose migration has begun or is complete.
 func (c *command) find(ctx context.Context, args []string) (keys []types.NamespacedName, err error) {
 	for _, arg := range args {
 		namespace, name, found := strings.Cut(arg, "/")
@@ -272,10 +273,10 @@ func (c *command) planReturn(ctx context.Context, m *migration) (*migration, err
 	return m, nil
 }
 
-// explainMissing says why there is no cluster of an earlier operator with this name.
+// explainMissing returns the reason to print if the earlier operator's EtcdCluster, or an object that belongs to it, was not found.
 func (c *command) explainMissing(ctx context.Context, key types.NamespacedName, missing error) string {
 	if err := c.reader.Get(ctx, key, &v1alpha2.EtcdCluster{}); err == nil {
-		return "it is a cluster of this operator already"
+		return "the cluster already belongs to the new operator, so there is nothing to migrate"
 	}
 	return "an object is missing: " + missing.Error()
 }
@@ -286,7 +287,7 @@ func (c *command) loadBegun(ctx context.Context, key types.NamespacedName) (*Sou
 	err := c.reader.Get(ctx, types.NamespacedName{Namespace: key.Namespace, Name: secretName(key.Name)}, &stored)
 	switch {
 	case apierrors.IsNotFound(err) && c.undo:
-		return nil, errors.New("it was not migrated, so there is nothing to undo")
+		return nil, errors.New("no Secret records a migration of this cluster, so there is nothing to undo")
 	case apierrors.IsNotFound(err):
 		return nil, nil
 	case err != nil:
@@ -321,7 +322,7 @@ func (c *command) inspect(ctx context.Context, key types.NamespacedName) (*Sourc
 	return s, reasons, nil
 }
 
-// change carries out the plans, if the flags and the user say so.
+// change carries out the plans, but only with --apply, and after the user has confirmed or given --yes.
 func (c *command) change(ctx context.Context, planned []*migration) error {
 	if len(planned) == 0 {
 		return nil

@@ -29,7 +29,7 @@ func (c *command) deployment(ctx context.Context, flag, value string) (*appsv1.D
 	return deployment, nil
 }
 
-// mayWrite returns an error if an earlier operator runs.
+// mayWrite returns an error if the operator that the cluster is migrated from still runs, because it would undo the changes.
 func (c *command) mayWrite(ctx context.Context) error {
 	if c.skipCheck {
 		return nil
@@ -57,7 +57,7 @@ func (c *command) mayWrite(ctx context.Context) error {
 	return nil
 }
 
-// isOperatorStopped reports whether this operator is installed, but scaled to 0.
+// isOperatorStopped reports whether the new operator (--new-controller) is installed, but scaled to 0.
 func (c *command) isOperatorStopped(ctx context.Context) bool {
 	operator, err := c.deployment(ctx, "new-controller", c.operator)
 	return err == nil && operator != nil && ptr.Deref(operator.Spec.Replicas, 1) == 0

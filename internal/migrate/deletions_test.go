@@ -20,7 +20,7 @@ import (
 
 // A user runs --undo without the permission to delete Secrets, so the Secret of the migration stays. Later the user
 // deletes the backup schedule. Running --undo again must only delete the Secret, and not bring the schedule back.
-func TestFinishedReturnIsNotRepeated(t *testing.T) {
+func TestUndoThatFailedInItsLastStepRepeatsOnlyThatStep(t *testing.T) {
 	w := newBackupWorld(t)
 	w.must(w.plan().run(t.Context()))
 	m := w.plan()
@@ -72,7 +72,7 @@ func TestInterruptedMigrationDoesNotGoOnWithoutItsCluster(t *testing.T) {
 	for steps := 1; steps <= 8; steps++ {
 		for want, happens := range map[string]func(*world) error{
 			"": func(*world) error { return nil },
-			"it was deleted": func(w *world) error {
+			"the cluster was deleted": func(w *world) error {
 				earlier := w.plan().source.Cluster
 				return errors.Join(client.IgnoreNotFound(w.Delete(t.Context(), earlier)), deleteNew(w))
 			},
@@ -97,7 +97,7 @@ func TestInterruptedMigrationDoesNotGoOnWithoutItsCluster(t *testing.T) {
 
 // The command is interrupted while it waits for the operator. Later the cluster is scaled down, and then deleted, so no
 // object shows that a member has left. --undo must refuse, because etcd may have removed members.
-func TestDeletedClusterIsNotReturnedAfterAnInterruptedWait(t *testing.T) {
+func TestUndoRefusesADeletedClusterAfterAnInterruptedWait(t *testing.T) {
 	w := newWorld(t, nil)
 	w.takeSteps(8)
 	w.must(w.DeleteAllOf(t.Context(), &v1alpha2.EtcdMember{}, client.InNamespace("shop")))
@@ -109,7 +109,7 @@ func TestDeletedClusterIsNotReturnedAfterAnInterruptedWait(t *testing.T) {
 }
 
 // A node with a local volume is lost. People delete the volume, so that its member can start elsewhere.
-func TestMigrationAndReturnGoOnAfterAVolumeIsLost(t *testing.T) {
+func TestMigrationAndUndoContinueAfterAVolumeIsLost(t *testing.T) {
 	for steps := 1; steps <= 7; steps++ {
 		for does, run := range map[string]func(*migration) error{
 			"migration": func(m *migration) error { return m.run(t.Context()) }, "return": func(m *migration) error { return m.undo(t.Context()) },

@@ -7,9 +7,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 )
 
-var errNoKeys = errors.New("this connection cannot read all keys")
+var errNoKeys = errors.New("the etcd client of this program cannot list keys")
 
-// digest reads all keys at a revision, or the present ones if it is 0.
+// digest returns the number and a checksum of the keys without a lease at a revision. Revision 0 means the current one.
 func digest(ctx context.Context, from etcd.Client, revision int64) (etcd.KeyDigest, error) {
 	reader, able := etcd.SaverOf(from)
 	if !able {
@@ -18,7 +18,7 @@ func digest(ctx context.Context, from etcd.Client, revision int64) (etcd.KeyDige
 	return etcd.DigestKeys(ctx, reader, revision)
 }
 
-// wasWritten reports whether clients have written to etcd since a revision, at which its keys had the digest before.
+// wasWritten reports whether clients have written to etcd since revision. before is the digest of the keys at that revision.
 // The expiry of a key with a lease does not count as a write.
 func wasWritten(ctx context.Context, from etcd.Client, before etcd.KeyDigest, revision int64) (bool, error) {
 	reader, able := etcd.SaverOf(from)
@@ -32,7 +32,7 @@ func wasWritten(ctx context.Context, from etcd.Client, before etcd.KeyDigest, re
 
 // writeRecorder finds the last write among the keys that are read through it. That includes keys with a lease, which a digest leaves out.
 //
-// etcd can search for later writes itself, but then it loads all keys into its memory at once.
+// Asking etcd to filter keys by revision would be simpler, but etcd then loads all keys into its memory at once.
 type writeRecorder struct {
 	etcd.Saver
 	last int64 // highest ModRevision so far

@@ -65,7 +65,7 @@ Without --apply, the command only shows what it would do.`,
 	flags := cmd.Flags()
 	flags.StringVar(&f.to, "to", "", "The new cluster, as NAMESPACE/CLUSTER")
 	flags.StringVarP(&f.manifest, "file", "f", "", "Manifest whose spec the new cluster gets (default: three members with enough storage)")
-	flags.StringVar(&f.version, "version", "", "Version of etcd in the new cluster (default: as the manifest, or the nearest to the old one)")
+	flags.StringVar(&f.version, "version", "", "Version of etcd in the new cluster (default: from --file, or the nearest to the old etcd's)")
 	flags.StringVar(&f.directory, "backup-dir", ".", "Directory on this machine for the snapshot")
 	flags.BoolVar(&f.apply, "apply", false, "Create the cluster")
 	f.access.add(flags)
@@ -142,7 +142,7 @@ func (f *copying) findSource(ctx context.Context, endpoints []string) error {
 	return nil
 }
 
-// answerTimeout limits the first answer of an endpoint.
+// answerTimeout is how long to wait for the first answer of an endpoint.
 const answerTimeout = 10 * time.Second
 
 func (f *copying) ask(ctx context.Context, target etcd.Target) (etcd.Status, error) {
@@ -159,7 +159,8 @@ func (f *copying) ask(ctx context.Context, target etcd.Target) (etcd.Status, err
 	return member.Status(ctx)
 }
 
-// requiresLogin reports whether authentication is on. etcd before 3.5 cannot be asked that, but it checks passwords only while it is on.
+// requiresLogin reports whether authentication is on. etcd before 3.5 has no request for that. There a login is tried instead:
+// etcd checks the password only if authentication is on.
 func requiresLogin(ctx context.Context, member etcd.Client) (bool, error) {
 	auth, err := member.AuthStatus(ctx)
 	switch {
@@ -216,7 +217,7 @@ func (f *copying) checkCluster(ctx context.Context) error {
 	case apierrors.IsAlreadyExists(err):
 		return fmt.Errorf("EtcdCluster %s exists: use another name, or delete it first", f.to)
 	case err != nil:
-		return fmt.Errorf("EtcdCluster %s would be refused: %w", f.to, err)
+		return fmt.Errorf("the API server would refuse the new EtcdCluster %s: %w", f.to, err)
 	}
 	return nil
 }
@@ -233,6 +234,8 @@ func (f *copying) printPlan() error {
 	return err
 }
 
+// copy saves a snapshot of the old etcd, creates the new cluster from it, and compares the keys of both. It fails if the old etcd got
+// writes after the snapshot.
 func (f *copying) copy(ctx context.Context) error {
 	key := client.ObjectKeyFromObject(f.cluster)
 	path := filepath.Join(f.directory, fmt.Sprintf("%s-%s-%s.db", key.Namespace, key.Name, f.now().UTC().Format("20060102-150405")))
@@ -272,7 +275,7 @@ func (f *copying) copy(ctx context.Context) error {
 		return fmt.Errorf("read the present keys of the old etcd: %w", err)
 	}
 	if written {
-		return fmt.Errorf("the old etcd was written to since the snapshot, and the new cluster lacks these writes: stop the writers, delete "+
+		return fmt.Errorf("the old etcd got writes after the snapshot, and the new cluster lacks these writes: stop the writers, delete "+
 			"EtcdCluster %s, and run this command again", f.to)
 	}
 	return f.printAddresses(ctx, key)
@@ -323,7 +326,7 @@ func (f *copying) compare(ctx context.Context, key types.NamespacedName, want et
 		return fmt.Errorf("read the keys of the new cluster: %w", err)
 	}
 	if got != want {
-		return fmt.Errorf("the data of the new cluster differs from that of the old etcd (%d and %d keys): do not use the new cluster",
+		return fmt.Errorf("the data of the new cluster (%d keys) differs from that of the old etcd (%d keys): do not use the new cluster",
 			got.Keys, want.Keys)
 	}
 	_, err = fmt.Fprintf(f.Out, "all %d keys without a lease are equal\n", got.Keys)

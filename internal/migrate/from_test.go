@@ -67,7 +67,7 @@ func TestWritesSinceTheSnapshotAreNoticed(t *testing.T) {
 	}
 }
 
-// follower is a member that gets the last writes only when a client reads linearizably.
+// follower is a fake member that lags behind the leader. Its snapshot has the old data until a linearizable read makes it catch up.
 type follower struct {
 	pb.UnimplementedKVServer
 	pb.UnimplementedMaintenanceServer
@@ -99,7 +99,7 @@ func (f *follower) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenance_Snapsho
 	return errors.Join(stream.Send(&pb.SnapshotResponse{Blob: data}), stream.Send(&pb.SnapshotResponse{Blob: sum[:]}))
 }
 
-// serve returns how to connect to the follower.
+// serve starts a gRPC server for the follower, and returns how to connect to it.
 func (f *follower) serve(t *testing.T) etcd.Target {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")

@@ -24,7 +24,7 @@ import (
 
 // A return (--undo) is killed after it has told the operator to ignore the cluster. The user then runs the migration
 // again instead of finishing the return.
-func TestKilledReturnDoesNotLeaveTheClusterWithoutAnOperator(t *testing.T) {
+func TestInterruptedUndoDoesNotLeaveTheClusterWithoutAnOperator(t *testing.T) {
 	w := newWorld(t, nil)
 	w.must(w.plan().run(t.Context()))
 	w.writesLeft = 1
@@ -41,7 +41,7 @@ func TestKilledReturnDoesNotLeaveTheClusterWithoutAnOperator(t *testing.T) {
 }
 
 // The migration was killed between the deletions of the EtcdCluster and of the StatefulSet, which then has no owner.
-func TestReturnGivesTheStatefulSetItsOwnerAgain(t *testing.T) {
+func TestUndoGivesTheStatefulSetItsOwnerAgain(t *testing.T) {
 	w := newWorld(t, nil)
 	m := w.plan()
 	wanted := m.source.StatefulSet.OwnerReferences
@@ -58,7 +58,8 @@ func TestReturnGivesTheStatefulSetItsOwnerAgain(t *testing.T) {
 	}
 }
 
-// Without a majority, etcd accepts no password. Only the operator can replace the Pods, and it waits for the migration.
+// All Pods are lost after root has got its password. The migration must continue without asking etcd again, because only the operator
+// can replace the Pods, and it ignores the cluster until the migration ends.
 func TestMigrationWithAuthenticationGoesOnAfterPodsAreLost(t *testing.T) {
 	w := newAuthWorld(t)
 	w.takeSteps(7) // the StatefulSet is gone
@@ -70,7 +71,7 @@ func TestMigrationWithAuthenticationGoesOnAfterPodsAreLost(t *testing.T) {
 	w.must(m.run(t.Context()))
 }
 
-// The ConfigMap belongs to the Pods by then, so the garbage collector deletes it with the last one.
+// The migration makes the Pods the owners of their ConfigMap, so the garbage collector deletes it with the last Pod.
 func TestMigrationGoesOnAfterTheLastPodAndItsConfigMapAreLost(t *testing.T) {
 	w := newWorld(t, nil)
 	w.takeSteps(7) // all steps except the last, which lets the operator take over
@@ -101,7 +102,7 @@ func TestMigrationGoesOnAfterPeopleDeleteObjects(t *testing.T) {
 
 // After --undo, the garbage collector may not have deleted the EtcdMembers yet. A second migration must not make them
 // the owners of Pods, because the garbage collector would then delete the Pods with them.
-func TestVolumesAreNotGivenToMembersOfADeletedCluster(t *testing.T) {
+func TestMigrationDoesNotReuseEtcdMembersOfADeletedCluster(t *testing.T) {
 	w := newWorld(t, nil)
 	clusters := 0
 	w.refuse = func(o client.Object) error { // each EtcdCluster has another UID
@@ -162,8 +163,9 @@ func TestTwoRunsAtOnceGiveRootThePasswordThatTheOperatorUses(t *testing.T) {
 	}
 }
 
-// The webhooks of the earlier operator are shared by all clusters, and that operator has to stay stopped.
-func TestSeveralClustersCanBeReturnedOneAfterTheOther(t *testing.T) {
+// --undo for the first cluster makes the earlier operator's webhooks required again, although that operator is still stopped. The
+// webhooks must not block --undo for the second cluster.
+func TestUndoWorksForSeveralClustersOneAfterTheOther(t *testing.T) {
 	w := newBackupWorld(t)
 	other := types.NamespacedName{Namespace: "other", Name: "etcd"}
 	for _, o := range earlierObjects() {
@@ -190,7 +192,7 @@ func TestSeveralClustersCanBeReturnedOneAfterTheOther(t *testing.T) {
 
 // --undo fails on a half-migrated cluster. The operator must still ignore that cluster, or it would create Pods beside
 // those of the StatefulSet.
-func TestFailedReturnDoesNotReleaseAHalfMigratedCluster(t *testing.T) {
+func TestOperatorStillIgnoresAHalfMigratedClusterAfterAFailedUndo(t *testing.T) {
 	w := newWorld(t, nil)
 	w.takeSteps(3) // the EtcdCluster exists, but no EtcdMember
 	lists := 0
@@ -232,8 +234,9 @@ func TestClusterThatWasTakenOverLaterIsNotMigratedAgain(t *testing.T) {
 	}
 }
 
-// etcd has removed the member, and its volume stays. The StatefulSet would start it again.
-func TestShrunkClusterThatWasTakenOverLaterIsNotReturned(t *testing.T) {
+// The migration ends while the operator is stopped. Later the operator removes a member from etcd. --undo must refuse, because the
+// StatefulSet would start that member again.
+func TestUndoRefusesAShrunkClusterThatWasTakenOverLater(t *testing.T) {
 	w := migrateWhileOperatorIsStopped(t)
 	w.must(w.Delete(t.Context(), &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd-2"}}))
 	w.must(w.Delete(t.Context(), earlierPod("etcd-2")))
@@ -261,7 +264,7 @@ func TestVolumesStayWhenAClusterIsDeletedBeforeItIsTakenOver(t *testing.T) {
 }
 
 // The command was stopped while it waited for the operator, which then took the cluster over. Later the cluster was scaled down.
-func TestShrunkClusterIsNotReturnedAfterAnInterruptedWait(t *testing.T) {
+func TestUndoRefusesAShrunkClusterAfterAnInterruptedWait(t *testing.T) {
 	w := newWorld(t, nil)
 	w.takeSteps(8)
 	w.must(w.Delete(t.Context(), &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd-2"}}))

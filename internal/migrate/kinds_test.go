@@ -189,8 +189,8 @@ func TestBackupsBecomeSnapshots(t *testing.T) {
 	}
 }
 
-// newOfficialWorld has a cluster of operator.etcd.io: one Service, volumes with other names, and the data in a directory named like the
-// Pod.
+// newOfficialWorld has a cluster of operator.etcd.io, the etcd project's own ("official") operator. It has only one Service, other names
+// for volumes, and the data in a directory named like the Pod.
 func newOfficialWorld(t *testing.T) *world {
 	t.Helper()
 	w := newWorld(t, func(all map[string]client.Object) {

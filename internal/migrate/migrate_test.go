@@ -34,7 +34,7 @@ var uid = regexp.MustCompile(`"uid": ".*"`)
 
 var shop = types.NamespacedName{Namespace: "shop", Name: "etcd"}
 
-// members is an etcd cluster with a member for each Pod.
+// members is a fake connection to one member of an etcd cluster whose members are etcd-0, etcd-1 and etcd-2.
 type members struct {
 	etcd.Client
 	dialer
@@ -78,6 +78,7 @@ func (m members) Members(context.Context) (etcd.MemberList, error) {
 	return list, nil
 }
 
+// dialer connects to the fake etcd, and has the settings by which tests change its answers.
 type dialer struct {
 	change   func(*etcd.Status)
 	users    *users // nil if etcd has never had any
@@ -382,7 +383,7 @@ func undoMigration(t *testing.T, create func(*testing.T) *world) {
 	}
 }
 
-// imitateControllers deletes what a deleted EtcdCluster owned, and lets the StatefulSet take Pods without an owner.
+// imitateControllers does what Kubernetes does after --undo: it deletes the EtcdMembers, and the StatefulSet adopts Pods without an owner.
 func (w *world) imitateControllers() {
 	w.t.Helper()
 	if err := w.DeleteAllOf(w.t.Context(), &v1alpha2.EtcdMember{}, client.InNamespace("shop")); err != nil {
@@ -403,7 +404,7 @@ func (w *world) imitateControllers() {
 	}
 }
 
-func TestReplacedPodPreventsTheReturn(t *testing.T) {
+func TestUndoRefusesAClusterWithAReplacedPod(t *testing.T) {
 	w := newWorld(t, nil)
 	m := w.plan()
 	if err := m.run(t.Context()); err != nil {
@@ -426,7 +427,7 @@ func TestReplacedPodPreventsTheReturn(t *testing.T) {
 	}
 }
 
-func TestNewObjectsHaveTheSettingsInForce(t *testing.T) {
+func TestNewObjectsHaveTheSettingsOfTheRunningPods(t *testing.T) {
 	m := newWorld(t, nil).plan()
 	c := m.target.Cluster
 	if got := *c.Spec.Options.QuotaBackendBytes; got != 1020054732 || c.Spec.Options.AutoCompactionRetention != "5m" {
@@ -469,7 +470,7 @@ func TestVersionComesFromEtcdAndNotFromTheImage(t *testing.T) {
 	}
 }
 
-func TestUnclearClustersAreRefused(t *testing.T) {
+func TestUnhealthyOrUnsupportedClustersAreRefused(t *testing.T) {
 	pod := func(change func(*corev1.Pod)) func(map[string]client.Object) {
 		return func(all map[string]client.Object) {
 			if p, ok := all["etcd-1"].(*corev1.Pod); ok {
@@ -488,8 +489,8 @@ func TestUnclearClustersAreRefused(t *testing.T) {
 		"a sidecar": {pod(func(p *corev1.Pod) { p.Spec.Containers = append(p.Spec.Containers, corev1.Container{Name: "more"}) }), nil,
 			"other containers than etcd"},
 		"an old version": {pod(func(p *corev1.Pod) { p.Spec.Containers[0].Image = "etcd:v3.4.30" }), nil,
-			"change it to a release from 3.5.11 on first"},
-		"a release candidate": {nil, func(s *etcd.Status) { s.Version = "3.7.0-rc.1" }, "change it to a release from 3.5.11 on first"},
+			"change to etcd 3.5.11 or a later release"},
+		"a release candidate": {nil, func(s *etcd.Status) { s.Version = "3.7.0-rc.1" }, "change to etcd 3.5.11 or a later release"},
 		"an old version with another tag": {pod(func(p *corev1.Pod) { p.Spec.Containers[0].Image = "bitnami/etcd:3.4.30" }),
 			func(s *etcd.Status) { s.Version = "3.4.30" }, "etcd-1 runs etcd 3.4.30, which"},
 		"data without a volume": {pod(func(p *corev1.Pod) {
@@ -504,7 +505,7 @@ func TestUnclearClustersAreRefused(t *testing.T) {
 		}, nil, "etcd does not list etcd-3 as a member: add the member, or scale the StatefulSet down"},
 		"a Helm release": {func(all map[string]client.Object) {
 			all["etcd"].SetAnnotations(map[string]string{"meta.helm.sh/release-name": "etcd"})
-		}, nil, "comes from a Helm release, which may create it again: remove it there, without deleting it, and then use --force"},
+		}, nil, "comes from a Helm release, which may create it again: remove it from a Helm release in a way that keeps the object"},
 	} {
 		t.Run(claim, func(t *testing.T) {
 			s, answers, err := (reader{newWorld(t, tc.objects).Client, dialer{change: tc.status}}).read(t.Context(), shop)

@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// origin describes the clusters of an earlier operator. Both run them in StatefulSets.
+// origin describes one of the two operators that clusters can be migrated from. Both run their clusters as StatefulSets.
 type origin struct {
 	kind             schema.GroupVersionKind
 	lease            string // name of the Lease that the operator's leader holds
@@ -38,7 +38,7 @@ func (s *Source) origin() origin {
 	return origins[max(i, 0)]
 }
 
-// variable returns a variable of etcd, or an empty string.
+// variable returns an environment variable of etcd from the cluster's ConfigMap, or an empty string.
 func (s *Source) variable(name string) string {
 	if s.State == nil {
 		return ""
@@ -57,7 +57,8 @@ type dataLocation struct {
 	directory string // relative to the root of the volume
 }
 
-// dataOf returns where the member of a Pod keeps its data. found is false if that is no directory in the root of a volume.
+// dataOf returns where the member of a Pod keeps its data. found is true only if the data is on a PersistentVolumeClaim, either at its
+// root or in a directory directly below the root.
 func (s *Source) dataOf(pod *corev1.Pod) (at dataLocation, found bool) {
 	etcd := cmp.Or(resource.DataDirOfPod(pod), s.variable("ETCD_DATA_DIR"))
 	for _, mount := range pod.Spec.Containers[0].VolumeMounts {

@@ -50,7 +50,7 @@ func TestServerCertificateWithoutItsCAIsRefused(t *testing.T) {
 	}
 }
 
-// Only the CRD of etcd.aenix.io is installed.
+// Of the two earlier operators, only etcd.aenix.io is installed. The error must be about the missing cluster, not the other missing CRD.
 func TestMistypedNameIsReportedAsNotFound(t *testing.T) {
 	w := newWorld(t, nil)
 	kube := interceptor.NewClient(w.Client.(client.WithWatch), interceptor.Funcs{
@@ -67,7 +67,7 @@ func TestMistypedNameIsReportedAsNotFound(t *testing.T) {
 	}
 }
 
-// The first run was interrupted. Now the person adds a flag.
+// The first run was interrupted, and the user adds a flag to the second. The stored plan ignores the flag, so the output must say that.
 func TestFlagsThatComeTooLateAreReported(t *testing.T) {
 	for _, flag := range []string{"--version", "--auth-secret"} {
 		w, out := newAuthWorld(t), &strings.Builder{}
@@ -179,7 +179,7 @@ func TestSecretOfAnEarlierMigrationIsNotUsedForAnotherCluster(t *testing.T) {
 	}
 }
 
-// refusing returns a client that may not make some patches, not even as a dry run.
+// refusing returns a client whose patches fail, even as a dry run, if refuse returns an error for the object.
 func refusing(c client.Client, refuse func(client.Object) error) client.Client {
 	return interceptor.NewClient(c.(client.WithWatch), interceptor.Funcs{
 		Patch: func(ctx context.Context, c client.WithWatch, o client.Object, patch client.Patch, opts ...client.PatchOption) error {
@@ -216,7 +216,7 @@ func TestMissingRightsOnWebhooksAreNoticedBeforeTheFirstChange(t *testing.T) {
 	expectNoChange("the return", func(m *migration) error { return m.undo(t.Context()) })
 }
 
-// The person may not read the configurations of webhooks, so the migration cannot suspend them.
+// The user has no permission to list webhook configurations, so the migration cannot suspend them.
 func TestWebhookThatBlocksTheDeletionIsNoticedBeforeTheFirstChange(t *testing.T) {
 	w := newBackupWorld(t)
 	before, m := w.state(), w.plan()
@@ -257,8 +257,9 @@ func TestWebhookThatCanBeSuspendedDoesNotPreventTheMigration(t *testing.T) {
 	w.must(m.run(t.Context()))
 }
 
-// Whichever member answers first, its member list says nothing about the members of the other cluster.
-func TestMembersOfSeparateClustersAreNotBlamed(t *testing.T) {
+// One Pod has formed an etcd cluster of its own. That must be the only reported reason: comparing all Pods with the member list of
+// either cluster would report wrong problems about the members of the other one.
+func TestPodsInDifferentEtcdClustersAreReportedAsOneProblem(t *testing.T) {
 	for alone, want := range map[string]string{
 		"etcd-0": "(etcd-0 to a1, etcd-1 and etcd-2 to c1)", "etcd-2": "(etcd-2 to a1, etcd-0 and etcd-1 to c1)",
 	} {
@@ -315,7 +316,7 @@ func TestWrapperOfEtcdIsNamedAsTheReason(t *testing.T) {
 }
 
 // The API accepts no new cluster with etcd before 3.5.11. The members keep their version until the operator has taken the cluster over.
-func TestVersionWithoutReadinessProbesNeedsAnother(t *testing.T) {
+func TestEtcdWithoutReadinessProbesNeedsANewerVersionInTheFlag(t *testing.T) {
 	for _, tc := range []struct {
 		running, wanted string
 		isRefused       bool

@@ -10,8 +10,8 @@ import (
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 )
 
-// The plan says what happens next, also after an interruption, and on the way back.
-func TestThePlanFollowsTheMigration(t *testing.T) {
+// The printed plan says what happens next: before the migration, after an interruption, after its end, and with --undo.
+func TestPrintedPlanMatchesTheStateOfTheMigration(t *testing.T) {
 	w := newWorld(t, nil)
 	printed := func(key types.NamespacedName, change func(*command)) string {
 		t.Helper()

@@ -67,8 +67,8 @@ func (m *migration) createRoot(ctx context.Context, target etcd.Target, password
 	return nil
 }
 
-// hasSetRootPassword reports whether setRootPassword has finished. If the Secret of the migration does not record that, the new
-// EtcdCluster proves it, because it is created in a later step. A missing EtcdCluster proves nothing, because --undo deletes it.
+// hasSetRootPassword reports whether setRootPassword has finished. The Secret of the migration records that. Without the record, an
+// existing new EtcdCluster also proves it, because a later step creates it. The record is then added, because --undo deletes that object.
 func (m *migration) hasSetRootPassword(ctx context.Context) (bool, error) {
 	if done, err := m.isRecorded(ctx, annotationRootDone); err != nil || done {
 		return done, err
@@ -119,7 +119,7 @@ func (m *migration) rootPassword(ctx context.Context) (etcd.Secret, error) {
 	return password, nil
 }
 
-// findRootSecret checks the Secret for the password of root, and adds any problem with it to s.conflicts.
+// findRootSecret checks the Secret that holds the password of root. It adds any problem to s.conflicts, the reasons not to migrate.
 func (r reader) findRootSecret(ctx context.Context, s *Source) error {
 	if !s.Authentication {
 		return nil

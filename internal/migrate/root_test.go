@@ -8,7 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// A Secret with the usual name exists, and belongs to another user. The operator would refuse it after the migration.
+// A Secret with the default name exists, but its username is not root. The operator would refuse it after the migration.
 func TestRootSecretOfAnotherUserIsRefusedBeforeTheMigration(t *testing.T) {
 	w := newAuthWorld(t)
 	secret := &corev1.Secret{}
@@ -23,7 +23,7 @@ func TestRootSecretOfAnotherUserIsRefusedBeforeTheMigration(t *testing.T) {
 	}
 }
 
-func TestAuthenticationIsOnAfterTheReturn(t *testing.T) {
+func TestAuthenticationIsOnAfterUndo(t *testing.T) {
 	for writes := 1; ; writes++ {
 		w := newAuthWorld(t)
 		w.writesLeft = writes
@@ -41,7 +41,7 @@ func TestAuthenticationIsOnAfterTheReturn(t *testing.T) {
 
 // After the migration, a user turns authentication off with spec.auth.enabled. --undo deletes the EtcdCluster, and is interrupted
 // after each of its writes in turn. Without annotationRootDone, the Secret of the migration is as earlier versions wrote it.
-func TestAuthenticationThatWasTurnedOffStaysOffAfterAnInterruptedReturn(t *testing.T) {
+func TestAuthenticationThatWasTurnedOffStaysOffAfterAnInterruptedUndo(t *testing.T) {
 	for _, isRecorded := range []bool{true, false} {
 		for writes := 0; ; writes++ {
 			w := newAuthWorld(t)
@@ -67,7 +67,7 @@ func TestAuthenticationThatWasTurnedOffStaysOffAfterAnInterruptedReturn(t *testi
 	}
 }
 
-// etcd.Client refuses such a password, but only after authentication was turned off and root was deleted.
+// The Secret has no password. etcd.Client would notice that only after authentication was turned off and root was deleted.
 func TestAuthenticationStaysOnIfThePasswordIsUnusable(t *testing.T) {
 	w := newAuthWorld(t)
 	secret := &corev1.Secret{}
@@ -84,7 +84,7 @@ func TestAuthenticationStaysOnIfThePasswordIsUnusable(t *testing.T) {
 
 // If no member says whether authentication is on, the migration is refused. If it assumed "off", root would get no
 // password, and the operator could not log in.
-func TestAuthenticationIsNeverTakenForOff(t *testing.T) {
+func TestMigrationIsRefusedIfNoMemberSaysWhetherAuthenticationIsOn(t *testing.T) {
 	for silent := range 4 {
 		w := newAuthWorld(t)
 		w.etcd.users.silent = silent

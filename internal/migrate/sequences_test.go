@@ -48,8 +48,8 @@ func (w *world) replacePods() {
 	}
 }
 
-// The StatefulSet would lack the new member, which etcd still counts.
-func TestScaledClusterIsNotReturned(t *testing.T) {
+// A member has joined since the migration. --undo must refuse: the StatefulSet would not run that member, but etcd would still count it.
+func TestUndoRefusesAClusterThatHasGrown(t *testing.T) {
 	w := newWorld(t, nil)
 	w.must(w.plan().run(t.Context()))
 	added := &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd-x7k2b"}}
@@ -64,8 +64,8 @@ func TestScaledClusterIsNotReturned(t *testing.T) {
 	}
 }
 
-// etcd has removed the members that left. They could not start again.
-func TestShrunkClusterIsNotReturned(t *testing.T) {
+// A member has left since the migration. --undo must refuse: the StatefulSet would start that member, although etcd has removed it.
+func TestUndoRefusesAClusterThatHasShrunk(t *testing.T) {
 	w := newWorld(t, nil)
 	w.must(w.plan().run(t.Context()))
 	w.must(w.Delete(t.Context(), &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd-2"}}))
@@ -75,7 +75,7 @@ func TestShrunkClusterIsNotReturned(t *testing.T) {
 	}
 }
 
-func TestInterruptedReturnIsFinishedFirst(t *testing.T) {
+func TestMigrationIsRefusedUntilAnInterruptedUndoIsFinished(t *testing.T) {
 	for writes := 2; ; writes++ { // the first two writes only pause the operator and set the state Returning
 		w := newWorld(t, nil)
 		w.must(w.plan().run(t.Context()))
@@ -115,7 +115,7 @@ type unreachable struct{}
 
 func (unreachable) Dial(etcd.Target) (etcd.Client, error) { return nil, errors.New("no such Pod") }
 
-// Only the operator can replace the Pod, and it waits for the migration.
+// The migration must not wait for the lost Pod: only the operator can replace it, and it ignores the cluster until the migration ends.
 func TestMigrationGoesOnAfterAPodIsLost(t *testing.T) {
 	w := newWorld(t, nil)
 	w.takeSteps(6) // the StatefulSet is gone
@@ -125,7 +125,7 @@ func TestMigrationGoesOnAfterAPodIsLost(t *testing.T) {
 	w.must(c.changeOne(t.Context(), w.plan()))
 }
 
-func TestRefusedObjectsChangeNothing(t *testing.T) {
+func TestNothingChangesIfTheAPIRefusesTheNewEtcdCluster(t *testing.T) {
 	w := newWorld(t, nil)
 	before := w.state()
 	w.refuse = func(o client.Object) error {
@@ -139,7 +139,7 @@ func TestRefusedObjectsChangeNothing(t *testing.T) {
 	}
 }
 
-func TestMissingObjectsAreCreatedOnReturn(t *testing.T) {
+func TestUndoCreatesMissingObjectsAgain(t *testing.T) {
 	w := newWorld(t, nil)
 	w.must(w.plan().run(t.Context()))
 	w.must(w.Delete(t.Context(), &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd"}}))
@@ -158,7 +158,7 @@ func TestDeletedClusterIsNotMigratedAgain(t *testing.T) {
 	}
 }
 
-func TestNodesStayTheSame(t *testing.T) {
+func TestNewClusterKeepsTolerationsAndNodeSelector(t *testing.T) {
 	m := newWorld(t, func(all map[string]client.Object) {
 		if set, ok := all["set"].(*appsv1.StatefulSet); ok {
 			set.Spec.Template.Spec.Tolerations = []corev1.Toleration{{Key: "dedicated", Operator: corev1.TolerationOpExists}}
@@ -172,7 +172,7 @@ func TestNodesStayTheSame(t *testing.T) {
 	}
 }
 
-func TestNamesAndCAsThatWouldChangeAreRefused(t *testing.T) {
+func TestNameConflictsAndAMissingCAAreRefused(t *testing.T) {
 	w := newWorld(t, func(all map[string]client.Object) {
 		all["new"] = &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd"}}
 		all["clients"].SetName("etcd-client")

@@ -43,7 +43,7 @@ type Source struct {
 
 	Authentication bool   `json:"authentication,omitempty"` // clients have to log in
 	RootSecret     string `json:"rootSecret,omitempty"`     // Secret with the password that root gets
-	Version        string `json:"version,omitempty"`        // of etcd, if people want another one
+	Version        string `json:"version,omitempty"`        // version of etcd from --version, or empty
 	Running        string `json:"running,omitempty"`        // version of etcd in the first Pod, as etcd reports it
 
 	conflicts []string // reasons not to migrate that were found while reading, for check to report
@@ -181,7 +181,7 @@ func (r reader) findConflicts(ctx context.Context, s *Source) error {
 		return fmt.Errorf("get EtcdCluster %s: %w", s.name(), err)
 	}
 	if err == nil {
-		s.conflicts = append(s.conflicts, fmt.Sprintf("an EtcdCluster of %s has this name: delete it first, with %s",
+		s.conflicts = append(s.conflicts, fmt.Sprintf("an EtcdCluster of %s with this name exists: delete it first, with %s",
 			v1alpha2.GroupVersion.Group, deletionOf(v1alpha2.GroupVersion.Group, client.ObjectKeyFromObject(s.Cluster))))
 	}
 	for _, pair := range [][2]string{
@@ -198,7 +198,7 @@ func (r reader) findConflicts(ctx context.Context, s *Source) error {
 		}
 		if !bytes.Contains(used.Data["ca.crt"], bytes.TrimSpace(trusted.Data["ca.crt"])) {
 			s.conflicts = append(s.conflicts, fmt.Sprintf("members trust the CA in Secret %s, but the operator uses only ca.crt in Secret %s: "+
-				"add the CA there, too", trusted.Name, used.Name))
+				"append the CA to that ca.crt", trusted.Name, used.Name))
 		}
 	}
 	return nil
@@ -253,7 +253,8 @@ func (r reader) target(ctx context.Context, s *Source) (etcd.Target, error) {
 	return etcd.Target{}, fmt.Errorf("connect to a member: %w", err)
 }
 
-// ask reads the state of every member, and etcd's member list from the first one that has it.
+// ask returns the status of every member, by Pod name. It also fills in s: etcd's member list, the running version, and whether
+// authentication is on.
 func (r reader) ask(ctx context.Context, s *Source, secure *tls.Config) map[string]answer {
 	answers := map[string]answer{}
 	knowsAuth, authErr := false, error(nil) // one answer is enough, because the setting is the same for all members
@@ -271,7 +272,7 @@ func (r reader) ask(ctx context.Context, s *Source, secure *tls.Config) map[stri
 		case err == nil:
 			s.Authentication, knowsAuth = auth.Enabled, true
 		case errors.Is(err, etcd.ErrAuthRequired) || errors.Is(err, etcd.ErrPermission):
-			a.err = fmt.Errorf("authentication is on, and the certificate of spec.security.tls.clientSecret is not that of root: %w", err)
+			a.err = fmt.Errorf("authentication is on, but the certificate in spec.security.tls.clientSecret is not for etcd's user root: %w", err)
 		case a.err == nil:
 			authErr = err
 		}
@@ -309,7 +310,7 @@ func (s *Source) clientService() string {
 	return s.name()
 }
 
-// secretName returns the name of a Secret for TLS, or an empty string.
+// secretName returns the name of the Secret in a field of spec.security.tls of the earlier EtcdCluster, or an empty string.
 func (s *Source) secretName(field string) string {
 	name, _, _ := unstructured.NestedString(s.Cluster.Object, "spec", "security", "tls", field)
 	return name

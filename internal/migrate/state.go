@@ -26,7 +26,7 @@ const (
 	stateReturning  = "Returning" // --undo gives the cluster back to the earlier operator
 )
 
-// state returns how far the migration is. It is empty before the first change.
+// state returns Begun, Complete or Returning, or an empty string if the migration has not begun.
 func (m *migration) state(ctx context.Context) (string, error) {
 	secret := &corev1.Secret{}
 	err := m.Get(ctx, types.NamespacedName{Namespace: m.source.namespace(), Name: secretName(m.source.name())}, secret)
@@ -60,7 +60,7 @@ func (m *migration) isRecorded(ctx context.Context, done string) (bool, error) {
 	secret := &corev1.Secret{}
 	key := types.NamespacedName{Namespace: m.source.namespace(), Name: secretName(m.source.name())}
 	if err := m.Get(ctx, key, secret); err != nil {
-		return false, fmt.Errorf("read what Secret %s records: %w", key.Name, err)
+		return false, fmt.Errorf("read the progress of the migration from Secret %s: %w", key.Name, err)
 	}
 	return secret.Annotations[done] != "", nil
 }
@@ -80,13 +80,14 @@ func (m *migration) findSuccessor(ctx context.Context, state string) (reason str
 	if isGone || now.GetUID() == m.source.Cluster.GetUID() {
 		return m.findLoss(ctx, state, isGone)
 	}
-	return fmt.Sprintf("the EtcdCluster of the earlier operator was created after the migration that Secret %s describes had begun: if it is "+
-		"a new cluster, delete that Secret; if a tool has created the migrated cluster again, delete this EtcdCluster, with %s",
+	return fmt.Sprintf("Secret %s records the migration of an older cluster with this name, and the earlier operator's EtcdCluster was "+
+		"created since: if it is a new cluster, delete that Secret; if a tool has created the migrated cluster again, delete this "+
+		"EtcdCluster, with %s",
 		secretName(m.source.name()), deletionOf(now.GroupVersionKind().Group, client.ObjectKeyFromObject(now))), nil
 }
 
 // findLoss returns a reason not to go on if people have deleted the cluster since its migration began, or have created another one with its
-// name. The migration itself always keeps one of the two EtcdClusters.
+// name. The migration itself never leaves a cluster without an EtcdCluster: it creates the new one before it deletes the earlier one.
 func (m *migration) findLoss(ctx context.Context, state string, isEarlierGone bool) (reason string, err error) {
 	if state == stateComplete {
 		return "", nil // nothing is left to do
@@ -95,8 +96,8 @@ func (m *migration) findLoss(ctx context.Context, state string, isEarlierGone bo
 	err = m.Get(ctx, client.ObjectKeyFromObject(m.target.Cluster), c)
 	switch {
 	case apierrors.IsNotFound(err) && isEarlierGone:
-		return fmt.Sprintf("it was deleted after its migration had begun: delete Secret %s, too, or try to bring the cluster back with --undo",
-			secret), nil
+		return fmt.Sprintf("the cluster was deleted after its migration had begun: delete Secret %s to end the migration, or try to bring the "+
+			"cluster back with --undo", secret), nil
 	case err != nil:
 		return "", client.IgnoreNotFound(err)
 	case c.Annotations[v1alpha2.AnnotationReconcile] == v1alpha2.ReconcileDisabled,

@@ -24,7 +24,7 @@ type step struct {
 	run  func(context.Context) error
 }
 
-// migration replaces the objects of one cluster.
+// migration replaces the earlier operator's objects for one cluster (source) with those of this operator (target).
 type migration struct {
 	client.Client
 	source *Source
@@ -66,7 +66,7 @@ func (m *migration) steps() []step {
 		step{"make the EtcdMembers the owners of the Pods, and label the volumes", m.movePods},
 	)
 	if len(m.target.Schedules) > 0 {
-		steps = append(steps, step{"replace the schedules of backups", m.replaceSchedules})
+		steps = append(steps, step{"replace the EtcdBackupSchedules with EtcdSnapshotSchedules", m.replaceSchedules})
 	}
 	return append(steps, step{"let the operator take the cluster over", m.release})
 }
@@ -80,7 +80,7 @@ func (m *migration) run(ctx context.Context) error {
 	case state == stateComplete:
 		return m.checkComplete(ctx)
 	case state == stateReturning:
-		return errors.New("its return to the earlier operator has begun: finish that first with --undo")
+		return errors.New("an interrupted --undo has begun to give the cluster back to the earlier operator: finish that first with --undo")
 	case state == "":
 		if err := m.tryObjects(ctx); err != nil {
 			return fmt.Errorf("the migration would fail, so nothing was changed: %w", err)
@@ -109,7 +109,7 @@ func (m *migration) checkComplete(ctx context.Context) error {
 		return err
 	}
 	if _, err := m.clusterOwner(ctx); err == nil {
-		return errors.New("the operator ignores the EtcdCluster, maybe because --undo was interrupted: finish that with --undo, " +
+		return errors.New("the operator ignores the EtcdCluster, maybe because --undo was interrupted: run --undo again, " +
 			"or remove the annotation " + v1alpha2.AnnotationReconcile)
 	}
 	return nil
@@ -171,7 +171,7 @@ const (
 func (m *migration) store(ctx context.Context) error {
 	text, err := json.Marshal(m.source)
 	if err != nil {
-		return fmt.Errorf("encode: %w", err)
+		return fmt.Errorf("encode the objects as JSON: %w", err)
 	}
 	err = m.Create(ctx, &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{

@@ -16,7 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// Annotations by which the operator finds the data and the name of a member.
+// Annotations of an EtcdMember that name its data directory on the volume, and the headless Service that gives it its DNS name.
 const (
 	annotationDataDirectory = "etcd-operator.cozystack.io/data-dir-subpath"
 	annotationServiceName   = "etcd-operator.cozystack.io/headless-service-name"
@@ -115,7 +115,7 @@ func translateMember(s *Source, c *v1alpha2.EtcdCluster, pod *corev1.Pod) *v1alp
 	return m
 }
 
-// affinity returns the affinity of a Pod together with its node selector, which an EtcdCluster does not have.
+// affinity returns the affinity of a Pod, with its nodeSelector added as required node affinity. An EtcdCluster has no nodeSelector.
 func affinity(pod *corev1.PodSpec) *corev1.Affinity {
 	if len(pod.NodeSelector) == 0 {
 		return pod.Affinity

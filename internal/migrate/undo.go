@@ -26,7 +26,7 @@ func (m *migration) undoSteps(isReturned bool) []step {
 		{"create the earlier EtcdCluster again, and make it the owner of the Services", m.returnCluster},
 		{"give the Pods and the volumes their earlier labels, so that the StatefulSet adopts the Pods", m.returnPods},
 		{"create the StatefulSet again", m.returnStatefulSet},
-		{"bring back the earlier schedules of backups", m.returnSchedules},
+		{"create the EtcdBackupSchedules again, and delete the converted EtcdSnapshotSchedules and EtcdSnapshots", m.returnSchedules},
 		{"delete the new EtcdCluster", m.deleteCluster},
 		{"delete Secret " + secretName(m.source.name()), m.forget},
 	}
@@ -75,7 +75,7 @@ func (m *migration) undo(ctx context.Context) error {
 }
 
 // keepIt is the advice for a cluster that cannot go back to the earlier operator.
-const keepIt = "keep the cluster, or move the data with a snapshot"
+const keepIt = "keep the cluster with the new operator, or move the data with a snapshot"
 
 // mayReturn returns an error if the StatefulSet cannot continue with the members of the cluster.
 func (m *migration) mayReturn(ctx context.Context) error {
@@ -85,7 +85,7 @@ func (m *migration) mayReturn(ctx context.Context) error {
 	earlier := m.source.Cluster.DeepCopy()
 	clean(earlier)
 	if err := m.Create(ctx, earlier, client.DryRunAll); err != nil && !apierrors.IsAlreadyExists(err) {
-		return fmt.Errorf("the earlier EtcdCluster would be refused, so nothing was changed: %w", err)
+		return fmt.Errorf("the API server would refuse to create the earlier EtcdCluster again, so nothing was changed: %w", err)
 	}
 	return nil
 }
@@ -118,18 +118,19 @@ func (m *migration) hasSameMembers(ctx context.Context) error {
 	if err := m.List(ctx, &members, client.InNamespace(m.source.namespace())); err != nil {
 		return fmt.Errorf("list EtcdMembers: %w", err)
 	}
-	left := 0
+	remaining := 0
 	for _, member := range members.Items {
 		if member.Spec.ClusterName != m.source.name() {
 			continue
 		}
 		if m.source.member(member.Name) == nil {
-			return fmt.Errorf("%s joined after the migration, and the StatefulSet would lack it: %s", member.Name, keepIt)
+			return fmt.Errorf("%s joined after the migration, and the earlier StatefulSet would not run this member: %s", member.Name, keepIt)
 		}
-		left++
+		remaining++
 	}
-	if mayHaveLeft && left < len(m.source.Pods) {
-		return fmt.Errorf("only %d of %d members are left, and the StatefulSet would start the others: %s", left, len(m.source.Pods), keepIt)
+	if mayHaveLeft && remaining < len(m.source.Pods) {
+		return fmt.Errorf("only %d of %d members are left, and the earlier StatefulSet would start the removed ones again: %s",
+			remaining, len(m.source.Pods), keepIt)
 	}
 	return nil
 }
@@ -163,7 +164,7 @@ func (m *migration) hold(ctx context.Context) error {
 	return client.IgnoreNotFound(err)
 }
 
-// restoreMetadata gives o the metadata that it had, but no owner. The StatefulSet takes Pods without an owner.
+// restoreMetadata gives o the labels and annotations of before, and removes its owners. A StatefulSet adopts only Pods without an owner.
 func restoreMetadata(o, before client.Object) {
 	o.SetLabels(before.GetLabels())
 	o.SetAnnotations(before.GetAnnotations())
@@ -242,7 +243,7 @@ func (m *migration) returnOthers(ctx context.Context, earlier *unstructured.Unst
 	return nil
 }
 
-// restore applies edit to the object as it is now. If it is missing, it is created as it was before, with the same change.
+// restore applies edit to the current version of the object before. If that object was deleted, restore creates an edited copy of before.
 func restore[T client.Object](ctx context.Context, m *migration, before T, edit func(T)) error {
 	o, _ := before.DeepCopyObject().(T)
 	err := change(ctx, m, o, edit)
@@ -255,7 +256,7 @@ func restore[T client.Object](ctx context.Context, m *migration, before T, edit 
 	return m.Create(ctx, o)
 }
 
-// ownedBy returns the owners that an object had. The earlier EtcdCluster has a new UID now.
+// ownedBy returns the owner references of before, with the UID of the deleted EtcdCluster (was) replaced by that of its new copy (is).
 func ownedBy(before client.Object, was, is *unstructured.Unstructured) []metav1.OwnerReference {
 	owners := slices.Clone(before.GetOwnerReferences())
 	for i := range owners {
@@ -284,7 +285,7 @@ func (m *migration) returnStatefulSet(ctx context.Context) error {
 	return change(ctx, m, set, func(o *appsv1.StatefulSet) { o.OwnerReferences = owners })
 }
 
-// createAgain creates o, or reads it if it still exists. If it is about to be deleted, it waits for that first.
+// createAgain creates o, or reads it if it still exists. If o is being deleted, createAgain first waits until it is gone.
 func (m *migration) createAgain(ctx context.Context, o client.Object) error {
 	now, _ := o.DeepCopyObject().(client.Object)
 	err := m.Get(ctx, client.ObjectKeyFromObject(o), now)
@@ -323,7 +324,7 @@ func (m *migration) forget(ctx context.Context) error {
 	return client.IgnoreNotFound(m.Delete(ctx, secret))
 }
 
-// clean removes what the API server sets.
+// clean removes the metadata that the API server sets, so that o can be created again.
 func clean(o client.Object) {
 	o.SetUID("")
 	o.SetResourceVersion("")

@@ -36,9 +36,9 @@ func (m *migration) dryRun() *migration {
 	return &trial
 }
 
-// tryDeletion finds out whether the earlier EtcdCluster can be deleted. A deletion that keeps the owned objects also
-// updates the EtcdCluster, so this tries an empty update as a dry run. It skips that if webhooks have yet to be
-// suspended, because they would refuse it.
+// tryDeletion finds out whether the earlier EtcdCluster can be deleted. Deleting it with the policy Orphan also updates it, so
+// tryDeletion tries an empty update as a dry run. It skips that if the earlier operator's webhooks still have the failure policy Fail:
+// they would refuse the update now, but the migration suspends them before the real deletion.
 func (m *migration) tryDeletion(ctx context.Context) error {
 	trial := m.dryRun()
 	if required, err := trial.setFailurePolicy(ctx, admissionv1.Ignore); err != nil || required {
