@@ -154,7 +154,7 @@ func evaluate(t *testing.T, alerts map[string]string, metrics series) (firing []
 	return firing
 }
 
-// renderAlerts returns the expressions of a chart's alerts by their names.
+// renderAlerts returns the expressions of a chart's alerts by their names. It also checks the runbook link of each alert.
 func renderAlerts(t *testing.T, chart string, args ...string) map[string]string {
 	t.Helper()
 	args = append(args, "--set", "alerts.enabled=true", "../../charts/"+chart)

@@ -23,7 +23,7 @@ import (
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
 
-// harmCase is a fault of a member, and the time that the cluster needs to recover from it.
+// harmCase is a row of a report: a fault of a member, and the times measured for it in each round.
 type harmCase struct {
 	name string
 	goal string

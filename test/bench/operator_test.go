@@ -19,6 +19,7 @@ import (
 // etcdVersion is the version in the operator's clusters and in the baselines that they are compared with.
 const etcdVersion = "3.6.16"
 
+// measureOperator runs each operation once on an EtcdCluster, and adds the times to all.
 func measureOperator(t *testing.T, b *bed.Bed, all timings) {
 	c := &v1alpha2.EtcdCluster{
 		ObjectMeta: metav1.ObjectMeta{Namespace: b.Namespace(t), Name: "bench"},

@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
 
-// TestRecovery destroys two of three volumes, and measures the time from the consent to a recovery until the cluster accepts writes.
+// TestRecovery destroys two of three volumes, and measures the time from the request in spec.recovery until the cluster accepts writes.
 // BENCH_DATA_MB is the size of the data.
 func TestRecovery(t *testing.T) {
 	count, megabytes := intFromEnv(t, "BENCH_ROUNDS", 3), intFromEnv(t, "BENCH_DATA_MB", 0)
@@ -39,7 +39,7 @@ func TestRecovery(t *testing.T) {
 		p.await(whole.name, p.ready)
 		whole.record(time.Since(began))
 	}
-	fmt.Printf("\n%d rounds, %d MB of data; seconds from the consent to a recovery\n\n", count, megabytes)
+	fmt.Printf("\n%d rounds, %d MB of data; seconds since the recovery was requested\n\n", count, megabytes)
 	printTable("RECOVERY", []*harmCase{serving, whole})
 }
 
@@ -55,6 +55,7 @@ func (p *benchCluster) loseQuorum() {
 	})
 }
 
+// consent requests the recovery, as a user does: it copies the token from status.quorumLoss to spec.recovery.
 func (p *benchCluster) consent() {
 	p.t.Helper()
 	asked := p.refresh().DeepCopy()

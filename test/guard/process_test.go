@@ -188,7 +188,7 @@ func (c *cluster) eventually(what string, try func() error) {
 	c.t.Fatalf("%s: %v", what, err)
 }
 
-// moveLeaderLast moves the leader to the end of the list.
+// moveLeaderLast reorders c.members so that the current leader is last. It does not change who leads.
 func (c *cluster) moveLeaderLast() {
 	c.t.Helper()
 	client := c.dial(c.members...)

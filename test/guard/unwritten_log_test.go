@@ -10,7 +10,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdtest"
 )
 
-// killBeforeFirstEntry starts a cluster with one member, and restores the state of a crash just after etcd had created its log.
+// killBeforeFirstEntry starts a cluster with one member, and kills it. It changes the data to what a crash leaves just after etcd has
+// created its write-ahead log, and starts the member again.
 func killBeforeFirstEntry(t *testing.T, etcd, launcher string) *cluster {
 	t.Helper()
 	c := newCluster(t, etcd, launcher, "a")

@@ -163,7 +163,7 @@ func TestAlertsUseExistingMetrics(t *testing.T) {
 	}
 }
 
-// etcdMetrics reports which metrics the etcd of this test has.
+// etcdMetrics returns a function that reports whether the etcd behind the test's kube-apiserver exports a metric.
 func etcdMetrics(t *testing.T) func(string) bool {
 	t.Helper()
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, etcdURL+"/metrics", http.NoBody)

@@ -33,8 +33,8 @@ func TestNamespaceStaysAfterUninstalling(t *testing.T) {
 	t.Error("the chart has no Namespace")
 }
 
-// TestManualUninstallsOnlyTheOperator selects from dist/install.yaml as the command in the manual does.
-func TestManualUninstallsOnlyTheOperator(t *testing.T) {
+// TestUninstallCommandOfTheManualKeepsNamespaceAndCRDs selects from dist/install.yaml as the command in the manual does.
+func TestUninstallCommandOfTheManualKeepsNamespaceAndCRDs(t *testing.T) {
 	manual, err := os.ReadFile(filepath.Join(repository, "docs/operations/install.md"))
 	if err != nil {
 		t.Fatal(err)

@@ -55,9 +55,9 @@ func TestChartTakesValuesOfVersion05(t *testing.T) {
 	}
 }
 
-// TestMetricsKeepTheirPort sets metricsService.port, a value of version 0.5. It must change only the Service, because the operator may not
-// be able to listen on that port.
-func TestMetricsKeepTheirPort(t *testing.T) {
+// TestPortOfTheMetricsServiceDoesNotChangeTheOperatorsPort sets metricsService.port, a value of version 0.5. It must change only the
+// Service, because the operator may not be able to listen on that port.
+func TestPortOfTheMetricsServiceDoesNotChangeTheOperatorsPort(t *testing.T) {
 	objects, err := renderChart("--set", "metricsService.port=443")
 	if err != nil {
 		t.Fatal(err)
@@ -106,8 +106,8 @@ func TestDeploymentStaysInAnUpgrade(t *testing.T) {
 	}{
 		{"the usual name", "etcd-operator", "replicas=1", "etcd-operator", labels("etcd-operator", "etcd-operator")},
 		{"a release with another name", "db", "replicas=1", "db-etcd-operator", labels("etcd-operator", "db")},
-		{"a name added", "db", "nameOverride=blue", "db-blue", labels("blue", "db")},
-		{"a name of its own", "db", "fullnameOverride=etcd-operator-controller-manager", "etcd-operator-controller-manager",
+		{"with nameOverride", "db", "nameOverride=blue", "db-blue", labels("blue", "db")},
+		{"with fullnameOverride", "db", "fullnameOverride=etcd-operator-controller-manager", "etcd-operator-controller-manager",
 			map[string]string{"app.kubernetes.io/name": "etcd-operator", "control-plane": "controller-manager"}},
 	} {
 		t.Run(tc.claim, func(t *testing.T) {
@@ -171,8 +171,8 @@ func TestImageOfVersion05IsRefused(t *testing.T) {
 	}
 }
 
-// TestScriptsFindTheOperator requires the label by which scripts for version 0.5 find the operator.
-func TestScriptsFindTheOperator(t *testing.T) {
+// TestOperatorKeepsTheControlPlaneLabelOfVersion05 requires the label by which scripts for version 0.5 find the operator.
+func TestOperatorKeepsTheControlPlaneLabelOfVersion05(t *testing.T) {
 	objects, err := renderChart()
 	if err != nil {
 		t.Fatal(err)

@@ -40,8 +40,9 @@ func TestOperatorsWithoutElectionNeverOverlap(t *testing.T) {
 	}
 }
 
-// TestEnvironmentIsText gives numbers and booleans to all variables that users can set. Kubernetes accepts only strings.
-func TestEnvironmentIsText(t *testing.T) {
+// TestEnvironmentVariablesAreRenderedAsStrings gives numbers and booleans to all variables that users can set. Kubernetes accepts only
+// strings.
+func TestEnvironmentVariablesAreRenderedAsStrings(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "values.yaml")
 	const values = "goMemLimit: 104857600\nextraEnv: [{name: FILE, value: 10000000}, {name: FIELD, valueFrom: {}}]\n"
 	if err := os.WriteFile(file, []byte(values), 0o600); err != nil {

@@ -11,7 +11,7 @@ import (
 )
 
 // checkDefinitionProtection requires that the API server refuses to delete the four CustomResourceDefinitions while a cluster exists,
-// unless they are annotated.
+// unless they have the annotation allow-deletion.
 func checkDefinitionProtection(t *testing.T) {
 	g := NewWithT(t)
 	g.SetDefaultEventuallyTimeout(patience)

@@ -4,22 +4,23 @@ import (
 	"testing"
 )
 
-func TestInvalidDefragsAreRefused(t *testing.T) {
+func TestOnlyValidDefragsAreAccepted(t *testing.T) {
 	ns := newNamespace(t)
 	for _, tc := range []struct{ kind, name, spec, want string }{
 		{"EtcdDefrag", "standard", `{clusterRef: {name: demo}}`, ""},
 		{"EtcdDefrag", "all", `{clusterRef: {name: demo}, rule: {all: true}, ttlSecondsAfterFinished: 60}`, ""},
 		{"EtcdDefrag", "shares", `{clusterRef: {name: demo}, rule: {freeShareAbove: "45%", quotaUsageAbove: "80%", minReclaim: 1Mi}}`, ""},
-		{"EtcdDefrag", "nobody", `{clusterRef: {}}`, "clusterRef.name must name an EtcdCluster"},
-		{"EtcdDefrag", "all-and-some", `{clusterRef: {name: demo}, rule: {all: true, freeSpaceAbove: 1Gi}}`, "all selects every member"},
-		{"EtcdDefrag", "no-space", `{clusterRef: {name: demo}, rule: {freeSpaceAbove: "0"}}`, "freeSpaceAbove must be greater than 0"},
-		{"EtcdDefrag", "alone", `{clusterRef: {name: demo}, rule: {minReclaim: 1Mi}}`, "minReclaim needs quotaUsageAbove or freeShareAbove"},
-		{"EtcdDefrag", "too-much", `{clusterRef: {name: demo}, rule: {quotaUsageAbove: "100%"}}`, "quotaUsageAbove"},
+		{"EtcdDefrag", "no-cluster", `{clusterRef: {}}`, "clusterRef.name must name an EtcdCluster"},
+		{"EtcdDefrag", "all-with-a-threshold", `{clusterRef: {name: demo}, rule: {all: true, freeSpaceAbove: 1Gi}}`, "all selects every member"},
+		{"EtcdDefrag", "zero-free-space", `{clusterRef: {name: demo}, rule: {freeSpaceAbove: "0"}}`, "freeSpaceAbove must be greater than 0"},
+		{"EtcdDefrag", "only-min-reclaim", `{clusterRef: {name: demo}, rule: {minReclaim: 1Mi}}`,
+			"minReclaim needs quotaUsageAbove or freeShareAbove"},
+		{"EtcdDefrag", "quota-usage-of-100", `{clusterRef: {name: demo}, rule: {quotaUsageAbove: "100%"}}`, "quotaUsageAbove"},
 
-		{"EtcdDefragPolicy", "at-any-time", `{clusterRef: {name: demo}, rule: {freeShareAbove: "45%"}}`, ""},
+		{"EtcdDefragPolicy", "no-schedule", `{clusterRef: {name: demo}, rule: {freeShareAbove: "45%"}}`, ""},
 		{"EtcdDefragPolicy", "nightly", `{clusterRef: {name: demo}, schedule: "0 2 * * *", concurrencyPolicy: Allow, rule: {all: true}}`, ""},
-		{"EtcdDefragPolicy", "again-and-again", `{clusterRef: {name: demo}, rule: {all: true}}`, "rule.all needs a schedule"},
-		{"EtcdDefragPolicy", "zone", `{clusterRef: {name: demo}, schedule: "TZ=UTC 0 2 * * *"}`, "name the time zone in timeZone"},
+		{"EtcdDefragPolicy", "all-without-a-schedule", `{clusterRef: {name: demo}, rule: {all: true}}`, "rule.all needs a schedule"},
+		{"EtcdDefragPolicy", "tz-in-the-schedule", `{clusterRef: {name: demo}, schedule: "TZ=UTC 0 2 * * *"}`, "name the time zone in timeZone"},
 		{"EtcdDefragPolicy", "replacing", `{clusterRef: {name: demo}, concurrencyPolicy: Replace}`, "supported values"},
 	} {
 		t.Run(tc.kind+"/"+tc.name, func(t *testing.T) {

@@ -108,8 +108,8 @@ func TestClustersOfOneParentChartAreSeparate(t *testing.T) {
 	}
 }
 
-// TestPasswordsAreText requires that the chart refuses numbers as passwords. Helm would change 12345678 to 1.2345678e+07, and 0123 to 83.
-func TestPasswordsAreText(t *testing.T) {
+// TestChartRefusesNumbersAsPasswords sets passwords that are numbers. Helm would change 12345678 to 1.2345678e+07, and 0123 to 83.
+func TestChartRefusesNumbersAsPasswords(t *testing.T) {
 	h := newHelm(t)
 	for _, setting := range []string{"rootPassword=12345678", "rootPassword=x,users.app.password=12345678"} {
 		h.run("got number, want", "install", "shop", clusterChart, "--set", setting)
@@ -237,8 +237,8 @@ func TestUpgradeAfterAFailedInstallationKeepsTheNamespace(t *testing.T) {
 	h.run("would delete the namespace", upgrade...)
 }
 
-// TestNullRemovesASetting sets values to null, as happens when a user removes all entries below a key. The chart must still render.
-func TestNullRemovesASetting(t *testing.T) {
+// TestChartRendersWithNullValues sets values to null, as happens when a user removes all entries below a key. The chart must still render.
+func TestChartRendersWithNullValues(t *testing.T) {
 	for _, value := range []string{"global", "imagePullSecrets", "podLabels", "commonLabels", "extraArgs"} {
 		if _, err := renderChart("--set", value+"=null"); err != nil {
 			t.Errorf("%s: %v", value, err)

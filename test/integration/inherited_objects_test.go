@@ -69,7 +69,7 @@ func TestObjectsOfVersion05CanBeUpdated(t *testing.T) {
 	}
 }
 
-func TestAnOldVersionCanOnlyBeLeft(t *testing.T) {
+func TestUnsupportedVersionCanOnlyChangeToASupportedOne(t *testing.T) {
 	g := NewWithT(t)
 	o := object(t, "EtcdCluster", newNamespace(t), "old", `{version: 3.4.30}`)
 	createUnchecked(t, o)

@@ -16,7 +16,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// formerLease is the only Lease that version 0.5 knows.
+// formerLease is the only Lease that version 0.5 of the operator uses for leader election. This version holds it in addition to its own,
+// so that both versions never lead at the same time.
 const formerLease = "aa20b3a9.etcd-operator.cozystack.io"
 
 // leaseHolder returns the holder of a Lease in the operator's namespace, or "" if nobody holds it.

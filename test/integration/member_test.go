@@ -29,12 +29,12 @@ func TestImmutableFieldsOfAMemberCannotChange(t *testing.T) {
 
 		{"restore-later", "", `restore: {source: {pvc: {claimName: c, subPath: p}}}`, "restore is immutable"},
 
-		{"freeze", "", `initialCluster: a=http://a`, ""},
-		{"freeze-empty", `initialCluster: ""`, `initialCluster: a=http://a`, ""},
+		{"initial-cluster-set", "", `initialCluster: a=http://a`, ""},
+		{"initial-cluster-set-after-empty", `initialCluster: ""`, `initialCluster: a=http://a`, ""},
 		{"remove", "", `removal: {reason: ScaledDown}`, ""},
 		{"confirm", `removal: {reason: ScaledDown}`, `removal: {confirmed: true}`, ""},
-		{"park", "", `dormant: true`, ""},
-		{"wake", `dormant: true`, `dormant: false`, ""},
+		{"dormant-on", "", `dormant: true`, ""},
+		{"dormant-off", `dormant: true`, `dormant: false`, ""},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			o := object(t, "EtcdMember", ns, tc.name, member)

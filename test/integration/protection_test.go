@@ -35,7 +35,7 @@ func clientAs(t *testing.T, user string) client.Client {
 	return c
 }
 
-// createMemberAndVolume creates the two objects that contain a member's identity and data.
+// createMemberAndVolume creates an EtcdMember and its PersistentVolumeClaim, the objects that the admission policy protects.
 func createMemberAndVolume(t *testing.T, namespace, name string) (*v1alpha2.EtcdMember, *corev1.PersistentVolumeClaim) {
 	t.Helper()
 	m := &v1alpha2.EtcdMember{

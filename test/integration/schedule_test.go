@@ -17,26 +17,27 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-func TestInvalidSchedulesAreRefused(t *testing.T) {
+func TestOnlyValidSchedulesAreAccepted(t *testing.T) {
 	ns := newNamespace(t)
 	of := func(schedule, more string) string {
 		return `{clusterRef: {name: demo}, destination: {pvc: {claimName: backup}}, schedule: "` + schedule + `"` + more + "}"
 	}
 	for _, tc := range []struct{ name, spec, want string }{
 		{"nightly", of("0 2 * * *", ", timeZone: Europe/Berlin, retention: {keepLast: 7, keepFor: 720h}, verify: {period: 24h}"), ""},
-		{"every-so-often", of("@every 90m", ", concurrencyPolicy: Replace, startingDeadlineSeconds: 60, deletionPolicy: Delete"), ""},
+		{"interval", of("@every 90m", ", concurrencyPolicy: Replace, startingDeadlineSeconds: 60, deletionPolicy: Delete"), ""},
 		{strings.Repeat("n", 47), of("@daily", ""), ""},
 		{strings.Repeat("n", 48), of("@daily", ""), "metadata.name must have at most 47 characters"},
-		{"never", of("", ""), "schedule"},
-		{"zone-in-front", of("CRON_TZ=UTC 0 2 * * *", ""), "name the time zone in timeZone"},
-		{"nobody", `{clusterRef: {}, destination: {pvc: {claimName: backup}}, schedule: "@daily"}`, "clusterRef.name must name an EtcdCluster"},
-		{"nowhere", `{clusterRef: {name: demo}, destination: {}, schedule: "@daily"}`, "name exactly one of s3 and pvc"},
-		{"keeps-by-no-rule", of("@daily", ", retention: {}"), "retention needs keepLast, keepFor or both"},
+		{"empty-schedule", of("", ""), "schedule"},
+		{"time-zone-in-the-schedule", of("CRON_TZ=UTC 0 2 * * *", ""), "name the time zone in timeZone"},
+		{"no-cluster", `{clusterRef: {}, destination: {pvc: {claimName: backup}}, schedule: "@daily"}`,
+			"clusterRef.name must name an EtcdCluster"},
+		{"no-destination", `{clusterRef: {name: demo}, destination: {}, schedule: "@daily"}`, "name exactly one of s3 and pvc"},
+		{"empty-retention", of("@daily", ", retention: {}"), "retention needs keepLast, keepFor or both"},
 		{"keeps-none", of("@daily", ", retention: {keepLast: 0}"), "greater than or equal to 1"},
 		{"keeps-for-no-time", of("@daily", ", retention: {keepFor: 0s}"), "keepFor must be greater than zero"},
-		{"keeps-for-less", of("@daily", ", retention: {keepFor: -1h}"), "keepFor must be greater than zero"},
-		{"verifies-all-the-time", of("@daily", ", verify: {period: 10s}"), "verify.period must be at least 1m"},
-		{"overlaps-somehow", of("@daily", ", concurrencyPolicy: Sometimes"), "supported values"},
+		{"keeps-for-a-negative-time", of("@daily", ", retention: {keepFor: -1h}"), "keepFor must be greater than zero"},
+		{"short-verify-period", of("@daily", ", verify: {period: 10s}"), "verify.period must be at least 1m"},
+		{"unknown-concurrency-policy", of("@daily", ", concurrencyPolicy: Sometimes"), "supported values"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			err := kube.Create(t.Context(), object(t, "EtcdSnapshotSchedule", ns, tc.name, tc.spec))

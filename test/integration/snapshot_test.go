@@ -16,7 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-func TestInvalidSnapshotsAreRefused(t *testing.T) {
+func TestOnlyValidSnapshotsAreAccepted(t *testing.T) {
 	ns := newNamespace(t)
 	of := func(destination, more string) string {
 		return "{clusterRef: {name: demo}, destination: " + destination + more + "}"
@@ -29,17 +29,17 @@ func TestInvalidSnapshotsAreRefused(t *testing.T) {
 	for _, tc := range []struct{ name, spec, want string }{
 		{"onto-a-volume", of(claim(", subPath: a/b"), ""), ""},
 		{"into-a-bucket", of(bucket(endpoint, ""), ", compression: Zstd, deletionPolicy: Delete, activeDeadlineSeconds: 30"), ""},
-		{"nowhere", of("{}", ""), "name exactly one of s3 and pvc"},
+		{"no-destination", of("{}", ""), "name exactly one of s3 and pvc"},
 		{"into-both", of(`{pvc: {claimName: a}, s3: {endpoint: "`+endpoint+`", bucket: backup}}`, ""), "name exactly one of s3 and pvc"},
-		{"of-nobody", "{clusterRef: {}, destination: {pvc: {claimName: backup}}}", "clusterRef.name must name an EtcdCluster"},
+		{"no-cluster", "{clusterRef: {}, destination: {pvc: {claimName: backup}}}", "clusterRef.name must name an EtcdCluster"},
 		{"endpoint-with-a-path", of(bucket(endpoint+"/backup", ""), ""), "endpoint must be a URL of scheme http or https without a path"},
 		{"endpoint-with-credentials", of(bucket("https://me:secret@s3.example.org", ""), ""), "endpoint must be a URL"},
 		{"endpoint-without-a-scheme", of(bucket("s3.example.org", ""), ""), "endpoint must be a URL"},
-		{"key-from-the-root", of(bucket(endpoint, ", key: /a"), ""), "key must not start with /"},
+		{"key-with-a-leading-slash", of(bucket(endpoint, ", key: /a"), ""), "key must not start with /"},
 		{"out-of-the-volume", of(claim(", subPath: a/../../b"), ""), "subPath must be relative"},
-		{"from-the-root-of-the-node", of(claim(", subPath: /etc"), ""), "subPath must be relative"},
-		{"compressed-somehow", of(claim(""), ", compression: Gzip"), "supported values"},
-		{"in-no-time", of(claim(""), ", activeDeadlineSeconds: 5"), "greater than or equal to 30"},
+		{"absolute-sub-path", of(claim(", subPath: /etc"), ""), "subPath must be relative"},
+		{"unknown-compression", of(claim(""), ", compression: Gzip"), "supported values"},
+		{"short-deadline", of(claim(""), ", activeDeadlineSeconds: 5"), "greater than or equal to 30"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			err := kube.Create(t.Context(), object(t, "EtcdSnapshot", ns, tc.name, tc.spec))

@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-func TestStorageSizeCanBeLoweredUntilAVolumeHasGrown(t *testing.T) {
+func TestStorageSizeCanBeLoweredOnlyToTheSizeOfTheVolumes(t *testing.T) {
 	o := object(t, "EtcdCluster", newNamespace(t), "demo", `{version: 3.6.16, storage: {size: 100Gi}}`)
 	create(t, o)
 	if err := change(t, o, "storage: {size: 50Gi}"); err != nil {

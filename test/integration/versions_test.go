@@ -19,7 +19,7 @@ func TestUnsupportedVersionChangeIsRefusedWithTheNextVersion(t *testing.T) {
 		{"minor-up", "3.5.35", "3.5.35", "3.6.16", ""},
 		{"minor-up-again", "3.6.16", "3.6.16", "3.7.3", ""},
 		{"minor-down", "3.7.3", "3.7.3", "3.6.16", ""},
-		{"way-back", "3.5.35", "3.6.16", "3.5.35", ""},
+		{"upgrade-reverted", "3.5.35", "3.6.16", "3.5.35", ""},
 		{"two-up", "3.5.35", "3.5.35", "3.7.3", "set version to 3.6.17 first"},
 		{"two-up-half-way", "3.5.35", "3.6.16", "3.7.3", "set version to 3.6.17 first"},
 		{"two-down", "3.7.3", "3.7.3", "3.5.35", "set version to 3.6.17 first"},
@@ -29,11 +29,11 @@ func TestUnsupportedVersionChangeIsRefusedWithTheNextVersion(t *testing.T) {
 		{"old-target-up", "3.5.35", "3.5.35", "3.6.0", "set version to 3.6.17"},
 		{"old-target-up-again", "3.6.16", "3.6.16", "3.7.1", "set version to 3.7.4"},
 		{"patch-too-far-down", "3.6.16", "3.6.16", "3.6.0", "set version to 3.6.17"},
-		{"way-back-to-an-old-patch", "3.5.10", "3.5.35", "3.5.10", ""},
+		{"upgrade-reverted-to-an-old-patch", "3.5.10", "3.5.35", "3.5.10", ""},
 		{"another-major", "3.7.3", "3.7.3", "4.0.0", "version must be of a supported minor: 3.5, 3.6 or 3.7"},
 		{"older-than-all", "3.5.35", "3.5.35", "3.4.37", "version must be of a supported minor: 3.5, 3.6 or 3.7"},
 		{"newer-than-the-operator", "3.6.16", "3.6.16", "3.8.0", ""}, // the operator reports it
-		{"not-known-yet", "", "3.5.35", "3.7.3", "set version to 3.6.17 first"},
+		{"running-version-unknown", "", "3.5.35", "3.7.3", "set version to 3.6.17 first"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			o := object(t, "EtcdCluster", ns, tc.name, "{version: "+tc.spec+"}")

@@ -150,7 +150,7 @@ func (h *harness) lookup(host string) (net.IP, bool) {
 	return w.kubelet.resolve(parts[0], parts[1])
 }
 
-// watch passes changes of objects to the kubelets. All worlds share one cache.
+// watch passes changes of objects to the simulated kubelet and the observer of their world. All worlds share one cache.
 func (h *harness) watch(t *testing.T) {
 	t.Helper()
 	var err error

@@ -190,7 +190,7 @@ func outOfMemory(s *faultRun, r *podRunner) error {
 	return nil
 }
 
-// withNodeFault deletes a Pod, and lets a fault prevent the next one from starting for a while.
+// withNodeFault returns a fault that deletes a Pod while the node fault that knob switches is on, so the next Pod cannot start for a while.
 func withNodeFault(knob func(*nodeFaults, bool)) func(*faultRun, *podRunner) error {
 	return func(s *faultRun, r *podRunner) error {
 		s.world.kubelet.setFault(func(k *nodeFaults) { knob(k, true) })

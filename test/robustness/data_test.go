@@ -54,7 +54,8 @@ func indexOfLastValue(log []byte) int { return bytes.LastIndex(log, []byte("of "
 
 var errNoValue = errors.New("the log has no value")
 
-// afterFirstValue delays a fault until the member's log has a value of the test's writer. The first fault can come before the first write.
+// afterFirstValue returns a fault that runs do once the member's write-ahead log has a value that the test has written. Otherwise the
+// first fault could come before the first write, and find nothing to damage.
 func afterFirstValue(do func(*faultRun, *podRunner) error) func(*faultRun, *podRunner) error {
 	return func(s *faultRun, r *podRunner) error {
 		err := s.world.await(func(context.Context) error {

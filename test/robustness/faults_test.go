@@ -30,7 +30,8 @@ type fault struct {
 // suits reports whether the fault is possible in a cluster with this configuration.
 func (f fault) suits(c config) bool { return f.fits == nil || f.fits(c) }
 
-// newRand returns the random numbers for a fault. They depend on the kind, so that different kinds with the same seed behave differently.
+// newRand returns the random number generator for a fault. Its numbers depend on the kind, so that different kinds with the same seed
+// behave differently.
 func (t seededFault) newRand() *rand.Rand {
 	kind := fnv.New64a()
 	_, _ = kind.Write([]byte(t.name))
@@ -152,7 +153,7 @@ func onMember(who selectMember, do func(*faultRun, *podRunner) error) func(*faul
 	}
 }
 
-// losesMember requires that the affected member is replaced, and no other one.
+// losesMember wraps a fault, so that the test requires that the affected member is replaced, and no other one.
 func losesMember(do func(*faultRun, *podRunner) error) func(*faultRun, *podRunner) error {
 	return func(s *faultRun, r *podRunner) error {
 		s.expectLoss(r)
@@ -167,7 +168,7 @@ func (s *faultRun) expectLoss(rs ...*podRunner) {
 	}
 }
 
-// keepsAll requires that no member is replaced.
+// keepsAll wraps a fault, so that the test requires that no member is replaced.
 func keepsAll(do func(*faultRun) error) func(*faultRun) error {
 	return func(s *faultRun) error {
 		s.keepMembers = true

@@ -293,7 +293,8 @@ func (b *staleBody) Read(p []byte) (int, error) {
 	}
 }
 
-// newGate installs an open channel with put, so that calls block on it. release removes the channel and closes it, so that they continue.
+// newGate installs a new channel with put, so that the operator's calls block on it. release removes the channel and closes it, so that
+// they continue.
 func newGate(put func(chan struct{})) (release func()) {
 	gate := make(chan struct{})
 	put(gate)

@@ -140,7 +140,7 @@ func (k *kubelet) forget(r *podRunner) {
 	delete(k.pods, r.uid)
 }
 
-// all returns all Pods, sorted by name.
+// all returns the runners of all Pods, sorted by name.
 func (k *kubelet) all() []*podRunner {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -248,7 +248,7 @@ func (k *kubelet) chooseNode(pod *corev1.Pod) (string, bool) {
 	return best, best != ""
 }
 
-// provision creates the volume of a claim on a node and binds both.
+// provision returns the volume of a claim. If there is none, it creates one on the node, and binds the claim to it.
 func (k *kubelet) provision(ctx context.Context, claimName, nodeName string) (*volume, error) {
 	k.mu.Lock()
 	claim := k.claims[claimName]

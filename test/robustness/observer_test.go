@@ -161,7 +161,7 @@ func (o *observer) check(ctx context.Context) {
 	o.checkMemberList(list)
 }
 
-// checkProcesses queries the ID and the data directory of every process.
+// checkProcesses requires that each running member answers for this cluster, and that no member ID moves to another data directory.
 func (o *observer) checkProcesses(ctx context.Context) {
 	var all sync.WaitGroup
 	for _, r := range o.w.kubelet.all() {
@@ -191,7 +191,7 @@ func (o *observer) checkProcess(r *podRunner, status *clientv3.StatusResponse) {
 	o.data[id] = data
 }
 
-// checkMemberList compares a member list with all earlier ones.
+// checkMemberList requires at most one learner, and that no name or peer URL belonged to another member ID in an earlier list.
 func (o *observer) checkMemberList(list *clientv3.MemberListResponse) {
 	learners := 0
 	o.voters = map[uint64]string{}

@@ -76,7 +76,7 @@ func (g *registers) startRound(ctx context.Context) (over []porcupine.Operation)
 	return over
 }
 
-// client returns a client that works on the registers of the current round until ctx ends.
+// client returns a function that sends random operations to the registers of the current round until ctx ends.
 func (g *registers) client(n int) func(context.Context, *clientv3.Client) {
 	return func(ctx context.Context, c *clientv3.Client) {
 		last := map[string]string{}

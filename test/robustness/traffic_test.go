@@ -36,13 +36,13 @@ type load struct {
 
 	mu         sync.Mutex
 	failures   []error
-	lastAck    time.Time // of the last acknowledgement
+	lastAck    time.Time // when the last write was acknowledged
 	longestGap time.Duration
 
 	reportedAcks int // acknowledgements that are already in results
 }
 
-// gap returns the longest time without an acknowledgement since the last call.
+// gap returns the longest time without an acknowledged write since the last call.
 func (l *load) gap() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -280,7 +280,7 @@ func conditions(c *v1alpha2.EtcdCluster) string {
 	return strings.Join(all, "; ")
 }
 
-// checkServing queries every member.
+// checkServing returns an error unless exactly want members run, and each is ready, votes, has an EtcdMember and reports no error.
 func (w *world) checkServing(ctx context.Context, want int, objects []v1alpha2.EtcdMember) error {
 	for _, r := range w.kubelet.all() {
 		if !r.isReady() {

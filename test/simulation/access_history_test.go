@@ -128,7 +128,7 @@ func (e *accessHistory) isSettled() bool {
 		isTrue(v1alpha2.ConditionTLSReady, c.Spec.TLS != nil) && isTrue(v1alpha2.ConditionAuthReady, c.Spec.Auth != nil)
 }
 
-// verifyAccess connects to every member with each user, and compares its TLS settings with the spec.
+// verifyAccess requires that each member has the TLS settings of the spec, and accepts exactly the logins that the spec permits.
 func (e *accessHistory) verifyAccess() {
 	e.t.Helper()
 	c := e.cluster()

@@ -176,7 +176,7 @@ func (a *archive) requestVerification() {
 	}
 }
 
-// createSnapshot creates an EtcdSnapshot. An earlier one may have had the same name.
+// createSnapshot creates the EtcdSnapshot by-hand, unless it exists. The store may still have the data of a deleted one with that name.
 func (a *archive) createSnapshot() {
 	s := &v1alpha2.EtcdSnapshot{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "by-hand"},

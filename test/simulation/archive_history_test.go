@@ -133,8 +133,8 @@ func (a *archive) verifyStored() {
 // stopLimit is how long a Job that deletes data may go on after a user has changed the deletion policy to Retain.
 const stopLimit = 5 * time.Minute
 
-// checkErasure requires that data is deleted from the store only with its EtcdSnapshot, and only if the deletion policy says so, or said so
-// when the Job began.
+// checkErasure requires that data is deleted from the store only while its EtcdSnapshot is being deleted, and only with the deletion policy
+// Delete. It tolerates a Job that began before the policy was changed, for up to stopLimit after that change.
 func (a *archive) checkErasure(job *batchv1.Job, erased *storedSnapshot) {
 	a.t.Helper()
 	changed := a.policyChanged[erased.uid]

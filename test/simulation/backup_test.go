@@ -73,7 +73,7 @@ func TestNoMemberStartsFromARestoredNamespace(t *testing.T) {
 	w.kubelet.sync(t.Context()) // ends the processes of deleted Pods
 
 	w.restoreBackup(copies)
-	w.waitFor("the cluster asks what to do with the volumes", func() bool {
+	w.waitFor("the status reports the volumes from the backup", func() bool {
 		if len(w.kubelet.processes) > 0 {
 			t.Fatal("a voter with old data runs")
 		}

@@ -9,9 +9,10 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// TestDefragWithTheOldDefinitionOfMembersEnds simulates that "helm rollback" has brought back an older CustomResourceDefinition of
-// EtcdMember, so the API server drops status.defragmentation. The operator must not defragment the members again and again.
-func TestDefragWithTheOldDefinitionOfMembersEnds(t *testing.T) {
+// TestDefragmentationIsNotRepeatedWithAnOlderEtcdMemberCRD simulates that "helm rollback" has brought back an older
+// CustomResourceDefinition of EtcdMember, so the API server drops status.defragmentation. The operator must not defragment the members
+// again and again.
+func TestDefragmentationIsNotRepeatedWithAnOlderEtcdMemberCRD(t *testing.T) {
 	w := newWorld(t, 1)
 	runningRecorded(w)
 	defragment(w)

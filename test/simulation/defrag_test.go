@@ -13,7 +13,7 @@ import (
 
 var defragKey = types.NamespacedName{Namespace: namespace, Name: "tidy"}
 
-// defragment fragments all databases, and requests their defragmentation.
+// defragment gives each member a database of 1000 MiB of which 100 MiB are in use, and creates an EtcdDefrag.
 func defragment(w *world) {
 	w.etcd.SetDefragmentationTime(8 * time.Second)
 	for _, p := range w.kubelet.processes {

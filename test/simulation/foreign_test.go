@@ -26,7 +26,8 @@ func (m *redirectingDialer) Dial(t etcd.Target) (etcd.Client, error) {
 	return m.Dialer.Dial(t)
 }
 
-// redirectDialer lets tests redirect the operator's connections to a foreign etcd, whose term is higher than that of the cluster.
+// redirectDialer gives the operator a redirectingDialer, and starts a foreign etcd whose Raft term is higher than that of the cluster.
+// It returns that dialer and the client URL of the foreign etcd.
 func (w *world) redirectDialer() (names *redirectingDialer, foreign string) {
 	w.t.Helper()
 	names = &redirectingDialer{w.dialer, map[string]string{}}

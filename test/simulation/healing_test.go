@@ -103,7 +103,7 @@ func runningRecorded(w *world) {
 	w.recordIdentities()
 }
 
-// deleteMembers deletes random EtcdMembers, as a user might. Their Pods are deleted with them.
+// deleteMembers returns a function that deletes n random EtcdMembers, as a user might. Their Pods are deleted with them.
 func deleteMembers(n int) func(*world) {
 	return func(w *world) {
 		w.watchdog.membersDeleted = true
@@ -157,7 +157,7 @@ func (w *world) deleteUsedClaimOf(m string) {
 
 const claimProtection = "kubernetes.io/pvc-protection"
 
-func TestFullQuotaDoesNotPreventReplacements(t *testing.T) {
+func TestQuotaThatRefusesTheDisruptionBudgetDoesNotPreventReplacements(t *testing.T) {
 	w := newWorld(t, 1)
 	running(3, "")(w)
 	w.validate = func(o client.Object) error {

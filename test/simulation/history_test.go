@@ -154,7 +154,7 @@ func (h *history) runOldOperator() {
 	}
 }
 
-// startSecondOperator starts another operator beside the current one.
+// startSecondOperator starts two operators: h.oldOperator, whose cache is never updated again, and the one that takes over from it.
 func (h *history) startSecondOperator() {
 	cache := objectCache{}
 	maps.Copy(cache, h.cache)
@@ -194,7 +194,8 @@ func (h *history) keepsData(m string) bool {
 	return exists && (h.inMemory || claim != nil && claim.DeletionTimestamp == nil)
 }
 
-// canLoseData reports whether m has no vote, or a majority of the voters has the data without it.
+// canLoseData reports whether member m can lose its data without harm: the cluster has a quorum, and either m has no vote, or a majority
+// of the voters has the data without m.
 func (h *history) canLoseData(m string) bool {
 	voters := h.servingVoters()
 	if _, votes := voters[m]; voters == nil || !votes {

@@ -116,9 +116,9 @@ func runningOnThreeNodes(n int32) func(*world) {
 	}
 }
 
-// TestMemberStaysWhereNoOtherNodeHasRoom cordons the node of the only member while the other nodes are full. The replacement cannot be
-// scheduled, so the operator must give up the move instead of blocking other changes.
-func TestMemberStaysWhereNoOtherNodeHasRoom(t *testing.T) {
+// TestMemberStaysOnACordonedNodeIfNoOtherNodeHasRoom cordons the node of the only member while the other nodes are full. The replacement
+// cannot be scheduled, so the operator must give up the move instead of blocking other changes.
+func TestMemberStaysOnACordonedNodeIfNoOtherNodeHasRoom(t *testing.T) {
 	w := newWorld(t, 1)
 	runningOnThreeNodes(1)(w)
 	w.recordIdentities()
@@ -145,7 +145,7 @@ func TestMemberStaysWhereNoOtherNodeHasRoom(t *testing.T) {
 
 // Each node has room for one member. So the Pod of the replacement waits for a node until the old member has left. By then the member list
 // in the flags of that Pod is out of date, and etcd would not start with it. Still, one replacement must be enough.
-func TestMemberIsReplacedOnceWhereNoNodeHasRoom(t *testing.T) {
+func TestOneReplacementIsEnoughIfAllNodesAreFull(t *testing.T) {
 	w := newWorld(t, 1)
 	runningOnThreeNodes(3)(w)
 	w.kubelet.room = 1

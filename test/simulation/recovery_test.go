@@ -92,7 +92,7 @@ func loseQuorumForGood(w *world) {
 	w.change(func(s *v1alpha2.EtcdClusterSpec) { s.Recovery = &v1alpha2.RecoverySpec{Token: token} })
 }
 
-// restoreInPlace requests that the cluster forms again from the volume of its members that has the newest data.
+// restoreInPlace requests a restore from the volumes of all members. The operator forms the cluster again from the newest data on them.
 func restoreInPlace(w *world) {
 	request := &v1alpha2.RecoverySpec{Token: resource.RecoveryToken(resource.RestoreToken, w.cluster().UID, w.clock.Now().Unix())}
 	for _, m := range w.members() {
@@ -108,7 +108,7 @@ func isRecovered(w *world) bool {
 
 // A user has deleted the claim of the only member, so its data exists only as long as the Pod runs. A restore from that claim must be
 // refused, because it would stop the Pod.
-func TestARestoreDoesNotGiveUpTheVolumeThatItNames(t *testing.T) {
+func TestRestoreFromAClaimThatIsBeingDeletedIsRefused(t *testing.T) {
 	w := newWorld(t, 1)
 	running(1, "")(w)
 	w.runTurns(20)

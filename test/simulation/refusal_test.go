@@ -18,7 +18,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// limitMemory simulates a quota: it rejects Pods of members that request more memory than the given amount.
+// limitMemory returns a check for new objects that simulates a quota: it rejects Pods of members that request more memory than the given
+// amount.
 func limitMemory(most string) func(client.Object) error {
 	limit := apiresource.MustParse(most)
 	return func(o client.Object) error {
@@ -58,9 +59,9 @@ func TestSettingsRefusedByKubernetesStopNoMember(t *testing.T) {
 	}
 }
 
-// A policy requires 1Gi for every Pod. The running members request less, because they are older than the policy. The new settings request
-// too much.
-func TestMemberRefusedWithAllSettingsServesOnceItIsAccepted(t *testing.T) {
+// A policy requires a request of 1Gi for every Pod. The old settings request less, and the new ones exceed a quota. So a deleted Pod is
+// refused with either. Once the quota is raised, the member must start with the new settings.
+func TestMemberStartsOnceKubernetesAcceptsItsNewSettings(t *testing.T) {
 	for _, n := range []int32{1, 3} {
 		w := newWorld(t, 1)
 		w.createAndSettle(n, "")
@@ -289,7 +290,7 @@ func TestARefusedVolumeGetsTheCorrectedSize(t *testing.T) {
 
 // The quota permits as many volumes as there are members, and the old volume of a replaced member counts too. That volume is empty, so the
 // operator deletes it once a comparison has shown that the other members have the same data.
-func TestAnEmptyVolumeMakesRoomInAFullQuota(t *testing.T) {
+func TestEmptiedVolumeIsDeletedToMakeRoomInAFullQuota(t *testing.T) {
 	w := newWorld(t, 1)
 	running(3, "")(w)
 	count := func() int {
@@ -314,7 +315,7 @@ func TestAnEmptyVolumeMakesRoomInAFullQuota(t *testing.T) {
 
 // The quota permits as many volumes as there are members, and a member is replaced on request. Removing that member first would not make
 // room, because its volume is kept. So it has to keep serving.
-func TestNoVoterLeavesForAVolumeThatAQuotaRefuses(t *testing.T) {
+func TestMemberStaysWhileAQuotaRefusesTheVolumeOfItsReplacement(t *testing.T) {
 	w := newWorld(t, 1)
 	running(3, "")(w)
 	hard := 3

@@ -22,7 +22,7 @@ import (
 
 // Each test in this file is a sequence of ordinary events that once ended in an outage, in a stuck cluster or in lost data.
 
-func TestMemberIsLostBeforeARequestedReplacement(t *testing.T) {
+func TestLostMemberAndMemberWithARequestedReplacementAreBothReplaced(t *testing.T) {
 	for name, ask := range map[string]func(*world, *v1alpha2.EtcdMember){
 		"by annotation": func(w *world, m *v1alpha2.EtcdMember) {
 			m.Annotations = map[string]string{v1alpha2.AnnotationReplace: "true"}

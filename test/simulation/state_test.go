@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// createAndSettle creates a cluster and waits until its status records the settings of all members.
+// createAndSettle creates a cluster with n members, and waits until it is ready and its status records the settings of all members.
 func (w *world) createAndSettle(n int32, medium v1alpha2.StorageMedium) {
 	w.t.Helper()
 	running(n, medium)(w)

@@ -183,7 +183,7 @@ func TestSelfSignedMembersGoOnWithoutTheStatus(t *testing.T) {
 
 // A Service with the name of the cluster exists already, for clients of an earlier operator. With spec.headlessService, members get their
 // DNS names from another Service, and the existing one stays unchanged.
-func TestMembersHaveTheirNamesInAnotherService(t *testing.T) {
+func TestMembersGetDNSNamesFromTheHeadlessServiceInTheSpec(t *testing.T) {
 	w := newWorld(t, 1)
 	clients := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: demo.Name}}
 	w.must(w.store.Create(t.Context(), clients))

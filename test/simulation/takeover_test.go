@@ -18,7 +18,7 @@ import (
 
 const inheritedFinalizer = "etcd-operator.cozystack.io/member-cleanup"
 
-// inheritCluster gives the objects of the running cluster the form in which version 0.5 of the operator leaves them.
+// inheritCluster rewrites the objects of the running cluster so that they look as if version 0.5 of the operator had created them.
 func inheritCluster(w *world) {
 	ctx := context.Background()
 	w.recordIdentities()

@@ -17,6 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
+// planes are the two kinds of connections that have their own certificates: from clients, and between members.
 var planes = []resource.Plane{resource.ClientPlane, resource.PeerPlane}
 
 // tlsState has the certificates of a world in which members may use TLS. As in etcd, a new certificate is used from the next handshake on,
@@ -291,7 +292,7 @@ func (k *tlsState) acceptExpiry() {
 	k.broken = k.broken || len(k.findRejections()) > 0
 }
 
-// secret returns nil if the Secret does not exist.
+// secret returns the Secret with this name, or nil if it does not exist.
 func (w *world) secret(name string) *corev1.Secret {
 	s := &corev1.Secret{}
 	if w.store.Get(context.Background(), types.NamespacedName{Namespace: namespace, Name: name}, s) != nil {

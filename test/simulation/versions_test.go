@@ -30,7 +30,8 @@ func runningVersion(version string) func(*world) {
 
 func changeVersion(version string) func(*world) { return func(w *world) { w.setVersion(version) } }
 
-// changeVersionWithSchedule creates a schedule first. Its destination is used for the snapshot before the upgrade.
+// changeVersionWithSchedule returns a function that creates an EtcdSnapshotSchedule and then changes the version. The operator saves the
+// snapshot before the upgrade to the destination of that schedule.
 func changeVersionWithSchedule(version string) func(*world) {
 	return func(w *world) {
 		w.must(w.store.Create(context.Background(), &v1alpha2.EtcdSnapshotSchedule{
@@ -44,7 +45,7 @@ func changeVersionWithSchedule(version string) func(*world) {
 	}
 }
 
-// changeVersionTwice changes the version again as soon as one member has the first version.
+// changeVersionTwice returns a function that sets the first version, and the second as soon as one member has the first.
 func changeVersionTwice(first, then string) func(*world) {
 	return func(w *world) {
 		w.setVersion(first)
@@ -53,7 +54,7 @@ func changeVersionTwice(first, then string) func(*world) {
 	}
 }
 
-// loseVolumeDuringChange deletes a volume as soon as one member has the new version.
+// loseVolumeDuringChange returns a function that changes the version, and deletes a volume as soon as one member has the new version.
 func loseVolumeDuringChange(version string) func(*world) {
 	return func(w *world) {
 		w.setVersion(version)
@@ -78,8 +79,8 @@ func (w *world) setVersion(version string) {
 	w.change(func(s *v1alpha2.EtcdClusterSpec) { s.Version = version })
 }
 
-// crashAfterUpgrade lets a version crash at every start, as soon as etcd has raised the cluster version to it. status.template still has
-// the old version, to which etcd can no longer roll back. Later the spec asks for another version.
+// crashAfterUpgrade returns a function that upgrades to version, and lets that version crash at every start once etcd has raised the
+// cluster version. status.template still has the old version, to which etcd can no longer roll back. Later it sets the second version.
 func crashAfterUpgrade(version, then string) func(*world) {
 	return func(w *world) {
 		before := w.cluster().Spec.Version
@@ -101,7 +102,8 @@ func crashAfterUpgrade(version, then string) func(*world) {
 	}
 }
 
-// revertManualUpgrade changes the version of a cluster with update strategy OnDelete, and reverts that before any Pod is deleted.
+// revertManualUpgrade returns a function that changes the version with the update strategy OnDelete, and reverts that change before any
+// Pod is deleted.
 func revertManualUpgrade(version string) func(*world) {
 	return func(w *world) {
 		before := w.cluster().Spec.Version
@@ -161,7 +163,7 @@ func (w *world) verifySnapshotTaken() {
 	w.verifySameMembers()
 }
 
-// runOtherControllers does the work of the controllers that compare data and take snapshots.
+// runOtherControllers runs the controller for EtcdDefrags, and stands in for those that compare data and take snapshots.
 func (w *world) runOtherControllers(ctx context.Context) {
 	c := &v1alpha2.EtcdCluster{}
 	err := w.store.Get(ctx, demo, c)
@@ -194,9 +196,9 @@ func (w *world) runOtherControllers(ctx context.Context) {
 	}
 }
 
-// TestWaitingVersionHoldsUpNothingElse requests an upgrade, which waits for a snapshot. The snapshot succeeds only after the members have
-// got another setting. So the waiting upgrade must not block the rollout of that setting.
-func TestWaitingVersionHoldsUpNothingElse(t *testing.T) {
+// TestWaitingUpgradeDoesNotBlockOtherSettings requests an upgrade, which waits for a snapshot. The snapshot succeeds only after the members
+// have got another setting. So the waiting upgrade must not block the rollout of that setting.
+func TestWaitingUpgradeDoesNotBlockOtherSettings(t *testing.T) {
 	w := newWorld(t, 1)
 	runningVersion("3.6.16")(w)
 	w.canSave = func() bool {

@@ -140,7 +140,7 @@ func sum(counts map[string]int) (n int) {
 	return n
 }
 
-// tierName returns the title of a tier.
+// tierName returns the title of a tier. Runs with plain processes are saved without a tier.
 func tierName(tier string) string { return cmp.Or(tier, "processes") }
 
 func (p *page) tables() {

@@ -63,7 +63,7 @@ func TestSavedResultsCanBeLoaded(t *testing.T) {
 	}
 }
 
-func TestPercentilesAreRanks(t *testing.T) {
+func TestPercentilesUseTheNearestRank(t *testing.T) {
 	for percent, want := range map[int]string{50: "2.0", 95: "4.0", 100: "4.0", 1: "1.0"} {
 		if got := percentile([]int64{4000, 1000, 3000, 2000}, percent); got != want {
 			t.Errorf("percentile %[2]d: want %[1]s, got %[3]s", want, percent, got)

@@ -44,7 +44,7 @@ type Sitting struct {
 	Results []Result `json:"-"`
 }
 
-// OnTestbed is the tier with real kubelets. The tier with plain processes has no name.
+// OnTestbed is the Tier of runs in a Kubernetes cluster with real kubelets. Runs with plain processes have an empty Tier.
 const OnTestbed = "testbed"
 
 // Catch is a bug that was put into the source on purpose, and that a test has caught.

@@ -113,7 +113,7 @@ func printManifests(rendered map[string]string, kind string, out io.Writer) erro
 	return nil
 }
 
-// queryCluster returns the kinds that a cluster serves. Without a kubeconfig, it returns the defaults of Helm.
+// queryCluster returns the kinds that a cluster serves, and how to connect to it. Without a kubeconfig, it returns Helm's defaults and nil.
 func queryCluster(kubeconfig string) (*chartutil.Capabilities, *rest.Config, error) {
 	capabilities := chartutil.DefaultCapabilities.Copy()
 	if kubeconfig == "" {
