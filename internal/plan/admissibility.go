@@ -8,7 +8,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
-// Refusal is the invariant that forbids a change, with the numbers. The zero Refusal forbids nothing.
+// Refusal names the invariant that forbids a change to a member, and says why. The zero Refusal forbids nothing. This file has the
+// invariants: the conditions under which a member may be added, promoted, removed or restarted without risk to the quorum or the data.
 type Refusal struct {
 	Invariant string
 	Why       string
@@ -45,8 +46,8 @@ func MayPromote(c Cluster, m Member) Refusal { return checkInvariants(PromotionI
 func MayRestart(c Cluster, m Member) Refusal { return checkInvariants(RestartInvariants, c, m) }
 
 // MayStillRestart decides whether the Pod of a member may still be deleted for a planned restart. The other members were healthy when the
-// restart was planned, and that may have changed. The first case permits restarts that interrupt nothing, and restarts that are the repair:
-// members that reject each other's certificates can connect again only after a restart.
+// restart was planned, and that may have changed. A restart is always allowed if it interrupts nothing (the member does not vote or is
+// down, or the cluster has not formed), and if members reject each other's certificates, because only restarts repair that.
 func MayStillRestart(c Cluster, name string) Refusal {
 	m, ok := c.findMember(name)
 	switch wanted := cmp.Or(c.Want, c.SizeBeforePause); {

@@ -23,7 +23,7 @@ func adoptVolumes(c Cluster) (Decision, bool) {
 				fmt.Sprintf("creating the EtcdMember of the voter %s again, because the volume %s has its data", o.Member, o.Volume))
 		case c.Listed:
 			return takeStep(SetAside{o.Volume}, "SettingVolumeAside",
-				fmt.Sprintf("setting %s aside: it has no EtcdMember, and etcd does not list %s as a voter", o.Volume, o.Member))
+				fmt.Sprintf("setting the volume %s aside: it has no EtcdMember, and etcd does not list %s as a voter", o.Volume, o.Member))
 		}
 	}
 	return noDecision()
@@ -84,6 +84,7 @@ func removeUnknownMember(c Cluster) (Decision, bool) {
 		fmt.Sprintf("removing member %s from etcd: its EtcdMember and volume are gone", id))
 }
 
+// deleteExpiredVolumes deletes a volume that was set aside for KeepSetAsideFor, but only while the cluster has all wanted voters.
 func deleteExpiredVolumes(c Cluster) (Decision, bool) {
 	if c.count(isVoter) < c.Want || c.Recovery.Phase == RecoveryChecking { // a restore may be about to use one of them
 		return noDecision()
@@ -91,7 +92,7 @@ func deleteExpiredVolumes(c Cluster) (Decision, bool) {
 	for _, a := range c.SetAside {
 		if a.Since >= c.KeepSetAsideFor {
 			return takeStep(DropVolume{a.Volume}, "DeletingVolume",
-				fmt.Sprintf("deleting %s: it was set aside more than %s ago", a.Volume, c.KeepSetAsideFor))
+				fmt.Sprintf("deleting the volume %s: it was set aside (taken out of use) more than %s ago", a.Volume, c.KeepSetAsideFor))
 		}
 	}
 	return noDecision()

@@ -38,7 +38,7 @@ type AuthRecord struct {
 	Users   map[string]string // users that the operator manages, each with the password that etcd acknowledged last; empty if unknown
 	Roles   []string          // roles that the operator manages
 	Next    string            // root's new password while it changes: etcd may or may not have it already
-	Adopted bool              // declared users and roles that came with a snapshot have been taken over
+	Adopted bool              // after a restore, the declared users and roles that came with the snapshot are on record
 }
 
 // AuthObserved is what etcd has.
@@ -112,7 +112,7 @@ var authRules = []authRule{
 	{"unresolved", reportUnresolved},
 }
 
-// NextAuth returns the next step.
+// NextAuth returns the next step towards the authentication, users and roles that the spec declares.
 func NextAuth(a Auth) AuthDecision {
 	for _, r := range authRules {
 		if d, ok := r.decide(a); ok {
@@ -191,7 +191,8 @@ func awaitAccess(a Auth) (AuthDecision, bool) {
 			"authentication is on, but no credentials are configured: name a Secret with root's password in spec.auth.rootCredentialsSecretRef")
 	default:
 		return authWait(StatusStalled, "RootRefused", fmt.Sprintf("authentication is on, but etcd rejects all known passwords of root "+
-			"(%d tried): put the current password into root's Secret; after that it can be changed there%s", n, adviseAccess(a)))
+			"(%d tried): put root's current password into the Secret of spec.auth.rootCredentialsSecretRef; to change the password, edit that "+
+			"Secret afterwards%s", n, adviseAccess(a)))
 	}
 }
 
@@ -231,16 +232,17 @@ func enableAuth(a Auth) (AuthDecision, bool) {
 	}
 }
 
-// isAdopting reports whether users and roles of a snapshot still have to be taken over. Declared ones then belong to the operator
-// although they are not on record: a cluster that is restored under its old name keeps its users.
+// isAdopting reports whether the cluster was restored from a snapshot, and the operator still has to record its users and roles. Until
+// then, those that the spec declares count as the operator's own, not as a conflict: a restored cluster keeps its users.
 func (a Auth) isAdopting() bool { return a.Restored && !a.Record.Adopted }
 
-// finishAdoption ends the takeover of a snapshot's users and roles. The operator does not manage those that others create later.
+// finishAdoption records that the state of isAdopting is over. From then on, a user or role that is not on record belongs to others.
 func finishAdoption(a Auth) (AuthDecision, bool) {
 	if !a.isAdopting() {
 		return AuthDecision{}, false
 	}
-	return takeAuthStep(RecordAdopted{}, "KeepingUsers", "recording that the declared users and roles of the snapshot were taken over")
+	return takeAuthStep(RecordAdopted{}, "KeepingUsers",
+		"recording that the operator now manages the restored users and roles that spec.auth declares")
 }
 
 // sendsPassword reports whether a step sends a password, or makes all clients send one.
@@ -253,7 +255,8 @@ func sendsPassword(s AuthStep) bool {
 	}
 }
 
-// reportUnresolved reports what people have to resolve. Everything else is done by then.
+// reportUnresolved reports name conflicts, users without a password, and missing Secrets and roles. It is the last rule, so that these
+// problems stop no other step.
 func reportUnresolved(a Auth) (AuthDecision, bool) {
 	if conflicts := a.conflicts(); len(conflicts) > 0 {
 		message := fmt.Sprintf("spec.auth declares names that are in use in etcd, but not managed by the operator (%d): %s; "+

@@ -9,8 +9,8 @@ import (
 // mostAuthSteps limits the steps from any state until nothing is left to do. The operator needs fewer.
 const mostAuthSteps = 40
 
-// disturbOneIn says how many states there are for each one in which others interfere while the operator works. With PLAN_FULL=1, they
-// interfere in every state.
+// disturbOneIn shortens the exhaustive tests of this package: they add interference, such as a change of the spec while the operator works,
+// to only one state in so many. With PLAN_FULL=1, they add it to every state.
 var disturbOneIn = map[bool]int{true: 1, false: 8}[os.Getenv("PLAN_FULL") != ""]
 
 // TestAuthSettlesFromEveryStateWithoutLockingOutTheOperator begins in every possible state. From there it follows every step,
@@ -108,8 +108,8 @@ func checkAuthDecision(t *testing.T, w authWorld, d AuthDecision) {
 	}
 }
 
-// checkAuthRests follows the steps from w until there are none, and checks the final state. rests has the states that are known to end
-// well.
+// checkAuthRests follows the steps from w until there are none, and checks the final state. rests remembers the states that have passed
+// this check already.
 func checkAuthRests(t *testing.T, w authWorld, d AuthDecision, rests map[authWorld]bool) {
 	t.Helper()
 	var path []authWorld

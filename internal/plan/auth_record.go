@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// With returns the record as it is after the step s. It returns false if s changes etcd instead of the record.
+// With returns the record (what the operator remembers about users, roles and passwords) as it is after the step s.
+// It returns false if s changes etcd instead of the record.
 func (r AuthRecord) With(s AuthStep) (AuthRecord, bool) {
 	next := r
 	next.Users, next.Roles = maps.Clone(r.Users), slices.Clone(r.Roles)

@@ -20,7 +20,7 @@ func ensureRoot(a Auth) (AuthDecision, bool) {
 		return a.changeRootPassword()
 	case a.Record.Enabled && a.WasOn:
 		return takeAuthStep(RenewRoot{cmp.Or(a.wantedRootPassword(), a.Record.Next)}, "PreparingRoot",
-			"authentication was disabled by others, who may have changed root: recording that its password is unknown")
+			"authentication was disabled without the operator, so user root may have changed: recording that its password is unknown")
 	default:
 		return a.prepareRootUser()
 	}

@@ -1,6 +1,7 @@
 package plan
 
-// AuthStep is one write for authentication, either to the record or to etcd. Steps are comparable.
+// AuthStep is one write for authentication, either to etcd or to the record (AuthRecord), in which the operator remembers users, roles
+// and passwords. Steps are comparable.
 //
 // etcd never shows passwords. A password that AddUser or SetPassword has set is therefore recorded in the same pass, as by
 // RecordPassword. The exception is root's password while authentication is on: it is recorded after a login with it.
@@ -26,7 +27,7 @@ type (
 	ForgetUser struct{ User string }
 	// RecordNext records root's next password, and keeps the current one.
 	RecordNext struct{ Password string }
-	// RenewRoot records that root's current password is unknown, and the password that root is created again with.
+	// RenewRoot records that root's current password is unknown, and that user root has to be created again with Password.
 	RenewRoot struct{ Password string }
 	// RecordPassword records the password that a user has. For root, it drops the next password.
 	RecordPassword struct{ User, Password string }

@@ -78,7 +78,7 @@ func TestNextAuth(t *testing.T) {
 			"KeepingRoles", `granting role r write access to keys from "b" up to "c"`},
 		{"an undeclared permission is revoked", withPermissions([]Permission{permOne, permMany,
 			{Key: "z", RangeEnd: "\x00", Access: AccessRead}}),
-			RevokePermission{"r", Permission{"z", "\x00", AccessRead}}, StatusProgressing, "KeepingRoles", `keys from "z" on: it is not declared`},
+			RevokePermission{"r", Permission{"z", "\x00", AccessRead}}, StatusProgressing, "KeepingRoles", `keys from "z" on: spec.auth does not`},
 		{"another kind of access is granted beside the old one", withPermissions([]Permission{key(AccessWrite)}, key(AccessRead)),
 			GrantPermission{"r", key(AccessReadWrite)}, StatusProgressing, "KeepingRoles", `granting role r readwrite access to key "a"`},
 		{"once both kinds of access are granted, the old one is revoked", withPermissions([]Permission{key(AccessReadWrite)}, key(AccessRead)),
@@ -116,13 +116,13 @@ func TestNextAuth(t *testing.T) {
 		{"declared roles that came with a snapshot are taken over", func(a *Auth) { a.Restored, a.Record.Roles = true, nil },
 			RecordRole{"r"}, StatusProgressing, "KeepingRoles", "the operator manages role r"},
 		{"the end of the takeover is recorded", func(a *Auth) { a.Restored = true }, RecordAdopted{},
-			StatusProgressing, "KeepingUsers", "were taken over"},
+			StatusProgressing, "KeepingUsers", "now manages the restored users and roles"},
 		{"root cannot be declared as a user", func(a *Auth) {
 			a.Want.Users = []AuthUser{{Name: "root", Password: "B"}}
 			delete(a.Record.Users, "u")
 		}, Nothing{}, StatusStalled, "AuthConflict", "(1): user root"},
 		{"users are deleted before their roles", func(a *Auth) { a.Want.Users, a.Want.Roles = nil, nil }, DeleteUser{"u"},
-			StatusProgressing, "KeepingUsers", "no longer declared"},
+			StatusProgressing, "KeepingUsers", "no longer declares it"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			a := settledAuth()
@@ -135,7 +135,7 @@ func TestNextAuth(t *testing.T) {
 	}
 }
 
-func TestRecordedRootPasswordComesFirst(t *testing.T) {
+func TestRecordedRootPasswordIsTriedFirst(t *testing.T) {
 	a := settledAuth()
 	a.Want.Root, a.Record.Next = "C", "B"
 	if got := a.Passwords(); !slices.Equal(got, []string{"A", "B", "C"}) {

@@ -7,7 +7,7 @@ import (
 )
 
 // isForeignRole reports whether the operator must leave a declared role unchanged: it is etcd's role root, or it exists in etcd and the
-// operator did not create it. Roles that came with a snapshot are not foreign while they are being taken over.
+// operator did not create it. Just after a restore from a snapshot (isAdopting), existing roles count as the operator's own.
 func (a Auth) isForeignRole(name string) bool {
 	return name == rootName || !a.isAdopting() && a.Observed.hasRole(name) && !slices.Contains(a.Record.Roles, name)
 }
@@ -26,6 +26,7 @@ func (a Auth) canGrant(role string) bool {
 	return role == rootName || a.Observed.hasRole(role) && (!declared || !a.isForeignRole(role))
 }
 
+// ensureRoles records and creates the declared roles, and grants the permissions that they lack. It revokes nothing.
 func ensureRoles(a Auth) (AuthDecision, bool) {
 	for _, want := range a.Want.Roles {
 		if a.isForeignRole(want.Name) {
@@ -84,7 +85,7 @@ func revokePermissions(role string, want, have []Permission) (AuthDecision, bool
 		switch {
 		case slices.Contains(have, p) && countPermissions(have, p.sameKeys) == 1:
 		case p.mustBeRevokedFirst(have):
-			return takeAuthStep(RevokePermission{role, p}, "KeepingRoles", "revoking the access of role %s to %s, to grant %s",
+			return takeAuthStep(RevokePermission{role, p}, "KeepingRoles", "revoking the access of role %s to %s, to grant %s access next",
 				role, p.keys(), p.Access)
 		default:
 			return takeAuthStep(GrantPermission{role, p}, "KeepingRoles", "limiting role %s to %s access to %s", role, p.Access, p.keys())
@@ -92,7 +93,7 @@ func revokePermissions(role string, want, have []Permission) (AuthDecision, bool
 	}
 	for _, p := range have {
 		if !slices.ContainsFunc(want, p.sameKeys) {
-			return takeAuthStep(RevokePermission{role, p}, "KeepingRoles", "revoking the access of role %s to %s: it is not declared",
+			return takeAuthStep(RevokePermission{role, p}, "KeepingRoles", "revoking the access of role %s to %s: spec.auth does not declare it",
 				role, p.keys())
 		}
 	}
@@ -125,6 +126,7 @@ func (p Permission) keys() string {
 	return fmt.Sprintf("keys from %q up to %q", p.Key, p.RangeEnd)
 }
 
+// ensureUsers records and creates the declared users, sets their passwords, and grants the roles that they lack.
 func ensureUsers(a Auth) (AuthDecision, bool) {
 	for _, want := range a.Want.Users {
 		if a.isForeignUser(want.Name) {
@@ -196,7 +198,8 @@ func revokeUndeclared(a Auth) (AuthDecision, bool) {
 		}
 		for _, role := range have.Roles {
 			if !slices.Contains(want.Roles, role) {
-				return takeAuthStep(RevokeRole{want.Name, role}, "KeepingUsers", "revoking role %s from user %s: it is not declared", role, want.Name)
+				return takeAuthStep(RevokeRole{want.Name, role}, "KeepingUsers", "revoking role %s from user %s: spec.auth does not declare it",
+					role, want.Name)
 			}
 		}
 	}
@@ -210,7 +213,7 @@ func deleteUndeclared(a Auth) (AuthDecision, bool) {
 		if _, exists := a.Observed.user(name); name == rootName || declared {
 			continue
 		} else if exists {
-			return takeAuthStep(DeleteUser{name}, "KeepingUsers", "deleting user %s: it is no longer declared", name)
+			return takeAuthStep(DeleteUser{name}, "KeepingUsers", "deleting user %s: spec.auth no longer declares it", name)
 		}
 		return takeAuthStep(ForgetUser{name}, "KeepingUsers", "recording that user %s is gone", name)
 	}
@@ -218,7 +221,7 @@ func deleteUndeclared(a Auth) (AuthDecision, bool) {
 		switch declared := slices.ContainsFunc(a.Want.Roles, func(r AuthRole) bool { return r.Name == name }); {
 		case declared:
 		case a.Observed.hasRole(name):
-			return takeAuthStep(DeleteRole{name}, "KeepingRoles", "deleting role %s: it is no longer declared", name)
+			return takeAuthStep(DeleteRole{name}, "KeepingRoles", "deleting role %s: spec.auth no longer declares it", name)
 		default:
 			return takeAuthStep(ForgetRole{name}, "KeepingRoles", "recording that role %s is gone", name)
 		}

@@ -32,7 +32,7 @@ type account struct {
 
 const (
 	absent       = "absent"
-	passwordless = "none" // created without a password: etcd accepts another one, but ignores it
+	passwordless = "none" // created without a password: etcd acknowledges a request to set one, but ignores it
 )
 
 var (

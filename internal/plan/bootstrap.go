@@ -8,6 +8,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
+// reportDisabled keeps all other rules from running while an annotation disables the operator. This file has the first rules of next.go:
+// those that create the Services of a cluster and form it from its initial members.
 func reportDisabled(c Cluster) (Decision, bool) {
 	if !c.Disabled {
 		return noDecision()
@@ -33,6 +35,7 @@ func stallForNames(c Cluster) (Decision, bool) {
 // Lacks reports whether an object of the cluster does not exist yet.
 func (c Cluster) Lacks(kind ObjectKind) bool { return slices.Contains(c.Objects, Object{Kind: kind}) }
 
+// applyObjects creates or corrects a Service or the PodDisruptionBudget. The client Service is created only once MayServeClients allows it.
 func applyObjects(c Cluster) (Decision, bool) {
 	for _, o := range c.Objects {
 		if o.Current || c.wasRefused(Apply{o.Kind}) || o.Kind == ClientService && !o.Exists && !MayServeClients(c) {
@@ -47,6 +50,7 @@ func applyObjects(c Cluster) (Decision, bool) {
 	return noDecision()
 }
 
+// awaitObjects reports a name conflict, a step that Kubernetes refused, or that the client Service cannot be created yet.
 func awaitObjects(c Cluster) (Decision, bool) {
 	switch {
 	case len(c.NameConflicts) > 0:
@@ -54,7 +58,8 @@ func awaitObjects(c Cluster) (Decision, bool) {
 	case len(c.RefusedSteps) > 0:
 		return waitFor("ObjectRefused", "Kubernetes refuses a step: "+c.RefusedSteps[0].Why, repairDelay)
 	case c.Lacks(ClientService):
-		return waitFor("RecordingMember", "the client Service is created once the status records a majority of the voters", etcdDelay)
+		return waitFor("RecordingMember",
+			"the client Service is created once the member IDs and volumes of a majority of the voters are recorded", etcdDelay)
 	}
 	return noDecision()
 }
@@ -66,7 +71,8 @@ func createInitialMembers(c Cluster) (Decision, bool) {
 	case c.isFormed() || len(c.InitialMembers) > 0:
 		return noDecision()
 	case len(c.Members) > 0 && c.ObservedID != 0:
-		return takeStep(RecordCluster{c.ObservedID}, "Recording", fmt.Sprintf("recording the cluster ID %x again", c.ObservedID))
+		return takeStep(RecordCluster{c.ObservedID}, "Recording",
+			fmt.Sprintf("recording the cluster ID %x again: the status has lost it", c.ObservedID))
 	case c.count(isPaused) > 0: // the cluster has formed before, and its members have their data
 		return resumeUnrecorded(c)
 	case len(c.Members) > 0:
@@ -154,6 +160,7 @@ func (c Cluster) frozenSettings() string {
 		m.NeedsReplacement)
 }
 
+// recordMembers writes the member ID and the volume of a member that answers into its EtcdMember's status, and later also that it votes.
 func recordMembers(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(func(m Member) bool {
 		return c.Listed && m.Answered && m.Role != Unlisted && !m.Leaving && (!m.Recorded || m.Role == Voter && !m.RecordedVoter)

@@ -12,8 +12,8 @@ import (
 const keptHistory = 30 * time.Second
 
 const (
-	// countingTimeout limits how long the operator waits until all members have counted their free space, once one has found some.
-	// Meanwhile, the rules after "compact" in next.go do not run.
+	// countingTimeout limits how long the operator waits after a compaction until all members report the freed space ("count" it; see
+	// countFreeSpace), once one of them has reported some. Meanwhile, the rules after "compact" in next.go do not run.
 	countingTimeout = 3 * time.Minute
 	// firstCount applies instead of countingTimeout while no member has reported free space. Most likely there is none.
 	firstCount = 10 * time.Second
@@ -49,10 +49,10 @@ func compactHistory(c Cluster) (Decision, bool) {
 	}
 	switch {
 	case h.isDue() && h.Configured:
-		return takeStep(ScheduleCompaction{}, "DroppingHistory", "the database is full; asking its members how much of it is free")
+		return takeStep(ScheduleCompaction{}, "DroppingHistory", "the database is full; asking the members how much space is free")
 	case h.isDue():
 		return takeStep(ScheduleCompaction{}, "DroppingHistory",
-			fmt.Sprintf("the database is full; the operator drops the present history of the keys in %s", keptHistory))
+			fmt.Sprintf("the database is full; in %s, the operator compacts it, which drops the earlier values of keys", keptHistory))
 	case h.Dropped:
 		return countFreeSpace(c, full)
 	case h.Since < keptHistory:

@@ -6,7 +6,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
-// Verdict is a yes or no with its reason, as in a condition.
+// Verdict is a yes or no with its reason, as in a condition. This file computes a cluster's conditions Available, Degraded and Progressing.
 type Verdict struct {
 	Holds   bool
 	Reason  string
@@ -89,7 +89,7 @@ func Degraded(c Cluster) Verdict {
 	case c.Want > 0 && !c.isFormed():
 		return degradedWhileForming(c)
 	case c.Recovery.Phase == RecoveryGrowing && n == 1 && c.Want > 1:
-		return Verdict{true, "SingleCopy", "after the recovery, one disk has all data until another member has joined"}
+		return Verdict{true, "SingleCopy", "after the recovery, only one member has the data, until another one has joined"}
 	case c.Want == 0 || healthy == n && (n >= c.Want || isGrowing(c)):
 		return Verdict{false, "AllMembersHealthy", "no member is known to be broken"}
 	}

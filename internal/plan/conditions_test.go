@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestDegradedComparesWithTheWantedMembers(t *testing.T) {
+func TestWhenAClusterIsDegraded(t *testing.T) {
 	well := Member{Role: Voter, Answered: true, Healthy: true, Ready: true}
 	requested, silent, broken := well, Member{Role: Voter}, Member{Role: Voter, Lost: true, DataUnusable: true}
 	requested.ReplacementRequested, requested.Problem = true, "Requested"

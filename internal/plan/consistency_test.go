@@ -12,7 +12,7 @@ func hashOf(id uint64, hash uint32) Hash { return Hash{ID: id, Hash: hash, Revis
 
 func noAnswer(id uint64) Hash { return Hash{ID: id, Missing: "connection refused"} }
 
-func TestOnlyAMajorityDecidesWhichDataAreRight(t *testing.T) {
+func TestOnlyAMajorityDecidesWhichDataIsRight(t *testing.T) {
 	otherRevisions := Hash{ID: 3, Hash: 7, Revision: 9, Compact: 8}
 	for _, tc := range []struct {
 		claim    string
@@ -64,7 +64,7 @@ func TestOnlyAMajorityDecidesWhichDataAreRight(t *testing.T) {
 	}
 }
 
-func TestADivergedMemberNeedsTwoComparisons(t *testing.T) {
+func TestADivergenceCountsOnlyIfTwoComparisonsFindIt(t *testing.T) {
 	all := Compare([]Hash{hashOf(1, 7), hashOf(2, 7), hashOf(3, 7)})
 	third := Compare([]Hash{hashOf(1, 7), hashOf(2, 7), hashOf(3, 6)})
 	second := Compare([]Hash{hashOf(1, 7), hashOf(2, 6), hashOf(3, 7)})
@@ -87,7 +87,7 @@ func TestADivergedMemberNeedsTwoComparisons(t *testing.T) {
 	}
 }
 
-// TestADivergedMemberIsRemembered: a member that holds other data does not answer during the next comparison.
+// TestADivergedMemberIsRemembered checks the comparison after one in which member 3 held other data. In the claims, "it" is member 3.
 func TestADivergedMemberIsRemembered(t *testing.T) {
 	for _, tc := range []struct {
 		claim    string
@@ -106,9 +106,9 @@ func TestADivergedMemberIsRemembered(t *testing.T) {
 	}
 }
 
-// TestComparisonsWaitForARealCheck makes sure that Preflight returns the checks DataAgree and MembersHealthy. The controller that compares
-// the data looks for these names in the status of a cluster.
-func TestComparisonsWaitForARealCheck(t *testing.T) {
+// TestPreflightHasTheChecksThatComparisonsLookFor makes sure that Preflight returns the checks DataAgree and MembersHealthy. The
+// controller that compares the data looks for these names in the status of a cluster.
+func TestPreflightHasTheChecksThatComparisonsLookFor(t *testing.T) {
 	for _, name := range []string{DataAgree, MembersHealthy} {
 		if !slices.ContainsFunc(Preflight(Cluster{}), func(c Check) bool { return c.Name == name }) {
 			t.Errorf("there is no check %s", name)
@@ -126,7 +126,7 @@ func TestWhenComparisonsAreDue(t *testing.T) {
 		never bool
 	}{
 		{claim: "within an hour by default", known: Comparisons{Period: time.Hour, Now: minute(0), Last: minute(0)}, in: time.Hour},
-		{claim: "at the phase of the cluster", known: Comparisons{Period: time.Hour, Phase: 20 * time.Minute, Now: minute(0), Last: minute(0)},
+		{claim: "at the offset of the cluster", known: Comparisons{Period: time.Hour, Phase: 20 * time.Minute, Now: minute(0), Last: minute(0)},
 			in: 20 * time.Minute},
 		{claim: "at a full second, because times in status have that resolution",
 			known: Comparisons{Period: time.Hour, Phase: 1500 * time.Millisecond, Now: minute(0), Last: minute(0)}, in: 2 * time.Second},
@@ -138,9 +138,9 @@ func TestWhenComparisonsAreDue(t *testing.T) {
 			SuspectSince: minute(4), CoversVoters: true}},
 		{claim: "at once on such a report, even without a period",
 			known: Comparisons{Now: minute(5), Last: minute(1), SuspectSince: minute(4), CoversVoters: true}},
-		{claim: "not in the same second, because times in status have that resolution",
+		{claim: "one second after the report, because times in status have that resolution",
 			known: Comparisons{Now: minute(5), Last: minute(1), SuspectSince: minute(5), CoversVoters: true}, in: time.Second},
-		{claim: "not again after a comparison since then", known: Comparisons{Period: time.Hour, Now: minute(5), Last: minute(4),
+		{claim: "not early if a comparison has followed the report", known: Comparisons{Period: time.Hour, Now: minute(5), Last: minute(4),
 			SuspectSince: minute(3), CoversVoters: true}, in: 55 * time.Minute},
 		{claim: "at once when a change of the minor version waits for it", known: Comparisons{Period: time.Hour, Now: minute(20), Last: minute(1),
 			CoversVoters: true, Awaited: true}},
@@ -148,7 +148,7 @@ func TestWhenComparisonsAreDue(t *testing.T) {
 			known: Comparisons{Now: minute(5), Last: minute(5), CoversVoters: true, Awaited: true}, in: 10 * time.Second},
 		{claim: "counted from the end of the last one",
 			known: Comparisons{Now: minute(5), Last: minute(5).Add(-time.Second), Took: time.Second, Awaited: true}, in: 10 * time.Second},
-		{claim: "but at most for a tenth of the time, because members delay writes meanwhile",
+		{claim: "awaited ones take at most a tenth of the time, because members delay writes meanwhile",
 			known: Comparisons{Now: minute(5), Last: minute(4), Took: time.Minute, Awaited: true}, in: 9 * time.Minute},
 		{claim: "a report of inconsistent data ignores the limit of a tenth",
 			known: Comparisons{Now: minute(5), Last: minute(4), Took: time.Minute, SuspectSince: minute(3)}, in: 10 * time.Second},
@@ -183,7 +183,7 @@ func TestARunningCompactionIsNoDivergence(t *testing.T) {
 	}
 }
 
-func TestAComparisonInTheFutureIsRepeated(t *testing.T) {
+func TestAComparisonIsDueIfTheLastOneIsDatedInTheFuture(t *testing.T) {
 	now := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 	if in, due := (Comparisons{Period: time.Hour, Now: now, Last: now.Add(8 * time.Hour), CoversVoters: true}).Due(); !due || in != 0 {
 		t.Errorf("due %t, in %s", due, in)

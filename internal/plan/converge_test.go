@@ -241,8 +241,8 @@ func (d *dice) roll(sides int) int {
 // minRuns is how many runs a complete enumeration has at least.
 const minRuns = 2_200_000
 
-// TestEveryClusterReachesAStableState plays every combination of member states with every wanted size, and every cluster that has not
-// formed yet.
+// TestEveryClusterReachesAStableState plays the combinations of member states (all of them with PLAN_FULL=1, otherwise a sample) with
+// every wanted size, and every cluster that has not formed yet.
 func TestEveryClusterReachesAStableState(t *testing.T) {
 	simulators := make([]*simulator, shards+1)
 	t.Run("shard", func(t *testing.T) {

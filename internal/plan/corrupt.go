@@ -23,8 +23,8 @@ func isCorrupt(c Cluster) bool {
 	return slices.ContainsFunc(c.Alarms, func(a Alarm) bool { return a.Corrupt })
 }
 
-// isCured reports whether the member that caused the alarm a is gone. If etcd does not know which member it was, it counts as gone once any
-// member with different data was replaced.
+// isCured reports whether the member that caused the alarm a is gone. If etcd does not know which member it was, isCured reports whether
+// the replacement of any member with different data was recorded recently.
 func (c Cluster) isCured(a Alarm) bool {
 	if a.ID == 0 {
 		return slices.ContainsFunc(c.RecentReplacements, func(b RecentReplacement) bool {

@@ -134,7 +134,7 @@ func chooseMemberStep(p MemberObjects) MemberDecision {
 	case p.nameConflict() != "":
 		return MemberDecision{Failure: NameTaken, Message: p.nameConflict()}
 	case p.Volume.needsLabels():
-		return MemberDecision{Step: LabelVolume, Message: "the labels of the PersistentVolumeClaim are not right"}
+		return MemberDecision{Step: LabelVolume, Message: "the labels or annotations of the PersistentVolumeClaim are out of date"}
 	case p.ShouldPause:
 		return pauseMember(p)
 	case p.Pod.Exists:

@@ -106,7 +106,7 @@ func (l memberHistory) loseObject() memberHistory {
 	return l
 }
 
-// accidents returns all states that may follow without a step of the operator.
+// accidents returns all states that may follow without a step of DecideMember: normal progress, such as scheduling, and losses.
 func (l memberHistory) accidents() []memberHistory {
 	var next []memberHistory
 	may := func(possible bool, change func(*memberHistory)) {
@@ -133,8 +133,8 @@ func (l memberHistory) accidents() []memberHistory {
 	return next
 }
 
-// TestNoMemberStartsEmptyTwice checks every possible history with up to four Pods and three volumes.
-func TestNoMemberStartsEmptyTwice(t *testing.T) {
+// TestNoMemberStartsEmptyOnceItsVoteCounts checks every possible history with up to four Pods and three volumes.
+func TestNoMemberStartsEmptyOnceItsVoteCounts(t *testing.T) {
 	var queue []memberHistory
 	for _, isInitial := range []bool{false, true} {
 		queue = append(queue, memberHistory{initialMember: isInitial}, memberHistory{initialMember: isInitial, memory: true})

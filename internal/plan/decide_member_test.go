@@ -78,7 +78,7 @@ func parseMemberObjects(t *testing.T, d *datadriven.TestData) MemberObjects {
 // TestMemberDecisionsAreSafe checks the step for every possible combination of facts.
 func TestMemberDecisionsAreSafe(t *testing.T) {
 	volumes, pods := everyVolume(), everyPod()
-	heads := everyHead()
+	heads := everyEtcdMember()
 	var group sync.WaitGroup
 	for _, head := range heads {
 		group.Go(func() {
@@ -104,16 +104,16 @@ func TestMemberDecisionsAreSafe(t *testing.T) {
 func checkMemberObjects(t *testing.T, p MemberObjects) {
 	t.Helper()
 	r := DecideMember(p)
-	for i := range partClaims {
-		if partClaims[i].broken(p, r) {
-			t.Errorf("not true that %s: %+v for %+v", partClaims[i].claim, r, p)
+	for i := range memberDecisionClaims {
+		if memberDecisionClaims[i].broken(p, r) {
+			t.Errorf("not true that %s: %+v for %+v", memberDecisionClaims[i].claim, r, p)
 			runtime.Goexit()
 		}
 	}
 }
 
-// everyHead returns all combinations of facts about the EtcdMember itself. The caller adds the volume and the Pod.
-func everyHead() []MemberObjects {
+// everyEtcdMember returns all combinations of facts about the EtcdMember itself. The caller adds the volume and the Pod.
+func everyEtcdMember() []MemberObjects {
 	heads := []MemberObjects{{RemovalConfirmed: true}, {Wanted: true, Disabled: true}}
 	for bits := range 1 << 10 {
 		next := bitsOf(bits)
@@ -173,8 +173,8 @@ func bitsOf(bits int) func() bool {
 	}
 }
 
-// partClaims have to be true for every decision of DecideMember. A grant is the permission to start on an empty volume.
-var partClaims = []struct {
+// memberDecisionClaims have to be true for every decision of DecideMember. A grant is the permission to start on an empty volume.
+var memberDecisionClaims = []struct {
 	claim  string
 	broken func(MemberObjects, MemberDecision) bool
 }{

@@ -76,10 +76,11 @@ func SelectDefragTargets(c Cluster, rule DefragRule) ([]DefragTarget, Standing) 
 		target := DefragTarget{Member: m}
 		switch {
 		case !rule.Selects(m, dataSize(c)):
-			target.Skip, target.Message = "BelowThreshold", fmt.Sprintf("only %d of %d MiB are free", (m.DBSize-dataSize(c))>>20, m.DBSize>>20)
+			target.Skip, target.Message = "BelowThreshold", fmt.Sprintf("only %d of %d MiB are free, too little for a defragmentation",
+				(m.DBSize-dataSize(c))>>20, m.DBSize>>20)
 		case !hasRoomForCopy(c, m):
-			target.Fail, target.Message = noRoomForCopy, fmt.Sprintf("the volume has no room for a copy of %d MiB; raise spec.storage.size",
-				dataSize(c)>>20)
+			target.Fail, target.Message = noRoomForCopy, fmt.Sprintf("the volume has no room for a copy of %d MiB, which a "+
+				"defragmentation needs; raise spec.storage.size", dataSize(c)>>20)
 		case defragmentationRisk(c, m) != "":
 			target.Fail, target.Message = "FaultyVersion", defragmentationRisk(c, m)
 		}
@@ -121,7 +122,8 @@ const (
 	DefragRecheck = 5 * time.Minute
 )
 
-// OpenWindow returns the scheduled time whose EtcdDefrag may be created now, or zero if there is none.
+// OpenWindow returns the scheduled time whose EtcdDefrag may be created now, or zero if there is none. Without a schedule, it returns the
+// present time once the last EtcdDefrag is old enough.
 func (p DefragPolicy) OpenWindow() time.Time {
 	last := p.LastRun
 	if last.After(p.Now.Add(clockSkew)) { // the clock was set back
@@ -147,13 +149,14 @@ func (p DefragPolicy) OpenWindow() time.Time {
 	return due
 }
 
-// WhyNotNow returns why no EtcdDefrag is created now, whatever the databases look like. due is the result of OpenWindow.
+// WhyNotNow returns why no EtcdDefrag is created now, whatever the databases look like, or false if one may be created. due is the result
+// of OpenWindow.
 func (p DefragPolicy) WhyNotNow(due time.Time) (Standing, bool) {
 	switch {
 	case p.Suspended:
 		return Standing{StatusReady, "Suspended", "spec.suspend is true"}, true
 	case p.Unfinished != "" && (p.Next == nil || !p.MayOverlap):
-		return Standing{StatusReady, "Defragmenting", "see " + p.Unfinished}, true
+		return Standing{StatusReady, "Defragmenting", "waiting until EtcdDefrag " + p.Unfinished + " has ended"}, true
 	case due.IsZero() && p.Next == nil:
 		return Standing{StatusReady, "OutsideWindow", "the last EtcdDefrag is too recent: without a schedule, the policy waits an hour " +
 			"for the next one, or a day after a failure"}, true

@@ -33,7 +33,7 @@ func TestDefragRuleSelectsMembersWithFreeSpace(t *testing.T) {
 	}
 }
 
-func TestDefragTargetsBeginWithFollowers(t *testing.T) {
+func TestWhichMembersAreDefragmentedAndInWhichOrder(t *testing.T) {
 	c := Cluster{Want: 4, ClusterID: 1, Listed: true, Space: Space{Volume: 4 << 30}}
 	c.Members = []Member{{Name: "a"}, {Name: "b"}, {Name: "c"}, {Name: "d"}}
 	for i := range c.Members {
@@ -71,7 +71,7 @@ func TestDefragTargetsBeginWithFollowers(t *testing.T) {
 	}
 }
 
-func TestDefragPolicyWaits(t *testing.T) {
+func TestWhyADefragPolicyCreatesNoEtcdDefrag(t *testing.T) {
 	now := time.Date(2026, 1, 10, 12, 0, 0, 0, time.UTC)
 	daily := func(after time.Time) time.Time { return after.Add(24 * time.Hour) }
 	for claim, tc := range map[string]struct {

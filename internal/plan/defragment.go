@@ -5,6 +5,7 @@ import (
 	"slices"
 )
 
+// Limits for the defragmentation that the operator begins by itself, when a full database has raised the alarm NOSPACE.
 const (
 	// maxUsedShare is how much of its quota the data may use for a defragmentation to be worthwhile, in percent. It is lower than
 	// maxQuotaShare, above which a database counts as full, so that a database is not defragmented again and again.
@@ -23,9 +24,9 @@ func hasFreeSpace(c Cluster, m Member) bool {
 	return used > 0 && used <= m.Quota/100*maxUsedShare
 }
 
-// usedSpace returns how much data the database of m holds. A member updates this number only when it writes, so countFreeSpace rewrites an
-// entry of the member list. Before 3.5.20, etcd skips that write (unsafeSaveMemberToBackend). For such a member, the smallest number that
-// any member reports applies.
+// usedSpace returns how much data the database of m holds. A member updates this number only when it writes to its database, and
+// countFreeSpace causes such a write. Before 3.5.20, etcd skips that write (unsafeSaveMemberToBackend), so the number may be too high. For
+// such a member, the smallest number that any member reports applies.
 func usedSpace(c Cluster, m Member) int64 {
 	if runs, known := c.Versions.runningOn(m.Name); known && runs.Less(Version{3, 5, 20}) {
 		return dataSize(c)

@@ -59,9 +59,10 @@ func updateRetention(c Cluster) (Decision, bool) {
 	}
 	o := c.WrongOwners[0]
 	if o.Retain {
-		return takeStep(SetVolumeRetention(o), "RetainingVolume", fmt.Sprintf("setting %s to stay when the cluster is deleted", o.Volume))
+		return takeStep(SetVolumeRetention(o), "RetainingVolume",
+			fmt.Sprintf("marking the volume %s to be kept when the cluster is deleted", o.Volume))
 	}
-	return takeStep(SetVolumeRetention(o), "OwningVolume", fmt.Sprintf("setting %s to be deleted with the cluster", o.Volume))
+	return takeStep(SetVolumeRetention(o), "OwningVolume", fmt.Sprintf("marking the volume %s to be deleted with the cluster", o.Volume))
 }
 
 // expandVolumes expands one volume at a time, so that the first one shows whether the storage supports that. After expansionTimeout, the

@@ -6,7 +6,8 @@ import (
 	"slices"
 )
 
-// cancelDowngrade cancels a downgrade that is in the way. No member can join while one is enabled, so this comes before replacements.
+// cancelDowngrade cancels a downgrade of etcd's minor version if a member has to join, if a member failed with the older version, or if
+// the spec asks for another one. No member can join while a downgrade is enabled in etcd, so this rule comes before replacements.
 func cancelDowngrade(c Cluster) (Decision, bool) {
 	v := c.Versions
 	d := v.Downgrade
@@ -119,7 +120,7 @@ func finishDowngrade(v Versions) (Decision, bool) {
 	return takeStep(RecordDowngrade{}, "Downgraded", fmt.Sprintf("the downgrade is finished: all members run etcd %s", v.Downgrade.Target))
 }
 
-// raiseMembers handles the phase Cancelling, in which members restart with the newer version as in an upgrade. The cancellation is complete
+// raiseMembers handles the phase Cancelling, in which rollMembers restarts the members with the newer version. The cancellation is complete
 // when all of them have it. If all had the older version already, and keep it, the downgrade counts as finished instead.
 func raiseMembers(c Cluster) (Decision, bool) {
 	v := c.Versions

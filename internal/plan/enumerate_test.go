@@ -104,8 +104,8 @@ func isNewVoter(m realMember) bool {
 	return m.role == Voter && !m.recordedVoter && !m.initialMember && !m.volumeRecordsVote
 }
 
-// eachVariant visits the clusters with the members of w in all combinations of wanted size, leader and a change of the spec. The storage
-// medium, unknown members and a missing client Service are varied one at a time.
+// eachVariant visits the clusters with the members of w in all combinations of wanted size, leader and a change of the spec. Other
+// circumstances, such as storage in memory, a cordoned node, an unknown member or a missing client Service, are added one at a time.
 func eachVariant(w world, visit func(*world)) {
 	isPaused := w.any(func(m realMember) bool { return m.paused })
 	for w.want = range maxSize + 1 {
@@ -186,7 +186,7 @@ func eachUnformedCluster(visit func(*world)) {
 	}
 }
 
-// TestNoStepIsUnsafe checks the next step of every small cluster.
+// TestNoStepIsUnsafe checks the next step of small clusters: of all with PLAN_FULL=1, otherwise of a sample (see sampleInterval).
 func TestNoStepIsUnsafe(t *testing.T) {
 	var multisets, clusters [shards]int
 	t.Run("shard", func(t *testing.T) {
@@ -241,7 +241,7 @@ func checkDecision(t *testing.T, w *world, c *Cluster) {
 	}
 }
 
-// TestMemberStatesAreDistinct prevents that clusters are counted twice.
+// TestMemberStatesAreDistinct makes sure that the enumeration counts no cluster twice.
 func TestMemberStatesAreDistinct(t *testing.T) {
 	for i, k := range memberStates {
 		if slices.Contains(memberStates[:i], k) {

@@ -18,13 +18,15 @@ func bringUpJoining(c Cluster) (Decision, bool) {
 	return askEtcd(AddLearner{m.Name}, "AddingLearner", fmt.Sprintf("adding %s to etcd as a learner", m.Name))
 }
 
+// bringUpMember takes the next step for the learner m, from the permission to start up to its promotion.
 func bringUpMember(c Cluster, m Member) (Decision, bool) {
 	if !m.StartGranted && !m.Recorded {
 		return takeStep(GrantEmptyStart{m.Ref()}, "AdmittingMember",
-			fmt.Sprintf("%s is learner %x: permitting it to start on an empty volume, once", m.Name, m.ID))
+			fmt.Sprintf("etcd lists %s as a learner with ID %x: permitting it to start on an empty volume, once", m.Name, m.ID))
 	}
 	if !m.Admitted {
-		return takeStep(AdmitMember{m.Ref()}, "AdmittingMember", fmt.Sprintf("%s is learner %x: letting it start", m.Name, m.ID))
+		return takeStep(AdmitMember{m.Ref()}, "AdmittingMember",
+			fmt.Sprintf("etcd lists %s as a learner with ID %x: letting it start", m.Name, m.ID))
 	}
 	if d, ok := updateMemberList(c); ok {
 		return d, ok

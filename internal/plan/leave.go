@@ -36,9 +36,10 @@ func replaceExpelled(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	return takeStep(MarkLeaving{m.Name, "RemovedFromEtcd", m.RecordedVoter}, "MemberExpelled",
-		fmt.Sprintf("%s was removed from etcd without the operator: deleting it", m.Name))
+		fmt.Sprintf("%s was removed from etcd, but not by the operator: deleting its Pod and its EtcdMember", m.Name))
 }
 
+// removeLeaving removes a member that is marked as leaving from etcd, as soon as MayRemove allows that.
 func removeLeaving(c Cluster) (Decision, bool) {
 	for _, m := range c.Members {
 		if m.Leaving && m.Role != Unlisted && MayRemove(c, m).Allowed() {
@@ -122,6 +123,7 @@ const endTimeout = 2 * time.Minute
 
 func isEndOverdue(m Member) bool { return m.RemovalConfirmed && m.EndOverdueFor >= endTimeout }
 
+// awaitDeparture waits until the Pods and volumes of removed members are gone, at most endTimeout for each.
 func awaitDeparture(c Cluster) (Decision, bool) {
 	going := c.membersThat(func(m Member) bool {
 		return m.RemovalConfirmed && !isEndOverdue(m) && !c.wasRefused(DeleteMember{m.Name})

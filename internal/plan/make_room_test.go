@@ -4,7 +4,7 @@ import "testing"
 
 // A healthy member leaves before its replacement has started only if that makes room for the new Pod. Leaving does not help against a
 // ResourceQuota for volumes, because the volume of a replaced member is kept for a while and still counts.
-func TestMemberDoesNotLeaveForAQuotaOfVolumes(t *testing.T) {
+func TestMemberLeavesEarlyToMakeRoomForAPodButNotForAVolume(t *testing.T) {
 	leaving := Member{Name: "a", Role: Voter, Healthy: true, ReplacementRequested: true}
 	c := Cluster{Members: []Member{leaving, {Name: "b", Role: Voter, Healthy: true}, {Name: "c", Role: Voter, Healthy: true}}}
 	joiner := Member{Name: "d", Role: Learner, LacksRoom: true, PodRefusedFor: lastingFailureTimeout}

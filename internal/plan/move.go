@@ -28,7 +28,7 @@ const (
 // IsMove reports whether a replacement with this reason moves a healthy member to another node, instead of replacing a failed one.
 func IsMove(reason string) bool { return reason == reasonNodeCordoned || reason == reasonNodeCrowded }
 
-// IsRecent reports whether r still matters for the next replacement.
+// IsRecent reports whether r still limits new replacements: for an hour, or for crowdedRetry if it is a given-up move off a crowded node.
 func (r RecentReplacement) IsRecent() bool {
 	return r.Ago <= time.Hour || r.Reason == reasonNodeCrowded && r.GivenUp != "" && r.Ago <= crowdedRetry
 }
@@ -49,7 +49,7 @@ func moveMembers(c Cluster) (Decision, bool) {
 		fmt.Sprintf("moving %s to another node: %s", m.Name, moveReason(c, m, reason)))
 }
 
-// forbidsMoves reports whether the spec leaves it to people when members are replaced or restarted.
+// forbidsMoves reports whether the spec lets only a person replace or restart members: replacement mode Manual, or strategy OnDelete.
 func forbidsMoves(c Cluster) bool { return c.ManualReplacement || c.Rollout.OnDelete }
 
 // nextMove finds a member that should move now.
@@ -65,7 +65,8 @@ func nextMove(c Cluster) (Member, string, bool) {
 	return m, reasonNodeCrowded, ok && calm && !triedWithin(c, crowdedPace, crowdedRetry, reasonNodeCrowded)
 }
 
-// triedWithin reports whether a move for this reason has begun within pace, or was given up within retry.
+// triedWithin reports whether a move for this reason began less than pace ago, or began less than retry ago and has failed. A move that
+// was given up because its node was uncordoned has not failed.
 func triedWithin(c Cluster, pace, retry time.Duration, reason string) bool {
 	for _, r := range c.RecentReplacements {
 		failed := r.GivenUp != "" && r.GivenUp != uncordoned

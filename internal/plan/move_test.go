@@ -69,11 +69,11 @@ func TestNewMembersAvoidTheNodesOfThoseThatStay(t *testing.T) {
 			members: placesOf("n1", "n2", "n2"), nodes: []string{"n1", "n2"}, strict: true,
 			change: func(m *Member) { m.Moving, m.ReplacementRecorded = reasonNodeCrowded, true },
 		},
-		"a node with one member is better than one with three": {
+		"a member that leaves a node with three may move to a node with one": {
 			members: placesOf("n1", "n3", "n2", "n2", "n2"), nodes: []string{"n2"}, strict: true,
 			change: func(m *Member) { m.Moving, m.ReplacementRecorded = reasonNodeCrowded, true },
 		},
-		"a cluster that grows after a move may use every node": {
+		"once the moved member is leaving, used nodes are no longer forbidden": {
 			members: placesOf("n1", "n2", "n3", "n1"), nodes: []string{"n1", "n2", "n3"},
 			change: func(m *Member) { m.Moving, m.Leaving = reasonNodeCrowded, true },
 		},

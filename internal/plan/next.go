@@ -182,7 +182,7 @@ func takeStep(s Step, reason, message string) (Decision, bool) {
 	return Decision{Step: s, Status: StatusProgressing, Reason: reason, Message: message, Recheck: immediately}, true
 }
 
-// askEtcd returns a decision to take a step that etcd may refuse for a while.
+// askEtcd returns a decision to take a step that etcd may refuse for a while, and to look again after etcdDelay.
 func askEtcd(s Step, reason, message string) (Decision, bool) {
 	return Decision{Step: s, Status: StatusProgressing, Reason: reason, Message: message, Recheck: etcdDelay}, true
 }

@@ -48,7 +48,7 @@ func pauseMembers(c Cluster) (Decision, bool) {
 	return reportPaused(c)
 }
 
-// stopMembers stops all members that are not removed, and has no decision once none runs any more.
+// stopMembers pauses the next member, or waits for the Pods of paused ones. It has no decision once no member runs any more.
 func stopMembers(c Cluster) (Decision, bool) {
 	if m, ok := c.firstMember(func(m Member) bool { return isNotPaused(m) && !m.Leader }); ok {
 		return takeStep(PauseMember{m.Name}, "Pausing", fmt.Sprintf("pausing %s", m.Name))

@@ -27,7 +27,7 @@ func PlacesToAvoid(c Cluster) (avoid CrowdedPlaces) {
 	others := c
 	others.Members = c.membersThat(func(m Member) bool { return isStaying(m) && !isReplacementPending(m) })
 	onNode := countPlaces(c, nodeOf)[leaving.Place.Node]
-	// Once the old member leaves, its replacement exists, and the next new member is not part of this move.
+	// Only the member that joins for a move must avoid these places. If the old member is leaving already, that one has joined.
 	avoid.Strict = leaving.Moving == reasonNodeCrowded && !leaving.Leaving
 	avoid.Nodes = noBetterPlaces(countPlaces(others, nodeOf), onNode)
 	if !avoid.Strict || onNode <= 1 { // a member that only has to leave a shared node may stay in its zone

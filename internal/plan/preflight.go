@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Check is a condition for a change of the minor version.
+// Check is the result of one preflight check: a condition that has to hold before the minor version of etcd changes.
 type Check struct {
 	Name    string
 	OK      bool
@@ -20,7 +20,7 @@ const DataAgree = "DataAgree"
 
 const startupCheckName = "Rehearsal"
 
-// The reasons if the data is not known to agree, and the comparison is repeated.
+// Reasons why the check DataAgree fails for now. In both cases, the data is compared again.
 const (
 	// NotCompared: there was no comparison, or only an old one.
 	NotCompared = "NotCompared"
@@ -110,9 +110,9 @@ func (v Versions) unfinishedChange() string {
 	case !known || low != high:
 		return fmt.Sprintf("members have different versions, from etcd %s to %s", low, high)
 	case !isOfMinor(v.Cluster, low):
-		return fmt.Sprintf("the cluster version is not %s yet, or unknown", low.MinorString())
+		return fmt.Sprintf("the members do not report the cluster version %s yet", low.MinorString())
 	case v.memberNotOnStorage(low) != "":
-		return fmt.Sprintf("the data of %s does not have version %s yet, or this is unknown", v.memberNotOnStorage(low), low.MinorString())
+		return fmt.Sprintf("%s does not report yet that its data has the format of etcd %s", v.memberNotOnStorage(low), low.MinorString())
 	}
 	return ""
 }
@@ -162,8 +162,8 @@ func (s UpgradeSnapshot) progress() string {
 
 func allOK(checks []Check) bool { return FailingChecks(checks) == "" }
 
-// needsPeople reports whether a check fails that a person has to fix. A failed startup check does not count: etcd refused the version
-// together with the options, so members get neither.
+// needsPeople reports whether a check fails that a person has to fix. Members then get the other settings of the spec without the new
+// version. A failed startup check does not count: etcd refused the version together with the options, so members must get neither.
 func needsPeople(checks []Check) bool {
 	return slices.ContainsFunc(checks, func(c Check) bool { return !c.OK && !c.Later && c.Name != startupCheckName })
 }

@@ -68,7 +68,7 @@ func reportNoMemberList(c Cluster) (Decision, bool) {
 
 // adviseRecovery says how people recover a cluster that has lost its quorum permanently.
 func adviseRecovery(c Cluster) string {
-	return "kubectl etcd recover shows what can be saved, and saves it" + refusedRecovery(c)
+	return "run kubectl etcd recover to see which data is left, and to recover the cluster from it" + refusedRecovery(c)
 }
 
 // refusedRecovery says why the recovery that the spec asks for does not begin, or returns an empty string.

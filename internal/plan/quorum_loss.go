@@ -18,8 +18,8 @@ const (
 	Gone                     // its data is gone
 )
 
-// RemainsOf returns the state of the voter m after a loss of quorum. A node that does not respond counts as lost only if a person knows
-// that it is off.
+// RemainsOf returns the state of the voter m after a loss of quorum. Data on a node that does not respond counts as gone only if the node
+// was deleted or is shut down, or if a person has declared that it is off.
 func (c Cluster) RemainsOf(m Member) Remains {
 	isOff := m.NodeOff || m.LossReason == reasonNodeLost && slices.Contains(c.Recovery.NodesOff, m.Place.Node)
 	switch {

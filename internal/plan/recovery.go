@@ -196,7 +196,7 @@ func readSource(c Cluster, s DataSource) (Decision, bool) {
 	}
 	switch {
 	case s.State == NotRead && !c.wasRefused(ReadData{s.Name}):
-		return takeStep(ReadData{s.Name}, reason, "reading "+s.Name+", without changing it")
+		return takeStep(ReadData{s.Name}, reason, "reading "+s.Name+" for a recovery, without changing it")
 	case s.State == Outdated:
 		return takeStep(EndReading{s.Reader}, reason, "reading "+s.Name+" again, now that its member has stopped")
 	}
@@ -244,7 +244,7 @@ func chooseData(c Cluster) (Decision, bool) {
 		return stall("NoUsableData", fmt.Sprintf("all members are stopped, and the data for this recovery cannot be used%s; to recover from %s "+
 			"instead, which may be older, use kubectl etcd recover --yes --force", problems, newest.Name))
 	}
-	return takeStep(ChooseData{newest.Name}, reasonRecovering, "choosing "+newest.Name+", which has the newest data")
+	return takeStep(ChooseData{newest.Name}, reasonRecovering, "recovering the cluster from "+newest.Name+", which has the newest data")
 }
 
 // awaitReading waits for a copy that is being read, because it may have newer data than the newest of the others. With force, it waits only
@@ -300,7 +300,7 @@ func replaceAllMembers(c Cluster) (Decision, bool) {
 		return takeStep(RetireMember{m.Name}, reasonRecovering, "setting the volume of "+m.Name+" aside")
 	}
 	if len(c.Orphans) > 0 {
-		return takeStep(SetAside{c.Orphans[0].Volume}, reasonRecovering, "setting "+c.Orphans[0].Volume+" aside")
+		return takeStep(SetAside{c.Orphans[0].Volume}, reasonRecovering, "setting the volume "+c.Orphans[0].Volume+" aside")
 	}
 	if d, ok := forgetRemoved(c); ok {
 		return d, ok
@@ -309,5 +309,5 @@ func replaceAllMembers(c Cluster) (Decision, bool) {
 		return waitFor(reasonRecovering, "recovering the cluster: waiting until the previous members are gone: "+memberNames(c.Members),
 			retryDelay)
 	}
-	return takeStep(FormAgain{}, reasonRecovering, "choosing the member that starts with the data; the others join")
+	return takeStep(FormAgain{}, reasonRecovering, "naming the new member that starts with the recovered data; the others join it later")
 }

@@ -54,7 +54,7 @@ func parseRecovery(t *testing.T, d *datadriven.TestData, r *Recovery, a datadriv
 	return true
 }
 
-func TestDataIsCompleteIfTheLogsIncludeOneOfEachQuorum(t *testing.T) {
+func TestDataIsCompleteIfTheLogsOverlapWithEveryQuorum(t *testing.T) {
 	for _, tc := range []struct {
 		voters, logs int
 		want         bool

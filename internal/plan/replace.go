@@ -20,15 +20,15 @@ const (
 	startTimeout = 10 * time.Minute
 )
 
-// Reasons for a replacement without a failure.
+// Reasons for a replacement that no recorded failure causes: an annotation asks for it, or a learner does not catch up.
 const (
 	reasonRequested    = "Requested"
 	reasonLearnerStuck = "LearnerStuck"
 )
 
-// replaceLost continues recorded replacements before it starts another one. A member that must not be removed yet does not block others.
-// For example, one of three members is healthy but has to be replaced on request, and another one has lost its data. Then the member
-// without data is replaced first.
+// replaceLost continues the replacements that the status records, and then records the next one. A member that must not be removed yet
+// does not block others. For example, one of three members is healthy but has to be replaced on request, and another one has lost its
+// data. Then the member without data is replaced first.
 func replaceLost(c Cluster) (Decision, bool) {
 	for _, m := range c.membersThat(isReplacementPending) {
 		if d, ok := startRemoval(c, m); ok {
@@ -110,7 +110,7 @@ func mustMakeRoom(c Cluster, joiner, m Member) bool {
 	return joiner.LacksRoom && !joiner.LacksVolumeQuota && lasts && c.Voters() >= 3 && !isMoving(m) && m.Cordoned != Yes
 }
 
-// isUseful reports whether m serves the cluster until it is replaced.
+// isUseful reports whether m is healthy and has its data, so that it can serve the cluster until it is replaced.
 func isUseful(m Member) bool { return m.Healthy && !m.DataLost }
 
 // nextLost finds the member to replace next, and the reason. It prefers a member whose replacement may start now. While another member is
@@ -236,12 +236,12 @@ func awaitReplacement(c Cluster) (Decision, bool) {
 // replacementReason returns why m is replaced, for messages.
 func replacementReason(c Cluster, m Member) string {
 	switch {
-	case m.Problem != "":
+	case m.Problem != "" && m.Problem != reasonRequested: // a request alone is reported as this one word, and is spelled out below
 		return m.Problem
 	case isLearnerStuck(c, m):
 		return "the learner has not caught up in time"
 	case m.ReplacementRequested:
-		return reasonRequested
+		return "its EtcdMember has the annotation etcd-operator.cozystack.io/replace"
 	case isMoving(m):
 		return moveReason(c, m, m.Moving)
 	}

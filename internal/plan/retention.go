@@ -23,9 +23,9 @@ const (
 	verificationRetry = 10 * time.Minute
 )
 
-// deleteExpiredSnapshot deletes the oldest snapshot that no rule keeps. While a deletion is in progress, the next one of the same
-// store waits, so that a store that refuses deletions gets requests for one object and not for all. Nothing waits for the
-// deletion of a failed snapshot, which may not have stored anything.
+// deleteExpiredSnapshot deletes the oldest failed snapshot beyond keptFailures, or else the oldest complete one that no rule keeps. Each
+// store gets one deletion of a complete snapshot at a time, so that a store that refuses deletions gets requests for one object and not
+// for all. Nothing waits for the deletion of a failed snapshot, which may not have stored anything.
 func deleteExpiredSnapshot(s Schedule) (ScheduleDecision, bool) {
 	if old, found := s.oldestFailure(); found {
 		return deleteWithData(old, fmt.Sprintf("it failed, and only the last %d failures are kept", keptFailures)), true
@@ -36,7 +36,7 @@ func deleteExpiredSnapshot(s Schedule) (ScheduleDecision, bool) {
 	}
 	for _, old := range s.Expired() {
 		if !busy[old.Store] {
-			return deleteWithData(old, s.Retention.String()), true
+			return deleteWithData(old, "it has expired, because "+s.Retention.String()), true
 		}
 	}
 	return ScheduleDecision{}, false
@@ -62,10 +62,10 @@ const (
 	minExpected = 128 << 20
 )
 
-// ClaimSize returns two sizes in bytes for the PersistentVolumeClaim that stores the snapshots of a database of the given size. enough is
-// the minimum: it holds the snapshots that retention keeps, plus one. size is at least twice that, in whole GiB. The controller creates a
-// new claim with size, and enlarges an existing one to size once it is smaller than enough.
-func (s Schedule) ClaimSize(database int64) (size, enough int64) {
+// ClaimSize returns two sizes in bytes for the PersistentVolumeClaim that stores the snapshots of a database of the given size. minimum
+// holds the snapshots that retention keeps, plus one. target is at least twice that, in whole GiB. The controller creates a new claim with
+// the target size, and enlarges an existing claim to it once that claim is below the minimum.
+func (s Schedule) ClaimSize(database int64) (target, minimum int64) {
 	young := int64(0)
 	if s.Retention.KeepFor > 0 && s.Next != nil {
 		for due := s.Next(s.Now); !due.IsZero() && due.Sub(s.Now) <= s.Retention.KeepFor && young < maxCountedRuns; due = s.Next(due) {
@@ -150,7 +150,7 @@ func (s Schedule) isYoung(snapshot ScheduledSnapshot) bool {
 
 // Completed returns the complete snapshots that are not being deleted, the oldest first. Snapshots of one cluster are in the
 // order of etcd's revision, which is independent of clocks and names. Equal revisions, and different clusters, are in the order
-// of the recorded times. The present cluster comes last, whatever clocks said.
+// of the recorded times. The snapshots of the present cluster come last, whatever their times are.
 func (s Schedule) Completed() (complete []ScheduledSnapshot) {
 	ended := map[string]time.Time{} // by cluster ID, when its last snapshot was complete
 	for _, snapshot := range s.Snapshots {

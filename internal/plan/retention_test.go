@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// verifiedAt returns a complete snapshot that was verified at a minute. Without an outcome it is only complete.
+// verifiedAt returns a snapshot that was completed and verified at the given minute (see at). Without an outcome it is only complete.
 func verifiedAt(name string, minutes float64, outcome VerificationOutcome) ScheduledSnapshot {
 	s := ScheduledSnapshot{Name: name, Complete: true, Created: at(minutes), EndedAt: at(minutes), ClusterID: "1", Revision: 1}
 	if outcome != "" {
@@ -89,7 +89,7 @@ func TestRetentionRules(t *testing.T) {
 		"the newest verified one never ages out":  {Retention{KeepFor: time.Minute}, 100, "a@1,V b@2 c@99", "b", false},
 		"an inconclusive retry keeps it verified": {Retention{KeepLast: 1}, 10, "a@1,V,? b@2 c@3", "b", false},
 		"keepLast ignores failed verifications":   {Retention{KeepLast: 2}, 10, "a@1 b@2 c@3,F d@4", "a", false},
-		"a failed verification does not protect":  {Retention{KeepLast: 2}, 10, "a@1 b@2,F c@3 d@4", "a b", false},
+		"one that failed verification may expire": {Retention{KeepLast: 2}, 10, "a@1 b@2,F c@3 d@4", "a b", false},
 		"inconclusive ones do not hide a failure": {Retention{KeepLast: 2}, 10, "a@1 b@2 c@3,F,? d@4", "a", false},
 		"the newest intact one is always kept":    {Retention{KeepFor: time.Minute}, 100, "a@1 b@2 c@3,F", "a", true},
 		"the newest is kept even if damaged":      {Retention{KeepFor: time.Minute}, 100, "a@1,F b@2,F", "a", true},
@@ -99,10 +99,10 @@ func TestRetentionRules(t *testing.T) {
 		"revisions win over a clock far behind":   {Retention{KeepLast: 2}, 10, "a@1 b@2 c@-5000000 d@-4999999", "a b", false},
 		"different clusters are ordered by time":  {Retention{KeepLast: 2}, 10, "a@1,c1,r900 b@2,c1,r901 c@3,c2,r5 d@4,c2,r6", "a", false},
 		"the previous cluster's newest is kept":   {Retention{KeepLast: 1}, 10, "a@1,c1 b@2,c1 c@3,c1,F d@4,c2 e@5,c2,V", "a c d", false},
-		"the newest of every former one is kept":  {Retention{KeepLast: 2}, 10, "a@1,c1 b@2,c1 c@3,c2 d@4,c3 e@5,c3 f@6,c3", "a d", false},
+		"each former cluster keeps its newest":    {Retention{KeepLast: 2}, 10, "a@1,c1 b@2,c1 c@3,c2 d@4,c3 e@5,c3 f@6,c3", "a d", false},
 		"equal revisions are ordered by time":     {Retention{KeepLast: 2}, 10, "a@3,r7 b@1,r7 c@2,r7", "b", false},
 		"a clock that is ahead deletes nothing":   {Retention{KeepFor: 3 * time.Minute}, 500000, "a@1 b@2 c@500000,w3", "", false},
-		"not even with a failed newer snapshot":   {Retention{KeepFor: 3 * time.Minute}, 500000, "a@1 b@2 c@500000,w3,!", "", false},
+		"clock ahead and newest failed: all stay": {Retention{KeepFor: 3 * time.Minute}, 500000, "a@1 b@2 c@500000,w3,!", "", false},
 		"time that has really passed counts":      {Retention{KeepFor: 3 * time.Minute}, 500000, "a@1 b@2 c@500000", "a b", false},
 		"one clock is enough while suspended":     {Retention{KeepFor: 3 * time.Minute}, 500000, "a@1 b@2", "a", true},
 		"snapshots from the future are kept":      {Retention{KeepFor: 3 * time.Minute}, 2, "a@5000,w1 b@5001,w2", "", false},
@@ -144,9 +144,9 @@ func TestExpiredSnapshotsAreDeletedOneAtATime(t *testing.T) {
 			t.Fatalf("got %#v: %s", d.Step, d.Message)
 		}
 	}
-	expect(MarkForDeletion{"b"}, "b is about to be deleted: retention is keepLast 1")
+	expect(MarkForDeletion{"b"}, "b is about to be deleted: it has expired, because retention is keepLast 1")
 	s.Snapshots[0].DeletesData = true
-	expect(DeleteSnapshot{"b"}, "deleting b and its data: retention is keepLast 1")
+	expect(DeleteSnapshot{"b"}, "deleting b and its data: it has expired, because retention is keepLast 1")
 	s.Snapshots[0].DeletingSince = s.Now
 	expect(Nothing{}, "")
 	s.Snapshots[0].DeletingSince = s.Now.Add(-100 * time.Hour) // its store refuses, and would refuse the next one too
@@ -157,7 +157,7 @@ func TestExpiredSnapshotsAreDeletedOneAtATime(t *testing.T) {
 	expect(MarkForDeletion{"a"}, "")
 }
 
-func TestLastFailuresAreKept(t *testing.T) {
+func TestOnlyTheLastThreeFailedSnapshotsAreKept(t *testing.T) {
 	s := scheduleAt(0.5, func(s *Schedule) { s.Snapshots = parseSnapshots(t, "d@1,! c@2,! b@3,! a@4,! z@5") })
 	if d := NextSchedule(s); d.Step != ScheduleStep(MarkForDeletion{"d"}) { // the failed attempt may have stored everything
 		t.Errorf("got %#v: %s", d.Step, d.Message)
@@ -293,8 +293,8 @@ func TestClaimHasRoomForTheSnapshotsThatRetentionKeeps(t *testing.T) {
 	} {
 		s := Schedule{Now: at(0), Retention: tc.keep, Snapshots: parseSnapshots(t, tc.snapshots)}
 		s.Next = func(after time.Time) time.Time { return after.Truncate(time.Minute).Add(time.Minute) }
-		if size, enough := s.ClaimSize(database); enough != (tc.count+1)*database || size != 2*enough {
-			t.Errorf("%s: got a size of %d GiB and a minimum of %d GiB", claim, size>>30, enough>>30)
+		if size, minimum := s.ClaimSize(database); minimum != (tc.count+1)*database || size != 2*minimum {
+			t.Errorf("%s: got a size of %d GiB and a minimum of %d GiB", claim, size>>30, minimum>>30)
 		}
 	}
 }

@@ -7,7 +7,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
-// needsRestart reports whether m lacks settings that it gets with a restart.
+// needsRestart reports whether m lacks settings that it gets with a restart. This file has the rules that restart members to apply
+// settings ("roll" them). A template is the set of settings that a member was given; see Rollout.
 func needsRestart(m Member) bool { return m.NeedsRestart != "" && !m.Leaving }
 
 // isRestarting reports whether the operator is about to restart m with new settings. A running member whose certificate was deleted does
@@ -20,6 +21,7 @@ func isRestarting(m Member) bool {
 // awaitsPodDeletion reports whether m gets its new settings when a person deletes its Pod.
 func awaitsPodDeletion(m Member) bool { return m.PodOutdated && !m.Leaving && !m.Stopped && m.OnDelete }
 
+// awaitTrustedCAs keeps the later rules from creating or changing members until the CAs that they have to trust are known.
 func awaitTrustedCAs(c Cluster) (Decision, bool) {
 	if !c.TrustUnknown {
 		return noDecision()

@@ -151,9 +151,11 @@ func recordTemplate(c Cluster) (Decision, bool) {
 	if d, wait := awaitSettled(c, "all members have the same settings"); wait && c.Rollout.HasRecord {
 		return d, wait
 	}
-	return takeStep(RecordTemplate{}, "RecordingTemplate", "all members are healthy with the same settings; recording them for a rollback")
+	return takeStep(RecordTemplate{}, "RecordingTemplate",
+		"all members are healthy with the same settings; recording them as the ones to roll back to")
 }
 
+// updateLive gives a member the settings that need no restart.
 func updateLive(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(func(m Member) bool { return m.NeedsLiveUpdate != "" && !m.Leaving })
 	if !ok {

@@ -278,9 +278,9 @@ func TestAllowedMembershipChangesAreSafe(t *testing.T) {
 	})
 }
 
-// TestForbiddenClusterIsLeftAlone checks that nothing is done while the operator is disabled, or while a name is taken that a new cluster
-// needs.
-func TestForbiddenClusterIsLeftAlone(t *testing.T) {
+// TestNoStepWhileDisabledOrUnformedWithANameConflict checks that nothing is done while an annotation disables the operator, or while a
+// foreign object has a name that a new cluster needs.
+func TestNoStepWhileDisabledOrUnformedWithANameConflict(t *testing.T) {
 	var c Cluster
 	check := func(w *world, reason string) {
 		if d := Next(c); d.Step != Step(Nothing{}) || d.Status == StatusReady || d.Reason != reason {
@@ -299,9 +299,9 @@ func TestForbiddenClusterIsLeftAlone(t *testing.T) {
 	})
 }
 
-// TestTakenNameStopsNoRepair gives a formed cluster a name conflict with a foreign object. All rules before await-objects have to decide as
-// they do without the conflict. Otherwise the decision has to report the conflict.
-func TestTakenNameStopsNoRepair(t *testing.T) {
+// TestNameConflictDoesNotStopRepairsOfAFormedCluster gives a formed cluster a name conflict with a foreign object. All rules before
+// await-objects have to decide as they do without the conflict. If none of them applies, the decision has to report the conflict.
+func TestNameConflictDoesNotStopRepairsOfAFormedCluster(t *testing.T) {
 	place := func(d Decision) int {
 		i := slices.IndexFunc(rules, func(r rule) bool { return r.name == d.Rule })
 		if i < 0 {

@@ -13,7 +13,7 @@ import (
 
 // TestScenarios runs the scenarios in testdata/next. Record changes with -rewrite, then review the diff: users will see these messages.
 //
-// A scenario is a command "next" with facts about the cluster, and one line for each member: its name, words from the table below and,
+// A scenario is a command "next" with facts about the cluster, and one line for each member: its name, keys of the map words (below) and,
 // after " # ", its problem. A line that begins with "unknown" is an unknown member of etcd.
 func TestScenarios(t *testing.T) {
 	datadriven.Walk(t, "testdata/next", func(t *testing.T, path string) {

@@ -185,7 +185,7 @@ func deleteScheduleSnapshots(s Schedule) (ScheduleDecision, bool) {
 	if s.Cascades {
 		for _, snapshot := range s.Snapshots {
 			if !snapshot.isDeleting() && !snapshot.Needed { // one that is being deleted already may keep its data, if people decided so
-				return deleteWithData(snapshot, "the schedule is deleted, with deletionPolicy Delete"), true
+				return deleteWithData(snapshot, "the EtcdSnapshotSchedule is being deleted, and its deletionPolicy is Delete"), true
 			}
 		}
 		if len(s.Snapshots) > 0 {
@@ -195,7 +195,7 @@ func deleteScheduleSnapshots(s Schedule) (ScheduleDecision, bool) {
 	return ScheduleDecision{Step: RemoveFinalizer{}, Message: "no snapshots are left to delete"}, true
 }
 
-// deleteWithData deletes a snapshot and its data, in two steps.
+// deleteWithData returns the next of two steps that delete a snapshot with its data: MarkForDeletion, and then DeleteSnapshot.
 func deleteWithData(snapshot ScheduledSnapshot, why string) ScheduleDecision {
 	if !snapshot.DeletesData {
 		return ScheduleDecision{Step: MarkForDeletion{snapshot.Name}, Message: fmt.Sprintf("%s is about to be deleted: %s", snapshot.Name, why)}
@@ -207,9 +207,9 @@ func deleteWithData(snapshot ScheduledSnapshot, why string) ScheduleDecision {
 func keepFinalizer(s Schedule) (ScheduleDecision, bool) {
 	switch {
 	case s.Cascades && !s.HasFinalizer:
-		return ScheduleDecision{Step: AddFinalizer{}, Message: "deletionPolicy is Delete"}, true
+		return ScheduleDecision{Step: AddFinalizer{}, Message: "adding the finalizer, because deletionPolicy is Delete"}, true
 	case !s.Cascades && s.HasFinalizer:
-		return ScheduleDecision{Step: RemoveFinalizer{}, Message: "deletionPolicy is Retain"}, true
+		return ScheduleDecision{Step: RemoveFinalizer{}, Message: "removing the finalizer, because deletionPolicy is Retain"}, true
 	}
 	return ScheduleDecision{}, false
 }
@@ -230,14 +230,14 @@ func runSchedule(s Schedule) (ScheduleDecision, bool) {
 	from, known := s.runsSince()
 	if !known {
 		return ScheduleDecision{Step: ResetRuns{}, Reason: "ClockSetBack",
-			Message: "the schedule was created in the future: the clock was set back, and runs count from now on"}, true
+			Message: "the creation time of the schedule is in the future, so the clock was set back: scheduling snapshots from now on"}, true
 	}
 	due, missed, found := lastRun(s.Next, from, s.Now)
 	if !found {
 		return ScheduleDecision{}, false
 	}
 	if why := s.runObstacle(due); why != "" {
-		message := fmt.Sprintf("the run of %s is skipped: %s", due.Format(time.RFC3339), why)
+		message := fmt.Sprintf("the snapshot that was due at %s is skipped: %s", due.Format(time.RFC3339), why)
 		return ScheduleDecision{Step: SkipRun{due}, Reason: "RunLeftOut", Message: withMissed(message, missed), Missed: missed + 1}, true
 	}
 	if s.Overlap == OverlapReplace {
@@ -248,7 +248,7 @@ func runSchedule(s Schedule) (ScheduleDecision, bool) {
 		}
 	}
 	return ScheduleDecision{Step: TakeSnapshot{due}, Reason: "SnapshotCreated", Missed: missed,
-		Message: withMissed("taking the snapshot of "+due.Format(time.RFC3339), missed)}, true
+		Message: withMissed("taking the snapshot that is due at "+due.Format(time.RFC3339), missed)}, true
 }
 
 // runObstacle returns why no snapshot is taken for a run, empty if one is.
@@ -277,7 +277,8 @@ func withMissed(message string, missed int64) string {
 	return fmt.Sprintf("%s; earlier runs that were missed: %d", message, missed)
 }
 
-// runsSince returns the time after which runs are due, and false if it is unknown because the clock was set back.
+// runsSince returns the time after which runs are due: the last run, or the creation of the schedule if that is later. It returns false if
+// there was no run and the creation time is in the future, because the clock was set back.
 func (s Schedule) runsSince() (from time.Time, known bool) {
 	from = s.LastRun()
 	switch {

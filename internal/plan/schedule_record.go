@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Milestone is the newest snapshot that is complete, or that was verified.
+// Milestone names a snapshot that the status of an EtcdSnapshotSchedule remembers: the newest complete one, or the newest verified one.
 type Milestone struct {
 	Snapshot string
 	At       time.Time // when the snapshot was complete
@@ -14,7 +14,7 @@ type Milestone struct {
 
 // ScheduleRecord is what status remembers of snapshots, even after they are deleted.
 type ScheduleRecord struct {
-	Active   []string
+	Active   []string  // names of the snapshots in progress
 	Since    time.Time // since when snapshots are expected, zero while none are
 	Success  Milestone // the newest complete snapshot
 	Verified Milestone // the newest verified snapshot
@@ -22,7 +22,7 @@ type ScheduleRecord struct {
 	Failure  string    // name and message of the last failed snapshot
 }
 
-// Record updates the record with the snapshots that exist now.
+// Record returns the record that follows from the previous one and the snapshots that exist now.
 func (s Schedule) Record(before ScheduleRecord) ScheduleRecord {
 	after := ScheduleRecord{Since: s.expectedSince(before.Since)}
 	for _, snapshot := range s.Snapshots {
@@ -93,7 +93,8 @@ func (s Schedule) laterUnlessFuture(known, t time.Time) time.Time {
 	return known
 }
 
-// laterMilestone keeps the recorded milestone if it is the later one, its snapshot is gone, and its time is not in the future.
+// laterMilestone returns now, the milestone among the existing snapshots. It returns the recorded one, before, only if the snapshot of
+// before is gone, was complete later than that of now, and its time is not in the future.
 func (s Schedule) laterMilestone(before, now Milestone) Milestone {
 	present := slices.ContainsFunc(s.Snapshots, func(o ScheduledSnapshot) bool { return o.Name == before.Snapshot && !o.isDeleting() })
 	if !present && before.At.After(now.At) && !s.isFuture(before.At) {

@@ -52,6 +52,7 @@ func (s Schedule) worstProblem(record ScheduleRecord) (Standing, bool) {
 	return Standing{}, false
 }
 
+// deletionStanding reports that the schedule is being deleted, or what keeps its deletion from finishing.
 func (s Schedule) deletionStanding() (Standing, bool) {
 	for _, check := range []func() (Standing, bool){s.refusalStanding, s.undeletedStanding} {
 		if standing, found := check(); found && s.Deleting {

@@ -36,7 +36,7 @@ func TestRunIsTakenOrSkipped(t *testing.T) {
 		message string
 	}{
 		"nothing is due before the first run": {0.9, nil, Nothing{}, 0, ""},
-		"a run is taken when it is due":       {1, nil, TakeSnapshot{at(1)}, 0, "taking the snapshot of 2026-03-01T08:01:00Z"},
+		"a run is taken when it is due":       {1, nil, TakeSnapshot{at(1)}, 0, "the snapshot that is due at 2026-03-01T08:01:00Z"},
 		"a run is taken only once":            {1.5, func(s *Schedule) { s.LastRecorded = at(1) }, Nothing{}, 0, ""},
 		"an existing snapshot shows that its run was taken": {1.5, func(s *Schedule) {
 			s.Snapshots = []ScheduledSnapshot{{Name: "a", Due: at(1), Complete: true}}
@@ -111,8 +111,8 @@ func TestNextPassIsWhenTheNextRunIsDue(t *testing.T) {
 	}
 }
 
-// TestClockChangesNeverRepeatARun changes the clock of a schedule and counts its snapshots.
-func TestClockChangesNeverRepeatARun(t *testing.T) {
+// TestScheduleKeepsItsRateAfterAClockJump changes the clock of a schedule and counts its snapshots.
+func TestScheduleKeepsItsRateAfterAClockJump(t *testing.T) {
 	const year = 365 * 24 * time.Hour
 	for name, c := range map[string]struct {
 		jump time.Duration
@@ -226,7 +226,7 @@ func TestDeletionPolicyOfASchedule(t *testing.T) {
 	}
 }
 
-func TestStandingOfASchedule(t *testing.T) {
+func TestStatusThatAScheduleReports(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*Schedule)
 		record ScheduleRecord
@@ -375,7 +375,7 @@ func TestFailuresOfDeletedSnapshotsStillCount(t *testing.T) {
 	step(2, "f: it was deleted before it was complete", complete("d", 4), activeSnapshot("g")) // f was replaced
 }
 
-func TestMilestonesOutliveTheirSnapshots(t *testing.T) {
+func TestLastSuccessStaysRecordedAfterItsSnapshotIsDeleted(t *testing.T) {
 	verified := verifiedAt("b", 5, VerificationPassed)
 	verified.Revision = 2
 	s := scheduleAt(10, func(s *Schedule) {

@@ -32,7 +32,7 @@ const (
 	SnapshotFailed   SnapshotPhase = "Failed"
 )
 
-// AgentKind is the task of an agent, as in package task.
+// AgentKind is the task of an agent, with the same values as in package task.
 type AgentKind string
 
 // Kinds of agents.
@@ -61,8 +61,8 @@ type Attempt struct {
 	// PodRemains means that its Pod may still run, whatever State says. JobDeleting means that its Job is being deleted.
 	PodRemains, JobDeleting bool
 	JobDeletingSince        time.Time
-	// Outdated means that it waits, and a new Job would need other objects, such as another CA bundle. Late means that its Pod takes too long
-	// to start.
+	// Outdated means that its Pod waits, and that a new Job would refer to other objects, such as another CA bundle, so this Job is deleted.
+	// Late means that its Pod takes too long to start.
 	Outdated, Late bool
 	// TimedOut means that Kubernetes stopped it at its deadline.
 	TimedOut bool
@@ -178,7 +178,7 @@ type snapshotRule struct {
 // so that stored data is always deleted when it should be.
 var snapshotRules = []snapshotRule{
 	{"cancel-deletion", withdrawDeletionMark},
-	{"finalizer", addFinalizer},
+	{"finalizer", syncSnapshotFinalizer},
 	{"interrupt-attempts", interruptAttempts},
 	{"delete-data", deleteStored},
 	{"end-sidecars", endSidecars},
@@ -196,7 +196,7 @@ var snapshotRules = []snapshotRule{
 	{"obstacle", saveObstacle},
 }
 
-// NextSnapshot returns the next step.
+// NextSnapshot returns the next step for an EtcdSnapshot: to save, verify or delete its data.
 func NextSnapshot(s Snapshot) SnapshotDecision {
 	s = s.explainTimeout()
 	d := decideSnapshot(s)
@@ -212,12 +212,12 @@ func decideSnapshot(s Snapshot) SnapshotDecision {
 		}
 	}
 	d := s.run(SaveAgent, s.countAttempts()+1, "")
-	d.Rule, d.Reason, d.Message = "begin", "Saving", fmt.Sprintf("attempt %d begins", s.countAttempts()+1)
+	d.Rule, d.Reason, d.Message = "begin", "Saving", fmt.Sprintf("saving the snapshot: attempt %d begins", s.countAttempts()+1)
 	d.Record = SnapshotRecord{Phase: SnapshotStarted, Attempts: s.countAttempts() + 1, AnsweredRequest: s.Record.AnsweredRequest}
 	return d
 }
 
-// report takes no step and keeps the record.
+// report returns a decision without a step. The record stays as it is, except that an empty phase becomes Pending.
 func (s Snapshot) report(status Status, reason, message string, recheck time.Duration) SnapshotDecision {
 	record := s.Record
 	if record.Phase == "" {
@@ -265,8 +265,8 @@ func doubledDelay(number int, longest time.Duration) time.Duration {
 	return wait
 }
 
-// addFinalizer keeps the finalizer in line with deletionPolicy: it adds the finalizer for Delete, and removes it for Retain.
-func addFinalizer(s Snapshot) (SnapshotDecision, bool) {
+// syncSnapshotFinalizer keeps the finalizer in line with deletionPolicy: it adds the finalizer for Delete, and removes it for Retain.
+func syncSnapshotFinalizer(s Snapshot) (SnapshotDecision, bool) {
 	switch {
 	case s.Deleting && !s.HasFinalizer:
 		return s.report(StatusProgressing, "", "", 0), true

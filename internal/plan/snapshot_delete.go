@@ -17,7 +17,8 @@ func interruptAttempts(s Snapshot) (SnapshotDecision, bool) {
 	}
 	// An attempt may have stored something. Once its Job is gone, only the record shows that.
 	if begun := s.countAttempts(); begun > s.Record.Attempts {
-		d := s.report(StatusProgressing, "Deleting", fmt.Sprintf("attempt %d had begun", begun), CacheDelay)
+		message := fmt.Sprintf("recording that attempt %d had begun to save the snapshot, so that any data it stored is deleted too", begun)
+		d := s.report(StatusProgressing, "Deleting", message, CacheDelay)
 		d.Record.Attempts = begun
 		return d, true
 	}
@@ -43,7 +44,7 @@ func (s Snapshot) stopFirstRunning(attempts []Attempt, reason, message string) (
 	case !t.JobDeleting:
 		d.Step = DeleteJob{t.Job}
 	case s.Now.Sub(t.JobDeletingSince) > hangTimeout:
-		d.Message += ", which does not end: if its node is gone permanently, delete the Node or the Pod; " + keepDataHint
+		d.Message += "; the Job does not end: if its node is gone permanently, delete the Node or the Pod; " + keepDataHint
 	}
 	return d, true
 }
@@ -144,8 +145,8 @@ func (s Snapshot) reportDeleting(t *Attempt) SnapshotDecision {
 	return d
 }
 
-// withdrawDeletionMark keeps the data of a snapshot that its schedule marked for deletion and then did not delete, because people
-// changed the retention or removed the snapshot from the schedule.
+// withdrawDeletionMark undoes the first step of a deletion. A schedule sets deletionPolicy to Delete (the mark), and then deletes the
+// EtcdSnapshot. If that has not followed within deletionMarkTimeout, for example because a user changed the retention, the data is kept.
 func withdrawDeletionMark(s Snapshot) (SnapshotDecision, bool) {
 	over := s.MarkedForDeletion.After(s.Now) || s.Now.Sub(s.MarkedForDeletion) >= deletionMarkTimeout
 	return s.take(CancelDeletion{}), !s.MarkedForDeletion.IsZero() && over && !s.Deleting

@@ -7,9 +7,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-// TestTheAgentOfVersion05EndsFirst checks that no attempt begins while a Job of version 0.5 of the operator may still run. Otherwise two
-// Jobs would write the same snapshot.
-func TestTheAgentOfVersion05EndsFirst(t *testing.T) {
+// TestNoAttemptBeginsWhileAJobOfOperator05Runs uses a snapshot that version 0.5 of the operator began to take, in the "old Job". If a new
+// attempt began while that Job may still run, two Jobs would write the same snapshot.
+func TestNoAttemptBeginsWhileAJobOfOperator05Runs(t *testing.T) {
 	first := plan.RunAgent{Kind: plan.SaveAgent, Number: 1}
 	for claim, tc := range map[string]struct {
 		inherited plan.Attempt
@@ -42,16 +42,16 @@ func TestTheAgentOfVersion05EndsFirst(t *testing.T) {
 	}
 }
 
-func TestDataOfVersion05AreDeletedOnRequest(t *testing.T) {
+func TestDataThatOperator05StoredIsDeletedWithItsEtcdSnapshot(t *testing.T) {
 	for claim, tc := range map[string]struct {
 		phase     plan.SnapshotPhase
 		inherited []plan.Attempt
 		step      plan.SnapshotStep
 	}{
-		"stored data":                        {plan.SnapshotComplete, nil, plan.RunAgent{Kind: plan.DeleteAgent, Number: 1}},
-		"data that may be stored":            {plan.SnapshotStarted, nil, plan.RunAgent{Kind: plan.DeleteAgent, Number: 1}},
-		"after the end of the running agent": {plan.SnapshotStarted, []plan.Attempt{{Job: "s-snapshot"}}, plan.DeleteJob{Job: "s-snapshot"}},
-		"nothing before the agent began":     {plan.SnapshotPending, nil, plan.RemoveSnapshotFinalizer{}},
+		"complete: the data is deleted":      {plan.SnapshotComplete, nil, plan.RunAgent{Kind: plan.DeleteAgent, Number: 1}},
+		"started: any data is deleted":       {plan.SnapshotStarted, nil, plan.RunAgent{Kind: plan.DeleteAgent, Number: 1}},
+		"a running old Job is stopped first": {plan.SnapshotStarted, []plan.Attempt{{Job: "s-snapshot"}}, plan.DeleteJob{Job: "s-snapshot"}},
+		"pending: no data is stored yet":     {plan.SnapshotPending, nil, plan.RemoveSnapshotFinalizer{}},
 	} {
 		t.Run(claim, func(t *testing.T) {
 			d := plan.NextSnapshot(plan.Snapshot{

@@ -23,7 +23,8 @@ func (s *Snapshot) lastTask() *[]Attempt {
 	return new([]Attempt)
 }
 
-// explainTimeout replaces the message of an attempt that was stopped at its deadline by the remembered problem.
+// explainTimeout puts the remembered problem into the message of an attempt that was stopped at its deadline. The problem replaces the
+// message if it is of the same Job, and is appended otherwise.
 func (s Snapshot) explainTimeout() Snapshot {
 	attempts := s.lastTask()
 	t := lastAttempt(*attempts)

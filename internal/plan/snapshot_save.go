@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// deleteOldSaves deletes the Jobs of failed attempts except the last, which is kept for its log.
+// deleteOldSaves deletes the Jobs of failed attempts except the last, which is kept for its log. This file has the rules of NextSnapshot
+// for saving a snapshot. Each attempt is one Job, and failed attempts are repeated until the deadline of the snapshot.
 func deleteOldSaves(s Snapshot) (SnapshotDecision, bool) {
 	var failed []Attempt
 	for _, t := range s.Saves {
@@ -19,6 +20,7 @@ func deleteOldSaves(s Snapshot) (SnapshotDecision, bool) {
 	return s.take(DeleteJob{failed[0].Job}), true
 }
 
+// reportEnd keeps the later rules from running once the snapshot is complete or has failed permanently.
 func reportEnd(s Snapshot) (SnapshotDecision, bool) {
 	status := StatusReady
 	if s.Record.Phase == SnapshotFailed {
@@ -54,10 +56,10 @@ func saveRunning(s Snapshot) (SnapshotDecision, bool) {
 	if t == nil || t.State != AttemptRunning {
 		return SnapshotDecision{}, false
 	}
-	d := s.report(StatusProgressing, "Saving", fmt.Sprintf("attempt %d runs in Job %s", t.Number, t.Job), AgentRecheck)
+	d := s.report(StatusProgressing, "Saving", fmt.Sprintf("saving the snapshot: attempt %d runs in Job %s", t.Number, t.Job), AgentRecheck)
 	d.Record = SnapshotRecord{Phase: SnapshotStarted, Attempts: t.Number, AnsweredRequest: s.Record.AnsweredRequest}
 	if t.Message != "" {
-		d.Message = fmt.Sprintf("attempt %d waits in Job %s: %s", t.Number, t.Job, t.Message)
+		d.Message = fmt.Sprintf("saving the snapshot: attempt %d waits in Job %s: %s", t.Number, t.Job, t.Message)
 	}
 	if t.Outdated && !t.JobDeleting {
 		d.Step = DeleteJob{t.Job}
@@ -108,7 +110,7 @@ func (s Snapshot) end() time.Time { return s.Created.Add(s.Deadline) }
 
 // giveUp returns the decision at the deadline.
 func (s Snapshot) giveUp(why string) SnapshotDecision {
-	d := s.report(StatusStalled, "DeadlineExceeded", fmt.Sprintf("not complete within %s: %s", s.Deadline, why), 0)
+	d := s.report(StatusStalled, "DeadlineExceeded", fmt.Sprintf("the snapshot was not complete within %s: %s", s.Deadline, why), 0)
 	d.Record.Phase = SnapshotFailed
 	return d
 }
@@ -153,11 +155,13 @@ func saveTooLate(s Snapshot) (SnapshotDecision, bool) {
 	return s.giveUp(why), true
 }
 
+// awaitRetry waits out the delay between a failed attempt and the next one.
 func awaitRetry(s Snapshot) (SnapshotDecision, bool) {
 	wait := s.nextAttemptAt().Sub(s.Now)
 	return s.report(StatusWaiting, "", "", wait), wait > 0
 }
 
+// saveObstacle waits while the cluster cannot be read or the store cannot be used. If waiting does not help, the snapshot fails.
 func saveObstacle(s Snapshot) (SnapshotDecision, bool) {
 	missing := s.Cluster
 	if missing.Reason == "" {

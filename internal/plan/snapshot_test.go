@@ -84,7 +84,7 @@ func TestNextStepOfASnapshot(t *testing.T) {
 			plan.RunAgent{Kind: plan.SaveAgent, Number: 2}, plan.SnapshotStarted, "Saving", "attempt 2"},
 		{"without enough time there is no other attempt", over, plan.Nothing{}, plan.SnapshotFailed, "DeadlineExceeded",
 			"attempt 1 failed: StoreUnreachable: connection refused"},
-		{"the Job of the last failed attempt is kept", plan.Snapshot{
+		{"the Jobs of failed attempts are deleted, except the last one", plan.Snapshot{
 			Now: after(60), Created: noon, Deadline: time.Hour, Record: plan.SnapshotRecord{Phase: plan.SnapshotFailed, Attempts: 2},
 			Saves: []plan.Attempt{failed, {Job: "s-2", Number: 2, State: plan.AttemptFailed}},
 		}, plan.DeleteJob{Job: "s-1"}, plan.SnapshotFailed, "", ""},
@@ -150,7 +150,7 @@ func TestDataIsDeletedBeforeItsEtcdSnapshot(t *testing.T) {
 		{"the deletion of a namespace does not wait", with(func(s *plan.Snapshot) {
 			s.Ending, s.Store = true, plan.Obstacle{Reason: "SecretMissing"}
 		}), plan.RemoveSnapshotFinalizer{}, ""},
-		{"a failed deletion is reported with the way out", with(func(s *plan.Snapshot) { s.Deletes = deleteAttempt(plan.AttemptFailed) }),
+		{"a failed deletion is reported with a remedy", with(func(s *plan.Snapshot) { s.Deletes = deleteAttempt(plan.AttemptFailed) }),
 			plan.Nothing{},
 			"403; to keep the data and delete only the EtcdSnapshot, set deletionPolicy to Retain"},
 		{"a failure with a time in the future is retried at once", with(func(s *plan.Snapshot) {
@@ -233,6 +233,7 @@ func TestRefusedDeletionsAreRetriedLessAndLessOften(t *testing.T) {
 // TestVerificationReportsItsProgress checks that people see why a verification waits. Without a message, a Pod that fits no node would
 // wait unnoticed for hours.
 func TestVerificationReportsItsProgress(t *testing.T) {
+	const verifying = "verifying the snapshot by restoring it into a temporary member (attempt 1)"
 	s := plan.Snapshot{
 		Now: after(60), Created: noon, Deadline: time.Hour, Request: "r", Record: plan.SnapshotRecord{Phase: plan.SnapshotComplete, Attempts: 1},
 	}
@@ -241,12 +242,12 @@ func TestVerificationReportsItsProgress(t *testing.T) {
 		attempts []plan.Attempt
 		want     plan.Verifying
 	}{
-		{"begins", nil, plan.Verifying{Message: "attempt 1 restores it into a temporary member"}},
-		{"runs", []plan.Attempt{{Job: "d", Number: 1, Request: "r"}}, plan.Verifying{Message: "attempt 1 restores it into a temporary member"}},
+		{"begins", nil, plan.Verifying{Message: verifying}},
+		{"runs", []plan.Attempt{{Job: "d", Number: 1, Request: "r"}}, plan.Verifying{Message: verifying}},
 		{"waits", []plan.Attempt{{Job: "d", Number: 1, Request: "r", Message: "no node has room"}},
-			plan.Verifying{Waits: true, Message: "attempt 1 waits in Job d: no node has room"}},
+			plan.Verifying{Waits: true, Message: "verification attempt 1 waits in Job d: no node has room"}},
 		{"is retried", []plan.Attempt{{Job: "d", Number: 1, Request: "r", State: plan.AttemptFailed, Message: "no store", Ended: after(58)}},
-			plan.Verifying{Message: "attempt 1 was inconclusive: no store; the next one begins 5s later"}},
+			plan.Verifying{Message: "verification attempt 1 was inconclusive: no store; the next one begins 5s later"}},
 		{"is over", []plan.Attempt{{Job: "d", Number: 1, Request: "r", State: plan.AttemptSucceeded}}, plan.Verifying{}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -277,7 +278,7 @@ func TestEachRequestedVerificationHasOneOutcome(t *testing.T) {
 		outcome plan.VerificationOutcome
 	}{
 		{"a new request begins a verification", nil, plan.RunAgent{Kind: plan.VerifyAgent, Number: 1, Request: "r2"}, ""},
-		{"an answered request does not", []func(*plan.Snapshot){func(s *plan.Snapshot) { s.Request = "r1" }}, plan.Nothing{}, ""},
+		{"an answered request begins none", []func(*plan.Snapshot){func(s *plan.Snapshot) { s.Request = "r1" }}, plan.Nothing{}, ""},
 		{"an incomplete snapshot cannot be verified", []func(*plan.Snapshot){func(s *plan.Snapshot) { s.Record.Phase = plan.SnapshotFailed }},
 			plan.Nothing{}, ""},
 		{"the Job of an earlier request is deleted", []func(*plan.Snapshot){func(s *plan.Snapshot) {
@@ -326,8 +327,8 @@ func TestRetryDelayDoublesUpToAMinute(t *testing.T) {
 	}
 }
 
-// TestEverySnapshotEnds ends attempts in all possible ways, and lets the operator crash before it has recorded
-// anything.
+// TestEverySnapshotEnds checks that a snapshot always becomes complete or failed. Attempts succeed, fail or lose their Jobs at random, and
+// the operator crashes at random before it writes the status.
 func TestEverySnapshotEnds(t *testing.T) {
 	for seed := range uint64(3000) {
 		random := rand.New(rand.NewPCG(seed, 1))

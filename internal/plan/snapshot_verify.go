@@ -2,6 +2,8 @@ package plan
 
 import "fmt"
 
+const verifyingFormat = "verifying the snapshot by restoring it into a temporary member (attempt %d)"
+
 // verifySnapshot runs a requested verification. If the stored data is damaged, the first attempt decides. Other failures, such as
 // an unreachable store, are retried.
 func verifySnapshot(s Snapshot) (SnapshotDecision, bool) {
@@ -29,9 +31,9 @@ func verifySnapshot(s Snapshot) (SnapshotDecision, bool) {
 
 func (s Snapshot) reportVerifying(t *Attempt) SnapshotDecision {
 	d := s.report(StatusReady, "", "", AgentRecheck)
-	d.Verifying = Verifying{Message: fmt.Sprintf("attempt %d restores it into a temporary member", t.Number)}
+	d.Verifying = Verifying{Message: fmt.Sprintf(verifyingFormat, t.Number)}
 	if t.Message != "" {
-		d.Verifying = Verifying{Waits: true, Message: fmt.Sprintf("attempt %d waits in Job %s: %s", t.Number, t.Job, t.Message)}
+		d.Verifying = Verifying{Waits: true, Message: fmt.Sprintf("verification attempt %d waits in Job %s: %s", t.Number, t.Job, t.Message)}
 	}
 	if t.Outdated && !t.JobDeleting {
 		d.Step = DeleteJob{t.Job}
@@ -51,7 +53,7 @@ func (s Snapshot) judgeVerification(t *Attempt) SnapshotDecision {
 	}
 	if wait := s.waitAfter(t, retryDelayAfter(t.Number)); wait > 0 {
 		d := s.report(StatusReady, "", "", min(wait, maxRetryDelay))
-		d.Verifying.Message = fmt.Sprintf("attempt %d was inconclusive: %s; the next one begins %s later",
+		d.Verifying.Message = fmt.Sprintf("verification attempt %d was inconclusive: %s; the next one begins %s later",
 			t.Number, t.Message, retryDelayAfter(t.Number))
 		return d
 	}
@@ -64,7 +66,7 @@ func (s Snapshot) runVerification(number int) SnapshotDecision {
 		return s.endVerification(VerificationInconclusive, missing)
 	}
 	d := s.run(VerifyAgent, number, s.Request)
-	d.Verifying.Message = fmt.Sprintf("attempt %d restores it into a temporary member", number)
+	d.Verifying.Message = fmt.Sprintf(verifyingFormat, number)
 	return d
 }
 

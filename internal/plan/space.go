@@ -47,7 +47,7 @@ func hasRoom(c Cluster) bool {
 	return c.count(func(m Member) bool { return m.Role != Unlisted && (!m.Answered || isFull(m)) }) == 0
 }
 
-// fullMembers names a member without room and the remedy, to be appended to a message.
+// fullMembers names one member whose database is full, and the remedy, to be appended to the message about the alarm NOSPACE.
 func fullMembers(c Cluster) string {
 	m, ok := c.firstMember(func(m Member) bool { return isFull(m) && !canDefragment(c, m) }) // while it is full, no member is defragmented
 	if !ok {

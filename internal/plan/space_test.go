@@ -42,7 +42,7 @@ func TestTheSuggestedQuotaIsSufficient(t *testing.T) {
 	}
 }
 
-func TestNoSpaceIsNotAvailable(t *testing.T) {
+func TestClusterWithNoSpaceAlarmIsNotAvailable(t *testing.T) {
 	for claim, tc := range map[string]struct {
 		member string
 		says   string
@@ -66,7 +66,7 @@ func TestNoSpaceIsNotAvailable(t *testing.T) {
 	}
 }
 
-func TestOnlyQuickDefragmentationsAreAutomatic(t *testing.T) {
+func TestNoAutomaticDefragmentationWithTooMuchDataOrTooLittleRoom(t *testing.T) {
 	const mib = 1 << 20
 	m := Member{Name: "a", DBSize: 8000 * mib, DBInUse: 3000 * mib, Quota: 8192 * mib}
 	c := Cluster{Want: 1, ClusterID: 1, Listed: true, Alarms: []Alarm{{ID: 1}}, Members: []Member{m}}
@@ -87,9 +87,9 @@ func TestOnlyQuickDefragmentationsAreAutomatic(t *testing.T) {
 	}
 }
 
-// TestOldPatchesAreDefragmentedByTheCountOfOthers has a database that was full until its history was dropped. Only the member that was
-// asked to drop it has counted the free space, and no key can be written.
-func TestOldPatchesAreDefragmentedByTheCountOfOthers(t *testing.T) {
+// TestOldEtcdIsDefragmentedIfAnyMemberReportsFreeSpace has full databases after a compaction. Only the member that got the request to
+// compact reports the freed space. Before 3.5.20, the others cannot be made to report it (see usedSpace), so its number counts for all.
+func TestOldEtcdIsDefragmentedIfAnyMemberReportsFreeSpace(t *testing.T) {
 	for version, begins := range map[string]bool{"3.5.11": true, "3.5.19": true, "3.5.20": false, "3.6.17": false} {
 		c := Cluster{Want: 3, ClusterID: 1, Listed: true, Alarms: []Alarm{{ID: 1}}, Members: []Member{{Name: "a"}, {Name: "b"}, {Name: "c"}}}
 		c.History = History{Revision: 9, Planned: 9, Dropped: true, Since: countingTimeout}

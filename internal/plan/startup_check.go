@@ -20,7 +20,7 @@ const (
 	StartupPrevented
 )
 
-// StartupCheck is the state of the startup check for the template of the spec.
+// StartupCheck is the state of the startup check for the template of the spec: the settings that the spec gives members.
 type StartupCheck struct {
 	Required bool   // members get the template only after a check, and there is no other obstacle
 	Version  string // version of etcd in the template
@@ -108,16 +108,16 @@ func runStartupCheck(c Cluster) (Decision, bool) {
 	}
 }
 
-// servedMessage returns the message for a passed check of subject. If the check was skipped, unknown says why.
-func servedMessage(subject, unknown string) string {
-	if unknown != "" {
-		return subject + ": " + unknown
+// servedMessage returns the message for a passed check of subject. A skipped check counts as passed, and then whySkipped is not empty.
+func servedMessage(subject, whySkipped string) string {
+	if whySkipped != "" {
+		return subject + ": " + whySkipped
 	}
 	return subject + " starts and serves"
 }
 
-// StartupCheckTakesLong reports whether the settings that the startup check does not concern are rolled out without waiting for it: it has
-// failed, or it lasts longer than startupCheckHold.
+// StartupCheckTakesLong reports whether the startup check has failed, has an obstacle, or has lasted for startupCheckHold. The settings
+// that it does not concern are then rolled out without waiting for it.
 func StartupCheckTakesLong(c Cluster) bool {
 	r := c.StartupCheck
 	age := r.Pod.Age

@@ -163,6 +163,7 @@ func TestStartupCheckAlwaysEnds(t *testing.T) {
 	}
 }
 
+// TestTimerConflict compares wanted timers with those of an existing member. Each is a heartbeat interval and an election timeout, in ms.
 func TestTimerConflict(t *testing.T) {
 	of := func(heartbeat, election int) Timers {
 		return Timers{"a", time.Duration(heartbeat) * time.Millisecond, time.Duration(election) * time.Millisecond}
@@ -173,8 +174,8 @@ func TestTimerConflict(t *testing.T) {
 		apart        bool
 	}{
 		{"the same", of(100, 1000), of(100, 1000), false},
-		{"three times", of(300, 3000), of(100, 1000), false},
-		{"a third", of(100, 1000), of(300, 3000), false},
+		{"three times as long", of(300, 3000), of(100, 1000), false},
+		{"a third as long", of(100, 1000), of(300, 3000), false},
 		{"heartbeats too rare for the current timeout", of(400, 4000), of(100, 1000), true},
 		{"heartbeats too rare for the new timeout", of(100, 1000), of(400, 4000), true},
 		{"five times the timeout", of(100, 5000), of(100, 1000), false},

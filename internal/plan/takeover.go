@@ -35,6 +35,8 @@ const settlingTime = 10 * time.Second
 
 const reasonTakingOver = "TakingOver"
 
+const allLabelled = "the Pods and volumes of all members have the labels of this version of the operator"
+
 // isInherited reports whether version 0.5 of the operator created m, and m still lacks the records of this one.
 func isInherited(m Member) bool { return m.Inherited }
 
@@ -63,7 +65,8 @@ func takeOver(c Cluster) (Decision, bool) {
 	return finishTakeOver(c)
 }
 
-// replaceRecords converts the members that version 0.5 created, or removes them.
+// replaceRecords converts the voters that version 0.5 created, and removes its other members. First the certificates have to be copied,
+// and the cluster ID recorded.
 func replaceRecords(c Cluster) (Decision, bool) {
 	switch {
 	case !c.TakeOver.Secured:
@@ -82,7 +85,7 @@ func replaceRecords(c Cluster) (Decision, bool) {
 // beginTakeOver records the first phase. If all members are converted, only the record of an earlier take-over was lost.
 func beginTakeOver(c Cluster) (Decision, bool) {
 	if c.count(isInherited) == 0 && c.count(lacksLabels) == 0 {
-		return takeStep(RecordTakeOver{TakeOverSettling}, reasonTakingOver, "all members have their labels")
+		return takeStep(RecordTakeOver{TakeOverSettling}, reasonTakingOver, allLabelled)
 	}
 	return takeStep(RecordTakeOver{TakeOverPreparing}, reasonTakingOver, "taking over a cluster of version 0.5 of the operator: its Pods, "+
 		"volumes and settings stay as they are")
@@ -110,7 +113,8 @@ func prefixed(prefix, text string) string {
 	return prefix + text
 }
 
-// convertMembers gives all voters the records of this operator. From then on, the operator creates their missing Pods.
+// convertMembers makes the cluster an owner of the volumes of inherited voters, and writes their member IDs, volumes and settings into
+// their EtcdMembers. From then on, this operator creates their missing Pods.
 func convertMembers(c Cluster) (Decision, bool) {
 	voters := c.membersThat(func(m Member) bool { return isInherited(m) && isVoterOnRecord(m) })
 	for _, m := range voters {
@@ -157,9 +161,10 @@ func finishTakeOver(c Cluster) (Decision, bool) {
 	m, unlabelled := c.firstMember(lacksLabels)
 	switch t := c.TakeOver; {
 	case t.Phase == TakeOverPreparing && unlabelled:
-		return waitFor(reasonTakingOver, "waiting until the Pod and the volume of "+m.Name+" have their labels", etcdDelay)
+		return waitFor(reasonTakingOver,
+			"waiting until the Pod and the volume of "+m.Name+" have the labels of this version of the operator", etcdDelay)
 	case t.Phase == TakeOverPreparing:
-		return takeStep(RecordTakeOver{TakeOverSettling}, reasonTakingOver, "all members have their labels")
+		return takeStep(RecordTakeOver{TakeOverSettling}, reasonTakingOver, allLabelled)
 	case t.PhaseFor < settlingTime:
 		return waitFor(reasonTakingOver, "waiting until the Services' endpoints reflect the new labels of the Pods", settlingTime-t.PhaseFor)
 	}

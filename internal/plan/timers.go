@@ -23,7 +23,7 @@ func TimerConflict(wanted Timers, existing []Timers) string {
 	for _, have := range existing {
 		if why := wanted.conflictWith(have); why != "" {
 			return fmt.Sprintf("the spec asks for heartbeats every %s and elections after %s, but %s has %s and %s: %s; "+
-				"change them in smaller steps", wanted.Heartbeat, wanted.Election, have.Of, have.Heartbeat, have.Election, why)
+				"change these options in smaller steps", wanted.Heartbeat, wanted.Election, have.Of, have.Heartbeat, have.Election, why)
 		}
 	}
 	return ""
@@ -33,7 +33,7 @@ func (t Timers) conflictWith(other Timers) string {
 	far := func(a, b time.Duration) bool { return a > maxTimerFactor*b || b > maxTimerFactor*a }
 	switch {
 	case far(t.Heartbeat, other.Heartbeat) || far(t.Election, other.Election):
-		return fmt.Sprintf("they may change by at most a factor of %d at a time", maxTimerFactor)
+		return fmt.Sprintf("the heartbeat interval and the election timeout may change by at most a factor of %d at a time", maxTimerFactor)
 	case t.Election < minHeartbeats*other.Heartbeat || other.Election < minHeartbeats*t.Heartbeat:
 		return fmt.Sprintf("each election timeout has to be at least %d times the heartbeat interval of the other members", minHeartbeats)
 	}

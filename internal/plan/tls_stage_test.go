@@ -2,6 +2,7 @@ package plan
 
 import "testing"
 
+// TestNextStage checks the next TLS stage, of client connections unless Peers is set. "Mutual" means that clients need certificates too.
 func TestNextStage(t *testing.T) {
 	supplied, bare := TransportMember{HasCertificate: true}, TransportMember{}
 	on := func(now TLSStage, members ...TransportMember) Transport {

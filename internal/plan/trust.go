@@ -47,7 +47,7 @@ type Leaf struct {
 
 func (l Leaf) exists() bool { return l.Serial != "" }
 
-// Holding is a CA bundle and a certificate.
+// Holding is the CA bundle and the certificate that a member has, or that it was given.
 type Holding struct {
 	Bundle TrustedCAs
 	Leaf   Leaf
@@ -133,7 +133,7 @@ type TrustDecision struct {
 	Recheck         time.Duration
 }
 
-// NextTrust returns the next changes.
+// NextTrust returns the CA bundle and the certificates that members and clients get next, and which members have to restart.
 func NextTrust(t Trust) TrustDecision {
 	d := TrustDecision{Bundle: t.nextBundle()}
 	for _, m := range t.Members {
@@ -186,6 +186,7 @@ func (t Trust) isAccepted(l Leaf) bool {
 	return l.exists() && t.Now.Before(l.Expires) && len(l.TrustedBy) > 0
 }
 
+// clientInGracePeriod finds a client that got a certificate of another CA less than Grace ago, and may still use its previous one.
 func (t Trust) clientInGracePeriod() (TrustClient, bool) {
 	i := slices.IndexFunc(t.Clients, func(c TrustClient) bool { return c.Given.exists() && c.For < t.Grace })
 	if i < 0 {
@@ -230,7 +231,7 @@ func (t Trust) isRenewalOf(old, l Leaf) bool {
 	return t.isAccepted(old) && !slices.ContainsFunc(old.TrustedBy, func(v string) bool { return !slices.Contains(l.TrustedBy, v) })
 }
 
-// isUsable reports whether an offer is valid at all.
+// isUsable reports whether an offer has a valid CA and, if it is issued already, has not expired.
 func (t Trust) isUsable(l Leaf) bool {
 	return len(l.TrustedBy) > 0 && (!l.exists() || t.Now.Before(l.Expires))
 }
@@ -331,6 +332,7 @@ func boolRank(b bool) int {
 	return 0
 }
 
+// awaitedMembers returns the members that were not yet seen to present the certificate that they were given.
 func (t Trust) awaitedMembers() []TrustMember {
 	return slices.DeleteFunc(slices.Clone(t.Members), TrustMember.showsGiven)
 }

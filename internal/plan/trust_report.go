@@ -101,7 +101,8 @@ func (t Trust) explainRotation(d *TrustDecision) {
 	}
 }
 
-// membersOfFormerSource returns the members that present a certificate that the source does not have any more, whatever they are given.
+// membersOfFormerSource returns the members that present a certificate of a CA that is no longer wanted, and cannot get another one without
+// a restart: their Pods mount the Secret of the previous source of certificates directly (see TrustMember.FollowsSource).
 func (t Trust) membersOfFormerSource() (names []string) {
 	for _, m := range t.Members {
 		if m.FollowsSource && t.isAccepted(m.Has.Leaf) && !t.Want.accepts(m.Has.Leaf) {
@@ -126,7 +127,7 @@ func (t Trust) bundleMessage(d *TrustDecision) string {
 	message := fmt.Sprintf("%d of %d members have the CA bundle %s", len(t.Members)-len(union(d.Publish, d.Restart)), len(t.Members),
 		d.Bundle.Short())
 	if len(d.Restart) > 0 {
-		message += "; to restart: " + joinNames(d.Restart)
+		message += "; members that have to restart for it: " + joinNames(d.Restart)
 	}
 	return message
 }
@@ -171,7 +172,7 @@ func (t Trust) awaitedMessage() string {
 		if m.Answers {
 			shows = "it presents " + shortID(m.Has.Leaf.Serial)
 		}
-		s = append(s, fmt.Sprintf("%s to present %s (%s)", m.Name, shortID(m.Given.Leaf.Serial), shows))
+		s = append(s, fmt.Sprintf("%s to present certificate %s (%s)", m.Name, shortID(m.Given.Leaf.Serial), shows))
 	}
 	return joinNames(s)
 }

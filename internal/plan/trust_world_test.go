@@ -62,7 +62,7 @@ var trustNow = time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)
 
 const grace = 10 * time.Minute
 
-// leafOf converts p. If the operator issues certificates, p is due for renewal once a later one is wanted.
+// leafOf converts the certificate p to a Leaf. If the operator issues certificates, p is due for renewal once a later one is wanted.
 func (w *trustWorld) leafOf(p worldLeaf) Leaf {
 	if p.ca == 0 {
 		return Leaf{}
@@ -260,10 +260,10 @@ func (w *trustWorld) String() string {
 	return b.String()
 }
 
-// steadyTrust returns a cluster of n members whose certificates need no change. The last blank of them have not started yet.
-func steadyTrust(n, blank int) trustWorld {
+// steadyTrust returns a cluster of n members whose certificates need no change. unstarted is how many of them have not started yet.
+func steadyTrust(n, unstarted int) trustWorld {
 	w := trustWorld{n: n, want: 1}
-	for i := range n - blank {
+	for i := range n - unstarted {
 		w.members[i] = worldMember{running: true, bundle: setOf(1), givenBundle: setOf(1), shown: worldLeaf{ca: 1}, givenLeaf: worldLeaf{ca: 1},
 			seen: worldLeaf{ca: 1}}
 	}

@@ -159,7 +159,7 @@ func upgradePath(start, target int, from, to Version) VersionPath {
 	path := VersionPath{Kind: Upgrade}
 	switch here, next := Minors[start], Minors[start+1]; {
 	case target > start+1:
-		path.Refusal = fmt.Sprintf("etcd is upgraded one minor version at a time, and from %s to %s there are %d: "+
+		path.Refusal = fmt.Sprintf("etcd is upgraded one minor version at a time, and %s to %s takes %d steps: "+
 			"set version to %s first", from.MinorString(), to.MinorString(), target-start, next.Newest())
 	case patchObstacle(to) != "":
 		path.Refusal = patchObstacle(to)
@@ -173,7 +173,7 @@ func downgradePath(start, target int, from, to Version, memory bool) VersionPath
 	path := VersionPath{Kind: DowngradeToMinor}
 	switch before := Minors[start-1]; {
 	case target < start-1:
-		path.Refusal = fmt.Sprintf("etcd is downgraded one minor version at a time, and from %s to %s there are %d: "+
+		path.Refusal = fmt.Sprintf("etcd is downgraded one minor version at a time, and %s to %s takes %d steps: "+
 			"set version to %s first", from.MinorString(), to.MinorString(), start-target, before.Newest())
 	case patchObstacle(to) != "":
 		path.Refusal = patchObstacle(to)
@@ -184,7 +184,7 @@ func downgradePath(start, target int, from, to Version, memory bool) VersionPath
 	return path
 }
 
-// VersionAdvice returns a warning about a usable version, or an empty string.
+// VersionAdvice returns a warning if v is older than the advised patch of its minor version, and otherwise an empty string.
 func VersionAdvice(v Version) string {
 	i, known := minorOf(v)
 	if !known || v.Patch >= Minors[i].AdvisedPatch {

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// TestRulesOfTheAPIFollowTheVersionTable reads the validation rules of EtcdCluster. They cannot use the table, so they repeat it.
+// TestRulesOfTheAPIFollowTheVersionTable compares the validation rules of EtcdCluster with the table Minors. The rules are CEL
+// expressions in markers, so they have to repeat the versions of that table.
 func TestRulesOfTheAPIFollowTheVersionTable(t *testing.T) {
 	source, err := os.ReadFile("../../api/v1alpha2/etcdcluster_types.go")
 	if err != nil {

@@ -79,13 +79,13 @@ type VersionTarget int
 
 // The targets.
 const (
-	// TargetSpec: those of the spec.
+	// TargetSpec: the settings of the spec.
 	TargetSpec VersionTarget = iota
-	// TargetSpecWithoutVersion: those of the spec, except the version, which has to wait.
+	// TargetSpecWithoutVersion: the settings of the spec, except the version, which has to wait.
 	TargetSpecWithoutVersion
 	// TargetCurrent: members keep their settings. The version is expected to change soon, and the other settings change with it.
 	TargetCurrent
-	// TargetLastCommon: the previous ones that all members had.
+	// TargetLastCommon: the last settings that all members had (a rollback).
 	TargetLastCommon
 )
 
@@ -199,7 +199,7 @@ func (v Versions) OldestUsable() Version {
 	return cluster.withoutPatch()
 }
 
-// needsNewerEtcd reports whether the last common version of the members can no longer read their data.
+// needsNewerEtcd reports whether the version that all members had last (LastCommon) can no longer read their data.
 func (v Versions) needsNewerEtcd() bool {
 	base, recorded := ParseVersion(v.LastCommon)
 	return recorded && base.LessMinor(v.OldestUsable())
@@ -243,7 +243,7 @@ func (v Versions) givenRange() (low, high Version, known bool) {
 	return low, high, known
 }
 
-// isOfMinor reports whether version has this minor version. An unknown version has none.
+// isOfMinor reports whether version has this minor version. It is false if version is empty or invalid.
 func isOfMinor(version string, minor Version) bool {
 	v, ok := ParseVersion(version)
 	return ok && v.withoutPatch() == minor.withoutPatch()
@@ -286,8 +286,8 @@ func (v Versions) addsOnlyToWhole() bool {
 	})
 }
 
-// memberNotOnStorage returns the name of a member whose data is not known to have the format of a minor version. etcd 3.5 does not report
-// the format.
+// memberNotOnStorage returns the name of a member whose data is not known to have the format of this minor version, or an empty string.
+// etcd 3.5 does not report the format, so a member that runs 3.5 counts as having the format of 3.5.
 func (v Versions) memberNotOnStorage(minor Version) string {
 	for _, m := range v.Members {
 		runs, ok := ParseVersion(m.Runs)

@@ -170,8 +170,9 @@ func TestWhichSettingsMembersGet(t *testing.T) {
 	}
 }
 
-// TestNoRollbackBelowTheData checks a member that has served with another minor version and stopped before that was recorded.
-func TestNoRollbackBelowTheData(t *testing.T) {
+// TestNoRollbackToAVersionThatCannotReadTheData checks the only member of a cluster whose status records etcd 3.6.16. The member has
+// served with 3.7, and stopped before that was recorded.
+func TestNoRollbackToAVersionThatCannotReadTheData(t *testing.T) {
 	for _, tc := range []struct {
 		claim, wanted, given string
 		change               func(*Versions)

@@ -17,7 +17,7 @@ func makeRoom(c Cluster) (Decision, bool) {
 		switch {
 		case !a.Empty:
 		case a.ComparedSince:
-			return takeStep(DropVolume{a.Volume}, "DeletingVolume", fmt.Sprintf("deleting %s, which is empty: a quota leaves no room for the "+
+			return takeStep(DropVolume{a.Volume}, "DeletingVolume", fmt.Sprintf("deleting the empty volume %s: a quota leaves no room for the "+
 				"volume of %s, and all %d voters have the same data", a.Volume, m.Name, c.Voters()))
 		case m.Role != Unlisted: // no wait while etcd does not list m, so that a later rule can add it meanwhile
 			return waitFor(AwaitingComparison, fmt.Sprintf("a quota leaves no room for the volume of %s; to make room, the operator deletes the "+

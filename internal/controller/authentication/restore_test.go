@@ -46,7 +46,7 @@ func TestOperatorLogsInToARestoredClusterBeforeItHasFormed(t *testing.T) {
 	w := restoredWorld(t)
 	w.putSecret("root", "another-secret")
 	w.settle()
-	w.expectReady(v1alpha2.ReasonRootRefused, "put the current password into root's Secret")
+	w.expectReady(v1alpha2.ReasonRootRefused, "put root's current password into the Secret")
 	w.putSecret("root", "first-secret")
 	w.settle()
 	if seen := w.observe(); seen.ObservedID == 0 || seen.IsAccessDenied() {

@@ -106,7 +106,7 @@ func TestSnapshotOfASchedule(t *testing.T) {
 	if len(status.Active) != 0 || status.LastSuccessfulSnapshot != s.Name || w.conditions() != "Ready=True(SnapshotComplete)" {
 		t.Errorf("status is %+v", status)
 	}
-	if !slices.Contains(w.takeEvents(), "Normal SnapshotCreated taking the snapshot of 2026-03-01T08:01:00Z") {
+	if !slices.Contains(w.takeEvents(), "Normal SnapshotCreated taking the snapshot that is due at 2026-03-01T08:01:00Z") {
 		t.Error("no Event")
 	}
 }

@@ -125,7 +125,7 @@ func TestWaitingVerificationSaysWhy(t *testing.T) {
 		}
 		t.Errorf("Drilling is %+v, want %s", c, reason)
 	}
-	expectDrilling("UnderWay", "restores it")
+	expectDrilling("UnderWay", "verifying the snapshot")
 	job := w.jobs()[1]
 	w.pod(job, corev1.PodStatus{Phase: corev1.PodPending, Conditions: []corev1.PodCondition{
 		{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Message: "0/3 nodes have enough ephemeral-storage"},
