@@ -65,8 +65,8 @@ func IsFresh(desired, pod *corev1.Pod) bool {
 	return equality.Semantic.DeepEqual(refreshed, &pod.ObjectMeta)
 }
 
-// SetLabels copies the labels of desired to actual. Annotations stay, because those of a volume say for which member it
-// was created.
+// SetLabels copies the labels of desired to actual. It copies no annotations, because those of a volume say for which member
+// the volume was created.
 func SetLabels(desired, actual metav1.Object) {
 	actual.SetLabels(mergeMaps(actual.GetLabels(), desired.GetLabels()))
 }
@@ -95,7 +95,7 @@ func withoutOwnKeys(added map[string]string) map[string]string {
 	return allowed
 }
 
-// applyServiceSpec keeps what the API server assigns: addresses, IP families and ports on nodes.
+// applyServiceSpec copies the fields that the operator sets. It keeps what the API server assigns: addresses, IP families and node ports.
 func applyServiceSpec(from, to *corev1.ServiceSpec) {
 	from = from.DeepCopy()
 	for i := range from.Ports {

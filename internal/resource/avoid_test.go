@@ -10,6 +10,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
+// The first Pod of a member is the one with GrantEmpty, the permission to start on an empty volume. Only it avoids the nodes and zones
+// in spec.avoid.
 func TestOnlyTheFirstPodAvoidsPlaces(t *testing.T) {
 	c := fullCluster()
 	ssd := corev1.NodeSelectorTerm{MatchExpressions: []corev1.NodeSelectorRequirement{{Key: "disk", Operator: corev1.NodeSelectorOpExists}}}
@@ -31,7 +33,7 @@ func TestOnlyTheFirstPodAvoidsPlaces(t *testing.T) {
 	m.Spec.Avoid.Strict = true
 	for _, term := range affinityOf(resource.GrantEmpty).RequiredDuringSchedulingIgnoredDuringExecution.NodeSelectorTerms {
 		if len(term.MatchFields) != 2 || len(term.MatchExpressions) != 2 {
-			t.Errorf("the first Pod may run where %+v", term)
+			t.Errorf("a required term of the first Pod does not exclude the nodes and the zone: %+v", term)
 		}
 	}
 	if terms := m.Spec.Affinity.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution.NodeSelectorTerms; len(terms[0].MatchFields) > 0 {

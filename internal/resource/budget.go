@@ -10,8 +10,8 @@ import (
 )
 
 // DisruptionBudget returns the PodDisruptionBudget that keeps a quorum of max(voters, want) members available. want is the wanted
-// number of members, 0 while the cluster is paused. learners is the number of ready learners (only before etcd 3.5.19). It is added,
-// because Kubernetes counts them as available although they do not vote.
+// number of members, 0 while the cluster is paused. learners is the number of learners with a ready Pod, which occurs only before etcd
+// 3.5.19. It is added to minAvailable, because Kubernetes counts these Pods as available although they do not vote.
 func DisruptionBudget(c *v1alpha2.EtcdCluster, voters, want, learners int32) *policyv1.PodDisruptionBudget {
 	selector := MemberPodLabels(c.UID)
 	if c.Status.TakeOver != nil { // users may go back to version 0.5 of the operator, which never corrects the selector

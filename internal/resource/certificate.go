@@ -66,8 +66,8 @@ func TrustOf(cluster string, m *corev1.ConfigMap) (p Plane, hash, text string, o
 	return "", "", "", false
 }
 
-// MemberTrust returns how a member should be started on a plane: whether with TLS, and the hash of the CA bundle that
-// it trusts. The hash is empty if the member does not require certificates.
+// MemberTrust returns how a member should be started on a plane. secured says whether it uses TLS. hash identifies the CA bundle that
+// it trusts, and is empty if the member does not require certificates from the other side.
 func MemberTrust(m *v1alpha2.EtcdMember, p Plane) (hash string, secured bool) {
 	if m == nil || m.Spec.TLS == nil {
 		return "", false

@@ -47,7 +47,7 @@ func MarkClaim(m *v1alpha2.EtcdMember, claim *corev1.PersistentVolumeClaim) {
 			metav1.SetMetaDataAnnotation(&claim.ObjectMeta, key, value)
 		}
 	}
-	if in := m.Status.Incarnation; in != nil && in.VolumeUID == string(claim.UID) {
+	if in := m.Status.Incarnation; in != nil && in.VolumeUID == string(claim.UID) { // etcd has run on this claim
 		metav1.SetMetaDataAnnotation(&claim.ObjectMeta, v1alpha2.AnnotationMemberID, in.MemberID)
 		if !IsCopy(claim) {
 			Identify(claim, claim.UID)

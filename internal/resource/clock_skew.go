@@ -2,8 +2,8 @@ package resource
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// ClampFuture sets times that are in the future to now. Such a time comes from a clock that was ahead. A timeout that counts from it
-// would not even begin before then.
+// ClampFuture sets times that are in the future to now. Such a time comes from a clock that was ahead, and would delay every timeout
+// that counts from it.
 func ClampFuture(now metav1.Time, times ...*metav1.Time) {
 	for _, t := range times {
 		if t != nil && t.After(now.Time) {

@@ -17,8 +17,8 @@ const (
 	ConnectionEndpoints = "endpoints"
 	// ConnectionService holds one URL that stays the same when members join and leave.
 	ConnectionService = "service"
-	// ConnectionExternal holds the URLs for clients outside Kubernetes, separated by commas. It exists if spec.clientService
-	// provides such a way.
+	// ConnectionExternal holds the URLs for clients outside Kubernetes, separated by commas. It exists only if
+	// spec.clientService exposes the cluster to them.
 	ConnectionExternal = "external"
 	// ConnectionTrust holds the CA bundle for clients, as PEM. It exists while members serve clients with TLS.
 	ConnectionTrust = trustFile
@@ -27,7 +27,7 @@ const (
 // ConnectionName returns the name of the ConfigMap that tells clients how to connect to a cluster.
 func ConnectionName(cluster string) string { return cluster + "-connection" }
 
-// Connection returns the ConfigMap with the URLs of the members and the CA bundle for clients.
+// Connection returns the ConfigMap with the URLs of the voters and the CA bundle for clients. trust is that bundle as PEM, or empty.
 func Connection(c *v1alpha2.EtcdCluster, members []v1alpha2.EtcdMember, trust string) *corev1.ConfigMap {
 	var voters []v1alpha2.EtcdMember
 	for _, m := range members {
@@ -62,8 +62,8 @@ func Connection(c *v1alpha2.EtcdCluster, members []v1alpha2.EtcdMember, trust st
 	return m
 }
 
-// ServiceURL returns the one URL for clients. If users provide the server certificate, it points to the headless
-// Service, because such a certificate need not be valid for the name of the client Service.
+// ServiceURL returns the URL of the Service that clients connect to. If users provide the server certificate, that is the headless
+// Service, because their certificate may not be valid for the name of the client Service.
 func ServiceURL(c *v1alpha2.EtcdCluster, tls bool) string {
 	service, port := ClientServiceName(c.Name), int32(ClientPort)
 	if want := c.Spec.ClientService; want != nil {

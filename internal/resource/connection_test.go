@@ -44,7 +44,7 @@ func TestConnectionListsVoterURLs(t *testing.T) {
 			"https://db-client.prod.svc:2379"},
 		"mixed while TLS is being enabled": {automatic, []v1alpha2.EtcdMember{first, secured},
 			"http://db-b.db.prod.svc:2379,https://" + secured.Name + ".db.prod.svc:2379", "http://db-client.prod.svc:2379"},
-		"with the user's certificate, by the name that it covers": {userProvided, []v1alpha2.EtcdMember{votingMember(userProvided)},
+		"the headless Service if the user provides the certificate": {userProvided, []v1alpha2.EtcdMember{votingMember(userProvided)},
 			"https://" + votingMember(userProvided).Name + ".db.prod.svc:2379", "https://db.prod.svc:2379"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -23,7 +23,7 @@ func TestVolumesKeepPruningToolsAway(t *testing.T) {
 	existing.UID = "v1"
 	existing.Annotations = map[string]string{v1alpha2.AnnotationMemberUID: "m1", "kustomize.toolkit.fluxcd.io/prune": "theirs"}
 	if IsMarked(m, existing) {
-		t.Error("an existing volume gets no annotations")
+		t.Error("a volume without the annotations counts as marked, so it would never get them")
 	}
 	MarkClaim(m, existing)
 	for _, claim := range []*corev1.PersistentVolumeClaim{created, existing} {
@@ -43,24 +43,24 @@ func TestVolumesKeepPruningToolsAway(t *testing.T) {
 		t.Errorf("a value of others was replaced by %q", got)
 	}
 	if !IsMarked(m, existing) {
-		t.Error("the volume is written again and again")
+		t.Error("the volume does not count as marked after MarkClaim, so it would be written again and again")
 	}
 }
 
 func TestCopiesAreRecognized(t *testing.T) {
 	claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{UID: "v1"}}
 	if IsCopy(claim) {
-		t.Error("a volume without a record is no copy")
+		t.Error("a volume without the annotation of its UID counts as a copy")
 	}
 	Identify(claim, claim.UID)
 	copied := claim.DeepCopy()
 	copied.UID = "v2"
 	if IsCopy(claim) || !IsCopy(copied) {
-		t.Error("only the volume with another UID is a copy")
+		t.Error("the original counts as a copy, or the volume with another UID does not")
 	}
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: "p2", Annotations: map[string]string{v1alpha2.AnnotationUID: "p1"}}}
 	if !IsCopiedPod(pod) {
-		t.Error("the Pod is a copy")
+		t.Error("a Pod with another UID than in its annotation does not count as a copy")
 	}
 	running := pod.DeepCopy()
 	running.Status.ContainerStatuses = []corev1.ContainerStatus{

@@ -25,8 +25,8 @@ const (
 	absent       = "-"
 )
 
-// options are in the order of their documentation. watchProgressNotifyInterval defaults to 5 s instead of etcd's 10
-// min, as in kubeadm: API servers that use this etcd can then serve consistent lists from their watch cache.
+// options maps each field of spec.options to its flag, in the order of the API. watchProgressNotifyInterval defaults to 5 s, as in
+// kubeadm, instead of etcd's 10 min: API servers that use this etcd can then serve consistent lists from their watch cache.
 var options = []option{
 	{"quotaBackendBytes", "quota-backend-bytes", "", func(o *etcdOptions) string { return formatNumber(o.QuotaBackendBytes) }},
 	{"autoCompactionMode", "auto-compaction-mode", "", func(o *etcdOptions) string { return string(o.AutoCompactionMode) }},

@@ -69,6 +69,8 @@ func member(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdMember {
 	return m
 }
 
+// TestGolden compares each object that this package builds with its file in testdata. In the names of these files, a drill is the
+// verification of a snapshot, and a rehearsal is a startup check.
 func TestGolden(t *testing.T) {
 	plain, full := plainCluster(), fullCluster()
 	voter := member(full)

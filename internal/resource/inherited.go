@@ -36,7 +36,7 @@ func HidesFailures(pod *corev1.Pod) bool { return IsInheritedPod(pod) && isOnVol
 // DataDirectoryOf returns the data directory of a member whose EtcdMember does not name it, relative to the root of the volume. pod
 // and claim are nil if they do not exist.
 //
-// This also concerns members of this operator: version 0.5 drops the fields that it does not know when it writes an EtcdMember.
+// Members that this operator created may need it too: after a rollback, version 0.5 drops the fields that it does not know.
 func DataDirectoryOf(pod *corev1.Pod, claim *corev1.PersistentVolumeClaim) string {
 	if pod != nil {
 		if directory, err := filepath.Rel(DataRoot, flagOf(pod, dataDirFlag)); err == nil && filepath.IsLocal(directory) {
@@ -49,7 +49,7 @@ func DataDirectoryOf(pod *corev1.Pod, claim *corev1.PersistentVolumeClaim) strin
 	if recorded := claim.Annotations[v1alpha2.AnnotationDataDirectory]; recorded != "" {
 		return recorded
 	}
-	if owner := metav1.GetControllerOf(claim); owner != nil && owner.Kind == "EtcdMember" {
+	if owner := metav1.GetControllerOf(claim); owner != nil && owner.Kind == "EtcdMember" { // version 0.5 created the claim
 		return "."
 	}
 	return path.Base(DataDir)
@@ -65,7 +65,7 @@ func OptionsOf(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdOptions {
 	options := inherited.Options.DeepCopy()
 	text, err := json.Marshal(set)
 	if err == nil && set != nil {
-		err = json.Unmarshal(text, options) // leaves fields that are not set
+		err = json.Unmarshal(text, options) // overwrites only the fields that the spec sets
 	}
 	if err != nil {
 		panic(err) // API types can always be encoded

@@ -142,7 +142,7 @@ func TestOptionsOfInheritedMembersApplyWhereTheSpecSetsNone(t *testing.T) {
 	}
 }
 
-func TestInheritedPodsCanBeRead(t *testing.T) {
+func TestSettingsAreReadFromInheritedPods(t *testing.T) {
 	clusters := inheritedClusters()
 	m := inheritedMember(clusters["plain"])
 	pod := inheritedPod(m)
@@ -174,12 +174,12 @@ func TestInheritedPodsCanBeRead(t *testing.T) {
 	}
 	if !resource.StartsOn(pod, "volume-uid") || !resource.HidesFailures(pod) || resource.HidesFailures(own) ||
 		resource.HidesFailures(inheritedPod(inheritedMember(clusters["memory"]))) {
-		t.Error("the volume of the Pod is not recognized")
+		t.Error("StartsOn or HidesFailures is wrong about where a Pod keeps its data")
 	}
 }
 
 // The CAs that an inherited Pod was started with are recorded once: later its member may get others.
-func TestInheritedPodsShowWhomTheyTrust(t *testing.T) {
+func TestInheritedPodsShowWhichCAsTheyTrust(t *testing.T) {
 	c := inheritedClusters()["secured"]
 	m := inheritedMember(c)
 	pod := inheritedPod(m)
@@ -253,7 +253,7 @@ func TestAnInheritedClaimBelongsToTheCluster(t *testing.T) {
 	resource.ShareClaim(c, claim)
 	resource.ApplyRetention(c, claim)
 	if diff := cmp.Diff(shared, claim); diff != "" {
-		t.Errorf("the owners change again:\n%s", diff)
+		t.Errorf("a second ShareClaim or ApplyRetention changes the owners:\n%s", diff)
 	}
 	if !resource.IsClaimShared(c, claim) || !resource.OwnedClaim(claim, c.UID) || resource.IsRetained(claim) || resource.IsCopy(claim) {
 		t.Errorf("the claim does not count as one of the cluster: %v", claim.OwnerReferences)
@@ -275,7 +275,7 @@ func TestAnInheritedMemberIsCreatedAgainForItsVolume(t *testing.T) {
 	m := inheritedMember(c)
 	m.Spec.HeadlessService = "db-headless"
 	if resource.IsInheritedClaim(claim) {
-		t.Error("a claim counts as marked before it is")
+		t.Error("the claim counts as inherited before MarkClaim has annotated it")
 	}
 	resource.MarkClaim(m, claim)
 	if !resource.IsMarked(m, claim) || !resource.IsInheritedClaim(claim) {
@@ -327,7 +327,7 @@ func TestAnInheritedMemberCanHaveAnotherHeadlessService(t *testing.T) {
 
 // If version 0.5 manages a member for a while, it drops the fields of the EtcdMember that only this operator knows. The Pod or the
 // claim then has to show where the data is.
-func TestTheDataOfAMemberAreFoundWithoutItsRecords(t *testing.T) {
+func TestTheDataDirectoryIsFoundFromThePodOrTheClaim(t *testing.T) {
 	c := plainCluster()
 	m, marked := inheritedMember(c), inheritedClaim()
 	m.Spec.DataDirectory = "default.etcd"
@@ -338,14 +338,14 @@ func TestTheDataOfAMemberAreFoundWithoutItsRecords(t *testing.T) {
 		claim *corev1.PersistentVolumeClaim
 		want  string
 	}{
-		"a Pod of version 0.5":                    {inheritedPod(m), inheritedClaim(), "."},
-		"a Pod of this operator":                  {resource.Pod(own, resource.PodIntent{}), resource.Claim(own), "data"},
-		"the claim of a member of this operator":  {nil, resource.Claim(own), "data"},
-		"a retained claim of this operator":       {nil, &corev1.PersistentVolumeClaim{}, "data"},
-		"the claim of a member that was adopted":  {nil, marked, "default.etcd"},
-		"the claim of a member of version 0.5":    {nil, inheritedClaim(), "."},
-		"a Pod with the data at an unusual place": {&corev1.Pod{}, inheritedClaim(), "."},
-		"nothing is left":                         {nil, nil, "."},
+		"a Pod of version 0.5":                   {inheritedPod(m), inheritedClaim(), "."},
+		"a Pod of this operator":                 {resource.Pod(own, resource.PodIntent{}), resource.Claim(own), "data"},
+		"the claim of a member of this operator": {nil, resource.Claim(own), "data"},
+		"a retained claim of this operator":      {nil, &corev1.PersistentVolumeClaim{}, "data"},
+		"the claim of a member that was adopted": {nil, marked, "default.etcd"},
+		"the claim of a member of version 0.5":   {nil, inheritedClaim(), "."},
+		"a Pod that names no data directory":     {&corev1.Pod{}, inheritedClaim(), "."},
+		"nothing is left":                        {nil, nil, "."},
 	} {
 		if got := resource.DataDirectoryOf(tt.pod, tt.claim); got != tt.want {
 			t.Errorf("%s: got %q, want %q", name, got, tt.want)

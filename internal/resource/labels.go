@@ -45,8 +45,9 @@ func MemberPodLabels(clusterUID types.UID) map[string]string {
 // Selector returns the selector for all member Pods of a cluster, for its scale subresource.
 func Selector(c *v1alpha2.EtcdCluster) string { return labels.Set(MemberPodLabels(c.UID)).String() }
 
-// PodSelector selects the Pods whose cluster label is the name of c or empty. Pods of startup checks and data readers have an empty
-// value, because users select members by that label. So the selector also matches such Pods of other clusters.
+// PodSelector selects the Pods whose label LabelCluster is the name of c or empty. The label is empty on helper Pods (those that run a
+// startup check, or read data for a recovery), so that selectors for members do not match them. So PodSelector also matches the helper
+// Pods of other clusters.
 func PodSelector(c *v1alpha2.EtcdCluster) labels.Selector {
 	named, err := labels.NewRequirement(v1alpha2.LabelCluster, selection.In, []string{c.Name, ""})
 	if err != nil { // version 0.5 accepted names that are too long for a label
@@ -76,8 +77,8 @@ func ControlledBy(obj metav1.Object, uid types.UID) bool {
 	return owner != nil && owner.UID == uid
 }
 
-// memberLabels returns the labels of the EtcdMember, the Pod and the claim of a member. All of them have the ordinal,
-// so that no number is used again while any object of its member exists.
+// memberLabels returns the labels of the EtcdMember, the Pod and the claim of a member. All of them have the member's
+// ordinal, the number from which its name is derived, so that no number is used again while any object of its member exists.
 func memberLabels(clusterName string, clusterUID types.UID, member, ordinal string) map[string]string {
 	all := Labels(clusterName, clusterUID, componentMember)
 	all[v1alpha2.LabelMember] = member

@@ -6,7 +6,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// If NeverRan is wrongly true, a member whose etcd has run is allowed to start on an empty volume a second time.
+// Each case changes a failed Pod whose etcd container was never created. The result matters:
+// if NeverRan is wrongly true, a member whose etcd has run is allowed to start on an empty volume a second time.
 func TestNeverRan(t *testing.T) {
 	ended := corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 137, Reason: "ContainerStatusUnknown"}}
 	type pod = corev1.Pod

@@ -12,7 +12,7 @@ import (
 )
 
 // After a rollback, version 0.5 of the operator creates members from status.observed alone. So status.observed must contain every
-// field that this version passes to members.
+// field that version 0.5 passes to members.
 func TestObservedSpecHasWhatMembersNeed(t *testing.T) {
 	c := &v1alpha2.EtcdCluster{
 		Spec: v1alpha2.EtcdClusterSpec{

@@ -10,15 +10,15 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// etcdOf returns the etcd container in the next Pod of a member that was taken over from version 0.5 of the operator. version is that
-// of etcd.
+// etcdOf returns the etcd container in the next Pod of a member that was taken over from version 0.5 of the operator, and that runs
+// this version of etcd.
 func etcdOf(version string) corev1.Container {
 	c := inheritedClusters()["plain"]
 	c.Spec.Version = version
 	return resource.Pod(inheritedMember(c), resource.PodIntent{}).Spec.Containers[0]
 }
 
-// TestProbesFitTheVersion requires paths that etcd answers: /livez and /readyz exist since 3.5.11.
+// TestProbesFitTheVersion checks that probes use only paths that etcd has: /livez and /readyz exist since 3.5.11.
 func TestProbesFitTheVersion(t *testing.T) {
 	for version, older := range map[string]bool{
 		"3.5.0": true, "3.5.9": true, "3.5.10": true, "3.5.11": false, "3.5.36": false, "3.6.0": false, "3.6.9": false, "3.7.4": false,
@@ -34,7 +34,7 @@ func TestProbesFitTheVersion(t *testing.T) {
 		for _, alive := range []*corev1.Probe{etcd.StartupProbe, etcd.LivenessProbe} {
 			connects, asks := alive.TCPSocket != nil, alive.HTTPGet != nil && alive.HTTPGet.Path == "/livez"
 			if connects != older || asks == older {
-				t.Errorf("%s: whether etcd is alive is probed with %v", version, alive.ProbeHandler)
+				t.Errorf("%s: the startup or liveness probe is %v", version, alive.ProbeHandler)
 			}
 		}
 	}

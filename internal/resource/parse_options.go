@@ -17,7 +17,8 @@ var ownFlags = []string{
 	"client-cert-auth", "peer-cert-file", "peer-key-file", "peer-trusted-ca-file", "peer-client-cert-auth",
 }
 
-// ParseOptions returns the options that the etcd of a Pod runs with, and the flags that no option stands for.
+// ParseOptions converts the flags of the etcd in a Pod into spec.options. It also returns the flags that it cannot convert: those with
+// an invalid value, and those that have no field in spec.options and are not in ownFlags.
 func ParseOptions(pod *corev1.Pod) (*v1alpha2.EtcdOptions, []string) {
 	parsed, other := &v1alpha2.EtcdOptions{}, []string(nil)
 	for _, arg := range joinValues(etcdCommand(pod)[1:]) {

@@ -24,7 +24,7 @@ func TestOptionsAreReadFromTheFlagsOfAPod(t *testing.T) {
 		"one flag that is not understood does not affect the others": {
 			args: []string{"--max-wals=many", quota}, other: []string{"--max-wals=many (not understood)"},
 		},
-		"the last one counts": {args: []string{"--quota-backend-bytes=1", quota}},
+		"of a repeated flag, the last one counts": {args: []string{"--quota-backend-bytes=1", quota}},
 		"a text may look like a number": {
 			args: []string{"--auto-compaction-retention=8", quota}, want: v1alpha2.EtcdOptions{AutoCompactionRetention: "8"},
 		},

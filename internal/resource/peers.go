@@ -41,7 +41,8 @@ func ReadsPeerAddresses(pod *corev1.Pod) bool {
 	return slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.Name == volumeAddresses })
 }
 
-// annotatePeers tells a member the addresses of the others, by their DNS names.
+// annotatePeers writes the addresses of the other members into the annotation, as lines of /etc/hosts. peers maps DNS names to IP
+// addresses.
 func annotatePeers(pod *corev1.Pod, peers map[string]string) {
 	var lines []string
 	for _, host := range slices.Sorted(maps.Keys(peers)) {

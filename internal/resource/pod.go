@@ -62,7 +62,7 @@ type PodIntent struct {
 	PlatformUserIDs bool
 	// VolumeUID is the UID of the claim. It is not used with medium Memory.
 	VolumeUID types.UID
-	// Grant allows the start on an empty volume. A Pod with a grant is created behind GateFirstStart.
+	// Grant allows the start on an empty volume. A Pod with a grant is created with the scheduling gate GateFirstStart.
 	Grant Grant
 	// Certificates are the serial numbers of the certificates that the member mounts.
 	Certificates string
@@ -70,7 +70,7 @@ type PodIntent struct {
 	MayFormCluster bool
 	// Peers are the addresses of the other members, by their DNS names.
 	Peers map[string]string
-	// StoreAccess holds the versions of the Secrets that give access to the snapshot.
+	// StoreAccess holds the resource versions of the Secrets that give access to the snapshot that the member starts from.
 	StoreAccess string
 	// Proxy holds the environment variables, such as HTTPS_PROXY, for the container that fetches the snapshot.
 	Proxy []corev1.EnvVar
@@ -127,8 +127,8 @@ func HoldsGrant(pod *corev1.Pod) bool {
 	})
 }
 
-// StartsOn reports whether a Pod was created for the volume with this UID. An inherited Pod names only the claim, which
-// Kubernetes keeps as long as the Pod uses it.
+// StartsOn reports whether a Pod was created for the volume with this UID. A Pod of version 0.5 of the operator records no UID. It
+// counts if it has a claim at all, because Kubernetes does not let that claim be replaced while the Pod uses it.
 func StartsOn(pod *corev1.Pod, volume types.UID) bool {
 	return IsInheritedPod(pod) && isOnVolume(pod) || slices.ContainsFunc(pod.Spec.Containers, func(c corev1.Container) bool {
 		return c.Name == EtcdContainer && slices.Contains(c.Args, volumeArg(string(volume)))
@@ -241,7 +241,7 @@ func podFieldEnv(name, field string) corev1.EnvVar {
 	return corev1.EnvVar{Name: name, ValueFrom: &corev1.EnvVarSource{FieldRef: from}}
 }
 
-// launcherArgs tells the launcher whose data the volume must hold.
+// launcherArgs returns the arguments that tell the launcher whose data the volume must hold.
 func launcherArgs(m *v1alpha2.EtcdMember, in PodIntent) []string {
 	volume, grant := string(in.VolumeUID), in.Grant
 	if inMemory(m) {

@@ -18,11 +18,11 @@ func TestPodsNameLocalVolumesThatAnAutoscalerMayDelete(t *testing.T) {
 	}
 	delete(pod.Annotations, annotation)
 	if !resource.IsFresh(resource.Pod(m, resource.PodIntent{}), pod) {
-		t.Error("an existing Pod is changed")
+		t.Error("an existing Pod without the annotation would be changed")
 	}
 	m.Spec.Storage.Medium = v1alpha2.StorageMediumMemory
 	if got, named := resource.Pod(m, resource.PodIntent{}).Annotations[annotation]; named {
-		t.Errorf("the data is in a local volume, but the Pod names %q", got)
+		t.Errorf("an eviction would lose the data in memory, but the Pod lets the autoscaler delete %q", got)
 	}
 }
 
@@ -36,7 +36,7 @@ func TestKubectlUsesTheContainerOfEtcdInNewPods(t *testing.T) {
 	}
 	delete(pod.Annotations, annotation)
 	if !resource.IsFresh(resource.Pod(m, resource.PodIntent{}), pod) || resource.IsStale(m, pod) {
-		t.Error("an existing Pod is changed or restarted")
+		t.Error("an existing Pod without the annotation would be changed or restarted")
 	}
 	m.Spec.AdditionalMetadata = &v1alpha2.AdditionalMetadata{Annotations: map[string]string{annotation: "mesh"}}
 	if got := resource.Pod(m, resource.PodIntent{}).Annotations[annotation]; got != "mesh" {

@@ -51,6 +51,7 @@ func annotateDefaultContainer(pod *corev1.Pod) {
 	}
 }
 
+// resources returns the requests and limits that users set, or default requests if they set neither.
 func resources(m *v1alpha2.EtcdMember) corev1.ResourceRequirements {
 	if len(m.Spec.Resources.Requests) > 0 || len(m.Spec.Resources.Limits) > 0 {
 		return *m.Spec.Resources.DeepCopy()
@@ -120,6 +121,7 @@ func livenessProbe(m *v1alpha2.EtcdMember) *corev1.Probe {
 // liveness probe only opens a TCP connection, as in version 0.5 of the operator, because /health fails without a quorum.
 const probedSince = 11
 
+// aliveProbe returns a probe that checks only whether etcd is alive. period and timeout are in seconds.
 func aliveProbe(m *v1alpha2.EtcdMember, period, timeout, failures int32) *corev1.Probe {
 	p := probe("/livez", period, timeout, failures)
 	if isOlder35(m.Spec.Version, probedSince) {
@@ -142,8 +144,8 @@ func NeedsLongerProbe(m *v1alpha2.EtcdMember, pod *corev1.Pod, inUse int64) bool
 	return given < livenessProbe(m).FailureThreshold && int64(given)*defragmentedPerProbe < inUse
 }
 
-// readinessProbe fails for learners (since etcd 3.5.19), for corrupt members and, through its timeout, without a quorum. It does not fail
-// if the database is full, unless etcd has only /health.
+// readinessProbe returns a probe that fails for learners (since etcd 3.5.19), for corrupt members and, through its timeout, without a
+// quorum. It does not fail if the database is full, unless etcd has only /health.
 func readinessProbe(m *v1alpha2.EtcdMember) *corev1.Probe {
 	if isOlder35(m.Spec.Version, probedSince) {
 		return probe("/health", 1, 3, 3)

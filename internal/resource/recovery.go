@@ -41,7 +41,7 @@ func ParseRecoveryToken(token string, uid types.UID) (kind TokenKind, number int
 	return "", 0, false
 }
 
-// LastRecoveryNumber returns the number of the last token that was used. Lower ones no longer work.
+// LastRecoveryNumber returns the number of the last token that was used. Tokens with a lower number no longer work.
 func LastRecoveryNumber(c *v1alpha2.EtcdCluster) int64 {
 	if c.Status.Recovery == nil {
 		return 0
@@ -82,8 +82,8 @@ func RecoveryConsent(c *v1alpha2.EtcdCluster) (nodesOff []string, force bool) {
 	return nodesOff, force
 }
 
-// GivesUpData reports whether a recovery may stop m even if the data of m is lost with its Pod. That is so while the recovery stops
-// the members, if the data is in memory or the recovery uses a snapshot or other volumes.
+// GivesUpData reports whether a recovery may stop m even if the data of m is lost with its Pod. It is true only while the recovery stops
+// the members, and only if the data of m is in memory, or users have chosen a snapshot or the volumes of other members as the source.
 func GivesUpData(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) bool {
 	r := ActiveRecovery(c)
 	if r == nil || r.Phase != v1alpha2.RecoveryStopping {
@@ -95,7 +95,7 @@ func GivesUpData(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) bool {
 
 const componentReader = "data-reader"
 
-// IsReader reports whether a Pod is a data reader, as Reader returns it.
+// IsReader reports whether a Pod examines a possible source of a recovery (see Reader).
 func IsReader(pod *corev1.Pod) bool { return pod.Labels[labelComponent] == componentReader }
 
 // ReaderName returns the name of the Pod that reads this source of a recovery.

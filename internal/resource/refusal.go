@@ -2,8 +2,8 @@ package resource
 
 import "strings"
 
-// RefusalHint names the setting that matters for an object that Kubernetes refuses, if the text of the refusal shows
-// it.
+// RefusalHint returns a hint to append to the error with which Kubernetes refuses an object. The hint is in parentheses, and names the
+// setting that probably causes the error. It is empty if the text of the error points to no setting.
 func RefusalHint(refusal string) string {
 	for _, r := range []struct{ about, hint string }{
 		{"runAsUser", platformIDsHint}, {"runAsGroup", platformIDsHint}, {"fsGroup", platformIDsHint},

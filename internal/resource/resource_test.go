@@ -72,12 +72,12 @@ func TestSelectorsMatchTheMemberPodsOfOneCluster(t *testing.T) {
 	}
 }
 
-func TestDisruptionBudgetKeepsAQuorumOfTheLargerNumber(t *testing.T) {
+func TestDisruptionBudgetKeepsAQuorumOfBothCurrentAndWantedMembers(t *testing.T) {
 	for _, tt := range []struct{ voters, want, learners, keeps int32 }{
 		{3, 3, 0, 2}, {3, 5, 0, 3}, {5, 3, 0, 3}, {3, 0, 0, 2}, {1, 1, 0, 1}, {2, 2, 0, 2}, {0, 0, 0, 1}, {3, 3, 1, 3},
 	} {
 		if got := resource.DisruptionBudget(plainCluster(), tt.voters, tt.want, tt.learners).Spec.MinAvailable.IntVal; got != tt.keeps {
-			t.Errorf("%d voters, %d wanted: keeps %d, not %d", tt.voters, tt.want, got, tt.keeps)
+			t.Errorf("%d voters, %d wanted: minAvailable is %d, want %d", tt.voters, tt.want, got, tt.keeps)
 		}
 	}
 }
@@ -121,6 +121,7 @@ func TestDisruptionBudgetDriftIsDetected(t *testing.T) {
 	}
 }
 
+// A grant permits a Pod to start etcd on an empty volume. Such a Pod is created with a scheduling gate.
 func TestOnlyPodWithGrantIsGated(t *testing.T) {
 	m := member(plainCluster())
 	granted := resource.Pod(m, resource.PodIntent{Grant: resource.GrantEmpty, VolumeUID: "v"})
@@ -129,7 +130,7 @@ func TestOnlyPodWithGrantIsGated(t *testing.T) {
 	}
 	resource.RemoveGate(granted)
 	if !resource.HoldsGrant(granted) || resource.IsGated(granted) {
-		t.Error("a released Pod still has its gate, or has lost its grant")
+		t.Error("after RemoveGate, the Pod still has its gate, or has lost its grant")
 	}
 	plain := resource.Pod(m, resource.PodIntent{VolumeUID: "v"})
 	if resource.HoldsGrant(plain) || resource.IsGated(plain) {
@@ -140,7 +141,7 @@ func TestOnlyPodWithGrantIsGated(t *testing.T) {
 	}
 }
 
-func TestOnlyInitialMemberFormsClusterBeforeItIsRecorded(t *testing.T) {
+func TestOnlyAnInitialMemberOfANewClusterStartsWithStateNew(t *testing.T) {
 	c := plainCluster()
 	initial := member(c)
 	joining := resource.Member(c, resource.MemberIntent{Ordinal: 4})
@@ -162,7 +163,7 @@ func TestOnlyInitialMemberFormsClusterBeforeItIsRecorded(t *testing.T) {
 	}
 }
 
-func TestVersionIsTheTagOfAnyImage(t *testing.T) {
+func TestVersionIsReadFromTheTagOfTheEtcdImage(t *testing.T) {
 	const digest = "@sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 	for image, want := range map[string]string{
 		"quay.io/coreos/etcd:v3.6.1":                 "3.6.1",

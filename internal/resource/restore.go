@@ -60,9 +60,9 @@ func HoldsSource(pod *corev1.Pod) bool {
 // NeverRan reports whether a Pod has ended permanently before its etcd container was created. It is false if the status of that
 // container is missing, because the kubelet may have lost it.
 //
-// A Pod that starts from a snapshot counts if it has not fetched the snapshot, because etcd starts only afterwards. Otherwise the
-// status may be wrong after the kubelet lost its own state. So such a Pod counts only if its data is on a volume, which then shows
-// whether etcd has run.
+// It is true for a Pod that has not fetched its snapshot yet, because etcd starts only afterwards. For any other Pod, the status may be
+// wrong after the kubelet lost its own state. So NeverRan trusts the status only if the data is on a volume: if etcd has run after all,
+// the volume still has its data.
 func NeverRan(pod *corev1.Pod) bool {
 	hasEnded := pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded
 	etcd := EtcdStatus(pod)
@@ -135,8 +135,8 @@ func StoreLacks(m *v1alpha2.EtcdMember, s *corev1.Secret) (keys []string) {
 // StoreAccess returns the resource versions that the Secrets from StoreNeeds had when a Pod was created.
 func StoreAccess(pod *corev1.Pod) string { return pod.Annotations[v1alpha2.AnnotationStoreAccess] }
 
-// addSnapshotFetch adds the container that fetches the snapshot. That container first runs the launcher, which prepares
-// the volume. So the volume, and not the Pod, records that etcd has never run on it.
+// addSnapshotFetch adds the init container that fetches the snapshot. That container first runs the launcher, which prepares the volume.
+// So the volume itself records that etcd has never run on it, even if this Pod disappears.
 func addSnapshotFetch(m *v1alpha2.EtcdMember, in PodIntent, pod *corev1.Pod) {
 	fetchPod := &corev1.PodSpec{Containers: []corev1.Container{fetchContainer(m, in)}, Volumes: []corev1.Volume{emptyDir(volumeScratch)}}
 	addStoreAccess(fetchPod, m.Spec.Restore.Source, true)
@@ -146,7 +146,7 @@ func addSnapshotFetch(m *v1alpha2.EtcdMember, in PodIntent, pod *corev1.Pod) {
 		fetch.Env = append(fetch.Env, secretKeyEnv(task.EnvEtcdPassword, OperatorRootName(m.Spec.ClusterName), rootPassword, true))
 	}
 	fetch.Env = slices.Concat(fetch.Env, in.Proxy, launcherEnv())
-	pod.Spec.InitContainers = fetchPod.Containers // replaces the installer and does its work: each init container costs a second
+	pod.Spec.InitContainers = fetchPod.Containers // it also installs the launcher: a second init container would take a second
 	pod.Spec.Volumes = append(pod.Spec.Volumes, fetchPod.Volumes...)
 	etcd.VolumeMounts = append(etcd.VolumeMounts, corev1.VolumeMount{Name: volumeScratch, MountPath: task.ScratchRoot})
 	if s3 := m.Spec.Restore.Source.S3; s3 != nil {

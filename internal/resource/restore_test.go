@@ -34,7 +34,7 @@ func TestSnapshotIsRestoredOnlyBeforeClusterHasFormed(t *testing.T) {
 		want   bool
 	}{
 		"before the cluster has formed": {func(*v1alpha2.EtcdMember, *resource.PodIntent) {}, true},
-		"also without the grant, so that no Pod starts empty instead": {func(_ *v1alpha2.EtcdMember, in *resource.PodIntent) {
+		"also in a later Pod, which must not start with an empty database": {func(_ *v1alpha2.EtcdMember, in *resource.PodIntent) {
 			in.Grant = resource.GrantNone
 		}, true},
 		"not after it has formed":  {func(_ *v1alpha2.EtcdMember, in *resource.PodIntent) { in.MayFormCluster = false }, false},

@@ -12,7 +12,7 @@ const RootUser = "root"
 // Keys of the Secret with the operator's credentials.
 const (
 	rootPassword     = corev1.BasicAuthPasswordKey // the last password that etcd acknowledged
-	rootNextPassword = "next-password"             // the password that etcd is being given, and may already have
+	rootNextPassword = "next-password"             // the new password during a change; etcd may already have it
 	rootUsername     = corev1.BasicAuthUsernameKey // set if the operator manages the user root
 	rootDigest       = "digest-key"                // the key for the password digests in status.auth
 )

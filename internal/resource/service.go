@@ -58,7 +58,7 @@ func ExternalEndpoints(c *v1alpha2.EtcdCluster, service *corev1.Service) (endpoi
 		}
 	}
 	for _, host := range hosts {
-		if !strings.HasPrefix(host, "*") { // only certificates have wildcards
+		if !strings.HasPrefix(host, "*") { // a wildcard is valid in a certificate, but clients cannot connect to it
 			endpoints = append(endpoints, net.JoinHostPort(host, strconv.Itoa(int(port))))
 		}
 	}

@@ -19,7 +19,7 @@ func TestClientServiceFollowsTheSpec(t *testing.T) {
 	live := resource.ClientService(c)
 	live.Spec.Ports[0].NodePort, live.Spec.ClusterIP = 30123, "10.0.0.1" // Kubernetes adds them
 	if !resource.IsCurrent(resource.ClientService(c), live) {
-		t.Error("what Kubernetes adds counts as a difference")
+		t.Error("the node port or the address that Kubernetes adds counts as a difference")
 	}
 	c.Spec.ClientService.Type = corev1.ServiceTypeClusterIP
 	changed, _ := resource.ApplyDesired(resource.ClientService(c), live).(*corev1.Service)
@@ -40,10 +40,10 @@ func TestExternalEndpoints(t *testing.T) {
 			[]string{"203.0.113.7:2379", "lb.example.com:2379"}, []string{"203.0.113.7", "lb.example.com"}},
 		"a load balancer without an address yet": {v1alpha2.ClientServiceSpec{Type: corev1.ServiceTypeLoadBalancer},
 			corev1.LoadBalancerStatus{}, nil, nil},
-		"own names": {
+		"hosts in the spec replace the addresses of the load balancer": {
 			v1alpha2.ClientServiceSpec{Type: corev1.ServiceTypeLoadBalancer, Hosts: []string{"*.example.com", "etcd.example.com"}}, balanced,
 			[]string{"etcd.example.com:2379"}, []string{"*.example.com", "etcd.example.com"}},
-		"ports of nodes": {v1alpha2.ClientServiceSpec{Type: corev1.ServiceTypeNodePort, Hosts: []string{"2001:db8::1"}, NodePort: 30123},
+		"a node port": {v1alpha2.ClientServiceSpec{Type: corev1.ServiceTypeNodePort, Hosts: []string{"2001:db8::1"}, NodePort: 30123},
 			corev1.LoadBalancerStatus{}, []string{"[2001:db8::1]:30123"}, []string{"2001:db8::1"}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -44,7 +44,7 @@ type AgentIntent struct {
 	EtcdVersion string
 }
 
-// AgentSource describes how the Job connects to etcd.
+// AgentSource describes how the Job connects to etcd. Trust, Client and Root are names of objects.
 type AgentSource struct {
 	Endpoints []task.Endpoint
 	ClusterID string
@@ -166,8 +166,8 @@ func AttemptNumber(job *batchv1.Job) int {
 	return n
 }
 
-// Needs returns the objects without which the Pods of a Job cannot start, as "Kind name", and the CPU and memory that they request.
-// The latter come from an annotation, because admission policies may change the Pod template.
+// Needs returns what the Pod of a Job needs to start, as a set of texts: one such as "Secret creds" for each object, and one for its
+// requests and limits. These come from an annotation of the Job, because admission policies may change the Pod template.
 func Needs(job *batchv1.Job) map[string]bool {
 	needs := map[string]bool{"resources " + job.Annotations[v1alpha2.AnnotationAgentResources]: true}
 	for _, v := range job.Spec.Template.Spec.Volumes {

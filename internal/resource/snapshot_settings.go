@@ -10,6 +10,7 @@ import (
 
 // followMembers lets an agent (the Pod that saves, verifies or deletes a snapshot) run where the members of its cluster run, and
 // within the same quotas. If the cluster no longer exists, the agent gets the settings of an earlier agent of this snapshot.
+// spec.resources of the EtcdSnapshot overrides the resources in any case.
 func followMembers(pod *corev1.PodSpec, s *v1alpha2.EtcdSnapshot, in AgentIntent) {
 	resources := &pod.Containers[0].Resources
 	switch {

@@ -25,11 +25,12 @@ func amounts(cpu, memory string) corev1.ResourceList {
 	return all
 }
 
+// An agent is the process in a Job that saves, verifies or deletes a snapshot.
 func TestAgentsFitIntoTheQuotaOfMembers(t *testing.T) {
 	for claim, tc := range map[string]struct {
 		kind         task.Kind
 		members, own corev1.ResourceRequirements
-		want         string // CPU and memory that are requested, and their limits
+		want         string // the requests for CPU and memory, then their limits; 0 if not set
 	}{
 		"no limits without limits of members": {kind: task.Save, want: "100m 64Mi, 0 0"},
 		"limits if members have them": {
@@ -38,13 +39,13 @@ func TestAgentsFitIntoTheQuotaOfMembers(t *testing.T) {
 		"enough memory although members have less": {
 			kind: task.Delete, members: corev1.ResourceRequirements{Limits: amounts("50m", "32Mi")}, want: "50m 64Mi, 50m 128Mi",
 		},
-		"a verification also runs a member": {
+		"a verification gets more memory, because it also runs etcd": {
 			kind: task.Verify, members: corev1.ResourceRequirements{Limits: amounts("", "1Gi")}, want: "100m 64Mi, 0 1152Mi",
 		},
 		"no larger requests than members": {
 			kind: task.Save, members: corev1.ResourceRequirements{Requests: amounts("20m", "50Mi")}, want: "20m 50Mi, 0 0",
 		},
-		"what the snapshot asks for": {
+		"the resources of the EtcdSnapshot take precedence": {
 			kind: task.Save, members: corev1.ResourceRequirements{Limits: amounts("500m", "1Gi")},
 			own: corev1.ResourceRequirements{Requests: amounts("1", "")}, want: "1 0, 0 0",
 		},
@@ -93,7 +94,7 @@ func TestAgentsRunOnTheNodesOfMembers(t *testing.T) {
 	}
 }
 
-// TestPodsOfAgentsDoNotCountAsMembers has members that keep Pods with certain labels off their nodes.
+// TestPodsOfAgentsDoNotCountAsMembers has members with an anti-affinity to the label app=db. The Pod of an agent must not get it.
 func TestPodsOfAgentsDoNotCountAsMembers(t *testing.T) {
 	members := plainCluster().Spec
 	members.AdditionalMetadata = &v1alpha2.AdditionalMetadata{Labels: map[string]string{"app": "db", "team": "storage"}}

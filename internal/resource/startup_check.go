@@ -30,8 +30,8 @@ func StartupCheckName(cluster string) string { return cluster + "-rehearsal" }
 // IsStartupCheck reports whether a Pod runs a startup check.
 func IsStartupCheck(pod *corev1.Pod) bool { return pod.Labels[labelComponent] == componentStartupCheck }
 
-// StartupCheckHash identifies everything that the result of a startup check depends on. A requested restart counts as
-// well, so that it repeats the check.
+// StartupCheckHash identifies everything that the result of a startup check depends on. The time of a requested restart is
+// included, so that users can repeat the check by requesting a restart.
 func StartupCheckHash(c *v1alpha2.EtcdCluster) string {
 	all := []any{
 		c.Spec.Version, OptionsOf(c), c.Spec.ImagePullSecrets, nodeAffinity(c.Spec.Affinity), c.Spec.Resources.Limits, restartedAt(c),
@@ -172,14 +172,14 @@ func startupCheckContainer(c *v1alpha2.EtcdCluster, in StartupCheckIntent) corev
 }
 
 // startupCheckLimit returns how long etcd may take until it serves. A single member may wait for two election timeouts
-// before it elects itself.
+// before it elects itself, so the limit adds twice that time to a minute.
 func startupCheckLimit(o *v1alpha2.EtcdOptions) time.Duration {
 	const base = time.Minute
 	_, election := Timers(o)
 	return base + 4*election
 }
 
-// smallRequests returns small requests within the limits of members. The limits stay, because a quota may require them.
+// smallRequests returns small requests together with the limits of members. It keeps these limits, because a quota may require limits.
 func smallRequests(members corev1.ResourceRequirements) corev1.ResourceRequirements {
 	small := corev1.ResourceRequirements{
 		Limits: members.Limits.DeepCopy(),

@@ -30,35 +30,35 @@ func TestStartupCheckIsNotSelectedAsMember(t *testing.T) {
 	}}
 	pod := resource.StartupCheck(c, resource.StartupCheckIntent{})
 	for name, selector := range map[string]map[string]string{
-		"member Pods":           resource.MemberPodLabels(c.UID),
-		"the headless Service":  resource.HeadlessService(c).Spec.Selector,
-		"the client Service":    resource.ClientService(c).Spec.Selector,
-		"the disruption budget": resource.DisruptionBudget(c, 3, 3, 0).Spec.Selector.MatchLabels,
-		"scrapers and VPAs":     {"app.kubernetes.io/name": "etcd", "app.kubernetes.io/instance": c.Name},
-		"selectors for voters":  {v1alpha2.LabelRole: v1alpha2.RoleVoter},
-		"the recommended label": {"app.kubernetes.io/instance": c.Name},
-		"the operator's label":  {v1alpha2.LabelCluster: c.Name},
-		"an added label":        {"app.kubernetes.io/instance": "main"},
-		"spread constraints":    {"app": "main"},
-		"required distance":     {"tier": "db"},
-		"preferred distance":    {"shard": "1"},
+		"member Pods":             resource.MemberPodLabels(c.UID),
+		"the headless Service":    resource.HeadlessService(c).Spec.Selector,
+		"the client Service":      resource.ClientService(c).Spec.Selector,
+		"the disruption budget":   resource.DisruptionBudget(c, 3, 3, 0).Spec.Selector.MatchLabels,
+		"scrapers and VPAs":       {"app.kubernetes.io/name": "etcd", "app.kubernetes.io/instance": c.Name},
+		"selectors for voters":    {v1alpha2.LabelRole: v1alpha2.RoleVoter},
+		"the recommended label":   {"app.kubernetes.io/instance": c.Name},
+		"the operator's label":    {v1alpha2.LabelCluster: c.Name},
+		"an added label":          {"app.kubernetes.io/instance": "main"},
+		"spread constraints":      {"app": "main"},
+		"required anti-affinity":  {"tier": "db"},
+		"preferred anti-affinity": {"shard": "1"},
 	} {
 		if labels.SelectorFromSet(selector).Matches(labels.Set(pod.Labels)) {
 			t.Errorf("%s: the Pod of a startup check is selected", name)
 		}
 	}
 	if pod.Labels["team"] != "storage" {
-		t.Errorf("it lacks a label that a policy may ask for: %v", pod.Labels)
+		t.Errorf("the Pod lacks the label team, which a policy may require: %v", pod.Labels)
 	}
 	if pod.Labels[v1alpha2.LabelMember] != "" || pod.Labels[v1alpha2.LabelOrdinal] != "" || len(pod.Spec.Containers[0].Ports) > 0 {
-		t.Errorf("it looks like a member: %v", pod.Labels)
+		t.Errorf("the Pod has the labels or ports of a member: %v", pod.Labels)
 	}
 	if !resource.IsStartupCheck(pod) || resource.IsStartupCheck(resource.Pod(member(c), resource.PodIntent{})) {
 		t.Error("IsStartupCheck mistakes one Pod for the other")
 	}
 }
 
-func TestStartupCheckHashCoversWhatChangesResult(t *testing.T) {
+func TestStartupCheckHashCoversAllSettingsThatAffectTheResult(t *testing.T) {
 	for _, tc := range []struct {
 		claim       string
 		change      func(*v1alpha2.EtcdCluster)

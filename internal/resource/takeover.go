@@ -114,8 +114,8 @@ func AwaitsRelease(m *v1alpha2.EtcdMember) bool {
 	return !m.DeletionTimestamp.IsZero() && slices.Contains(m.Finalizers, inheritedFinalizer)
 }
 
-// AwaitsRemoval reports whether the finalizer of version 0.5 has to keep the deleted m until it is removed from etcd. Until then, the
-// cluster may need m, so m keeps its Pod.
+// AwaitsRemoval reports whether m is being deleted, but its removal from etcd is not confirmed yet. Until then the cluster may need m,
+// so the finalizer of version 0.5 has to stay, and m keeps its Pod.
 func AwaitsRemoval(m *v1alpha2.EtcdMember) bool {
 	return AwaitsRelease(m) && m.Spec.Removal != nil && !m.Spec.Removal.Confirmed
 }

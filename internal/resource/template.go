@@ -184,7 +184,7 @@ func ChangesPlacement(a, b v1alpha2.MemberTemplate) bool {
 	return !equality.Semantic.DeepEqual(a, b)
 }
 
-// FailedRollout returns the template with which a member of c failed to start, or nil.
+// FailedRollout returns status.rollout.failed, which describes the settings with which a member of c failed to start, or nil.
 func FailedRollout(c *v1alpha2.EtcdCluster) *v1alpha2.FailedRollout {
 	if c.Status.Rollout == nil {
 		return nil
@@ -192,8 +192,9 @@ func FailedRollout(c *v1alpha2.EtcdCluster) *v1alpha2.FailedRollout {
 	return c.Status.Rollout.Failed
 }
 
-// Target returns c with the template that its members should have now. cleared says that the spec may be rolled out: Target then
-// returns c itself. Otherwise it uses status.template, the last one that all members ran well with. Everything else follows the spec.
+// Target returns c with the settings that its members should have now. If cleared is true, the spec may be rolled out, and Target
+// returns c itself. Otherwise it returns a copy with the settings of status.template, the last template that all members ran well with.
+// Fields that are not part of a template always come from the spec.
 func Target(c *v1alpha2.EtcdCluster, cleared bool) *v1alpha2.EtcdCluster {
 	if cleared || c.Status.Template == nil {
 		return c

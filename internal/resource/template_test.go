@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
+// A Pod is stale if it has to be replaced because a restart of its member was requested.
 func TestPodIsStaleOnlyAfterUpdateForRestart(t *testing.T) {
 	c := plainCluster()
 	m := member(c)
@@ -130,7 +131,7 @@ func TestTargetIsSpecOrRecordedTemplate(t *testing.T) {
 	record := resource.TemplateOf(m)
 	c.Status.Template = &record
 	if resource.Target(c, true) != c {
-		t.Error("a cleared spec is not the target")
+		t.Error("the spec may be rolled out, but is not the target")
 	}
 	target := resource.Target(c, false)
 	if diff := cmp.Diff(record, resource.Template(target)); diff != "" {
@@ -160,7 +161,7 @@ func TestChangesPlacement(t *testing.T) {
 		before := resource.Template(c)
 		tc.change(&c.Spec)
 		if got := resource.ChangesPlacement(resource.Template(c), before); got != tc.want {
-			t.Errorf("%s: moves members: %t", claim, got)
+			t.Errorf("%s: ChangesPlacement is %t", claim, got)
 		}
 	}
 }

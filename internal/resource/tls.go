@@ -54,12 +54,12 @@ func AuthorityName(cluster string, p Plane) string {
 	return cluster + "-peer-ca"
 }
 
-// OperatorClientName returns the name of the Secret with the client certificate that the operator uses. It is always a
-// checked copy, wherever the certificate comes from. cert-manager writes to <cluster>-operator-client-tls instead.
+// OperatorClientName returns the name of the Secret with the client certificate that the operator uses. Only the operator
+// writes it: a certificate from users or cert-manager is checked and then copied into it.
 func OperatorClientName(cluster string) string { return cluster + "-operator-tls" }
 
 // IssuedClientName returns the name of the Certificate and the Secret in which cert-manager keeps the operator's client
-// certificate. Those for the members' certificates are named LeafName(cluster, plane).
+// certificate. The Certificates and Secrets of cert-manager for the members are named LeafName(cluster, plane).
 func IssuedClientName(cluster string) string { return cluster + "-operator-client-tls" }
 
 // WantsTLS reports whether the spec asks for TLS on a plane, and whether clients have to present a certificate there,

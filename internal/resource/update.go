@@ -82,8 +82,8 @@ func IsStale(m *v1alpha2.EtcdMember, pod *corev1.Pod) bool {
 // hasAllSettings reports whether an earlier Pod of m was created with the settings that m should have now. For a Pod that
 // version 0.5 of the operator created, it returns false, because no settings are recorded in it.
 func hasAllSettings(m *v1alpha2.EtcdMember, pod *corev1.Pod) bool {
-	right := m.Annotations[v1alpha2.AnnotationTemplate]
-	return right != "" && right == pod.Annotations[v1alpha2.AnnotationTemplate] &&
+	wantedHash := m.Annotations[v1alpha2.AnnotationTemplate]
+	return wantedHash != "" && wantedHash == pod.Annotations[v1alpha2.AnnotationTemplate] &&
 		slices.Equal(etcdFlagsOf(pod), etcdFlagsOf(Pod(m, PodIntent{}))) &&
 		!slices.ContainsFunc([]Plane{ClientPlane, PeerPlane}, func(p Plane) bool {
 			wantedTrust, wanted := MemberTrust(m, p)
@@ -98,15 +98,15 @@ func HasOldMemberList(m *v1alpha2.EtcdMember, pod *corev1.Pod) bool {
 	return pod.Spec.NodeName == "" && !slices.Contains(etcdFlagsOf(pod), initialClusterFlag(m))
 }
 
-// etcdFlagsOf returns the flags of etcd in a member's Pod. It leaves out the cluster state, which differs at the first
-// start, and the quota, which follows the volume.
+// etcdFlagsOf returns the flags of etcd in a member's Pod, for a comparison. It leaves out --initial-cluster-state, which differs at the
+// first start, and the quota, whose default changes with the size of the volume.
 func etcdFlagsOf(pod *corev1.Pod) []string {
 	return slices.DeleteFunc(slices.Clone(etcdCommand(pod)), func(arg string) bool {
 		return strings.HasPrefix(arg, "--initial-cluster-state=") || strings.HasPrefix(arg, quotaFlag)
 	})
 }
 
-// etcdCommand returns the command line of etcd in a member's Pod. The launcher has it after "--".
+// etcdCommand returns the command line of etcd in a member's Pod. If the launcher starts etcd, that is its arguments after "--".
 func etcdCommand(pod *corev1.Pod) []string {
 	for _, c := range pod.Spec.Containers {
 		if c.Name != EtcdContainer {

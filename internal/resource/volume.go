@@ -30,8 +30,8 @@ func SizeOf(claim *corev1.PersistentVolumeClaim, wanted resource.Quantity) Volum
 // Short reports whether a volume is smaller than wanted.
 func (s VolumeSize) Short() bool { return s.Has.Cmp(s.Wanted) < 0 }
 
-// Unasked reports whether the claim has to request another size. That may also be a smaller one, if the storage could
-// not provide what was requested before.
+// Unasked reports whether the volume is too small and its claim does not request the wanted size. The claim may also request too
+// much: users lower the wanted size if the storage cannot provide an earlier one.
 func (s VolumeSize) Unasked() bool { return s.Short() && s.Asked.Cmp(s.Wanted) != 0 }
 
 // Expand makes a claim request the size that m asks for.
@@ -54,7 +54,7 @@ func Expansion(claim *corev1.PersistentVolumeClaim) (reason, message string) {
 	}
 	switch claim.Status.AllocatedResourceStatuses[corev1.ResourceStorage] {
 	case corev1.PersistentVolumeClaimControllerResizeInfeasible, corev1.PersistentVolumeClaimNodeResizeInfeasible:
-		return v1alpha2.ReasonExpansionFailed, "the storage rejects the requested size"
+		return v1alpha2.ReasonExpansionFailed, "the storage driver rejects the requested size of the volume"
 	case corev1.PersistentVolumeClaimControllerResizeInProgress:
 		return v1alpha2.ReasonExpansionResizing, ""
 	case corev1.PersistentVolumeClaimNodeResizePending, corev1.PersistentVolumeClaimNodeResizeInProgress:

@@ -46,7 +46,7 @@ func PodRoots() Roots {
 }
 
 // errTask: the task is incomplete or contradictory.
-var errTask = errors.New("invalid task")
+var errTask = errors.New("the snapshot command got invalid settings")
 
 // Run executes the task and returns its report.
 func (a *Agent) Run(ctx context.Context, kind task.Kind, t task.Task) task.Report {
@@ -120,10 +120,11 @@ func (a *Agent) place(kind task.Kind, t task.Task) (store.Place, error) {
 // an unknown owner has an empty UID, so a task without a UID would treat that data as its own.
 func requireComplete(kind task.Kind, t task.Task) error {
 	if (kind == task.Save || kind == task.Delete) && t.UID == "" {
-		return fmt.Errorf("%w: it has no UID", errTask)
+		return fmt.Errorf("%w: the UID of the EtcdSnapshot is missing", errTask)
 	}
 	if kind == task.Save && (t.Snapshot == "" || len(t.Endpoints) == 0) {
-		return fmt.Errorf("%w: it needs a name and endpoints, but has the name %q and %d endpoints", errTask, t.Snapshot, len(t.Endpoints))
+		return fmt.Errorf("%w: saving needs the name of the snapshot and at least one member's endpoint, but got the name %q and %d endpoints",
+			errTask, t.Snapshot, len(t.Endpoints))
 	}
 	return nil
 }
@@ -150,7 +151,7 @@ func (a *Agent) deleteStored(ctx context.Context, t task.Task, place store.Place
 		if err := place.Delete(ctx, stored); err != nil {
 			return err
 		}
-		a.Log.Info("deleted", "uri", place.URI(), "bytes", stored.Bytes)
+		a.Log.Info("deleted the stored snapshot", "uri", place.URI(), "bytes", stored.Bytes)
 	}
 	a.removePartial(ctx, t, place)
 	return nil
@@ -164,6 +165,6 @@ func (a *Agent) removePartial(ctx context.Context, t task.Task, place store.Plac
 	ctx, end := context.WithTimeout(context.WithoutCancel(ctx), cleanTimeout)
 	defer end()
 	if err := place.Clean(ctx, t.UID); err != nil {
-		a.Log.Info("incomplete uploads may remain", "uri", place.URI(), "error", err.Error())
+		a.Log.Info("cannot remove incomplete uploads of the snapshot from the store", "uri", place.URI(), "error", err.Error())
 	}
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // errTrailer: the stream does not end with the sha256 of its content, which etcd appends to each snapshot.
-var errTrailer = errors.New("it does not end with its sha256 checksum, so it is incomplete or changed")
+var errTrailer = errors.New("the snapshot does not end with its sha256 checksum, so it is incomplete or changed")
 
 // checksumReader checks a snapshot while it is read. If the checksum at its end is wrong, it returns errTrailer instead of io.EOF, so that
 // an incomplete snapshot is never stored as a complete one.

@@ -27,7 +27,7 @@ func Command(getenv func(string) string) *cobra.Command {
 		task.Save:    "Stream a snapshot from a member to a store, and check the stored copy",
 		task.Delete:  "Delete a stored snapshot",
 		task.Fetch:   "Download a stored snapshot to a file, and check it",
-		task.Inspect: "Read the data directory of a member, and change nothing",
+		task.Inspect: "Report the IDs and the last write in the data directory of a member, and change nothing",
 		task.Verify:  "Restore a stored snapshot into a temporary member, and compare the data",
 	} {
 		cmd.AddCommand(taskCommand(kind, short, getenv))
@@ -63,10 +63,11 @@ func taskCommand(kind task.Kind, short string, getenv func(string) string) *cobr
 			return writeReport(report, cmd.OutOrStdout())
 		},
 	}
-	cmd.Flags().StringVar(&text, "task", "", "the task, as JSON")
+	cmd.Flags().StringVar(&text, "task", "", "the snapshot to work on, its location and further settings, as JSON (the operator sets this)")
 	return cmd
 }
 
+// runText parses the task from its JSON text and runs it. Meanwhile it serves the progress and accepts uploads.
 func (a *Agent) runText(cmd *cobra.Command, kind task.Kind, text string) task.Report {
 	var t task.Task
 	if err := json.Unmarshal([]byte(text), &t); err != nil {
@@ -92,7 +93,7 @@ func writeReport(report task.Report, out io.Writer) error {
 	if file, err := os.OpenFile(task.TerminationPath, os.O_WRONLY|os.O_TRUNC, 0); err == nil {
 		_, err = file.Write(text)
 		if err = errors.Join(err, file.Close()); err != nil {
-			return fmt.Errorf("write the report: %w", err)
+			return fmt.Errorf("write the result to the termination log of the container: %w", err)
 		}
 	}
 	if !report.Succeeded {

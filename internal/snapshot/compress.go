@@ -9,10 +9,10 @@ import (
 
 const (
 	suffixZstd = ".zst"
-	// window limits the memory of the compressor and the decompressor. A small one is enough, because similar pages of etcd are close
-	// together.
+	// window is the window size of zstd, which limits the memory of the compressor and the decompressor. A small window is enough, because
+	// similar pages of etcd's database are close together.
 	window = 1 << 20
-	// maxWindow is larger, so that the agent can also read snapshots that other programs have compressed.
+	// maxWindow is the largest window that decompress accepts. It is larger, so that snapshots compressed by other programs can be read.
 	maxWindow = 32 << 20
 )
 

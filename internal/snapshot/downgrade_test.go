@@ -12,8 +12,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// TestASnapshotContainsAnEnabledDowngrade checks that a restored cluster still has the downgrade, and that it can be cancelled. Package
-// plan relies on both.
+// TestASnapshotContainsAnEnabledDowngrade saves a cluster after "etcdctl downgrade enable". The downgrade must still be enabled in the
+// restored cluster, and it must be possible to cancel it there. Package plan relies on both.
 func TestASnapshotContainsAnEnabledDowngrade(t *testing.T) {
 	etcdtest.NeedReal(t)
 	const version = "3.6.16"

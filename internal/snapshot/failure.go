@@ -28,7 +28,7 @@ func withReason(reason task.Reason, err error) error {
 	return taskError{reason, err}
 }
 
-// errorReasons are the reasons of sentinel errors. The first match counts.
+// errorReasons map sentinel errors to the reason that the report of a failed task names. The first match counts.
 var errorReasons = []struct {
 	err    error
 	reason task.Reason
@@ -50,7 +50,7 @@ var errorReasons = []struct {
 	{etcd.ErrUserNotFound, task.EtcdAccessDenied},
 }
 
-// reasonOf returns the reason of a failure. If the agent was asked to stop, that is the reason, whatever error followed.
+// reasonOf returns the reason of a failure. If the agent was asked to stop, the reason is Interrupted, whatever error followed.
 func reasonOf(ctx context.Context, err error) task.Reason {
 	if ctx.Err() != nil {
 		return task.Interrupted

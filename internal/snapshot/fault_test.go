@@ -176,8 +176,9 @@ func TestANewObjectIsNotOverwritten(t *testing.T) {
 	}
 }
 
-// TestAStoreWithoutConditionsIsCheckedAgain: some stores reject conditional writes.
-func TestAStoreWithoutConditionsIsCheckedAgain(t *testing.T) {
+// TestAStoreWithoutConditionalWritesKeepsForeignObjects: some stores reject conditional writes. The agent must still save to them.
+// It looks at the store again just before it writes, so that it overwrites no object that has appeared meanwhile.
+func TestAStoreWithoutConditionalWritesKeepsForeignObjects(t *testing.T) {
 	etcdtest.NeedReal(t)
 	server, m := startS3(t), startEtcd(t, "3.6.16")
 	m.put(t, 40, 1<<20)
@@ -203,8 +204,8 @@ func TestAStoreWithoutConditionsIsCheckedAgain(t *testing.T) {
 	}
 }
 
-// TestALostAnswerIsNoConflict: the object was stored, but the agent did not get the answer.
-func TestALostAnswerIsNoConflict(t *testing.T) {
+// TestALostAnswerOfTheStoreIsNotReportedAsAForeignObject: the object was stored, but the agent did not get the answer.
+func TestALostAnswerOfTheStoreIsNotReportedAsAForeignObject(t *testing.T) {
 	etcdtest.NeedReal(t)
 	server, small, large := startS3(t), startEtcd(t, "3.6.16"), startEtcd(t, "3.6.16")
 	small.put(t, 10, 1024)
@@ -291,8 +292,8 @@ func TestAFullDiskIsReported(t *testing.T) {
 		mount  func(Roots) string
 		reason task.Reason
 	}{
-		{"the volume", func(r Roots) string { return r.Volume }, task.StoreFull},
-		{"the node", func(r Roots) string { return r.Scratch }, task.ScratchFull},
+		{"the volume for snapshots", func(r Roots) string { return r.Volume }, task.StoreFull},
+		{"the scratch directory on the node", func(r Roots) string { return r.Scratch }, task.ScratchFull},
 	} {
 		t.Run(full.claim, func(t *testing.T) {
 			if what.Compression = v1alpha2.CompressionNone; full.reason == task.ScratchFull {

@@ -26,11 +26,11 @@ type source interface {
 // only after it was verified completely.
 func (a *Agent) fetch(ctx context.Context, t task.Task, place source) error {
 	if hasData(t.DataDir) {
-		a.Log.Info("nothing is fetched, because etcd has data already", "dataDir", t.DataDir)
+		a.Log.Info("the snapshot is not fetched, because etcd has data already", "dataDir", t.DataDir)
 		return nil
 	}
 	if t.File == "" {
-		return withReason(task.BadTask, fmt.Errorf("%w: it has no file", errTask))
+		return withReason(task.BadTask, fmt.Errorf("%w: the file to fetch the snapshot into is not set", errTask))
 	}
 	temporary := t.File + ".tmp"
 	defer func() { _ = os.Remove(temporary) }()
@@ -46,7 +46,7 @@ func (a *Agent) fetch(ctx context.Context, t task.Task, place source) error {
 	}
 	// The rename needs no fsync before it: if the node fails, the containers of this Pod are lost too, and new ones fetch the snapshot again.
 	if err := os.Rename(temporary, t.File); err != nil {
-		return scratchError(fmt.Errorf("finish the copy: %w", err))
+		return scratchError(fmt.Errorf("rename the downloaded snapshot: %w", err))
 	}
 	a.Log.Info("fetched", "uri", place.URI(), "file", t.File, "revision", facts.Revision, "clusterVersion", facts.ClusterVersion)
 	return nil
@@ -83,7 +83,7 @@ func (a *Agent) downloadVerified(ctx context.Context, t task.Task, place source,
 		return database.Facts{}, withReason(task.SnapshotDamaged, fmt.Errorf("open %s: %w", place.URI(), err))
 	}
 	if err != nil {
-		return database.Facts{}, scratchError(fmt.Errorf("open the copy of %s: %w", place.URI(), err))
+		return database.Facts{}, scratchError(fmt.Errorf("open the downloaded copy of %s: %w", place.URI(), err))
 	}
 	if err := checkAsSaved(t.Expect, got, facts); err != nil {
 		return database.Facts{}, withReason(task.SnapshotDamaged, fmt.Errorf("%s %w", place.URI(), err))
@@ -98,8 +98,8 @@ func (a *Agent) downloadVerified(ctx context.Context, t task.Task, place source,
 var errNoChecksum = errors.New("is a database file without the checksum that etcd adds to snapshots")
 
 // isDatabase reports whether a file is a complete database without a checksum. A database consists of whole pages, and
-// the checksum of a snapshot adds 32 bytes. So the size keeps a snapshot with a wrong checksum from counting as a plain
-// copy, for which users would get the advice to add a checksum.
+// the checksum of a snapshot adds 32 bytes. So the size tells a plain database from a snapshot with a wrong checksum.
+// That matters, because users get the advice to add a checksum to a plain database.
 func isDatabase(file string) bool {
 	info, err := os.Stat(file)
 	if err != nil || info.Size()%512 != 0 {
@@ -149,7 +149,7 @@ func checkVersion(facts database.Facts, etcdVersion string) error {
 		}
 		found, err := version.ParseGeneric(of)
 		if err != nil {
-			return withReason(task.SnapshotDamaged, fmt.Errorf("read its version: %w", err))
+			return withReason(task.SnapshotDamaged, fmt.Errorf("read the etcd version in the snapshot: %w", err))
 		}
 		if found.Major() > own.Major() || found.Major() == own.Major() && found.Minor() > own.Minor() {
 			return withReason(task.SnapshotTooNew, fmt.Errorf("%w: it is from etcd %d.%d, but will be used by etcd %s", errTooNew,

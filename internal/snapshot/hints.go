@@ -10,11 +10,11 @@ var hints = map[task.Reason]string{
 	task.NoHealthyMember:    "check the status of the EtcdCluster and its members",
 	task.StreamBroken:       "check whether the member restarted or its database is damaged",
 	task.EtcdAccessDenied:   "see the condition AuthReady of the EtcdCluster, and the Secret of its spec.auth.rootCredentialsSecretRef",
-	task.StoreUnreachable:   "check endpoint, caSecretRef, forcePathStyle, and the network policies for Pods of this namespace",
-	task.StoreMissing:       "create the bucket, or set another one",
+	task.StoreUnreachable:   "check s3.endpoint, s3.caSecretRef, s3.forcePathStyle, and the network policies for Pods of this namespace",
+	task.StoreMissing:       "create the bucket, or name an existing one in s3.bucket",
 	task.StoreFull:          "free space in the store, or keep fewer snapshots",
-	task.StoreFailed:        "check endpoint and region, the clock of the node, and the log of the store",
-	task.ForeignObject:      "move the other object away, or choose another name or prefix",
+	task.StoreFailed:        "check s3.endpoint and s3.region, the clock of the node, and the log of the store",
+	task.ForeignObject:      "move the existing object away, or create an EtcdSnapshot with another name or destination",
 	task.ReadBackDiffers:    "check the store and the connection to it: one of them corrupts data",
 	task.SnapshotMissing:    "find out what deletes objects from the store",
 	task.SnapshotDamaged:    "do not rely on this snapshot: take another one",
@@ -32,9 +32,10 @@ func hintFor(at v1alpha2.SnapshotLocation, reason task.Reason) string {
 	case at.S3 == nil:
 		return "check whether the volume is read-only, and give its group write permission"
 	case at.S3.CredentialsSecretRef == nil:
-		return "set credentialsSecretRef, or correct the permissions of serviceAccountName's identity" + permissions
+		return "set s3.credentialsSecretRef, or give the cloud identity of s3.serviceAccountName access to the bucket" + permissions
 	}
-	return "correct the Secret " + at.S3.CredentialsSecretRef.Name + " of credentialsSecretRef, or the permissions of its owner" + permissions
+	return "correct the Secret " + at.S3.CredentialsSecretRef.Name + " of credentialsSecretRef, or give the S3 user in it access to the " +
+		"bucket" + permissions
 }
 
 // maxMessage limits the length of a message with its hint. A report has room for 1024 bytes.

@@ -13,8 +13,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// TestThereIsRoomForHints checks that a hint always fits into the termination message, however long the error is.
-func TestThereIsRoomForHints(t *testing.T) {
+// TestHintsFitIntoTheTerminationMessage checks that a hint always fits into the termination message, however long the error is.
+func TestHintsFitIntoTheTerminationMessage(t *testing.T) {
 	given := &v1alpha2.S3Location{CredentialsSecretRef: &corev1.LocalObjectReference{Name: strings.Repeat("s3", 126)}}
 	for place, at := range map[string]v1alpha2.SnapshotLocation{
 		"with a Secret": {S3: given}, "without one": {S3: &v1alpha2.S3Location{}}, "on a claim": {PVC: &v1alpha2.PVCLocation{}},

@@ -45,7 +45,8 @@ func awaitRevision(t *testing.T, members []*member, revision int64) {
 	}
 }
 
-// TestAStreamSurvivesAChangeOfTheLeader checks that the snapshot still contains the state at the beginning of the stream.
+// TestAStreamSurvivesAChangeOfTheLeader changes the leader while a follower, the source, streams a snapshot. The snapshot must contain
+// the state at the beginning of the stream.
 func TestAStreamSurvivesAChangeOfTheLeader(t *testing.T) {
 	etcdtest.NeedReal(t)
 	for claim, change := range map[string]func(t *testing.T, members []*member, leader, source *member){
@@ -78,7 +79,7 @@ func TestAStreamSurvivesAChangeOfTheLeader(t *testing.T) {
 			leaderOf(t, members).put(t, 40, 1<<20)
 			awaitRevision(t, members, 41)
 			for name := "nightly"; !saveDuringChange(t, members, name, change); name += "-again" {
-				t.Log("repeating it, because the leader itself was the source after an election")
+				t.Log("saving again, because the snapshot came from the leader after an election")
 			}
 		})
 	}
@@ -93,11 +94,11 @@ func saveDuringChange(
 	w := newTestAgent(t)
 	what := saveTask(members[0], v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "claim"}})
 	what.Snapshot, what.Endpoints = name, nil
-	var leader *member // in the middle of the stream
+	var leader *member // the leader in the middle of the stream, before the change
 	for i, m := range members {
 		wire := newFaultProxy(t, m.url)
 		wire.set(func(piece *packet) {
-			if piece.back && piece.offset > 20<<20 && leader == nil { // there is only one stream, so there is no race for leader
+			if piece.back && piece.offset > 20<<20 && leader == nil { // only one member streams, so the variable leader needs no lock
 				if leader = leaderOf(t, members); leader != m {
 					change(t, members, leader, m)
 				}

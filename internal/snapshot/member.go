@@ -69,7 +69,8 @@ func (a *Agent) findSources(ctx context.Context, t task.Task) ([]memberSource, e
 	return found, nil
 }
 
-// noSourceError returns the reason EtcdAccessDenied only if all members have rejected the credentials.
+// noSourceError returns one error that lists why each member cannot provide a snapshot. Its reason is EtcdAccessDenied if all members
+// have rejected the credentials, and otherwise NoHealthyMember.
 func noSourceError(refusals []error) error {
 	denied := !slices.ContainsFunc(refusals, func(err error) bool { return reasonOfEtcd(err) != task.EtcdAccessDenied })
 	err := fmt.Errorf("%w: %s", errNoSource, joinErrors(refusals))
@@ -144,7 +145,7 @@ func (a *Agent) readStatus(ctx context.Context, t task.Task, at task.Endpoint, t
 func checkSource(s memberSource, cluster string) error {
 	switch id := strconv.FormatUint(s.status.ClusterID, 16); {
 	case cluster != "" && id != cluster:
-		return fmt.Errorf("another etcd uses its address: it belongs to cluster %s instead of %s", id, cluster)
+		return fmt.Errorf("the etcd at the member's address belongs to the cluster with the ID %s instead of %s", id, cluster)
 	case s.status.Learner:
 		return errors.New("the member is a learner")
 	case s.status.Leader == 0:
@@ -215,11 +216,11 @@ func (a *Agent) etcdTLS(serverName string) (*tls.Config, error) {
 	}
 	key, err := readOptional(filepath.Join(a.Roots.EtcdTLS, "tls.key"))
 	if err != nil {
-		return nil, fmt.Errorf("read the key for etcd: %w", err)
+		return nil, fmt.Errorf("read the key of the client certificate for etcd: %w", err)
 	}
 	pair, err := tls.X509KeyPair(certificate, key)
 	if err != nil {
-		return nil, fmt.Errorf("read the certificate for etcd: %w", err)
+		return nil, fmt.Errorf("read the client certificate for etcd: %w", err)
 	}
 	config.Certificates = []tls.Certificate{pair}
 	return config, nil

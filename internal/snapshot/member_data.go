@@ -18,7 +18,7 @@ import (
 // memberDir returns the data directory that a task names, on the mounted volume of a member.
 func (a *Agent) memberDir(t task.Task) (string, error) {
 	if t.Location.PVC == nil || !filepath.IsLocal(t.Location.PVC.SubPath) {
-		return "", withReason(task.BadTask, fmt.Errorf("%w: it names no directory on a volume", errTask))
+		return "", withReason(task.BadTask, fmt.Errorf("%w: the location is not a directory on a volume", errTask))
 	}
 	return filepath.Join(a.Roots.Volume, t.Location.PVC.SubPath), nil
 }
@@ -33,7 +33,8 @@ func (a *Agent) inspectMember(t task.Task) (*task.MemberData, error) {
 	if err != nil {
 		return nil, memberDataError(err)
 	}
-	a.Log.Info("inspected", "claim", t.Location.PVC.ClaimName, "term", found.Term, "index", found.Index, "revision", found.Revision)
+	a.Log.Info("read the member's data directory", "claim", t.Location.PVC.ClaimName,
+		"term", found.Term, "index", found.Index, "revision", found.Revision)
 	return &found, nil
 }
 
@@ -48,7 +49,7 @@ func memberDataError(err error) error {
 // it is complete.
 func (a *Agent) copyMember(ctx context.Context, t task.Task) error {
 	if hasData(t.DataDir) {
-		a.Log.Info("nothing is copied, because etcd has data already", "dataDir", t.DataDir)
+		a.Log.Info("the member's data directory is not copied, because etcd has data already", "dataDir", t.DataDir)
 		return nil
 	}
 	from, err := a.memberDir(t)
@@ -66,13 +67,14 @@ func (a *Agent) copyMember(ctx context.Context, t task.Task) error {
 		return err
 	}
 	if err := os.Rename(temporary, t.File); err != nil {
-		return scratchError(fmt.Errorf("finish the copy: %w", err))
+		return scratchError(fmt.Errorf("rename the copy of the member's data directory: %w", err))
 	}
-	a.Log.Info("copied", "claim", t.Location.PVC.ClaimName, "to", t.File)
+	a.Log.Info("copied the member's data directory", "claim", t.Location.PVC.ClaimName, "to", t.File)
 	return nil
 }
 
-// setAccess changes authentication in a database as the task says.
+// setAccess changes authentication in a database as t.Access says: it turns authentication off, sets the password of root, or does
+// nothing.
 func (a *Agent) setAccess(t task.Task, db string) error {
 	var err error
 	switch password := a.Getenv(task.EnvEtcdPassword); {
@@ -107,7 +109,7 @@ func (a *Agent) setSnapshotAccess(t task.Task, file string) error {
 		return err
 	}
 	if err := appendChecksum(file); err != nil {
-		return scratchError(fmt.Errorf("renew the checksum: %w", err))
+		return scratchError(fmt.Errorf("append a new checksum to the snapshot after changing its authentication settings: %w", err))
 	}
 	return nil
 }

@@ -62,7 +62,8 @@ func (c counter) Read(p []byte) (int, error) {
 
 const headerTimeout = 5 * time.Second
 
-// Serve answers GET /progress, and passes uploaded snapshots to uploads, until the context ends.
+// Serve runs the agent's HTTP server until the context ends. It answers GET /progress, and lets uploads handle a snapshot that a user
+// sends.
 func (p *Progress) Serve(ctx context.Context, listener net.Listener, uploads *Uploads) error {
 	mux := http.NewServeMux()
 	mux.Handle("PUT "+task.UploadPath, uploads)

@@ -145,7 +145,7 @@ func (w *faultProxy) sent() int64 {
 	return w.passed[to]
 }
 
-// cutAt breaks a connection after that many bytes in one direction, that many times.
+// cutAt returns a fault that breaks connections once offset bytes have passed in the direction way. It breaks at most times of them.
 func cutAt(way int, offset int64, times int) func(*packet) {
 	return func(m *packet) {
 		if m.back == (way == back) && times > 0 && m.offset >= offset {
@@ -155,8 +155,8 @@ func cutAt(way int, offset int64, times int) func(*packet) {
 	}
 }
 
-// holdAt stops one connection after that many bytes in one direction, until the test ends. Other connections continue. held waits until the
-// connection has stopped.
+// holdAt stops one connection once offset bytes have passed in the direction way, until the test ends. Other connections continue. The
+// returned function waits until the connection has stopped.
 func (w *faultProxy) holdAt(t *testing.T, way int, offset int64) (held func()) {
 	t.Helper()
 	end, reached := make(chan struct{}), make(chan struct{})
@@ -170,7 +170,7 @@ func (w *faultProxy) holdAt(t *testing.T, way int, offset int64) (held func()) {
 	return func() { <-reached }
 }
 
-// flipAt changes one bit.
+// flipAt returns a fault that changes one bit, in the byte at offset of the direction way.
 func flipAt(way int, offset int64) func(*packet) {
 	done := false
 	return func(m *packet) {
@@ -181,7 +181,7 @@ func flipAt(way int, offset int64) func(*packet) {
 	}
 }
 
-// newHTTPProxy is an HTTP proxy in front of a server.
+// newHTTPProxy starts an HTTP proxy in front of target, and returns its URL. handle gets each request, and forwards it by calling next.
 func newHTTPProxy(t *testing.T, target string, handle func(w http.ResponseWriter, r *http.Request, next http.Handler)) string {
 	t.Helper()
 	u, err := url.Parse(target)

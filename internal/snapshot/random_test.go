@@ -12,9 +12,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdtest"
 )
 
-// TestTheHashMatchesEtcds saves snapshots between random writes, deletions, transactions and compactions. By default there are a few rounds
-// that are always the same; with CONTRACT_FULL=1 there are many, and they differ each time.
-func TestTheHashMatchesEtcds(t *testing.T) {
+// TestTheHashOfASnapshotEqualsThatOfEtcd saves snapshots between random writes, deletions, transactions and compactions.
+// By default there are a few rounds that are always the same; with CONTRACT_FULL=1 there are many, and they differ each time.
+func TestTheHashOfASnapshotEqualsThatOfEtcd(t *testing.T) {
 	etcdtest.NeedReal(t)
 	const steps = 10
 	rounds, seed := 10, uint64(1)

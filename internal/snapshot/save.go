@@ -138,13 +138,14 @@ func (a *Agent) storeStream(
 		return transfer{}, err
 	}
 	if body.size != snapshot.Bytes {
-		return transfer{}, withReason(task.StreamBroken, fmt.Errorf("the member announced %d bytes, but sent %d", snapshot.Bytes, body.size))
+		return transfer{}, withReason(task.StreamBroken,
+			fmt.Errorf("the member announced a snapshot of %d bytes, but sent %d", snapshot.Bytes, body.size))
 	}
 	a.Log.Info("stored", "uri", place.URI(), "bytes", body.size)
 	return transfer{size: body.size, stored: *stored, checksum: sent.Sum()}, nil
 }
 
-// streamReader adds the reason to errors of the stream.
+// streamReader gives errors of a member's snapshot stream the reason StreamBroken.
 type streamReader struct{ from *etcd.Snapshot }
 
 func (b streamReader) Read(p []byte) (int, error) {

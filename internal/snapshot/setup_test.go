@@ -63,7 +63,7 @@ func eventually(t *testing.T, what string, try func() error) {
 	t.Fatalf("%s: %v", what, err)
 }
 
-// member is a real member.
+// member is a real etcd process, with a client for it.
 type member struct {
 	url     string
 	process *exec.Cmd

@@ -10,9 +10,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 )
 
-// spool stores a stream in a file as fast as it arrives, and returns it as fast as it is read. This matters because etcd does not free any
-// pages of its database while it streams a snapshot. If it streamed at the speed of a slow store, the database could reach its quota, and
-// etcd would refuse writes.
+// spool buffers a snapshot stream in a file, so that etcd can send at full speed however slow the reader is. This matters because etcd does
+// not free any pages of its database while it streams a snapshot. If it streamed at the speed of a slow store, the database could reach
+// its quota, and etcd would refuse writes.
 type spool struct {
 	file     *os.File
 	mu       sync.Mutex

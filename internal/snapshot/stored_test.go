@@ -41,7 +41,7 @@ func onEachStore(t *testing.T, test func(t *testing.T, w *testAgent, to v1alpha2
 	})
 }
 
-// exactTask returns the task with the exact place of a stored file.
+// exactTask returns a copy of the task whose location is the stored file with this name, instead of a prefix or directory.
 func exactTask(what task.Task, name string) task.Task {
 	if what.Location.S3 != nil {
 		at := *what.Location.S3
@@ -108,7 +108,7 @@ func TestASecondAttemptFindsTheStoredSnapshot(t *testing.T) {
 	})
 }
 
-// TestForeignObjectsAreLeftAlone checks that they are neither overwritten nor deleted.
+// TestForeignObjectsAreLeftAlone checks that objects of other snapshots or programs are neither overwritten nor deleted.
 func TestForeignObjectsAreLeftAlone(t *testing.T) {
 	onEachStore(t, func(t *testing.T, w *testAgent, to v1alpha2.SnapshotLocation, file func(string) string) {
 		m := startEtcd(t, "3.6.16")
@@ -139,7 +139,7 @@ func TestForeignObjectsAreLeftAlone(t *testing.T) {
 	})
 }
 
-// TestDeletingCanBeRepeated: it succeeds if nothing is stored.
+// TestDeletingCanBeRepeated: a deletion succeeds if nothing is stored.
 func TestDeletingCanBeRepeated(t *testing.T) {
 	onEachStore(t, func(t *testing.T, w *testAgent, to v1alpha2.SnapshotLocation, file func(string) string) {
 		m := startEtcd(t, "3.6.16")
@@ -272,8 +272,8 @@ func TestTheFirstOfTwoWritersWins(t *testing.T) {
 	}
 }
 
-// TestA404OfAProxyIsIgnored: it does not prove that the object is missing.
-func TestA404OfAProxyIsIgnored(t *testing.T) {
+// TestA404OfAProxyDoesNotMeanThatTheObjectIsMissing: the task must fail instead, and with another reason than SnapshotMissing.
+func TestA404OfAProxyDoesNotMeanThatTheObjectIsMissing(t *testing.T) {
 	etcdtest.NeedReal(t)
 	server, w, m := startS3(t), newTestAgent(t), startEtcd(t, "3.6.16")
 	m.put(t, 10, 1024)

@@ -30,12 +30,12 @@ func NewUploads(now func() time.Time) *Uploads {
 
 // upload is one PUT request with a snapshot. It implements source.
 type upload struct {
-	name     string
-	body     io.Reader
-	isIdle   func(bool) error // true sets a deadline for the next read of body, false removes it
-	broken   bool             // the connection ended early
-	verdict  chan error       // receives the result of the verification
-	answered chan struct{}    // is closed when the sender knows the result
+	name        string
+	body        io.Reader
+	setDeadline func(on bool) error // sets a deadline for the next read of body, or removes it
+	broken      bool                // the connection ended early
+	verdict     chan error          // receives the result of the verification
+	answered    chan struct{}       // is closed when the sender knows the result
 }
 
 // ServeHTTP implements http.Handler. It answers when the snapshot is verified.
@@ -44,9 +44,9 @@ func (u *Uploads) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "snapshots are only accepted through the port forwarding of the API server", http.StatusForbidden)
 		return
 	}
-	one := &upload{body: r.Body, verdict: make(chan error, 1), answered: make(chan struct{}), isIdle: func(idle bool) error {
+	one := &upload{body: r.Body, verdict: make(chan error, 1), answered: make(chan struct{}), setDeadline: func(on bool) error {
 		deadline := time.Time{}
-		if idle {
+		if on {
 			deadline = u.now().Add(u.IdleTimeout)
 		}
 		return http.NewResponseController(w).SetReadDeadline(deadline)
@@ -77,16 +77,16 @@ func (u *upload) Read(context.Context) (io.ReadCloser, error) {
 type uploadReader struct{ *upload }
 
 func (r uploadReader) Read(p []byte) (int, error) {
-	_ = r.isIdle(true)
+	_ = r.setDeadline(true)
 	n, err := r.body.Read(p)
 	r.broken = r.broken || err != nil && !errors.Is(err, io.EOF)
 	if !r.broken {
-		_ = r.isIdle(false) // the verification may take longer
+		_ = r.setDeadline(false) // the verification may take longer
 	}
 	return n, err
 }
 
-// receive waits for a snapshot, and verifies it like a stored one. If the connection breaks, it waits for the next one.
+// receive waits until a user uploads a snapshot, and verifies it like a stored one. If the connection breaks, it waits for another upload.
 func (a *Agent) receive(ctx context.Context, t task.Task) error {
 	if hasData(t.DataDir) {
 		return nil

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	temporaryName = "drill"
+	temporaryName = "drill" // of the temporary member and its directory; drill is the API's word for a verification
 	// serveTimeout is long enough for etcd to read gigabytes. compareTimeout is too, because the comparison reads them again.
 	serveTimeout   = 5 * time.Minute
 	compareTimeout = 5 * time.Minute
@@ -32,14 +32,14 @@ const (
 // slow, gets killed or does not answer, a later attempt may succeed (errUnanswered).
 var (
 	errVerification = errors.New("the restored data differs from the saved data")
-	errUnanswered   = errors.New("the restored member did not answer")
+	errUnanswered   = errors.New("the temporary etcd member that verifies the snapshot did not answer")
 )
 
 // verifyRestore restores a stored snapshot into a temporary member that listens only on loopback, and compares its data with the saved
 // facts.
 func (a *Agent) verifyRestore(ctx context.Context, t task.Task, place store.Place) error {
 	if t.Expect.Revision == 0 {
-		return withReason(task.BadTask, fmt.Errorf("%w: it has no expected revision", errTask))
+		return withReason(task.BadTask, fmt.Errorf("%w: the revision of the saved snapshot is missing, so the data cannot be compared", errTask))
 	}
 	dir := filepath.Join(a.Roots.Scratch, temporaryName)
 	if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o700)); err != nil {
@@ -238,7 +238,7 @@ func (a *Agent) compareData(ctx context.Context, t task.Task, d *temporaryMember
 			return withReason(task.VerificationFailed, fmt.Errorf("%w: HashKV is %s instead of %s", errVerification, got, want))
 		}
 	}
-	a.Log.Info("restored and compared", "revision", status.Revision, "hashKV", t.Expect.HashKV)
+	a.Log.Info("the restored data matches the saved data", "revision", status.Revision, "hashKV", t.Expect.HashKV)
 	return nil
 }
 
@@ -257,7 +257,7 @@ func (d *temporaryMember) awaitReady(ctx context.Context, member etcd.Saver) err
 		case <-d.ended:
 			return withReason(d.endReason(), fmt.Errorf("%w: etcd has stopped: %s", errUnanswered, d.lastOutput()))
 		case <-ctx.Done():
-			return withReason(task.Interrupted, fmt.Errorf("%w: it does not serve: %w", errUnanswered, err))
+			return withReason(task.Interrupted, fmt.Errorf("%w: it did not become ready in time: %w", errUnanswered, err))
 		case <-tick.C:
 		}
 	}

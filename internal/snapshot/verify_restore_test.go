@@ -125,9 +125,9 @@ func (m restoredMember) HashKV(context.Context, int64) (etcd.HashKV, error) {
 	return etcd.HashKV{Hash: m.hash}, m.answer("hash")
 }
 
-// TestOnlyDifferingDataCondemnASnapshot: if the node is slow, or the member times out or is killed, that proves nothing about the stored
+// TestOnlyDifferingDataFailsAVerification: if the node is slow, or the member times out or is killed, that proves nothing about the stored
 // snapshot.
-func TestOnlyDifferingDataCondemnASnapshot(t *testing.T) {
+func TestOnlyDifferingDataFailsAVerification(t *testing.T) {
 	keys := int64(7)
 	expect := v1alpha2.SnapshotArtifact{Revision: 9, TotalKeys: &keys, HashKV: "0000000b"}
 	whole := restoredMember{revision: 9, keys: 7, hash: 11}
@@ -139,7 +139,7 @@ func TestOnlyDifferingDataCondemnASnapshot(t *testing.T) {
 		"the saved data":     {func(*restoredMember) {}, false, ""},
 		"expired leases":     {func(m *restoredMember) { m.revision = 10 }, false, ""},
 		"a lower revision":   {func(m *restoredMember) { m.revision = 8 }, false, task.VerificationFailed},
-		"a key too few":      {func(m *restoredMember) { m.keys = 6 }, false, task.VerificationFailed},
+		"a missing key":      {func(m *restoredMember) { m.keys = 6 }, false, task.VerificationFailed},
 		"other data":         {func(m *restoredMember) { m.hash = 12 }, false, task.VerificationFailed},
 		"no status":          {func(m *restoredMember) { m.silent = "status" }, false, task.Interrupted},
 		"counting times out": {func(m *restoredMember) { m.silent = "count" }, false, task.Interrupted},
@@ -156,7 +156,7 @@ func TestOnlyDifferingDataCondemnASnapshot(t *testing.T) {
 			switch {
 			case tc.ended:
 				close(d.ended)
-			case m.silent == "read": // it is read until the time is up
+			case m.silent == "read": // the agent repeats the read until the time is up
 				limit = 10 * time.Millisecond
 			}
 			ctx, end := context.WithTimeout(t.Context(), limit)
@@ -172,7 +172,7 @@ func TestOnlyDifferingDataCondemnASnapshot(t *testing.T) {
 	}
 }
 
-func TestOnlySomeErrorsOfEtcdutlCondemnASnapshot(t *testing.T) {
+func TestTheOutputOfEtcdutlDecidesWhyARestoreFailed(t *testing.T) {
 	for script, want := range map[string]task.Reason{
 		"echo 'snapshot file integrity check failed' >&2; exit 1": task.SnapshotDamaged,
 		"kill -KILL $$": task.Interrupted,
@@ -194,7 +194,7 @@ func TestOnlySomeErrorsOfEtcdutlCondemnASnapshot(t *testing.T) {
 }
 
 // Problems of the node must not mark a snapshot as damaged.
-func TestOnlyErrorsAboutTheSnapshotCondemnIt(t *testing.T) {
+func TestOnlyErrorsAboutTheSnapshotMarkItAsDamaged(t *testing.T) {
 	for text, damaged := range map[string]bool{
 		"no space left on device": false, "disk quota exceeded": false, "input/output error": false, "too many open files": false,
 		"read-only file system": false, "Killed": false,

@@ -61,7 +61,8 @@ func (a *Agent) readBack(ctx context.Context, place store.Place) (transfer, func
 	}, err
 }
 
-// hashAndInspect hashes and inspects a file at the same time, so that the disk has to read it only once.
+// hashAndInspect hashes and inspects a file at the same time, so that the disk has to read it only once. The returned function gives
+// the result of the inspection; if the file could not be opened as a database in place, it inspects a copy.
 func (a *Agent) hashAndInspect(ctx context.Context, on store.Local) (transfer, func() (database.Facts, error), error) {
 	from, err := on.Read(ctx)
 	if err != nil {
@@ -118,16 +119,17 @@ func (a *Agent) download(ctx context.Context, place source, name string) (transf
 	}
 	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, copyMode)
 	if err != nil {
-		return transfer{}, errors.Join(scratchError(fmt.Errorf("create the copy: %w", err)), from.Close())
+		return transfer{}, errors.Join(scratchError(fmt.Errorf("create a file for the downloaded snapshot: %w", err)), from.Close())
 	}
 	got, err := a.readThrough(ctx, place, from, &copyWriter{to: file})
 	if closed := file.Close(); closed != nil && err == nil {
-		return transfer{}, scratchError(fmt.Errorf("write the copy: %w", closed))
+		return transfer{}, scratchError(fmt.Errorf("write the downloaded snapshot to the node's disk: %w", closed))
 	}
 	return got, err
 }
 
-// readThrough reads stored data to its end, and closes it. If it returns no error, the snapshot has the correct checksum at its end.
+// readThrough copies the stored data in from to the writer to, decompressed, and closes from. If it returns no error, the snapshot has
+// the correct checksum at its end.
 func (a *Agent) readThrough(ctx context.Context, place source, from io.ReadCloser, to *copyWriter) (transfer, error) {
 	defer from.Close()
 	stream := &storeReader{Reader: a.Progress.countReads(from), ctx: ctx}
@@ -153,7 +155,7 @@ func (a *Agent) readThrough(ctx context.Context, place source, from io.ReadClose
 	case stream.err != nil:
 		return transfer{}, stream.err
 	case to.err != nil:
-		return transfer{}, scratchError(fmt.Errorf("write the copy: %w", to.err))
+		return transfer{}, scratchError(fmt.Errorf("write the downloaded snapshot to the node's disk: %w", to.err))
 	case err != nil:
 		return got, withReason(task.SnapshotDamaged, fmt.Errorf("%s: %w", place.URI(), err))
 	}

@@ -19,7 +19,7 @@ const everyPrefix = "@every "
 // Parse returns a function that returns the first run after a time. Runs of "@every" count from created, the creation
 // time of the object with the schedule, so that they do not depend on when they are computed.
 func Parse(spec, zone string, created time.Time) (next func(after time.Time) time.Time, err error) {
-	spec, zone = strings.Join(strings.Fields(spec), " "), strings.TrimSpace(zone) // also with line breaks, as YAML often adds them
+	spec, zone = strings.Join(strings.Fields(spec), " "), strings.TrimSpace(zone) // this also drops line breaks, which YAML often adds
 	if zone == "Local" {
 		return nil, errors.New("spec.timeZone: Local is the operator's own time zone: use a name of the IANA database, such as Europe/Berlin")
 	}
@@ -28,7 +28,7 @@ func Parse(spec, zone string, created time.Time) (next func(after time.Time) tim
 		return nil, fmt.Errorf("spec.timeZone: %w", err)
 	}
 	if strings.Contains(spec, "TZ=") { // the cron parser panics on some schedules with a time zone
-		return nil, errors.New("spec.schedule: set the time zone in spec.timeZone")
+		return nil, errors.New("spec.schedule must not contain TZ=: set the time zone in spec.timeZone")
 	}
 	if duration, ok := strings.CutPrefix(spec, everyPrefix); ok {
 		return parseEvery(duration, created)
@@ -39,7 +39,7 @@ func Parse(spec, zone string, created time.Time) (next func(after time.Time) tim
 	}
 	fields, ok := parsed.(*cron.SpecSchedule)
 	if !ok {
-		return nil, fmt.Errorf("spec.schedule: %q has an unknown form", spec)
+		return nil, fmt.Errorf("spec.schedule: %q is neither a cron expression nor \"@every DURATION\"", spec)
 	}
 	if hasHourInterval(spec) {
 		fields.Location = location
@@ -78,7 +78,9 @@ func wallClock(t time.Time) time.Time {
 // moment when they change.
 func firstTimeShown(shown time.Time, location *time.Location) (at time.Time) {
 	const day = 24 * time.Hour
-	for _, beside := range []time.Duration{-day, day} { // on a day when clocks change, the offset from before the change comes first
+	// Try the UTC offset of the day before, then that of the day after. If clocks show the time twice, the first offset gives the
+	// earlier moment.
+	for _, beside := range []time.Duration{-day, day} {
 		_, offset := shown.Add(beside).In(location).Zone()
 		if at = shown.Add(-time.Duration(offset) * time.Second).In(location); wallClock(at).Equal(shown) {
 			return at
@@ -94,7 +96,7 @@ func parseEvery(duration string, created time.Time) (func(time.Time) time.Time, 
 		return nil, fmt.Errorf("spec.schedule: @every: %w", err)
 	}
 	if period < minInterval {
-		return nil, fmt.Errorf("spec.schedule: @every %s is less than %s", duration, minInterval)
+		return nil, fmt.Errorf("spec.schedule: the interval of @every %s is less than %s, the shortest allowed", duration, minInterval)
 	}
 	seconds := int64(period.Seconds())
 	return func(after time.Time) time.Time {

@@ -18,18 +18,18 @@ func must(t *testing.T, err error) {
 
 func TestTimesFollowTheTimeZone(t *testing.T) {
 	for name, c := range map[string]struct{ spec, zone, after, want string }{
-		"UTC is the default":                  {"30 2 * * *", "", "2026-01-10T02:30:00Z", "2026-01-11T02:30:00Z"},
-		"a time zone applies":                 {"30 2 * * *", "Europe/Berlin", "2026-01-10T02:30:00Z", "2026-01-11T01:30:00Z"},
-		"also in summer":                      {"30 2 * * *", "Europe/Berlin", "2026-07-10T02:30:00Z", "2026-07-11T00:30:00Z"},
-		"names replace fields":                {"@daily", "", "2026-01-10T02:30:00Z", "2026-01-11T00:00:00Z"},
-		"white space does no harm":            {" 30  2 * * *\r\n", "Europe/Berlin\n", "2026-01-10T02:30:00Z", "2026-01-11T01:30:00Z"},
-		"also around names":                   {"@daily\n", "", "2026-01-10T02:30:00Z", "2026-01-11T00:00:00Z"},
-		"also in intervals":                   {"@every  90s ", "", "2026-03-01T08:00:00Z", "2026-03-01T08:01:30Z"},
-		"@every counts from the creation":     {"@every 90s", "", "2026-03-01T08:00:00Z", "2026-03-01T08:01:30Z"},
-		"also for a time between two runs":    {"@every 90s", "", "2026-03-01T08:01:00Z", "2026-03-01T08:01:30Z"},
-		"also years later":                    {"@every 90s", "", "2036-03-01T08:01:30Z", "2036-03-01T08:03:00Z"},
-		"also before the creation":            {"@every 90s", "", "2016-03-01T08:00:01Z", "2016-03-01T08:01:30Z"},
-		"also beyond the range of a duration": {"@every 1h", "", "2926-03-01T08:10:00Z", "2926-03-01T09:00:00Z"},
+		"UTC is the default":                        {"30 2 * * *", "", "2026-01-10T02:30:00Z", "2026-01-11T02:30:00Z"},
+		"a time zone applies":                       {"30 2 * * *", "Europe/Berlin", "2026-01-10T02:30:00Z", "2026-01-11T01:30:00Z"},
+		"daylight saving time applies":              {"30 2 * * *", "Europe/Berlin", "2026-07-10T02:30:00Z", "2026-07-11T00:30:00Z"},
+		"@daily is midnight":                        {"@daily", "", "2026-01-10T02:30:00Z", "2026-01-11T00:00:00Z"},
+		"white space does no harm":                  {" 30  2 * * *\r\n", "Europe/Berlin\n", "2026-01-10T02:30:00Z", "2026-01-11T01:30:00Z"},
+		"white space after @daily":                  {"@daily\n", "", "2026-01-10T02:30:00Z", "2026-01-11T00:00:00Z"},
+		"white space in @every":                     {"@every  90s ", "", "2026-03-01T08:00:00Z", "2026-03-01T08:01:30Z"},
+		"@every counts from the creation":           {"@every 90s", "", "2026-03-01T08:00:00Z", "2026-03-01T08:01:30Z"},
+		"@every, between two runs":                  {"@every 90s", "", "2026-03-01T08:01:00Z", "2026-03-01T08:01:30Z"},
+		"@every, years after the creation":          {"@every 90s", "", "2036-03-01T08:01:30Z", "2036-03-01T08:03:00Z"},
+		"@every, before the creation":               {"@every 90s", "", "2016-03-01T08:00:01Z", "2016-03-01T08:01:30Z"},
+		"@every, beyond the range of time.Duration": {"@every 1h", "", "2926-03-01T08:10:00Z", "2926-03-01T09:00:00Z"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			next, err := Parse(c.spec, c.zone, eight)
@@ -50,19 +50,19 @@ func TestRunsWhenClocksChange(t *testing.T) {
 		spec, zone, from string
 		want             string // the runs of the next 34 hours, in UTC
 	}{
-		"a run in a skipped hour comes at the change":  {"30 2 * * *", "Europe/Berlin", spring, "29T01:00"},
-		"several runs in a skipped hour become one":    {"*/15 2 * * *", "Europe/Berlin", spring, "29T01:00"},
-		"a run at the change is the same one":          {"0 2,3 * * *", "Europe/Berlin", spring, "29T01:00"},
-		"a run in a repeated hour comes once":          {"30 2 * * *", "Europe/Berlin", autumn, "25T00:30"},
-		"each time of a repeated hour comes once":      {"0,30 2,3 * * *", "Europe/Berlin", autumn, "25T00:00 25T00:30 25T02:00 25T02:30"},
-		"other hours do not change in spring":          {"0 1,3 * * *", "Europe/Berlin", spring, "29T00:00 29T01:00"},
-		"nor in autumn":                                {"0 1,3 * * *", "Europe/Berlin", autumn, "24T23:00 25T02:00"},
-		"every hour really means every hour in spring": {"0 * 29 3 *", "Europe/Berlin", "2026-03-28T22:30:00Z", hours(28, 23, 29, 21)},
-		"and in autumn, which has one more":            {"0 * 25 10 *", "Europe/Berlin", "2026-10-24T21:30:00Z", hours(24, 22, 25, 22)},
-		"steps follow the clocks":                      {"0 */8 * * *", "Europe/Berlin", autumn, "24T14:00 24T22:00 25T07:00 25T15:00"},
-		"midnight can be skipped":                      {"@daily", "Asia/Beirut", spring, "28T22:00 29T21:00"},
-		"midnight can be repeated":                     {"@daily", "America/Havana", "2026-10-31T12:00:00Z", "01T04:00"},
-		"clocks can change by half an hour":            {"15 2 * * *", "Australia/Lord_Howe", "2026-10-03T00:00:00Z", "03T15:30"},
+		"a run in a skipped hour comes at the change":    {"30 2 * * *", "Europe/Berlin", spring, "29T01:00"},
+		"several runs in a skipped hour become one":      {"*/15 2 * * *", "Europe/Berlin", spring, "29T01:00"},
+		"a skipped run and one at the change become one": {"0 2,3 * * *", "Europe/Berlin", spring, "29T01:00"},
+		"a run in a repeated hour comes once":            {"30 2 * * *", "Europe/Berlin", autumn, "25T00:30"},
+		"each time of a repeated hour comes once":        {"0,30 2,3 * * *", "Europe/Berlin", autumn, "25T00:00 25T00:30 25T02:00 25T02:30"},
+		"other hours do not change in spring":            {"0 1,3 * * *", "Europe/Berlin", spring, "29T00:00 29T01:00"},
+		"other hours do not change in autumn":            {"0 1,3 * * *", "Europe/Berlin", autumn, "24T23:00 25T02:00"},
+		"an hourly schedule has 23 runs in spring":       {"0 * 29 3 *", "Europe/Berlin", "2026-03-28T22:30:00Z", hours(28, 23, 29, 21)},
+		"an hourly schedule has 25 runs in autumn":       {"0 * 25 10 *", "Europe/Berlin", "2026-10-24T21:30:00Z", hours(24, 22, 25, 22)},
+		"*/8 follows the local clocks":                   {"0 */8 * * *", "Europe/Berlin", autumn, "24T14:00 24T22:00 25T07:00 25T15:00"},
+		"midnight can be skipped":                        {"@daily", "Asia/Beirut", spring, "28T22:00 29T21:00"},
+		"midnight can be repeated":                       {"@daily", "America/Havana", "2026-10-31T12:00:00Z", "01T04:00"},
+		"clocks can change by half an hour":              {"15 2 * * *", "Australia/Lord_Howe", "2026-10-03T00:00:00Z", "03T15:30"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			next, err := Parse(c.spec, c.zone, eight)

@@ -10,8 +10,8 @@ import (
 
 const gibibyte = int64(1) << 30
 
-// MakeRoom sets the size of the volumes and the quota for a database of this size. The quota lets the database double. Each
-// volume is three times as large as the database, rounded up to whole GiB, so that the log fits too.
+// MakeRoom sizes a new cluster for a database of this size. Each volume is three times as large as the database, rounded up to whole
+// GiB, so that etcd's log fits too. If the default quota would not let the database double, it sets spec.options to a quota that does.
 func MakeRoom(spec *v1alpha2.EtcdClusterSpec, databaseBytes int64) {
 	need := 2 * databaseBytes
 	spec.Storage.Size = *apiresource.NewQuantity(max((need*3/2+gibibyte-1)/gibibyte, 1)*gibibyte, apiresource.BinarySI)
@@ -20,11 +20,11 @@ func MakeRoom(spec *v1alpha2.EtcdClusterSpec, databaseBytes int64) {
 	}
 }
 
-// oldestRestored is the minor version for snapshots that are older than all supported versions: the oldest one that can read them all.
+// oldestRestored is the minor version of etcd that gets snapshots from before the oldest supported version.
 var oldestRestored = plan.Version{Major: 3, Minor: 6}
 
-// VersionFor returns the version of etcd for a new cluster that gets the data of clusterVersion, such as 3.5. That is the newest patch of
-// the same minor version if the operator supports it, of oldestRestored for older data, and otherwise the newest known version.
+// VersionFor returns the version of etcd for a new cluster that gets the data of clusterVersion, such as 3.5. If the operator supports that
+// minor version, it returns its newest patch. Older data gets the newest patch of oldestRestored, and any other the newest known version.
 func VersionFor(clusterVersion string) string {
 	taken, _ := plan.ParseVersion(clusterVersion)
 	for _, minor := range plan.Minors {

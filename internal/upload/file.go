@@ -70,7 +70,7 @@ func unpackedSize(compressed io.Reader) (int64, error) {
 // inspect reads the facts of a snapshot without compression, and compares its data with the checksum at its end.
 func (f *File) inspect(content io.Reader) error {
 	if f.SizeBytes <= sha256.Size {
-		return fmt.Errorf("it has only %d bytes, so it is not a snapshot of etcd", f.SizeBytes)
+		return fmt.Errorf("the file has only %d bytes, so it is not a snapshot of etcd", f.SizeBytes)
 	}
 	data, announced := sha256.New(), make([]byte, sha256.Size)
 	if _, err := io.CopyN(data, content, f.SizeBytes-sha256.Size); err != nil {
@@ -91,6 +91,6 @@ func (f *File) inspect(content io.Reader) error {
 }
 
 // errChecksum: the file is damaged, or somebody has copied the database of a member instead of saving a snapshot.
-var errChecksum = errors.New("it does not end with the checksum of its data: save the snapshot again with " +
+var errChecksum = errors.New("the file does not end with the checksum of its data: save the snapshot again with " +
 	"\"kubectl etcd snapshot save\" or \"etcdctl snapshot save\"; if it is the database file of a member, add the checksum " +
 	"as docs/operations/backup.md describes")

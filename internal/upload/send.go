@@ -31,7 +31,7 @@ type Sender struct {
 	Kube client.Reader
 	// Connect opens a connection to a port of a Pod, through the port forwarding of the API server.
 	Connect func(ctx context.Context, address string) (net.Conn, error)
-	// Report tells the person what happens. total is 0 while nothing is sent.
+	// Report shows the user the current activity, and how many bytes of total are sent. total is 0 while nothing is sent.
 	Report func(activity string, sent, total int64)
 }
 
@@ -119,7 +119,7 @@ func (s Sender) receiver(ctx context.Context, c *v1alpha2.EtcdCluster) (*corev1.
 func (s Sender) send(ctx context.Context, pod *corev1.Pod, f File) error {
 	file, err := os.Open(f.Path)
 	if err != nil {
-		return fmt.Errorf("%w: open it: %w", errRefused, err)
+		return fmt.Errorf("%w: open the file: %w", errRefused, err)
 	}
 	defer func() { _ = file.Close() }()
 	host := resource.HostOfPod(pod, pod.Labels[v1alpha2.LabelCluster])
@@ -135,7 +135,7 @@ func (s Sender) send(ctx context.Context, pod *corev1.Pod, f File) error {
 	}}
 	response, err := transport.RoundTrip(request)
 	if failure := body.failure.Load(); err != nil && failure != nil {
-		return fmt.Errorf("%w: read %s: %w; it may have changed meanwhile", errRefused, f.Path, *failure)
+		return fmt.Errorf("%w: read %s: %w; the file may have changed during the upload", errRefused, f.Path, *failure)
 	}
 	if err != nil {
 		return fmt.Errorf("send the snapshot: %w", err)

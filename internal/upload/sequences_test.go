@@ -28,7 +28,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/upload"
 )
 
-// A cron job may write to the same name, or a disk may be full.
+// The file can shrink after it was checked, for example because a cron job saves a new snapshot under the same name.
 func TestUploadEndsIfTheFileHasShrunk(t *testing.T) {
 	path := saveSnapshot(t)
 	file, err := upload.Describe(path)
@@ -42,7 +42,7 @@ func TestUploadEndsIfTheFileHasShrunk(t *testing.T) {
 	ctx, end := context.WithTimeout(t.Context(), 6*time.Second)
 	defer end()
 	if err := senderTo(t, r, 0).Send(ctx, shop, file); err == nil || errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil {
-		t.Errorf("it is sent again and again: %v", err)
+		t.Errorf("want an error at once, but the file is accepted or sent again and again: %v", err)
 	}
 }
 
@@ -84,7 +84,7 @@ func TestUploadIsRepeatedForTheNextPodUntilTheClusterHasStarted(t *testing.T) {
 	s.Connect = func(ctx context.Context, _ string) (net.Conn, error) {
 		at, _ := address.Swap(second.address).(string)
 		pod := &corev1.Pod{}
-		if err := s.Kube.Get(ctx, types.NamespacedName{Namespace: "shop", Name: "etcd-x"}, pod); err == nil { // the next one is another Pod
+		if err := s.Kube.Get(ctx, types.NamespacedName{Namespace: "shop", Name: "etcd-x"}, pod); err == nil { // a restart counts as another Pod
 			pod.Status.InitContainerStatuses[0].RestartCount++
 			_ = s.Kube.(client.Client).Status().Update(ctx, pod)
 		}
@@ -119,7 +119,7 @@ func TestAnotherClusterWithTheSameNameIsNoSuccess(t *testing.T) {
 	}
 }
 
-func TestMissingRightEndsTheUpload(t *testing.T) {
+func TestAMissingPermissionEndsTheUpload(t *testing.T) {
 	file, err := upload.Describe(saveSnapshot(t))
 	if err != nil {
 		t.Fatal(err)
@@ -132,7 +132,7 @@ func TestMissingRightEndsTheUpload(t *testing.T) {
 	ctx, end := context.WithTimeout(t.Context(), 4*time.Second)
 	defer end()
 	if err := s.Send(ctx, shop, file); !apierrors.IsForbidden(err) {
-		t.Errorf("the person waits for ever: %v", err)
+		t.Errorf("want the error Forbidden, got %v", err)
 	}
 }
 
@@ -174,11 +174,11 @@ func TestUploadGoesOnAfterTheAPIServerWasAway(t *testing.T) {
 			Report: func(activity string, _, _ int64) { reports += activity + "\n" },
 		}
 		if err := s.Send(t.Context(), shop, file); err != nil {
-			t.Errorf("it has ended: %v", err)
+			t.Errorf("the upload has ended: %v", err)
 		}
 		for _, want := range []string{"starting", "connection refused"} {
 			if !strings.Contains(reports, want) {
-				t.Errorf("the person does not learn of %q: %s", want, reports)
+				t.Errorf("the reports for the user lack %q: %s", want, reports)
 			}
 		}
 	})

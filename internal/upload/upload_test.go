@@ -91,7 +91,7 @@ func TestFilesAreCheckedBeforeTheyAreSent(t *testing.T) {
 type receiver struct {
 	expected       upload.File
 	progress       *snapshot.Progress
-	file           string // that etcdutl restores
+	file           string // where the received snapshot is written
 	address        string
 	report, result chan task.Report
 }
@@ -135,7 +135,7 @@ func senderTo(t *testing.T, r receiver, broken int32) upload.Sender {
 		Name: resource.FetchContainer, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}},
 	}}
 	kube := newCluster(t, r.expected, pod)
-	go func() { // the member starts from what it has received
+	go func() { // plays the operator: once the snapshot is received, the cluster gets its ID
 		report := <-r.report
 		r.result <- report
 		c := &v1alpha2.EtcdCluster{}

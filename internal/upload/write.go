@@ -22,7 +22,7 @@ func WriteFile(file string, from io.Reader, size int64) error {
 		_, err = io.ReadFull(from, announced)
 	}
 	if err == nil && !bytes.Equal(sum.Sum(nil), announced) {
-		err = errors.New("the checksum is wrong")
+		err = errors.New("the received snapshot does not match the checksum at its end")
 	}
 	if err == nil {
 		_, err = part.Write(announced)

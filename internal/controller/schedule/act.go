@@ -29,7 +29,7 @@ func (r *Reconciler) createSnapshot(
 	switch {
 	case apierrors.IsAlreadyExists(err):
 		d.Step, d.Missed, d.Reason = plan.SkipRun(step), d.Missed+1, v1alpha2.ReasonNameTaken
-		d.Message = fmt.Sprintf("EtcdSnapshot %s already exists and does not belong to this run: the run is skipped", snapshot.Name)
+		d.Message = fmt.Sprintf("EtcdSnapshot %s already exists, so this run of the schedule takes no snapshot", snapshot.Name)
 		return d, nil
 	case prerequisite.IsRejection(err) && !apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
 		s.plan.Refused = fmt.Sprintf("EtcdSnapshot %s cannot be created: %s", snapshot.Name, err)
@@ -64,10 +64,11 @@ func buildSnapshot(schedule *v1alpha2.EtcdSnapshotSchedule, due time.Time) *v1al
 }
 
 // markForDeletion sets deletionPolicy to Delete and adds the finalizer in one write. Otherwise the EtcdSnapshot could be gone
-// before its controller sees that it has to delete the data.
+// before its controller sees that it has to delete the data. The annotation records the time of this mark: if the EtcdSnapshot is
+// not deleted soon afterwards, the snapshot controller sets deletionPolicy back to Retain.
 func (r *Reconciler) markForDeletion(ctx context.Context, snapshot *v1alpha2.EtcdSnapshot) error {
 	return r.patch(ctx, snapshot, func() {
-		if snapshot.Spec.DeletionPolicy != v1alpha2.SnapshotDelete { // without the annotation, a Delete that users have set never expires
+		if snapshot.Spec.DeletionPolicy != v1alpha2.SnapshotDelete { // a Delete that users have set gets no annotation, and so stays
 			metav1.SetMetaDataAnnotation(&snapshot.ObjectMeta, v1alpha2.AnnotationCondemnedAt, r.Now().UTC().Format(time.RFC3339))
 		}
 		snapshot.Spec.DeletionPolicy = v1alpha2.SnapshotDelete
@@ -77,17 +78,20 @@ func (r *Reconciler) markForDeletion(ctx context.Context, snapshot *v1alpha2.Etc
 	})
 }
 
+// deleteSnapshot deletes an EtcdSnapshot, unless it has changed since it was read.
 func (r *Reconciler) deleteSnapshot(ctx context.Context, snapshot *v1alpha2.EtcdSnapshot) error {
 	seen := client.Preconditions{UID: ptr.To(snapshot.UID), ResourceVersion: ptr.To(snapshot.ResourceVersion)}
 	return client.IgnoreNotFound(r.Client.Delete(ctx, snapshot, seen))
 }
 
+// requestVerification sets the annotation that makes the snapshot controller verify the snapshot.
 func (r *Reconciler) requestVerification(ctx context.Context, s *scheduleState, snapshot *v1alpha2.EtcdSnapshot) error {
 	return r.patch(ctx, snapshot, func() {
 		metav1.SetMetaDataAnnotation(&snapshot.ObjectMeta, v1alpha2.AnnotationVerify, s.plan.Now.UTC().Format(time.RFC3339))
 	})
 }
 
+// setFinalizer adds the finalizer of a schedule if hold is true, and otherwise removes it.
 func (r *Reconciler) setFinalizer(ctx context.Context, schedule *v1alpha2.EtcdSnapshotSchedule, hold bool) error {
 	return r.patch(ctx, schedule, func() {
 		if hold {

@@ -52,14 +52,15 @@ func (r *Reconciler) enlargeClaim(ctx context.Context, s *scheduleState) {
 	}
 	claim := &corev1.PersistentVolumeClaim{}
 	err := r.Live.Get(ctx, client.ObjectKey{Namespace: s.schedule.Namespace, Name: claimName(s.schedule)}, claim)
-	size, enough := s.plan.ClaimSize(databaseSize(s.cluster))
+	size, enough := s.plan.ClaimSize(databaseSize(s.cluster)) // a claim that requests less than enough is enlarged to size
 	if err == nil && claim.Spec.Resources.Requests.Storage().Value() < enough {
 		larger := claim.DeepCopy()
 		larger.Spec.Resources.Requests[corev1.ResourceStorage] = *resource.NewQuantity(size, resource.BinarySI)
 		err = r.Client.Patch(ctx, larger, client.MergeFrom(claim))
 	}
 	if err != nil {
-		log.FromContext(ctx).Info("cannot enlarge the claim for snapshots", "claim", claimName(s.schedule), "error", err)
+		log.FromContext(ctx).Info("cannot enlarge the PersistentVolumeClaim for snapshots, taking the snapshot anyway",
+			"claim", claimName(s.schedule), "error", err)
 	}
 }
 

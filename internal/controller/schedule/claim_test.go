@@ -41,7 +41,7 @@ func TestScheduleWithoutADestinationGetsAClaim(t *testing.T) {
 	claim, err := w.claim()
 	must(t, err)
 	if size := claim.Spec.Resources.Requests.Storage().String(); size != "4Gi" || len(claim.OwnerReferences) > 0 {
-		t.Errorf("the claim has %s and the owners %v", size, claim.OwnerReferences)
+		t.Errorf("the claim has the size %s and the owners %v, want 4Gi and no owner", size, claim.OwnerReferences)
 	}
 	if got := w.conditions(); got != "Ready=True(NoSnapshotYet)" {
 		t.Errorf("got %s", got)

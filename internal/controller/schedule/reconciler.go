@@ -21,7 +21,7 @@ import (
 // Reconciler executes EtcdSnapshotSchedules, one write per pass.
 type Reconciler struct {
 	Client client.Client
-	// Live reads past the cache.
+	// Live reads from the API server, and not from the cache.
 	Live     client.Reader
 	Recorder events.EventRecorder
 	Meter    *metrics.Meter
@@ -35,7 +35,8 @@ type Reconciler struct {
 // +kubebuilder:rbac:groups="",resources=persistentvolumeclaims,verbs=get;create;patch
 // +kubebuilder:rbac:groups=events.k8s.io,resources=events,verbs=create;patch
 
-// Reconcile takes the next step. Before each step, it reads the state again past the cache.
+// Reconcile takes the next step. It plans with the cache first. If a step is due, it plans again with the state from the API server,
+// so that it never acts on outdated objects.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	now := r.Now()
 	s, err := r.readState(ctx, r.Client, req.NamespacedName, now)
@@ -68,7 +69,8 @@ func (s *scheduleState) missesSnapshot() bool {
 	return slices.ContainsFunc(s.schedule.Status.Active, func(name string) bool { return s.snapshots[name] == nil })
 }
 
-// applyStep takes a step. Steps that only change the status, such as skipping a run, need nothing here: updateStatus writes them.
+// applyStep takes the step of d. It returns d, or another decision if Kubernetes has rejected the step. Steps that only change the
+// status, such as skipping a run, need nothing here: updateStatus writes them.
 func (r *Reconciler) applyStep(ctx context.Context, s *scheduleState, d plan.ScheduleDecision) (plan.ScheduleDecision, error) {
 	var about client.Object
 	var err error
@@ -90,7 +92,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *scheduleState, d plan.Sch
 		about, err = s.schedule, r.setFinalizer(ctx, s.schedule, step == plan.ScheduleStep(plan.AddFinalizer{}))
 	}
 	if prerequisite.IsRejection(err) { // no error, so that the status is still updated and reports the rejection
-		s.plan.ChangeRefused = fmt.Sprintf("%s cannot be changed or deleted: %s (%s)", about.GetName(), err, d.Message)
+		s.plan.ChangeRefused = fmt.Sprintf("%s cannot be changed or deleted: %s (the refused step: %s)", about.GetName(), err, d.Message)
 		return plan.ScheduleDecision{Step: plan.Nothing{}, Recheck: requeue.MaxDelay}, nil
 	}
 	if err != nil {

@@ -31,7 +31,7 @@ func keepTwoAndVerify(spec *v1alpha2.EtcdSnapshotScheduleSpec) {
 
 // TestFifteenMinutesWithFailures takes a snapshot every minute. Meanwhile the store fails for three minutes, the operator is
 // down for two, and one write fails, before or after it takes effect. In the end exactly the expected snapshots must have been
-// created, verified and kept.
+// created, verified and kept. In lists of snapshots, C means complete, F failed, V verified and I inconclusive verification.
 func TestFifteenMinutesWithFailures(t *testing.T) {
 	scenario := func(t *testing.T, failAt int, done bool) *world {
 		w := newWorld(t, "* * * * *", func(spec *v1alpha2.EtcdSnapshotScheduleSpec) {
@@ -81,7 +81,7 @@ func TestFifteenMinutesWithFailures(t *testing.T) {
 	}
 }
 
-func TestSnapshotOfASchedule(t *testing.T) {
+func TestARunCreatesAnEtcdSnapshotAndUpdatesTheStatus(t *testing.T) {
 	w := newWorld(t, "* * * * *", func(spec *v1alpha2.EtcdSnapshotScheduleSpec) {
 		spec.Compression, spec.ActiveDeadlineSeconds = v1alpha2.CompressionZstd, ptr.To[int64](90)
 	})
@@ -123,7 +123,7 @@ func TestFailuresAreReported(t *testing.T) {
 	if existing := w.listSnapshots(); existing != "08:04F 08:05F 08:06F" {
 		t.Errorf("existing %s", existing)
 	}
-	if strings.Join(w.deleted, " ") != "08:01 08:02 08:03" { // their attempts may have stored something
+	if strings.Join(w.deleted, " ") != "08:01 08:02 08:03" { // failed snapshots too, because they may have stored something
 		t.Errorf("deleted the data of %v", w.deleted)
 	}
 	if n, err := testutil.GatherAndCount(w.registry, "etcd_operator_snapshot_schedule_consecutive_failures"); n != 1 || err != nil {
@@ -289,8 +289,8 @@ func TestClockThatIsAheadDeletesNothing(t *testing.T) {
 	}
 }
 
-// TestFailuresFromTheFutureEndWithTheNextSuccess sets all clocks a day ahead while the store fails, and then back.
-func TestFailuresFromTheFutureEndWithTheNextSuccess(t *testing.T) {
+// TestFailuresWithFutureTimesAreClearedByTheNextSuccess sets all clocks a day ahead while the store fails, and then back.
+func TestFailuresWithFutureTimesAreClearedByTheNextSuccess(t *testing.T) {
 	w := newWorld(t, "* * * * *", nil)
 	w.run(70 * time.Second)
 	w.now = w.now.Add(24 * time.Hour)
@@ -304,7 +304,7 @@ func TestFailuresFromTheFutureEndWithTheNextSuccess(t *testing.T) {
 	}
 }
 
-func TestExistingSnapshotOfOthersIsUnchanged(t *testing.T) {
+func TestARunIsSkippedIfItsSnapshotNameIsTaken(t *testing.T) {
 	w := newWorld(t, "* * * * *", nil)
 	theirs := buildSnapshot(w.schedule(), eight.Add(time.Minute))
 	theirs.Labels = nil
@@ -344,7 +344,7 @@ func TestFullQuotaIsReportedAndRetentionMakesRoom(t *testing.T) {
 	}
 }
 
-// TestNothingIsDecidedWithAnOutdatedCache has a cache that does not contain the last snapshot yet.
+// TestNothingIsDecidedWithAnOutdatedCache has a cache that does not contain the last snapshot yet. The run must not get a second one.
 func TestNothingIsDecidedWithAnOutdatedCache(t *testing.T) {
 	w := newWorld(t, "* * * * *", func(spec *v1alpha2.EtcdSnapshotScheduleSpec) { spec.ConcurrencyPolicy = v1alpha2.ConcurrencyAllow })
 	w.run(59 * time.Second)

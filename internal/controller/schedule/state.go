@@ -22,7 +22,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/timetable"
 )
 
-// scheduleState is a schedule with its snapshots.
+// scheduleState is what one pass has read: a schedule, its snapshots by name, and its cluster. plan is the same as input of the planner.
 type scheduleState struct {
 	schedule  *v1alpha2.EtcdSnapshotSchedule
 	snapshots map[string]*v1alpha2.EtcdSnapshot
@@ -100,7 +100,8 @@ func (s *scheduleState) readCluster(ctx context.Context, from client.Reader) err
 	return nil
 }
 
-// readSnapshots reads the snapshots that have the schedule's label and are of its cluster.
+// readSnapshots reads the snapshots that have the schedule's label and are of its cluster. It marks those as needed that a cluster in
+// the namespace is being restored from, so that they are not deleted.
 func (s *scheduleState) readSnapshots(ctx context.Context, from client.Reader) error {
 	var snapshots v1alpha2.EtcdSnapshotList
 	within := client.InNamespace(s.schedule.Namespace)
@@ -143,6 +144,7 @@ func (r *Reconciler) checkStore(ctx context.Context, s *scheduleState) {
 	}
 }
 
+// isStoreMissing reports whether the condition Ready has a reason for which checkStore has to look at the destination again.
 func isStoreMissing(conditions []metav1.Condition) bool {
 	ready := meta.FindStatusCondition(conditions, v1alpha2.ConditionReady)
 	return ready != nil && slices.Contains(
@@ -179,6 +181,7 @@ func planSnapshot(snapshot *v1alpha2.EtcdSnapshot) plan.ScheduledSnapshot {
 	case meta.IsStatusConditionFalse(snapshot.Status.Conditions, v1alpha2.ConditionVerified):
 		planned.Finding = plan.VerificationFailed
 	}
+	// A verification of a complete snapshot is pending if the last one has no outcome yet, or if the annotation requests a new one.
 	request := snapshot.Annotations[v1alpha2.AnnotationVerify]
 	if last := snapshot.Status.Verification; last != nil {
 		planned.Verification = plan.Verification{

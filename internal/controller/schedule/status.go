@@ -42,7 +42,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *scheduleState, d plan.
 	if !equality.Semantic.DeepEqual(before.Status, after.Status) {
 		lock := client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})
 		if err := r.Client.Status().Patch(ctx, after.DeepCopy(), lock); err != nil {
-			return fmt.Errorf("publish status: %w", err)
+			return fmt.Errorf("write the status of the EtcdSnapshotSchedule: %w", err)
 		}
 	}
 	successDue, verifiedDue := s.plan.Due(record)
@@ -97,7 +97,8 @@ func metaTime(t time.Time) *metav1.Time {
 	return &stamped
 }
 
-// recordEvents records an Event for a step, and for a new problem.
+// recordEvents records an Event for a step that has a reason, and a Warning if the condition Ready reports a new problem. standing is
+// the state that the conditions report.
 func (r *Reconciler) recordEvents(s *scheduleState, d plan.ScheduleDecision, standing plan.Standing) {
 	if d.Reason != "" {
 		kind := corev1.EventTypeNormal

@@ -42,15 +42,15 @@ type world struct {
 	now              time.Time     // of the operator
 	skew             time.Duration // how far the operator's clock is ahead of the API server's
 	writes           []string
-	failAt           int  // number of the write that fails
-	failAfterWrite   bool // that write takes effect, but returns an error
-	refuse           func(what string) error
+	failAt           int                     // number of the write that fails
+	failAfterWrite   bool                    // that write takes effect, but returns an error
+	refuse           func(what string) error // returns the error with which the API server rejects a write, such as "create NAME"
 	revision         int64
-	snapshotDuration time.Duration // time that a snapshot takes
-	fails            func(due time.Time) bool
-	created          []string // runs with an EtcdSnapshot, as hh:mm:ss
-	verified         []string // runs with a verified snapshot, as hh:mm:ss
-	deleted          []string // runs whose snapshot was deleted with its data, as hh:mm
+	snapshotDuration time.Duration            // time that a snapshot takes
+	fails            func(due time.Time) bool // whether the snapshot of this run fails
+	created          []string                 // runs with an EtcdSnapshot, as hh:mm:ss
+	verified         []string                 // runs with a verified snapshot, as hh:mm:ss
+	deleted          []string                 // runs whose snapshot was deleted with its data, as hh:mm
 }
 
 // newWorld returns a world whose schedule has an expression such as "* * * * *" or "@every 90s". change, if not nil, edits its spec.
@@ -180,7 +180,7 @@ func (w *world) listSnapshots() string {
 	return strings.Join(slices.Sorted(slices.Values(names)), " ")
 }
 
-// pass runs passes until the operator has nothing more to write, and returns the time until the next pass.
+// pass reconciles the schedule until the operator has nothing more to write, and returns the time until it wants to reconcile again.
 func (w *world) pass() time.Duration {
 	w.t.Helper()
 	for range 100 {
@@ -244,6 +244,7 @@ func (w *world) isVerificationDue(s *v1alpha2.EtcdSnapshot) bool {
 	return request != "" && (s.Status.Verification == nil || s.Status.Verification.Request != request)
 }
 
+// finish sets the phase of a snapshot to Failed if w.fails says so, and otherwise to Complete.
 func (w *world) finish(s *v1alpha2.EtcdSnapshot) {
 	w.t.Helper()
 	s.Status.CompletedAt = ptr.To(metav1.NewTime(w.now))

@@ -32,7 +32,7 @@ func (r *Reconciler) setFinalizer(ctx context.Context, s *v1alpha2.EtcdSnapshot,
 	change(s, v1alpha2.FinalizerSnapshot)
 	lock := client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})
 	if err := r.Client.Patch(ctx, s, lock); err != nil {
-		return fmt.Errorf("change the finalizer: %w", err)
+		return fmt.Errorf("add or remove the finalizer of the EtcdSnapshot: %w", err)
 	}
 	return nil
 }
@@ -75,7 +75,7 @@ func (r *Reconciler) runAgent(
 	case err == nil:
 		return d, nil
 	case apierrors.IsAlreadyExists(err):
-		return r.adoptExistingJob(ctx, s, d, job)
+		return r.awaitExistingJob(ctx, s, d, job)
 	case apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
 		return s.waitInstead("", ""), nil
 	case prerequisite.IsRejection(err):
@@ -90,14 +90,14 @@ func (r *Reconciler) buildJob(s *snapshotState, step plan.RunAgent) (*batchv1.Jo
 	in.OperatorImage, in.EtcdRepository, in.PlatformUserIDs, in.Proxy = r.OperatorImage, r.EtcdRepository, r.PlatformUserIDs, r.Proxy
 	job, err := resource.AgentJob(s.snapshot, in)
 	if err != nil {
-		return nil, fmt.Errorf("build the Job of attempt %d: %w", step.Number, err)
+		return nil, fmt.Errorf("build the Job for attempt %d of EtcdSnapshot %s: %w", step.Number, s.snapshot.Name, err)
 	}
 	return job, nil
 }
 
-// adoptExistingJob decides to wait because a Job of this name already exists. If this EtcdSnapshot owns the Job, a later pass finds
+// awaitExistingJob decides to wait because a Job of this name already exists. If this EtcdSnapshot owns the Job, a later pass finds
 // it: it was created before a crash, or the cache is outdated. Otherwise the status reports that the name is taken.
-func (r *Reconciler) adoptExistingJob(
+func (r *Reconciler) awaitExistingJob(
 	ctx context.Context, s *snapshotState, d plan.SnapshotDecision, job *batchv1.Job,
 ) (plan.SnapshotDecision, error) {
 	there := &batchv1.Job{}
@@ -111,9 +111,9 @@ func (r *Reconciler) adoptExistingJob(
 		"delete the Job, or use another name for the snapshot", job.Name)), nil
 }
 
-// readNamespaceEnd checks with a dry run of the next Job whether the namespace is being deleted. Then no Job can be created in it, and
-// the Secrets that a Job needs may be gone.
-func (r *Reconciler) readNamespaceEnd(ctx context.Context, s *snapshotState, last *plan.Attempt) error {
+// readNamespaceDeletion sets s.input.Ending if a dry run of the next Job shows that the namespace is being deleted. No Job can be
+// created in such a namespace, and the Secrets that a Job needs may be gone.
+func (r *Reconciler) readNamespaceDeletion(ctx context.Context, s *snapshotState, last *plan.Attempt) error {
 	next := plan.RunAgent{Kind: plan.DeleteAgent, Number: 1}
 	if last != nil {
 		next.Number = last.Number + 1
@@ -127,7 +127,8 @@ func (r *Reconciler) readNamespaceEnd(ctx context.Context, s *snapshotState, las
 	return nil
 }
 
-// waitInstead returns the decision to wait, in place of a step that could not be taken. It counts no new attempt.
+// waitInstead returns the decision to wait, in place of a step that could not be taken. It counts no new attempt. With an empty
+// reason, the conditions stay as they are.
 func (s *snapshotState) waitInstead(reason, message string) plan.SnapshotDecision {
 	d := plan.SnapshotDecision{
 		Step: plan.Nothing{}, Record: s.input.Record, Status: plan.StatusWaiting, Reason: reason, Message: message, Recheck: plan.ObstacleRecheck,

@@ -38,7 +38,7 @@ func attemptOf(job *batchv1.Job, now time.Time) plan.Attempt {
 		case c.Type == batchv1.JobComplete:
 			t.State, t.Ended = plan.AttemptSucceeded, since
 		case c.Type == batchv1.JobFailed:
-			t.State, t.Ended, t.PodRemains = plan.AttemptFailed, since, false // overrides FailureTarget, which is listed earlier and stays
+			t.State, t.Ended, t.PodRemains = plan.AttemptFailed, since, false // overrides the result of the earlier condition FailureTarget
 		case c.Type == batchv1.JobFailureTarget && t.State == plan.AttemptRunning && now.Sub(since) > podEndTimeout:
 			t.State, t.Ended, t.PodRemains = plan.AttemptFailed, since.Add(podEndTimeout), true
 		}
@@ -65,8 +65,8 @@ func (s *snapshotState) readOutcome(t *plan.Attempt, job *batchv1.Job, pod *core
 	}
 	report := reportOf(pod)
 	if t.State == plan.AttemptSucceeded && !isCompleteReport(report, task.Kind(job.Labels[v1alpha2.LabelSnapshotTask])) {
-		t.State = plan.AttemptFailed // a success without a result is not enough: the next attempt has to report it
-		report = task.Report{Reason: task.Interrupted, Message: "the agent reported no result"}
+		t.State = plan.AttemptFailed // the status needs the result, so another attempt has to report it
+		report = task.Report{Reason: task.Interrupted, Message: "the container of the Job ended without an error, but reported no result"}
 	}
 	if t.State == plan.AttemptSucceeded {
 		s.artifact = report.Artifact
@@ -178,7 +178,8 @@ func describeProgress(p *v1alpha2.SnapshotProgress) string {
 	return text
 }
 
-// endMessage returns how an agent ended that did not report why it failed.
+// endMessage describes how the Pod of an attempt ended, for an agent that did not report why it failed. It is empty if the Pod shows
+// nothing. In the messages of this file, "it" is the attempt: they follow a text such as "attempt 2 failed: ".
 func endMessage(pod *corev1.Pod) string {
 	if pod == nil {
 		return "its Pod was deleted"

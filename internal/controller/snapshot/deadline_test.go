@@ -49,8 +49,9 @@ func TestRejectedJobIsReportedAtTheDeadline(t *testing.T) {
 	w.expectStatus(v1alpha2.SnapshotFailed, "DeadlineExceeded", "exceeded quota")
 }
 
-// TestALateFirstAttemptGetsAllTheTime has a Secret that is missing for most of the snapshot's deadline.
-func TestALateFirstAttemptGetsAllTheTime(t *testing.T) {
+// TestALateFirstAttemptGetsTheFullDeadline has a Secret that lacks a value for 50 of the snapshot's 60 minutes. The first attempt must
+// still get a whole hour.
+func TestALateFirstAttemptGetsTheFullDeadline(t *testing.T) {
 	w := newWorld(t, nil)
 	secret := &corev1.Secret{}
 	var password []byte
@@ -145,7 +146,8 @@ func TestRejectedPodIsReported(t *testing.T) {
 	}
 }
 
-// TestTheDeadlineDoesNotHideTheCause ends an attempt as Kubernetes does: its Pod is deleted, and its Job only names the deadline.
+// TestTheDeadlineDoesNotHideTheCause ends an attempt as Kubernetes does: its Pod is deleted, and its Job only names the deadline. The
+// status must still say why the attempt took too long. The name of each case is the expected message.
 func TestTheDeadlineDoesNotHideTheCause(t *testing.T) {
 	timeout := func(w *world, job string) {
 		w.clock.Step(30 * time.Second)
@@ -204,7 +206,7 @@ func TestAKeyThatS3RejectsIsReportedBeforeAnyJob(t *testing.T) {
 	w.expectJobs()
 }
 
-func TestABlankValueCountsAsMissing(t *testing.T) {
+func TestABlankValueInTheSecretCountsAsMissing(t *testing.T) {
 	w := newWorld(t, nil)
 	secret := &corev1.Secret{}
 	w.change(secret, "creds", func() { secret.Data["AWS_SECRET_ACCESS_KEY"] = []byte("\r\n") })

@@ -42,7 +42,7 @@ func TestDataIsDeletedBeforeTheEtcdSnapshot(t *testing.T) {
 	kind, given := w.taskOf("now-delete-1")
 	at := task.URI(given.Location)
 	if kind != "delete" || !given.Exact || given.UID != "s1" || at != "s3://backup/prod/now.db" || len(given.Endpoints) > 0 {
-		t.Errorf("the agent has to %s %+v", kind, given)
+		t.Errorf("the agent got the task %s with %+v", kind, given)
 	}
 	w.endAgent("now-delete-1", failedReport(task.StoreAccessDenied, "the store says 403"))
 	w.settle()
@@ -109,7 +109,7 @@ func TestAttemptIsStoppedBeforeItsDataIsDeleted(t *testing.T) {
 	w.expectJobs("now-delete-1")
 }
 
-func TestNothingIsDeletedWithoutAnAttempt(t *testing.T) {
+func TestASnapshotThatNeverStartedIsDeletedWithoutAJob(t *testing.T) {
 	w := newWorld(t, func(s *v1alpha2.EtcdSnapshot) { withDeletePolicy(s); s.Spec.ClusterRef.Name = "other" })
 	w.settle()
 	must(t, w.store.Delete(t.Context(), w.snapshot()))
@@ -126,7 +126,7 @@ func TestDeletionOfANamespaceIsNotDelayed(t *testing.T) {
 	must(t, w.store.Delete(t.Context(), w.snapshot()))
 	w.settle()
 	if s := w.snapshot(); s == nil || readyCondition(s).Reason != v1alpha2.ReasonSecretMissing {
-		t.Fatalf("want it to wait for the credentials, got %+v", s)
+		t.Fatalf("want the deletion to wait for the credentials, got %+v", s)
 	}
 	w.Client = interceptor.NewClient(w.store.(client.WithWatch), interceptor.Funcs{
 		Create: func(_ context.Context, _ client.WithWatch, o client.Object, _ ...client.CreateOption) error {
@@ -142,9 +142,9 @@ func TestDeletionOfANamespaceIsNotDelayed(t *testing.T) {
 	}
 }
 
-// TestDataThatMayNotExistDelaysTheDeletionForAnHour deletes a snapshot whose only attempt failed, and may or may not have stored
+// TestDeletionOfAFailedSnapshotGivesUpAfterAnHour deletes a snapshot whose only attempt failed, and may or may not have stored
 // something.
-func TestDataThatMayNotExistDelaysTheDeletionForAnHour(t *testing.T) {
+func TestDeletionOfAFailedSnapshotGivesUpAfterAnHour(t *testing.T) {
 	w := newWorld(t, withDeletePolicy)
 	w.settle()
 	w.endAgent("now-1", failedReport(task.BadTask, "no"))
@@ -193,8 +193,9 @@ func TestADeletionGoesOnAfterAMistakeIsCorrected(t *testing.T) {
 	}
 }
 
-// The Job of the failed attempt still has the condition FailureTarget, but its Pod has ended long ago.
-func TestDeletionStopsNoAttemptThatHasEnded(t *testing.T) {
+// The Job of the failed attempt still has the condition FailureTarget, but its Pod has ended long ago. So the deletion of the
+// EtcdSnapshot need not delete that Job first.
+func TestDeletionKeepsTheJobOfAnAttemptThatHasEnded(t *testing.T) {
 	w := newWorld(t, withDeletePolicy)
 	w.settle()
 	w.endAgent("now-1", failedReport(task.BadTask, "no"))
@@ -212,7 +213,7 @@ func TestDeletionIsRepeatedAfterAnAttemptOnALostNode(t *testing.T) {
 	w.endJob("now-delete-1", batchv1.JobFailureTarget, "BackoffLimitExceeded")
 	w.advance(podEndTimeout + time.Second)
 	w.expectJobs("now-1", "now-delete-1")
-	for range 5 { // passes during the pause do not prolong it
+	for range 5 { // reconciling must not prolong the five seconds until the next attempt
 		w.advance(time.Second)
 	}
 	w.expectJobs("now-1", "now-delete-1", "now-delete-2")

@@ -70,6 +70,8 @@ func readyCondition(s *v1alpha2.EtcdSnapshot) metav1.Condition {
 	return metav1.Condition{}
 }
 
+// recordVerificationEvents records an Event when a verification begins to wait, and when it has an outcome. Drill is the API's word for
+// a verification.
 func (r *Reconciler) recordVerificationEvents(before, s *v1alpha2.EtcdSnapshot, d plan.SnapshotDecision) {
 	was := meta.FindStatusCondition(before.Status.Conditions, v1alpha2.ConditionDrilling)
 	if d.Verifying.Waits && (was == nil || was.Reason != verificationWaiting) {
@@ -85,18 +87,20 @@ func (r *Reconciler) recordVerificationEvents(before, s *v1alpha2.EtcdSnapshot, 
 	r.Recorder.Eventf(s, nil, kind, reason, "Drill", "%s", s.Status.Verification.Message)
 }
 
-// recordDeletionEvent records what happened to the data, before the EtcdSnapshot is gone.
+// recordDeletionEvent records an Event that says whether the stored data was deleted with its EtcdSnapshot. d.Basis is the attempt to
+// delete the data, nil if there was none.
 func (r *Reconciler) recordDeletionEvent(s *snapshotState, d plan.SnapshotDecision) {
 	switch {
 	case !s.input.Deleting || d.Basis == nil:
 	case d.Basis.Foreign:
 		r.Recorder.Eventf(s.snapshot, nil, corev1.EventTypeWarning, string(task.ForeignObject), "Delete",
-			"the stored data stays: %s", d.Basis.Message)
+			"the stored data is not deleted with the EtcdSnapshot: %s", d.Basis.Message)
 	case d.Basis.State == plan.AttemptFailed:
 		r.Recorder.Eventf(s.snapshot, nil, corev1.EventTypeWarning, eventLeftBehind, "Delete",
-			"a failed attempt may have stored something at %s, which could not be deleted: %s",
+			"data of this snapshot may remain at %s, because it could not be deleted: %s",
 			task.URI(task.Exact(s.snapshot)), d.Basis.Message)
 	default:
-		r.Recorder.Eventf(s.snapshot, nil, corev1.EventTypeNormal, eventDeleted, "Delete", "deleted %s", task.URI(task.Exact(s.snapshot)))
+		r.Recorder.Eventf(s.snapshot, nil, corev1.EventTypeNormal, eventDeleted, "Delete", "deleted the stored snapshot %s",
+			task.URI(task.Exact(s.snapshot)))
 	}
 }

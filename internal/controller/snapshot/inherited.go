@@ -37,7 +37,7 @@ func (r *Reconciler) readInheritedJob(ctx context.Context, from client.Reader, s
 		return err
 	}
 	t := attemptOf(job, r.Now())
-	t.Outdated = pod == nil || pod.Status.Phase != corev1.PodRunning
+	t.Outdated = pod == nil || pod.Status.Phase != corev1.PodRunning // the operator waits only for a Job whose Pod runs
 	s.jobs[job.Name], s.input.Inherited = job, []plan.Attempt{t}
 	return nil
 }

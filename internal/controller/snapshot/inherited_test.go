@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// inheritedSnapshot returns the status that version 0.5 of the operator writes.
+// inheritedSnapshot returns a function that gives an EtcdSnapshot a status as version 0.5 of the operator writes it.
 func inheritedSnapshot(phase v1alpha2.SnapshotPhase, ready metav1.ConditionStatus, reason string) func(*v1alpha2.EtcdSnapshot) {
 	return func(s *v1alpha2.EtcdSnapshot) {
 		s.Status = v1alpha2.EtcdSnapshotStatus{Phase: phase, Conditions: []metav1.Condition{{

@@ -18,7 +18,7 @@ import (
 // LastSnapshotReconciler maintains status.lastSnapshot of the clusters, and the metrics of their snapshots.
 type LastSnapshotReconciler struct {
 	Client client.Client
-	// Live reads past the cache.
+	// Live reads from the API server, and not from the cache.
 	Live  client.Reader
 	Meter Meter
 }
@@ -61,7 +61,7 @@ func newestSnapshots(c *v1alpha2.EtcdCluster, all []v1alpha2.EtcdSnapshot) (last
 	return last, verified
 }
 
-// isOfCluster reports whether a complete snapshot is of this cluster, and not of a previous one of the same name.
+// isOfCluster reports whether a snapshot is complete, not being deleted, and of this cluster instead of a previous one of the same name.
 func isOfCluster(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) bool {
 	a := s.Status.Artifact
 	if s.Spec.ClusterRef.Name != c.Name || s.Status.Phase != v1alpha2.SnapshotComplete || a == nil || s.Status.CompletedAt == nil ||
@@ -121,7 +121,7 @@ func (r *LastSnapshotReconciler) updateMetrics(c *v1alpha2.EtcdCluster, last, ve
 	r.Meter.SetLastVerified(key, at)
 }
 
-// updateLastSnapshot writes only this field of status. Other controllers write the rest, so it reads the object again after a
+// updateLastSnapshot writes only status.lastSnapshot. Other controllers write the rest, so it reads the object again after a
 // conflict.
 func (r *LastSnapshotReconciler) updateLastSnapshot(ctx context.Context, seen *v1alpha2.EtcdCluster, last *v1alpha2.LastSnapshot) error {
 	cluster := &v1alpha2.EtcdCluster{}
@@ -137,7 +137,7 @@ func (r *LastSnapshotReconciler) updateLastSnapshot(ctx context.Context, seen *v
 		return r.Client.Status().Patch(ctx, cluster, client.MergeFromWithOptions(old, client.MergeFromWithOptimisticLock{}))
 	})
 	if err != nil {
-		return fmt.Errorf("record the last snapshot: %w", err)
+		return fmt.Errorf("write status.lastSnapshot of EtcdCluster %s: %w", seen.Name, err)
 	}
 	return nil
 }

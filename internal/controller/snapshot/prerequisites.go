@@ -48,7 +48,7 @@ func (r *Reconciler) readPrerequisites(ctx context.Context, from client.Reader, 
 	if kind == task.Save {
 		if err := readSource(ctx, from, s); err != nil { // not returned, so that the snapshot still fails at its deadline
 			s.prerequisites.clusterObstacle = plan.Obstacle{
-				Reason: v1alpha2.ReasonClusterNotReady, Message: "cannot read how to connect to members: " + err.Error(),
+				Reason: v1alpha2.ReasonClusterNotReady, Message: "cannot read the addresses and credentials of the cluster's members: " + err.Error(),
 			}
 		}
 	}
@@ -56,7 +56,7 @@ func (r *Reconciler) readPrerequisites(ctx context.Context, from client.Reader, 
 	if at := task.Exact(s.snapshot).S3; at != nil && len(at.Key) > task.MaxS3Key {
 		s.prerequisites.storeObstacle = plan.Obstacle{
 			Reason: string(task.BadTask), Final: true,
-			Message: fmt.Sprintf("the key of the snapshot would have %d bytes, but S3 accepts %d: create another EtcdSnapshot with a "+
+			Message: fmt.Sprintf("the S3 key of the snapshot would have %d bytes, but S3 accepts only %d: create another EtcdSnapshot with a "+
 				"shorter name or destination.s3.key", len(at.Key), task.MaxS3Key),
 		}
 	}
@@ -80,7 +80,7 @@ func clusterObstacle(name string, c *v1alpha2.EtcdCluster) plan.Obstacle {
 		return notReady(" is paused: a snapshot can be taken once its replicas are above 0")
 	}
 	if available := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionAvailable); available != nil &&
-		available.Status == metav1.ConditionFalse && available.Reason != v1alpha2.ReasonNoSpaceAlarm { // in this state etcd still serves reads
+		available.Status == metav1.ConditionFalse && available.Reason != v1alpha2.ReasonNoSpaceAlarm { // with NOSPACE etcd still serves reads
 		return notReady(" is not available: %s", cmp.Or(available.Message, available.Reason))
 	}
 	return plan.Obstacle{}
@@ -161,7 +161,7 @@ func findVoters(ctx context.Context, from client.Reader, a *prerequisites) (vote
 		}
 	}
 	if len(voters) == 0 {
-		a.clusterObstacle.Message = "EtcdCluster " + c.Name + " has no voter"
+		a.clusterObstacle.Message = "EtcdCluster " + c.Name + " has no voter to take the snapshot from"
 		return nil, nil
 	}
 	a.clusterObstacle = plan.Obstacle{}
@@ -211,7 +211,7 @@ func readPasswords(ctx context.Context, from client.Reader, a *prerequisites, at
 	case apierrors.IsNotFound(err):
 		return nil
 	case err != nil:
-		return fmt.Errorf("get the credentials of root: %w", err)
+		return fmt.Errorf("get Secret %s with the password of etcd's user root: %w", resource.OperatorRootName(c.Name), err)
 	}
 	if secret.Labels[v1alpha2.LabelClusterUID] != string(c.UID) {
 		return nil
@@ -223,7 +223,7 @@ func readPasswords(ctx context.Context, from client.Reader, a *prerequisites, at
 	return nil
 }
 
-// agentIntent returns the settings of the next agent.
+// agentIntent returns the settings of the next agent. If the cluster is gone, its Pod is modeled on that of an earlier Job.
 func (s *snapshotState) agentIntent(kind task.Kind) resource.AgentIntent {
 	in := resource.AgentIntent{Kind: kind, EtcdVersion: resource.VerificationVersion(s.snapshot, s.prerequisites.cluster)}
 	deadline := s.input.Deadline

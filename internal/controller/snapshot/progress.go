@@ -35,7 +35,7 @@ func ReadAgentProgress(ctx context.Context, ip string) (*v1alpha2.SnapshotProgre
 	defer func() { _ = response.Body.Close() }()
 	progress := &v1alpha2.SnapshotProgress{}
 	if err := json.NewDecoder(io.LimitReader(response.Body, maxProgressBytes)).Decode(progress); err != nil {
-		return nil, fmt.Errorf("read the progress: %w", err)
+		return nil, fmt.Errorf("read the progress of the snapshot: %w", err)
 	}
 	return progress, nil
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-// Meter counts the results of attempts. All methods are safe for concurrent use.
+// Meter keeps the metrics of snapshots. All methods are safe for concurrent use.
 type Meter interface {
 	// CountAttempt counts an attempt to save that has ended. The result is Complete, or the reason of the failure.
 	CountAttempt(cluster types.NamespacedName, result string)
@@ -32,8 +32,8 @@ type Meter interface {
 // Reconciler takes, verifies and deletes the snapshots that EtcdSnapshots describe, one step per pass.
 type Reconciler struct {
 	Client client.Client
-	// Live reads past the cache. It also reads objects that the cache does not hold: Pods of agents, and Secrets and claims of
-	// users.
+	// Live reads from the API server. It also reads objects that the cache does not hold: Pods of the snapshot's Jobs, and Secrets and
+	// claims of users.
 	Live     client.Reader
 	Recorder events.EventRecorder
 	Meter    Meter
@@ -60,7 +60,7 @@ type Reconciler struct {
 
 // Reconcile takes the next step, if there is one.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
-	recheck, err := r.reconcileLive(ctx, req.NamespacedName)
+	recheck, err := r.reconcileOnce(ctx, req.NamespacedName)
 	switch {
 	case apierrors.IsConflict(err):
 		return reconcile.Result{RequeueAfter: plan.CacheDelay}, nil // the object has changed in between: read again
@@ -70,15 +70,16 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	return reconcile.Result{RequeueAfter: recheck}, nil
 }
 
-// reconcileLive checks with the cache whether there is anything to do. If so, it decides again past the cache.
-func (r *Reconciler) reconcileLive(ctx context.Context, key types.NamespacedName) (time.Duration, error) {
+// reconcileOnce checks with the cache whether there is anything to do. If so, it decides again with the state from the API server, and
+// takes that step. It returns the time until the next pass, 0 if none is needed.
+func (r *Reconciler) reconcileOnce(ctx context.Context, key types.NamespacedName) (time.Duration, error) {
 	s, err := r.readState(ctx, r.Client, key)
 	if err != nil {
 		return 0, err
 	}
 	d := plan.NextSnapshot(s.input)
 	s.progress = r.readProgress(ctx, s)
-	if _, rests := d.Step.(plan.Nothing); rests && s.alreadyRecorded(d) {
+	if _, noStep := d.Step.(plan.Nothing); noStep && s.alreadyRecorded(d) {
 		return d.Recheck, r.updateStatus(ctx, s, d)
 	}
 	progress := s.progress
@@ -106,7 +107,7 @@ func (r *Reconciler) readProgress(ctx context.Context, s *snapshotState) *v1alph
 	}
 	progress, err := r.Progress(ctx, s.agentAddress)
 	if err != nil {
-		log.FromContext(ctx).V(1).Info("cannot read the progress of the agent", "error", err)
+		log.FromContext(ctx).V(1).Info("cannot read the progress from the Pod that saves the snapshot", "error", err)
 		return s.snapshot.Status.Progress
 	}
 	return progress

@@ -30,7 +30,7 @@ func TestSuccessfulSnapshot(t *testing.T) {
 		Endpoints: []task.Endpoint{{Member: "demo-a", URL: "http://demo-a.demo.ns.svc:2379"}}, ClusterID: "c1",
 	}
 	if diff := cmp.Diff(want, given); kind != "save" || diff != "" {
-		t.Errorf("the agent has to %s (-want +got):\n%s", kind, diff)
+		t.Errorf("the agent got the task %s (-want +got):\n%s", kind, diff)
 	}
 	if deadline := *w.job("now-1").Spec.ActiveDeadlineSeconds; deadline != 3600 {
 		t.Errorf("the deadline is %d s", deadline)
@@ -52,7 +52,7 @@ func TestSuccessfulSnapshot(t *testing.T) {
 	if got, want := w.takeEventReasons(), []string{eventStarted, eventComplete}; !slices.Equal(got, want) {
 		t.Errorf("Events are %q, want %q", got, want)
 	}
-	w.expectJobs("now-1") // it stays for its log
+	w.expectJobs("now-1") // the Job stays, so that users can read its log
 	w.mustNotLeak("sesame")
 }
 
@@ -160,6 +160,7 @@ func TestJobOfOthersIsUnchanged(t *testing.T) {
 	w.expectJobs("now-1")
 }
 
+// In each case, the snapshot lacks what the case is named after. It must wait, and begin after heal or else fail at its deadline.
 func TestMissingPrerequisites(t *testing.T) {
 	name := func(n string) types.NamespacedName { return types.NamespacedName{Namespace: "ns", Name: n} }
 	for _, tc := range []struct {
@@ -238,7 +239,7 @@ func TestMissingPrerequisites(t *testing.T) {
 	}
 }
 
-func TestSnapshotOfAClusterWithoutSpace(t *testing.T) {
+func TestAClusterWithTheAlarmNoSpaceCanBeSaved(t *testing.T) {
 	w := newWorld(t, nil)
 	c := &v1alpha2.EtcdCluster{}
 	w.change(c, "demo", func() {
@@ -250,7 +251,7 @@ func TestSnapshotOfAClusterWithoutSpace(t *testing.T) {
 	w.expectJobs("now-1")
 }
 
-func TestCrashAtAnyWriteLeavesOneAttempt(t *testing.T) {
+func TestACrashAtAnyWriteCausesNoSecondAttempt(t *testing.T) {
 	for failAt := 1; failAt <= 8; failAt++ {
 		for _, done := range []bool{false, true} {
 			w := newWorld(t, func(s *v1alpha2.EtcdSnapshot) { s.Spec.DeletionPolicy = v1alpha2.SnapshotDelete })
@@ -298,7 +299,7 @@ func TestPodThatWaitsForAnOutdatedObjectIsReplaced(t *testing.T) {
 	w.settle()
 	w.pod("now-1", waitingAgent("ContainerCreating", ""))
 	w.advance(time.Minute)
-	w.expectJobs("now-1") // it is slow, but what it waits for still exists
+	w.expectJobs("now-1") // the Pod is slow, but the CA bundle that it needs is still the current one
 	w.secureMember("b2")
 	w.advance(2 * time.Second)
 	w.expectStatus(v1alpha2.SnapshotStarted, "Interrupted", "its Job was deleted")
@@ -327,7 +328,7 @@ func TestAgentGetsTheCredentialsThatMembersRequire(t *testing.T) {
 		mounted = append(mounted, source.Secret.Name)
 	}
 	if want := []string{"demo-client-trust-b1", "demo-operator-tls"}; !slices.Equal(mounted, want) {
-		t.Errorf("mounted are %q, want %q", mounted, want)
+		t.Errorf("the Pod mounts %q, want %q", mounted, want)
 	}
 	passwords := func(job string) string {
 		for _, e := range w.job(job).Spec.Template.Spec.Containers[0].Env {

@@ -55,8 +55,8 @@ func TestDataOfAnUnrecordedAttemptIsDeleted(t *testing.T) {
 	}
 }
 
-// TestCanceledDeletionIsStoppedFirst sets deletionPolicy to Retain while an attempt to delete the data runs.
-func TestCanceledDeletionIsStoppedFirst(t *testing.T) {
+// TestRetainStopsARunningDeletionBeforeTheEtcdSnapshotIsGone sets deletionPolicy to Retain while an attempt to delete the data runs.
+func TestRetainStopsARunningDeletionBeforeTheEtcdSnapshotIsGone(t *testing.T) {
 	w := worldWithStoredSnapshot(t, withDeletePolicy)
 	must(t, w.store.Delete(t.Context(), w.snapshot()))
 	w.settle()
@@ -114,8 +114,8 @@ func TestMarkForDeletionExpires(t *testing.T) {
 	}
 }
 
-// TestUnreadableSecretEndsWithTheDeadline has an API server that cannot decrypt a Secret.
-func TestUnreadableSecretEndsWithTheDeadline(t *testing.T) {
+// TestASnapshotWithAnUnreadableSecretFailsAtItsDeadline has an API server that cannot decrypt a Secret.
+func TestASnapshotWithAnUnreadableSecretFailsAtItsDeadline(t *testing.T) {
 	w := newWorld(t, nil)
 	w.Live = interceptor.NewClient(w.store.(client.WithWatch), interceptor.Funcs{
 		Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {

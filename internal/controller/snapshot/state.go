@@ -24,12 +24,12 @@ import (
 
 const (
 	defaultDeadline = time.Hour // the default in the CRD
-	// podStartTimeout is how long a Pod may take to start. After that, the controller checks whether the objects that it waits for
-	// are still the right ones.
+	// podStartTimeout is how long a Pod may take to start. After that, the controller checks whether the Pod waits for a Secret,
+	// ConfigMap or claim that a new Job would not need any more.
 	podStartTimeout = 30 * time.Second
 )
 
-// snapshotState is everything that is known about an EtcdSnapshot in one pass.
+// snapshotState is everything that is known about an EtcdSnapshot in one pass. input is the part that the planner gets.
 type snapshotState struct {
 	snapshot *v1alpha2.EtcdSnapshot
 	input    plan.Snapshot
@@ -87,7 +87,7 @@ func (r *Reconciler) readNextAttempt(
 	case running && s.prerequisites.firstObstacle().Reason == "":
 		return r.compareNeeds(s, last, kind)
 	case kind == task.Delete && s.input.HasFinalizer && s.input.DeleteStored:
-		return errors.Join(r.readRestoringCluster(ctx, s), r.readNamespaceEnd(ctx, s, last))
+		return errors.Join(r.readRestoringCluster(ctx, s), r.readNamespaceDeletion(ctx, s, last))
 	}
 	return nil
 }
@@ -121,7 +121,7 @@ func planInput(s *v1alpha2.EtcdSnapshot, now time.Time) plan.Snapshot {
 	switch {
 	case st.AcceptedAt != nil:
 		k.Created = st.AcceptedAt.Time
-	case st.ObservedGeneration == 0:
+	case st.ObservedGeneration == 0: // this is the first pass
 		k.Created = now
 	}
 	if at, err := time.Parse(time.RFC3339, s.Annotations[v1alpha2.AnnotationCondemnedAt]); err == nil {
@@ -195,7 +195,7 @@ func lastAttempt(attempts []plan.Attempt) *plan.Attempt {
 	return &attempts[len(attempts)-1]
 }
 
-// readLastPod completes the last attempt with what its Pod shows: the result, or why it waits.
+// readLastPod adds to the last attempt what its Pod shows: the result, or why the Pod waits.
 func (r *Reconciler) readLastPod(ctx context.Context, s *snapshotState, attempts *[]plan.Attempt) error {
 	t := lastAttempt(*attempts)
 	if t == nil {
@@ -218,7 +218,7 @@ func (r *Reconciler) readLastPod(ctx context.Context, s *snapshotState, attempts
 	return nil
 }
 
-// explainWaiting returns why a Pod does not exist or has no node, or the given message.
+// explainWaiting returns why the Pod of a Job does not exist or has no node. If it finds no cause, it returns message.
 func (r *Reconciler) explainWaiting(ctx context.Context, job *batchv1.Job, pod *corev1.Pod, message string) string {
 	switch {
 	case pod == nil:
@@ -249,7 +249,7 @@ func (r *Reconciler) findSidecars(ctx context.Context, s *snapshotState) error {
 	return nil
 }
 
-// podOf returns the newest Pod of a Job, nil if there is none. It reads past the cache, which holds only the Pods of members.
+// podOf returns the newest Pod of a Job, nil if there is none. It reads from the API server, because the cache lacks these Pods.
 func (r *Reconciler) podOf(ctx context.Context, job *batchv1.Job) (*corev1.Pod, error) {
 	var pods corev1.PodList
 	err := r.Live.List(ctx, &pods, client.InNamespace(job.Namespace), client.MatchingLabels{batchv1.JobNameLabel: job.Name})
@@ -305,7 +305,7 @@ func equalSets(a, b map[string]bool) bool {
 }
 
 // alreadyRecorded reports whether the decision brings no new result of an attempt or a verification. The status can then be written
-// without reading past the cache.
+// without reading the state again from the API server.
 func (s *snapshotState) alreadyRecorded(d plan.SnapshotDecision) bool {
 	return d.Failed == nil && d.Basis == nil && d.Outcome == ""
 }

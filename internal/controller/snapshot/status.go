@@ -25,7 +25,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *snapshotState, d plan.
 	}
 	lock := client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})
 	if err := r.Client.Status().Patch(ctx, after.DeepCopy(), lock); err != nil {
-		return fmt.Errorf("publish status: %w", err)
+		return fmt.Errorf("write the status of the EtcdSnapshot: %w", err)
 	}
 	r.recordEvents(before, after, d)
 	return nil
@@ -60,7 +60,8 @@ func (r *Reconciler) buildStatus(s *snapshotState, d plan.SnapshotDecision) v1al
 	return st
 }
 
-// setAccepted records when the operator first saw the EtcdSnapshot, and which cluster is saved.
+// setAccepted records when the operator first saw the EtcdSnapshot, and which cluster is saved. It also adds the time of completion to
+// a finished snapshot that lacks it.
 func (s *snapshotState) setAccepted(st *v1alpha2.EtcdSnapshotStatus, d plan.SnapshotDecision, now *metav1.Time) {
 	switch ended := s.input.Record.Final(); {
 	case ended && st.CompletedAt == nil:
@@ -113,7 +114,7 @@ func formatSize(bytes int64) string {
 	return fmt.Sprintf("%.1f MiB", float64(bytes)/mib)
 }
 
-const restoredMessage = "restored into a temporary member, which has the saved data"
+const restoredMessage = "the snapshot was restored into a temporary etcd member, and the restored data matches the saved data"
 
 func (s *snapshotState) buildVerification(d plan.SnapshotDecision, now *metav1.Time) *v1alpha2.SnapshotVerification {
 	v := &v1alpha2.SnapshotVerification{
@@ -157,17 +158,17 @@ const (
 )
 
 // setVerifying sets the condition Drilling while a verification runs or waits. Drill is the API's word for a verification.
-func setVerifying(conditions *[]metav1.Condition, s *snapshotState, now plan.Verifying) {
-	if now.Message == "" {
+func setVerifying(conditions *[]metav1.Condition, s *snapshotState, state plan.Verifying) {
+	if state.Message == "" {
 		meta.RemoveStatusCondition(conditions, v1alpha2.ConditionDrilling)
 		return
 	}
 	reason := verificationRunning
-	if now.Waits {
+	if state.Waits {
 		reason = verificationWaiting
 	}
 	meta.SetStatusCondition(conditions, metav1.Condition{
-		Type: v1alpha2.ConditionDrilling, Status: metav1.ConditionTrue, Reason: reason, Message: now.Message,
+		Type: v1alpha2.ConditionDrilling, Status: metav1.ConditionTrue, Reason: reason, Message: state.Message,
 		ObservedGeneration: s.snapshot.Generation, LastTransitionTime: metav1.NewTime(s.input.Now),
 	})
 }

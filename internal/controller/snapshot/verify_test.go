@@ -21,6 +21,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
+// Each case lists the reports of the attempts of one verification. Drill is the API's word for a verification.
 func TestVerificationOutcomes(t *testing.T) {
 	for _, tc := range []struct {
 		name    string
@@ -47,7 +48,7 @@ func TestVerificationOutcomes(t *testing.T) {
 				last := jobs[len(jobs)-1]
 				kind, given := w.taskOf(last)
 				if kind != "drill" || !given.Exact || given.Expect.Checksum != "sha256:abc" || given.EtcdVersion != "3.6.16" {
-					t.Fatalf("the agent of %s has to %s %+v", last, kind, given)
+					t.Fatalf("the agent of %s got the task %s with %+v", last, kind, given)
 				}
 				w.endAgent(last, report)
 				w.settle()
@@ -73,7 +74,7 @@ func TestVerificationOutcomes(t *testing.T) {
 	}
 }
 
-// verify requests a verification, and ends its attempts with a reason. Without a reason they succeed.
+// verify requests a verification, and lets all its attempts fail with reason. If reason is empty, the first attempt succeeds.
 func (w *world) verify(request string, reason task.Reason) {
 	w.t.Helper()
 	s := &v1alpha2.EtcdSnapshot{}
@@ -145,7 +146,7 @@ func TestWaitingVerificationSaysWhy(t *testing.T) {
 	}
 }
 
-func TestRejectedVerificationKeepsTheSnapshotComplete(t *testing.T) {
+func TestARejectedVerificationJobKeepsTheSnapshotComplete(t *testing.T) {
 	w := worldWithStoredSnapshot(t, nil)
 	s := &v1alpha2.EtcdSnapshot{}
 	w.change(s, "now", func() { s.Annotations = map[string]string{v1alpha2.AnnotationVerify: "a"} })

@@ -91,6 +91,7 @@ func newWorld(t *testing.T, change func(*v1alpha2.EtcdSnapshot)) *world {
 
 var errCut = errors.New("the connection was cut off")
 
+// recordingClient returns the operator's client. It counts writes, and lets the one with the number w.failAt fail.
 func (w *world) recordingClient() client.Client {
 	write := func(do func() error) error {
 		w.writes++
@@ -135,6 +136,7 @@ func (w *world) member(name string, tls *v1alpha2.EtcdMemberTLS) {
 	}))
 }
 
+// change reads the object with this name into o, calls change, and writes o back together with its status.
 func (w *world) change(o client.Object, name string, change func()) {
 	w.t.Helper()
 	must(w.t, w.store.Get(w.t.Context(), types.NamespacedName{Namespace: "ns", Name: name}, o))
@@ -260,7 +262,7 @@ func (w *world) settle() reconcile.Result {
 	return reconcile.Result{}
 }
 
-// advance steps the clock and settles.
+// advance moves the clock forward, and runs passes until nothing more is written.
 func (w *world) advance(d time.Duration) {
 	w.t.Helper()
 	w.clock.Step(d)

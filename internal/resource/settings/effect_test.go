@@ -16,7 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource/settings"
 )
 
-// TestFieldsTakeEffectAsTableSays changes one field at a time and compares the effect on a running member with the table.
+// TestFieldsTakeEffectAsTableSays changes one field at a time and compares the effect on a running member with settings.All.
 func TestFieldsTakeEffectAsTableSays(t *testing.T) {
 	for _, path := range settings.Fields() {
 		if strings.HasPrefix(path, "tls.") || strings.HasPrefix(path, "bootstrap.") {
@@ -57,7 +57,7 @@ func TestEveryMemberFieldIsInTable(t *testing.T) {
 		}
 		i := slices.IndexFunc(settings.All, func(s settings.Setting) bool { return s.Path == f.Name })
 		if i < 0 || string(settings.All[i].Effect) != string(f.Class) {
-			t.Errorf("%s is %s for members, but not in the table", f.Name, f.Class)
+			t.Errorf("%s has the class %s in resource.MemberFields, but is missing or has another effect in settings.All", f.Name, f.Class)
 		}
 	}
 }

@@ -32,7 +32,7 @@ type Setting struct {
 	Note string
 }
 
-// For returns the row for a field: its own, or that of the nearest field above it.
+// For returns the entry of All for a field: its own, or that of the nearest field that contains it.
 func For(path string) (Setting, bool) {
 	for at := path; ; {
 		for _, s := range All {
@@ -48,7 +48,7 @@ func For(path string) (Setting, bool) {
 	}
 }
 
-// Fields returns the paths of all fields that hold a value. It descends into structs of this API, but not into those of
+// Fields returns the paths of all leaf fields of the spec. It descends into structs of this API, but not into those of
 // Kubernetes.
 func Fields() []string { return fields(reflect.TypeFor[v1alpha2.EtcdClusterSpec](), "") }
 

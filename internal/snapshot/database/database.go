@@ -106,7 +106,7 @@ func recoverPanics(run func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if found := recover(); found != nil {
-			err = fmt.Errorf("read its pages: %v", found)
+			err = fmt.Errorf("read the pages of the database file: %v", found)
 		}
 	}()
 	return run()
@@ -116,7 +116,7 @@ func recoverPanics(run func() error) (err error) {
 func readHeader(tx *bbolt.Tx) (Facts, error) {
 	keys := tx.Bucket(bucketKey)
 	if keys == nil {
-		return Facts{}, errors.New("the bucket of keys is missing")
+		return Facts{}, errors.New("the file lacks the bbolt bucket in which etcd stores its keys")
 	}
 	var f Facts
 	if at := tx.Bucket(bucketMeta); at != nil {
@@ -177,7 +177,7 @@ func compactions(tx *bbolt.Tx) (done, begun int64) {
 // parseRevision returns the main revision in a key of etcd's database.
 func parseRevision(key []byte) (int64, error) {
 	if len(key) < revisionBytes || key[8] != '_' {
-		return 0, fmt.Errorf("a key with %d bytes is not a revision", len(key))
+		return 0, fmt.Errorf("an entry of the database has a key of %d bytes that is not a valid revision", len(key))
 	}
 	return int64(binary.BigEndian.Uint64(key)), nil
 }

@@ -131,7 +131,7 @@ func TestHashKV(t *testing.T) {
 	}
 }
 
-// TestDamagedDatabasesAreReported checks that they do not crash the process.
+// TestDamagedDatabasesAreReported checks that Inspect returns ErrDamaged for a damaged file, and does not crash the process.
 func TestDamagedDatabasesAreReported(t *testing.T) {
 	var entries []entry
 	for i := range int64(2000) {
@@ -147,7 +147,7 @@ func TestDamagedDatabasesAreReported(t *testing.T) {
 		"text":           bytes.Repeat([]byte("no database"), 4096),
 		"the first half": whole[:len(whole)/2/page*page],
 		"empty pages":    append(append(bytes.Clone(whole[:2*page]), make([]byte, len(whole)-4*page)...), whole[len(whole)-2*page:]...),
-		"random pages":   append(bytes.Clone(whole[:2*page]), bytes.Repeat([]byte{0xff}, len(whole)-2*page)...),
+		"pages of 0xff":  append(bytes.Clone(whole[:2*page]), bytes.Repeat([]byte{0xff}, len(whole)-2*page)...),
 	} {
 		t.Run(claim, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "db")

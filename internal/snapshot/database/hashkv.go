@@ -65,10 +65,10 @@ const maxChanged = 2 << 20
 type changedKeys struct {
 	seed    maphash.Seed
 	all     []uint64 // sorted after collect
-	hasNone bool     // all keys are deleted, so the method has reports no key as changed
+	hasNone bool     // no key counts as changed, because all keys are deleted (see allDeleted)
 }
 
-// has reports whether the key in value has changed.
+// has reports whether a key has changed since the last compaction. value is the stored key-value pair that contains the key.
 func (c *changedKeys) has(value []byte) (bool, error) {
 	if c.hasNone {
 		return false, nil

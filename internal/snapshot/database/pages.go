@@ -32,8 +32,8 @@ func newPages(tx *bbolt.Tx) *pages {
 	return p
 }
 
-// countRead records that a key and the value behind it were read, and releases all pages after enough of them. Released pages stay in the
-// node's cache and are mapped again when needed.
+// countRead records that a key and the value behind it were read. Once releaseAfter bytes are mapped, it releases all pages. Released
+// pages stay in the node's cache and are mapped again when needed.
 func (p *pages) countRead(key, value []byte) {
 	first := uintptr(unsafe.Pointer(unsafe.SliceData(key))) / span //nolint:gosec // only the address is used, for counting
 	last := first + uintptr(len(key)+len(value))/span

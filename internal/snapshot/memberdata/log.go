@@ -21,9 +21,9 @@ import (
 var ErrDamaged = errors.New("the data is damaged")
 
 // errNoLog: the volume is empty, or holds something else.
-var errNoLog = fmt.Errorf("%w: there is no log of etcd", ErrDamaged)
+var errNoLog = fmt.Errorf("%w: the data directory has no write-ahead log of etcd", ErrDamaged)
 
-// logEnd is what the log says about its member and its last entry.
+// logEnd is what etcd's write-ahead log (in this file, the log) says about its member and its last entry.
 type logEnd struct {
 	clusterID, memberID, term, index uint64
 	writtenAt                        time.Time
@@ -56,7 +56,7 @@ func readLog(dir string) (end logEnd, err error) {
 	}
 	err = end.read(wal.NewDecoder(parts...))
 	if err == nil && end.index == 0 { // a learner that has not received anything yet, or a log that was cut off
-		err = fmt.Errorf("%w: the log has no entries", ErrDamaged)
+		err = fmt.Errorf("%w: the write-ahead log has no entries", ErrDamaged)
 	}
 	return end, err
 }
@@ -64,7 +64,7 @@ func readLog(dir string) (end logEnd, err error) {
 func (e *logEnd) read(log wal.Decoder) (err error) {
 	defer func() { // the library panics if a record has a valid checksum, but no valid content
 		if found := recover(); found != nil {
-			err = fmt.Errorf("%w: read the log: %v", ErrDamaged, found)
+			err = fmt.Errorf("%w: read the write-ahead log: %v", ErrDamaged, found)
 		}
 	}()
 	record := &walpb.Record{}
@@ -74,7 +74,7 @@ func (e *logEnd) read(log wal.Decoder) (err error) {
 		}
 	}
 	if !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
-		return fmt.Errorf("%w: read the log: %w", ErrDamaged, err)
+		return fmt.Errorf("%w: read the write-ahead log: %w", ErrDamaged, err)
 	}
 	return nil
 }
@@ -86,7 +86,7 @@ func (e *logEnd) add(log wal.Decoder, record *walpb.Record) error {
 	case wal.MetadataType:
 		var owner etcdserverpb.Metadata
 		if err := proto.Unmarshal(record.Data, &owner); err != nil {
-			return fmt.Errorf("%w: read the owner of the log: %w", ErrDamaged, err)
+			return fmt.Errorf("%w: read the member ID in the write-ahead log: %w", ErrDamaged, err)
 		}
 		e.clusterID, e.memberID = owner.GetClusterID(), owner.GetNodeID()
 	case wal.EntryType:
@@ -95,14 +95,14 @@ func (e *logEnd) add(log wal.Decoder, record *walpb.Record) error {
 	case wal.SnapshotType: // if the member received its data as a snapshot, the log continues there
 		var at walpb.Snapshot
 		if err := proto.Unmarshal(record.Data, &at); err != nil {
-			return fmt.Errorf("%w: read the log: %w", ErrDamaged, err)
+			return fmt.Errorf("%w: read the write-ahead log: %w", ErrDamaged, err)
 		}
 		if at.GetIndex() > e.index {
 			e.term, e.index = at.GetTerm(), at.GetIndex()
 		}
 	case wal.CrcType:
 		if sum := log.LastCRC(); sum != 0 && record.Validate(sum) != nil {
-			return fmt.Errorf("%w: a checksum in the log is wrong", ErrDamaged)
+			return fmt.Errorf("%w: a checksum in the write-ahead log is wrong", ErrDamaged)
 		}
 		log.UpdateCRC(record.GetCrc())
 	}
@@ -123,21 +123,21 @@ func commitWholeLog(dir string) error {
 		}
 		w, err := wal.Open(log, logDir(dir), start)
 		if err != nil {
-			return fmt.Errorf("open the log: %w", err)
+			return fmt.Errorf("open the write-ahead log: %w", err)
 		}
 		_, state, entries, err := w.ReadAll()
 		if errors.Is(err, io.ErrUnexpectedEOF) && !repaired {
 			repaired = true
 			if err := w.Close(); err != nil {
-				return fmt.Errorf("close the log: %w", err)
+				return fmt.Errorf("close the write-ahead log: %w", err)
 			}
 			if !wal.Repair(log, logDir(dir)) {
-				return fmt.Errorf("%w: the end of the log cannot be repaired", ErrDamaged)
+				return fmt.Errorf("%w: the last record of the write-ahead log is incomplete and cannot be repaired", ErrDamaged)
 			}
 			continue
 		}
 		if err != nil {
-			return errors.Join(fmt.Errorf("%w: read the log: %w", ErrDamaged, err), w.Close())
+			return errors.Join(fmt.Errorf("%w: read the write-ahead log: %w", ErrDamaged, err), w.Close())
 		}
 		if len(entries) > 0 {
 			state.Commit = proto.Uint64(max(state.GetCommit(), entries[len(entries)-1].GetIndex()))
@@ -146,11 +146,11 @@ func commitWholeLog(dir string) error {
 	}
 }
 
-// newestSnapshot returns the point from which etcd reads a log.
+// newestSnapshot returns the last Raft snapshot that a log records. etcd reads the log from there on.
 func newestSnapshot(log *zap.Logger, dir string) (*walpb.Snapshot, error) {
 	all, err := wal.ValidSnapshotEntries(log, dir)
 	if err != nil {
-		return nil, fmt.Errorf("%w: read the log: %w", ErrDamaged, err)
+		return nil, fmt.Errorf("%w: read the write-ahead log: %w", ErrDamaged, err)
 	}
 	if len(all) == 0 {
 		return &walpb.Snapshot{}, nil

@@ -17,7 +17,7 @@ import (
 // DatabasePath returns the path of the database in a data directory.
 func DatabasePath(dir string) string { return filepath.Join(dir, "member", "snap", "db") }
 
-// Inspect reads the log and the database in a data directory, and changes nothing. A running etcd locks the database;
+// Inspect reads the write-ahead log and the database in a data directory, and changes nothing. A running etcd locks the database;
 // then Inspect reads only the log, and Revision stays 0.
 func Inspect(dir string) (task.MemberData, error) {
 	end, err := readLog(dir)
@@ -42,14 +42,15 @@ func Inspect(dir string) (task.MemberData, error) {
 	return found, nil
 }
 
-// Copy copies a data directory, and marks the whole log of the copy as committed.
+// Copy copies a data directory. It marks the whole write-ahead log of the copy as committed, so that a cluster that forms from the copy
+// drops no acknowledged write.
 func Copy(ctx context.Context, from, to string) error {
 	if _, err := readLog(from); err != nil {
 		return err
 	}
 	for _, dir := range []string{"wal", "snap"} {
 		if err := copyFiles(ctx, filepath.Join(from, "member", dir), filepath.Join(to, "member", dir)); err != nil {
-			return fmt.Errorf("copy the data: %w", err)
+			return fmt.Errorf("copy the member's data directory: %w", err)
 		}
 	}
 	return commitWholeLog(to)

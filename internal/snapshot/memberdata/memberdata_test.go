@@ -57,7 +57,7 @@ func changeLog(t *testing.T, dir string, change func([]byte) []byte) {
 	}
 }
 
-func TestTheLastEntryIsTheNewestOfTheLog(t *testing.T) {
+func TestReadLogFindsTheLastCompleteEntry(t *testing.T) {
 	tornAt := func(bytes int) func([]byte) []byte {
 		return func(log []byte) []byte { return log[:len(log)-bytes] }
 	}
@@ -66,10 +66,10 @@ func TestTheLastEntryIsTheNewestOfTheLog(t *testing.T) {
 		term, index uint64
 		err         error
 	}{
-		"of a whole log":                      {func(log []byte) []byte { return log }, 3, 5, nil},
-		"without an incomplete record":        {tornAt(40), 3, 4, nil},
-		"but not of a log with other content": {func(log []byte) []byte { log[len(log)/2] ^= 1; return log }, 0, 0, ErrDamaged},
-		"but not of a log that has no entry":  {func([]byte) []byte { return []byte("text") }, 0, 0, ErrDamaged},
+		"an intact log":                        {func(log []byte) []byte { return log }, 3, 5, nil},
+		"an incomplete last record is ignored": {tornAt(40), 3, 4, nil},
+		"a flipped bit is an error":            {func(log []byte) []byte { log[len(log)/2] ^= 1; return log }, 0, 0, ErrDamaged},
+		"a file without an entry is an error":  {func([]byte) []byte { return []byte("text") }, 0, 0, ErrDamaged},
 	} {
 		t.Run(claim, func(t *testing.T) {
 			dir := writeLog(t, 2, 2, 2, 3, 3)
@@ -85,7 +85,7 @@ func TestTheLastEntryIsTheNewestOfTheLog(t *testing.T) {
 	}
 }
 
-func TestACopyHasTheWholeLogAsCommitted(t *testing.T) {
+func TestCopyMarksTheWholeLogAsCommitted(t *testing.T) {
 	for claim, change := range map[string]func([]byte) []byte{
 		"of a whole log":             func(log []byte) []byte { return log },
 		"of a log with a torn write": func(log []byte) []byte { return log[:len(log)-100] },

@@ -32,14 +32,14 @@ func newPodIdentity(region string) *podIdentity {
 // credentials returns the credentials from the environment if there are any, and otherwise those from the cloud.
 func (w *podIdentity) credentials() (*credentials.Credentials, error) {
 	if found, err := credentials.NewEnvAWS().GetWithContext(nil); err == nil && !found.SignerType.IsAnonymous() {
-		return typedCredentials(found)
+		return trimmedCredentials(found)
 	}
 	return credentials.New(w), nil
 }
 
-// typedCredentials returns the credentials from the environment, without surrounding white space. They come from a
+// trimmedCredentials returns the credentials from the environment, without surrounding white space. They come from a
 // Secret, whose values often end in a line break by mistake.
-func typedCredentials(found credentials.Value) (*credentials.Credentials, error) {
+func trimmedCredentials(found credentials.Value) (*credentials.Credentials, error) {
 	id, secret, token := strings.TrimSpace(found.AccessKeyID), strings.TrimSpace(found.SecretAccessKey), strings.TrimSpace(found.SessionToken)
 	for key, value := range map[string]string{"AWS_ACCESS_KEY_ID": id, "AWS_SECRET_ACCESS_KEY": secret, "AWS_SESSION_TOKEN": token} {
 		if strings.ContainsFunc(value, unicode.IsControl) {

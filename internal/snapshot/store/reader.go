@@ -19,7 +19,8 @@ func (b contextReader) Read(p []byte) (int, error) {
 	return b.Reader.Read(p)
 }
 
-// dataReader records errors of the data, to distinguish them from errors of the store.
+// dataReader reads the data that is to be stored, and remembers a read error. So a failed write can tell whether its source or the store
+// has failed.
 type dataReader struct {
 	io.Reader
 	err error

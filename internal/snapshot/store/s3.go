@@ -72,7 +72,7 @@ func (b *Bucket) Look(ctx context.Context) (*Stored, error) {
 	if err == nil {
 		return &Stored{Mark: markOf(info), Bytes: info.Size, version: info.ETag}, nil
 	}
-	failure := b.storeError(ctx, "look at", err)
+	failure := b.storeError(ctx, "read the metadata of", err)
 	switch {
 	case errors.Is(failure, ErrNothing):
 		return nil, b.confirmMissing(ctx)
@@ -97,7 +97,7 @@ func (b *Bucket) explainReadError(ctx context.Context, err error) error {
 func (b *Bucket) confirmMissing(ctx context.Context) error {
 	listed, err := b.list(ctx)
 	if listed {
-		return fmt.Errorf("look at %s: %w", b.URI(), errListed)
+		return fmt.Errorf("read the metadata of %s: %w", b.URI(), errListed)
 	}
 	return err
 }
@@ -105,12 +105,12 @@ func (b *Bucket) confirmMissing(ctx context.Context) error {
 // list reports whether the store lists the object.
 func (b *Bucket) list(ctx context.Context) (bool, error) {
 	for o := range b.core.ListObjectsIter(ctx, b.bucket, minio.ListObjectsOptions{Prefix: b.key, Recursive: true, MaxKeys: 1}) {
-		return o.Err == nil && o.Key == b.key, b.storeError(ctx, "look for", o.Err)
+		return o.Err == nil && o.Key == b.key, b.storeError(ctx, "list", o.Err)
 	}
 	return false, nil
 }
 
-var errListed = errors.New("the store lists the object, but does not find it")
+var errListed = errors.New("the store lists the object, but answers a request for it with \"not found\": check for a proxy in front of it")
 
 // Delete implements Place.
 func (b *Bucket) Delete(ctx context.Context, stored *Stored) error {
@@ -128,7 +128,7 @@ func (b *Bucket) Delete(ctx context.Context, stored *Stored) error {
 	return err
 }
 
-// Clean implements Place. S3 does not reveal who began an incomplete upload, but the uploads with this name belong to this snapshot.
+// Clean implements Place. S3 does not reveal who began an incomplete upload, so Clean aborts the uploads to this key, whoever began them.
 func (b *Bucket) Clean(ctx context.Context, _ string) error {
 	const most = 100
 	found, err := b.core.ListMultipartUploads(ctx, b.bucket, b.key, "", "", "", most)
@@ -183,8 +183,8 @@ func withCRC(write func(crc bool) error) error {
 	return err
 }
 
-// conditionally calls write only if the stored object is still over (nil: no object). It checks that just before the
-// write, and also sends a condition, so that the store refuses the write if the object changes in between. Some stores
+// conditionally calls write only if the store still holds the object to replace (over), or no object if over is nil. It checks that just
+// before the write, and also sends a condition, so that the store refuses the write if the object changes in between. Some stores
 // reject or silently ignore such conditions. Then only the check protects other objects.
 func (b *Bucket) conditionally(ctx context.Context, mark Mark, over *Stored, write func(minio.PutObjectOptions) error) error {
 	var now *Stored
@@ -289,7 +289,7 @@ func (b *Bucket) storeError(ctx context.Context, action string, err error) error
 	answer := minio.ToErrorResponse(err)
 	if status := strconv.Itoa(answer.StatusCode) + " "; strings.HasPrefix(answer.Code, status) {
 		// The answer is not from an S3 store. Its text may be confidential, and would end up in a Kubernetes status that others can read.
-		answer.Message = "not an answer of S3"
+		answer.Message = "the answer is not in the format of S3"
 		err = answer
 	}
 	place := fmt.Sprintf("%s %s at %s", action, b.URI(), b.core.EndpointURL().Host)

@@ -30,7 +30,7 @@ const (
 )
 
 // ErrBadLocation: the location is invalid.
-var ErrBadLocation = errors.New("invalid location")
+var ErrBadLocation = errors.New("invalid location of the snapshot")
 
 // region matches valid names of regions. The name becomes part of a host name, to which the identity of a ServiceAccount is sent.
 var region = regexp.MustCompile(`^[A-Za-z0-9._-]{0,63}$`)
@@ -40,7 +40,8 @@ var region = regexp.MustCompile(`^[A-Za-z0-9._-]{0,63}$`)
 func Connect(l v1alpha2.S3Location, cas []byte) (*Bucket, error) {
 	u, err := url.Parse(l.Endpoint)
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || l.Key == "" || l.Bucket == "" {
-		return nil, fmt.Errorf("%w: endpoint %q, bucket %q, key %q", ErrBadLocation, l.Endpoint, l.Bucket, l.Key)
+		return nil, fmt.Errorf("%w: S3 needs an http:// or https:// endpoint, a bucket and a key, but got endpoint %q, bucket %q, key %q",
+			ErrBadLocation, l.Endpoint, l.Bucket, l.Key)
 	}
 	if !region.MatchString(l.Region) {
 		return nil, fmt.Errorf("%w: invalid region %q", ErrBadLocation, l.Region)
@@ -64,8 +65,8 @@ func Connect(l v1alpha2.S3Location, cas []byte) (*Bucket, error) {
 	return &Bucket{core: core, identity: pod, bucket: l.Bucket, key: l.Key, pauses: overloadPauses}, nil
 }
 
-// lookup returns where requests name the bucket: in the path or in the host name. It cannot be in the host name if the endpoint is an IP
-// address, or if no certificate matches the host name because the bucket's name contains a dot.
+// lookup returns whether requests name the bucket in the path or in the host name. The path is used with forcePathStyle, if the endpoint
+// is an IP address, and with TLS for a bucket with a dot in its name, which the store's wildcard certificate would not match.
 func lookup(l v1alpha2.S3Location, u *url.URL) minio.BucketLookupType {
 	if l.ForcePathStyle || net.ParseIP(u.Hostname()) != nil || u.Scheme == "https" && strings.Contains(l.Bucket, ".") {
 		return minio.BucketLookupPath
@@ -116,5 +117,5 @@ func (w *stallGuard) Read(p []byte) (int, error) {
 }
 
 func deadlineAfter(d time.Duration) time.Time {
-	return time.Now().Add(d) //nolint:forbidigo // the network's own clock
+	return time.Now().Add(d) //nolint:forbidigo // deadlines of connections need the real clock
 }

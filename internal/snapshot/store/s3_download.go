@@ -61,7 +61,8 @@ func (d *download) connect() error {
 	return nil
 }
 
-// readHeader finds out which object this is, and where it ends.
+// readHeader records the version (ETag) and the size of the object from the first answer. It rejects a later answer that ignores the
+// requested range.
 func (d *download) readHeader(info minio.ObjectInfo, answer http.Header) error {
 	whole, ranged := objectSize(answer.Get("Content-Range"))
 	switch {

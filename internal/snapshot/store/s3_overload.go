@@ -33,13 +33,13 @@ func (b *Bucket) retryWhileAway(ctx context.Context, request func() error) error
 	return b.retryWhile(ctx, func(err error) bool { return isOverloaded(err) || isAway(err) }, request)
 }
 
-func (b *Bucket) retryWhile(ctx context.Context, mayPass func(error) bool, request func() error) error {
+func (b *Bucket) retryWhile(ctx context.Context, isTemporary func(error) bool, request func() error) error {
 	repeating, end := context.WithTimeout(ctx, retryTimeout)
 	defer end()
 	var err error
 	stopped := wait.ExponentialBackoffWithContext(repeating, b.pauses, func(context.Context) (bool, error) {
 		err = request()
-		return !mayPass(err), nil
+		return !isTemporary(err), nil
 	})
 	return cmp.Or(err, stopped)
 }

@@ -96,7 +96,7 @@ func TestAnUploadThatIsStoppedDoesNotWaitForTheStore(t *testing.T) {
 	}
 }
 
-func TestAStoreMayBeOverloadedForAMinute(t *testing.T) {
+func TestRequestsToAnOverloadedStoreAreRepeatedForOverAMinute(t *testing.T) {
 	var total time.Duration
 	pauses := overloadPauses
 	for pauses.Jitter = 0; pauses.Steps > 1; {
@@ -107,9 +107,9 @@ func TestAStoreMayBeOverloadedForAMinute(t *testing.T) {
 	}
 }
 
-// TestTheReasonOfARejectedLookIsReported: answers to HEAD requests have no body, so the first request alone cannot tell
+// TestTheReasonOfARejectedHeadRequestIsReported: answers to HEAD requests have no body, so the first request alone cannot tell
 // wrong credentials from a wrong clock.
-func TestTheReasonOfARejectedLookIsReported(t *testing.T) {
+func TestTheReasonOfARejectedHeadRequestIsReported(t *testing.T) {
 	for code, want := range map[string]error{
 		"SignatureDoesNotMatch": ErrDenied, "RequestTimeTooSkewed": errClock, "AuthorizationHeaderMalformed": nil,
 	} {
@@ -155,7 +155,8 @@ func TestWhiteSpaceAroundCredentialsIsIgnored(t *testing.T) {
 	}
 }
 
-func TestNoCertificateHasToMatchADotInTheBucketsName(t *testing.T) {
+// A wildcard certificate for *.s3.example.org does not match my.backups.s3.example.org.
+func TestABucketWithADotIsNamedInThePathOverTLS(t *testing.T) {
 	for endpoint, want := range map[string]string{
 		"https://s3.example.org": "https://s3.example.org/my.backups/", "http://s3.example.org": "http://my.backups.s3.example.org/",
 	} {

@@ -7,7 +7,8 @@ import (
 )
 
 const (
-	// rangeBytes is the size of a range. Many stores limit the speed of a single connection, and each request takes some time to begin.
+	// rangeBytes is the size of the ranges in which an object is downloaded. Several ranges are requested at once, because many stores
+	// limit the speed of a single connection. They are not smaller, because each request takes some time to begin.
 	rangeBytes = 4 << 20
 	// downloads is the number of ranges that are downloaded or wait to be read: 16 MiB in total.
 	downloads = 4
@@ -80,7 +81,7 @@ func (d *download) readAll(into []byte) rangeResult {
 	defer d.body.Close()
 	into = into[:d.end-d.offset]
 	if _, err := io.ReadFull(d, into); err != nil {
-		return rangeResult{err: fmt.Errorf("read a range: %w", err)}
+		return rangeResult{err: fmt.Errorf("download a part of the snapshot: %w", err)}
 	}
 	return rangeResult{data: into}
 }

@@ -38,7 +38,7 @@ func readAll(t *testing.T, b *Bucket) ([]byte, error) {
 	return got, errors.Join(err, from.Close())
 }
 
-// randomData returns random data.
+// randomData returns n bytes that look random, but are the same in every call.
 func randomData(n int) []byte {
 	data := make([]byte, n)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(data)

@@ -49,7 +49,7 @@ type upload struct {
 	parts []minio.CompletePart
 }
 
-// writeParts sends full parts and a last part that may be smaller. The object appears only after all parts were sent.
+// writeParts stores first and then the rest of source with a multipart upload. The object appears only after all parts were sent.
 func (b *Bucket) writeParts(ctx context.Context, mark Mark, over *Stored, first []byte, source *dataReader) error {
 	// There is room for all buffers, so that returning one never blocks.
 	u := &upload{Bucket: b, partBytes: len(first), free: make(chan []byte, uploads+1)}
@@ -99,7 +99,7 @@ func (u *upload) sendAll(ctx context.Context, first []byte, source *dataReader) 
 		}
 	}
 	if failed := group.Wait(); failed != nil {
-		return failed // the error of fill only says that sending has ended
+		return failed // the real cause: after a failed part, fill only returns "context canceled"
 	}
 	slices.SortFunc(u.parts, func(a, b minio.CompletePart) int { return cmp.Compare(a.PartNumber, b.PartNumber) })
 	return err

@@ -91,7 +91,7 @@ type sizedData struct {
 
 func (d sizedData) MaxSize() int64 { return d.size }
 
-func TestS3AcceptsTheNumberOfParts(t *testing.T) {
+func TestLargeSnapshotsGetLargerPartsToStayWithinTheLimitOfS3(t *testing.T) {
 	for size, want := range map[int64]int{0: partBytes, 50 << 30: partBytes, 200 << 30: 200<<30/maxParts + 1} {
 		part := partSize(sizedData{size: size})
 		if part != want || int64(part)*maxParts < size {

@@ -12,7 +12,7 @@ import (
 // The errors of stores. Compare them with errors.Is.
 var (
 	// ErrForeign: there is something else with the name of this snapshot.
-	ErrForeign = errors.New("an object that does not belong to this snapshot has its name")
+	ErrForeign = errors.New("an object or file with this name exists, but does not belong to this EtcdSnapshot")
 	// ErrNothing: nothing is stored under this name.
 	ErrNothing = errors.New("nothing is stored there")
 	// ErrMissing: the bucket does not exist.
@@ -60,15 +60,15 @@ type Place interface {
 	URI() string
 	// Look returns what is stored, or nil if there is nothing.
 	Look(ctx context.Context) (*Stored, error)
-	// Write stores the data completely or not at all. It replaces only over, which is the result of Look; nil means that nothing may be
-	// stored yet. If data returns an error, Write returns the same error and stores nothing.
+	// Write stores the data completely or not at all. over is the result of an earlier Look, and the only object that Write may replace;
+	// with nil it replaces nothing. If data returns an error, Write returns the same error and stores nothing.
 	Write(ctx context.Context, mark Mark, over *Stored, data Data) error
 	// Read reads the stored data.
 	Read(ctx context.Context) (io.ReadCloser, error)
 	// Delete deletes what Look has found.
 	Delete(ctx context.Context, stored *Stored) error
 	// Clean removes the incomplete data of interrupted writes of this snapshot. In a bucket it also aborts the uploads of others to the same
-	// name. So call it only when this snapshot is stored or deleted.
+	// name. So call it only after this snapshot was stored or deleted.
 	Clean(ctx context.Context, uid string) error
 }
 

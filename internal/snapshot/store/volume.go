@@ -38,7 +38,7 @@ func (v Volume) URI() string { return "pvc://" + v.Claim + "/" + v.Path }
 func (v Volume) open() (*os.Root, error) {
 	root, err := os.OpenRoot(v.Root)
 	if err != nil {
-		return nil, fmt.Errorf("open the volume: %w", volumeError(err))
+		return nil, fmt.Errorf("open the volume for snapshots: %w", volumeError(err))
 	}
 	return root, nil
 }
@@ -59,7 +59,7 @@ func (v Volume) look(ctx context.Context, root *os.Root) (*Stored, error) {
 		return nil, nil //nolint:nilnil // nil means that nothing is stored
 	}
 	if err != nil {
-		return nil, fmt.Errorf("look at %s: %w", v.URI(), volumeError(err))
+		return nil, fmt.Errorf("read the metadata of %s: %w", v.URI(), volumeError(err))
 	}
 	stored := &Stored{Bytes: info.Size()}
 	if !info.Mode().IsRegular() {
@@ -79,7 +79,7 @@ func (v Volume) owner(ctx context.Context, root *os.Root) (Mark, error) {
 		if r.Stored {
 			return r.Mark, nil
 		}
-		// The record does not say that the data was published. Either the writer died just after it published the file, or
+		// The record does not say that the file has got its final name. Either the writer died just after it renamed the file, or
 		// the file belongs to another owner. The checksum in the record decides.
 		if same, err := v.matches(ctx, root, *r); err != nil || same {
 			return r.Mark, err
@@ -87,7 +87,7 @@ func (v Volume) owner(ctx context.Context, root *os.Root) (Mark, error) {
 	}
 	uid, err := root.ReadFile(v.inheritedRecordPath())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return Mark{}, fmt.Errorf("read the owner of %s: %w", v.URI(), volumeError(err))
+		return Mark{}, fmt.Errorf("read %s.uid, which says which EtcdSnapshot owns the data: %w", v.URI(), volumeError(err))
 	}
 	return Mark{UID: strings.TrimSpace(string(uid))}, nil
 }
@@ -158,7 +158,7 @@ func (v Volume) write(ctx context.Context, mark Mark, writer string, over *Store
 func (v Volume) writeData(ctx context.Context, root *os.Root, name string, data io.Reader) (written int64, err error) {
 	file, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
 	if err != nil {
-		return 0, fmt.Errorf("create a file beside %s: %w", v.URI(), volumeError(err))
+		return 0, fmt.Errorf("create a temporary file for %s: %w", v.URI(), volumeError(err))
 	}
 	source := &dataReader{Reader: contextReader{ctx, data}}
 	written, err = Copy(&behindWriter{file: file}, source)
@@ -187,7 +187,7 @@ func (v Volume) publishFile(root *os.Root, temporary string, over *Stored) error
 		err = v.syncDirectory(root)
 	}
 	if err != nil {
-		return fmt.Errorf("publish %s: %w", v.URI(), volumeError(err))
+		return fmt.Errorf("rename the temporary file to %s: %w", v.URI(), volumeError(err))
 	}
 	return nil
 }

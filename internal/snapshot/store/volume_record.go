@@ -13,12 +13,12 @@ import (
 	"time"
 )
 
-// record is the content of the file <path>.json. It is created before the data, and only if it does not exist yet. So the writer that
-// creates it owns the name.
+// record is the content of the file <path>.json beside a snapshot on a volume. It says which EtcdSnapshot owns the snapshot file. It is
+// created before that file, and only if it does not exist yet. So the writer (one attempt to save) that creates it owns the name.
 type record struct {
 	Mark
 	Writer   string `json:"writer,omitempty"`   // random ID of the attempt that may write now; a later attempt replaces it
-	Checksum string `json:"checksum,omitempty"` // of the data that will be published next
+	Checksum string `json:"checksum,omitempty"` // of the data that is about to get its final name
 	Bytes    int64  `json:"bytes,omitempty"`
 	Stored   bool   `json:"stored,omitempty"` // the data file has got its final name
 }
@@ -57,17 +57,17 @@ func (v Volume) readRecord(root *os.Root) (*record, error) {
 		return nil, nil //nolint:nilnil // nil means that there is no record
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read the record of %s: %w", v.URI(), volumeError(err))
+		return nil, fmt.Errorf("read %s.json, which says which EtcdSnapshot owns the data: %w", v.URI(), volumeError(err))
 	}
 	r := new(record)
 	if err := json.Unmarshal(text, r); err != nil {
-		return new(record), nil //nolint:nilerr // whatever the file is, it does not belong to this snapshot
+		return new(record), nil //nolint:nilerr // another kind of file has this name, so the owner is unknown
 	}
 	return r, nil
 }
 
 // errSuperseded: another attempt for the same snapshot is running or has finished. Once it has finished, Look finds its data.
-var errSuperseded = errors.New("another attempt writes the same snapshot")
+var errSuperseded = errors.New("another Job of this EtcdSnapshot writes the same file, or has already written it")
 
 // checkOwner returns an error if the record does not belong to this writer any more.
 func (v Volume) checkOwner(root *os.Root, r record) error {
@@ -95,7 +95,7 @@ func (v Volume) reserveName(root *os.Root, mark Mark, writer string, replaced *S
 	draft := v.temporary(mark.UID, writer, ".json")
 	defer func() { _ = root.Remove(draft) }()
 	if err := writeFile(root, draft, r); err != nil {
-		return record{}, fmt.Errorf("write the record of %s: %w", v.URI(), volumeError(err))
+		return record{}, fmt.Errorf("write %s.json, which says which EtcdSnapshot owns the data: %w", v.URI(), volumeError(err))
 	}
 	if found != nil {
 		if err := v.removeAbandoned(root, found.UID, draft); err != nil {
@@ -103,7 +103,7 @@ func (v Volume) reserveName(root *os.Root, mark Mark, writer string, replaced *S
 		}
 	}
 	if err := renameNew(root, draft, v.recordPath()); err != nil {
-		return record{}, fmt.Errorf("write the record of %s: %w", v.URI(), volumeError(err))
+		return record{}, fmt.Errorf("write %s.json, which says which EtcdSnapshot owns the data: %w", v.URI(), volumeError(err))
 	}
 	return r, nil
 }
@@ -111,11 +111,12 @@ func (v Volume) reserveName(root *os.Root, mark Mark, writer string, replaced *S
 // abandonedAfter is the time without a write after which a writer counts as dead.
 const abandonedAfter = time.Hour
 
-// removeAbandoned removes the files of another snapshot whose writer was killed before it published its data. now is
-// the path of a file that was just written: its modification time is the current time by the volume's own clock.
-func (v Volume) removeAbandoned(root *os.Root, uid, now string) error {
+// removeAbandoned removes the files of another snapshot whose writer was killed before it finished. If that snapshot is stored or
+// may still be written, it returns ErrForeign. fresh is the path of a file that was just written: its modification time is the current
+// time by the volume's own clock.
+func (v Volume) removeAbandoned(root *os.Root, uid, fresh string) error {
 	left := append(v.leftovers(root, uid), v.recordPath())
-	if _, err := root.Lstat(v.Path); uid == "" || !errors.Is(err, fs.ErrNotExist) || !isIdle(root, now, left...) {
+	if _, err := root.Lstat(v.Path); uid == "" || !errors.Is(err, fs.ErrNotExist) || !isIdle(root, fresh, left...) {
 		return fmt.Errorf("%s: %w: according to %s it belongs to the snapshot with the UID %q", v.URI(), ErrForeign, v.recordPath(), uid)
 	}
 	for _, name := range left {
@@ -126,9 +127,9 @@ func (v Volume) removeAbandoned(root *os.Root, uid, now string) error {
 	return nil
 }
 
-// isIdle reports whether none of these files was written recently, by the clock of the volume itself.
-func isIdle(root *os.Root, now string, names ...string) bool {
-	newest, err := root.Lstat(now)
+// isIdle reports whether all these files are missing, or at least abandonedAfter older than the file fresh.
+func isIdle(root *os.Root, fresh string, names ...string) bool {
+	newest, err := root.Lstat(fresh)
 	return err == nil && !slices.ContainsFunc(names, func(name string) bool {
 		info, err := root.Lstat(name)
 		return err == nil && newest.ModTime().Sub(info.ModTime()) < abandonedAfter || err != nil && !errors.Is(err, fs.ErrNotExist)
@@ -146,7 +147,7 @@ func (v Volume) writeRecord(root *os.Root, r record) error {
 	}
 	if err != nil {
 		_ = root.Remove(draft)
-		return fmt.Errorf("write the record of %s: %w", v.URI(), volumeError(err))
+		return fmt.Errorf("write %s.json, which says which EtcdSnapshot owns the data: %w", v.URI(), volumeError(err))
 	}
 	return nil
 }
@@ -188,7 +189,7 @@ func (v Volume) removeLeftovers(ctx context.Context, uid, writer string) error {
 	}
 	for _, name := range left {
 		if failed := root.Remove(name); failed != nil && !errors.Is(failed, fs.ErrNotExist) {
-			err = errors.Join(err, fmt.Errorf("clean up: %w", volumeError(failed)))
+			err = errors.Join(err, fmt.Errorf("remove a file of an incomplete snapshot: %w", volumeError(failed)))
 		}
 	}
 	return err

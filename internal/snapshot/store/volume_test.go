@@ -77,6 +77,7 @@ func (v Volume) names(t *testing.T) (all []string) {
 	return all
 }
 
+// The record is the file NAME.json beside a snapshot file.
 func TestTheRecordNamesTheOwnerOfAFile(t *testing.T) {
 	v := newVolume(t)
 	if v.mustLook(t) != nil {
@@ -99,8 +100,9 @@ func TestTheRecordNamesTheOwnerOfAFile(t *testing.T) {
 	}
 }
 
-// TestARecordAloneProvesNothing: its writer may have died before or after it published the data.
-func TestARecordAloneProvesNothing(t *testing.T) {
+// TestTheChecksumOfAnUnfinishedRecordDecidesOnTheOwner: the writer of a record may have died before or after it gave the data its
+// final name.
+func TestTheChecksumOfAnUnfinishedRecordDecidesOnTheOwner(t *testing.T) {
 	sum := "3a6eb0790f39ac87c94f3856b2dd2c5d110e6811602261a9a923d3bb23adc8b7" // of "data"
 	for _, tc := range []struct {
 		claim string
@@ -167,7 +169,7 @@ func TestNothingIsWrittenOutsideOfTheVolume(t *testing.T) {
 	}
 }
 
-func TestDataThatEndWithAnErrorAreNotStored(t *testing.T) {
+func TestNothingIsStoredIfReadingTheDataFails(t *testing.T) {
 	v, broken := newVolume(t), errors.New("broken")
 	data := dataWithSum{io.MultiReader(strings.NewReader("da"), iotest.ErrReader(broken)), sha256.New()}
 	err := v.Write(t.Context(), Mark{UID: ownUID}, nil, data)
@@ -179,7 +181,7 @@ func TestDataThatEndWithAnErrorAreNotStored(t *testing.T) {
 	}
 }
 
-func TestOnlyTheFoundFileIsReplaced(t *testing.T) {
+func TestWriteReplacesOnlyTheFileThatLookReturned(t *testing.T) {
 	v := newVolume(t)
 	for i, data := range []string{"first", "second"} {
 		var over *Stored
@@ -304,6 +306,6 @@ func TestFilesOfVersion05HaveAnOwner(t *testing.T) {
 		t.Fatal(err)
 	}
 	if left := v.names(t); len(left) > 0 {
-		t.Errorf("left are %q", left)
+		t.Errorf("files remain: %q", left)
 	}
 }

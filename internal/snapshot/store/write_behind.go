@@ -10,10 +10,10 @@ import (
 )
 
 const (
-	// chunkBytes is the size of a piece. While one piece is written, others are read.
+	// chunkBytes is the size of the pieces in which Copy moves data, and chunks is their number. While one is written, others are read.
 	chunkBytes = 1 << 20
 	chunks     = 4
-	// spanBytes is how much is flushed to the disk at a time. While one span is flushed, the next one is filled.
+	// spanBytes is how much behindWriter flushes to the disk at a time. While one span is flushed, the next one is filled.
 	spanBytes = 8 << 20
 )
 

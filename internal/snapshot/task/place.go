@@ -8,14 +8,14 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// StoredAt returns where the data of the EtcdSnapshot with this name is stored: NAME.db, or NAME.db.zst, below the
-// prefix or directory in below.
-func StoredAt(name string, below v1alpha2.SnapshotLocation, c v1alpha2.SnapshotCompression) v1alpha2.SnapshotLocation {
+// StoredAt returns where the data of the EtcdSnapshot with this name is stored: in NAME.db, or NAME.db.zst, under the
+// S3 prefix or the directory that the destination names.
+func StoredAt(name string, destination v1alpha2.SnapshotLocation, c v1alpha2.SnapshotCompression) v1alpha2.SnapshotLocation {
 	file := name + ".db"
 	if c == v1alpha2.CompressionZstd {
 		file += ".zst"
 	}
-	at := tidy(below)
+	at := tidy(destination)
 	switch {
 	case at.S3 != nil && at.S3.Key != "":
 		at.S3.Key = strings.TrimSuffix(at.S3.Key, "/") + "/" + file

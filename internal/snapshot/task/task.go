@@ -40,7 +40,7 @@ type Task struct {
 	MemberData bool `json:"memberData,omitempty"`
 	// Access says how Fetch changes authentication in the data. For AccessRoot, the password is in EnvEtcdPassword.
 	Access v1alpha2.RestoredAccess `json:"access,omitempty"`
-	// Upload is the name of the file that Fetch receives from a person. Then Location is empty.
+	// Upload is the name of the file that a user uploads for Fetch. Then Location is empty.
 	Upload string `json:"upload,omitempty"`
 	// Exact means that Location is the exact place, also for Save.
 	Exact       bool                         `json:"exact,omitempty"`
@@ -98,9 +98,9 @@ const (
 	EnvEtcdPassword = "ETCD_PASSWORD"
 	// ProgressPort is the port on which the agent reports its progress: GET /progress returns a SnapshotProgress as JSON.
 	ProgressPort = 8080
-	// UploadPath is the path on the same port to which a person sends a snapshot: PUT /snapshot.
+	// UploadPath is the path on the same port to which a user sends a snapshot: PUT /snapshot.
 	UploadPath = "/snapshot"
-	// StepWaiting is the step of a SnapshotProgress while Fetch waits for a person to send the snapshot. Agents of earlier versions leave the
+	// StepWaiting is the step of a SnapshotProgress while Fetch waits for a user to send the snapshot. Agents of earlier versions leave the
 	// step empty.
 	StepWaiting = "Waiting"
 	// TerminationPath is the file into which the agent writes its Report.
@@ -209,7 +209,7 @@ func (r Report) Encode() ([]byte, error) {
 func ParseReport(message string) Report {
 	var r Report
 	if err := json.Unmarshal([]byte(message), &r); err != nil {
-		return Report{Reason: Interrupted, Message: "the agent ended without a report"}
+		return Report{Reason: Interrupted, Message: "the container ended without reporting a result"}
 	}
 	return r
 }
