@@ -20,7 +20,7 @@ TEST = GOGC=400 $(GOTESTSUM) --format $(or $(FORMAT),pkgname) --format-hide-empt
 	--jsonfile .testbed/logs/tests/$@.json --
 # A full run is never taken from Go's cache, which does not know what a test reads before it begins.
 UNCACHED = $(if $(PLAN_FULL)$(SIMULATION_FULL)$(CONTRACT_FULL),-count=1)
-UNIT_PACKAGES := ./api/... ./cmd/... ./internal/... ./test/e2e ./test/e2e/traffic ./test/wording
+UNIT_PACKAGES := ./api/... ./cmd/... ./internal/... ./test/e2e/... ./test/robustness/... ./test/wording
 ROBUSTNESS = $(TEST) -tags=$(TAGS),robustness -count=1 -timeout 6h ./test/robustness/
 
 # The operator image that "make image" builds and "make deploy" installs.

@@ -1,5 +1,3 @@
-//go:build bugs
-
 package bugs
 
 // These tests catch bugs: the exhaustive tests and the scenarios of the planner, the simulation, and faults of real processes.
@@ -8,7 +6,7 @@ var (
 	admissible  = []string{"./internal/plan/", "-run=TestAllowedMembershipChangesAreSafe"}
 	converging  = []string{"./internal/plan/", "-run=TestEveryClusterReachesAStableState"}
 	scripted    = []string{"./internal/plan/", "-run=TestScenarios"}
-	realizing   = []string{"./internal/plan/", "-run=TestRealizeIsSafe"}
+	memberSteps = []string{"./internal/plan/", "-run=TestMemberDecisionsAreSafe"}
 )
 
 // simulation runs one scenario with a fault at every write.
@@ -55,7 +53,7 @@ var bugs = []bug{
 		name:   "confirm-unseen",
 		breaks: "A removal is confirmed although etcd's member list was not read. The Pod and the volume of a voter are deleted.",
 		edits: []edit{{planner + "leave.go",
-			`case m.Leaving && !m.RemovalConfirmed && c.Listed && m.Role == Unlisted:`, `case m.Leaving && !m.RemovalConfirmed:`}},
+			`!m.RemovalConfirmed && c.Listed && m.Role == Unlisted }`, `!m.RemovalConfirmed && m.Role == Unlisted }`}},
 		suite: unsafeSteps, caughtBy: "internal/plan: no step is unsafe in any cluster",
 		message: `(?m)^\s*--- FAIL: .*`,
 	},
@@ -72,7 +70,7 @@ var bugs = []bug{
 		breaks: "If one of three voters is lost, the new member is added first. etcd refuses this every time.",
 		edits: []edit{
 			{planner + "replace.go", `addFirstFrom = 5`, `addFirstFrom = 3`},
-			{planner + "admissibility.go", `if n == 1 || healthy >= quorum.Size(n+1) {`, `if n >= 1 || healthy >= quorum.Size(n+1) {`},
+			{planner + "admissibility.go", `if n == 1 || healthy >= need {`, `if n >= 1 || healthy >= need {`},
 		},
 		suite: converging, caughtBy: "internal/plan: every cluster comes to rest",
 		message: `(?m)^\s*--- FAIL: .*`,
@@ -82,7 +80,7 @@ var bugs = []bug{
 		breaks: "After the status was lost, a second cluster is formed next to the volumes of the first one.",
 		edits: []edit{
 			{planner + "bootstrap.go", `case len(c.Members) > 0:`, `case false:`},
-			{planner + "bootstrap.go", `case len(c.Orphans) > 0:`, `case false && len(c.Orphans) > 0:`},
+			{planner + "bootstrap.go", `case len(c.Orphans)+len(c.SetAside) > 0:`, `case false && len(c.Orphans) > 0:`},
 		},
 		suite: unsafeSteps, caughtBy: "internal/plan: no step is unsafe in any cluster",
 		message: `(?m)^\s*--- FAIL: .*`,
@@ -99,21 +97,21 @@ var bugs = []bug{
 		name:   "grant-twice",
 		breaks: "A member without its volume gets an empty one, and a second grant to start on it with its old identity.",
 		edits: []edit{
-			{planner + "realize.go",
+			{planner + "decide_member.go",
 				`return !p.Memory && (p.Volume.isUnusable() || p.isVolumeReplaced() || (p.GrantUsed || p.Recorded || p.Adopted) && gone)`,
 				`return !p.Memory && (p.Volume.isUnusable() || gone && false)`},
-			{planner + "realize.go",
+			{planner + "decide_member.go",
 				`return p.GrantOpen && !p.GrantUsed && !p.Recorded && !p.Adopted && (p.Memory || p.Volume.Exists && p.Volume.MadeForMember)`,
 				`return p.Memory || p.Volume.Exists && p.Volume.MadeForMember`},
 		},
-		suite: realizing, caughtBy: "internal/plan: steps for a member in every state",
+		suite: memberSteps, caughtBy: "internal/plan: steps for a member in every state",
 		message: `not true that (a grant is (given|used) once|no member starts empty without a recorded grant)`,
 	},
 	{
 		name:   "volume-not-kept",
 		breaks: "The volume of a replaced member is deleted immediately instead of being set aside.",
-		edits:  []edit{{planner + "realize.go", "case p.KeepVolume:", "case p.KeepVolume && false:"}},
-		suite:  realizing, caughtBy: "internal/plan: steps for a member in every state",
+		edits:  []edit{{planner + "decide_member.go", "case p.KeepVolume:", "case p.KeepVolume && false:"}},
+		suite:  memberSteps, caughtBy: "internal/plan: steps for a member in every state",
 		message: `not true that a volume that is to be kept is not deleted`,
 	},
 	{
@@ -128,7 +126,7 @@ var bugs = []bug{
 		name:   "names-again",
 		breaks: "Ordinals are derived from the number of existing members. Names and peer URLs are used again.",
 		edits: []edit{{controller + "steps.go",
-			`resource.MemberIntent{Ordinal: s.LastOrdinal + 1}`, `resource.MemberIntent{Ordinal: int64(len(s.Members)) + 1}`}},
+			`resource.MemberIntent{Ordinal: s.LastOrdinal + 1,`, `resource.MemberIntent{Ordinal: int64(len(s.Members)) + 1,`}},
 		suite: simulation("lose_a_memory_member"), caughtBy: "simulation: a scenario does not end",
 		message: `the name .* was used twice|not after \d+ turns`,
 	},
@@ -155,7 +153,7 @@ var bugs = []bug{
 	{
 		name: "volume-not-kept, deployed", deployed: true,
 		breaks: "The volume of a replaced member is deleted immediately instead of being set aside.",
-		edits:  []edit{{planner + "realize.go", "case p.KeepVolume:", "case p.KeepVolume && false:"}},
+		edits:  []edit{{planner + "decide_member.go", "case p.KeepVolume:", "case p.KeepVolume && false:"}},
 		suite:  testbed("TestVolumeOfAReplacedMemberStaysUntilTheReplacementVotes"), caughtBy: "testbed: the volume is set aside",
 		message: `(?m)^\s*--- FAIL: .*`,
 	},
@@ -167,7 +165,7 @@ const (
 )
 
 var (
-	openLauncher = []edit{{"internal/launcher/launcher.go", "err := l.checkAndRecord()\n", "_ = l.checkAndRecord()\n\tvar err error\n"}}
+	openLauncher = []edit{{"internal/launcher/launcher.go", "err = l.checkAndRecord()", "_ = l.checkAndRecord()"}}
 	ownEyesOnly  = []edit{{"internal/observe/answers.go", `isSilentVoter(m) && !m.HeardByLeader`,
 		`isSilentVoter(m) && (len(heard) >= 0 || !m.HeardByLeader)`}}
 )
