@@ -1134,8 +1134,8 @@ spec:
                     x-kubernetes-map-type: atomic
                   users:
                     description: |-
-                      Users that the operator creates and keeps as declared, even while authentication is off. Users that were created
-                      elsewhere are not changed. Users need tls.client.
+                      Users that the operator creates in etcd and keeps equal to this list, even while authentication is off. Users that
+                      were created elsewhere are not changed. Users need tls.client.
                     items:
                       description: AuthUser is a user of etcd.
                       properties:
@@ -1202,7 +1202,7 @@ spec:
               bootstrap:
                 description: |-
                   Bootstrap defines the initial data of the cluster, for example from a snapshot. It cannot be added or changed later.
-                  Remove it once the cluster has formed: if the EtcdCluster is deleted and created again with it, the old data return.
+                  Remove it once the cluster has formed: otherwise, deleting and recreating the EtcdCluster restores the old data again.
                 properties:
                   restore:
                     description: Restore starts the cluster from a snapshot.
@@ -1695,7 +1695,7 @@ spec:
 
                       Unset means half of storage.size, and at most 2 GiB. 0 means 2 GiB, etcd's own default, whatever the size of the
                       volume. Keep it below 80 % of the volume, because the log and snapshots need space too: above that, the condition
-                      QuotaNearVolumeSize is True. A quota that the database has nearly reached is not applied to any member. etcd advises
+                      QuotaNearVolumeSize is True. If the database has nearly reached a new quota, members keep their old one. etcd advises
                       against more than 8 GiB.
                     format: int64
                     minimum: 0
@@ -1715,8 +1715,8 @@ spec:
                     minimum: 1
                     type: integer
                   warningApplyDuration:
-                    description: WarningApplyDuration is the time to apply a request
-                      above which etcd logs a warning. Default 100ms.
+                    description: WarningApplyDuration is how long applying a request
+                      may take before etcd logs a warning. Default 100ms.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                     type: string
@@ -1725,7 +1725,7 @@ spec:
                       rule: duration(self) > duration('0s')
                   warningUnaryRequestDuration:
                     description: |-
-                      WarningUnaryRequestDuration is the time to answer a request above which etcd logs a warning. Default 300ms. etcd 3.5
+                      WarningUnaryRequestDuration is how long answering a request may take before etcd logs a warning. Default 300ms. etcd 3.5
                       does not support it.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -1783,8 +1783,8 @@ spec:
                     type: boolean
                   nodesOff:
                     description: |-
-                      NodesOff are nodes that you know to be switched off, although Kubernetes only sees that they do not respond. If a
-                      member still ran on one of them, it would serve old data.
+                      NodesOff are nodes that you know to be switched off, although Kubernetes only sees that they do not respond. The
+                      recovery does not wait for members on them to stop. Be sure: a member that still ran there would serve old data.
                     items:
                       type: string
                     maxItems: 64
@@ -1929,8 +1929,8 @@ spec:
                       rule: self.matches('^(quorum|restore)-[0-9a-zA-Z-]+-[0-9]{1,18}$')
                   volumes:
                     description: |-
-                      Volumes are PersistentVolumeClaims of earlier members of this cluster. The one with the newest data is used. If
-                      snapshotRef, source and volumes are unset, these are the volumes of the present members, or else the last snapshot.
+                      Volumes are PersistentVolumeClaims of present or earlier members of this cluster. The one with the newest data is used. If
+                      snapshotRef, source and volumes are unset, the operator uses the volumes of the current members, or else the last snapshot.
                     items:
                       type: string
                     maxItems: 16
@@ -2208,9 +2208,9 @@ spec:
                                 ? self.size >= 2048 && self.size <= 8192 : self.algorithm
                                 == ''ECDSA'' && self.size in [256, 384, 521])'
                           renewBefore:
-                            description: RenewBefore is how long before its end a
-                              certificate is renewed. cert-manager's default is a
-                              third of the duration.
+                            description: RenewBefore is how long before it expires
+                              a certificate is renewed. cert-manager's default is
+                              a third of the duration.
                             maxLength: 32
                             pattern: ^([0-9]+(s|m|h))+$
                             type: string
@@ -2404,9 +2404,9 @@ spec:
                                 ? self.size >= 2048 && self.size <= 8192 : self.algorithm
                                 == ''ECDSA'' && self.size in [256, 384, 521])'
                           renewBefore:
-                            description: RenewBefore is how long before its end a
-                              certificate is renewed. cert-manager's default is a
-                              third of the duration.
+                            description: RenewBefore is how long before it expires
+                              a certificate is renewed. cert-manager's default is
+                              a third of the duration.
                             maxLength: 32
                             pattern: ^([0-9]+(s|m|h))+$
                             type: string
@@ -2691,9 +2691,9 @@ spec:
                       With RollingUpdate, the operator restarts one member at a time, the leader last. With OnDelete, members get new
                       settings when you delete their Pods.
 
-                      Some settings need a new member, such as another storage class, and all settings of a cluster in memory. With
-                      OnDelete, these wait until you annotate each EtcdMember with etcd-operator.cozystack.io/replace. Changes of TLS are
-                      always rolled out by the operator.
+                      Some changes need new members instead of a restart: another storage class, for example, or any such change of a
+                      cluster in memory. With OnDelete, these wait until you annotate each EtcdMember with
+                      etcd-operator.cozystack.io/replace. Changes of TLS are always rolled out by the operator.
                     enum:
                     - RollingUpdate
                     - OnDelete
@@ -2763,8 +2763,8 @@ spec:
                 properties:
                   adopted:
                     description: |-
-                      Adopted is true once the operator has taken over the declared users and roles that came with a snapshot. After that,
-                      it changes only users and roles that it created.
+                      Adopted matters for a cluster that was restored from a snapshot, whose data may already have users and roles of
+                      spec.auth. It is true once the operator has recorded those as its own. After that, it changes only recorded ones.
                     type: boolean
                   keptOn:
                     description: |-
@@ -2825,20 +2825,20 @@ spec:
                 type: string
               compaction:
                 description: |-
-                  Compaction is the last time that the operator dropped the history of the keys, or plans to. It is unset while the
-                  database has room.
+                  Compaction is the last compaction that the operator has planned or done to free space in a full database. It is unset
+                  while the database has room.
                 properties:
                   done:
                     description: Done is true once the history is gone.
                     type: boolean
                   revision:
                     description: |-
-                      Revision is the newest revision when the compaction was planned. Keys that were deleted until then leave the
-                      database.
+                      Revision is the newest revision when the compaction was planned. The compaction removes keys that were deleted before
+                      then from the database.
                     format: int64
                     type: integer
                   time:
-                    description: Time is when this was planned or done.
+                    description: Time is when the compaction was planned or done.
                     format: date-time
                     type: string
                 required:
@@ -2966,7 +2966,7 @@ spec:
                 x-kubernetes-list-type: atomic
               highestRevision:
                 description: |-
-                  HighestRevision is a revision that the cluster has not exceeded so far, in steps of a million. After a recovery, all
+                  HighestRevision is an upper bound of the cluster's revisions so far, in steps of a million. After a recovery, all
                   revisions are above it, so that clients never mistake old data for new.
                 format: int64
                 type: integer
@@ -3104,8 +3104,8 @@ spec:
                 x-kubernetes-list-type: map
               observed:
                 description: |-
-                  Observed is the part of the spec that the operator is working towards. readyMembers is observed.replicas once all
-                  members are ready.
+                  Observed is a copy of the part of the spec that the operator is working towards, with defaults filled in. All members
+                  are ready when readyMembers equals observed.replicas.
                 x-kubernetes-preserve-unknown-fields: true
               observedGeneration:
                 description: |-
@@ -3132,12 +3132,12 @@ spec:
                           or location of the snapshot.
                         type: string
                       revision:
-                        description: Revision is the newest revision that is known
-                          to be in it.
+                        description: Revision is the newest revision that the copy
+                          is known to contain.
                         format: int64
                         type: integer
                       writtenAt:
-                        description: WrittenAt is when it was last written.
+                        description: WrittenAt is when the copy was last written.
                         format: date-time
                         type: string
                     required:
@@ -3174,8 +3174,8 @@ spec:
                       so that the cluster cannot come back by itself.
                     type: boolean
                   since:
-                    description: Since is when the operator noticed the loss. Writes
-                      that were acknowledged later do not exist.
+                    description: Since is when the operator noticed the loss. The
+                      cluster has acknowledged no writes since then.
                     format: date-time
                     type: string
                   token:
@@ -3205,12 +3205,12 @@ spec:
                           or location of the snapshot.
                         type: string
                       revision:
-                        description: Revision is the newest revision that is known
-                          to be in it.
+                        description: Revision is the newest revision that the copy
+                          is known to contain.
                         format: int64
                         type: integer
                       writtenAt:
-                        description: WrittenAt is when it was last written.
+                        description: WrittenAt is when the copy was last written.
                         format: date-time
                         type: string
                     required:
@@ -3250,8 +3250,8 @@ spec:
                         type: boolean
                       nodesOff:
                         description: |-
-                          NodesOff are nodes that you know to be switched off, although Kubernetes only sees that they do not respond. If a
-                          member still ran on one of them, it would serve old data.
+                          NodesOff are nodes that you know to be switched off, although Kubernetes only sees that they do not respond. The
+                          recovery does not wait for members on them to stop. Be sure: a member that still ran there would serve old data.
                         items:
                           type: string
                         maxItems: 64
@@ -3396,8 +3396,8 @@ spec:
                           rule: self.matches('^(quorum|restore)-[0-9a-zA-Z-]+-[0-9]{1,18}$')
                       volumes:
                         description: |-
-                          Volumes are PersistentVolumeClaims of earlier members of this cluster. The one with the newest data is used. If
-                          snapshotRef, source and volumes are unset, these are the volumes of the present members, or else the last snapshot.
+                          Volumes are PersistentVolumeClaims of present or earlier members of this cluster. The one with the newest data is used. If
+                          snapshotRef, source and volumes are unset, the operator uses the volumes of the current members, or else the last snapshot.
                         items:
                           type: string
                         maxItems: 16
@@ -3634,8 +3634,8 @@ spec:
                   description: ReplacementRecord is the replacement of one member.
                   properties:
                     givenUp:
-                      description: GivenUp says why the member stays although it was
-                        to move to another node.
+                      description: GivenUp says why the operator gave up moving the
+                        member to another node. The member then stays where it is.
                       type: string
                     member:
                       description: Member is the name of the replaced member.
@@ -3766,8 +3766,8 @@ spec:
                 properties:
                   options:
                     description: |-
-                      Options are the settings that members ran with although spec.options does not have them. Members keep them until
-                      spec.options sets others. So the quota of the database does not fall below the size of the database.
+                      Options are settings that members ran with under version 0.5, but that spec.options does not set. Members keep them
+                      until spec.options sets other values. Otherwise the quota, for example, could drop below the size of the database.
                     properties:
                       autoCompactionMode:
                         description: |-
@@ -3947,7 +3947,7 @@ spec:
 
                           Unset means half of storage.size, and at most 2 GiB. 0 means 2 GiB, etcd's own default, whatever the size of the
                           volume. Keep it below 80 % of the volume, because the log and snapshots need space too: above that, the condition
-                          QuotaNearVolumeSize is True. A quota that the database has nearly reached is not applied to any member. etcd advises
+                          QuotaNearVolumeSize is True. If the database has nearly reached a new quota, members keep their old one. etcd advises
                           against more than 8 GiB.
                         format: int64
                         minimum: 0
@@ -3967,8 +3967,8 @@ spec:
                         minimum: 1
                         type: integer
                       warningApplyDuration:
-                        description: WarningApplyDuration is the time to apply a request
-                          above which etcd logs a warning. Default 100ms.
+                        description: WarningApplyDuration is how long applying a request
+                          may take before etcd logs a warning. Default 100ms.
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                         type: string
@@ -3977,7 +3977,7 @@ spec:
                           rule: duration(self) > duration('0s')
                       warningUnaryRequestDuration:
                         description: |-
-                          WarningUnaryRequestDuration is the time to answer a request above which etcd logs a warning. Default 300ms. etcd 3.5
+                          WarningUnaryRequestDuration is how long answering a request may take before etcd logs a warning. Default 300ms. etcd 3.5
                           does not support it.
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -5150,7 +5150,7 @@ spec:
 
                           Unset means half of storage.size, and at most 2 GiB. 0 means 2 GiB, etcd's own default, whatever the size of the
                           volume. Keep it below 80 % of the volume, because the log and snapshots need space too: above that, the condition
-                          QuotaNearVolumeSize is True. A quota that the database has nearly reached is not applied to any member. etcd advises
+                          QuotaNearVolumeSize is True. If the database has nearly reached a new quota, members keep their old one. etcd advises
                           against more than 8 GiB.
                         format: int64
                         minimum: 0
@@ -5170,8 +5170,8 @@ spec:
                         minimum: 1
                         type: integer
                       warningApplyDuration:
-                        description: WarningApplyDuration is the time to apply a request
-                          above which etcd logs a warning. Default 100ms.
+                        description: WarningApplyDuration is how long applying a request
+                          may take before etcd logs a warning. Default 100ms.
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                         type: string
@@ -5180,7 +5180,7 @@ spec:
                           rule: duration(self) > duration('0s')
                       warningUnaryRequestDuration:
                         description: |-
-                          WarningUnaryRequestDuration is the time to answer a request above which etcd logs a warning. Default 300ms. etcd 3.5
+                          WarningUnaryRequestDuration is how long answering a request may take before etcd logs a warning. Default 300ms. etcd 3.5
                           does not support it.
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -5536,9 +5536,9 @@ spec:
                           each other's certificates any more.
                         type: boolean
                       bundle:
-                        description: Bundle is the hash of the trusted CAs that members
-                          are started with. The name of their ConfigMap ends with
-                          it.
+                        description: |-
+                          Bundle is the hash of the trusted CAs that members are started with. The name of the ConfigMap with these CAs ends
+                          with this hash.
                         type: string
                       cas:
                         description: CAs are the trusted CAs in the bundle.
@@ -5552,7 +5552,7 @@ spec:
                               type: string
                             since:
                               description: |-
-                                Since is when the CA was published; it has been published without interruption since then. Members use certificates
+                                Since is the time since which the CA has been published to clients without interruption. Members use certificates
                                 of a new CA only after clients have had time to trust it.
                               format: date-time
                               type: string
@@ -5610,9 +5610,9 @@ spec:
                           each other's certificates any more.
                         type: boolean
                       bundle:
-                        description: Bundle is the hash of the trusted CAs that members
-                          are started with. The name of their ConfigMap ends with
-                          it.
+                        description: |-
+                          Bundle is the hash of the trusted CAs that members are started with. The name of the ConfigMap with these CAs ends
+                          with this hash.
                         type: string
                       cas:
                         description: CAs are the trusted CAs in the bundle.
@@ -5626,7 +5626,7 @@ spec:
                               type: string
                             since:
                               description: |-
-                                Since is when the CA was published; it has been published without interruption since then. Members use certificates
+                                Since is the time since which the CA has been published to clients without interruption. Members use certificates
                                 of a new CA only after clients have had time to trust it.
                               format: date-time
                               type: string
@@ -5854,8 +5854,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          EtcdDefragPolicy creates an EtcdDefrag whenever members of a cluster are worth a defragmentation: at any time, or
-          only in windows of time.
+          EtcdDefragPolicy creates an EtcdDefrag whenever its rule selects members of a cluster: at any time, or only in
+          scheduled time windows.
         properties:
           apiVersion:
             description: |-
@@ -5899,15 +5899,15 @@ spec:
                 default: Forbid
                 description: |-
                   ConcurrencyPolicy defines what happens if an earlier EtcdDefrag of the policy is unfinished: Forbid waits for its end,
-                  Allow creates the next one, which waits itself.
+                  Allow creates the next EtcdDefrag, which then waits for the earlier one.
                 enum:
                 - Allow
                 - Forbid
                 type: string
               historyLimit:
                 default: 3
-                description: HistoryLimit is how many ended EtcdDefrags are kept.
-                  The last one always is, if it has failed.
+                description: HistoryLimit is how many finished EtcdDefrags are kept.
+                  If the last one has failed, it is always kept.
                 format: int32
                 minimum: 0
                 type: integer
@@ -5935,8 +5935,9 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: 'MinReclaim is the least free space with which freeShareAbove
-                      and quotaUsageAbove select a member. Default: 32Mi.'
+                    description: |-
+                      MinReclaim is the free space that a database needs at least before freeShareAbove or quotaUsageAbove selects its
+                      member. Default: 32Mi.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                   quotaUsageAbove:
@@ -5960,7 +5961,7 @@ spec:
                   Schedule is when members may be defragmented, for example "0 2 * * *". It has the same form as the schedule of an
                   EtcdSnapshotSchedule. There is at most one EtcdDefrag for each scheduled time.
 
-                  Unset means at any time, at most once an hour, and after a failure once a day.
+                  Unset means at any time, but at most once an hour, or once a day after a failure.
                 maxLength: 256
                 minLength: 1
                 type: string
@@ -6217,8 +6218,9 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: 'MinReclaim is the least free space with which freeShareAbove
-                      and quotaUsageAbove select a member. Default: 32Mi.'
+                    description: |-
+                      MinReclaim is the free space that a database needs at least before freeShareAbove or quotaUsageAbove selects its
+                      member. Default: 32Mi.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                   quotaUsageAbove:
@@ -6261,7 +6263,8 @@ spec:
                 == has(oldSelf.startingDeadlineSeconds) && (!has(self.startingDeadlineSeconds)
                 || self.startingDeadlineSeconds == oldSelf.startingDeadlineSeconds)
           status:
-            description: Status is the progress, and what each member gained.
+            description: Status is the progress, and how much space each member got
+              back.
             properties:
               completedAt:
                 description: CompletedAt is when the phase became Complete or Failed.
@@ -6337,15 +6340,17 @@ spec:
                 description: Members lists all members, in the order in which they
                   are defragmented.
                 items:
-                  description: MemberDefragStatus is what has become of one member.
+                  description: MemberDefragStatus is the progress and the result of
+                    an EtcdDefrag for one member.
                   properties:
                     dbSizeAfter:
-                      description: DBSizeAfter is its size after it was defragmented.
+                      description: DBSizeAfter is the size of the database after the
+                        defragmentation, in bytes.
                       format: int64
                       type: integer
                     dbSizeBefore:
-                      description: DBSizeBefore is the size of the database before,
-                        in bytes.
+                      description: DBSizeBefore is the size of the database before
+                        the defragmentation, in bytes.
                       format: int64
                       type: integer
                     finishedAt:
@@ -6353,7 +6358,7 @@ spec:
                       format: date-time
                       type: string
                     message:
-                      description: Message explains it in a sentence.
+                      description: Message explains the outcome in a sentence.
                       type: string
                     name:
                       description: Name of the EtcdMember.
@@ -6366,12 +6371,13 @@ spec:
                         is Skipped or Failed.
                       type: string
                     reclaimedBytes:
-                      description: ReclaimedBytes is the difference.
+                      description: ReclaimedBytes is the difference between dbSizeBefore
+                        and dbSizeAfter.
                       format: int64
                       type: integer
                     role:
-                      description: Role was leader or follower when the members were
-                        selected.
+                      description: 'Role is the role that the member had when the
+                        members were selected: leader or follower.'
                       type: string
                   required:
                   - name
@@ -7415,8 +7421,9 @@ spec:
                       type: string
                     type: array
                   strict:
-                    description: Strict means that the Pod waits for another place.
-                      Otherwise it runs there if no other place has room.
+                    description: |-
+                      Strict means that the Pod never runs on these nodes or in these zones, and waits instead. Otherwise it runs there if no
+                      other node has room.
                     type: boolean
                   zones:
                     description: Zones as in the node label topology.kubernetes.io/zone.
@@ -7443,7 +7450,7 @@ spec:
                   rule: self == oldSelf
               clusterToken:
                 description: ClusterToken is etcd's --initial-cluster-token. It is
-                  also part of the marker that binds a volume to its member.
+                  also part of the marker, a file on the volume that names its owner.
                 type: string
                 x-kubernetes-validations:
                 - message: clusterToken is immutable
@@ -7451,7 +7458,7 @@ spec:
               dataDirectory:
                 description: |-
                   DataDirectory is the directory with etcd's data, relative to the root of the volume. If unset, it is "data". Members
-                  that version 0.5 of the operator created keep their data where they are, for example in ".".
+                  that version 0.5 of the operator created keep their data where it is, for example in ".".
                 maxLength: 253
                 pattern: ^(\.|[A-Za-z0-9_][A-Za-z0-9._-]*)$
                 type: string
@@ -7665,7 +7672,7 @@ spec:
 
                       Unset means half of storage.size, and at most 2 GiB. 0 means 2 GiB, etcd's own default, whatever the size of the
                       volume. Keep it below 80 % of the volume, because the log and snapshots need space too: above that, the condition
-                      QuotaNearVolumeSize is True. A quota that the database has nearly reached is not applied to any member. etcd advises
+                      QuotaNearVolumeSize is True. If the database has nearly reached a new quota, members keep their old one. etcd advises
                       against more than 8 GiB.
                     format: int64
                     minimum: 0
@@ -7685,8 +7692,8 @@ spec:
                     minimum: 1
                     type: integer
                   warningApplyDuration:
-                    description: WarningApplyDuration is the time to apply a request
-                      above which etcd logs a warning. Default 100ms.
+                    description: WarningApplyDuration is how long applying a request
+                      may take before etcd logs a warning. Default 100ms.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                     type: string
@@ -7695,7 +7702,7 @@ spec:
                       rule: duration(self) > duration('0s')
                   warningUnaryRequestDuration:
                     description: |-
-                      WarningUnaryRequestDuration is the time to answer a request above which etcd logs a warning. Default 300ms. etcd 3.5
+                      WarningUnaryRequestDuration is how long answering a request may take before etcd logs a warning. Default 300ms. etcd 3.5
                       does not support it.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -8153,7 +8160,7 @@ spec:
                   peerAutoTLS:
                     description: |-
                       PeerAutoTLS lets etcd create the certificate for other members by itself. It does not prove the identity of the
-                      member. Only members of clusters that an earlier operator created so have it, until spec.tls.peer is set.
+                      member. It is set only if an earlier operator created the cluster that way, and only until spec.tls.peer is set.
                     type: boolean
                   peerSecretRef:
                     description: |-
@@ -8415,9 +8422,9 @@ spec:
                       With RollingUpdate, the operator restarts one member at a time, the leader last. With OnDelete, members get new
                       settings when you delete their Pods.
 
-                      Some settings need a new member, such as another storage class, and all settings of a cluster in memory. With
-                      OnDelete, these wait until you annotate each EtcdMember with etcd-operator.cozystack.io/replace. Changes of TLS are
-                      always rolled out by the operator.
+                      Some changes need new members instead of a restart: another storage class, for example, or any such change of a
+                      cluster in memory. With OnDelete, these wait until you annotate each EtcdMember with
+                      etcd-operator.cozystack.io/replace. Changes of TLS are always rolled out by the operator.
                     enum:
                     - RollingUpdate
                     - OnDelete
@@ -8518,15 +8525,17 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               defragmentation:
-                description: Defragmentation is the last one that an EtcdDefrag requested.
+                description: Defragmentation is the last defragmentation of the member
+                  that an EtcdDefrag requested.
                 properties:
                   dbSizeAfter:
-                    description: DBSizeAfter is the size of the database then.
+                    description: DBSizeAfter is the size of the database after the
+                      defragmentation, in bytes.
                     format: int64
                     type: integer
                   dbSizeBefore:
-                    description: DBSizeBefore is the size of the database before,
-                      in bytes.
+                    description: DBSizeBefore is the size of the database before the
+                      defragmentation, in bytes.
                     format: int64
                     type: integer
                   finishedAt:
@@ -8574,8 +8583,8 @@ spec:
                     type: boolean
                   proven:
                     description: |-
-                      Proven is true if etcd itself has found that its data cannot be used. Then the failure does not have to occur a
-                      second time.
+                      Proven is true if etcd itself has found that its data cannot be used. The operator then does not wait for the failure to
+                      repeat before it replaces the member.
                     type: boolean
                   reason:
                     description: Reason is one of the failures that are defined in
@@ -8636,8 +8645,8 @@ spec:
                 - volumeUID
                 type: object
               isVoter:
-                description: IsVoter is true once the member votes and its incarnation
-                  is recorded.
+                description: IsVoter is true once the member votes, and status.incarnation
+                  records its member ID and its volume.
                 type: boolean
               memberID:
                 description: MemberID is etcd's member ID in hexadecimal.
@@ -9137,8 +9146,9 @@ spec:
                 format: date-time
                 type: string
               lastProblem:
-                description: LastProblem is why an agent last waited or failed. It
-                  is unset while the first attempt works, and after a success.
+                description: |-
+                  LastProblem is why a Job of the snapshot last waited or failed. It is unset while the first attempt works, and after a
+                  success.
                 properties:
                   job:
                     description: Job is the name of the Job.

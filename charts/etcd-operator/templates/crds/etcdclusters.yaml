@@ -1090,8 +1090,8 @@ spec:
                     x-kubernetes-map-type: atomic
                   users:
                     description: |-
-                      Users that the operator creates and keeps as declared, even while authentication is off. Users that were created
-                      elsewhere are not changed. Users need tls.client.
+                      Users that the operator creates in etcd and keeps equal to this list, even while authentication is off. Users that
+                      were created elsewhere are not changed. Users need tls.client.
                     items:
                       description: AuthUser is a user of etcd.
                       properties:
@@ -1158,7 +1158,7 @@ spec:
               bootstrap:
                 description: |-
                   Bootstrap defines the initial data of the cluster, for example from a snapshot. It cannot be added or changed later.
-                  Remove it once the cluster has formed: if the EtcdCluster is deleted and created again with it, the old data return.
+                  Remove it once the cluster has formed: otherwise, deleting and recreating the EtcdCluster restores the old data again.
                 properties:
                   restore:
                     description: Restore starts the cluster from a snapshot.
@@ -1651,7 +1651,7 @@ spec:
 
                       Unset means half of storage.size, and at most 2 GiB. 0 means 2 GiB, etcd's own default, whatever the size of the
                       volume. Keep it below 80 % of the volume, because the log and snapshots need space too: above that, the condition
-                      QuotaNearVolumeSize is True. A quota that the database has nearly reached is not applied to any member. etcd advises
+                      QuotaNearVolumeSize is True. If the database has nearly reached a new quota, members keep their old one. etcd advises
                       against more than 8 GiB.
                     format: int64
                     minimum: 0
@@ -1671,8 +1671,8 @@ spec:
                     minimum: 1
                     type: integer
                   warningApplyDuration:
-                    description: WarningApplyDuration is the time to apply a request
-                      above which etcd logs a warning. Default 100ms.
+                    description: WarningApplyDuration is how long applying a request
+                      may take before etcd logs a warning. Default 100ms.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                     type: string
@@ -1681,7 +1681,7 @@ spec:
                       rule: duration(self) > duration('0s')
                   warningUnaryRequestDuration:
                     description: |-
-                      WarningUnaryRequestDuration is the time to answer a request above which etcd logs a warning. Default 300ms. etcd 3.5
+                      WarningUnaryRequestDuration is how long answering a request may take before etcd logs a warning. Default 300ms. etcd 3.5
                       does not support it.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -1739,8 +1739,8 @@ spec:
                     type: boolean
                   nodesOff:
                     description: |-
-                      NodesOff are nodes that you know to be switched off, although Kubernetes only sees that they do not respond. If a
-                      member still ran on one of them, it would serve old data.
+                      NodesOff are nodes that you know to be switched off, although Kubernetes only sees that they do not respond. The
+                      recovery does not wait for members on them to stop. Be sure: a member that still ran there would serve old data.
                     items:
                       type: string
                     maxItems: 64
@@ -1885,8 +1885,8 @@ spec:
                       rule: self.matches('^(quorum|restore)-[0-9a-zA-Z-]+-[0-9]{1,18}$')
                   volumes:
                     description: |-
-                      Volumes are PersistentVolumeClaims of earlier members of this cluster. The one with the newest data is used. If
-                      snapshotRef, source and volumes are unset, these are the volumes of the present members, or else the last snapshot.
+                      Volumes are PersistentVolumeClaims of present or earlier members of this cluster. The one with the newest data is used. If
+                      snapshotRef, source and volumes are unset, the operator uses the volumes of the current members, or else the last snapshot.
                     items:
                       type: string
                     maxItems: 16
@@ -2164,9 +2164,9 @@ spec:
                                 ? self.size >= 2048 && self.size <= 8192 : self.algorithm
                                 == ''ECDSA'' && self.size in [256, 384, 521])'
                           renewBefore:
-                            description: RenewBefore is how long before its end a
-                              certificate is renewed. cert-manager's default is a
-                              third of the duration.
+                            description: RenewBefore is how long before it expires
+                              a certificate is renewed. cert-manager's default is
+                              a third of the duration.
                             maxLength: 32
                             pattern: ^([0-9]+(s|m|h))+$
                             type: string
@@ -2360,9 +2360,9 @@ spec:
                                 ? self.size >= 2048 && self.size <= 8192 : self.algorithm
                                 == ''ECDSA'' && self.size in [256, 384, 521])'
                           renewBefore:
-                            description: RenewBefore is how long before its end a
-                              certificate is renewed. cert-manager's default is a
-                              third of the duration.
+                            description: RenewBefore is how long before it expires
+                              a certificate is renewed. cert-manager's default is
+                              a third of the duration.
                             maxLength: 32
                             pattern: ^([0-9]+(s|m|h))+$
                             type: string
@@ -2647,9 +2647,9 @@ spec:
                       With RollingUpdate, the operator restarts one member at a time, the leader last. With OnDelete, members get new
                       settings when you delete their Pods.
 
-                      Some settings need a new member, such as another storage class, and all settings of a cluster in memory. With
-                      OnDelete, these wait until you annotate each EtcdMember with etcd-operator.cozystack.io/replace. Changes of TLS are
-                      always rolled out by the operator.
+                      Some changes need new members instead of a restart: another storage class, for example, or any such change of a
+                      cluster in memory. With OnDelete, these wait until you annotate each EtcdMember with
+                      etcd-operator.cozystack.io/replace. Changes of TLS are always rolled out by the operator.
                     enum:
                     - RollingUpdate
                     - OnDelete
@@ -2719,8 +2719,8 @@ spec:
                 properties:
                   adopted:
                     description: |-
-                      Adopted is true once the operator has taken over the declared users and roles that came with a snapshot. After that,
-                      it changes only users and roles that it created.
+                      Adopted matters for a cluster that was restored from a snapshot, whose data may already have users and roles of
+                      spec.auth. It is true once the operator has recorded those as its own. After that, it changes only recorded ones.
                     type: boolean
                   keptOn:
                     description: |-
@@ -2781,20 +2781,20 @@ spec:
                 type: string
               compaction:
                 description: |-
-                  Compaction is the last time that the operator dropped the history of the keys, or plans to. It is unset while the
-                  database has room.
+                  Compaction is the last compaction that the operator has planned or done to free space in a full database. It is unset
+                  while the database has room.
                 properties:
                   done:
                     description: Done is true once the history is gone.
                     type: boolean
                   revision:
                     description: |-
-                      Revision is the newest revision when the compaction was planned. Keys that were deleted until then leave the
-                      database.
+                      Revision is the newest revision when the compaction was planned. The compaction removes keys that were deleted before
+                      then from the database.
                     format: int64
                     type: integer
                   time:
-                    description: Time is when this was planned or done.
+                    description: Time is when the compaction was planned or done.
                     format: date-time
                     type: string
                 required:
@@ -2922,7 +2922,7 @@ spec:
                 x-kubernetes-list-type: atomic
               highestRevision:
                 description: |-
-                  HighestRevision is a revision that the cluster has not exceeded so far, in steps of a million. After a recovery, all
+                  HighestRevision is an upper bound of the cluster's revisions so far, in steps of a million. After a recovery, all
                   revisions are above it, so that clients never mistake old data for new.
                 format: int64
                 type: integer
@@ -3060,8 +3060,8 @@ spec:
                 x-kubernetes-list-type: map
               observed:
                 description: |-
-                  Observed is the part of the spec that the operator is working towards. readyMembers is observed.replicas once all
-                  members are ready.
+                  Observed is a copy of the part of the spec that the operator is working towards, with defaults filled in. All members
+                  are ready when readyMembers equals observed.replicas.
                 x-kubernetes-preserve-unknown-fields: true
               observedGeneration:
                 description: |-
@@ -3088,12 +3088,12 @@ spec:
                           or location of the snapshot.
                         type: string
                       revision:
-                        description: Revision is the newest revision that is known
-                          to be in it.
+                        description: Revision is the newest revision that the copy
+                          is known to contain.
                         format: int64
                         type: integer
                       writtenAt:
-                        description: WrittenAt is when it was last written.
+                        description: WrittenAt is when the copy was last written.
                         format: date-time
                         type: string
                     required:
@@ -3130,8 +3130,8 @@ spec:
                       so that the cluster cannot come back by itself.
                     type: boolean
                   since:
-                    description: Since is when the operator noticed the loss. Writes
-                      that were acknowledged later do not exist.
+                    description: Since is when the operator noticed the loss. The
+                      cluster has acknowledged no writes since then.
                     format: date-time
                     type: string
                   token:
@@ -3161,12 +3161,12 @@ spec:
                           or location of the snapshot.
                         type: string
                       revision:
-                        description: Revision is the newest revision that is known
-                          to be in it.
+                        description: Revision is the newest revision that the copy
+                          is known to contain.
                         format: int64
                         type: integer
                       writtenAt:
-                        description: WrittenAt is when it was last written.
+                        description: WrittenAt is when the copy was last written.
                         format: date-time
                         type: string
                     required:
@@ -3206,8 +3206,8 @@ spec:
                         type: boolean
                       nodesOff:
                         description: |-
-                          NodesOff are nodes that you know to be switched off, although Kubernetes only sees that they do not respond. If a
-                          member still ran on one of them, it would serve old data.
+                          NodesOff are nodes that you know to be switched off, although Kubernetes only sees that they do not respond. The
+                          recovery does not wait for members on them to stop. Be sure: a member that still ran there would serve old data.
                         items:
                           type: string
                         maxItems: 64
@@ -3352,8 +3352,8 @@ spec:
                           rule: self.matches('^(quorum|restore)-[0-9a-zA-Z-]+-[0-9]{1,18}$')
                       volumes:
                         description: |-
-                          Volumes are PersistentVolumeClaims of earlier members of this cluster. The one with the newest data is used. If
-                          snapshotRef, source and volumes are unset, these are the volumes of the present members, or else the last snapshot.
+                          Volumes are PersistentVolumeClaims of present or earlier members of this cluster. The one with the newest data is used. If
+                          snapshotRef, source and volumes are unset, the operator uses the volumes of the current members, or else the last snapshot.
                         items:
                           type: string
                         maxItems: 16
@@ -3590,8 +3590,8 @@ spec:
                   description: ReplacementRecord is the replacement of one member.
                   properties:
                     givenUp:
-                      description: GivenUp says why the member stays although it was
-                        to move to another node.
+                      description: GivenUp says why the operator gave up moving the
+                        member to another node. The member then stays where it is.
                       type: string
                     member:
                       description: Member is the name of the replaced member.
@@ -3722,8 +3722,8 @@ spec:
                 properties:
                   options:
                     description: |-
-                      Options are the settings that members ran with although spec.options does not have them. Members keep them until
-                      spec.options sets others. So the quota of the database does not fall below the size of the database.
+                      Options are settings that members ran with under version 0.5, but that spec.options does not set. Members keep them
+                      until spec.options sets other values. Otherwise the quota, for example, could drop below the size of the database.
                     properties:
                       autoCompactionMode:
                         description: |-
@@ -3903,7 +3903,7 @@ spec:
 
                           Unset means half of storage.size, and at most 2 GiB. 0 means 2 GiB, etcd's own default, whatever the size of the
                           volume. Keep it below 80 % of the volume, because the log and snapshots need space too: above that, the condition
-                          QuotaNearVolumeSize is True. A quota that the database has nearly reached is not applied to any member. etcd advises
+                          QuotaNearVolumeSize is True. If the database has nearly reached a new quota, members keep their old one. etcd advises
                           against more than 8 GiB.
                         format: int64
                         minimum: 0
@@ -3923,8 +3923,8 @@ spec:
                         minimum: 1
                         type: integer
                       warningApplyDuration:
-                        description: WarningApplyDuration is the time to apply a request
-                          above which etcd logs a warning. Default 100ms.
+                        description: WarningApplyDuration is how long applying a request
+                          may take before etcd logs a warning. Default 100ms.
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                         type: string
@@ -3933,7 +3933,7 @@ spec:
                           rule: duration(self) > duration('0s')
                       warningUnaryRequestDuration:
                         description: |-
-                          WarningUnaryRequestDuration is the time to answer a request above which etcd logs a warning. Default 300ms. etcd 3.5
+                          WarningUnaryRequestDuration is how long answering a request may take before etcd logs a warning. Default 300ms. etcd 3.5
                           does not support it.
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -5106,7 +5106,7 @@ spec:
 
                           Unset means half of storage.size, and at most 2 GiB. 0 means 2 GiB, etcd's own default, whatever the size of the
                           volume. Keep it below 80 % of the volume, because the log and snapshots need space too: above that, the condition
-                          QuotaNearVolumeSize is True. A quota that the database has nearly reached is not applied to any member. etcd advises
+                          QuotaNearVolumeSize is True. If the database has nearly reached a new quota, members keep their old one. etcd advises
                           against more than 8 GiB.
                         format: int64
                         minimum: 0
@@ -5126,8 +5126,8 @@ spec:
                         minimum: 1
                         type: integer
                       warningApplyDuration:
-                        description: WarningApplyDuration is the time to apply a request
-                          above which etcd logs a warning. Default 100ms.
+                        description: WarningApplyDuration is how long applying a request
+                          may take before etcd logs a warning. Default 100ms.
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                         type: string
@@ -5136,7 +5136,7 @@ spec:
                           rule: duration(self) > duration('0s')
                       warningUnaryRequestDuration:
                         description: |-
-                          WarningUnaryRequestDuration is the time to answer a request above which etcd logs a warning. Default 300ms. etcd 3.5
+                          WarningUnaryRequestDuration is how long answering a request may take before etcd logs a warning. Default 300ms. etcd 3.5
                           does not support it.
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -5492,9 +5492,9 @@ spec:
                           each other's certificates any more.
                         type: boolean
                       bundle:
-                        description: Bundle is the hash of the trusted CAs that members
-                          are started with. The name of their ConfigMap ends with
-                          it.
+                        description: |-
+                          Bundle is the hash of the trusted CAs that members are started with. The name of the ConfigMap with these CAs ends
+                          with this hash.
                         type: string
                       cas:
                         description: CAs are the trusted CAs in the bundle.
@@ -5508,7 +5508,7 @@ spec:
                               type: string
                             since:
                               description: |-
-                                Since is when the CA was published; it has been published without interruption since then. Members use certificates
+                                Since is the time since which the CA has been published to clients without interruption. Members use certificates
                                 of a new CA only after clients have had time to trust it.
                               format: date-time
                               type: string
@@ -5566,9 +5566,9 @@ spec:
                           each other's certificates any more.
                         type: boolean
                       bundle:
-                        description: Bundle is the hash of the trusted CAs that members
-                          are started with. The name of their ConfigMap ends with
-                          it.
+                        description: |-
+                          Bundle is the hash of the trusted CAs that members are started with. The name of the ConfigMap with these CAs ends
+                          with this hash.
                         type: string
                       cas:
                         description: CAs are the trusted CAs in the bundle.
@@ -5582,7 +5582,7 @@ spec:
                               type: string
                             since:
                               description: |-
-                                Since is when the CA was published; it has been published without interruption since then. Members use certificates
+                                Since is the time since which the CA has been published to clients without interruption. Members use certificates
                                 of a new CA only after clients have had time to trust it.
                               format: date-time
                               type: string

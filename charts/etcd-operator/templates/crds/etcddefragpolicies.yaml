@@ -43,8 +43,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          EtcdDefragPolicy creates an EtcdDefrag whenever members of a cluster are worth a defragmentation: at any time, or
-          only in windows of time.
+          EtcdDefragPolicy creates an EtcdDefrag whenever its rule selects members of a cluster: at any time, or only in
+          scheduled time windows.
         properties:
           apiVersion:
             description: |-
@@ -88,15 +88,15 @@ spec:
                 default: Forbid
                 description: |-
                   ConcurrencyPolicy defines what happens if an earlier EtcdDefrag of the policy is unfinished: Forbid waits for its end,
-                  Allow creates the next one, which waits itself.
+                  Allow creates the next EtcdDefrag, which then waits for the earlier one.
                 enum:
                 - Allow
                 - Forbid
                 type: string
               historyLimit:
                 default: 3
-                description: HistoryLimit is how many ended EtcdDefrags are kept.
-                  The last one always is, if it has failed.
+                description: HistoryLimit is how many finished EtcdDefrags are kept.
+                  If the last one has failed, it is always kept.
                 format: int32
                 minimum: 0
                 type: integer
@@ -124,8 +124,9 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: 'MinReclaim is the least free space with which freeShareAbove
-                      and quotaUsageAbove select a member. Default: 32Mi.'
+                    description: |-
+                      MinReclaim is the free space that a database needs at least before freeShareAbove or quotaUsageAbove selects its
+                      member. Default: 32Mi.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                   quotaUsageAbove:
@@ -149,7 +150,7 @@ spec:
                   Schedule is when members may be defragmented, for example "0 2 * * *". It has the same form as the schedule of an
                   EtcdSnapshotSchedule. There is at most one EtcdDefrag for each scheduled time.
 
-                  Unset means at any time, at most once an hour, and after a failure once a day.
+                  Unset means at any time, but at most once an hour, or once a day after a failure.
                 maxLength: 256
                 minLength: 1
                 type: string

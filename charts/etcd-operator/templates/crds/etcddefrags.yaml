@@ -105,8 +105,9 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: 'MinReclaim is the least free space with which freeShareAbove
-                      and quotaUsageAbove select a member. Default: 32Mi.'
+                    description: |-
+                      MinReclaim is the free space that a database needs at least before freeShareAbove or quotaUsageAbove selects its
+                      member. Default: 32Mi.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                   quotaUsageAbove:
@@ -149,7 +150,8 @@ spec:
                 == has(oldSelf.startingDeadlineSeconds) && (!has(self.startingDeadlineSeconds)
                 || self.startingDeadlineSeconds == oldSelf.startingDeadlineSeconds)
           status:
-            description: Status is the progress, and what each member gained.
+            description: Status is the progress, and how much space each member got
+              back.
             properties:
               completedAt:
                 description: CompletedAt is when the phase became Complete or Failed.
@@ -225,15 +227,17 @@ spec:
                 description: Members lists all members, in the order in which they
                   are defragmented.
                 items:
-                  description: MemberDefragStatus is what has become of one member.
+                  description: MemberDefragStatus is the progress and the result of
+                    an EtcdDefrag for one member.
                   properties:
                     dbSizeAfter:
-                      description: DBSizeAfter is its size after it was defragmented.
+                      description: DBSizeAfter is the size of the database after the
+                        defragmentation, in bytes.
                       format: int64
                       type: integer
                     dbSizeBefore:
-                      description: DBSizeBefore is the size of the database before,
-                        in bytes.
+                      description: DBSizeBefore is the size of the database before
+                        the defragmentation, in bytes.
                       format: int64
                       type: integer
                     finishedAt:
@@ -241,7 +245,7 @@ spec:
                       format: date-time
                       type: string
                     message:
-                      description: Message explains it in a sentence.
+                      description: Message explains the outcome in a sentence.
                       type: string
                     name:
                       description: Name of the EtcdMember.
@@ -254,12 +258,13 @@ spec:
                         is Skipped or Failed.
                       type: string
                     reclaimedBytes:
-                      description: ReclaimedBytes is the difference.
+                      description: ReclaimedBytes is the difference between dbSizeBefore
+                        and dbSizeAfter.
                       format: int64
                       type: integer
                     role:
-                      description: Role was leader or follower when the members were
-                        selected.
+                      description: 'Role is the role that the member had when the
+                        members were selected: leader or follower.'
                       type: string
                   required:
                   - name

@@ -1012,8 +1012,9 @@ spec:
                       type: string
                     type: array
                   strict:
-                    description: Strict means that the Pod waits for another place.
-                      Otherwise it runs there if no other place has room.
+                    description: |-
+                      Strict means that the Pod never runs on these nodes or in these zones, and waits instead. Otherwise it runs there if no
+                      other node has room.
                     type: boolean
                   zones:
                     description: Zones as in the node label topology.kubernetes.io/zone.
@@ -1040,7 +1041,7 @@ spec:
                   rule: self == oldSelf
               clusterToken:
                 description: ClusterToken is etcd's --initial-cluster-token. It is
-                  also part of the marker that binds a volume to its member.
+                  also part of the marker, a file on the volume that names its owner.
                 type: string
                 x-kubernetes-validations:
                 - message: clusterToken is immutable
@@ -1048,7 +1049,7 @@ spec:
               dataDirectory:
                 description: |-
                   DataDirectory is the directory with etcd's data, relative to the root of the volume. If unset, it is "data". Members
-                  that version 0.5 of the operator created keep their data where they are, for example in ".".
+                  that version 0.5 of the operator created keep their data where it is, for example in ".".
                 maxLength: 253
                 pattern: ^(\.|[A-Za-z0-9_][A-Za-z0-9._-]*)$
                 type: string
@@ -1262,7 +1263,7 @@ spec:
 
                       Unset means half of storage.size, and at most 2 GiB. 0 means 2 GiB, etcd's own default, whatever the size of the
                       volume. Keep it below 80 % of the volume, because the log and snapshots need space too: above that, the condition
-                      QuotaNearVolumeSize is True. A quota that the database has nearly reached is not applied to any member. etcd advises
+                      QuotaNearVolumeSize is True. If the database has nearly reached a new quota, members keep their old one. etcd advises
                       against more than 8 GiB.
                     format: int64
                     minimum: 0
@@ -1282,8 +1283,8 @@ spec:
                     minimum: 1
                     type: integer
                   warningApplyDuration:
-                    description: WarningApplyDuration is the time to apply a request
-                      above which etcd logs a warning. Default 100ms.
+                    description: WarningApplyDuration is how long applying a request
+                      may take before etcd logs a warning. Default 100ms.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                     type: string
@@ -1292,7 +1293,7 @@ spec:
                       rule: duration(self) > duration('0s')
                   warningUnaryRequestDuration:
                     description: |-
-                      WarningUnaryRequestDuration is the time to answer a request above which etcd logs a warning. Default 300ms. etcd 3.5
+                      WarningUnaryRequestDuration is how long answering a request may take before etcd logs a warning. Default 300ms. etcd 3.5
                       does not support it.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -1750,7 +1751,7 @@ spec:
                   peerAutoTLS:
                     description: |-
                       PeerAutoTLS lets etcd create the certificate for other members by itself. It does not prove the identity of the
-                      member. Only members of clusters that an earlier operator created so have it, until spec.tls.peer is set.
+                      member. It is set only if an earlier operator created the cluster that way, and only until spec.tls.peer is set.
                     type: boolean
                   peerSecretRef:
                     description: |-
@@ -2012,9 +2013,9 @@ spec:
                       With RollingUpdate, the operator restarts one member at a time, the leader last. With OnDelete, members get new
                       settings when you delete their Pods.
 
-                      Some settings need a new member, such as another storage class, and all settings of a cluster in memory. With
-                      OnDelete, these wait until you annotate each EtcdMember with etcd-operator.cozystack.io/replace. Changes of TLS are
-                      always rolled out by the operator.
+                      Some changes need new members instead of a restart: another storage class, for example, or any such change of a
+                      cluster in memory. With OnDelete, these wait until you annotate each EtcdMember with
+                      etcd-operator.cozystack.io/replace. Changes of TLS are always rolled out by the operator.
                     enum:
                     - RollingUpdate
                     - OnDelete
@@ -2115,15 +2116,17 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               defragmentation:
-                description: Defragmentation is the last one that an EtcdDefrag requested.
+                description: Defragmentation is the last defragmentation of the member
+                  that an EtcdDefrag requested.
                 properties:
                   dbSizeAfter:
-                    description: DBSizeAfter is the size of the database then.
+                    description: DBSizeAfter is the size of the database after the
+                      defragmentation, in bytes.
                     format: int64
                     type: integer
                   dbSizeBefore:
-                    description: DBSizeBefore is the size of the database before,
-                      in bytes.
+                    description: DBSizeBefore is the size of the database before the
+                      defragmentation, in bytes.
                     format: int64
                     type: integer
                   finishedAt:
@@ -2171,8 +2174,8 @@ spec:
                     type: boolean
                   proven:
                     description: |-
-                      Proven is true if etcd itself has found that its data cannot be used. Then the failure does not have to occur a
-                      second time.
+                      Proven is true if etcd itself has found that its data cannot be used. The operator then does not wait for the failure to
+                      repeat before it replaces the member.
                     type: boolean
                   reason:
                     description: Reason is one of the failures that are defined in
@@ -2233,8 +2236,8 @@ spec:
                 - volumeUID
                 type: object
               isVoter:
-                description: IsVoter is true once the member votes and its incarnation
-                  is recorded.
+                description: IsVoter is true once the member votes, and status.incarnation
+                  records its member ID and its volume.
                 type: boolean
               memberID:
                 description: MemberID is etcd's member ID in hexadecimal.

@@ -445,8 +445,9 @@ spec:
                 format: date-time
                 type: string
               lastProblem:
-                description: LastProblem is why an agent last waited or failed. It
-                  is unset while the first attempt works, and after a success.
+                description: |-
+                  LastProblem is why a Job of the snapshot last waited or failed. It is unset while the first attempt works, and after a
+                  success.
                 properties:
                   job:
                     description: Job is the name of the Job.
