@@ -39,7 +39,8 @@ func (r StartupCheck) Run(ctx context.Context) error {
 	defer end()
 	output := &errorFinder{}
 	etcd := exec.CommandContext(running, r.Command[0], r.Command[1:]...)
-	etcd.Stdout, etcd.Stderr = io.MultiWriter(os.Stderr, output), io.MultiWriter(os.Stderr, output)
+	both := io.MultiWriter(os.Stderr, output) // with two writers, os/exec would write to output from two goroutines
+	etcd.Stdout, etcd.Stderr = both, both
 	etcd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	etcd.WaitDelay = time.Second
 	if r.StopWithin > 0 {

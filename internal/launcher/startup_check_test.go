@@ -43,6 +43,8 @@ exit 1`, nowhere, ": failed to verify flags: too short"},
 			": panic: no"},
 		{"it prints other text", `echo 'exec format'; exit 1`, nowhere, ": exec format"},
 		{"its last line is incomplete", `printf 'half a line'; exit 1`, nowhere, ": half a line"},
+		{"its two outputs share a pipe, so they stay in order", `[ /proc/$$/fd/1 -ef /proc/$$/fd/2 ] && printf 'one ' && echo pipe >&2`,
+			nowhere, ": one pipe"},
 		{"it is killed", "kill -9 $$", nowhere, "etcd does not start (signal: killed)"},
 	} {
 		t.Run(tc.claim, func(t *testing.T) {
