@@ -29,9 +29,8 @@ func (r *recoverRequest) drill(ctx context.Context) (err error) {
 	}
 	original := r.key
 	r.key.Name += "-drill"
-	if err := r.kube.Get(ctx, r.key, &v1alpha2.EtcdCluster{}); !apierrors.IsNotFound(err) {
-		return errors.Join(fmt.Errorf("--drill needs the name %s for its copy of the cluster: if an EtcdCluster with that name is left from "+
-			"an earlier drill, delete it", r.key.Name), err)
+	if err := r.checkNoCopy(ctx); err != nil {
+		return err
 	}
 	defer func() { // also after Ctrl-C
 		err = errors.Join(err, client.IgnoreNotFound(r.kube.Delete(context.WithoutCancel(ctx), &v1alpha2.EtcdCluster{
@@ -63,6 +62,18 @@ func (r *recoverRequest) drill(ctx context.Context) (err error) {
 	}
 	return r.say(r.Out, "The drill has succeeded: a copy of %s lost its quorum permanently, served again after %s, and has all %s keys.\n",
 		original.Name, formatDuration(took), groupThousands(after.Keys))
+}
+
+// checkNoCopy returns an error unless the name of the copy is known to be free. The drill deletes that cluster at its end.
+func (r *recoverRequest) checkNoCopy(ctx context.Context) error {
+	err := r.kube.Get(ctx, r.key, &v1alpha2.EtcdCluster{})
+	switch {
+	case err == nil:
+		return fmt.Errorf("EtcdCluster %s exists: delete it, if it is left from an earlier drill", r.key.Name)
+	case !apierrors.IsNotFound(err):
+		return fmt.Errorf("get EtcdCluster %s: %w", r.key.Name, err)
+	}
+	return nil
 }
 
 // copyCluster creates the copy from a snapshot, and waits until it is ready.

@@ -100,6 +100,18 @@ func TestNodesAreAddedToARecovery(t *testing.T) {
 	}
 }
 
+func TestADrillSaysThatItsCopyExistsOnlyIfItDoes(t *testing.T) {
+	left := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "demo-drill"}}
+	_, err := testEnv{state: demoState(3), objects: []client.Object{left}}.run(t, "recover", "demo", "--drill")
+	if err == nil || !strings.Contains(err.Error(), "EtcdCluster demo-drill exists") {
+		t.Errorf("with a copy: %v", err)
+	}
+	_, err = testEnv{state: demoState(3), forbidden: []string{"EtcdCluster"}}.run(t, "recover", "demo", "--drill")
+	if err == nil || strings.Contains(err.Error(), "exists") || !strings.Contains(err.Error(), "jane may not") {
+		t.Errorf("without the right to read it: %v", err)
+	}
+}
+
 func TestARestoreInPlaceSaysWhatItWouldDo(t *testing.T) {
 	for name, from := range map[string]string{"restore-in-place": "now", "restore-in-place-location": "pvc://backups/demo.db"} {
 		out, err := restoreEnv(nil).run(t, "restore", "demo", "--in-place", "--from", from)
