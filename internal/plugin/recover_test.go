@@ -1,6 +1,7 @@
 package plugin
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -146,5 +147,33 @@ func TestThePreviousDataIsThatBeforeTheLastSuccessfulRestore(t *testing.T) {
 	}})
 	if _, err := env.run(t, "restore", "demo", "--in-place", "--from", "previous"); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestARestoreInPlaceSaysWhyItTakesNoSnapshotAndGoesOn(t *testing.T) {
+	schedule := func(name string) client.Object {
+		o := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name}}
+		o.Spec.ClusterRef.Name = "demo"
+		return o
+	}
+	for cause, tc := range map[string]struct {
+		available metav1.ConditionStatus
+		forbidden []string
+		schedules []client.Object
+	}{
+		"demo does not serve":        {available: metav1.ConditionFalse},
+		"jane may not":               {available: metav1.ConditionTrue, forbidden: []string{"EtcdSnapshotScheduleList"}},
+		"demo has several schedules": {available: metav1.ConditionTrue, schedules: []client.Object{schedule("hourly"), schedule("nightly")}},
+	} {
+		t.Run(cause, func(t *testing.T) {
+			env := restoreEnv(nil)
+			env.forbidden, env.objects, env.patchError = tc.forbidden, append(env.objects, tc.schedules...), errors.New("the end of this test")
+			meta.SetStatusCondition(&env.state.Cluster.Status.Conditions, metav1.Condition{Type: v1alpha2.ConditionAvailable, Status: tc.available})
+			out, err := env.run(t, "restore", "demo", "--in-place", "--from", "now", "--apply")
+			if !errors.Is(err, env.patchError) {
+				t.Errorf("the restore is not requested: %v", err)
+			}
+			contains(t, out, "No snapshot is taken", cause, "The present data stays on the old volumes")
+		})
 	}
 }

@@ -136,9 +136,16 @@ func (r *restoreRequest) savePresentData(ctx context.Context, c *v1alpha2.EtcdCl
 	serves := slices.ContainsFunc(c.Status.Conditions, func(condition metav1.Condition) bool {
 		return condition.Type == v1alpha2.ConditionAvailable && condition.Status == metav1.ConditionTrue
 	})
+	skip := func(why string) error {
+		return r.say(r.ErrOut, "No snapshot is taken before the restore, because %s\nThe present data stays on the old volumes for %s.\n",
+			why, keptFor(c))
+	}
+	if !serves {
+		return skip(c.Name + " does not serve.")
+	}
 	spec, err := save.spec(ctx)
-	if err != nil || !serves {
-		return r.say(r.ErrOut, "No snapshot is taken before the restore. The present data stays on the old volumes for %s.\n", keptFor(c))
+	if err != nil { // the error may advise flags of that command, which "restore" does not have
+		return skip(fmt.Sprintf("\"kubectl etcd snapshot create %s\" would fail: %v", c.Name, err))
 	}
 	o := &v1alpha2.EtcdSnapshot{Spec: spec, ObjectMeta: metav1.ObjectMeta{
 		Namespace: c.Namespace, Name: c.Name + "-before-restore-" + r.Clock.Now().UTC().Format("20060102-150405"),
