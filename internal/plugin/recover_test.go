@@ -145,9 +145,11 @@ func TestThePreviousDataIsThatBeforeTheLastSuccessfulRestore(t *testing.T) {
 		Labels:      map[string]string{v1alpha2.LabelClusterUID: string(c.UID), v1alpha2.LabelSetAside: v1alpha2.SetAsideRecovered},
 		Annotations: map[string]string{v1alpha2.AnnotationSetAsideAt: now.Add(-time.Hour).UTC().Format(time.RFC3339)},
 	}})
-	if _, err := env.run(t, "restore", "demo", "--in-place", "--from", "previous"); err != nil {
+	out, err := env.run(t, "restore", "demo", "--in-place", "--from", "previous")
+	if err != nil {
 		t.Error(err)
 	}
+	contains(t, out, "the data from before "+formatTime(now.Add(-time.Hour))+", on data-before")
 }
 
 func TestARestoreInPlaceSaysWhyItTakesNoSnapshotAndGoesOn(t *testing.T) {

@@ -34,9 +34,10 @@ func (r *restoreRequest) restoreInPlace(ctx context.Context) error {
 	}
 	number := max(r.Clock.Now().Unix(), resource.LastRecoveryNumber(existing)+1)
 	recovery.ask.Token = resource.RecoveryToken(resource.RestoreToken, existing.UID, number)
+	var before time.Time
 	switch r.from {
 	case previousData:
-		recovery.ask.Volumes, err = r.previousVolumes(ctx, existing)
+		recovery.ask.Volumes, before, err = r.previousVolumes(ctx, existing)
 	case presentData:
 		recovery.ask.Volumes, err = r.presentVolumes(ctx, existing)
 	default:
@@ -48,7 +49,7 @@ func (r *restoreRequest) restoreInPlace(ctx context.Context) error {
 	if !r.apply {
 		return r.say(r.Out, "With --apply, %s. All members stop for that, and the cluster serves again with new ones.\n"+
 			"%sTo get the present data back afterwards: kubectl etcd restore %s --in-place --from %s\n",
-			r.describeChange(existing, recovery.ask.Volumes), r.notesText("Note: "), existing.Name, previousData)
+			r.describeChange(existing, recovery.ask.Volumes, before), r.notesText("Note: "), existing.Name, previousData)
 	}
 	if r.from != presentData {
 		if err := r.savePresentData(ctx, existing); err != nil {
@@ -61,14 +62,14 @@ func (r *restoreRequest) restoreInPlace(ctx context.Context) error {
 	return recovery.follow(ctx, recovery.ask.Token)
 }
 
-// describeChange says what a restore in place does with the data.
-func (r *restoreRequest) describeChange(c *v1alpha2.EtcdCluster, volumes []string) string {
+// describeChange says what a restore in place does with the data. before is the time of the previous data.
+func (r *restoreRequest) describeChange(c *v1alpha2.EtcdCluster, volumes []string, before time.Time) string {
 	switch r.from {
 	case presentData:
 		return c.Name + " keeps its data, and root gets the password that the operator knows"
 	case previousData:
 		return fmt.Sprintf("all data of %s is replaced by the data from before %s, on %s",
-			c.Name, formatTime(c.Status.Recovery.StartedAt.Time), strings.Join(volumes, ", "))
+			c.Name, formatTime(before), strings.Join(volumes, ", "))
 	}
 	return fmt.Sprintf("all data of %s is replaced by %s", c.Name, r.from)
 }
@@ -87,28 +88,35 @@ func (r *restoreRequest) nameSnapshot(ctx context.Context, into *v1alpha2.Recove
 }
 
 // previousVolumes returns the volumes that the last recovery has set aside. If that recovery failed, it has set none aside. The result
-// is then the volumes of all earlier recoveries, and the operator uses the one with the newest data.
-func (r *restoreRequest) previousVolumes(ctx context.Context, c *v1alpha2.EtcdCluster) (names []string, err error) {
+// is then the volumes of all earlier recoveries, and the operator uses the one with the newest data. before is the start of the last
+// recovery or, if that failed, the time when the last volume was set aside.
+func (r *restoreRequest) previousVolumes(ctx context.Context, c *v1alpha2.EtcdCluster) (names []string, before time.Time, err error) {
 	var claims corev1.PersistentVolumeClaimList
 	err = r.kube.List(ctx, &claims, client.InNamespace(c.Namespace), client.MatchingLabels{
 		v1alpha2.LabelClusterUID: string(c.UID), v1alpha2.LabelSetAside: v1alpha2.SetAsideRecovered,
 	})
 	if err != nil {
-		return nil, fmt.Errorf("list PersistentVolumeClaims: %w", err)
+		return nil, before, fmt.Errorf("list PersistentVolumeClaims: %w", err)
 	}
 	for _, claim := range claims.Items {
 		at, err := time.Parse(time.RFC3339, claim.Annotations[v1alpha2.AnnotationSetAsideAt])
 		last := c.Status.Recovery
 		if err == nil && last != nil && (last.Phase == v1alpha2.RecoveryFailed || !at.Before(last.StartedAt.Truncate(time.Second))) {
 			names = append(names, claim.Name)
+			if at.After(before) {
+				before = at
+			}
 		}
 	}
 	if len(names) == 0 {
-		return nil, fmt.Errorf("%s has no previous data: it was never recovered or restored in place, or the old volumes were deleted after "+
-			"storage.replacedVolumeTTLSeconds", c.Name)
+		return nil, before, fmt.Errorf("%s has no previous data: it was never recovered or restored in place, or the old volumes were "+
+			"deleted after storage.replacedVolumeTTLSeconds", c.Name)
 	}
 	slices.Sort(names)
-	return names, nil
+	if last := c.Status.Recovery; last.Phase != v1alpha2.RecoveryFailed {
+		before = last.StartedAt.Time
+	}
+	return names, before, nil
 }
 
 // presentVolumes returns the volumes of the present members.
