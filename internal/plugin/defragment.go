@@ -105,7 +105,7 @@ func (m *maintenance) defragObstacle(o *observation) error {
 
 func (m *maintenance) defragmentOne(ctx context.Context, o *observation, member *observe.Member) error {
 	if isLeader(member) {
-		if _, err := handOver(ctx, o, member); err != nil {
+		if _, err := handOver(ctx, o, member); err != nil && !errors.Is(err, etcd.ErrNotLeader) {
 			return err
 		}
 	}
@@ -142,8 +142,8 @@ func awaitAnswer(ctx context.Context, member etcd.Client) (status etcd.Status, e
 func handOver(ctx context.Context, o *observation, from *observe.Member) (next string, err error) {
 	for i, to := range o.state.Members {
 		if to != from && o.planned.Members[i].Healthy && !to.Answer.Status.Learner {
-			if err := from.Answer.Client.MoveLeader(ctx, to.Answer.Status.MemberID); err != nil && !errors.Is(err, etcd.ErrNotLeader) {
-				return "", fmt.Errorf("transfer the leadership to %s: %w", to.Object.Name, err)
+			if err := from.Answer.Client.MoveLeader(ctx, to.Answer.Status.MemberID); err != nil {
+				return "", fmt.Errorf("let %s lead: %w", to.Object.Name, err)
 			}
 			return to.Object.Name, nil
 		}
@@ -166,7 +166,13 @@ func moveLeaderCommand(s *cli) *cobra.Command {
 				return errors.New("the leader is the only voter, so no other member can lead")
 			}
 			next, err := handOver(ctx, o, leader)
-			if err == nil {
+			switch {
+			case errors.Is(err, etcd.ErrNotLeader):
+				_, err = fmt.Fprintf(m.Out, "%s no longer leads: nothing to do.\n", leader.Object.Name)
+			case err != nil:
+			case next == "":
+				err = fmt.Errorf("%s still leads, because no other voter is healthy: see kubectl etcd status %s", leader.Object.Name, o.cluster.Name)
+			default:
 				_, err = fmt.Fprintf(m.Out, "%s leads now, instead of %s.\n", next, leader.Object.Name)
 			}
 			return err

@@ -45,7 +45,11 @@ func (c recordedClient) record(what string) error {
 
 func (c recordedClient) Defragment(context.Context) error { return c.record("defragment") }
 func (c recordedClient) MoveLeader(context.Context, uint64) error {
-	return c.record("move leader from")
+	err := c.record("move leader from")
+	if !isLeader(c.member) {
+		return etcd.ErrNotLeader
+	}
+	return err
 }
 func (c recordedClient) Disarm(context.Context, etcd.Alarm) error { return c.record("disarm at") }
 func (c recordedClient) Compact(_ context.Context, _ int64) error { return c.record("compact at") }
@@ -154,6 +158,28 @@ func TestMaintenanceCommands(t *testing.T) {
 			t.Errorf("%s: %v\n%s", args, err, out)
 		}
 	}
+}
+
+func TestMoveLeaderFailsWithoutAnotherHealthyVoter(t *testing.T) {
+	s := demoState(3)
+	for _, m := range s.Members {
+		m.Answer.Healthy = isLeader(m)
+	}
+	out, calls, err := maintain(t, s, nil, "move-leader", "demo")
+	if err == nil || !strings.Contains(err.Error(), "no other voter is healthy") || len(calls) > 0 {
+		t.Errorf("got %v after %q: %s", err, calls, out)
+	}
+}
+
+func TestMoveLeaderNamesNoLeaderThatItHasNotChosen(t *testing.T) {
+	s := demoState(3)
+	leader := s.Leader()
+	resign := func() { leader.Answer.Status.Leader = 0 }
+	out, err := testEnv{state: s, dialer: changeRecorder{stateDialer{State: s}, &[]string{}, resign}}.run(t, "move-leader", "demo")
+	if err != nil {
+		t.Error(err)
+	}
+	contains(t, out, leader.Object.Name+" no longer leads")
 }
 
 func (c stateClient) HashKV(_ context.Context, revision int64) (etcd.HashKV, error) {
