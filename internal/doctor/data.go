@@ -10,6 +10,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 const (
@@ -90,8 +91,12 @@ func fragmented(s *Subject) string {
 }
 
 func noMemoryRequest(s *Subject) string {
-	if s.Cluster.Spec.Resources.Requests.Memory().IsZero() && s.Cluster.Spec.Resources.Limits.Memory().IsZero() {
-		return "the members request no memory"
+	if set := s.Cluster.Spec.Resources; !set.Requests.Memory().IsZero() || !set.Limits.Memory().IsZero() {
+		return ""
 	}
-	return ""
+	pod := resource.Pod(resource.Member(s.Cluster, resource.MemberIntent{}), resource.PodIntent{})
+	if request := pod.Spec.Containers[0].Resources.Requests.Memory(); !request.IsZero() {
+		return fmt.Sprintf("the members request only the default of %s of memory", request)
+	}
+	return "the members request no memory"
 }

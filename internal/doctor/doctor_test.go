@@ -160,6 +160,19 @@ func TestTheCertificateThatExpiresFirstIsNamed(t *testing.T) {
 	}
 }
 
+func TestTheMemoryThatMembersReallyRequestIsNamed(t *testing.T) {
+	for want, requests := range map[string]corev1.ResourceList{
+		"the members request only the default of 128Mi of memory": nil,
+		"the members request no memory":                           {"cpu": apiresource.MustParse("1")},
+	} {
+		s := healthy()
+		s.Cluster.Spec.Resources.Requests = requests
+		if got := noMemoryRequest(s); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 func TestAQuotaNeedsRoomForTheResourcesOfAMember(t *testing.T) {
 	for name, need := range map[corev1.ResourceName]string{
 		"requests.storage": "8Gi", "requests.cpu": "500m", "requests.memory": "1Gi", "limits.cpu": "2", "limits.memory": "2Gi",
