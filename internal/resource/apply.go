@@ -3,7 +3,6 @@ package resource
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
@@ -90,7 +89,7 @@ func withoutOwnKeys(added map[string]string) map[string]string {
 	own := []string{labelName, labelInstance, labelComponent, labelManagedBy}
 	allowed := maps.Clone(added)
 	maps.DeleteFunc(allowed, func(key, _ string) bool {
-		return strings.HasPrefix(key, v1alpha2.GroupVersion.Group+"/") || slices.Contains(own, key)
+		return hasOwnPrefix(key) || slices.Contains(own, key)
 	})
 	return allowed
 }

@@ -3,11 +3,13 @@ package resource
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/selection"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
@@ -96,15 +98,27 @@ func labelsOf(m *v1alpha2.EtcdMember) map[string]string {
 func objectMeta(namespace, name string, own map[string]string, add *v1alpha2.AdditionalMetadata) metav1.ObjectMeta {
 	meta := metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: own}
 	if add != nil {
-		meta.Labels = maps.Clone(add.Labels)
+		allowed := allowedMetadata(add)
+		meta.Labels = allowed.Labels
 		if meta.Labels == nil {
 			meta.Labels = map[string]string{}
 		}
 		maps.Copy(meta.Labels, own)
-		meta.Annotations = maps.Clone(add.Annotations)
+		meta.Annotations = allowed.Annotations
 	}
 	return meta
 }
+
+// allowedMetadata returns a copy of add without the keys that have the operator's prefix, because the operator would take them for its
+// own records. AnnotationAllowDeletion stays: it is meant for users, and starts nothing.
+func allowedMetadata(add *v1alpha2.AdditionalMetadata) v1alpha2.AdditionalMetadata {
+	allowed := ptr.Deref(add.DeepCopy(), v1alpha2.AdditionalMetadata{})
+	maps.DeleteFunc(allowed.Labels, func(key, _ string) bool { return hasOwnPrefix(key) })
+	maps.DeleteFunc(allowed.Annotations, func(key, _ string) bool { return hasOwnPrefix(key) && key != v1alpha2.AnnotationAllowDeletion })
+	return allowed
+}
+
+func hasOwnPrefix(key string) bool { return strings.HasPrefix(key, v1alpha2.GroupVersion.Group+"/") }
 
 // helperMeta returns the metadata of a Pod that the operator creates beside the members, such as that of a startup
 // check or a snapshot. own are the labels that the operator needs. members is the spec of the cluster, nil if unknown.

@@ -9,7 +9,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
@@ -17,9 +16,9 @@ import (
 // UpdateLive gives m the settings of its cluster that change without a restart (class Live). It also updates the labels
 // and annotations that spec.additionalMetadata adds to m itself.
 func UpdateLive(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) {
-	previous, own := ptr.Deref(m.Spec.AdditionalMetadata, v1alpha2.AdditionalMetadata{}), labelsOf(m)
+	previous, own := allowedMetadata(m.Spec.AdditionalMetadata), labelsOf(m)
 	applyFields(c, m, Live)
-	current := ptr.Deref(m.Spec.AdditionalMetadata, v1alpha2.AdditionalMetadata{})
+	current := allowedMetadata(m.Spec.AdditionalMetadata)
 	m.Labels = replaceAddedMetadata(m.Labels, previous.Labels, current.Labels)
 	m.Annotations = replaceAddedMetadata(m.Annotations, previous.Annotations, current.Annotations)
 	maps.Copy(m.Labels, own)
