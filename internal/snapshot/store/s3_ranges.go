@@ -78,7 +78,7 @@ func (d *download) readAll(into []byte) rangeResult {
 			return rangeResult{err: err}
 		}
 	}
-	defer d.body.Close()
+	defer func() { _ = d.body.Close() }() // a reconnect replaces d.body
 	into = into[:d.end-d.offset]
 	if _, err := io.ReadFull(d, into); err != nil {
 		return rangeResult{err: fmt.Errorf("download a part of the snapshot: %w", err)}

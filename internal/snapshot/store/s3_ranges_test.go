@@ -100,6 +100,21 @@ func TestAStoreThatStopsSupportingRangesIsRejected(t *testing.T) {
 	}
 }
 
+func TestTheAnswerAfterABrokenConnectionIsClosed(t *testing.T) {
+	data := randomData(100)
+	b := newTestStore(t, func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("ETag", `"one"`)
+		http.ServeContent(w, r, "", time.Unix(1, 0), bytes.NewReader(data))
+	})
+	d := &download{ctx: t.Context(), from: b, version: "one", end: 100, bytes: 100, body: io.NopCloser(bytes.NewReader(data[:10]))}
+	if got := d.readAll(make([]byte, 100)); got.err != nil || !bytes.Equal(got.data, data) {
+		t.Fatalf("got %d bytes: %v", len(got.data), got.err)
+	}
+	if _, err := d.body.Read(make([]byte, 1)); err == nil || errors.Is(err, io.EOF) {
+		t.Errorf("the body can still be read: %v", err)
+	}
+}
+
 func TestClosingEndsAllRequests(t *testing.T) {
 	data, open := randomData((downloads+2)*rangeBytes), atomic.Int32{}
 	b := newTestStore(t, func(w http.ResponseWriter, r *http.Request) {
