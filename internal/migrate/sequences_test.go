@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"context"
 	"errors"
 	"io"
 	"slices"
@@ -196,5 +197,31 @@ func TestNameConflictsAndAMissingCAAreRefused(t *testing.T) {
 		if !slices.ContainsFunc(reasons, func(reason string) bool { return strings.Contains(reason, want) }) {
 			t.Errorf("%q is missing in %q", want, reasons)
 		}
+	}
+}
+
+// busyPods answers the first patch of each Pod with a conflict, as if the kubelet had just written its status.
+type busyPods struct {
+	client.Client
+	refused map[string]bool
+}
+
+func (c busyPods) Patch(ctx context.Context, o client.Object, p client.Patch, opts ...client.PatchOption) error {
+	if _, is := o.(*corev1.Pod); is && !c.refused[o.GetName()] {
+		c.refused[o.GetName()] = true
+		return apierrors.NewConflict(corev1.Resource("pods"), o.GetName(), errors.New("it has changed"))
+	}
+	return c.Client.Patch(ctx, o, p, opts...)
+}
+
+func TestEachPodOwnsTheConfigMapOnceAfterAConflict(t *testing.T) {
+	w := newWorld(t, nil)
+	m := w.plan()
+	m.Client = busyPods{m.Client, map[string]bool{}}
+	w.must(m.run(t.Context()))
+	state := &corev1.ConfigMap{}
+	w.must(w.Get(t.Context(), client.ObjectKeyFromObject(m.source.State), state))
+	if len(state.OwnerReferences) != len(m.source.Pods) {
+		t.Errorf("the owners are %v", state.OwnerReferences)
 	}
 }

@@ -316,12 +316,14 @@ func (m *migration) movePods(ctx context.Context) error {
 		if client.IgnoreNotFound(err) != nil { // the operator replaces a member whose volume is lost
 			return err
 		}
-		err = change(ctx, m, m.source.Pods[i].DeepCopy(), func(o *corev1.Pod) {
+		pod := m.source.Pods[i].DeepCopy()
+		err = change(ctx, m, pod, func(o *corev1.Pod) {
 			give(o)
 			o.Labels[v1alpha2.LabelRole] = v1alpha2.RoleVoter
-			readers = append(readers, metav1.OwnerReference{APIVersion: "v1", Kind: "Pod", Name: o.Name, UID: o.UID})
 		})
-		if client.IgnoreNotFound(err) != nil { // the operator creates a missing Pod
+		if err == nil {
+			readers = append(readers, metav1.OwnerReference{APIVersion: "v1", Kind: "Pod", Name: pod.Name, UID: pod.UID})
+		} else if !apierrors.IsNotFound(err) { // the operator creates a missing Pod
 			return err
 		}
 	}
