@@ -40,14 +40,17 @@ func TestSnapshotIsKeptWhileAClusterIsRestoredFromIt(t *testing.T) {
 			})
 			w.run(90 * time.Second)
 			needed := w.snapshots()[0]
+			needed.Status.Artifact.URI = task.URI(task.Exact(&needed)) // the world records only a placeholder
+			must(t, w.store.Status().Update(t.Context(), &needed))
+			run := w.due(&needed).Format("15:04")
 			w.restoreCluster(how(&needed))
 			w.run(5 * time.Minute)
-			if slices.Contains(w.deleted, needed.Name) {
+			if slices.Contains(w.deleted, run) {
 				t.Error("retention has deleted it")
 			}
 			must(t, w.store.Delete(t.Context(), w.schedule()))
 			w.run(5 * time.Minute)
-			if slices.Contains(w.deleted, needed.Name) {
+			if slices.Contains(w.deleted, run) {
 				t.Error("it was deleted with its schedule")
 			}
 		})
