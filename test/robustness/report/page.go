@@ -95,7 +95,8 @@ func (p *page) totals(runs []Sitting) {
 		p.linef("| %s | %s |", tierName(name), p.tiers[name])
 	}
 	p.linef("| failed | %d |", p.failed)
-	p.linef("| lost acknowledged writes | %d of %d |", p.lost(runs), p.acked)
+	p.linef("| acknowledged writes | %d |", p.acked)
+	p.linef("| faults that lost an acknowledged write | %d of %d |", p.lost(runs), p.faults)
 	p.linef("| register histories | %s; %d operations |", tally(p.linear), p.operations)
 	p.linef("| crash points of the operator | %d different ones, %d crashes |", len(p.crashes), sum(p.crashes))
 	p.linef("")

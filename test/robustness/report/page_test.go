@@ -53,7 +53,8 @@ func TestSavedResultsCanBeLoaded(t *testing.T) {
 	}
 	page := Page(out, []Catch{{Bug: "b", Said: "no"}})
 	for _, line := range []string{
-		"| processes | 2 faults of 1 kinds in 1h0m0s, 2 per hour |", "| failed | 1 |", "| lost acknowledged writes | 1 of 7 |",
+		"| processes | 2 faults of 1 kinds in 1h0m0s, 2 per hour |", "| failed | 1 |", "| acknowledged writes | 7 |",
+		"| faults that lost an acknowledged write | 1 of 2 |",
 		"| kill | kill -9 | 2 | 1.0 | 1.0 | 1.0 | 0.0 | 0.0 |",
 		"| etcd Remove | 1 | 0 |", "| 6 | kill |  | LOST WRITE: one / two |", "| b |",
 	} {
