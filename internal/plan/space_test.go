@@ -68,16 +68,14 @@ func TestClusterWithNoSpaceAlarmIsNotAvailable(t *testing.T) {
 
 func TestNoAutomaticDefragmentationWithTooMuchDataOrTooLittleRoom(t *testing.T) {
 	const mib = 1 << 20
-	m := Member{Name: "a", DBSize: 8000 * mib, DBInUse: 3000 * mib, Quota: 8192 * mib}
-	c := Cluster{Want: 1, ClusterID: 1, Listed: true, Alarms: []Alarm{{ID: 1}}, Members: []Member{m}}
-	words["well"](&c.Members[0])
-	for claim, change := range map[string]func(){
-		"too much data": func() {},
-		"no space for the copy": func() {
-			c.Members[0].DBInUse, c.Space.Volume = 1000*mib, 9000*mib
-		},
+	for claim, change := range map[string]func(*Cluster){
+		"too much data":         func(*Cluster) {},
+		"no space for the copy": func(c *Cluster) { c.Members[0].DBInUse, c.Space.Volume = 1000*mib, 9000*mib },
 	} {
-		change()
+		m := Member{Name: "a", DBSize: 8000 * mib, DBInUse: 3000 * mib, Quota: 8192 * mib}
+		c := Cluster{Want: 1, ClusterID: 1, Listed: true, Alarms: []Alarm{{ID: 1}}, Members: []Member{m}}
+		words["well"](&c.Members[0])
+		change(&c)
 		if d := Next(c); d.Step == (Defragment{c.Members[0].Ref()}) {
 			t.Errorf("%s: got %+v", claim, d)
 		}
