@@ -37,8 +37,8 @@ var Checks = []Check{
 	{"PlainPeers", Warning, "Set `tls.peer`. Anyone on the network can read and change the data.", plainPeers},
 	{"NoAuthentication", Warning, "Require client certificates, or turn on `auth`.", noAuthentication},
 
-	{"EvenSize", Advice, "Use an odd number. One member less tolerates as many failures.", evenSize},
-	{"BackupNotVerified", Advice, "Set `verify` in the schedule, or do it now: `kubectl etcd snapshot verify SNAPSHOT`", backupNotVerified},
-	{"Fragmented", Advice, "Return the space: `kubectl etcd defrag CLUSTER`", fragmented},
+	{"EvenSize", Advice, "Set `replicas` to an odd number. A cluster with one member less tolerates as many failures.", evenSize},
+	{"BackupNotVerified", Advice, "Set `verify` in the schedule, or verify now: `kubectl etcd snapshot verify SNAPSHOT`", backupNotVerified},
+	{"Fragmented", Advice, "Return the free space to the volumes: `kubectl etcd defrag CLUSTER`", fragmented},
 	{"NoMemoryRequest", Advice, "Set `resources.requests.memory`. Pods above their request are evicted first.", noMemoryRequest},
 }

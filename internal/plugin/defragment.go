@@ -143,7 +143,7 @@ func handOver(ctx context.Context, o *observation, from *observe.Member) (next s
 	for i, to := range o.state.Members {
 		if to != from && o.planned.Members[i].Healthy && !to.Answer.Status.Learner {
 			if err := from.Answer.Client.MoveLeader(ctx, to.Answer.Status.MemberID); err != nil {
-				return "", fmt.Errorf("let %s lead: %w", to.Object.Name, err)
+				return "", fmt.Errorf("transfer the leadership to %s: %w", to.Object.Name, err)
 			}
 			return to.Object.Name, nil
 		}

@@ -207,6 +207,6 @@ func (m *maintenance) disarm(ctx context.Context, o *observation) error {
 		}
 		disarmed++
 	}
-	_, err = fmt.Fprintf(m.Out, "%d alarms are disarmed.\n", disarmed)
+	_, err = fmt.Fprintf(m.Out, "Alarms disarmed: %d.\n", disarmed)
 	return err
 }

@@ -149,7 +149,7 @@ func TestMaintenanceCommands(t *testing.T) {
 	s := demoState(3)
 	s.Members[0].Answer.Status.Alarms = []etcd.Alarm{{MemberID: s.Members[0].Answer.Status.MemberID, Type: etcd.AlarmNoSpace}}
 	for args, want := range map[string]string{
-		"members demo": "PEER URL", "alarm list demo": "NOSPACE on " + s.Members[0].Object.Name, "alarm disarm demo": "1 alarms are disarmed",
+		"members demo": "PEER URL", "alarm list demo": "NOSPACE on " + s.Members[0].Object.Name, "alarm disarm demo": "Alarms disarmed: 1",
 		"move-leader demo": "leads now, instead of", "forfeit-leadership demo": "leads now, instead of",
 		"compact demo": "The history before revision", "compact demo --keep 999999999999": "There are only 9,112,404 revisions: nothing to drop",
 	} {
