@@ -157,7 +157,7 @@ func TestEtcdDoesNotOutliveTheLauncher(t *testing.T) {
 	}
 }
 
-func TestNeverStartedIsTrueUntilEtcdHasRun(t *testing.T) {
+func TestNeverStartedIsTrueFromAdmissionUntilEtcdHasRun(t *testing.T) {
 	d := newDisk(t)
 	if d.Volume.NeverStarted() {
 		t.Error("true before the volume was admitted")

@@ -51,8 +51,8 @@ func fromCommand(c *command) *cobra.Command {
 		Use:   "from ENDPOINT... --to NAMESPACE/CLUSTER",
 		Short: "Copy the data of any etcd, from version 3.2 on, into a new cluster",
 		Long: `Copy the data of any etcd, from version 3.2 on, into a new cluster. The command takes a snapshot, creates the cluster
-from it, and compares all keys without a lease. Keys that are written after the snapshot are missing: stop the writers
-first. The command says whether clients can move. It changes nothing in the old etcd.
+from it, and compares all keys that have no lease. Keys that are written after the snapshot are missing: stop the writers
+first. The command says whether clients can switch to the new cluster. It changes nothing in the old etcd.
 
 An endpoint is a URL that this machine can reach, or that of a Pod: http://POD.SERVICE.NAMESPACE.svc:2379.
 

@@ -316,7 +316,7 @@ func TestWrapperOfEtcdIsNamedAsTheReason(t *testing.T) {
 }
 
 // The API accepts no new cluster with etcd before 3.5.11. The members keep their version until the operator has taken the cluster over.
-func TestEtcdWithoutReadinessProbesNeedsANewerVersionInTheFlag(t *testing.T) {
+func TestEtcdThatIsTooOldNeedsANewerVersionInTheFlag(t *testing.T) {
 	for _, tc := range []struct {
 		running, wanted string
 		isRefused       bool

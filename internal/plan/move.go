@@ -139,7 +139,7 @@ func moveObstacle(c Cluster, m Member) string {
 	switch {
 	case lost:
 		return other.Name + " has to be replaced first"
-	case m.Moving == reasonNodeCordoned && m.Cordoned == No && !hasSuccessor(c):
+	case m.Moving == reasonNodeCordoned && m.Cordoned == No && !enoughVotersRemain(c):
 		return uncordoned
 	case !isUseful(m) && c.SinceLastStep >= moveTimeout:
 		return "it does not answer"
@@ -166,7 +166,7 @@ func cordonNote(c Cluster) string {
 	if !ok {
 		return ""
 	}
-	why := "it moves when the operator has moved members of other clusters"
+	why := "it waits its turn, because the operator moves members of other clusters first"
 	for _, r := range c.RecentReplacements {
 		if r.Member == m.Name && r.GivenUp != "" && r.GivenUp != uncordoned {
 			why = fmt.Sprintf("the operator tries every %s to move it; last time, %s", cordonRetry, r.GivenUp)

@@ -63,7 +63,7 @@ func startRemoval(c Cluster, m Member) (Decision, bool) {
 func replacementFirst(c Cluster, m Member) bool {
 	_, leaving := c.firstMember(isListedAsLeaving)
 	switch {
-	case isMoving(m) && (leaving || !isUseful(m) && !hasSuccessor(c)):
+	case isMoving(m) && (leaving || !isUseful(m) && !enoughVotersRemain(c)):
 		return true
 	case m.Role != Voter || c.Voters() < addFirstFrom && !isUseful(m) || leaving:
 		return false
@@ -81,8 +81,8 @@ func isListedAsLeaving(m Member) bool { return m.Leaving && m.Role != Unlisted }
 // isSuccessor reports whether m is joining and not replaced itself.
 func isSuccessor(m Member) bool { return isJoiner(m) && !isReplacementPending(m) }
 
-// hasSuccessor reports whether enough voters remain without those that are being replaced.
-func hasSuccessor(c Cluster) bool {
+// enoughVotersRemain reports whether enough voters remain without those that are being replaced.
+func enoughVotersRemain(c Cluster) bool {
 	return c.count(func(m Member) bool { return isVoter(m) && isStaying(m) && !isReplacementPending(m) }) >= c.Want
 }
 

@@ -101,10 +101,12 @@ func TestRetentionRules(t *testing.T) {
 		"the previous cluster's newest is kept":   {Retention{KeepLast: 1}, 10, "a@1,c1 b@2,c1 c@3,c1,F d@4,c2 e@5,c2,V", "a c d", false},
 		"each former cluster keeps its newest":    {Retention{KeepLast: 2}, 10, "a@1,c1 b@2,c1 c@3,c2 d@4,c3 e@5,c3 f@6,c3", "a d", false},
 		"equal revisions are ordered by time":     {Retention{KeepLast: 2}, 10, "a@3,r7 b@1,r7 c@2,r7", "b", false},
+		// For keepFor, a snapshot must be old by two clocks: the operator's, and the API server's at the creation of the newest snapshot.
+		// A suspended schedule creates no snapshots, so only the operator's clock counts.
 		"a clock that is ahead deletes nothing":   {Retention{KeepFor: 3 * time.Minute}, 500000, "a@1 b@2 c@500000,w3", "", false},
 		"clock ahead and newest failed: all stay": {Retention{KeepFor: 3 * time.Minute}, 500000, "a@1 b@2 c@500000,w3,!", "", false},
 		"time that has really passed counts":      {Retention{KeepFor: 3 * time.Minute}, 500000, "a@1 b@2 c@500000", "a b", false},
-		"one clock is enough while suspended":     {Retention{KeepFor: 3 * time.Minute}, 500000, "a@1 b@2", "a", true},
+		"old ones expire while suspended":         {Retention{KeepFor: 3 * time.Minute}, 500000, "a@1 b@2", "a", true},
 		"snapshots from the future are kept":      {Retention{KeepFor: 3 * time.Minute}, 2, "a@5000,w1 b@5001,w2", "", false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -198,7 +200,7 @@ func TestNewestSnapshotIsVerifiedOncePerPeriod(t *testing.T) {
 		"a suspended schedule still verifies":             {5, "a@1", func(s *Schedule) { s.Suspended = true }, RequestVerification{"a"}},
 		"an inconclusive one is repeated soon":            {11.5, "a@1.5", lastWasInconclusive(time.Hour), RequestVerification{"a"}},
 		"an inconclusive one is not repeated at once":     {11, "a@1.5", lastWasInconclusive(time.Hour), Nothing{}},
-		"an inconclusive one waits for a short period":    {6, "a@1.5", lastWasInconclusive(5 * time.Minute), Nothing{}},
+		"an inconclusive one waits out a 5-minute period": {6, "a@1.5", lastWasInconclusive(5 * time.Minute), Nothing{}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := Schedule{Now: at(c.now), Snapshots: parseSnapshots(t, c.snapshots), VerificationPeriod: 10 * time.Minute, Overlap: OverlapForbid}

@@ -146,7 +146,7 @@ func addSnapshotFetch(m *v1alpha2.EtcdMember, in PodIntent, pod *corev1.Pod) {
 		fetch.Env = append(fetch.Env, secretKeyEnv(task.EnvEtcdPassword, OperatorRootName(m.Spec.ClusterName), rootPassword, true))
 	}
 	fetch.Env = slices.Concat(fetch.Env, in.Proxy, launcherEnv())
-	pod.Spec.InitContainers = fetchPod.Containers // it also installs the launcher: a second init container would take a second
+	pod.Spec.InitContainers = fetchPod.Containers // it also installs the launcher: another init container would delay the start
 	pod.Spec.Volumes = append(pod.Spec.Volumes, fetchPod.Volumes...)
 	etcd.VolumeMounts = append(etcd.VolumeMounts, corev1.VolumeMount{Name: volumeScratch, MountPath: task.ScratchRoot})
 	if s3 := m.Spec.Restore.Source.S3; s3 != nil {

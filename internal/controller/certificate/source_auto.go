@@ -17,7 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// This file has the source "auto": the operator creates a CA for each plane (client or peer connections) and issues all certificates.
+// This file implements tls.*.auto: the operator creates a CA for each plane (client or peer connections) and issues all certificates.
 //
 // The CA is in a Secret of its own. After a replacement, the Secret also contains the previous CA. Until all members trust the new CA, the
 // previous one issues the certificates for members that join and for renewals.

@@ -21,7 +21,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// This file has the source "certManager". The operator creates one Certificate that all members share for each plane (client or peer
+// This file implements tls.*.certManager. The operator creates one Certificate that all members share for each plane (client or peer
 // connections), and one for itself. It checks and copies the Secrets that cert-manager writes, like the Secrets of a user.
 //
 // cert-manager may be installed or removed while the operator runs. So Certificates are read live instead of watched. Their Secrets are
@@ -175,7 +175,7 @@ func (p *plane) reissueBeforeCAExpires(o wantedCertificate, m pki.Material) *ste
 		return nil
 	}
 	step := deleteStep(secret, "Secret")
-	step.description += " to get a new certificate, because the CA of the current one expires first"
+	step.description += " to get a new certificate, because the CA expires before the current certificate does"
 	return step
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// This file has the source of the user's own Secrets: one certificate that all members share for each plane (client or peer connections),
+// This file reads the user's own Secrets: one certificate that all members share for each plane (client or peer connections),
 // and one for the operator. The operator checks them and copies them into Secrets of its own. If a certificate is invalid, the operator
 // reports why, and members keep the certificates that they have.
 
