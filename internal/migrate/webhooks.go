@@ -31,21 +31,21 @@ func (m *migration) resumeWebhooks(ctx context.Context) error {
 
 // dryRun returns a copy of the migration whose writes are dry runs.
 func (m *migration) dryRun() *migration {
-	trial := *m
-	trial.Client = client.NewDryRunClient(m.Client)
-	return &trial
+	dry := *m
+	dry.Client = client.NewDryRunClient(m.Client)
+	return &dry
 }
 
 // tryDeletion finds out whether the earlier EtcdCluster can be deleted. Deleting it with the policy Orphan also updates it, so
 // tryDeletion tries an empty update as a dry run. It skips that if the earlier operator's webhooks still have the failure policy Fail:
 // they would refuse the update now, but the migration suspends them before the real deletion.
 func (m *migration) tryDeletion(ctx context.Context) error {
-	trial := m.dryRun()
-	if required, err := trial.setFailurePolicy(ctx, admissionv1.Ignore); err != nil || required {
+	dry := m.dryRun()
+	if required, err := dry.setFailurePolicy(ctx, admissionv1.Ignore); err != nil || required {
 		return err
 	}
 	earlier := m.source.Cluster.DeepCopy()
-	if err := trial.Patch(ctx, earlier, client.RawPatch(types.MergePatchType, []byte("{}"))); err != nil {
+	if err := dry.Patch(ctx, earlier, client.RawPatch(types.MergePatchType, []byte("{}"))); err != nil {
 		return fmt.Errorf("update the earlier EtcdCluster: %w; if a webhook of the earlier operator blocks this, delete its configuration", err)
 	}
 	return nil

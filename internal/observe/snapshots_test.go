@@ -18,7 +18,7 @@ func TestUpgradeSnapshotUsesOldestActiveSchedule(t *testing.T) {
 		t.Fatal(err)
 	}
 	build := fake.NewClientBuilder().WithScheme(scheme)
-	for name, age := range map[string]time.Duration{"a-trial": time.Hour, "nightly": 24 * time.Hour, "suspended": 48 * time.Hour} {
+	for name, age := range map[string]time.Duration{"a-test": time.Hour, "nightly": 24 * time.Hour, "suspended": 48 * time.Hour} {
 		o := &v1alpha2.EtcdSnapshotSchedule{}
 		o.Spec.ActiveDeadlineSeconds = new(int64(7200))
 		o.Namespace, o.Name, o.CreationTimestamp = "n", name, metav1.NewTime(noon.Add(-age))

@@ -189,7 +189,7 @@ func TestCountOfMissedRunsIsLimited(t *testing.T) {
 }
 
 func TestDeletionPolicyOfASchedule(t *testing.T) {
-	condemned := func(deleting time.Time) ScheduledSnapshot {
+	markedForDeletion := func(deleting time.Time) ScheduledSnapshot {
 		return ScheduledSnapshot{Name: "a", Complete: true, DeletesData: true, DeletingSince: deleting}
 	}
 	for name, c := range map[string]struct {
@@ -207,10 +207,10 @@ func TestDeletionPolicyOfASchedule(t *testing.T) {
 			s.Deleting, s.HasFinalizer, s.Cascades, s.Snapshots[0].DeletingSince = true, true, true, at(1)
 		}, Nothing{}},
 		"marked snapshots are deleted": {func(s *Schedule) {
-			s.Deleting, s.HasFinalizer, s.Cascades, s.Snapshots[0] = true, true, true, condemned(time.Time{})
+			s.Deleting, s.HasFinalizer, s.Cascades, s.Snapshots[0] = true, true, true, markedForDeletion(time.Time{})
 		}, DeleteSnapshot{"a"}},
 		"snapshots that are being deleted are waited for": {func(s *Schedule) {
-			s.Deleting, s.HasFinalizer, s.Cascades, s.Snapshots[0] = true, true, true, condemned(at(1))
+			s.Deleting, s.HasFinalizer, s.Cascades, s.Snapshots[0] = true, true, true, markedForDeletion(at(1))
 		}, Nothing{}},
 		"the schedule goes last": {func(s *Schedule) {
 			s.Deleting, s.HasFinalizer, s.Cascades, s.Snapshots = true, true, true, nil

@@ -176,7 +176,7 @@ func TestDefaultLocationOfASnapshot(t *testing.T) {
 }
 
 func TestCreateWaitsForTheSnapshot(t *testing.T) {
-	story := func(steps ...func(*v1alpha2.EtcdSnapshot)) func(client.Client) {
+	inSteps := func(steps ...func(*v1alpha2.EtcdSnapshot)) func(client.Client) {
 		return func(kube client.Client) {
 			o := &v1alpha2.EtcdSnapshot{}
 			if kube.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: "now"}, o) == nil && len(steps) > 0 {
@@ -194,7 +194,7 @@ func TestCreateWaitsForTheSnapshot(t *testing.T) {
 	}
 	st := testEnv{state: demoState(1), objects: snapshotObjects()}
 	args := []string{"snapshot", "create", "demo", "--name", "now", "--wait"}
-	st.operator = story(streaming, func(o *v1alpha2.EtcdSnapshot) { complete(o, now) })
+	st.operator = inSteps(streaming, func(o *v1alpha2.EtcdSnapshot) { complete(o, now) })
 	out, err := st.run(t, args...)
 	if err != nil {
 		t.Error(err)
@@ -202,14 +202,14 @@ func TestCreateWaitsForTheSnapshot(t *testing.T) {
 	contains(t, out, "now: waiting for the operator\nnow: streaming from demo-c9qpd\n",
 		"now is complete after 3.1s: 412 MiB, revision 9,112,404, stored at s3://backup/demo/now.db.zst and read back")
 
-	st.operator = story(streaming, func(o *v1alpha2.EtcdSnapshot) {
+	st.operator = inSteps(streaming, func(o *v1alpha2.EtcdSnapshot) {
 		o.Status.Phase = v1alpha2.SnapshotFailed
 		setReady(o, metav1.ConditionFalse, "ForeignObject", "something else is stored there")
 	})
 	if _, err = st.run(t, args...); err == nil || err.Error() != "now has failed: ForeignObject: something else is stored there" {
 		t.Errorf("got %v", err)
 	}
-	st.operator = story(streaming)
+	st.operator = inSteps(streaming)
 	if _, err = st.run(t, append(args, "--timeout", "5s")...); err == nil || !strings.Contains(err.Error(), "within 5s, and continues") {
 		t.Errorf("got %v", err)
 	}

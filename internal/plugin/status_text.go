@@ -143,8 +143,8 @@ func (a Answer) sentence() string {
 	return a.Reason + ": " + a.Message
 }
 
-func statusPaint(outlook string) paint {
-	switch outlook {
+func statusPaint(status string) paint {
+	switch status {
 	case plan.StatusStalled.String():
 		return red
 	case plan.StatusProgressing.String(), plan.StatusWaiting.String():

@@ -196,7 +196,7 @@ func (run *faultRun) save() error {
 		return nil
 	}
 	slices.SortFunc(run.results, func(a, b report.Result) int { return int(int64(a.Seed) - int64(b.Seed)) })
-	s := report.Sitting{
+	s := report.Run{
 		Tier: report.OnTestbed, Commit: run.commit, Began: run.began.UTC().Format(time.RFC3339),
 		Seconds: int(time.Since(run.began).Seconds()), Worlds: *flagClusters,
 		Seed: *flagSeed, Count: len(run.results), Kinds: map[string]string{}, Results: run.results,

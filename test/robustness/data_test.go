@@ -166,11 +166,11 @@ func (h *harness) foreignVolume(version string) (string, error) {
 	if err := errors.Join(makeVolume(dir), makeVolume(state)); err != nil {
 		return "", err
 	}
-	cmd := exec.Command(launcherBinary, "start", "--token=elsewhere", "--member=stranger", "--volume=another", "--grant=empty",
+	cmd := exec.Command(launcherBinary, "start", "--token=elsewhere", "--member=foreign", "--volume=another", "--grant=empty",
 		"--data-dir="+dir+"/data", "--marker="+dir+"/member.json", "--state-dir="+state, "--", etcdBinary(version),
-		"--name=stranger", "--data-dir="+dir+"/data", "--listen-peer-urls=http://127.0.0.1:0", "--listen-client-urls=http://127.0.0.1:0",
+		"--name=foreign", "--data-dir="+dir+"/data", "--listen-peer-urls=http://127.0.0.1:0", "--listen-client-urls=http://127.0.0.1:0",
 		"--advertise-client-urls=http://127.0.0.1:1", "--initial-advertise-peer-urls=http://127.0.0.1:2",
-		"--initial-cluster=stranger=http://127.0.0.1:2", "--initial-cluster-state=new")
+		"--initial-cluster=foreign=http://127.0.0.1:2", "--initial-cluster-state=new")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobodyUser, Gid: nobodyUser, NoSetGroups: true}}
 	if err := cmd.Start(); err != nil {
 		return "", err

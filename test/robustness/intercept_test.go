@@ -64,9 +64,9 @@ func (m *interference) kill() {
 	m.markDead("")
 }
 
-func (m *interference) markDead(struck string) {
+func (m *interference) markDead(point string) {
 	if !m.dead {
-		m.dead, m.crashedAt = true, struck
+		m.dead, m.crashedAt = true, point
 		close(m.died)
 	}
 }

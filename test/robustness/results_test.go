@@ -20,7 +20,7 @@ func (run *session) save() error {
 		return nil
 	}
 	results := slices.SortedStableFunc(slices.Values(run.results), func(a, b result) int { return int(int64(a.Seed) - int64(b.Seed)) })
-	s := report.Sitting{
+	s := report.Run{
 		Began: run.began.UTC().Format(time.RFC3339), Seconds: int(time.Since(run.began).Seconds()), Worlds: *flagWorlds, Commit: run.commit,
 		Seed: *flagSeed, Each: *flagEach, Count: len(run.results), Kinds: map[string]string{}, Results: results,
 	}

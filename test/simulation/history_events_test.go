@@ -185,7 +185,7 @@ func (h *history) fillNodes(*v1alpha2.EtcdMember) {
 
 func (h *history) failWrite(*v1alpha2.EtcdMember) {
 	kind := []faultKind{crashBefore, crashAfter, conflict, lostAnswer}[h.rng.IntN(4)]
-	h.faults.planned, h.faults.armed, h.faults.struck = fault{kind, h.faults.writes + 1 + h.rng.IntN(4)}, true, false
+	h.faults.planned, h.faults.armed, h.faults.happened = fault{kind, h.faults.writes + 1 + h.rng.IntN(4)}, true, false
 	h.logf("soon: %s", h.faults.planned)
 }
 

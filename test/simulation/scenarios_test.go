@@ -361,7 +361,7 @@ func TestScenariosSucceedWithAFaultAtEachWrite(t *testing.T) {
 					stages = stages[1:]
 				}
 				ok := t.Run(f.String(), func(t *testing.T) {
-					if w := s.play(t, stages[0], f, nil); !w.faults.struck {
+					if w := s.play(t, stages[0], f, nil); !w.faults.happened {
 						t.Fatalf("the fault did not happen: %d writes: %v", w.faults.writes, w.faults.writeNames)
 					}
 				})

@@ -219,7 +219,7 @@ func TestRealMembersUseTheNameInACertificateAsUser(t *testing.T) {
 		if _, err := root.Users(ctx); err != nil {
 			t.Errorf("root by its certificate: %v", err)
 		}
-		for name, want := range map[string]error{"app": etcd.ErrPermission, "stranger": etcd.ErrUserNotFound} {
+		for name, want := range map[string]error{"app": etcd.ErrPermission, "unknown": etcd.ErrUserNotFound} {
 			own := s.clientNamed(t, name)
 			other := s.dial(t, pool, etcd.Target{TLS: own})
 			if _, err := other.Users(ctx); !errors.Is(err, want) {

@@ -28,9 +28,9 @@ func usersAndRoles(t *testing.T, c *cluster) {
 		if err != nil || status.Enabled || status.Revision != 1 {
 			t.Errorf("got %+v, %v", status, err)
 		}
-		stranger := c.dialAs(t, "a", "stranger", appPassword)
-		wantOK(t, "read", stranger.Read(within(t, patience)))
-		_, err = stranger.Status(within(t, patience))
+		unknown := c.dialAs(t, "a", "unknown", appPassword)
+		wantOK(t, "read", unknown.Read(within(t, patience)))
+		_, err = unknown.Status(within(t, patience))
 		wantOK(t, "read status", err)
 	})
 	step(t, "authentication cannot be enabled before root has the role root", func(t *testing.T) {

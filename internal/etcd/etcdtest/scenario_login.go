@@ -138,7 +138,7 @@ func rightsOfUsers(t *testing.T, c *cluster) {
 	step(t, "a client without a username has no rights", func(t *testing.T) { c.checkRights(t, anonymous, noRight, etcd.ErrAuthRequired) })
 	step(t, "a client with a wrong password has no rights", func(t *testing.T) {
 		c.checkRights(t, c.dialAs(t, "a", etcd.Root, appPassword), noRight, etcd.ErrAuthFailed)
-		c.checkRights(t, c.dialAs(t, "a", "stranger", appPassword), noRight, etcd.ErrAuthFailed)
+		c.checkRights(t, c.dialAs(t, "a", "unknown", appPassword), noRight, etcd.ErrAuthFailed)
 	})
 	step(t, "logging in shows whether a password is right", func(t *testing.T) {
 		wantOK(t, "root", c.dial(t, "a").LogIn(within(t, patience)))

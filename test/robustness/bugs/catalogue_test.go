@@ -10,8 +10,8 @@ var (
 )
 
 // simulation runs one scenario with a fault at every write.
-func simulation(story string) []string {
-	return []string{"./test/simulation/", "-run=TestScenariosSucceedWithAFaultAtEachWrite/^" + story + "$", "-timeout=14m"}
+func simulation(scenario string) []string {
+	return []string{"./test/simulation/", "-run=TestScenariosSucceedWithAFaultAtEachWrite/^" + scenario + "$", "-timeout=14m"}
 }
 
 // processes runs faults of one kind on real etcd processes.

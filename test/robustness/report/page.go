@@ -11,7 +11,7 @@ import (
 )
 
 // Page returns the content of docs/reference/robustness.md for these runs and caught bugs.
-func Page(runs []Sitting, catches []Catch) string {
+func Page(runs []Run, catches []Catch) string {
 	p := &page{tiers: map[string]*tier{}, crashes: map[string]int{}, linear: map[string]int{}}
 	for _, s := range runs {
 		p.add(s)
@@ -54,7 +54,7 @@ func (t *tier) String() string {
 	return fmt.Sprintf("%d faults of %d kinds in %s, %.0f per hour", t.faults, len(t.byKind), t.took, float64(t.faults)/t.took.Hours())
 }
 
-func (p *page) add(s Sitting) {
+func (p *page) add(s Run) {
 	t := p.tiers[s.Tier]
 	if t == nil {
 		t = &tier{kinds: map[string]string{}, byKind: map[string][]Result{}}
@@ -85,7 +85,7 @@ func (p *page) linef(format string, args ...any) { fmt.Fprintf(p, format+"\n", a
 //go:embed introduction.md
 var introduction string
 
-func (p *page) totals(runs []Sitting) {
+func (p *page) totals(runs []Run) {
 	p.linef("## Totals")
 	p.linef("")
 	p.linef("| | |")
@@ -102,7 +102,7 @@ func (p *page) totals(runs []Sitting) {
 	p.linef("")
 }
 
-func (p *page) runs(all []Sitting) {
+func (p *page) runs(all []Run) {
 	p.linef("| start | tier | commit | seeds | faults | clusters at the same time | minutes | load average |")
 	p.linef("|---|---|---|---|--:|--:|--:|---|")
 	for _, s := range all {
@@ -115,7 +115,7 @@ func (p *page) runs(all []Sitting) {
 	p.linef("")
 }
 
-func (p *page) lost(runs []Sitting) (n int) {
+func (p *page) lost(runs []Run) (n int) {
 	for _, s := range runs {
 		for _, r := range s.Results {
 			if strings.Contains(r.Error, "LOST WRITE") {
@@ -209,7 +209,7 @@ func (p *page) crashPoints() {
 	p.linef("")
 }
 
-func (p *page) failures(runs []Sitting) {
+func (p *page) failures(runs []Run) {
 	if p.failed == 0 {
 		return
 	}

@@ -40,7 +40,7 @@ func TestPageIsGeneratedFromTheResults(t *testing.T) {
 
 func TestSavedResultsCanBeLoaded(t *testing.T) {
 	dir := t.TempDir()
-	in := Sitting{Began: "now", Seconds: 3600, Seed: 5, Count: 2, Kinds: map[string]string{"kill": "kill -9"}, Results: []Result{
+	in := Run{Began: "now", Seconds: 3600, Seed: 5, Count: 2, Kinds: map[string]string{"kill": "kill -9"}, Results: []Result{
 		{Seed: 5, Fault: "kill", RecoveryMS: 1000, Crash: "before etcd Remove", Acked: 7},
 		{Seed: 6, Fault: "kill", RecoveryMS: 3000, Error: "LOST WRITE: one | two\nmore"},
 	}}

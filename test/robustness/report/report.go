@@ -28,8 +28,8 @@ type Result struct {
 	Error      string `json:"error,omitempty"`
 }
 
-// Sitting is one run of the tests.
-type Sitting struct {
+// Run has the results of one run of the tests.
+type Run struct {
 	Tier    string            `json:"tier,omitempty"` // OnTestbed, or empty for processes
 	Began   string            `json:"began"`
 	Seconds int               `json:"seconds"`
@@ -67,7 +67,7 @@ func Commit() string {
 }
 
 // Save adds the results of a run to a folder. The first line describes the run, and each further line is the result of one fault.
-func Save(folder, name string, s Sitting) error {
+func Save(folder, name string, s Run) error {
 	if load, err := os.ReadFile("/proc/loadavg"); err == nil {
 		s.Load = strings.Join(strings.Fields(string(load))[:3], " ")
 	}
@@ -90,22 +90,22 @@ func Save(folder, name string, s Sitting) error {
 }
 
 // Load reads the results of all runs in a folder, sorted by file name.
-func Load(folder string) ([]Sitting, error) {
+func Load(folder string) ([]Run, error) {
 	names, err := filepath.Glob(filepath.Join(folder, "*.jsonl"))
 	if err != nil {
 		return nil, fmt.Errorf("find results: %w", err)
 	}
 	slices.Sort(names)
-	sittings := make([]Sitting, len(names))
+	runs := make([]Run, len(names))
 	for i, name := range names {
-		if err := load(name, &sittings[i]); err != nil {
+		if err := load(name, &runs[i]); err != nil {
 			return nil, fmt.Errorf("read %s: %w", name, err)
 		}
 	}
-	return sittings, nil
+	return runs, nil
 }
 
-func load(name string, s *Sitting) error {
+func load(name string, s *Run) error {
 	f, err := os.Open(name)
 	if err != nil {
 		return err

@@ -135,7 +135,7 @@ func TestAnotherCloneGetsBuiltProgramsFromTheCache(t *testing.T) {
 	put(t, filepath.Join(source, "m", "go.mod"), "module example.org/m\n\ngo 1.26.0\n")
 	put(t, filepath.Join(source, "m", "cmd", "x", "main.go"), "package main\n\nfunc main() {}\n")
 	kept := t.TempDir()
-	first := Builder{Source: source, Bin: t.TempDir(), Logs: t.TempDir(), Kept: kept, Out: progress.New(&bytes.Buffer{})}
+	first := Builder{Source: source, Bin: t.TempDir(), Logs: t.TempDir(), Cache: kept, Out: progress.New(&bytes.Buffer{})}
 	if err := first.Build(t.Context(), target, "s"); err != nil {
 		t.Fatal(err)
 	}

@@ -22,8 +22,8 @@ type Builder struct {
 	Source string
 	// Bin is the folder for programs, Logs the folder for the compiler's output.
 	Bin, Logs string
-	// Kept is the folder that caches programs for all clones on this machine. If it is empty, nothing is cached.
-	Kept string
+	// Cache is the folder that caches programs for all clones on this machine. If it is empty, nothing is cached.
+	Cache string
 	// Out shows the progress.
 	Out *progress.Printer
 }

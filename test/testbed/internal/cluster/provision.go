@@ -57,7 +57,7 @@ func (c *Cluster) Build(ctx context.Context, wanted []string) error {
 	}
 	b := build.Builder{Source: source, Bin: c.Layout.Bin(), Logs: c.Layout.Logs(), Out: c.Out}
 	if cache, err := os.UserCacheDir(); err == nil {
-		b.Kept = filepath.Join(cache, "etcd-operator-testbed")
+		b.Cache = filepath.Join(cache, "etcd-operator-testbed")
 	}
 	stale, err := b.Stale(ctx, targets)
 	if err != nil {

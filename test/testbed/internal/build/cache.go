@@ -15,29 +15,29 @@ const cacheLifetime = 30 * 24 * time.Hour
 // cacheFolder returns the folder in the cache for a target's programs, or an empty string if there is no cache. All clones of the
 // repository share the cache. The stamp is the hash of the target's inputs.
 func (b Builder) cacheFolder(t Target, stamp string) string {
-	if b.Kept == "" {
+	if b.Cache == "" {
 		return ""
 	}
-	return filepath.Join(b.Kept, t.Name, stamp)
+	return filepath.Join(b.Cache, t.Name, stamp)
 }
 
 // copyFromCache copies the programs that were built from the same inputs to a folder. It reports whether there were any.
 func (b Builder) copyFromCache(t Target, stamp, to string) bool {
-	kept := b.cacheFolder(t, stamp)
-	if _, err := os.Stat(kept); kept == "" || err != nil {
+	cached := b.cacheFolder(t, stamp)
+	if _, err := os.Stat(cached); cached == "" || err != nil {
 		return false
 	}
 	now := time.Now()
-	return os.Chtimes(kept, now, now) == nil && os.CopyFS(to, os.DirFS(kept)) == nil
+	return os.Chtimes(cached, now, now) == nil && os.CopyFS(to, os.DirFS(cached)) == nil
 }
 
 // addToCache stores new programs in the cache, and removes those of the same target that were not used for a long time.
 func (b Builder) addToCache(t Target, stamp, made string) error {
-	kept := b.cacheFolder(t, stamp)
-	if kept == "" {
+	cached := b.cacheFolder(t, stamp)
+	if cached == "" {
 		return nil
 	}
-	all := filepath.Dir(kept)
+	all := filepath.Dir(cached)
 	if err := os.MkdirAll(all, 0o755); err != nil {
 		return fmt.Errorf("create folder: %w", err)
 	}
@@ -59,7 +59,7 @@ func (b Builder) addToCache(t Target, stamp, made string) error {
 		return fmt.Errorf("copy programs: %w", err)
 	}
 	// Another clone may have stored the same programs in the meantime.
-	if err := os.Rename(tmp, kept); err != nil && !errors.Is(err, fs.ErrExist) {
+	if err := os.Rename(tmp, cached); err != nil && !errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("store programs: %w", err)
 	}
 	return nil
