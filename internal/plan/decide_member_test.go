@@ -22,7 +22,7 @@ func TestMemberScenarios(t *testing.T) {
 		}
 		again := ""
 		if r.Recheck > 0 {
-			again = fmt.Sprintf(" (looks again after %s)", r.Recheck)
+			again = fmt.Sprintf(" (checks again after %s)", r.Recheck)
 		}
 		return strings.TrimSpace(fmt.Sprintf("%s %s\n%s%s", step, r.Failure, r.Message, again)) + "\n"
 	})
@@ -35,7 +35,7 @@ func parseMemberObjects(t *testing.T, d *datadriven.TestData) MemberObjects {
 		"disabled": &p.Disabled, "memory": &p.Memory, "initial": &p.InitialMember, "recorded": &p.Recorded, "paused": &p.ShouldPause,
 		"removed": &p.RemovalConfirmed, "grant-used": &p.GrantUsed, "never-started": &p.NeverStarted, "adopted": &p.Adopted,
 		"keep-volume": &p.KeepVolume, "restoring": &p.Restoring, "refetch": &p.ShouldRefetch,
-		"one-more-end": &p.NeedsAnotherRun, "outdated": &p.PodOutdated, "ungranted": &ungranted,
+		"needs-another-run": &p.NeedsAnotherRun, "outdated": &p.PodOutdated, "ungranted": &ungranted,
 	}
 	for _, a := range d.CmdArgs {
 		switch fact, known := words[a.Key]; {

@@ -185,7 +185,7 @@ func parseHealing(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven
 		c.Rollout.Failed = "b: Crashing: exit 1"
 	case "trust-unknown":
 		c.TrustUnknown = true
-	case "uncertified":
+	case "tls-problem":
 		c.TLSProblem = "client: the Secret web is missing"
 	case "auth":
 		c.AuthPending = "enabling authentication"
@@ -268,7 +268,7 @@ var words = map[string]func(*Member){
 	"unmarked":              func(m *Member) { m.VolumeMarked = false },
 	"unrecorded":            func(m *Member) { m.Recorded, m.RecordedVoter = false, false },
 	"access-denied":         func(m *Member) { m.AccessDenied = true },
-	"strange":               func(m *Member) { m.AccessDenied, m.DistrustsOperator = true, true },
+	"distrusts-operator":    func(m *Member) { m.AccessDenied, m.DistrustsOperator = true, true },
 	"answered":              func(m *Member) { m.Answered = true },
 	"healthy":               func(m *Member) { m.Answered, m.Healthy = true, true },
 	"ready":                 func(m *Member) { m.Ready = true },
@@ -319,8 +319,8 @@ var words = map[string]func(*Member){
 	"recovers-itself":      func(m *Member) { m.RecoversItself = true },
 	"failing":              func(m *Member) { m.AwaitsFirst = "is replaced if this happens 2 times in a row" },
 	"broken":               func(m *Member) { m.DataUnusable = true },
-	"behind":               func(m *Member) { m.NeedsRestart = "options" },
-	"pressing":             func(m *Member) { m.NeedsRestart, m.Urgent = "tls", true },
+	"needs-restart":        func(m *Member) { m.NeedsRestart = "options" },
+	"needs-urgent-restart": func(m *Member) { m.NeedsRestart, m.Urgent = "tls", true },
 	"needs-downgrade":      func(m *Member) { m.NeedsRestart, m.DowngradesTo = "version", "3.6" },
 	"strategy-changed":     func(m *Member) { m.NeedsRestart, m.Urgent = "updateStrategy", true },
 	"recorded-template":    func(m *Member) { m.HasRecordedTemplate = true },
@@ -355,7 +355,7 @@ var words = map[string]func(*Member){
 	"peer-url-changed": func(m *Member) { m.NextPeerURL, m.ListedPeerURL, m.WantedPeerURL = "https", "https", "https" },
 	"peer-url-wrong":   func(m *Member) { m.NextPeerURL, m.ListedPeerURL, m.WantedPeerURL = "http", "elsewhere", "http" },
 	"certificate-gone": func(m *Member) { m.LacksCertificate = true },
-	"stale":            func(m *Member) { m.PodOutdated = true },
+	"pod-outdated":     func(m *Member) { m.PodOutdated = true },
 	"needs-expansion": func(m *Member) {
 		m.Disk.NotRequested, m.Disk.TooSmall, m.Disk.Progress = true, true, "it has 1Gi of 2Gi"
 	},

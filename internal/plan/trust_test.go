@@ -76,7 +76,7 @@ func parseTrust(t *testing.T, d *datadriven.TestData) Trust {
 		f := strings.Fields(line)
 		if f[0] == "client" {
 			c := TrustClient{Name: f[1], Given: parseLeaf(f[2]), For: grace, Offers: offers}
-			if len(f) > 3 && f[3] == "alone" { // there is no other certificate for it
+			if len(f) > 3 && f[3] == "no-offer" { // there is no other certificate for it
 				c.Offers = nil
 			} else if len(f) > 3 {
 				c.For, _ = time.ParseDuration(f[3])
