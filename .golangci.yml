@@ -1,5 +1,5 @@
-# The budgets and dependency rules of the code. "make lint" runs this; internal/imports_test.go holds what a linter of
-# single packages cannot see.
+# The size limits and dependency rules of the code. "make lint" checks them. internal/imports_test.go has the rules that a linter cannot
+# check one package at a time.
 version: "2"
 
 run:
@@ -39,12 +39,12 @@ linters:
     - unparam
     - unused
     - wastedassign
-    # Budgets
+    # Limits on size and complexity
     - cyclop
     - funlen
     - lll
     - nestif
-    # House rules
+    # Conventions of this project
     - depguard
     - forbidigo
     - gocritic
@@ -65,23 +65,24 @@ linters:
       line-length: 140
       tab-width: 1
     nestif:
-      # Weighs the depth and the number of branches: an if in an if in an if with two branches each.
+      # nestif scores the depth and the number of branches. This limit reports about three nested ifs with two branches each.
       min-complexity: 5
     errorlint:
       errorf-multi: true
     exhaustive:
       default-signifies-exhaustive: true
     gochecksumtype:
-      # The switch that takes every step has no default, so that a new step is not forgotten; those that know some have one.
+      # The switch that executes the planner's steps has no default, so the linter reports a step that it lacks. Switches that handle only
+      # some steps have a default.
       default-signifies-exhaustive: true
     gosec:
       excludes:
-        - G104 # errcheck knows better
-        - G115 # integer conversions: counts that fit, beside the int32 of the Kubernetes API
+        - G104 # unchecked errors: errcheck reports these
+        - G115 # integer conversions: small counts are converted to and from the int32 of the Kubernetes API
         - G204 # subprocesses with variable arguments: the testbed and the tests start etcd
-        - G301 # permissions of directories that a member must be able to read
+        - G301 # permissions (also G302 and G306): a member must be able to read these directories and files
         - G302
-        - G304 # files named by a variable: what a launcher is for
+        - G304 # file paths from variables: the launcher gets its paths as input
         - G306
     nolintlint:
       require-explanation: true
@@ -146,7 +147,7 @@ linters:
             - {pkg: github.com/pkg/errors, desc: use fmt.Errorf with %w}
             - {pkg: github.com/onsi/ginkgo, desc: plain testing is enough}
             - {pkg: github.com/stretchr/testify, desc: use go-cmp and gomega}
-        # What decides is a pure function of what was seen: list mode strict names all it may import.
+        # Decisions are pure functions of the observed state. With list-mode strict, a package may import only the listed packages.
         decides:
           list-mode: strict
           files: ["**/internal/plan/*.go", "**/internal/quorum/*.go", "!$test"]
@@ -207,17 +208,17 @@ linters:
 
   exclusions:
     generated: strict
-    presets: [std-error-handling] # Close, and printing to a stream
+    presets: [std-error-handling] # errors of Close and of printing may be ignored
     rules:
       - path: _test\.go$
         linters: [cyclop, errorlint, exhaustive, forbidigo, gochecksumtype, gosec, unparam]
       - path: _test\.go$
         linters: [revive]
         text: ^(exported|package-comments|unused-parameter)
-      # "ErrX: the member is not listed" says more than "ErrX is returned when".
+      # Doc comments may have the form "ErrX: the member is not listed", which is shorter than "ErrX is returned when ...".
       - linters: [revive]
         text: should be of the form
-      # Tables of tests are as long as what they claim.
+      # A table-driven test is as long as its list of cases.
       - path: (_test\.go$|^test/)
         linters: [funlen]
       # Markers cannot be broken into lines.

@@ -4,8 +4,8 @@ SHELL := bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
 
-# One way to compile for programs, tests and lint: whatever differs here is compiled twice, and Kubernetes takes minutes. The testbed
-# compiles Kubernetes with the same tags, and "make align-modules" gives both the same versions of what they share.
+# Programs, tests and lint use the same build flags, because each difference makes Go compile the Kubernetes packages again, which takes
+# minutes. The testbed (a local Kubernetes for tests) uses the same tags, and "make align-modules" gives it the same module versions.
 TAGS := grpcnotrace,kustomize_disable_go_plugin_support
 export CGO_ENABLED := 0
 export GOFLAGS := $(strip $(GOFLAGS) -trimpath -tags=$(TAGS))
@@ -14,18 +14,18 @@ BUILD := go build -ldflags "-s -w"
 TOOLS := bin/tools
 TESTBED := .testbed/bin/testbed
 GOTESTSUM := $(TOOLS)/gotestsum
-# What each test took goes to .testbed/logs/tests/. Tests make much garbage and keep little: collecting it less often saves a third of the
+# The duration of each test is written to .testbed/logs/tests/. Tests allocate much and keep little, so GOGC=400 saves a third of the
 # simulation's time.
 TEST = GOGC=400 $(GOTESTSUM) --format $(or $(FORMAT),pkgname) --format-hide-empty-pkg --hide-summary skipped \
 	--jsonfile .testbed/logs/tests/$@.json --
-# A full run is never taken from Go's cache, which does not know what a test reads before it begins.
+# Full runs bypass Go's test cache, which does not notice variables that a package reads before its tests begin.
 UNCACHED = $(if $(PLAN_FULL)$(SIMULATION_FULL)$(CONTRACT_FULL),-count=1)
 UNIT_PACKAGES := ./api/... ./cmd/... ./internal/... ./test/e2e/... ./test/robustness/... ./test/wording
 ROBUSTNESS = $(TEST) -tags=$(TAGS),robustness -count=1 -timeout 6h ./test/robustness/
 
 # The operator image that "make image" builds and "make deploy" installs.
 IMG ?= localhost/etcd-operator:dev
-# The tree that it is built from.
+# The source tree that the image is built from.
 TREE ?= .
 # More arguments for the chart, for example CHART_ARGS="--set replicas=1".
 CHART_ARGS ?=
@@ -45,14 +45,14 @@ help: ## List the targets
 		/^[a-zA-Z0-9_-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 .PHONY: quickstart
-quickstart: ## See the operator at work: in the cluster of KUBECONFIG, or in a testbed of its own
+quickstart: ## Demonstrate the operator in the cluster of KUBECONFIG or, without that, in a local testbed
 	hack/quickstart.sh
 
 .PHONY: check
-check: verify-generate lint lint-manifests test-unit test-simulation test-integration ## Everything that needs no cluster
+check: verify-generate lint lint-manifests test-unit test-simulation test-integration ## Run the checks and tests that need no Kubernetes cluster
 
 .PHONY: test
-test: ## What has to pass before a change lands: CI runs it
+test: ## Run everything that a change has to pass before it is merged, as CI does
 	hack/test.sh
 
 .PHONY: test-change
@@ -73,7 +73,7 @@ align-modules: ## Give operator, generators and the testbed's Kubernetes the sam
 	hack/align-modules.sh
 
 .PHONY: generate
-generate: $(TOOLS)/controller-gen $(TOOLS)/chart-render $(TOOLS)/chart-docs $(TOOLS)/crd-ref-docs ## Write all generated files again
+generate: $(TOOLS)/controller-gen $(TOOLS)/chart-render $(TOOLS)/chart-docs $(TOOLS)/crd-ref-docs ## Regenerate all generated files
 	hack/generate.sh
 
 ##@ Build
@@ -93,7 +93,7 @@ release: $(TOOLS)/release $(TOOLS)/chart-render ## Make all files of a release i
 	hack/release.sh
 
 .PHONY: tag
-tag: $(TOOLS)/release ## Commit and tag the version of a release: VERSION=1.0.0; pushing the tag makes the release
+tag: $(TOOLS)/release ## Commit and tag the version of a release: VERSION=1.0.0; pushing the tag starts the release
 	hack/tag-release.sh
 
 .PHONY: publish
@@ -107,7 +107,7 @@ verify-generate: $(TOOLS)/controller-gen $(TOOLS)/chart-render $(TOOLS)/chart-do
 	hack/verify-generate.sh
 
 .PHONY: lint
-lint: $(TOOLS)/golangci-lint ## Hold the code to the budgets and dependency rules of .golangci.yml
+lint: $(TOOLS)/golangci-lint ## Check the code against the size limits and dependency rules of .golangci.yml
 	$(TOOLS)/golangci-lint run ./...
 	cd hack/tools/codegen && $(CURDIR)/$(TOOLS)/golangci-lint run ./...
 	cd hack/tools/release && $(CURDIR)/$(TOOLS)/golangci-lint run ./...
@@ -125,7 +125,7 @@ test-unit: $(GOTESTSUM) ## Run the unit tests
 	go -C hack/tools/release test ./...
 
 .PHONY: test-plan
-test-plan: $(GOTESTSUM) ## Run the tests of the planner; PLAN_FULL=1 plays every cluster of up to five members
+test-plan: $(GOTESTSUM) ## Run the tests of the planner; PLAN_FULL=1 checks every cluster of up to five members, not a sample
 	$(TEST) $(UNCACHED) -timeout 30m ./internal/plan/
 
 .PHONY: test-certificate-crashes
@@ -133,7 +133,7 @@ test-certificate-crashes: $(GOTESTSUM) ## Crash the certificate controller at ev
 	CERTIFICATE_FULL=1 $(TEST) -count=1 -timeout 30m -run Crash ./internal/controller/certificate/
 
 .PHONY: test-simulation
-test-simulation: $(GOTESTSUM) ## Run the whole loop against a fake API server and a strict fake etcd, with a fault at every write (SIMULATION_FULL=1: with all of them)
+test-simulation: $(GOTESTSUM) ## Run the controllers against a fake API server and a strict fake etcd, with a fault at every write (SIMULATION_FULL=1: every kind of fault)
 	$(TEST) $(UNCACHED) -timeout 30m ./test/simulation/... $(ARGS)
 
 .PHONY: test-integration
@@ -142,7 +142,7 @@ test-integration: $(GOTESTSUM) $(TESTBED) $(TOOLS)/chart-render $(TOOLS)/helm ##
 	KUBEBUILDER_ASSETS=$(CURDIR)/.testbed/bin $(TEST) -count=1 ./test/integration/...
 
 .PHONY: test-contract
-test-contract: $(GOTESTSUM) $(TESTBED) ## Run what wants real etcd: the contract, what the launcher is for, snapshots in a real S3 server; CONTRACT_VERSIONS=3.5.35,3.7.3
+test-contract: $(GOTESTSUM) $(TESTBED) ## Run the tests that need real etcd: the behaviour that the operator relies on, the launcher, and snapshots in a real S3 server; CONTRACT_VERSIONS=3.5.35,3.7.3
 	$(TESTBED) build etcd-3.5.35 etcd-3.6.16 $(addprefix etcd-,$(subst $(comma), ,$(CONTRACT_VERSIONS))) s3
 	ETCD_CONTRACT_REAL=1 $(TEST) $(UNCACHED) -p 2 ./internal/etcd/etcdtest/ ./test/guard/ ./internal/snapshot/... $(ARGS)
 
@@ -151,43 +151,43 @@ test-alerts: $(TOOLS)/chart-render ## Evaluate the alerts of the chart with the 
 	go -C test/alerts test -count=1 ./...
 
 .PHONY: test-cert-manager
-test-cert-manager: $(TESTBED) ## See the testbed's cert-manager issue, renew and issue again on a real kube-apiserver
+test-cert-manager: $(TESTBED) ## Check that the testbed's cert-manager issues, renews and reissues certificates on a real kube-apiserver
 	$(TESTBED) build kube etcd-3.6.16 cert-manager
 	KUBEBUILDER_ASSETS=$(CURDIR)/.testbed/bin go -C test/testbed/modules/certmanager test -count=1 -v ./...
 
-# What a run of faults may be given.
+# The flags that all robustness targets pass to their tests.
 DRAWN = -faults='$(FAULTS)' -seed=$(or $(SEED),1) $(if $(WORLDS),-worlds=$(WORLDS)) -results='$(if $(RESULTS),$(abspath $(RESULTS)))'
 
 robustness robustness-each: FORMAT := $(or $(FORMAT),standard-verbose)
 
 .PHONY: robustness
-robustness: $(GOTESTSUM) $(TESTBED) ## Break clusters of etcd processes and see them heal; FAULTS="kind,..." SEED=1 N=40 WORLDS=5 RESULTS=folder ARGS=-v
+robustness: $(GOTESTSUM) $(TESTBED) ## Inject random faults into clusters of etcd processes, and check that they heal; FAULTS="kind,..." SEED=1 N=40 WORLDS=5 RESULTS=folder ARGS=-v
 	$(TESTBED) build kube etcd-3.5.35 etcd-3.6.16 etcd-3.7.3
 	$(ROBUSTNESS) $(ARGS) -args $(DRAWN) -n=$(or $(N),40)
 
 .PHONY: robustness-testbed
-robustness-testbed: ## The same on real kubelets (make testbed-up deploy first), with the same settings
+robustness-testbed: ## Like "make robustness", but on real kubelets (make testbed-up deploy first)
 	$(MAKE) --no-print-directory e2e SUITE=faults MORE="$(DRAWN) -n=$(or $(N),30)"
 
 .PHONY: robustness-each
-robustness-each: $(GOTESTSUM) $(TESTBED) ## Play every kind of fault once, with the same settings; it ends with their names
+robustness-each: $(GOTESTSUM) $(TESTBED) ## Like "make robustness", but with every kind of fault once; lists their names at the end
 	$(TESTBED) build kube etcd-3.5.35 etcd-3.6.16 etcd-3.7.3
 	$(ROBUSTNESS) -args -each $(DRAWN)
 
-# The names that two suites had before.
+# Earlier names of two suites, which still work.
 .PHONY: robustness-ci e2e-lasting
 robustness-ci: robustness-each
 e2e-lasting:
 	$(MAKE) --no-print-directory e2e ARGS="-run TestCertificatesOfMinutes $(ARGS)"
 
 .PHONY: robustness-bugs
-robustness-bugs: $(TESTBED) ## Put bugs into the operator, one at a time, and see the tests catch each
+robustness-bugs: $(TESTBED) ## Put bugs into the operator, one at a time, and check that the tests catch each
 	$(TESTBED) build kube etcd-3.5.35 etcd-3.6.16 etcd-3.7.3
 	PLAN_FULL=1 go test -tags=$(TAGS),bugs -count=1 -timeout 3h -v -run TestEverySeededBugIsCaught ./test/robustness/bugs/ $(ARGS) \
 		-args -results=$(CURDIR)/test/robustness/results/bugs.json
 
 .PHONY: robustness-report
-robustness-report: ## Write docs/reference/robustness.md from the results that are kept
+robustness-report: ## Write docs/reference/robustness.md from the recorded results
 	go test -count=1 ./test/robustness/report/ -rewrite
 
 .PHONY: test-race
@@ -213,11 +213,11 @@ testbed-down: $(TESTBED) ## Stop the testbed and clean up after it
 	$(TESTBED) down
 
 .PHONY: testbed-empty
-testbed-empty: $(TESTBED) ## Stop the testbed and remove all that its cluster holds
+testbed-empty: $(TESTBED) ## Stop the testbed and delete all data of its Kubernetes
 	$(TESTBED) down --wipe
 
 .PHONY: deploy
-deploy: $(TOOLS)/chart-render $(TESTBED) ## Install the operator: this tree's into the testbed, or IMG into the cluster of KUBECONFIG
+deploy: $(TOOLS)/chart-render $(TESTBED) ## Install the operator from this tree into the testbed, or the image IMG into the cluster of KUBECONFIG
 	IMG='$(if $(filter-out file,$(origin IMG)),$(IMG))' CHART_ARGS='$(CHART_ARGS)' hack/deploy.sh
 
 # The quick suite needs fewer versions of etcd than the others.
@@ -227,7 +227,7 @@ e2e: $(GOTESTSUM) $(TESTBED) ## Run end-to-end tests on the testbed (make testbe
 	$(TEST) -tags=$(TAGS),e2e -count=1 -parallel 32 -timeout 6h ./test/e2e/ $(ARGS) -args -suite=$(or $(SUITE),quick) $(MORE)
 
 .PHONY: e2e-full
-e2e-full: ## Run all end-to-end tests: hours
+e2e-full: ## Run all end-to-end tests, which takes hours
 	$(MAKE) --no-print-directory e2e SUITE=all
 
 .PHONY: test-release
@@ -235,7 +235,7 @@ test-release: $(TESTBED) $(TOOLS)/helm ## Install, upgrade and remove the operat
 	env -u KUBECONFIG test/release/run.sh
 
 .PHONY: bench
-bench: $(TESTBED) ## Measure the operator on the testbed, with the floor beside it (make testbed-up deploy first)
+bench: $(TESTBED) ## Measure the operator on the testbed, and compare it with a plain StatefulSet (make testbed-up deploy first)
 	[ -n "$${KUBECONFIG:-}" ] || $(TESTBED) up --etcd 3.5.35,3.6.16,3.7.3 --with s3
 	go test -tags=$(TAGS),bench -count=1 -timeout 60m -v ./test/bench/ $(ARGS)
 
@@ -269,10 +269,10 @@ $(TOOLS)/kubeconform: $(RELEASE)
 $(TOOLS)/actionlint: $(RELEASE)
 	go -C hack/tools/release build -o $(CURDIR)/$@ github.com/rhysd/actionlint/cmd/actionlint
 
-# Always asked of the compiler, whose cache knows best what has changed.
 .PHONY: tools
 tools: $(TOOLS)/golangci-lint $(GOTESTSUM) $(TOOLS)/controller-gen $(TOOLS)/chart-render $(TOOLS)/chart-docs $(TOOLS)/crd-ref-docs $(TESTBED)
 
+# The testbed program is phony, so go build always runs: Go's cache knows best whether anything has changed.
 .PHONY: $(TESTBED)
 $(TESTBED):
 	go -C test/testbed build -o $(CURDIR)/$@ .

@@ -49,7 +49,7 @@ elif [ -z "$image" ]; then
 	exit 1
 fi
 case ${image##*/} in
-*@*) settings+=(--set "image.repository=${image%@*}" --set "image.digest=${image##*@}") ;; # the chart writes a tag before the digest again
+*@*) settings+=(--set "image.repository=${image%@*}" --set "image.digest=${image##*@}") ;; # a tag before @ stays in the repository
 *:*) settings+=(--set "image.repository=${image%:*}" --set-string "image.tag=${image##*:}") ;;
 *) settings+=(--set "image.repository=$image" --set image.tag=latest) ;;
 esac

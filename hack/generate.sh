@@ -31,7 +31,7 @@ done
 # The chart uses these rules for the ClusterRole, and for the Roles if the operator watches only some namespaces.
 sed -n '/^rules:$/,$p' "$scratch/rbac/role.yaml" >"$chart/generated/manager-rules.yaml"
 
-# Helm has one list of templates for all charts of a parent chart, so the copy needs a name of its own.
+# All subcharts of a parent chart share one set of template names, so the copy of the alerts for etcd-cluster needs its own name.
 sed 's/"etcd-operator\.alerts"/"etcd-cluster.alerts"/' "$chart/templates/_alerts.tpl" >charts/etcd-cluster/templates/_alerts.tpl
 "$tools/chart-docs" "$chart" charts/etcd-cluster
 

@@ -1,18 +1,19 @@
 #!/usr/bin/env bash
-# Checks charts, manifests and the examples of the manual against the schemas of a real kube-apiserver, and the workflows. Run by "make lint-manifests".
+# Checks charts, manifests and the examples in the docs against the schemas of a real kube-apiserver, and lints the GitHub workflows. Run by
+# "make lint-manifests".
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
 tools=bin/tools
 schemas=.testbed/schemas
-# The API server does not have the kinds of other operators. "make test-alerts" evaluates the alerts.
+# These kinds belong to other operators, so the API server has no schemas for them. "make test-alerts" evaluates the alerts.
 others=PodMonitor,PrometheusRule,Certificate,DataStore,VerticalPodAutoscaler
 conform=("$tools/kubeconform" -strict -summary -skip "$others"
 	-schema-location "$schemas/{{.Group}}_{{.ResourceKind}}_{{.ResourceAPIVersion}}.json")
 
 render() { "$tools/chart-render" "$@"; }
 
-# examples prints the complete manifests in pages of the manual.
+# examples prints the complete manifests that it finds in the given Markdown files.
 examples() {
 	awk '
 		/^ *```/ {
@@ -23,7 +24,7 @@ examples() {
 		inside { text = text substr($0, indent + 1) "\n" }' "$@"
 }
 
-# Schemas depend on the version of Kubernetes and on the CustomResourceDefinitions.
+# The schemas are generated again when the version of Kubernetes, the CustomResourceDefinitions or their generator have changed.
 stamp=$(cat test/testbed/modules/kube/go.mod charts/etcd-operator/templates/crds/*.yaml test/kubeschemas/main.go | sha256sum)
 if [ "$(cat "$schemas/stamp" 2>/dev/null)" != "$stamp" ]; then
 	rm -rf "$schemas"

@@ -18,7 +18,7 @@ image=$(mktemp -d)
 trap 'rm -rf "$image"' EXIT
 tar -xf "$files/etcd-operator-image-$version.tar" -C "$image"
 
-# Nodes that have pulled an image do not pull its tag again, so they would run different operators under one version.
+# A published tag is never overwritten: nodes that have the image do not pull it again, so one version would mean different operators.
 digest=$(sed -n 's/.*"digest": "\(sha256:[0-9a-f]*\)".*/\1/p' "$image/index.json")
 existing=$(bin/tools/crane digest ${PLAIN_HTTP:+--insecure} "$REGISTRY/etcd-operator:$version" 2>/dev/null || true)
 if [ -n "$existing" ] && [ "$existing" != "$digest" ]; then

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Shows the operator at work, in the cluster of KUBECONFIG or in a testbed of its own. The cluster keeps running at the end.
+# Demonstrates the operator in the cluster of KUBECONFIG or, without that, in the testbed: a local Kubernetes that this script starts. The
+# etcd cluster keeps running at the end.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

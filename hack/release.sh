@@ -2,9 +2,9 @@
 # Makes all files of a release in release/VERSION. Run by "make release VERSION=1.0.0 REGISTRY=registry.example/team".
 #
 #   etcd-operator-image-*.tar           the image for amd64 and arm64, as an OCI archive
-#   etcd-operator-*.tgz                 the chart of the operator, and etcd-cluster-*.tgz that of a cluster
+#   etcd-operator-*.tgz                 the chart of the operator; etcd-cluster-*.tgz is the chart of a cluster
 #   install.yaml, crds.yaml             the operator without Helm, and its CustomResourceDefinitions alone
-#   kubectl-etcd_*, etcd-migrate_*      the programs for Linux, macOS and Windows; krew-etcd.yaml is the manifest of krew
+#   kubectl-etcd_*, etcd-migrate_*      the programs for Linux, macOS and Windows; krew-etcd.yaml is the manifest for krew
 #   sbom.cdx.json, notes.md, checksums.txt
 #
 # "make publish" copies image and charts to the registry. Two runs for the same commit result in the same files.
@@ -19,7 +19,7 @@ version=${VERSION:-}
 version=${version#v}
 bin/tools/release --check --version "$version" --registry "${REGISTRY:-}"
 commit=$(git rev-parse HEAD)
-changes=$(git status --porcelain --untracked-files=normal) # new files get into the programs and charts, too
+changes=$(git status --porcelain --untracked-files=normal) # untracked files would be built into the release, too
 if [ -n "$changes" ]; then
 	printf 'release: the working tree has changes that are not committed, so the commit is marked as dirty:\n%s\n' "$changes" >&2
 	commit=$commit-dirty

@@ -20,7 +20,7 @@ refuse() {
 	exit 2
 }
 
-# code_hash identifies the code that is tested. Docs and recorded results may change without a new count.
+# code_hash identifies the code that is tested. Changes of docs and recorded results do not reset the count.
 code_hash() {
 	[ -z "$(git status --porcelain -- "${code_paths[@]}")" ] || refuse "the code has uncommitted changes: commit them first"
 	git ls-files --stage -- "${code_paths[@]}" | git hash-object --stdin | cut -c1-12

@@ -60,7 +60,7 @@ named() { wanted+=" $1"; }
 outdated() { # name, command, paths
 	local commit
 	read -r _ commit _ < <(grep "^$1 " "$results" 2>/dev/null) || true
-	# Not grep -q: it would end git early, which counts as a failure.
+	# grep -q would close the pipe early, and pipefail would count the killed git as a failure.
 	if ! git cat-file -e "${commit:-none}" 2>/dev/null || git diff --name-only "$commit" | grep -E "$3" >/dev/null; then
 		wanted+=" $1"
 	fi

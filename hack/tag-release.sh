@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Commits the version of a release, and tags it. Run by "make tag VERSION=1.0.0". Pushing the tag makes the release.
+# Commits the version of a release, and tags it. Run by "make tag VERSION=1.0.0". Pushing the tag starts the release workflow.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -16,10 +16,10 @@ if git rev-parse --quiet --verify "refs/tags/v$version" >/dev/null; then
 	exit 1
 fi
 sed -i -e "s|^  newName: .*|  newName: $registry/etcd-operator|" -e "s|^  newTag: .*|  newTag: \"$version\"|" dist/kustomization.yaml
-# The changes in a release candidate stay under Unreleased, so that the notes of the release have them too.
+# The changes in a release candidate stay under Unreleased, so that the notes of the final release have them too.
 if [[ $version != *-* ]] && ! grep -q "^## \[$version\]" CHANGELOG.md; then
 	sed -i "s|^## \[Unreleased\]$|&\n\n## [$version] - $(date -u +%F)|" CHANGELOG.md
 fi
-git diff --quiet || git commit --quiet --all --message "Release $version" # an interrupted run may have done that
+git diff --quiet || git commit --quiet --all --message "Release $version" # an interrupted run may have committed already
 git tag --annotate "v$version" --message "Release $version"
 echo "Push it with: git push origin HEAD v$version"

@@ -9,7 +9,8 @@ began=$SECONDS
 declare -a report
 logs=.testbed/logs/tests
 
-# slowest lists the slowest tests from the events of "go test -json". It subtracts the time for which end-to-end tests waited for others.
+# slowest lists the slowest tests from the events of "go test -json". It subtracts the time that an end-to-end test waited until the testbed
+# had room for its members.
 slowest() {
 	awk '
 		!match($0, /"Test":"[^"\/]*"/) { next }

@@ -1,4 +1,4 @@
-# A tag such as v1.0.0 makes a release: its files, signed, and image and charts in the registry of the project.
+# A tag such as v1.0.0 starts a release. This workflow builds and attests the files, and pushes and signs the image and the charts.
 name: Release
 on:
   push:

@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# Installs, upgrades and removes the operator from the files of releases, in all ways of the manual. Run by "make test-release".
+# Installs, upgrades and removes the operator from the files of releases, in every way that the docs describe. Run by "make test-release".
 #
-# It empties the testbed first. Its nodes have no image of the operator: they pull it from the testbed's registry, under the name that the
-# files of the release have. Etcd members must not restart in any step.
+# The script empties the testbed first. The nodes then have no image of the operator: they pull it from the testbed's registry, under the
+# name that the files of the release use. No etcd member may restart in any step.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-registry=registry.example/team      # the name in the release
-address=172.30.0.1:5000             # of the testbed's registry, which stands in for all others
+registry=registry.example/team      # the registry that the files of the release name
+address=172.30.0.1:5000             # the testbed's registry, from which nodes pull the images of all registries
 work=.testbed/release-test
 export KUBECONFIG=$PWD/.testbed/kubeconfig PATH=$PWD/.testbed/bin:$PWD/bin/tools:$PATH
 system=(--namespace etcd-operator-system)
@@ -30,7 +30,7 @@ release() { # version, commit
 	[ "$clone" != . ] || cp -r "release/$1" "$work/files-$1"
 }
 
-# members prints all that changes when a member restarts.
+# members prints the UID and the restart counts of each member's Pod, so its output changes whenever a member restarts.
 members() {
 	kubectl get pods --all-namespaces --selector app.kubernetes.io/component=member --sort-by=.metadata.name \
 		-o jsonpath='{range .items[*]}{.metadata.name} {.metadata.uid} {.status.containerStatuses[*].restartCount}{"\n"}{end}'
@@ -157,7 +157,7 @@ helm uninstall orders --namespace orders --wait >/dev/null
 section "Remove everything"
 kubectl delete etcdsnapshotschedules,etcddefragpolicies,etcdsnapshots,etcdclusters --all --all-namespaces --timeout=3m >/dev/null
 kubectl wait --for=delete validatingadmissionpolicybinding/etcd-operator-definitions --timeout=1m >/dev/null
-# The API server takes a moment to notice that.
+# The API server may enforce the deleted policy for another moment, so the deletion is retried.
 for _ in {1..10}; do
 	kubectl delete -f "$new/install.yaml" --ignore-not-found --timeout=3m >/dev/null && break
 	sleep 1

@@ -1,6 +1,6 @@
 {{- define "etcd-cluster.name" -}}
-{{- /* A release can have several clusters: each has an alias, or belongs to another chart in the parent chart. With the same name, they would be
-one cluster with changing settings. */ -}}
+{{- /* A parent chart can include this chart several times, under aliases or through other subcharts. The suffix comes from that path,
+so that each cluster gets its own name. Otherwise they would overwrite one EtcdCluster. */ -}}
 {{- $charts := trimSuffix "/templates" .Template.BasePath | splitList "/charts/" | rest -}}
 {{- $suffix := without $charts "etcd-cluster" | join "-" | lower | replace "_" "-" | trunc 30 | trimSuffix "-" -}}
 {{- if $suffix }}{{ $suffix = print "-" $suffix }}{{ end -}}
@@ -52,7 +52,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- else if and $declared (not $auth.rootCredentialsSecretRef) -}}
 {{- fail "users need the user root: set rootPassword, or spec.auth.rootCredentialsSecretRef" -}}
 {{- end -}}
-{{- /* rootPassword is enough, so that etcd does not admit everybody once the last user is removed. */ -}}
+{{- /* rootPassword alone enables authentication too. Otherwise removing the last user would open etcd to every client. */ -}}
 {{- if and (or $declared .Values.rootPassword) (kindIs "invalid" $auth.enabled) -}}
 {{- $_ := set $auth "enabled" true -}}
 {{- end -}}

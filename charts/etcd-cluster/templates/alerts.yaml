@@ -6,7 +6,7 @@
 {{- range include "etcd-cluster.alerts" (dict "Release" .Release "Values" $values) | fromYamlArray }}
 {{- $rules := list }}
 {{- range .rules }}
-{{- /* The alerts are those of the operator's chart, limited to this cluster. The first one is about the operator. */}}
+{{- /* The alerts are those of the operator's chart, limited to this cluster. EtcdOperatorAway is not about a cluster. */}}
 {{- if ne .alert "EtcdOperatorAway" }}
 {{- $only := printf "max by (namespace, etcd_cluster) (etcd_operator_cluster_members{%s})" $labels }}
 {{- $rules = append $rules (set . "expr" (printf "(%s)\nand on (namespace, etcd_cluster) %s" .expr $only)) }}

@@ -1,5 +1,6 @@
 {{- $name := include "etcd-cluster.name" . }}
-{{- /* Helm deletes what a release does not have any more. A parent chart can have further clusters, which are not known here. */}}
+{{- /* Refuses an upgrade that renames the cluster, because Helm would delete the EtcdCluster with the old name. A subchart skips this
+check: its release may have other clusters, whose names are not known here. */}}
 {{- if and .Chart.IsRoot .Release.IsUpgrade }}
 {{- range (lookup "etcd-operator.cozystack.io/v1alpha2" "EtcdCluster" .Release.Namespace "").items }}
 {{- $annotations := .metadata.annotations | default dict }}

@@ -1,7 +1,7 @@
 {{- $cluster := include "etcd-cluster.name" . }}
 {{- range $name, $schedule := .Values.schedules }}
 {{- if $schedule }}
-{{- /* The API server would reject it too, but only after Helm has changed the cluster. */}}
+{{- /* The API server would reject such a long name too, but only after Helm has changed the cluster. */}}
 {{- if gt (len $cluster | add (len $name)) 46 }}
 {{- fail (printf "schedules.%s: the name %s-%s is longer than 47 characters" $name $cluster $name) }}
 {{- end }}

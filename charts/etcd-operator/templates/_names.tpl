@@ -38,7 +38,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- merge (include "etcd-operator.selector" . | fromYaml) $own (.Values.commonLabels | default dict) | toYaml -}}
 {{- end -}}
 
-{{- /* The labels of the Deployment, its Pods and the Service for metrics. Scripts for kubebuilder's operators select by the additional one. */ -}}
+{{- /* The labels of the Deployment, its Pods and the metrics Service. Scripts for kubebuilder operators select by control-plane. */ -}}
 {{- define "etcd-operator.managerLabels" -}}
 {{- merge (include "etcd-operator.labels" . | fromYaml) (dict "control-plane" "controller-manager") | toYaml -}}
 {{- end -}}
@@ -53,7 +53,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end -}}
 {{- end -}}
 
-{{- /* Other charts have the names of these Secrets as strings or as objects. */ -}}
+{{- /* Accepts pull Secrets both as names and as {name: ...} objects, because other charts use both forms. */ -}}
 {{- define "etcd-operator.pullSecrets" -}}
 {{- $all := list -}}
 {{- range concat ((.Values.global).imagePullSecrets | default list) (.Values.imagePullSecrets | default list) -}}
@@ -71,7 +71,7 @@ imagePullSecrets:
   namespace: {{ .Release.Namespace }}
 {{- end -}}
 
-{{- /* The release that an object belongs to, if it is another one. */ -}}
+{{- /* Names the Helm release that an object belongs to. Empty if that is this release, or none. */ -}}
 {{- define "etcd-operator.otherRelease" -}}
 {{- $annotations := dig "metadata" "annotations" dict .object -}}
 {{- $release := get $annotations "meta.helm.sh/release-name" -}}

@@ -1,7 +1,9 @@
-{{- /* Puts the values of version 0.5 where this chart has them. Every template begins with it, because Helm renders them in no particular order. */ -}}
+{{- /* Copies values with the names of version 0.5 to their names in this chart. Every template includes this first, because Helm
+renders templates in no particular order. */ -}}
 {{- define "etcd-operator.values" -}}
 {{- $v := .Values -}}
-{{- /* Helm removes a value that users set to null, so one key is not enough. */ -}}
+{{- /* Detects --reuse-values, which drops the defaults of this chart.
+Two keys are checked, because Helm removes one that is set to null. */ -}}
 {{- if not (or (hasKey $v "commonLabels") (hasKey $v "extraArgs")) -}}
 {{- fail "some defaults of this chart are missing: use helm upgrade --reset-then-reuse-values instead of --reuse-values" -}}
 {{- end -}}
@@ -14,7 +16,7 @@
 {{- with ($v.manager).watchNamespaces -}}
 {{- $_ := join "," . | nospace | splitList "," | set $v "watchNamespaces" -}}
 {{- end -}}
-{{- /* Many users have a file with all values of version 0.5. Its default is too small for this operator. */ -}}
+{{- /* Many users have a file with all values of version 0.5. Its default resources are too small now, so they are ignored. */ -}}
 {{- $default := `{"limits":{"cpu":"500m","memory":"128Mi"},"requests":{"cpu":"10m","memory":"64Mi"}}` -}}
 {{- with ($v.manager).resources -}}
 {{- if ne (toJson .) $default -}}
@@ -29,7 +31,8 @@
 {{- end -}}
 {{- end -}}
 
-{{- /* Finds the Deployment of this release if it has the name that version 0.5 gave it. The name stays, and the selector cannot be changed. */ -}}
+{{- /* Looks up the Deployment of this release under the name that version 0.5 gave it, and stores it in .Values._deployment. If it exists,
+the chart keeps its name and its selector, which is immutable. */ -}}
 {{- define "etcd-operator.find" -}}
 {{- if not (hasKey .Values "_deployment") -}}
 {{- $suffix := .Values.nameOverride | default "etcd-operator" -}}
@@ -39,7 +42,7 @@
 {{- end -}}
 {{- end -}}
 
-{{- /* The text of a value. Numbers in files would get an exponent: 1e+07. */ -}}
+{{- /* A value as text. toString alone would print a large number from a values file with an exponent: 1e+07. */ -}}
 {{- define "etcd-operator.text" -}}
 {{- kindIs "float64" . | ternary (toJson .) (toString .) -}}
 {{- end -}}
@@ -51,7 +54,7 @@
 {{- mulf (trimSuffix $unit . | float64) (get $units $unit | default 0) -}}
 {{- end -}}
 
-{{- /* At most 90 % of the memory limit. Otherwise Go would collect garbage too late, and the kernel would end the operator. */ -}}
+{{- /* GOMEMLIMIT, at most 90 % of the memory limit. Otherwise Go would collect garbage too late to prevent an OOM kill. */ -}}
 {{- define "etcd-operator.goMemLimit" -}}
 {{- $wanted := include "etcd-operator.text" .Values.goMemLimit -}}
 {{- $most := ((.Values.resources).limits).memory | toString | include "etcd-operator.bytes" | mulf 0.9 -}}

@@ -1,6 +1,7 @@
 {{- include "etcd-operator.values" . }}
-{{- /* With crds.keep=false, version 0.5 installed definitions that Helm deletes, with all clusters, once the release lacks them.
-Users who may only install into a namespace cannot look for them, and have not installed them. */ -}}
+{{- /* Refuses crds.enabled=false if Helm would then delete the CustomResourceDefinitions, and all clusters with them. That happens if
+version 0.5 installed them with crds.keep=false. With watchNamespaces, the check runs only in an upgrade from version 0.5: other users
+may lack the right to look up the definitions. */ -}}
 {{- include "etcd-operator.find" . }}
 {{- $former := .Values._deployment | toJson | contains `"/manager"` }}
 {{- if and (not .Values.crds.enabled) (or $former (not .Values.watchNamespaces)) }}

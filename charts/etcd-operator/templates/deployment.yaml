@@ -22,7 +22,7 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels:
     {{- include "etcd-operator.managerLabels" . | nindent 4 }}
-  {{- /* namespace.yaml reads it in a later upgrade. */}}
+  {{- /* In a later upgrade, namespace.yaml reads this annotation to find out whether the release created the Namespace. */}}
   {{- $created := .Values.createNamespace | ternary (dict "etcd-operator.cozystack.io/creates-namespace" "true") dict }}
   {{- with merge $created (.Values.deploymentAnnotations | default dict) }}
   annotations:
@@ -65,7 +65,7 @@ spec:
         - name: manager
           image: {{ include "etcd-operator.image" . }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
-          # The image of version 0.5 understands the first ones too. Should it be left in place, it still elects a leader.
+          # Version 0.5 accepts the first four flags too, so it still uses leader election if its image is left in place.
           args:
             - --leader-elect={{ .Values.leaderElection }}
             - --health-probe-bind-address=:8081

@@ -12,10 +12,12 @@ metadata:
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 {{- else if .Release.IsUpgrade }}
-{{- /* Helm deletes the Namespace of the last revision if it lacks the annotation: from an earlier version, or made by --create-namespace. */}}
+{{- /* Refuses an upgrade that would delete the Namespace. Helm deletes it if the last revision contained it and it lacks the annotation
+helm.sh/resource-policy=keep, because an earlier version of this chart or --create-namespace created it. */}}
 {{- $deployment := include "etcd-operator.name" . | lookup "apps/v1" "Deployment" .Release.Namespace }}
 {{- $created := dig "metadata" "annotations" "etcd-operator.cozystack.io/creates-namespace" "" $deployment }}
-{{- /* Deployments of earlier versions do not tell. If their installation failed, the Namespace may be in the release without any annotation. */}}
+{{- /* Deployments of earlier versions lack the annotation creates-namespace. If their first installation failed, the Namespace may be
+part of the release although none of its annotations says so. */}}
 {{- if toJson $deployment | regexMatch `"args":\["manager"|"/manager"` }}
 {{- $first := printf "sh.helm.release.v1.%s.v1" .Release.Name | lookup "v1" "Secret" .Release.Namespace }}
 {{- $created = or $created (dig "metadata" "labels" "status" "" $first | eq "failed") }}

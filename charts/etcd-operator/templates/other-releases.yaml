@@ -1,6 +1,6 @@
 {{- include "etcd-operator.values" . }}
-{{- /* Helm rejects objects that belong to another release, but does not say what to do. Only objects that this release also has are looked up,
-because some users have no rights on others. */ -}}
+{{- /* Helm rejects objects that belong to another release, but does not say what to do. These checks fail earlier, with advice. They
+look up only objects that this release creates too, because some users have no rights on others. */ -}}
 {{- $name := include "etcd-operator.name" . }}
 {{- $all := not .Values.watchNamespaces }}
 {{- range $suffix, $created := dict "manager" $all "metrics-reader" .Values.metrics.enabled "view" .Values.rbac.aggregate }}
@@ -12,7 +12,7 @@ because some users have no rights on others. */ -}}
 {{- end }}
 {{- end }}
 {{- end }}
-{{- /* Helm would install a second operator for the same clusters. */ -}}
+{{- /* Refuses to install the CustomResourceDefinitions of another release, or a second operator for the same clusters. */ -}}
 {{- $second := and $all .Release.IsInstall }}
 {{- if or .Values.crds.enabled $second }}
 {{- $crd := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "etcdclusters.etcd-operator.cozystack.io" }}

@@ -37,7 +37,7 @@ spec:
       expression: >-
         request.operation == "UPDATE" || !(has(oldObject.metadata.annotations) &&
         oldObject.metadata.annotations[?"etcd-operator.cozystack.io/allow-deletion"].orValue("") == "true")
-    # The last user is that of all controllers in clusters where they have no ServiceAccounts of their own.
+    # Kubernetes controllers act as system:kube-controller-manager in clusters where they have no ServiceAccounts of their own.
     - name: is-not-by-a-controller
       expression: >-
         !(request.userInfo.username in [
