@@ -58,11 +58,17 @@ func excepted(sentence string) bool {
 }
 
 // skipped are folders without text for people.
-var skipped = regexp.MustCompile(`^(\.[^.].*|bin|dist|testdata)$`)
+var skipped = regexp.MustCompile(`^(\.[^.].*|bin|dist)$`)
+
+// scenarios matches the scenario files of the planner. They are the only test data that is checked.
+var scenarios = regexp.MustCompile(`/internal/plan/testdata/.*\.txt$`)
+
+// commented matches the names of the other files whose # comments are checked.
+var commented = regexp.MustCompile(`^(.*\.sh|Makefile|\.golangci\.yml|values\.yaml)$`)
 
 type text struct{ place, words string }
 
-// collect reads comments and messages of Go files, comments of the chart's values, and all docs.
+// collect reads comments and messages of Go files, all docs, and the # comments of scenarios, scripts and configuration.
 func collect(t *testing.T) (all []text) {
 	t.Helper()
 	only := os.Getenv("WORDING_ONLY") // a part of the path, for work on a few files
@@ -75,15 +81,16 @@ func collect(t *testing.T) (all []text) {
 		case !strings.Contains(path, only) || strings.Contains(path, "zz_generated") || strings.Contains(path, "test/wording"):
 			return nil
 		}
-		switch filepath.Ext(path) {
-		case ".go":
+		switch {
+		case scenarios.MatchString(path):
+			all = append(all, inComments(t, path)...)
+		case strings.Contains(path, "/testdata/"):
+		case filepath.Ext(path) == ".go":
 			all = append(all, inGo(t, path)...)
-		case ".md":
+		case filepath.Ext(path) == ".md":
 			all = append(all, inMarkdown(t, path)...)
-		case ".yaml":
-			if d.Name() == "values.yaml" {
-				all = append(all, inComments(t, path)...)
-			}
+		case commented.MatchString(d.Name()):
+			all = append(all, inComments(t, path)...)
 		}
 		return nil
 	})
@@ -144,12 +151,29 @@ func inMarkdown(t *testing.T, path string) (all []text) {
 	return append(all, paragraph)
 }
 
+// trailingComment matches a comment after code, such as the help of a make target or the problem of a member in a scenario.
+var trailingComment = regexp.MustCompile(`\s##? (.*)`)
+
+// inComments reads the # comments of a file. Consecutive comment lines form one text, up to an empty comment line.
 func inComments(t *testing.T, path string) (all []text) {
 	t.Helper()
+	continued := false
 	for i, line := range lines(t, path) {
-		if comment, is := strings.CutPrefix(strings.TrimSpace(line), "#"); is {
-			all = append(all, text{fmt.Sprintf("%s:%d", path, i+1), comment})
+		place := fmt.Sprintf("%s:%d", path, i+1)
+		line = strings.TrimSpace(line)
+		words := strings.TrimLeft(line, "#")
+		isComment := words != line && words != "" && !strings.HasPrefix(line, "#!")
+		switch {
+		case isComment && continued:
+			all[len(all)-1].words += " " + words
+		case isComment:
+			all = append(all, text{place, words})
+		default:
+			if match := trailingComment.FindStringSubmatch(line); match != nil {
+				all = append(all, text{place, match[1]})
+			}
 		}
+		continued = isComment
 	}
 	return all
 }
