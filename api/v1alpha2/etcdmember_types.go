@@ -111,8 +111,8 @@ type EtcdMemberSpec struct {
 	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="clusterToken is immutable"
 	ClusterToken string `json:"clusterToken"`
 
-	// PeerURL is the address at which the other members reach this one. No other member ever uses it. Its scheme changes
-	// when TLS between members is turned on or off.
+	// PeerURL is the address at which the other members reach this one. It is never given to another member. Its scheme
+	// changes when TLS between members is turned on or off.
 	//
 	// +kubebuilder:validation:MaxLength=512
 	// +kubebuilder:validation:XValidation:rule="self.replace('https://', 'http://') == oldSelf.replace('https://', 'http://')",message="only the scheme of peerURL can be changed"

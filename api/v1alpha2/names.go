@@ -124,7 +124,7 @@ const (
 	ClusterDegraded    = ConditionDegraded
 )
 
-// Reasons of conditions. Existing users rely on them.
+// Reasons of conditions. Users rely on them. docs/reference/reasons.md says what each one means, and what to do.
 const (
 	ReasonQuorumHealthy          = "QuorumHealthy"
 	ReasonQuorumAvailable        = "QuorumAvailable"
@@ -143,10 +143,10 @@ const (
 	ReasonReconcilingDisabled    = "ReconcilingDisabled"
 	ReasonMadeByEarlierOperator  = "MadeByEarlierOperator"
 	ReasonQuotaLeavesNoRoom      = "QuotaLeavesNoRoom"
-	ReasonRehearsing             = "Rehearsing"
-	ReasonRehearsalPassed        = "RehearsalPassed"
-	ReasonRehearsalFailed        = "RehearsalFailed"
-	ReasonTimersTooFarApart      = "TimersTooFarApart"
+	ReasonRehearsing             = "Rehearsing"        // the startup check runs: etcd starts with new settings in a separate Pod
+	ReasonRehearsalPassed        = "RehearsalPassed"   // etcd has served in the startup check
+	ReasonRehearsalFailed        = "RehearsalFailed"   // etcd has not served in the startup check
+	ReasonTimersTooFarApart      = "TimersTooFarApart" // old and new Raft timers differ too much for one rollout
 	ReasonQuotaBelowDatabase     = "QuotaBelowDatabase"
 	ReasonRisksFound             = "RisksFound"
 	ReasonEvenSizeGainsNothing   = "EvenSizeGainsNothing"
@@ -157,7 +157,7 @@ const (
 	ReasonMemberStarting         = "Starting"
 	ReasonMemberServing          = "Serving"
 	ReasonMemberNotServing       = "NotServing"
-	ReasonMemberDormant          = "Dormant"
+	ReasonMemberDormant          = "Dormant" // the member is paused
 	ReasonMemberLeaving          = "Leaving"
 	ReasonMemberVoter            = "Voter"
 	ReasonMemberNotYetVoter      = "NotYetVoter"

@@ -338,7 +338,7 @@ func (f *copying) printAddresses(ctx context.Context, key types.NamespacedName) 
 	if err := f.reader.get(ctx, key.Namespace, resource.ConnectionName(key.Name), addresses); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(f.Out, "nothing was written to the old etcd since: clients can move to %s\n",
+	_, err := fmt.Fprintf(f.Out, "nothing was written to the old etcd after the snapshot: clients can move to %s\n",
 		addresses.Data[resource.ConnectionService])
 	return err
 }

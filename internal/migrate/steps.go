@@ -49,7 +49,7 @@ type migration struct {
 func (m *migration) steps() []step {
 	steps := []step{
 		{"store the objects of the earlier operator in Secret " + secretName(m.source.name()), m.store},
-		{"keep members that lose their data from forming another cluster", m.forbidNewCluster},
+		{"prevent members that lose their data from forming a new cluster", m.forbidNewCluster},
 	}
 	if m.source.Authentication {
 		does := "give etcd's user root a password, in Secret " + m.source.rootSecret() + "; authentication is off for a moment"

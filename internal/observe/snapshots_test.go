@@ -38,6 +38,6 @@ func TestUpgradeSnapshotUsesOldestActiveSchedule(t *testing.T) {
 		t.Errorf("the destination is that of %s, of %d schedules", name, len(s.schedules))
 	}
 	if got.ActiveDeadlineSeconds == nil || *got.ActiveDeadlineSeconds != 7200 {
-		t.Error("the snapshot has another deadline than those of the schedule, although a large database takes as long")
+		t.Error("the snapshot lacks the schedule's activeDeadlineSeconds, which a large database needs")
 	}
 }

@@ -18,7 +18,7 @@ const (
 	// firstCount applies instead of countingTimeout while no member has reported free space. Most likely there is none.
 	firstCount = 10 * time.Second
 	// recountInterval is how soon members count their free space again: the history may have been dropped without the operator, or while it
-	// was down. Each count is a step, so the interval has to be longer than every timeout that is measured from the last step.
+	// was down. Each count is a step, and so restarts the timeouts that run from the last step: they expire only if they are shorter.
 	recountInterval = 30 * time.Minute
 )
 

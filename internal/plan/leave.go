@@ -145,7 +145,7 @@ func awaitEnd(c Cluster) (Decision, bool) {
 		return waitFor("CleaningUp", fmt.Sprintf("the Pods of removed members do not stop: %s; look at their nodes for the cause, or delete "+
 			"the Pods with kubectl delete pod --force", memberNames(pods)), repairDelay)
 	case len(volumes) > 0:
-		return waitFor("CleaningUp", fmt.Sprintf("the volumes of removed members were deleted, but remain: %s; kubectl describe pvc shows "+
+		return waitFor("CleaningUp", fmt.Sprintf("the volumes of removed members are still Terminating: %s; kubectl describe pvc shows "+
 			"which Pods still use them", memberNames(volumes)), repairDelay)
 	}
 	return noDecision()

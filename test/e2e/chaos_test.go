@@ -19,7 +19,7 @@ import (
 // parallel, because other tests would have to wait for each new operator.
 func TestOperatorCanBeKilledAtAnyTime(t *testing.T) {
 	kills := killBetweenSteps(t)
-	t.Run("lives", func(t *testing.T) { // returns only when both parallel subtests have ended
+	t.Run("lifecycle", func(t *testing.T) { // returns only when both parallel subtests have ended
 		t.Run("of a cluster with volumes", runWithVolumes)
 		t.Run("of a cluster in memory", runInMemory)
 	})

@@ -138,9 +138,9 @@ const stopLimit = 5 * time.Minute
 func (a *archive) checkErasure(job *batchv1.Job, erased *storedSnapshot) {
 	a.t.Helper()
 	changed := a.policyChanged[erased.uid]
-	tooLate := job.CreationTimestamp.Time.Before(changed) && a.clock.Now().Sub(changed) < stopLimit
+	withinStopLimit := job.CreationTimestamp.Time.Before(changed) && a.clock.Now().Sub(changed) < stopLimit
 	for _, s := range a.listSnapshots() {
-		if s.UID == erased.uid && s.DeletionTimestamp != nil && (s.Spec.DeletionPolicy == v1alpha2.SnapshotDelete || tooLate) {
+		if s.UID == erased.uid && s.DeletionTimestamp != nil && (s.Spec.DeletionPolicy == v1alpha2.SnapshotDelete || withinStopLimit) {
 			return
 		}
 	}

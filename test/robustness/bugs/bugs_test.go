@@ -80,9 +80,9 @@ func saveCatch(t *testing.T, c report.Catch) {
 	}
 }
 
-// TestSpecialSeedsPassWithoutABug runs the suites with real processes, with their seeds, on the unchanged source. They must pass, or their
-// failure with a bug would prove nothing. CI runs the other suites anyway.
-func TestSpecialSeedsPassWithoutABug(t *testing.T) {
+// TestRobustnessRunsPassWithoutABug takes the bugs that a run of test/robustness has to catch, and makes the same runs on the unchanged
+// source. They must pass, or their failure with a bug would prove nothing. CI runs the tests that catch the other bugs anyway.
+func TestRobustnessRunsPassWithoutABug(t *testing.T) {
 	seen := map[string]bool{}
 	for _, b := range bugs {
 		suite := strings.Join(b.suite, " ")
