@@ -130,7 +130,7 @@ linters:
         - pattern: ^time\.Now$
           msg: take a clock (k8s.io/utils/clock, or a func field), so that tests own the time
         - pattern: ^time\.Sleep$
-          msg: wait for what you wait for, or leave it to the queue
+          msg: wait for a condition, or return RequeueAfter
         - pattern: ^fmt\.Print.*$
           msg: write to the stream you were given, or log
         - pattern: ^log\.(Fatal|Panic|Print).*$
@@ -148,15 +148,15 @@ linters:
             - {pkg: github.com/onsi/ginkgo, desc: plain testing is enough}
             - {pkg: github.com/stretchr/testify, desc: use go-cmp and gomega}
         # Decisions are pure functions of the observed state. With list-mode strict, a package may import only the listed packages.
-        decides:
+        planner:
           list-mode: strict
           files: ["**/internal/plan/*.go", "**/internal/quorum/*.go", "!$test"]
           allow: [cmp, errors, fmt, iter, maps, math, slices, sort, strconv, strings, time, github.com/cozystack/etcd-operator/internal/quorum]
-        certifies:
+        pki:
           list-mode: strict
           files: ["**/internal/pki/*.go", "!$test"]
           allow: [$gostd]
-        builds:
+        resource:
           list-mode: strict
           files: ["**/internal/resource/*.go", "!$test"]
           allow:
@@ -167,17 +167,17 @@ linters:
             - github.com/cozystack/etcd-operator/api/
             - github.com/cozystack/etcd-operator/internal/quorum
             - github.com/cozystack/etcd-operator/internal/snapshot/task
-        talks:
+        etcd:
           list-mode: lax
           files: ["**/internal/etcd/**/*.go", "**/internal/etcd/*.go"]
           deny:
-            - {pkg: k8s.io/api, desc: "etcd is talked to without Kubernetes"}
-            - {pkg: k8s.io/apimachinery, desc: "etcd is talked to without Kubernetes"}
-            - {pkg: k8s.io/client-go, desc: "etcd is talked to without Kubernetes"}
-            - {pkg: sigs.k8s.io, desc: "etcd is talked to without Kubernetes"}
-            - {pkg: github.com/cozystack/etcd-operator/api, desc: "etcd is talked to without Kubernetes"}
-            - {pkg: github.com/cozystack/etcd-operator/internal/plan, desc: "the port serves the planner, not the reverse"}
-        admits:
+            - {pkg: k8s.io/api, desc: "the etcd client works without Kubernetes"}
+            - {pkg: k8s.io/apimachinery, desc: "the etcd client works without Kubernetes"}
+            - {pkg: k8s.io/client-go, desc: "the etcd client works without Kubernetes"}
+            - {pkg: sigs.k8s.io, desc: "the etcd client works without Kubernetes"}
+            - {pkg: github.com/cozystack/etcd-operator/api, desc: "the etcd client works without Kubernetes"}
+            - {pkg: github.com/cozystack/etcd-operator/internal/plan, desc: "the etcd client must not depend on the planner"}
+        etcdauth:
           list-mode: strict
           files: ["**/internal/etcdauth/*.go", "!$test"]
           allow: [$gostd, github.com/cozystack/etcd-operator/internal/etcd, github.com/cozystack/etcd-operator/internal/plan]
@@ -186,7 +186,7 @@ linters:
           files: ["**/*.go", "!**/internal/etcd/**", "!**/internal/snapshot/memberdata/**", "!**/internal/snapshot/database/**", "!**/test/**", "!$test"]
           deny:
             - {pkg: go.etcd.io/etcd, desc: "only internal/etcd talks to etcd, and only memberdata and database read its files"}
-        starts:
+        launcher:
           list-mode: strict
           files: ["**/internal/launcher/*.go", "**/cmd/etcd-launcher/*.go", "!$test"]
           allow: [$gostd, github.com/cozystack/etcd-operator/internal/launcher, github.com/cozystack/etcd-operator/internal/version]
@@ -194,14 +194,14 @@ linters:
           list-mode: lax
           files: ["**/internal/controller/cluster/*.go"]
           deny:
-            - {pkg: github.com/cozystack/etcd-operator/internal/controller/member, desc: "controllers meet in the API, never in code"}
+            - {pkg: github.com/cozystack/etcd-operator/internal/controller/member, desc: "controllers communicate through the API only"}
         member-controller:
           list-mode: lax
           files: ["**/internal/controller/member/*.go"]
           deny:
-            - {pkg: github.com/cozystack/etcd-operator/internal/controller/cluster, desc: "controllers meet in the API, never in code"}
+            - {pkg: github.com/cozystack/etcd-operator/internal/controller/cluster, desc: "controllers communicate through the API only"}
 
-        agrees:
+        snapshot-task:
           list-mode: strict
           files: ["**/internal/snapshot/task/*.go", "!$test"]
           allow: [$gostd, github.com/cozystack/etcd-operator/api/]

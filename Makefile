@@ -156,23 +156,23 @@ test-cert-manager: $(TESTBED) ## Check that the testbed's cert-manager issues, r
 	KUBEBUILDER_ASSETS=$(CURDIR)/.testbed/bin go -C test/testbed/modules/certmanager test -count=1 -v ./...
 
 # The flags that all robustness targets pass to their tests.
-DRAWN = -faults='$(FAULTS)' -seed=$(or $(SEED),1) $(if $(WORLDS),-worlds=$(WORLDS)) -results='$(if $(RESULTS),$(abspath $(RESULTS)))'
+FAULT_FLAGS = -faults='$(FAULTS)' -seed=$(or $(SEED),1) $(if $(WORLDS),-worlds=$(WORLDS)) -results='$(if $(RESULTS),$(abspath $(RESULTS)))'
 
 robustness robustness-each: FORMAT := $(or $(FORMAT),standard-verbose)
 
 .PHONY: robustness
 robustness: $(GOTESTSUM) $(TESTBED) ## Inject random faults into clusters of etcd processes, and check that they heal; FAULTS="kind,..." SEED=1 N=40 WORLDS=5 RESULTS=folder ARGS=-v
 	$(TESTBED) build kube etcd-3.5.35 etcd-3.6.16 etcd-3.7.3
-	$(ROBUSTNESS) $(ARGS) -args $(DRAWN) -n=$(or $(N),40)
+	$(ROBUSTNESS) $(ARGS) -args $(FAULT_FLAGS) -n=$(or $(N),40)
 
 .PHONY: robustness-testbed
 robustness-testbed: ## Like "make robustness", but on real kubelets (make testbed-up deploy first)
-	$(MAKE) --no-print-directory e2e SUITE=faults MORE="$(DRAWN) -n=$(or $(N),30)"
+	$(MAKE) --no-print-directory e2e SUITE=faults MORE="$(FAULT_FLAGS) -n=$(or $(N),30)"
 
 .PHONY: robustness-each
 robustness-each: $(GOTESTSUM) $(TESTBED) ## Like "make robustness", but with every kind of fault once; lists their names at the end
 	$(TESTBED) build kube etcd-3.5.35 etcd-3.6.16 etcd-3.7.3
-	$(ROBUSTNESS) -args -each $(DRAWN)
+	$(ROBUSTNESS) -args -each $(FAULT_FLAGS)
 
 # Earlier names of two suites, which still work.
 .PHONY: robustness-ci e2e-lasting

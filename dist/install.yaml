@@ -7735,8 +7735,8 @@ spec:
                   rule: self.?electionTimeoutMilliseconds.orValue(1000) >= 5 * self.?heartbeatIntervalMilliseconds.orValue(100)
               peerURL:
                 description: |-
-                  PeerURL is the address at which the other members reach this one. No other member ever uses it. Its scheme changes
-                  when TLS between members is turned on or off.
+                  PeerURL is the address at which the other members reach this one. It is never given to another member. Its scheme
+                  changes when TLS between members is turned on or off.
                 maxLength: 512
                 type: string
                 x-kubernetes-validations:
@@ -10141,7 +10141,7 @@ spec:
         - name: manager
           image: localhost/etcd-operator:dev
           imagePullPolicy: IfNotPresent
-          # The image of version 0.5 understands the first ones too. Should it be left in place, it still elects a leader.
+          # Version 0.5 accepts the first four flags too, so it still uses leader election if its image is left in place.
           args:
             - --leader-elect=true
             - --health-probe-bind-address=:8081
@@ -10234,7 +10234,7 @@ spec:
       expression: >-
         request.operation == "UPDATE" || !(has(oldObject.metadata.annotations) &&
         oldObject.metadata.annotations[?"etcd-operator.cozystack.io/allow-deletion"].orValue("") == "true")
-    # The last user is that of all controllers in clusters where they have no ServiceAccounts of their own.
+    # Kubernetes controllers act as system:kube-controller-manager in clusters where they have no ServiceAccounts of their own.
     - name: is-not-by-a-controller
       expression: >-
         !(request.userInfo.username in [

@@ -1326,8 +1326,8 @@ spec:
                   rule: self.?electionTimeoutMilliseconds.orValue(1000) >= 5 * self.?heartbeatIntervalMilliseconds.orValue(100)
               peerURL:
                 description: |-
-                  PeerURL is the address at which the other members reach this one. No other member ever uses it. Its scheme changes
-                  when TLS between members is turned on or off.
+                  PeerURL is the address at which the other members reach this one. It is never given to another member. Its scheme
+                  changes when TLS between members is turned on or off.
                 maxLength: 512
                 type: string
                 x-kubernetes-validations:
