@@ -199,9 +199,16 @@ func awaitRestart(c Cluster) (Decision, bool) {
 	if len(restarting) == 0 {
 		return noDecision()
 	}
-	if m := restarting[0]; m.LossReason == podRefused && m.Healthy {
+	m := restarting[0]
+	if m.LossReason == podRefused && m.Healthy {
 		return waitFor("RestartingMember", fmt.Sprintf("%s keeps its current Pod, because Kubernetes refuses the next one%s", m.Name,
 			memberProblems(restarting)), etcdDelay)
+	}
+	// Another voter may have stopped since the restart was decided, for example in a drain. The member controller then keeps the Pod.
+	down := c.membersThat(func(o Member) bool { return isVoter(o) && !o.Healthy })
+	if refusal := MayStillRestart(c, m.Name); m.Healthy && len(down) > 0 && !refusal.Allowed() {
+		return waitFor("RestartingMember", fmt.Sprintf("cannot restart %s yet: %s; waiting for %s%s", m.Name, refusal, memberNames(down),
+			memberProblems(down)), etcdDelay)
 	}
 	return waitFor("RestartingMember",
 		fmt.Sprintf("waiting until the Pod of %s is replaced%s", memberNames(restarting), memberProblems(restarting)), etcdDelay)

@@ -48,7 +48,9 @@ func TestRolloutWaitsForADrainedNode(t *testing.T) {
 	for name, uid := range w.podUIDs() {
 		w.Expect(starts).To(gomega.HaveKeyWithValue(name, uid), name+" was restarted while "+drained+" was stopped")
 	}
-	w.Expect(condition(w.get(), v1alpha2.ConditionReady)).To(gomega.ContainSubstring(drained))
+	w.await("the condition Ready names "+drained, func() {
+		w.Expect(condition(w.get(), v1alpha2.ConditionReady)).To(gomega.ContainSubstring(drained))
+	})
 
 	_, err = testbed.Kubectl(t, "uncordon", node)
 	w.Expect(err).NotTo(gomega.HaveOccurred())
