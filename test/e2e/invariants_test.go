@@ -4,11 +4,14 @@ package e2e
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	policyv1 "k8s.io/api/policy/v1"
@@ -17,6 +20,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/test/e2e/traffic"
 )
 
 // checkInterval is the time between two checks of the invariants.
@@ -148,17 +152,31 @@ func (w *invariants) stillExists(ctx context.Context, o *v1alpha2.EtcdCluster) b
 	return testbed.Get(ctx, client.ObjectKeyFromObject(o), &now) == nil && now.UID == o.UID && now.DeletionTimestamp == nil
 }
 
-// checkMembership checks the member list that one member returns: it has the cluster ID of the status, no reused peer URL, and at most one
-// learner. It reports whether the member answered.
-func (w *invariants) checkMembership(ctx context.Context, o *v1alpha2.EtcdCluster, p *corev1.Pod) bool {
-	etcd, err := w.dialer()(endpoint(p))
+func listMembers(ctx context.Context, dial traffic.Dialer, p *corev1.Pod) (*clientv3.MemberListResponse, error) {
+	etcd, err := dial(endpoint(p))
 	if err != nil {
-		return false
+		return nil, err
 	}
 	defer etcd.Close()
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	list, err := etcd.MemberList(ctx)
+	return etcd.MemberList(ctx)
+}
+
+// rootAccount returns root with the password that the operator uses now. The password is empty if the Secret cannot be read.
+func (w *invariants) rootAccount(ctx context.Context) account {
+	var secret corev1.Secret
+	_ = testbed.Get(ctx, client.ObjectKey{Namespace: w.namespace, Name: resource.OperatorRootName(w.name)}, &secret)
+	return account{resource.RootUser, resource.ParseRoot(&secret).Password}
+}
+
+// checkMembership checks the member list that one member returns: it has the cluster ID of the status, no reused peer URL, and at most one
+// learner. It reports whether the member answered.
+func (w *invariants) checkMembership(ctx context.Context, o *v1alpha2.EtcdCluster, p *corev1.Pod) bool {
+	list, err := listMembers(ctx, w.dialer(), p)
+	if errors.Is(err, rpctypes.ErrUserEmpty) { // authentication is on, and clients have no certificates
+		list, err = listMembers(ctx, w.dialerAs(w.rootAccount(ctx)), p)
+	}
 	if err != nil {
 		return false
 	}
