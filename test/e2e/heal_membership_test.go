@@ -4,7 +4,9 @@ package e2e
 
 import (
 	"context"
+	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -237,7 +239,8 @@ func TestMembersReturnAfterTheDeletionOfTheirCRD(t *testing.T) {
 	definition, err := testbed.Kubectl(t, "get", "crd", "etcdmembers.etcd-operator.cozystack.io", "-o", "yaml", "--show-managed-fields=false")
 	w.Expect(err).NotTo(gomega.HaveOccurred())
 	file := filepath.Join(t.TempDir(), "crd.yaml")
-	shell(t, `grep -vE "^  (resourceVersion|uid|creationTimestamp|generation):" >"$1" <<<"$2"`, file, definition)
+	assigned := regexp.MustCompile(`(?m)^  (resourceVersion|uid|creationTimestamp|generation):.*\n`)
+	w.Expect(os.WriteFile(file, []byte(assigned.ReplaceAllString(definition, "")), 0o644)).To(gomega.Succeed())
 	restore := func() {
 		if _, err := testbed.Kubectl(t, "apply", "--server-side", "--force-conflicts", "--filename="+file); err != nil {
 			t.Error(err)
