@@ -69,7 +69,7 @@ func (b *bothLeases) watch(ctx context.Context) error {
 	case <-ctx.Done():
 		return nil
 	case other := <-b.lost:
-		return fmt.Errorf("this operator process stops, because it lost the leader election: %s now holds a Lease that it held", other)
+		return fmt.Errorf("this operator process stops, because it lost the leader election: %s has taken over its Lease", other)
 	}
 }
 

@@ -106,8 +106,8 @@ var rules = []rule{
 	{"defragment", "If databases were full and keys have been deleted since, their space is freed in one member at a time, the leader last.",
 		defragment},
 	{"shrink", "If there are more members than wanted, the least needed one is marked as leaving.", removeSurplus},
-	{"make-room", "If a quota refuses the volume of a new member, a volume that was set aside is deleted if it is empty, and if all voters " +
-		"have been healthy with the same data since.", makeRoom},
+	{"make-room", "If a quota refuses the volume of a new member, an empty volume that was set aside is deleted. Before that, all " +
+		"voters must be healthy, and a comparison must have shown that their data is equal.", makeRoom},
 	{"join", "A new member is added to etcd as a learner, started, and promoted when it has caught up.", bringUpJoining},
 	{"await-removal", "While the removal of a member is refused, nothing new begins, except that the last voter gets a replacement.",
 		awaitRemoval},

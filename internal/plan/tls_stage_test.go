@@ -42,12 +42,13 @@ func TestNextStage(t *testing.T) {
 	}
 }
 
-// settings are the TLS settings of a process on the peer plane.
-type settings struct{ certificate, selfSigned, listens bool }
+// settings are the TLS settings of a process for connections between peers: the kind of certificate that it has, and whether it accepts
+// only TLS.
+type settings struct{ certificate, selfSigned, needsTLS bool }
 
 // connectsTo reports whether a process can connect to another one.
 func (s settings) connectsTo(other settings) bool {
-	return !other.listens || other.selfSigned && s.selfSigned || other.certificate && s.certificate
+	return !other.needsTLS || other.selfSigned && s.selfSigned || other.certificate && s.certificate
 }
 
 // transportWorld models the peer TLS of three members that get new settings, restart and join in any order, while the spec changes.
@@ -64,7 +65,7 @@ func (w transportWorld) wantedSettings() (s settings) {
 	return settings{
 		certificate: w.stage == StagePrepared || w.stage == StageSecured,
 		selfSigned:  w.stage == StageSelfSigned || w.stage == StageLeavingSelfSigned,
-		listens:     w.stage == StageSecured || w.stage == StageSelfSigned,
+		needsTLS:    w.stage == StageSecured || w.stage == StageSelfSigned,
 	}
 }
 
@@ -73,7 +74,7 @@ func (w transportWorld) observe() Transport {
 	for i, there := range w.exists {
 		if there {
 			t.Members = append(t.Members, TransportMember{
-				HasCertificate: true, Prepared: w.given[i].certificate && w.runs[i].certificate, Secured: w.given[i].listens || w.runs[i].listens,
+				HasCertificate: true, Prepared: w.given[i].certificate && w.runs[i].certificate, Secured: w.given[i].needsTLS || w.runs[i].needsTLS,
 			})
 		}
 	}
@@ -136,8 +137,8 @@ func playTransport(t *testing.T, begin transportWorld) {
 			}
 		}
 	}
-	t.Logf("%d states, as the spec asks for: %v", len(seen), reached)
+	t.Logf("explored %d states; those that match the spec, by stage: %v", len(seen), reached)
 	if reached[begin.stage] == 0 || reached[StageSecured] == 0 || reached[StagePlain] == 0 {
-		t.Error("the stage never changes")
+		t.Errorf("some stage that the spec asks for is never reached: %v", reached)
 	}
 }

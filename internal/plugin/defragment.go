@@ -28,7 +28,8 @@ Before each member, the command checks that all members are healthy, that none h
 that no snapshot is being taken. Otherwise it stops. Each volume needs room for a copy of the data.`,
 		`  kubectl etcd defrag demo
   kubectl etcd defrag -p demo-x7k2b`, m.defragment)
-	cmd.Flags().BoolVarP(&m.yes, "yes", "y", false, "Do not ask, although a cluster of one or two members is unavailable during the command")
+	cmd.Flags().BoolVarP(&m.yes, "yes", "y", false,
+		"Skip the confirmation for clusters of one or two members, which are unavailable during the command")
 	cmd.Annotations = requiresRights(readRights + "; also `list` on `etcdsnapshots`")
 	return cmd
 }
@@ -51,7 +52,7 @@ func (m *maintenance) defragment(ctx context.Context, o *observation) error {
 				err = m.mayDefragment(ctx, o)
 			}
 			if err != nil {
-				return fmt.Errorf("%s is not defragmented: %w", name, err)
+				return fmt.Errorf("stopped before defragmenting %s: %w", name, err)
 			}
 		}
 		if err := m.defragmentOne(ctx, o, o.state.Find(name)); err != nil {

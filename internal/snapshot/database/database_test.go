@@ -85,10 +85,12 @@ func hashOf(entries ...entry) uint32 {
 	return hash.Sum32()
 }
 
-// TestHashKV checks that the hash covers only the revisions that a compaction would leave. Tests with the real etcd compare it with etcd's
-// own hash.
+// TestHashKV checks which entries the hash covers. As in etcd, these are all entries after the compacted revision, and the earlier ones
+// whose key has not changed since. If all keys were deleted since, nothing is left out. Tests with the real etcd compare the two hashes.
+//
+// An entry is a revision, a key, and whether it deletes the key: a2 writes the key a at revision 2.
 func TestHashKV(t *testing.T) {
-	a1, b2, a3, bGone, cGone := entry{2, "a", false}, entry{3, "b", false}, entry{5, "a", false}, entry{6, "b", true}, entry{4, "c", true}
+	a2, b3, a5, bGone, cGone := entry{2, "a", false}, entry{3, "b", false}, entry{5, "a", false}, entry{6, "b", true}, entry{4, "c", true}
 	for _, tc := range []struct {
 		claim               string
 		scheduled, finished int64
@@ -96,17 +98,17 @@ func TestHashKV(t *testing.T) {
 		revision            int64
 		unknown             bool
 	}{
-		{claim: "nothing was compacted", entries: []entry{a1, b2, a3}, hashed: []entry{a1, b2, a3}, revision: 5},
-		{claim: "a key has changed since", scheduled: 4, finished: 4, entries: []entry{a1, b2, a3}, hashed: []entry{b2, a3}, revision: 5},
-		{claim: "a key was deleted since", scheduled: 4, finished: 4, entries: []entry{a1, b2, bGone}, hashed: []entry{a1, bGone}, revision: 6},
-		{claim: "all keys were deleted since", scheduled: 4, finished: 4, entries: []entry{b2, bGone}, hashed: []entry{b2, bGone}, revision: 6},
+		{claim: "nothing was compacted", entries: []entry{a2, b3, a5}, hashed: []entry{a2, b3, a5}, revision: 5},
+		{claim: "a key has changed since", scheduled: 4, finished: 4, entries: []entry{a2, b3, a5}, hashed: []entry{b3, a5}, revision: 5},
+		{claim: "a key was deleted since", scheduled: 4, finished: 4, entries: []entry{a2, b3, bGone}, hashed: []entry{a2, bGone}, revision: 6},
+		{claim: "all keys were deleted since", scheduled: 4, finished: 4, entries: []entry{b3, bGone}, hashed: []entry{b3, bGone}, revision: 6},
 		{claim: "the tombstone of the compacted revision still exists", scheduled: 4, finished: 4,
-			entries: []entry{a1, cGone}, hashed: []entry{a1}, revision: 4},
+			entries: []entry{a2, cGone}, hashed: []entry{a2}, revision: 4},
 		{claim: "a restore has raised the revision", scheduled: 9, finished: 9,
-			entries: []entry{a1, b2, {revision: 9}, {11, "a", false}}, hashed: []entry{b2, {revision: 9}, {11, "a", false}}, revision: 11},
+			entries: []entry{a2, b3, {revision: 9}, {11, "a", false}}, hashed: []entry{b3, {revision: 9}, {11, "a", false}}, revision: 11},
 		{claim: "everything was compacted", scheduled: 9, finished: 9, revision: 9},
-		{claim: "a compaction is in progress", scheduled: 5, finished: 2, entries: []entry{a1, b2, a3}, unknown: true, revision: 5},
-		{claim: "the first compaction is in progress", scheduled: 5, entries: []entry{a1, b2, a3}, unknown: true, revision: 5},
+		{claim: "a compaction is in progress", scheduled: 5, finished: 2, entries: []entry{a2, b3, a5}, unknown: true, revision: 5},
+		{claim: "the first compaction is in progress", scheduled: 5, entries: []entry{a2, b3, a5}, unknown: true, revision: 5},
 	} {
 		t.Run(tc.claim, func(t *testing.T) {
 			path := writeDatabase(t, tc.scheduled, tc.finished, tc.entries...)
