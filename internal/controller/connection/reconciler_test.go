@@ -128,6 +128,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
+// The operator publishes the addresses of a cluster in the ConfigMap demo-connection. It also repairs a changed or deleted ConfigMap.
 func TestEndpointsFollowTheMembers(t *testing.T) {
 	w := newWorld(t, nil)
 	w.settle()
@@ -176,10 +177,12 @@ func TestDisabledOrDeletedClusterGetsNoConfigMap(t *testing.T) {
 	}
 }
 
+// The operator waits until a foreign ConfigMap with the same name is gone. Only a user's ConfigMap causes an Event: that of a previous
+// cluster is deleted together with its owner.
 func TestNameConflictIsReported(t *testing.T) {
 	for name, c := range map[string]struct {
-		uid     string
-		isEvent bool
+		ownerUID  string // of the EtcdCluster that owns the ConfigMap; the present cluster has u1
+		wantEvent bool
 	}{
 		"ConfigMap of a user":             {"", true},
 		"ConfigMap of a previous cluster": {"u0", false},
@@ -190,9 +193,9 @@ func TestNameConflictIsReported(t *testing.T) {
 				ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo-connection", Labels: map[string]string{"app": "shop"}},
 				Data:       map[string]string{"endpoints": "theirs"},
 			}
-			if c.uid != "" {
-				theirs.Labels = resource.Labels("demo", types.UID(c.uid), "cluster")
-				theirs.OwnerReferences = []metav1.OwnerReference{{APIVersion: "v1", Kind: "EtcdCluster", Name: "demo", UID: types.UID(c.uid)}}
+			if c.ownerUID != "" {
+				theirs.Labels = resource.Labels("demo", types.UID(c.ownerUID), "cluster")
+				theirs.OwnerReferences = []metav1.OwnerReference{{APIVersion: "v1", Kind: "EtcdCluster", Name: "demo", UID: types.UID(c.ownerUID)}}
 			}
 			must(t, w.store.Create(t.Context(), theirs))
 			if result := w.settle(); result.RequeueAfter != conflictRecheck {
@@ -203,7 +206,7 @@ func TestNameConflictIsReported(t *testing.T) {
 			if len(w.recorder.Events) > 0 {
 				event = <-w.recorder.Events
 			}
-			if strings.Contains(event, "NameTaken ConfigMap demo-connection") != c.isEvent {
+			if strings.Contains(event, "NameTaken ConfigMap demo-connection") != c.wantEvent {
 				t.Errorf("the Event is %q", event)
 			}
 			must(t, w.store.Delete(t.Context(), theirs))
@@ -238,11 +241,11 @@ func TestCAsAreWrittenOnceAndThenLeftToTheCertificateController(t *testing.T) {
 		must(t, w.store.Create(t.Context(), resource.TrustConfigMap(c, resource.ClientPlane, hash, text)))
 	}
 	trust("h1", "old")
-	trust("h2", "both")
+	trust("h2", "both") // the old CA and the next one
 	w.settle()
 	w.expectValue("ca.crt", "old")
 	m := w.connection()
-	m.Data["ca.crt"] = "both"
+	m.Data["ca.crt"] = "both" // as the certificate controller does
 	must(t, w.store.Update(t.Context(), m))
 	w.settle()
 	w.expectValue("ca.crt", "both")

@@ -16,36 +16,37 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
+// A member counts as diverged only if a majority of the voters agrees on other data. A difference without such a majority is Unclear.
 func TestTheDataOfAllVotersIsCompared(t *testing.T) {
 	for _, tc := range []struct {
-		claim          string
-		initialMembers []string
+		name           string
+		initialMembers []string // a, b and c if nil
 		change         func(*world)
 		want           v1alpha2.ConsistencyVerdict
 		compared       []string
 		diverged       []string
 		event          string
 	}{
-		{claim: "members with equal data agree", want: v1alpha2.ConsistencyAgreed, compared: []string{"a", "b", "c"}},
-		{claim: "one of three differs", change: func(w *world) { w.etcd.Corrupt("b") }, want: v1alpha2.ConsistencyDiverged,
+		{name: "members with equal data agree", want: v1alpha2.ConsistencyAgreed, compared: []string{"a", "b", "c"}},
+		{name: "one of three differs", change: func(w *world) { w.etcd.Corrupt("b") }, want: v1alpha2.ConsistencyDiverged,
 			compared: []string{"a", "b", "c"}, diverged: []string{"b"}, event: "Warning DataDiverged"},
-		{claim: "one of two differs, but not clear which", initialMembers: []string{"a", "b"}, change: func(w *world) { w.etcd.Corrupt("b") },
+		{name: "one of two differs, but not clear which", initialMembers: []string{"a", "b"}, change: func(w *world) { w.etcd.Corrupt("b") },
 			want: v1alpha2.ConsistencyUnclear, compared: []string{"a", "b"}, event: "Warning DataUnclear"},
-		{claim: "all three differ", change: func(w *world) { w.etcd.Corrupt("a"); w.etcd.Corrupt("b") }, want: v1alpha2.ConsistencyUnclear,
+		{name: "all three differ", change: func(w *world) { w.etcd.Corrupt("a"); w.etcd.Corrupt("b") }, want: v1alpha2.ConsistencyUnclear,
 			compared: []string{"a", "b", "c"}, event: "Warning DataUnclear"},
-		{claim: "one is down, the others agree", change: func(w *world) { w.etcd.Process(clientURL("c")).Stop() },
+		{name: "one is down, the others agree", change: func(w *world) { w.etcd.Process(clientURL("c")).Stop() },
 			want: v1alpha2.ConsistencyAgreed, compared: []string{"a", "b"}},
-		{claim: "one is down, and the others differ", change: func(w *world) { w.etcd.Process(clientURL("c")).Stop(); w.etcd.Corrupt("b") },
+		{name: "one is down, and the others differ", change: func(w *world) { w.etcd.Process(clientURL("c")).Stop(); w.etcd.Corrupt("b") },
 			want: v1alpha2.ConsistencyUnclear, compared: []string{"a", "b"}, event: "Warning DataUnclear"},
-		{claim: "a lagging member is compared at its own revision", change: (*world).stallC, want: v1alpha2.ConsistencyAgreed,
+		{name: "a lagging member is compared at its own revision", change: (*world).stallC, want: v1alpha2.ConsistencyAgreed,
 			compared: []string{"a", "b", "c"}},
-		{claim: "a learner does not count", change: func(w *world) { w.addLearner(); w.etcd.Process(clientURL("c")).Stop() },
+		{name: "a learner is left out, also while c is down", change: func(w *world) { w.addLearner(); w.etcd.Process(clientURL("c")).Stop() },
 			want: v1alpha2.ConsistencyAgreed, compared: []string{"a", "b"}},
-		{claim: "a compaction in between causes no difference", change: (*world).compactOnce, want: v1alpha2.ConsistencyAgreed,
+		{name: "a compaction between two hashes causes no difference", change: (*world).compactOnce, want: v1alpha2.ConsistencyAgreed,
 			compared: []string{"a", "b", "c"}},
-		{claim: "a member on an unexpected volume does not count", change: (*world).swapVolumeOfC, want: v1alpha2.ConsistencyAgreed,
+		{name: "a member on an unexpected volume is left out", change: (*world).swapVolumeOfC, want: v1alpha2.ConsistencyAgreed,
 			compared: []string{"a", "b"}},
-		{claim: "a failed request for a hash causes no difference", change: func(w *world) {
+		{name: "a member whose hash request fails is left out", change: func(w *world) {
 			w.fault = func(c etcdfake.Call) (f etcdfake.Fault) {
 				if c.Method == "HashKV" && c.Endpoint == clientURL("c") {
 					f.Err = etcd.ErrUnreachable
@@ -54,7 +55,7 @@ func TestTheDataOfAllVotersIsCompared(t *testing.T) {
 			}
 		}, want: v1alpha2.ConsistencyAgreed, compared: []string{"a", "b"}},
 	} {
-		t.Run(tc.claim, func(t *testing.T) {
+		t.Run(tc.name, func(t *testing.T) {
 			if tc.initialMembers == nil {
 				tc.initialMembers = []string{"a", "b", "c"}
 			}
@@ -151,7 +152,7 @@ func TestAMemberCountsAsDivergedOnlyIfTwoRoundsOfHashesAgree(t *testing.T) {
 	w.fault = func(c etcdfake.Call) etcdfake.Fault {
 		if c.Method == "HashKV" {
 			if hashes++; hashes == 4 {
-				w.etcd.Corrupt("c") // now all three differ
+				w.etcd.Corrupt("c") // the second round begins, and now all three differ
 			}
 		}
 		return etcdfake.Fault{}
@@ -234,6 +235,7 @@ func TestAVeryLargeDatabaseIsComparedOnlyAfterASignOfCorruption(t *testing.T) {
 	}
 }
 
+// The period, one hour here, is multiplied by the size of the database in units of 256Mi, rounded up.
 func TestLargeDatabasesAreComparedLessOften(t *testing.T) {
 	for size, hours := range map[string]int{"1Mi": 1, "256Mi": 1, "1Gi": 4, "2Gi": 8} {
 		w := newWorld(t, "a", "b", "c")
@@ -258,12 +260,13 @@ func TestLargeDatabasesAreComparedLessOften(t *testing.T) {
 	}
 }
 
+// The status records only full seconds. A comparison in the same second as the sign would not show which of the two came first.
 func TestASignOfCorruptionTriggersOneComparisonInTheNextSecond(t *testing.T) {
 	for claim, suspect := range map[string]func(*world){
-		"an alarm": func(w *world) {
+		"the alarm CORRUPT": func(w *world) {
 			w.changeCluster(func(c *v1alpha2.EtcdCluster) { c.Status.CorruptSince = new(metav1.NewTime(w.clock.Now())) })
 		},
-		"a member that refuses to start": func(w *world) {
+		"a member refuses to start because its data differs": func(w *world) {
 			var m v1alpha2.EtcdMember
 			if err := w.store.Get(w.t.Context(), client.ObjectKey{Namespace: demo.Namespace, Name: "b"}, &m); err != nil {
 				w.t.Fatal(err)
@@ -330,14 +333,14 @@ func TestAComparisonIsMadeWhenTheDeletionOfAnEmptyVolumeWaitsForIt(t *testing.T)
 
 func TestStatusWrittenByOthersIsPreserved(t *testing.T) {
 	w := newWorld(t, "a", "b", "c")
-	w.conflicts = 2
+	w.conflicts = 2 // another writer increments LastOrdinal just before each of the next two patches
 	if check := w.compareWhenDue(); check == nil || check.Verdict != v1alpha2.ConsistencyAgreed {
 		t.Fatalf("got %+v", check)
 	}
 	if c := w.cluster(); c.Status.LastOrdinal != 2 || len(c.Status.Members) != 3 {
 		t.Errorf("the status of other writers is lost: %+v", c.Status)
 	}
-	w.conflicts = 1000
+	w.conflicts = 1000 // every attempt fails, so the result is left to a later pass
 	before := w.cluster().Status.Consistency.CheckedAt
 	w.clock.Step(2 * time.Hour)
 	if result := w.reconcileOnce(); result.RequeueAfter != plan.CacheDelay || !w.cluster().Status.Consistency.CheckedAt.Equal(&before) {

@@ -37,7 +37,7 @@ func TestNoComparisonIsMadeForAnUpgradeThatWaitsForAMember(t *testing.T) {
 func TestAComparisonAfterAnAlarmIsRepeatedOnlyWhenTheMissingMemberReturns(t *testing.T) {
 	w := newWorld(t, "a", "b", "c")
 	w.Period = 0 // no regular comparisons
-	healthy := func(names ...string) {
+	setHealthy := func(names ...string) {
 		w.changeCluster(func(c *v1alpha2.EtcdCluster) {
 			for i := range c.Status.Members {
 				c.Status.Members[i].Healthy = slices.Contains(names, c.Status.Members[i].Name)
@@ -46,21 +46,21 @@ func TestAComparisonAfterAnAlarmIsRepeatedOnlyWhenTheMissingMemberReturns(t *tes
 	}
 	w.changeCluster(func(c *v1alpha2.EtcdCluster) { c.Status.CorruptSince = new(metav1.NewTime(w.clock.Now())) })
 	w.etcd.Process(clientURL("c")).Stop()
-	healthy("a", "b")
+	setHealthy("a", "b")
 	w.compareWhenDue()
 	for _, tc := range []struct {
-		claim   string
-		healthy []string
-		calls   int
-	}{{"it is still down", []string{"a", "b"}, 0}, {"it has returned", []string{"a", "b", "c"}, 3}} {
+		name          string
+		healthy       []string
+		wantHashCalls int
+	}{{"c is still down", []string{"a", "b"}, 0}, {"c has returned", []string{"a", "b", "c"}, 3}} {
 		if len(tc.healthy) == 3 {
 			w.start("c")
 		}
-		healthy(tc.healthy...)
+		setHealthy(tc.healthy...)
 		w.clock.Step(plan.CompareRetry)
 		w.hashCalls = nil
-		if w.reconcileOnce(); len(w.hashCalls) != tc.calls {
-			t.Errorf("%s: hash requests to %v", tc.claim, w.hashCalls)
+		if w.reconcileOnce(); len(w.hashCalls) != tc.wantHashCalls {
+			t.Errorf("%s: hash requests to %v", tc.name, w.hashCalls)
 		}
 	}
 }
@@ -85,6 +85,7 @@ func TestASlowComparisonIsFollowedByAPause(t *testing.T) {
 	}
 }
 
+// A member has diverged if its data differs from that of the majority. A comparison that cannot include it must not clear that verdict.
 func TestADivergedMemberThatIsDownStaysDiverged(t *testing.T) {
 	w := newWorld(t, "a", "b", "c")
 	w.etcd.Corrupt("c")

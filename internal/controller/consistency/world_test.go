@@ -42,13 +42,14 @@ type world struct {
 	clock          *testingclock.FakeClock
 	recorder       *events.FakeRecorder
 	initialMembers []string
-	writes         int
+	writes         int            // attempts to patch the status
 	hashCalls      []string       // endpoints of the calls of HashKV
 	conflicts      int            // number of status updates that fail with a conflict
 	measured       plan.Agreement // the verdict in the metrics
 	fault          func(etcdfake.Call) etcdfake.Fault
 }
 
+// SetComparison makes the world the Meter of the Reconciler. A verdict and its time must be both set or both empty.
 func (w *world) SetComparison(_ types.NamespacedName, a plan.Agreement, at time.Time) {
 	if w.measured = a; at.IsZero() != (a == "") {
 		w.t.Errorf("the Meter received %q at %s", a, at)
@@ -120,6 +121,7 @@ func (w *world) start(name string) {
 	w.run(name, strings.Join(pairs, ","), false)
 }
 
+// run starts a process of the fake etcd. initial is its --initial-cluster, and existing says that it joins a running cluster.
 func (w *world) run(name, initial string, existing bool) {
 	w.t.Helper()
 	_, err := w.etcd.Start(etcdfake.Args{
@@ -159,6 +161,7 @@ func (w *world) create(o client.Object) {
 	}
 }
 
+// patch counts the patches of the status, and makes the next w.conflicts of them meet a conflict.
 func (w *world) patch(
 	ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption,
 ) error {

@@ -18,6 +18,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
+// The policy is a ValidatingAdmissionPolicy that forbids deleting the operator's CRDs. It is needed while that deletion would destroy
+// data: while an EtcdCluster exists, or an EtcdSnapshot with deletionPolicy Delete.
 func TestThePolicyExistsWhileItProtectsData(t *testing.T) {
 	scheme := runtime.NewScheme()
 	if err := errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha2.AddToScheme(scheme)); err != nil {

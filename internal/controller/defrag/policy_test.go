@@ -49,6 +49,7 @@ func newWorld(t *testing.T, policy v1alpha2.EtcdDefragPolicySpec) *world {
 	return w
 }
 
+// fragment gives the member a database of 1000 MiB, of which only 100 MiB are in use.
 func (w *world) fragment() {
 	w.cluster.Members[0].DBSize, w.cluster.Members[0].DBInUse = 1000<<20, 100<<20
 }
@@ -86,7 +87,7 @@ func (w *world) defrags() []v1alpha2.EtcdDefrag {
 	return all.Items
 }
 
-// end ends all EtcdDefrags.
+// end gives all unfinished EtcdDefrags this final phase.
 func (w *world) end(phase v1alpha2.EtcdDefragPhase) {
 	w.t.Helper()
 	for _, o := range w.defrags() {
@@ -99,10 +100,11 @@ func (w *world) end(phase v1alpha2.EtcdDefragPhase) {
 	}
 }
 
-func (w *world) expect(claim, reason string, names ...string) {
+// expect reconciles the policy, and checks the reason of its condition Ready and the names of all EtcdDefrags. step labels a failure.
+func (w *world) expect(step, reason string, names ...string) {
 	w.t.Helper()
 	if got, why := w.reconcile(); !slices.Equal(got, names) || why != reason {
-		w.t.Errorf("%s: got %v, %s", claim, got, why)
+		w.t.Errorf("%s: got %v, %s", step, got, why)
 	}
 }
 
@@ -110,16 +112,16 @@ func (w *world) expect(claim, reason string, names ...string) {
 func TestPolicyCreatesOneDefragInEachWindow(t *testing.T) {
 	w := newWorld(t, v1alpha2.EtcdDefragPolicySpec{Schedule: "0 2 * * *", HistoryLimit: new(int32(1))})
 	w.now = two.Add(-time.Minute)
-	w.expect("before", v1alpha2.ReasonOutsideWindow)
+	w.expect("before the window", v1alpha2.ReasonOutsideWindow)
 	w.now = two.Add(time.Minute)
 	w.expect("in the window", v1alpha2.ReasonDefragmenting, "tidy-20260301-020000")
 	w.end(v1alpha2.EtcdDefragPhaseComplete)
 	w.now = two.Add(30 * time.Minute)
-	w.expect("once in each window", v1alpha2.ReasonOutsideWindow, "tidy-20260301-020000")
+	w.expect("no second one in the same window", v1alpha2.ReasonOutsideWindow, "tidy-20260301-020000")
 	w.now = two.Add(26 * time.Hour)
-	w.expect("after it", v1alpha2.ReasonOutsideWindow, "tidy-20260301-020000")
+	w.expect("an hour after the next day's window has ended", v1alpha2.ReasonOutsideWindow, "tidy-20260301-020000")
 	w.now = two.Add(48 * time.Hour)
-	w.expect("two days later", v1alpha2.ReasonDefragmenting, "tidy-20260301-020000", "tidy-20260303-020000")
+	w.expect("in the window of the third day", v1alpha2.ReasonDefragmenting, "tidy-20260301-020000", "tidy-20260303-020000")
 	w.end(v1alpha2.EtcdDefragPhaseFailed)
 	w.expect("the history is limited, and failures are reported", v1alpha2.ReasonDefragFailed, "tidy-20260303-020000")
 }
@@ -159,7 +161,9 @@ func TestDefragsOfAClusterRunOneAfterTheOther(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	both := func() (states string) {
+	// reconcileBoth returns a line with phase and message for each EtcdDefrag, and then the request in the annotation of the member.
+	// A request is the name and the UID of an EtcdDefrag, which are the same here: "first/first".
+	reconcileBoth := func() (states string) {
 		for range 4 {
 			for _, name := range []string{"second", "first"} {
 				key := types.NamespacedName{Namespace: "ns", Name: name}
@@ -177,7 +181,7 @@ func TestDefragsOfAClusterRunOneAfterTheOther(t *testing.T) {
 		return states + member.Annotations[v1alpha2.AnnotationDefrag]
 	}
 	const begun = "Running 0 of 1 members defragmented, which freed 0 MiB so far\nPending waiting for the end of EtcdDefrag first\nfirst/first"
-	if got := both(); got != begun {
+	if got := reconcileBoth(); got != begun {
 		t.Errorf("got %s", got)
 	}
 	member.Status.Defragmentation = &v1alpha2.MemberDefragmentation{Request: "first/first", FinishedAt: &metav1.Time{Time: w.now},
@@ -185,7 +189,7 @@ func TestDefragsOfAClusterRunOneAfterTheOther(t *testing.T) {
 	if err := w.store.Update(t.Context(), member); err != nil {
 		t.Fatal(err)
 	}
-	if got := both(); !strings.HasPrefix(got, "Complete 1 of 1 members defragmented, which freed 900 MiB\nRunning") ||
+	if got := reconcileBoth(); !strings.HasPrefix(got, "Complete 1 of 1 members defragmented, which freed 900 MiB\nRunning") ||
 		!strings.HasSuffix(got, "second/second") {
 		t.Errorf("got %s", got)
 	}
@@ -193,7 +197,7 @@ func TestDefragsOfAClusterRunOneAfterTheOther(t *testing.T) {
 		t.Error("there is no Event")
 	}
 	w.now = w.now.Add(time.Hour)
-	if both(); len(w.defrags()) != 1 {
+	if reconcileBoth(); len(w.defrags()) != 1 {
 		t.Error("the ended EtcdDefrag still exists")
 	}
 }

@@ -118,7 +118,7 @@ func TestDeletedDefragDoesNotBlockItsPolicy(t *testing.T) {
 	}
 }
 
-// A ResourceQuota for objects is full, or a policy denies EtcdDefrags.
+// A ResourceQuota for objects is full, or an admission policy denies EtcdDefrags.
 func TestPolicyReportsARefusedDefrag(t *testing.T) {
 	w := newWorld(t, v1alpha2.EtcdDefragPolicySpec{})
 	w.cluster.Members[0].DBSize = 150 << 20
@@ -129,5 +129,5 @@ func TestPolicyReportsARefusedDefrag(t *testing.T) {
 			return apierrors.NewForbidden(v1alpha2.GroupVersion.WithResource("etcddefrags").GroupResource(), "tidy", errors.New("exceeded quota"))
 		},
 	})
-	w.expect("refused", v1alpha2.ReasonDefragFailed)
+	w.expect("much free space, but the creation is refused", v1alpha2.ReasonDefragFailed)
 }

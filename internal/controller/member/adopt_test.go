@@ -47,7 +47,7 @@ func (w *world) restoreIdentity() {
 func TestVolumeAndPodAreAnnotatedWithTheMemberID(t *testing.T) {
 	w := newWorld(t, nil)
 	w.settle()
-	record := func(voter bool) {
+	recordMemberID := func(voter bool) {
 		edit(w, w.member(), func(m *v1alpha2.EtcdMember) {
 			m.Status.IsVoter = voter
 			m.Status.Incarnation = &v1alpha2.MemberIncarnation{MemberID: "a1", VolumeUID: m.Status.VolumeUID}
@@ -55,7 +55,7 @@ func TestVolumeAndPodAreAnnotatedWithTheMemberID(t *testing.T) {
 		w.settle()
 	}
 	for _, votes := range []bool{false, true} { // the ID must be known before the first vote
-		record(votes)
+		recordMemberID(votes)
 		onVolume, onPod := w.claim().Annotations[v1alpha2.AnnotationMemberID], w.pod().Annotations[v1alpha2.AnnotationMemberID]
 		if onVolume != "a1" || onPod != "a1" {
 			t.Errorf("voter: %t; the volume has the member ID %q, the Pod has %q", votes, onVolume, onPod)
@@ -127,8 +127,8 @@ func orphanRunningPod(p *corev1.Pod) {
 	p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: resource.EtcdContainer, State: running}}
 }
 
-// TestAnOrphanedPodIsAdopted checks that a member adopts an orphaned Pod if it would create the same one. The Pod
-// then runs on, and is deleted with the member. Other Pods are left alone.
+// TestAnOrphanedPodIsAdopted checks that a member becomes the owner of a running Pod without one, if it would create the same Pod. The
+// Pod then runs on until a restart is requested (spec.start). Other Pods are left alone, and the member reports NameTaken.
 func TestAnOrphanedPodIsAdopted(t *testing.T) {
 	const limit = 5
 	for n := range limit {
@@ -155,7 +155,7 @@ func TestAnOrphanedPodIsAdopted(t *testing.T) {
 		}
 	}
 
-	for claim, change := range map[string]func(*corev1.Pod){
+	for name, change := range map[string]func(*corev1.Pod){
 		"of another cluster": func(p *corev1.Pod) { p.Labels[v1alpha2.LabelClusterUID] = "other" },
 		"created with other settings": func(p *corev1.Pod) {
 			p.Annotations[v1alpha2.AnnotationTemplate] = "other"
@@ -168,7 +168,7 @@ func TestAnOrphanedPodIsAdopted(t *testing.T) {
 		w.restoreIdentity()
 		w.settle()
 		if w.pod() == nil || len(w.pod().OwnerReferences) != 0 || w.failure() != v1alpha2.FailureNameTaken {
-			t.Errorf("a Pod that is %s: failure %q, wrote %v", claim, w.failure(), w.writes)
+			t.Errorf("a Pod that is %s: failure %q, wrote %v", name, w.failure(), w.writes)
 		}
 	}
 }

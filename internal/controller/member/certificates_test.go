@@ -19,6 +19,7 @@ func newTLSMember(t *testing.T) *world {
 	})
 }
 
+// certificate returns the Secret with the member's certificate for clients, annotated with this serial number.
 func (w *world) certificate(serial string) *corev1.Secret {
 	return &corev1.Secret{ObjectMeta: metav1.ObjectMeta{
 		Namespace: w.key.Namespace, Name: resource.LeafName(w.key.Name, resource.ClientPlane),

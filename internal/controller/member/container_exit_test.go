@@ -18,7 +18,7 @@ import (
 
 // recordedExits are the cases in testdata/exits. They were recorded from etcd 3.5, 3.6 and 3.7 with each kind of
 // damage, and with GOTRACEBACK=none as in a member's Pod. A file contains the exit code, and the last 2 KiB of the
-// log, which the kubelet keeps.
+// log, which the kubelet keeps. A key is the name of a file without the version of etcd at its end.
 var recordedExits = map[string]struct {
 	reason string
 	words  string // part of the message
@@ -99,10 +99,10 @@ func TestEveryRecordedExitIsClassified(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	of := regexp.MustCompile(`([a-z].*)-3\.\d\.\d+\.txt$`)
+	caseName := regexp.MustCompile(`([a-z].*)-3\.\d\.\d+\.txt$`)
 	seen := map[string]bool{}
 	for _, file := range files {
-		name := of.FindStringSubmatch(filepath.Base(file))[1]
+		name := caseName.FindStringSubmatch(filepath.Base(file))[1]
 		want, known := recordedExits[name]
 		if !known {
 			t.Errorf("%s has no entry in recordedExits", file)
@@ -124,6 +124,8 @@ func TestEveryRecordedExitIsClassified(t *testing.T) {
 	t.Logf("%d exits", len(files))
 }
 
+// Conclusive means that a single exit proves the damage, because another start cannot change it: an invalid header of the database
+// (db-head), a wrong checksum in the write-ahead log (wal-crc), or lost entries of that log (wal-gone).
 func TestOnlyPermanentDamageIsConclusive(t *testing.T) {
 	proven := map[string]bool{}
 	files, err := filepath.Glob("testdata/exits/*.txt")
@@ -147,15 +149,18 @@ func TestOnlyPermanentDamageIsConclusive(t *testing.T) {
 	}
 }
 
+// Fatal lines decide first, then other errors. Lines of the levels info and warn do not count, unless the log ends with one.
 func TestOnlyTheFinalErrorsInTheLogCount(t *testing.T) {
 	info := `{"level":"info","msg":"applying","error":"walpb: crc mismatch"}` + "\n"
 	warning := `{"level":"warn","msg":"slow","error":"no space left on device"}` + "\n"
 	fatal := `{"level":"fatal","msg":"discovery failed","error":"something else"}`
 	failed := `{"level":"error","msg":"setting up failed","error":"invalid database"}` + "\n"
 	for _, tt := range []struct{ name, tail, want string }{
-		{"only warnings", info + warning + fatal, ""},
-		{"an error before a fatal one", failed + `{"level":"fatal","msg":"x","error":"address already in use"}`, v1alpha2.FailureAddressInUse},
-		{"only an error is known", failed + `{"level":"fatal","msg":"x","error":"y"}`, v1alpha2.FailureCorruptDatabase},
+		{"known errors only in info and warn lines", info + warning + fatal, ""},
+		{"a known fatal error wins over an earlier error",
+			failed + `{"level":"fatal","msg":"x","error":"address already in use"}`, v1alpha2.FailureAddressInUse},
+		{"an earlier error counts if the fatal one is unknown",
+			failed + `{"level":"fatal","msg":"x","error":"y"}`, v1alpha2.FailureCorruptDatabase},
 		{"cut off at the beginning", `aller":"x","msg":"y","error":"walpb: crc mismatch"}`, v1alpha2.FailureCorruptLog},
 		{"cut off at the end", info + `{"level":"fatal","msg":"failed to commit tx","error":"write db: no space left on dev` +
 			`ice","stacktr`, v1alpha2.FailureDiskFull},
@@ -176,8 +181,9 @@ func TestAnExitWithoutLogIsClassifiedByCodeAndDuration(t *testing.T) {
 	}{
 		{"killed at the memory limit", corev1.ContainerStateTerminated{ExitCode: 137, Reason: "OOMKilled"}, v1alpha2.FailureOutOfMemory},
 		{"killed by a signal", corev1.ContainerStateTerminated{ExitCode: 137, Reason: "Error"}, v1alpha2.FailureCrashing},
+		// etcd exits with code 0 right after its start only if its member was removed from the cluster.
 		{"exited at once without an error", corev1.ContainerStateTerminated{}, v1alpha2.FailureRemovedFromEtcd},
-		{"stopped after a while", corev1.ContainerStateTerminated{FinishedAt: minute}, v1alpha2.FailureCrashing},
+		{"exited after a minute without an error", corev1.ContainerStateTerminated{FinishedAt: minute}, v1alpha2.FailureCrashing},
 	} {
 		if got, message := classifyExit("etcd", &tt.end); got != tt.want || message == "" {
 			t.Errorf("%s: got %q %q, want %q", tt.name, got, message, tt.want)

@@ -16,9 +16,9 @@ func waitingFor(reason, message string) corev1.ContainerState {
 func TestEachReasonOfTheKubeletIsNamedWithItsMessage(t *testing.T) {
 	startError := exited(128, "exec: no such file")
 	startError.Terminated.Reason = "StartError"
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		state        corev1.ContainerState
-		reason, want string
+		reason, want string // of the member's failure, and a part of its message; empty for no failure
 	}{
 		"the container is being created": {waitingFor("ContainerCreating", ""), "", ""},
 		"the Pod is being prepared":      {waitingFor("PodInitializing", ""), "", ""},
@@ -42,7 +42,7 @@ func TestEachReasonOfTheKubeletIsNamedWithItsMessage(t *testing.T) {
 			reason, message = f.Reason, f.Message
 		}
 		if reason != tc.reason || !strings.Contains(message, tc.want) {
-			t.Errorf("%s: %s: %s", claim, reason, message)
+			t.Errorf("%s: %s: %s", name, reason, message)
 		}
 	}
 }
@@ -79,10 +79,10 @@ func TestAFailingSidecarIsNotReportedAsAFailureOfEtcd(t *testing.T) {
 	added := func(state, last corev1.ContainerState, ready bool) corev1.ContainerStatus {
 		return corev1.ContainerStatus{Name: "mesh", Image: "mesh:1", State: state, LastTerminationState: last, RestartCount: 99, Ready: ready}
 	}
-	for claim, tc := range map[string]struct {
-		other  corev1.ContainerStatus
-		reason string
-		says   string
+	for name, tc := range map[string]struct {
+		sidecar corev1.ContainerStatus
+		reason  string
+		says    string // part of the message
 	}{
 		"it runs":           {added(running, noState, true), "", ""},
 		"it is starting":    {added(running, noState, false), "", ""},
@@ -91,20 +91,20 @@ func TestAFailingSidecarIsNotReportedAsAFailureOfEtcd(t *testing.T) {
 		"it keeps ending":   {added(backOff, exited(0, ""), false), v1alpha2.FailureSidecarFailing, "the container mesh ends with exit code 0"},
 		"it has no image":   {added(waitingFor("ErrImagePull", "no"), noState, false), v1alpha2.FailureSidecarFailing, "mesh:1 cannot be pulled"},
 	} {
-		for _, first := range []bool{false, true} { // as an init container, too
+		for _, asInit := range []bool{false, true} {
 			pod := &corev1.Pod{Status: status(running, noState, 9)}
-			if first {
+			if asInit {
 				pod.Status = status(waitingFor("PodInitializing", ""), noState, 0)
-				pod.Status.InitContainerStatuses = []corev1.ContainerStatus{tc.other}
+				pod.Status.InitContainerStatuses = []corev1.ContainerStatus{tc.sidecar}
 			} else {
-				pod.Status.ContainerStatuses = append([]corev1.ContainerStatus{tc.other}, pod.Status.ContainerStatuses...)
+				pod.Status.ContainerStatuses = append([]corev1.ContainerStatus{tc.sidecar}, pod.Status.ContainerStatuses...)
 			}
 			reason, message := "", ""
 			if f := podFailure(pod); f != nil {
 				reason, message = f.Reason, f.Message
 			}
 			if reason != tc.reason || !strings.Contains(message, tc.says) {
-				t.Errorf("%s (init container %t): %s: %s", claim, first, reason, message)
+				t.Errorf("%s (init container %t): %s: %s", name, asInit, reason, message)
 			}
 		}
 	}

@@ -63,6 +63,7 @@ var (
 )
 
 func TestTheFailureOfAMemberIsDerivedFromTheStatusOfItsPod(t *testing.T) {
+	// times counts the exits in a row with this reason, and restarts the restarts of the container before the last exit.
 	dataLost := func(times, restarts int32) *v1alpha2.MemberFailure {
 		return &v1alpha2.MemberFailure{
 			Reason: v1alpha2.FailureDataLost, Message: "the volume is empty", ExitCode: new(int32(42)), Times: times, RestartCount: restarts,
@@ -81,13 +82,13 @@ func TestTheFailureOfAMemberIsDerivedFromTheStatusOfItsPod(t *testing.T) {
 	}{
 		{"no status yet", corev1.PodStatus{}, nil},
 		{"running", status(running, noState, 0), nil},
-		{"rejected data", status(exited(42, dataLostOutput), exited(1, ""), 1), dataLost(1, 1)},
-		{"rejected data twice", status(exited(42, dataLostOutput), exited(42, dataLostOutput), 1), dataLost(2, 1)},
-		{"rejected data, in back-off", status(backOff, exited(42, "etcd-launcher: waiting\n"+dataLostOutput), 1), dataLost(1, 1)},
-		{"rejected data, running again", status(running, exited(42, dataLostOutput), 3), dataLost(1, 2)},
-		{"rejected data, but started since", status(running, exited(42, dataLostOutput), 9), nil},
+		{"the launcher reports lost data", status(exited(42, dataLostOutput), exited(1, ""), 1), dataLost(1, 1)},
+		{"lost data, reported twice", status(exited(42, dataLostOutput), exited(42, dataLostOutput), 1), dataLost(2, 1)},
+		{"lost data, in back-off", status(backOff, exited(42, "etcd-launcher: waiting\n"+dataLostOutput), 1), dataLost(1, 1)},
+		{"lost data, and the next attempt is running", status(running, exited(42, dataLostOutput), 3), dataLost(1, 2)},
+		{"lost data, but etcd has started since", status(running, exited(42, dataLostOutput), 9), nil},
 		{"the launcher's exit code without its report", status(exited(42, "killed"), noState, 0), nil},
-		{"exited once", status(exited(1, crashOutput), noState, 0), nil},
+		{"exited once, for an unknown cause", status(exited(1, crashOutput), noState, 0), nil},
 		{"keeps exiting", status(backOff, exited(1, crashOutput), 2), crashing(1, "discovery failed: something new")},
 		{"keeps panicking", status(backOff, exited(2, "{}\npanic: tocommit is out of range\n"), 2),
 			crashing(2, "tocommit is out of range")},
@@ -119,10 +120,11 @@ func TestTheFailureOfAMemberIsDerivedFromTheStatusOfItsPod(t *testing.T) {
 	}
 }
 
-// TestEachExitIsCountedOnce replays the container states that the kubelet reports one after another.
+// TestEachExitIsCountedOnce replays the container states that the kubelet reports one after another. Each state comes with the expected
+// reason and number of exits in a row. A state shows at most the last two exits, and exits that no state shows are not counted.
 func TestEachExitIsCountedOnce(t *testing.T) {
-	bad, other := exited(1, corruptLogOutput), exited(1, crashOutput)
-	up := status(running, bad, 9)
+	bad, other := exited(1, corruptLogOutput), exited(1, crashOutput) // a corrupt write-ahead log, and an unknown cause
+	started := status(running, bad, 9)
 	type observation struct {
 		pod    corev1.PodStatus
 		reason string
@@ -133,17 +135,19 @@ func TestEachExitIsCountedOnce(t *testing.T) {
 		name         string
 		observations []observation
 	}{
-		{"each phase of each exit", []observation{
+		{"three exits, each seen in several states", []observation{
 			{status(bad, noState, 0), log, 1}, {status(running, bad, 1), log, 1}, {status(bad, bad, 1), log, 2},
 			{status(backOff, bad, 1), log, 2}, {status(running, bad, 2), log, 2}, {status(bad, bad, 2), log, 3}, {status(backOff, bad, 2), log, 3},
 		}},
-		{"two exits at once", []observation{{status(bad, bad, 1), log, 2}, {status(backOff, bad, 1), log, 2}}},
+		{"the first state shows two exits", []observation{{status(bad, bad, 1), log, 2}, {status(backOff, bad, 1), log, 2}}},
 		{"missed exits", []observation{{status(backOff, bad, 1), log, 1}, {status(backOff, bad, 5), log, 2}, {status(bad, bad, 7), log, 4}}},
-		{"another exit between", []observation{
+		{"an exit with another cause resets the count", []observation{
 			{status(backOff, bad, 3), log, 1}, {status(backOff, other, 4), v1alpha2.FailureCrashing, 1}, {status(backOff, bad, 5), log, 1},
 		}},
-		{"another exit between, observed late", []observation{{status(backOff, bad, 3), log, 1}, {status(bad, other, 5), log, 1}}},
-		{"started in between", []observation{{status(bad, bad, 1), log, 2}, {up, none, 0}, {status(bad, noState, 9), log, 1}}},
+		{"an exit with another cause resets the count, also if it is seen only afterwards", []observation{
+			{status(backOff, bad, 3), log, 1}, {status(bad, other, 5), log, 1},
+		}},
+		{"a start resets the count", []observation{{status(bad, bad, 1), log, 2}, {started, none, 0}, {status(bad, noState, 9), log, 1}}},
 		{"waiting to restart", []observation{{status(bad, bad, 1), log, 2}, {status(waiting("ContainerCreating"), bad, 1), log, 2}}},
 	} {
 		w := newWorld(t, nil)
@@ -206,7 +210,7 @@ func TestAnExitOfAnEarlierPodIsNotCountedAgain(t *testing.T) {
 	crashed := w.pod()
 	w.removeObject(w.pod())
 	w.settle()
-	for claim, cached := range map[string]*corev1.Pod{
+	for name, cached := range map[string]*corev1.Pod{
 		"the crashed Pod": crashed,
 		"the crashed Pod, which is being deleted": func() *corev1.Pod {
 			p := crashed.DeepCopy()
@@ -217,7 +221,7 @@ func TestAnExitOfAnEarlierPodIsNotCountedAgain(t *testing.T) {
 		w.r.Client = staleClient(w, cached)
 		w.wantWrites(nil)
 		if f := w.member().Status.Failure; f == nil || f.Times != 1 {
-			t.Errorf("the cache shows %s: the failure is %+v", claim, f)
+			t.Errorf("the cache shows %s: the failure is %+v", name, f)
 		}
 	}
 }
@@ -240,10 +244,10 @@ func TestAnIdleMemberIsReadOnlyFromTheCache(t *testing.T) {
 // back-off.
 func TestThePodIsReplacedOnceIfOnlyASecondExitWouldProveTheFailure(t *testing.T) {
 	for _, tt := range []struct {
-		name     string
-		recorded bool
-		status   corev1.PodStatus
-		again    bool
+		name      string
+		hasServed bool // the status records that etcd has run on the volume
+		status    corev1.PodStatus
+		replaced  bool
 	}{
 		{"in back-off after a log that etcd could not read", true, status(backOff, exited(1, readErrorOutput), 1), true},
 		{"already running once more", true, status(running, exited(1, readErrorOutput), 1), false},
@@ -257,7 +261,7 @@ func TestThePodIsReplacedOnceIfOnlyASecondExitWouldProveTheFailure(t *testing.T)
 			w := newWorld(t, nil)
 			w.settle()
 			edit(w, w.member(), func(m *v1alpha2.EtcdMember) {
-				if tt.recorded {
+				if tt.hasServed {
 					m.Status.Incarnation = &v1alpha2.MemberIncarnation{MemberID: "1", VolumeUID: m.Status.VolumeUID}
 				}
 			})
@@ -266,10 +270,10 @@ func TestThePodIsReplacedOnceIfOnlyASecondExitWouldProveTheFailure(t *testing.T)
 				edit(w, w.pod(), func(p *corev1.Pod) { p.Status = tt.status })
 				w.settle()
 			}
-			if again := w.pod().UID != first; again != tt.again {
-				t.Errorf("replaced the Pod: %v", again)
+			if replaced := w.pod().UID != first; replaced != tt.replaced {
+				t.Errorf("replaced the Pod: %v", replaced)
 			}
-			if deletes := strings.Count(strings.Join(w.writes, ","), "delete"); tt.again && deletes != 1 {
+			if deletes := strings.Count(strings.Join(w.writes, ","), "delete"); tt.replaced && deletes != 1 {
 				t.Errorf("%d Pods were deleted: %v", deletes, w.writes)
 			}
 		})
@@ -278,14 +282,14 @@ func TestThePodIsReplacedOnceIfOnlyASecondExitWouldProveTheFailure(t *testing.T)
 
 func TestAVolumeTooSmallForEtcdIsReported(t *testing.T) {
 	full := readExit(t, "testdata/exits/disk-small-3.6.16.txt")
-	for size, want := range map[string]bool{"100Mi": true, "1Gi": false} {
+	for size, tooSmall := range map[string]bool{"100Mi": true, "1Gi": false} {
 		w := newWorld(t, func(c *v1alpha2.EtcdCluster) { c.Spec.Storage.Size = apiresource.MustParse(size) })
 		w.settle()
 		edit(w, w.pod(), func(p *corev1.Pod) { p.Status = status(corev1.ContainerState{Terminated: full}, noState, 0) })
 		w.settle()
 		message := w.member().Status.Failure.Message
 		hint := "spec.storage.size is " + size + " and should be at least 192Mi"
-		if w.failure() != v1alpha2.FailureDiskFull || strings.Contains(message, hint) != want {
+		if w.failure() != v1alpha2.FailureDiskFull || strings.Contains(message, hint) != tooSmall {
 			t.Errorf("%s: %s %q", size, w.failure(), message)
 		}
 	}
@@ -302,6 +306,7 @@ func TestAMissingStorageClassIsNamed(t *testing.T) {
 	}
 }
 
+// A member that joins starts before the member that it replaces is removed, so it needs extra room. An initial member does not.
 func TestAnUnschedulableNewMemberIsReportedToNeedRoomForOneMore(t *testing.T) {
 	for _, joins := range []bool{true, false} {
 		w := newWorld(t, nil)
@@ -332,9 +337,9 @@ func TestTheConditionReadySaysWhyAMemberDoesNotServe(t *testing.T) {
 	}{
 		{"serving", ready, true, metav1.ConditionTrue, v1alpha2.ReasonMemberServing},
 		{"starting", corev1.PodStatus{}, true, metav1.ConditionFalse, v1alpha2.ReasonMemberStarting},
-		{"a learner", up, false, metav1.ConditionFalse, v1alpha2.ReasonMemberStarting},
-		{"without a quorum", up, true, metav1.ConditionFalse, v1alpha2.ReasonMemberNotServing},
-		{"broken", broken, true, metav1.ConditionFalse, v1alpha2.FailureDataLost},
+		{"etcd runs as a learner", up, false, metav1.ConditionFalse, v1alpha2.ReasonMemberStarting},
+		{"a voter runs but is not ready, as without a quorum", up, true, metav1.ConditionFalse, v1alpha2.ReasonMemberNotServing},
+		{"the data is lost", broken, true, metav1.ConditionFalse, v1alpha2.FailureDataLost},
 	} {
 		w := newWorld(t, nil)
 		w.settle()

@@ -99,6 +99,7 @@ func TestADeletedInheritedPodIsReplacedUnlessItsDataWasInMemory(t *testing.T) {
 	}
 }
 
+// wantNextPod checks that this operator has created a new Pod, which starts on the inherited data in its old directory.
 func (w *world) wantNextPod() {
 	w.t.Helper()
 	pod := w.pod()
@@ -130,6 +131,6 @@ func TestACrashingInheritedPodIsReplacedUnlessItsDataIsInMemory(t *testing.T) {
 	edit(w, w.pod(), func(p *corev1.Pod) { p.Status = status(backOff, exited(1, ""), 9) })
 	w.settle()
 	if pod := w.pod(); pod == nil || !resource.IsInheritedPod(pod) || w.member().Status.Failure.Times == 0 {
-		t.Errorf("without a volume, the member has to be replaced: %+v", w.member().Status.Failure)
+		t.Errorf("with data in memory, the Pod must stay and the exit must count: %+v", w.member().Status.Failure)
 	}
 }

@@ -42,7 +42,7 @@ func TestTheStateOfANodeFollowsItsConditionAndTaints(t *testing.T) {
 		{"ready", node("a", true), nodeUp},
 		{"ready and drained", node("a", true, corev1.TaintNodeUnschedulable), nodeUp},
 		{"not ready", node("a", false), nodeDown},
-		{"new", &corev1.Node{}, nodeDown},
+		{"new, without a condition", &corev1.Node{}, nodeDown},
 		{"unreachable, with an outdated condition", node("a", true, corev1.TaintNodeUnreachable), nodeDown},
 		{"tainted as not ready", node("a", true, corev1.TaintNodeNotReady), nodeDown},
 		{"shut down", node("a", false, corev1.TaintNodeUnreachable, corev1.TaintNodeOutOfService), nodeOff},
@@ -110,6 +110,7 @@ var (
 	shutDownNode = node("n1", false, corev1.TaintNodeUnreachable, corev1.TaintNodeOutOfService)
 )
 
+// NodeLost means that the data is tied to particular nodes, and none of them is up. With NodeDown, the member can go on elsewhere.
 func TestAMemberOnADownNodeIsLostOnlyIfItsDataIsTiedToThatNode(t *testing.T) {
 	local := onNodes(corev1.LabelHostname, corev1.NodeSelectorOpIn, "n1.example")
 	for _, tt := range []struct {
@@ -118,13 +119,13 @@ func TestAMemberOnADownNodeIsLostOnlyIfItsDataIsTiedToThatNode(t *testing.T) {
 		change   func(*v1alpha2.EtcdCluster)
 		want     string
 	}{
-		{"with a volume of the node", local, nil, v1alpha2.FailureNodeLost},
-		{"with a volume of the node by a driver's label",
+		{"a volume tied to n1 by its hostname", local, nil, v1alpha2.FailureNodeLost},
+		{"a volume tied to n1 by a storage driver's label",
 			onNodes("storage.example/node", corev1.NodeSelectorOpIn, "n1"), nil, v1alpha2.FailureNodeLost},
-		{"with a volume of both nodes", onNodes(corev1.LabelHostname, corev1.NodeSelectorOpExists), nil, v1alpha2.FailureNodeDown},
-		{"with a volume of another zone's nodes",
+		{"a volume that both nodes reach", onNodes(corev1.LabelHostname, corev1.NodeSelectorOpExists), nil, v1alpha2.FailureNodeDown},
+		{"a volume tied to other zones, which may get new nodes",
 			onNodes(corev1.LabelTopologyZone, corev1.NodeSelectorOpNotIn, "z"), nil, v1alpha2.FailureNodeDown},
-		{"with a volume of any node", nil, nil, v1alpha2.FailureNodeDown},
+		{"a volume without node affinity", nil, nil, v1alpha2.FailureNodeDown},
 		{"in memory", nil, inMemory, v1alpha2.FailureNodeLost},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -148,6 +149,7 @@ func TestAMemberOnADownNodeIsLostOnlyIfItsDataIsTiedToThatNode(t *testing.T) {
 
 func TestProvenLossOfDataIsReportedInsteadOfANodeThatIsDown(t *testing.T) {
 	for reason, end := range map[string]corev1.ContainerState{
+		// An exit with an unknown cause proves nothing, so there the node is reported.
 		v1alpha2.FailureDataLost: exited(42, dataLostOutput), v1alpha2.FailureNodeLost: exited(1, "no known error"),
 		v1alpha2.FailureCorruptLog: exited(1, corruptLogOutput),
 	} {
@@ -161,6 +163,8 @@ func TestProvenLossOfDataIsReportedInsteadOfANodeThatIsDown(t *testing.T) {
 	}
 }
 
+// A node is dead if it is tainted as out of service, or if its Node object has been gone for nodeQuarantine. A node that is only silent
+// may still run etcd. The write "force a" is the deletion of the Pod without a grace period.
 func TestAPodIsForceDeletedOnlyFromADeadNode(t *testing.T) {
 	for _, tt := range []struct {
 		name string
@@ -253,6 +257,7 @@ func TestALostNodeStaysReportedWhileThePodIsCreatedAgain(t *testing.T) {
 	}
 }
 
+// The keys are what the volume is tied to. No node is in the zone, location or region "y", but new nodes may appear there.
 func TestAnUnschedulableMemberIsNotLostWhileANodeMayReachItsVolume(t *testing.T) {
 	for name, affinity := range map[string]*corev1.VolumeNodeAffinity{
 		"any node": nil, "a node that is up": onNodes(corev1.LabelHostname, corev1.NodeSelectorOpIn, "n2.example"),
@@ -275,17 +280,18 @@ func TestAnUnschedulableMemberIsNotLostWhileANodeMayReachItsVolume(t *testing.T)
 	}
 }
 
+// The keys say which nodes are cordoned. n1 and n2 are both in the zone z. "too little CPU" is the scheduler's message, left unchanged.
 func TestACordonIsReportedIfAllNodesThatReachTheVolumeAreCordoned(t *testing.T) {
 	for name, tt := range map[string]struct {
 		affinity *corev1.VolumeNodeAffinity
 		cordoned []string
 		want     string
 	}{
-		"the node of the volume":      {onNodes(corev1.LabelHostname, corev1.NodeSelectorOpIn, "n1.example"), []string{"n1"}, "is cordoned"},
-		"another node":                {onNodes(corev1.LabelHostname, corev1.NodeSelectorOpIn, "n1.example"), []string{"n2"}, "too little CPU"},
-		"one of two nodes of a zone":  {onNodes(corev1.LabelTopologyZone, corev1.NodeSelectorOpIn, "z"), []string{"n1"}, "too little CPU"},
-		"both nodes of a zone":        {onNodes(corev1.LabelTopologyZone, corev1.NodeSelectorOpIn, "z"), []string{"n1", "n2"}, "is cordoned"},
-		"a volume that any node uses": {nil, []string{"n1"}, "too little CPU"},
+		"the node of the volume":     {onNodes(corev1.LabelHostname, corev1.NodeSelectorOpIn, "n1.example"), []string{"n1"}, "is cordoned"},
+		"another node":               {onNodes(corev1.LabelHostname, corev1.NodeSelectorOpIn, "n1.example"), []string{"n2"}, "too little CPU"},
+		"one of two nodes of a zone": {onNodes(corev1.LabelTopologyZone, corev1.NodeSelectorOpIn, "z"), []string{"n1"}, "too little CPU"},
+		"both nodes of a zone":       {onNodes(corev1.LabelTopologyZone, corev1.NodeSelectorOpIn, "z"), []string{"n1", "n2"}, "is cordoned"},
+		"n1, but no node affinity":   {nil, []string{"n1"}, "too little CPU"},
 	} {
 		w := newScheduledMember(t, tt.affinity, nil)
 		for _, cordoned := range tt.cordoned {
@@ -321,7 +327,7 @@ func TestAMemberIsNotLostBecauseOfMissingReadPermissions(t *testing.T) {
 		}
 		want := v1alpha2.FailureNodeDown
 		if kind == "nodes" {
-			want = ""
+			want = "" // the operator cannot even see that the node is down
 		}
 		if w.failure() != want {
 			t.Errorf("%s cannot be read: got %q, want %q", kind, w.failure(), want)

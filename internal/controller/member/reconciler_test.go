@@ -95,6 +95,7 @@ func TestAnInitialMemberMayNotFormANewClusterOnceAClusterIDIsRecorded(t *testing
 	}
 }
 
+// The first Pod has used the grant (see firstStart) and is gone. change produces the last state of that Pod that the operator saw.
 func TestTheNextPodGetsTheGrantOnlyIfEtcdProvablyNeverStarted(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
@@ -255,15 +256,15 @@ func TestAGrantIsNotUsedIfTheMemberChangedSinceItWasRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	if grant := w.member().Status.Grant; grant.State != v1alpha2.GrantOpen {
-		t.Errorf("a recorded member got %+v", grant)
+		t.Errorf("the member has run before, but its grant was used: %+v", grant)
 	}
 }
 
 func TestCachedStateIsConfirmedBeforeEachStep(t *testing.T) {
 	w := newWorld(t, nil)
-	running := w.member()
+	unpaused := w.member()
 	edit(w, w.member(), func(m *v1alpha2.EtcdMember) { m.Spec.Dormant = true })
-	w.r.Client = staleClient(w, running)
+	w.r.Client = staleClient(w, unpaused)
 	w.settle()
 	if w.pod() != nil || w.claim() != nil {
 		t.Error("the member was started because the cache did not show yet that it is paused")
@@ -279,7 +280,7 @@ func TestCachedStateIsConfirmedBeforeEachStep(t *testing.T) {
 }
 
 func TestObjectsOfOthersAreLeftAlone(t *testing.T) {
-	for _, name := range []string{"a", "data-a"} {
+	for _, name := range []string{"a", "data-a"} { // a foreign Pod or claim has the name that the member needs
 		w := newWorld(t, nil)
 		meta := metav1.ObjectMeta{Namespace: w.key.Namespace, Name: w.key.Name}
 		var o client.Object = &corev1.Pod{ObjectMeta: meta}
@@ -304,9 +305,9 @@ func TestObjectsOfOthersAreLeftAlone(t *testing.T) {
 }
 
 func TestNothingIsCreatedWithoutAnEnabledCluster(t *testing.T) {
-	for name, gone := range map[string]func(*world, *v1alpha2.EtcdCluster){
+	for name, change := range map[string]func(*world, *v1alpha2.EtcdCluster){
 		"deleted": func(w *world, c *v1alpha2.EtcdCluster) { w.removeObject(c) },
-		"created again": func(w *world, c *v1alpha2.EtcdCluster) {
+		"replaced by another cluster of the same name": func(w *world, c *v1alpha2.EtcdCluster) {
 			w.removeObject(c)
 			recreated := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: c.Name}, Spec: c.Spec}
 			if err := w.api.Create(w.t.Context(), recreated); err != nil {
@@ -322,7 +323,7 @@ func TestNothingIsCreatedWithoutAnEnabledCluster(t *testing.T) {
 		w := newWorld(t, nil)
 		cluster := &v1alpha2.EtcdCluster{}
 		w.get(cluster, "db")
-		gone(w, cluster)
+		change(w, cluster)
 		w.settle()
 		if w.pod() != nil || w.claim() != nil {
 			t.Errorf("%s: a Pod or volume was created", name)

@@ -17,7 +17,7 @@ import (
 )
 
 func TestEachWayOfRejectingThePodIsReportedAsAFailureOfTheMember(t *testing.T) {
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		err          error
 		reason, says string
 	}{
@@ -26,7 +26,7 @@ func TestEachWayOfRejectingThePodIsReportedAsAFailureOfTheMember(t *testing.T) {
 			forbidden("runAsUser: Invalid value: 65532: must be in the ranges: [1000600000, 1000609999]"), v1alpha2.FailurePodRefused,
 			"platformUserIDs=true",
 		},
-		"a webhook with a code of its own": {
+		"a webhook that denies with the HTTP status of a conflict": {
 			&apierrors.StatusError{ErrStatus: metav1.Status{Code: 409, Message: `admission webhook "a.b" denied the request: no`}},
 			v1alpha2.FailurePodRefused, "denied the request: no",
 		},
@@ -41,7 +41,7 @@ func TestEachWayOfRejectingThePodIsReportedAsAFailureOfTheMember(t *testing.T) {
 			_, _ = w.r.Reconcile(t.Context(), requestFor(w))
 		}
 		if f := w.member().Status.Failure; f == nil || f.Reason != tc.reason || !strings.Contains(f.Message, tc.says) {
-			t.Errorf("%s: the failure is %+v", claim, f)
+			t.Errorf("%s: the failure is %+v", name, f)
 		}
 	}
 }
@@ -50,11 +50,11 @@ func TestEachWayOfRejectingThePodIsReportedAsAFailureOfTheMember(t *testing.T) {
 // its JSON report. The same text in etcd's log proves nothing.
 func TestOnlyTheLauncherProvesThatAVolumeIsEmpty(t *testing.T) {
 	const report = `{"reason":"DataLost","message":"gone","volume":"uid","empty":true}`
-	for claim, tc := range map[string]struct {
-		end  corev1.ContainerState
-		want bool
+	for name, tc := range map[string]struct {
+		end         corev1.ContainerState
+		markedEmpty bool
 	}{
-		"the launcher found nothing":                            {exited(42, report), true},
+		"the launcher found an empty volume":                    {exited(42, report), true},
 		"the launcher found other files":                        {exited(42, strings.Replace(report, "true", "false", 1)), false},
 		"the report of an older launcher lacks the field empty": {exited(42, dataLostOutput), false},
 		"etcd has written the same text":                        {exited(1, report), false},
@@ -72,20 +72,21 @@ func TestOnlyTheLauncherProvesThatAVolumeIsEmpty(t *testing.T) {
 			m.Spec.Removal = &v1alpha2.MemberRemoval{Reason: "DataLost", KeepVolume: true, Confirmed: true}
 		})
 		w.settle()
-		claimed := w.claim()
-		if claimed.Labels[v1alpha2.LabelSetAside] != "DataLost" {
-			t.Fatalf("%s: the volume was not set aside: %v", claim, claimed.Labels)
+		claim := w.claim()
+		if claim.Labels[v1alpha2.LabelSetAside] != "DataLost" {
+			t.Fatalf("%s: the volume was not set aside: %v", name, claim.Labels)
 		}
-		if got := claimed.Annotations[v1alpha2.AnnotationEmpty] == "true"; got != tc.want {
-			t.Errorf("%s: marked as empty %t", claim, got)
+		if got := claim.Annotations[v1alpha2.AnnotationEmpty] == "true"; got != tc.markedEmpty {
+			t.Errorf("%s: marked as empty %t", name, got)
 		}
 	}
 }
 
+// Annotations of the user reach the volume, but cannot set or overwrite those of the operator.
 func TestAddedAnnotationsReachTheVolume(t *testing.T) {
 	w := newWorld(t, nil)
 	w.settle()
-	made := w.claim().Annotations[v1alpha2.AnnotationMemberUID]
+	memberUID := w.claim().Annotations[v1alpha2.AnnotationMemberUID]
 	edit(w, w.member(), func(m *v1alpha2.EtcdMember) {
 		m.Spec.AdditionalMetadata = &v1alpha2.AdditionalMetadata{Annotations: map[string]string{
 			"prune": "no", v1alpha2.AnnotationMemberUID: "stolen", v1alpha2.AnnotationMemberID: "1",
@@ -93,7 +94,7 @@ func TestAddedAnnotationsReachTheVolume(t *testing.T) {
 	})
 	w.settle()
 	got := w.claim().Annotations
-	if _, votes := got[v1alpha2.AnnotationMemberID]; got["prune"] != "no" || got[v1alpha2.AnnotationMemberUID] != made || votes {
+	if _, hasID := got[v1alpha2.AnnotationMemberID]; got["prune"] != "no" || got[v1alpha2.AnnotationMemberUID] != memberUID || hasID {
 		t.Errorf("the volume has the annotations %v", got)
 	}
 }

@@ -35,44 +35,46 @@ func newServingMember(t *testing.T) *world {
 	return w
 }
 
+// Before a restart, the operator checks the next Pod with a dry run, and checks the other members. It then evicts the Pod. If the eviction
+// is refused, it checks the members again and deletes the Pod, so a refused eviction does not prevent the restart.
 func TestAPodIsRestartedOnlyIfTheOthersCanDoWithoutItAndTheNextOneIsAccepted(t *testing.T) {
-	const tight = "exceeded quota: q, requested: pods=1,limits.memory=0, used: pods=3,limits.memory=0, limited: pods=3,limits.memory=0"
+	const full = "exceeded quota: q, requested: pods=1,limits.memory=0, used: pods=3,limits.memory=0, limited: pods=3,limits.memory=0"
 	for _, tc := range []struct {
-		claim     string
-		refuse    error
-		budget    error
+		name      string
+		dryRunErr error
+		evictErr  error
 		observed  *plan.Cluster
 		restarted bool
 		failure   string
-		message   string
+		message   string // part of the message of the condition Ready
 	}{
-		{claim: "the others are healthy", restarted: true},
-		{claim: "the disruption budget never has room", budget: apierrors.NewTooManyRequests("no", 0), restarted: true},
-		{claim: "the operator has no right to evict", budget: forbidden("no right"), restarted: true},
-		{claim: "a policy forbids evictions", budget: apierrors.NewInvalid(schema.GroupKind{Kind: "Eviction"}, "a", nil), restarted: true},
-		{claim: "a webhook rejects evictions without a reason", budget: apierrors.NewBadRequest("denied the request"), restarted: true},
-		{claim: "the disruption budget is not computed in time", budget: context.DeadlineExceeded, restarted: true},
-		{claim: "another member is down", message: "QuorumWithoutIt", observed: &plan.Cluster{ClusterID: 1, Members: []plan.Member{
+		{name: "the others are healthy", restarted: true},
+		{name: "the disruption budget never has room", evictErr: apierrors.NewTooManyRequests("no", 0), restarted: true},
+		{name: "the operator has no right to evict", evictErr: forbidden("no right"), restarted: true},
+		{name: "a policy forbids evictions", evictErr: apierrors.NewInvalid(schema.GroupKind{Kind: "Eviction"}, "a", nil), restarted: true},
+		{name: "a webhook rejects evictions without a reason", evictErr: apierrors.NewBadRequest("denied the request"), restarted: true},
+		{name: "the disruption budget is not computed in time", evictErr: context.DeadlineExceeded, restarted: true},
+		{name: "another member is down", message: "QuorumWithoutIt", observed: &plan.Cluster{ClusterID: 1, Members: []plan.Member{
 			{Name: "a", Role: plan.Voter, Healthy: true, Ready: true},
 			{Name: "b", Role: plan.Voter, Healthy: true, Ready: true}, {Name: "c", Role: plan.Voter},
 		}}},
-		{claim: "a policy rejects the next Pod", refuse: forbidden("no root"), failure: v1alpha2.FailurePodRefused, message: "no root"},
-		{claim: "a quota rejects the next Pod", refuse: forbidden("exceeded quota: q, requested: pods=2, used: pods=3, limited: pods=3"),
+		{name: "a policy rejects the next Pod", dryRunErr: forbidden("no root"), failure: v1alpha2.FailurePodRefused, message: "no root"},
+		{name: "a quota rejects the next Pod", dryRunErr: forbidden("exceeded quota: q, requested: pods=2, used: pods=3, limited: pods=3"),
 			failure: v1alpha2.FailurePodRefused, message: "exceeded quota"},
-		{claim: "a quota requires limits", refuse: forbidden("failed quota: q: must specify limits.cpu for: etcd"),
+		{name: "a quota requires limits", dryRunErr: forbidden("failed quota: q: must specify limits.cpu for: etcd"),
 			failure: v1alpha2.FailurePodRefused, message: "spec.resources of the EtcdCluster"},
-		{claim: "a quota has room once the old Pod is gone", refuse: forbidden(tight), restarted: true},
-		{claim: "a webhook does not support dry runs", restarted: true,
-			refuse: apierrors.NewBadRequest(`admission webhook "x" does not support dry run`)},
+		{name: "a quota has room once the old Pod is gone", dryRunErr: forbidden(full), restarted: true},
+		{name: "a webhook does not support dry runs", restarted: true,
+			dryRunErr: apierrors.NewBadRequest(`admission webhook "x" does not support dry run`)},
 	} {
-		t.Run(tc.claim, func(t *testing.T) {
+		t.Run(tc.name, func(t *testing.T) {
 			w := newServingMember(t)
 			if tc.observed != nil {
 				tc.observed.Members[0].Name = w.key.Name
 			}
-			w.dryRunErr, w.evictionErr, w.observed = tc.refuse, tc.budget, tc.observed
+			w.dryRunErr, w.evictionErr, w.observed = tc.dryRunErr, tc.evictErr, tc.observed
 			writes := w.settle()
-			if want := map[bool]string{true: "evict a", false: "delete a"}[tc.budget == nil]; slices.Contains(writes, want) != tc.restarted {
+			if want := map[bool]string{true: "evict a", false: "delete a"}[tc.evictErr == nil]; slices.Contains(writes, want) != tc.restarted {
 				t.Errorf("wrote %v", writes)
 			}
 			m := w.member()
@@ -140,6 +142,8 @@ func TestAPodWhoseEtcdAnswersIsNotForceDeleted(t *testing.T) {
 	}
 }
 
+// The old Pod frees one Pod and 1Gi of requested memory: etcd and the sidecar count, the plain init container does not. The new Pod
+// fits if requested + used - freed is at most limited. A refusal in another form counts as not fitting.
 func TestAQuotaIsComparedWithTheDifferenceBetweenOldAndNewPod(t *testing.T) {
 	asking := func(memory string) corev1.ResourceRequirements {
 		return corev1.ResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceMemory: apiresource.MustParse(memory)}}

@@ -68,7 +68,7 @@ func (w *world) changeCredentials() {
 	w.writes = n
 }
 
-// setFetchExit sets the status of the Pod after its fetch container has exited.
+// setFetchExit sets the status of the Pod after its fetch container, the init container that downloads the snapshot, has exited.
 func (w *world) setFetchExit(code int32, message string) {
 	edit(w, w.pod(), func(pod *corev1.Pod) {
 		pod.Status.InitContainerStatuses = []corev1.ContainerStatus{{
@@ -177,8 +177,9 @@ func TestAdviceForAnUnreadableSnapshotOnAVolumeDoesNotMentionASecret(t *testing.
 	}
 }
 
+// In none of these cases does the Pod wait for a failed fetch, so it must stay.
 func TestNewCredentialsRestartOnlyAPodWhoseFetchFailed(t *testing.T) {
-	for claim, given := range map[string]func(*world){
+	for name, given := range map[string]func(*world){
 		"a running fetch":                        func(*world) {},
 		"a successful fetch, with etcd starting": func(w *world) { w.setFetchExit(0, "") },
 		"a fetch that failed once, with etcd crashing since": func(w *world) {
@@ -186,7 +187,7 @@ func TestNewCredentialsRestartOnlyAPodWhoseFetchFailed(t *testing.T) {
 			edit(w, w.pod(), func(pod *corev1.Pod) { pod.Status.ContainerStatuses[0].ContainerID = "containerd://1" })
 		},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			w := newRestoringMember(t, nil)
 			w.settle()
 			first := w.pod().UID
@@ -201,22 +202,23 @@ func TestNewCredentialsRestartOnlyAPodWhoseFetchFailed(t *testing.T) {
 }
 
 // TestARestoringMemberInMemoryStartsOverOnlyIfEtcdNeverRan deletes the Pod in various states. If etcd may have run in it, a second
-// restore would silently drop the writes that etcd acknowledged, so the member must report its data as lost.
+// restore would silently drop the writes that etcd acknowledged, so the member must report its data as lost. Each case changes
+// the last status of a Pod that ended while its fetch was interrupted.
 func TestARestoringMemberInMemoryStartsOverOnlyIfEtcdNeverRan(t *testing.T) {
 	etcdOf := func(pod *corev1.Pod) *corev1.ContainerStatus { return &pod.Status.ContainerStatuses[0] }
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		change     func(*corev1.Pod)
 		startsOver bool
 	}{
-		"the fetch was interrupted":  {func(*corev1.Pod) {}, true},
-		"the fetch had succeeded":    {func(pod *corev1.Pod) { pod.Status.InitContainerStatuses[0].State.Terminated.ExitCode = 0 }, false},
-		"etcd was started":           {func(pod *corev1.Pod) { etcdOf(pod).ContainerID = "containerd://1" }, false},
-		"etcd was started before":    {func(pod *corev1.Pod) { etcdOf(pod).RestartCount = 1 }, false},
-		"the Pod has not ended":      {func(pod *corev1.Pod) { pod.Status.Phase = corev1.PodPending }, false},
-		"the container may have run": {func(pod *corev1.Pod) { etcdOf(pod).State = terminated(137) }, false},
-		"the Pod restores nothing":   {func(pod *corev1.Pod) { pod.Spec.Containers[0].Args = pod.Spec.Containers[0].Args[:4] }, false},
+		"the fetch was interrupted": {func(*corev1.Pod) {}, true},
+		"the fetch had succeeded":   {func(pod *corev1.Pod) { pod.Status.InitContainerStatuses[0].State.Terminated.ExitCode = 0 }, false},
+		"etcd was started":          {func(pod *corev1.Pod) { etcdOf(pod).ContainerID = "containerd://1" }, false},
+		"etcd has restarted":        {func(pod *corev1.Pod) { etcdOf(pod).RestartCount = 1 }, false},
+		"the Pod has not ended":     {func(pod *corev1.Pod) { pod.Status.Phase = corev1.PodPending }, false},
+		"etcd is shown as ended":    {func(pod *corev1.Pod) { etcdOf(pod).State = terminated(137) }, false},
+		"the Pod restores nothing":  {func(pod *corev1.Pod) { pod.Spec.Containers[0].Args = pod.Spec.Containers[0].Args[:4] }, false},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			w := newRestoringMember(t, func(c *v1alpha2.EtcdCluster) { c.Spec.Storage.Medium = v1alpha2.StorageMediumMemory })
 			w.settle()
 			first := w.pod().UID
@@ -252,20 +254,20 @@ func TestTheCauseOfAFailedFetchIsReported(t *testing.T) {
 	const failed, tooNew = v1alpha2.FailureRestore, v1alpha2.FailureSnapshotTooNew
 	none := corev1.ContainerState{}
 	running := corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		now, before  corev1.ContainerState
-		reason, word string
+		reason, word string // of the failure, and a part of its message; empty for no failure
 	}{
 		"the first fetch is running":          {running, none, "", ""},
 		"the fetch succeeded":                 {exitWith(0, ""), none, "", ""},
 		"the snapshot is missing":             {exitWith(1, task.SnapshotMissing), none, failed, "SnapshotMissing: so it is; put"},
-		"while it is retried":                 {running, exitWith(1, task.SnapshotDamaged), failed, "another snapshot"},
-		"while the retry waits":               {waiting("CrashLoopBackOff", "back-off"), exitWith(1, task.StoreFull), failed, "so it is"},
+		"a retry runs after a failure":        {running, exitWith(1, task.SnapshotDamaged), failed, "another snapshot"},
+		"a retry waits after a failure":       {waiting("CrashLoopBackOff", "back-off"), exitWith(1, task.StoreFull), failed, "so it is"},
 		"a snapshot of a newer minor version": {exitWith(1, task.SnapshotTooNew), none, tooNew, "spec.version"},
 		"a Secret without a key":              {waiting("CreateContainerConfigError", "couldn't find key"), none, failed, "key"},
 		"a fetch that ends without a report":  {terminated(137), none, failed, "Interrupted"},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			f := containerFailure(corev1.ContainerStatus{Name: resource.FetchContainer, State: tc.now, LastTerminationState: tc.before})
 			if f == nil && tc.reason != "" || f != nil && (f.Reason != tc.reason || !strings.Contains(f.Message, tc.word)) {
 				t.Errorf("got %+v", f)
@@ -280,7 +282,7 @@ func TestARejectedVolumeIsReportedTheSameWayForEveryContainer(t *testing.T) {
 	for code, reason := range launcherExitCodes {
 		state := terminated(code)
 		state.Terminated.Message = fmt.Sprintf(`{"reason":%q,"message":"so it is","volume":"v"}`, reason) + "\n"
-		for claim, c := range map[string]corev1.ContainerStatus{
+		for name, c := range map[string]corev1.ContainerStatus{
 			"at once":                  {State: state},
 			"while it is retried":      {State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{}}, LastTerminationState: state},
 			"by the container of etcd": {Name: resource.EtcdContainer, State: state},
@@ -289,7 +291,7 @@ func TestARejectedVolumeIsReportedTheSameWayForEveryContainer(t *testing.T) {
 				c.Name = resource.FetchContainer
 			}
 			if f := containerFailure(c); f == nil || f.Reason != reason || f.Message != "so it is" || f.ExitCode == nil || *f.ExitCode != code {
-				t.Errorf("exit code %d %s: %+v, want %s", code, claim, f, reason)
+				t.Errorf("exit code %d %s: %+v, want %s", code, name, f, reason)
 			}
 		}
 	}
@@ -302,11 +304,11 @@ func terminated(code int32) corev1.ContainerState {
 func TestTheProgressOfARestoreIsReported(t *testing.T) {
 	running, waiting := corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}, corev1.ContainerState{}
 	at := func(step string) *v1alpha2.SnapshotProgress { return &v1alpha2.SnapshotProgress{Step: step} }
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		fetch, etcd corev1.ContainerState
-		upload      string
-		answer      *v1alpha2.SnapshotProgress
-		want        string
+		upload      string                     // name of the file that the user sends with kubectl, if any
+		answer      *v1alpha2.SnapshotProgress // of the fetch container; nil if it does not answer
+		want        string                     // end of the message of the condition Ready
 	}{
 		"with a known size":    {running, waiting, "", &v1alpha2.SnapshotProgress{Bytes: 3 << 20, TotalBytes: 7 << 20}, ": 3 MiB of 7 MiB"},
 		"with an unknown size": {running, waiting, "", &v1alpha2.SnapshotProgress{Bytes: 3 << 20}, "snapshot: 3 MiB"},
@@ -314,13 +316,13 @@ func TestTheProgressOfARestoreIsReported(t *testing.T) {
 		"after the fetch":      {terminated(0), running, "", nil, "restoring the data from the snapshot and starting etcd"},
 		"before an upload": {running, waiting, "old 1.db", at("Waiting"),
 			"waiting for the snapshot: send it with \"kubectl etcd restore db -n prod --from './old 1.db' --apply\""},
-		"before an upload to an older agent":      {running, waiting, "old.db", at(""), "--from './old.db' --apply\""},
+		"before an upload, with no step reported": {running, waiting, "old.db", at(""), "--from './old.db' --apply\""},
 		"when an upload begins":                   {running, waiting, "old.db", at("Streaming"), "fetching the snapshot"},
 		"while an uploaded database is inspected": {running, waiting, "old.db", at("Verifying"), "fetching the snapshot"},
 		"without an answer about an upload": {running, waiting, "old.db", nil,
 			"fetching the snapshot old.db, which \"kubectl etcd restore\" sends"},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			w := newRestoringMember(t, nil)
 			w.settle()
 			w.setFetchExit(0, "")

@@ -41,7 +41,7 @@ func (w *world) requestedSize() string {
 	return size.String()
 }
 
-// expandingCondition returns the reason and the message of the condition, "" if it does not exist.
+// expandingCondition returns the reason and the message of the condition VolumeExpanding, "" if it does not exist.
 func (w *world) expandingCondition() string {
 	c := meta.FindStatusCondition(w.member().Status.Conditions, v1alpha2.ConditionVolumeExpanding)
 	if c == nil {
@@ -71,7 +71,7 @@ func TestAVolumeGrowsWithoutARestartAndItsProgressIsReported(t *testing.T) {
 	if w.requestedSize() != "2Gi" || !strings.HasPrefix(w.expandingCondition(), "Requested: the storage has not answered") {
 		t.Fatalf("the claim requests %s, the condition is %s", w.requestedSize(), w.expandingCondition())
 	}
-	for _, stage := range []struct{ kind, want string }{
+	for _, stage := range []struct{ kind, want string }{ // a condition of the claim, and the resulting one of the member
 		{"Resizing", "Resizing: text from the storage"},
 		{"FileSystemResizePending", "FileSystemResizePending: text from the storage"},
 		{"NodeResizeError", "Failed: text from the storage"},
@@ -110,10 +110,10 @@ func TestAVolumeGrowsWithoutARestartAndItsProgressIsReported(t *testing.T) {
 func TestARefusedExpansionIsReportedAndBlocksNothing(t *testing.T) {
 	w := newBoundMember(t)
 	w.requestSize("2Gi")
-	api, quota := w.r.Client, true
+	api, quotaFull := w.r.Client, true
 	w.r.Client = interceptor.NewClient(w.api, interceptor.Funcs{
 		Patch: func(ctx context.Context, c client.WithWatch, o client.Object, p client.Patch, opts ...client.PatchOption) error {
-			if claim, ok := o.(*corev1.PersistentVolumeClaim); ok && quota {
+			if claim, ok := o.(*corev1.PersistentVolumeClaim); ok && quotaFull {
 				return apierrors.NewForbidden(schema.GroupResource{Resource: "persistentvolumeclaims"}, claim.Name, context.DeadlineExceeded)
 			}
 			return c.Patch(ctx, o, p, opts...)
@@ -133,7 +133,7 @@ func TestARefusedExpansionIsReportedAndBlocksNothing(t *testing.T) {
 	if !strings.HasPrefix(w.expandingCondition(), "Refused") {
 		t.Errorf("the condition is %s", w.expandingCondition())
 	}
-	quota, w.r.Client = false, api
+	quotaFull, w.r.Client = false, api
 	w.settle()
 	if w.requestedSize() != "2Gi" || !strings.HasPrefix(w.expandingCondition(), "Requested") {
 		t.Errorf("the claim requests %s, the condition is %s", w.requestedSize(), w.expandingCondition())

@@ -41,7 +41,7 @@ type world struct {
 
 	dryRunErr, createPodErr, evictionErr error // answers of the API server to dry runs, new Pods and evictions
 
-	writes      []string           // all writes in order
+	writes      []string           // all writes in order, such as "create a" or "status"; see write
 	fault       func(n int) fault  // the fault at the n-th write, counted from 0
 	grantedPods map[types.UID]bool // Pods that may be scheduled and hold a grant: the permission to start on an empty volume
 }
@@ -108,6 +108,7 @@ func (w *world) observeCluster(context.Context, types.NamespacedName) (plan.Clus
 	return c, nil
 }
 
+// interceptors record the operator's writes as create, delete, force (a deletion without a grace period), evict, patch and status.
 func (w *world) interceptors() interceptor.Funcs {
 	return interceptor.Funcs{
 		Create: func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption) error {

@@ -15,6 +15,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 )
 
+// The StorageClass "fast" binds at once, "late" waits for the Pod's node, and "fsat" is a typo that does not exist. "0/3 nodes" is the
+// scheduler's message, which stays unchanged if the claim is not the obstacle. In the names of the cases, "it" is the claim.
 func TestAPendingClaimExplainsWhyAPodHasNoNode(t *testing.T) {
 	const none = "PersistentVolumeClaim data gets no volume: "
 	const describe = `0/3 nodes; PersistentVolumeClaim data has no volume: "kubectl -n prod describe pvc data" shows why`
@@ -23,7 +25,7 @@ func TestAPendingClaimExplainsWhyAPodHasNoNode(t *testing.T) {
 		class     *string
 		node      string // for which the volume is being created
 		bound     bool
-		forbidden bool
+		forbidden bool // the operator may not read StorageClasses
 		want      string
 	}{
 		"its class is missing":          {class: new("fsat"), want: none + "the StorageClass fsat does not exist: create it"},

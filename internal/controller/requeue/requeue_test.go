@@ -43,15 +43,15 @@ func TestOnlyErrorsFromANamespaceThatIsBeingDeletedAreSuppressed(t *testing.T) {
 	forbid := func() *apierrors.StatusError {
 		return apierrors.NewForbidden(corev1.Resource("pods"), "db-0", errors.New("unable to create new content"))
 	}
-	refused, ending := forbid(), forbid()
-	ending.ErrStatus.Details.Causes = []metav1.StatusCause{{Type: corev1.NamespaceTerminatingCause}}
+	refused, terminating := forbid(), forbid()
+	terminating.ErrStatus.Details.Causes = []metav1.StatusCause{{Type: corev1.NamespaceTerminatingCause}}
 	for name, c := range map[string]struct {
-		err, want error
-		again     time.Duration
+		err, want error         // of the inner reconciler, and of the wrapped one
+		again     time.Duration // expected RequeueAfter; the inner reconciler asks for a minute
 	}{
 		"no error":                          {again: time.Minute},
 		"no permission":                     {err: refused, want: refused, again: time.Minute},
-		"a namespace that is being deleted": {err: fmt.Errorf("create Pod: %w", ending), again: requeue.MaxDelay},
+		"a namespace that is being deleted": {err: fmt.Errorf("create Pod: %w", terminating), again: requeue.MaxDelay},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := requeue.Wrap(reconcile.Func(func(context.Context, reconcile.Request) (reconcile.Result, error) {

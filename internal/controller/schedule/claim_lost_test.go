@@ -33,7 +33,7 @@ func TestLostClaimDoesNotCauseEndlessWrites(t *testing.T) {
 		must(t, err)
 		w.now = w.now.Add(result.RequeueAfter)
 	}
-	if writes := w.writes[before:]; len(writes) > 2+int(w.now.Sub(eight).Minutes()) { // one run is skipped each minute
+	if writes := w.writes[before:]; len(writes) > 2+int(w.now.Sub(eight).Minutes()) { // the status records a skipped run each minute
 		t.Errorf("%d writes in %s: %v; %s; events %v", len(writes), w.now.Sub(eight), writes[:4], w.conditions(), len(w.recorder.Events))
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
+// withoutDestination leaves out spec.destination, so the operator creates the PersistentVolumeClaim nightly-snapshots for the snapshots.
 func withoutDestination(spec *v1alpha2.EtcdSnapshotScheduleSpec) {
 	spec.Destination, spec.Retention = v1alpha2.SnapshotLocation{}, keepLast(3)
 }
@@ -34,6 +35,7 @@ func (w *world) growDatabase(size string) {
 }
 
 // TestScheduleWithoutADestinationGetsAClaim also checks that the claim outlives the schedule, and grows with the database.
+// Its size is twice the room for the three kept snapshots and one more, in whole GiB: 4Gi for a database of 400Mi, and 16Gi for 2Gi.
 func TestScheduleWithoutADestinationGetsAClaim(t *testing.T) {
 	w := newWorld(t, "* * * * *", withoutDestination)
 	w.growDatabase("400Mi")

@@ -33,14 +33,16 @@ func keepTwoAndVerify(spec *v1alpha2.EtcdSnapshotScheduleSpec) {
 // down for two, and one write fails, before or after it takes effect. In the end exactly the expected snapshots must have been
 // created, verified and kept. In lists of snapshots, C means complete, F failed, V verified and I inconclusive verification.
 func TestFifteenMinutesWithFailures(t *testing.T) {
-	scenario := func(t *testing.T, failAt int, done bool) *world {
+	scenario := func(t *testing.T, failAt int, takesEffect bool) *world {
 		w := newWorld(t, "* * * * *", func(spec *v1alpha2.EtcdSnapshotScheduleSpec) {
 			keepTwoAndVerify(spec)
 			spec.Verify.Period.Duration = time.Minute
 		})
-		w.failAt, w.failAfterWrite = failAt, done
-		storeAway := eight.Add(5 * time.Minute)
-		w.fails = func(due time.Time) bool { return !due.Before(storeAway) && due.Before(storeAway.Add(3*time.Minute)) }
+		w.failAt, w.failAfterWrite = failAt, takesEffect
+		storeFailsAt := eight.Add(5 * time.Minute)
+		w.fails = func(due time.Time) bool {
+			return !due.Before(storeFailsAt) && due.Before(storeFailsAt.Add(3*time.Minute))
+		}
 		w.run(9*time.Minute + 30*time.Second)
 		w.now = w.now.Add(2*time.Minute + 15*time.Second) // the operator was down: the run of 8:10 is missed, that of 8:11 is late
 		w.run(4*time.Minute + 10*time.Second)
@@ -74,9 +76,9 @@ func TestFifteenMinutesWithFailures(t *testing.T) {
 		t.Errorf("missed %d", status.Missed)
 	}
 	for write := 1; write <= len(undisturbed.writes); write += 3 {
-		done := write%2 == 0
-		t.Run(fmt.Sprintf("write %d %s, takes effect %t", write, undisturbed.writes[write-1], done), func(t *testing.T) {
-			check(t, scenario(t, write, done))
+		takesEffect := write%2 == 0
+		t.Run(fmt.Sprintf("write %d %s, takes effect %t", write, undisturbed.writes[write-1], takesEffect), func(t *testing.T) {
+			check(t, scenario(t, write, takesEffect))
 		})
 	}
 }
@@ -120,7 +122,7 @@ func TestFailuresAreReported(t *testing.T) {
 		w.conditions() != "Ready=False(SnapshotFailed) Reconciling=True(SnapshotFailed)" {
 		t.Errorf("%s: %+v", w.conditions(), status)
 	}
-	if existing := w.listSnapshots(); existing != "08:04F 08:05F 08:06F" {
+	if existing := w.listSnapshots(); existing != "08:04F 08:05F 08:06F" { // the last three failed ones stay
 		t.Errorf("existing %s", existing)
 	}
 	if strings.Join(w.deleted, " ") != "08:01 08:02 08:03" { // failed snapshots too, because they may have stored something
@@ -166,7 +168,7 @@ func TestSnapshotIsKeptDuringARestore(t *testing.T) {
 	if existing := w.listSnapshots(); existing != "08:01C 08:05C 08:06C" {
 		t.Errorf("existing %s", existing)
 	}
-	restored.Status.ClusterID = "c"
+	restored.Status.ClusterID = "c" // the copy has formed, so it no longer needs the snapshot of 08:01
 	must(t, w.store.Status().Update(t.Context(), restored))
 	w.run(time.Minute)
 	if existing := w.listSnapshots(); existing != "08:06C 08:07C" {
@@ -174,7 +176,7 @@ func TestSnapshotIsKeptDuringARestore(t *testing.T) {
 	}
 }
 
-func TestDeletionPolicy(t *testing.T) {
+func TestTheDeletionPolicyDecidesWhetherSnapshotsOutliveTheirSchedule(t *testing.T) {
 	for policy, want := range map[v1alpha2.SnapshotDeletionPolicy]string{
 		v1alpha2.SnapshotRetain: "08:01C 08:02C", v1alpha2.SnapshotDelete: "",
 	} {

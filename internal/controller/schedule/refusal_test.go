@@ -19,7 +19,7 @@ import (
 func TestRefusedChangesAreReported(t *testing.T) {
 	refusal := apierrors.NewBadRequest(`admission webhook "policies" denied the request: backups are protected`)
 	isSnapshot := func(o client.Object) bool { _, is := o.(*v1alpha2.EtcdSnapshot); return is }
-	for claim, policy := range map[string]interceptor.Funcs{
+	for name, policy := range map[string]interceptor.Funcs{
 		"deletions": {Delete: func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.DeleteOption) error {
 			if isSnapshot(o) {
 				return refusal
@@ -33,7 +33,7 @@ func TestRefusedChangesAreReported(t *testing.T) {
 			return c.Patch(ctx, o, p, opts...)
 		}},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, "* * * * *", func(spec *v1alpha2.EtcdSnapshotScheduleSpec) { spec.Retention = keepLast(1) })
 			allowed := w.Client
 			w.Client = interceptor.NewClient(allowed.(client.WithWatch), policy)

@@ -46,12 +46,12 @@ func TestSnapshotIsKeptWhileAClusterIsRestoredFromIt(t *testing.T) {
 			w.restoreCluster(how(&needed))
 			w.run(5 * time.Minute)
 			if slices.Contains(w.deleted, run) {
-				t.Error("retention has deleted it")
+				t.Error("retention has deleted the snapshot that the restore needs")
 			}
 			must(t, w.store.Delete(t.Context(), w.schedule()))
 			w.run(5 * time.Minute)
 			if slices.Contains(w.deleted, run) {
-				t.Error("it was deleted with its schedule")
+				t.Error("the snapshot that the restore needs was deleted with its schedule")
 			}
 		})
 	}
