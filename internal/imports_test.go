@@ -26,7 +26,7 @@ func TestDependencyRule(t *testing.T) {
 		claim   string
 		from    string   // the packages of this module that the rule applies to, by prefix
 		never   []string // forbidden dependencies, by prefix
-		onlyStd bool     // allows only the standard library, the packages below from, and those in also
+		onlyStd bool     // allows only the standard library and the packages below the fields "from" and "also"
 		also    []string
 	}{
 		{claim: "quorum uses only the standard library", from: "internal/quorum", onlyStd: true, never: []string{"context", "net"}},

@@ -18,7 +18,7 @@ import (
 
 var now = time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 
-// healthy is a cluster without any risk that the checks know.
+// healthy returns a cluster of the members a, b and c in which no check finds a risk.
 func healthy() *Subject {
 	later := metav1.NewTime(now.Add(300 * day))
 	secured := &v1alpha2.PlaneTLSStatus{NotAfter: &later, RootsNotAfter: &later}
@@ -70,6 +70,7 @@ func TestHealthyClusterHasNoFindings(t *testing.T) {
 	}
 }
 
+// measure changes the measurements of member b.
 func (s *Subject) measure(change func(*etcd.Measurements)) {
 	m := s.Measurements["b"]
 	change(&m)
@@ -173,7 +174,7 @@ func TestTheMemoryThatMembersReallyRequestIsNamed(t *testing.T) {
 	}
 }
 
-func TestAQuotaNeedsRoomForTheResourcesOfAMember(t *testing.T) {
+func TestAResourceQuotaNeedsRoomForTheResourcesOfAMember(t *testing.T) {
 	for name, need := range map[corev1.ResourceName]string{
 		"requests.storage": "8Gi", "requests.cpu": "500m", "requests.memory": "1Gi", "limits.cpu": "2", "limits.memory": "2Gi",
 	} {
@@ -195,6 +196,9 @@ func TestAQuotaNeedsRoomForTheResourcesOfAMember(t *testing.T) {
 	}
 }
 
+// The doctor warns 14 days before a certificate expires, and 30 days before a CA does. If they are renewed automatically, it waits until
+// half of the time for the renewal has passed. Here certificates are due for renewal 10 days before they expire, and the CA of the
+// operator 20 days before. So the warnings come when fewer than 5 and 10 days are left.
 func TestShortLivedCertificatesAreReportedOnlyIfTheirRenewalIsLate(t *testing.T) {
 	month, tenDays := &metav1.Duration{Duration: 30 * day}, &metav1.Duration{Duration: 10 * day}
 	auto := &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{AutoCertificates: v1alpha2.AutoCertificates{
@@ -205,28 +209,28 @@ func TestShortLivedCertificatesAreReportedOnlyIfTheirRenewalIsLate(t *testing.T)
 	}}
 	own := &v1alpha2.PeerTLS{SecretRef: &corev1.LocalObjectReference{Name: "peers"}}
 	for _, tc := range []struct {
-		claim     string
-		source    *v1alpha2.PeerTLS
-		left      time.Duration // until the certificate expires
-		authority time.Duration
-		want      string
+		name   string
+		source *v1alpha2.PeerTLS
+		left   time.Duration // until the certificate expires
+		caLeft time.Duration // until the CA expires
+		want   string        // the check that reports a finding, if any
 	}{
-		{"the operator is about to renew them", auto, 10 * day, 20 * day, ""},
-		{"the operator should have renewed them", auto, 4 * day, 20 * day, "CertificateEnds"},
+		{"the operator is about to renew the certificates", auto, 10 * day, 20 * day, ""},
+		{"the operator should have renewed the certificates", auto, 4 * day, 20 * day, "CertificateEnds"},
 		{"the operator should have replaced the CA", auto, 10 * day, 9 * day, "CAEnds"},
-		{"cert-manager is about to renew them", certManager, 10 * day, 300 * day, ""},
-		{"cert-manager should have renewed them", certManager, 4 * day, 300 * day, "CertificateEnds"},
-		{"people have two weeks to renew them", own, 13 * day, 300 * day, "CertificateEnds"},
+		{"cert-manager is about to renew the certificates", certManager, 10 * day, 300 * day, ""},
+		{"cert-manager should have renewed the certificates", certManager, 4 * day, 300 * day, "CertificateEnds"},
+		{"certificates from the user's Secret get the full 14 days of warning", own, 13 * day, 300 * day, "CertificateEnds"},
 	} {
 		s, got := healthy(), ""
 		s.Cluster.Spec.TLS.Peer = tc.source
 		s.Cluster.Status.TLS.Peer.NotAfter = &metav1.Time{Time: now.Add(tc.left)}
-		s.Cluster.Status.TLS.Peer.RootsNotAfter = &metav1.Time{Time: now.Add(tc.authority)}
+		s.Cluster.Status.TLS.Peer.RootsNotAfter = &metav1.Time{Time: now.Add(tc.caLeft)}
 		for _, f := range Examine(s) {
 			got += f.Check
 		}
 		if got != tc.want {
-			t.Errorf("%s: got %q, want %q", tc.claim, got, tc.want)
+			t.Errorf("%s: got %q, want %q", tc.name, got, tc.want)
 		}
 	}
 }

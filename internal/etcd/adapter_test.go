@@ -127,6 +127,7 @@ func within(t *testing.T, d time.Duration) context.Context {
 	return ctx
 }
 
+// The change in this test adds a learner. ErrAmbiguous means that a change may or may not have taken effect, so a read never returns it.
 func TestAdapterTranslatesErrorsOfEtcd(t *testing.T) {
 	for _, c := range []struct {
 		answer       error
@@ -167,14 +168,14 @@ func TestAdapterTranslatesErrorsOfEtcd(t *testing.T) {
 		t.Run(rpctypes.ErrorDesc(c.answer), func(t *testing.T) {
 			t.Parallel()
 			client := connect(t, etcd.Target{Endpoint: "http://" + serverWith(c.answer).serve(t, "127.0.0.1:0")})
-			wantNamed(t, "change", addLearner(within(t, patience), client), c.change, c.answer)
-			wantNamed(t, "read", client.Read(within(t, patience)), c.read, c.answer)
+			wantSentinel(t, "change", addLearner(within(t, patience), client), c.change, c.answer)
+			wantSentinel(t, "read", client.Read(within(t, patience)), c.read, c.answer)
 		})
 	}
 }
 
-// wantNamed checks that err matches the given sentinel and no other, and still contains the text of etcd's answer.
-func wantNamed(t *testing.T, what string, err, sentinel, answer error) {
+// wantSentinel checks that err matches the given sentinel and no other, and still contains the text of etcd's answer.
+func wantSentinel(t *testing.T, what string, err, sentinel, answer error) {
 	t.Helper()
 	if err == nil || !strings.Contains(err.Error(), rpctypes.ErrorDesc(answer)) {
 		t.Fatalf("%s: got %v, want the text of etcd's error in it", what, err)
@@ -192,6 +193,8 @@ func wantNamed(t *testing.T, what string, err, sentinel, answer error) {
 	}
 }
 
+// A change is ambiguous if it may or may not have taken effect. In each case, dial sets up the failure, and limit is the timeout of the
+// call. giveUp cancels the call, so that a case need not wait for that timeout.
 func TestAdapterCallsAChangeAmbiguousOnlyIfItWasSent(t *testing.T) {
 	for name, c := range map[string]struct {
 		dial  func(t *testing.T, giveUp func()) etcd.Client

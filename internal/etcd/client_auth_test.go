@@ -6,6 +6,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 )
 
+// Each case maps a prefix to the first key and the end of its range. The end is the prefix with its last byte increased, after trailing
+// bytes 0xff are dropped. For etcd, the end "\x00" means that the range has no end.
 func TestAPrefixIsTheRangeOfKeysThatBeginWithIt(t *testing.T) {
 	for prefix, want := range map[string][2]string{
 		"a":        {"a", "b"},

@@ -33,8 +33,8 @@ func TestAHandshakeShowsTheCertificateThatIsInUse(t *testing.T) {
 		endpoint string
 		roots    *x509.CertPool
 		want     error
-		shown    bool
-		limit    time.Duration
+		shown    bool          // the call returns the server's certificate, even if it rejects it
+		limit    time.Duration // timeout of the call
 	}{
 		"the certificate is trusted":          {server.URL, roots, nil, true, patience},
 		"the certificate is of another CA":    {server.URL, x509.NewCertPool(), etcd.ErrHandshake, true, patience},

@@ -34,6 +34,7 @@ etcd_disk_wal_fsync_duration_seconds_count %d
 func TestLoadCoversOnlyTheWorkBetweenTwoReadings(t *testing.T) {
 	begin := time.Unix(1000, 0)
 	before := countersAt(t, begin, 100, 50, 100, 1000) // the disk was slow before
+	// In 2 s, the member handles 200 requests, applies 20 writes, and syncs 100 times within 8 ms. Requests and Writes are per second.
 	got := countersAt(t, begin.Add(2*time.Second), 300, 70, 200, 1100).Since(before)
 	if want := (Load{Requests: 100, Writes: 10, Watchers: 7, LogSync: 8 * time.Millisecond}); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
@@ -41,6 +42,7 @@ func TestLoadCoversOnlyTheWorkBetweenTwoReadings(t *testing.T) {
 	if got := before.Since(before); got.LogSync != 0 || got.Requests != 0 {
 		t.Errorf("without operations: %+v", got)
 	}
+	// Counters that are lower than before mean a restart, so they count from 0.
 	if got := countersAt(t, begin.Add(2*time.Second), 15, 20, 0, 10).Since(before); got.Writes != 10 || got.LogSync != 16*time.Millisecond {
 		t.Errorf("after a restart: %+v", got)
 	}

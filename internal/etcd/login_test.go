@@ -19,7 +19,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdtest"
 )
 
-// serverWithLogin returns a server that answers only requests with a token of root.
+// serverWithLogin returns a server that answers only requests with a token of root, and all others with refusal.
+// Its password is "right".
 func serverWithLogin(refusal error) *fakeServer {
 	return serverWith(nil).withAnswer(func(ctx context.Context) error {
 		sent, _ := metadata.FromIncomingContext(ctx)
@@ -75,7 +76,7 @@ func TestAdapterLogsInOnceAndAgainAfterTheTokenExpires(t *testing.T) {
 	}
 	c := connect(t, asRoot("http://"+m.serve(t, "127.0.0.1:0"), "right"))
 	for i, want := range []int32{1, 1, 2, 2} {
-		expired.Store(i == 2)
+		expired.Store(i == 2) // the token expires before the third call
 		if _, err := c.Status(within(t, patience)); err != nil || m.logins.Load() != want {
 			t.Errorf("call %d: got %v after %d logins, want %d", i+1, err, m.logins.Load(), want)
 		}
@@ -90,6 +91,7 @@ func TestAdapterDoesNotLogInUnlessTheMemberRequiresIt(t *testing.T) {
 	}
 }
 
+// A learner cannot handle logins, so the client gets its token from one of the voters in LoginAt.
 func TestAdapterLogsInAtAVoterForALearner(t *testing.T) {
 	learner, voter := serverWithLogin(rpctypes.ErrGRPCUserEmpty), serverWith(nil)
 	learner.login = rpctypes.ErrGRPCNotSupportedForLearner
@@ -131,6 +133,7 @@ func TestAdapterSendsNoPasswordToAVoterWithoutTLS(t *testing.T) {
 	}
 }
 
+// Ambiguous means that a change may have taken effect. Here the member has refused the change, and only the login after that times out.
 func TestAChangeWhoseLoginTimesOutIsNotAmbiguous(t *testing.T) {
 	m := serverWithLogin(rpctypes.ErrGRPCUserEmpty)
 	m.login = rpctypes.ErrGRPCTimeout

@@ -7,6 +7,7 @@ import (
 	"time"
 )
 
+// Sync number 990 of 1000 is in the bucket from 16 to 32 ms, so LogSync is 16 ms. A histogram that is empty or missing gives 0.
 func TestMeasuredDurationsAre99thPercentilesRoundedDown(t *testing.T) {
 	got, err := parseMeasurements(strings.NewReader(`# TYPE etcd_server_has_leader gauge
 etcd_server_has_leader 1

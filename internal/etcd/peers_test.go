@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 )
 
+// exampleMetrics are the metrics of a member that has received data from its peers b2 and c3. The sender 0 is not a member.
 const exampleMetrics = `# TYPE etcd_network_peer_received_bytes_total counter
 etcd_network_peer_received_bytes_total{From="c3"} 12
 etcd_network_peer_received_bytes_total{From="b2"} 34
@@ -23,24 +24,24 @@ etcd_server_has_leader 1
 func TestConnectedPeersAreReadFromTheMetricsOfAMember(t *testing.T) {
 	others, tooMany := strings.Repeat("up 1\n", 1<<20), strings.Repeat("etcd_server_has_leader 1\n", 20_000)
 	for _, tc := range []struct {
-		claim  string
+		name   string
 		answer http.HandlerFunc
 		want   []uint64
 		err    error
 	}{
-		{claim: "at first, all senders that were ever seen, sorted", answer: respondWith(exampleMetrics), want: []uint64{0xb2, 0xc3}},
-		{claim: "a single member has no peers", answer: respondWith("# TYPE etcd_server_has_leader gauge\netcd_server_has_leader 0\n")},
-		{claim: "metrics of another program are an error", answer: respondWith("# TYPE up gauge\nup 1\n"), err: etcd.ErrNoMetrics},
-		{claim: "an empty answer is an error", answer: respondWith(""), err: etcd.ErrNoMetrics},
-		{claim: "a web page is an error", answer: respondWith("<html>"), err: etcd.ErrNoMetrics},
-		{claim: "an invalid ID is an error", answer: respondWith(strings.Replace(exampleMetrics, "b2", "zz", 1)), err: etcd.ErrNoMetrics},
-		{claim: "an endless answer is cut off", answer: endless, err: etcd.ErrNoMetrics},
-		{claim: "other metrics are skipped", answer: respondWith(others + exampleMetrics), want: []uint64{0xb2, 0xc3}},
-		{claim: "too many lines of the wanted metrics are an error", answer: respondWith(exampleMetrics + tooMany), err: etcd.ErrNoMetrics},
-		{claim: "status 404 is an error", answer: http.NotFound, err: etcd.ErrNoMetrics},
-		{claim: "redirects are not followed", answer: http.RedirectHandler("/elsewhere", http.StatusFound).ServeHTTP, err: etcd.ErrNoMetrics},
+		{name: "the first reading returns all senders, sorted", answer: respondWith(exampleMetrics), want: []uint64{0xb2, 0xc3}},
+		{name: "a single member has no peers", answer: respondWith("# TYPE etcd_server_has_leader gauge\netcd_server_has_leader 0\n")},
+		{name: "metrics of another program are an error", answer: respondWith("# TYPE up gauge\nup 1\n"), err: etcd.ErrNoMetrics},
+		{name: "an empty answer is an error", answer: respondWith(""), err: etcd.ErrNoMetrics},
+		{name: "a web page is an error", answer: respondWith("<html>"), err: etcd.ErrNoMetrics},
+		{name: "an invalid ID is an error", answer: respondWith(strings.Replace(exampleMetrics, "b2", "zz", 1)), err: etcd.ErrNoMetrics},
+		{name: "an endless answer is cut off, and is an error", answer: endless, err: etcd.ErrNoMetrics},
+		{name: "other metrics are skipped", answer: respondWith(others + exampleMetrics), want: []uint64{0xb2, 0xc3}},
+		{name: "too many lines of the wanted metrics are an error", answer: respondWith(exampleMetrics + tooMany), err: etcd.ErrNoMetrics},
+		{name: "status 404 is an error", answer: http.NotFound, err: etcd.ErrNoMetrics},
+		{name: "redirects are not followed", answer: http.RedirectHandler("/elsewhere", http.StatusFound).ServeHTTP, err: etcd.ErrNoMetrics},
 	} {
-		t.Run(tc.claim, func(t *testing.T) {
+		t.Run(tc.name, func(t *testing.T) {
 			server := httptest.NewServer(tc.answer)
 			defer server.Close()
 			got, err := etcd.NewMetrics(nil).ConnectedPeers(t.Context(), server.URL)

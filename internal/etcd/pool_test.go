@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 )
 
+// idle is how long the pool keeps a connection open after its last use.
 const idle = time.Minute
 
 // countingDialer is a dialer that records its connections.
@@ -82,17 +83,17 @@ func TestPoolSharesAConnectionOnlyBetweenEqualTargets(t *testing.T) {
 		change func(*etcd.Target)
 		shared bool
 	}{
-		"equal certificates read twice": {func(*etcd.Target) {}, true},
-		"another endpoint":              {func(t *etcd.Target) { t.Endpoint = "https://b:2379" }, false},
-		"another user":                  {func(t *etcd.Target) { t.Username = "reader" }, false},
-		"another password":              {func(t *etcd.Target) { t.Password = etcd.NewSecret("changed") }, false},
-		"other voters for logins":       {func(t *etcd.Target) { t.LoginAt = []string{"https://b:2379"} }, false},
-		"another client certificate":    {func(t *etcd.Target) { t.TLS = material("ca", "renewed") }, false},
-		"another CA":                    {func(t *etcd.Target) { t.TLS = material("rotated", "leaf") }, false},
-		"another server name":           {func(t *etcd.Target) { t.TLS.ServerName = "c" }, false},
-		"no verification":               {func(t *etcd.Target) { t.TLS.InsecureSkipVerify = true }, false},
-		"the system's CAs":              {func(t *etcd.Target) { t.TLS.RootCAs = nil }, false},
-		"no TLS":                        {func(t *etcd.Target) { t.TLS = nil }, false},
+		"an equal copy of the target": {func(*etcd.Target) {}, true},
+		"another endpoint":            {func(t *etcd.Target) { t.Endpoint = "https://b:2379" }, false},
+		"another user":                {func(t *etcd.Target) { t.Username = "reader" }, false},
+		"another password":            {func(t *etcd.Target) { t.Password = etcd.NewSecret("changed") }, false},
+		"other voters for logins":     {func(t *etcd.Target) { t.LoginAt = []string{"https://b:2379"} }, false},
+		"another client certificate":  {func(t *etcd.Target) { t.TLS = material("ca", "renewed") }, false},
+		"another CA":                  {func(t *etcd.Target) { t.TLS = material("rotated", "leaf") }, false},
+		"another server name":         {func(t *etcd.Target) { t.TLS.ServerName = "c" }, false},
+		"no verification":             {func(t *etcd.Target) { t.TLS.InsecureSkipVerify = true }, false},
+		"the system's CAs":            {func(t *etcd.Target) { t.TLS.RootCAs = nil }, false},
+		"no TLS":                      {func(t *etcd.Target) { t.TLS = nil }, false},
 		"a certificate from a callback": {func(t *etcd.Target) {
 			t.TLS.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return nil, nil }
 		}, false},
@@ -116,6 +117,7 @@ func TestPoolClosesConnectionsAfterTheIdleTime(t *testing.T) {
 	first, second := dial(t, pool, target), dial(t, pool, target)
 	_ = first.Close()
 	_ = first.Close() // closing it again has no effect
+	// The pool closes idle connections only during a Dial, so the test dials the other target before each check.
 	clock.SetTime(clock.Now().Add(2 * idle))
 	dial(t, pool, other)
 	if dialer.conns[0].closed.Load() {

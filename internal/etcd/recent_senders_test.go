@@ -6,25 +6,26 @@ import (
 	"time"
 )
 
+// The cases are successive readings of the leader's metrics. A member counts as connected until its counter has stayed the same for 10 s.
 func TestAMemberThatSendsNothingIsNotConnected(t *testing.T) {
 	now := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 	m := NewMetrics(nil)
 	m.now = func() time.Time { return now }
 	for _, tc := range []struct {
-		claim    string
-		pass     time.Duration
-		received map[uint64]float64
-		want     []uint64
+		name     string
+		elapsed  time.Duration      // since the previous case
+		received map[uint64]float64 // bytes that the leader has received, by the ID of the sender
+		want     []uint64           // IDs of the connected members
 	}{
 		{"at first all count as connected", 0, map[uint64]float64{1: 10, 2: 20}, []uint64{1, 2}},
-		{"a short silence is ignored", 9 * time.Second, map[uint64]float64{1: 11, 2: 20}, []uint64{1, 2}},
-		{"after a long silence a member is missing", time.Second, map[uint64]float64{1: 11, 2: 20}, []uint64{1}},
+		{"member 2 is still connected after 9 s of silence", 9 * time.Second, map[uint64]float64{1: 11, 2: 20}, []uint64{1, 2}},
+		{"member 2 is not connected after 10 s of silence", time.Second, map[uint64]float64{1: 11, 2: 20}, []uint64{1}},
 		{"a member that sends again is connected", time.Second, map[uint64]float64{1: 12, 2: 21}, []uint64{1, 2}},
 		{"a counter that was reset by a restart counts as growing", time.Hour, map[uint64]float64{1: 1, 2: 22}, []uint64{1, 2}},
 	} {
-		now = now.Add(tc.pass)
+		now = now.Add(tc.elapsed)
 		if got := m.recentSenders("http://leader", tc.received); !slices.Equal(got, tc.want) {
-			t.Errorf("%s: got %v, want %v", tc.claim, got, tc.want)
+			t.Errorf("%s: got %v, want %v", tc.name, got, tc.want)
 		}
 	}
 	now = now.Add(2 * time.Hour)

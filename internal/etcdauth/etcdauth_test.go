@@ -57,6 +57,7 @@ func newOperator(t *testing.T, version string) *operator {
 	return o
 }
 
+// password makes a password known to the operator, and returns the fingerprint that stands for it in plan.AuthWant.
 func (o *operator) password(text string) string {
 	return o.connection.Passwords.Add([]byte("key"), etcd.NewSecret(text))
 }
@@ -217,14 +218,15 @@ func TestUsersAndRolesOfOthersAreNotReadOneByOne(t *testing.T) {
 	}
 }
 
-// TestUserKeepsAccessThatMovesToAnotherRole changes roles so that the user may read the same key before and after.
+// TestUserKeepsAccessThatMovesToAnotherRole changes roles so that the permission to read a key moves from role "one" to role "two".
+// The user must be able to read that key after every step.
 func TestUserKeepsAccessThatMovesToAnotherRole(t *testing.T) {
 	probe := func(access plan.Access) []plan.Permission {
 		return []plan.Permission{{Key: etcd.ProbeKey, Access: access}}
 	}
 	for name, c := range map[string]struct {
 		before, after []string          // roles of the user
-		one           []plan.Permission // permissions that role one has in the end
+		leftInOne     []plan.Permission // permissions that role "one" has in the end
 	}{
 		"to a role that the user has":            {before: []string{"one", "two"}, after: []string{"one", "two"}},
 		"to a role that the user gets":           {before: []string{"one"}, after: []string{"two"}},
@@ -240,7 +242,7 @@ func TestUserKeepsAccessThatMovesToAnotherRole(t *testing.T) {
 			}
 			declare(c.before, probe(plan.AccessRead), nil)
 			o.expectReady(t)
-			declare(c.after, c.one, probe(plan.AccessRead))
+			declare(c.after, c.leftInOne, probe(plan.AccessRead))
 			for status := plan.StatusProgressing; status != plan.StatusReady; {
 				d, err := o.pass(t)
 				if err != nil {
@@ -255,6 +257,8 @@ func TestUserKeepsAccessThatMovesToAnotherRole(t *testing.T) {
 	}
 }
 
+// After a restore, etcd has the users of the snapshot, and the operator has no record of them. It logs in with the root password that
+// the spec asks for (Want.Root, from a Secret). If etcd has another password, the operator must see that it is not logged in.
 func TestRestoredClusterAcceptsThePasswordInTheSecret(t *testing.T) {
 	o := newOperator(t, "3.6.16")
 	o.runLifecycle(t)

@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// newDatabase returns a bbolt file with the given number of pages. Its first meta page is the newer one.
+// newDatabase returns a bbolt file with the given number of pages. Its two meta pages are its headers. The first is the
+// newer one and counts all pages. The second counts one page less.
 func newDatabase(pages int) string {
 	size := os.Getpagesize()
 	file := make([]byte, pages*size)
@@ -38,10 +39,10 @@ func TestLengthInUseComesFromTheNewestValidHeader(t *testing.T) {
 		file string
 		want int64
 	}{
-		"two valid headers":  {whole, 9 * size},
-		"one damaged header": {broken, 8 * size},
-		"one page only":      {whole[:size], 9 * size},
-		"nothing":            {"", 0},
+		"two valid headers":                    {whole, 9 * size},
+		"the newer header is damaged":          {broken, 8 * size},
+		"the file ends after the newer header": {whole[:size], 9 * size},
+		"an empty file":                        {"", 0},
 	} {
 		got, err := lengthInUse(strings.NewReader(tt.file))
 		if err != nil || got != tt.want {
@@ -53,12 +54,12 @@ func TestLengthInUseComesFromTheNewestValidHeader(t *testing.T) {
 // Each file db.tmp.* is left over from a defragmentation that a failure of the node has interrupted.
 func TestInterruptedDefragmentationsDoNotFillTheVolume(t *testing.T) {
 	d := newDisk(t)
-	d.startFirst(GrantEmpty)
+	d.startFirst(GrantEmpty) // the member starts on an empty volume
 	for _, name := range []string{"db.tmp.1", "db.tmp.2"} {
 		d.write(filepath.Join(d.Volume.snapDir(), name), "half of the database")
 	}
 	d.newPod()
-	d.must(d.admit(GrantNone))
+	d.must(d.admit(GrantNone)) // the launcher checks the volume before an ordinary restart
 	left, err := os.ReadDir(d.Volume.snapDir())
 	if err != nil || len(left) != 1 || left[0].Name() != "db" {
 		t.Errorf("left on the volume: %v, %v", left, err)

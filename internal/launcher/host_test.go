@@ -23,6 +23,7 @@ func (s *dnsServer) LookupSRV(context.Context, string, string, string) (string, 
 	return "", s.records, nil
 }
 
+// recordDelay is the time that the DNS record of a new Pod may take to appear.
 func TestAwaitHostAsksDNSOnceAndWaitsOnlyIfTheNameIsMissing(t *testing.T) {
 	for name, c := range map[string]struct {
 		server dnsServer
@@ -43,7 +44,7 @@ func TestAwaitHostAsksDNSOnceAndWaitsOnlyIfTheNameIsMissing(t *testing.T) {
 					t.Errorf("waited %s, want %s", waited, c.waited)
 				}
 				if c.server.asked != 1 {
-					t.Errorf("asked %d times; a DNS server remembers the first answer", c.server.asked)
+					t.Errorf("asked %d times, want once: a DNS server caches its first answer", c.server.asked)
 				}
 			})
 		})

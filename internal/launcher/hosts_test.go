@@ -8,6 +8,8 @@ import (
 	"time"
 )
 
+// The operator publishes the addresses of the other members in the file peers. Follow copies them to the hosts file when they change,
+// and removes them after denialLifetime, when DNS servers no longer cache the answer that the name does not exist.
 func TestChangedPeerAddressesStayInTheHostsFileUntilDNSHasThem(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
@@ -42,6 +44,7 @@ func TestChangedPeerAddressesStayInTheHostsFileUntilDNSHasThem(t *testing.T) {
 	})
 }
 
+// Each case gives the time after which the address of demo-a appears in the hosts file. demo-b waits for it at most for peersDelay.
 func TestInitialMemberWaitsForTheAddressesOfTheOthersUpToALimit(t *testing.T) {
 	command := []string{"etcd", "--initial-cluster=demo-a=http://demo-a.demo.team.svc:2380,demo-b=https://demo-b.demo.team.svc:2380"}
 	for name, published := range map[string]time.Duration{"the address comes late": time.Second, "the other Pod is not scheduled": time.Hour} {

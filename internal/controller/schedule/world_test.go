@@ -33,6 +33,7 @@ var (
 )
 
 // world is a cluster with a schedule in a fake API server. It also replaces the clock and the snapshot controller.
+// A run is one of the times at which the schedule is due to take a snapshot.
 type world struct {
 	*Reconciler
 	t                *testing.T
@@ -129,6 +130,7 @@ func (w *world) recordingClient() client.Client {
 	})
 }
 
+// due returns the time for which an EtcdSnapshot was scheduled.
 func (w *world) due(o client.Object) time.Time {
 	w.t.Helper()
 	due, err := time.Parse(time.RFC3339, o.GetAnnotations()[v1alpha2.AnnotationScheduledAt])
@@ -162,8 +164,8 @@ func (w *world) snapshots() (items []v1alpha2.EtcdSnapshot) {
 	return list.Items
 }
 
-// listSnapshots lists the existing snapshots, as hh:mm with marks for the phase (C, F or -) and for the outcome of the
-// verification (V, F or I).
+// listSnapshots lists the existing snapshots, such as "08:01CV 08:02-". The time of the run is followed by the phase (Complete, Failed,
+// or - for any other), and by the outcome of the verification, if any (Verified, Failed or Inconclusive).
 func (w *world) listSnapshots() string {
 	w.t.Helper()
 	var names []string
@@ -197,7 +199,7 @@ func (w *world) pass() time.Duration {
 	return 0
 }
 
-// run runs the operator and the snapshot controller for a while.
+// run advances the clock by d in steps, and lets the schedule controller and the simulated snapshot controller work at each step.
 func (w *world) run(d time.Duration) {
 	w.t.Helper()
 	for end := w.now.Add(d); ; {

@@ -19,6 +19,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
+// In these tests, the EtcdSnapshot is called "now", and Job now-N is its attempt N. The agent is the process in that Job. The deadline is
+// one hour unless a test sets another.
+
 // TestClockThatWasAheadDelaysNoAttempt sets the operator's clock eight hours ahead for the first attempt, and then back.
 func TestClockThatWasAheadDelaysNoAttempt(t *testing.T) {
 	w := newWorld(t, nil)
@@ -74,8 +77,8 @@ func workingAgent() corev1.PodStatus {
 	return status
 }
 
-// TestAClockThatJumpsAheadEndsNoWorkingAttempt sets the operator's clock a day ahead while the agent works.
-func TestAClockThatJumpsAheadEndsNoWorkingAttempt(t *testing.T) {
+// TestAClockThatJumpsAheadDoesNotEndARunningAttempt sets the operator's clock a day ahead while the agent works.
+func TestAClockThatJumpsAheadDoesNotEndARunningAttempt(t *testing.T) {
 	w := newWorld(t, nil)
 	w.settle()
 	w.pod("now-1", workingAgent())
@@ -132,16 +135,16 @@ func (w *world) rejectPods(err error) {
 // webhook may deny the Pod with any HTTP status, and a webhook that does not answer causes an internal error.
 func TestRejectedPodIsReported(t *testing.T) {
 	quota := errors.New("must specify limits.memory")
-	for reason, err := range map[string]error{
+	for message, err := range map[string]error{
 		"must specify limits.memory": apierrors.NewForbidden(schema.GroupResource{Resource: "pods"}, "now-1", quota),
 		"denied the request":         apierrors.NewBadRequest(`admission webhook "policies" denied the request: no team`),
 		"failed calling webhook":     apierrors.NewInternalError(errors.New("failed calling webhook: connection refused")),
 	} {
-		t.Run(reason, func(t *testing.T) {
+		t.Run(message, func(t *testing.T) {
 			w := newWorld(t, nil)
 			w.rejectPods(err)
 			w.settle()
-			w.expectStatus(v1alpha2.SnapshotStarted, "Saving", "Kubernetes rejects its Pod", reason)
+			w.expectStatus(v1alpha2.SnapshotStarted, "Saving", "Kubernetes rejects its Pod", message)
 		})
 	}
 }
@@ -156,7 +159,7 @@ func TestTheDeadlineDoesNotHideTheCause(t *testing.T) {
 		must(w.t, client.IgnoreNotFound(w.store.Delete(w.t.Context(), pod)))
 		w.settle()
 	}
-	for cause, tc := range map[string]func(w *world){
+	for cause, play := range map[string]func(w *world){
 		"attempt 1 failed: it waited until its deadline: Kubernetes rejects its Pod: exceeded quota": func(w *world) {
 			w.rejectPods(apierrors.NewBadRequest("exceeded quota"))
 			w.settle()
@@ -193,12 +196,13 @@ func TestTheDeadlineDoesNotHideTheCause(t *testing.T) {
 	} {
 		t.Run(cause, func(t *testing.T) {
 			w := newWorld(t, func(s *v1alpha2.EtcdSnapshot) { s.Spec.ActiveDeadlineSeconds = new(int64(30)) })
-			tc(w)
+			play(w)
 			w.expectStatus(v1alpha2.SnapshotFailed, "DeadlineExceeded", "not complete within 30s: "+cause)
 		})
 	}
 }
 
+// S3 allows keys of 1024 bytes. The 512 letters of two bytes each and "/now.db" add up to 1031.
 func TestAKeyThatS3RejectsIsReportedBeforeAnyJob(t *testing.T) {
 	w := newWorld(t, func(s *v1alpha2.EtcdSnapshot) { s.Spec.Destination.S3.Key = strings.Repeat("\u00fc", 512) })
 	w.settle()
@@ -219,7 +223,7 @@ func TestAPodWhoseClaimGetsNoVolumeSaysWhy(t *testing.T) {
 		s.Spec.Destination = v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "backup"}}
 	})
 	claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "backup"}}
-	claim.Spec.StorageClassName, claim.Status.Phase = new("fsat"), corev1.ClaimPending
+	claim.Spec.StorageClassName, claim.Status.Phase = new("fsat"), corev1.ClaimPending // a typo for "fast"
 	must(t, w.store.Create(t.Context(), claim))
 	w.settle()
 	w.pod("now-1", corev1.PodStatus{Phase: corev1.PodPending, Conditions: []corev1.PodCondition{{

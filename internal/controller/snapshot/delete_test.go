@@ -21,6 +21,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
+// In these tests, the EtcdSnapshot is called "now". Job now-N is attempt N to save it, and Job now-delete-N is attempt N to delete its
+// data from the store. The agent is the process in these Jobs.
+
 func withDeletePolicy(s *v1alpha2.EtcdSnapshot) { s.Spec.DeletionPolicy = v1alpha2.SnapshotDelete }
 
 // worldWithStoredSnapshot returns a world with a complete snapshot.
@@ -83,6 +86,7 @@ func TestDeletionPolicyCanChangeAtAnyTime(t *testing.T) {
 	}
 }
 
+// ForeignObject means that the object at the destination does not belong to this EtcdSnapshot.
 func TestDataOfOthersIsNotDeleted(t *testing.T) {
 	w := newWorld(t, withDeletePolicy)
 	w.settle()
@@ -120,6 +124,7 @@ func TestASnapshotThatNeverStartedIsDeletedWithoutAJob(t *testing.T) {
 	}
 }
 
+// A namespace that is being deleted accepts no new Job, so the data cannot be deleted. The EtcdSnapshot must disappear anyway.
 func TestDeletionOfANamespaceIsNotDelayed(t *testing.T) {
 	w := worldWithStoredSnapshot(t, withDeletePolicy)
 	must(t, w.store.Delete(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "creds"}}))
@@ -175,9 +180,9 @@ func TestDeletionOfAFailedSnapshotGivesUpAfterAnHour(t *testing.T) {
 	}
 }
 
-// TestADeletionGoesOnAfterAMistakeIsCorrected lets the first attempt to delete fail because ca.crt in a Secret is no certificate.
-// Users can correct the Secret, so another attempt must follow.
-func TestADeletionGoesOnAfterAMistakeIsCorrected(t *testing.T) {
+// TestADeletionIsRetriedAfterAMistakeThatUsersCanCorrect lets the first attempt to delete fail because ca.crt in a Secret is not a
+// certificate. Users can correct the Secret, so another attempt must follow.
+func TestADeletionIsRetriedAfterAMistakeThatUsersCanCorrect(t *testing.T) {
 	w := worldWithStoredSnapshot(t, withDeletePolicy)
 	must(t, w.store.Delete(t.Context(), w.snapshot()))
 	w.settle()

@@ -54,6 +54,7 @@ func TestAFinishedSnapshotOfVersion05StaysAsItIs(t *testing.T) {
 	}
 }
 
+// The operator waits for the running Job of version 0.5 (now-snapshot) to end, and then takes the snapshot with its own Job (now-1).
 func TestARunningSnapshotOfVersion05IsTakenAgain(t *testing.T) {
 	w := newWorld(t, inheritedSnapshot(v1alpha2.SnapshotStarted, metav1.ConditionFalse, "JobCreated"))
 	w.inheritedJob()
@@ -79,17 +80,20 @@ func TestAWaitingJobOfVersion05IsRemoved(t *testing.T) {
 	}
 }
 
+// The operator takes over a cluster that version 0.5 created by converting its objects. The snapshot must wait for the end of that.
 func TestASnapshotWaitsUntilItsClusterIsTakenOver(t *testing.T) {
 	w := newWorld(t, nil)
 	c, m := &v1alpha2.EtcdCluster{}, &v1alpha2.EtcdMember{}
 	w.change(c, "demo", func() {})
 	w.change(m, "demo-a", func() {
+		// Without a peer URL in its spec, this member looks like one of version 0.5.
 		m.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(c, v1alpha2.GroupVersion.WithKind("EtcdCluster"))}
 	})
 	w.settle()
 	w.expectStatus(v1alpha2.SnapshotPending, v1alpha2.ReasonClusterNotReady, "taking over EtcdCluster demo from version 0.5")
 	w.expectJobs()
 	w.change(m, "demo-a", func() {
+		// The member is converted, but the take-over of the cluster is not complete yet.
 		m.Spec.PeerURL, m.Spec.DataDirectory, m.Spec.HeadlessService = "http://a", ".", "demo-headless"
 	})
 	w.advance(3 * time.Second)

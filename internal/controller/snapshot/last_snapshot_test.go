@@ -33,10 +33,12 @@ func (w *world) metric(name, label, value string) float64 {
 	return 0
 }
 
+// The newest snapshot is the one with the highest revision. Among equal revisions, it is the one that was completed last.
 func TestLastSnapshotIsTheNewestCompleteOne(t *testing.T) {
 	w := worldWithStoredSnapshot(t, nil)
 	r := &LastSnapshotReconciler{Client: w.store, Live: w.store, Meter: w.Meter}
 	demo := types.NamespacedName{Namespace: "ns", Name: "demo"}
+	// add creates a changed copy of the snapshot "now" (revision 42, cluster ID c1) that was completed this many seconds after noon.
 	add := func(name string, seconds int, change func(*v1alpha2.EtcdSnapshot)) {
 		s := w.snapshot().DeepCopy()
 		s.ObjectMeta = metav1.ObjectMeta{Namespace: "ns", Name: name, UID: types.UID(name)}
@@ -46,7 +48,7 @@ func TestLastSnapshotIsTheNewestCompleteOne(t *testing.T) {
 	}
 	add("a-later", 600, func(s *v1alpha2.EtcdSnapshot) {
 		s.Status.Conditions = append(s.Status.Conditions, metav1.Condition{Type: v1alpha2.ConditionVerified, Status: metav1.ConditionTrue})
-		s.Status.Verification = &v1alpha2.SnapshotVerification{Outcome: v1alpha2.VerificationInconclusive} // of a later verification
+		s.Status.Verification = &v1alpha2.SnapshotVerification{Outcome: v1alpha2.VerificationInconclusive} // a later try; Verified stays True
 	})
 	add("z-later-still", 900, func(*v1alpha2.EtcdSnapshot) {})
 	add("by-a-clock-that-was-ahead", 9000, func(s *v1alpha2.EtcdSnapshot) { s.Status.Artifact.Revision = 41 })
@@ -77,9 +79,9 @@ func TestLastSnapshotIsTheNewestCompleteOne(t *testing.T) {
 		must(t, w.store.Delete(t.Context(), &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: gone}}))
 	}
 	if got := last(); got != nil {
-		t.Errorf("all snapshots are gone, but the last one is %+v", got)
+		t.Errorf("all complete snapshots of the cluster are gone, but status.lastSnapshot is %+v", got)
 	}
 	if got := w.metric("etcd_operator_snapshot_last_success_timestamp_seconds", "", ""); got != 0 {
-		t.Errorf("all snapshots are gone, but the last one was at %v", got)
+		t.Errorf("all complete snapshots of the cluster are gone, but the metric of the last success is %v", got)
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
+// The EtcdSnapshot is called "now", and Job now-N is its attempt N. The agent is the process in that Job, and ends with a report.
 func TestSuccessfulSnapshot(t *testing.T) {
 	w := newWorld(t, nil)
 	w.settle()
@@ -52,8 +53,8 @@ func TestSuccessfulSnapshot(t *testing.T) {
 	if got, want := w.takeEventReasons(), []string{eventStarted, eventComplete}; !slices.Equal(got, want) {
 		t.Errorf("Events are %q, want %q", got, want)
 	}
-	w.expectJobs("now-1") // the Job stays, so that users can read its log
-	w.mustNotLeak("sesame")
+	w.expectJobs("now-1")   // the Job stays, so that users can read its log
+	w.mustNotLeak("sesame") // the secret key of the store
 }
 
 func TestFailedAttemptsAreReportedAndRetried(t *testing.T) {
@@ -113,11 +114,11 @@ func TestAttemptsEndWithTheDeadline(t *testing.T) {
 	w.expectStatus(v1alpha2.SnapshotFailed, "DeadlineExceeded", "not complete within 30s", "stopped at its deadline")
 }
 
-func TestSuccessWithoutAnArtifactIsAFailure(t *testing.T) {
+func TestACompleteJobWithoutAFullReportCountsAsInterrupted(t *testing.T) {
 	broken := successReport()
 	broken.Artifact.Checksum = ""
 	for name, report := range map[string]*task.Report{
-		"no artifact": {Succeeded: true}, "no checksum": broken, "no success": failedReport("", ""),
+		"no artifact": {Succeeded: true}, "no checksum": broken, "an empty report": failedReport("", ""),
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, nil)
@@ -147,7 +148,7 @@ func TestOnlyThePodOfTheJobCanReport(t *testing.T) {
 	w.expectStatus(v1alpha2.SnapshotStarted, "Interrupted")
 }
 
-func TestJobOfOthersIsUnchanged(t *testing.T) {
+func TestAForeignJobWithTheSameNameIsReportedAndKept(t *testing.T) {
 	w := newWorld(t, nil)
 	must(t, w.store.Create(t.Context(), &batchv1.Job{ObjectMeta: metav1.ObjectMeta{
 		Namespace: "ns", Name: "now-1", Labels: map[string]string{v1alpha2.LabelSnapshot: "now"},
@@ -160,7 +161,8 @@ func TestJobOfOthersIsUnchanged(t *testing.T) {
 	w.expectJobs("now-1")
 }
 
-// In each case, the snapshot lacks what the case is named after. It must wait, and begin after heal or else fail at its deadline.
+// Each case is named after the prerequisite that spec or disturb takes away. The snapshot must wait with this reason and message. If
+// the case has heal, the snapshot must begin after that call. Otherwise it must fail at its deadline.
 func TestMissingPrerequisites(t *testing.T) {
 	name := func(n string) types.NamespacedName { return types.NamespacedName{Namespace: "ns", Name: n} }
 	for _, tc := range []struct {
@@ -212,7 +214,7 @@ func TestMissingPrerequisites(t *testing.T) {
 		{"a CA", func(s *v1alpha2.EtcdSnapshot) {
 			s.Spec.Destination.S3.CASecretRef = &corev1.LocalObjectReference{Name: "creds"}
 		}, nil, "SecretMissing", "the CAs of the store has no value for the key ca.crt", nil},
-		{"a claim", func(s *v1alpha2.EtcdSnapshot) {
+		{"a PersistentVolumeClaim", func(s *v1alpha2.EtcdSnapshot) {
 			s.Spec.Destination = v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "disk"}}
 		}, nil, "ClaimMissing", "PersistentVolumeClaim disk does not exist", func(w *world) {
 			must(w.t, w.store.Create(w.t.Context(), &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "disk"}}))
@@ -253,9 +255,9 @@ func TestAClusterWithTheAlarmNoSpaceCanBeSaved(t *testing.T) {
 
 func TestACrashAtAnyWriteCausesNoSecondAttempt(t *testing.T) {
 	for failAt := 1; failAt <= 8; failAt++ {
-		for _, done := range []bool{false, true} {
+		for _, takesEffect := range []bool{false, true} {
 			w := newWorld(t, func(s *v1alpha2.EtcdSnapshot) { s.Spec.DeletionPolicy = v1alpha2.SnapshotDelete })
-			w.failAt, w.failAfterWrite = failAt, done
+			w.failAt, w.failAfterWrite = failAt, takesEffect
 			w.settle()
 			w.expectJobs("now-1")
 			if s := w.snapshot(); s.Status.Attempts != 1 || len(s.Finalizers) != 1 {
@@ -293,7 +295,7 @@ func TestProgressOfARunningAttempt(t *testing.T) {
 	}
 }
 
-func TestPodThatWaitsForAnOutdatedObjectIsReplaced(t *testing.T) {
+func TestPodThatWaitsForAnOutdatedCABundleIsReplaced(t *testing.T) {
 	w := newWorld(t, nil)
 	w.secureMember("b1")
 	w.settle()
@@ -330,7 +332,7 @@ func TestAgentGetsTheCredentialsThatMembersRequire(t *testing.T) {
 	if want := []string{"demo-client-trust-b1", "demo-operator-tls"}; !slices.Equal(mounted, want) {
 		t.Errorf("the Pod mounts %q, want %q", mounted, want)
 	}
-	passwords := func(job string) string {
+	passwordSource := func(job string) string {
 		for _, e := range w.job(job).Spec.Template.Spec.Containers[0].Env {
 			if e.Name == task.EnvEtcdPassword {
 				return e.ValueFrom.SecretKeyRef.Name + " " + e.ValueFrom.SecretKeyRef.Key
@@ -338,15 +340,15 @@ func TestAgentGetsTheCredentialsThatMembersRequire(t *testing.T) {
 		}
 		return ""
 	}
-	if got := passwords("now-1"); got != "demo-operator-root password" {
-		t.Errorf("the password is %s", got)
+	if got := passwordSource("now-1"); got != "demo-operator-root password" {
+		t.Errorf("the password comes from the Secret and key %q", got)
 	}
-	if _, of := w.taskOf("now-1"); of.Endpoints[0].URL != "https://demo-a.demo.ns.svc:2379" {
-		t.Errorf("endpoints are %+v", of.Endpoints)
+	if _, given := w.taskOf("now-1"); given.Endpoints[0].URL != "https://demo-a.demo.ns.svc:2379" {
+		t.Errorf("endpoints are %+v", given.Endpoints)
 	}
 	w.endAgent("now-1", failedReport(task.EtcdAccessDenied, "etcd rejects root"))
 	w.advance(5 * time.Second)
-	if got := passwords("now-2"); got != "demo-operator-root next-password" {
+	if got := passwordSource("now-2"); got != "demo-operator-root next-password" {
 		t.Errorf("while the password changes, the second attempt uses %s", got)
 	}
 	w.mustNotLeak("sesame", "open")
@@ -367,7 +369,7 @@ func TestNoPasswordIsSentInPlainText(t *testing.T) {
 	}
 }
 
-// secureMember gives the member TLS with a CA bundle.
+// secureMember turns on client TLS for member demo-a, and makes the CA bundle with this ID the current one.
 func (w *world) secureMember(bundle string) {
 	w.t.Helper()
 	c, m := &v1alpha2.EtcdCluster{}, &v1alpha2.EtcdMember{}

@@ -64,11 +64,11 @@ func TestRetainStopsARunningDeletionBeforeTheEtcdSnapshotIsGone(t *testing.T) {
 	s := &v1alpha2.EtcdSnapshot{}
 	w.change(s, "now", func() { s.Spec.DeletionPolicy = v1alpha2.SnapshotRetain })
 	for range 20 {
-		exists := strings.Contains(strings.Join(w.jobs(), " "), "now-delete-1")
+		jobExisted := strings.Contains(strings.Join(w.jobs(), " "), "now-delete-1")
 		if _, err := w.pass(); err != nil {
 			t.Fatal(err)
 		}
-		if w.snapshot() == nil && exists {
+		if w.snapshot() == nil && jobExisted {
 			t.Fatal("the EtcdSnapshot is gone, but the deletion continues")
 		}
 	}
@@ -88,7 +88,7 @@ func TestDataIsKeptWhileAClusterIsRestoredFromIt(t *testing.T) {
 	if s := w.snapshot(); s == nil || readyCondition(s).Reason != "InUse" || strings.Contains(strings.Join(w.jobs(), " "), "delete") {
 		t.Fatalf("Jobs %v, %+v", w.jobs(), s)
 	}
-	restored.Status.ClusterID = "c3"
+	restored.Status.ClusterID = "c3" // the restored cluster has formed
 	must(t, w.store.Status().Update(t.Context(), restored))
 	w.advance(time.Minute)
 	if !strings.Contains(strings.Join(w.jobs(), " "), "now-delete-1") {
@@ -96,8 +96,8 @@ func TestDataIsKeptWhileAClusterIsRestoredFromIt(t *testing.T) {
 	}
 }
 
-// TestMarkForDeletionExpires marks a snapshot for deletion as its schedule does, but then does not delete it. deletionPolicy must go
-// back to Retain.
+// TestMarkForDeletionExpires marks a snapshot for deletion as its schedule does, with deletionPolicy Delete and an annotation, but then
+// does not delete it. deletionPolicy must go back to Retain.
 func TestMarkForDeletionExpires(t *testing.T) {
 	w := worldWithStoredSnapshot(t, withDeletePolicy)
 	s := &v1alpha2.EtcdSnapshot{}
@@ -158,11 +158,12 @@ func TestJobThatNeverEndsCountsAsFailed(t *testing.T) {
 	}
 }
 
+// pass reconciles the EtcdSnapshot once.
 func (w *world) pass() (reconcile.Result, error) {
 	return w.Reconcile(w.t.Context(), reconcile.Request{NamespacedName: snapshotKey})
 }
 
-// replaceCluster replaces the cluster to save by another one with the same name and other data.
+// replaceCluster replaces the cluster demo by another one with the same name and other data.
 func (w *world) replaceCluster() {
 	w.t.Helper()
 	must(w.t, w.store.Delete(w.t.Context(), &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo"}}))
@@ -194,6 +195,7 @@ func TestAnotherClusterOfTheSameNameIsNotSavedAfterACrash(t *testing.T) {
 }
 
 // The member that the first attempt streamed from may only look healthy, so later attempts must not all depend on it.
+// The first attempt prefers no member. Later attempts prefer each of the three voters in turn.
 func TestEachFurtherAttemptPrefersAnotherMember(t *testing.T) {
 	w := newWorld(t, nil)
 	w.member("demo-b", nil)
@@ -201,8 +203,8 @@ func TestEachFurtherAttemptPrefersAnotherMember(t *testing.T) {
 	w.settle()
 	for number, want := range []string{"", "demo-c", "demo-b", "demo-a", "demo-c"} {
 		job, preferred := fmt.Sprintf("now-%d", number+1), ""
-		_, of := w.taskOf(job)
-		for _, endpoint := range of.Endpoints {
+		_, given := w.taskOf(job)
+		for _, endpoint := range given.Endpoints {
 			if endpoint.Preferred {
 				preferred += endpoint.Member
 			}

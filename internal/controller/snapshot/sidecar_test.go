@@ -11,7 +11,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// withSidecar returns the status of a Pod into which others have added a container. The agent has ended with a report.
+// withSidecar returns the status of a Job's Pod to which a service mesh, for example, has added a container. The agent, which is the
+// container that saves or verifies the snapshot, has ended with this report.
 func withSidecar(t *testing.T, phase corev1.PodPhase, report *task.Report, sidecar corev1.ContainerState) corev1.PodStatus {
 	t.Helper()
 	text, err := report.Encode()
@@ -25,12 +26,12 @@ func withSidecar(t *testing.T, phase corev1.PodPhase, report *task.Report, sidec
 	return status
 }
 
-var sidecarRuns = corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}
+var stateRunning = corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}
 
 func TestASnapshotIsCompleteAlthoughASidecarRunsForever(t *testing.T) {
 	w := newWorld(t, nil)
 	w.settle()
-	w.pod("now-1", withSidecar(t, corev1.PodRunning, successReport(), sidecarRuns))
+	w.pod("now-1", withSidecar(t, corev1.PodRunning, successReport(), stateRunning))
 	w.settle()
 	w.expectStatus(v1alpha2.SnapshotComplete, "Complete", "revision 42")
 	w.expectJobs() // the Job is deleted, and the sidecar with it
@@ -50,7 +51,7 @@ func TestASnapshotIsCompleteAlthoughASidecarFails(t *testing.T) {
 func TestAFailedAttemptIsRepeatedAlthoughASidecarRunsForever(t *testing.T) {
 	w := newWorld(t, nil)
 	w.settle()
-	w.pod("now-1", withSidecar(t, corev1.PodRunning, failedReport(task.StoreUnreachable, "connection refused"), sidecarRuns))
+	w.pod("now-1", withSidecar(t, corev1.PodRunning, failedReport(task.StoreUnreachable, "connection refused"), stateRunning))
 	w.settle()
 	w.expectStatus(v1alpha2.SnapshotStarted, "StoreUnreachable", "attempt 1 failed: connection refused")
 	w.expectJobs()
@@ -64,7 +65,7 @@ func TestAFailedAttemptIsRepeatedAlthoughASidecarRunsForever(t *testing.T) {
 func TestASidecarThatWaitsDoesNotHideAWorkingAgent(t *testing.T) {
 	w := newWorld(t, nil)
 	w.settle()
-	status := agentStatus(corev1.PodRunning, sidecarRuns)
+	status := agentStatus(corev1.PodRunning, stateRunning)
 	status.ContainerStatuses = append(status.ContainerStatuses, corev1.ContainerStatus{
 		Name: "proxy", State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "ImagePullBackOff"}},
 	})
@@ -85,7 +86,7 @@ func TestAVerificationPassesAlthoughASidecarRunsForever(t *testing.T) {
 	if len(jobs) != 2 {
 		t.Fatalf("Jobs are %q", jobs)
 	}
-	w.pod(jobs[1], withSidecar(t, corev1.PodRunning, &task.Report{Succeeded: true}, sidecarRuns))
+	w.pod(jobs[1], withSidecar(t, corev1.PodRunning, &task.Report{Succeeded: true}, stateRunning))
 	w.settle()
 	if v := w.snapshot().Status.Verification; v == nil || v.Outcome != v1alpha2.VerificationVerified {
 		t.Errorf("the verification is %+v", v)

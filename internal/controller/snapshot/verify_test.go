@@ -21,21 +21,22 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// Each case lists the reports of the attempts of one verification. Drill is the API's word for a verification.
+// Each case lists the reports of the attempts of one verification. A nil report is an attempt whose Pod has disappeared. After three
+// attempts without a result, the verification is inconclusive. Drill is the API's word for a verification.
 func TestVerificationOutcomes(t *testing.T) {
 	for _, tc := range []struct {
 		name    string
 		reports []*task.Report
 		outcome v1alpha2.VerificationOutcome
-		holds   metav1.ConditionStatus
+		status  metav1.ConditionStatus // of the condition Verified
 		event   string
 	}{
-		{"restored", []*task.Report{{Succeeded: true}}, v1alpha2.VerificationVerified, metav1.ConditionTrue, "SnapshotVerified"},
+		{"intact data", []*task.Report{{Succeeded: true}}, v1alpha2.VerificationVerified, metav1.ConditionTrue, "SnapshotVerified"},
 		{"damaged data", []*task.Report{failedReport(task.VerificationFailed, "12 keys, want 13")},
 			v1alpha2.VerificationFailed, metav1.ConditionFalse, "SnapshotDrillFailed"},
 		{"an unreachable store that recovers", []*task.Report{failedReport(task.StoreUnreachable, "no"), {Succeeded: true}},
 			v1alpha2.VerificationVerified, metav1.ConditionTrue, "SnapshotVerified"},
-		{"an unreachable store", []*task.Report{failedReport(task.StoreUnreachable, "no"), nil, failedReport(task.StoreUnreachable, "no")},
+		{"a store that stays down", []*task.Report{failedReport(task.StoreUnreachable, "no"), nil, failedReport(task.StoreUnreachable, "no")},
 			v1alpha2.VerificationInconclusive, metav1.ConditionUnknown, "SnapshotDrillInconclusive"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -60,7 +61,7 @@ func TestVerificationOutcomes(t *testing.T) {
 			if v == nil || v.Request != "r1" || v.Outcome != tc.outcome || v.CompletedAt == nil {
 				t.Errorf("the verification is %+v", v)
 			}
-			if c == nil || c.Status != tc.holds || c.Message == "" {
+			if c == nil || c.Status != tc.status || c.Message == "" {
 				t.Errorf("the condition is %+v", c)
 			}
 			if got := w.takeEventReasons(); !slices.Equal(got, []string{tc.event}) {
@@ -94,6 +95,7 @@ func (w *world) verify(request string, reason task.Reason) {
 }
 
 // TestInconclusiveVerificationKeepsTheLastResult checks that an inconclusive verification does not change the condition Verified.
+// Each case maps the end of a first verification to that condition: it succeeds (""), finds damaged data, or lacks disk space.
 func TestInconclusiveVerificationKeepsTheLastResult(t *testing.T) {
 	for reason, want := range map[task.Reason]metav1.ConditionStatus{
 		"": metav1.ConditionTrue, task.VerificationFailed: metav1.ConditionFalse, task.ScratchFull: metav1.ConditionUnknown,
@@ -118,6 +120,7 @@ func TestWaitingVerificationSaysWhy(t *testing.T) {
 	s := &v1alpha2.EtcdSnapshot{}
 	w.change(s, "now", func() { s.Annotations = map[string]string{v1alpha2.AnnotationVerify: "a"} })
 	w.settle()
+	// expectDrilling checks the condition Drilling, which describes a running verification. An empty reason expects no such condition.
 	expectDrilling := func(reason, message string) {
 		t.Helper()
 		c := meta.FindStatusCondition(w.snapshot().Status.Conditions, v1alpha2.ConditionDrilling)
@@ -132,7 +135,7 @@ func TestWaitingVerificationSaysWhy(t *testing.T) {
 		{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Message: "0/3 nodes have enough ephemeral-storage"},
 	}})
 	w.advance(10 * time.Second)
-	expectDrilling("UnderWay", "")
+	expectDrilling("UnderWay", "") // a short wait is not reported
 	for range 5 {
 		w.advance(30 * time.Second)
 		expectDrilling("Waiting", "0/3 nodes have enough ephemeral-storage")

@@ -38,6 +38,7 @@ var (
 
 // world is a cluster of one member and an EtcdSnapshot of it, in a fake API server. No Jobs run: the tests set the status of each Job,
 // and the report of its agent (the process that saves, verifies or deletes the snapshot).
+// The cluster is called "demo", and the EtcdSnapshot "now". Job now-N is attempt N to save it.
 type world struct {
 	*Reconciler
 	t              *testing.T
@@ -245,7 +246,7 @@ func failedReport(reason task.Reason, message string) *task.Report {
 	return &task.Report{Reason: reason, Message: message}
 }
 
-// settle runs passes until nothing more is written.
+// settle reconciles the EtcdSnapshot until nothing more is written.
 func (w *world) settle() reconcile.Result {
 	w.t.Helper()
 	for range 30 {
@@ -258,11 +259,11 @@ func (w *world) settle() reconcile.Result {
 			return result
 		}
 	}
-	w.t.Fatal("still writing")
+	w.t.Fatal("the controller still writes after 30 passes")
 	return reconcile.Result{}
 }
 
-// advance moves the clock forward, and runs passes until nothing more is written.
+// advance moves the clock forward, and reconciles until nothing more is written.
 func (w *world) advance(d time.Duration) {
 	w.t.Helper()
 	w.clock.Step(d)
@@ -280,7 +281,7 @@ func (w *world) expectStatus(phase v1alpha2.SnapshotPhase, reason string, saying
 	}
 	for _, text := range saying {
 		if !strings.Contains(ready.Message, text) {
-			w.t.Errorf("Ready is %q, want %q", ready.Message, text)
+			w.t.Errorf("the message of Ready is %q, want it to contain %q", ready.Message, text)
 		}
 	}
 }
@@ -300,13 +301,13 @@ func (w *world) takeEventReasons() (reasons []string) {
 	return reasons
 }
 
-// taskOf returns the task of a Job's agent.
-func (w *world) taskOf(job string) (kind string, of task.Task) {
+// taskOf returns the command of a Job's agent (save, delete, or drill for a verification) and its parameters.
+func (w *world) taskOf(job string) (kind string, given task.Task) {
 	w.t.Helper()
 	c := w.job(job).Spec.Template.Spec.Containers[0]
 	text, _ := strings.CutPrefix(c.Command[3], "--task=")
-	must(w.t, json.Unmarshal([]byte(text), &of))
-	return c.Command[2], of
+	must(w.t, json.Unmarshal([]byte(text), &given))
+	return c.Command[2], given
 }
 
 // mustNotLeak checks that these secret values appear neither in the EtcdSnapshot nor in a Job.

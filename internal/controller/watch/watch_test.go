@@ -15,13 +15,13 @@ import (
 
 func TestByLabelEnqueuesTheNamedObject(t *testing.T) {
 	t.Parallel()
-	of := watch.ByLabel(v1alpha2.LabelCluster)
+	requestsFor := watch.ByLabel(v1alpha2.LabelCluster)
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "a-1", Labels: map[string]string{v1alpha2.LabelCluster: "a"}}}
-	if got := of(t.Context(), pod); len(got) != 1 || got[0].String() != "ns/a" {
+	if got := requestsFor(t.Context(), pod); len(got) != 1 || got[0].String() != "ns/a" {
 		t.Errorf("a Pod of cluster a enqueues %v", got)
 	}
 	pod.Labels = nil
-	if got := of(t.Context(), pod); len(got) != 0 {
+	if got := requestsFor(t.Context(), pod); len(got) != 0 {
 		t.Errorf("a Pod without a label enqueues %v", got)
 	}
 }
@@ -39,7 +39,7 @@ func TestByClusterEnqueuesTheNamedClusterOrTheOwner(t *testing.T) {
 	}
 	pod.Labels[v1alpha2.LabelCluster] = "a"
 	if got := watch.ByCluster(t.Context(), pod); len(got) != 1 || got[0].String() != "ns/a" {
-		t.Errorf("a Pod of cluster a enqueues %v", got)
+		t.Errorf("a Pod that cluster b controls, but whose label names cluster a, enqueues %v", got)
 	}
 }
 

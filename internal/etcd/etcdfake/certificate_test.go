@@ -11,13 +11,13 @@ func TestAMemberPresentsACertificateWhileItRuns(t *testing.T) {
 	w, certificate := newWorld(), &x509.Certificate{Raw: []byte("a")}
 	w.PresentCertificate(clientURL("a"), certificate)
 	_, err := w.CertificateReader().Certificate(t.Context(), clientURL("a"), nil)
-	wantErr(t, err, etcd.ErrUnreachable)
+	wantErr(t, err, etcd.ErrUnreachable) // the member has not started yet
 	p := w.formCluster(t, "a")[0]
 	if shown, err := w.CertificateReader().Certificate(t.Context(), clientURL("a"), nil); err != nil || shown != certificate {
 		t.Errorf("got %v, %v", shown, err)
 	}
 	_, err = w.CertificateReader().Certificate(t.Context(), peerURL("a"), nil)
-	wantErr(t, err, etcd.ErrHandshake)
+	wantErr(t, err, etcd.ErrHandshake) // only the client URL has a certificate
 	p.Stop()
 	_, err = w.CertificateReader().Certificate(t.Context(), clientURL("a"), nil)
 	wantErr(t, err, etcd.ErrUnreachable)

@@ -10,6 +10,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdfake"
 )
 
+// A fork is a copy of a simulated etcd world. The test writes the key "here" to the original, and the keys "there..." to the fork.
 func TestAForkChangesIndependently(t *testing.T) {
 	clock := clocktesting.NewFakeClock(time.Unix(0, 0))
 	world := etcdfake.New(clock)

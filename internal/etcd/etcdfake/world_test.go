@@ -17,7 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdfake"
 )
 
-// world is a World with helpers. Hosts have the form member.namespace or just member.
+// world is a simulated etcd with helpers and a fake clock. Hosts have the form member.namespace or just member.
 type world struct {
 	*etcdfake.World
 	clock *clocktesting.FakePassiveClock
@@ -140,14 +140,14 @@ func TestIDsAreThoseThatEtcdComputes(t *testing.T) {
 // A majority forms from a member that was stopped during the writes and a member that lost its log, so neither of them has the writes.
 func TestAVoterWithoutItsLogLosesAcknowledgedWrites(t *testing.T) {
 	for _, c := range []struct {
-		claim string
-		wipe  bool
-		keys  int
+		name string
+		wipe bool
+		keys int // how many of the 50 acknowledged writes remain
 	}{
 		{"with its log, nothing is lost", false, 50},
 		{"without its log, everything is lost", true, 0},
 	} {
-		t.Run(c.claim, func(t *testing.T) {
+		t.Run(c.name, func(t *testing.T) {
 			w := newWorld()
 			hosts := []string{"a", "b", "c"}
 			w.formCluster(t, hosts...)
@@ -174,7 +174,7 @@ func TestAVoterWithoutItsLogLosesAcknowledgedWrites(t *testing.T) {
 	}
 }
 
-func TestOnlyTheMajoritySideOfACutContinues(t *testing.T) {
+func TestOnlyTheMajoritySideOfAPartitionContinues(t *testing.T) {
 	w := newWorld()
 	hosts := []string{"a", "b", "c"}
 	w.formCluster(t, hosts...)
@@ -196,6 +196,8 @@ func TestOnlyTheMajoritySideOfACutContinues(t *testing.T) {
 	}
 }
 
+// b and c miss a write, and then only a returns with it. b reaches a majority (a, b, c), but a does not vote for its older log. So no
+// leader is elected until a reaches c, too.
 func TestMembersDoNotVoteForAnOlderLog(t *testing.T) {
 	w := newWorld()
 	w.formCluster(t, "a", "b", "c", "d", "e")
@@ -267,7 +269,7 @@ func TestClustersOfOneWorldDoNotMix(t *testing.T) {
 func TestACallWithAnInjectedFaultTakesEffectOnlyIfDoneIsSet(t *testing.T) {
 	for _, c := range []struct {
 		fault  etcdfake.Fault
-		listed int
+		listed int // members afterwards: 2 if the learner was added despite the error
 	}{
 		{etcdfake.Fault{Err: etcd.ErrAmbiguous}, 1},
 		{etcdfake.Fault{Err: etcd.ErrAmbiguous, Done: true}, 2},
@@ -299,6 +301,7 @@ func TestACallWithAnInjectedFaultTakesEffectOnlyIfDoneIsSet(t *testing.T) {
 	}
 }
 
+// Hide cuts a member off from its clients, but not from its peers.
 func TestAHiddenMemberNeitherAnswersNorExecutesCalls(t *testing.T) {
 	w := newWorld()
 	w.formCluster(t, "a", "b", "c")
@@ -314,6 +317,7 @@ func TestAHiddenMemberNeitherAnswersNorExecutesCalls(t *testing.T) {
 	}
 }
 
+// A stalled member stays connected, but replicates no new entries.
 func TestAStalledVoterDoesNotHelpToCommit(t *testing.T) {
 	w := newWorld()
 	hosts := []string{"a", "b", "c"}
@@ -345,11 +349,11 @@ func TestAStalledLearnerIsNotPromotedAndDoesNotServe(t *testing.T) {
 	wantErr(t, err, etcd.ErrUnreachable)
 	w.Stall(peerURL("b"), false)
 	if b.Ready() {
-		t.Error("a learner is ready")
+		t.Error("b is ready although it is still a learner")
 	}
 	wantErr(t, w.dial(t, "a").Promote(t.Context(), added.ID), nil)
 	if !b.Ready() {
-		t.Error("a voter is not ready")
+		t.Error("b is not ready although it was promoted")
 	}
 }
 
@@ -368,7 +372,7 @@ func TestNoSpaceStopsWritesButOnlyCorruptEndsReadiness(t *testing.T) {
 }
 
 func TestInvalidOrConflictingFlagsEndEtcdWithExitCode1(t *testing.T) {
-	for message, change := range map[string]func(a *etcdfake.Args){
+	for message, change := range map[string]func(a *etcdfake.Args){ // the key is a part of the expected message
 		"address already in use":          func(a *etcdfake.Args) { a.ClientURL = clientURL("a") },
 		"flocked by another process":      func(a *etcdfake.Args) { a.Volume = "a" },
 		"duplicate url":                   func(a *etcdfake.Args) { a.InitialCluster = initialCluster("b") + ",c=" + peerURL("b") },

@@ -24,7 +24,7 @@ func TestFake(t *testing.T) {
 	}
 }
 
-// fake is a harness with an etcdfake.World.
+// fake implements etcdtest.Harness, through which the scenarios control members, with the simulated etcd.
 type fake struct {
 	world   *etcdfake.World
 	clock   *clocktesting.FakeClock
@@ -32,8 +32,8 @@ type fake struct {
 
 	mu        sync.Mutex
 	processes map[string]*etcdfake.Process
-	refused   map[string]*etcdfake.Exit
-	muted     map[string]bool // by endpoint
+	refused   map[string]*etcdfake.Exit // by name: members that exited at their start
+	muted     map[string]bool           // by endpoint: members that execute calls, but whose answers are lost
 }
 
 func newFake(version string) *fake {

@@ -59,7 +59,7 @@ func onEachVersion(t *testing.T, run func(t *testing.T, version string)) {
 	}
 }
 
-// processes is a harness with real etcd processes on loopback.
+// processes implements etcdtest.Harness, through which the scenarios control members, with real etcd processes on loopback.
 type processes struct {
 	t       testing.TB
 	version string

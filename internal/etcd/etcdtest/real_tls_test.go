@@ -166,7 +166,7 @@ func TestRealMembersAnswerOnlyTrustedClients(t *testing.T) {
 			"without a certificate":            {TLS: s.ca.client()},
 			"with a certificate of another CA": {TLS: s.ca.client(foreign.issue(t, "root", nil, x509.ExtKeyUsageClientAuth))},
 			"with a server certificate":        {TLS: s.ca.client(s.ca.issue(t, "root", nil, x509.ExtKeyUsageServerAuth))},
-			"with another trusted CA":          {TLS: foreign.client(mine.Certificates...)},
+			"trusting only another CA":         {TLS: foreign.client(mine.Certificates...)},
 		} {
 			_, err := s.dial(t, etcd.Adapter{}, target).Status(within(t, patience))
 			if !errors.Is(err, etcd.ErrUnreachable) {
@@ -219,6 +219,7 @@ func TestRealMembersUseTheNameInACertificateAsUser(t *testing.T) {
 		if _, err := root.Users(ctx); err != nil {
 			t.Errorf("root by its certificate: %v", err)
 		}
+		// Only root may list users. The user app exists without a role, and the user "unknown" does not exist.
 		for name, want := range map[string]error{"app": etcd.ErrPermission, "unknown": etcd.ErrUserNotFound} {
 			own := s.clientNamed(t, name)
 			other := s.dial(t, pool, etcd.Target{TLS: own})

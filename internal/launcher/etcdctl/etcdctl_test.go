@@ -8,19 +8,21 @@ import (
 	"testing"
 )
 
+// The launcher wraps etcdctl in the Pod of a member, and adds the flags for the endpoint and for TLS that the caller has left out.
 func TestOnlyMissingFlagsAreAdded(t *testing.T) {
 	plain := []string{"etcd", "--name=a", "--advertise-client-urls=http://a.c.n.svc:2379"}
-	served := []string{"etcd", "--advertise-client-urls=https://a.c.n.svc:2379", "--cert-file=/tls/tls.crt", "--key-file=/tls/tls.key"}
-	mutual := append(slices.Clone(served), "--client-cert-auth", "--trusted-ca-file=/tls/ca.crt")
+	serverTLS := []string{"etcd", "--advertise-client-urls=https://a.c.n.svc:2379", "--cert-file=/tls/tls.crt", "--key-file=/tls/tls.key"}
+	mutual := append(slices.Clone(serverTLS), "--client-cert-auth", "--trusted-ca-file=/tls/ca.crt")
 	const at, ca, cert, key = "--endpoints=https://a.c.n.svc:2379", "--cacert=/tls/ca.crt", "--cert=/tls/tls.crt", "--key=/tls/tls.key"
-	for claim, tc := range map[string]struct {
-		etcd  []string
-		given string
-		env   string
-		want  []string
+	for name, tc := range map[string]struct {
+		etcd  []string // the command line of the member
+		given string   // the caller's arguments for etcdctl
+		env   string   // the name of an environment variable that is set
+		want  []string // the flags that are added
 	}{
-		"without TLS no flags are needed":   {plain, "get a", "", nil},
-		"the server certificate is trusted": {served, "get a", "", []string{at, "--cacert=/tls/tls.crt"}},
+		"without TLS no flags are needed": {plain, "get a", "", nil},
+		// The member has no CA file, so etcdctl must trust the certificate of the member itself.
+		"the server certificate is trusted": {serverTLS, "get a", "", []string{at, "--cacert=/tls/tls.crt"}},
 		"a client certificate is required":  {mutual, "get a", "", []string{at, ca, cert, key}},
 		"the caller's endpoints":            {mutual, "get a --endpoints https://b:2379", "", []string{ca, cert, key}},
 		"the caller's certificate":          {mutual, "--cert=/x --key=/y get a", "", []string{at, ca}},
@@ -29,11 +31,11 @@ func TestOnlyMissingFlagsAreAdded(t *testing.T) {
 		"a variable counts as a flag":       {mutual, "get a", "ETCDCTL_ENDPOINTS", []string{ca, cert, key}},
 		"endpoints from DNS":                {mutual, "--discovery-srv=x get a", "", []string{ca, cert, key}},
 		"arguments after -- are no flags":   {mutual, "put -- --endpoints --cert", "", []string{at, ca, cert, key}},
-		"a flag with a similar beginning":   {mutual, "put a b --certain", "", []string{at, ca, cert, key}},
+		"--certain is not --cert":           {mutual, "put a b --certain", "", []string{at, ca, cert, key}},
 	} {
-		t.Run(claim, func(t *testing.T) {
-			env := func(name string) string {
-				if name == tc.env {
+		t.Run(name, func(t *testing.T) {
+			env := func(variable string) string {
+				if variable == tc.env {
 					return "set"
 				}
 				return ""

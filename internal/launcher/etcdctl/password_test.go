@@ -8,6 +8,8 @@ import (
 	"testing"
 )
 
+// If --user comes without a password, the launcher takes the flag out and asks for the password itself. Each case maps the arguments
+// of etcdctl to "USER: REMAINING ARGUMENTS". USER is empty if the arguments stay as they are.
 func TestTheUserFlagIsTakenOutOnlyIfNoPasswordIsGiven(t *testing.T) {
 	for given, want := range map[string]string{
 		"--user=root get a":                 "root: get a",
@@ -25,7 +27,7 @@ func TestTheUserFlagIsTakenOutOnlyIfNoPasswordIsGiven(t *testing.T) {
 	}
 	variable := func(name string) string { return map[string]string{"ETCDCTL_PASSWORD": "x"}[name] }
 	if name, rest := userWithoutPassword([]string{"--user=root"}, variable); name != "" || !slices.Equal(rest, []string{"--user=root"}) {
-		t.Errorf("with a variable: got %q and %q", name, rest)
+		t.Errorf("with the password in ETCDCTL_PASSWORD: got %q and %q", name, rest)
 	}
 }
 
