@@ -27,11 +27,13 @@ func volumeLocation() v1alpha2.SnapshotLocation {
 	return v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "backups", SubPath: "now.db"}}
 }
 
+// Each case changes the first Pod of the initial member. GrantEmpty lets a Pod start on an empty volume; later Pods have GrantNone.
+// MayFormCluster is true until a cluster ID is recorded.
 func TestSnapshotIsRestoredOnlyBeforeClusterHasFormed(t *testing.T) {
 	form := resource.PodIntent{MayFormCluster: true, Grant: resource.GrantEmpty}
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		change func(*v1alpha2.EtcdMember, *resource.PodIntent)
-		want   bool
+		want   bool // the Pod mounts the claim with the snapshot, fetches the snapshot and restores it
 	}{
 		"before the cluster has formed": {func(*v1alpha2.EtcdMember, *resource.PodIntent) {}, true},
 		"also in a later Pod, which must not start with an empty database": {func(_ *v1alpha2.EtcdMember, in *resource.PodIntent) {
@@ -41,7 +43,7 @@ func TestSnapshotIsRestoredOnlyBeforeClusterHasFormed(t *testing.T) {
 		"not for a joining member": {func(m *v1alpha2.EtcdMember, _ *resource.PodIntent) { m.Spec.Bootstrap = false }, false},
 		"not without a snapshot":   {func(m *v1alpha2.EtcdMember, _ *resource.PodIntent) { m.Spec.Restore = nil }, false},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			m, in := restoredMember(plainCluster(), volumeLocation()), form
 			tc.change(m, &in)
 			pod := resource.Pod(m, in)
@@ -59,7 +61,7 @@ func TestLauncherChecksVolumeBeforeSnapshotIsFetched(t *testing.T) {
 		m.Spec.Storage.Medium = medium
 		pod := resource.Pod(m, resource.PodIntent{MayFormCluster: true, Grant: resource.GrantEmpty, VolumeUID: "volume-uid"})
 		if len(pod.Spec.InitContainers) != 1 {
-			t.Fatalf("there are %d init containers, want 1: each takes a second", len(pod.Spec.InitContainers))
+			t.Fatalf("there are %d init containers, want 1: each delays the start by a second", len(pod.Spec.InitContainers))
 		}
 		fetch, etcd := pod.Spec.InitContainers[0], pod.Spec.Containers[0]
 		launcherArgs, command := splitArgs(fetch.Args)
@@ -74,7 +76,7 @@ func TestLauncherChecksVolumeBeforeSnapshotIsFetched(t *testing.T) {
 		}
 		isPodUID := func(e corev1.EnvVar) bool { return e.Name == "POD_UID" }
 		if slices.ContainsFunc(fetch.Env, isPodUID) != slices.ContainsFunc(etcd.Env, isPodUID) {
-			t.Errorf("medium %q: the variables of the fetch container are %v", medium, fetch.Env)
+			t.Errorf("medium %q: only one of the two containers gets POD_UID; the fetch container has %v", medium, fetch.Env)
 		}
 	}
 }
@@ -85,7 +87,8 @@ func splitArgs(args []string) (own, command []string) {
 	return args[:at], args[at+1:]
 }
 
-// The node may restart years later, when the Secrets for the snapshot no longer exist.
+// The node may restart years later, when the Secrets for the snapshot no longer exist. So the Pod refers to them as optional, and
+// StoreLacks finds their missing keys instead of the kubelet.
 func TestRestoredMemberRestartsWithoutStoreSecrets(t *testing.T) {
 	m := restoredMember(plainCluster(), v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{
 		Bucket: "b", Key: "k",
@@ -114,6 +117,7 @@ func TestRestoredMemberRestartsWithoutStoreSecrets(t *testing.T) {
 	}
 }
 
+// The kubelet replaces $(NAME) in arguments with the value of that variable. An S3 key of this form must not reveal the credentials.
 func TestArgumentsOfMemberPodContainNoSecrets(t *testing.T) {
 	m := restoredMember(plainCluster(), v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{
 		Bucket: "b", Key: "$(AWS_SECRET_ACCESS_KEY)", CredentialsSecretRef: &corev1.LocalObjectReference{Name: "s3"},

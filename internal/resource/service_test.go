@@ -28,6 +28,8 @@ func TestClientServiceFollowsTheSpec(t *testing.T) {
 	}
 }
 
+// Endpoints are the addresses for clients outside Kubernetes, and hosts are the names that certificates must cover for them. A wildcard
+// is a host, but no endpoint, because clients cannot connect to it.
 func TestExternalEndpoints(t *testing.T) {
 	balanced := corev1.LoadBalancerStatus{Ingress: []corev1.LoadBalancerIngress{{IP: "203.0.113.7"}, {Hostname: "lb.example.com"}}}
 	for name, tc := range map[string]struct {

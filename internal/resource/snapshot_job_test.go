@@ -14,6 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
+// storedInS3 returns an EtcdSnapshot whose destination is a bucket.
 func storedInS3() *v1alpha2.EtcdSnapshot {
 	return &v1alpha2.EtcdSnapshot{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "nightly", UID: "snapshot-uid"},
@@ -34,6 +35,7 @@ func storedOnVolume() *v1alpha2.EtcdSnapshot {
 	return s
 }
 
+// saveIntent returns the input for a Job that saves a snapshot. Some of its additional labels collide with those of the operator.
 func saveIntent() resource.AgentIntent {
 	return resource.AgentIntent{
 		Kind: task.Save, Number: 1, Deadline: 3600, OperatorImage: "operator:dev",
@@ -60,6 +62,7 @@ func verificationIntent() resource.AgentIntent {
 	}
 }
 
+// agentJob returns the Job of an agent: the process that saves, verifies or deletes a snapshot.
 func agentJob(t *testing.T, s *v1alpha2.EtcdSnapshot, in resource.AgentIntent) *batchv1.Job {
 	t.Helper()
 	job, err := resource.AgentJob(s, in)

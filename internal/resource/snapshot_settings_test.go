@@ -25,21 +25,22 @@ func amounts(cpu, memory string) corev1.ResourceList {
 	return all
 }
 
-// An agent is the process in a Job that saves, verifies or deletes a snapshot.
+// An agent is the process in a Job that saves, verifies or deletes a snapshot. It requests 100m CPU and 64Mi, or less if members
+// request less or its limits are lower. It gets the limits of the members, because a ResourceQuota may require limits.
 func TestAgentsFitIntoTheQuotaOfMembers(t *testing.T) {
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		kind         task.Kind
-		members, own corev1.ResourceRequirements
-		want         string // the requests for CPU and memory, then their limits; 0 if not set
+		members, own corev1.ResourceRequirements // spec.resources of the EtcdCluster, and of the EtcdSnapshot
+		want         string                      // the requests for CPU and memory, then their limits; 0 if not set
 	}{
-		"no limits without limits of members": {kind: task.Save, want: "100m 64Mi, 0 0"},
+		"no limits if members have none": {kind: task.Save, want: "100m 64Mi, 0 0"},
 		"limits if members have them": {
 			kind: task.Save, members: corev1.ResourceRequirements{Limits: amounts("500m", "1Gi")}, want: "100m 64Mi, 500m 1Gi",
 		},
-		"enough memory although members have less": {
+		"the memory limit is at least 128Mi, although members have less": {
 			kind: task.Delete, members: corev1.ResourceRequirements{Limits: amounts("50m", "32Mi")}, want: "50m 64Mi, 50m 128Mi",
 		},
-		"a verification gets more memory, because it also runs etcd": {
+		"a verification gets 128Mi more than a member, because it also runs etcd": {
 			kind: task.Verify, members: corev1.ResourceRequirements{Limits: amounts("", "1Gi")}, want: "100m 64Mi, 0 1152Mi",
 		},
 		"no larger requests than members": {
@@ -50,7 +51,7 @@ func TestAgentsFitIntoTheQuotaOfMembers(t *testing.T) {
 			own: corev1.ResourceRequirements{Requests: amounts("1", "")}, want: "1 0, 0 0",
 		},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			s := storedInS3()
 			s.Spec.Resources = tc.own
 			job := agentJob(t, s, resource.AgentIntent{Kind: tc.kind, Number: 1, Members: &v1alpha2.EtcdClusterSpec{Resources: tc.members}})
@@ -86,10 +87,11 @@ func TestAgentsRunOnTheNodesOfMembers(t *testing.T) {
 	if nodes.RequiredDuringSchedulingIgnoredDuringExecution != nil || len(nodes.PreferredDuringSchedulingIgnoredDuringExecution) != 1 {
 		t.Errorf("with a claim, whose volume may be on another node, the affinity is %+v", nodes)
 	}
+	// If the cluster no longer exists, an agent takes its placement from the Pod of an earlier Job.
 	later := agentJob(t, storedInS3(), resource.AgentIntent{Kind: task.Delete, Number: 1, Earlier: &pod}).Spec.Template.Spec
-	for claim, spec := range map[string]corev1.PodSpec{"an agent": pod, "without the cluster, the next agent": later} {
+	for name, spec := range map[string]corev1.PodSpec{"an agent": pod, "without the cluster, the next agent": later} {
 		if spec.Affinity == nil || spec.PriorityClassName != "high" || !slices.Contains(spec.Tolerations, dedicated) {
-			t.Errorf("%s has %v, %s and %v", claim, spec.Affinity, spec.PriorityClassName, spec.Tolerations)
+			t.Errorf("%s has %v, %s and %v", name, spec.Affinity, spec.PriorityClassName, spec.Tolerations)
 		}
 	}
 }

@@ -12,6 +12,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
+// A startup check is a separate Pod in which etcd starts once with new settings, before any member gets them. No selector that is meant
+// for members may match this Pod, even if spec.additionalMetadata asks for such labels.
 func TestStartupCheckIsNotSelectedAsMember(t *testing.T) {
 	c := fullCluster()
 	c.Spec.AdditionalMetadata = &v1alpha2.AdditionalMetadata{Labels: map[string]string{
@@ -58,6 +60,8 @@ func TestStartupCheckIsNotSelectedAsMember(t *testing.T) {
 	}
 }
 
+// Each case changes one setting. Only another version or other options need a startup check. The hash identifies everything that
+// the result of a check depends on. It includes a requested restart, so that users can repeat a check.
 func TestStartupCheckHashCoversAllSettingsThatAffectTheResult(t *testing.T) {
 	for _, tc := range []struct {
 		claim       string
@@ -65,17 +69,17 @@ func TestStartupCheckHashCoversAllSettingsThatAffectTheResult(t *testing.T) {
 		needsCheck  bool
 		changesHash bool // also true for settings that need no check, but can change the result of one
 	}{
-		{"nothing", func(*v1alpha2.EtcdCluster) {}, false, false},
-		{"a version", func(c *v1alpha2.EtcdCluster) { c.Spec.Version = "3.5.36" }, true, true},
-		{"an option", func(c *v1alpha2.EtcdCluster) { c.Spec.Options.MaxTxnOps = new(int32(5)) }, true, true},
-		{"no options", func(c *v1alpha2.EtcdCluster) { c.Spec.Options = nil }, true, true},
-		{"pull secrets", func(c *v1alpha2.EtcdCluster) { c.Spec.ImagePullSecrets = nil }, false, true},
-		{"other tolerations", func(c *v1alpha2.EtcdCluster) { c.Spec.Tolerations = nil }, false, true},
-		{"another priority", func(c *v1alpha2.EtcdCluster) { c.Spec.PriorityClassName = "" }, false, true},
-		{"other nodes", func(c *v1alpha2.EtcdCluster) {
+		{"no change", func(*v1alpha2.EtcdCluster) {}, false, false},
+		{"another version", func(c *v1alpha2.EtcdCluster) { c.Spec.Version = "3.5.36" }, true, true},
+		{"another option", func(c *v1alpha2.EtcdCluster) { c.Spec.Options.MaxTxnOps = new(int32(5)) }, true, true},
+		{"options removed", func(c *v1alpha2.EtcdCluster) { c.Spec.Options = nil }, true, true},
+		{"pull secrets removed", func(c *v1alpha2.EtcdCluster) { c.Spec.ImagePullSecrets = nil }, false, true},
+		{"tolerations removed", func(c *v1alpha2.EtcdCluster) { c.Spec.Tolerations = nil }, false, true},
+		{"priority class removed", func(c *v1alpha2.EtcdCluster) { c.Spec.PriorityClassName = "" }, false, true},
+		{"another node affinity", func(c *v1alpha2.EtcdCluster) {
 			c.Spec.Affinity = &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{}}
 		}, false, true},
-		{"labels", func(c *v1alpha2.EtcdCluster) { c.Spec.AdditionalMetadata = nil }, false, false},
+		{"additional labels removed", func(c *v1alpha2.EtcdCluster) { c.Spec.AdditionalMetadata = nil }, false, false},
 		{"a limit, at which etcd may have been killed", func(c *v1alpha2.EtcdCluster) {
 			c.Spec.Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: apiresource.MustParse("2Gi")}
 		}, false, true},

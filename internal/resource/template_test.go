@@ -39,6 +39,7 @@ func TestPodIsStaleOnlyAfterUpdateForRestart(t *testing.T) {
 	}
 }
 
+// The last argument of UpdateForRestart is true for the update strategy OnDelete, with which a user deletes the Pod to restart it.
 func TestOnDeletePodIsCurrentAgainAfterChangeIsReverted(t *testing.T) {
 	c := plainCluster()
 	m := member(c)
@@ -54,7 +55,7 @@ func TestOnDeletePodIsCurrentAgainAfterChangeIsReverted(t *testing.T) {
 		t.Fatal("RefreshPod lets an old Pod look as if it had the new settings")
 	}
 	c.Spec.Options = before
-	m.Spec.Storage.Size = apiresource.MustParse("9Gi") // it grew meanwhile
+	m.Spec.Storage.Size = apiresource.MustParse("9Gi") // the volume grew meanwhile, which needs no restart
 	resource.UpdateForRestart(c, m, m.Spec.PeerURL, true)
 	if resource.IsStale(m, pod) {
 		t.Error("the change was reverted, but the Pod is still stale")
@@ -85,6 +86,8 @@ func TestPodWithOtherListenersIsStale(t *testing.T) {
 	}
 }
 
+// The class says how a member gets a changed setting: while it runs (Live), by a restart, by growing its volume, or by being replaced.
+// The last argument of Differences says whether the volume can grow. A member in memory would lose its data in a restart.
 func TestEveryDifferenceHasAClass(t *testing.T) {
 	before, after := plainCluster(), fullCluster()
 	after.Spec.Affinity = &corev1.Affinity{}
@@ -108,7 +111,7 @@ func TestEveryDifferenceHasAClass(t *testing.T) {
 	if got := resource.Differences(after, m, true); len(got.Restart)+len(got.Grow) > 0 || !slices.Contains(got.Replace, "options") {
 		t.Errorf("a member in memory would be restarted: %v", got)
 	}
-	m.Status.Grant = &v1alpha2.StartGrant{State: v1alpha2.GrantOpen}
+	m.Status.Grant = &v1alpha2.StartGrant{State: v1alpha2.GrantOpen} // the member has not started yet, so it has no data to lose
 	if got := resource.Differences(after, m, true); !slices.Equal(got.Restart, restarts) {
 		t.Errorf("a member in memory that has never started does not get the new settings: %v", got)
 	}
@@ -122,6 +125,8 @@ func TestEveryDifferenceHasAClass(t *testing.T) {
 	}
 }
 
+// The target is the cluster with the settings that members should have now: those of the spec if it may be rolled out (the second
+// argument), otherwise those of status.template, the last settings that worked. additionalMetadata always comes from the spec.
 func TestTargetIsSpecOrRecordedTemplate(t *testing.T) {
 	old, c := plainCluster(), fullCluster()
 	if resource.Target(c, false) != c {
@@ -145,17 +150,18 @@ func TestTargetIsSpecOrRecordedTemplate(t *testing.T) {
 	}
 }
 
+// A change of placement is one that can affect on which node a member is scheduled.
 func TestChangesPlacement(t *testing.T) {
 	for claim, tc := range map[string]struct {
 		change func(*v1alpha2.EtcdClusterSpec)
 		want   bool
 	}{
-		"another version":      {func(s *v1alpha2.EtcdClusterSpec) { s.Version = "3.7.3" }, false},
-		"other options":        {func(s *v1alpha2.EtcdClusterSpec) { s.Options = &v1alpha2.EtcdOptions{} }, false},
-		"the same size":        {func(s *v1alpha2.EtcdClusterSpec) { s.Storage.Size = apiresource.MustParse("1024Mi") }, false},
-		"another StorageClass": {func(s *v1alpha2.EtcdClusterSpec) { s.Storage.StorageClassName = new("fast") }, true},
-		"another affinity":     {func(s *v1alpha2.EtcdClusterSpec) { s.Affinity = &corev1.Affinity{} }, true},
-		"larger requests":      {func(s *v1alpha2.EtcdClusterSpec) { s.Resources = fullCluster().Spec.Resources }, true},
+		"another version":       {func(s *v1alpha2.EtcdClusterSpec) { s.Version = "3.7.3" }, false},
+		"other options":         {func(s *v1alpha2.EtcdClusterSpec) { s.Options = &v1alpha2.EtcdOptions{} }, false},
+		"1Gi written as 1024Mi": {func(s *v1alpha2.EtcdClusterSpec) { s.Storage.Size = apiresource.MustParse("1024Mi") }, false},
+		"another StorageClass":  {func(s *v1alpha2.EtcdClusterSpec) { s.Storage.StorageClassName = new("fast") }, true},
+		"another affinity":      {func(s *v1alpha2.EtcdClusterSpec) { s.Affinity = &corev1.Affinity{} }, true},
+		"larger requests":       {func(s *v1alpha2.EtcdClusterSpec) { s.Resources = fullCluster().Spec.Resources }, true},
 	} {
 		c := plainCluster()
 		before := resource.Template(c)
@@ -177,7 +183,7 @@ func TestRestartAnnotationRestartsOnce(t *testing.T) {
 	record := resource.TemplateOf(m)
 	c.Status.Template = &record
 	if got := resource.Pod(m, resource.PodIntent{}).Annotations[v1alpha2.AnnotationRestartedAt]; got != "noon" {
-		t.Errorf("the Pod says %q", got)
+		t.Errorf("the annotation of the Pod is %q, want noon", got)
 	}
 	c.Annotations = nil
 	if got := resource.Differences(c, m, true).Restart; got != nil {
@@ -185,6 +191,8 @@ func TestRestartAnnotationRestartsOnce(t *testing.T) {
 	}
 }
 
+// UpdateLive applies a changed spec.additionalMetadata. It must keep the labels that other programs have added, and the operator's own
+// labels and annotations.
 func TestUpdateLiveKeepsMetadataOfOthers(t *testing.T) {
 	t.Parallel()
 	c := plainCluster()

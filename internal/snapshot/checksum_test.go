@@ -40,7 +40,7 @@ func TestOnlyACompleteSnapshotIsAccepted(t *testing.T) {
 	} {
 		for pieces, reader := range map[string]func(io.Reader) io.Reader{
 			"at once": func(r io.Reader) io.Reader { return r }, "byte by byte": iotest.OneByteReader, "in halves": iotest.HalfReader,
-			"with the end in the last piece": iotest.DataErrReader,
+			"with EOF in the same read as the last data": iotest.DataErrReader,
 		} {
 			t.Run(tc.claim+" "+pieces, func(t *testing.T) {
 				s := newChecksumReader(reader(bytes.NewReader(tc.data)))

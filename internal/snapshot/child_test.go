@@ -15,7 +15,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// childVariable is the variable that turns the test binary into an agent, so that a test can kill the process.
+// childVariable is the variable that turns the test binary into an agent, so that a test can kill the process. An agent is
+// the program that saves, fetches, verifies or deletes a snapshot.
 const childVariable = "SNAPSHOT_AGENT"
 
 // childOrder is the task of such an agent.

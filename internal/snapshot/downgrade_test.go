@@ -31,7 +31,7 @@ func TestASnapshotContainsAnEnabledDowngrade(t *testing.T) {
 		return func(c etcd.Client) error {
 			status, err := c.Status(t.Context())
 			if err == nil && (status.Downgrade != "") != enabled {
-				err = fmt.Errorf("it reports a downgrade to %q", status.Downgrade)
+				err = fmt.Errorf("etcd reports a downgrade to %q", status.Downgrade)
 			}
 			return err
 		}

@@ -58,45 +58,46 @@ func TestFaultsAreReported(t *testing.T) {
 	etcdtest.NeedReal(t)
 	server, m := startS3(t), startEtcd(t, "3.6.16")
 	m.put(t, 40, 1<<20)
+	// Each cut breaks a connection after middle bytes in one direction. The last argument of cutAt is the largest number of cuts.
 	const middle = 24 << 20
 	for _, fault := range []struct {
-		claim   string
-		cause   func(f *faultyStore)
-		repair  func(f *faultyStore)
-		reason  task.Reason // empty: the save succeeds nevertheless
-		says    string      // part of the message
-		touches bool        // the failed attempt may leave an object in the store
+		name     string
+		cause    func(f *faultyStore)
+		repair   func(f *faultyStore)
+		reason   task.Reason // empty: the save succeeds nevertheless
+		says     string      // part of the message
+		mayStore bool        // the failed attempt may leave an object in the store
 	}{
-		{claim: "the store is down", reason: task.StoreUnreachable, says: "127.0.0.1",
+		{name: "the store is down", reason: task.StoreUnreachable, says: "127.0.0.1",
 			cause: func(f *faultyStore) { f.proxy.setDown(true) }, repair: func(f *faultyStore) { f.proxy.setDown(false) }},
-		{claim: "the store goes down for seconds during the upload",
+		{name: "the store goes down for seconds during the upload",
 			cause: func(f *faultyStore) { f.proxy.set(cutAt(to, middle, 20)) }},
-		{claim: "a connection breaks during the upload",
+		{name: "a connection breaks during the upload",
 			cause: func(f *faultyStore) { f.proxy.set(cutAt(to, middle, 2)) }},
-		{claim: "a connection breaks while the snapshot is read back",
+		{name: "a connection breaks while the snapshot is read back",
 			cause: func(f *faultyStore) { f.proxy.set(cutAt(back, middle, 2)) }},
-		{claim: "connections break repeatedly while the snapshot is read back", reason: task.StoreUnreachable, touches: true,
+		{name: "connections break repeatedly while the snapshot is read back", reason: task.StoreUnreachable, mayStore: true,
 			cause: func(f *faultyStore) { f.proxy.set(cutAt(back, middle, 1000)) }, repair: func(f *faultyStore) { f.proxy.set(nil) }},
-		{claim: "a bit is flipped on the way to the store", reason: task.StoreFailed,
+		{name: "a bit is flipped on the way to the store", reason: task.StoreFailed,
 			cause: func(f *faultyStore) { f.proxy.set(flipAt(to, middle)) }},
-		{claim: "a bit is flipped on the way back", reason: task.ReadBackDiffers, touches: true,
+		{name: "a bit is flipped on the way back", reason: task.ReadBackDiffers, mayStore: true,
 			cause: func(f *faultyStore) { f.proxy.set(flipAt(back, middle)) }},
-		{claim: "the store is slow", cause: func(f *faultyStore) {
+		{name: "the store is slow", cause: func(f *faultyStore) {
 			f.proxy.set(func(m *packet) { m.delay = time.Millisecond })
 		}},
-		{claim: "the secret is wrong", reason: task.StoreAccessDenied, says: "denied",
+		{name: "the secret is wrong", reason: task.StoreAccessDenied, says: "denied",
 			cause:  func(*faultyStore) { _ = os.Setenv("AWS_SECRET_ACCESS_KEY", "wrong") },
 			repair: func(*faultyStore) { _ = os.Setenv("AWS_SECRET_ACCESS_KEY", secretKey) }},
-		{claim: "the bucket does not exist", reason: task.StoreMissing, says: "bucket",
+		{name: "the bucket does not exist", reason: task.StoreMissing, says: "bucket",
 			cause:  func(f *faultyStore) { f.what.Location.S3.Bucket = "nowhere" },
 			repair: func(f *faultyStore) { f.what.Location.S3.Bucket = bucket }},
-		{claim: "the connection to the member breaks", reason: task.StreamBroken,
+		{name: "the connection to the member breaks", reason: task.StreamBroken,
 			cause: func(f *faultyStore) { f.cutMember(t, middle) }, repair: func(f *faultyStore) { f.what.Endpoints[0].URL = m.url }},
-		{claim: "no member answers", reason: task.NoHealthyMember, says: "m:",
+		{name: "no member answers", reason: task.NoHealthyMember, says: "m:",
 			cause:  func(f *faultyStore) { f.what.Endpoints[0].URL = "http://" + etcdtest.FreeAddress(t) },
 			repair: func(f *faultyStore) { f.what.Endpoints[0].URL = m.url }},
 	} {
-		t.Run(fault.claim, func(t *testing.T) {
+		t.Run(fault.name, func(t *testing.T) {
 			f := newFaultyStore(t, server, m)
 			fault.cause(f)
 			if fault.reason == "" {
@@ -109,7 +110,7 @@ func TestFaultsAreReported(t *testing.T) {
 			if fault.repair != nil {
 				fault.repair(f)
 			}
-			if !fault.touches {
+			if !fault.mayStore {
 				f.wantNothingStored(t)
 			}
 			f.succeeds(t, task.Save, f.what)
@@ -137,14 +138,15 @@ func (w *testAgent) onDial(run func()) {
 	}
 }
 
-// TestANewObjectIsNotOverwritten: another object may appear after the agent has looked into the store.
+// TestANewObjectIsNotOverwritten: another program may store an object under the same name after the agent has found the name free.
+// "At the last moment" is just before the store gets the conditional request that creates the object.
 func TestANewObjectIsNotOverwritten(t *testing.T) {
 	etcdtest.NeedReal(t)
 	small, large := startEtcd(t, "3.6.16"), startEtcd(t, "3.6.16")
 	small.put(t, 10, 1024)
 	large.put(t, 40, 1<<20)
-	for claim, m := range map[string]*member{"sent in one request": small, "sent in parts": large} {
-		t.Run(claim, func(t *testing.T) {
+	for name, m := range map[string]*member{"sent in one request": small, "sent in parts": large} {
+		t.Run(name, func(t *testing.T) {
 			onEachStore(t, func(t *testing.T, w *testAgent, to v1alpha2.SnapshotLocation, file func(string) string) {
 				w.onDial(func() {
 					if err := os.WriteFile(file("nightly.db"), []byte("of another owner"), 0o644); err != nil {
@@ -153,13 +155,13 @@ func TestANewObjectIsNotOverwritten(t *testing.T) {
 				})
 				w.fails(t, task.Save, saveTask(m, to), task.ForeignObject)
 				if got := read(t, file("nightly.db")); string(got) != "of another owner" {
-					t.Errorf("it was changed: %d bytes", len(got))
+					t.Errorf("the foreign object was changed: %d bytes", len(got))
 				}
 			})
 		})
 	}
-	for claim, m := range map[string]*member{"at the last moment, sent in one request": small, "at the last moment, sent in parts": large} {
-		t.Run(claim, func(t *testing.T) {
+	for name, m := range map[string]*member{"at the last moment, sent in one request": small, "at the last moment, sent in parts": large} {
+		t.Run(name, func(t *testing.T) {
 			server, w := startS3(t), newTestAgent(t)
 			location := server.location("")
 			location.S3.Endpoint = newHTTPProxy(t, server.url, func(w http.ResponseWriter, r *http.Request, next http.Handler) {
@@ -170,7 +172,7 @@ func TestANewObjectIsNotOverwritten(t *testing.T) {
 			})
 			w.fails(t, task.Save, saveTask(m, location), task.ForeignObject)
 			if got := read(t, server.file("nightly.db")); string(got) != "of another owner" {
-				t.Errorf("it was changed: %d bytes", len(got))
+				t.Errorf("the foreign object was changed: %d bytes", len(got))
 			}
 		})
 	}
@@ -200,7 +202,7 @@ func TestAStoreWithoutConditionalWritesKeepsForeignObjects(t *testing.T) {
 	})
 	w.fails(t, task.Save, saveTask(m, location), task.ForeignObject)
 	if got := read(t, server.file("nightly.db")); string(got) != "of another owner" {
-		t.Errorf("it was changed: %d bytes", len(got))
+		t.Errorf("the foreign object was changed: %d bytes", len(got))
 	}
 }
 
@@ -210,10 +212,10 @@ func TestALostAnswerOfTheStoreIsNotReportedAsAForeignObject(t *testing.T) {
 	server, small, large := startS3(t), startEtcd(t, "3.6.16"), startEtcd(t, "3.6.16")
 	small.put(t, 10, 1024)
 	large.put(t, 40, 1<<20)
-	for claim, m := range map[string]*member{"of the only request": small, "of the last request": large} {
-		t.Run(claim, func(t *testing.T) {
+	for name, m := range map[string]*member{"upload in one request": small, "upload in parts": large} {
+		t.Run(name, func(t *testing.T) {
 			w, lost := newTestAgent(t), false
-			location := server.location(strings.ReplaceAll(claim, " ", "-"))
+			location := server.location(strings.ReplaceAll(name, " ", "-"))
 			location.S3.Endpoint = newHTTPProxy(t, server.url, func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 				writes := r.Method == http.MethodPost && r.URL.Query().Has("uploadId") || r.Method == http.MethodPut && r.URL.RawQuery == ""
 				if !writes || lost {
@@ -250,7 +252,7 @@ func TestASnapshotComesFromAFollower(t *testing.T) {
 		what.Endpoints = append(what.Endpoints, task.Endpoint{Member: string(rune('a' + i)), URL: m.url})
 	}
 	var saved *v1alpha2.SnapshotArtifact
-	for leader := (*member)(nil); leader == nil || leader != leaderOf(t, members); { // repeat it if there was an election
+	for leader := (*member)(nil); leader == nil || leader != leaderOf(t, members); { // save again if there was an election
 		leader = leaderOf(t, members)
 		what.Snapshot += "-again"
 		saved = w.succeeds(t, task.Save, what)
@@ -288,14 +290,14 @@ func TestAFullDiskIsReported(t *testing.T) {
 	m.put(t, 40, 1<<20)
 	what := saveTask(m, v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "claim"}})
 	for _, full := range []struct {
-		claim  string
+		name   string
 		mount  func(Roots) string
 		reason task.Reason
 	}{
 		{"the volume for snapshots", func(r Roots) string { return r.Volume }, task.StoreFull},
 		{"the scratch directory on the node", func(r Roots) string { return r.Scratch }, task.ScratchFull},
 	} {
-		t.Run(full.claim, func(t *testing.T) {
+		t.Run(full.name, func(t *testing.T) {
 			if what.Compression = v1alpha2.CompressionNone; full.reason == task.ScratchFull {
 				what.Compression = v1alpha2.CompressionZstd // uncompressed snapshots are not copied to the node
 			}
@@ -360,7 +362,7 @@ func TestTheNextAgentCleansUpAfterAKilledOne(t *testing.T) {
 		what.Endpoints[0].URL = m.url
 		other := what
 		other.UID = "uid-2"
-		w.fails(t, task.Save, other, task.ForeignObject) // the first snapshot owns the name
+		w.fails(t, task.Save, other, task.ForeignObject) // the EtcdSnapshot of the killed agent still owns the name
 		w.succeeds(t, task.Save, what)
 		if left, err := filepath.Glob(half); len(left) > 0 || err != nil {
 			t.Errorf("a partial file remains: %v, %v", left, err)

@@ -14,10 +14,11 @@ import (
 )
 
 // TestHintsFitIntoTheTerminationMessage checks that a hint always fits into the termination message, however long the error is.
+// A hint is the advice that follows the error in the report of a failed task. Failed fetches get none.
 func TestHintsFitIntoTheTerminationMessage(t *testing.T) {
 	given := &v1alpha2.S3Location{CredentialsSecretRef: &corev1.LocalObjectReference{Name: strings.Repeat("s3", 126)}}
 	for place, at := range map[string]v1alpha2.SnapshotLocation{
-		"with a Secret": {S3: given}, "without one": {S3: &v1alpha2.S3Location{}}, "on a claim": {PVC: &v1alpha2.PVCLocation{}},
+		"with a Secret": {S3: given}, "without a Secret": {S3: &v1alpha2.S3Location{}}, "on a claim": {PVC: &v1alpha2.PVCLocation{}},
 	} {
 		for _, reason := range append(slices.Collect(maps.Keys(hints)), task.StoreAccessDenied) {
 			report := task.Report{Reason: reason, Message: errorMessage(task.Save, at, reason, errors.New(strings.Repeat("long ", 1000)))}
@@ -36,9 +37,9 @@ func TestHintsFitIntoTheTerminationMessage(t *testing.T) {
 }
 
 func TestTheHintForDeniedAccessFitsTheLocation(t *testing.T) {
-	for claim, tc := range map[string]struct {
-		at       v1alpha2.SnapshotLocation
-		want, no string
+	for name, tc := range map[string]struct {
+		at             v1alpha2.SnapshotLocation
+		want, unwanted string // parts of the hint
 	}{
 		"a Secret": {
 			v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{CredentialsSecretRef: &corev1.LocalObjectReference{Name: "s3"}}},
@@ -47,8 +48,8 @@ func TestTheHintForDeniedAccessFitsTheLocation(t *testing.T) {
 		"no Secret": {v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{}}, "serviceAccountName", "correct the Secret"},
 		"a claim":   {v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{}}, "volume", "Secret"},
 	} {
-		if got := hintFor(tc.at, task.StoreAccessDenied); !strings.Contains(got, tc.want) || strings.Contains(got, tc.no) {
-			t.Errorf("%s: got %q", claim, got)
+		if got := hintFor(tc.at, task.StoreAccessDenied); !strings.Contains(got, tc.want) || strings.Contains(got, tc.unwanted) {
+			t.Errorf("%s: got %q", name, got)
 		}
 	}
 }

@@ -19,7 +19,8 @@ import (
 )
 
 // TestSnapshotsOfVersion05 stores a snapshot as version 0.5 of the operator did: the stream of a member, with the UID of the EtcdSnapshot
-// in the metadata of the object or in a file beside it.
+// in the metadata of the object or in a file beside it. The agent must fetch, reuse and delete it, and
+// refuse to overwrite it for another UID.
 func TestSnapshotsOfVersion05(t *testing.T) {
 	etcdtest.NeedReal(t)
 	m := startEtcd(t, "3.6.16")
@@ -52,7 +53,7 @@ func TestSnapshotsOfVersion05(t *testing.T) {
 		}
 		w.succeeds(t, task.Delete, exactTask(saveTask(m, to), "nightly.db"))
 		if _, err := os.Stat(file("nightly.db")); !os.IsNotExist(err) {
-			t.Errorf("it still exists: %v", err)
+			t.Errorf("the deleted snapshot still exists: %v", err)
 		}
 	})
 }

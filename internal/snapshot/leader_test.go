@@ -31,14 +31,14 @@ func leaderOf(t *testing.T, of []*member) *member {
 	return leader
 }
 
-// awaitRevision waits until all members have applied a revision. A write is acknowledged earlier, when a majority has applied it.
+// awaitRevision waits until all members have applied a revision. A write is acknowledged earlier, when a majority has stored it.
 func awaitRevision(t *testing.T, members []*member, revision int64) {
 	t.Helper()
 	for _, m := range members {
 		eventually(t, "catch up", func() error {
 			status, err := m.client.Status(t.Context(), m.url)
 			if err == nil && status.Header.Revision < revision {
-				err = fmt.Errorf("it is at revision %d", status.Header.Revision)
+				err = fmt.Errorf("the member is at revision %d", status.Header.Revision)
 			}
 			return err
 		})
@@ -49,7 +49,7 @@ func awaitRevision(t *testing.T, members []*member, revision int64) {
 // the state at the beginning of the stream.
 func TestAStreamSurvivesAChangeOfTheLeader(t *testing.T) {
 	etcdtest.NeedReal(t)
-	for claim, change := range map[string]func(t *testing.T, members []*member, leader, source *member){
+	for scenario, change := range map[string]func(t *testing.T, members []*member, leader, source *member){
 		"the leader is killed": func(t *testing.T, members []*member, leader, _ *member) {
 			t.Helper()
 			_ = leader.process.Process.Kill()
@@ -74,7 +74,7 @@ func TestAStreamSurvivesAChangeOfTheLeader(t *testing.T) {
 			leaderOf(t, []*member{source})
 		},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(scenario, func(t *testing.T) {
 			members := startCluster(t, "3.6.16", 3)
 			leaderOf(t, members).put(t, 40, 1<<20)
 			awaitRevision(t, members, 41)
@@ -109,7 +109,7 @@ func saveDuringChange(
 	saved := w.succeeds(t, task.Save, what)
 	source := members[saved.Member[0]-'a']
 	if leader == nil {
-		t.Fatalf("the leader did not change while %s streamed its data", saved.Member)
+		t.Fatalf("the stream of %s ended before the test could change the leader", saved.Member)
 	}
 	if got := source.hash(t, saved.Revision); saved.Revision != 41 || got != saved.HashKV {
 		t.Errorf("got %+v, but the member has hash %s", saved, got)

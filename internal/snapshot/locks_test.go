@@ -40,22 +40,23 @@ func writeDatabase(t *testing.T, file string) []byte {
 	return read(t, file)
 }
 
-func TestASnapshotOnAFileSystemWithoutLocksIsNotDamaged(t *testing.T) {
+// An intact snapshot must pass the check although it cannot be locked on its volume. A damaged one must still be detected there.
+func TestASnapshotOnAFileSystemWithoutLocksIsNotReportedAsDamaged(t *testing.T) {
 	w := newTestAgent(t)
 	at := store.Volume{Root: w.agent.Roots.Volume, Claim: "claim", Path: "nightly.db"}
 	file := filepath.Join(at.Root, at.Path)
 	data := writeDatabase(t, file)
-	seal := func(data []byte) {
+	writeWithChecksum := func(data []byte) {
 		sum := sha256.Sum256(data)
 		if err := os.WriteFile(file, append(data, sum[:]...), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	seal(data)
+	writeWithChecksum(data)
 	if artifact, err := w.agent.verifyStored(t.Context(), locklessVolume{at}, store.Mark{}, transfer{}); err != nil || artifact.Revision != 1 {
 		t.Errorf("got %+v, %v", artifact, err)
 	}
-	seal(make([]byte, len(data)))
+	writeWithChecksum(make([]byte, len(data)))
 	for _, place := range []store.Place{at, locklessVolume{at}} {
 		if _, err := w.agent.verifyStored(t.Context(), place, store.Mark{}, transfer{}); reasonOf(t.Context(), err) != task.SnapshotDamaged {
 			t.Errorf("damaged data in %T: got %v", place, err)

@@ -10,7 +10,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// newSource returns a healthy member with changes in its status.
+// newSource returns a healthy member that a snapshot could be taken from, and applies change to its status. The cluster has the ID c1,
+// and its leader the ID 1.
 func newSource(name string, id uint64, change func(*etcd.Status)) memberSource {
 	s := memberSource{
 		Endpoint: task.Endpoint{Member: name}, status: etcd.Status{ClusterID: 0xc1, MemberID: id, Leader: 1, RaftAppliedIndex: 5000},
@@ -86,7 +87,7 @@ func TestAccessIsDeniedOnlyIfAllMembersRejectTheCredentials(t *testing.T) {
 		want     task.Reason
 	}{
 		{"all members reject the credentials", []error{denied, denied}, task.EtcdAccessDenied},
-		{"one member does not answer", []error{denied, gone}, task.NoHealthyMember},
+		{"one member rejects them, the other does not answer", []error{denied, gone}, task.NoHealthyMember},
 		{"there are no members", nil, task.NoHealthyMember},
 	} {
 		t.Run(tc.claim, func(t *testing.T) {

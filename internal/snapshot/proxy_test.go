@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdtest"
 )
 
-// faultProxy is a proxy between an agent and a server that can cause faults.
+// faultProxy is a TCP proxy that delays, corrupts or cuts the traffic between the snapshot agent and a server (etcd or S3).
 type faultProxy struct {
 	url    string
 	target string
@@ -145,7 +145,7 @@ func (w *faultProxy) sent() int64 {
 	return w.passed[to]
 }
 
-// cutAt returns a fault that breaks connections once offset bytes have passed in the direction way. It breaks at most times of them.
+// cutAt returns a fault that breaks connections once offset bytes have passed in the direction way. times limits the number of cuts.
 func cutAt(way int, offset int64, times int) func(*packet) {
 	return func(m *packet) {
 		if m.back == (way == back) && times > 0 && m.offset >= offset {
@@ -191,7 +191,7 @@ func newHTTPProxy(t *testing.T, target string, handle func(w http.ResponseWriter
 	next := &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.SetURL(u)
-			r.Out.Host = r.In.Host // it is part of the signature
+			r.Out.Host = r.In.Host // the host is part of the S3 signature
 		},
 	}
 	l, err := net.Listen("tcp", etcdtest.FreeAddress(t))

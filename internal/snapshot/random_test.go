@@ -51,24 +51,24 @@ func (h *history) changeRandomly(t *testing.T) {
 	t.Helper()
 	const keys = 12
 	a, b := fmt.Sprintf("%02d", h.random.IntN(keys)), fmt.Sprintf("%02d", h.random.IntN(keys))
-	var does []clientv3.Op
+	var ops []clientv3.Op
 	switch n := h.random.IntN(20); {
 	case n < 10:
-		does = append(does, clientv3.OpPut(a, "x"))
+		ops = append(ops, clientv3.OpPut(a, "x"))
 	case n < 13:
-		does = append(does, clientv3.OpDelete(a))
+		ops = append(ops, clientv3.OpDelete(a))
 	case n < 14:
-		does = append(does, clientv3.OpDelete(min(a, b), clientv3.WithRange(max(a, b)+"x")))
+		ops = append(ops, clientv3.OpDelete(min(a, b), clientv3.WithRange(max(a, b)+"x")))
 	case n < 15:
-		does = append(does, clientv3.OpDelete("", clientv3.WithPrefix()))
+		ops = append(ops, clientv3.OpDelete("", clientv3.WithPrefix()))
 	case n < 18 && a != b:
-		does = append(does, clientv3.OpPut(a, "y"), clientv3.OpDelete(b), clientv3.OpPut("both", "z"))
+		ops = append(ops, clientv3.OpPut(a, "y"), clientv3.OpDelete(b), clientv3.OpPut("both", "z"))
 	default:
 		h.compact(t)
 		return
 	}
-	h.changes = append(h.changes, fmt.Sprintf("%d operations from %s to %s", len(does), a, b))
-	answer, err := h.client.Txn(t.Context()).Then(does...).Commit()
+	h.changes = append(h.changes, fmt.Sprintf("%d operations from %s to %s", len(ops), a, b))
+	answer, err := h.client.Txn(t.Context()).Then(ops...).Commit()
 	if err != nil {
 		t.Fatal(err)
 	}

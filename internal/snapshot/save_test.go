@@ -75,17 +75,17 @@ func TestSnapshotsMatchTheMember(t *testing.T) {
 	}
 }
 
-// recordingMember is a member that records its calls and provides no snapshot.
+// recordingMember is a member that records its calls. Its Snapshot always fails, so the agent tries every member.
 type recordingMember struct {
 	etcd.Saver
-	name   string
-	behind error     // result of reading
-	asked  *[]string // calls of all members
+	name    string
+	readErr error     // result of Read
+	asked   *[]string // calls of all members
 }
 
 func (f recordingMember) Read(context.Context) error {
 	*f.asked = append(*f.asked, f.name+" reads")
-	return f.behind
+	return f.readErr
 }
 
 func (f recordingMember) Snapshot(context.Context) (*etcd.Snapshot, error) {
@@ -93,11 +93,12 @@ func (f recordingMember) Snapshot(context.Context) (*etcd.Snapshot, error) {
 	return nil, etcd.ErrNoLeader
 }
 
+// A linearizable read returns only when the member has caught up. The read of member a times out, so a must not be asked to stream.
 func TestAMemberCatchesUpBeforeItStreams(t *testing.T) {
 	var asked, want = []string{}, []string{"a reads", "b reads", "b streams"}
 	agent := &Agent{Log: logr.Discard(), Progress: &Progress{}}
 	_, _, err := agent.saveFromFirst(t.Context(), task.Task{}, nil, nil, []memberSource{
-		{Endpoint: task.Endpoint{Member: "a"}, saver: recordingMember{name: "a", behind: context.DeadlineExceeded, asked: &asked}},
+		{Endpoint: task.Endpoint{Member: "a"}, saver: recordingMember{name: "a", readErr: context.DeadlineExceeded, asked: &asked}},
 		{Endpoint: task.Endpoint{Member: "b"}, saver: recordingMember{name: "b", asked: &asked}},
 	})
 	if !slices.Equal(asked, want) || !errors.Is(err, errNoSource) || reasonOf(t.Context(), err) != task.NoHealthyMember {
@@ -106,6 +107,7 @@ func TestAMemberCatchesUpBeforeItStreams(t *testing.T) {
 }
 
 // TestADamagedSnapshotIsReplacedFromAnotherMember: the database of the member that it came from may be damaged.
+// So the agent tries that member, a, last.
 func TestADamagedSnapshotIsReplacedFromAnotherMember(t *testing.T) {
 	w, asked := newTestAgent(t), []string{}
 	place := store.Volume{Root: w.agent.Roots.Volume, Claim: "claim", Path: "nightly.db"}
@@ -153,7 +155,7 @@ func TestARestoredClusterCanBeSaved(t *testing.T) {
 				}},
 				{"the deletion of all keys", func() error { _, err := m.client.Delete(t.Context(), "key", clientv3.WithPrefix()); return err }},
 			} {
-				t.Run(fmt.Sprintf("%s, the %s after %s", version, generation, after.what), func(t *testing.T) {
+				t.Run(fmt.Sprintf("%s, the %s generation after %s", version, generation, after.what), func(t *testing.T) {
 					if err := after.do(); err != nil {
 						t.Fatal(err)
 					}

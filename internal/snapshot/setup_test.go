@@ -237,7 +237,7 @@ func (s *s3) uploads(t *testing.T) (keys []string) {
 	return keys
 }
 
-// testAgent is an agent with its environment.
+// testAgent is an agent, the program that saves, fetches, verifies or deletes a snapshot, with its environment variables.
 type testAgent struct {
 	agent *Agent
 	env   map[string]string
@@ -256,6 +256,7 @@ func newTestAgent(t *testing.T) *testAgent {
 	return w
 }
 
+// do runs a task. It checks that the report fits into a Pod's termination message and does not contain the S3 secret.
 func (w *testAgent) do(t *testing.T, kind task.Kind, what task.Task) task.Report {
 	t.Helper()
 	report := w.agent.Run(t.Context(), kind, what)
@@ -281,6 +282,7 @@ func (w *testAgent) succeeds(t *testing.T, kind task.Kind, what task.Task) *v1al
 	return report.Artifact
 }
 
+// fails runs a task that must fail for this reason, and returns the message.
 func (w *testAgent) fails(t *testing.T, kind task.Kind, what task.Task, reason task.Reason) string {
 	t.Helper()
 	report := w.do(t, kind, what)
@@ -302,6 +304,7 @@ func (w *testAgent) wantEmptyScratch(t *testing.T) {
 	}
 }
 
+// saveTask returns the task that saves m as nightly.db, for an EtcdSnapshot with the UID uid-1.
 func saveTask(m *member, to v1alpha2.SnapshotLocation) task.Task {
 	return task.Task{
 		Snapshot: "nightly", UID: "uid-1", Location: to, Compression: v1alpha2.CompressionNone,

@@ -49,7 +49,8 @@ func (m *member) overwrite(t *testing.T, rounds int) error {
 	return nil
 }
 
-// While etcd streams a snapshot, it frees no pages. So the stream must not be as slow as the store.
+// While etcd streams a snapshot, it frees no pages. So the stream must not be as slow as the store: otherwise the database
+// grows to its quota, and etcd rejects writes.
 func TestASlowStoreStopsNoWrites(t *testing.T) {
 	etcdtest.NeedReal(t)
 	m, server, w := startWithSmallQuota(t), startS3(t), newTestAgent(t)
@@ -105,7 +106,8 @@ func TestAnAbandonedAttemptDoesNotDisturbTheNext(t *testing.T) {
 	}
 }
 
-// If the disk of a node fails, Linux makes it read-only. The snapshot can still succeed on another node.
+// If the disk of a node fails, Linux makes it read-only. The snapshot can still succeed on another node, so the reason of
+// the failure must not be final, which would end the attempts.
 func TestDiskErrorsAreRetried(t *testing.T) {
 	for _, failure := range []error{syscall.EROFS, syscall.EIO, syscall.ENOSPC} {
 		err := scratchError(fmt.Errorf("write the stream to the node: %w", failure))

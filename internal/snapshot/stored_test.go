@@ -83,6 +83,7 @@ func flipBit(t *testing.T, file string, at int) {
 }
 
 // TestASecondAttemptFindsTheStoredSnapshot: a Pod may die after it has stored the snapshot and before it has reported that.
+// The next attempt reports the stored snapshot, unless it is damaged: then it saves a new one.
 func TestASecondAttemptFindsTheStoredSnapshot(t *testing.T) {
 	onEachStore(t, func(t *testing.T, w *testAgent, to v1alpha2.SnapshotLocation, file func(string) string) {
 		m := startEtcd(t, "3.6.16")
@@ -172,7 +173,7 @@ func TestOnlyTheSavedSnapshotIsFetched(t *testing.T) {
 			fetch.File, fetch.DataDir = filepath.Join(t.TempDir(), "snapshot.db"), t.TempDir()
 			w.succeeds(t, task.Fetch, fetch)
 			whole := read(t, fetch.File)
-			if int64(len(whole)) != saved.SizeBytes || len(whole)%512 != 32 {
+			if int64(len(whole)) != saved.SizeBytes || len(whole)%512 != 32 { // whole pages, followed by a sha256
 				t.Errorf("got %d bytes, want %d", len(whole), saved.SizeBytes)
 			}
 			refuses := func(what task.Task, reason task.Reason) {
@@ -195,20 +196,21 @@ func TestOnlyTheSavedSnapshotIsFetched(t *testing.T) {
 			refuses(exactTask(fetch, "nothing.db"), task.SnapshotMissing)
 
 			stored := read(t, file(name))
-			unknown := fetch
-			unknown.Expect = v1alpha2.SnapshotArtifact{}
+			noExpectations := fetch
+			noExpectations.Expect = v1alpha2.SnapshotArtifact{}
 			flipBit(t, file(name), len(stored)/2)
-			refuses(unknown, task.SnapshotDamaged)
+			refuses(noExpectations, task.SnapshotDamaged)
 			flipBit(t, file(name), len(stored)/2)
 			if err := os.Truncate(file(name), int64(len(stored)-40)); err != nil {
 				t.Fatal(err)
 			}
-			refuses(unknown, task.SnapshotDamaged)
+			refuses(noExpectations, task.SnapshotDamaged)
 		}
 	})
 }
 
-// TestNothingIsFetchedForAMemberWithData: the stored snapshot may be gone by then.
+// TestNothingIsFetchedForAMemberWithData: the stored snapshot may be gone when the member restarts. A member has data once its
+// WAL directory contains a file; the empty directory is not enough.
 func TestNothingIsFetchedForAMemberWithData(t *testing.T) {
 	w := newTestAgent(t)
 	what := exactTask(task.Task{Location: v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "claim"}}}, "gone.db")
@@ -280,13 +282,13 @@ func TestA404OfAProxyDoesNotMeanThatTheObjectIsMissing(t *testing.T) {
 	what := saveTask(m, server.location(""))
 	w.succeeds(t, task.Save, what)
 	what = exactTask(what, "nightly.db")
-	for claim, lost := range map[string]func(*http.Request) bool{
+	for name, notFound := range map[string]func(*http.Request) bool{
 		"for the object": func(r *http.Request) bool { return strings.HasSuffix(r.URL.Path, "nightly.db") },
 		"for everything": func(*http.Request) bool { return true },
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			what.Location.S3.Endpoint = newHTTPProxy(t, server.url, func(w http.ResponseWriter, r *http.Request, next http.Handler) {
-				if lost(r) {
+				if notFound(r) {
 					http.NotFound(w, r)
 					return
 				}

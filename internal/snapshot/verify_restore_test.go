@@ -65,9 +65,9 @@ func TestTheRestoredMemberIsCompared(t *testing.T) {
 	t.Setenv(task.EnvEtcdPassword, "let-me-in")
 	genuine := filepath.Dir(etcdtest.Program(t, "etcd-v3.6.16/etcd"))
 	for _, bad := range []struct {
-		claim, etcdutl string
-		reason         task.Reason
-		says           string
+		name, etcdutl string
+		reason        task.Reason
+		says          string
 	}{
 		{"etcdutl rejects the snapshot", "echo invalid database >&2; exit 1", task.SnapshotDamaged, "invalid database"},
 		{"etcdutl gets no secrets, because it might log them", `echo "invalid database, knows '$ETCD_PASSWORD'" >&2; exit 1`,
@@ -78,7 +78,7 @@ func TestTheRestoredMemberIsCompared(t *testing.T) {
 		{"nothing is restored", "for a; do case $a in --data-dir=*) mkdir -p ${a#*=}/member/snap;; esac; done",
 			task.VerificationFailed, "revision is 1 "},
 	} {
-		t.Run(bad.claim, func(t *testing.T) {
+		t.Run(bad.name, func(t *testing.T) {
 			w.agent.Roots.Programs = t.TempDir()
 			script := "#!/bin/bash\nexport PATH=/usr/bin:/bin\n" + bad.etcdutl + "\n"
 			if err := os.WriteFile(filepath.Join(w.agent.Roots.Programs, "etcdutl"), []byte(script), 0o755); err != nil {
@@ -95,12 +95,12 @@ func TestTheRestoredMemberIsCompared(t *testing.T) {
 	}
 }
 
-// restoredMember answers all requests except one.
+// restoredMember is a fake of the temporary member that a verification restores a snapshot into. One of its requests can time out.
 type restoredMember struct {
 	etcd.Saver
 	revision, keys int64
 	hash           uint32
-	silent         string // the request without an answer
+	silent         string // the request that times out, if any
 }
 
 func (m restoredMember) answer(request string) error {
@@ -131,23 +131,24 @@ func TestOnlyDifferingDataFailsAVerification(t *testing.T) {
 	keys := int64(7)
 	expect := v1alpha2.SnapshotArtifact{Revision: 9, TotalKeys: &keys, HashKV: "0000000b"}
 	whole := restoredMember{revision: 9, keys: 7, hash: 11}
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		change func(*restoredMember)
-		ended  bool
-		want   task.Reason
+		ended  bool        // the etcd process has exited
+		want   task.Reason // empty: the verification succeeds
 	}{
-		"the saved data":     {func(*restoredMember) {}, false, ""},
+		"the saved data": {func(*restoredMember) {}, false, ""},
+		// Leases that expire after the restore delete keys, which raises the revision.
 		"expired leases":     {func(m *restoredMember) { m.revision = 10 }, false, ""},
 		"a lower revision":   {func(m *restoredMember) { m.revision = 8 }, false, task.VerificationFailed},
 		"a missing key":      {func(m *restoredMember) { m.keys = 6 }, false, task.VerificationFailed},
-		"other data":         {func(m *restoredMember) { m.hash = 12 }, false, task.VerificationFailed},
-		"no status":          {func(m *restoredMember) { m.silent = "status" }, false, task.Interrupted},
+		"another hash":       {func(m *restoredMember) { m.hash = 12 }, false, task.VerificationFailed},
+		"status times out":   {func(m *restoredMember) { m.silent = "status" }, false, task.Interrupted},
 		"counting times out": {func(m *restoredMember) { m.silent = "count" }, false, task.Interrupted},
 		"hashing times out":  {func(m *restoredMember) { m.silent = "hash" }, false, task.Interrupted},
-		"slow to serve":      {func(m *restoredMember) { m.silent = "read" }, false, task.Interrupted},
+		"never serves":       {func(m *restoredMember) { m.silent = "read" }, false, task.Interrupted},
 		"killed":             {func(m *restoredMember) { m.silent = "read" }, true, task.Interrupted},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			m, w := whole, newTestAgent(t)
 			tc.change(&m)
 			w.agent.Dial = func(etcd.Target) (etcd.Saver, error) { return m, nil }

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-var eight = time.Date(2026, 3, 1, 8, 0, 0, 0, time.UTC)
+// created is the creation time of the object with the schedule. Runs of @every count from it.
+var created = time.Date(2026, 3, 1, 8, 0, 0, 0, time.UTC)
 
 func must(t *testing.T, err error) {
 	t.Helper()
@@ -32,7 +33,7 @@ func TestTimesFollowTheTimeZone(t *testing.T) {
 		"@every, beyond the range of time.Duration": {"@every 1h", "", "2926-03-01T08:10:00Z", "2926-03-01T09:00:00Z"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			next, err := Parse(c.spec, c.zone, eight)
+			next, err := Parse(c.spec, c.zone, created)
 			must(t, err)
 			after, err := time.Parse(time.RFC3339, c.after)
 			must(t, err)
@@ -43,12 +44,13 @@ func TestTimesFollowTheTimeZone(t *testing.T) {
 	}
 }
 
-// TestRunsWhenClocksChange uses the nights of 2026 in which clocks change, in several places.
+// TestRunsWhenClocksChange uses the nights of 2026 in which clocks change, in several places. In Berlin, 02:00 to 03:00
+// is skipped on March 29 (at 01:00 UTC) and repeated on October 25 (00:00 to 02:00 UTC).
 func TestRunsWhenClocksChange(t *testing.T) {
-	const spring, autumn, long = "2026-03-28T12:00:00Z", "2026-10-24T12:00:00Z", 34 * time.Hour
+	const spring, autumn, window = "2026-03-28T12:00:00Z", "2026-10-24T12:00:00Z", 34 * time.Hour
 	for name, c := range map[string]struct {
 		spec, zone, from string
-		want             string // the runs of the next 34 hours, in UTC
+		want             string // the runs of the next 34 hours, in UTC: 29T01:00 is the 29th of the month at 01:00
 	}{
 		"a run in a skipped hour comes at the change":    {"30 2 * * *", "Europe/Berlin", spring, "29T01:00"},
 		"several runs in a skipped hour become one":      {"*/15 2 * * *", "Europe/Berlin", spring, "29T01:00"},
@@ -65,12 +67,12 @@ func TestRunsWhenClocksChange(t *testing.T) {
 		"clocks can change by half an hour":              {"15 2 * * *", "Australia/Lord_Howe", "2026-10-03T00:00:00Z", "03T15:30"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			next, err := Parse(c.spec, c.zone, eight)
+			next, err := Parse(c.spec, c.zone, created)
 			must(t, err)
 			at, err := time.Parse(time.RFC3339, c.from)
 			must(t, err)
 			var runs []string
-			for end := at.Add(long); ; {
+			for end := at.Add(window); ; {
 				if at = next(at); at.After(end) {
 					break
 				}
@@ -98,10 +100,10 @@ func TestInvalidSchedules(t *testing.T) {
 		"too many fields":             {"* * * * * *", "", "expected exactly 5 fields"},
 		"an invalid minute":           {"60 * * * *", "", "above maximum (59)"},
 		"an invalid step":             {"*/0 * * * *", "", "step of range should be a positive number"},
-		"an unknown name":             {"@noon", "", "unrecognized descriptor: @noon"},
+		"an unknown @ descriptor":     {"@noon", "", "unrecognized descriptor: @noon"},
 		"an unknown zone":             {"@daily", "Europe/Nowhere", "spec.timeZone: unknown time zone Europe/Nowhere"},
 		"the operator's zone":         {"@daily", "Local", "Local is the operator's own time zone"},
-		"a path":                      {"@daily", "../../etc/passwd", "spec.timeZone:"},
+		"a path as the zone":          {"@daily", "../../etc/passwd", "spec.timeZone:"},
 		"a time zone in the schedule": {"TZ=UTC", "", "set the time zone in spec.timeZone"},
 		"too frequent":                {"@every 1s", "", "is less than 10s"},
 		"a negative interval":         {"@every -1h", "", "is less than 10s"},
@@ -109,7 +111,7 @@ func TestInvalidSchedules(t *testing.T) {
 		"empty":                       {" ", "", "spec.schedule:"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if _, err := Parse(c.spec, c.zone, eight); err == nil || !strings.Contains(err.Error(), c.want) {
+			if _, err := Parse(c.spec, c.zone, created); err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("got %v, want %s", err, c.want)
 			}
 		})

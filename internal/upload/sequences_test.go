@@ -76,9 +76,9 @@ func TestUploadIsRepeatedForTheNextPodUntilTheClusterHasStarted(t *testing.T) {
 		t.Fatal(err)
 	}
 	first, second := startReceiver(t, file, "3.6.17"), startReceiver(t, file, "3.6.17")
-	quiet := first
-	quiet.report = make(chan task.Report) // its cluster does not start
-	s := senderTo(t, quiet, 0)
+	neverStarts := first
+	neverStarts.report = make(chan task.Report) // senderTo sees no report, so the cluster gets no ID
+	s := senderTo(t, neverStarts, 0)
 	var address atomic.Value
 	address.Store(first.address)
 	s.Connect = func(ctx context.Context, _ string) (net.Conn, error) {
@@ -101,7 +101,7 @@ func TestUploadIsRepeatedForTheNextPodUntilTheClusterHasStarted(t *testing.T) {
 	}
 }
 
-// Somebody has deleted the cluster meanwhile, and created an empty one with this name.
+// Somebody has deleted the cluster meanwhile, and created an empty one with this name. That one has an ID, but no snapshot to restore.
 func TestAnotherClusterWithTheSameNameIsNoSuccess(t *testing.T) {
 	file, err := upload.Describe(saveSnapshot(t))
 	if err != nil {
@@ -136,7 +136,7 @@ func TestAMissingPermissionEndsTheUpload(t *testing.T) {
 	}
 }
 
-// restartingServer is an API server that does not answer the first requests of each kind.
+// restartingServer is an API server that fails the first Get and the first List.
 type restartingServer struct {
 	client.Client
 	gets, lists int

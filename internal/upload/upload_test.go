@@ -67,10 +67,10 @@ func TestFilesAreCheckedBeforeTheyAreSent(t *testing.T) {
 		text []byte
 		want string
 	}{
-		"a copy of a database": {text[:len(text)-sha256.Size], "does not end with the checksum"},
-		"a damaged snapshot":   {append(bytes.Clone(text[:len(text)-1]), 'x'), "does not end with the checksum"},
-		"another file":         {bytes.Repeat([]byte("text"), 5000), "damaged"},
-		"an empty file":        {nil, "has only 0 bytes"},
+		"a database without a checksum": {text[:len(text)-sha256.Size], "does not end with the checksum"},
+		"a damaged snapshot":            {append(bytes.Clone(text[:len(text)-1]), 'x'), "does not end with the checksum"},
+		"another file":                  {bytes.Repeat([]byte("text"), 5000), "damaged"},
+		"an empty file":                 {nil, "has only 0 bytes"},
 	} {
 		t.Run(claim, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "file.db")
@@ -87,13 +87,13 @@ func TestFilesAreCheckedBeforeTheyAreSent(t *testing.T) {
 	}
 }
 
-// receiver is the first member of a new cluster.
+// receiver plays the first member of a new cluster: it runs the agent that waits for the uploaded snapshot.
 type receiver struct {
 	expected       upload.File
 	progress       *snapshot.Progress
 	file           string // where the received snapshot is written
 	address        string
-	report, result chan task.Report
+	report, result chan task.Report // the agent reports to report; senderTo passes that on to result
 }
 
 func startReceiver(t *testing.T, expected upload.File, etcdVersion string) receiver {
@@ -228,6 +228,7 @@ func TestSenderLearnsWhyASnapshotIsRefused(t *testing.T) {
 	}
 	another := file
 	another.Checksum = "sha256:another"
+	// The snapshot is of etcd 3.5. One receiver runs an older etcd, and the other expects another checksum.
 	for want, r := range map[string]receiver{
 		"newer minor version": startReceiver(t, file, "3.4.0"), "is not the snapshot that was saved": startReceiver(t, another, "3.6.17"),
 	} {

@@ -17,6 +17,7 @@ import (
 )
 
 // TestFieldsTakeEffectAsTableSays changes one field at a time and compares the effect on a running member with settings.All.
+// That table says for each field of the spec what a change does: for example, it restarts or replaces the members.
 func TestFieldsTakeEffectAsTableSays(t *testing.T) {
 	for _, path := range settings.Fields() {
 		if strings.HasPrefix(path, "tls.") || strings.HasPrefix(path, "bootstrap.") {

@@ -13,6 +13,7 @@ import (
 
 var update = flag.Bool("update", false, "update the page")
 
+// The table settings.All says what a change of each field does to a running cluster. A page of the manual is generated from it.
 func TestEveryFieldOfTheSpecHasARow(t *testing.T) {
 	used := map[string]bool{}
 	for _, path := range settings.Fields() {

@@ -22,7 +22,7 @@ func TestRootGetsAPasswordAndAllRights(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := bcrypt.CompareHashAndPassword(user.Password, []byte(password)); err != nil || len(user.Roles) != 1 || user.Roles[0] != "root" {
-			t.Errorf("root has the roles %v, and its password is rejected: %v", user.Roles, err)
+			t.Errorf("root has the roles %v, want only root; the check of its password returns %v", user.Roles, err)
 		}
 	}
 	if err := DisableAuth(path); err != nil {
@@ -31,6 +31,7 @@ func TestRootGetsAPasswordAndAllRights(t *testing.T) {
 	expectAuth(t, path, 0)
 }
 
+// expectAuth checks the flag in the database that enables authentication: 1 is on, 0 is off.
 func expectAuth(t *testing.T, path string, want byte) {
 	t.Helper()
 	if got := readValue(t, path, bucketAuth, authEnabled); !bytes.Equal(got, []byte{want}) {

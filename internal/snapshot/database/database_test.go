@@ -41,7 +41,8 @@ func revisionOf(revision int64) []byte {
 	return key
 }
 
-// writeDatabase creates a database with these revisions and compactions.
+// writeDatabase creates a database with these entries. scheduledAt and finishedAt are the revisions of the last compaction that has
+// begun and of the last that has ended, or 0 for none.
 func writeDatabase(t *testing.T, scheduledAt, finishedAt int64, entries ...entry) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "db")
@@ -88,22 +89,26 @@ func hashOf(entries ...entry) uint32 {
 // TestHashKV checks which entries the hash covers. As in etcd, these are all entries after the compacted revision, and the earlier ones
 // whose key has not changed since. If all keys were deleted since, nothing is left out. Tests with the real etcd compare the two hashes.
 //
-// An entry is a revision, a key, and whether it deletes the key: a2 writes the key a at revision 2.
+// An entry is a revision, a key, and whether it deletes the key: a2 writes the key a at revision 2, delB6 deletes b at revision 6.
 func TestHashKV(t *testing.T) {
-	a2, b3, a5, bGone, cGone := entry{2, "a", false}, entry{3, "b", false}, entry{5, "a", false}, entry{6, "b", true}, entry{4, "c", true}
+	a2, b3, a5 := entry{2, "a", false}, entry{3, "b", false}, entry{5, "a", false}
+	delB6, delC4 := entry{6, "b", true}, entry{4, "c", true}
 	for _, tc := range []struct {
 		claim               string
-		scheduled, finished int64
+		scheduled, finished int64 // revisions of the last compaction that has begun, and of the last that has ended
 		entries, hashed     []entry
-		revision            int64
-		unknown             bool
+		revision            int64 // expected revision of the database
+		unknown             bool  // Inspect cannot compute the hash
 	}{
 		{claim: "nothing was compacted", entries: []entry{a2, b3, a5}, hashed: []entry{a2, b3, a5}, revision: 5},
-		{claim: "a key has changed since", scheduled: 4, finished: 4, entries: []entry{a2, b3, a5}, hashed: []entry{b3, a5}, revision: 5},
-		{claim: "a key was deleted since", scheduled: 4, finished: 4, entries: []entry{a2, b3, bGone}, hashed: []entry{a2, bGone}, revision: 6},
-		{claim: "all keys were deleted since", scheduled: 4, finished: 4, entries: []entry{b3, bGone}, hashed: []entry{b3, bGone}, revision: 6},
+		{claim: "a key has changed since the compaction", scheduled: 4, finished: 4,
+			entries: []entry{a2, b3, a5}, hashed: []entry{b3, a5}, revision: 5},
+		{claim: "a key was deleted since the compaction", scheduled: 4, finished: 4,
+			entries: []entry{a2, b3, delB6}, hashed: []entry{a2, delB6}, revision: 6},
+		{claim: "all keys were deleted since the compaction", scheduled: 4, finished: 4,
+			entries: []entry{b3, delB6}, hashed: []entry{b3, delB6}, revision: 6},
 		{claim: "the tombstone of the compacted revision still exists", scheduled: 4, finished: 4,
-			entries: []entry{a2, cGone}, hashed: []entry{a2}, revision: 4},
+			entries: []entry{a2, delC4}, hashed: []entry{a2}, revision: 4},
 		{claim: "a restore has raised the revision", scheduled: 9, finished: 9,
 			entries: []entry{a2, b3, {revision: 9}, {11, "a", false}}, hashed: []entry{b3, {revision: 9}, {11, "a", false}}, revision: 11},
 		{claim: "everything was compacted", scheduled: 9, finished: 9, revision: 9},
@@ -164,7 +169,7 @@ func TestDamagedDatabasesAreReported(t *testing.T) {
 }
 
 // Errors that prevent reading the file prove nothing about its content.
-func TestAnUnreadableFileIsNotDamaged(t *testing.T) {
+func TestAnUnreadableFileIsNotReportedAsDamaged(t *testing.T) {
 	for _, failure := range []error{syscall.EIO, syscall.ENOLCK, syscall.ESTALE} {
 		_, err := InspectFile(func() (*os.File, error) { return nil, &fs.PathError{Op: "open", Path: "x", Err: failure} })
 		if !errors.Is(err, failure) || errors.Is(err, ErrDamaged) {

@@ -2,11 +2,12 @@ package database
 
 import "testing"
 
-// A span is the memory that Linux maps when one byte of it is read.
+// A span is the memory that Linux maps when one byte of it is read. The count is a range where it depends on how the test memory is
+// aligned to spans.
 func TestMappedSpansAreCounted(t *testing.T) {
 	memory := make([]byte, 40*span)
 	for claim, tc := range map[string]struct {
-		length, distance, reads int
+		length, distance, reads int // bytes of a key with its value, bytes from one key to the next, number of keys
 		least, most             int // in spans
 	}{
 		"adjacent values share a span":      {100, 200, 100, 1, 2},

@@ -63,7 +63,7 @@ func TestReadLogFindsTheLastCompleteEntry(t *testing.T) {
 	}
 	for claim, c := range map[string]struct {
 		change      func([]byte) []byte
-		term, index uint64
+		term, index uint64 // of the last complete entry
 		err         error
 	}{
 		"an intact log":                        {func(log []byte) []byte { return log }, 3, 5, nil},
@@ -81,7 +81,7 @@ func TestReadLogFindsTheLastCompleteEntry(t *testing.T) {
 		})
 	}
 	if _, err := Inspect(t.TempDir()); !errors.Is(err, ErrDamaged) {
-		t.Errorf("an empty volume is read with error %v", err)
+		t.Errorf("an empty volume: got %v, want ErrDamaged", err)
 	}
 }
 

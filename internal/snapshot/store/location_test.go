@@ -9,12 +9,12 @@ import (
 
 // The region becomes part of a host name, to which credentials are sent.
 func TestARegionCannotNameAnotherHost(t *testing.T) {
-	for name, good := range map[string]bool{
+	for region, good := range map[string]bool{
 		"": true, "eu-central-1": true, "ru.central_1": true, "example.org/x?": false, "a b": false, "a@b": false,
 	} {
-		_, err := Connect(v1alpha2.S3Location{Endpoint: "https://store.example", Bucket: "b", Key: "k", Region: name}, nil)
+		_, err := Connect(v1alpha2.S3Location{Endpoint: "https://store.example", Bucket: "b", Key: "k", Region: region}, nil)
 		if good != (err == nil) || !good && !errors.Is(err, ErrBadLocation) {
-			t.Errorf("%q: %v", name, err)
+			t.Errorf("region %q: got %v, want accepted: %t", region, err, good)
 		}
 	}
 }

@@ -16,7 +16,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// fakeCloud provides the credentials of a Pod, in each of AWS's ways.
+// fakeCloud provides the credentials of a Pod in each of AWS's ways: as STS, as the agent of EKS Pod Identity, and as the metadata
+// service of a node.
 type fakeCloud struct {
 	lasts time.Duration // validity of the credentials
 	asked atomic.Int32  // number of requests
@@ -104,6 +105,7 @@ func newIdentityStore(t *testing.T) *Bucket {
 	return b
 }
 
+// Each case uses the store three times, but the credentials must be fetched only once.
 func TestTheStoreGetsThePodsCredentials(t *testing.T) {
 	c := &fakeCloud{lasts: time.Hour}
 	server := httptest.NewServer(c)
@@ -120,7 +122,7 @@ func TestTheStoreGetsThePodsCredentials(t *testing.T) {
 		"from the node's agent for Pods": {map[string]string{
 			"AWS_CONTAINER_CREDENTIALS_FULL_URI": server.URL + "/v1/credentials", "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE": token,
 		}, 1},
-		"from the node": {nil, 3},
+		"from the node": {nil, 3}, // one request each for a token, the name of the role, and its credentials
 	} {
 		t.Run(claim, func(t *testing.T) {
 			setVariables(t, tc.variables)
@@ -143,8 +145,9 @@ func TestMissingCredentialsAreExplainedAndRequestedOnce(t *testing.T) {
 		serve  func(http.Handler) *httptest.Server
 		reason string
 	}{
-		"the cloud does not know the role":              {httptest.NewServer, "no such role"},
-		"the cloud has a certificate of the store's CA": {httptest.NewTLSServer, "certificate"},
+		"the cloud does not know the role": {httptest.NewServer, "no such role"},
+		// All TLS servers of httptest have the same certificate, so the CA of the store would verify this server too.
+		"the store's CA is not trusted for the cloud": {httptest.NewTLSServer, "certificate"},
 	} {
 		t.Run(claim, func(t *testing.T) {
 			c := &fakeCloud{}
@@ -167,7 +170,7 @@ func TestMissingCredentialsAreExplainedAndRequestedOnce(t *testing.T) {
 }
 
 func TestOldCredentialsAreUsedUntilTheCloudAnswers(t *testing.T) {
-	c := &fakeCloud{lasts: -time.Minute}
+	c := &fakeCloud{lasts: -time.Minute} // the credentials are expired on arrival, so each use of the store asks for new ones
 	server := httptest.NewServer(c)
 	t.Cleanup(server.Close)
 	setVariables(t, nil)

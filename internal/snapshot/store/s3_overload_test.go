@@ -23,6 +23,7 @@ func retryQuickly(t *testing.T) {
 }
 
 // TestAnOverloadedStoreGetsTheWholeSnapshot has a store that rejects more requests in a row than the library repeats.
+// The constant attempts is how often the S3 library tries each request.
 func TestAnOverloadedStoreGetsTheWholeSnapshot(t *testing.T) {
 	retryQuickly(t)
 	var rejectedParts, rejectedLooks atomic.Int32
@@ -53,7 +54,7 @@ func TestAShortOutageDiscardsNoUpload(t *testing.T) {
 		},
 	} {
 		t.Run(outage, func(t *testing.T) {
-			var parts, looks, ends atomic.Int32
+			var parts, looks, ends atomic.Int32 // requests that send a part, look for the object, and complete the upload
 			store := &checksumStore{}
 			b := newTestStore(t, func(w http.ResponseWriter, r *http.Request) {
 				query, last := r.URL.Query(), r.Method == http.MethodPost
@@ -108,7 +109,7 @@ func TestRequestsToAnOverloadedStoreAreRepeatedForOverAMinute(t *testing.T) {
 }
 
 // TestTheReasonOfARejectedHeadRequestIsReported: answers to HEAD requests have no body, so the first request alone cannot tell
-// wrong credentials from a wrong clock.
+// wrong credentials from a wrong clock. The error must contain the message of a second request, also for a code without its own error.
 func TestTheReasonOfARejectedHeadRequestIsReported(t *testing.T) {
 	for code, want := range map[string]error{
 		"SignatureDoesNotMatch": ErrDenied, "RequestTimeTooSkewed": errClock, "AuthorizationHeaderMalformed": nil,

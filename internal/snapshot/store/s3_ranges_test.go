@@ -45,6 +45,7 @@ func randomData(n int) []byte {
 	return data
 }
 
+// An object is read in ranges of rangeBytes, with several requests at a time. The largest size has more ranges than parallel requests.
 func TestAnObjectIsReadCompletelyAndInOrder(t *testing.T) {
 	for _, size := range []int{0, 1, rangeBytes - 1, rangeBytes, rangeBytes + 1, (downloads+2)*rangeBytes + 7} {
 		data := randomData(size)
@@ -100,6 +101,7 @@ func TestAStoreThatStopsSupportingRangesIsRejected(t *testing.T) {
 	}
 }
 
+// The first answer ends after 10 of 100 bytes, so the download requests the rest. It must close the body of that second answer.
 func TestTheAnswerAfterABrokenConnectionIsClosed(t *testing.T) {
 	data := randomData(100)
 	b := newTestStore(t, func(w http.ResponseWriter, r *http.Request) {

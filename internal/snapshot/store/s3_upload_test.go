@@ -48,6 +48,7 @@ func (v *checksumStore) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("x-amz-checksum-crc32c", sum)
 	case r.Method == http.MethodPut:
 		v.object = body
+	// The completion must list a checksum for each part if the store supports checksums, and none otherwise.
 	case r.Method == http.MethodPost && strings.Count(string(body), "<ChecksumCRC32C>") != map[bool]int{true: len(v.parts)}[v.refuses == ""]:
 		answer(w, 0, "<Error><Code>InvalidPart</Code></Error>")
 	case r.Method == http.MethodPost:
@@ -58,6 +59,7 @@ func (v *checksumStore) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// answer writes a response. The code 0 stands for 400 Bad Request.
 func answer(w http.ResponseWriter, code int, format string, args ...any) {
 	w.WriteHeader(cmp.Or(code, http.StatusBadRequest))
 	_, _ = fmt.Fprintf(w, format, args...)

@@ -15,6 +15,7 @@ import (
 	"time"
 )
 
+// ownUID is the UID of the EtcdSnapshot for which the tests write.
 const ownUID = "uid-1"
 
 // dataWithSum implements Data for tests.
@@ -77,7 +78,7 @@ func (v Volume) names(t *testing.T) (all []string) {
 	return all
 }
 
-// The record is the file NAME.json beside a snapshot file.
+// The record is the file NAME.json beside a snapshot file. It names the owner of that file: an EtcdSnapshot, by its UID.
 func TestTheRecordNamesTheOwnerOfAFile(t *testing.T) {
 	v := newVolume(t)
 	if v.mustLook(t) != nil {
@@ -101,20 +102,20 @@ func TestTheRecordNamesTheOwnerOfAFile(t *testing.T) {
 }
 
 // TestTheChecksumOfAnUnfinishedRecordDecidesOnTheOwner: the writer of a record may have died before or after it gave the data its
-// final name.
+// final name. So the checksum decides whether the file is that data, unless the record is finished (Stored).
 func TestTheChecksumOfAnUnfinishedRecordDecidesOnTheOwner(t *testing.T) {
 	sum := "3a6eb0790f39ac87c94f3856b2dd2c5d110e6811602261a9a923d3bb23adc8b7" // of "data"
 	for _, tc := range []struct {
-		claim string
+		name  string
 		r     record
-		owner string
+		owner string // empty if the owner is unknown
 	}{
 		{"data that matches the record belongs to its owner", record{Mark: Mark{UID: ownUID}, Checksum: sum, Bytes: 4}, ownUID},
-		{"other data belongs to another owner", record{Mark: Mark{UID: ownUID}, Checksum: strings.Repeat("0", 64), Bytes: 4}, ""},
-		{"data without a checksum in the record belongs to another owner", record{Mark: Mark{UID: ownUID}}, ""},
-		{"data that was damaged later still belongs to the owner", record{Mark: Mark{UID: ownUID}, Checksum: "x", Stored: true}, ownUID},
+		{"data with another checksum has no known owner", record{Mark: Mark{UID: ownUID}, Checksum: strings.Repeat("0", 64), Bytes: 4}, ""},
+		{"data has no known owner if the record has no checksum", record{Mark: Mark{UID: ownUID}}, ""},
+		{"a finished record names the owner even of damaged data", record{Mark: Mark{UID: ownUID}, Checksum: "x", Stored: true}, ownUID},
 	} {
-		t.Run(tc.claim, func(t *testing.T) {
+		t.Run(tc.name, func(t *testing.T) {
 			v := newVolume(t)
 			text, err := json.Marshal(tc.r)
 			if err != nil {
@@ -131,22 +132,22 @@ func TestTheChecksumOfAnUnfinishedRecordDecidesOnTheOwner(t *testing.T) {
 
 func TestForeignFilesAreNotOverwritten(t *testing.T) {
 	for _, tc := range []struct {
-		claim, name, data string
+		name, path, data string
 	}{
 		{"a file", "a/b/nightly.db", "of another owner"},
 		{"a record of another snapshot", "a/b/nightly.db.json", `{"uid":"uid-2"}`},
 		{"a file with the name of a record", "a/b/nightly.db.json", "of another owner"},
 		{"a file instead of the directory", "a/b", "of another owner"},
 	} {
-		t.Run(tc.claim, func(t *testing.T) {
+		t.Run(tc.name, func(t *testing.T) {
 			v := newVolume(t)
-			v.mustWrite(t, tc.name, tc.data)
+			v.mustWrite(t, tc.path, tc.data)
 			if err := v.Write(t.Context(), Mark{UID: ownUID}, nil, newData("data")); err == nil {
 				t.Error("the data was written")
 			}
 			_ = v.Delete(t.Context(), &Stored{Mark: Mark{UID: ownUID}}) // succeeds if there is only a record
 			_ = v.Clean(t.Context(), ownUID)
-			if got := v.mustRead(t, tc.name); got != tc.data {
+			if got := v.mustRead(t, tc.path); got != tc.data {
 				t.Errorf("the file was changed to %q", got)
 			}
 			if left := v.names(t); len(left) != 1 {
@@ -201,20 +202,21 @@ func TestWriteReplacesOnlyTheFileThatLookReturned(t *testing.T) {
 }
 
 // TestAnAbandonedNameCanBeReused: a killed Pod cannot remove its record, and its EtcdSnapshot may be deleted.
+// The files in each case belong to another EtcdSnapshot. Their name is free if no data is stored and nothing was written for an hour.
 func TestAnAbandonedNameCanBeReused(t *testing.T) {
-	const half = "a/b/.nightly.db.uid-2.WRITER.tmp"
+	const partial = "a/b/.nightly.db.uid-2.WRITER.tmp"
 	for _, tc := range []struct {
-		claim string
+		name  string
 		files map[string]time.Duration // how long ago they were written
 		free  bool
 	}{
-		{"an old partial file", map[string]time.Duration{"a/b/nightly.db.json": 3 * time.Hour, half: 2 * time.Hour}, true},
+		{"an old partial file", map[string]time.Duration{"a/b/nightly.db.json": 3 * time.Hour, partial: 2 * time.Hour}, true},
 		{"only an old record", map[string]time.Duration{"a/b/nightly.db.json": 3 * time.Hour}, true},
-		{"a file in progress", map[string]time.Duration{"a/b/nightly.db.json": 3 * time.Hour, half: time.Minute}, false},
+		{"a recent partial file", map[string]time.Duration{"a/b/nightly.db.json": 3 * time.Hour, partial: time.Minute}, false},
 		{"a new record", map[string]time.Duration{"a/b/nightly.db.json": time.Second}, false},
 		{"stored data", map[string]time.Duration{"a/b/nightly.db.json": 3 * time.Hour, "a/b/nightly.db": 3 * time.Hour}, false},
 	} {
-		t.Run(tc.claim, func(t *testing.T) {
+		t.Run(tc.name, func(t *testing.T) {
 			v := newVolume(t)
 			for name, ago := range tc.files {
 				v.mustWrite(t, name, `{"uid":"uid-2"}`)

@@ -24,7 +24,7 @@ func TestCopyCopiesAllThatIsRead(t *testing.T) {
 	for _, size := range []int{0, 1, chunkBytes - 1, chunkBytes, 2*chunks*chunkBytes + 7} {
 		for how, reader := range map[string]func(io.Reader) io.Reader{
 			"at once": func(r io.Reader) io.Reader { return r }, "in halves": iotest.HalfReader,
-			"with the end in the last piece": iotest.DataErrReader,
+			"with EOF in the same read as the last data": iotest.DataErrReader,
 		} {
 			data, got := numberedData(size), &bytes.Buffer{}
 			n, err := Copy(got, reader(bytes.NewReader(data)))
@@ -71,6 +71,7 @@ func (zeros) Read(p []byte) (int, error) {
 	return len(p), nil
 }
 
+// A behindWriter flushes a file to the disk while it is written, in ranges of spanBytes.
 func TestBehindWriterWritesTheWholeFile(t *testing.T) {
 	for _, size := range []int{1, spanBytes, 3*spanBytes + 5} {
 		name := filepath.Join(t.TempDir(), "file")

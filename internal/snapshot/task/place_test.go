@@ -9,6 +9,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
+// The EtcdSnapshot is called now. Its file gets that name, below the prefix or directory of the destination.
 func TestTheExactPlaceIsTheNameBelowThePrefix(t *testing.T) {
 	bucket := func(name, key string) v1alpha2.SnapshotLocation {
 		return v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{Bucket: name, Key: key}}
@@ -18,22 +19,22 @@ func TestTheExactPlaceIsTheNameBelowThePrefix(t *testing.T) {
 		return v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "c", SubPath: dir}}
 	}
 	for _, tc := range []struct {
-		claim string
-		below v1alpha2.SnapshotLocation
-		zstd  bool
-		want  string
+		name        string
+		destination v1alpha2.SnapshotLocation
+		zstd        bool
+		want        string
 	}{
 		{"in the bucket itself", s3(""), false, "s3://b/now.db"},
 		{"below a prefix", s3("a/b"), false, "s3://b/a/b/now.db"},
 		{"below a prefix with a slash at its end", s3("a/b/"), true, "s3://b/a/b/now.db.zst"},
 		{"in a bucket that is a URL with a line break", bucket(" s3://b/a/\n", ""), false, "s3://b/a/now.db"},
-		{"below a prefix in such a bucket", bucket("s3://b/a", "c/"), false, "s3://b/a/c/now.db"},
+		{"below a prefix in a bucket that is a URL", bucket("s3://b/a", "c/"), false, "s3://b/a/c/now.db"},
 		{"on the volume itself", pvc(""), true, "pvc://c/now.db.zst"},
 		{"in a directory", pvc("a/b/"), false, "pvc://c/a/b/now.db"},
 	} {
-		t.Run(tc.claim, func(t *testing.T) {
+		t.Run(tc.name, func(t *testing.T) {
 			s := &v1alpha2.EtcdSnapshot{
-				ObjectMeta: metav1.ObjectMeta{Name: "now"}, Spec: v1alpha2.EtcdSnapshotSpec{Destination: tc.below},
+				ObjectMeta: metav1.ObjectMeta{Name: "now"}, Spec: v1alpha2.EtcdSnapshotSpec{Destination: tc.destination},
 			}
 			if tc.zstd {
 				s.Spec.Compression = v1alpha2.CompressionZstd
@@ -52,7 +53,7 @@ func TestARestoreMayNameTheURIOfASnapshot(t *testing.T) {
 		"s3://b/c/now.db":  {S3: &v1alpha2.S3Location{Bucket: "s3://b/", Key: "c/now.db"}},
 		"pvc://c/a/now.db": {PVC: &v1alpha2.PVCLocation{ClaimName: "c", SubPath: "pvc://c/a/now.db"}},
 		"pvc://c/b/now.db": {PVC: &v1alpha2.PVCLocation{ClaimName: "c", SubPath: "b/now.db "}},
-		"pvc://c/d/now.db": {PVC: &v1alpha2.PVCLocation{ClaimName: "c", SubPath: "file:///snapshot/data/d/now.db"}}, // as in version 0.5
+		"pvc://c/d/now.db": {PVC: &v1alpha2.PVCLocation{ClaimName: "c", SubPath: "file:///snapshot/data/d/now.db"}}, // URI of operator 0.5
 	} {
 		if got := task.URI(task.Source(at)); got != want {
 			t.Errorf("got %s, want %s", got, want)

@@ -11,6 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
+// Kubernetes replaces $(NAME) in the arguments and variables of a container. An S3 key of this form must not reveal the credentials.
 func TestEncodePreventsReferencesToSecrets(t *testing.T) {
 	want := task.Task{Location: v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{Bucket: "b", Key: "$(AWS_SECRET_ACCESS_KEY)/$$(X)"}}}
 	text, err := want.Encode()
@@ -29,6 +30,7 @@ func TestEncodePreventsReferencesToSecrets(t *testing.T) {
 	}
 }
 
+// An agent is the process that runs a task. It leaves its report, as JSON, in the container's termination message.
 func TestAnAgentWithoutAReportWasInterrupted(t *testing.T) {
 	for _, message := range []string{"", "panic: something", `{"succeeded":`} {
 		if r := task.ParseReport(message); r.Succeeded || r.Reason != task.Interrupted || r.Message == "" {
