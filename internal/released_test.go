@@ -72,7 +72,7 @@ func TestReleasedFormatsStay(t *testing.T) {
 	}
 	for _, line := range lines {
 		if !f[line] {
-			t.Errorf("missing: %s", line)
+			t.Errorf("the code no longer has this released format: %s", line)
 		}
 	}
 }
@@ -105,9 +105,9 @@ func (f formats) constants(t *testing.T) {
 			ast.Inspect(file, func(n ast.Node) bool {
 				spec, is := n.(*ast.ValueSpec)
 				for i := 0; is && i < len(spec.Values); i++ {
-					value, text := spec.Values[i].(*ast.BasicLit)
+					value, isLiteral := spec.Values[i].(*ast.BasicLit)
 					switch {
-					case !text || value.Kind != token.STRING:
+					case !isLiteral || value.Kind != token.STRING:
 					case dir != "../api/v1alpha2":
 						f.add("text", dir, value.Value)
 					case spec.Names[i].IsExported():

@@ -20,6 +20,7 @@ import (
 
 var update = flag.Bool("update", false, "write the golden files again")
 
+// golden compares got with testdata/NAME.golden. With -update, it first writes got to that file.
 func golden(t *testing.T, name, got string) {
 	t.Helper()
 	path := filepath.Join("testdata", name+".golden")
@@ -37,7 +38,9 @@ func golden(t *testing.T, name, got string) {
 	}
 }
 
-// observations are clusters in different conditions, as the plugin observes them.
+// observations are clusters in different conditions, as the plugin observes them. The keys are part of the names of golden files.
+// publishStatus(s, age) writes the status that the operator would report for s at that point, so later changes are not in the status.
+// The second argument of stopAnswering says whether the Pod of the member stays ready.
 var observations = map[string]func() *observation{
 	"upgrade-checking": upgradeChecking, "upgrade-rolling": upgradeRolling, "upgrade-failed": upgradeFailed,
 	"upgrade-refused": upgradeRefused, "on-delete": onDelete,
@@ -57,6 +60,7 @@ var observations = map[string]func() *observation{
 		s.Members[2].Pod.Status.ContainerStatuses[0].RestartCount = 4
 		return observationOf(s)
 	},
+	// The database of a member has reached its quota.
 	"full": func() *observation {
 		s := demoState(3)
 		publishStatus(s, 12*time.Second)
@@ -122,6 +126,7 @@ var observations = map[string]func() *observation{
 		publishStatus(s, time.Second)
 		return observationOf(s)
 	},
+	// The spec has changed, but the status is three hours old.
 	"operator-absent": func() *observation {
 		s := demoState(3)
 		publishStatus(s, 3*time.Hour)
@@ -130,6 +135,7 @@ var observations = map[string]func() *observation{
 		s.Objects[plan.DisruptionBudget] = s.Desired(plan.DisruptionBudget)
 		return observationOf(s)
 	},
+	// The cluster shrinks while a member is down. Only that member may be removed: removing a healthy one would cost the quorum.
 	"removal-refused": func() *observation {
 		s := demoState(3)
 		s.Cluster.Spec.Replicas = new(int32(1))
@@ -138,6 +144,7 @@ var observations = map[string]func() *observation{
 		publishStatus(s, 4*time.Second)
 		return observationOf(s)
 	},
+	// The user may not connect to the members, so the plugin falls back on the status of the EtcdCluster.
 	"fallback": func() *observation {
 		s := demoState(3)
 		publishStatus(s, 12*time.Second)
@@ -149,6 +156,7 @@ var observations = map[string]func() *observation{
 			`in API group "" in the namespace "default"`)
 		return o
 	},
+	// The user may not even list the Pods.
 	"fallback-without-pods": func() *observation {
 		s := demoState(3)
 		stopAnswering(s.Members[2], true)
@@ -158,6 +166,7 @@ var observations = map[string]func() *observation{
 			`in API group "" in the namespace "default"`)
 		return o
 	},
+	// The cluster is new, and the operator has not written a status yet.
 	"not-seen-yet": func() *observation {
 		s := demoState(3)
 		s.Cluster.Status = v1alpha2.EtcdClusterStatus{ObservedGeneration: -1}
@@ -180,7 +189,7 @@ func TestStatusScreens(t *testing.T) {
 	t.Run("wide", func(t *testing.T) {
 		golden(t, "status-wide", statusText(statusOf(observations["healthy"]()), page{wide: true}))
 	})
-	t.Run("wide, on a narrow terminal", func(t *testing.T) {
+	t.Run("wide keeps all columns on a narrow terminal", func(t *testing.T) {
 		s := statusOf(observations["healthy"]())
 		if got := memberTable(s, page{wide: true, width: 80}); got != memberTable(s, page{wide: true}) {
 			t.Errorf("columns are missing:\n%s", got)
@@ -224,6 +233,7 @@ func TestNoLineIsWiderThanThePage(t *testing.T) {
 	}
 }
 
+// The keys are those of observations.
 func TestHealthAndExitCodes(t *testing.T) {
 	for name, want := range map[string]struct {
 		health Health

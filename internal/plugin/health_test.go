@@ -12,18 +12,19 @@ import (
 func TestAClusterThatLacksASecretIsNotHealthy(t *testing.T) {
 	c := &v1alpha2.EtcdCluster{}
 	if got := stalledIfSecretMissing(Healthy, c); got != Healthy {
-		t.Errorf("with all Secrets, it is %s", got)
+		t.Errorf("with all Secrets, the health is %s", got)
 	}
 	c.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionAuthReady, Reason: v1alpha2.ReasonCredentialsMissing}}
 	if got := stalledIfSecretMissing(Healthy, c); got != Stalled || got.ExitCode() != ExitDegraded {
-		t.Errorf("without a password, it is %s", got)
+		t.Errorf("without the Secret of a password, the health is %s", got)
 	}
 	if got := stalledIfSecretMissing(Unavailable, c); got != Unavailable {
-		t.Errorf("a worse state is hidden: %s", got)
+		t.Errorf("an unavailable cluster that also lacks a Secret is reported as %s", got)
 	}
 }
 
-// The operator updates each of the two sizes only when it has changed noticeably. So the size in use can exceed the recorded total.
+// The operator updates each of the two sizes only when it has changed noticeably. So the status can have a size in use above
+// the total. The plugin then shows the total as in use.
 func TestSizeInUseNeverExceedsTheDatabaseSize(t *testing.T) {
 	size := func(text string) *resource.Quantity { return new(resource.MustParse(text)) }
 	m := recordedMember(&v1alpha2.MemberSummary{DBSize: size("24Ki"), DBSizeInUse: size("28Ki")}, "")

@@ -13,7 +13,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// The client cannot send requests for a kind without a resource.
+// The client needs the REST resource of a kind, such as "pods" for Pod, to send a request. So newMapper must know each kind that the
+// plugin reads.
 func TestEveryObservedKindHasAResource(t *testing.T) {
 	scheme, err := newScheme()
 	if err != nil {

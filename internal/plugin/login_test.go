@@ -34,16 +34,16 @@ func (d loginDialer) Dial(t etcd.Target) (etcd.Client, error) {
 
 func TestStatusLogsInAsRootIfTheUserMayReadThePassword(t *testing.T) {
 	for name, c := range map[string]struct {
-		password  string // of root in etcd; the operator's Secret has "first", and "second" as the next one
-		forbidden []string
+		password  string   // that etcd accepts for root; the operator's Secret has "first" as the current one, and "second" as the next
+		forbidden []string // kinds that the user, jane, may not read
 		code      int
 		output    []string
 	}{
 		"with the operator's password": {"first", nil, ExitHealthy, []string{"HEALTHY", "12,004,118"}},
 		"during a password change":     {"second", nil, ExitHealthy, []string{"HEALTHY", "12,004,118"}},
-		"without the right to read it, the last status is shown": {"first", []string{"Secret"}, ExitHealthy,
+		"without the right to read Secrets, the last status is shown": {"first", []string{"Secret"}, ExitHealthy,
 			[]string{"HEALTHY", "from the last status", "the members need a login, and the password of root cannot be read", "jane may not"}},
-		"with a wrong password, members do not count as lost": {"other", nil, ExitUnavailable,
+		"etcd has another password: the refused login is reported": {"other", nil, ExitUnavailable,
 			[]string{"AuthRequiredNotConfigured", "access denied"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -82,11 +82,13 @@ func TestCredentialsSecretSelectsTheEtcdUser(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
+	// The Secret demo-app has only a password. The user name comes from the entry of spec.auth.users that refers to this Secret.
 	logins := []string{}
 	st.dialer = dialed(func(to etcd.Target) { logins = append(logins, to.Username) })
 	if _, err := st.run(t, "members", "demo", "--credentials-secret", "demo-app"); !slices.Contains(logins, "app") {
 		t.Errorf("with the password of a declared user: logins of %q, %v", logins, err)
 	}
+	// A member without TLS gets no credentials.
 	sent := ""
 	d := userDialer{dialed(func(to etcd.Target) { sent = to.Username }), "jane", etcd.NewSecret("x")}
 	if _, err := d.Dial(etcd.Target{Endpoint: "http://a:2379"}); err != nil || sent != "" {

@@ -54,7 +54,7 @@ func (c recordedClient) MoveLeader(context.Context, uint64) error {
 func (c recordedClient) Disarm(context.Context, etcd.Alarm) error { return c.record("disarm at") }
 func (c recordedClient) Compact(_ context.Context, _ int64) error { return c.record("compact at") }
 
-// maintain runs a command, and returns its output and the changes.
+// maintain runs a command, and returns its output and the changes that it requested from members.
 func maintain(t *testing.T, s *observe.State, snapshots []*v1alpha2.EtcdSnapshot, args ...string) (out string, calls []string, err error) {
 	t.Helper()
 	env := testEnv{state: s, dialer: changeRecorder{stateDialer{State: s}, &calls, nil}}
@@ -65,7 +65,8 @@ func maintain(t *testing.T, s *observe.State, snapshots []*v1alpha2.EtcdSnapshot
 	return out, calls, err
 }
 
-// roomyState is a cluster whose volumes have room for a copy of the data.
+// roomyState is a cluster whose volumes have room for the copy of the data that a defragmentation makes. The databases of demoState are
+// too large for that.
 func roomyState(n int32) *observe.State {
 	s := demoState(n)
 	for _, m := range s.Members {
@@ -107,11 +108,12 @@ func TestHarmfulOrMalformedMaintenanceCommandsAreRefused(t *testing.T) {
 	unhealthy.Members[2].Answer = observe.Answer{Err: etcd.ErrUnreachable}
 	restarting := roomyState(3)
 	restarting.Cluster.Annotations = map[string]string{v1alpha2.AnnotationRestartedAt: "now"}
-	impatient := roomyState(3)
-	impatient.Members[1].Pod.Spec.Containers[0].LivenessProbe = &corev1.Probe{FailureThreshold: 0}
+	// A member fails its liveness probe while it is defragmented, so the kubelet would restart this one too early.
+	shortProbe := roomyState(3)
+	shortProbe.Members[1].Pod.Spec.Containers[0].LivenessProbe = &corev1.Probe{FailureThreshold: 0}
 	corrupt := demoState(3)
 	corrupt.Members[0].Answer.Status.Alarms = []etcd.Alarm{{MemberID: 7, Type: etcd.AlarmCorrupt}}
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		state     *observe.State
 		snapshots []*v1alpha2.EtcdSnapshot
 		args      string
@@ -119,24 +121,24 @@ func TestHarmfulOrMalformedMaintenanceCommandsAreRefused(t *testing.T) {
 	}{
 		"a member is down":               {unhealthy, nil, "defrag demo", "2 of 3 members are healthy voters"},
 		"a snapshot is being taken":      {demoState(3), []*v1alpha2.EtcdSnapshot{saving}, "defrag demo", "EtcdSnapshot now is being taken"},
-		"the only member":                {roomyState(1), nil, "defrag demo", "add --yes to confirm"},
+		"a single member, without --yes": {roomyState(1), nil, "defrag demo", "add --yes to confirm"},
 		"a volume without room":          {demoState(3), nil, "defrag demo", "has no room for a copy of 255 MiB"},
 		"a rollout is under way":         {restarting, nil, "defrag demo", "has to restart with new settings first"},
-		"a too short liveness probe":     {impatient, nil, "defrag demo", "run \"kubectl etcd -n default restart demo\" first"},
-		"CORRUPT, and a defragmentation": {corrupt, nil, "defrag demo", "etcd has raised CORRUPT"},
-		"the alarm CORRUPT":              {corrupt, nil, "alarm disarm demo", "the operator compares the data of the members first"},
+		"a too short liveness probe":     {shortProbe, nil, "defrag demo", "run \"kubectl etcd -n default restart demo\" first"},
+		"defrag with the alarm CORRUPT":  {corrupt, nil, "defrag demo", "etcd has raised CORRUPT"},
+		"disarming the alarm CORRUPT":    {corrupt, nil, "alarm disarm demo", "the operator compares the data of the members first"},
 		"another cluster's member":       {demoState(3), nil, "defrag demo -p other-1", "is not a member of demo, whose members are"},
-		"no name":                        {demoState(3), nil, "compact", "name a cluster, or a member with --pod"},
-		"negative revisions":             {demoState(3), nil, "compact demo --keep -1", "must not be negative"},
-		"flags of etcdctl":               {demoState(3), nil, "exec demo get --prefix /", "put -- before the arguments of etcdctl"},
-		"nothing for etcdctl":            {demoState(3), nil, "exec demo", "add the arguments of etcdctl"},
+		"neither cluster nor --pod":      {demoState(3), nil, "compact", "name a cluster, or a member with --pod"},
+		"a negative --keep":              {demoState(3), nil, "compact demo --keep -1", "must not be negative"},
+		"flags of etcdctl without --":    {demoState(3), nil, "exec demo get --prefix /", "put -- before the arguments of etcdctl"},
+		"exec without arguments":         {demoState(3), nil, "exec demo", "add the arguments of etcdctl"},
 		"an unknown flag":                {demoState(3), nil, "top demo --intervall 3", "usage: kubectl etcd top"},
 		"an argument too many":           {demoState(3), nil, "move-leader demo demo-7x2kb", "usage: kubectl etcd move-leader"},
-		"no verb for an alarm":           {demoState(3), nil, "alarm demo", "usage: kubectl etcd alarm disarm|list"},
+		"alarm without list or disarm":   {demoState(3), nil, "alarm demo", "usage: kubectl etcd alarm disarm|list"},
 		"adding a member":                {demoState(3), nil, "add-member http://x:2380", "raise spec.replicas"},
 		"removing a member":              {demoState(3), nil, "remove-member 1234 -p demo-x", "etcd-operator.cozystack.io/replace=true"},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			_, calls, err := maintain(t, tc.state, tc.snapshots, strings.Fields(tc.args)...)
 			if err == nil || !strings.Contains(err.Error(), tc.want) || len(calls) > 0 {
 				t.Errorf("got %v after %q, want %s", err, calls, tc.want)
@@ -171,7 +173,7 @@ func TestMoveLeaderFailsWithoutAnotherHealthyVoter(t *testing.T) {
 	}
 }
 
-func TestMoveLeaderNamesNoLeaderThatItHasNotChosen(t *testing.T) {
+func TestMoveLeaderReportsThatTheLeaderHasResignedMeanwhile(t *testing.T) {
 	s := demoState(3)
 	leader := s.Leader()
 	resign := func() { leader.Answer.Status.Leader = 0 }
@@ -186,11 +188,11 @@ func (c stateClient) HashKV(_ context.Context, revision int64) (etcd.HashKV, err
 	return etcd.HashKV{Hash: c.hashes[c.member.Object.Name], Revision: max(revision, 1)}, nil
 }
 
-func TestVerifyComparesTheDataNow(t *testing.T) {
+func TestVerifyComparesTheHashesOfTheMembers(t *testing.T) {
 	s := demoState(3)
 	one, other := s.Members[0].Object.Name, s.Members[1].Object.Name
-	for claim, tc := range map[string]struct {
-		hashes map[string]uint32
+	for name, tc := range map[string]struct {
+		hashes map[string]uint32 // by member; members without an entry have the hash 0
 		want   string
 		code   int
 	}{
@@ -200,7 +202,7 @@ func TestVerifyComparesTheDataNow(t *testing.T) {
 	} {
 		out, err := testEnv{state: s, dialer: stateDialer{State: s, hashes: tc.hashes}}.run(t, "verify", "demo")
 		if code, _ := CodeOf(err); code != tc.code || !strings.Contains(out, tc.want) {
-			t.Errorf("%s: exit code %d, %s", claim, code, out)
+			t.Errorf("%s: exit code %d, %s", name, code, out)
 		}
 	}
 }

@@ -14,9 +14,10 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
+// lossToken identifies one loss of quorum. A request for a recovery repeats it.
 const lossToken = "quorum-5f0c5c5e-8f0b-4a6c-9d8e-3b7a1c2d4e5f-1797931554"
 
-// lossEnv has a cluster that lost its quorum permanently, unless change says otherwise.
+// lossEnv has a cluster that lost its quorum permanently. change, if not nil, alters that cluster.
 func lossEnv(change func(*v1alpha2.EtcdCluster)) testEnv {
 	s := demoState(3)
 	written := metav1.NewTime(now.Add(-61 * time.Second))
@@ -35,6 +36,8 @@ func lossEnv(change func(*v1alpha2.EtcdCluster)) testEnv {
 	return testEnv{state: s}
 }
 
+// Without --yes, "recover" only describes the loss. The keys name golden files. In "away", the missing members may still come back. In
+// "complete", the remaining data has every acknowledged write. In "snapshot", the best known data is a snapshot, not a volume.
 func TestTheLossOfAQuorumIsDescribed(t *testing.T) {
 	for name, change := range map[string]func(*v1alpha2.EtcdCluster){
 		"recover-lost":     nil,
@@ -101,6 +104,8 @@ func TestNodesAreAddedToARecovery(t *testing.T) {
 	}
 }
 
+// "recover --drill" rehearses a loss of quorum on a copy of the cluster, demo-drill. A failure to read that EtcdCluster must not be
+// reported as a copy that exists already.
 func TestADrillSaysThatItsCopyExistsOnlyIfItDoes(t *testing.T) {
 	left := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "demo-drill"}}
 	_, err := testEnv{state: demoState(3), objects: []client.Object{left}}.run(t, "recover", "demo", "--drill")
@@ -109,10 +114,12 @@ func TestADrillSaysThatItsCopyExistsOnlyIfItDoes(t *testing.T) {
 	}
 	_, err = testEnv{state: demoState(3), forbidden: []string{"EtcdCluster"}}.run(t, "recover", "demo", "--drill")
 	if err == nil || strings.Contains(err.Error(), "exists") || !strings.Contains(err.Error(), "jane may not") {
-		t.Errorf("without the right to read it: %v", err)
+		t.Errorf("without the right to read EtcdClusters: %v", err)
 	}
 }
 
+// Without --apply, the command only describes the restore. "now" is the name of the EtcdSnapshot in restoreEnv, and "then" does not
+// exist. "--from previous" asks for the data from before the last restore.
 func TestARestoreInPlaceSaysWhatItWouldDo(t *testing.T) {
 	for name, from := range map[string]string{"restore-in-place": "now", "restore-in-place-location": "pvc://backups/demo.db"} {
 		out, err := restoreEnv(nil).run(t, "restore", "demo", "--in-place", "--from", from)
@@ -152,6 +159,8 @@ func TestThePreviousDataIsThatBeforeTheLastSuccessfulRestore(t *testing.T) {
 	contains(t, out, "the data from before "+formatTime(now.Add(-time.Hour))+", on data-before")
 }
 
+// A restore in place normally takes a snapshot of the present data first. Each key is an obstacle to that, as the output words it; jane
+// is the user. patchError ends the command when it requests the restore, and so shows that the command went on.
 func TestARestoreInPlaceSaysWhyItTakesNoSnapshotAndGoesOn(t *testing.T) {
 	schedule := func(name string) client.Object {
 		o := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name}}

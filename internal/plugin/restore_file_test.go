@@ -18,7 +18,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/upload"
 )
 
-// writeSnapshot writes an empty snapshot of this version of etcd. Unused space makes it larger.
+// writeSnapshot writes an empty snapshot of this version of etcd, padded with unused bytes, and returns its path.
 func writeSnapshot(t *testing.T, version string, unused int64) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "old.db")
@@ -49,7 +49,7 @@ func writeSnapshot(t *testing.T, version string, unused int64) string {
 	return path
 }
 
-// packSnapshot compresses a snapshot.
+// packSnapshot compresses the snapshot at the path plain, and returns the path of the compressed file.
 func packSnapshot(t *testing.T, plain string) string {
 	t.Helper()
 	from, err := os.Open(plain)
@@ -99,7 +99,7 @@ func TestVolumeHasRoomForTheDecompressedSnapshot(t *testing.T) {
 	path := packSnapshot(t, writeSnapshot(t, "3.6.0", 2<<30))
 	out, err := restoreEnv(nil).run(t, "restore", "copy", "--from", path, "--version", "3.6.17")
 	if err == nil && strings.Contains(out, "size: 1Gi") && !strings.Contains(out, "storage.size") {
-		t.Errorf("a snapshot of 2 GiB gets a volume of 1 GiB, without a word:\n%s", out)
+		t.Errorf("a snapshot of 2 GiB gets a volume of 1 GiB, without a warning:\n%s", out)
 	}
 	text, _ := os.ReadFile(path)
 	if sum := sha256.Sum256(text); !strings.Contains(out, hex.EncodeToString(sum[:])) {
@@ -107,7 +107,7 @@ func TestVolumeHasRoomForTheDecompressedSnapshot(t *testing.T) {
 	}
 }
 
-// Otherwise the cluster would be created, and its member would refuse the snapshot for ever.
+// etcd 3.6 cannot read a snapshot of 3.7. If the cluster were created, its member would refuse the snapshot for ever.
 func TestFileOfANewerVersionIsRefusedBeforeTheClusterIsCreated(t *testing.T) {
 	path := writeSnapshot(t, "3.7.0", 0)
 	out, err := restoreEnv(nil).run(t, "restore", "copy", "--from", path, "--version", "3.6.17")
@@ -116,11 +116,12 @@ func TestFileOfANewerVersionIsRefusedBeforeTheClusterIsCreated(t *testing.T) {
 	}
 }
 
-// The old cluster still has the port, so Kubernetes would refuse the Service of the new one.
+// The old cluster still has the port, so Kubernetes would refuse the Service of the new one. A cluster with the same name, demo,
+// keeps the port: the old demo is deleted before the manifest is applied.
 func TestRestoredClusterDoesNotAskForThePortOfTheOldOne(t *testing.T) {
 	env := restoreEnv(nil)
 	env.state.Cluster.Spec.ClientService = &v1alpha2.ClientServiceSpec{Type: corev1.ServiceTypeNodePort, NodePort: 30079}
-	for name, keeps := range map[string]bool{"copy": false, "demo": true} { // demo is deleted before the manifest is applied
+	for name, keeps := range map[string]bool{"copy": false, "demo": true} {
 		out, err := env.run(t, "restore", name, "--from", "now")
 		if err != nil || strings.Contains(out, "nodePort: 30079") != keeps {
 			t.Errorf("%v for %s:\n%s", err, name, out)
@@ -128,7 +129,8 @@ func TestRestoredClusterDoesNotAskForThePortOfTheOldOne(t *testing.T) {
 	}
 }
 
-// Clusters that etcd-migrate took over have their members in another Service than usual. The new cluster would wait for that name for ever.
+// A cluster that etcd-migrate took over names its headless Service in the spec. The old cluster still has that Service, so a copy would
+// wait for the name for ever. A cluster with the same name, demo, replaces the old one and keeps the setting.
 func TestRestoredClusterDoesNotAskForTheHeadlessServiceOfTheOldOne(t *testing.T) {
 	env := restoreEnv(nil)
 	env.state.Cluster.Spec.HeadlessService = "demo-headless"

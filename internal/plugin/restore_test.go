@@ -30,6 +30,8 @@ func restoreEnv(change func(*v1alpha2.EtcdSnapshot)) testEnv {
 	return st
 }
 
+// Without --apply, "restore NAME" prints the manifest of a new cluster. The keys name golden files. The cluster "gone" does not exist,
+// and "prod/now" is the snapshot "now" in the namespace prod.
 func TestManifestsOfRestores(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*v1alpha2.EtcdSnapshot)
@@ -70,8 +72,8 @@ func TestRestoreRejectsUnsuitableSnapshots(t *testing.T) {
 		"a missing snapshot": {nil, "copy --from then", `no EtcdSnapshot "then"`},
 		"an older etcd": {nil, "copy --from now --version 3.6.16",
 			"etcd 3.6.16 cannot read a snapshot of etcd 3.7.3: use --version 3.7.3 or newer"},
-		"no version":  {nil, "copy --from pvc://c/f.db", "add --version VERSION, or --like CLUSTER"},
-		"a directory": {nil, "copy --from pvc://c --version 3.6.16", "is not the exact location"},
+		"a location without a version": {nil, "copy --from pvc://c/f.db", "add --version VERSION, or --like CLUSTER"},
+		"a location without a file":    {nil, "copy --from pvc://c --version 3.6.16", "is not the exact location"},
 		"a volume in another namespace": {onVolumeOfProd, "copy --from prod/now",
 			"which Pods in other namespaces cannot mount"},
 		"a missing cluster in --like": {nil, "copy --from now --like demi", `no EtcdCluster "demi"`},
@@ -88,6 +90,7 @@ func TestRestoreRejectsUnsuitableSnapshots(t *testing.T) {
 			}
 		})
 	}
+	// For comparison: the unchanged snapshot is accepted.
 	out, err := restoreEnv(nil).run(t, "restore", "copy", "--from", "now", "--apply")
 	if err != nil {
 		t.Fatal(err)
@@ -96,8 +99,9 @@ func TestRestoreRejectsUnsuitableSnapshots(t *testing.T) {
 		"Note: users and passwords come from the snapshot: Secret demo-root must have")
 }
 
-// TestTheCommandForAnUnverifiedSnapshotWorks runs the command that the error advises.
-func TestTheCommandForAnUnverifiedSnapshotWorks(t *testing.T) {
+// "restore" refuses an EtcdSnapshot whose verification failed, and suggests a command that restores from its location anyway. The test
+// runs that command. It must print a manifest for the same location, with the settings that the refused command would have used.
+func TestTheCommandSuggestedAfterAFailedVerificationWorks(t *testing.T) {
 	amazon := &v1alpha2.S3Location{Endpoint: "https://s3.eu-central-1.amazonaws.com", Region: "eu-central-1", Bucket: "backup", Key: "my team"}
 	private := &v1alpha2.S3Location{
 		Endpoint: "https://s3.example.com:9000", Bucket: "backup", CredentialsSecretRef: &corev1.LocalObjectReference{Name: "s3"},
@@ -105,18 +109,18 @@ func TestTheCommandForAnUnverifiedSnapshotWorks(t *testing.T) {
 	}
 	volume := &v1alpha2.PVCLocation{ClaimName: "backup"}
 	hosted := &v1alpha2.S3Location{Endpoint: "https://s3.example.com", Bucket: "backup"}
-	for claim, c := range map[string]struct {
+	for name, c := range map[string]struct {
 		at                 v1alpha2.SnapshotLocation
-		namespace, cluster string
-		args, says         string
+		namespace, cluster string // of the snapshot; the only cluster that exists is demo in default
+		args, says         string // of the refused command, and in the output of the suggested one
 	}{
-		"like its cluster":       {v1alpha2.SnapshotLocation{S3: private}, "default", "demo", "--from now", "is copied from demo"},
-		"without its cluster":    {v1alpha2.SnapshotLocation{S3: amazon}, "default", "gone", "--from now", "version: 3.7.4"},
-		"in another namespace":   {v1alpha2.SnapshotLocation{S3: private}, "prod", "demo", "--from prod/now", "version: 3.7.4"},
-		"with the given version": {v1alpha2.SnapshotLocation{S3: hosted}, "default", "gone", "--from now --version 3.7.3", "version: 3.7.3"},
-		"like a given cluster":   {v1alpha2.SnapshotLocation{PVC: volume}, "default", "gone", "--from now --like demo", "copied from demo"},
+		"its cluster exists":   {v1alpha2.SnapshotLocation{S3: private}, "default", "demo", "--from now", "is copied from demo"},
+		"its cluster is gone":  {v1alpha2.SnapshotLocation{S3: amazon}, "default", "gone", "--from now", "version: 3.7.4"},
+		"in another namespace": {v1alpha2.SnapshotLocation{S3: private}, "prod", "demo", "--from prod/now", "version: 3.7.4"},
+		"with --version":       {v1alpha2.SnapshotLocation{S3: hosted}, "default", "gone", "--from now --version 3.7.3", "version: 3.7.3"},
+		"with --like":          {v1alpha2.SnapshotLocation{PVC: volume}, "default", "gone", "--from now --like demo", "copied from demo"},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			var from *v1alpha2.EtcdSnapshot
 			env := restoreEnv(func(o *v1alpha2.EtcdSnapshot) {
 				o.Namespace, o.Spec.ClusterRef.Name, o.Spec.Destination = c.namespace, c.cluster, c.at

@@ -77,6 +77,7 @@ func upgradeRefused() *observation {
 	return observationOf(s)
 }
 
+// onDelete is a rollout with the strategy OnDelete that waits for the user to delete the last Pod, that of the leader.
 func onDelete() *observation {
 	s := upgrading(2)
 	s.Cluster.Spec.UpdateStrategy.Type = v1alpha2.UpdateOnDelete
@@ -88,7 +89,7 @@ func onDelete() *observation {
 	return observationOf(s)
 }
 
-// reportReason sets the reason and message that the operator has reported.
+// reportReason makes the condition Ready false, with this reason and message, and sets the status of the condition Stalled.
 func reportReason(s *observe.State, stalled metav1.ConditionStatus, reason, message string) {
 	for i := range s.Cluster.Status.Conditions {
 		switch c := &s.Cluster.Status.Conditions[i]; c.Type {

@@ -24,7 +24,8 @@ func TestScheduleSetKeepsTheOtherRetentionRule(t *testing.T) {
 	}
 }
 
-func TestScheduleSetKeepsS3SettingsWithoutAFlag(t *testing.T) {
+// The existing schedule has the S3 location of the variable store. Each row has flags, and the only changes that they may make to it.
+func TestScheduleSetKeepsTheS3SettingsThatNoFlagChanges(t *testing.T) {
 	for args, change := range map[string]func(*v1alpha2.S3Location){
 		"--every 1h":        func(*v1alpha2.S3Location) {},
 		"--credentials new": func(s *v1alpha2.S3Location) { s.CredentialsSecretRef.Name = "new" },
@@ -34,6 +35,7 @@ func TestScheduleSetKeepsS3SettingsWithoutAFlag(t *testing.T) {
 		"--to s3://new/key --endpoint https://other": func(s *v1alpha2.S3Location) {
 			s.Bucket, s.Key, s.Endpoint = "new", "key", "https://other"
 		},
+		// An empty endpoint with a region means Amazon S3.
 		"--endpoint= --region eu-west-1": func(s *v1alpha2.S3Location) {
 			s.Endpoint, s.Region, s.ForcePathStyle = "https://s3.eu-west-1.amazonaws.com", "eu-west-1", false
 		},

@@ -23,9 +23,9 @@ func TestScheduleIsCreatedOrChanged(t *testing.T) {
 	}
 	claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "c"}}
 	for args, tc := range map[string]struct {
-		schedules []client.Object
-		want      string // in the output or the error
-		changed   func(*v1alpha2.EtcdSnapshotScheduleSpec) bool
+		objects []client.Object                               // that exist before the command
+		want    string                                        // in the output or the error
+		changed func(*v1alpha2.EtcdSnapshotScheduleSpec) bool // checks the resulting schedule; may be nil
 	}{
 		"--every 30m --keep 3": {nil, "demo takes snapshots of demo: @every 30m0s, stored at pvc://demo-snapshots\n" +
 			"The next snapshot is due in 30m. Take a snapshot now with: kubectl etcd -n default snapshot create demo --like demo\n",
@@ -53,7 +53,7 @@ func TestScheduleIsCreatedOrChanged(t *testing.T) {
 	} {
 		t.Run(args, func(t *testing.T) {
 			var spec *v1alpha2.EtcdSnapshotScheduleSpec
-			st := testEnv{state: demoState(1), objects: tc.schedules, inspect: func(kube client.Client) {
+			st := testEnv{state: demoState(1), objects: tc.objects, inspect: func(kube client.Client) {
 				if all, err := schedulesOf(t.Context(), kube, "default", "demo"); err == nil && len(all) == 1 {
 					spec = &all[0].Spec
 				}
@@ -70,10 +70,11 @@ func TestScheduleIsCreatedOrChanged(t *testing.T) {
 	}
 }
 
+// "status" suggests a schedule only if the operator reports the risk NoBackup in the condition AtRisk.
 func TestStatusNamesTheCommandIfThereIsNoBackup(t *testing.T) {
 	s := demoState(3)
 	if out, err := (testEnv{state: s}).run(t, "status", "demo"); err != nil || !strings.Contains(out, "Backup     none yet") {
-		t.Errorf("with a schedule: %v\n%s", err, out)
+		t.Errorf("without the risk NoBackup: %v\n%s", err, out)
 	}
 	meta.SetStatusCondition(&s.Cluster.Status.Conditions, metav1.Condition{
 		Type: v1alpha2.ConditionAtRisk, Status: metav1.ConditionTrue, Reason: v1alpha2.ReasonRisksFound, Message: "NoBackup, PlainClients; ...",
@@ -87,7 +88,7 @@ func TestStatusNamesTheCommandIfThereIsNoBackup(t *testing.T) {
 
 // The status of the cluster still has the risk NoBackup when a schedule has just been created.
 func TestStatusSaysWhenTheFirstSnapshotComes(t *testing.T) {
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		change func(*v1alpha2.EtcdSnapshotSchedule)
 		want   string
 	}{
@@ -107,7 +108,7 @@ func TestStatusSaysWhenTheFirstSnapshotComes(t *testing.T) {
 		tc.change(schedule)
 		out, err := testEnv{state: s, objects: []client.Object{schedule}}.run(t, "status", "demo")
 		if err != nil || !strings.Contains(out, tc.want) {
-			t.Errorf("%s: %v\n%s", claim, err, out)
+			t.Errorf("%s: %v\n%s", name, err, out)
 		}
 	}
 }

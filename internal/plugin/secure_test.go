@@ -19,7 +19,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// securedState is a cluster with TLS for clients. It also returns the CA, and the objects that clients need to connect.
+// securedState is a cluster with TLS for clients. With mutual, clients need certificates. It also returns the CA, and the objects that
+// clients need to connect: a ConfigMap with the CA and, with mutual, a Secret with a client certificate.
 func securedState(t *testing.T, mutual bool) (*observe.State, pki.Authority, []client.Object) {
 	t.Helper()
 	ca, err := pki.NewAuthority(pki.AuthorityRequest{Cluster: "demo", Generation: 1, Now: now, Random: rand.Reader})
@@ -80,10 +81,11 @@ func (d strictDialer) Dial(t etcd.Target) (etcd.Client, error) {
 	return d.stateDialer.Dial(t)
 }
 
+// The exit code is that of a healthy cluster in all cases: if the plugin cannot connect, it shows the last status of the EtcdCluster.
 func TestStatusUsesTLSIfTheUserMayReadTheCertificates(t *testing.T) {
 	for name, c := range map[string]struct {
-		mutual    bool
-		forbidden []string
+		mutual    bool     // clients need a certificate, which is in a Secret; the CAs are in a ConfigMap
+		forbidden []string // kinds that the user, jane, may not read
 		output    []string
 	}{
 		"with the right to read the CAs": {false, nil,
@@ -115,6 +117,7 @@ func TestStatusUsesTLSIfTheUserMayReadTheCertificates(t *testing.T) {
 	}
 }
 
+// The command creates an empty Secret, and the operator fills it with a certificate; onCreateSecret plays the operator.
 func TestCertificateIsRequestedOnceAndNotPrinted(t *testing.T) {
 	s, ca, objects := securedState(t, true)
 	var created *corev1.Secret
@@ -134,6 +137,7 @@ func TestCertificateIsRequestedOnceAndNotPrinted(t *testing.T) {
 	if strings.Contains(out, "BEGIN") {
 		t.Errorf("prints %s", out)
 	}
+	// A second call reports the existing Secret, which the test tells apart by a certificate that is valid for an hour longer.
 	created.Data, created.ResourceVersion = issueCertificate(t, ca, "shop", 2*time.Hour), ""
 	st.objects = append(st.objects, created)
 	if out, err = st.run(t, "certificate", "etcd/demo", "shop"); err != nil {
@@ -142,10 +146,12 @@ func TestCertificateIsRequestedOnceAndNotPrinted(t *testing.T) {
 	contains(t, out, "valid until 2026-11-21T10:00:00Z")
 }
 
+// Cases without args run "certificate demo shop", which asks for a certificate for the client shop in the Secret demo-client-shop. The
+// operator issues certificates only with spec.tls.client.auto. For other clusters, the error says what to do instead.
 func TestErrorsOfCertificateRequests(t *testing.T) {
 	ref := func(name string) *corev1.LocalObjectReference { return &corev1.LocalObjectReference{Name: name} }
-	own := &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{}}
-	theirs := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "demo-client-shop"}}
+	auto := &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{}}
+	foreign := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "demo-client-shop"}}
 	for name, c := range map[string]struct {
 		tls    *v1alpha2.ClientTLS
 		change func(*testEnv)
@@ -153,25 +159,25 @@ func TestErrorsOfCertificateRequests(t *testing.T) {
 		output string
 	}{
 		"without TLS": {nil, nil, nil, "they connect without TLS"},
-		"own certificates": {&v1alpha2.ClientTLS{ServerSecretRef: ref("theirs"), OperatorClientSecretRef: ref("mine")}, nil, nil,
+		"certificates of the user": {&v1alpha2.ClientTLS{ServerSecretRef: ref("theirs"), OperatorClientSecretRef: ref("mine")}, nil, nil,
 			"from the CA that issued the one in Secret mine; members accept it if it verifies with the ca.crt of Secret theirs"},
-		"own certificates, and clients need none": {&v1alpha2.ClientTLS{ServerSecretRef: ref("theirs")}, nil, nil,
+		"a server certificate of the user, and clients need none": {&v1alpha2.ClientTLS{ServerSecretRef: ref("theirs")}, nil, nil,
 			"it is in ConfigMap demo-connection"},
 		"cert-manager": {&v1alpha2.ClientTLS{CertManager: &v1alpha2.ClientCertManagerTLS{
 			OperatorClientIssuerRef: &v1alpha2.IssuerReference{Kind: "ClusterIssuer", Name: "clients"}}}, nil, nil,
 			"issuerRef ClusterIssuer clients"},
-		"an invalid name for a Secret": {own, nil, []string{"demo", "Shop Keeper"}, "--secret"},
-		"no right to create Secrets": {own, func(st *testEnv) { st.forbidden = []string{"Secret"} }, nil,
+		"an invalid name for a Secret": {auto, nil, []string{"demo", "Shop Keeper"}, "--secret"},
+		"no right to create Secrets": {auto, func(st *testEnv) { st.forbidden = []string{"Secret"} }, nil,
 			"create Secret demo-client-shop: "},
-		"a name conflict": {own, func(st *testEnv) { st.objects = []client.Object{theirs} }, nil,
+		"another Secret has the name": {auto, func(st *testEnv) { st.objects = []client.Object{foreign} }, nil,
 			"Secret demo-client-shop already exists"},
-		"the operator refuses": {own, func(st *testEnv) {
+		"the operator refuses": {auto, func(st *testEnv) {
 			st.onCreateSecret = func(s *corev1.Secret) { s.Annotations[v1alpha2.AnnotationCertificateRefused] = "because" }
 		}, nil, "the operator rejects the request of Secret demo-client-shop: because"},
-		"the operator does nothing": {own, nil, []string{"demo", "shop", "--timeout=0s"},
+		"the operator does nothing": {auto, nil, []string{"demo", "shop", "--timeout=0s"},
 			"within 0s: TLSReady is False, SecretMissing: Secret x"},
-		"a member":          {nil, nil, []string{"demo-7x2kb", "shop"}, "demo-7x2kb is a member: use the name of its cluster, demo"},
-		"a missing cluster": {nil, nil, []string{"other", "shop"}, `no EtcdCluster "other"`},
+		"the name of a member": {nil, nil, []string{"demo-7x2kb", "shop"}, "demo-7x2kb is a member: use the name of its cluster, demo"},
+		"a missing cluster":    {nil, nil, []string{"other", "shop"}, `no EtcdCluster "other"`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := demoState(3)

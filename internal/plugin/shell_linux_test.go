@@ -38,6 +38,7 @@ func openTerminal(t *testing.T) (keyboard, terminal *os.File) {
 	return keyboard, terminal
 }
 
+// SIGINT arrives during "watch a". The shell must go on with "get a". The fake etcdctl records a call without input as "... < nothing".
 func TestInterruptEndsOnlyTheRunningCommand(t *testing.T) {
 	keyboard, terminal := openTerminal(t)
 	if _, err := keyboard.WriteString("watch a\rget a\rexit\r"); err != nil {

@@ -22,37 +22,37 @@ func snapshotData(size int) []byte {
 	return append(data, sum[:]...)
 }
 
-func TestASavedFileIsCompleteOrMissing(t *testing.T) {
+func TestSaveWritesACompleteFileOrChangesNothing(t *testing.T) {
 	whole := snapshotData(1 << 20)
 	flipped := bytes.Clone(whole)
 	flipped[4000] ^= 1
-	given := func(data []byte, size int, err error) streamer {
+	sends := func(data []byte, announced int, err error) streamer {
 		return func(context.Context, etcd.Client) (io.Reader, int64, error) {
-			return bytes.NewReader(data), int64(size), err
+			return bytes.NewReader(data), int64(announced), err
 		}
 	}
 	cut := func(context.Context, etcd.Client) (io.Reader, int64, error) { return brokenReader{}, 99, nil }
 	for name, c := range map[string]struct {
 		stream streamer
-		there  bool
+		exists bool // the file exists before, with the content "old"
 		args   []string
 		output string
-		want   []byte
+		want   []byte // content of the file afterwards; nil if there is no file
 	}{
-		"a complete stream":              {given(whole, len(whole), nil), false, nil, "1 MiB from demo-", whole},
-		"a stream that ends early":       {given(whole[:500000], len(whole), nil), false, nil, "ended after 500000 of 1048608 bytes", nil},
-		"a flipped bit":                  {given(flipped, len(whole), nil), false, nil, "does not match its checksum", nil},
-		"more than announced":            {given(append(bytes.Clone(whole), 1), len(whole), nil), false, nil, "received more data than", nil},
+		"a complete stream":              {sends(whole, len(whole), nil), false, nil, "1 MiB from demo-", whole},
+		"a stream that ends early":       {sends(whole[:500000], len(whole), nil), false, nil, "ended after 500000 of 1048608 bytes", nil},
+		"a flipped bit":                  {sends(flipped, len(whole), nil), false, nil, "does not match its checksum", nil},
+		"more than announced":            {sends(append(bytes.Clone(whole), 1), len(whole), nil), false, nil, "received more data than", nil},
 		"a broken connection":            {cut, false, nil, "the connection is broken", nil},
-		"a refused request":              {given(nil, 0, etcd.ErrPermission), false, nil, "request a snapshot from demo-", nil},
-		"an existing file":               {given(whole, len(whole), nil), true, nil, "already exists: use another name", []byte("old")},
-		"an existing file, with --force": {given(whole, len(whole), nil), true, []string{"--force"}, "checksum verified", whole},
-		"an error, with --force":         {given(flipped, len(whole), nil), true, []string{"--force"}, "does not match", []byte("old")},
+		"a refused request":              {sends(nil, 0, etcd.ErrPermission), false, nil, "request a snapshot from demo-", nil},
+		"an existing file":               {sends(whole, len(whole), nil), true, nil, "already exists: use another name", []byte("old")},
+		"an existing file, with --force": {sends(whole, len(whole), nil), true, []string{"--force"}, "checksum verified", whole},
+		"a flipped bit, with --force":    {sends(flipped, len(whole), nil), true, []string{"--force"}, "does not match", []byte("old")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			folder := t.TempDir()
 			file := filepath.Join(folder, "demo.db")
-			if c.there {
+			if c.exists {
 				if err := os.WriteFile(file, []byte("old"), 0o600); err != nil {
 					t.Fatal(err)
 				}
@@ -77,7 +77,8 @@ type brokenReader struct{}
 
 func (brokenReader) Read([]byte) (int, error) { return 0, errors.New("the connection is broken") }
 
-func TestASnapshotComesFromAHealthyFollower(t *testing.T) {
+// Member 0 is the leader, and comes last. Members that do not answer or have the alarm CORRUPT are left out.
+func TestASnapshotPrefersAHealthyFollowerToTheLeader(t *testing.T) {
 	s := demoState(3)
 	stopAnswering(s.Members[2], true)
 	o := observationOf(s)

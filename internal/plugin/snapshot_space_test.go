@@ -42,6 +42,8 @@ func (s stalledReader) Read([]byte) (int, error) {
 	return 0, s.Err()
 }
 
+// The database of a member can grow quickly while the member streams a snapshot. "snapshot save" gives up before the database reaches its
+// quota, 8 GiB here, at which etcd rejects writes.
 func TestASlowStreamStopsBeforeTheDatabaseIsFull(t *testing.T) {
 	out, err := testEnv{
 		state: demoState(1), dialer: growingDialer{stateDialer{State: demoState(1)}, &atomic.Int64{}}, operator: func(client.Client) {},
@@ -50,12 +52,14 @@ func TestASlowStreamStopsBeforeTheDatabaseIsFull(t *testing.T) {
 		},
 	}.run(t, "snapshot", "save", "demo", filepath.Join(t.TempDir(), "demo.db"))
 	if err == nil {
-		t.Fatalf("it does not stop: %s", out)
+		t.Fatalf("the command does not stop: %s", out)
 	}
 	contains(t, err.Error(), "this connection is too slow", "GiB meanwhile. At 8 GiB, etcd would stop",
 		"kubectl etcd -n default snapshot create")
 }
 
+// The room is the space left below the quota. Here the quota is 100, and the room was 90 when the stream began, so saving stops when less
+// than 45 is left. In the last check, the database was 4 above its quota from the beginning.
 func TestSavingStopsAtHalfOfTheRoomUnlessTheDatabaseWasFullBefore(t *testing.T) {
 	for size, stops := range map[int64]bool{40: false, 60: true} {
 		if got := hasTooLittleSpace(etcd.Status{DBSize: size}, 100, 90); got != stops {

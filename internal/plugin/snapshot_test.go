@@ -50,14 +50,14 @@ func setReady(o *v1alpha2.EtcdSnapshot, status metav1.ConditionStatus, reason, m
 	})
 }
 
-// setVerified sets the result of the verifications.
+// setVerified sets the condition Verified, with the message of status.verification.
 func setVerified(o *v1alpha2.EtcdSnapshot, status metav1.ConditionStatus) {
 	meta.SetStatusCondition(&o.Status.Conditions, metav1.Condition{
 		Type: v1alpha2.ConditionVerified, Status: status, Reason: "Drill", Message: o.Status.Verification.Message,
 	})
 }
 
-// snapshotObjects returns snapshots in different conditions, and a schedule.
+// snapshotObjects returns four snapshots in different conditions, and then their schedule.
 func snapshotObjects() []client.Object {
 	verified := snapshotObject("nightly-20261120-020000", 30*time.Hour, v1alpha2.SnapshotComplete)
 	verified.Status.Verification = &v1alpha2.SnapshotVerification{
@@ -138,6 +138,8 @@ func TestSnapshotScreens(t *testing.T) {
 	}
 }
 
+// Without --to, a new snapshot goes to the destination of the schedule, which compresses (.zst). Without a schedule, it goes to the
+// destination of an earlier snapshot. all[:4] are the snapshots without their schedule.
 func TestDefaultLocationOfASnapshot(t *testing.T) {
 	create := func(t *testing.T, st testEnv, args ...string) Snapshot {
 		t.Helper()
@@ -162,9 +164,9 @@ func TestDefaultLocationOfASnapshot(t *testing.T) {
 		"of the schedule":          {all, nil, "s3://backup/demo/demo-20261121-080000.db.zst"},
 		"of the last snapshot":     {all[:4], nil, "s3://backup/demo/demo-20261121-080000.db"},
 		"not of a failed snapshot": {append([]client.Object{nowhere}, all[:4]...), nil, "s3://backup/demo/demo-20261121-080000.db"},
-		"of --to": {all, []string{"--to", "pvc://backup/by-hand", "--name", "now", "--compress"},
+		"--to overrides the schedule": {all, []string{"--to", "pvc://backup/by-hand", "--name", "now", "--compress"},
 			"pvc://backup/by-hand/now.db.zst"},
-		"in another store": {nil, []string{"--to", "s3://b", "--endpoint", "http://store:9000", "--credentials", "s3"},
+		"--to needs no schedule or earlier snapshot": {nil, []string{"--to", "s3://b", "--endpoint", "http://store:9000", "--credentials", "s3"},
 			"s3://b/demo-20261121-080000.db"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -176,6 +178,7 @@ func TestDefaultLocationOfASnapshot(t *testing.T) {
 }
 
 func TestCreateWaitsForTheSnapshot(t *testing.T) {
+	// inSteps plays the operator: before each poll of the command, it applies the next step to the EtcdSnapshot "now".
 	inSteps := func(steps ...func(*v1alpha2.EtcdSnapshot)) func(client.Client) {
 		return func(kube client.Client) {
 			o := &v1alpha2.EtcdSnapshot{}
@@ -215,6 +218,7 @@ func TestCreateWaitsForTheSnapshot(t *testing.T) {
 	}
 }
 
+// The values are the expected errors, and "" means success. "because" stands for the message of the operator.
 func TestVerifyReportsTheResult(t *testing.T) {
 	for outcome, want := range map[v1alpha2.VerificationOutcome]string{
 		v1alpha2.VerificationVerified:     "",
@@ -285,7 +289,7 @@ func TestDeleteNeedsConfirmation(t *testing.T) {
 		args   []string
 		output string
 		fails  bool
-		erased bool
+		erased bool // the operator would delete the stored data too
 	}{
 		"without --yes": {[]string{"nightly-20261120-020000"},
 			"would be deleted, and its data at s3://backup/demo/nightly-20261120-020000.db.zst would stay: add --yes", true, false},
@@ -313,7 +317,8 @@ func TestDeleteNeedsConfirmation(t *testing.T) {
 	}
 }
 
-func TestParseLocations(t *testing.T) {
+// The values are parts of the expected errors, and "" means success. The cluster has no schedule or snapshot to take a location from.
+func TestCreateChecksTheFlagsForTheLocation(t *testing.T) {
 	for args, want := range map[string]string{
 		"--to nowhere":                       `"nowhere" is not a location: use s3://bucket/prefix or pvc://claim/directory`,
 		"--to file:///tmp":                   `"file:///tmp" is not a location`,

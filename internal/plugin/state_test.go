@@ -26,7 +26,7 @@ const (
 	clusterID    = 0x50ef0f7c6fb6a4a0
 )
 
-// names of the members, in the order of their ordinals. The first one is the leader.
+// names of the members, in the order of their creation. The first one is the leader.
 var names = []string{"demo-7x2kb", "demo-c9qpd", "demo-m4dzf", "demo-w8hrg", "demo-z5txn"}
 
 // demoState is a healthy cluster with n members, and all objects that the operator creates for it.
@@ -55,14 +55,15 @@ func demoState(n int32) *observe.State {
 	for i, m := range s.Members {
 		m.Entry = &s.MemberList.Members[i]
 	}
-	given := resource.TemplateOf(s.Members[0].Object)
-	c.Status.Template = &given
+	template := resource.TemplateOf(s.Members[0].Object)
+	c.Status.Template = &template
 	for _, kind := range []plan.ObjectKind{plan.HeadlessService, plan.ClientService, plan.DisruptionBudget} {
 		s.Objects[kind] = s.Desired(kind)
 	}
 	return s
 }
 
+// addMember adds the healthy voter names[i], with its Pod and volume. Each follower is one raft entry behind the member before it.
 func addMember(s *observe.State, i int) {
 	o := resource.Member(s.Cluster, resource.MemberIntent{Ordinal: int64(i + 1), InitialMember: true, InitialCluster: "frozen"})
 	o.Name = names[i]
@@ -119,7 +120,7 @@ func loseLeader(m *observe.Member) {
 	m.Pod.Status.Conditions[0].Status = corev1.ConditionFalse
 }
 
-// publishStatus writes the status that the operator would have written some time ago.
+// publishStatus writes the status that the operator would report for s as it is now, and dates that write back by ago.
 func publishStatus(s *observe.State, ago time.Duration) {
 	seen := observe.BuildCluster(s, now)
 	d := plan.Next(seen)

@@ -7,13 +7,15 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
+// Any value of the annotation requests a replacement, except words for "no" such as "cancel". The expected text is the end of the
+// member's row: node, restarts and status.
 func TestStatusShowsARequestedReplacement(t *testing.T) {
 	for value, want := range map[string]string{
 		"true": "node-b 0 being replaced", "now": "node-b 0 being replaced", "cancel": "node-b 0 ok",
 	} {
 		s := demoState(3)
 		s.Members[1].Object.Annotations = map[string]string{v1alpha2.AnnotationReplace: value}
-		out, _ := testEnv{state: s}.run(t, "status", "demo") // the exit code is that of the health
+		out, _ := testEnv{state: s}.run(t, "status", "demo") // the error only carries the exit code for the health
 		if strings.Contains(out, "wrong identity") || !strings.Contains(strings.Join(strings.Fields(out), " "), want) {
 			t.Errorf("replace=%s: want %q in:\n%s", value, want, out)
 		}

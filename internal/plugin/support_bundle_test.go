@@ -27,14 +27,14 @@ func TestSupportBundleHasNoSecrets(t *testing.T) {
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "demo-root", Annotations: annotations}}
 	secret.Data = map[string][]byte{"password": []byte(password)}
 	web := metav1.ObjectMeta{Namespace: "default", Name: "web"}
-	sidecar := &corev1.Pod{ObjectMeta: web, Spec: corev1.PodSpec{Containers: []corev1.Container{{
+	webPod := &corev1.Pod{ObjectMeta: web, Spec: corev1.PodSpec{Containers: []corev1.Container{{
 		Name: "web", Args: []string{"--password=" + password}, Env: []corev1.EnvVar{{Name: "DB", Value: "postgres://web:" + password + "@db"}},
 	}}}}
-	member := demoState(3)
-	member.Members[0].Pod.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "DB_PASSWORD", Value: password}, {Name: "MODE", Value: "fast"}}
+	s := demoState(3)
+	s.Members[0].Pod.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "DB_PASSWORD", Value: password}, {Name: "MODE", Value: "fast"}}
 	config := &corev1.ConfigMap{ObjectMeta: web, Data: map[string]string{"web.conf": password}}
 	config.Annotations = annotations
-	st := testEnv{state: member, objects: []client.Object{secret, sidecar, config}, forbidden: []string{"EventList"}}
+	st := testEnv{state: s, objects: []client.Object{secret, webPod, config}, forbidden: []string{"EventList"}}
 	out, err := st.run(t, "support-bundle", "demo", "--file", file)
 	if err != nil {
 		t.Fatal(err)
@@ -84,7 +84,8 @@ func unpack(t *testing.T, file string) map[string]string {
 	}
 }
 
-// Lines as etcd 3.5 to 3.7 write them.
+// The names of etcd keys, here /registry/a, must not get into a support bundle. Each row has a log line as etcd 3.5 to 3.7 write it, and
+// a text that the line must have after cutKeys. The fourth line is truncated on purpose.
 func TestKeysAreCutOutOfLogs(t *testing.T) {
 	for line, want := range map[string]string{
 		`2026-12-01T12:00:00Z {"msg":"apply request took too long","took":"1s","request":"put:<key:\"/registry/a\" >"}`: `"took":"1s"`,

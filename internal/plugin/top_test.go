@@ -61,7 +61,8 @@ func (c countedClient) Close() error {
 	return nil
 }
 
-func TestUpdatesKeepOneConnectionToEachMember(t *testing.T) {
+// "top" reads the members more than once. It must not connect to Kubernetes again, or leave more than one connection to a member open.
+func TestTopKeepsOneConnectionToEachMember(t *testing.T) {
 	s, connects, open := demoState(3), 0, atomic.Int32{}
 	_, err := testEnv{
 		state: s, dialer: countingDialer{stateDialer{State: s}, &open}, onConnect: func() { connects++ }, operator: func(client.Client) {},

@@ -18,6 +18,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
+// The keys name golden files. demoState(n) has n members with etcd 3.7.3. "twice" needs two rollouts, because 3.6.8 must get a newer
+// patch before 3.7. "refused" skips a minor version. "back" cancels an upgrade that has not begun. "waiting" has a learner that still
+// catches up.
 func TestUpgradeShowsAPlan(t *testing.T) {
 	up := []string{"upgrade", "demo", "--to", "3.7.4", "--plan"}
 	byHand, cancelled := demoState(1), demoState(3)
@@ -51,7 +54,7 @@ func TestUpgradeShowsAPlan(t *testing.T) {
 	}
 }
 
-// setVersion lets all members of a cluster run a version.
+// setVersion sets the version in the spec, in the status and on all members.
 func setVersion(s *observe.State, version string) {
 	s.Cluster.Spec.Version, s.Cluster.Status.Template.Version = version, version
 	for _, m := range s.Members {
@@ -72,12 +75,13 @@ func TestUpgradeNeedsConfirmation(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		args   []string
-		want   string
-		output string
+		want   string // spec.version afterwards; it is 3.7.3 before
+		output string // "" means that the command must fail and ask for --yes
 	}{
-		"with --plan":          {[]string{"--plan"}, "3.7.3", "Estimate"},
-		"without a terminal":   {nil, "3.7.3", ""},
-		"with --yes":           {[]string{"--yes"}, "3.7.4", "The change is requested. Follow it with: kubectl etcd -n default status demo -w"},
+		"with --plan":           {[]string{"--plan"}, "3.7.3", "Estimate"},
+		"no --yes, no terminal": {nil, "3.7.3", ""},
+		"with --yes": {[]string{"--yes"}, "3.7.4",
+			"The change is requested. Follow it with: kubectl etcd -n default status demo -w"},
 		"with a v, as in tags": {[]string{"--yes", "--to", "v3.7.5"}, "3.7.5", "3.7.3 -> 3.7.5"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -109,8 +113,10 @@ func TestAnUpgradeCanBeCancelledBeforeItBegins(t *testing.T) {
 	contains(t, out, "all of them run 3.7.3, and the change to 3.7.4 is cancelled", "The change is requested")
 }
 
+// With one or two members, the restart of a member interrupts the quorum. Without --yes and without a terminal, the command then fails
+// and requests no restart.
 func TestRestartAsksOnlyIfThereIsAnOutage(t *testing.T) {
-	for members, confirms := range map[int32]bool{1: true, 2: true, 3: false} {
+	for members, needsYes := range map[int32]bool{1: true, 2: true, 3: false} {
 		s := demoState(members)
 		publishStatus(s, 0)
 		at := ""
@@ -120,7 +126,7 @@ func TestRestartAsksOnlyIfThereIsAnOutage(t *testing.T) {
 				at = c.Annotations[v1alpha2.AnnotationRestartedAt]
 			}
 		}}.run(t, "restart", "demo")
-		if (err != nil) != confirms || (at == "") != confirms {
+		if (err != nil) != needsYes || (at == "") != needsYes {
 			t.Errorf("%d members: restarted at %q, %v", members, at, err)
 		}
 	}
@@ -130,10 +136,10 @@ func TestErrorsOfTheAPIAreShown(t *testing.T) {
 	s := demoState(3)
 	publishStatus(s, 0)
 	kind := schema.GroupKind{Group: v1alpha2.GroupVersion.Group, Kind: "EtcdCluster"}
-	no := apierrors.NewInvalid(kind, "demo", field.ErrorList{
+	refusal := apierrors.NewInvalid(kind, "demo", field.ErrorList{
 		field.Invalid(field.NewPath("spec"), "object", "3.7.3 to 3.9.0 skips a minor: upgrade to 3.8 first"),
 	})
-	out, err := testEnv{state: s, patchError: no}.run(t, "upgrade", "demo", "--to", "3.9.0", "--yes")
+	out, err := testEnv{state: s, patchError: refusal}.run(t, "upgrade", "demo", "--to", "3.9.0", "--yes")
 	if code, report := CodeOf(err); code != ExitError || report {
 		t.Errorf("exit code %d, %v", code, err)
 	}
@@ -187,7 +193,7 @@ func TestWatchFollowsTheUpgradeToItsEnd(t *testing.T) {
 }
 
 // --watch must not take the result of an earlier rollout for that of a new restart. observedGeneration does not tell them apart, because
-// a restart is requested by an annotation, which does not change the generation.
+// a restart is requested by an annotation, which does not change the generation. "Not seen yet" means: not by the operator.
 func TestWatchFollowsTheLatestRequest(t *testing.T) {
 	restart := func(c *v1alpha2.EtcdCluster) {
 		c.Annotations = map[string]string{v1alpha2.AnnotationRestartedAt: "now"}
@@ -199,12 +205,13 @@ func TestWatchFollowsTheLatestRequest(t *testing.T) {
 		}}
 		setConditions(c, metav1.ConditionFalse, metav1.ConditionTrue, "RolloutFailed", "demo-c9qpd failed to start")
 	}
+	// The startup check tries new settings in a separate Pod before a rollout. The API calls it a rehearsal.
 	checkFailed := func(c *v1alpha2.EtcdCluster) {
 		c.Spec.Options, c.Status.UpdatedMembers = nil, 0
 		c.Status.Rollout = &v1alpha2.RolloutStatus{Rehearsal: &v1alpha2.RehearsalStatus{Template: resource.StartupCheckHash(c)}}
 		setConditions(c, metav1.ConditionFalse, metav1.ConditionTrue, "RehearsalFailed", "no such flag")
 	}
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		changes []func(*v1alpha2.EtcdCluster)
 		done    bool
 		output  string
@@ -216,10 +223,11 @@ func TestWatchFollowsTheLatestRequest(t *testing.T) {
 		"a restart after a failure is not seen yet": {[]func(*v1alpha2.EtcdCluster){rolloutFailed, restart}, false, notSeenYet, false},
 		"the startup check has failed":              {[]func(*v1alpha2.EtcdCluster){checkFailed}, false, "0/3  RehearsalFailed", true},
 		"a restart after the check is not seen yet": {[]func(*v1alpha2.EtcdCluster){checkFailed, restart}, false, notSeenYet, false},
-		"the annotation was removed":                {[]func(*v1alpha2.EtcdCluster){wasRestarted}, true, "done: 3 members", false},
-		"the cluster is paused":                     {[]func(*v1alpha2.EtcdCluster){restart, pausedNow}, true, "paused: ", false},
+		// An earlier restart is recorded in the status, but its annotation is gone. That requests no new restart.
+		"the annotation was removed": {[]func(*v1alpha2.EtcdCluster){wasRestarted}, true, "done: 3 members", false},
+		"the cluster is paused":      {[]func(*v1alpha2.EtcdCluster){restart, pausedNow}, true, "paused: ", false},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			s := demoState(3)
 			publishStatus(s, 0)
 			for _, change := range tc.changes {
@@ -243,6 +251,7 @@ func setConditions(c *v1alpha2.EtcdCluster, ready, stalled metav1.ConditionStatu
 	}
 }
 
+// Only argocd-controller is named: the autoscaler did not set the version, and kubectl does not apply a change again by itself.
 func TestToolsThatMayRevertTheVersionAreNamed(t *testing.T) {
 	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{ManagedFields: []metav1.ManagedFieldsEntry{
 		{Manager: "argocd-controller", FieldsV1: metav1.NewFieldsV1(`{"f:spec":{"f:version":{}}}`)},
@@ -254,6 +263,7 @@ func TestToolsThatMayRevertTheVersionAreNamed(t *testing.T) {
 	}
 }
 
+// A new member copies the database. The estimate assumes 50 MiB/s, so 20 GiB take 409.6 seconds.
 func TestEstimateCoversLargeDatabases(t *testing.T) {
 	got := estimateDuration(plan.Cluster{DBSize: 20 << 30}, Proposal{Order: []Stop{{Replaced: true}}})
 	if want := replaceDuration + 409*time.Second; got < want || got > want+time.Second {

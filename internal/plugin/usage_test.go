@@ -38,6 +38,8 @@ func (c keyedClient) ReadKeys(_ context.Context, _ int64, visit func(etcd.KeyVal
 	return nil
 }
 
+// The expected rows have the size of keys and values, the number of keys, and the directory. One key has control characters, which must
+// not reach the terminal.
 func TestUsageNamesTheLargestDirectories(t *testing.T) {
 	s := demoState(3)
 	keys := map[string]int{

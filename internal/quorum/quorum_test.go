@@ -48,7 +48,7 @@ func TestToleranceIsTheLargestLossThatLeavesAMajority(t *testing.T) {
 	})
 }
 
-func TestEvenSizesTolerateNoMoreFailures(t *testing.T) {
+func TestAnEvenSizeToleratesAsManyFailuresAsTheOddSizeBelow(t *testing.T) {
 	for n := 1; n < 20; n += 2 {
 		if quorum.Tolerance(n) != quorum.Tolerance(n+1) {
 			t.Errorf("%d voters tolerate %d failures, %d tolerate %d", n, quorum.Tolerance(n), n+1, quorum.Tolerance(n+1))

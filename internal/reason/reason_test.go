@@ -93,7 +93,7 @@ func TestEachReasonOfTheOperatorIsExplained(t *testing.T) {
 	}
 	events(t, used)
 	if len(used) < 150 {
-		t.Fatalf("found only %d reasons: the code has another form by now, and this test looks in the wrong places", len(used))
+		t.Fatalf("found only %d reasons: the code has probably changed, so that this test misses some", len(used))
 	}
 	for name, place := range used {
 		if _, known := Find("", name); !known {
@@ -102,6 +102,7 @@ func TestEachReasonOfTheOperatorIsExplained(t *testing.T) {
 	}
 }
 
+// parse calls visit for each syntax node of the Go files in dir, except tests.
 func parse(t *testing.T, dir string, visit func(*token.FileSet, ast.Node)) {
 	t.Helper()
 	names, err := filepath.Glob(filepath.Join(dir, "*.go"))
@@ -123,6 +124,7 @@ func parse(t *testing.T, dir string, visit func(*token.FileSet, ast.Node)) {
 
 var reasonWord = regexp.MustCompile(`^[A-Z][a-z]+([A-Z][a-zA-Z]*)?$`)
 
+// word returns the value of e, and whether e is a string literal that looks like a reason, such as "QuorumLost".
 func word(e ast.Expr) (string, bool) {
 	literal, is := e.(*ast.BasicLit)
 	if !is || literal.Kind != token.STRING {

@@ -11,7 +11,7 @@ import (
 )
 
 // The first Pod of a member is the one with GrantEmpty, the permission to start on an empty volume. Only it avoids the nodes and zones
-// in spec.avoid.
+// in spec.avoid: as a preference, or with Strict as a requirement that is added to each term of the user.
 func TestOnlyTheFirstPodAvoidsPlaces(t *testing.T) {
 	c := fullCluster()
 	ssd := corev1.NodeSelectorTerm{MatchExpressions: []corev1.NodeSelectorRequirement{{Key: "disk", Operator: corev1.NodeSelectorOpExists}}}

@@ -16,6 +16,8 @@ func votingMember(c *v1alpha2.EtcdCluster) v1alpha2.EtcdMember {
 	return *m
 }
 
+// Connection builds the ConfigMap for applications: "endpoints" has the URLs of the voters, and "service" the URL of a Service. With a
+// server certificate of the user, that is the headless Service, because the certificate may not be valid for the client Service.
 func TestConnectionListsVoterURLs(t *testing.T) {
 	plain, userProvided, automatic := plainCluster(), plainCluster(), plainCluster()
 	userProvided.Spec.TLS = &v1alpha2.EtcdClusterTLS{Client: &v1alpha2.ClientTLS{
@@ -53,7 +55,7 @@ func TestConnectionListsVoterURLs(t *testing.T) {
 				t.Errorf("endpoints %s, service %s", data["endpoints"], data["service"])
 			}
 			if _, there := data["ca.crt"]; there {
-				t.Error("ca.crt exists, but is empty")
+				t.Error("the ConfigMap has the key ca.crt, although no CA was given")
 			}
 		})
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // TestVolumesKeepPruningToolsAway checks the annotations that keep Argo CD, Flux and Helm from deleting a volume: on a new volume, and
-// on an existing one that lacks them.
+// on an existing one that lacks them. Values that others have set, "theirs", stay. Only the operator may set the UID of the member.
 func TestVolumesKeepPruningToolsAway(t *testing.T) {
 	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo", UID: "u1"}}
 	c.Spec.AdditionalMetadata = &v1alpha2.AdditionalMetadata{Annotations: map[string]string{
@@ -40,13 +40,15 @@ func TestVolumesKeepPruningToolsAway(t *testing.T) {
 		}
 	}
 	if got := existing.Annotations["kustomize.toolkit.fluxcd.io/prune"]; got != "theirs" {
-		t.Errorf("a value of others was replaced by %q", got)
+		t.Errorf("the existing value of the Flux annotation was replaced by %q", got)
 	}
 	if !IsMarked(m, existing) {
 		t.Error("the volume does not count as marked after MarkClaim, so it would be written again and again")
 	}
 }
 
+// The operator writes the UID of an object into an annotation of that object. A copy, for example from a backup tool, has the annotation
+// of the original but a new UID.
 func TestCopiesAreRecognized(t *testing.T) {
 	claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{UID: "v1"}}
 	if IsCopy(claim) {

@@ -35,20 +35,21 @@ func TestEveryOptionBecomesAFlagAndIsDocumented(t *testing.T) {
 		}
 	}
 	if fields := optionFields(); !slices.Equal(rows, fields) {
-		t.Errorf("the table has %v, the API %v", rows, fields)
+		t.Errorf("the variable options has the fields %v, but EtcdOptions has %v", rows, fields)
 	}
 }
 
+// The test sets two options. The flags for progress notifications and for the hash check are defaults of the operator.
 func TestFlagNamesMatchEtcdMinor(t *testing.T) {
 	o := &v1alpha2.EtcdOptions{CompactionBatchLimit: new(int32(7)), MaxTxnOps: new(int32(9))}
-	for minor, want := range map[string]string{
+	for version, want := range map[string]string{
 		"3.5.35": "--max-txn-ops=9 --experimental-compaction-batch-limit=7 --experimental-watch-progress-notify-interval=5s " +
 			"--experimental-compact-hash-check-enabled=true",
 		"3.6.16": "--max-txn-ops=9 --compaction-batch-limit=7 --watch-progress-notify-interval=5s --feature-gates=CompactHashCheck=true",
 		"3.7.3":  "--max-txn-ops=9 --compaction-batch-limit=7 --watch-progress-notify-interval=5s --feature-gates=CompactHashCheck=true",
 	} {
-		if got := strings.Join(tunedFlags(minor, o), " "); got != want {
-			t.Errorf("%s gets %s, want %s", minor, got, want)
+		if got := strings.Join(tunedFlags(version, o), " "); got != want {
+			t.Errorf("%s gets %s, want %s", version, got, want)
 		}
 	}
 }

@@ -59,6 +59,7 @@ func fullCluster() *v1alpha2.EtcdCluster {
 	return c
 }
 
+// member returns the first initial member of c.
 func member(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdMember {
 	name := resource.MemberName(c.Name, c.UID, 1)
 	m := resource.Member(c, resource.MemberIntent{
@@ -91,6 +92,7 @@ func TestGolden(t *testing.T) {
 	}
 	startupCheck := resource.StartupCheckIntent{OperatorImage: "operator:dev", EtcdRepository: "registry.example/etcd"}
 
+	// The first Pod of a member has a grant, the permission to start on an empty volume. Later Pods have none.
 	first := resource.PodIntent{
 		OperatorImage: "operator:dev", EtcdRepository: "registry.example/etcd",
 		VolumeUID: "volume-uid", Grant: resource.GrantEmpty, MayFormCluster: true,
@@ -100,6 +102,8 @@ func TestGolden(t *testing.T) {
 	restarted := later
 	restarted.Peers = map[string]string{"db-x7k2p.db.prod.svc": "10.0.0.7", "db-bz4wq.db.prod.svc": "10.0.0.5"}
 
+	// Stages of TLS. encrypted: clients use TLS. mutual: they need certificates too. prepared: members have certificates for each other, but
+	// still accept peers without TLS.
 	encrypted, mutual, prepared := plainCluster(), plainCluster(), plainCluster()
 	encrypted.Spec.TLS = &v1alpha2.EtcdClusterTLS{Client: &v1alpha2.ClientTLS{
 		ServerSecretRef: &corev1.LocalObjectReference{Name: "theirs"},

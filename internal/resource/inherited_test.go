@@ -122,6 +122,7 @@ func TestInheritedMembersHaveTheSettingsOfTheirCluster(t *testing.T) {
 	}
 }
 
+// status.takeOver.options has the options with which the members ran under version 0.5. Here only the quota comes from there.
 func TestOptionsOfInheritedMembersApplyWhereTheSpecSetsNone(t *testing.T) {
 	c := inheritedClusters()["plain"]
 	c.Status.TakeOver.Options.AutoCompactionRetention = "5m"
@@ -172,13 +173,15 @@ func TestSettingsAreReadFromInheritedPods(t *testing.T) {
 	if got := resource.QuotaOfPod(pod); got != 1020054732 {
 		t.Errorf("the quota is %d", got)
 	}
+	// HidesFailures means that only a new Pod would show why etcd exits. It is false for data in memory, which a new Pod would lose.
 	if !resource.StartsOn(pod, "volume-uid") || !resource.HidesFailures(pod) || resource.HidesFailures(own) ||
 		resource.HidesFailures(inheritedPod(inheritedMember(clusters["memory"]))) {
 		t.Error("StartsOn or HidesFailures is wrong about where a Pod keeps its data")
 	}
 }
 
-// The CAs that an inherited Pod was started with are recorded once: later its member may get others.
+// RecordTrust records on an inherited Pod which CAs it was started with: the bundles c1 for clients and p1 for peers. That record must
+// not change when the member later gets the bundles c2 and p2, because the running Pod still trusts the old ones.
 func TestInheritedPodsShowWhichCAsTheyTrust(t *testing.T) {
 	c := inheritedClusters()["secured"]
 	m := inheritedMember(c)
@@ -212,7 +215,7 @@ func TestInheritedPodsShowWhichCAsTheyTrust(t *testing.T) {
 	}
 }
 
-func TestLabelsOfInheritedObjectsStay(t *testing.T) {
+func TestLabelsOfInheritedObjectsStayExceptTheComponent(t *testing.T) {
 	m := inheritedMember(inheritedClusters()["plain"])
 	claim := inheritedClaim()
 	pod := inheritedPod(m)
@@ -243,6 +246,7 @@ func inheritedClaim() *corev1.PersistentVolumeClaim {
 	}}
 }
 
+// Version 0.5 made the EtcdMember the only owner of its claim. ShareClaim adds the cluster, so that the claim outlives the EtcdMember.
 func TestAnInheritedClaimBelongsToTheCluster(t *testing.T) {
 	c, claim := plainCluster(), inheritedClaim()
 	if resource.IsClaimShared(c, claim) || resource.OwnedClaim(claim, c.UID) {
@@ -298,7 +302,7 @@ func TestAnInheritedClaimCanOutliveTheCluster(t *testing.T) {
 	c.Spec.Storage.PersistentVolumeClaimRetentionPolicy = &v1alpha2.PersistentVolumeClaimRetentionPolicy{WhenDeleted: v1alpha2.VolumeRetain}
 	resource.ApplyRetention(c, claim)
 	if len(claim.OwnerReferences) > 0 || !resource.IsRetained(claim) || !resource.OwnedClaim(claim, c.UID) {
-		t.Errorf("the claim is deleted with %v", claim.OwnerReferences)
+		t.Errorf("the claim does not count as retained for the cluster; its owners are %v", claim.OwnerReferences)
 	}
 	c.Spec.Storage.PersistentVolumeClaimRetentionPolicy = nil
 	resource.ApplyRetention(c, claim)
@@ -326,7 +330,8 @@ func TestAnInheritedMemberCanHaveAnotherHeadlessService(t *testing.T) {
 }
 
 // If version 0.5 manages a member for a while, it drops the fields of the EtcdMember that only this operator knows. The Pod or the
-// claim then has to show where the data is.
+// claim then has to show where the data is. Version 0.5 keeps it in the root of the volume ("."), and this operator in "data". A claim
+// without an annotation for the directory counts as one of version 0.5 if an EtcdMember controls it.
 func TestTheDataDirectoryIsFoundFromThePodOrTheClaim(t *testing.T) {
 	c := plainCluster()
 	m, marked := inheritedMember(c), inheritedClaim()
@@ -338,14 +343,14 @@ func TestTheDataDirectoryIsFoundFromThePodOrTheClaim(t *testing.T) {
 		claim *corev1.PersistentVolumeClaim
 		want  string
 	}{
-		"a Pod of version 0.5":                   {inheritedPod(m), inheritedClaim(), "."},
-		"a Pod of this operator":                 {resource.Pod(own, resource.PodIntent{}), resource.Claim(own), "data"},
-		"the claim of a member of this operator": {nil, resource.Claim(own), "data"},
-		"a retained claim of this operator":      {nil, &corev1.PersistentVolumeClaim{}, "data"},
-		"the claim of a member that was adopted": {nil, marked, "default.etcd"},
-		"the claim of a member of version 0.5":   {nil, inheritedClaim(), "."},
-		"a Pod that names no data directory":     {&corev1.Pod{}, inheritedClaim(), "."},
-		"nothing is left":                        {nil, nil, "."},
+		"a Pod of version 0.5":                     {inheritedPod(m), inheritedClaim(), "."},
+		"a Pod of this operator":                   {resource.Pod(own, resource.PodIntent{}), resource.Claim(own), "data"},
+		"the claim of a member of this operator":   {nil, resource.Claim(own), "data"},
+		"a claim without owner or annotation":      {nil, &corev1.PersistentVolumeClaim{}, "data"},
+		"a claim that MarkClaim has annotated":     {nil, marked, "default.etcd"},
+		"the claim of a member of version 0.5":     {nil, inheritedClaim(), "."},
+		"a Pod that names no data directory":       {&corev1.Pod{}, inheritedClaim(), "."},
+		"without Pod and claim, as in version 0.5": {nil, nil, "."},
 	} {
 		if got := resource.DataDirectoryOf(tt.pod, tt.claim); got != tt.want {
 			t.Errorf("%s: got %q, want %q", name, got, tt.want)
@@ -357,7 +362,8 @@ func TestTheDataDirectoryIsFoundFromThePodOrTheClaim(t *testing.T) {
 	}
 }
 
-// After "helm rollback", version 0.5 creates Pods with its own labels, and leaves the selector of the budget as it is.
+// After "helm rollback", version 0.5 creates Pods with its own labels, and leaves the selector of the PodDisruptionBudget as it is.
+// So the selector must match the voters of that version. It matches no learner, so the one learner here does not raise minAvailable.
 func TestBudgetOfAnInheritedClusterSuitsVersion05(t *testing.T) {
 	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Name: "demo", UID: "u"}}
 	c.Status.TakeOver = &v1alpha2.TakeOverStatus{Phase: v1alpha2.TakeOverComplete}

@@ -9,7 +9,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// With these keys, every new volume would count as set aside, every new Pod as one that has run, and every member would be replaced.
+// The operator keeps its own state in some labels and annotations. If spec.additionalMetadata could set them, every new volume would count
+// as taken out of use, every new Pod as one that has run, and every member would be replaced. AnnotationAllowDeletion is meant for users.
 func TestAdditionalMetadataCannotSetTheRecordsOfTheOperator(t *testing.T) {
 	t.Parallel()
 	c := plainCluster()

@@ -13,18 +13,19 @@ func TestNeverRan(t *testing.T) {
 	type pod = corev1.Pod
 	type container = corev1.ContainerStatus
 	running := corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}
-	for claim, tt := range map[string]struct {
+	for name, tt := range map[string]struct {
 		change func(*pod, *container)
 		want   bool
 	}{
-		"no container was created":       {func(*pod, *container) {}, true},
-		"a container was created":        {func(_ *pod, c *container) { c.ContainerID = "containerd://1" }, false},
-		"only the restart count is left": {func(_ *pod, c *container) { c.RestartCount = 1 }, false},
-		"only the last state is left":    {func(_ *pod, c *container) { c.LastTerminationState = ended }, false},
-		"etcd runs":                      {func(_ *pod, c *container) { c.State = running }, false},
-		"the Pod has not ended":          {func(p *pod, _ *container) { p.Status.Phase = corev1.PodPending }, false},
-		"the data was in memory":         {func(p *pod, _ *container) { p.Spec.Volumes[0].VolumeSource = corev1.VolumeSource{} }, false},
-		"the status of etcd is missing":  {func(p *pod, _ *container) { p.Status.ContainerStatuses = nil }, false},
+		"no container was created":    {func(*pod, *container) {}, true},
+		"a container was created":     {func(_ *pod, c *container) { c.ContainerID = "containerd://1" }, false},
+		"a restart count shows a run": {func(_ *pod, c *container) { c.RestartCount = 1 }, false},
+		"a last state shows a run":    {func(_ *pod, c *container) { c.LastTerminationState = ended }, false},
+		"etcd runs":                   {func(_ *pod, c *container) { c.State = running }, false},
+		"the Pod has not ended":       {func(p *pod, _ *container) { p.Status.Phase = corev1.PodPending }, false},
+		// The kubelet can lose the status of a container. NeverRan trusts the status only if a volume would show that etcd has run.
+		"the data was in memory":        {func(p *pod, _ *container) { p.Spec.Volumes[0].VolumeSource = corev1.VolumeSource{} }, false},
+		"the status of etcd is missing": {func(p *pod, _ *container) { p.Status.ContainerStatuses = nil }, false},
 	} {
 		p := &pod{}
 		p.Spec.Volumes = []corev1.Volume{{Name: volumeData, VolumeSource: corev1.VolumeSource{
@@ -33,7 +34,7 @@ func TestNeverRan(t *testing.T) {
 		p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: EtcdContainer, State: ended}}
 		tt.change(p, &p.Status.ContainerStatuses[0])
 		if got := NeverRan(p); got != tt.want {
-			t.Errorf("%s: NeverRan says %v", claim, got)
+			t.Errorf("%s: NeverRan says %v", name, got)
 		}
 	}
 }

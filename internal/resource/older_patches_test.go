@@ -18,7 +18,8 @@ func etcdOf(version string) corev1.Container {
 	return resource.Pod(inheritedMember(c), resource.PodIntent{}).Spec.Containers[0]
 }
 
-// TestProbesFitTheVersion checks that probes use only paths that etcd has: /livez and /readyz exist since 3.5.11.
+// TestProbesFitTheVersion checks that probes use only paths that etcd has: /livez and /readyz exist since 3.5.11. For older
+// patches, the startup and liveness probes only open a TCP connection.
 func TestProbesFitTheVersion(t *testing.T) {
 	for version, older := range map[string]bool{
 		"3.5.0": true, "3.5.9": true, "3.5.10": true, "3.5.11": false, "3.5.36": false, "3.6.0": false, "3.6.9": false, "3.7.4": false,
@@ -32,8 +33,8 @@ func TestProbesFitTheVersion(t *testing.T) {
 			t.Errorf("%s: readiness is read from %s", version, got)
 		}
 		for _, alive := range []*corev1.Probe{etcd.StartupProbe, etcd.LivenessProbe} {
-			connects, asks := alive.TCPSocket != nil, alive.HTTPGet != nil && alive.HTTPGet.Path == "/livez"
-			if connects != older || asks == older {
+			usesTCP, usesLivez := alive.TCPSocket != nil, alive.HTTPGet != nil && alive.HTTPGet.Path == "/livez"
+			if usesTCP != older || usesLivez == older {
 				t.Errorf("%s: the startup or liveness probe is %v", version, alive.ProbeHandler)
 			}
 		}
@@ -41,7 +42,7 @@ func TestProbesFitTheVersion(t *testing.T) {
 }
 
 // TestOldPatchesGetNoUnknownFlag checks that a member that was taken over with an old patch of etcd can start again: etcd exits if it
-// does not know a flag.
+// does not know a flag. The flag for the hash check exists since 3.5.5.
 func TestOldPatchesGetNoUnknownFlag(t *testing.T) {
 	for version, want := range map[string]bool{"3.5.0": false, "3.5.4": false, "3.5.5": true, "3.5.36": true} {
 		got := slices.ContainsFunc(etcdOf(version).Args, func(arg string) bool { return strings.Contains(arg, "compact-hash-check-enabled") })

@@ -10,12 +10,14 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
+// Every case has the flag for the quota and expects its value, so want leaves it out. Flags that the operator sets itself, such as
+// --name, are ignored.
 func TestOptionsAreReadFromTheFlagsOfAPod(t *testing.T) {
 	const quota = "--quota-backend-bytes=1020054732"
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		args  []string
 		want  v1alpha2.EtcdOptions
-		other []string
+		other []string // flags that ParseOptions returns as not converted
 	}{
 		"a value may be an argument of its own": {
 			args: []string{"--name", "etcd-0", "--max-wals", "7", "--log-level", "warn", "--peer-auto-tls", quota},
@@ -29,7 +31,7 @@ func TestOptionsAreReadFromTheFlagsOfAPod(t *testing.T) {
 			args: []string{"--auto-compaction-retention=8", quota}, want: v1alpha2.EtcdOptions{AutoCompactionRetention: "8"},
 		},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			tc.want.QuotaBackendBytes = new(int64(1020054732))
 			etcd := corev1.Container{Name: resource.EtcdContainer, Command: []string{"etcd"}, Args: tc.args}
 			got, other := resource.ParseOptions(&corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{etcd}}})

@@ -8,7 +8,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// OpenShift refuses Pods with an ID that is not in the range of their namespace, and sets one itself if there is none.
+// OpenShift refuses Pods with a user or group ID outside the range of their namespace, and sets the IDs itself if there are none. So
+// with PlatformUserIDs, Pods must have no IDs.
 func TestPlatformChoosesUserIDsOfAllPods(t *testing.T) {
 	for _, platform := range []bool{false, true} {
 		save := saveIntent()
@@ -20,7 +21,7 @@ func TestPlatformChoosesUserIDsOfAllPods(t *testing.T) {
 		} {
 			s := pod.SecurityContext
 			if (s.RunAsUser == nil) != platform || (s.RunAsGroup == nil) != platform || (s.FSGroup == nil) != platform {
-				t.Errorf("%s, IDs of the platform %t: %+v", name, platform, s)
+				t.Errorf("%s, with PlatformUserIDs %t: %+v", name, platform, s)
 			}
 			if s.RunAsNonRoot == nil || !*s.RunAsNonRoot {
 				t.Errorf("%s may run as root", name)

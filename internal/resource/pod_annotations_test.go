@@ -7,6 +7,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
+// The cluster autoscaler evicts a Pod with local volumes only if this annotation lists them. The volumes "launcher" and "state" have no
+// data of etcd.
 func TestPodsNameLocalVolumesThatAnAutoscalerMayDelete(t *testing.T) {
 	const annotation = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes"
 	c := fullCluster()

@@ -11,7 +11,7 @@ import (
 )
 
 // A defragmentation blocks the liveness probe, and takes longer for a larger database. So a larger quota must allow more failed
-// probes.
+// probes: one for each 300 MB, but at least 8 and at most 60.
 func TestLivenessProbeAllowsForADefragmentation(t *testing.T) {
 	for quota, want := range map[int64]int32{2 << 30: 8, 8 << 30: 28, 100 << 30: 60} {
 		c := plainCluster()
@@ -24,17 +24,17 @@ func TestLivenessProbeAllowsForADefragmentation(t *testing.T) {
 
 func TestQuotaFitsVolume(t *testing.T) {
 	const gib = 1 << 30
-	for claim, tc := range map[string]struct {
-		chosen *int64
+	for name, tc := range map[string]struct {
+		chosen *int64 // spec.options.quotaBackendBytes
 		volume string
 		want   int64
 	}{
-		"half of the volume":                            {nil, "1Gi", gib / 2},
-		"at most etcd's default":                        {nil, "100Gi", 2 * gib},
+		"if unset, half of the volume":                  {nil, "1Gi", gib / 2},
+		"if unset, at most etcd's default of 2 GiB":     {nil, "100Gi", 2 * gib},
 		"the user's choice, even above the volume size": {new(int64(8 * gib)), "1Gi", 8 * gib},
 		"0 is etcd's default":                           {new(int64(0)), "1Gi", 2 * gib},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			c := plainCluster()
 			c.Spec.Storage.Size, c.Spec.Options = apiresource.MustParse(tc.volume), &v1alpha2.EtcdOptions{QuotaBackendBytes: tc.chosen}
 			if got := resource.Quota(c.Spec.Options, c.Spec.Storage.Size); got != tc.want {

@@ -38,7 +38,7 @@ func TestMemberNameIsDNSLabelAndDependsOnUID(t *testing.T) {
 		t.Errorf("%s: %v", name, problems)
 	}
 	if !regexp.MustCompile(`-[a-z0-9]{5}$`).MatchString(name) {
-		t.Errorf("%s has another suffix", name)
+		t.Errorf("%s does not end with a dash and five letters or digits", name)
 	}
 	if again := resource.MemberName(longest, "another-uid", 7); again == name {
 		t.Errorf("a cluster with another UID also has the member %s", name)
@@ -68,16 +68,18 @@ func TestSelectorsMatchTheMemberPodsOfOneCluster(t *testing.T) {
 		}
 	}
 	if client := resource.ClientService(c).Spec.Selector; labels.SelectorFromSet(client).Matches(labels.Set(pod.Labels)) {
-		t.Error("the client Service selects a learner")
+		t.Error("the client Service selects the Pod of a member that is not a voter yet")
 	}
 }
 
+// minAvailable is a quorum of the current voters or of the wanted members, whichever is larger. Ready learners are added, because
+// Kubernetes counts their Pods as available although they do not vote.
 func TestDisruptionBudgetKeepsAQuorumOfBothCurrentAndWantedMembers(t *testing.T) {
-	for _, tt := range []struct{ voters, want, learners, keeps int32 }{
+	for _, tt := range []struct{ voters, wanted, learners, want int32 }{
 		{3, 3, 0, 2}, {3, 5, 0, 3}, {5, 3, 0, 3}, {3, 0, 0, 2}, {1, 1, 0, 1}, {2, 2, 0, 2}, {0, 0, 0, 1}, {3, 3, 1, 3},
 	} {
-		if got := resource.DisruptionBudget(plainCluster(), tt.voters, tt.want, tt.learners).Spec.MinAvailable.IntVal; got != tt.keeps {
-			t.Errorf("%d voters, %d wanted: minAvailable is %d, want %d", tt.voters, tt.want, got, tt.keeps)
+		if got := resource.DisruptionBudget(plainCluster(), tt.voters, tt.wanted, tt.learners).Spec.MinAvailable.IntVal; got != tt.want {
+			t.Errorf("%d voters, %d wanted: minAvailable is %d, want %d", tt.voters, tt.wanted, got, tt.want)
 		}
 	}
 }
@@ -146,17 +148,17 @@ func TestOnlyAnInitialMemberOfANewClusterStartsWithStateNew(t *testing.T) {
 	initial := member(c)
 	joining := resource.Member(c, resource.MemberIntent{Ordinal: 4})
 	for _, tt := range []struct {
-		name  string
-		m     *v1alpha2.EtcdMember
-		form  bool
-		state string
+		name    string
+		m       *v1alpha2.EtcdMember
+		mayForm bool
+		state   string
 	}{
 		{"an initial member before the cluster has formed", initial, true, "new"},
 		{"an initial member after the cluster has formed", initial, false, "existing"},
 		{"a joining member before the cluster has formed", joining, true, "existing"},
 		{"a joining member after the cluster has formed", joining, false, "existing"},
 	} {
-		args := resource.Pod(tt.m, resource.PodIntent{MayFormCluster: tt.form}).Spec.Containers[0].Args
+		args := resource.Pod(tt.m, resource.PodIntent{MayFormCluster: tt.mayForm}).Spec.Containers[0].Args
 		if !slices.Contains(args, "--initial-cluster-state="+tt.state) {
 			t.Errorf("%s does not start with state %s: %v", tt.name, tt.state, args)
 		}
