@@ -31,7 +31,7 @@ func TestAnInheritedVolumeIsAdopted(t *testing.T) {
 		t.Errorf("the marker is %v, %v", m, err)
 	}
 	d.must(d.admit(GrantNone))
-	d.Marker.VolumeUID = "copy"
+	d.Marker.VolumeUID = "copy" // once the marker exists, even GrantAdopted does not admit the data on another volume
 	d.wantRefusal(d.admit(GrantAdopted), ForeignData, false)
 }
 
@@ -40,7 +40,7 @@ func TestAFirstStartIsAdmittedWithTheDataDirectoryInTheRootOfTheVolume(t *testin
 	d.HasRun = false
 	d.must(d.admit(GrantEmpty))
 	d.newPod()
-	d.must(d.admit(GrantNone)) // it was interrupted before etcd had created its log
+	d.must(d.admit(GrantNone)) // the first start was interrupted before etcd had created its log
 	d.runEtcd()
 	d.newPod()
 	d.must(d.admit(GrantNone))
@@ -50,7 +50,7 @@ func TestAFirstStartIsAdmittedWithTheDataDirectoryInTheRootOfTheVolume(t *testin
 func TestAnInheritedVolumeNeverStartsEmpty(t *testing.T) {
 	for name, tt := range map[string]struct {
 		lose  func(*disk)
-		empty bool
+		empty bool // the refusal reports that the volume holds no data at all
 	}{
 		"nothing was ever there":                        {func(*disk) {}, true},
 		"an interrupted write of the marker is no data": {func(d *disk) { d.write(d.Volume.Marker+temporarySuffix, "{") }, true},
@@ -63,7 +63,7 @@ func TestAnInheritedVolumeNeverStartsEmpty(t *testing.T) {
 			d.runEtcd()
 			d.must(os.RemoveAll(d.Volume.walDir()))
 		}, false},
-		"there is something else": {func(d *disk) { d.write(filepath.Join(d.Volume.DataDir, "backup.db"), "") }, false},
+		"the volume holds only a file of another program": {func(d *disk) { d.write(filepath.Join(d.Volume.DataDir, "backup.db"), "") }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := newInheritedDisk(t)

@@ -15,11 +15,11 @@ import (
 	"time"
 )
 
-// metricsOf serves these metrics one after the other, and then the last ones again and again.
-func metricsOf(t *testing.T, looks ...joinProgress) string {
+// metricsOf returns the URL of a server that answers each request with the next of these samples, and then repeats the last sample.
+func metricsOf(t *testing.T, samples ...joinProgress) string {
 	var served atomic.Int64
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		p := looks[min(int(served.Add(1)), len(looks))-1]
+		p := samples[min(int(served.Add(1)), len(samples))-1]
 		fmt.Fprintf(w, "# HELP etcd_server_proposals_applied_total x\netcd_server_proposals_applied_total %g\n"+
 			"etcd_server_proposals_committed_total %g\netcd_server_snapshot_apply_in_progress_total %g\netcd_server_proposals_pending %g\n",
 			p.applied, p.committed, p.applying, p.pending)
@@ -35,6 +35,8 @@ var (
 	servingProgress = joinProgress{committed: 266, applied: 266}
 )
 
+// Each case lists the samples of metrics that the launcher reads, in order. A member is stuck after 4 stuck samples in a row (joinChecks).
+// A sample without data, or with data left to apply, restarts the count. The first sample of a serving member ends the watch with false.
 func TestOnlyAMemberThatHasItsDataAndIsNotPublishedIsStuck(t *testing.T) {
 	stuck, serving := stuckProgress, servingProgress
 	applying, behind := joinProgress{committed: 9, applied: 9, applying: 1, pending: 1}, joinProgress{committed: 9, applied: 8, pending: 1}
@@ -43,17 +45,17 @@ func TestOnlyAMemberThatHasItsDataAndIsNotPublishedIsStuck(t *testing.T) {
 		want    bool
 	}{
 		"all data, but not published":         {[]joinProgress{{}, {pending: 1}, stuck}, true},
-		"published":                           {[]joinProgress{{}, {pending: 1}, stuck, serving, stuck}, false},
+		"published after one stuck sample":    {[]joinProgress{{}, {pending: 1}, stuck, serving, stuck}, false},
 		"no data yet":                         {[]joinProgress{{}, {}, {}, {}, {}, serving}, false},
 		"the snapshot is still being applied": {[]joinProgress{applying, applying, applying, applying, serving}, false},
 		"entries are still being applied":     {[]joinProgress{behind, behind, behind, behind, serving}, false},
-		"stuck for too short":                 {[]joinProgress{stuck, stuck, stuck, behind, stuck, serving}, false},
+		"only 3 stuck samples in a row":       {[]joinProgress{stuck, stuck, stuck, behind, stuck, serving}, false},
 		"stuck after a large snapshot":        {[]joinProgress{stuck, applying, stuck, stuck, stuck, stuck}, true},
 	} {
 		t.Run(claim, func(t *testing.T) {
 			t.Parallel()
 			if got := isStuckJoining(t.Context(), metricsOf(t, tc.metrics...)); got != tc.want {
-				t.Errorf("got %v", got)
+				t.Errorf("stuck is %v, want %v", got, tc.want)
 			}
 		})
 	}
@@ -81,8 +83,8 @@ func TestAJoiningMemberIsRestartedOnlyIfItIsStuck(t *testing.T) {
 	stuck, serving := metricsOf(t, stuckProgress), metricsOf(t, servingProgress)
 	for claim, tc := range map[string]struct {
 		script, metrics string
-		again           bool
-		code            int
+		again           bool // Join asks for a restart of etcd
+		code            int  // exit code in the error of Join; 0 without an error, -1 after a signal
 	}{
 		"stuck":          {forever, stuck, true, 0},
 		"serves":         {"sleep 1", serving, false, 0},
@@ -106,12 +108,13 @@ func TestAJoiningMemberIsRestartedOnlyIfItIsStuck(t *testing.T) {
 	}
 }
 
+// The launcher itself is stopped while the metrics show a stuck member. However etcd then ends, Join reports no error and no restart.
 func TestAMemberThatIsStoppedIsNotRestarted(t *testing.T) {
 	for claim, ending := range map[string]string{
-		"it ends properly":           forever,
-		"it is killed by the signal": "trap - TERM; " + forever,
-		"it is stuck":                "trap '' TERM; sleep 1; exit 0",
-		"it ends with an error":      "trap 'exit 1' TERM; " + forever,
+		"etcd exits with 0":                forever,
+		"etcd is killed by SIGTERM":        "trap - TERM; " + forever,
+		"etcd ignores SIGTERM for a while": "trap '' TERM; sleep 1; exit 0",
+		"etcd exits with 1":                "trap 'exit 1' TERM; " + forever,
 	} {
 		t.Run(claim, func(t *testing.T) {
 			t.Parallel()
@@ -131,6 +134,8 @@ func TestAMemberThatIsStoppedIsNotRestarted(t *testing.T) {
 	}
 }
 
+// The test binary starts itself as the launcher, with LAUNCHER_JOINS set to a file for the process ID of the fake etcd. The test kills
+// that launcher, and waits for the fake etcd to end. If it does not end, the test times out.
 func TestEtcdDoesNotOutliveTheLauncher(t *testing.T) {
 	if os.Getenv("LAUNCHER_JOINS") != "" {
 		command, _ := shellCommand(t, "echo $$ > "+os.Getenv("LAUNCHER_JOINS")+"; "+forever)

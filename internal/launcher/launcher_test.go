@@ -97,6 +97,9 @@ func (d *disk) emptyVolume() {
 // admitted is the expected Reason if the launcher lets etcd start.
 const admitted = ""
 
+// Each case prepares a volume with given, and then asks for a start with grant. GrantNone requires the member's own data, GrantEmpty also
+// allows an empty volume once, and GrantAdopted also allows data without a marker. The launcher records each admission in the state
+// directory of the Pod, so GrantEmpty does not admit an empty volume twice in the same Pod.
 func TestAdmit(t *testing.T) {
 	for _, tt := range []struct {
 		name  string
@@ -177,6 +180,9 @@ func TestAdmit(t *testing.T) {
 			d.newPod()
 			d.HasRun = true
 		}, GrantEmpty, DataLost},
+
+		// A log that has only its header records lacks the member list, so the launcher removes it, unless the member is a voter.
+		// Any other log is kept. The record type 2 is a raft entry, and the type 77 does not exist.
 		{"a log without an entry is created again", func(d *disk) {
 			d.startFirst(GrantEmpty)
 			d.writeLog(recordChecksum, recordMetadata, recordSnapshot)
@@ -241,6 +247,7 @@ func TestAdmit(t *testing.T) {
 			d.must(os.Remove(filepath.Join(d.Volume.walDir(), "0-0.wal")))
 		}, GrantEmpty, DataLost},
 		{"a database without log and marker is refused", (*disk).openDatabase, GrantEmpty, DataLost},
+		// The header of this database says that it has 5 pages, but the file ends after 4.
 		{"a truncated database is refused", func(d *disk) {
 			d.startFirst(GrantEmpty)
 			d.write(d.Volume.db(), newDatabase(5)[:4*os.Getpagesize()])
@@ -262,7 +269,7 @@ func TestAdmit(t *testing.T) {
 			d.startFirst(GrantEmpty)
 			d.write(d.Volume.Marker, "{")
 		}, GrantEmpty, ForeignData},
-		{"a missing volume is unreadable", func(d *disk) {
+		{"a file instead of the volume is unreadable", func(d *disk) {
 			d.must(os.RemoveAll(filepath.Dir(d.Volume.DataDir)))
 			d.write(filepath.Dir(d.Volume.DataDir), "")
 		}, GrantEmpty, DataUnreadable},
@@ -297,9 +304,9 @@ func TestCopiedPodDoesNotStart(t *testing.T) {
 	d.runEtcd()
 	d.Pod = "p2"
 	for _, tc := range []struct {
-		recorded string
+		recorded string // the UID that the operator has annotated the Pod with; empty if it has not done so yet
 		want     Reason
-	}{{"", ""}, {"p2", ""}, {"p1", DataUnreadable}} {
+	}{{"", admitted}, {"p2", admitted}, {"p1", DataUnreadable}} {
 		d.newPod()
 		d.RecordedPod = tc.recorded
 		err := d.admit(GrantNone)
@@ -341,7 +348,7 @@ func TestAFirstStartSurvivesACrashAfterEachWrite(t *testing.T) {
 
 // The operator may delete an empty volume early, so the launcher must not report a volume with any data as empty.
 func TestOnlyAVolumeWithoutAnyDataIsEmpty(t *testing.T) {
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		lose  func(*disk)
 		empty bool
 	}{
@@ -359,7 +366,7 @@ func TestOnlyAVolumeWithoutAnyDataIsEmpty(t *testing.T) {
 		tc.lose(d)
 		var refusal *Refusal
 		if err := d.admit(GrantNone); !errors.As(err, &refusal) || refusal.Empty != tc.empty {
-			t.Errorf("%s: %+v", claim, err)
+			t.Errorf("%s: %+v", name, err)
 		}
 	}
 }

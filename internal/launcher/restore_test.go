@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// restoreTest is a volume with a snapshot, and a script that replaces etcdutl.
+// restoreTest is a volume with a snapshot, and a script that replaces etcdutl. In these tests, "log" is etcd's write-ahead log.
 type restoreTest struct {
 	*disk
 	snapshot Snapshot
@@ -49,7 +49,7 @@ func newRestoreTest(t *testing.T, script string) *restoreTest {
 // restore calls Restore without admission, that is, without letting Admit check and prepare the volume first.
 func (b *restoreTest) restore() error { return b.Restore(context.Background(), b.snapshot, b.command) }
 
-// startPod is one start of the Pod's container, up to the start of etcd.
+// startPod is one start of the Pod's container, up to the start of etcd. GrantEmpty lets it start on an empty volume, GrantNone does not.
 func (b *restoreTest) startPod(g Grant) error {
 	if err := b.admit(g); err != nil {
 		return err
@@ -106,7 +106,8 @@ func TestARestoreCreatesTheDataForEtcd(t *testing.T) {
 	}
 }
 
-func TestRevisionsStayWithoutABump(t *testing.T) {
+// Bump is the amount by which a restore raises the revision of the snapshot.
+func TestWithoutABumpARestoreNeitherRaisesNorCompactsRevisions(t *testing.T) {
 	b := newRestoreTest(t, fakeRestore)
 	b.snapshot.Bump = 0
 	b.must(b.startPod(GrantEmpty))
@@ -209,8 +210,8 @@ func TestARestoreSurvivesACrashAfterEachStep(t *testing.T) {
 				}
 				b.must(b.startPod(grant))
 				b.wantRestored()
-				committed := done >= 4
-				if committed && len(b.etcdutlCalls()) > 0 {
+				logInPlace := done >= 4
+				if logInPlace && len(b.etcdutlCalls()) > 0 {
 					t.Error("the snapshot was restored again, although the log was in its place")
 				}
 				b.emptyVolume()
@@ -235,6 +236,7 @@ func TestAdmitRemovesTheNeverStartedFileBesideALog(t *testing.T) {
 	}
 }
 
+// A log in the data directory marks the restore as complete. Here etcdutl has left no database, so the move must fail before the log moves.
 func TestTheLogIsMovedLast(t *testing.T) {
 	b := newRestoreTest(t, fakeRestore)
 	b.must(b.admit(GrantEmpty))
@@ -247,6 +249,7 @@ func TestTheLogIsMovedLast(t *testing.T) {
 	}
 }
 
+// Each script is an etcdutl that fails, or that leaves unusable data. The next start, with a working etcdutl, must succeed.
 func TestAFailedRestoreReportsTheReasonAndIsRepeated(t *testing.T) {
 	for claim, tc := range map[string]struct{ script, want string }{
 		"with an error message": {"echo x >&2; echo 'Error: expected sha256 [1], got [2]' >&2; exit 1", "expected sha256 [1], got [2]"},
@@ -296,7 +299,7 @@ func TestAnInterruptedRestoreLeavesTheVolumeAsNeverStarted(t *testing.T) {
 
 func TestARestoreNeedsEtcdsFlags(t *testing.T) {
 	b := newRestoreTest(t, fakeRestore)
-	b.command = b.command[:2]
+	b.command = b.command[:2] // only the program and --name
 	var refusal *Refusal
 	if err := b.startPod(GrantEmpty); !errors.As(err, &refusal) || refusal.Reason != RestoreFailed {
 		t.Errorf("got %v", err)

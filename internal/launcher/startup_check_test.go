@@ -23,6 +23,8 @@ func serveVersion(t *testing.T, version string) string {
 	return server.URL
 }
 
+// A startup check starts etcd once, and expects it to serve with the minor version of 3.6.16. Each script plays etcd, and url is where
+// the check asks for the version. want is a part of the failure message, or empty if the check passes.
 func TestAStartupCheckReportsWhyEtcdDoesNotStart(t *testing.T) {
 	const nowhere = "http://127.0.0.1:1"
 	for _, tc := range []struct{ claim, script, url, want string }{
@@ -101,6 +103,7 @@ func TestAStartupCheckWithoutEtcdFails(t *testing.T) {
 	}
 }
 
+// A Refusal would report that etcd does not start with these settings. An interrupted check has not shown that.
 func TestAnInterruptedStartupCheckIsNoRefusal(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	stop()

@@ -9,16 +9,16 @@ import (
 func TestLargeObjectsAreNotKeptInMemory(t *testing.T) {
 	for size, kept := range map[int]bool{1000: true, maxCachedData + 1: false} {
 		secret := &corev1.Secret{Data: map[string][]byte{"a": make([]byte, size)}}
-		file := &corev1.ConfigMap{
+		configMap := &corev1.ConfigMap{
 			Data: map[string]string{"a": string(make([]byte, size/2))}, BinaryData: map[string][]byte{"b": make([]byte, size/2+1)},
 		}
-		for _, o := range []any{secret, file} {
+		for _, o := range []any{secret, configMap} {
 			if _, err := dropLargeData(o); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if (secret.Data != nil) != kept || (file.Data != nil || file.BinaryData != nil) != kept {
-			t.Errorf("%d bytes: the Secret has %d values, the ConfigMap %d", size, len(secret.Data), len(file.Data)+len(file.BinaryData))
+		if (secret.Data != nil) != kept || (configMap.Data != nil || configMap.BinaryData != nil) != kept {
+			t.Errorf("%d bytes: the Secret has %d values, the ConfigMap %d", size, len(secret.Data), len(configMap.Data)+len(configMap.BinaryData))
 		}
 	}
 }

@@ -41,7 +41,7 @@ type leaseClient struct {
 	stored   *storedLease
 	identity string
 	offline  *atomic.Bool
-	seen     int
+	seen     int // the version of the Lease that this client has last read or written
 	events   []string
 }
 
@@ -118,7 +118,7 @@ type world struct {
 	own, former storedLease
 	mu          sync.Mutex
 	leaders     map[string]string // identity to version, or to "" if the process has ended
-	pod         atomic.Value      // the Pod of version 0.5 that works without a Lease
+	pod         atomic.Value      // name of a Pod in which version 0.5 runs without leader election, or ""
 }
 
 func newWorld() *world {
@@ -207,7 +207,7 @@ func (w *world) count(version string) (n int) {
 	return n
 }
 
-// check fails if another operator leads beside one of this version. It returns how many of this version lead.
+// check fails if any other process leads at the same time as a process of version "ours". It returns how many of "ours" lead.
 func (w *world) check(t *testing.T) int {
 	t.Helper()
 	ours := w.count("ours")
@@ -331,7 +331,7 @@ func TestEventsNameTheOperatorOfVersion05ThatKeepsThisOneFromLeading(t *testing.
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
 		w.pod.Store("old-pod")
-		before := w.start(t, "0.5", "old-leader")
+		oldLeader := w.start(t, "0.5", "old-leader")
 		synctest.Wait()
 		lock := w.both("a", new(atomic.Bool))
 		w.elect(t, "ours", "a", lock, &process{})
@@ -341,10 +341,10 @@ func TestEventsNameTheOperatorOfVersion05ThatKeepsThisOneFromLeading(t *testing.
 		if got := events(lock.former); got != "waits for old-leader, which holds the leader election Lease of operator version 0.5" {
 			t.Errorf("events about the Lease of version 0.5: %s", got)
 		}
-		before.stop()
+		oldLeader.stop()
 		time.Sleep(time.Hour)
 		if got := events(lock.own); w.count("ours") != 0 || !strings.Contains(got, "Pod old-pod") {
-			t.Errorf("%d lead beside an operator without a Lease; events: %s", w.count("ours"), got)
+			t.Errorf("%d processes lead while version 0.5 runs without leader election; events: %s", w.count("ours"), got)
 		}
 		w.pod.Store("")
 		time.Sleep(2 * leaseDuration)
@@ -354,6 +354,8 @@ func TestEventsNameTheOperatorOfVersion05ThatKeepsThisOneFromLeading(t *testing.
 	})
 }
 
+// A Pod of version 0.5 is recognized by the command /manager together with the variable OPERATOR_IMAGE. It runs without leader election
+// unless the flag --leader-elect is on. A Pod that has ended does not count.
 func TestVersion05WithoutLeaderElectionIsFoundByItsPod(t *testing.T) {
 	pod := func(phase corev1.PodPhase, variable string, command ...string) corev1.Pod {
 		p := corev1.Pod{Status: corev1.PodStatus{Phase: phase}}

@@ -15,6 +15,8 @@ func (unreachable) RESTMapping(schema.GroupKind, ...string) (*meta.RESTMapping, 
 	return nil, errors.New("connection refused")
 }
 
+// option is the value of --platform-user-ids, and want is the resolved value, or empty for an error. "auto" recognizes OpenShift by the
+// kind SecurityContextConstraints.
 func TestPlatformUserIDsAutoMeansTrueOnlyOnOpenShift(t *testing.T) {
 	kind := securityConstraints.WithVersion("v1")
 	plain, openShift := meta.NewDefaultRESTMapper(nil), meta.NewDefaultRESTMapper([]schema.GroupVersion{kind.GroupVersion()})
@@ -25,9 +27,9 @@ func TestPlatformUserIDsAutoMeansTrueOnlyOnOpenShift(t *testing.T) {
 	}{
 		{"on OpenShift", "auto", "true", openShift},
 		{"elsewhere", "auto", "false", plain},
-		{"elsewhere, on request", "true", "true", plain},
+		{"elsewhere, but turned on", "true", "true", plain},
 		{"on OpenShift, but turned off", "false", "false", openShift},
-		{"without an answer", "auto", "", unreachable{}},
+		{"the API server does not answer", "auto", "", unreachable{}},
 	} {
 		got, err := resolveUserIDs(tc.kinds, tc.option)
 		if got != tc.want || (err != nil) != (tc.want == "") {

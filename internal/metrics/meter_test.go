@@ -86,7 +86,7 @@ func TestTheExpiryOfCertificatesIsMeasured(t *testing.T) {
 	m.SetExpiry(demo, "client", "leaf", time.Unix(1000, 0))
 	m.SetExpiry(demo, "peer", "ca", time.Unix(3000, 0))
 	m.SetExpiry(other, "peer", "ca", time.Unix(4000, 0))
-	m.SetExpiry(demo, "client", "leaf", time.Time{})
+	m.SetExpiry(demo, "client", "leaf", time.Time{}) // a zero time removes the series
 	m.Forget(other)
 	expect(t, r, `
 # HELP etcd_operator_certificate_expiration_timestamp_seconds Earliest expiry of a cluster's certificates of a kind, in seconds since 1970.
@@ -95,13 +95,14 @@ etcd_operator_certificate_expiration_timestamp_seconds{cluster="demo",etcd_clust
 `)
 }
 
+// A comparison of the members' data has one series for its time, and one for each possible verdict: Agreed, Diverged and Unclear.
 func TestOnlyTheLastComparisonIsMeasured(t *testing.T) {
 	r := prometheus.NewPedanticRegistry()
 	m := metrics.New(r)
 	m.SetComparison(demo, plan.Diverged, time.Unix(1000, 0))
 	m.SetComparison(demo, plan.Agreed, time.Unix(2000, 0))
 	m.SetComparison(other, plan.Diverged, time.Unix(1000, 0))
-	m.SetComparison(other, "", time.Time{})
+	m.SetComparison(other, "", time.Time{}) // a zero time removes the series
 	if n, err := testutil.GatherAndCount(r); err != nil || n != 4 {
 		t.Errorf("want three verdicts and the time of one comparison, got %d series (%v)", n, err)
 	}

@@ -10,6 +10,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/metrics"
 )
 
+// Each SetSchedule replaces the earlier state of that schedule, and a time that is not set has no series. The exception is last_verified:
+// it has a series exactly if the schedule verifies its snapshots, with the value 0 until one is verified.
 func TestTheStateOfAScheduleIsMeasured(t *testing.T) {
 	r := prometheus.NewPedanticRegistry()
 	m := metrics.New(r)
@@ -20,7 +22,7 @@ func TestTheStateOfAScheduleIsMeasured(t *testing.T) {
 	m.SetSchedule(other, metrics.Schedule{Cluster: "c", Failures: 1})
 	m.SetSchedule(demo, metrics.Schedule{Cluster: "c", Success: at(1000), Verifies: true, Failures: 2, Missed: 3}) // the schedule is suspended
 	m.ForgetSchedule(other)
-	m.SetSchedule(other, metrics.Schedule{Cluster: "c", Verified: at(900)}) // a user verified a snapshot once
+	m.SetSchedule(other, metrics.Schedule{Cluster: "c", Verified: at(900)}) // verified by a user, not by the schedule: no series
 	for name, want := range map[string]int{"success_due": 0, "verified_due": 0, "next": 0, "last_verified": 1} {
 		if n, err := testutil.GatherAndCount(r, "etcd_operator_snapshot_schedule_"+name+"_timestamp_seconds"); n != want || err != nil {
 			t.Errorf("%s has %d series, want %d: %v", name, n, want, err)

@@ -43,14 +43,14 @@ func TestWaitsContinueAfterAnOutageOfTheAPIServer(t *testing.T) {
 			m.Client = restarting(m.Client)
 			return m.awaitGone(t.Context(), &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "gone"}}, "u")
 		},
-		"for the operator": func(t *testing.T) error {
+		"for the take-over by the operator": func(t *testing.T) error {
 			w := newWorld(t, nil)
 			m := w.plan()
 			w.must(m.run(t.Context()))
 			m.Client = restarting(m.Client)
 			return m.awaitTakeOver(t.Context())
 		},
-		"for a snapshot": func(t *testing.T) error {
+		"for the Job that saves a snapshot": func(t *testing.T) error {
 			scheme := runtime.NewScheme()
 			if err := corev1.AddToScheme(scheme); err != nil {
 				return err

@@ -64,7 +64,8 @@ func TestSnapshotsAndSchedulesOfAnotherClusterStay(t *testing.T) {
 }
 
 // The cluster is deleted or replaced while its migration is interrupted. A later run for all clusters still finds the
-// Secret of the migration, and must not create the cluster again.
+// Secret of the migration, and must not create the cluster again. The migration of this cluster has 8 steps. Each key of the table is
+// the text with which the command must refuse; with the empty key nothing has happened, and the migration continues.
 func TestInterruptedMigrationDoesNotGoOnWithoutItsCluster(t *testing.T) {
 	deleteNew := func(w *world) error {
 		return w.DeleteAllOf(t.Context(), &v1alpha2.EtcdCluster{}, client.InNamespace("shop"))
@@ -99,27 +100,27 @@ func TestInterruptedMigrationDoesNotGoOnWithoutItsCluster(t *testing.T) {
 // object shows that a member has left. --undo must refuse, because etcd may have removed members.
 func TestUndoRefusesADeletedClusterAfterAnInterruptedWait(t *testing.T) {
 	w := newWorld(t, nil)
-	w.takeSteps(8)
+	w.takeSteps(8) // all steps; only the wait for the operator is left
 	w.must(w.DeleteAllOf(t.Context(), &v1alpha2.EtcdMember{}, client.InNamespace("shop")))
 	w.must(w.DeleteAllOf(t.Context(), &v1alpha2.EtcdCluster{}, client.InNamespace("shop")))
 	w.must(w.DeleteAllOf(t.Context(), &corev1.Pod{}, client.InNamespace("shop")))
 	if err := w.plan().undo(t.Context()); err == nil {
-		t.Error("the StatefulSet starts members that etcd may have removed")
+		t.Error("--undo succeeded, so the StatefulSet starts members that etcd may have removed")
 	}
 }
 
 // A node with a local volume is lost. People delete the volume, so that its member can start elsewhere.
 func TestMigrationAndUndoContinueAfterAVolumeIsLost(t *testing.T) {
 	for steps := 1; steps <= 7; steps++ {
-		for does, run := range map[string]func(*migration) error{
-			"migration": func(m *migration) error { return m.run(t.Context()) }, "return": func(m *migration) error { return m.undo(t.Context()) },
+		for action, run := range map[string]func(*migration) error{
+			"migration": func(m *migration) error { return m.run(t.Context()) }, "undo": func(m *migration) error { return m.undo(t.Context()) },
 		} {
 			w := newWorld(t, nil)
 			w.takeSteps(steps)
 			w.must(w.Delete(t.Context(), earlierPod("etcd-0")))
 			w.must(w.Delete(t.Context(), &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "data-etcd-0"}}))
 			if err := run(w.plan()); err != nil {
-				t.Errorf("after %d steps, the %s cannot go on: %v", steps, does, err)
+				t.Errorf("after %d steps, the %s cannot go on: %v", steps, action, err)
 			}
 		}
 	}

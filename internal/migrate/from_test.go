@@ -39,13 +39,15 @@ func (k keyReader) ReadKeys(_ context.Context, _ int64, visit func(etcd.KeyValue
 	return nil
 }
 
+// The snapshot, at revision 10, has one key without a lease and one with a lease. now lists the keys that etcd has later. A leased key
+// that is gone does not count as a write, because its lease may have expired.
 func TestWritesSinceTheSnapshotAreNoticed(t *testing.T) {
 	const snapshot = 10
-	lasting := etcd.KeyValue{Key: []byte("a"), ModRevision: 7, Version: 1}
+	unleased := etcd.KeyValue{Key: []byte("a"), ModRevision: 7, Version: 1}
 	leased := etcd.KeyValue{Key: []byte("b"), ModRevision: 8, Version: 1, Lease: 5}
-	changed, renewed := lasting, leased
-	changed.ModRevision, renewed.ModRevision = snapshot+1, snapshot+1
-	before, err := digest(t.Context(), keyReader{keys: []etcd.KeyValue{lasting, leased}}, snapshot)
+	changed, leasedChanged := unleased, leased
+	changed.ModRevision, leasedChanged.ModRevision = snapshot+1, snapshot+1
+	before, err := digest(t.Context(), keyReader{keys: []etcd.KeyValue{unleased, leased}}, snapshot)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,10 +55,10 @@ func TestWritesSinceTheSnapshotAreNoticed(t *testing.T) {
 		now  []etcd.KeyValue
 		want bool
 	}{
-		"nothing was written":         {[]etcd.KeyValue{lasting, leased}, false},
-		"a lease has expired":         {[]etcd.KeyValue{lasting}, false},
+		"nothing was written":         {[]etcd.KeyValue{unleased, leased}, false},
+		"a lease has expired":         {[]etcd.KeyValue{unleased}, false},
 		"a key was written":           {[]etcd.KeyValue{changed, leased}, true},
-		"a leased key was written":    {[]etcd.KeyValue{lasting, renewed}, true},
+		"a leased key was written":    {[]etcd.KeyValue{unleased, leasedChanged}, true},
 		"an unleased key was deleted": {[]etcd.KeyValue{leased}, true},
 	} {
 		t.Run(claim, func(t *testing.T) {
@@ -74,14 +76,14 @@ type follower struct {
 	old, current []byte // its database
 
 	mu       sync.Mutex
-	isRead   bool
-	listings int // how often its keys were read
+	caughtUp bool // it has served a linearizable read
+	listings int  // how often its keys were read
 }
 
 func (f *follower) Range(_ context.Context, r *pb.RangeRequest) (*pb.RangeResponse, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.isRead = f.isRead || !r.Serializable
+	f.caughtUp = f.caughtUp || !r.Serializable
 	if !r.CountOnly {
 		f.listings++
 	}
@@ -92,7 +94,7 @@ func (f *follower) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenance_Snapsho
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	data := f.old
-	if f.isRead {
+	if f.caughtUp {
 		data = f.current
 	}
 	sum := sha256.Sum256(data)
@@ -152,7 +154,7 @@ func TestOldKeysAreReadBeforeTheNewClusterIsCreated(t *testing.T) {
 	data := emptyDatabase(t)
 	f := &follower{old: data, current: data}
 	w, errEnough := newWorld(t, nil), errors.New("this test ends here")
-	w.refuse = func(client.Object) error {
+	w.refuse = func(client.Object) error { // called when the command creates its first object
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		if f.listings == 0 {
@@ -167,6 +169,7 @@ func TestOldKeysAreReadBeforeTheNewClusterIsCreated(t *testing.T) {
 	}
 }
 
+// The members of the new cluster become ready only after an hour. The command must wait that long, and print the unchanged reason once.
 func TestLargeClusterHasTimeToStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, began, out := newWorld(t, nil), time.Now(), &strings.Builder{}

@@ -22,14 +22,14 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 )
 
-// A return (--undo) is killed after it has told the operator to ignore the cluster. The user then runs the migration
-// again instead of finishing the return.
+// --undo is killed after its first write, which makes the operator ignore the cluster. The user then runs the migration
+// again instead of finishing --undo. The migration must either fail, or let the operator manage the cluster again.
 func TestInterruptedUndoDoesNotLeaveTheClusterWithoutAnOperator(t *testing.T) {
 	w := newWorld(t, nil)
 	w.must(w.plan().run(t.Context()))
 	w.writesLeft = 1
 	if w.plan().undo(t.Context()) == nil {
-		t.Fatal("it was not killed")
+		t.Fatal("--undo was not killed")
 	}
 	w.writesLeft = -1
 	err := w.plan().run(t.Context())
@@ -45,7 +45,7 @@ func TestUndoGivesTheStatefulSetItsOwnerAgain(t *testing.T) {
 	w := newWorld(t, nil)
 	m := w.plan()
 	wanted := m.source.StatefulSet.OwnerReferences
-	w.takeSteps(5)
+	w.takeSteps(5) // the next step deletes the earlier EtcdCluster and the StatefulSet
 	w.must(w.Delete(t.Context(), m.source.Cluster.DeepCopy()))
 	set := m.source.StatefulSet.DeepCopy()
 	w.must(w.Get(t.Context(), client.ObjectKeyFromObject(set), set))
@@ -91,7 +91,7 @@ func TestMigrationGoesOnAfterPeopleDeleteObjects(t *testing.T) {
 	} {
 		t.Run(claim, func(t *testing.T) {
 			w := newWorld(t, nil)
-			w.takeSteps(6)
+			w.takeSteps(6) // the StatefulSet is gone
 			w.must(w.Delete(t.Context(), o))
 			if err := w.plan().run(t.Context()); err != nil {
 				t.Error(err)
@@ -114,19 +114,19 @@ func TestMigrationDoesNotReuseEtcdMembersOfADeletedCluster(t *testing.T) {
 	}
 	w.must(w.plan().run(t.Context()))
 	w.must(w.plan().undo(t.Context()))
-	var late v1alpha2.EtcdMemberList
-	w.must(w.List(t.Context(), &late))
+	var leftover v1alpha2.EtcdMemberList
+	w.must(w.List(t.Context(), &leftover))
 	w.imitateControllers()
-	for i := range late.Items { // not deleted yet
-		late.Items[i].ResourceVersion = ""
-		w.must(w.Create(t.Context(), &late.Items[i]))
+	for i := range leftover.Items { // create them again, as if the garbage collector had not deleted them yet
+		leftover.Items[i].ResourceVersion = ""
+		w.must(w.Create(t.Context(), &leftover.Items[i]))
 	}
 	err := w.plan().run(t.Context())
 	c, member := &v1alpha2.EtcdCluster{}, &v1alpha2.EtcdMember{}
 	w.must(w.Get(t.Context(), shop, c))
 	w.must(w.Get(t.Context(), types.NamespacedName{Namespace: "shop", Name: "etcd-0"}, member))
 	if err == nil && !metav1.IsControlledBy(member, c) {
-		t.Errorf("etcd-0 belongs to %q instead of %q, and goes together with its Pod and its volume", member.OwnerReferences[0].UID, c.UID)
+		t.Errorf("etcd-0 belongs to %q instead of %q, and would be deleted with its Pod and its volume", member.OwnerReferences[0].UID, c.UID)
 	}
 }
 
@@ -225,7 +225,7 @@ func migrateWhileOperatorIsStopped(t *testing.T) *world {
 }
 
 // The migration ends while the operator is stopped, and the cluster is deleted later. Another run must not create it again.
-func TestClusterThatWasTakenOverLaterIsNotMigratedAgain(t *testing.T) {
+func TestClusterDeletedAfterAMigrationWithAStoppedOperatorIsNotCreatedAgain(t *testing.T) {
 	w := migrateWhileOperatorIsStopped(t)
 	w.must(w.DeleteAllOf(t.Context(), &v1alpha2.EtcdCluster{}, client.InNamespace("shop")))
 	w.must(w.plan().run(t.Context()))
@@ -236,12 +236,12 @@ func TestClusterThatWasTakenOverLaterIsNotMigratedAgain(t *testing.T) {
 
 // The migration ends while the operator is stopped. Later the operator removes a member from etcd. --undo must refuse, because the
 // StatefulSet would start that member again.
-func TestUndoRefusesAShrunkClusterThatWasTakenOverLater(t *testing.T) {
+func TestUndoRefusesAClusterThatShrankAfterAMigrationWithAStoppedOperator(t *testing.T) {
 	w := migrateWhileOperatorIsStopped(t)
 	w.must(w.Delete(t.Context(), &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd-2"}}))
 	w.must(w.Delete(t.Context(), earlierPod("etcd-2")))
 	if err := w.plan().undo(t.Context()); err == nil {
-		t.Error("the StatefulSet starts a member that etcd has removed")
+		t.Error("--undo succeeded, so the StatefulSet starts a member that etcd has removed")
 	}
 }
 
@@ -266,10 +266,10 @@ func TestVolumesStayWhenAClusterIsDeletedBeforeItIsTakenOver(t *testing.T) {
 // The command was stopped while it waited for the operator, which then took the cluster over. Later the cluster was scaled down.
 func TestUndoRefusesAShrunkClusterAfterAnInterruptedWait(t *testing.T) {
 	w := newWorld(t, nil)
-	w.takeSteps(8)
+	w.takeSteps(8) // all steps; only the wait for the operator is left
 	w.must(w.Delete(t.Context(), &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd-2"}}))
 	w.must(w.Delete(t.Context(), earlierPod("etcd-2")))
 	if err := w.plan().undo(t.Context()); err == nil {
-		t.Error("the StatefulSet starts a member that etcd has removed")
+		t.Error("--undo succeeded, so the StatefulSet starts a member that etcd has removed")
 	}
 }

@@ -30,8 +30,8 @@ var kinds = map[string]func(*testing.T) *world{
 type users struct {
 	enabled   bool
 	passwords map[string]string
-	write     func() error
-	silent    int // number of AuthStatus requests that still have to fail
+	write     func() error // counts a write, and fails if the test interrupts the command here
+	silent    int          // number of AuthStatus requests that still have to fail
 }
 
 func (m members) AuthStatus(context.Context) (etcd.AuthStatus, error) {
@@ -114,6 +114,7 @@ func newAuthWorld(t *testing.T) *world {
 	return w
 }
 
+// The migration turns authentication off for a moment to give root a password. It is interrupted after each write in turn, and run again.
 func TestRootGetsAPasswordAndAuthenticationStaysOn(t *testing.T) {
 	for writes := 0; ; writes++ {
 		w := newAuthWorld(t)
@@ -169,6 +170,7 @@ func newBackupWorld(t *testing.T) *world {
 	})
 }
 
+// The EtcdSnapshot is named after the stored file of the backup, nightly-7.db. The schedule keeps its name.
 func TestBackupsBecomeSnapshots(t *testing.T) {
 	w := newBackupWorld(t)
 	w.must(w.plan().run(t.Context()))
@@ -268,6 +270,8 @@ func (oldMember) AuthStatus(context.Context) (etcd.AuthStatus, error) {
 
 func (m oldMember) LogIn(context.Context) error { return m.login }
 
+// The table maps the result of a login to whether authentication is on. etcd checks the password only if it is on, so both a rejected
+// and an accepted login mean "on".
 func TestAuthenticationOfAnOldEtcdIsNoticed(t *testing.T) {
 	for login, want := range map[error]bool{etcd.ErrAuthOff: false, etcd.ErrAuthFailed: true, nil: true} {
 		if got, err := requiresLogin(t.Context(), oldMember{login: login}); got != want || err != nil {

@@ -91,12 +91,12 @@ func (d dialer) Dial(target etcd.Target) (etcd.Client, error) {
 }
 
 // world is a fake Kubernetes cluster with a fake etcd. It can fail after a number of writes, as if the command were killed.
-// It also plays the operator: an EtcdCluster counts as taken over as soon as the migration removes its annotation.
+// It also plays the operator: an EtcdCluster counts as taken over as soon as the migration removes the annotation that pauses it.
 type world struct {
 	client.Client
 	t          *testing.T
 	etcd       dialer
-	writesLeft int                       // -1: no failure
+	writesLeft int                       // writes that succeed before errKilled; -1: no limit
 	refuse     func(client.Object) error // rules of the API server for new objects; may be nil
 }
 
@@ -255,7 +255,7 @@ func earlierPod(name string) *corev1.Pod {
 	}
 }
 
-// plan returns the migration as the command does: from the Secret, if there is one.
+// plan returns the migration as the command does: from the Secret in which an earlier run has stored it, or else from the cluster.
 func (w *world) plan() *migration {
 	w.t.Helper()
 	var s *Source
@@ -322,6 +322,7 @@ func TestInterruptedMigrationGoesOn(t *testing.T) {
 	}
 }
 
+// interruptMigration kills a migration after each of its writes in turn, and runs it again. The objects must end up as without the kill.
 func interruptMigration(t *testing.T, create func(*testing.T) *world) {
 	t.Helper()
 	whole := create(t)
@@ -358,6 +359,7 @@ func TestMigrationIsUndoneAfterEachWrite(t *testing.T) {
 	}
 }
 
+// undoMigration kills a migration after each of its writes in turn, and runs --undo. The objects must end up as before the migration.
 func undoMigration(t *testing.T, create func(*testing.T) *world) {
 	t.Helper()
 	want := create(t).state()
@@ -404,6 +406,7 @@ func (w *world) imitateControllers() {
 	}
 }
 
+// After the migration, this operator has replaced the Pod etcd-1: the new Pod starts etcd through the launcher.
 func TestUndoRefusesAClusterWithAReplacedPod(t *testing.T) {
 	w := newWorld(t, nil)
 	m := w.plan()
@@ -427,6 +430,8 @@ func TestUndoRefusesAClusterWithAReplacedPod(t *testing.T) {
 	}
 }
 
+// The expected values come from earlierPod and earlierObjects. Of a flag that is given twice, the last value counts. The notes for the
+// user must mention --pre-vote=false, and that peers with --peer-auto-tls do not verify each other.
 func TestNewObjectsHaveTheSettingsOfTheRunningPods(t *testing.T) {
 	m := newWorld(t, nil).plan()
 	c := m.target.Cluster
@@ -478,7 +483,7 @@ func TestUnhealthyOrUnsupportedClustersAreRefused(t *testing.T) {
 			}
 		}
 	}
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		objects func(map[string]client.Object)
 		status  func(*etcd.Status)
 		want    string
@@ -491,9 +496,9 @@ func TestUnhealthyOrUnsupportedClustersAreRefused(t *testing.T) {
 		"an old version": {pod(func(p *corev1.Pod) { p.Spec.Containers[0].Image = "etcd:v3.4.30" }), nil,
 			"change to etcd 3.5.11 or a later release"},
 		"a release candidate": {nil, func(s *etcd.Status) { s.Version = "3.7.0-rc.1" }, "change to etcd 3.5.11 or a later release"},
-		"an old version with another tag": {pod(func(p *corev1.Pod) { p.Spec.Containers[0].Image = "bitnami/etcd:3.4.30" }),
+		"an old version without v in the tag": {pod(func(p *corev1.Pod) { p.Spec.Containers[0].Image = "bitnami/etcd:3.4.30" }),
 			func(s *etcd.Status) { s.Version = "3.4.30" }, "etcd-1 runs etcd 3.4.30, which"},
-		"data without a volume": {pod(func(p *corev1.Pod) {
+		"data in an emptyDir": {pod(func(p *corev1.Pod) {
 			p.Spec.Volumes[0].VolumeSource = corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}
 		}), nil, "etcd-1 does not keep its data in the root of a volume"},
 		"a full database": {nil, func(s *etcd.Status) { s.Alarms = []etcd.Alarm{{Type: etcd.AlarmNoSpace}} }, "reports the alarm NOSPACE"},
@@ -507,7 +512,7 @@ func TestUnhealthyOrUnsupportedClustersAreRefused(t *testing.T) {
 			all["etcd"].SetAnnotations(map[string]string{"meta.helm.sh/release-name": "etcd"})
 		}, nil, "comes from a Helm release, which may create it again: remove it from a Helm release in a way that keeps the object"},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			s, answers, err := (reader{newWorld(t, tc.objects).Client, dialer{change: tc.status}}).read(t.Context(), shop)
 			if err != nil {
 				t.Fatal(err)

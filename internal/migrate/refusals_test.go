@@ -79,7 +79,7 @@ func TestFlagsThatComeTooLateAreReported(t *testing.T) {
 			c.rootSecret = "mine"
 		}
 		if _, err := c.plan(t.Context(), shop); err == nil && !strings.Contains(out.String(), flag) {
-			t.Errorf("%s is ignored without a word", flag)
+			t.Errorf("%s is ignored, and the output does not say so", flag)
 		}
 	}
 }
@@ -152,7 +152,7 @@ func TestBackupEndsIfItsPodIsEvicted(t *testing.T) {
 	ctx, end := context.WithTimeout(t.Context(), 3*time.Second)
 	defer end()
 	if _, err := c.awaitReport(ctx, job); err == nil || ctx.Err() != nil {
-		t.Errorf("it waits until --backup-timeout, half an hour: %v", err)
+		t.Errorf("the failed Pod was not reported, so the command would wait until --backup-timeout: %v", err)
 	}
 }
 
@@ -173,7 +173,7 @@ func TestSecretOfAnEarlierMigrationIsNotUsedForAnotherCluster(t *testing.T) {
 		w.must(err)
 		isRefused := planned == nil && strings.Contains(out.String(), "Secret etcd-migration") &&
 			strings.Contains(out.String(), "kubectl delete etcdclusters.etcd.aenix.io etcd -n shop")
-		if isRefused != (state != stateReturning) { // a return creates the EtcdCluster again
+		if isRefused != (state != stateReturning) { // --undo (stateReturning) itself creates the earlier EtcdCluster again
 			t.Errorf("%s: the plan is\n%s", state, out)
 		}
 	}
@@ -213,7 +213,7 @@ func TestMissingRightsOnWebhooksAreNoticedBeforeTheFirstChange(t *testing.T) {
 	}
 	expectNoChange("the migration", func(m *migration) error { return m.run(t.Context()) })
 	w.must(w.plan().run(t.Context()))
-	expectNoChange("the return", func(m *migration) error { return m.undo(t.Context()) })
+	expectNoChange("--undo", func(m *migration) error { return m.undo(t.Context()) })
 }
 
 // The user has no permission to list webhook configurations, so the migration cannot suspend them.
@@ -258,7 +258,7 @@ func TestWebhookThatCanBeSuspendedDoesNotPreventTheMigration(t *testing.T) {
 }
 
 // One Pod has formed an etcd cluster of its own. That must be the only reported reason: comparing all Pods with the member list of
-// either cluster would report wrong problems about the members of the other one.
+// either cluster would report wrong problems about the members of the other one. a1 and c1 are the IDs of the two etcd clusters.
 func TestPodsInDifferentEtcdClustersAreReportedAsOneProblem(t *testing.T) {
 	for alone, want := range map[string]string{
 		"etcd-0": "(etcd-0 to a1, etcd-1 and etcd-2 to c1)", "etcd-2": "(etcd-2 to a1, etcd-0 and etcd-1 to c1)",
@@ -316,9 +316,9 @@ func TestWrapperOfEtcdIsNamedAsTheReason(t *testing.T) {
 }
 
 // The API accepts no new cluster with etcd before 3.5.11. The members keep their version until the operator has taken the cluster over.
-func TestEtcdThatIsTooOldNeedsANewerVersionInTheFlag(t *testing.T) {
+func TestTooOldEtcdIsRefusedUnlessTheVersionFlagNamesASupportedRelease(t *testing.T) {
 	for _, tc := range []struct {
-		running, wanted string
+		running, wanted string // the version of the members, and the value of --version
 		isRefused       bool
 	}{
 		{"3.5.0", "", true}, {"3.5.10", "", true}, {"3.5.9", "3.5.10", true}, {"3.5.11", "", false}, {"3.5.9", "3.5.36", false},

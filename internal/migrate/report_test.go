@@ -29,19 +29,19 @@ func TestPrintedPlanMatchesTheStateOfTheMigration(t *testing.T) {
 			t.Errorf("the plan lacks %q:\n%s", want, text)
 		}
 	}
-	forward, back := func(*command) {}, func(c *command) { c.undo = true }
+	migrate, undo := func(*command) {}, func(c *command) { c.undo = true }
 	expect("3 members, etcd 3.5.35", printed(shop, func(c *command) { c.version = "3.6.17" }))
-	expect("set version to 3.6", printed(shop, func(c *command) { c.version = "3.7.3" }))
+	expect("set version to 3.6", printed(shop, func(c *command) { c.version = "3.7.3" })) // 3.5 to 3.7 would skip a minor version
 	m := w.plan()
 	w.must(m.store(t.Context()))
-	expect("was interrupted, and continues", printed(shop, forward))
+	expect("was interrupted, and continues", printed(shop, migrate))
 	w.must(m.run(t.Context()))
-	expect("has been migrated", printed(shop, forward))
-	way := printed(shop, back)
-	expect("create the StatefulSet again", way)
-	if strings.Contains(way, "delete the earlier EtcdCluster") {
-		t.Errorf("the way back is\n%s", way)
+	expect("has been migrated", printed(shop, migrate))
+	undoPlan := printed(shop, undo)
+	expect("create the StatefulSet again", undoPlan)
+	if strings.Contains(undoPlan, "delete the earlier EtcdCluster") {
+		t.Errorf("the plan of --undo lists a step of the migration:\n%s", undoPlan)
 	}
 	w.must(m.undo(t.Context()))
-	expect("an object is missing", printed(types.NamespacedName{Namespace: "shop", Name: "nope"}, forward))
+	expect("an object is missing", printed(types.NamespacedName{Namespace: "shop", Name: "nope"}, migrate))
 }

@@ -23,6 +23,7 @@ func TestRootSecretOfAnotherUserIsRefusedBeforeTheMigration(t *testing.T) {
 	}
 }
 
+// The migration turns authentication off for a moment to give root a password. It is interrupted after each write in turn, and undone.
 func TestAuthenticationIsOnAfterUndo(t *testing.T) {
 	for writes := 1; ; writes++ {
 		w := newAuthWorld(t)
@@ -31,7 +32,7 @@ func TestAuthenticationIsOnAfterUndo(t *testing.T) {
 		w.writesLeft = -1
 		w.must(w.plan().undo(t.Context()))
 		if u := w.etcd.users; !u.enabled {
-			t.Fatalf("after %d writes and the return, authentication is still off, and the users are %v", writes, u.passwords)
+			t.Fatalf("after %d writes and --undo, authentication is still off, and the users are %v", writes, u.passwords)
 		}
 		if complete {
 			return
@@ -40,7 +41,8 @@ func TestAuthenticationIsOnAfterUndo(t *testing.T) {
 }
 
 // After the migration, a user turns authentication off with spec.auth.enabled. --undo deletes the EtcdCluster, and is interrupted
-// after each of its writes in turn. Without annotationRootDone, the Secret of the migration is as earlier versions wrote it.
+// after each of its writes in turn. The annotation annotationRootDone on the Secret of the migration records that root has its
+// password. Earlier versions did not write it, so the test runs with and without it.
 func TestAuthenticationThatWasTurnedOffStaysOffAfterAnInterruptedUndo(t *testing.T) {
 	for _, isRecorded := range []bool{true, false} {
 		for writes := 0; ; writes++ {
@@ -61,7 +63,7 @@ func TestAuthenticationThatWasTurnedOffStaysOffAfterAnInterruptedUndo(t *testing
 			}
 			w.must(w.plan().undo(t.Context()))
 			if w.etcd.users.enabled {
-				t.Fatalf("after %d writes and another return, authentication is on again (recorded: %t)", writes, isRecorded)
+				t.Fatalf("after %d writes and a second --undo, authentication is on again (recorded: %t)", writes, isRecorded)
 			}
 		}
 	}
@@ -92,7 +94,7 @@ func TestMigrationIsRefusedIfNoMemberSaysWhetherAuthenticationIsOn(t *testing.T)
 		w.must(err)
 		isRefused := strings.Contains(strings.Join(reasons, "\n"), "whether authentication is on")
 		if isRefused != (silent == 3) || !isRefused && !s.Authentication {
-			t.Errorf("%d of 3 members do not say it: authentication is %t, and the reasons are %q", silent, s.Authentication, reasons)
+			t.Errorf("AuthStatus fails for %d of 3 members: authentication is %t, and the reasons are %q", silent, s.Authentication, reasons)
 		}
 	}
 }

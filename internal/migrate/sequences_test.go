@@ -86,8 +86,8 @@ func TestMigrationIsRefusedUntilAnInterruptedUndoIsFinished(t *testing.T) {
 		if err == nil {
 			return
 		}
-		if m, _ := w.plan().state(t.Context()); m == "" {
-			continue // all is returned, and a new migration may begin
+		if state, _ := w.plan().state(t.Context()); state == "" {
+			continue // --undo has restored everything, and a new migration may begin
 		}
 		if err := w.plan().run(t.Context()); err == nil || !strings.Contains(err.Error(), "finish that first with --undo") {
 			t.Errorf("after %d writes: %v", writes, err)
@@ -96,6 +96,7 @@ func TestMigrationIsRefusedUntilAnInterruptedUndoIsFinished(t *testing.T) {
 	}
 }
 
+// During the first 5 steps the StatefulSet still exists, and may replace its Pods. The Pods must not own their ConfigMap yet.
 func TestPodsMayBeReplacedWhileAMigrationIsInterrupted(t *testing.T) {
 	for steps := 1; steps <= 5; steps++ {
 		w := newWorld(t, nil)
@@ -214,6 +215,7 @@ func (c busyPods) Patch(ctx context.Context, o client.Object, p client.Patch, op
 	return c.Client.Patch(ctx, o, p, opts...)
 }
 
+// The migration makes the Pods the owners of their ConfigMap. A retry after a conflict must not add an owner twice.
 func TestEachPodOwnsTheConfigMapOnceAfterAConflict(t *testing.T) {
 	w := newWorld(t, nil)
 	m := w.plan()

@@ -52,7 +52,7 @@ func healthyState() *State {
 }
 
 func TestOnlyAnswersOfRecordedMemberCount(t *testing.T) {
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		change  func(*State)
 		healthy bool
 	}{
@@ -86,7 +86,7 @@ func TestOnlyAnswersOfRecordedMemberCount(t *testing.T) {
 		},
 		"a member that does not answer is not healthy": {func(s *State) { s.Members[0].Answer = Answer{Err: errNotRunning} }, false},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			s := healthyState()
 			tc.change(s)
 			c := BuildCluster(s, noon)
@@ -94,24 +94,25 @@ func TestOnlyAnswersOfRecordedMemberCount(t *testing.T) {
 				t.Errorf("healthy is %v, want %v", got, tc.healthy)
 			}
 			if counted := c.ObservedID != 0; counted != tc.healthy {
-				t.Errorf("the cluster ID was taken from an answer that does not count: %x", c.ObservedID)
+				t.Errorf("the observed cluster ID is %x; it must be set exactly if the answer counts", c.ObservedID)
 			}
 		})
 	}
 }
 
+// etcd's member list cannot be read, so the EtcdMember decides: it is a voter if it has status.isVoter or spec.bootstrap (initial member).
 func TestRolesComeFromRecordsWithoutMemberList(t *testing.T) {
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		change func(*v1alpha2.EtcdMember)
 		want   plan.Role
 	}{
 		"a recorded voter is a voter":  {func(*v1alpha2.EtcdMember) {}, plan.Voter},
 		"an initial member is a voter": {func(m *v1alpha2.EtcdMember) { m.Status = v1alpha2.EtcdMemberStatus{} }, plan.Voter},
-		"a joining member without a record is unlisted": {func(m *v1alpha2.EtcdMember) {
+		"a joining member that never voted is unlisted": {func(m *v1alpha2.EtcdMember) {
 			m.Spec.Bootstrap, m.Status.IsVoter = false, false
 		}, plan.Unlisted},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			s := healthyState()
 			s.MemberList, s.Members[0].Entry = nil, nil
 			tc.change(s.Members[0].Object)
@@ -122,9 +123,10 @@ func TestRolesComeFromRecordsWithoutMemberList(t *testing.T) {
 	}
 }
 
+// A learner has caught up if it is at most 1000 entries, and at most a tenth of the log, behind the leader.
 func TestLearnerIsCaughtUpWithNearlyWholeLog(t *testing.T) {
-	for claim, tc := range map[string]struct {
-		learner, leader uint64
+	for name, tc := range map[string]struct {
+		learner, leader uint64 // the index that the learner has applied, and the last index of the leader
 		want            bool
 	}{
 		"equal":                       {5000, 5000, true},
@@ -134,7 +136,7 @@ func TestLearnerIsCaughtUpWithNearlyWholeLog(t *testing.T) {
 		"more than a tenth behind in a short log": {89, 100, false},
 		"nothing applied yet":                     {0, 12, false},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			got := isCaughtUp(&etcd.Status{RaftAppliedIndex: tc.learner}, &etcd.Status{RaftIndex: tc.leader})
 			if got != tc.want {
 				t.Errorf("got %v", got)
@@ -143,6 +145,7 @@ func TestLearnerIsCaughtUpWithNearlyWholeLog(t *testing.T) {
 	}
 }
 
+// etcd lists a member that has no EtcdMember. It is "ours" if its peer URL has the form that members of the cluster ns/demo get.
 func TestUnknownMembersAreIdentifiedByPeerURL(t *testing.T) {
 	for url, ours := range map[string]bool{
 		"http://demo-x1y2z.demo.ns.svc:2380":    true,
@@ -162,7 +165,7 @@ func TestUnknownMembersAreIdentifiedByPeerURL(t *testing.T) {
 }
 
 func TestMemberMatchesListEntryByIDAfterPeerURLChange(t *testing.T) {
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		change  func(*State)
 		matched bool
 	}{
@@ -171,7 +174,7 @@ func TestMemberMatchesListEntryByIDAfterPeerURLChange(t *testing.T) {
 		"not by another ID":                  {func(s *State) { makeJoining(s, "a2") }, false},
 		"not without a recorded ID":          {func(s *State) { makeJoining(s, "") }, false},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			s := healthyState()
 			tc.change(s)
 			s.Members[0].Entry = nil
@@ -202,15 +205,17 @@ func makeJoining(s *State, id string) {
 	o.Annotations = map[string]string{v1alpha2.AnnotationMemberID: id}
 }
 
+// An ordinal is the serial number of a member. recorded is status.lastOrdinal, and highest is the highest ordinal of the existing objects.
+// If the status was lost, the age of the cluster in seconds takes its place: the operator creates at most one member a second.
 func TestOrdinalsAreNotReusedAfterStatusLoss(t *testing.T) {
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		recorded, highest, want int64
 	}{
 		"the recorded number counts":                          {recorded: 9, highest: 3, want: 9},
 		"a lost number is replaced by the age of the cluster": {recorded: 0, highest: 3, want: 3600},
 		"a new cluster starts with no number":                 {recorded: 0, highest: 0, want: 0},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			s := healthyState() // created an hour before noon
 			s.Cluster.Status.LastOrdinal, s.LastOrdinal = tc.recorded, max(tc.recorded, tc.highest)
 			s.restoreLastOrdinal(noon)
@@ -224,20 +229,20 @@ func TestOrdinalsAreNotReusedAfterStatusLoss(t *testing.T) {
 // The planner waits for removed members, but not forever: neither for a Pod on a dead node, nor for a volume that another Pod mounts.
 func TestOverdueTimeCountsFromTheDeletionOfThePodOrElseOfTheVolume(t *testing.T) {
 	since := &metav1.Time{Time: noon.Add(-time.Hour)}
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		change func(*Member)
 		want   time.Duration
 	}{
-		"nothing is being deleted":      {func(*Member) {}, 0},
-		"the Pod does not stop":         {func(m *Member) { m.Pod.DeletionTimestamp = since }, time.Hour},
-		"the volume waits for the Pod":  {func(m *Member) { m.Claim.DeletionTimestamp = since }, 0},
-		"the volume outlasts the Pod":   {func(m *Member) { m.Pod, m.Claim.DeletionTimestamp = nil, since }, time.Hour},
-		"neither Pod nor volume remain": {func(m *Member) { m.Pod, m.Claim = nil, nil }, 0},
+		"nothing is being deleted":       {func(*Member) {}, 0},
+		"the Pod does not stop":          {func(m *Member) { m.Pod.DeletionTimestamp = since }, time.Hour},
+		"volume deleted, Pod still runs": {func(m *Member) { m.Claim.DeletionTimestamp = since }, 0},
+		"volume deleted, Pod is gone":    {func(m *Member) { m.Pod, m.Claim.DeletionTimestamp = nil, since }, time.Hour},
+		"neither Pod nor volume remain":  {func(m *Member) { m.Pod, m.Claim = nil, nil }, 0},
 	} {
 		s := healthyState()
 		tc.change(s.Members[0])
 		if got := BuildCluster(s, noon).Members[0].EndOverdueFor; got != tc.want {
-			t.Errorf("%s: overdue for %s, want %s", claim, got, tc.want)
+			t.Errorf("%s: overdue for %s, want %s", name, got, tc.want)
 		}
 	}
 }

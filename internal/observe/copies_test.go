@@ -22,13 +22,14 @@ import (
 )
 
 // A backup tool has restored objects into the namespace. They belong to a previous cluster of the same name (UID u0) or to the running
-// one (UID u1). An object is a copy if the UID in its annotation differs from its own.
+// one (UID u1). A Pod or volume is a copy if the UID in its annotation differs from its own; a Pod with a controller never is. An
+// EtcdMember is a copy if it has neither a controller nor a status. Other objects of u0 are leftovers ("left"), and not copies.
 func TestRestoredObjectsAreRecognized(t *testing.T) {
 	scheme := runtime.NewScheme()
 	if err := errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha2.AddToScheme(scheme)); err != nil {
 		t.Fatal(err)
 	}
-	about := func(name, uid string, cluster types.UID) metav1.ObjectMeta {
+	metadata := func(name, uid string, cluster types.UID) metav1.ObjectMeta {
 		labels := resource.Labels("demo", cluster, "member")
 		labels[v1alpha2.LabelMember] = strings.TrimPrefix(name, "data-")
 		return metav1.ObjectMeta{Namespace: "ns", Name: name, UID: types.UID(uid), Labels: labels}
@@ -41,26 +42,26 @@ func TestRestoredObjectsAreRecognized(t *testing.T) {
 		m.OwnerReferences = []metav1.OwnerReference{{Kind: kind, Name: "demo", UID: uid, Controller: new(true)}}
 		return m
 	}
-	ending := &corev1.Pod{ObjectMeta: copied(about("ending", "p4", "u1"))} // its node is down
+	ending := &corev1.Pod{ObjectMeta: copied(metadata("ending", "p4", "u1"))} // not listed as a copy: it is already being deleted
 	ending.DeletionTimestamp, ending.Finalizers = &metav1.Time{Time: time.Now()}, []string{"example.com/keep"}
-	left := &v1alpha2.EtcdMember{ObjectMeta: about("left", "m1", "u0"), Spec: v1alpha2.EtcdMemberSpec{PeerURL: "http://left"}}
+	left := &v1alpha2.EtcdMember{ObjectMeta: metadata("left", "m1", "u0"), Spec: v1alpha2.EtcdMemberSpec{PeerURL: "http://left"}}
 	left.Status.MemberID = "a"
 	cluster := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo", UID: "u1"}}
 	reader := fake.NewClientBuilder().WithScheme(scheme).WithObjects(
 		cluster, left, ending,
-		&v1alpha2.EtcdMember{ObjectMeta: about("restored", "m2", "u0"), Spec: v1alpha2.EtcdMemberSpec{PeerURL: "http://restored"}},
-		&v1alpha2.EtcdMember{ObjectMeta: about("former", "m3", "u1"), Spec: v1alpha2.EtcdMemberSpec{PeerURL: "http://former"}},
-		&v1alpha2.EtcdMember{ObjectMeta: ownedBy(about("new", "m4", "u1"), "EtcdCluster", "u1")},
-		&corev1.Pod{ObjectMeta: copied(about("restored", "p1", "u0"))},
-		&corev1.Pod{ObjectMeta: ownedBy(about("left", "p2", "u0"), "EtcdMember", "m1")},
-		&corev1.Pod{ObjectMeta: ownedBy(copied(about("new", "p3", "u1")), "EtcdMember", "m4")},
-		&corev1.PersistentVolumeClaim{ObjectMeta: copied(about("data-former", "v1", "u1"))},
-		&corev1.PersistentVolumeClaim{ObjectMeta: copied(about("data-restored", "v2", "u0"))},
-		&corev1.PersistentVolumeClaim{ObjectMeta: about("data-retained", "v3", "u0")},
-		&corev1.PersistentVolumeClaim{ObjectMeta: ownedBy(about("data-orphan", "v4", "u1"), "EtcdCluster", "u1")},
-		&corev1.Service{ObjectMeta: about("demo", "s1", "u0")},
-		&corev1.Service{ObjectMeta: ownedBy(about("demo-client", "s2", "u0"), "EtcdCluster", "u0")},
-		&policyv1.PodDisruptionBudget{ObjectMeta: ownedBy(about("demo", "b1", "u0"), "EtcdCluster", "u1")}, // a user applied saved YAML
+		&v1alpha2.EtcdMember{ObjectMeta: metadata("restored", "m2", "u0"), Spec: v1alpha2.EtcdMemberSpec{PeerURL: "http://restored"}},
+		&v1alpha2.EtcdMember{ObjectMeta: metadata("former", "m3", "u1"), Spec: v1alpha2.EtcdMemberSpec{PeerURL: "http://former"}},
+		&v1alpha2.EtcdMember{ObjectMeta: ownedBy(metadata("new", "m4", "u1"), "EtcdCluster", "u1")},
+		&corev1.Pod{ObjectMeta: copied(metadata("restored", "p1", "u0"))},
+		&corev1.Pod{ObjectMeta: ownedBy(metadata("left", "p2", "u0"), "EtcdMember", "m1")},
+		&corev1.Pod{ObjectMeta: ownedBy(copied(metadata("new", "p3", "u1")), "EtcdMember", "m4")},
+		&corev1.PersistentVolumeClaim{ObjectMeta: copied(metadata("data-former", "v1", "u1"))},
+		&corev1.PersistentVolumeClaim{ObjectMeta: copied(metadata("data-restored", "v2", "u0"))},
+		&corev1.PersistentVolumeClaim{ObjectMeta: metadata("data-retained", "v3", "u0")},
+		&corev1.PersistentVolumeClaim{ObjectMeta: ownedBy(metadata("data-orphan", "v4", "u1"), "EtcdCluster", "u1")},
+		&corev1.Service{ObjectMeta: metadata("demo", "s1", "u0")},
+		&corev1.Service{ObjectMeta: ownedBy(metadata("demo-client", "s2", "u0"), "EtcdCluster", "u0")},
+		&policyv1.PodDisruptionBudget{ObjectMeta: ownedBy(metadata("demo", "b1", "u0"), "EtcdCluster", "u1")}, // a user applied saved YAML
 	).Build()
 	s, err := readCluster(t.Context(), reader, reader, client.ObjectKeyFromObject(cluster))
 	if err != nil {
@@ -74,8 +75,8 @@ func TestRestoredObjectsAreRecognized(t *testing.T) {
 	for what, tc := range map[string]struct{ got, want []string }{
 		"volumes from a backup": {c.CopiedVolumes, []string{"data-former", "data-restored"}},
 		"retained volumes":      {s.UnusedVolumes, []string{"data-retained"}},
-		"left behind":           {c.LeftBehind, []string{"EtcdMember left"}},
-		"being deleted":         {c.PreviousObjects, []string{"Pod left", "Service demo-client"}},
+		"of u0, without owner":  {c.LeftBehind, []string{"EtcdMember left"}},
+		"of u0, with an owner":  {c.PreviousObjects, []string{"Pod left", "Service demo-client"}},
 	} {
 		if !slices.Equal(tc.got, tc.want) {
 			t.Errorf("%s: got %v, want %v", what, tc.got, tc.want)
@@ -91,6 +92,6 @@ func TestRestoredObjectsAreRecognized(t *testing.T) {
 		t.Error("the budget of the cluster counts as that of a previous one, because of its label")
 	}
 	if named := s.FindCopy(plan.Copy{Kind: "Pod", Name: "restored"}); named.GetUID() != "p1" {
-		t.Errorf("found %v", named)
+		t.Errorf("FindCopy returned %v, want the Pod with the UID p1", named)
 	}
 }

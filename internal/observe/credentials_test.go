@@ -25,6 +25,7 @@ func withEtcdRunning(s *State) *Member {
 	return m
 }
 
+// A member that rejects the operator's credentials is running. So it is not "silent", and even a proven failure in its status is outdated.
 func TestMemberThatDeniesAccessHasNotFailed(t *testing.T) {
 	for _, refusal := range []error{etcd.ErrAuthRequired, etcd.ErrAuthFailed, etcd.ErrPermission, etcd.ErrUserNotFound} {
 		t.Run(refusal.Error(), func(t *testing.T) {
@@ -72,6 +73,8 @@ func stateWithPasswords(t *testing.T, uid string, root resource.Root) *State {
 	return s
 }
 
+// root has a current and a next password. The member c-a is a learner. It accepts only tokens that a voter has issued, so the operator
+// logs in at the voter c-v (LoginAt).
 func TestPasswordsAreTriedInOrderAndOnlyOverTLS(t *testing.T) {
 	root := resource.Root{Kept: true, Password: "first", Next: "second"}
 	if got := stateWithPasswords(t, "u0", root).passwords; len(got) > 0 {
@@ -112,7 +115,7 @@ func TestPasswordsAreTriedInOrderAndOnlyOverTLS(t *testing.T) {
 		v.Status.IsVoter = true
 		return v
 	}()}); targets[0].LoginAt != nil {
-		t.Error("logins to a voter go through other voters")
+		t.Error("the login for a voter goes through other voters, but only a learner needs that")
 	}
 }
 
@@ -122,8 +125,8 @@ func TestTLSProblemNamesOnlyWhatUsersMustFix(t *testing.T) {
 		v1alpha2.ReasonCertificatePending: false, v1alpha2.ReasonCertificatesValid: false,
 	} {
 		s := healthyState()
-		s.Cluster.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionTLSReady, Reason: reason, Message: "said"}}
-		if got := BuildCluster(s, noon).TLSProblem; (got == "said") != reported {
+		s.Cluster.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionTLSReady, Reason: reason, Message: "the message"}}
+		if got := BuildCluster(s, noon).TLSProblem; (got == "the message") != reported {
 			t.Errorf("%s: got %q", reason, got)
 		}
 	}
@@ -131,7 +134,7 @@ func TestTLSProblemNamesOnlyWhatUsersMustFix(t *testing.T) {
 
 func TestAuthIsPendingUntilAuthReadyIsTrueForTheCurrentSpec(t *testing.T) {
 	condition := func(status metav1.ConditionStatus, generation int64) metav1.Condition {
-		return metav1.Condition{Type: v1alpha2.ConditionAuthReady, Status: status, Message: "said", ObservedGeneration: generation}
+		return metav1.Condition{Type: v1alpha2.ConditionAuthReady, Status: status, Message: "the message", ObservedGeneration: generation}
 	}
 	for claim, tc := range map[string]struct {
 		auth       *v1alpha2.AuthSpec

@@ -22,7 +22,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// The CustomResourceDefinition of EtcdDefrags was deleted while a member was annotated, then the operator restarted.
+// An annotation of a member names an EtcdDefrag, but the CustomResourceDefinition was deleted, and the operator has restarted since.
 func TestClusterIsObservedWithoutTheKindEtcdDefrag(t *testing.T) {
 	scheme := runtime.NewScheme()
 	if err := errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha2.AddToScheme(scheme)); err != nil {
@@ -45,7 +45,8 @@ func TestClusterIsObservedWithoutTheKindEtcdDefrag(t *testing.T) {
 	}
 }
 
-// The operator has lost the right to read EtcdDefrags, and a request is left that was never carried out. A read from the cache would block.
+// An annotation of a member names an EtcdDefrag, but the operator has lost the right to read EtcdDefrags. A read from the cache would
+// block, because the cache never fills.
 func TestClusterIsObservedWithoutTheRightToReadEtcdDefrags(t *testing.T) {
 	scheme := runtime.NewScheme()
 	if err := errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha2.AddToScheme(scheme)); err != nil {

@@ -23,10 +23,12 @@ func withFailure(reason string, since time.Duration, times int32) func(*State) {
 	}
 }
 
+// unheardByLeader adds to change that the leader receives no raft messages from the member.
 func unheardByLeader(change func(*State)) func(*State) {
 	return func(s *State) { change(s); s.Members[0].UnheardByLeader = true }
 }
 
+// withDataCheck records a comparison of the members' data that covered the member a1. diverged lists the IDs of members with other data.
 func withDataCheck(verdict v1alpha2.ConsistencyVerdict, ago time.Duration, diverged ...string) func(*State) {
 	return func(s *State) {
 		s.Cluster.Status.Consistency = &v1alpha2.ConsistencyCheck{
@@ -43,6 +45,7 @@ func allOf(changes ...func(*State)) func(*State) {
 	}
 }
 
+// silentFor makes the member run without answering. The status says that neither the operator nor the leader has heard it for this long.
 func silentFor(ago time.Duration) func(*State) {
 	return func(s *State) {
 		s.Members[0].Answer = Answer{}
@@ -53,6 +56,7 @@ func silentFor(ago time.Duration) func(*State) {
 	}
 }
 
+// provenFailure marks the failure that change sets as proven by a single crash, for example by a wrong checksum.
 func provenFailure(change func(*State)) func(*State) {
 	return allOf(change, func(s *State) { s.Members[0].Object.Status.Failure.Proven = true })
 }
@@ -70,19 +74,21 @@ func requestReplacement(s *State) {
 	s.Members[0].Object.Annotations = map[string]string{v1alpha2.AnnotationReplace: "true"}
 }
 
+// In the expected values, Lost means "replace it now", AwaitsFirst ("x" for any text) names what must happen before a replacement, and
+// RecoversItself means that the failure can be repaired without one. MaybeEnvironment means that a new member may fail in the same way.
 func TestFailureDecidesAboutReplacement(t *testing.T) {
 	const minute = time.Minute
 	var (
-		replaceForData  = plan.Member{Lost: true, DataLost: true, DataUnusable: true}
-		waitForData     = plan.Member{DataLost: true, DataUnusable: true, AwaitsFirst: "x"}
-		replaceForCrash = plan.Member{Lost: true, MaybeEnvironment: true}
-		waitForCrash    = plan.Member{MaybeEnvironment: true, AwaitsFirst: "x"}
-		keep            = plan.Member{RecoversItself: true}
+		replaceForData   = plan.Member{Lost: true, DataLost: true, DataUnusable: true}
+		waitForData      = plan.Member{DataLost: true, DataUnusable: true, AwaitsFirst: "x"}
+		replaceForOutage = plan.Member{Lost: true, MaybeEnvironment: true}
+		waitForOutage    = plan.Member{MaybeEnvironment: true, AwaitsFirst: "x"}
+		keep             = plan.Member{RecoversItself: true}
 	)
 	justStarted := func(s *State) {
 		s.Members[0].Pod.Status.ContainerStatuses[0].State.Running.StartedAt = metav1.NewTime(noon.Add(-time.Second))
 	}
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		change func(*State)
 		want   plan.Member
 	}{
@@ -96,25 +102,28 @@ func TestFailureDecidesAboutReplacement(t *testing.T) {
 		"unreadable data: never replace": {
 			withFailure("DataUnreadable", 60*minute, 9), plan.Member{DataUnusable: true, RecoversItself: true},
 		},
-		"out of memory: never replace":       {withFailure("OutOfMemory", 60*minute, 99), keep},
-		"missing image: never replace":       {withFailure("ImageUnavailable", 60*minute, 0), keep},
-		"corrupt log, ended once: wait":      {withFailure("CorruptLog", minute, 1), waitForData},
+		"out of memory: never replace": {withFailure("OutOfMemory", 60*minute, 99), keep},
+		"missing image: never replace": {withFailure("ImageUnavailable", 60*minute, 0), keep},
+		// A corrupt log must crash etcd twice, or be proven. Crashes of unknown cause must happen 5 times, and last 5 minutes.
+		"corrupt log, one crash: wait":       {withFailure("CorruptLog", minute, 1), waitForData},
 		"corrupt log, proven: replace":       {provenFailure(withFailure("CorruptLog", 0, 1)), replaceForData},
-		"corrupt log, ended twice: replace":  {withFailure("CorruptLog", 0, 2), replaceForData},
-		"crashing for four minutes: wait":    {withFailure("Crashing", 4*minute, 9), waitForCrash},
-		"crashing for five minutes: replace": {withFailure("Crashing", 5*minute, 5), replaceForCrash},
+		"corrupt log, two crashes: replace":  {withFailure("CorruptLog", 0, 2), replaceForData},
+		"crashing for four minutes: wait":    {withFailure("Crashing", 4*minute, 9), waitForOutage},
+		"crashing for five minutes: replace": {withFailure("Crashing", 5*minute, 5), replaceForOutage},
 
-		"node lost for four minutes: wait":            {unheardByLeader(withFailure("NodeLost", 4*minute, 0)), waitForCrash},
-		"node lost for five minutes: replace":         {unheardByLeader(withFailure("NodeLost", 5*minute, 0)), replaceForCrash},
-		"node lost, but the leader may hear it: wait": {withFailure("NodeLost", 60*minute, 0), waitForCrash},
+		// A member out of reach is replaced after 5 minutes, and only if the leader does not hear it either, or if it has no Pod.
+		"node lost for four minutes: wait":            {unheardByLeader(withFailure("NodeLost", 4*minute, 0)), waitForOutage},
+		"node lost for five minutes: replace":         {unheardByLeader(withFailure("NodeLost", 5*minute, 0)), replaceForOutage},
+		"node lost, but the leader may hear it: wait": {withFailure("NodeLost", 60*minute, 0), waitForOutage},
 		"node lost, and the Pod is gone: replace": {
-			allOf(withFailure("NodeLost", 5*minute, 0), func(s *State) { s.Members[0].Pod = nil }), replaceForCrash,
+			allOf(withFailure("NodeLost", 5*minute, 0), func(s *State) { s.Members[0].Pod = nil }), replaceForOutage,
 		},
-		"unreachable for a minute: wait":                {unheardByLeader(silentFor(minute)), waitForCrash},
-		"unreachable for five minutes: replace":         {unheardByLeader(silentFor(5 * minute)), replaceForCrash},
+		"unreachable for a minute: wait":                {unheardByLeader(silentFor(minute)), waitForOutage},
+		"unreachable for five minutes: replace":         {unheardByLeader(silentFor(5 * minute)), replaceForOutage},
 		"unreachable only for the operator: no failure": {silentFor(60 * minute), plan.Member{}},
-		"unreachable, but just started elsewhere: wait": {unheardByLeader(allOf(silentFor(60*minute), justStarted)), waitForCrash},
+		"unreachable, but etcd has just started: wait":  {unheardByLeader(allOf(silentFor(60*minute), justStarted)), waitForOutage},
 
+		// A member that crashes because its data differs is replaced only after a later comparison finds the same data on the others.
 		"inconsistent data: wait for a comparison": {withFailure("DataInconsistent", minute, 2), waitForData},
 		"inconsistent data, compared too early: wait": {
 			allOf(withFailure("DataInconsistent", minute, 2), withDataCheck("Agreed", 2*minute)), waitForData,
@@ -136,7 +145,7 @@ func TestFailureDecidesAboutReplacement(t *testing.T) {
 			allOf(withFailure("DiskFull", 0, 1), requestReplacement), plan.Member{ReplacementRequested: true, RecoversItself: true},
 		},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			s := healthyState()
 			tc.change(s)
 			m := BuildCluster(s, noon).Members[0]
@@ -167,6 +176,8 @@ func TestDataAgreesOnlyIfAllVotersWereCompared(t *testing.T) {
 	}
 }
 
+// An upgrade to the next minor version waits for a comparison of the members' data. None was made here, so the condition Compared
+// holds only if the database is so large that the comparison is skipped.
 func TestVeryLargeDatabaseIsNotComparedBeforeUpgrade(t *testing.T) {
 	for size, holds := range map[int64]bool{1 << 30: false, 8 << 30: true} {
 		s := healthyState()
@@ -200,7 +211,7 @@ func TestReplaceAnnotationCanBeWithdrawn(t *testing.T) {
 		s := healthyState()
 		s.Members[0].Object.Annotations = map[string]string{v1alpha2.AnnotationReplace: value}
 		if BuildCluster(s, noon).Members[0].ReplacementRequested != asked {
-			t.Errorf("replace=%s", value)
+			t.Errorf("replace=%q: want ReplacementRequested to be %t", value, asked)
 		}
 	}
 }

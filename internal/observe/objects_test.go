@@ -44,7 +44,8 @@ func TestMissingKindIsNotReportedAsMissingCluster(t *testing.T) {
 	}
 }
 
-// A second observation without the cache lists volumes in a different order, and has to choose the same one.
+// The cache and the API server may list volumes in different orders, but both observations must lead to the same decision. Orphans are
+// volumes without an EtcdMember; volumes that are set aside have a label with the reason.
 func TestVolumesAreSortedByName(t *testing.T) {
 	scheme := runtime.NewScheme()
 	if err := errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha2.AddToScheme(scheme)); err != nil {
@@ -85,25 +86,26 @@ func TestVolumesAreSortedByName(t *testing.T) {
 }
 
 // A person may clone a volume to look at its data, and keep its labels. The operator must neither delete the clone nor use it.
+// Only a volume named "data-" and the name of its member counts, so all volumes here except data-c-1 are clones.
 func TestClonesOfVolumesAreLeftAlone(t *testing.T) {
 	scheme := runtime.NewScheme()
 	if err := errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha2.AddToScheme(scheme)); err != nil {
 		t.Fatal(err)
 	}
-	about := func(name, member string) metav1.ObjectMeta {
+	metadata := func(name, member string) metav1.ObjectMeta {
 		labels := resource.Labels("c", "u", "member")
 		labels[v1alpha2.LabelMember] = member
 		return metav1.ObjectMeta{Namespace: "n", Name: name, UID: types.UID(name), Labels: labels}
 	}
 	claim := func(name, member, aside string) *corev1.PersistentVolumeClaim {
-		c := &corev1.PersistentVolumeClaim{ObjectMeta: about(name, member)}
+		c := &corev1.PersistentVolumeClaim{ObjectMeta: metadata(name, member)}
 		if aside != "" {
 			c.Labels[v1alpha2.LabelSetAside] = aside
 		}
 		return c
 	}
 	cluster := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "c", UID: "u"}}
-	m := &v1alpha2.EtcdMember{ObjectMeta: about("c-1", "c-1"), Spec: v1alpha2.EtcdMemberSpec{PeerURL: "http://c-1"}}
+	m := &v1alpha2.EtcdMember{ObjectMeta: metadata("c-1", "c-1"), Spec: v1alpha2.EtcdMemberSpec{PeerURL: "http://c-1"}}
 	m.OwnerReferences = []metav1.OwnerReference{{Kind: "EtcdCluster", Name: "c", UID: "u", Controller: new(true)}}
 	reader := fake.NewClientBuilder().WithScheme(scheme).WithObjects(
 		cluster, m, claim("clone", "c-1", ""), claim("data-c-1", "c-1", ""), claim("of-a-voter", "c-1", ""),
@@ -121,21 +123,22 @@ func TestClonesOfVolumesAreLeftAlone(t *testing.T) {
 	}
 }
 
+// Only a change of the minor version depends on a recent snapshot. The member runs 3.6.16.
 // A spec without a version keeps the recorded one, so it does not count as a change of the minor version.
 func TestSnapshotsAreNotListedUnlessTheMinorVersionChanges(t *testing.T) {
 	scheme := runtime.NewScheme()
 	if err := errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha2.AddToScheme(scheme)); err != nil {
 		t.Fatal(err)
 	}
-	for claim, tc := range map[string]struct {
-		asked, recorded string
-		read            bool
+	for name, tc := range map[string]struct {
+		asked, recorded string // spec.version and status.wantedVersion
+		read            bool   // the EtcdSnapshots are listed
 	}{
 		"the spec names the members' version": {"3.6.16", "3.6.16", false},
 		"the spec names no version":           {"", "3.6.16", false},
 		"the spec names the next minor":       {"3.7.4", "3.6.16", true},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "c", UID: "u"}}
 			c.Spec.Version, c.Status.WantedVersion = tc.asked, tc.recorded
 			m := &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "c-1", Labels: resource.Labels(c.Name, c.UID, "member")}}
@@ -144,7 +147,7 @@ func TestSnapshotsAreNotListedUnlessTheMinorVersionChanges(t *testing.T) {
 			read := false
 			reader := fake.NewClientBuilder().WithScheme(scheme).WithObjects(c, m).WithInterceptorFuncs(interceptor.Funcs{
 				List: func(ctx context.Context, api client.WithWatch, list client.ObjectList, options ...client.ListOption) error {
-					if _, of := list.(*v1alpha2.EtcdSnapshotList); of {
+					if _, ok := list.(*v1alpha2.EtcdSnapshotList); ok {
 						read = true
 					}
 					return api.List(ctx, list, options...)
@@ -160,6 +163,7 @@ func TestSnapshotsAreNotListedUnlessTheMinorVersionChanges(t *testing.T) {
 	}
 }
 
+// A startup check is a Pod, named CLUSTER-rehearsal, that tries new settings. It must count neither as a member's Pod nor as a leftover.
 func TestOnlyTheClustersOwnStartupCheckIsRead(t *testing.T) {
 	scheme := runtime.NewScheme()
 	if err := errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha2.AddToScheme(scheme)); err != nil {

@@ -15,8 +15,8 @@ import (
 func TestNextPeerURLFollowsMemberList(t *testing.T) {
 	const plain, secured = "http://c-a.c.n.svc:2380", "https://c-a.c.n.svc:2380"
 	for name, tc := range map[string]struct {
-		listed string // empty if the list cannot be read
-		want   string
+		listed string // the member's peer URL in etcd's member list; empty if the list cannot be read
+		want   string // the peer URL for the member's next start
 	}{
 		"listed with the plain URL": {plain, plain},
 		"listed with the TLS URL":   {secured, secured},

@@ -28,6 +28,8 @@ func node(name string, change func(*corev1.Node)) *corev1.Node {
 
 func cordoned(n *corev1.Node) { n.Spec.Unschedulable = true }
 
+// The member runs on the cordoned node n1, and its affinity excludes nodes with the label "slow". Only n2 and n5 can take it: n3 is
+// cordoned, n4 has a NoSchedule taint, n6 is slow, and n7 is not ready. The taint PreferNoSchedule of n5 does not exclude a node.
 func TestFreePlacesAreNodesThatAcceptTheMember(t *testing.T) {
 	taint := func(effect corev1.TaintEffect) func(*corev1.Node) {
 		return func(n *corev1.Node) { n.Spec.Taints = []corev1.Taint{{Key: "dedicated", Effect: effect}} }
@@ -58,6 +60,7 @@ func TestCordonedIsUnknownIfTheNodeObjectIsMissing(t *testing.T) {
 }
 
 // To move a member means to replace it with one on another node. Moves that are finished, given up or an hour old do not count.
+// Neither does the replacement of a failed member ("heals"). So only the cluster "moves" counts.
 func TestMovesOfOtherClustersAreCounted(t *testing.T) {
 	began := noon.Add(-time.Minute)
 	moving := func(name, reason, givenUp string, members ...string) client.Object {
