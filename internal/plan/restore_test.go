@@ -5,13 +5,15 @@ import (
 	"testing"
 )
 
+// TestWhichSnapshotsAreUsable restores into a cluster with etcd 3.6.16 and a quota of 512 MiB, of which the database may fill 90 %.
+// An unknown or invalid version is no obstacle here, because the restore checks it later, when it reads the snapshot.
 func TestWhichSnapshotsAreUsable(t *testing.T) {
 	usable := Source{Name: "nightly", Found: true, Complete: true, EtcdVersion: "3.6.16"}
 	for _, tc := range []struct {
-		claim  string
+		name   string
 		change func(*Source)
 		reason string // empty if the snapshot is usable
-		says   string
+		says   string // part of the obstacle
 	}{
 		{"a complete snapshot", func(*Source) {}, "", ""},
 		{"an older minor version", func(s *Source) { s.EtcdVersion = "3.5.35" }, "", ""},
@@ -20,8 +22,8 @@ func TestWhichSnapshotsAreUsable(t *testing.T) {
 		{"an invalid version", func(s *Source) { s.EtcdVersion = "new" }, "", ""},
 		{"unusable: a newer minor version", func(s *Source) { s.EtcdVersion = "3.7.0" }, reasonSnapshotTooNew, "spec.version to 3.7.0"},
 		{"unusable: a newer major version", func(s *Source) { s.EtcdVersion = "4.0.0" }, reasonSnapshotTooNew, "cannot read"},
-		{"a database with room below the quota", func(s *Source) { s.SizeBytes = 460 << 20 }, "", ""},
-		{"unusable: a database as large as the quota", func(s *Source) { s.SizeBytes = 500 << 20 },
+		{"a database just below 90 % of the quota", func(s *Source) { s.SizeBytes = 460 << 20 }, "", ""},
+		{"unusable: a database above 90 % of the quota", func(s *Source) { s.SizeBytes = 500 << 20 },
 			"QuotaBelowDatabase", "at least 582542300, and"},
 		{"unusable: a missing snapshot", func(s *Source) { *s = Source{Name: "nightly"} }, reasonRestoring, "does not exist"},
 		{"unusable: an incomplete snapshot", func(s *Source) { s.Complete, s.Message = false, "12 MiB" },
@@ -33,7 +35,7 @@ func TestWhichSnapshotsAreUsable(t *testing.T) {
 			s.VerificationFailed, s.Finding = true, "other keys"
 		}, reasonRestoreFailed, "other keys; to use it anyway, delete this EtcdCluster, and create it again"},
 	} {
-		t.Run(tc.claim, func(t *testing.T) {
+		t.Run(tc.name, func(t *testing.T) {
 			s := usable
 			tc.change(&s)
 			got := s.Usable("3.6.16", 512<<20)

@@ -25,7 +25,7 @@ func verifiedAt(name string, minutes float64, outcome VerificationOutcome) Sched
 
 // parseSnapshots parses "name@minute,mark,…". The marks are: ! failed, V verified, F verification failed, ? last verification
 // inconclusive, ~ verification in progress, * needed by a cluster, r<n> revision, c<id> cluster ID, w<minute> creation time by
-// the API server.
+// the API server. By default, a snapshot is complete, of cluster 1, and its revision is its position in the text.
 func parseSnapshots(t *testing.T, text string) (snapshots []ScheduledSnapshot) {
 	t.Helper()
 	for i, field := range strings.Fields(text) {
@@ -69,28 +69,30 @@ func parseNumber(t *testing.T, text string) float64 {
 	return n
 }
 
+// TestRetentionRules checks which complete snapshots expire. These stay under any rules: the newest one, the newest verified one,
+// and for each cluster ID the newest intact one. "Intact" means that no verification has found it damaged.
 func TestRetentionRules(t *testing.T) {
 	for name, c := range map[string]struct {
 		keep      Retention
-		now       float64
-		snapshots string
-		want      string // expired ones, the oldest first
+		now       float64 // minute on the operator's clock
+		snapshots string  // see parseSnapshots
+		want      string  // expired ones, the oldest first
 		suspended bool
 	}{
 		"without rules all are kept":              {Retention{}, 10, "a@1 b@2 c@3", "", false},
 		"keepLast keeps the last ones":            {Retention{KeepLast: 2}, 10, "a@1 b@2 c@3 d@4", "a b", false},
 		"names do not matter":                     {Retention{KeepLast: 2}, 10, "z@1 m@2 a@3", "z", false},
 		"the order in the list does not matter":   {Retention{KeepLast: 1}, 10, "a@3,r3 b@1,r1 c@2,r2", "b c", false},
-		"keepLast ignores failed snapshots":       {Retention{KeepLast: 2}, 10, "a@1 b@2,! c@3 d@4,! e@5,!", "", false},
+		"failed ones do not count for keepLast":   {Retention{KeepLast: 2}, 10, "a@1 b@2,! c@3 d@4,! e@5,!", "", false},
 		"keepFor keeps young ones":                {Retention{KeepFor: 3 * time.Minute}, 10, "a@5 b@6.5 c@8 d@10", "a b", false},
-		"one rule is enough":                      {Retention{KeepLast: 3, KeepFor: 3 * time.Minute}, 10, "a@1 b@2 c@6 d@10", "a", false},
+		"keepLast keeps what keepFor would drop":  {Retention{KeepLast: 3, KeepFor: 3 * time.Minute}, 10, "a@1 b@2 c@6 d@10", "a", false},
 		"the newest is always kept":               {Retention{KeepFor: time.Minute}, 100, "a@1 b@2", "a", true},
 		"the newest verified one is kept":         {Retention{KeepLast: 1}, 10, "a@1,V b@2,V c@3 d@4", "a c", false},
 		"the newest verified one never ages out":  {Retention{KeepFor: time.Minute}, 100, "a@1,V b@2 c@99", "b", false},
 		"an inconclusive retry keeps it verified": {Retention{KeepLast: 1}, 10, "a@1,V,? b@2 c@3", "b", false},
-		"keepLast ignores failed verifications":   {Retention{KeepLast: 2}, 10, "a@1 b@2 c@3,F d@4", "a", false},
-		"one that failed verification may expire": {Retention{KeepLast: 2}, 10, "a@1 b@2,F c@3 d@4", "a b", false},
-		"inconclusive ones do not hide a failure": {Retention{KeepLast: 2}, 10, "a@1 b@2 c@3,F,? d@4", "a", false},
+		"damaged ones do not count for keepLast":  {Retention{KeepLast: 2}, 10, "a@1 b@2 c@3,F d@4", "a", false},
+		"a damaged one expires like any other":    {Retention{KeepLast: 2}, 10, "a@1 b@2,F c@3 d@4", "a b", false},
+		"an inconclusive retry keeps it damaged":  {Retention{KeepLast: 2}, 10, "a@1 b@2 c@3,F,? d@4", "a", false},
 		"the newest intact one is always kept":    {Retention{KeepFor: time.Minute}, 100, "a@1 b@2 c@3,F", "a", true},
 		"the newest is kept even if damaged":      {Retention{KeepFor: time.Minute}, 100, "a@1,F b@2,F", "a", true},
 		"one that is being verified is kept":      {Retention{KeepLast: 1}, 10, "a@1 b@2,~ c@3", "a", false},
@@ -98,14 +100,14 @@ func TestRetentionRules(t *testing.T) {
 		"revisions order a cluster's snapshots":   {Retention{KeepLast: 2}, 10, "a@1 b@9000,r2 c@3 d@4", "a b", false},
 		"revisions win over a clock far behind":   {Retention{KeepLast: 2}, 10, "a@1 b@2 c@-5000000 d@-4999999", "a b", false},
 		"different clusters are ordered by time":  {Retention{KeepLast: 2}, 10, "a@1,c1,r900 b@2,c1,r901 c@3,c2,r5 d@4,c2,r6", "a", false},
-		"the previous cluster's newest is kept":   {Retention{KeepLast: 1}, 10, "a@1,c1 b@2,c1 c@3,c1,F d@4,c2 e@5,c2,V", "a c d", false},
+		"a former cluster keeps an intact one":    {Retention{KeepLast: 1}, 10, "a@1,c1 b@2,c1 c@3,c1,F d@4,c2 e@5,c2,V", "a c d", false},
 		"each former cluster keeps its newest":    {Retention{KeepLast: 2}, 10, "a@1,c1 b@2,c1 c@3,c2 d@4,c3 e@5,c3 f@6,c3", "a d", false},
 		"equal revisions are ordered by time":     {Retention{KeepLast: 2}, 10, "a@3,r7 b@1,r7 c@2,r7", "b", false},
-		// For keepFor, a snapshot must be old by two clocks: the operator's, and the API server's at the creation of the newest snapshot.
+		// For keepFor, a snapshot mustStay be old by two clocks: the operator's, and the API server's at the creation of the newest snapshot.
 		// A suspended schedule creates no snapshots, so only the operator's clock counts.
 		"a clock that is ahead deletes nothing":   {Retention{KeepFor: 3 * time.Minute}, 500000, "a@1 b@2 c@500000,w3", "", false},
 		"clock ahead and newest failed: all stay": {Retention{KeepFor: 3 * time.Minute}, 500000, "a@1 b@2 c@500000,w3,!", "", false},
-		"time that has really passed counts":      {Retention{KeepFor: 3 * time.Minute}, 500000, "a@1 b@2 c@500000", "a b", false},
+		"old by both clocks: they expire":         {Retention{KeepFor: 3 * time.Minute}, 500000, "a@1 b@2 c@500000", "a b", false},
 		"old ones expire while suspended":         {Retention{KeepFor: 3 * time.Minute}, 500000, "a@1 b@2", "a", true},
 		"snapshots from the future are kept":      {Retention{KeepFor: 3 * time.Minute}, 2, "a@5000,w1 b@5001,w2", "", false},
 	} {
@@ -122,7 +124,8 @@ func TestRetentionRules(t *testing.T) {
 	}
 }
 
-// TestSnapshotsOfThePresentClusterAreTheNewest has a cluster that was restored after its clock had been ahead for a while.
+// TestSnapshotsOfThePresentClusterAreTheNewest has snapshots of cluster 1, taken while the clock was far ahead, and of cluster 2, which
+// was restored from it later. If the present cluster is known to be 2, a expires. If it is unknown, the times decide, and c expires.
 func TestSnapshotsOfThePresentClusterAreTheNewest(t *testing.T) {
 	s := Schedule{
 		Now: at(10), Retention: Retention{KeepLast: 2},
@@ -131,7 +134,7 @@ func TestSnapshotsOfThePresentClusterAreTheNewest(t *testing.T) {
 	for cluster, want := range map[string]string{"2": "a", "": "c"} {
 		s.ClusterID = cluster
 		if expired := s.Expired(); len(expired) != 1 || expired[0].Name != want {
-			t.Errorf("cluster %q: expired %v", cluster, expired)
+			t.Errorf("present cluster %q: expired %v, want only %s", cluster, expired, want)
 		}
 	}
 }
@@ -151,7 +154,7 @@ func TestExpiredSnapshotsAreDeletedOneAtATime(t *testing.T) {
 	expect(DeleteSnapshot{"b"}, "deleting b and its data: it has expired, because retention is keepLast 1")
 	s.Snapshots[0].DeletingSince = s.Now
 	expect(Nothing{}, "")
-	s.Snapshots[0].DeletingSince = s.Now.Add(-100 * time.Hour) // its store refuses, and would refuse the next one too
+	s.Snapshots[0].DeletingSince = s.Now.Add(-100 * time.Hour) // the store refuses to delete b, so a in the same store has to wait
 	expect(Nothing{}, "")
 	s.Snapshots[1].Store = "another store"
 	expect(MarkForDeletion{"a"}, "")
@@ -161,7 +164,7 @@ func TestExpiredSnapshotsAreDeletedOneAtATime(t *testing.T) {
 
 func TestOnlyTheLastThreeFailedSnapshotsAreKept(t *testing.T) {
 	s := scheduleAt(0.5, func(s *Schedule) { s.Snapshots = parseSnapshots(t, "d@1,! c@2,! b@3,! a@4,! z@5") })
-	if d := NextSchedule(s); d.Step != ScheduleStep(MarkForDeletion{"d"}) { // the failed attempt may have stored everything
+	if d := NextSchedule(s); d.Step != ScheduleStep(MarkForDeletion{"d"}) { // d may have stored data although it failed
 		t.Errorf("got %#v: %s", d.Step, d.Message)
 	}
 	s.Snapshots[0].DeletesData = true
@@ -170,7 +173,7 @@ func TestOnlyTheLastThreeFailedSnapshotsAreKept(t *testing.T) {
 	}
 	s.Snapshots[0].DeletingSince, s.Retention.KeepLast = s.Now, 1
 	s.Snapshots = append(s.Snapshots, parseSnapshots(t, "y@4,r1")...)
-	if d := NextSchedule(s); d.Step != ScheduleStep(MarkForDeletion{"y"}) { // nothing waits for data that may not exist
+	if d := NextSchedule(s); d.Step != ScheduleStep(MarkForDeletion{"y"}) { // y does not wait for the deletion of the failed d
 		t.Errorf("during the deletion got %#v: %s", d.Step, d.Message)
 	}
 	s.Snapshots = s.Snapshots[1 : len(s.Snapshots)-1]
@@ -179,6 +182,8 @@ func TestOnlyTheLastThreeFailedSnapshotsAreKept(t *testing.T) {
 	}
 }
 
+// TestNewestSnapshotIsVerifiedOncePerPeriod uses a period of 10 minutes unless a case changes it. An inconclusive verification is repeated
+// after 10 minutes, or after the period if that is shorter. For the notation of the snapshots, see parseSnapshots.
 func TestNewestSnapshotIsVerifiedOncePerPeriod(t *testing.T) {
 	for name, c := range map[string]struct {
 		now       float64
@@ -198,9 +203,9 @@ func TestNewestSnapshotIsVerifiedOncePerPeriod(t *testing.T) {
 		"none without a period":                           {5, "a@1", func(s *Schedule) { s.VerificationPeriod = 0 }, Nothing{}},
 		"verifications from the future do not count":      {5, "a@500,V b@2", nil, RequestVerification{"b"}},
 		"a suspended schedule still verifies":             {5, "a@1", func(s *Schedule) { s.Suspended = true }, RequestVerification{"a"}},
-		"an inconclusive one is repeated soon":            {11.5, "a@1.5", lastWasInconclusive(time.Hour), RequestVerification{"a"}},
-		"an inconclusive one is not repeated at once":     {11, "a@1.5", lastWasInconclusive(time.Hour), Nothing{}},
-		"an inconclusive one waits out a 5-minute period": {6, "a@1.5", lastWasInconclusive(5 * time.Minute), Nothing{}},
+		"inconclusive: repeated after 10 minutes":         {11.5, "a@1.5", lastWasInconclusive(time.Hour), RequestVerification{"a"}},
+		"inconclusive: not repeated within 10 minutes":    {11, "a@1.5", lastWasInconclusive(time.Hour), Nothing{}},
+		"inconclusive: no repeat within a short period":   {6, "a@1.5", lastWasInconclusive(5 * time.Minute), Nothing{}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := Schedule{Now: at(c.now), Snapshots: parseSnapshots(t, c.snapshots), VerificationPeriod: 10 * time.Minute, Overlap: OverlapForbid}
@@ -226,6 +231,7 @@ func addHangingSnapshot(s *Schedule) {
 	s.Snapshots[len(s.Snapshots)-1].DeletingSince = s.Now.Add(-deletionTimeout)
 }
 
+// lastWasInconclusive gives the first snapshot an inconclusive verification at minute 1.5, and sets the period of verifications.
 func lastWasInconclusive(period time.Duration) func(*Schedule) {
 	return func(s *Schedule) {
 		s.Snapshots[0].Verification = Verification{StartedAt: at(1.5), Outcome: VerificationInconclusive}
@@ -255,7 +261,7 @@ func TestLastGoodSnapshotsNeverExpire(t *testing.T) {
 		for _, expired := range s.Expired() {
 			gone[expired.Name] = true
 		}
-		newest, whole, verified := true, 0, 0
+		newest, intact, verified := true, 0, 0
 		for _, o := range slices.Backward(s.Snapshots) {
 			if !o.Complete {
 				if gone[o.Name] {
@@ -263,40 +269,42 @@ func TestLastGoodSnapshotsNeverExpire(t *testing.T) {
 				}
 				continue
 			}
-			must := newest
+			mustStay := newest
 			newest = false
 			if o.Finding != VerificationFailed {
-				must = must || whole == 0 || whole < s.Retention.KeepLast
-				whole++
+				mustStay = mustStay || intact == 0 || intact < s.Retention.KeepLast
+				intact++
 			}
 			if o.Finding == VerificationPassed {
-				must = must || verified == 0
+				mustStay = mustStay || verified == 0
 				verified++
 			}
-			if must && gone[o.Name] {
-				t.Fatalf("%s expires", o.Name)
+			if mustStay && gone[o.Name] {
+				t.Fatalf("%s expires, but has to be kept", o.Name)
 			}
 		}
 	})
 }
 
+// TestClaimHasRoomForTheSnapshotsThatRetentionKeeps checks the size of the PersistentVolumeClaim of a schedule that runs every minute.
+// The minimum holds the kept snapshots and one more, and a new claim is twice as large.
 func TestClaimHasRoomForTheSnapshotsThatRetentionKeeps(t *testing.T) {
 	const database = 1 << 30
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		keep      Retention
 		snapshots string
-		count     int64
+		kept      int64 // how many snapshots retention keeps
 	}{
 		"the last five":                         {Retention{KeepLast: 5}, "", 5},
 		"those of an hour, one each minute":     {Retention{KeepFor: time.Hour}, "", 60},
 		"young ones count for keepLast as well": {Retention{KeepLast: 5, KeepFor: time.Hour}, "", 60},
-		"without rules":                         {Retention{}, "", keptWithoutRule},
-		"one of each former cluster":            {Retention{KeepLast: 5}, "a@1,c1 b@2,c1 c@3,c2 d@4,c3", 7},
+		"without rules, a default number":       {Retention{}, "", keptWithoutRule},
+		"one more for each former cluster":      {Retention{KeepLast: 5}, "a@1,c1 b@2,c1 c@3,c2 d@4,c3", 7},
 	} {
 		s := Schedule{Now: at(0), Retention: tc.keep, Snapshots: parseSnapshots(t, tc.snapshots)}
 		s.Next = func(after time.Time) time.Time { return after.Truncate(time.Minute).Add(time.Minute) }
-		if size, minimum := s.ClaimSize(database); minimum != (tc.count+1)*database || size != 2*minimum {
-			t.Errorf("%s: got a size of %d GiB and a minimum of %d GiB", claim, size>>30, minimum>>30)
+		if size, minimum := s.ClaimSize(database); minimum != (tc.kept+1)*database || size != 2*minimum {
+			t.Errorf("%s: got a size of %d GiB and a minimum of %d GiB", name, size>>30, minimum>>30)
 		}
 	}
 }

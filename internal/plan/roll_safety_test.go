@@ -9,7 +9,8 @@ func (w *world) isWhole() bool {
 	return w.count(isStayingMember) == w.want && w.count(isWell) == w.n
 }
 
-// mayRenew reports whether the operator may create one member more than wanted.
+// mayRenew reports whether the operator may create one member more than wanted, to replace a member that cannot get the target template
+// by a restart.
 func (w *world) mayRenew() bool {
 	return w.isWhole() && (w.needsNewMembers || w.memory) && w.any(func(m realMember) bool { return m.template != w.target() })
 }
@@ -76,7 +77,7 @@ func (w *world) updateViolation(i int) string {
 	others.drop(i)
 	healthy := others.count(func(o realMember) bool { return healthyVoter(o) && o.ready && !isPodOutdated(o) && !o.leaving })
 	serves := healthyVoter(m) && !isPodOutdated(m) // a member that is about to restart may get yet another template
-	isTested := w.hasNewTarget() && m.template == w.recordedTemplate &&
+	otherIsTrying := w.hasNewTarget() && m.template == w.recordedTemplate &&
 		others.any(func(o realMember) bool { return o.template == w.target() && o.process != up })
 	return first(
 		unless(m.template != w.target() && !w.needsNewMembers && !w.memory,
@@ -88,12 +89,12 @@ func (w *world) updateViolation(i int) string {
 		unless(m.role != Voter || m.process != unreachable || isPodOutdated(m) || !w.hasQuorum() || w.connected()-1 >= majority(w.voters()),
 			"no majority is left without it"),
 		unless(w.leader != i || !serves || healthy == 0, "restarts the leader although another voter could lead"),
-		unless(!isTested || m.process != up, "a second member gets the new template before the first one is ready"),
+		unless(!otherIsTrying || m.process != up, "a second member gets the new template before the first one is ready"),
 		unless(!w.hasNewTarget() || m.template != w.recordedTemplate || m.process != starting && m.process != noPod && !m.paused || w.overdue,
 			"a member that may recover with its template gets an untested one"))
 }
 
-// recordViolation returns why a template must not be recorded as the one to roll back to, or as failed.
+// recordViolation returns why a template must not be recorded as the one to roll back to, or as failed. It is empty if the step is safe.
 func (w *world) recordViolation(s Step) string {
 	if f, ok := s.(RecordFailure); ok {
 		m := *w.memberNamed(f.Name)

@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
-// clusterToRoll returns a healthy cluster of n voters that all need a restart.
+// clusterToRoll returns a healthy cluster of n voters that all need a restart. leader is the index of the one that leads.
 func clusterToRoll(n, leader int) Cluster {
 	c := Cluster{Want: n, ClusterID: 1, ObservedID: 1, Listed: true, OrdinalsRecorded: true}
 	for i := range n {
@@ -57,6 +57,8 @@ func TestRollKeepsQuorumAndUpdatesAllMembers(t *testing.T) {
 	}
 }
 
+// playRoll takes the planner's steps until the rollout ends. It expects one restart for each member, never of the leader unless that is the
+// only member, and at most one handover of the leadership. Of three or more members, only one may be down at a time.
 func playRoll(t *testing.T, c Cluster) {
 	t.Helper()
 	n, restarts, handovers := len(c.Members), 0, 0
@@ -64,8 +66,8 @@ func playRoll(t *testing.T, c Cluster) {
 		if healthy := c.HealthyVoters(); n > 2 && (healthy < n-1 || healthy < quorum.Size(n)) {
 			t.Fatalf("%d of %d voters are healthy", healthy, n)
 		}
-		if apart := c.count(func(m Member) bool { return m.ListedPeerURL != m.NextPeerURL }); apart > 1 {
-			t.Fatalf("etcd lists %d members under a URL where they do not listen", apart)
+		if misplaced := c.count(func(m Member) bool { return m.ListedPeerURL != m.NextPeerURL }); misplaced > 1 {
+			t.Fatalf("etcd lists %d members under a URL where they do not listen", misplaced)
 		}
 		switch s := Next(c).Step.(type) {
 		case UpdatePeerURL:

@@ -187,6 +187,7 @@ func stepViolation(w *world, s Step) string {
 	return ""
 }
 
+// listKnown complains if the operator cannot read the member list of etcd.
 func (w *world) listKnown() string {
 	return unless(w.answers(), "changes the membership without the member list")()
 }
@@ -199,17 +200,17 @@ func isReplacementRecorded(m realMember) bool {
 func (w *world) replacementViolation(m realMember, reason string) string {
 	if IsMove(reason) {
 		return first(
-			unless(m.cordoned && w.hasFreeNode && w.want <= 2 && !w.manualReplacement, "moves a member that can stay, or nowhere"),
+			unless(m.cordoned && w.hasFreeNode && w.want <= 2 && !w.manualReplacement, "moves a member that can stay, or that no free node takes"),
 			unless(w.n == w.want && w.reachable() == w.want && w.voters() == w.want, "moves a member of a cluster that is not whole"))
 	}
-	next := func(o realMember) bool {
+	canProceed := func(o realMember) bool {
 		return isReplacementRecorded(o) && o.role == Voter && w.removalViolation(o) == ""
 	}
 	return first(
 		unless(m.lost || m.replacementRequested || m.role == Learner && w.overdue, "replaces a member that is not lost"),
 		unless(!m.leaving && !m.replacementRecorded, "replaces a member twice"),
-		unless(m.role != Voter || !w.any(next), "another replacement has to continue first"),
-		unless(!w.budgetSpent || m.replacementRequested, "the budget is spent"),
+		unless(m.role != Voter || !w.any(canProceed), "another replacement has to continue first"),
+		unless(!w.budgetSpent || m.replacementRequested, "replaces a member although the limit of replacements is reached"),
 		unless(!w.manualReplacement || m.role != Voter || m.replacementRequested, "replaces a voter without a request in manual mode"),
 		func() string {
 			if m.role == Unlisted || w.voters() == 1 && healthyVoter(m) { // its replacement joins first
@@ -253,7 +254,8 @@ func (w *world) pauseViolation(i int) string {
 		unless(w.leader != i || w.members[i].process != up || !isOtherActive, "pauses the leader before the others have stopped"))
 }
 
-// TestAllowedMembershipChangesAreSafe checks whether any member may be added, promoted or removed, even where no rule would do it.
+// TestAllowedMembershipChangesAreSafe asks MayAdd, MayPromote and MayRemove about every member, even where no rule would take that
+// step. Each change that they allow has to be safe in the true state of the cluster.
 func TestAllowedMembershipChangesAreSafe(t *testing.T) {
 	var c Cluster
 	check := func(w *world, m string, refusal Refusal, complaint string) {
@@ -266,12 +268,12 @@ func TestAllowedMembershipChangesAreSafe(t *testing.T) {
 			w.observe(&c)
 			check(w, "a new member", MayAdd(c, Member{}), first(w.listKnown, w.additionViolation))
 			for _, m := range c.Members {
-				is := *w.memberNamed(m.Name)
+				actual := *w.memberNamed(m.Name)
 				if m.Role == Learner {
-					check(w, m.Name, MayPromote(c, m), w.promotionViolation(is))
+					check(w, m.Name, MayPromote(c, m), w.promotionViolation(actual))
 				}
 				if m.Role != Unlisted {
-					check(w, m.Name, MayRemove(c, m), first(w.listKnown, func() string { return w.removalViolation(is) }))
+					check(w, m.Name, MayRemove(c, m), first(w.listKnown, func() string { return w.removalViolation(actual) }))
 				}
 			}
 		})
@@ -302,21 +304,21 @@ func TestNoStepWhileDisabledOrUnformedWithANameConflict(t *testing.T) {
 // TestNameConflictDoesNotStopRepairsOfAFormedCluster gives a formed cluster a name conflict with a foreign object. All rules before
 // await-objects have to decide as they do without the conflict. If none of them applies, the decision has to report the conflict.
 func TestNameConflictDoesNotStopRepairsOfAFormedCluster(t *testing.T) {
-	place := func(d Decision) int {
+	ruleIndex := func(d Decision) int {
 		i := slices.IndexFunc(rules, func(r rule) bool { return r.name == d.Rule })
 		if i < 0 {
 			return len(rules)
 		}
 		return i
 	}
-	reporting := place(Decision{Rule: "await-objects"})
+	reporting := ruleIndex(Decision{Rule: "await-objects"})
 	var c Cluster
 	eachMultiset(0, 1, 3, func(w world) {
 		for w.want = range 4 {
 			w.observe(&c)
-			free := Next(c)
+			free := Next(c) // the decision without the conflict
 			c.NameConflicts = []string{"Service demo"}
-			if d := Next(c); place(free) < reporting && d != free || place(free) >= reporting && d.Reason != "NameTaken" {
+			if d := Next(c); ruleIndex(free) < reporting && d != free || ruleIndex(free) >= reporting && d.Reason != "NameTaken" {
 				t.Fatalf("%s %s, and without the conflict %s %s\n%s", d.Reason, describe(d.Step), free.Reason, describe(free.Step), describeWorld(&w))
 			}
 		}

@@ -14,7 +14,7 @@ import (
 // TestScenarios runs the scenarios in testdata/next. Record changes with -rewrite, then review the diff: users will see these messages.
 //
 // A scenario is a command "next" with facts about the cluster, and one line for each member: its name, keys of the map words (below) and,
-// after " # ", its problem. A line that begins with "unknown" is an unknown member of etcd.
+// after " # ", its problem. A line that begins with "unknown" is an entry in etcd's member list without an EtcdMember.
 func TestScenarios(t *testing.T) {
 	datadriven.Walk(t, "testdata/next", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
@@ -248,7 +248,7 @@ func parseUnknownMember(f []string) UnknownMember {
 	return s
 }
 
-// words are the facts about a member. "well" is a voter without any problem.
+// words maps each word that a scenario can say about a member to the fields that it sets. "well" is a voter without any problem.
 var words = map[string]func(*Member){
 	"well": func(m *Member) {
 		m.Role, m.Admitted, m.Recorded, m.VolumeMarked, m.RecordedVoter = Voter, true, true, true, true
@@ -377,7 +377,7 @@ var words = map[string]func(*Member){
 	"labelled":            func(m *Member) { m.Labelled = true },
 	"being-deleted":       func(m *Member) { m.BeingDeleted = true },
 	"needs-medium":        func(m *Member) { m.NeedsReplacement = "storage.medium" },
-	"needs-tls-in-memory": func(m *Member) { m.NeedsReplacement, m.Urgent = "tls", true }, // in memory
+	"needs-tls-in-memory": func(m *Member) { m.NeedsReplacement, m.Urgent = "tls", true },
 }
 
 func parseMember(t *testing.T, d *datadriven.TestData, i int, line string) Member {

@@ -29,10 +29,10 @@ func activeSnapshot(name string) ScheduledSnapshot {
 
 func TestRunIsTakenOrSkipped(t *testing.T) {
 	for name, c := range map[string]struct {
-		now     float64
+		now     float64 // minutes since the creation of the schedule, which runs every minute
 		change  func(*Schedule)
 		want    ScheduleStep
-		missed  int64
+		missed  int64 // runs that get no snapshot
 		message string
 	}{
 		"nothing is due before the first run": {0.9, nil, Nothing{}, 0, ""},
@@ -46,13 +46,14 @@ func TestRunIsTakenOrSkipped(t *testing.T) {
 		"a run past its deadline is skipped": {5.5, func(s *Schedule) { s.Deadline = 29 * time.Second }, SkipRun{at(5)}, 5,
 			"it is 30s late, more than startingDeadlineSeconds (29)"},
 		"a run at its deadline is taken": {5.5, func(s *Schedule) { s.Deadline = 30 * time.Second }, TakeSnapshot{at(5)}, 4, ""},
-		"runs from before the schedule was created again are ignored": {0.5, func(s *Schedule) {
+		"runs from before the creation of the schedule are ignored": {0.5, func(s *Schedule) {
 			s.Snapshots = []ScheduledSnapshot{{Name: "a", Due: at(-60), Complete: true}}
 		}, Nothing{}, 0, ""},
 		"a suspended schedule takes no snapshot": {5, func(s *Schedule) { s.Suspended = true }, Nothing{}, 0, ""},
 		"an invalid schedule takes no snapshot":  {5, func(s *Schedule) { s.Next, s.Problem = nil, "no" }, Nothing{}, 0, ""},
 		"a run without its cluster is skipped":   {1, func(s *Schedule) { s.ClusterMissing = true }, SkipRun{at(1)}, 1, "does not exist"},
 		"a run of a paused cluster is skipped":   {1, func(s *Schedule) { s.ClusterPaused = true }, SkipRun{at(1)}, 1, "paused"},
+		// Forbid, Allow and Replace are the values of concurrencyPolicy. Forbid applies unless a case sets another one.
 		"Forbid skips a run while another snapshot is in progress": {1, func(s *Schedule) {
 			s.Snapshots = []ScheduledSnapshot{activeSnapshot("a")}
 		}, SkipRun{at(1)}, 1, "a is not complete, and concurrencyPolicy is Forbid"},
@@ -64,15 +65,15 @@ func TestRunIsTakenOrSkipped(t *testing.T) {
 			a.DeletingSince = at(1).Add(-deletionTimeout)
 			s.Snapshots = []ScheduledSnapshot{a}
 		}, TakeSnapshot{at(1)}, 0, ""},
-		"Replace deletes the snapshot in progress first": {1, func(s *Schedule) {
+		"Replace deletes the snapshot in progress once it is marked": {1, func(s *Schedule) {
 			a := activeSnapshot("a")
 			a.DeletesData = true
 			s.Overlap, s.Snapshots = OverlapReplace, []ScheduledSnapshot{a}
 		}, DeleteSnapshot{"a"}, 0, "concurrencyPolicy is Replace"},
-		"Replace deletes its data too": {1, func(s *Schedule) {
+		"Replace first marks the snapshot in progress, so that its data is deleted too": {1, func(s *Schedule) {
 			s.Overlap, s.Snapshots = OverlapReplace, []ScheduledSnapshot{activeSnapshot("a")}
 		}, MarkForDeletion{"a"}, 0, "concurrencyPolicy is Replace"},
-		"Replace then takes the run": {1, func(s *Schedule) {
+		"Replace takes the run once the snapshot in progress is being deleted": {1, func(s *Schedule) {
 			a := activeSnapshot("a")
 			a.DeletingSince = at(1)
 			s.Overlap, s.Snapshots = OverlapReplace, []ScheduledSnapshot{a}
@@ -126,9 +127,9 @@ func TestScheduleKeepsItsRateAfterAClockJump(t *testing.T) {
 		"back by 10 years":    {-10 * year, 30},
 	} {
 		t.Run(name, func(t *testing.T) {
-			asked := 0
+			nextCalls := 0
 			s := scheduleAt(0, nil)
-			s.Next = func(after time.Time) time.Time { asked++; return minutely(after) }
+			s.Next = func(after time.Time) time.Time { nextCalls++; return minutely(after) }
 			taken := map[time.Time]bool{}
 			run := func(minutes int) (n int) {
 				end := s.Now.Add(time.Duration(minutes) * time.Minute)
@@ -163,8 +164,8 @@ func TestScheduleKeepsItsRateAfterAClockJump(t *testing.T) {
 			if n := run(30); n < c.want-1 || n > c.want+1 {
 				t.Errorf("%d snapshots, want %d", n, c.want)
 			}
-			if asked > 3*maxCountedRuns {
-				t.Errorf("%d calls of Next", asked)
+			if nextCalls > 3*maxCountedRuns {
+				t.Errorf("%d calls of Next", nextCalls)
 			}
 		})
 	}
@@ -174,9 +175,9 @@ func TestCountOfMissedRunsIsLimited(t *testing.T) {
 	now := eight.AddDate(60, 0, 0).Add(30 * time.Second)
 	due, missed, found := lastRun(minutely, eight, now)
 	if !found || !due.Equal(now.Truncate(time.Minute)) || missed != maxCountedRuns {
-		t.Errorf("the last run is %s, after %d", due, missed)
+		t.Errorf("the last run is %s, after %d missed ones", due, missed)
 	}
-	half := func(after time.Time) time.Time { // only in the first half of a year
+	half := func(after time.Time) time.Time { // runs every minute, but only in the first half of a year
 		next := minutely(after)
 		if next.Month() > time.June {
 			return time.Date(next.Year()+1, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -188,6 +189,8 @@ func TestCountOfMissedRunsIsLimited(t *testing.T) {
 	}
 }
 
+// TestDeletionPolicyOfASchedule uses a schedule with the complete snapshot a. Cascades means deletionPolicy Delete, otherwise it is Retain.
+// A snapshot is marked before it is deleted, so that its data is deleted with it.
 func TestDeletionPolicyOfASchedule(t *testing.T) {
 	markedForDeletion := func(deleting time.Time) ScheduledSnapshot {
 		return ScheduledSnapshot{Name: "a", Complete: true, DeletesData: true, DeletingSince: deleting}
@@ -203,7 +206,7 @@ func TestDeletionPolicyOfASchedule(t *testing.T) {
 		}, MarkForDeletion{"a"}},
 		"with Retain the snapshots stay":        {func(s *Schedule) { s.Deleting, s.HasFinalizer = true, true }, RemoveFinalizer{}},
 		"without the finalizer nothing happens": {func(s *Schedule) { s.Deleting, s.Cascades = true, true }, Nothing{}},
-		"a snapshot that is being deleted already may keep its data": {func(s *Schedule) {
+		"a snapshot that is being deleted already is not marked, so it keeps its data": {func(s *Schedule) {
 			s.Deleting, s.HasFinalizer, s.Cascades, s.Snapshots[0].DeletingSince = true, true, true, at(1)
 		}, Nothing{}},
 		"marked snapshots are deleted": {func(s *Schedule) {
@@ -212,7 +215,7 @@ func TestDeletionPolicyOfASchedule(t *testing.T) {
 		"snapshots that are being deleted are waited for": {func(s *Schedule) {
 			s.Deleting, s.HasFinalizer, s.Cascades, s.Snapshots[0] = true, true, true, markedForDeletion(at(1))
 		}, Nothing{}},
-		"the schedule goes last": {func(s *Schedule) {
+		"the finalizer is removed when no snapshot is left": {func(s *Schedule) {
 			s.Deleting, s.HasFinalizer, s.Cascades, s.Snapshots = true, true, true, nil
 		}, RemoveFinalizer{}},
 	} {
@@ -239,11 +242,12 @@ func TestStatusThatAScheduleReports(t *testing.T) {
 			Standing{StatusStalled, "InvalidSchedule", "why"}},
 		"never due": {func(s *Schedule) { s.Next = func(time.Time) time.Time { return time.Time{} } }, ScheduleRecord{},
 			Standing{StatusStalled, "NeverDue", "spec.schedule names a date that never comes"}},
-		"no cluster": {func(s *Schedule) { s.ClusterMissing = true }, ScheduleRecord{Failures: 1},
+		"a missing cluster is reported before failed snapshots": {func(s *Schedule) { s.ClusterMissing = true }, ScheduleRecord{Failures: 1},
 			Standing{StatusWaiting, "ClusterMissing", "no snapshots are taken: the EtcdCluster does not exist or is being deleted"}},
-		"failed snapshots": {func(s *Schedule) { s.Suspended = true }, ScheduleRecord{Failures: 4, Failure: "a: full"},
+		"failed snapshots are reported even while suspended": {func(s *Schedule) { s.Suspended = true },
+			ScheduleRecord{Failures: 4, Failure: "a: full"},
 			Standing{StatusWaiting, "SnapshotFailed", "failed snapshots since the last success: 4; the last one: a: full"}},
-		"failed verification": {func(s *Schedule) {
+		"a failed verification is reported despite a later inconclusive one": {func(s *Schedule) {
 			s.Snapshots = []ScheduledSnapshot{
 				verifiedAt("a", 1, VerificationPassed), verifiedAt("b", 3, VerificationFailed), verifiedAt("c", 4, VerificationInconclusive),
 			}
@@ -257,7 +261,8 @@ func TestStatusThatAScheduleReports(t *testing.T) {
 		"inconclusive verification that the schedule did not request": {func(s *Schedule) {
 			s.Snapshots = []ScheduledSnapshot{verifiedAt("b", 1, VerificationInconclusive)}
 		}, ScheduleRecord{Success: Milestone{Snapshot: "b"}}, Standing{StatusReady, "SnapshotComplete", "the last snapshot is complete: b"}},
-		"full quota": {func(s *Schedule) { s.Refused = "exceeded quota" }, ScheduleRecord{Success: Milestone{Snapshot: "a"}},
+		"Kubernetes refuses a new EtcdSnapshot": {func(s *Schedule) { s.Refused = "exceeded quota" },
+			ScheduleRecord{Success: Milestone{Snapshot: "a"}},
 			Standing{StatusWaiting, "SnapshotRefused", "exceeded quota"}},
 		"missing Secret": {func(s *Schedule) {
 			s.Obstacle = Obstacle{Reason: "SecretMissing", Message: "Secret s is not there"}
@@ -270,9 +275,9 @@ func TestStatusThatAScheduleReports(t *testing.T) {
 			s.Deleting = true
 		}, ScheduleRecord{}, Standing{StatusWaiting, "SnapshotNotDeleted",
 			"a cannot be deleted: the store says 403; to keep the data and delete only the EtcdSnapshot, set deletionPolicy to Retain"}},
-		"deletion in progress": {func(s *Schedule) { addUndeletableSnapshot(s); s.Snapshots[0].DeletingSince = s.Now }, ScheduleRecord{},
-			Standing{StatusReady, "NoSnapshotYet", "no snapshot is complete yet"}},
-		"slow deletion of a failed snapshot": {func(s *Schedule) {
+		"a recent deletion is not reported": {func(s *Schedule) { addUndeletableSnapshot(s); s.Snapshots[0].DeletingSince = s.Now },
+			ScheduleRecord{}, Standing{StatusReady, "NoSnapshotYet", "no snapshot is complete yet"}},
+		"an overdue deletion of a failed snapshot is not reported": {func(s *Schedule) {
 			addUndeletableSnapshot(s)
 			s.Snapshots[0].Complete, s.Snapshots[0].Failed = false, true
 		}, ScheduleRecord{}, Standing{StatusReady, "NoSnapshotYet", "no snapshot is complete yet"}},
@@ -283,7 +288,7 @@ func TestStatusThatAScheduleReports(t *testing.T) {
 			Standing{StatusReady, "Suspended", "no snapshots are taken: spec.suspend is true"}},
 		"paused cluster": {func(s *Schedule) { s.ClusterPaused = true }, ScheduleRecord{},
 			Standing{StatusReady, "ClusterPaused", "no snapshots are taken while the cluster is paused"}},
-		"deleted schedule": {func(s *Schedule) { s.Deleting, s.Problem = true, "why" }, ScheduleRecord{},
+		"a deleted schedule reports no problem of its spec": {func(s *Schedule) { s.Deleting, s.Problem = true, "why" }, ScheduleRecord{},
 			Standing{StatusProgressing, "Deleting", "the schedule is being deleted; snapshots to delete first: 0"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -308,14 +313,16 @@ func TestDueTimesFollowTheSchedule(t *testing.T) {
 	hourly := func(after time.Time) time.Time { return after.Truncate(time.Hour).Add(time.Hour) }
 	s := scheduleAt(10, func(s *Schedule) { s.Next, s.VerificationPeriod = hourly, 2*time.Hour })
 	var record ScheduleRecord
+	// complete and verified are the minutes by which a newer complete and a newer verified snapshot are due; -1 means that none is due.
+	// A verified one is due one period after the first run that follows the last verified one.
 	expect := func(name string, complete, verified float64) {
 		t.Helper()
 		record = s.Record(record)
-		saved, proven := s.Due(record)
+		completeDue, verifiedDue := s.Due(record)
 		for _, due := range []struct {
 			got  time.Time
 			want float64
-		}{{saved, complete}, {proven, verified}} {
+		}{{completeDue, complete}, {verifiedDue, verified}} {
 			if due.want < 0 && due.got.IsZero() || due.want >= 0 && due.got.Equal(at(due.want)) {
 				continue
 			}
@@ -351,6 +358,7 @@ func TestFailuresOfDeletedSnapshotsStillCount(t *testing.T) {
 		return ScheduledSnapshot{Name: name, Created: at(minutes), EndedAt: at(minutes), Failed: true, Message: "full"}
 	}
 	var record ScheduleRecord
+	// step records a pass that sees these snapshots. It expects the number of failures since the last success, and the last failure.
 	step := func(want int, failure string, snapshots ...ScheduledSnapshot) {
 		t.Helper()
 		s := scheduleAt(10, func(s *Schedule) { s.Snapshots = snapshots })
@@ -372,7 +380,7 @@ func TestFailuresOfDeletedSnapshotsStillCount(t *testing.T) {
 	step(0, "", complete("a", 1), complete("d", 4))
 	step(1, "e: full", complete("a", 1), complete("d", 4), failed("e", 5))
 	step(1, "e: full", complete("d", 4), failed("e", 5), activeSnapshot("f"))
-	step(2, "f: it was deleted before it was complete", complete("d", 4), activeSnapshot("g")) // f was replaced
+	step(2, "f: it was deleted before it was complete", complete("d", 4), activeSnapshot("g")) // f was deleted while in progress
 }
 
 func TestLastSuccessStaysRecordedAfterItsSnapshotIsDeleted(t *testing.T) {

@@ -23,7 +23,7 @@ func snapshotWithAttempt(t plan.Attempt, record plan.SnapshotRecord) plan.Snapsh
 
 func TestNextStepOfASnapshot(t *testing.T) {
 	started := plan.SnapshotRecord{Phase: plan.SnapshotStarted, Attempts: 1}
-	broken := plan.SnapshotRecord{Phase: plan.SnapshotStarted, Attempts: 1, Ended: after(58)}
+	failureRecorded := plan.SnapshotRecord{Phase: plan.SnapshotStarted, Attempts: 1, Ended: after(58)}
 	complete := plan.SnapshotRecord{Phase: plan.SnapshotComplete, Attempts: 1}
 	failed := plan.Attempt{
 		Job: "s-1", Number: 1, State: plan.AttemptFailed, Reason: "StoreUnreachable", Message: "connection refused", Ended: after(58),
@@ -32,8 +32,8 @@ func TestNextStepOfASnapshot(t *testing.T) {
 	succeeded := plan.Attempt{Job: "s-1", Number: 1, State: plan.AttemptSucceeded}
 	final, stuck := failed, running
 	final.Final, stuck.Outdated, stuck.Message = true, true, "a ConfigMap is gone"
-	over := snapshotWithAttempt(failed, plan.SnapshotRecord{Phase: plan.SnapshotStarted, Attempts: 1, Ended: after(3596)})
-	over.Now = after(3597)
+	nearDeadline := snapshotWithAttempt(failed, plan.SnapshotRecord{Phase: plan.SnapshotStarted, Attempts: 1, Ended: after(3596)})
+	nearDeadline.Now = after(3597)
 	fresh := plan.Snapshot{Now: noon, Created: noon, Deadline: time.Hour}
 	with := func(s plan.Snapshot, change func(*plan.Snapshot)) plan.Snapshot {
 		change(&s)
@@ -52,7 +52,7 @@ func TestNextStepOfASnapshot(t *testing.T) {
 			plan.AddSnapshotFinalizer{}, plan.SnapshotPending, "", ""},
 		{"with deletionPolicy Retain the finalizer is removed", with(fresh, func(s *plan.Snapshot) { s.HasFinalizer = true }),
 			plan.RemoveSnapshotFinalizer{}, plan.SnapshotPending, "", ""},
-		{"a missing cluster is waited for", with(fresh, func(s *plan.Snapshot) {
+		{"a missing cluster is waited for, and reported before a missing Secret", with(fresh, func(s *plan.Snapshot) {
 			s.Cluster, s.Store = plan.Obstacle{Reason: "ClusterMissing", Message: "no db"}, plan.Obstacle{Reason: "SecretMissing", Message: "no s"}
 		}), plan.Nothing{}, plan.SnapshotPending, "ClusterMissing", "no db"},
 		{"a missing Secret is waited for", with(fresh, func(s *plan.Snapshot) {
@@ -66,7 +66,7 @@ func TestNextStepOfASnapshot(t *testing.T) {
 			plan.Nothing{}, plan.SnapshotStarted, "Saving", "Job s-1"},
 		{"an attempt that waits for an outdated object is ended", snapshotWithAttempt(stuck, started),
 			plan.DeleteJob{Job: "s-1"}, plan.SnapshotStarted, "Saving", "a ConfigMap is gone"},
-		{"a clock that is ahead of Kubernetes ends no attempt", with(snapshotWithAttempt(running, started), func(s *plan.Snapshot) {
+		{"an attempt overdue only by Kubernetes' clock continues", with(snapshotWithAttempt(running, started), func(s *plan.Snapshot) {
 			s.Saves[0].EndsBy = noon.Add(-time.Hour)
 		}), plan.Nothing{}, plan.SnapshotStarted, "Saving", "Job s-1"},
 		{"a successful attempt completes the snapshot", snapshotWithAttempt(succeeded, started), plan.Nothing{}, plan.SnapshotComplete,
@@ -77,12 +77,13 @@ func TestNextStepOfASnapshot(t *testing.T) {
 			"attempt 1 failed: connection refused; the next one begins 5s later"},
 		{"an attempt without a Job has failed", with(snapshotWithAttempt(failed, started), func(s *plan.Snapshot) { s.Saves = nil }),
 			plan.Nothing{}, plan.SnapshotStarted, "Interrupted", "its Job was deleted"},
-		{"after a final failure there is no other attempt", snapshotWithAttempt(final, started), plan.Nothing{}, plan.SnapshotFailed,
+		{"a failure that would recur fails the snapshot", snapshotWithAttempt(final, started), plan.Nothing{}, plan.SnapshotFailed,
 			"StoreUnreachable", "too"},
-		{"the next attempt waits", snapshotWithAttempt(failed, broken), plan.Nothing{}, plan.SnapshotStarted, "", ""},
-		{"the next attempt begins after the delay", with(snapshotWithAttempt(failed, broken), func(s *plan.Snapshot) { s.Now = after(63) }),
-			plan.RunAgent{Kind: plan.SaveAgent, Number: 2}, plan.SnapshotStarted, "Saving", "attempt 2"},
-		{"without enough time there is no other attempt", over, plan.Nothing{}, plan.SnapshotFailed, "DeadlineExceeded",
+		{"the next attempt waits for 5s", snapshotWithAttempt(failed, failureRecorded), plan.Nothing{}, plan.SnapshotStarted, "", ""},
+		{"the next attempt begins after the delay", with(snapshotWithAttempt(failed, failureRecorded), func(s *plan.Snapshot) {
+			s.Now = after(63)
+		}), plan.RunAgent{Kind: plan.SaveAgent, Number: 2}, plan.SnapshotStarted, "Saving", "attempt 2"},
+		{"without enough time there is no other attempt", nearDeadline, plan.Nothing{}, plan.SnapshotFailed, "DeadlineExceeded",
 			"attempt 1 failed: StoreUnreachable: connection refused"},
 		{"the Jobs of failed attempts are deleted, except the last one", plan.Snapshot{
 			Now: after(60), Created: noon, Deadline: time.Hour, Record: plan.SnapshotRecord{Phase: plan.SnapshotFailed, Attempts: 2},
@@ -99,6 +100,8 @@ func TestNextStepOfASnapshot(t *testing.T) {
 	}
 }
 
+// TestDataIsDeletedBeforeItsEtcdSnapshot starts from a complete EtcdSnapshot with deletionPolicy Delete that is being deleted. Saves are
+// the attempts to store its data, and Deletes the attempts to delete that data. RemoveSnapshotFinalizer lets the EtcdSnapshot go.
 func TestDataIsDeletedBeforeItsEtcdSnapshot(t *testing.T) {
 	given := plan.Snapshot{
 		Now: after(60), Created: noon, Deadline: time.Hour, Deleting: true, HasFinalizer: true, DeleteStored: true,
@@ -118,12 +121,12 @@ func TestDataIsDeletedBeforeItsEtcdSnapshot(t *testing.T) {
 		step    plan.SnapshotStep
 		message string
 	}{
-		{"an agent deletes the data", given, plan.RunAgent{Kind: plan.DeleteAgent, Number: 1}, ""},
+		{"a Job with the agent deletes the data", given, plan.RunAgent{Kind: plan.DeleteAgent, Number: 1}, ""},
 		{"with deletionPolicy Retain the data stays", with(func(s *plan.Snapshot) { s.DeleteStored = false }), plan.RemoveSnapshotFinalizer{},
 			""},
 		{"without an attempt there is no data", with(func(s *plan.Snapshot) { s.Record = plan.SnapshotRecord{} }),
 			plan.RemoveSnapshotFinalizer{}, ""},
-		{"a failed attempt may have stored something", with(func(s *plan.Snapshot) { s.Record.Phase = plan.SnapshotFailed }),
+		{"a failed snapshot may have left data, which is deleted", with(func(s *plan.Snapshot) { s.Record.Phase = plan.SnapshotFailed }),
 			plan.RunAgent{Kind: plan.DeleteAgent, Number: 1}, ""},
 		{"an unrecorded attempt is recorded first", with(func(s *plan.Snapshot) {
 			s.Record, s.Saves = plan.SnapshotRecord{}, []plan.Attempt{{Job: "s-1", Number: 1, State: plan.AttemptFailed}}
@@ -136,18 +139,18 @@ func TestDataIsDeletedBeforeItsEtcdSnapshot(t *testing.T) {
 		{"the end of the attempt is waited for", with(func(s *plan.Snapshot) {
 			s.Saves = []plan.Attempt{{Job: "s-1", Number: 1, JobDeleting: true}}
 		}), plan.Nothing{}, "s-1"},
-		{"if that takes long, the message says what to do", with(func(s *plan.Snapshot) {
+		{"if the Job does not end, the message says what to do", with(func(s *plan.Snapshot) {
 			s.Now, s.Saves = after(600), []plan.Attempt{{Job: "s-1", Number: 1, JobDeleting: true, JobDeletingSince: noon}}
 		}), plan.Nothing{}, "does not end: if its node is gone permanently"},
 		{"a running deletion is waited for", with(func(s *plan.Snapshot) { s.Deletes = deleteAttempt(plan.AttemptRunning) }), plan.Nothing{},
 			"s-delete-1"},
 		{"after the deletion the EtcdSnapshot goes", with(func(s *plan.Snapshot) { s.Deletes = deleteAttempt(plan.AttemptSucceeded) }),
 			plan.RemoveSnapshotFinalizer{}, ""},
-		{"data of others stays", with(func(s *plan.Snapshot) {
+		{"foreign data under the snapshot's name stays", with(func(s *plan.Snapshot) {
 			s.Deletes = deleteAttempt(plan.AttemptFailed)
 			s.Deletes[0].Foreign, s.Deletes[0].Final = true, true
 		}), plan.RemoveSnapshotFinalizer{}, ""},
-		{"the deletion of a namespace does not wait", with(func(s *plan.Snapshot) {
+		{"the data stays if the namespace is being deleted, because no Job can run there", with(func(s *plan.Snapshot) {
 			s.Ending, s.Store = true, plan.Obstacle{Reason: "SecretMissing"}
 		}), plan.RemoveSnapshotFinalizer{}, ""},
 		{"a failed deletion is reported with a remedy", with(func(s *plan.Snapshot) { s.Deletes = deleteAttempt(plan.AttemptFailed) }),
@@ -169,10 +172,10 @@ func TestDataIsDeletedBeforeItsEtcdSnapshot(t *testing.T) {
 		{"the deletion of a failed snapshot's data is retried within that hour", with(func(s *plan.Snapshot) {
 			s.Record.Phase, s.Now, s.DeletedAt, s.Deletes = plan.SnapshotFailed, after(3599), noon, deleteAttempt(plan.AttemptFailed)
 		}), plan.RunAgent{Kind: plan.DeleteAgent, Number: 2}, ""},
-		{"a deletion is not given up before its first attempt", with(func(s *plan.Snapshot) {
+		{"the deletion of a failed snapshot's data is tried at least once", with(func(s *plan.Snapshot) {
 			s.Record.Phase, s.Now, s.DeletedAt = plan.SnapshotFailed, after(9000), noon
 		}), plan.RunAgent{Kind: plan.DeleteAgent, Number: 1}, ""},
-		{"a deletion is given up without an attempt if none is possible", with(func(s *plan.Snapshot) {
+		{"the deletion of a failed snapshot's data is given up after an hour without the Secret", with(func(s *plan.Snapshot) {
 			s.Record.Phase, s.Now, s.DeletedAt, s.Store = plan.SnapshotFailed, after(3600), noon, plan.Obstacle{Reason: "SecretMissing"}
 		}), plan.RemoveSnapshotFinalizer{}, ""},
 		{"a deletion is not given up after a successful save that is not recorded yet", with(func(s *plan.Snapshot) {
@@ -204,7 +207,7 @@ func TestRefusedDeletionsAreRetriedLessAndLessOften(t *testing.T) {
 	for s.Now.Before(noon.Add(24 * time.Hour)) {
 		d := plan.NextSnapshot(s)
 		if d.Recheck > time.Minute {
-			t.Fatalf("next pass after %s, but the namespace may be deleted before", d.Recheck)
+			t.Fatalf("next pass after %s, want at most a minute, to notice a deletion of the namespace", d.Recheck)
 		}
 		s.Now = s.Now.Add(max(d.Recheck, time.Second))
 		step, retried := d.Step.(plan.RunAgent)
@@ -259,6 +262,7 @@ func TestVerificationReportsItsProgress(t *testing.T) {
 	}
 }
 
+// TestEachRequestedVerificationHasOneOutcome starts from a complete snapshot. Request r1 for its verification is answered, and r2 is new.
 func TestEachRequestedVerificationHasOneOutcome(t *testing.T) {
 	given := plan.Snapshot{
 		Now: after(60), Created: noon, Deadline: time.Hour, Request: "r2",
@@ -346,7 +350,7 @@ func TestEverySnapshotEnds(t *testing.T) {
 			case plan.RunAgent:
 				for _, other := range s.Saves {
 					if other.State == plan.AttemptRunning || other.Number >= step.Number {
-						t.Fatalf("seed %d: attempt %d begins while others run: %+v", seed, step.Number, other)
+						t.Fatalf("seed %d: attempt %d begins while another runs, or reuses a number: %+v", seed, step.Number, other)
 					}
 				}
 				if s.DeleteStored && !s.HasFinalizer {
@@ -374,7 +378,7 @@ func TestEverySnapshotEnds(t *testing.T) {
 	}
 }
 
-// endAttempt ends a running attempt, or deletes its Job.
+// endAttempt chooses at random whether a running attempt succeeds, fails, loses its Job, or keeps running.
 func endAttempt(s *plan.Snapshot, random *rand.Rand) {
 	if len(s.Saves) == 0 {
 		return

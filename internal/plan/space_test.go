@@ -6,20 +6,21 @@ import (
 	"testing"
 )
 
+// TestWarningForAQuotaNearTheVolumeSize expects a warning if the quota of the database is more than 80 % of the volume.
 func TestWarningForAQuotaNearTheVolumeSize(t *testing.T) {
 	const gi = 1 << 30
 	for _, tc := range []struct {
-		claim  string
+		name   string
 		space  Space
 		warned bool
 	}{
 		{"no quota", Space{0, gi}, false},
 		{"no volume yet", Space{gi, 0}, false},
-		{"three quarters", Space{gi * 3 / 4, gi}, false},
-		{"95 %", Space{gi / 100 * 95, gi}, true},
-		{"more than the volume", Space{2 * gi, gi}, true},
+		{"a quota of 75 % of the volume", Space{gi * 3 / 4, gi}, false},
+		{"a quota of 95 % of the volume", Space{gi / 100 * 95, gi}, true},
+		{"a quota larger than the volume", Space{2 * gi, gi}, true},
 	} {
-		t.Run(tc.claim, func(t *testing.T) {
+		t.Run(tc.name, func(t *testing.T) {
 			if got := QuotaNearVolumeSize(tc.space); got.Holds != tc.warned {
 				t.Errorf("got %+v", got)
 			}
@@ -27,24 +28,26 @@ func TestWarningForAQuotaNearTheVolumeSize(t *testing.T) {
 	}
 }
 
+// TestTheSuggestedQuotaIsSufficient sets the quota to the size of the database, which is too small unless the database is empty. The quota
+// that the message then suggests has to be accepted.
 func TestTheSuggestedQuotaIsSufficient(t *testing.T) {
 	for _, database := range []int64{0, 1, 89, 90, 4 << 20, 5<<30 + 7} {
-		held := QuotaBelowDatabase(database, database)
-		var enough int64
-		if _, text, found := strings.Cut(held.Message, "at least "); found {
-			if _, err := fmt.Sscanf(text, "%d", &enough); err != nil {
+		tooSmall := QuotaBelowDatabase(database, database)
+		var suggested int64
+		if _, text, found := strings.Cut(tooSmall.Message, "at least "); found {
+			if _, err := fmt.Sscanf(text, "%d", &suggested); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if held.Holds != (database > 0) || held.Holds && QuotaBelowDatabase(enough, database).Holds {
-			t.Errorf("%d bytes: %+v", database, held)
+		if tooSmall.Holds != (database > 0) || tooSmall.Holds && QuotaBelowDatabase(suggested, database).Holds {
+			t.Errorf("%d bytes: %+v", database, tooSmall)
 		}
 	}
 }
 
 func TestClusterWithNoSpaceAlarmIsNotAvailable(t *testing.T) {
-	for claim, tc := range map[string]struct {
-		member string
+	for name, tc := range map[string]struct {
+		member string // state of the database of b: a key of words in scenario_test.go
 		says   string
 	}{
 		"the message names the full member": {"database-full",
@@ -52,7 +55,7 @@ func TestClusterWithNoSpaceAlarmIsNotAvailable(t *testing.T) {
 		"the message announces a defragmentation": {"database-fragmented", "of which 1900 MiB are free; the operator defragments it"},
 		"the message says when the alarm ends":    {"database-fits", "disarms the alarm when every member answers and has room"},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			c := Cluster{Want: 2, ClusterID: 1, Listed: true, Alarms: []Alarm{{ID: 2}}, Members: []Member{{Name: "a"}, {Name: "b"}}}
 			for i := range c.Members {
 				words["well"](&c.Members[i])
@@ -66,10 +69,12 @@ func TestClusterWithNoSpaceAlarmIsNotAvailable(t *testing.T) {
 	}
 }
 
+// TestNoAutomaticDefragmentationWithTooMuchDataOrTooLittleRoom has a full database of 8000 MiB. The operator defragments it only if at most
+// 2 GiB are in use, and if the volume has room for a copy of these beside the database and the log. Otherwise it names the command.
 func TestNoAutomaticDefragmentationWithTooMuchDataOrTooLittleRoom(t *testing.T) {
 	const mib = 1 << 20
-	for claim, change := range map[string]func(*Cluster){
-		"too much data":         func(*Cluster) {},
+	for name, change := range map[string]func(*Cluster){
+		"3000 MiB are in use":   func(*Cluster) {},
 		"no space for the copy": func(c *Cluster) { c.Members[0].DBInUse, c.Space.Volume = 1000*mib, 9000*mib },
 	} {
 		m := Member{Name: "a", DBSize: 8000 * mib, DBInUse: 3000 * mib, Quota: 8192 * mib}
@@ -77,10 +82,10 @@ func TestNoAutomaticDefragmentationWithTooMuchDataOrTooLittleRoom(t *testing.T) 
 		words["well"](&c.Members[0])
 		change(&c)
 		if d := Next(c); d.Step == (Defragment{c.Members[0].Ref()}) {
-			t.Errorf("%s: got %+v", claim, d)
+			t.Errorf("%s: got %+v", name, d)
 		}
 		if got := Available(c).Message; !strings.Contains(got, "run kubectl exec a -- etcdctl defrag") {
-			t.Errorf("%s: got %q", claim, got)
+			t.Errorf("%s: got %q", name, got)
 		}
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"github.com/cockroachdb/datadriven"
 )
 
+// startupCheckWords are the values of the argument startup-check in the scenarios of testdata/next. A startup check starts etcd with new
+// settings in a separate Pod, before any member gets them.
 var startupCheckWords = map[string]func(*StartupCheck){
 	"due":       func(r *StartupCheck) { r.Required = true },
 	"passed":    func(r *StartupCheck) { r.Result = StartupPassed },
@@ -122,8 +124,8 @@ func (w *startupCheckWorld) act(s Step) error {
 	return nil
 }
 
-// pass lets the kubelet continue: a deleted Pod is gone, and a running one reaches its result.
-func (w *startupCheckWorld) pass() {
+// tick lets the kubelet continue: a deleted Pod is gone, and a running one reaches its result.
+func (w *startupCheckWorld) tick() {
 	switch p := &w.Pod; {
 	case p.Deleting && w.nodeSilent:
 		p.EndOverdueFor = podEndTimeout
@@ -149,7 +151,7 @@ func TestStartupCheckAlwaysEnds(t *testing.T) {
 				t.Fatalf("from %+v: %v", begun, err)
 			}
 			if before := w; !acts {
-				if w.pass(); before == w {
+				if w.tick(); before == w {
 					break
 				}
 			}
@@ -164,14 +166,15 @@ func TestStartupCheckAlwaysEnds(t *testing.T) {
 }
 
 // TestTimerConflict compares wanted timers with those of an existing member. Each is a heartbeat interval and an election timeout, in ms.
+// They conflict if a timer changes by more than a factor of 5, or if an election timeout is shorter than 3 heartbeats of the other side.
 func TestTimerConflict(t *testing.T) {
 	of := func(heartbeat, election int) Timers {
 		return Timers{"a", time.Duration(heartbeat) * time.Millisecond, time.Duration(election) * time.Millisecond}
 	}
 	for _, tc := range []struct {
-		claim        string
+		name         string
 		wanted, have Timers
-		apart        bool
+		conflict     bool
 	}{
 		{"the same", of(100, 1000), of(100, 1000), false},
 		{"three times as long", of(300, 3000), of(100, 1000), false},
@@ -182,8 +185,8 @@ func TestTimerConflict(t *testing.T) {
 		{"more than five times the timeout", of(100, 5001), of(100, 1000), true},
 		{"a sixth of the heartbeat interval", of(50, 1000), of(300, 3000), true},
 	} {
-		t.Run(tc.claim, func(t *testing.T) {
-			if why := TimerConflict(tc.wanted, []Timers{tc.wanted, tc.have}); (why != "") != tc.apart {
+		t.Run(tc.name, func(t *testing.T) {
+			if why := TimerConflict(tc.wanted, []Timers{tc.wanted, tc.have}); (why != "") != tc.conflict {
 				t.Errorf("got %q", why)
 			}
 		})

@@ -3,11 +3,14 @@ package plan
 import "testing"
 
 // TestNextStage checks the next TLS stage, of client connections unless Peers is set. "Mutual" means that clients need certificates too.
+// A stage begins only when all certificates for it exist. Once it is reached, a lost certificate does not end it.
 func TestNextStage(t *testing.T) {
-	supplied, bare := TransportMember{HasCertificate: true}, TransportMember{}
+	withCert, noCert := TransportMember{HasCertificate: true}, TransportMember{}
+	// on returns a cluster in the stage now whose spec asks for TLS, and whose CAs are published.
 	on := func(now TLSStage, members ...TransportMember) Transport {
 		return Transport{Wanted: true, TrustPublished: true, Now: now, Members: members}
 	}
+	// mutual makes the spec ask for client certificates. operator says whether the operator has one that members will accept.
 	mutual := func(t Transport, operator bool) Transport {
 		t.Mutual, t.OperatorAccepted = true, operator
 		return t
@@ -16,23 +19,23 @@ func TestNextStage(t *testing.T) {
 		at   Transport
 		want TLSStage
 	}{
-		"not wanted":                                          {Transport{Now: StageMutual}, StagePlain},
-		"before any member exists":                            {on(""), StageSecured},
-		"without trusted CAs":                                 {Transport{Wanted: true}, StagePlain},
-		"while a certificate is missing":                      {on(StagePlain, supplied, bare), StagePlain},
-		"with all certificates":                               {on(StagePlain, supplied, supplied), StageSecured},
-		"after a certificate was lost":                        {on(StageSecured, supplied, bare), StageSecured},
-		"mutual, without a certificate of the operator":       {mutual(on(StagePlain, supplied), false), StagePlain},
-		"mutual at once":                                      {mutual(on(StagePlain, supplied), true), StageMutual},
-		"mutual later, without a certificate of the operator": {mutual(on(StageSecured, supplied), false), StageSecured},
-		"mutual later":                                        {mutual(on(StageSecured, supplied), true), StageMutual},
-		"mutual, after the operator has lost its certificate": {mutual(on(StageMutual, supplied), false), StageMutual},
-		"while initial members are created, clients": {
+		"not wanted":                                           {Transport{Now: StageMutual}, StagePlain},
+		"before any member exists":                             {on(""), StageSecured},
+		"without trusted CAs":                                  {Transport{Wanted: true}, StagePlain},
+		"while a certificate is missing":                       {on(StagePlain, withCert, noCert), StagePlain},
+		"with all certificates":                                {on(StagePlain, withCert, withCert), StageSecured},
+		"after a certificate was lost":                         {on(StageSecured, withCert, noCert), StageSecured},
+		"plain to mutual waits for the operator's certificate": {mutual(on(StagePlain, withCert), false), StagePlain},
+		"plain to mutual in one step":                          {mutual(on(StagePlain, withCert), true), StageMutual},
+		"TLS to mutual waits for the operator's certificate":   {mutual(on(StageSecured, withCert), false), StageSecured},
+		"TLS to mutual":                                        {mutual(on(StageSecured, withCert), true), StageMutual},
+		"mutual, after the operator has lost its certificate":  {mutual(on(StageMutual, withCert), false), StageMutual},
+		"no change for clients while the cluster forms": {
 			Transport{Wanted: true, Forming: true, TrustPublished: true, Now: StagePlain}, StagePlain,
 		},
-		"while initial members are created, peers": {Transport{Peers: true, Forming: true, Now: StageSecured}, StageSecured},
-		"no longer wanted, while clients log in":   {Transport{Now: StageMutual, UsesPasswords: true}, StageMutual},
-		"no longer mutual":                         {on(StageMutual, bare), StageSecured},
+		"no change for peers while it forms":   {Transport{Peers: true, Forming: true, Now: StageSecured}, StageSecured},
+		"TLS stays while passwords are in use": {Transport{Now: StageMutual, UsesPasswords: true}, StageMutual},
+		"no longer mutual":                     {on(StageMutual, noCert), StageSecured},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := NextStage(c.at); got != c.want {
@@ -57,8 +60,8 @@ type transportWorld struct {
 	changes int // how many more times the spec turns TLS on or off
 	stage   TLSStage
 	exists  [3]bool
-	given   [3]settings
-	runs    [3]settings
+	given   [3]settings // settings that each member starts with next time
+	runs    [3]settings // settings of each running process
 }
 
 func (w transportWorld) wantedSettings() (s settings) {
@@ -114,6 +117,7 @@ func TestPeersCanConnectWhileTLSChanges(t *testing.T) {
 	}
 }
 
+// playTransport visits every state that can follow begin, and checks in each that all members can connect to each other.
 func playTransport(t *testing.T, begin transportWorld) {
 	t.Helper()
 	seen := map[transportWorld]bool{begin: true}

@@ -3,11 +3,13 @@ package plan
 import "testing"
 
 // withCAChanges sets how often the CA changes.
-func withCAChanges(swaps int) func(*trustWorld) { return func(w *trustWorld) { w.caChanges = swaps } }
+func withCAChanges(changes int) func(*trustWorld) {
+	return func(w *trustWorld) { w.caChanges = changes }
+}
 
 // withIssuedLeaves lets the operator issue the certificates, and sets how often the CA changes and how often they are renewed.
-func withIssuedLeaves(swaps, renewals int) func(*trustWorld) {
-	return func(w *trustWorld) { w.caChanges, w.renewals, w.issued = swaps, renewals, true }
+func withIssuedLeaves(changes, renewals int) func(*trustWorld) {
+	return func(w *trustWorld) { w.caChanges, w.renewals, w.issued = changes, renewals, true }
 }
 
 // TestMembersAlwaysAcceptEachOther visits every state that is possible while CAs change, with members that restart and get
@@ -15,9 +17,10 @@ func withIssuedLeaves(swaps, renewals int) func(*trustWorld) {
 func TestMembersAlwaysAcceptEachOther(t *testing.T) {
 	type beginning struct {
 		begin trustWorld
-		stale bool // a write may come late, after one more event
+		stale bool // a write of the operator may take effect late, after one more event
 		least int  // number of states that are expected at least, so that a broken enumeration does not pass as safe
 	}
+	// With "issued certificates" the operator issues them; with "given certificates" all members get the same one from outside.
 	beginnings := map[string]beginning{
 		"two members, given certificates":       {steadyTrust(2, 0).with(withCAChanges(2)), true, 23040},
 		"two members, issued certificates":      {steadyTrust(2, 0).with(withIssuedLeaves(1, 1)), true, 24288},
@@ -28,7 +31,7 @@ func TestMembersAlwaysAcceptEachOther(t *testing.T) {
 		"one of two joins, with clients":        {steadyTrust(2, 1).forClients().with(withIssuedLeaves(1, 0)), false, 35960},
 		"three members":                         {steadyTrust(3, 0).with(withCAChanges(1)), true, 13240},
 	}
-	if disturbOneIn == 1 {
+	if disturbOneIn == 1 { // only with PLAN_FULL=1, because these take long
 		beginnings["two members, issued certificates, two changes"] = beginning{steadyTrust(2, 0).with(withIssuedLeaves(2, 0)), true, 178_928}
 		beginnings["three members, issued certificates"] = beginning{steadyTrust(3, 0).with(withIssuedLeaves(1, 0)), false, 132_544}
 	}
@@ -44,60 +47,61 @@ func TestMembersAlwaysAcceptEachOther(t *testing.T) {
 	}
 }
 
-// sampleOneIn: from one in this many visited states, the test also checks that the change of certificates comes to an end.
+// sampleOneIn sets the sample: for one in this many visited states, the test also checks that the change of certificates ends.
 const sampleOneIn = 10
 
-// explore visits every reachable state, and checks for a sample of them that the change can end.
+// explore checks that members and clients accept each other in every reachable state, and for a sample of the states that the change can
+// end. It returns the number of states.
 func explore(t *testing.T, begin trustWorld, stale bool) int {
 	t.Helper()
 	type step struct {
 		from trustWorld
 		name string
 	}
-	came := map[trustWorld]step{begin: {}}
+	reachedBy := map[trustWorld]step{begin: {}}
 	queue := []trustWorld{begin}
 	for number := 0; len(queue) > 0; number++ {
 		w := queue[0]
 		queue = queue[1:]
 		visit := func(name string, next trustWorld) {
-			if _, known := came[next]; known {
+			if _, known := reachedBy[next]; known {
 				return
 			}
-			came[next] = step{w, name}
+			reachedBy[next] = step{w, name}
 			queue = append(queue, next)
 			if s := next.violation(); s != "" && !t.Failed() {
 				t.Errorf("%s\n%s", s, &next)
-				for at := next; at != begin; at = came[at].from {
-					from := came[at].from
-					t.Logf("after %q of\n%s", came[at].name, &from)
+				for at := next; at != begin; at = reachedBy[at].from {
+					from := reachedBy[at].from
+					t.Logf("after %q of\n%s", reachedBy[at].name, &from)
 				}
 			}
 		}
-		looked := w
-		d := NextTrust(looked.observe())
+		observed := w
+		d := NextTrust(observed.observe())
 		if d.RestartTogether || d.Phase == TrustExpired {
 			t.Errorf("%s: %s\n%s", d.Phase, d.Message, &w)
 		}
 		for _, h := range d.Give {
-			offers := looked.offers(looked.client)
+			offers := observed.offers(observed.client)
 			if h.To != "root" {
-				offers = looked.offers(looked.members[h.To[0]-'a'].givenLeaf)
+				offers = observed.offers(observed.members[h.To[0]-'a'].givenLeaf)
 			}
 			if !parseCASet(d.Bundle).trusts(offers[h.Offer]) {
 				t.Errorf("gives %v to %s and publishes %s\n%s", offers[h.Offer], h.To, d.Bundle.Short(), &w)
 			}
 		}
 		if t.Failed() {
-			return len(came)
+			return len(reachedBy)
 		}
-		nature, writes := w.events(), looked.writes(d)
+		events, writes := w.events(), observed.writes(d)
 		for _, write := range writes {
-			next := looked
+			next := observed
 			write.to(&next)
 			visit(write.name, next)
 		}
-		for _, n := range nature {
-			next := looked
+		for _, n := range events {
+			next := observed
 			n.to(&next)
 			visit(n.name, next)
 			for _, write := range writes {
@@ -112,7 +116,7 @@ func explore(t *testing.T, begin trustWorld, stale bool) int {
 			settle(t, w)
 		}
 	}
-	return len(came)
+	return len(reachedBy)
 }
 
 // settle lets all members take their next steps, and checks that the change ends.

@@ -89,7 +89,8 @@ func parseTrust(t *testing.T, d *datadriven.TestData) Trust {
 	return tr
 }
 
-// parseTrustMember parses the name of a member and what it has. Without "given=" the same is on record for it.
+// parseTrustMember parses the line of a member. "has=n+o/o.1" means that it trusts the CAs n and o, and presents certificate o.1.
+// "given=" is what the operator has recorded for it, in the same notation; by default, that is the same as "has=".
 func parseTrustMember(t *testing.T, d *datadriven.TestData, f []string, offers []Leaf) TrustMember {
 	t.Helper()
 	m := TrustMember{Name: f[0], InUse: true, Answers: true, Offers: offers}

@@ -8,6 +8,7 @@ import (
 
 // A trustWorld models the TLS connections among members, or between clients and members, while their CA changes. At any time, members may
 // restart with the bundle that is on record, present the certificate that they were given, crash, or stop answering.
+// A bundle is the set of CAs that a member trusts, a leaf is a certificate, and "given" or "on record" is what the operator chose for it.
 type trustWorld struct {
 	n         int
 	members   [3]worldMember
@@ -17,11 +18,11 @@ type trustWorld struct {
 	caChanges int   // changes of the CA that are still to come
 	renewals  int   // renewals that are still to come
 
-	clients                 bool // the model covers connections from clients, instead of those among members
-	published, clientsTrust caSet
+	clients                 bool      // the model covers connections from clients, instead of those among members
+	published, clientsTrust caSet     // CAs that the operator has published for clients, and those that clients have loaded
 	client                  worldLeaf // certificate on record for the client
 	clientMayShow           caSet     // CAs of the certificates that it may still use
-	clientSettled           bool
+	clientSettled           bool      // the client uses only certificates of the CA of the one on record
 }
 
 type caSet uint8 // a set of CAs
@@ -30,7 +31,7 @@ type worldLeaf struct{ ca, number uint8 } // a certificate; without a CA there i
 
 type worldMember struct {
 	running, unreachable   bool
-	bundle, givenBundle    caSet
+	bundle, givenBundle    caSet     // the CAs that its process trusts, and those on record
 	shown, givenLeaf, seen worldLeaf // the certificate that it presents, the one on record, and the one that the operator last saw
 }
 
@@ -141,6 +142,7 @@ func (w *trustWorld) observe() Trust {
 	return t
 }
 
+// move is one named change of a trustWorld.
 type move struct {
 	name string
 	to   func(*trustWorld)
@@ -184,6 +186,7 @@ func (w *trustWorld) events() (moves []move) {
 	return moves
 }
 
+// recreate gives member i a new Pod with the bundle and the certificate on record, if it has both.
 func (w *trustWorld) recreate(i int) {
 	m := &w.members[i]
 	if m.givenBundle != 0 && m.givenLeaf.ca != 0 {

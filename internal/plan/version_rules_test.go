@@ -9,7 +9,8 @@ import (
 )
 
 // TestRulesOfTheAPIFollowTheVersionTable compares the validation rules of EtcdCluster with the table Minors. The rules are CEL
-// expressions in markers, so they have to repeat the versions of that table.
+// expressions in markers, so they have to repeat the versions of that table: messages suggest the newest patch, and the patterns match
+// exactly the patches below MinimumPatch.
 func TestRulesOfTheAPIFollowTheVersionTable(t *testing.T) {
 	source, err := os.ReadFile("../../api/v1alpha2/etcdcluster_types.go")
 	if err != nil {
@@ -37,11 +38,11 @@ func TestRulesOfTheAPIFollowTheVersionTable(t *testing.T) {
 			continue
 		}
 		rule = rule[strings.LastIndex(rule, "\n"):]
-		for _, old := range regexp.MustCompile(`matches\('([^']+)'\)`).FindAllStringSubmatch(rule, -1) {
+		for _, pattern := range regexp.MustCompile(`matches\('([^']+)'\)`).FindAllStringSubmatch(rule, -1) {
 			for patch := range 100 {
 				v := Version{m.Of.Major, m.Of.Minor, patch}
-				if matched, err := regexp.MatchString(old[1], v.String()); err != nil || matched != (patch < m.MinimumPatch) {
-					t.Errorf("%s: %s matches: %t, %v", old[1], v, matched, err)
+				if matched, err := regexp.MatchString(pattern[1], v.String()); err != nil || matched != (patch < m.MinimumPatch) {
+					t.Errorf("%s: %s matches: %t, %v", pattern[1], v, matched, err)
 				}
 			}
 		}

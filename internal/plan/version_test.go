@@ -14,16 +14,18 @@ func version(t *testing.T, s string) Version {
 	return v
 }
 
+// TestWhichVersionChangesArePossible relies on the table Minors. A patch is "too old" below 3.5.32, 3.6.11 and 3.7.2. Members may change to
+// such a patch only from an even older one of the same minor version. For unsupported versions, kind is the zero value, SameMinor.
 func TestWhichVersionChangesArePossible(t *testing.T) {
 	for _, c := range []struct {
 		name, from, to string
-		memory         bool
+		memory         bool // members keep their data in memory
 		kind           VersionChange
 		refused        string // part of the refusal; empty if the change is possible
 	}{
 		{"nothing changes", "3.6.16", "3.6.16", false, SameMinor, ""},
 		{"a newer patch", "3.5.21", "3.5.35", false, SameMinor, ""},
-		{"a patch that is newer than this table", "3.6.16", "3.6.99", false, SameMinor, ""},
+		{"a patch that is newer than the table Minors", "3.6.16", "3.6.99", false, SameMinor, ""},
 		{"an older patch", "3.6.16", "3.6.11", false, SameMinor, ""},
 		{"a patch too old", "3.6.16", "3.6.0", false, SameMinor, "can change to is 3.6.11: set version to 3.6.17"},
 		{"a newer patch that is still too old", "3.6.0", "3.6.4", false, SameMinor, ""},
@@ -56,6 +58,8 @@ func TestWhichVersionChangesArePossible(t *testing.T) {
 	}
 }
 
+// TestOldPatchesAreUpdatedBeforeAnUpgrade expects that members below 3.5.32 or 3.6.11 first get the newest patch of their minor version.
+// That is needed only before an upgrade to the next minor version, not before another patch or a downgrade.
 func TestOldPatchesAreUpdatedBeforeAnUpgrade(t *testing.T) {
 	for _, c := range []struct{ from, to, first string }{
 		{"3.5.10", "3.6.16", "3.5.36"}, {"3.5.31", "3.6.16", "3.5.36"}, {"3.5.32", "3.6.16", ""},
@@ -101,7 +105,7 @@ func TestVersionsAreReadStrictly(t *testing.T) {
 		}
 	}
 	if !version(t, "3.6.9").Less(version(t, "3.6.10")) || version(t, "3.7.0").Less(version(t, "3.6.16")) {
-		t.Error("versions are compared as texts")
+		t.Error("versions are not ordered by their numbers")
 	}
 }
 

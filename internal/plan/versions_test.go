@@ -8,7 +8,8 @@ import (
 	"github.com/cockroachdb/datadriven"
 )
 
-// parseVersions parses versions=(wanted,recorded,cluster): the version of the spec, the recorded one and the cluster version.
+// parseVersions parses two arguments of the scenarios in testdata/next. versions=(wanted,recorded,cluster) are the version of the spec, the
+// last one that all members had, and etcd's cluster version. downgrade=PHASE is a downgrade to the wanted version in that phase.
 func (c *Cluster) parseVersions(a datadriven.CmdArg) bool {
 	switch a.Key {
 	case "versions":
@@ -22,7 +23,8 @@ func (c *Cluster) parseVersions(a datadriven.CmdArg) bool {
 	return true
 }
 
-// parseVersion parses given=3.7.3 and keeps=3.6.16 in the line of a member. Without given, it has the recorded version.
+// parseVersion parses two words in a scenario's line for a member. given=3.7.3 is the version in its EtcdMember, by default the recorded
+// one. keeps=3.6.16 is the version that its Pod keeps running until a person deletes that Pod.
 func (c *Cluster) parseVersion(f []string) {
 	if c.Versions.Wanted == "" {
 		return
@@ -40,10 +42,11 @@ func (c *Cluster) parseVersion(f []string) {
 	c.Versions.Members = append(c.Versions.Members, m)
 }
 
-// healthyCluster returns a cluster that passes all checks, with one member for each version in given.
-func healthyCluster(wanted, base string, given ...string) Cluster {
+// healthyCluster returns a cluster that passes all checks, with one member for each version in given. wanted is the version of the spec.
+// recorded is the last version that all members had, according to the status; it is empty if there is no record.
+func healthyCluster(wanted, recorded string, given ...string) Cluster {
 	c := Cluster{Want: len(given), ClusterID: 1, Listed: true, OrdinalsRecorded: true, Versions: Versions{
-		Wanted: wanted, LastCommon: base, Compared: Verdict{Holds: true}, Enabled: No,
+		Wanted: wanted, LastCommon: recorded, Compared: Verdict{Holds: true}, Enabled: No,
 	}}
 	for i, v := range given {
 		name := string(rune('a' + i))
@@ -62,9 +65,13 @@ func healthyCluster(wanted, base string, given ...string) Cluster {
 	return c
 }
 
+// TestWhichSettingsMembersGet checks the choice while the spec asks for another version. With TargetSpec, members get the whole spec. With
+// TargetCurrent, they keep their settings, as the obstacle should pass soon. With TargetSpecWithoutVersion, they get all but the version,
+// as it is refused, or the obstacle lasts or needs a person. TargetLastCommon is a rollback.
 func TestWhichSettingsMembersGet(t *testing.T) {
 	with := func(c Cluster, change func(*Cluster)) Cluster { change(&c); return c }
 	lowering := func(c *Cluster) { c.Versions.Downgrade = Downgrade{"3.5", Lowering} }
+	// withOldPods makes all Pods keep running 3.5.35 until a person deletes them.
 	withOldPods := func(c *Cluster) {
 		for i := range c.Versions.Members {
 			c.Versions.Members[i].KeepsUntilDeleted, c.Versions.Cluster = "3.5.35", "3.5.0"
@@ -74,10 +81,10 @@ func TestWhichSettingsMembersGet(t *testing.T) {
 		return with(healthyCluster("3.6.16", "3.5.35", "3.5.35", "3.5.35", "3.5.35"), change)
 	}
 	for _, tc := range []struct {
-		claim string
-		c     Cluster
-		want  VersionTarget
-		says  string // part of the refusal
+		name string
+		c    Cluster
+		want VersionTarget
+		says string // part of the refusal
 	}{
 		{"no change", healthyCluster("3.6.16", "3.6.16", "3.6.16", "3.6.16"), TargetSpec, ""},
 		{"a patch needs no checks", with(healthyCluster("3.6.16", "3.6.14", "3.6.14", "3.6.14"), func(c *Cluster) {
@@ -98,13 +105,15 @@ func TestWhichSettingsMembersGet(t *testing.T) {
 			c.StartupCheck = StartupCheck{Required: true, Result: StartupRefused, Message: "no"}
 		}), TargetCurrent, ""},
 
+		// The other settings wait at most snapshotHold for the snapshot that precedes an upgrade.
 		{"the snapshot is being taken", upgrade(func(c *Cluster) {
 			c.Versions.UpgradeSnapshot = UpgradeSnapshot{Wanted: true, Taking: "s", TakingFor: snapshotHold - 1}
 		}), TargetCurrent, ""},
 		{"the snapshot takes long", upgrade(func(c *Cluster) {
 			c.Versions.UpgradeSnapshot = UpgradeSnapshot{Wanted: true, Taking: "s", TakingFor: snapshotHold}
 		}), TargetSpecWithoutVersion, ""},
-		{"another snapshot takes long", upgrade(func(c *Cluster) {
+		// NotCompared only keeps the upgrade from beginning, so that the result shows whether the slow snapshot counts as a lasting obstacle.
+		{"a slow second snapshot is no lasting obstacle if one is complete", upgrade(func(c *Cluster) {
 			c.Versions.UpgradeSnapshot = UpgradeSnapshot{Wanted: true, Taken: "r", Taking: "s", TakingFor: snapshotHold}
 			c.Versions.Compared = Verdict{Reason: NotCompared}
 		}), TargetCurrent, ""},
@@ -119,30 +128,30 @@ func TestWhichSettingsMembersGet(t *testing.T) {
 		}), TargetSpecWithoutVersion, ""},
 		{"an alarm", upgrade(func(c *Cluster) { c.Alarms = []Alarm{{ID: 1}} }), TargetSpecWithoutVersion, ""},
 		{"the data differs", upgrade(func(c *Cluster) { c.Versions.Compared = Verdict{Reason: "Diverged"} }), TargetSpecWithoutVersion, ""},
-		{"certificates expire", upgrade(func(c *Cluster) { c.Versions.ShortLived = "soon" }), TargetSpecWithoutVersion, ""},
-		{"a full database", upgrade(func(c *Cluster) { c.Versions.FullestDB = 80 }), TargetSpecWithoutVersion, ""},
+		{"certificates expire soon", upgrade(func(c *Cluster) { c.Versions.ShortLived = "soon" }), TargetSpecWithoutVersion, ""},
+		{"a database at 80 % of its quota", upgrade(func(c *Cluster) { c.Versions.FullestDB = 80 }), TargetSpecWithoutVersion, ""},
 		{"the snapshot failed", upgrade(func(c *Cluster) {
 			c.Versions.UpgradeSnapshot = UpgradeSnapshot{Wanted: true, Failed: "s"}
 		}), TargetSpecWithoutVersion, ""},
 		{"two minor versions up", healthyCluster("3.7.3", "3.5.35", "3.5.35", "3.5.35"), TargetSpecWithoutVersion, "3.6.17 first"},
 		{"two minor versions up, half way", healthyCluster("3.7.3", "3.5.35", "3.6.16", "3.5.35"), TargetSpecWithoutVersion, "3.6.17 first"},
 		{"no recorded version, and an impossible one", healthyCluster("3.7.3", "", "3.5.35"), TargetSpecWithoutVersion, "3.6.17 first"},
-		{"an unknown version", healthyCluster("4.0.0", "3.7.3", "3.7.3"), TargetSpecWithoutVersion, "not supported"},
+		{"an unsupported version", healthyCluster("4.0.0", "3.7.3", "3.7.3"), TargetSpecWithoutVersion, "not supported"},
 
 		{"an upgrade that has begun continues, even with an unhealthy member",
 			with(healthyCluster("3.6.16", "3.5.35", "3.6.16", "3.5.35"), func(c *Cluster) {
 				c.Members[1].Healthy = false
 			}), TargetSpec, ""},
 		{"half way, the spec is changed back", healthyCluster("3.5.35", "3.5.35", "3.6.16", "3.5.35"), TargetSpec, ""},
-		{"all members have the new version, and the spec is changed back",
+		{"the spec is changed back after all members have the new version: the upgrade has to be recorded first",
 			healthyCluster("3.5.35", "3.5.35", "3.6.16", "3.6.16"), TargetSpecWithoutVersion, ""},
 		{"all members have the new version, but no Pod was deleted",
 			with(healthyCluster("3.6.16", "3.5.35", "3.6.16", "3.6.16"), withOldPods), TargetSpec, ""},
-		{"then the spec is changed back before a Pod was deleted",
+		{"the spec is changed back while all Pods still run the old version",
 			with(healthyCluster("3.5.35", "3.5.35", "3.6.16", "3.6.16"), withOldPods), TargetSpec, ""},
 
 		{"a downgrade that has not begun", healthyCluster("3.5.35", "3.6.16", "3.6.16", "3.6.16"), TargetCurrent, ""},
-		{"a downgrade that is ready", with(healthyCluster("3.5.35", "3.6.16", "3.6.16", "3.6.16"), lowering), TargetSpec, ""},
+		{"a downgrade with converted data", with(healthyCluster("3.5.35", "3.6.16", "3.6.16", "3.6.16"), lowering), TargetSpec, ""},
 		{"a downgrade half way", with(healthyCluster("3.5.35", "3.6.16", "3.5.35", "3.6.16"), lowering), TargetSpec, ""},
 		{"a downgrade half way, and the spec is changed back",
 			with(healthyCluster("3.6.16", "3.6.16", "3.5.35", "3.6.16"), lowering), TargetCurrent, ""},
@@ -156,12 +165,12 @@ func TestWhichSettingsMembersGet(t *testing.T) {
 		{"the rollout failed", with(healthyCluster("3.6.16", "3.5.35", "3.6.16", "3.5.35"), func(c *Cluster) {
 			c.Versions.Failed, c.Versions.Cluster = true, "3.5.0"
 		}), TargetLastCommon, ""},
-		{"the rollout failed, and a rollback is impossible", with(healthyCluster("3.6.16", "3.5.35", "3.6.16", "3.6.16"), func(c *Cluster) {
+		{"the rollout failed, but the data has the new format", with(healthyCluster("3.6.16", "3.5.35", "3.6.16", "3.6.16"), func(c *Cluster) {
 			c.Versions.Failed = true
 		}), TargetSpec, ""},
 		{"the cluster has not formed", with(healthyCluster("3.7.3", "", "3.5.35"), func(c *Cluster) { c.ClusterID = 0 }), TargetSpec, ""},
 	} {
-		t.Run(tc.claim, func(t *testing.T) {
+		t.Run(tc.name, func(t *testing.T) {
 			got := ChooseRoute(tc.c)
 			if got.Target != tc.want || (got.Refusal == "") != (tc.says == "") || !strings.Contains(got.Refusal, tc.says) {
 				t.Errorf("%+v, want %v and %q", got, tc.want, tc.says)
@@ -171,29 +180,31 @@ func TestWhichSettingsMembersGet(t *testing.T) {
 }
 
 // TestNoRollbackToAVersionThatCannotReadTheData checks the only member of a cluster whose status records etcd 3.6.16. The member has
-// served with 3.7, and stopped before that was recorded.
+// served with 3.7, and stopped before that was recorded. The cluster version (3.6 unless a case changes it) or NeedsNewerEtcd may show that
+// 3.6 cannot read its data any more. wanted is the version of the spec, and given is that of the EtcdMember.
 func TestNoRollbackToAVersionThatCannotReadTheData(t *testing.T) {
 	for _, tc := range []struct {
-		claim, wanted, given string
-		change               func(*Versions)
-		want                 VersionTarget
-		noWayBack            bool
-		says                 string
+		name, wanted, given string
+		change              func(*Versions)
+		want                VersionTarget
+		noWayBack           bool   // a rollback is impossible
+		says                string // part of the refusal
 	}{
-		{"it keeps its version", "3.7.3", "3.7.3", func(v *Versions) { v.Cluster = "3.7" }, TargetSpec, true, ""},
-		{"it keeps its version even if the spec is changed back", "3.6.16", "3.7.3", func(v *Versions) {
+		{"with cluster version 3.7, it keeps 3.7", "3.7.3", "3.7.3", func(v *Versions) { v.Cluster = "3.7" }, TargetSpec, true, ""},
+		{"with cluster version 3.7, it keeps 3.7 even if the spec is changed back", "3.6.16", "3.7.3", func(v *Versions) {
 			v.Cluster = "3.7"
 		}, TargetSpecWithoutVersion, true, ""},
-		{"the change of the cluster version is unknown", "3.7.3", "3.7.3", func(v *Versions) { v.Failed = true }, TargetLastCommon, false, ""},
-		{"it gets the version again after a rollback", "3.7.3", "3.6.16", func(v *Versions) {
+		{"after a failure it is rolled back if nothing shows that its data is newer", "3.7.3", "3.7.3",
+			func(v *Versions) { v.Failed = true }, TargetLastCommon, false, ""},
+		{"it gets 3.7 again if 3.6 cannot read its data after the rollback", "3.7.3", "3.6.16", func(v *Versions) {
 			v.Failed, v.NeedsNewerEtcd = true, true
 		}, TargetSpec, true, ""},
-		{"it may get another patch without any checks", "3.7.4", "3.6.16", func(v *Versions) { v.NeedsNewerEtcd = true }, TargetSpec, true, ""},
-		{"an older version is refused", "3.6.16", "3.6.16", func(v *Versions) {
+		{"it may get another patch of 3.7 unchecked", "3.7.4", "3.6.16", func(v *Versions) { v.NeedsNewerEtcd = true }, TargetSpec, true, ""},
+		{"3.6 in the spec is refused if it cannot read the data", "3.6.16", "3.6.16", func(v *Versions) {
 			v.NeedsNewerEtcd = true
 		}, TargetSpecWithoutVersion, true, "set version to 3.7.4 first"},
 	} {
-		t.Run(tc.claim, func(t *testing.T) {
+		t.Run(tc.name, func(t *testing.T) {
 			c := healthyCluster(tc.wanted, "3.6.16", tc.given)
 			c.Members[0].Healthy, c.Versions.Members[0].Runs, c.Versions.Cluster = false, "", "3.6"
 			tc.change(&c.Versions)
@@ -210,20 +221,20 @@ func TestNoRollbackToAVersionThatCannotReadTheData(t *testing.T) {
 // to name it until the status records it. Otherwise members would return to the old patch.
 func TestMembersGetANewEnoughPatchFirst(t *testing.T) {
 	for _, tc := range []struct {
-		claim string
+		name  string
 		c     Cluster
-		first string
+		first string // the intermediate patch; empty if none is needed
 	}{
 		{"the patch is too old", healthyCluster("3.6.16", "3.5.10", "3.5.10", "3.5.10"), "3.5.36"},
 		{"a member has the newer patch", healthyCluster("3.6.16", "3.5.10", "3.5.36", "3.5.10"), "3.5.36"},
 		{"a user has chosen another patch", healthyCluster("3.6.16", "3.5.10", "3.5.33", "3.5.10"), "3.5.33"},
-		{"all members have it, but it is not recorded", healthyCluster("3.6.16", "3.5.10", "3.5.36", "3.5.36"), "3.5.36"},
-		{"it is recorded", healthyCluster("3.6.16", "3.5.36", "3.5.36", "3.5.36"), ""},
-		{"there is no record", healthyCluster("3.6.16", "", "3.5.10", "3.5.10"), "3.5.36"},
-		{"the last upgrade is not recorded", healthyCluster("3.7.4", "3.5.10", "3.6.16", "3.6.16"), ""},
+		{"all members have the newer patch, but it is not recorded", healthyCluster("3.6.16", "3.5.10", "3.5.36", "3.5.36"), "3.5.36"},
+		{"the newer patch is recorded", healthyCluster("3.6.16", "3.5.36", "3.5.36", "3.5.36"), ""},
+		{"without a record, the members' patch counts", healthyCluster("3.6.16", "", "3.5.10", "3.5.10"), "3.5.36"},
+		{"a record of an earlier minor version is ignored", healthyCluster("3.7.4", "3.5.10", "3.6.16", "3.6.16"), ""},
 		{"the upgrade has begun", healthyCluster("3.6.16", "3.5.10", "3.6.16", "3.5.10"), ""},
 	} {
-		t.Run(tc.claim, func(t *testing.T) {
+		t.Run(tc.name, func(t *testing.T) {
 			got := ChooseRoute(tc.c)
 			if got.First != tc.first || tc.first != "" && (got.Target != TargetSpecWithoutVersion || !got.Pending || got.Refusal != "") {
 				t.Errorf("%+v, want %q first", got, tc.first)
@@ -253,6 +264,7 @@ func TestWaitForTheSnapshotNamesItsObstacle(t *testing.T) {
 }
 
 func TestStepsOfAnUpgrade(t *testing.T) {
+	// before returns a cluster whose members all run 3.5.35 while the spec asks for 3.6.16.
 	before := func(change func(*Cluster)) Cluster {
 		c := healthyCluster("3.6.16", "3.5.35", "3.5.35", "3.5.35", "3.5.35")
 		c.Versions.UpgradeSnapshot.Wanted = true
@@ -262,6 +274,7 @@ func TestStepsOfAnUpgrade(t *testing.T) {
 		change(&c)
 		return c
 	}
+	// after returns that cluster once all members run 3.6.16, which the status does not record yet.
 	after := func(change func(*Cluster)) Cluster {
 		c := healthyCluster("3.6.16", "3.5.35", "3.6.16", "3.6.16", "3.6.16")
 		c.Rollout.Unrecorded = true
@@ -269,7 +282,7 @@ func TestStepsOfAnUpgrade(t *testing.T) {
 		return c
 	}
 	for _, tc := range []struct {
-		claim              string
+		name               string
 		c                  Cluster
 		rule, reason, step string
 	}{
@@ -292,13 +305,13 @@ func TestStepsOfAnUpgrade(t *testing.T) {
 			c.Versions.Members[2].Storage = "3.5.0"
 		}), "confirm-version", "AwaitingClusterVersion", "Nothing{}"},
 		{"then the new settings are recorded", after(func(*Cluster) {}), "record-template", "RecordingTemplate", "RecordTemplate{}"},
-		{"no member restarts below the cluster version", after(func(c *Cluster) {
+		{"no member restarts with a version below the cluster version", after(func(c *Cluster) {
 			c.Versions.Wanted, c.Versions.LastCommon, c.Rollout.Unrecorded = "3.6.16", "3.6.16", false
 			c.Members[0].NeedsRestart, c.Members[0].DowngradesTo, c.Members[0].UpFor = "version", "3.5", healthInterval
 			c.Members[1].UpFor, c.Members[2].UpFor = healthInterval, healthInterval
 		}), "roll", "RestartRefused", "Nothing{}"},
 	} {
-		t.Run(tc.claim, func(t *testing.T) {
+		t.Run(tc.name, func(t *testing.T) {
 			if got := Next(tc.c); got.Rule != tc.rule || got.Reason != tc.reason || describe(got.Step) != tc.step {
 				t.Errorf("%s %s %s (%s), want %s %s %s", got.Rule, got.Reason, describe(got.Step), got.Message, tc.rule, tc.reason, tc.step)
 			}
@@ -309,11 +322,11 @@ func TestStepsOfAnUpgrade(t *testing.T) {
 func TestUpgradeReadyCondition(t *testing.T) {
 	with := func(c Cluster, change func(*Cluster)) Cluster { change(&c); return c }
 	for _, tc := range []struct {
-		claim  string
+		name   string
 		c      Cluster
 		reason string
 		holds  bool
-		listed bool
+		listed bool // the checks are returned too
 	}{
 		{"no change", healthyCluster("3.6.16", "3.6.16", "3.6.16"), "", false, false},
 		{"the version is impossible", healthyCluster("3.7.3", "3.5.35", "3.5.35"), "VersionRefused", false, false},
@@ -326,7 +339,7 @@ func TestUpgradeReadyCondition(t *testing.T) {
 		}), "Downgrading", true, false},
 		{"an upgrade in progress", healthyCluster("3.6.16", "3.5.35", "3.6.16", "3.5.35"), "Changing", true, false},
 	} {
-		t.Run(tc.claim, func(t *testing.T) {
+		t.Run(tc.name, func(t *testing.T) {
 			got, checks := UpgradeReady(tc.c)
 			if got.Reason != tc.reason || got.Holds != tc.holds || (len(checks) > 0) != tc.listed {
 				t.Errorf("%+v with %d checks", got, len(checks))
@@ -336,14 +349,17 @@ func TestUpgradeReadyCondition(t *testing.T) {
 }
 
 func TestStepsOfADowngrade(t *testing.T) {
+	// up returns a cluster whose members all run 3.6.16 while the spec asks for 3.5.35.
 	up := func(change func(*Cluster)) Cluster {
 		c := healthyCluster("3.5.35", "3.6.16", "3.6.16", "3.6.16", "3.6.16")
 		change(&c)
 		return c
 	}
+	// in sets the recorded phase of the downgrade, and whether etcd reports the downgrade as enabled.
 	in := func(c *Cluster, phase DowngradePhase, enabled Answer) {
 		c.Versions.Downgrade, c.Versions.Enabled = Downgrade{"3.5", phase}, enabled
 	}
+	// down lowers the cluster version and the data of all members to 3.5. The first n members also run 3.5.35.
 	down := func(c *Cluster, n int) {
 		for i := range n {
 			c.Versions.Members[i] = MemberVersion{Name: c.Members[i].Name, Given: "3.5.35", Runs: "3.5.35"}
@@ -354,10 +370,11 @@ func TestStepsOfADowngrade(t *testing.T) {
 		c.Versions.Cluster = "3.5.0"
 	}
 	for _, tc := range []struct {
-		claim      string
+		name       string
 		c          Cluster
 		rule, step string
 	}{
+		// "It" is the downgrade. The step RecordDowngrade{{ }} clears its record in the status.
 		{"the cluster version has to be known, otherwise etcd 3.6 would crash", up(func(c *Cluster) { c.Versions.Cluster = "" }), "preflight",
 			"Nothing{}"},
 		{"the downgrade is recorded first", up(func(*Cluster) {}), "preflight", "RecordDowngrade{{3.5 Enabling}}"},
@@ -397,9 +414,10 @@ func TestStepsOfADowngrade(t *testing.T) {
 			down(c, 3)
 			c.Versions.Failed = true
 		}), "steady", "Nothing{}"},
-		{"all members have the newer version again", up(func(c *Cluster) { in(c, Cancelling, No) }), "downgrade", "RecordDowngrade{{ }}"},
+		{"a cancellation ends when all members have the newer version",
+			up(func(c *Cluster) { in(c, Cancelling, No) }), "downgrade", "RecordDowngrade{{ }}"},
 	} {
-		t.Run(tc.claim, func(t *testing.T) {
+		t.Run(tc.name, func(t *testing.T) {
 			if got := Next(tc.c); got.Rule != tc.rule || describe(got.Step) != tc.step {
 				t.Errorf("%s %s (%s), want %s %s", got.Rule, describe(got.Step), got.Message, tc.rule, tc.step)
 			}
@@ -407,6 +425,8 @@ func TestStepsOfADowngrade(t *testing.T) {
 	}
 }
 
+// TestDowngradeInvariants checks that no member is added while a downgrade may be enabled in etcd, and that a healthy member restarts with
+// 3.5 only once the cluster version is known to be 3.5.
 func TestDowngradeInvariants(t *testing.T) {
 	c := healthyCluster("3.5.35", "3.6.16", "3.6.16", "3.6.16", "3.6.16")
 	c.Versions.Enabled = Yes

@@ -76,14 +76,14 @@ const (
 // tick lets Kubernetes and etcd react. Equal worlds develop in the same way.
 type world struct {
 	members           [maxMembers]realMember
-	n                 int
+	n                 int // how many entries of members are in use
 	leader            int // index of the leader; -1 for none
-	want              int
-	initialMembers    int // how many are recorded in status
+	want              int // how many members the spec asks for
+	initialMembers    int // how many initial members are recorded in status
 	formed            bool
-	memory            bool
+	memory            bool // members keep their data in memory
 	clientService     bool // the client Service exists
-	orphanVolumes     bool
+	orphanVolumes     bool // volumes without an EtcdMember exist
 	unknownMember     unknownKind
 	overdue           bool     // no step was taken for longer than the progress deadline
 	budgetSpent       bool     // no more replacements may start
@@ -177,6 +177,7 @@ func (w *world) connected() int {
 	return n
 }
 
+// reachable counts the voters that answer the operator.
 func (w *world) reachable() int {
 	return w.count(func(m realMember) bool { return m.role == Voter && m.process == up })
 }
@@ -371,7 +372,7 @@ func (w *world) tick() bool {
 	return *w != before
 }
 
-// advance lets Kubernetes and etcd take one step with a member.
+// advance lets Kubernetes and etcd take one step with a member. bad is the bit mask of the templates with which members fail to start.
 func (m *realMember) advance(memory bool, bad uint8) {
 	switch {
 	case m.removalConfirmed:

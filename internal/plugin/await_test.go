@@ -40,15 +40,15 @@ var errStarting = apierrors.NewServiceUnavailable("the API server is starting")
 
 // The API server may be away for a moment, for example while its own etcd elects a leader.
 func TestAWaitOutlastsAnOutage(t *testing.T) {
-	var down error
+	var readErr error
 	polls := 0
-	st := testEnv{state: demoState(1), objects: snapshotObjects(), readError: func() error { return down }}
+	st := testEnv{state: demoState(1), objects: snapshotObjects(), readError: func() error { return readErr }}
 	st.operator = func(kube client.Client) {
 		if polls++; polls == 1 {
-			down = errStarting
+			readErr = errStarting
 			return
 		}
-		down = nil
+		readErr = nil
 		o := &v1alpha2.EtcdSnapshot{}
 		if err := kube.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: "now"}, o); err != nil {
 			t.Fatal(err)
@@ -71,14 +71,14 @@ func TestATimeoutNamesTheOutage(t *testing.T) {
 		"snapshot delete nightly-20261120-020000 --yes --with-data", "restart demo --yes --watch", "certificate demo shop",
 	} {
 		t.Run(args, func(t *testing.T) {
-			var down error
+			var readErr error
 			s := demoState(3)
 			publishStatus(s, 0)
 			if strings.HasPrefix(args, "certificate") {
 				s.Cluster.Spec.TLS = &v1alpha2.EtcdClusterTLS{Client: &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{}}}
 			}
-			st := testEnv{state: s, objects: snapshotObjects(), readError: func() error { return down }}
-			st.operator = func(client.Client) { down = errStarting }
+			st := testEnv{state: s, objects: snapshotObjects(), readError: func() error { return readErr }}
+			st.operator = func(client.Client) { readErr = errStarting }
 			_, err := st.run(t, append(strings.Fields(args), "--timeout=5s")...)
 			if err == nil || !strings.Contains(err.Error(), "within 5s") || !errors.Is(err, errStarting) {
 				t.Errorf("got %v", err)
@@ -88,11 +88,11 @@ func TestATimeoutNamesTheOutage(t *testing.T) {
 }
 
 func TestStatusUpdatesGoOnAfterAnOutage(t *testing.T) {
-	var down error
+	var readErr error
 	forbidden := apierrors.NewForbidden(schema.GroupResource{Resource: "etcdclusters"}, "demo", nil)
-	errs := []error{errStarting, nil, forbidden}
-	st := testEnv{state: demoState(3), readError: func() error { return down }}
-	st.operator = func(client.Client) { down, errs = errs[0], errs[1:] }
+	errs := []error{errStarting, nil, forbidden} // one for each poll: an outage, a second status, and an error that ends the watch
+	st := testEnv{state: demoState(3), readError: func() error { return readErr }}
+	st.operator = func(client.Client) { readErr, errs = errs[0], errs[1:] }
 	out, err := st.run(t, "status", "demo", "-w")
 	if !apierrors.IsForbidden(err) || strings.Count(out, "HEALTHY") != 2 {
 		t.Errorf("ends with %v after\n%s", err, out)

@@ -98,8 +98,8 @@ type testEnv struct {
 	patchError     error                // error for each patch
 	readError      func() error         // error for each get and list
 	onConnect      func()               // called for each connection to Kubernetes
-	stream         streamer
-	in             io.Reader
+	stream         streamer             // replaces the stream of a member's data
+	in             io.Reader            // standard input
 	attach         func(*corev1.Pod, *corev1.PodExecOptions) (remotecommand.Executor, error)
 }
 
@@ -128,7 +128,7 @@ func (st testEnv) run(t *testing.T, args ...string) (stdout string, err error) {
 			build = build.WithObjects(o.DeepCopyObject().(client.Object))
 		}
 	}
-	may := func(verb string, o any) error {
+	requestError := func(verb string, o any) error {
 		if st.readError != nil && verb != "create" && st.readError() != nil {
 			return st.readError()
 		}
@@ -143,13 +143,13 @@ func (st testEnv) run(t *testing.T, args ...string) (stdout string, err error) {
 	}
 	reader := build.WithInterceptorFuncs(interceptor.Funcs{
 		Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
-			if err := may("get", o); err != nil {
+			if err := requestError("get", o); err != nil {
 				return err
 			}
 			return c.Get(ctx, key, o, opts...)
 		},
 		List: func(ctx context.Context, c client.WithWatch, l client.ObjectList, opts ...client.ListOption) error {
-			if err := may("list", l); err != nil {
+			if err := requestError("list", l); err != nil {
 				return err
 			}
 			return c.List(ctx, l, opts...)
@@ -161,7 +161,7 @@ func (st testEnv) run(t *testing.T, args ...string) (stdout string, err error) {
 			return c.Patch(ctx, o, p, opts...)
 		},
 		Create: func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption) error {
-			if err := may("create", o); err != nil {
+			if err := requestError("create", o); err != nil {
 				return err
 			}
 			if secret, ok := o.(*corev1.Secret); ok && st.onCreateSecret != nil {
@@ -226,7 +226,7 @@ func contains(t *testing.T, text string, wanted ...string) {
 
 func TestStatusObservesMembersAndSetsTheExitCode(t *testing.T) {
 	for name, c := range map[string]struct {
-		silent int
+		silent int // how many of the 3 members do not answer
 		code   int
 		output string
 	}{
@@ -254,21 +254,21 @@ func TestStatusObservesMembersAndSetsTheExitCode(t *testing.T) {
 }
 
 func TestMissingRightsReduceTheOutput(t *testing.T) {
-	all := []string{"PersistentVolumeClaimList", "Service", "PodDisruptionBudget"}
+	optional := []string{"PersistentVolumeClaimList", "Service", "PodDisruptionBudget"}
 	for name, c := range map[string]struct {
 		env    testEnv
 		args   []string
 		output []string
 	}{
-		"members are observed without volumes, Services and budget": {
-			testEnv{forbidden: all}, []string{"status", "demo"},
+		"members are observed without volumes, Services and disruption budget": {
+			testEnv{forbidden: optional}, []string{"status", "demo"},
 			[]string{"HEALTHY", "12,004,118", "assumed to be correct: PersistentVolumeClaim, Service, PodDisruptionBudget"},
 		},
-		"the rules are evaluated without volumes, Services and budget": {
-			testEnv{forbidden: all}, []string{"explain", "demo"}, []string{"AsDesired", "steady"},
+		"the rules are evaluated without volumes, Services and disruption budget": {
+			testEnv{forbidden: optional}, []string{"explain", "demo"}, []string{"AsDesired", "steady"},
 		},
-		"a restart is planned without volumes, Services, budget and snapshots": {
-			testEnv{forbidden: append([]string{"EtcdSnapshotList"}, all...)}, []string{"restart", "demo", "--plan"},
+		"a restart is planned without volumes, Services, disruption budget and snapshots": {
+			testEnv{forbidden: append([]string{"EtcdSnapshotList"}, optional...)}, []string{"restart", "demo", "--plan"},
 			[]string{"UpdatingMember", "you may not read EtcdSnapshots, so this plan assumes that no snapshot is being taken"},
 		},
 		"without Pods, the last status is shown": {
@@ -308,9 +308,9 @@ func TestErrorsSayWhatToDo(t *testing.T) {
 		output string
 	}{
 		"a misspelt name": {testEnv{state: demoState(3)}, []string{"status", "dmeo"}, `"dmeo" in namespace "default", which has: demo`},
-		"no right to list": {testEnv{state: demoState(3), forbidden: []string{"EtcdClusterList"}}, []string{"status", "dmeo"},
-			`there is no EtcdCluster "dmeo" in namespace "default"`},
-		"a member":        {testEnv{state: demoState(3)}, []string{"explain", "demo-7x2kb"}, "is a member: use the name of its cluster, demo"},
+		"a misspelt name, without the right to list clusters": {testEnv{state: demoState(3), forbidden: []string{"EtcdClusterList"}},
+			[]string{"status", "dmeo"}, `there is no EtcdCluster "dmeo" in namespace "default"`},
+		"a member's name": {testEnv{state: demoState(3)}, []string{"explain", "demo-7x2kb"}, "is a member: use the name of its cluster, demo"},
 		"a Pod":           {testEnv{state: demoState(3)}, []string{"status", "pod/demo-7x2kb"}, "is not an EtcdCluster"},
 		"no CRDs":         {testEnv{noCRDs: true}, []string{"status"}, "install the operator with"},
 		"no CRDs, a name": {testEnv{noCRDs: true}, []string{"status", "demo"}, "install the operator with"},
@@ -362,28 +362,30 @@ func TestJSONOutputHasASchema(t *testing.T) {
 	}
 }
 
-// Without an operator, members keep serving, and the last status still looks fine.
+// A missing operator is easy to overlook: members keep serving, and the last status still looks fine. The plugin notices it by the time
+// since the Lease of the operator was renewed, or, without a Lease, by the lack of its Pod.
 func TestStatusSaysIfNoOperatorRuns(t *testing.T) {
 	lease := func(ago time.Duration) client.Object {
 		l := &coordinationv1.Lease{Spec: coordinationv1.LeaseSpec{RenewTime: &metav1.MicroTime{Time: now.Add(-ago)}}}
 		l.Namespace, l.Name = "anywhere-"+ago.String(), operatorLease
 		return l
 	}
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		leases      []client.Object
 		forbidden   []string
 		uninstalled bool
-		says        string
+		says        string // end of the note that the operator is not running; empty if there is no note
 	}{
 		"the operator runs":            {leases: []client.Object{lease(2 * time.Second)}},
 		"the operator has stopped":     {leases: []client.Object{lease(3 * time.Minute)}, says: "it was last active 3m ago"},
 		"one of two operators runs":    {leases: []client.Object{lease(time.Hour), lease(time.Second)}},
-		"it runs without a Lease":      {},
-		"it is not installed":          {uninstalled: true, says: "no operator was found"},
+		"its Pod runs without a Lease": {},
+		"there is no Lease and no Pod": {uninstalled: true, says: "no operator was found"},
+		// Without the right to list Leases, the plugin cannot tell whether an operator runs, and says nothing.
 		"Leases may not be listed":     {uninstalled: true, forbidden: []string{"LeaseList"}},
 		"an old Lease may not be read": {leases: []client.Object{lease(time.Hour)}, forbidden: []string{"LeaseList"}},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			env := testEnv{state: demoState(3), objects: tc.leases, forbidden: tc.forbidden, noOperator: tc.uninstalled}
 			out, err := env.run(t, "status", "demo")
 			if err != nil {

@@ -39,11 +39,12 @@ func (s *keyStore) WriteKey(_ context.Context, kv etcd.KeyValue, overwrite bool)
 	return s.refused == nil, s.refused
 }
 
+// TestOnlyMissingKeysAreCopied copies into a cluster that already has /app/a. The key /app/c has a lease, so it is never copied.
 func TestOnlyMissingKeysAreCopied(t *testing.T) {
 	from := &keyStore{keys: []etcd.KeyValue{
 		{Key: []byte("/app/a")}, {Key: []byte("/app/b")}, {Key: []byte("/app/c"), Lease: 7}, {Key: []byte("/other")},
 	}}
-	for claim, c := range map[string]struct {
+	for name, c := range map[string]struct {
 		copy          keyCopy
 		refused       error
 		written, says string
@@ -54,7 +55,7 @@ func TestOnlyMissingKeysAreCopied(t *testing.T) {
 		"without a prefix":   {keyCopy{}, nil, "/app/b /other", "2 copied; 1 exists already"},
 		"a write is refused": {keyCopy{}, etcd.ErrPermission, "", "0 copied"},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			to := &keyStore{keys: from.keys[:1], refused: c.refused}
 			if err := c.copy.run(t.Context(), from, to); !errors.Is(err, c.refused) {
 				t.Errorf("got %v", err)

@@ -17,7 +17,7 @@ import (
 // etcdctl is a fake of etcdctl in a Pod. It records each call as "COMMAND < INPUT".
 type etcdctl struct {
 	calls  []string
-	during func(context.Context) // happens during each call; may be nil
+	during func(context.Context) // called during each call; may be nil
 }
 
 func (e *etcdctl) attach(_ *corev1.Pod, command *corev1.PodExecOptions) (remotecommand.Executor, error) {
@@ -71,6 +71,8 @@ func TestExecPassesItsInputOnlyIfEtcdctlReadsIt(t *testing.T) {
 	}
 }
 
+// TestShellRunsEachLineOfAFile expects that the shell skips three lines and goes on: "txn" and "put b" would read the input, and one line
+// has an unquoted &. The other lines run as root, with the password on the input of etcdctl.
 func TestShellRunsEachLineOfAFile(t *testing.T) {
 	s, _, objects := securedState(t, false)
 	s.Cluster.Spec.Auth, s.Cluster.Status.AuthEnabled = &v1alpha2.AuthSpec{Enabled: true}, true
