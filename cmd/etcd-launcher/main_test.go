@@ -34,6 +34,8 @@ func asNobody(t *testing.T) (binary string, as *syscall.SysProcAttr, owner int) 
 // etcd is a shell script that stands in for etcd. It creates a write-ahead log in the data directory $0, and prints "became".
 const etcd = `rm -r "$0/member/wal"; mkdir "$0/member/wal"; > "$0/member/wal/0.wal"; echo became`
 
+// The steps run in order on one volume. The first start writes a marker, a file that assigns the volume to member m. The grant "empty"
+// is the permission to start once on an empty volume, so it does not cover data that is lost later.
 func TestTheLauncherRunsItsCommandOrSaysWhyItRefuses(t *testing.T) {
 	binary, as, owner := asNobody(t)
 	root := filepath.Dir(binary)
@@ -68,8 +70,8 @@ func TestTheLauncherRunsItsCommandOrSaysWhyItRefuses(t *testing.T) {
 		says                string
 	}{
 		{"a first start", "m", "empty", func() {}, 0, "became"},
-		{"a foreign member", "n", "", func() {}, 41, `"reason":"ForeignData"`},
-		{"a directory of another owner", "m", "", chmod(data, 0), 43, "permission denied"},
+		{"member n on the volume of m", "n", "", func() {}, 41, `"reason":"ForeignData"`},
+		{"a directory without any permissions", "m", "", chmod(data, 0), 43, "permission denied"},
 		{"a log that cannot be written", "m", "", func() {
 			chmod(data, 0o700)()
 			chmod(filepath.Join(data, "member", "wal", "0.wal"), 0o400)()
@@ -78,8 +80,8 @@ func TestTheLauncherRunsItsCommandOrSaysWhyItRefuses(t *testing.T) {
 			chmod(filepath.Join(data, "member", "wal", "0.wal"), 0o600)()
 			chmod(data, 0o500)()
 		}, 43, "permission denied"},
-		{"a second start", "m", "", chmod(data, 0o700), 0, "became"},
-		{"an emptied volume", "m", "empty", func() {
+		{"a second start, with the permissions restored", "m", "", chmod(data, 0o700), 0, "became"},
+		{"a lost data directory, although the grant is repeated", "m", "empty", func() {
 			if err := os.RemoveAll(data); err != nil {
 				t.Fatal(err)
 			}
@@ -155,9 +157,9 @@ func TestInstallCopiesTheLauncher(t *testing.T) {
 	}
 }
 
-// TestFetchingASnapshot runs "start --install" as the container that fetches a snapshot does, with cat as its command. The command must
+// The test runs "start --install" as the container that fetches a snapshot does, with cat as its command. The command must
 // find the copy of the launcher and the marker of the volume: at the first run, at a repeated one, and when the copy itself is started.
-func TestFetchingASnapshot(t *testing.T) {
+func TestStartWithInstallRunsItsCommandAfterWritingTheCopyAndTheMarker(t *testing.T) {
 	binary, _, _ := asNobody(t)
 	dir := t.TempDir()
 	target, marker := filepath.Join(dir, "copy"), filepath.Join(dir, "member.json")

@@ -43,9 +43,9 @@ func settledWorld(t *testing.T) *world {
 func TestAuthenticationIsEnabledAsDeclared(t *testing.T) {
 	w := settledWorld(t)
 	w.mustHaveAccess()
-	is := w.cluster().Status
-	if !is.AuthEnabled || !is.Auth.KeptOn || len(is.Auth.Users) != 1 || !slices.Equal(is.Auth.Roles, []string{"probe"}) {
-		t.Errorf("status is %t, %+v", is.AuthEnabled, is.Auth)
+	status := w.cluster().Status
+	if !status.AuthEnabled || !status.Auth.KeptOn || len(status.Auth.Users) != 1 || !slices.Equal(status.Auth.Roles, []string{"probe"}) {
+		t.Errorf("status has authEnabled %t and auth %+v", status.AuthEnabled, status.Auth)
 	}
 	w.expectLogin("root", "first-secret", nil)
 	must(t, w.dialAs("app", "apps-secret").Read(t.Context()))
@@ -126,15 +126,16 @@ func TestNoFailedWriteLocksOutTheOperator(t *testing.T) {
 	first := newWorld(t, fullAuth())
 	scenario(first)
 	for n := range first.writes {
-		for _, done := range []bool{false, true} {
+		for _, afterWrite := range []bool{false, true} {
 			w := newWorld(t, fullAuth())
-			w.failAt, w.failAfterWrite = n+1, done
+			w.failAt, w.failAfterWrite = n+1, afterWrite
 			scenario(w)
 		}
 	}
 	t.Logf("%d writes", len(first.writes))
 }
 
+// putSecret with an empty password deletes the Secret. The invalid Secret has a password that is too long.
 func TestMissingOrInvalidSecretsChangeNoPassword(t *testing.T) {
 	w := settledWorld(t)
 	w.putSecret("root", "")
@@ -154,6 +155,7 @@ func TestMissingOrInvalidSecretsChangeNoPassword(t *testing.T) {
 	w.expectLogin("root", "back-again", nil)
 }
 
+// The operator keeps a copy of root's password in a Secret of its own, demo-operator-root, which w.secret returns.
 func TestTheOperatorsSecretIsCreatedAgain(t *testing.T) {
 	w := settledWorld(t)
 	w.mayBeDenied = true
@@ -163,10 +165,12 @@ func TestTheOperatorsSecretIsCreatedAgain(t *testing.T) {
 	w.mustHaveAccess()
 	w.expectLogin("app", "apps-secret", nil)
 	if users := w.cluster().Status.Auth.Users; len(users) != 1 {
-		t.Errorf("the operator's own user was forgotten: %v", users)
+		t.Errorf("status.auth.users no longer lists exactly the user app, which the operator created: %v", users)
 	}
 }
 
+// Authentication is enabled by hand, with the root password "theirs". The Secret of the spec is first missing, then wrong, then right.
+// After each pass, settle checks that no member counts as lost. In the end, the spec enables authentication too and sets a new password.
 func TestWrongPasswordIsReportedAndNoMemberCountsAsLost(t *testing.T) {
 	w := newWorld(t, &v1alpha2.AuthSpec{RootCredentialsSecretRef: &corev1.LocalObjectReference{Name: "root"}})
 	w.mayBeDenied = true
@@ -194,6 +198,8 @@ func TestWrongPasswordIsReportedAndNoMemberCountsAsLost(t *testing.T) {
 	w.mustNotLeak("theirs", "wrong-secret", "ours-now")
 }
 
+// A user app that was created by hand is a conflict until it is deleted. The operator then creates its own, undoes manual changes of that
+// user and its role, and deletes the user when it leaves the spec. The user "other" is not in the spec, and stays.
 func TestOperatorChangesOnlyUsersAndRolesThatItCreated(t *testing.T) {
 	w := newWorld(t, fullAuth())
 	must(t, w.dialAs("", "").AddUser(t.Context(), "app", etcd.NewSecret("theirs")))

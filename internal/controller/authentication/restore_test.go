@@ -61,19 +61,19 @@ func TestOperatorLogsInToARestoredClusterBeforeItHasFormed(t *testing.T) {
 // The snapshot has a user that etcd accepts only with a certificate, although the spec declares a password. While authentication is on, the
 // operator reports that until the user is deleted. While it is off, the user gets the declared password without manual help.
 func TestRestoredUserWithoutAPasswordIsReportedOrRepaired(t *testing.T) {
-	for _, on := range []bool{true, false} {
+	for _, authEnabled := range []bool{true, false} {
 		w := newWorld(t, &v1alpha2.AuthSpec{})
 		w.markRestored()
 		must(t, w.etcd.Process(clientURL("demo-a")).AddUserWithoutPassword("app"))
 		w.putSecret("root", "first-secret")
 		w.putSecret("app", "apps-secret")
-		w.mayBeDenied = on
-		if on {
+		w.mayBeDenied = authEnabled
+		if authEnabled {
 			w.enableAuth("first-secret")
 		}
 		w.changeSpec(func(s *v1alpha2.EtcdClusterSpec) { s.Auth = fullAuth() })
 		w.advance()
-		if on {
+		if authEnabled {
 			w.expectReady(v1alpha2.ReasonAuthConflict, "user app was created without a password", "delete the user in etcd")
 			must(t, w.dialAs("root", "first-secret").DeleteUser(t.Context(), "app"))
 			w.advance()
@@ -83,19 +83,20 @@ func TestRestoredUserWithoutAPasswordIsReportedOrRepaired(t *testing.T) {
 	}
 }
 
-func TestUnformedClusterIsUnchangedUnlessItRequiresALogin(t *testing.T) {
+// A cluster is unformed until status.clusterID is recorded. Each half of the test removes one of the two conditions.
+func TestUnformedClusterGetsNoWritesUnlessItIsRestoredAndRequiresALogin(t *testing.T) {
 	w := restoredWorld(t)
 	c := w.cluster()
 	c.Spec.Bootstrap = nil
 	must(t, w.store.Update(t.Context(), c))
 	if w.settle(); len(w.writes) > 0 {
-		t.Errorf("the cluster does not come from a snapshot, but led to %v", w.writes)
+		t.Errorf("the cluster does not come from a snapshot, but the operator wrote %v", w.writes)
 	}
 	w = restoredWorld(t)
 	w.putSecret(resource.OperatorRootName(demo.Name), "") // delete the operator's Secret
 	must(t, w.dialAs("root", "first-secret").DisableAuth(t.Context()))
 	w.writes = nil
 	if w.settle(); len(w.writes) > 0 {
-		t.Errorf("no login is required, but this led to %v", w.writes)
+		t.Errorf("no login is required, but the operator wrote %v", w.writes)
 	}
 }

@@ -161,8 +161,9 @@ func TestUserMayHaveRoleRootBeforeAuthenticationIsOn(t *testing.T) {
 	w.expectReady(v1alpha2.ReasonAsDesired)
 }
 
-// TestRootIsCreatedAgainAfterOthersDisabledAuthentication changes root's password while authentication is off.
-func TestRootIsCreatedAgainAfterOthersDisabledAuthentication(t *testing.T) {
+// TestRootPasswordIsRestoredAfterOthersDisabledAuthentication disables authentication by hand, and changes root's
+// password. The operator must enable it again, with the password from root's Secret.
+func TestRootPasswordIsRestoredAfterOthersDisabledAuthentication(t *testing.T) {
 	w := settledWorld(t)
 	w.mayBeDenied = true
 	must(t, w.dialAs("root", "first-secret").DisableAuth(t.Context()))
@@ -187,7 +188,7 @@ func TestAuthenticationIsEnabledAgainAlthoughSecretsAreMissing(t *testing.T) {
 		must(t, w.dialAs("", "").ChangePassword(t.Context(), "root", etcd.NewSecret("by-hand")))
 		w.advance()
 		if err := w.dialAs("", "").Read(t.Context()); err == nil {
-			t.Fatalf("without %v, clients without a login are served: %+v", gone, w.cluster().Status.Conditions)
+			t.Fatalf("without the Secrets %v, clients without a login are served: %+v", gone, w.cluster().Status.Conditions)
 		}
 		w.expectReady(v1alpha2.ReasonCredentialsMissing)
 		w.expectLogin("app", "apps-secret", nil)
@@ -196,10 +197,10 @@ func TestAuthenticationIsEnabledAgainAlthoughSecretsAreMissing(t *testing.T) {
 	}
 }
 
-// TestRootIsCreatedAgainAfterAnyFailedWrite deletes root's Secret, disables authentication by hand and changes root's password. In each
-// run, a different write of the operator's repair fails, before or after it takes effect.
-func TestRootIsCreatedAgainAfterAnyFailedWrite(t *testing.T) {
-	scenario := func(failAt int, done bool) int {
+// TestRootPasswordIsRestoredAfterAnyFailedWrite deletes root's Secret, disables authentication by hand and changes root's password. In
+// each run, a different write of the operator's repair fails, before or after it takes effect.
+func TestRootPasswordIsRestoredAfterAnyFailedWrite(t *testing.T) {
+	scenario := func(failAt int, afterWrite bool) int {
 		w := settledWorld(t)
 		w.putSecret("root", "")
 		w.advance()
@@ -207,7 +208,7 @@ func TestRootIsCreatedAgainAfterAnyFailedWrite(t *testing.T) {
 		must(t, w.dialAs("root", "first-secret").DisableAuth(t.Context()))
 		must(t, w.dialAs("", "").ChangePassword(t.Context(), "root", etcd.NewSecret("by-hand")))
 		before := len(w.writes)
-		w.failAt, w.failAfterWrite = before+failAt, done
+		w.failAt, w.failAfterWrite = before+failAt, afterWrite
 		w.advance()
 		w.advance()
 		w.expectReady(v1alpha2.ReasonCredentialsMissing)
@@ -215,7 +216,7 @@ func TestRootIsCreatedAgainAfterAnyFailedWrite(t *testing.T) {
 		w.mustHaveAccess()
 		return len(w.writes) - before
 	}
-	for n := range scenario(-1, false) {
+	for n := range scenario(-1, false) { // a run without a failure counts the writes
 		scenario(n+1, false)
 		scenario(n+1, true)
 	}

@@ -48,11 +48,11 @@ type world struct {
 	recorder       *events.FakeRecorder
 	writes         []string // to the API server and to etcd
 	calls          int      // to etcd, by the reconciler
-	failAt         int      // number of the write that fails
+	failAt         int      // number of the write that fails, counted from 1; -1 for none
 	failAfterWrite bool     // that write takes effect, but returns an error
 	inPass         bool     // the operator writes; otherwise the test does
 	secrets        int      // number of Secrets that the test has created
-	mayBeDenied    bool     // etcd may reject the operator for a while
+	mayBeDenied    bool     // the test expects that etcd rejects the operator's login for a while
 }
 
 func newWorld(t *testing.T, auth *v1alpha2.AuthSpec) *world {
@@ -93,6 +93,7 @@ func (w *world) write(what string) (fails bool) {
 
 var errCut = errors.New("the connection was cut off")
 
+// recordingClient returns the operator's client of the API server. It records each write, and lets write number failAt fail.
 func (w *world) recordingClient() client.Client {
 	write := func(what string, do func() error) error {
 		fails := w.write(what)
@@ -287,7 +288,7 @@ func (w *world) mustNotLoseMembers() {
 	}
 }
 
-// mustHaveAccess checks that every member accepts the operator.
+// mustHaveAccess checks that every member accepts the operator and is healthy.
 func (w *world) mustHaveAccess() {
 	w.t.Helper()
 	if seen := w.observe(); !seen.IsWhole() {
@@ -304,11 +305,12 @@ func (w *world) expectReady(reason string, saying ...string) {
 	}
 	for _, s := range saying {
 		if !strings.Contains(c.Message, s) {
-			w.t.Errorf("AuthReady is %q, want %q", c.Message, s)
+			w.t.Errorf("the message of AuthReady is %q, want it to contain %q", c.Message, s)
 		}
 	}
 }
 
+// dialAs returns a client of member demo-a. With an empty user, it does not log in.
 func (w *world) dialAs(user, password string) etcd.Client {
 	w.t.Helper()
 	c, err := w.etcd.Dialer().Dial(etcd.Target{Endpoint: clientURL("demo-a"), Username: user, Password: etcd.NewSecret(password)})
@@ -331,7 +333,7 @@ func (w *world) enableAuth(password string) {
 		others.GrantRole(ctx, "root", "root"), others.EnableAuth(ctx)))
 }
 
-// mustNotLeak checks that passwords are only in Secrets.
+// mustNotLeak checks that the passwords appear neither in the EtcdCluster nor in Events.
 func (w *world) mustNotLeak(passwords ...string) {
 	w.t.Helper()
 	texts := []string{fmt.Sprintf("%+v", w.cluster())}

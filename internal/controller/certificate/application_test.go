@@ -18,7 +18,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// requestCertificate creates the Secret of an application that requests a client certificate.
+// requestCertificate creates the Secret of an application that requests a client certificate. The request is a label with the name
+// of the cluster, and the operator writes the certificate into the same Secret.
 func (w *world) requestCertificate(name string, change func(*corev1.Secret)) {
 	w.t.Helper()
 	s := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{
@@ -89,7 +90,7 @@ func TestApplicationGetsTheRequestedCertificate(t *testing.T) {
 			m, err := pki.Check("shop", secret.Data, pki.Need{Usages: pki.ClientUsages(), Bundle: w.publishedBundle(), Now: w.clock.Now()})
 			must(t, err)
 			if m.Leaf().Subject.CommonName != "shopkeeper" || string(secret.Data["theme"]) != "blue" {
-				t.Errorf("got %s, and %q instead of the other data", m, secret.Data["theme"])
+				t.Errorf("got %s and the theme %q, want a certificate for shopkeeper and the unchanged theme blue", m, secret.Data["theme"])
 			}
 			if len(secret.OwnerReferences) > 0 {
 				t.Errorf("the Secret is owned by %v", secret.OwnerReferences)
@@ -142,7 +143,8 @@ func TestApplicationCertificateIsReissued(t *testing.T) {
 	}
 }
 
-// TestApplicationStaysConnectedWhileTheCAIsReplaced relies on mustAccept, which checks the application after every step.
+// TestApplicationStaysConnectedWhileTheCAIsReplaced relies on mustAccept, which checks the application after every step. Clients get a
+// grace period to load a new CA. It starts when status.tls lists the CA, so the Secret and the ConfigMap must contain the CA by then.
 func TestApplicationStaysConnectedWhileTheCAIsReplaced(t *testing.T) {
 	w := newClusterWithApplication(t, autoTLS(90*day, 300*day))
 	c := w.cluster()
@@ -183,6 +185,7 @@ func TestApplicationStaysConnectedWhileTheCAIsReplaced(t *testing.T) {
 }
 
 // TestCAIsReplacedAlthoughAnApplicationCannotBeUpdated: members and other applications must not wait for the Secret of one application.
+// The Secret shop is immutable, or a policy forbids its update. Each case is named after the reason that TLSReady then has.
 func TestCAIsReplacedAlthoughAnApplicationCannotBeUpdated(t *testing.T) {
 	for reason, protect := range map[string]func(*world){
 		"ReplacingCertificates": func(w *world) {
@@ -232,6 +235,8 @@ func TestCAIsReplacedAlthoughAnApplicationCannotBeUpdated(t *testing.T) {
 	}
 }
 
+// The spec changes from the operator's CA to the Secrets of a user, so the operator can issue no new certificate for the application.
+// Members must trust the old CA until the Secret of the application is deleted.
 func TestCAStaysTrustedWhileAnApplicationNeedsIt(t *testing.T) {
 	w := newClusterWithApplication(t, autoTLS(90*day, 900*day))
 	old := pki.Fingerprint(w.certificateIn("demo-ca").material.Leaf())
@@ -264,12 +269,12 @@ func TestRefusalReasonIsWrittenOnTheSecret(t *testing.T) {
 		change func(*corev1.Secret)
 		reason string
 	}{
-		"an empty name":             {annotated(""), "the common name has 0 characters, but needs 1 to 64"},
-		"a name that is too long":   {annotated(strings.Repeat("n", 65)), "the common name has 65 characters, but needs 1 to 64"},
-		"a name with a line break":  {annotated("a\nb"), "not printable ASCII"},
-		"an immutable Secret":       {func(s *corev1.Secret) { s.Immutable = new(true) }, "immutable"},
-		"a Secret with another key": {func(s *corev1.Secret) { s.Data = map[string][]byte{"tls.key": []byte("theirs")} }, "does not overwrite"},
-		"a Secret with another CA":  {func(s *corev1.Secret) { s.Data = map[string][]byte{"ca.crt": []byte("theirs")} }, "does not overwrite"},
+		"an empty name":            {annotated(""), "the common name has 0 characters, but needs 1 to 64"},
+		"a name that is too long":  {annotated(strings.Repeat("n", 65)), "the common name has 65 characters, but needs 1 to 64"},
+		"a name with a line break": {annotated("a\nb"), "not printable ASCII"},
+		"an immutable Secret":      {func(s *corev1.Secret) { s.Immutable = new(true) }, "immutable"},
+		"a Secret that has a key":  {func(s *corev1.Secret) { s.Data = map[string][]byte{"tls.key": []byte("theirs")} }, "does not overwrite"},
+		"a Secret that has a CA":   {func(s *corev1.Secret) { s.Data = map[string][]byte{"ca.crt": []byte("theirs")} }, "does not overwrite"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newClusterWithApplication(t, autoTLS(90*day, 900*day))
@@ -314,7 +319,7 @@ func TestCAInAnApplicationSecretIsNotTrusted(t *testing.T) {
 	w.mayReject = true // members reject the certificate that the application shows now
 	w.afterWrite = func() {
 		if slices.Contains(w.publishedBundle().Fingerprints(), pki.Fingerprint(otherCA.Certificate())) {
-			t.Fatal("members have to trust the CA from the Secret")
+			t.Fatal("the CA from the application's Secret was published for members to trust")
 		}
 	}
 	w.runAll()

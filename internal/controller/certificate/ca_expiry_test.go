@@ -70,7 +70,7 @@ func TestCARenewedAfterItExpiredIsTrustedAtOnce(t *testing.T) {
 	m.issueInitial()
 	m.startMembers()
 	m.runAll()
-	m.mayReject = true
+	m.mayReject = true // turns off the check that all certificates are accepted
 	for range 3 {
 		m.clock.Step(13 * day)
 		m.runAll()
@@ -89,7 +89,8 @@ func TestCARenewedAfterItExpiredIsTrustedAtOnce(t *testing.T) {
 	m.expectCondition(v1alpha2.ReasonCertificatesValid)
 }
 
-// All client certificates have expired, and the user replaces them with certificates of another CA.
+// After 370 days, all certificates of the user have expired, and the user replaces them with certificates of another CA. Members do not
+// trust that CA yet, so they reject the operator. They may still serve other clients, so they must not restart together (AtOnce).
 func TestMembersThatRejectTheOperatorAreRestartedOneAtATime(t *testing.T) {
 	w, _ := newSecretCluster(t)
 	w.mayReject = true
@@ -131,7 +132,7 @@ func TestCACreatedWhileTheClockWasAheadIsReplaced(t *testing.T) {
 			}
 			w.updatePods()
 		}
-		w.clock.SetTime(at.Add(-ahead % day))
+		w.clock.SetTime(at.Add(-ahead % day)) // the correct time: 8 hours back in the first case, the time before the jump in the second
 		w.runAll()
 		w.mayReject = false
 		w.mustAccept()

@@ -10,6 +10,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
+// The Certificate for peers is first edited by hand, and the operator must undo both edits. The arguments of certManagerTLS name the
+// issuers for servers, for the operator and for peers.
 func TestSettingsOfTheSpecReachAllCertificatesAndStayWhenRemovedFromIt(t *testing.T) {
 	m := newCertManagerCluster(t, certManagerTLS("one", "one", "one"))
 	wanted := v1alpha2.CertManagerCertificates{
@@ -47,7 +49,7 @@ func TestCertificatesHave256BitECDSAKeysByDefault(t *testing.T) {
 	newCertManagerCluster(t, certManagerTLS("one", "one", "one")).expectSettings(0, cmv1.ECDSAKeyAlgorithm, 256)
 }
 
-// expectSettings checks the settings of all Certificates. A duration of 0 means that none is set.
+// expectSettings checks the settings of all Certificates. A duration or a key size of 0 means that none is set.
 func (m *certManager) expectSettings(duration time.Duration, algorithm cmv1.PrivateKeyAlgorithm, size int) {
 	m.t.Helper()
 	for _, name := range issuedSecrets {
@@ -70,7 +72,7 @@ func TestOperatorCertificateOfTheMembersCANeedsNoCAFile(t *testing.T) {
 	m.runAll()
 	m.expectCondition(v1alpha2.ReasonCertificatesValid)
 	if issued := m.certificateIn("demo-operator-client-tls").material; !m.certificateIn("demo-operator-tls").holds(issued.Leaf()) {
-		t.Error("the operator has another certificate than cert-manager has issued")
+		t.Error("the operator does not use the certificate that cert-manager has issued")
 	}
 	m.issue(m.certificate("demo-operator-client-tls"), m.issuers["two"])
 	m.runAll()

@@ -33,10 +33,12 @@ func newInheritedCluster(t *testing.T, tls v1alpha2.EtcdClusterTLS, change func(
 	return w, ca
 }
 
+// takeOver converts the cluster for this operator, and checks that no member restarts or gets another certificate. The cases differ in
+// the connections that use TLS.
 func TestInheritedMembersKeepTheirCertificatesAndCAs(t *testing.T) {
 	all := secretTLS()
 	for name, tls := range map[string]v1alpha2.EtcdClusterTLS{
-		"both planes":                 all,
+		"clients and peers":           all,
 		"without client certificates": {Client: &v1alpha2.ClientTLS{ServerSecretRef: all.Client.ServerSecretRef}, Peer: all.Peer},
 		"clients only":                {Client: all.Client},
 		"peers only":                  {Peer: all.Peer},
@@ -45,7 +47,7 @@ func TestInheritedMembersKeepTheirCertificatesAndCAs(t *testing.T) {
 			w, _ := newInheritedCluster(t, tls, nil)
 			w.takeOver()
 			if reasons := w.eventReasons(); slices.Contains(reasons, "PlainClientsRefused") {
-				t.Errorf("clients are warned of a change that does not come: %v", reasons)
+				t.Errorf("an Event says that clients without TLS will be refused, but nothing changes for them: %v", reasons)
 			}
 			mustTrustInSecrets(t, w)
 			before := slices.Collect(maps.Keys(w.running))
@@ -96,7 +98,8 @@ func TestInheritedMembersAreNotCutOffWhenTheCAChanges(t *testing.T) {
 	mustTrustInSecrets(t, w)
 }
 
-// An earlier release wrote status.tls for clusters of version 0.5 without giving certificates to their members.
+// An earlier release wrote status.tls for clusters of version 0.5 without giving certificates to their members. The stages in
+// such a status say that TLS is ready. After one pass, CanSecure must be false: the members still have no Secrets of their own.
 func TestRecordedTLSStageDoesNotAllowRestartsWithoutCertificates(t *testing.T) {
 	w, _ := newInheritedCluster(t, secretTLS(), nil)
 	w.change(func(c *v1alpha2.EtcdCluster) {
@@ -110,6 +113,8 @@ func TestRecordedTLSStageDoesNotAllowRestartsWithoutCertificates(t *testing.T) {
 	w.takeOver()
 }
 
+// Version 0.5 checked no certificates, so members get copies of flawed ones too. TLSReady reports CertificateInvalid only if the flaw
+// breaks connections, and at most warns of other flaws. The user's Secrets are theirs (servers), theirs-peer and theirs-operator.
 func TestFlawedCertificatesOfInheritedMembersStayInUse(t *testing.T) {
 	issue := func(secret string, change func(*pki.LeafRequest)) func(*world, userCA) {
 		return func(w *world, ca userCA) { w.putSecret(secret, ca.issue(change)) }
@@ -119,13 +124,13 @@ func TestFlawedCertificatesOfInheritedMembersStayInUse(t *testing.T) {
 		reason  string // after the take-over
 		message string // in the condition; if empty, it must not mention a Secret
 	}{
-		"peers have wildcards only, as documented": {issue("theirs-peer", func(r *pki.LeafRequest) {
+		"the peer certificate has only wildcard names": {issue("theirs-peer", func(r *pki.LeafRequest) {
 			r.DNSNames = []string{"*.demo.ns.svc", "*.demo.ns.svc.cozy.local"}
 		}), v1alpha2.ReasonCertificatesValid, ""},
 		"the server's certificate lacks clientAuth": {issue("theirs", func(r *pki.LeafRequest) {
 			r.Usages = pki.ServerUsages(false)
 		}), v1alpha2.ReasonCertificatesValid, "serverSecretRef): the certificate lacks the extended key usage clientAuth"},
-		"all members are listed one by one": {func(w *world, ca userCA) {
+		"the peer certificate names each member, without a wildcard": {func(w *world, ca userCA) {
 			w.putSecret("theirs-peer", ca.issue(func(r *pki.LeafRequest) {
 				r.DNSNames = nil
 				for _, member := range w.memberNames() {
@@ -133,11 +138,11 @@ func TestFlawedCertificatesOfInheritedMembersStayInUse(t *testing.T) {
 				}
 			}))
 		}, v1alpha2.ReasonCertificatesValid, "the certificate does not cover demo.ns.svc, *.demo.ns.svc"},
-		"the operator is not root": {func(w *world, ca userCA) {
+		"the operator's certificate has a common name other than root": {func(w *world, ca userCA) {
 			w.change(func(c *v1alpha2.EtcdCluster) { c.Spec.Auth = &v1alpha2.AuthSpec{Enabled: true} })
 			w.putSecret("theirs-operator", ca.issue(func(r *pki.LeafRequest) { r.CommonName, r.Usages = "etcd-operator", pki.ClientUsages() }))
 		}, v1alpha2.ReasonCertificatesValid, ""},
-		"expired": {issue("theirs-peer", func(r *pki.LeafRequest) {
+		"the peer certificate has expired": {issue("theirs-peer", func(r *pki.LeafRequest) {
 			r.Now, r.Life = r.Now.Add(-time.Hour), time.Minute
 		}), v1alpha2.ReasonCertificateInvalid, "Secret theirs-peer (spec.tls.peer.secretRef): the certificate expired at"},
 		"a peer's certificate lacks clientAuth": {issue("theirs-peer", func(r *pki.LeafRequest) {
@@ -236,7 +241,7 @@ func TestInheritedCertificatesAreNotIssuedAgain(t *testing.T) {
 	if names := m.certificateNames(); !slices.Equal(names, []string{"demo-operator-client", "demo-peer", "demo-server"}) {
 		t.Errorf("there are the Certificates %v", names)
 	}
-	m.replaceCA("three")
+	m.replaceCA("three") // the issuer for peers: a later change of its CA must still reach the members
 	m.issue(m.certificate("demo-peer"), m.issuers["three"])
 	m.mayReject = true // inherited members show the new certificate at once
 	m.runAll()
@@ -275,7 +280,8 @@ func TestIssuedSecretsStayWhileInheritedPodsMountThem(t *testing.T) {
 	}
 }
 
-// If version 0.5 was installed again for a while, its Pods mount the Secrets that this operator made for the members.
+// If version 0.5 was installed again for a while, its Pods mount the Secrets that this operator made for the members. For member a,
+// that is a-peer-tls, while theirs-peer is the user's Secret.
 func TestInheritedPodFollowsTheUsersSecretUnlessItMountsTheMembersOwn(t *testing.T) {
 	for secret, want := range map[string]bool{"theirs-peer": true, "a-peer-tls": false} {
 		pod := &corev1.Pod{Spec: corev1.PodSpec{
@@ -285,7 +291,7 @@ func TestInheritedPodFollowsTheUsersSecretUnlessItMountsTheMembersOwn(t *testing
 			}}},
 		}}
 		if got := (&member{name: "a", pod: pod}).followsSource(resource.PeerPlane); got != want {
-			t.Errorf("%s: %v, want %v", secret, got, want)
+			t.Errorf("the Pod mounts %s: followsSource is %v, want %v", secret, got, want)
 		}
 	}
 }

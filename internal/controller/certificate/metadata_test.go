@@ -9,7 +9,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-func TestAddedMetadataReachesExistingSecretsAndConfigMaps(t *testing.T) {
+// spec.additionalMetadata also names two labels and an annotation that the operator sets itself. These must keep the operator's values.
+func TestAddedMetadataReachesExistingSecrets(t *testing.T) {
 	w := newWorld(t, autoTLS(90*day, 900*day))
 	w.settle()
 	w.change(func(c *v1alpha2.EtcdCluster) {

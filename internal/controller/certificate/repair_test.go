@@ -17,7 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// newAutoCluster returns a running cluster with CAs of the operator on both planes.
+// newAutoCluster returns a running cluster with CAs of the operator on both planes: for clients and for peers.
 func newAutoCluster(t *testing.T) *world {
 	t.Helper()
 	w := newWorld(t, autoTLS(90*day, 900*day))
@@ -46,10 +46,12 @@ func (w *world) replaceData(name string, data map[string][]byte) {
 	must(w.t, w.store.Update(w.t.Context(), s))
 }
 
+// Each case is named after the object that is deleted or damaged. Only a lost CA causes restarts: each of the 3 members restarts once to
+// trust the new CA, and once more to drop the old one.
 func TestDeletedOrDamagedObjectsAreRestored(t *testing.T) {
 	for name, c := range map[string]struct {
 		harm      func(*world)
-		restarts  int
+		restarts  int  // of all members; not checked if mayReject is set
 		mayReject bool // the operator has no certificate left that members accept
 	}{
 		"certificate of a running member":      {func(w *world) { w.deleteSecret(w.memberNames()[1] + "-peer-tls") }, 0, false},
@@ -93,6 +95,8 @@ func (w *world) deleteCertificates() {
 	}
 }
 
+// The operator loses the CA for clients and its own certificate. Members reject its new certificate until they restart with the new CA.
+// They still serve other clients, so they must restart one at a time, not together (AtOnce).
 func TestDeniedAccessOfTheOperatorIsReported(t *testing.T) {
 	w := newAutoCluster(t)
 	w.mayReject = true
@@ -139,6 +143,8 @@ func TestCorruptCASecretIsReportedAndChangesNothing(t *testing.T) {
 	w.expectCondition(v1alpha2.ReasonCertificatesValid)
 }
 
+// A Secret already has the name of the operator's CA. As a user's Secret, it is a conflict. While a previous cluster of the same name
+// (UID u0) owns it, the operator waits. Once it has that cluster's labels but no owner, the operator replaces it.
 func TestNameConflictIsReported(t *testing.T) {
 	w := newWorld(t, autoTLS(90*day, 900*day))
 	w.putSecret("demo-ca", map[string][]byte{"x": nil})
@@ -191,7 +197,7 @@ func TestOldCAStaysTrustedWhileAMemberIsSilent(t *testing.T) {
 		}
 	}
 	if silent == "" {
-		t.Fatal("no member was the last one")
+		t.Fatal("at no time did all peers have a new certificate in their Secret while one still showed the old one")
 	}
 	for range 5 {
 		w.clock.Step(DefaultGrace)
@@ -255,7 +261,7 @@ func TestUnneededObjectsAreDeleted(t *testing.T) {
 	}
 }
 
-func TestDisabledClusterGetsOnlyStatusUpdates(t *testing.T) {
+func TestClusterWithReconcilingDisabledGetsOnlyStatusUpdates(t *testing.T) {
 	w := newWorld(t, autoTLS(90*day, 900*day))
 	w.change(func(c *v1alpha2.EtcdCluster) {
 		c.Annotations = map[string]string{v1alpha2.AnnotationReconcile: v1alpha2.ReconcileDisabled}
@@ -286,8 +292,8 @@ func TestClusterThatIsBeingDeletedIsLeftUnchanged(t *testing.T) {
 func TestExpiryEventsAreSentInTime(t *testing.T) {
 	w, _ := newSecretCluster(t)
 	for _, c := range []struct {
-		at   time.Duration
-		want int
+		at   time.Duration // age of the certificates
+		want int           // new Events since the previous row
 	}{{200 * day, 0}, {336 * day, 2}, {340 * day, 0}, {359 * day, 2}, {364 * day, 2}, {364*day + 12*time.Hour, 0}} {
 		w.clock.SetTime(noon.Add(c.at))
 		w.settle()
@@ -306,7 +312,7 @@ func TestExpiryEventsAreSentInTime(t *testing.T) {
 
 func TestStaleCacheCausesNoWrites(t *testing.T) {
 	w := newAutoCluster(t)
-	w.clock.Step(60 * day)
+	w.clock.Step(60 * day) // renewals are due: the stale copy does not show that settle then makes them
 	stale := w.copyStore()
 	w.settle()
 	given := w.tlsState()
@@ -337,6 +343,7 @@ func TestRejectedSecretIsReported(t *testing.T) {
 	w.expectCondition(v1alpha2.ReasonCertificatePending, "exceeded quota")
 }
 
+// The client CA of a cluster demo-peer and the peer CA of the cluster demo both need the name demo-peer-ca.
 func TestSecretOfAnotherClusterIsANameConflict(t *testing.T) {
 	w := newWorld(t, autoTLS(90*day, 900*day))
 	other := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: demo.Namespace, Name: "demo-peer", UID: "u2"}}

@@ -39,7 +39,7 @@ func certManagerTLS(server, operator, peer string) v1alpha2.EtcdClusterTLS {
 	return tls
 }
 
-// newCertManager returns a new cluster whose members are not started yet.
+// newCertManager returns a new cluster whose members are not started yet. It has the issuers "one", "two" and "three", each with a CA.
 func newCertManager(t *testing.T, tls v1alpha2.EtcdClusterTLS) *certManager {
 	t.Helper()
 	m := &certManager{world: newWorld(t, tls), issuers: map[string]pki.Authority{}, shortCAs: map[string]*x509.Certificate{}}
@@ -70,6 +70,7 @@ func (m *certManager) issueInitial() {
 	}
 }
 
+// replaceCA gives an issuer a new CA, and creates the issuer if it does not exist. It reissues no certificates.
 func (m *certManager) replaceCA(name string) {
 	m.t.Helper()
 	ca, err := pki.NewAuthority(pki.AuthorityRequest{Cluster: name, Generation: 1, Life: 3000 * day, Now: m.clock.Now(), Random: rand.Reader})
@@ -190,6 +191,7 @@ func (m *certManager) issue(c *cmv1.Certificate, ca pki.Authority) {
 	secret.Annotations = map[string]string{cmv1.CertificateNameKey: c.Name, cmv1.IssuerNameAnnotationKey: c.Spec.IssuerRef.Name}
 }
 
+// issuedSecrets are the Secrets that cert-manager writes. The Certificates that this operator creates have the same names.
 var issuedSecrets = []string{"demo-operator-client-tls", "demo-peer-tls", "demo-server-tls"}
 
 // reissue issues the named certificates again, or all of them if none is named.

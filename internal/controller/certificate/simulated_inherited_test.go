@@ -113,7 +113,8 @@ func (w *world) mustHaveCopies() {
 	}
 }
 
-// sourceSecret returns the Secret with the certificate that all members share on a plane. It is empty if they do not use TLS there.
+// sourceSecret returns the Secret with the certificate that all members share on a plane (client or peer connections). It is empty
+// if they do not use TLS there.
 func (w *world) sourceSecret(kind resource.Plane) string {
 	w.t.Helper()
 	source, _ := referencesOn(w.cluster(), kind)
@@ -138,7 +139,7 @@ func (w *world) mustConnectRestarted() {
 	for name, p := range w.running {
 		for other, q := range w.running {
 			if p.mounts[resource.PeerPlane] == resource.LeafName(name, resource.PeerPlane) && (!accepts(p, q) || !accepts(q, p)) {
-				w.t.Errorf("%s has been restarted, and %s cannot connect to it or the other way round", name, other)
+				w.t.Errorf("the restarted member %s and member %s do not both accept the certificate of the other", name, other)
 			}
 		}
 	}
@@ -158,7 +159,8 @@ func (w *world) restartAll() {
 	}
 }
 
-// mustTrustInSecrets checks that a Pod of version 0.5 would work with the Secrets of the members: it mounts them as a whole.
+// mustTrustInSecrets checks that a Pod of version 0.5 would work with the Secrets of the members. Such a Pod reads its CAs from ca.crt
+// of the Secret, so ca.crt must hold the CAs that status.tls publishes.
 func mustTrustInSecrets(t *testing.T, w *world) {
 	t.Helper()
 	for name, p := range w.running {

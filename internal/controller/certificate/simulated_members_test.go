@@ -88,7 +88,7 @@ func (w *world) stopPod(name string) {
 	delete(w.running, name)
 }
 
-// updatePods simulates kubelets: running members show the certificates that their Secrets contain now.
+// updatePods simulates kubelets: from now on, members and applications show in TLS handshakes the certificates that their Secrets contain.
 func (w *world) updatePods() (updated bool) {
 	w.t.Helper()
 	for _, p := range w.running {
@@ -103,8 +103,8 @@ func (w *world) updatePods() (updated bool) {
 	return w.updateApplications() || updated
 }
 
-// restartOutdated simulates the cluster controller: it restarts the first member whose settings differ from the published ones, or all of
-// them if the status says that they have to restart together.
+// restartOutdated simulates the cluster controller: it restarts the first member whose settings differ from those in the EtcdCluster. It
+// restarts all such members if status.tls.peer.atOnce says that they have to restart together.
 func (w *world) restartOutdated() (restarted bool) {
 	w.t.Helper()
 	c := w.cluster()

@@ -34,7 +34,7 @@ func TestInitialMembersGetCertificatesBeforeTheyStart(t *testing.T) {
 	w.settle()
 	client, peer := w.certificateIn("demo-ca").material, w.certificateIn("demo-peer-ca").material
 	if pki.Fingerprint(client.Leaf()) == pki.Fingerprint(peer.Leaf()) {
-		t.Error("both planes have the same CA, so a client could pose as a member")
+		t.Error("clients and peers have the same CA, so a client could pose as a member")
 	}
 	for _, name := range w.memberNames() {
 		for kind, ca := range map[resource.Plane]pki.Material{resource.ClientPlane: client, resource.PeerPlane: peer} {
@@ -90,7 +90,7 @@ func TestClientAuthenticationNoneCreatesNoClientCertificate(t *testing.T) {
 	w.runAll()
 	w.expectCondition(v1alpha2.ReasonCertificatesValid)
 	if w.secret("demo-operator-tls") != nil || w.secret("demo-peer-ca") != nil || w.cluster().Status.TLS.Peer != nil {
-		t.Error("there are needless Secrets, or the status of a plane without TLS")
+		t.Error("there are needless Secrets, or status.tls.peer is set although peers use no TLS")
 	}
 	w.clock.Step(60 * day)
 	w.runAll()
@@ -127,7 +127,8 @@ func TestCertificatesAreRenewedOneAtATimeWithoutRestart(t *testing.T) {
 	operator := w.certificateIn("demo-operator-tls")
 	if again := operator.secret.Annotations[v1alpha2.AnnotationCertificateSince]; again != since ||
 		operator.material.Leaf().NotBefore.Before(noon.Add(59*day)) {
-		t.Errorf("the operator has %s, of the same CA since %s, but before that since %s", operator.material, again, since)
+		t.Errorf("the operator has %s with the annotated time %s, want a renewed certificate and the unchanged time %s",
+			operator.material, again, since)
 	}
 	for _, serial := range slices.Concat(w.serials(resource.ClientPlane), w.serials(resource.PeerPlane)) {
 		if slices.Contains(before, serial) {
@@ -169,7 +170,7 @@ func TestCAReplacementKeepsAllConnections(t *testing.T) {
 			t.Errorf("the new CA is called %s", p.material.Leaf().Subject)
 		}
 	}
-	// Each member restarts once for both new CAs, and once for each plane to drop the old one: the client plane waits for the grace period.
+	// Each member restarts 3 times: to trust both new CAs, to drop the old peer CA, and to drop the old client CA after its grace period.
 	if w.restarts != 3*3 {
 		t.Errorf("%d restarts", w.restarts)
 	}
@@ -186,7 +187,7 @@ func TestCAReplacementKeepsAllConnections(t *testing.T) {
 	}
 }
 
-// expectClientsInformedFirst returns a check that clients can read a new CA everywhere before its grace period starts.
+// expectClientsInformedFirst returns a check that clients can read a new CA everywhere before their time to load it starts.
 func (w *world) expectClientsInformedFirst() func() {
 	before := w.cluster().Status.TLS.Client.CAs
 	return func() {
@@ -231,7 +232,7 @@ func TestPreviousCAIssuesUntilAllMembersTrustTheNewOne(t *testing.T) {
 	}
 	first := w.memberNames()[0]
 	if w.certificateIn(first + "-peer-tls").holds(w.running[first].shows[resource.PeerPlane].Leaf()) {
-		t.Error("renewal waits for the new CA")
+		t.Error("the due certificate was not renewed by the previous CA")
 	}
 	w.startPod(w.memberNames()[3])
 	w.runAll()
@@ -274,7 +275,7 @@ func TestShortLivedCertificatesAreRenewedInTime(t *testing.T) {
 		}
 	}
 	if got := w.certificateIn("demo-ca").material.Leaf().NotBefore; got.Before(noon.Add(10 * time.Minute)) {
-		t.Errorf("the CA is from %s", got)
+		t.Errorf("the CA was not replaced in the last 10 minutes: it is from %s", got)
 	}
 }
 
@@ -284,7 +285,7 @@ func TestExpiredCertificatesAreReplacedAtOnce(t *testing.T) {
 		restarts int
 	}{
 		"certificates expired":         {100 * day, 0},
-		"certificates and CAs expired": {1000 * day, 6}, // all members together, then one at a time to drop the expired CAs
+		"certificates and CAs expired": {1000 * day, 6}, // all 3 together, then one at a time to drop the expired CAs
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, autoTLS(90*day, 900*day))
@@ -318,7 +319,7 @@ func TestExpiredCertificatesAreReplacedAtOnce(t *testing.T) {
 // crashOneIn limits the crash tests to one in so many writes. With CERTIFICATE_FULL=1, they let every write fail.
 var crashOneIn = map[bool]int{true: 1, false: 9}[os.Getenv("CERTIFICATE_FULL") != ""]
 
-// TestRenewalSurvivesACrashAtAnyWrite lets each write of a cluster's lifetime fail once, before or after it takes effect.
+// TestRenewalSurvivesACrashAtAnyWrite lets one write fail in each run, before or after it takes effect. See crashOneIn for which ones.
 func TestRenewalSurvivesACrashAtAnyWrite(t *testing.T) {
 	lifetime := func(t *testing.T, fail func(int) (error, error)) int {
 		t.Helper()

@@ -25,8 +25,8 @@ func TestCertManagerIssuesCertificatesForMembersAndOperator(t *testing.T) {
 	m.settle()
 	m.expectCondition(v1alpha2.ReasonCertificatePending, "Certificate demo-server-tls: cert-manager has not reported a status yet")
 	for name, want := range map[string]struct {
-		issuer, kind, common string
-		usages               int
+		issuer, kind, common string // name and kind of the issuer, and the common name
+		usages               int    // how many key usages the Certificate requests
 	}{
 		"demo-server-tls":          {"one", "Issuer", "", 3},
 		"demo-operator-client-tls": {"two", "ClusterIssuer", "root", 2},
@@ -107,17 +107,18 @@ func TestRenewedCertificatesAreCopiedWithoutRestart(t *testing.T) {
 
 func TestIssuerCAReplacementKeepsAllConnections(t *testing.T) {
 	for name, c := range map[string]struct {
-		tls      v1alpha2.EtcdClusterTLS
-		issuer   string
-		secrets  []string // that are reissued first
-		restarts int      // of all 3 members: each restarts once to trust a new CA, and once more to drop an old peer CA
-		inTurns  bool     // the other Secrets are reissued later, one by one
+		tls      v1alpha2.EtcdClusterTLS // with the issuers for servers, for the operator and for peers
+		issuer   string                  // the issuer whose CA is replaced
+		secrets  []string                // that are reissued first; nil for all
+		restarts int                     // of all 3 members: one each to trust a new CA, and one more to drop an old peer CA
+		inTurns  bool                    // the other Secrets are reissued later, one by one
 	}{
-		"one CA for all":              {certManagerTLS("one", "one", "one"), "one", nil, 6, false},
-		"one CA for all, in turns":    {certManagerTLS("one", "one", "one"), "one", []string{"demo-server-tls"}, 9, true},
-		"CA of members only":          {certManagerTLS("one", "two", "three"), "one", []string{"demo-server-tls"}, 3, false},
-		"CA of the operator only":     {certManagerTLS("one", "two", "three"), "two", []string{"demo-operator-client-tls"}, 3, false},
-		"CA of peers only":            {certManagerTLS("one", "two", "three"), "three", []string{"demo-peer-tls"}, 6, false},
+		"one CA for all":           {certManagerTLS("one", "one", "one"), "one", nil, 6, false},
+		"one CA for all, in turns": {certManagerTLS("one", "one", "one"), "one", []string{"demo-server-tls"}, 9, true},
+		"CA of servers only":       {certManagerTLS("one", "two", "three"), "one", []string{"demo-server-tls"}, 3, false},
+		"CA of the operator only":  {certManagerTLS("one", "two", "three"), "two", []string{"demo-operator-client-tls"}, 3, false},
+		"CA of peers only":         {certManagerTLS("one", "two", "three"), "three", []string{"demo-peer-tls"}, 6, false},
+		// Members verify no clients, so they need no restart to trust the new CA.
 		"without client certificates": {certManagerTLS("one", "", "three"), "one", []string{"demo-server-tls"}, 0, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -272,7 +273,7 @@ func TestCertificatesFollowTheSpecButKeepADurationSetByHand(t *testing.T) {
 	}
 }
 
-func TestRejectedCertificateRequestIsReportedAndBlocksNothing(t *testing.T) {
+func TestRejectedServerCertificateIsReportedAndDoesNotBlockThePeerCA(t *testing.T) {
 	tls := certManagerTLS("one", "one", "")
 	tls.Peer = autoTLS(90*day, 900*day).Peer
 	m := newCertManager(t, tls)
@@ -287,7 +288,7 @@ func TestRejectedCertificateRequestIsReportedAndBlocksNothing(t *testing.T) {
 	}
 	m.expectCondition(v1alpha2.ReasonCertificatePending, "create Certificate demo-server-tls: the webhook is unavailable")
 	if resource.BundleOf(m.cluster(), resource.PeerPlane) == "" {
-		t.Error("the peer plane waits too")
+		t.Error("the peers got no CA bundle, although they do not use cert-manager")
 	}
 	m.fail = nil
 	m.issueInitial()
@@ -339,7 +340,7 @@ func TestIssuedSecretsTriggerReconciliation(t *testing.T) {
 	}
 }
 
-// TestIssuerCAReplacementSurvivesCrashes lets each write fail once, before or after it takes effect.
+// TestIssuerCAReplacementSurvivesCrashes lets one write fail in each run, before or after it takes effect. crashOneIn picks the writes.
 func TestIssuerCAReplacementSurvivesCrashes(t *testing.T) {
 	lifetime := func(t *testing.T, fail func(int) (error, error)) int {
 		t.Helper()
@@ -357,7 +358,7 @@ func TestIssuerCAReplacementSurvivesCrashes(t *testing.T) {
 		m.runAll()
 		m.expectCondition(v1alpha2.ReasonCertificatesValid)
 		if got := m.cluster().Status.TLS.Client.CAs; len(got) != 4 {
-			t.Errorf("%d CAs are trusted", len(got))
+			t.Errorf("%d CAs are trusted, want the old and the new CA of both issuers", len(got))
 		}
 		return len(m.writes)
 	}

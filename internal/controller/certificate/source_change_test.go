@@ -62,12 +62,13 @@ func TestMembersThatStillAcceptClientsWithoutTLSAreReported(t *testing.T) {
 	w.expectCondition(v1alpha2.ReasonCertificatesValid)
 }
 
-// The spec turns off TLS on a plane, or client certificates, but members are not restarted for 200 days after that.
+// The spec turns off TLS for peers, TLS for clients, or client certificates, but members are not restarted for 200 days after that.
+// Certificates live for 90 days, so mustAccept fails unless the operator keeps renewing them.
 func TestCertificatesAreRenewedUntilMembersStopUsingThem(t *testing.T) {
 	for name, change := range map[string]func(*v1alpha2.EtcdClusterTLS){
-		"peers":   func(tls *v1alpha2.EtcdClusterTLS) { tls.Peer = nil },
-		"clients": func(tls *v1alpha2.EtcdClusterTLS) { tls.Client = nil },
-		"client certificates": func(tls *v1alpha2.EtcdClusterTLS) {
+		"TLS for peers is turned off":   func(tls *v1alpha2.EtcdClusterTLS) { tls.Peer = nil },
+		"TLS for clients is turned off": func(tls *v1alpha2.EtcdClusterTLS) { tls.Client = nil },
+		"client certificates are turned off": func(tls *v1alpha2.EtcdClusterTLS) {
 			tls.Client.Auto.ClientAuthentication = v1alpha2.ClientAuthenticationNone
 		},
 	} {
@@ -90,7 +91,7 @@ func TestCertificatesAreRenewedUntilMembersStopUsingThem(t *testing.T) {
 // An application requests its first certificate while members restart to stop trusting the old CA. Each must still restart only once.
 func TestNewApplicationCausesNoExtraRestartsWhileTheOldCAIsDropped(t *testing.T) {
 	w := newAutoCluster(t)
-	w.deleteSecret("demo-ca")
+	w.deleteSecret("demo-ca") // the operator replaces the lost CA for clients
 	for range 200 {
 		w.settle()
 		if w.cluster().Status.TLS.Client.Phase == v1alpha2.TLSPhase(plan.TrustDropping) {
@@ -107,6 +108,6 @@ func TestNewApplicationCausesNoExtraRestartsWhileTheOldCAIsDropped(t *testing.T)
 	w.runAll()
 	w.expectCondition(v1alpha2.ReasonCertificatesValid)
 	if w.restarts != before+3 {
-		t.Errorf("%d restarts", w.restarts-before)
+		t.Errorf("%d restarts, want one for each of the 3 members", w.restarts-before)
 	}
 }

@@ -65,6 +65,8 @@ func (p userCA) putSecrets() {
 	p.w.putSecret("theirs-peer", p.issue(nil))
 }
 
+// secretTLS returns a spec.tls with the user's Secrets: theirs for the members as servers, theirs-operator for the operator as a client,
+// and theirs-peer for connections between members.
 func secretTLS() v1alpha2.EtcdClusterTLS {
 	ref := func(name string) *corev1.LocalObjectReference { return &corev1.LocalObjectReference{Name: name} }
 	return v1alpha2.EtcdClusterTLS{
@@ -107,7 +109,7 @@ func TestCAReplacementInSecretsKeepsAllConnections(t *testing.T) {
 	if m := w.certificateIn("demo-operator-tls").material; m.Leaf().Issuer.String() != next.Certificate().Subject.String() {
 		t.Errorf("the operator still has %s", m)
 	}
-	if w.restarts != 2*3 {
+	if w.restarts != 2*3 { // each member restarts to trust the new CA, and again to drop the old CA for peers
 		t.Errorf("%d restarts", w.restarts)
 	}
 }
@@ -142,7 +144,7 @@ func TestInvalidSecretIsReportedAndNotCopied(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		harm    func(*world, userCA, string)
-		secret  string // theirs if empty
+		secret  string // the Secret that harm gets; "theirs" if empty
 		reason  string // CertificateInvalid if empty
 		message string
 	}{
@@ -151,14 +153,14 @@ func TestInvalidSecretIsReportedAndNotCopied(t *testing.T) {
 			data[pki.PrivateKeyEntry] = p.issue(nil)[pki.PrivateKeyEntry]
 			w.putSecret(name, data)
 		}, message: "tls.key is not the key of the certificate"},
-		"missing name": {
+		"no wildcard for the members": {
 			harm: issued(func(r *pki.LeafRequest) { r.DNSNames = []string{"demo.ns.svc"} }), message: "does not cover *.demo.ns.svc",
 		},
-		"only a wildcard for peers": {
+		"peer certificate with only a wildcard that lacks the cluster domain": {
 			harm:   issued(func(r *pki.LeafRequest) { r.DNSNames = []string{"*.demo.ns.svc"} }),
 			secret: "theirs-peer", message: "does not cover demo.ns.svc",
 		},
-		"missing usage": {
+		"peer certificate without clientAuth": {
 			harm:   issued(func(r *pki.LeafRequest) { r.Usages = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth} }),
 			secret: "theirs-peer", message: "lacks the extended key usage clientAuth",
 		},
@@ -179,7 +181,7 @@ func TestInvalidSecretIsReportedAndNotCopied(t *testing.T) {
 		"operator's certificate of another CA": {harm: func(w *world, p userCA, name string) {
 			w.putSecret(name, newUserCA(p.t, w, 9).clientSecret())
 		}, secret: "theirs-operator", message: "does not verify against"},
-		"operator's certificate for servers": {
+		"operator's certificate without clientAuth": {
 			harm:   issued(func(r *pki.LeafRequest) { r.Usages = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth} }),
 			secret: "theirs-operator", message: "lacks the extended key usage clientAuth",
 		},
@@ -249,6 +251,8 @@ func TestMemberJoiningDuringCAReplacementGetsATrustedCertificate(t *testing.T) {
 	w.expectCondition(v1alpha2.ReasonCertificatesValid)
 }
 
+// The source of the certificates changes from the user's Secrets to the operator's CA, or the other way round. startPod fails the test
+// if the new member and the others reject each other's certificates.
 func TestMemberJoiningDuringSourceChangeGetsATrustedCertificate(t *testing.T) {
 	for name, to := range map[string]v1alpha2.EtcdClusterTLS{"from Secrets": autoTLS(90*day, 900*day), "to Secrets": secretTLS()} {
 		t.Run(name, func(t *testing.T) {
@@ -267,6 +271,7 @@ func TestMemberJoiningDuringSourceChangeGetsATrustedCertificate(t *testing.T) {
 	}
 }
 
+// The Secrets that the spec names are missing for 200 days, while certificates live for 90. runAll fails the test if one expires.
 func TestOperatorCAKeepsIssuingUntilTheUsersSecretsExist(t *testing.T) {
 	w := newAutoCluster(t)
 	w.change(func(c *v1alpha2.EtcdCluster) { c.Spec.TLS = new(secretTLS()) })
@@ -353,7 +358,7 @@ func TestOldCAKeepsItsPublicationTimeWhenANewCAIsAdded(t *testing.T) {
 	}
 	w.runAll()
 	if again := w.secret("demo-operator-tls").Annotations[v1alpha2.AnnotationCertificateSince]; again == since {
-		t.Error("the certificate of the new CA has the time of the old CA")
+		t.Error("the operator's certificate comes from the new CA, but its recorded time has not changed")
 	}
 }
 

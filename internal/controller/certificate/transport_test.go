@@ -9,6 +9,7 @@ import (
 
 // TestTLSIsTurnedOnAndOffOneMemberAtATime counts the restarts of each member. Turning TLS for peers on takes two: first members get
 // certificates, then they listen with TLS. Turning it off takes two as well. All other changes take one.
+// The rows run in order on one cluster, and each name says what changes from the row before.
 func TestTLSIsTurnedOnAndOffOneMemberAtATime(t *testing.T) {
 	w := newWorld(t, v1alpha2.EtcdClusterTLS{})
 	w.change(func(c *v1alpha2.EtcdCluster) { c.Spec.TLS = nil })
@@ -23,19 +24,19 @@ func TestTLSIsTurnedOnAndOffOneMemberAtATime(t *testing.T) {
 	for _, phase := range []struct {
 		name         string
 		tls          *v1alpha2.EtcdClusterTLS
-		client, peer v1alpha2.TLSStage
-		restarts     int
+		client, peer v1alpha2.TLSStage // afterwards: off is no TLS, secured is TLS, mutual is TLS with client certificates
+		restarts     int               // of each member
 	}{
-		{"both planes on", &both, mutual, secured, 2},
+		{"clients and peers on", &both, mutual, secured, 2},
 		{"peers off", &client, mutual, off, 2},
 		{"clients need no certificates", &noCertificates, secured, off, 1},
 		{"clients may connect without TLS", &withPlaintext, secured, off, 1},
-		{"off", nil, off, off, 1},
-		{"on, clients may connect without TLS", &withPlaintext, secured, off, 1},
+		{"clients off", nil, off, off, 1},
+		{"clients on, but may connect without TLS", &withPlaintext, secured, off, 1},
 		{"clients need TLS", &noCertificates, secured, off, 1},
 		{"clients need certificates", &client, mutual, off, 1},
 		{"peers on", &both, mutual, secured, 2},
-		{"both planes off", nil, off, off, 2},
+		{"clients and peers off", nil, off, off, 2},
 	} {
 		w.change(func(c *v1alpha2.EtcdCluster) { c.Spec.TLS = phase.tls })
 		w.restarts = 0

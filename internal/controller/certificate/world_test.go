@@ -65,14 +65,14 @@ type world struct {
 
 	restarts   int                  // of all members
 	handshakes int                  // of the operator with members
-	expiries   map[string]time.Time // the metrics, by plane and kind
+	expiries   map[string]time.Time // the metrics, by keys such as "client leaf"
 }
 
-// process is a running member.
+// process is a running member. The keys of its maps are the planes: client connections and peer connections.
 type process struct {
 	silent bool                            // it does not answer handshakes
-	trusts map[resource.Plane]pki.Bundle   // the CAs since its start; empty if it requires no certificates
-	shows  map[resource.Plane]pki.Material // the certificates that it shows now
+	trusts map[resource.Plane]pki.Bundle   // the CAs that it loaded at its start; empty if it requires no certificates
+	shows  map[resource.Plane]pki.Material // the certificates that it shows in handshakes now
 	mounts map[resource.Plane]string       // the Secrets that it has the certificates from
 }
 
@@ -102,7 +102,7 @@ func newWorld(t *testing.T, tls v1alpha2.EtcdClusterTLS) *world {
 	return w
 }
 
-// countingClient returns the client of the operator. It records each write, lets some fail, and checks the certificates afterwards.
+// countingClient returns the client of the operator. It records each write, and calls the hooks fail and afterWrite.
 func (w *world) countingClient() client.Client {
 	write := func(what string, do func() error) error {
 		w.writes = append(w.writes, what)
@@ -116,7 +116,7 @@ func (w *world) countingClient() client.Client {
 		if err := do(); err != nil {
 			return err
 		}
-		if strings.HasSuffix(what, "-operator-tls") { // only the operator's own certificate is used at once
+		if strings.HasSuffix(what, "-operator-tls") { // the operator uses its certificate at once; members wait for updatePods
 			w.mustAccept()
 		}
 		if w.afterWrite != nil {
@@ -159,7 +159,7 @@ func (w *world) checkImmutable(o client.Object) error {
 	return nil
 }
 
-// apiServer returns the reader for live reads. It knows Certificates unless listError is set.
+// apiServer returns the reader for live reads. If listError is set, listing Certificates returns that error.
 func (w *world) apiServer() client.Reader {
 	return interceptor.NewClient(w.store.(client.WithWatch), interceptor.Funcs{
 		List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, opts ...client.ListOption) error {
@@ -309,7 +309,7 @@ func (w *world) settle() {
 }
 
 // runAll lets the operator, cert-manager, kubelets and the cluster controller work until nothing changes any more. Whenever nothing
-// changes, a grace period passes.
+// changes, the clock advances by the time that clients get to load new CAs, and they load them.
 func (w *world) runAll() {
 	w.t.Helper()
 	for idle := 0; idle < 3; idle++ {

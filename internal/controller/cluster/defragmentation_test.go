@@ -26,7 +26,8 @@ func (d *defragCounter) Defragment(context.Context) error {
 }
 
 // The etcd behind the API server becomes full after 0 to 3 writes of the operator. The API server then answers reads, but refuses all
-// writes.
+// writes. A defragmentation needs 3 writes: two before the call to etcd, and one that records the call. Even if that last write fails,
+// the member must be defragmented only once.
 func TestMemberIsNotDefragmentedAgainAndAgainWhileNothingCanBeRecorded(t *testing.T) {
 	for allowed := range 4 {
 		member := &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{
@@ -43,9 +44,9 @@ func TestMemberIsNotDefragmentedAgainAndAgainWhileNothingCanBeRecorded(t *testin
 				return c.SubResource(sub).Patch(ctx, o, p, opts...)
 			},
 		})
-		asked, last := &defragCounter{}, &v1alpha2.MemberDefragmentation{}
+		counter, last := &defragCounter{}, &v1alpha2.MemberDefragmentation{}
 		for n := 0; n < 10 && last.StartedAt == nil; n++ {
-			m := &observe.Member{Object: &v1alpha2.EtcdMember{}, Answer: observe.Answer{Client: asked, Status: &etcd.Status{DBSize: 1 << 30}}}
+			m := &observe.Member{Object: &v1alpha2.EtcdMember{}, Answer: observe.Answer{Client: counter, Status: &etcd.Status{DBSize: 1 << 30}}}
 			if err := b.live.Get(t.Context(), client.ObjectKeyFromObject(member), m.Object); err != nil {
 				t.Fatal(err)
 			}
@@ -58,8 +59,8 @@ func TestMemberIsNotDefragmentedAgainAndAgainWhileNothingCanBeRecorded(t *testin
 				last = member.Status.Defragmentation
 			}
 		}
-		if asked.calls > 1 || allowed == 3 && (last.StartedAt == nil || last.Message != "") {
-			t.Errorf("%d writes: the member was defragmented %d times, and the record is %+v", allowed, asked.calls, last)
+		if counter.calls > 1 || allowed == 3 && (last.StartedAt == nil || last.Message != "") {
+			t.Errorf("%d writes allowed: the member was defragmented %d times, and the record is %+v", allowed, counter.calls, last)
 		}
 	}
 }

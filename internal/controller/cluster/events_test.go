@@ -20,14 +20,14 @@ func TestAQuotaNearTheVolumeSizeSetsAConditionAndRecordsOneEvent(t *testing.T) {
 	before := s.Cluster.DeepCopy()
 	s.Cluster.Status = buildStatus(s, observed, plan.Next(observed), noon)
 	if !meta.IsStatusConditionTrue(s.Cluster.Status.Conditions, v1alpha2.ConditionQuotaNearVolumeSize) {
-		t.Fatal("no condition")
+		t.Fatal("the quota nearly fills the volume, but QuotaNearVolumeSize is not True")
 	}
 	recorder := events.NewFakeRecorder(2)
 	r := &Reconciler{Recorder: recorder}
 	r.recordSpaceEvents(before, s.Cluster)
-	r.recordSpaceEvents(s.Cluster, s.Cluster)
+	r.recordSpaceEvents(s.Cluster, s.Cluster) // a later pass, in which the condition is already set
 	if len(recorder.Events) != 1 {
-		t.Errorf("%d events", len(recorder.Events))
+		t.Errorf("%d Events, want 1", len(recorder.Events))
 	}
 	observed.Space.Volume = 200
 	if st := buildStatus(s, observed, plan.Next(observed), noon.Add(time.Second)); meta.FindStatusCondition(st.Conditions,
@@ -41,15 +41,16 @@ func TestANoSpaceAlarmRecordsOneEvent(t *testing.T) {
 	recorder := events.NewFakeRecorder(2)
 	r := &Reconciler{Recorder: recorder}
 	for range 2 {
+		// An alarm is NOSPACE unless Corrupt is set. It stays, because a database of 1 byte exceeds the quota, which is 0 here.
 		observed := with(healthyCluster(3), func(c *plan.Cluster) { c.Alarms, c.Members[1].DBSize = []plan.Alarm{{ID: 1}}, 1 })
 		before := s.Cluster.DeepCopy()
 		s.Cluster.Status = buildStatus(s, observed, plan.Next(observed), noon)
 		r.recordSpaceEvents(before, s.Cluster)
 	}
 	if len(recorder.Events) != 1 {
-		t.Fatalf("%d events", len(recorder.Events))
+		t.Fatalf("%d Events, want 1", len(recorder.Events))
 	}
 	if event := <-recorder.Events; !strings.HasPrefix(event, "Warning NoSpaceAlarm etcd has raised NOSPACE") {
-		t.Error(event)
+		t.Errorf("the Event is %q, want a warning about NOSPACE", event)
 	}
 }

@@ -10,11 +10,12 @@ import (
 	"github.com/cozystack/etcd-operator/internal/observe"
 )
 
+// The spec names a snapshot, but the observed state has no Restore that says where it is. A member created now would start empty.
 func TestAClusterThatStartsFromASnapshotIsNeverFormedWithoutIt(t *testing.T) {
 	c := &v1alpha2.EtcdCluster{}
 	c.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{SnapshotRef: &corev1.LocalObjectReference{Name: "now"}}}
 	c.Status.InitialMembers = []string{"a"}
 	if err := (&Reconciler{}).createInitialMember(t.Context(), &observe.State{Cluster: c}, "a"); !errors.Is(err, errNoSnapshot) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want errNoSnapshot", err)
 	}
 }

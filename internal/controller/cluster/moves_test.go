@@ -20,13 +20,14 @@ func TestMovesBeginOneAfterTheOther(t *testing.T) {
 	var m moves
 	move := plan.RecordReplacement{Name: "a", Reason: "NodeCordoned"}
 	if !m.mayBegin(move, noon) || m.mayBegin(move, noon.Add(moveInterval/2)) || !m.mayBegin(move, noon.Add(moveInterval)) {
-		t.Error("moves begin too soon, or never")
+		t.Error("a second move must wait for moveInterval, and no longer")
 	}
 	if !m.mayBegin(plan.RecordReplacement{Name: "a", Reason: v1alpha2.FailureDataLost}, noon.Add(moveInterval)) {
-		t.Error("a lost member waits for the moves of others")
+		t.Error("the replacement of a member that lost its data is no move, but has to wait like one")
 	}
 }
 
+// Member a has two records: a move that was given up earlier, and the current move. GivenUp holds the reason for giving up.
 func TestGivingUpAMoveDeletesTheRecordsOfEarlierAbandonedMoves(t *testing.T) {
 	c := etcdCluster(func(c *v1alpha2.EtcdCluster) {
 		c.Status.Replacements = []v1alpha2.ReplacementRecord{
@@ -43,7 +44,7 @@ func TestGivingUpAMoveDeletesTheRecordsOfEarlierAbandonedMoves(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := s.Cluster.Status.Replacements; len(got) != 2 || got[0].Member != "b" || got[1].GivenUp != "a quota" {
-		t.Errorf("got %+v", got)
+		t.Errorf("got %+v, want the record of b and the current move of a, given up", got)
 	}
 }
 
@@ -55,14 +56,14 @@ func TestCordoningANodeEnqueuesTheClustersOnIt(t *testing.T) {
 		}
 	}
 	b := newTestReconciler(t, nil, []client.Object{pod("a", "one", "n1"), pod("b", "two", "n2")})
-	open, closed := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n1"}}, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n1"}}
-	closed.Spec.Unschedulable = true
-	got := b.clustersOnNode(t.Context(), closed)
+	open, cordoned := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n1"}}, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n1"}}
+	cordoned.Spec.Unschedulable = true
+	got := b.clustersOnNode(t.Context(), cordoned)
 	if want := (reconcile.Request{NamespacedName: client.ObjectKey{Namespace: "ns", Name: "one"}}); len(got) != 1 || got[0] != want {
 		t.Errorf("enqueued %v, want %v", got, want)
 	}
-	if changed := cordonChanged(); !changed.Update(event.UpdateEvent{ObjectOld: open, ObjectNew: closed}) ||
-		changed.Update(event.UpdateEvent{ObjectOld: closed, ObjectNew: closed}) {
+	if changed := cordonChanged(); !changed.Update(event.UpdateEvent{ObjectOld: open, ObjectNew: cordoned}) ||
+		changed.Update(event.UpdateEvent{ObjectOld: cordoned, ObjectNew: cordoned}) {
 		t.Error("a cordon must enqueue the clusters on the node, and other updates of the node must not")
 	}
 }

@@ -36,7 +36,7 @@ var demo = types.NamespacedName{Namespace: "ns", Name: "demo"}
 type testReconciler struct {
 	*Reconciler
 	cached, live client.Client
-	writes       []string
+	writes       []string // creations and patches; not those of the status
 }
 
 func newTestReconciler(t *testing.T, cached, live []client.Object) *testReconciler {
@@ -95,8 +95,10 @@ func etcdCluster(change func(*v1alpha2.EtcdCluster)) *v1alpha2.EtcdCluster {
 
 func unchanged(*v1alpha2.EtcdCluster) {}
 
+// The cache has a new cluster, whose first step is to create its headless Service. In each case, the API server has a newer state that
+// forbids this step, so the operator must create and patch nothing.
 func TestCachedStateIsConfirmedBeforeEachStep(t *testing.T) {
-	for claim, live := range map[string][]client.Object{
+	for name, live := range map[string][]client.Object{
 		"the cluster is gone": nil,
 		"the cluster is being deleted": {etcdCluster(func(c *v1alpha2.EtcdCluster) {
 			c.DeletionTimestamp, c.Finalizers = new(metav1.NewTime(noon)), []string{"foregroundDeletion"}
@@ -108,7 +110,7 @@ func TestCachedStateIsConfirmedBeforeEachStep(t *testing.T) {
 			etcdCluster(unchanged), &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: demo.Namespace, Name: demo.Name}},
 		},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			b := newTestReconciler(t, []client.Object{etcdCluster(unchanged)}, live)
 			b.reconcileOnce(t)
 			if len(b.writes) > 0 {
@@ -162,7 +164,7 @@ func TestADeletedClusterIsNotReconciledAgain(t *testing.T) {
 		t.Errorf("a deleted cluster is reconciled again: %v", res)
 	}
 	if err := b.live.Get(context.Background(), demo, &v1alpha2.EtcdCluster{}); !apierrors.IsNotFound(err) {
-		t.Errorf("unexpected: %v", err)
+		t.Errorf("reading the deleted cluster returns %v, want NotFound", err)
 	}
 }
 
@@ -197,6 +199,7 @@ func (h *eventCounter) Patch(ctx context.Context, o client.Object, p client.Patc
 	return h.Client.Patch(ctx, o, p, opts...)
 }
 
+// A step without an outage gets its Event after its write. In both cases there is exactly one Event.
 func TestAStepThatCausesAnOutageGetsItsEventBeforeItsWrite(t *testing.T) {
 	for _, outage := range []bool{true, false} {
 		c := etcdCluster(unchanged)

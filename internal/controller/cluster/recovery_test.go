@@ -20,8 +20,9 @@ func TestARecoveryThatStartsOverBeginsAtHigherRevisions(t *testing.T) {
 	s := &observe.State{Cluster: c, RecoverySources: []*observe.RecoverySource{{
 		DataSource: plan.DataSource{Name: "data-a", Revision: 700}, Restore: &v1alpha2.MemberRestore{},
 	}}}
-	var last int64
+	var last int64 // the highest revision that clients have seen, counted from the revision of the data, as RevisionBump is
 	for _, step := range []plan.Step{
+		// The first attempt chooses its data, the phase Replacing starts the recovery over, and the second attempt chooses the same data.
 		plan.ChooseData{Source: "data-a"}, plan.RecordRecovery{Phase: plan.RecoveryReplacing}, plan.ChooseData{Source: "data-a"},
 	} {
 		if err := r.live.Get(t.Context(), demo, s.Cluster); err != nil {
@@ -31,7 +32,7 @@ func TestARecoveryThatStartsOverBeginsAtHigherRevisions(t *testing.T) {
 			t.Fatal(err)
 		}
 		if bump := s.Cluster.Status.Recovery.Restore.RevisionBump; bump <= last {
-			t.Errorf("%s: the revisions begin at %d after the data, and were at %d before", plan.StepName(step), bump, last)
+			t.Errorf("%s: RevisionBump is %d, want more than %d, which clients may have seen", plan.StepName(step), bump, last)
 		} else {
 			last = bump + 1_000_000 // clients have written
 		}

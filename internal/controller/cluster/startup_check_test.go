@@ -28,6 +28,8 @@ func (r failingCreates) Create(context.Context, client.Object, ...client.CreateO
 
 var errQuotaExceeded = errors.New("exceeded quota")
 
+// A startup check starts etcd once in a separate Pod, to try new settings before a member gets them. The status and the name of the Pod
+// call it a rehearsal.
 func TestAStartupCheckRecordsItsResultAndDeletesItsPod(t *testing.T) {
 	c := etcdCluster(unchanged)
 	b := newTestReconciler(t, []client.Object{c}, []client.Object{c})
@@ -66,14 +68,15 @@ func TestAStartupCheckRecordsItsResultAndDeletesItsPod(t *testing.T) {
 	}
 }
 
+// An internal error of the API server is no rejection: the step returns the error and records no result, so it is tried again.
 func TestARejectedStartupCheckPodIsRecordedAsPrevented(t *testing.T) {
 	pods := schema.GroupResource{Resource: "pods"}
-	for claim, err := range map[string]error{
-		"a quota forbids it":   apierrors.NewForbidden(pods, "demo-rehearsal", errQuotaExceeded),
-		"its name is in use":   apierrors.NewAlreadyExists(pods, "demo-rehearsal"),
-		"the API server fails": apierrors.NewInternalError(errQuotaExceeded),
+	for name, err := range map[string]error{
+		"a quota forbids the Pod":           apierrors.NewForbidden(pods, "demo-rehearsal", errQuotaExceeded),
+		"the Pod's name is in use":          apierrors.NewAlreadyExists(pods, "demo-rehearsal"),
+		"an internal error is not recorded": apierrors.NewInternalError(errQuotaExceeded),
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			c := etcdCluster(unchanged)
 			b := newTestReconciler(t, []client.Object{c}, []client.Object{c})
 			b.Client = failingCreates{b.live, err}
@@ -107,7 +110,8 @@ func (l *deleteRecorder) Delete(_ context.Context, _ client.Object, opts ...clie
 	return nil
 }
 
-func TestAStartupCheckPodOnADeadNodeIsForceDeleted(t *testing.T) {
+// A forced deletion has a grace period of 0, so it does not wait for the Pod's node, which may be dead. Both kinds need preconditions.
+func TestAStartupCheckPodIsForceDeletedOnlyIfTheStepIsForced(t *testing.T) {
 	for _, forced := range []bool{false, true} {
 		api := &deleteRecorder{}
 		s := &observe.State{StartupCheck: &corev1.Pod{}}

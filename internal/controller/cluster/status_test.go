@@ -25,6 +25,8 @@ func voter(name string) plan.Member {
 	}
 }
 
+// healthyCluster returns a cluster of three healthy voters whose spec asks for want members. Listed means that the operator could read
+// the member list from a quorum.
 func healthyCluster(want int) plan.Cluster {
 	return plan.Cluster{
 		Want: want, ClusterID: 0xc1, Listed: true, OrdinalsRecorded: true, ProgressDeadline: 10 * time.Minute,
@@ -43,8 +45,9 @@ func statusOf(c plan.Cluster) v1alpha2.EtcdClusterStatus {
 	return buildStatus(s, c, plan.Next(c), noon)
 }
 
+// kstatus is the library with which tools such as Flux decide whether an object is current (done), in progress or failed.
 func TestConditionsAreReadCorrectlyByKstatus(t *testing.T) {
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		observed  plan.Cluster
 		want      status.Status
 		ready     metav1.ConditionStatus
@@ -76,13 +79,14 @@ func TestConditionsAreReadCorrectlyByKstatus(t *testing.T) {
 			}),
 			status.InProgressStatus, metav1.ConditionFalse, metav1.ConditionFalse,
 		},
+		// An alarm is NOSPACE unless Corrupt is set. It stays, because a database of 1 byte exceeds the quota, which is 0 here.
 		"a cluster without space is current but not available, because it rejects writes": {
 			with(healthyCluster(3), func(c *plan.Cluster) {
 				c.Alarms, c.Members[1].DBSize = []plan.Alarm{{ID: 1}}, 1
 			}),
 			status.CurrentStatus, metav1.ConditionTrue, metav1.ConditionFalse,
 		},
-		"a cluster that needs manual repair has failed": {
+		"a cluster whose Service name is taken has failed, because a user must resolve that": {
 			with(healthyCluster(3), func(c *plan.Cluster) { c.NameConflicts = []string{"Service demo"} }),
 			status.FailedStatus, metav1.ConditionFalse, metav1.ConditionTrue,
 		},
@@ -91,7 +95,7 @@ func TestConditionsAreReadCorrectlyByKstatus(t *testing.T) {
 			status.InProgressStatus, metav1.ConditionFalse, metav1.ConditionTrue,
 		},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			st := statusOf(tc.observed)
 			object, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&v1alpha2.EtcdCluster{
 				ObjectMeta: metav1.ObjectMeta{Name: "demo", Generation: 2}, Status: st,
@@ -117,10 +121,10 @@ func TestConditionsAreReadCorrectlyByKstatus(t *testing.T) {
 }
 
 func TestAnEvenNumberOfMembersSetsACondition(t *testing.T) {
-	for want, warned := range map[int]bool{0: false, 1: false, 2: true, 3: false, 4: true} {
-		st := statusOf(healthyCluster(want))
+	for replicas, warned := range map[int]bool{0: false, 1: false, 2: true, 3: false, 4: true} {
+		st := statusOf(healthyCluster(replicas))
 		if got := meta.IsStatusConditionTrue(st.Conditions, v1alpha2.ConditionEvenSize); got != warned {
-			t.Errorf("%d members: EvenSize is %v", want, got)
+			t.Errorf("%d members: EvenSize is %v", replicas, got)
 		}
 	}
 }
@@ -164,6 +168,7 @@ func TestStatusKeepsTheIdentityAndVersionOfTheClusterWhileNothingIsObserved(t *t
 	}
 }
 
+// A template is the settings of the members. status.template is the one that all members run with, so here a retry has succeeded.
 func TestAFailedRolloutIsClearedWhenAllMembersRunWithItsSettings(t *testing.T) {
 	c := etcdCluster(unchanged)
 	template := resource.Template(c)
@@ -209,24 +214,25 @@ func TestTimesInTheFutureAreSetToNow(t *testing.T) {
 	}
 }
 
+// MissedSince in the status is the time since which a member has been silent. In all cases it was set an hour ago, and nil clears it.
 func TestMissedSinceIsKeptOnlyWhileAMemberAnswersNeitherOperatorNorLeader(t *testing.T) {
 	hour := metav1.NewTime(noon.Add(-time.Hour))
 	silent := voter("a")
 	silent.Healthy, silent.Answered = false, false
 	answering := silent
 	answering.Answered = true
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		m    observe.Member
 		p    plan.Member
 		want *metav1.Time
 	}{
-		"the leader could not be queried":    {observe.Member{}, silent, &hour},
-		"the leader does not hear it either": {observe.Member{UnheardByLeader: true}, silent, &hour},
-		"the leader hears it":                {observe.Member{HeardByLeader: true}, silent, nil},
-		"it answers but does not serve":      {observe.Member{}, answering, nil},
+		"silent, the leader cannot be queried": {observe.Member{}, silent, &hour},
+		"silent, also to the leader":           {observe.Member{UnheardByLeader: true}, silent, &hour},
+		"silent, but the leader hears it":      {observe.Member{HeardByLeader: true}, silent, nil},
+		"unhealthy, but answers the operator":  {observe.Member{}, answering, nil},
 	} {
 		if got := unheardSince(&tc.m, tc.p, &hour, noon); !got.Equal(tc.want) {
-			t.Errorf("%s: missed since %v, want %v", claim, got, tc.want)
+			t.Errorf("%s: missed since %v, want %v", name, got, tc.want)
 		}
 	}
 }
@@ -244,14 +250,15 @@ func TestDeniedAccessIsNotReportedAsALostQuorum(t *testing.T) {
 	}
 }
 
+// A new size is shown only if it differs from the previous one by at least 1 MiB and by at least a tenth.
 func TestSizesInStatusChangeOnlyWhenTheyDifferNoticeably(t *testing.T) {
-	for claim, tc := range map[string]struct{ before, now, want int64 }{
+	for name, tc := range map[string]struct{ before, now, want int64 }{
 		"a freed page of an empty database is ignored":                 {20480, 16384, 20480},
 		"growth by a MiB is shown":                                     {20480, 20480 + 1<<20, 20480 + 1<<20},
-		"a large database that shrinks by a tenth is shown":            {1 << 30, 900 << 20, 900 << 20},
+		"a large database that shrinks by over a tenth is shown":       {1 << 30, 900 << 20, 900 << 20},
 		"a change of less than a tenth of a large database is ignored": {1 << 30, 1000 << 20, 1 << 30},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			before, now := quantity(tc.before), quantity(tc.now)
 			if got := keepSimilarSize(now, before); got.Value() != tc.want {
 				t.Errorf("got %d bytes after %d and then %d, want %d", got.Value(), tc.before, tc.now, tc.want)
@@ -264,6 +271,7 @@ func quantity(bytes int64) *apiresource.Quantity {
 	return apiresource.NewQuantity(bytes, apiresource.BinarySI)
 }
 
+// Scripts connect as soon as all members are ready, so the status counts one member fewer until the Service exists.
 func TestReadyMembersStaysBelowReplicasUntilTheClientServiceExists(t *testing.T) {
 	c := healthyCluster(3)
 	for exists, want := range map[bool]int32{true: 3, false: 2} {
