@@ -14,6 +14,7 @@ import (
 
 const mib = 1 << 20
 
+// The size of a volume is the capacity of its claim or, while that is unknown, the size that its EtcdMember asks for.
 func TestSpaceIsThatOfTheSmallestVolume(t *testing.T) {
 	s := stateWithNewVersion()
 	s.Cluster.Spec.Options = &v1alpha2.EtcdOptions{QuotaBackendBytes: new(int64(900))}
@@ -29,16 +30,18 @@ func TestSpaceIsThatOfTheSmallestVolume(t *testing.T) {
 	}
 }
 
+// The operator warns if the database quota leaves too little room on the volume, which has 1 GiB here. Without a quota in the spec, the
+// operator chooses at most half of the volume.
 func TestQuotaWarningNeedsExplicitQuota(t *testing.T) {
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		quota  *int64
 		warned bool
 	}{
-		"no quota in the spec: no warning":    {nil, false},
-		"0, which is etcd's default: warning": {new(int64(0)), true},
-		"95 % of the volume: warning":         {new(int64(973 * mib)), true},
+		"no quota in the spec: no warning":     {nil, false},
+		"0, which means etcd's 2 GiB: warning": {new(int64(0)), true},
+		"95 % of the volume: warning":          {new(int64(973 * mib)), true},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			s := stateWithNewVersion()
 			s.Members[0].Object.Spec.Storage.Size = apiresource.MustParse("1Gi")
 			s.Cluster.Spec.Options = &v1alpha2.EtcdOptions{QuotaBackendBytes: tc.quota}
@@ -50,7 +53,7 @@ func TestQuotaWarningNeedsExplicitQuota(t *testing.T) {
 }
 
 // stateWithLargeDatabase is a cluster of one member with a database of 5 GiB, a quota of 8 GiB and a volume of 10 GiB.
-// The recorded template has the same settings.
+// status.template, which records the last settings that worked, has the same settings.
 func stateWithLargeDatabase() *State {
 	s := healthyState()
 	m := s.Members[0]
@@ -65,16 +68,17 @@ func stateWithLargeDatabase() *State {
 	return s
 }
 
+// Each case describes the quota in the spec. The member runs with a quota of 8 GiB, and by default its database has 5 GiB.
 func TestQuotaIsNotLoweredBelowWhatTheDatabaseNeeds(t *testing.T) {
 	quota := func(bytes int64) func(*State) {
 		return func(s *State) { s.Cluster.Spec.Options.QuotaBackendBytes = &bytes }
 	}
-	for claim, tc := range map[string]struct {
-		change func(*State)
-		held   bool
+	for name, tc := range map[string]struct {
+		change  func(*State)
+		blocked bool // the new settings are held back: the member needs no restart, and no startup check is due
 	}{
 		"smaller than the database":          {quota(4 << 30), true},
-		"slightly larger than the database":  {quota(5<<30 + 200*mib), true},
+		"too little above the database":      {quota(5<<30 + 200*mib), true},
 		"with enough room":                   {quota(6 << 30), false},
 		"not set, which means at most 2 GiB": {func(s *State) { s.Cluster.Spec.Options = nil }, true},
 		"larger than before, although the database is full": {func(s *State) {
@@ -85,7 +89,7 @@ func TestQuotaIsNotLoweredBelowWhatTheDatabaseNeeds(t *testing.T) {
 			s.Members[0].Answer.Status.DBSize = 8 << 30
 			s.Cluster.Spec.Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: apiresource.MustParse("1Gi")}
 		}, false},
-		"without an answer, the recorded size counts": {func(s *State) {
+		"smaller than the database size in status, while the member does not answer": {func(s *State) {
 			s.Members[0].Answer = Answer{Err: errNotRunning}
 			s.Members[0].Pod.Spec.Containers = []corev1.Container{{Name: "etcd", Args: []string{"--", "etcd", "--quota-backend-bytes=8589934592"}}}
 			s.Cluster.Status.DBSize = apiresource.NewQuantity(5<<30, apiresource.BinarySI)
@@ -96,30 +100,31 @@ func TestQuotaIsNotLoweredBelowWhatTheDatabaseNeeds(t *testing.T) {
 			s.Cluster.Status.Template = nil
 		}, false},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			s := stateWithLargeDatabase()
 			tc.change(s)
 			s.recordStartupCheck(v1alpha2.RehearsalPassed)
 			c := BuildCluster(s, noon)
-			if held := c.StartupCheck.Obstacle; held.Holds != tc.held || held.Holds && held.Reason != v1alpha2.ReasonQuotaBelowDatabase {
-				t.Fatalf("obstacle: %+v", held)
+			if got := c.StartupCheck.Obstacle; got.Holds != tc.blocked || got.Holds && got.Reason != v1alpha2.ReasonQuotaBelowDatabase {
+				t.Fatalf("obstacle: %+v", got)
 			}
-			if pending := c.Members[0].NeedsRestart; (pending == "") != tc.held || tc.held && c.StartupCheck.Required {
+			if pending := c.Members[0].NeedsRestart; (pending == "") != tc.blocked || tc.blocked && c.StartupCheck.Required {
 				t.Errorf("it needs a restart for %q; startup check due: %t", pending, c.StartupCheck.Required)
 			}
 		})
 	}
 }
 
+// The spec sets no quota, so a restart gives the member 2 GiB on its volume of 10 GiB. It still runs with 512 MiB, of which 500 are used.
 func TestMemberRestartsForALargerQuotaWhenItsDatabaseIsNearlyFull(t *testing.T) {
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		change func(*Member)
 		want   bool
 	}{
 		"the database has nearly reached the quota": {func(*Member) {}, true},
 		"not while the database has room":           {func(m *Member) { m.Answer.Status.DBSize = 100 * mib }, false},
-		"not if the quota already uses the volume":  {func(m *Member) { m.Answer.Status.DBSizeQuota = 2 << 30 }, false},
-		"not if the member restarts anyway":         {func(m *Member) { m.Object.Spec.Start = 1 }, false},
+		"not if the quota is already 2 GiB":         {func(m *Member) { m.Answer.Status.DBSizeQuota = 2 << 30 }, false},
+		"not if the member restarts anyway":         {func(m *Member) { m.Object.Spec.Start = 1 }, false}, // asks for a new Pod
 		"not before the volume has grown": {func(m *Member) {
 			m.Claim.Status.Phase = corev1.ClaimBound
 			m.Claim.Status.Capacity = corev1.ResourceList{corev1.ResourceStorage: apiresource.MustParse("1Gi")}
@@ -129,7 +134,7 @@ func TestMemberRestartsForALargerQuotaWhenItsDatabaseIsNearlyFull(t *testing.T) 
 			m.Pod.Spec.Containers = []corev1.Container{{Name: "etcd", Args: []string{"--", "etcd", "--quota-backend-bytes=536870912"}}}
 		}, true},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			s := stateWithLargeDatabase()
 			m := s.Members[0]
 			s.Cluster.Spec.Options, m.Object.Spec.Options = nil, nil

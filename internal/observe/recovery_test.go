@@ -14,24 +14,26 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
+// A user permits a recovery with a token in spec.recovery: KIND-CLUSTERUID-NUMBER, where the number is a Unix time. A restore token counts
+// if its number is higher than that of the last recovery and at most a day ahead. A quorum token counts while status.quorumLoss has it.
 func TestATokenPermitsOneRecoveryOfOneCluster(t *testing.T) {
 	number := noon.Unix()
 	restore, quorum := fmt.Sprintf("restore-uid-%d", number), fmt.Sprintf("quorum-uid-%d", number)
-	for claim, c := range map[string]struct {
+	for name, c := range map[string]struct {
 		token, lost, last string // the token in the spec, the token for the current loss of quorum, and the last one that was used
 		want              bool
 	}{
-		"a restore":                        {restore, "", "", true},
-		"a restore after an earlier one":   {restore, "", "restore-uid-7", true},
-		"the same restore again":           {restore, "", restore, false},
-		"a restore of an earlier manifest": {restore, "", fmt.Sprintf("quorum-uid-%d", number+1), false},
-		"a restore of another cluster":     {"restore-other-9", "", "", false},
-		"a number from the far future":     {fmt.Sprintf("restore-uid-%d", noon.Add(48*time.Hour).Unix()), "", "", false},
-		"the present loss of quorum":       {quorum, quorum, "", true},
-		"an earlier loss of quorum":        {quorum, "quorum-uid-1", "", false},
-		"no loss of quorum":                {quorum, "", "", false},
+		"a restore":                       {restore, "", "", true},
+		"a restore after an earlier one":  {restore, "", "restore-uid-7", true},
+		"the same restore again":          {restore, "", restore, false},
+		"a token older than the last one": {restore, "", fmt.Sprintf("quorum-uid-%d", number+1), false},
+		"the token of another cluster":    {"restore-other-9", "", "", false},
+		"a number from the far future":    {fmt.Sprintf("restore-uid-%d", noon.Add(48*time.Hour).Unix()), "", "", false},
+		"the present loss of quorum":      {quorum, quorum, "", true},
+		"another loss of quorum":          {quorum, "quorum-uid-1", "", false},
+		"no loss of quorum":               {quorum, "", "", false},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			s := &State{Cluster: &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{UID: "uid"}}}
 			s.Cluster.Status.ObservedGeneration = 1
 			s.Cluster.Spec.Recovery = &v1alpha2.RecoverySpec{Token: c.token}
@@ -52,19 +54,19 @@ func TestATokenPermitsOneRecoveryOfOneCluster(t *testing.T) {
 // its state is Outdated and it is created again.
 func TestDataIsUnreadableOnlyIfItsReaderReportsThat(t *testing.T) {
 	read := task.Report{Succeeded: true, Member: &task.MemberData{Term: 3, Index: 40, Revision: 35}}
-	for claim, c := range map[string]struct {
+	for name, c := range map[string]struct {
 		phase corev1.PodPhase
-		ended *task.Report
+		ended *task.Report // the reader's termination message; nil if it left none
 		want  plan.ReadingState
 	}{
-		"it still reads":        {corev1.PodRunning, nil, plan.Reading},
-		"it has read":           {corev1.PodSucceeded, &read, plan.Read},
-		"the data is damaged":   {corev1.PodFailed, &task.Report{Reason: task.SnapshotDamaged, Message: "torn"}, plan.Unreadable},
-		"it was interrupted":    {corev1.PodFailed, &task.Report{Reason: task.Interrupted}, plan.Outdated},
-		"its node was drained":  {corev1.PodFailed, nil, plan.Outdated},
-		"it waits for its node": {corev1.PodPending, nil, plan.Reading},
+		"the reader runs":           {corev1.PodRunning, nil, plan.Reading},
+		"the reader has finished":   {corev1.PodSucceeded, &read, plan.Read},
+		"the data is damaged":       {corev1.PodFailed, &task.Report{Reason: task.SnapshotDamaged, Message: "torn"}, plan.Unreadable},
+		"the reader was stopped":    {corev1.PodFailed, &task.Report{Reason: task.Interrupted}, plan.Outdated},
+		"the reader left no report": {corev1.PodFailed, nil, plan.Outdated},
+		"the reader is pending":     {corev1.PodPending, nil, plan.Reading},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "reader"}, Status: corev1.PodStatus{Phase: c.phase}}
 			if c.ended != nil {
 				message, err := c.ended.Encode()
@@ -84,7 +86,8 @@ func TestDataIsUnreadableOnlyIfItsReaderReportsThat(t *testing.T) {
 	}
 }
 
-// The EtcdMembers were deleted, and a webhook refuses new ones. The volumes still have the newest data.
+// The EtcdMembers were deleted, and a webhook refuses new ones. Their volumes (Orphans) still have the newest data, so a recovery can
+// use them.
 func TestVolumesWithoutMembersCountAsPresentData(t *testing.T) {
 	s := &State{Cluster: &v1alpha2.EtcdCluster{}, Orphans: []*corev1.PersistentVolumeClaim{{ObjectMeta: metav1.ObjectMeta{Name: "data-a"}}}}
 	if err := s.addPresentData(t.Context(), nil); err != nil || len(s.RecoverySources) != 1 {

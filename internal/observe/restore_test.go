@@ -49,15 +49,16 @@ func (s *State) mustFindSnapshot(t *testing.T, objects ...client.Object) {
 	}
 }
 
+// Each case describes the EtcdSnapshot from which a new cluster of etcd 3.6.16 is to start.
 func TestClusterStartsOnlyFromUsableSnapshot(t *testing.T) {
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		change       func(*v1alpha2.EtcdSnapshot)
-		reason, word string
+		reason, word string // why the cluster cannot start, and a part of the message; both empty if it can start
 	}{
 		"complete":            {func(*v1alpha2.EtcdSnapshot) {}, "", ""},
 		"from an older minor": {func(s *v1alpha2.EtcdSnapshot) { s.Status.Artifact.EtcdVersion = "3.5.35" }, "", ""},
 		"from a newer patch":  {func(s *v1alpha2.EtcdSnapshot) { s.Status.Artifact.EtcdVersion = "3.6.99" }, "", ""},
-		"from an unknown version, which the agent checks later": {func(s *v1alpha2.EtcdSnapshot) { s.Status.Artifact.EtcdVersion = "" }, "", ""},
+		"from an unknown version, which is checked later": {func(s *v1alpha2.EtcdSnapshot) { s.Status.Artifact.EtcdVersion = "" }, "", ""},
 		"taken by version 0.5 of the operator": {func(s *v1alpha2.EtcdSnapshot) {
 			s.Status.Artifact = &v1alpha2.SnapshotArtifact{URI: "file:///snapshot/data/db/nightly.db", Checksum: "sha256:ab", SizeBytes: 7}
 			s.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionReady, Status: metav1.ConditionTrue, Reason: "SnapshotStored"}}
@@ -77,7 +78,7 @@ func TestClusterStartsOnlyFromUsableSnapshot(t *testing.T) {
 		}, v1alpha2.FailureRestore, "has failed"},
 		"verification found other data": {func(s *v1alpha2.EtcdSnapshot) {
 			s.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionVerified, Status: metav1.ConditionFalse, Message: "other keys"}}
-			s.Status.Verification = &v1alpha2.SnapshotVerification{Outcome: v1alpha2.VerificationInconclusive} // a later verification
+			s.Status.Verification = &v1alpha2.SnapshotVerification{Outcome: v1alpha2.VerificationInconclusive} // does not clear the failure
 		}, v1alpha2.FailureRestore, "other keys"},
 		"verification was not possible": {func(s *v1alpha2.EtcdSnapshot) {
 			s.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionVerified, Status: metav1.ConditionUnknown}}
@@ -85,12 +86,12 @@ func TestClusterStartsOnlyFromUsableSnapshot(t *testing.T) {
 		"being deleted": {func(s *v1alpha2.EtcdSnapshot) {
 			s.DeletionTimestamp, s.Finalizers = &metav1.Time{Time: time.Unix(1, 0)}, []string{v1alpha2.FinalizerSnapshot}
 		}, v1alpha2.ReasonRestoring, "being deleted"},
-		"its deletion waits for this cluster": {func(s *v1alpha2.EtcdSnapshot) {
+		"being deleted, but kept while it is in use": {func(s *v1alpha2.EtcdSnapshot) {
 			s.DeletionTimestamp, s.Finalizers = &metav1.Time{Time: time.Unix(1, 0)}, []string{v1alpha2.FinalizerSnapshot}
 			s.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionReady, Reason: v1alpha2.ReasonInUse}}
 		}, "", ""},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			snapshot, s := nightlySnapshot(), restoringState()
 			tc.change(snapshot)
 			s.mustFindSnapshot(t, snapshot)
@@ -151,8 +152,9 @@ func TestSnapshotIsLookedUpOnlyUntilTheFirstMemberExists(t *testing.T) {
 	}
 }
 
+// A member that was restored from a PersistentVolumeClaim still mounts that claim. Only a new Pod releases it.
 func TestMemberRestartsToReleaseSnapshotVolume(t *testing.T) {
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		change func(*State, *v1alpha2.EtcdMember)
 		want   bool
 	}{
@@ -163,7 +165,7 @@ func TestMemberRestartsToReleaseSnapshotVolume(t *testing.T) {
 		}, false},
 		"not if it mounts no snapshot volume": {func(_ *State, m *v1alpha2.EtcdMember) { m.Spec.Restore = nil }, false},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			s, m := restoringState(), &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "c-a"}}
 			s.Cluster.Status.ClusterID = "c1"
 			m.Spec.Bootstrap = true
@@ -173,7 +175,7 @@ func TestMemberRestartsToReleaseSnapshotVolume(t *testing.T) {
 			if pending := s.buildMember(s.newRolloutTarget(), member, noon).NeedsRestart; strings.Contains(pending, "snapshot volume") != tc.want {
 				t.Errorf("it needs a restart for %q", pending)
 			}
-			m.Spec.Start++
+			m.Spec.Start++ // asks for a new Pod
 			if pending := s.buildMember(s.newRolloutTarget(), member, noon).NeedsRestart; strings.Contains(pending, "snapshot volume") {
 				t.Errorf("it needs a restart for %q although its Pod is about to be replaced", pending)
 			}

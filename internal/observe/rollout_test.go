@@ -21,14 +21,15 @@ func TestNewTemplateIsRecognizedInAnyNotation(t *testing.T) {
 	for _, tc := range []struct {
 		claim  string
 		change func(*v1alpha2.EtcdClusterSpec)
-		joins  bool
-		isNew  bool
+		joins  bool // the member does not vote yet
+		isNew  bool // after the change, the member counts as having a new template instead of the recorded one
 	}{
 		{"another version", func(s *v1alpha2.EtcdClusterSpec) { s.Version = "3.6.16" }, false, true},
 		{"another version, and the same quantities in another notation", func(s *v1alpha2.EtcdClusterSpec) {
 			s.Version, s.Storage.Size, s.Resources = "3.6.16", apiresource.MustParse("1073741824"), limits("1e0")
 		}, false, true},
 		{"only another notation", func(s *v1alpha2.EtcdClusterSpec) { s.Storage.Size = apiresource.MustParse("1073741824") }, false, false},
+		// The size counts only for a joining member: its volume was created with that size, which may be why the member fails.
 		{"a larger volume of a voter", func(s *v1alpha2.EtcdClusterSpec) { s.Storage.Size = apiresource.MustParse("2Gi") }, false, false},
 		{"a larger volume of a joining member", func(s *v1alpha2.EtcdClusterSpec) { s.Storage.Size = apiresource.MustParse("2Gi") }, true, true},
 	} {
@@ -51,6 +52,7 @@ func TestNewTemplateIsRecognizedInAnyNotation(t *testing.T) {
 	}
 }
 
+// Each case says since when a Pod that was created 5 minutes ago counts as unready. Time without a working node does not count.
 func TestUnreadyTimeStartsWhenPodCouldRun(t *testing.T) {
 	condition := func(kind corev1.PodConditionType, ago time.Duration) corev1.PodCondition {
 		return corev1.PodCondition{Type: kind, LastTransitionTime: metav1.NewTime(noon.Add(-ago))}
@@ -61,8 +63,9 @@ func TestUnreadyTimeStartsWhenPodCouldRun(t *testing.T) {
 		conditions []corev1.PodCondition
 		want       time.Duration
 	}{
-		{"without conditions since its creation", nil, 5 * time.Minute},
+		{"since its creation, if it has no conditions", nil, 5 * time.Minute},
 		{"since it became unready", []corev1.PodCondition{unready, condition(corev1.PodInitialized, 5*time.Minute)}, 4 * time.Minute},
+		// After an outage of the node, the kubelet creates the sandbox again, which changes PodReadyToStartContainers.
 		{"since its node is back", []corev1.PodCondition{unready, condition(corev1.PodReadyToStartContainers, time.Second)}, time.Second},
 		{"since it was scheduled", []corev1.PodCondition{condition(corev1.PodScheduled, time.Second), unready}, time.Second},
 		{"ignoring a time in the future", []corev1.PodCondition{unready, condition(corev1.PodScheduled, -8*time.Hour)}, 4 * time.Minute},
@@ -79,6 +82,7 @@ func TestUnreadyTimeStartsWhenPodCouldRun(t *testing.T) {
 }
 
 // The election timeout of the spec must not be too far from those of the members. Until a member has restarted, its old timeout counts too.
+// Here the timeout goes from the default of 1 s to 4 s, and then to 16 s.
 func TestTimerConflictConsidersRunningPods(t *testing.T) {
 	elections := func(milliseconds int32) *v1alpha2.EtcdOptions {
 		return &v1alpha2.EtcdOptions{ElectionTimeoutMilliseconds: &milliseconds}
@@ -89,18 +93,20 @@ func TestTimerConflictConsidersRunningPods(t *testing.T) {
 	s.Cluster.Spec.Options = elections(4000)
 	resource.UpdateForRestart(s.Cluster, m.Object, m.Object.Spec.PeerURL, true)
 	if why := s.timerConflict(); why != "" {
-		t.Fatalf("four times the timeout is refused: %s", why)
+		t.Fatalf("4 s is refused beside a Pod with 1 s: %s", why)
 	}
 	s.Cluster.Spec.Options = elections(16000)
 	if s.timerConflict() == "" {
-		t.Error("sixteen times the running timeout is accepted, because the next start has four times that timeout")
+		t.Error("16 s is accepted although the Pod still runs with 1 s")
 	}
 	m.Pod = resource.Pod(m.Object, resource.PodIntent{})
 	if why := s.timerConflict(); why != "" {
-		t.Errorf("four times the timeout is refused: %s", why)
+		t.Errorf("16 s is refused although the Pod has restarted with 4 s: %s", why)
 	}
 }
 
+// A failed rollout is retried at its RetryTime, which is at most 5 minutes ahead (plan.RefusedRetry). A later time comes from a clock that
+// was wrong, so the retry is due at once.
 func TestRefusedTemplateIsRetriedDespiteClockSkew(t *testing.T) {
 	for wait, due := range map[time.Duration]bool{-time.Second: true, time.Minute: false, time.Hour: true} {
 		s := healthyState()

@@ -11,6 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
+// Before the minor version changes, the operator takes a snapshot with the settings of a schedule.
 // The oldest schedule is suspended, as after a move to another store. Its destination may not exist any more.
 func TestUpgradeSnapshotUsesOldestActiveSchedule(t *testing.T) {
 	scheme := runtime.NewScheme()
@@ -28,14 +29,14 @@ func TestUpgradeSnapshotUsesOldestActiveSchedule(t *testing.T) {
 	}
 	s := &State{Cluster: &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "c"}}}
 	from := build.Build()
-	for range 2 {
+	for range 2 { // a second read must not list the schedules twice
 		if err := s.ReadSnapshots(t.Context(), from); err != nil {
 			t.Fatal(err)
 		}
 	}
 	got := s.UpgradeSnapshot(noon).Spec
 	if name := got.Destination.PVC.ClaimName; name != "nightly" || len(s.schedules) != 3 {
-		t.Errorf("the destination is that of %s, of %d schedules", name, len(s.schedules))
+		t.Errorf("got the destination of %s and %d schedules, want that of nightly and 3", name, len(s.schedules))
 	}
 	if got.ActiveDeadlineSeconds == nil || *got.ActiveDeadlineSeconds != 7200 {
 		t.Error("the snapshot lacks the schedule's activeDeadlineSeconds, which a large database needs")

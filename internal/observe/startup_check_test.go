@@ -25,24 +25,27 @@ func stateWithNewVersion() *State {
 	return &State{Cluster: c, Members: []*Member{{Object: m}}}
 }
 
+// recordStartupCheck records r as the result of a startup check of the current spec. The API calls this check a rehearsal.
 func (s *State) recordStartupCheck(r v1alpha2.RehearsalResult) {
 	s.Cluster.Status.Rollout = &v1alpha2.RolloutStatus{Rehearsal: &v1alpha2.RehearsalStatus{
 		Template: resource.StartupCheckHash(s.Cluster), Result: r, Time: metav1.NewTime(noon.Add(-time.Minute)),
 	}}
 }
 
+// The startup check runs etcd once with a new version or new options in a separate Pod. Members get them only after it has passed.
+// Each case starts with a member of 3.6.14 and a spec that asks for 3.6.16. A template is a set of settings for members.
 func TestRiskySettingsWaitForStartupCheck(t *testing.T) {
 	for _, tc := range []struct {
 		claim    string
 		change   func(*State)
-		required bool
-		target   string
-		refused  string
+		required bool   // the spec needs a check, whether or not that check has run
+		target   string // the version that members get now
+		refused  string // a part of the message if the settings are refused without a check
 	}{
 		{"another version", func(*State) {}, true, "3.6.14", ""},
 		{"another version that passed the check", func(s *State) { s.recordStartupCheck(v1alpha2.RehearsalPassed) }, true, "3.6.16", ""},
 		{"another version that was refused", func(s *State) { s.recordStartupCheck(v1alpha2.RehearsalFailed) }, true, "3.6.14", ""},
-		{"another version whose check was prevented", func(s *State) { s.recordStartupCheck(v1alpha2.RehearsalPrevented) }, true, "3.6.14", ""},
+		{"another version whose check could not run", func(s *State) { s.recordStartupCheck(v1alpha2.RehearsalPrevented) }, true, "3.6.14", ""},
 		{"another version than the checked one", func(s *State) {
 			s.recordStartupCheck(v1alpha2.RehearsalPassed)
 			s.Cluster.Spec.Version = "3.6.17"
@@ -58,7 +61,7 @@ func TestRiskySettingsWaitForStartupCheck(t *testing.T) {
 		{"a version that a member already has", func(s *State) { s.Members[0].Object.Spec.Version = "3.6.16" }, false, "3.6.16", ""},
 		{"a cluster without a recorded template", func(s *State) { s.Cluster.Status.Template = nil }, false, "3.6.16", ""},
 		{"a paused cluster", func(s *State) { s.Cluster.Spec.Replicas = new(int32(0)) }, false, "3.6.14", ""},
-		{"a template that has failed", func(s *State) {
+		{"a template whose rollout has failed", func(s *State) {
 			s.Cluster.Status.Rollout = &v1alpha2.RolloutStatus{Failed: &v1alpha2.FailedRollout{
 				Template: resource.TemplateHash(resource.Template(s.Cluster)),
 			}}
@@ -83,6 +86,8 @@ func TestRiskySettingsWaitForStartupCheck(t *testing.T) {
 
 var firstMemberName = resource.MemberName("db", "uid", 1)
 
+// Each case describes the Pod of the startup check. StartupRefused means that the settings are at fault. StartupPrevented means that the
+// check ended without showing whether they work.
 func TestStartupCheckResultComesFromPod(t *testing.T) {
 	state := func(s corev1.ContainerState) []corev1.ContainerStatus {
 		return []corev1.ContainerStatus{{Name: resource.StartupCheckContainer, Image: "etcd:v3.6.16", State: s}}
@@ -178,7 +183,7 @@ func TestStartupCheckResultComesFromPod(t *testing.T) {
 			}
 			s.Cluster.Spec.Version = "3.6.17"
 			if s.startupCheckPod(noon).Current {
-				t.Error("the result counts for another template")
+				t.Error("the Pod still counts as current after the version in the spec has changed")
 			}
 		})
 	}

@@ -44,6 +44,8 @@ func issueCertificates(t *testing.T) (ca, leaf map[string][]byte) {
 	return map[string][]byte{pki.BundleEntry: m.Bundle.PEM()}, leaf
 }
 
+// memberTarget returns how the operator connects to a member. Each case says with which client certificate it does, or when it cannot.
+// The operator's certificate is in the Secret c-operator-tls, and the CAs of the members are in the ConfigMap c-client-trust-b1.
 func TestMemberTargetUsesAvailableCertificates(t *testing.T) {
 	ca, leaf := issueCertificates(t)
 	trust := func(data string) client.Object {
@@ -59,10 +61,10 @@ func TestMemberTargetUsesAvailableCertificates(t *testing.T) {
 		change   func(*v1alpha2.EtcdCluster, *v1alpha2.EtcdMemberTLS)
 		objects  []client.Object
 		want     string // in the error, empty if there is none
-		presents bool
+		presents bool   // the operator presents a client certificate
 	}{
 		"with the operator's own certificate": {same, []client.Object{trust(bundle), secret("c-operator-tls")}, "", true},
-		"not with the user's Secret itself": {same, []client.Object{trust(bundle), secret("theirs")},
+		"not with the certificate in another Secret": {same, []client.Object{trust(bundle), secret("theirs")},
 			"the operator's client certificate is missing", false},
 		"without a certificate if no member requires one": {func(_ *v1alpha2.EtcdCluster, tls *v1alpha2.EtcdMemberTLS) {
 			tls.ClientMTLS = false
@@ -110,6 +112,8 @@ func TestMemberTargetUsesAvailableCertificates(t *testing.T) {
 	}
 }
 
+// AtOnce in the TLS status means that certificates are no longer accepted: under Peer between members, under Client between the members
+// and the operator. Only the former is a lack of mutual trust.
 func TestMutualTrustIsLackingOnlyWithoutPeerQuorum(t *testing.T) {
 	atOnce := &v1alpha2.PlaneTLSStatus{AtOnce: true}
 	for claim, tc := range map[string]struct {
@@ -137,9 +141,9 @@ func TestMemberIsQueriedAsItsPodWasStarted(t *testing.T) {
 	withTLS := &v1alpha2.EtcdMemberTLS{ClientServerSecretRef: &corev1.LocalObjectReference{Name: "x"}}
 	tlsVolumes := []corev1.Volume{{Name: "client-tls", VolumeSource: corev1.VolumeSource{Projected: &corev1.ProjectedVolumeSource{}}}}
 	for _, tc := range []struct {
-		withTLS *v1alpha2.EtcdMemberTLS
-		pod     *corev1.Pod
-		secure  bool
+		withTLS *v1alpha2.EtcdMemberTLS // in the EtcdMember; it decides only if there is no Pod
+		pod     *corev1.Pod             // runs with TLS if it has tlsVolumes
+		secure  bool                    // the operator connects with TLS
 	}{
 		{nil, nil, false},
 		{withTLS, nil, true},
@@ -164,6 +168,7 @@ func TestMemberTargetHasTheMinimumPingIntervalOfTheMember(t *testing.T) {
 	}
 }
 
+// The API server lists an evicted Pod in the status of the PodDisruptionBudget before it deletes the Pod.
 func TestEvictionCountsBeforePodIsDeleted(t *testing.T) {
 	s := healthyState()
 	s.Objects = map[plan.ObjectKind]client.Object{plan.DisruptionBudget: &policyv1.PodDisruptionBudget{
@@ -174,6 +179,7 @@ func TestEvictionCountsBeforePodIsDeleted(t *testing.T) {
 	}
 }
 
+// The Secret with the member's server certificate is missing. At the stage TLSPlain, the next Pod serves without TLS and does not need it.
 func TestAMissingCertificateCountsOnlyIfTheNextPodNeedsIt(t *testing.T) {
 	scheme := runtime.NewScheme()
 	if err := corev1.AddToScheme(scheme); err != nil {

@@ -19,30 +19,33 @@ import (
 func TestTargetWhileVersionWaits(t *testing.T) {
 	options := &v1alpha2.EtcdOptions{MaxTxnOps: new(int32(3))}
 	for _, tc := range []struct {
-		claim     string
+		name      string
 		route     plan.Route
 		change    func(*v1alpha2.EtcdMember)
-		unchecked bool
+		unchecked bool   // the startup check has not passed
 		version   string // of the target
 		options   bool   // whether the target has the other changes of the spec
 	}{
-		{"the version is available now", plan.Route{}, nil, false, "3.6.16", true},
-		{"a user has to fix something", plan.Route{Target: plan.TargetSpecWithoutVersion}, nil, false, "3.6.14", true},
+		// The member runs 3.6.14, and the spec asks for 3.6.16.
+		{"the version does not have to wait", plan.Route{}, nil, false, "3.6.16", true},
+		{"only the version has to wait", plan.Route{Target: plan.TargetSpecWithoutVersion}, nil, false, "3.6.14", true},
 		{"members need another patch first", plan.Route{Target: plan.TargetSpecWithoutVersion, First: "3.6.15"}, nil, false, "3.6.15", true},
-		{"a user has to fix something, the rest is not checked", plan.Route{Target: plan.TargetSpecWithoutVersion}, nil, true, "3.6.14", false},
+		{"the version waits, and the options are not checked", plan.Route{Target: plan.TargetSpecWithoutVersion}, nil, true, "3.6.14", false},
+		// If the wait is short, the options wait too, so that members restart only once. A change that a member already has goes on.
 		{"the version changes soon", plan.Route{Target: plan.TargetCurrent}, nil, false, "3.6.14", false},
 		{"the version changes soon, and a member has the new options", plan.Route{Target: plan.TargetCurrent}, func(m *v1alpha2.EtcdMember) {
 			m.Spec.Options = options
 		}, false, "3.6.14", true},
-		{"the template has failed", plan.Route{Target: plan.TargetLastCommon}, nil, false, "3.6.14", false},
+		{"the settings are rolled back", plan.Route{Target: plan.TargetLastCommon}, nil, false, "3.6.14", false},
+		// Without a way back, members keep the settings of the newest member while those of the spec have to wait.
 		{"no rollback is possible, and the options are not checked", plan.Route{NoWayBack: true}, func(m *v1alpha2.EtcdMember) {
 			m.Spec.Version = "3.6.16"
 		}, true, "3.6.16", false},
-		{"no rollback is possible, but the spec asks for the old version", plan.Route{
+		{"no rollback is possible, and a member is newer than the spec", plan.Route{
 			NoWayBack: true, Target: plan.TargetSpecWithoutVersion,
 		}, func(m *v1alpha2.EtcdMember) { m.Spec.Version = "3.7.3" }, false, "3.7.3", true},
 	} {
-		t.Run(tc.claim, func(t *testing.T) {
+		t.Run(tc.name, func(t *testing.T) {
 			s := stateWithNewVersion()
 			s.route, s.Cluster.Spec.Options = tc.route, options
 			if tc.change != nil {
@@ -61,11 +64,11 @@ func TestTargetWhileVersionWaits(t *testing.T) {
 }
 
 // If the startup check fails or takes long, members get the settings that it does not cover. Until then these settings wait for the check,
-// so that members restart only once.
+// so that members restart only once. Here the spec changes version, options and resources, which the check covers, and the placement.
 func TestSettingsThatTheStartupCheckDoesNotCoverGoAheadIfItIsDelayed(t *testing.T) {
 	spread := []corev1.TopologySpreadConstraint{{TopologyKey: "zone"}}
 	for _, tc := range []struct {
-		claim  string
+		name   string
 		change func(*State)
 		want   bool // whether the target has the placement of the spec
 	}{
@@ -75,14 +78,14 @@ func TestSettingsThatTheStartupCheckDoesNotCoverGoAheadIfItIsDelayed(t *testing.
 			s.Members[0].Object.Spec.TopologySpreadConstraints = spread
 		}, true},
 		{"the timers conflict with those of a member", func(s *State) {
-			s.skipsStartupCheck = true // BuildCluster decides that for every obstacle
+			s.skipsStartupCheck = true // BuildCluster sets this whenever an obstacle blocks the check
 			s.Cluster.Spec.Options.ElectionTimeoutMilliseconds = new(int32(6000))
 			s.Cluster.Status.Rollout = &v1alpha2.RolloutStatus{Rehearsal: &v1alpha2.RehearsalStatus{
 				Template: resource.StartupCheckHash(s.Requested()), Result: v1alpha2.RehearsalPassed,
 			}}
 		}, true},
 	} {
-		t.Run(tc.claim, func(t *testing.T) {
+		t.Run(tc.name, func(t *testing.T) {
 			s := stateWithNewVersion()
 			s.Cluster.Spec.Options = &v1alpha2.EtcdOptions{MaxTxnOps: new(int32(3))}
 			s.Cluster.Spec.TopologySpreadConstraints = spread
@@ -115,26 +118,28 @@ func TestUpgradeSnapshotReportsTheMessageOfItsReadyCondition(t *testing.T) {
 	}
 }
 
+// The spec asks for a new version, which has to wait, and for larger volumes. The size goes ahead only if the existing volumes can be
+// expanded, and if it cannot be the cause of a failed rollout. Otherwise the target keeps the former size, which is unset here.
 func TestVolumesGrowWhileOtherChangesWait(t *testing.T) {
 	for _, tc := range []struct {
-		claim  string
+		name   string
 		change func(*State)
 		grows  bool
 	}{
 		{"the version changes soon", func(s *State) { s.route.Target = plan.TargetCurrent }, true},
 		{"etcd refuses the options", func(s *State) { s.recordStartupCheck(v1alpha2.RehearsalFailed) }, true},
-		{"a member failed to start with the template", func(s *State) {
+		{"a member failed to start with the new settings", func(s *State) {
 			s.Cluster.Status.Rollout = &v1alpha2.RolloutStatus{Failed: &v1alpha2.FailedRollout{
 				Template: resource.TemplateHash(resource.Template(s.Cluster)),
 			}}
 		}, false},
 		{"volumes that cannot grow", func(s *State) { s.classes = map[string]class{"fast": classFixed} }, false},
 		{"another StorageClass", func(s *State) { s.Cluster.Spec.Storage.StorageClassName = new("other") }, false},
-		{"memory", func(s *State) {
+		{"data in memory", func(s *State) {
 			s.Cluster.Spec.Storage.Medium, s.Cluster.Status.Template.Storage.Medium = v1alpha2.StorageMediumMemory, v1alpha2.StorageMediumMemory
 		}, false},
 	} {
-		t.Run(tc.claim, func(t *testing.T) {
+		t.Run(tc.name, func(t *testing.T) {
 			s := stateWithNewVersion()
 			s.Members[0].Claim = &corev1.PersistentVolumeClaim{
 				Spec: corev1.PersistentVolumeClaimSpec{StorageClassName: new("fast")},
@@ -152,21 +157,23 @@ func TestVolumesGrowWhileOtherChangesWait(t *testing.T) {
 	}
 }
 
+// A member fails with VersionRefused although it has the last settings that all members ran well with (the recorded template). Then a newer
+// etcd must have written to its data. Only a failure of the current Pod counts.
 func TestMemberThatRefusesItsDataShowsThatNewerEtcdWroteIt(t *testing.T) {
 	refused := v1alpha2.MemberFailure{Reason: v1alpha2.FailureVersionRefused, Times: 1}
 	for _, tc := range []struct {
-		claim  string
+		name   string
 		change func(*Member)
 		want   bool
 	}{
-		{"it has the recorded template", func(*Member) {}, true},
+		{"the member has the recorded template", func(*Member) {}, true},
 		{"another failure", func(m *Member) { m.Object.Status.Failure.Reason = v1alpha2.FailureCrashing }, false},
-		{"it has another template", func(m *Member) { m.Object.Spec.Version = "3.7.3" }, false},
-		{"an earlier Pod failed", func(m *Member) { m.Object.Status.Failure.RestartCount = -1 }, false},
-		{"its new Pod was not checked yet", func(m *Member) { m.Pod.UID = "next" }, false},
+		{"the member has another template", func(m *Member) { m.Object.Spec.Version = "3.7.3" }, false},
+		{"an earlier Pod failed", func(m *Member) { m.Object.Status.Failure.RestartCount = -1 }, false}, // -1 marks such a failure
+		{"the status still describes the previous Pod", func(m *Member) { m.Pod.UID = "next" }, false},
 		{"its Pod is about to be replaced", func(m *Member) { m.Object.Spec.Start++ }, false},
 	} {
-		t.Run(tc.claim, func(t *testing.T) {
+		t.Run(tc.name, func(t *testing.T) {
 			s := stateWithNewVersion()
 			m := s.Members[0]
 			m.Pod = &corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: "pod"}}
@@ -185,7 +192,7 @@ func TestRecordedClusterVersionCountsWithoutAnswers(t *testing.T) {
 	if got := s.buildVersions(noon).Cluster; got != "3.7" {
 		t.Errorf("the version of the cluster is %q", got)
 	}
-	s.clusterVersion = "3.6.0"
+	s.clusterVersion = "3.6.0" // as the members report it
 	if got := s.buildVersions(noon).Cluster; got != "3.6.0" {
 		t.Errorf("the version of the cluster is %q, but its members report another one", got)
 	}
@@ -193,9 +200,9 @@ func TestRecordedClusterVersionCountsWithoutAnswers(t *testing.T) {
 
 func TestUpgradeSnapshotUsesDestinationOfLastCompleteOne(t *testing.T) {
 	s := healthyState()
-	for claim, phase := range map[string]v1alpha2.SnapshotPhase{"": v1alpha2.SnapshotFailed, "backups": v1alpha2.SnapshotComplete} {
+	for claimName, phase := range map[string]v1alpha2.SnapshotPhase{"": v1alpha2.SnapshotFailed, "backups": v1alpha2.SnapshotComplete} {
 		o := &v1alpha2.EtcdSnapshot{Status: v1alpha2.EtcdSnapshotStatus{Phase: phase}}
-		o.Spec.Destination.PVC = &v1alpha2.PVCLocation{ClaimName: claim}
+		o.Spec.Destination.PVC = &v1alpha2.PVCLocation{ClaimName: claimName}
 		s.snapshots = append(s.snapshots, o)
 	}
 	for range 2 {
@@ -206,9 +213,9 @@ func TestUpgradeSnapshotUsesDestinationOfLastCompleteOne(t *testing.T) {
 	}
 }
 
-// Before the minor version changes, only a snapshot from which this cluster could be restored counts.
+// Before the minor version changes, only a snapshot from which this cluster could be restored counts. The case without a name has no flaw.
 func TestOnlyRestorableSnapshotAllowsUpgrade(t *testing.T) {
-	for claim, change := range map[string]func(*v1alpha2.EtcdSnapshotStatus){
+	for flaw, change := range map[string]func(*v1alpha2.EtcdSnapshotStatus){
 		"":                             func(*v1alpha2.EtcdSnapshotStatus) {},
 		"of an earlier cluster":        func(s *v1alpha2.EtcdSnapshotStatus) { s.Artifact.ClusterID = "c0" },
 		"that failed its verification": func(s *v1alpha2.EtcdSnapshotStatus) { s.Conditions[0].Status = metav1.ConditionFalse },
@@ -219,17 +226,17 @@ func TestOnlyRestorableSnapshotAllowsUpgrade(t *testing.T) {
 		}}
 		change(&o.Status)
 		s := &State{Cluster: &v1alpha2.EtcdCluster{Status: v1alpha2.EtcdClusterStatus{ClusterID: "c1"}}, snapshots: []*v1alpha2.EtcdSnapshot{o}}
-		if taken := s.buildUpgradeSnapshot(noon).Taken; (taken != "") != (claim == "") {
-			t.Errorf("a snapshot %s: taken is %q", claim, taken)
+		if taken := s.buildUpgradeSnapshot(noon).Taken; (taken != "") != (flaw == "") {
+			t.Errorf("a snapshot %s: taken is %q", flaw, taken)
 		}
 	}
 }
 
-// Neither a newer operator nor a manifest without the field changes the version.
+// If spec.version is not set, an existing cluster keeps its version, also under a newer operator or after the field was removed.
 func TestUnsetVersionStaysUnchanged(t *testing.T) {
-	for claim, tc := range map[string]struct {
-		spec, recorded string
-		given          []string
+	for name, tc := range map[string]struct {
+		spec, recorded string   // spec.version and status.wantedVersion
+		given          []string // the versions of the members
 		want           string
 	}{
 		"a new cluster gets the newest version":                   {want: plan.NewestVersion()},
@@ -237,7 +244,7 @@ func TestUnsetVersionStaysUnchanged(t *testing.T) {
 		"the recorded version stays":                              {recorded: "3.6.11", given: []string{"3.7.3"}, want: "3.6.11"},
 		"without a record, the newest version of a member counts": {given: []string{"3.6.11", "3.6.16", "3.6.12"}, want: "3.6.16"},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			s := &State{Cluster: &v1alpha2.EtcdCluster{}}
 			s.Cluster.Spec.Version, s.Cluster.Status.WantedVersion = tc.spec, tc.recorded
 			for _, v := range tc.given {

@@ -14,19 +14,20 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
+// Each claim is bound and has a capacity of 1Gi, unless the case changes that.
 func TestDiskState(t *testing.T) {
 	now := time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
 	storage := func(size string) corev1.ResourceList {
 		return corev1.ResourceList{corev1.ResourceStorage: resource.MustParse(size)}
 	}
 	for name, tc := range map[string]struct {
-		requested, wanted string
+		requested, wanted string // the size in the EtcdMember, and the size in the EtcdCluster
 		class             class
 		change            func(*corev1.PersistentVolumeClaim)
 		want              plan.Disk
 	}{
 		"a volume of the wanted size": {requested: "1Gi", wanted: "1Gi"},
-		"a larger volume":             {requested: "1Gi", wanted: "512Mi"},
+		"a volume larger than wanted": {requested: "1Gi", wanted: "512Mi"},
 		"an expansion that was not requested yet": {
 			requested: "1Gi", wanted: "2Gi", class: classExpands, want: plan.Disk{TooSmall: true, NotRequested: true, Progress: "it has 1Gi of 2Gi"},
 		},
@@ -67,7 +68,8 @@ func TestDiskState(t *testing.T) {
 	}
 }
 
-// Before Kubernetes 1.32, a claim can never ask for less than before, so its volume never gets the wanted size.
+// The claim has 1Gi and asks for 1Ti, and the spec was then corrected to 2Gi. Before Kubernetes 1.32, a claim can never ask for less than
+// before, so only a new member can get the wanted size. A refusal for another reason, such as a quota, causes no replacement.
 func TestMemberIsReplacedIfItsClaimCannotLowerATooLargeRequest(t *testing.T) {
 	s := healthyState()
 	m := s.Members[0]
@@ -90,9 +92,10 @@ func TestMemberIsReplacedIfItsClaimCannotLowerATooLargeRequest(t *testing.T) {
 	}
 }
 
+// Some storage drivers grow the file system only when a Pod starts, so the member gets one restart.
 // A second restart, while the old Pod still ends or waits for a user to delete it, would lead to endless restarts.
 func TestVolumeThatGrowsAtRestartGetsOneRestart(t *testing.T) {
-	for claim, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		change func(*Member)
 		want   bool
 	}{
@@ -103,7 +106,7 @@ func TestVolumeThatGrowsAtRestartGetsOneRestart(t *testing.T) {
 		"not if the member restarts anyway":          {func(m *Member) { m.Object.Spec.Start = 1 }, false},
 		"not if the Pod is newer than the expansion": {func(m *Member) { m.Pod.CreationTimestamp = metav1.NewTime(noon) }, false},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			s := healthyState()
 			m := s.Members[0]
 			s.Cluster.Spec.Storage.Size, m.Object.Spec.Storage.Size = resource.MustParse("2Gi"), resource.MustParse("2Gi")
@@ -120,7 +123,7 @@ func TestVolumeThatGrowsAtRestartGetsOneRestart(t *testing.T) {
 			tc.change(m)
 			member := BuildCluster(s, noon).Members[0]
 			if got := strings.Contains(member.NeedsRestart, "volume"); got != tc.want || member.Urgent {
-				t.Errorf("it needs a restart for %q, and users decide about it: %t", member.NeedsRestart, !member.Urgent)
+				t.Errorf("the member needs a restart for %q; urgent: %t, want false", member.NeedsRestart, member.Urgent)
 			}
 		})
 	}

@@ -37,14 +37,14 @@ func TestAuthorityHasTheRequestedNameAndLifetime(t *testing.T) {
 	long := strings.Repeat("c", 56) // the longest name that a cluster can have
 	for name, c := range map[string]struct {
 		r    AuthorityRequest
-		cn   string
+		cn   string // the common name, which has at most 64 characters
 		life time.Duration
 	}{
 		"the default lifetime is ten years": {AuthorityRequest{Cluster: "c", Generation: 1}, "c CA 1", DefaultAuthorityLife},
 		"requested lifetime":                {AuthorityRequest{Cluster: "c", Generation: 7, Life: 6 * time.Minute}, "c CA 7", 6 * time.Minute},
-		"long name":                         {AuthorityRequest{Cluster: long + "cc", Generation: 12}, long + "cc CA 12", DefaultAuthorityLife},
-		"longest name that fits":            {AuthorityRequest{Cluster: long, Generation: 999}, long + " CA 999", DefaultAuthorityLife},
-		"name that is shortened":            {AuthorityRequest{Cluster: long + "cc", Generation: 9999}, long + " CA 9999", DefaultAuthorityLife},
+		"64 characters still fit":           {AuthorityRequest{Cluster: long + "cc", Generation: 12}, long + "cc CA 12", DefaultAuthorityLife},
+		"the longest cluster name fits":     {AuthorityRequest{Cluster: long, Generation: 999}, long + " CA 999", DefaultAuthorityLife},
+		"a longer name is shortened":        {AuthorityRequest{Cluster: long + "cc", Generation: 9999}, long + " CA 9999", DefaultAuthorityLife},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.r.Now, c.r.Random = noon, rand.Reader
@@ -70,7 +70,7 @@ func TestAuthorityCanBeReadFromItsSecret(t *testing.T) {
 	if !slices.Equal(got, []string{Fingerprint(a.Certificate())}) {
 		t.Error("certificates of the parsed authority do not verify against the original one")
 	}
-	if text := fmt.Sprintf("%v %+v %#v", a, a, a); strings.Count(text, "c CA 2") != 3 || strings.Contains(text, "D:") {
+	if text := fmt.Sprintf("%v %+v %#v", a, a, a); strings.Count(text, "c CA 2") != 3 || strings.Contains(text, "D:") { // D is the private key
 		t.Errorf("the authority prints as %s", text)
 	}
 }
@@ -103,7 +103,7 @@ func TestInvalidAuthorityIsRejected(t *testing.T) {
 }
 
 func TestRequestsThatAreInvalidOrOutsideTheLifetimeOfTheCAAreRejected(t *testing.T) {
-	a, ended := newAuthority(t, 1, 0), newAuthority(t, 1, time.Hour)
+	a, brief := newAuthority(t, 1, 0), newAuthority(t, 1, time.Hour)
 	fine := LeafRequest{CommonName: "root", Usages: ClientUsages(), Now: noon, Random: rand.Reader}
 	for name, c := range map[string]struct {
 		by     Authority
@@ -113,10 +113,10 @@ func TestRequestsThatAreInvalidOrOutsideTheLifetimeOfTheCAAreRejected(t *testing
 		"no usage":                    {a, func(r *LeafRequest) { r.Usages = nil }, ErrRequest},
 		"no name":                     {a, func(r *LeafRequest) { r.CommonName = "" }, ErrRequest},
 		"name that is too long":       {a, func(r *LeafRequest) { r.CommonName = strings.Repeat("r", 65) }, ErrRequest},
-		"lifetime below a second":     {a, func(r *LeafRequest) { r.Life = -time.Hour }, ErrRequest},
+		"negative lifetime":           {a, func(r *LeafRequest) { r.Life = -time.Hour }, ErrRequest},
 		"no randomness":               {a, func(r *LeafRequest) { r.Random = bytes.NewReader(nil) }, io.EOF},
-		"after the CA has expired":    {ended, func(r *LeafRequest) { r.Now = noon.Add(time.Hour) }, ErrTooLate},
-		"before the CA becomes valid": {ended, func(r *LeafRequest) { r.Now = noon.Add(-time.Hour) }, ErrTooLate},
+		"after the CA has expired":    {brief, func(r *LeafRequest) { r.Now = noon.Add(time.Hour) }, ErrTooLate},
+		"before the CA becomes valid": {brief, func(r *LeafRequest) { r.Now = noon.Add(-time.Hour) }, ErrTooLate},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := fine
@@ -133,6 +133,7 @@ func TestRequestsThatAreInvalidOrOutsideTheLifetimeOfTheCAAreRejected(t *testing
 
 func TestCertificateNeverOutlivesItsCA(t *testing.T) {
 	a := newAuthority(t, 1, 6*time.Minute)
+	// The CA is valid for 6 minutes from noon. A certificate is issued at noon+after, asks for life, and has to expire at noon+want.
 	for _, c := range []struct{ after, life, want time.Duration }{
 		{0, 2 * time.Minute, 2 * time.Minute},
 		{3 * time.Minute, 2 * time.Minute, 5 * time.Minute},
@@ -153,6 +154,7 @@ func TestCertificateNeverOutlivesItsCA(t *testing.T) {
 // TestCertificatesAreValidWhereClocksAreBehind issues certificates with a clock that is ahead of the clocks of members and clients.
 func TestCertificatesAreValidWhereClocksAreBehind(t *testing.T) {
 	a := newAuthority(t, 1, 0)
+	// A certificate is backdated by a twentieth of its lifetime, but at most by a day. A lifetime of 0 means the default, a year.
 	for life, ahead := range map[time.Duration]time.Duration{0: 23 * time.Hour, 10 * time.Hour: 29 * time.Minute} {
 		leaf := issue(t, a, LeafRequest{CommonName: "m", Usages: ClientUsages(), Life: life})
 		if len(TrustedBy(leaf.Chain, leaf.Bundle, ClientUsages(), noon.Add(-ahead))) == 0 {
@@ -161,6 +163,7 @@ func TestCertificatesAreValidWhereClocksAreBehind(t *testing.T) {
 	}
 }
 
+// Each member renews up to a twentieth of the lifetime earlier, depending on its name, so that members do not renew at the same time.
 func TestRenewalIsDueAtTwoThirdsOfTheLifetime(t *testing.T) {
 	for _, life := range []time.Duration{2 * time.Minute, DefaultLeafLife, DefaultAuthorityLife} {
 		c := &x509.Certificate{NotBefore: noon, NotAfter: noon.Add(life)}
@@ -204,20 +207,20 @@ func TestHandshake(t *testing.T) {
 	client := issue(t, old, LeafRequest{CommonName: "root", Usages: ClientUsages()})
 	oldPeer, nextPeer := peer(old), peer(next)
 	type side struct {
-		m     Material
-		trust Bundle
+		m     Material // the certificate that this side shows
+		trust Bundle   // the CAs that it accepts
 	}
 	for name, c := range map[string]struct {
 		server, client side
 		host           string
-		refusal        string
+		refusal        string // a part of the error; empty if the handshake succeeds
 	}{
 		"two peers":                               {side{oldPeer, oldOnly}, side{oldPeer, oldOnly}, host, ""},
 		"client and server":                       {side{server, oldOnly}, side{client, oldOnly}, host, ""},
 		"connection to an IP address":             {side{oldPeer, oldOnly}, side{client, oldOnly}, "127.0.0.1", ""},
 		"old and new certificate, both CAs":       {side{oldPeer, oldOnly.With(nextOnly)}, side{nextPeer, nextOnly.With(oldOnly)}, host, ""},
-		"new certificate, old CA":                 {side{oldPeer, oldOnly}, side{nextPeer, oldOnly}, host, "unknown authority"},
-		"old certificate, new CA":                 {side{oldPeer, oldOnly}, side{oldPeer, nextOnly}, host, "unknown authority"},
+		"new certificate, only old CA trusted":    {side{oldPeer, oldOnly}, side{nextPeer, oldOnly}, host, "unknown authority"},
+		"old certificate, only new CA trusted":    {side{oldPeer, oldOnly}, side{oldPeer, nextOnly}, host, "unknown authority"},
 		"server with the certificate of a client": {side{client, oldOnly}, side{oldPeer, oldOnly}, host, "not valid for any names"},
 		"client with the certificate of a server": {side{server, oldOnly}, side{server, oldOnly}, host, "incompatible key usage"},
 		"another host name":                       {side{oldPeer, oldOnly}, side{oldPeer, oldOnly}, "d.ns.svc", "not d.ns.svc"},

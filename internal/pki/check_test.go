@@ -15,16 +15,18 @@ var kinds = []error{
 	ErrMissing, ErrUnparsable, ErrNoBundle, ErrKeyMismatch, ErrUntrusted, ErrName, ErrUsage, ErrExpired, ErrNotYetValid,
 }
 
+// Unless a case changes need, Check asks for a peer certificate (serverAuth and clientAuth) that covers names and is valid at noon.
+// A case without kinds is valid.
 func TestCheckReportsEveryProblem(t *testing.T) {
 	server, client := []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
 	names := []string{"c", "c.ns.svc", "m1.c.ns.svc", "localhost"}
-	has := []string{"c", "c.ns.svc", "*.c.ns.svc", "localhost"}
-	good := certificateForm{name: "leaf", dns: has, usages: peerUsages}
+	covering := []string{"c", "c.ns.svc", "*.c.ns.svc", "localhost"}
+	good := certificateForm{name: "leaf", dns: covering, usages: peerUsages}
 	ca, foreign := certificateForm{name: "ca", ca: true}.make(t, nil), certificateForm{name: "foreign", ca: true}.make(t, nil)
 	expired := certificateForm{name: "old ca", ca: true, before: noon.Add(-9 * day), after: noon.Add(-time.Hour)}.make(t, nil)
 	future := certificateForm{name: "next ca", ca: true, before: noon.Add(time.Hour)}.make(t, nil)
 	middle := certificateForm{name: "middle", ca: true}.make(t, &ca)
-	narrow := certificateForm{name: "narrow", ca: true, usages: server}.make(t, &ca)
+	serverOnly := certificateForm{name: "server only", ca: true, usages: server}.make(t, &ca)
 	pem := func(cs ...issued) []byte {
 		var b Bundle
 		for _, c := range cs {
@@ -32,10 +34,12 @@ func TestCheckReportsEveryProblem(t *testing.T) {
 		}
 		return b.PEM()
 	}
+	// leaf returns a Secret with the certificate f, which by signs. ca is its ca.crt, and more follows the certificate in tls.crt.
 	leaf := func(f certificateForm, by *issued, ca []byte, more ...issued) map[string][]byte {
 		l := f.make(t, by)
 		return secret(t, ca, l.key, slices.Concat([]issued{l}, more)...)
 	}
+	// but returns a copy of data with text in the entry key, or without that entry if text is empty.
 	but := func(data map[string][]byte, key, text string) map[string][]byte {
 		data = maps.Clone(data)
 		if data[key] = []byte(text); text == "" {
@@ -60,7 +64,7 @@ func TestCheckReportsEveryProblem(t *testing.T) {
 		"self-signed certificate": {
 			data: func() map[string][]byte { s := good.make(t, nil); return secret(t, pem(s), s.key, s) }(),
 		},
-		"server without clientAuth, no client certificates": {
+		"server without clientAuth, client certificates not required": {
 			data: leaf(with(good, func(f *certificateForm) { f.usages = server }), &ca, pem(ca)),
 			need: func(n *Need) { n.Usages = ServerUsages(false) },
 		},
@@ -68,7 +72,7 @@ func TestCheckReportsEveryProblem(t *testing.T) {
 			data: leaf(certificateForm{name: "root", usages: client}, &ca, pem(ca)),
 			need: func(n *Need) { n.Usages, n.Names = ClientUsages(), nil },
 		},
-		"no ca.crt, but other CAs": {
+		"no ca.crt, but the caller gives the CAs": {
 			data: but(fine, BundleEntry, ""),
 			need: func(n *Need) { n.Bundle = NewBundle(foreign.Certificate, ca.Certificate) },
 		},
@@ -105,7 +109,7 @@ func TestCheckReportsEveryProblem(t *testing.T) {
 			message: `issued by "CN=ca", does not verify against the 1 certificate in the bundle`,
 		},
 		"missing intermediate": {data: leaf(good, &middle, pem(ca)), kinds: []error{ErrUntrusted}, message: `issued by "CN=middle"`},
-		"other CAs than in ca.crt": {
+		"the caller's CAs count instead of ca.crt": {
 			data:    fine,
 			need:    func(n *Need) { n.Bundle = NewBundle(foreign.Certificate) },
 			kinds:   []error{ErrUntrusted},
@@ -117,13 +121,13 @@ func TestCheckReportsEveryProblem(t *testing.T) {
 			message: "does not verify",
 		},
 
-		"name with two labels for the wildcard": {
+		"a wildcard does not cover two labels": {
 			data:    fine,
 			need:    func(n *Need) { n.Names = []string{"x.m1.c.ns.svc"} },
 			kinds:   []error{ErrName},
 			message: "does not cover x.m1.c.ns.svc; it has c, c.ns.svc, *.c.ns.svc, localhost",
 		},
-		"name without a label for the wildcard": {
+		"a wildcard does not cover its own domain": {
 			data:    leaf(with(good, func(f *certificateForm) { f.dns = []string{"*.c.ns.svc"} }), &ca, pem(ca)),
 			kinds:   []error{ErrName},
 			message: "does not cover c, c.ns.svc, localhost; it has *.c.ns.svc",
@@ -133,7 +137,7 @@ func TestCheckReportsEveryProblem(t *testing.T) {
 			kinds:   []error{ErrName},
 			message: "it has no names",
 		},
-		"IP address": {
+		"IP address that the certificate lacks": {
 			data:    fine,
 			need:    func(n *Need) { n.Names = []string{"127.0.0.1"} },
 			kinds:   []error{ErrName},
@@ -162,7 +166,7 @@ func TestCheckReportsEveryProblem(t *testing.T) {
 			message: "clientAuth",
 		},
 		"usage that the CA does not allow": {
-			data:    leaf(good, &narrow, pem(ca), narrow),
+			data:    leaf(good, &serverOnly, pem(ca), serverOnly),
 			kinds:   []error{ErrUsage},
 			message: "a CA above the certificate does not allow the extended key usage clientAuth",
 		},
@@ -216,7 +220,7 @@ func TestCheckReportsEveryProblem(t *testing.T) {
 
 func TestTrustedByListsTheCAsThatVerifyACertificate(t *testing.T) {
 	ca, foreign := certificateForm{name: "ca", ca: true}.make(t, nil), certificateForm{name: "ca", ca: true}.make(t, nil)
-	// cert-manager also keeps the key when it renews a CA.
+	// renewed has the key of ca, as after a renewal by cert-manager. ca expires a day after noon, leaf after 5 days, and renewed after 9.
 	renewed := certificateForm{name: "ca", ca: true, key: ca.key, after: noon.Add(9 * day)}.make(t, nil)
 	leaf := certificateForm{name: "leaf", usages: peerUsages, after: noon.Add(5 * day)}.make(t, &ca)
 	trust := NewBundle(ca.Certificate, foreign.Certificate, renewed.Certificate)
@@ -230,7 +234,7 @@ func TestTrustedByListsTheCAsThatVerifyACertificate(t *testing.T) {
 		"without a usage":                   {noon, nil, []string{Fingerprint(ca.Certificate), Fingerprint(renewed.Certificate)}},
 		"one of the CAs has expired":        {noon.Add(3 * day), PeerUsages(), []string{Fingerprint(renewed.Certificate)}},
 		"the certificate has expired":       {noon.Add(6 * day), PeerUsages(), nil},
-		"a usage that it does not allow":    {noon, []x509.ExtKeyUsage{x509.ExtKeyUsageCodeSigning}, nil},
+		"a usage that the leaf lacks":       {noon, []x509.ExtKeyUsage{x509.ExtKeyUsageCodeSigning}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := TrustedBy(chain, trust, c.usages, c.at)

@@ -54,7 +54,7 @@ func TestErrorsAboutKeysDoNotQuoteThem(t *testing.T) {
 				t.Errorf("got %v, want %q", err, c.want)
 			}
 			if !errors.Is(err, ErrUnparsable) && !errors.Is(err, ErrMissing) {
-				t.Errorf("%v has no kind", err)
+				t.Errorf("%v is neither ErrUnparsable nor ErrMissing", err)
 			}
 		})
 	}
@@ -84,20 +84,20 @@ func TestBundlesAreParsedAsStrictlyAsByEtcd(t *testing.T) {
 	two := encode([]*x509.Certificate{a.Certificate, b.Certificate})
 	for name, c := range map[string]struct {
 		text []byte
-		want int // number of certificates, or 0 for an error
+		want int // number of different certificates, or 0 for an error
 	}{
-		"one certificate":                  {one, 1},
-		"two certificates":                 {two, 2},
-		"certificates between comments":    {slices.Concat([]byte("# old\n"), one, []byte("\n# new\n"), two), 2},
-		"the same certificate twice":       {slices.Concat(one, one), 1},
-		"files without a final line break": {slices.Concat(bytes.TrimSpace(one), bytes.TrimSpace(two), one), 2},
-		"empty":                            {nil, 0},
-		"no PEM":                           {[]byte("hello"), 0},
-		"incomplete":                       {two[:len(two)-40], 0},
-		"certificate and private key":      {slices.Concat(one, pkcs8(t, a.key)), 0},
-		"certificate and corrupt block":    {slices.Concat(one, pemOf("CERTIFICATE", []byte("x"))), 0},
-		"corrupt base64 between others":    {slices.Concat(one, bytes.Replace(one, []byte("\nMII"), []byte("\n!!!"), 1), two), 0},
-		"certificate with an OpenSSL type": {pemOf("TRUSTED CERTIFICATE", a.Raw), 0},
+		"one certificate":                    {one, 1},
+		"two certificates":                   {two, 2},
+		"certificates between comments":      {slices.Concat([]byte("# old\n"), one, []byte("\n# new\n"), two), 2},
+		"the same certificate twice":         {slices.Concat(one, one), 1},
+		"no line break between certificates": {slices.Concat(bytes.TrimSpace(one), bytes.TrimSpace(two), one), 2},
+		"empty":                              {nil, 0},
+		"no PEM":                             {[]byte("hello"), 0},
+		"incomplete":                         {two[:len(two)-40], 0},
+		"certificate and private key":        {slices.Concat(one, pkcs8(t, a.key)), 0},
+		"certificate and corrupt block":      {slices.Concat(one, pemOf("CERTIFICATE", []byte("x"))), 0},
+		"corrupt base64 between others":      {slices.Concat(one, bytes.Replace(one, []byte("\nMII"), []byte("\n!!!"), 1), two), 0},
+		"certificate with an OpenSSL type":   {pemOf("TRUSTED CERTIFICATE", a.Raw), 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := ParseBundle(c.text)

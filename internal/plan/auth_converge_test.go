@@ -15,7 +15,8 @@ var disturbOneIn = map[bool]int{true: 1, false: 8}[os.Getenv("PLAN_FULL") != ""]
 
 // TestAuthSettlesFromEveryStateWithoutLockingOutTheOperator begins in every possible state. From there it follows every step,
 // including steps whose record is lost in a crash, every change of the spec, and every harmful change that others may make.
-// Without PLAN_FULL=1, it tries only some of those changes while the operator works.
+// Without PLAN_FULL=1, it tries only some of those changes while the operator works. A state is an authWorld: a model of etcd with the
+// users root and u and the role r, of the spec, and of the record in which the operator remembers its own users, roles and passwords.
 func TestAuthSettlesFromEveryStateWithoutLockingOutTheOperator(t *testing.T) {
 	seen, rests := map[authWorld]bool{}, map[authWorld]bool{}
 	queue := allAuthWorlds()
@@ -43,7 +44,8 @@ func TestAuthSettlesFromEveryStateWithoutLockingOutTheOperator(t *testing.T) {
 	t.Logf("%d worlds", len(seen))
 }
 
-// changes returns the states that follow from changes by others.
+// changes returns the states that follow from changes by others: another spec, a change of the members' health, and damage to the
+// operator's user u or role r.
 func (w authWorld) changes() (worlds []authWorld) {
 	for want := range authWants {
 		next := w
@@ -91,6 +93,7 @@ func checkAuthWorld(t *testing.T, w authWorld) {
 	}
 }
 
+// checkAuthDecision checks that d explains itself, either takes a step or waits, and takes no step while etcd rejects the operator.
 func checkAuthDecision(t *testing.T, w authWorld, d AuthDecision) {
 	t.Helper()
 	_, rests := d.Step.(Nothing)
@@ -101,7 +104,7 @@ func checkAuthDecision(t *testing.T, w authWorld, d AuthDecision) {
 		if d.Recheck == 0 || d.Rule != "root" {
 			t.Fatalf("want either a step or a wait: %+v", d)
 		}
-	case strings.ContainsAny(d.Message, "ABX"):
+	case strings.ContainsAny(d.Message, "ABX"): // the passwords of the model are A, B and X
 		t.Fatalf("the message contains a password: %q", d.Message)
 	case !rests && w.authOn && !w.auth().Observed.LoggedIn:
 		t.Fatalf("%#v although etcd rejects the operator: %+v", d.Step, w)
@@ -115,7 +118,7 @@ func checkAuthRests(t *testing.T, w authWorld, d AuthDecision, rests map[authWor
 	var path []authWorld
 	for len(path) < mostAuthSteps && !rests[w] {
 		path = append(path, w)
-		if _, still := d.Step.(Nothing); still {
+		if _, done := d.Step.(Nothing); done {
 			checkAuthRest(t, w, d)
 			rests[w] = true
 			break
@@ -134,9 +137,9 @@ func checkAuthRests(t *testing.T, w authWorld, d AuthDecision, rests map[authWor
 // checkAuthRest checks a state in which the operator takes no more steps: etcd matches the spec, or the decision reports the obstacle.
 func checkAuthRest(t *testing.T, w authWorld, d AuthDecision) {
 	t.Helper()
-	want, in := authWants[w.want], w.auth().Observed.LoggedIn
+	want, loggedIn := authWants[w.want], w.auth().Observed.LoggedIn
 	switch {
-	case !in:
+	case !loggedIn:
 		if d.Status != StatusStalled || w.recordedEnabled {
 			t.Fatalf("etcd rejects the operator, but the decision is %+v: %+v", d, w)
 		}

@@ -6,7 +6,9 @@ import (
 	"testing"
 )
 
-// settledAuth returns a cluster with authentication on and everything as declared.
+// settledAuth returns a cluster with authentication on and everything as declared: root and user u have the password A, and u has role r.
+// Want is the spec (an empty password means a missing Secret), Observed is etcd, and Record is the operator's memory of the users and
+// roles that it manages. Users and roles that are not in Record belong to others. Record.Next is root's new password during a change.
 func settledAuth() Auth {
 	return Auth{
 		AllHealthy: true,
@@ -49,7 +51,7 @@ func TestNextAuth(t *testing.T) {
 		{"missing credentials are reported", func(a *Auth) {
 			a.Observed.LoggedIn, a.Observed.Password, a.Want, a.Record = false, "", AuthWant{}, AuthRecord{}
 		}, Nothing{}, StatusStalled, "AuthRequiredNotConfigured", "no credentials are configured"},
-		{"rejected passwords are counted", func(a *Auth) {
+		{"the message counts the rejected passwords of root", func(a *Auth) {
 			a.Observed.LoggedIn, a.Observed.Password, a.Want.Root, a.Record.Next = false, "", "B", "C"
 		}, Nothing{}, StatusStalled, "RootRefused", "(3 tried)"},
 		{"authentication waits for a healthy cluster", func(a *Auth) {
@@ -70,8 +72,10 @@ func TestNextAuth(t *testing.T) {
 			"ChangingRootPassword", "next to the current one"},
 		{"a change of root's password ends before the next one begins", func(a *Auth) { a.Want.Root, a.Record.Next = "C", "B" },
 			SetPassword{"root", "B"}, StatusProgressing, "ChangingRootPassword", "changing the password of root"},
-		{"the change ends with a login of root", func(a *Auth) { a.Want.Root, a.Record.Next, a.Observed.Password = "C", "B", "B" },
-			RecordPassword{"root", "B"}, StatusProgressing, "ChangingRootPassword", "has its new password"},
+		{"root's new password is recorded as current once a login with it works", func(a *Auth) {
+			a.Want.Root, a.Record.Next, a.Observed.Password = "C", "B", "B"
+		}, RecordPassword{"root", "B"}, StatusProgressing, "ChangingRootPassword", "has its new password"},
+		// The operator is logged in, but with none of the passwords. etcd ignores a new password for a user that was created without one.
 		{"a password that has no effect is reported", func(a *Auth) { a.Record.Next, a.Observed.Password = "B", "" },
 			SetPassword{"root", "B"}, StatusProgressing, "ChangingRootPassword", "root was created without a password"},
 		{"a missing permission is granted", withPermissions([]Permission{permOne}), GrantPermission{"r", permMany}, StatusProgressing,
@@ -79,10 +83,12 @@ func TestNextAuth(t *testing.T) {
 		{"an undeclared permission is revoked", withPermissions([]Permission{permOne, permMany,
 			{Key: "z", RangeEnd: "\x00", Access: AccessRead}}),
 			RevokePermission{"r", Permission{"z", "\x00", AccessRead}}, StatusProgressing, "KeepingRoles", `keys from "z" on: spec.auth does not`},
+		// A role that changes from write to read access gets readwrite first, and is then limited to read.
 		{"another kind of access is granted beside the old one", withPermissions([]Permission{key(AccessWrite)}, key(AccessRead)),
 			GrantPermission{"r", key(AccessReadWrite)}, StatusProgressing, "KeepingRoles", `granting role r readwrite access to key "a"`},
-		{"once both kinds of access are granted, the old one is revoked", withPermissions([]Permission{key(AccessReadWrite)}, key(AccessRead)),
+		{"readwrite is then limited to the declared kind of access", withPermissions([]Permission{key(AccessReadWrite)}, key(AccessRead)),
 			GrantPermission{"r", key(AccessRead)}, StatusProgressing, "KeepingRoles", `limiting role r to read access to key "a"`},
+		// etcd may fail to replace a permission if the role has several that begin with the same key.
 		{"next to a permission with the same first key, the old one is revoked first",
 			withPermissions([]Permission{key(AccessRead), prefix(AccessWrite)}, key(AccessRead), prefix(AccessRead)),
 			RevokePermission{"r", prefix(AccessRead)}, StatusProgressing, "KeepingRoles", "to grant read"},
@@ -94,9 +100,9 @@ func TestNextAuth(t *testing.T) {
 			RevokeRole{"u", "root"}, StatusProgressing, "KeepingUsers", "revoking role root from user u"},
 		{"a missing role is waited for", func(a *Auth) { a.Want.Users = userU("A", "r", "s") }, Nothing{}, StatusWaiting,
 			"CredentialsMissing", "role s of user u"},
-		{"a user without its Secret stays", func(a *Auth) { a.Want.Users = userU("", "r") }, Nothing{}, StatusWaiting, "CredentialsMissing",
+		{"a user without its Secret is kept", func(a *Auth) { a.Want.Users = userU("", "r") }, Nothing{}, StatusWaiting, "CredentialsMissing",
 			"the password of user u"},
-		{"a new password is recorded first", func(a *Auth) { a.Want.Users = userU("B", "r") }, RecordUser{"u"}, StatusProgressing,
+		{"a user's password change is recorded first", func(a *Auth) { a.Want.Users = userU("B", "r") }, RecordUser{"u"}, StatusProgressing,
 			"KeepingUsers", "the password of user u changes"},
 		{"a password is set after its change is recorded", func(a *Auth) { a.Want.Users, a.Record.Users["u"] = userU("B", "r"), "" },
 			SetPassword{"u", "B"}, StatusProgressing, "KeepingUsers", "setting the password of user u"},
@@ -115,7 +121,7 @@ func TestNextAuth(t *testing.T) {
 		}, EnableAuth{}, StatusProgressing, "EnablingAuth", "enabling authentication"},
 		{"declared roles that came with a snapshot are taken over", func(a *Auth) { a.Restored, a.Record.Roles = true, nil },
 			RecordRole{"r"}, StatusProgressing, "KeepingRoles", "the operator manages role r"},
-		{"the end of the takeover is recorded", func(a *Auth) { a.Restored = true }, RecordAdopted{},
+		{"the takeover after a restore is recorded as complete", func(a *Auth) { a.Restored = true }, RecordAdopted{},
 			StatusProgressing, "KeepingUsers", "now manages the restored users and roles"},
 		{"root cannot be declared as a user", func(a *Auth) {
 			a.Want.Users = []AuthUser{{Name: "root", Password: "B"}}

@@ -10,19 +10,19 @@ import (
 type authWorld struct {
 	authOn, allHealthy, certificate bool // certificate: the operator can log in as root with a client certificate
 	root, u                         account
-	roleRoot, r                     bool
-	accessOne, accessMany           Access // access of role r to each of its keys
-	foreignU, foreignR              bool
-	enabledByOperator               bool // the operator enabled authentication, not others
-	restored                        bool // u and r came with a snapshot, although they are not on record
+	roleRoot, r                     bool   // the role of that name exists
+	accessOne, accessMany           Access // access of role r to the key of permOne and the range of permMany
+	foreignU, foreignR              bool   // user u, or role r, belongs to others
+	enabledByOperator               bool   // the operator enabled authentication, not others
+	restored                        bool   // u and r came with a snapshot, although they are not on record
 
-	adopted bool
+	adopted bool // the operator has taken over the declared users and roles that came with the snapshot
 
 	recordedEnabled         bool
 	recordedRoot, recordedU string // recorded passwords; absent if the user is not on record
 	recordedR               bool
-	next                    string
-	want                    int // index in authWants
+	next                    string // root's new password while it changes
+	want                    int    // index in authWants
 }
 
 type account struct {
@@ -57,6 +57,7 @@ var authWants = []AuthWant{
 	{Enabled: true, Root: "B", Users: userU("", "r", "s")}, // u's Secret and its roles are gone
 }
 
+// auth returns the planner's input for w: the spec, the record, and as much of etcd as the operator reads.
 func (w authWorld) auth() Auth {
 	a := Auth{AllHealthy: w.allHealthy, Restored: w.restored, Want: authWants[w.want], Record: w.record()}
 	a.Observed.Enabled, a.Observed.LoggedIn = w.authOn, !w.authOn || w.certificate
@@ -143,9 +144,9 @@ func (w *authWorld) recordedPassword(name string) *string {
 	return &w.recordedU
 }
 
-// afterStep returns the state after a step. If cut is true, the operator crashes after etcd has taken the step, so a new password is not
-// recorded.
-func (w authWorld) afterStep(t *testing.T, s AuthStep, cut bool) authWorld {
+// afterStep returns the state after a step. If crashes is true, the operator stops after etcd has taken the step, so a new password is
+// not recorded.
+func (w authWorld) afterStep(t *testing.T, s AuthStep, crashes bool) authWorld {
 	t.Helper()
 	if next, ours := w.afterRecord(s); ours {
 		return next
@@ -155,14 +156,14 @@ func (w authWorld) afterStep(t *testing.T, s AuthStep, cut bool) authWorld {
 		acc := w.account(s.User)
 		w.failIf(t, acc.exists, s)
 		*acc = account{exists: true, password: s.Password}
-		return w.acknowledge(s, cut)
+		return w.acknowledge(s, crashes)
 	case SetPassword:
 		acc := w.account(s.User)
 		w.failIf(t, !acc.exists, s)
 		if acc.password != passwordless {
 			acc.password = s.Password
 		}
-		return w.acknowledge(s, cut)
+		return w.acknowledge(s, crashes)
 	case EnableAuth:
 		w.failIf(t, !w.root.exists || !w.root.root || !w.allHealthy, s)
 		w.authOn, w.enabledByOperator = true, true
@@ -189,8 +190,9 @@ func (w authWorld) afterRecord(s AuthStep) (authWorld, bool) {
 	return w, ours
 }
 
-func (w authWorld) acknowledge(s AuthStep, cut bool) authWorld {
-	if password, ours := (AuthObserved{Enabled: w.authOn}).Acknowledged(s); ours && !cut {
+// acknowledge records the password that etcd has accepted in step s, unless the operator crashes first.
+func (w authWorld) acknowledge(s AuthStep, crashes bool) authWorld {
+	if password, ours := (AuthObserved{Enabled: w.authOn}).Acknowledged(s); ours && !crashes {
 		w, _ = w.afterRecord(password)
 	}
 	return w
@@ -241,9 +243,9 @@ func (w *authWorld) access(p Permission) *Access {
 }
 
 // failIf fails the test if etcd would refuse the step.
-func (w authWorld) failIf(t *testing.T, no bool, s AuthStep) {
+func (w authWorld) failIf(t *testing.T, refused bool, s AuthStep) {
 	t.Helper()
-	if no {
+	if refused {
 		t.Fatalf("etcd refuses %#v in %+v", s, w)
 	}
 }

@@ -12,34 +12,34 @@ func TestWhenAClusterIsDegraded(t *testing.T) {
 	refused := Member{Name: "a", Role: Voter, LossReason: podRefused, Problem: "PodRefused: exceeded quota"}
 	for claim, tc := range map[string]struct {
 		members  []Member
-		want     int
-		unformed bool
-		growing  bool
+		size     int  // spec.replicas; 0 pauses the cluster
+		unformed bool // the cluster has no ID yet
+		growing  bool // the last step was just now, so the progress deadline has not passed
 		reason   string
 		message  string
 		degraded bool
 	}{
-		"all members are healthy":                        {members: []Member{well, well, well}, want: 3, reason: "AllMembersHealthy"},
-		"a healthy member has to be replaced on request": {members: []Member{well, well, requested}, want: 3, reason: "AllMembersHealthy"},
+		"all members are healthy":                        {members: []Member{well, well, well}, size: 3, reason: "AllMembersHealthy"},
+		"a healthy member has to be replaced on request": {members: []Member{well, well, requested}, size: 3, reason: "AllMembersHealthy"},
 		"one of three members is missing": {
-			members: []Member{well, well}, want: 3, reason: "ToleranceReduced", degraded: true,
+			members: []Member{well, well}, size: 3, reason: "ToleranceReduced", degraded: true,
 			message: "2 of 3 voters are healthy: the cluster tolerates 0 more failures instead of 1",
 		},
 		"one of three members does not answer": {
-			members: []Member{well, well, silent}, want: 3, reason: "ToleranceReduced", degraded: true,
+			members: []Member{well, well, silent}, size: 3, reason: "ToleranceReduced", degraded: true,
 			message: "2 of 3 voters are healthy: the cluster tolerates 0 more failures instead of 1",
 		},
-		"the cluster grows":          {members: []Member{well}, want: 3, growing: true, reason: "AllMembersHealthy"},
-		"no member is left":          {want: 1, reason: "ToleranceReduced", degraded: true, message: "0 of 1 voters are healthy"},
-		"a member has lost its data": {members: []Member{well, well, broken}, want: 3, reason: "MembersBroken", degraded: true},
-		"no member has ever started": {members: []Member{silent}, want: 1, unformed: true, reason: "BootstrapFailed", degraded: true},
+		"the cluster grows":          {members: []Member{well}, size: 3, growing: true, reason: "AllMembersHealthy"},
+		"no member is left":          {size: 1, reason: "ToleranceReduced", degraded: true, message: "0 of 1 voters are healthy"},
+		"a member has lost its data": {members: []Member{well, well, broken}, size: 3, reason: "MembersBroken", degraded: true},
+		"no member has ever started": {members: []Member{silent}, size: 1, unformed: true, reason: "BootstrapFailed", degraded: true},
 		"Kubernetes refuses the first member": {
-			members: []Member{refused}, want: 1, unformed: true, growing: true, reason: "Bootstrapping", degraded: true,
+			members: []Member{refused}, size: 1, unformed: true, growing: true, reason: "Bootstrapping", degraded: true,
 			message: "the cluster has not formed yet; a: PodRefused: exceeded quota",
 		},
 		"the cluster is paused": {members: []Member{silent}, reason: "AllMembersHealthy"},
 	} {
-		c := Cluster{Want: tc.want, Members: tc.members, ClusterID: 1, SinceLastStep: time.Hour, ProgressDeadline: time.Minute}
+		c := Cluster{Want: tc.size, Members: tc.members, ClusterID: 1, SinceLastStep: time.Hour, ProgressDeadline: time.Minute}
 		if tc.growing {
 			c.SinceLastStep = 0
 		}

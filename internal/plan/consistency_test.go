@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// hashOf returns the answer of a voter with this hash of revisions 5 to 9.
+// hashOf returns the answer of a voter with this hash of revisions 5 to 9. The operator compares such hashes to find members whose data
+// differs from that of the majority.
 func hashOf(id uint64, hash uint32) Hash { return Hash{ID: id, Hash: hash, Revision: 9, Compact: 5} }
 
 func noAnswer(id uint64) Hash { return Hash{ID: id, Missing: "connection refused"} }
@@ -15,13 +16,13 @@ func noAnswer(id uint64) Hash { return Hash{ID: id, Missing: "connection refused
 func TestOnlyAMajorityDecidesWhichDataIsRight(t *testing.T) {
 	otherRevisions := Hash{ID: 3, Hash: 7, Revision: 9, Compact: 8}
 	for _, tc := range []struct {
-		claim    string
-		hashes   []Hash
-		want     Agreement
-		compared []uint64
-		diverged []uint64
-		again    bool
-		says     string
+		claim        string
+		hashes       []Hash
+		want         Agreement
+		compared     []uint64
+		diverged     []uint64
+		incomparable bool   // some hashes cover other revisions than the rest
+		says         string // a part of the message
 	}{
 		{claim: "all agree", hashes: []Hash{hashOf(3, 7), hashOf(1, 7), hashOf(2, 7)}, want: Agreed, compared: []uint64{1, 2, 3},
 			says: "3 of 3 voters hold the same data at revision 9"},
@@ -42,15 +43,15 @@ func TestOnlyAMajorityDecidesWhichDataIsRight(t *testing.T) {
 		{claim: "no voter answers", hashes: []Hash{noAnswer(1)}, want: Unclear},
 		{claim: "there are no voters", want: Unclear},
 		{claim: "a hash of other revisions is not compared", hashes: []Hash{hashOf(1, 6), hashOf(2, 6), otherRevisions}, want: Agreed,
-			compared: []uint64{1, 2}, again: true, says: "1 could not be compared"},
+			compared: []uint64{1, 2}, incomparable: true, says: "1 could not be compared"},
 		{claim: "a hash of other revisions does not count even if it is equal", hashes: []Hash{hashOf(1, 7), noAnswer(2), otherRevisions},
-			want: Unclear, compared: []uint64{1}, again: true},
+			want: Unclear, compared: []uint64{1}, incomparable: true},
 		{claim: "a single voter is a majority", hashes: []Hash{hashOf(1, 7)}, want: Agreed, compared: []uint64{1}},
 	} {
 		t.Run(tc.claim, func(t *testing.T) {
 			before := slices.Clone(tc.hashes)
 			c := Compare(tc.hashes)
-			if c.Agreement != tc.want || c.Incomparable != tc.again ||
+			if c.Agreement != tc.want || c.Incomparable != tc.incomparable ||
 				!slices.Equal(c.Compared, tc.compared) || !slices.Equal(c.Diverged, tc.diverged) {
 				t.Errorf("got %+v", c)
 			}
@@ -65,18 +66,18 @@ func TestOnlyAMajorityDecidesWhichDataIsRight(t *testing.T) {
 }
 
 func TestADivergenceCountsOnlyIfTwoComparisonsFindIt(t *testing.T) {
-	all := Compare([]Hash{hashOf(1, 7), hashOf(2, 7), hashOf(3, 7)})
-	third := Compare([]Hash{hashOf(1, 7), hashOf(2, 7), hashOf(3, 6)})
-	second := Compare([]Hash{hashOf(1, 7), hashOf(2, 6), hashOf(3, 7)})
+	allAgree := Compare([]Hash{hashOf(1, 7), hashOf(2, 7), hashOf(3, 7)})
+	thirdDiffers := Compare([]Hash{hashOf(1, 7), hashOf(2, 7), hashOf(3, 6)})
+	secondDiffers := Compare([]Hash{hashOf(1, 7), hashOf(2, 6), hashOf(3, 7)})
 	for _, tc := range []struct {
 		claim       string
 		first, then Consistency
 		want        Agreement
 	}{
-		{"both find the same member", third, third, Diverged},
-		{"they find different members", third, second, Unclear},
-		{"only the first one finds a member", third, all, Unclear},
-		{"neither finds a member", all, all, Agreed},
+		{"both find the same member", thirdDiffers, thirdDiffers, Diverged},
+		{"they find different members", thirdDiffers, secondDiffers, Unclear},
+		{"only the first one finds a member", thirdDiffers, allAgree, Unclear},
+		{"neither finds a member", allAgree, allAgree, Agreed},
 	} {
 		t.Run(tc.claim, func(t *testing.T) {
 			got := tc.first.Repeated(tc.then)
@@ -87,7 +88,7 @@ func TestADivergenceCountsOnlyIfTwoComparisonsFindIt(t *testing.T) {
 	}
 }
 
-// TestADivergedMemberIsRemembered checks the comparison after one in which member 3 held other data. In the claims, "it" is member 3.
+// TestADivergedMemberIsRemembered checks the comparison after one in which member 3 held other data. In the cases, "it" is member 3.
 func TestADivergedMemberIsRemembered(t *testing.T) {
 	for _, tc := range []struct {
 		claim    string
@@ -116,6 +117,9 @@ func TestPreflightHasTheChecksThatComparisonsLookFor(t *testing.T) {
 	}
 }
 
+// Each case says when the members' data is compared next. Last and Took are the start and the duration of the last comparison, and
+// CoversVoters says that it included all voters. SuspectSince is the time of a report of inconsistent data. Awaited means that another
+// operation, such as a change of the minor version, waits for a comparison.
 func TestWhenComparisonsAreDue(t *testing.T) {
 	noon := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 	minute := func(n int) time.Time { return noon.Add(time.Duration(n) * time.Minute) }
@@ -125,7 +129,7 @@ func TestWhenComparisonsAreDue(t *testing.T) {
 		in    time.Duration
 		never bool
 	}{
-		{claim: "within an hour by default", known: Comparisons{Period: time.Hour, Now: minute(0), Last: minute(0)}, in: time.Hour},
+		{claim: "one period after the last one", known: Comparisons{Period: time.Hour, Now: minute(0), Last: minute(0)}, in: time.Hour},
 		{claim: "at the offset of the cluster", known: Comparisons{Period: time.Hour, Phase: 20 * time.Minute, Now: minute(0), Last: minute(0)},
 			in: 20 * time.Minute},
 		{claim: "at a full second, because times in status have that resolution",
@@ -146,7 +150,7 @@ func TestWhenComparisonsAreDue(t *testing.T) {
 			CoversVoters: true, Awaited: true}},
 		{claim: "every 10 s while one is awaited",
 			known: Comparisons{Now: minute(5), Last: minute(5), CoversVoters: true, Awaited: true}, in: 10 * time.Second},
-		{claim: "counted from the end of the last one",
+		{claim: "the 10 s count from the end of the last one",
 			known: Comparisons{Now: minute(5), Last: minute(5).Add(-time.Second), Took: time.Second, Awaited: true}, in: 10 * time.Second},
 		{claim: "awaited ones take at most a tenth of the time, because members delay writes meanwhile",
 			known: Comparisons{Now: minute(5), Last: minute(4), Took: time.Minute, Awaited: true}, in: 9 * time.Minute},
@@ -154,8 +158,8 @@ func TestWhenComparisonsAreDue(t *testing.T) {
 			known: Comparisons{Now: minute(5), Last: minute(4), Took: time.Minute, SuspectSince: minute(3)}, in: 10 * time.Second},
 		{claim: "never while comparisons are off, whatever waits for one",
 			known: Comparisons{Off: true, Now: minute(90), Last: minute(0), Awaited: true}, never: true},
-		{claim: "after 10 s when the voters have changed", known: Comparisons{Period: time.Hour, Now: minute(5), Last: minute(5),
-			SuspectSince: minute(3)}, in: 10 * time.Second},
+		{claim: "after 10 s if data is suspect and the last one missed a voter",
+			known: Comparisons{Period: time.Hour, Now: minute(5), Last: minute(5), SuspectSince: minute(3)}, in: 10 * time.Second},
 	} {
 		t.Run(tc.claim, func(t *testing.T) {
 			in, due := tc.known.Due()
@@ -167,7 +171,7 @@ func TestWhenComparisonsAreDue(t *testing.T) {
 }
 
 // TestARunningCompactionIsNoDivergence uses the answers of three members with the same data. One of them was still busy with a compaction
-// that left no keys.
+// that left no keys, so its hash changes from one comparison to the next. Only a hash that stays different shows other data.
 func TestARunningCompactionIsNoDivergence(t *testing.T) {
 	answers := func(third uint32) Consistency {
 		return Compare([]Hash{

@@ -72,7 +72,8 @@ func stepDamage(before, after world, s Step) string {
 	return ""
 }
 
-// play continues until nothing changes any more, not even when the progress deadline is exceeded.
+// play runs passes until nothing changes any more, not even when the progress deadline is exceeded. In sim.outcomes, nil marks the worlds
+// of the current run, so meeting one of them again means an endless loop.
 func (sim *simulator) play(w world) *outcome {
 	f, path := (*outcome)(nil), []key(nil)
 	for f == nil {
@@ -142,8 +143,8 @@ func (sim *simulator) checkEnd(w world) {
 	if len(sim.outcomes) > maxOutcomes {
 		clear(sim.outcomes)
 	}
-	right, ok := allowedEnds[f.reason]
-	if !ok || !right(&f.end) {
+	allowed, ok := allowedEnds[f.reason]
+	if !ok || !allowed(&f.end) {
 		_, d := sim.pass(f.end)
 		sim.fail(f.end, d, "the world must not come to rest with this reason")
 	}
@@ -285,7 +286,7 @@ func TestEveryClusterReachesAStableState(t *testing.T) {
 		}
 	}
 	if runs < minRuns/sampleInterval {
-		t.Errorf("only %d runs, there were %d", runs, minRuns/sampleInterval)
+		t.Errorf("only %d runs, want at least %d", runs, minRuns/sampleInterval)
 	}
 }
 
@@ -353,7 +354,7 @@ func (w *world) kill(i int) {
 // heal repairs everything except lost data.
 func (w *world) heal() {
 	if w.recordedTemplate == noTemplate || w.memory {
-		w.badTemplates = 0 // there is no template to roll back to
+		w.badTemplates = 0 // no rollback is possible, so the settings have to work
 	}
 	for i := range w.n {
 		m := &w.members[i]

@@ -6,13 +6,13 @@ import "testing"
 // on its vote. Pods and volumes may disappear at any time, and the operator may lose its records. Pods and volumes are numbered from 1, and
 // 0 means none.
 type memberHistory struct {
-	initialMember, memory bool
-	recorded, grantUsed   bool
-	grantPod, grantVolume int // the Pod and the volume that used the grant: the permission to start on an empty volume
-	volume, volumes       int // number of the current volume, and how many there were
-	data, started         bool
-	pod, pods, onVolume   int
-	gated, granted        bool
+	initialMember, memory bool // it is one of the members that form the cluster; its data is in the memory of its Pod
+	recorded, grantUsed   bool // its status records its member ID and volume, so it may vote; its status records the grant as used
+	grantPod, grantVolume int  // the Pod and the volume that used the grant: the permission to start on an empty volume
+	volume, volumes       int  // number of the current volume, and how many there were
+	data, started         bool // the volume has data; etcd has started in the current Pod
+	pod, pods, onVolume   int  // number of the current Pod, how many there were, and the volume that the Pod was created for
+	gated, granted        bool // the Pod has a scheduling gate; the Pod may start on an empty volume
 	scheduled, ended      bool
 	unscheduled           int // number of the Pod that the operator observed to be gone before it was scheduled
 	emptyStarts           int
@@ -73,6 +73,7 @@ func (l memberHistory) takeStep() memberHistory {
 	return l
 }
 
+// losePod removes the Pod. noticed means that the operator sees whether the Pod was ever scheduled.
 func (l memberHistory) losePod(noticed bool) memberHistory {
 	if noticed && !l.scheduled {
 		l.unscheduled = l.pod

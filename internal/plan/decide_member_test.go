@@ -28,6 +28,7 @@ func TestMemberScenarios(t *testing.T) {
 	})
 }
 
+// parseMemberObjects turns the words of a scenario into the input of DecideMember: facts about one EtcdMember, its volume and its Pod.
 func parseMemberObjects(t *testing.T, d *datadriven.TestData) MemberObjects {
 	t.Helper()
 	p, ungranted := MemberObjects{Wanted: true, Admitted: true}, false
@@ -78,27 +79,27 @@ func parseMemberObjects(t *testing.T, d *datadriven.TestData) MemberObjects {
 // TestMemberDecisionsAreSafe checks the step for every possible combination of facts.
 func TestMemberDecisionsAreSafe(t *testing.T) {
 	volumes, pods := everyVolume(), everyPod()
-	heads := everyEtcdMember()
+	members := everyEtcdMember()
 	var group sync.WaitGroup
-	for _, head := range heads {
+	for _, member := range members {
 		group.Go(func() {
 			for _, volume := range volumes {
-				if volume.Exists && head.Memory {
+				if volume.Exists && member.Memory {
 					continue
 				}
-				head.Volume = volume
+				member.Volume = volume
 				for _, pod := range pods {
-					if pod.UsedGrant && !head.GrantUsed {
+					if pod.UsedGrant && !member.GrantUsed {
 						continue // UsedGrant means that the used grant names this Pod
 					}
-					head.Pod = pod
-					checkMemberObjects(t, head)
+					member.Pod = pod
+					checkMemberObjects(t, member)
 				}
 			}
 		})
 	}
 	group.Wait()
-	t.Logf("up to %d combinations", len(heads)*len(volumes)*len(pods))
+	t.Logf("up to %d combinations", len(members)*len(volumes)*len(pods))
 }
 
 func checkMemberObjects(t *testing.T, p MemberObjects) {
@@ -114,26 +115,26 @@ func checkMemberObjects(t *testing.T, p MemberObjects) {
 
 // everyEtcdMember returns all combinations of facts about the EtcdMember itself. The caller adds the volume and the Pod.
 func everyEtcdMember() []MemberObjects {
-	heads := []MemberObjects{{RemovalConfirmed: true}, {Wanted: true, Disabled: true}}
+	members := []MemberObjects{{RemovalConfirmed: true}, {Wanted: true, Disabled: true}}
 	for bits := range 1 << 10 {
 		next := bitsOf(bits)
-		head := MemberObjects{
+		member := MemberObjects{
 			Wanted: true, Memory: next(), InitialMember: next(), Recorded: next(), Adopted: next(), Admitted: next(), ShouldPause: next(),
 			RemovalConfirmed: next(), KeepVolume: next(), GrantUsed: next(), NeverStarted: next(),
 		}
-		if head.Adopted && (head.InitialMember || head.Memory) || head.KeepVolume && !head.RemovalConfirmed {
+		if member.Adopted && (member.InitialMember || member.Memory) || member.KeepVolume && !member.RemovalConfirmed {
 			continue
 		}
-		heads = append(heads, head)
-		if head.GrantOpen = !head.GrantUsed; head.GrantOpen {
-			heads = append(heads, head)
+		members = append(members, member)
+		if member.GrantOpen = !member.GrantUsed; member.GrantOpen {
+			members = append(members, member)
 		}
-		if head.InitialMember && head.Admitted && !head.Recorded && !head.RemovalConfirmed && !head.ShouldPause {
-			head.Restoring, head.ShouldRefetch = true, true
-			heads = append(heads, head)
+		if member.InitialMember && member.Admitted && !member.Recorded && !member.RemovalConfirmed && !member.ShouldPause {
+			member.Restoring, member.ShouldRefetch = true, true
+			members = append(members, member)
 		}
 	}
-	return heads
+	return members
 }
 
 func everyVolume() []MemberVolume {
@@ -173,7 +174,9 @@ func bitsOf(bits int) func() bool {
 	}
 }
 
-// memberDecisionClaims have to be true for every decision of DecideMember. A grant is the permission to start on an empty volume.
+// memberDecisionClaims have to be true for every decision of DecideMember. broken reports a decision that violates the claim.
+// A grant is the permission to start on an empty volume. A member is recorded once its status has its member ID and volume, admitted once
+// it has the list of members to join, and adopted if its EtcdMember was created again for an existing volume.
 var memberDecisionClaims = []struct {
 	claim  string
 	broken func(MemberObjects, MemberDecision) bool
@@ -199,7 +202,7 @@ var memberDecisionClaims = []struct {
 	{"the grant of an initial member is reopened only if it never started", func(p MemberObjects, r MemberDecision) bool {
 		return r.Step == ReopenGrant && p.InitialMember && !p.NeverStarted
 	}},
-	{"a gate is removed only when the used grant is recorded", func(p MemberObjects, r MemberDecision) bool {
+	{"a scheduling gate is removed only after the use of the grant is recorded", func(p MemberObjects, r MemberDecision) bool {
 		return r.Step == ReleasePod && p.Pod.HasGrant && !p.Pod.UsedGrant
 	}},
 	{"a volume is created only before the first start", func(p MemberObjects, r MemberDecision) bool {
@@ -255,10 +258,10 @@ var memberDecisionClaims = []struct {
 	}},
 	{"a running Pod is stopped only for a reason", func(p MemberObjects, r MemberDecision) bool {
 		idle := p.Pod.Ended || p.Pod.Gated
-		second := p.Pod.HasGrant && !p.Pod.UsedGrant && p.GrantUsed
+		second := p.Pod.HasGrant && !p.Pod.UsedGrant && p.GrantUsed // another Pod has used the grant
 		return r.Step == DeletePod && !p.RemovalConfirmed && !idle && !second && !p.ShouldRefetch && (!p.ShouldPause || p.Memory)
 	}},
-	{"no Pod is stopped if its data would be lost", func(p MemberObjects, r MemberDecision) bool {
+	{"a running Pod is not stopped if its volume would then be deleted with the data", func(p MemberObjects, r MemberDecision) bool {
 		second := p.Pod.HasGrant && !p.Pod.UsedGrant
 		return r.Step == DeletePod && p.Volume.Deleting && p.Recorded && !p.RemovalConfirmed && !p.Pod.Ended && !p.Pod.Gated && !second
 	}},

@@ -5,6 +5,8 @@ import (
 	"time"
 )
 
+// Free space is size minus inUse. The rules standard, share and quota select a member with more than 200 MiB free. From 32 MiB of free
+// space on, share also selects one with more than 45 % free, and quota one whose database is larger than 80 % of its quota.
 func TestDefragRuleSelectsMembersWithFreeSpace(t *testing.T) {
 	const mib = 1 << 20
 	standard := DefragRule{FreeSpace: 200 * mib, MinReclaim: 32 * mib}
@@ -18,14 +20,14 @@ func TestDefragRuleSelectsMembersWithFreeSpace(t *testing.T) {
 	}{
 		"much free space":                         {standard, 1000, 799, true},
 		"little free space":                       {standard, 1000, 800, false},
-		"all":                                     {DefragRule{All: true}, 10, 10, true},
+		"All selects a member without free space": {DefragRule{All: true}, 10, 10, true},
 		"a member that did not answer":            {standard, 0, 0, false},
-		"a large share":                           {share, 100, 50, true},
-		"a small share":                           {share, 100, 60, false},
-		"a large share of a very small database":  {share, 40, 10, false},
+		"a large free share":                      {share, 100, 50, true},
+		"a small free share":                      {share, 100, 60, false},
+		"a large share, but less than 32 MiB":     {share, 40, 10, false},
 		"a nearly full database":                  {quota, 1700, 1600, true},
 		"nearly full, with little free space":     {quota, 1700, 1690, false},
-		"a small database with little free space": {quota, 300, 200, false},
+		"100 MiB free, but far from the quota":    {quota, 300, 200, false},
 	} {
 		if got := tc.rule.Selects(Member{DBSize: tc.size * mib, Quota: 2048 * mib}, tc.inUse*mib); got != tc.want {
 			t.Errorf("%s: got %v", claim, got)
@@ -33,6 +35,8 @@ func TestDefragRuleSelectsMembersWithFreeSpace(t *testing.T) {
 	}
 }
 
+// Member a leads, so it comes last. b is defragmented, c has too little free space, and the volume of d has no room for the copy that a
+// defragmentation writes. words has the member states of the scenario files, such as "well" for a healthy voter.
 func TestWhichMembersAreDefragmentedAndInWhichOrder(t *testing.T) {
 	c := Cluster{Want: 4, ClusterID: 1, Listed: true, Space: Space{Volume: 4 << 30}}
 	c.Members = []Member{{Name: "a"}, {Name: "b"}, {Name: "c"}, {Name: "d"}}
@@ -59,7 +63,7 @@ func TestWhichMembersAreDefragmentedAndInWhichOrder(t *testing.T) {
 	}
 	c.Versions.Members = []MemberVersion{{Name: "b", Runs: "3.5.5"}, {Name: "a", Runs: "3.5.6"}}
 	if targets, _ = SelectDefragTargets(c, DefragRule{All: true}); targets[0].Fail != "FaultyVersion" || targets[3].Fail != "" {
-		t.Errorf("a version that damages data: %+v", targets)
+		t.Errorf("want only b to fail, because a defragmentation in etcd 3.5.5 may damage data: %+v", targets)
 	}
 	c.Members[1].Healthy = false
 	if _, standing := SelectDefragTargets(c, DefragRule{All: true}); standing.Status != StatusWaiting {
@@ -71,21 +75,22 @@ func TestWhichMembersAreDefragmentedAndInWhichOrder(t *testing.T) {
 	}
 }
 
+// Next is the schedule of the policy; nil means that it has none. Unfinished names an EtcdDefrag that has not ended.
 func TestWhyADefragPolicyCreatesNoEtcdDefrag(t *testing.T) {
 	now := time.Date(2026, 1, 10, 12, 0, 0, 0, time.UTC)
 	daily := func(after time.Time) time.Time { return after.Add(24 * time.Hour) }
 	for claim, tc := range map[string]struct {
 		policy DefragPolicy
-		due    time.Time
-		want   string
+		due    time.Time // the result of OpenWindow: zero if no EtcdDefrag is due
+		want   string    // the reason; empty if an EtcdDefrag may be created
 	}{
-		"nothing is in the way":             {DefragPolicy{Next: daily}, now, ""},
-		"it is suspended":                   {DefragPolicy{Next: daily, Suspended: true}, now, "Suspended"},
-		"the window is closed":              {DefragPolicy{Next: daily}, time.Time{}, "OutsideWindow"},
-		"the last one has not ended":        {DefragPolicy{Next: daily, Unfinished: "tidy"}, now, "Defragmenting"},
-		"overlaps are allowed":              {DefragPolicy{Next: daily, Unfinished: "tidy", MayOverlap: true}, now, ""},
-		"overlaps are only for schedules":   {DefragPolicy{Unfinished: "tidy", MayOverlap: true}, now, "Defragmenting"},
-		"the last one was created just now": {DefragPolicy{}, time.Time{}, "OutsideWindow"},
+		"nothing is in the way":            {DefragPolicy{Next: daily}, now, ""},
+		"it is suspended":                  {DefragPolicy{Next: daily, Suspended: true}, now, "Suspended"},
+		"the window is closed":             {DefragPolicy{Next: daily}, time.Time{}, "OutsideWindow"},
+		"the last one has not ended":       {DefragPolicy{Next: daily, Unfinished: "tidy"}, now, "Defragmenting"},
+		"overlaps are allowed":             {DefragPolicy{Next: daily, Unfinished: "tidy", MayOverlap: true}, now, ""},
+		"overlaps are only for schedules":  {DefragPolicy{Unfinished: "tidy", MayOverlap: true}, now, "Defragmenting"},
+		"no schedule, last one too recent": {DefragPolicy{}, time.Time{}, "OutsideWindow"},
 	} {
 		if standing, wait := tc.policy.WhyNotNow(tc.due); standing.Reason != tc.want || wait != (tc.want != "") {
 			t.Errorf("%s: got %+v, %t", claim, standing, wait)
@@ -93,6 +98,8 @@ func TestWhyADefragPolicyCreatesNoEtcdDefrag(t *testing.T) {
 	}
 }
 
+// The schedule is daily at noon, and its window stays open for an hour. Without a schedule, a policy may run once an hour, or a day after
+// a failure. want is the time for which an EtcdDefrag may be created now, or zero if there is none.
 func TestDefragPolicyRunsOnceInEachWindow(t *testing.T) {
 	noon := time.Date(2026, 1, 10, 12, 0, 0, 0, time.UTC)
 	daily := func(after time.Time) time.Time { // at noon
@@ -136,6 +143,6 @@ func TestDefragmentationNeedsRoomWhenItBegins(t *testing.T) {
 	words["well"](m)
 	m.Leader, m.DBSize, m.DBInUse, m.Quota, m.Defragmentation.Requested = true, 3<<30, 2<<30, 8<<30, true
 	if d := Next(c); d.Step == Step(DefragmentOnRequest{m.Ref()}) {
-		t.Errorf("a volume of 4 GiB cannot take a copy of 2 GiB beside 3 GiB: %+v", d)
+		t.Errorf("b is defragmented although its volume of 4 GiB has no room for a copy of 2 GiB beside 3 GiB: %+v", d)
 	}
 }

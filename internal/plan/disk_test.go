@@ -20,6 +20,7 @@ const (
 func TestAllVolumesAreExpandedOneByOne(t *testing.T) {
 	seed := rand.Uint64()
 	random := rand.New(rand.NewPCG(seed, 0))
+	// The lowest three bits of mix say which members are unhealthy. The rest, read in base numDrivers, gives each member its driver.
 	for mix := range int(numDrivers * numDrivers * numDrivers * 8) {
 		c := Cluster{Want: 3, ClusterID: 1, Listed: true, OrdinalsRecorded: true}
 		var drivers [3]storageDriver
@@ -65,11 +66,11 @@ func playGrowth(t *testing.T, c Cluster, drivers [3]storageDriver, random *rand.
 		if d.Step != Step(Nothing{}) {
 			t.Fatalf("%s takes %v", d.Rule, d.Step)
 		}
-		pass := time.Second + time.Duration(random.IntN(20))*time.Second
+		elapsed := time.Second + time.Duration(random.IntN(20))*time.Second
 		done := true
 		for i := range c.Members {
 			m := &c.Members[i]
-			m.Disk.RequestedFor += pass
+			m.Disk.RequestedFor += elapsed
 			if drivers[i] == prompt && m.Disk.RequestedFor > 5*time.Second && !m.Disk.NotRequested {
 				m.Disk.TooSmall = false
 			}
@@ -82,9 +83,10 @@ func playGrowth(t *testing.T, c Cluster, drivers [3]storageDriver, random *rand.
 	return nil
 }
 
+// While other settings of the spec have to wait, a larger volume size may go ahead of them.
 func TestWhenVolumesAreExpandedBeforeOtherSettings(t *testing.T) {
 	for _, tc := range []struct {
-		claim string
+		name  string
 		given Growth
 		want  bool
 	}{
@@ -95,7 +97,7 @@ func TestWhenVolumesAreExpandedBeforeOtherSettings(t *testing.T) {
 		{"the size may be the cause of a failure", Growth{Larger: true, Failed: true}, false},
 	} {
 		if got := CanGrowAhead(tc.given); got != tc.want {
-			t.Errorf("%s: got %t", tc.claim, got)
+			t.Errorf("%s: got %t", tc.name, got)
 		}
 	}
 }

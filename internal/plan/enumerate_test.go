@@ -45,7 +45,7 @@ var memberStates = []realMember{
 
 	learner.with(func(m *realMember) { m.admitted, m.recorded, m.process = false, false, noPod }),
 	learner.with(func(m *realMember) { m.recorded, m.process = false, starting }),
-	learner, // lags
+	learner, // it has not caught up with the leader
 	learner.with(func(m *realMember) { m.caughtUp = true }),
 	learner.with(func(m *realMember) { m.caughtUp, m.recorded = true, false }),
 	learner.with(func(m *realMember) { m.process, m.lost = down, true }),
@@ -93,11 +93,13 @@ func eachMultiset(shard, shards, size int, visit func(world)) {
 	choose(world{formed: true, clientService: true, leader: -1}, 0)
 }
 
-// isPossible reports whether a cluster can have these members. If a new voter is not recorded yet, an older voter must have promoted it.
+// isPossible reports whether a cluster can have these members. A voter whose promotion is not recorded yet needs an older voter
+// beside it, because only a cluster with a voter can promote a learner.
 func (w *world) isPossible() bool {
 	return !w.any(isNewVoter) || w.any(func(m realMember) bool { return m.role == Voter && !isNewVoter(m) })
 }
 
+// isLostOrStuck reports whether m may need a replacement: it is lost, a user has asked for one, or it is a learner, which may get stuck.
 func isLostOrStuck(m realMember) bool { return m.lost || m.replacementRequested || m.role == Learner }
 
 func isNewVoter(m realMember) bool {
@@ -214,7 +216,7 @@ func TestNoStepIsUnsafe(t *testing.T) {
 	t.Logf("%d clusters: %d multisets of up to %d members in %d states, with all wanted sizes, leaders and more, "+
 		"and %d clusters before they have formed: no step is unsafe", total, formed, maxSize, len(memberStates), unformed)
 	if total < minClusters/sampleInterval && !t.Failed() {
-		t.Errorf("only %d clusters, there were %d", total, minClusters/sampleInterval)
+		t.Errorf("only %d clusters, want at least %d", total, minClusters/sampleInterval)
 	}
 }
 

@@ -10,7 +10,8 @@ import (
 	"github.com/cockroachdb/datadriven"
 )
 
-// parseMoves parses arguments about nodes. A place is written as node/zone.
+// parseMoves parses the arguments of a scenario file that concern moves, and returns false for other arguments. A move replaces a member
+// to get it off a cordoned or crowded node. A place is written as node/zone.
 func (c *Cluster) parseMoves(a datadriven.CmdArg) bool {
 	switch a.Key {
 	case "free":
@@ -40,8 +41,9 @@ func parsePlace(text string) Place {
 	return Place{node, zone}
 }
 
-func placesOf(nodes ...string) (ms []Member) {
-	for i, place := range nodes {
+// votersAt returns one healthy voter for each place.
+func votersAt(places ...string) (ms []Member) {
+	for i, place := range places {
 		ms = append(ms, Member{
 			Name: memberLetters[i : i+1], Role: Voter, Healthy: true, Answered: true, Ready: true, Admitted: true, Recorded: true,
 			RecordedVoter: true, VolumeMarked: true, UpFor: time.Hour, Place: parsePlace(place), Cordoned: No,
@@ -54,27 +56,27 @@ func TestNewMembersAvoidTheNodesOfThoseThatStay(t *testing.T) {
 	for claim, tc := range map[string]struct {
 		members      []Member
 		change       func(*Member) // of the last member
-		nodes, zones []string
-		strict       bool
+		nodes, zones []string      // that the new member has to avoid
+		strict       bool          // the places are forbidden; otherwise avoiding them is a preference
 	}{
-		"a cluster that only grows avoids no node": {members: placesOf("n1", "n2", "n3")},
+		"a cluster that only grows avoids no node": {members: votersAt("n1", "n2", "n3")},
 		"the new member may use the node of the member that it replaces": {
-			members: placesOf("n1/a", "n2/b", "n3/c"), nodes: []string{"n1", "n2"}, zones: []string{"a", "b"},
+			members: votersAt("n1/a", "n2/b", "n3/c"), nodes: []string{"n1", "n2"}, zones: []string{"a", "b"},
 			change: func(m *Member) { m.ReplacementRequested, m.ReplacementRecorded = true, true },
 		},
 		"the node of a member that is already leaving may be used too": {
-			members: placesOf("n1", "n2", "n3"), nodes: []string{"n1", "n2"}, change: func(m *Member) { m.Leaving = true },
+			members: votersAt("n1", "n2", "n3"), nodes: []string{"n1", "n2"}, change: func(m *Member) { m.Leaving = true },
 		},
 		"a member must not move to a node that would be as crowded": {
-			members: placesOf("n1", "n2", "n2"), nodes: []string{"n1", "n2"}, strict: true,
+			members: votersAt("n1", "n2", "n2"), nodes: []string{"n1", "n2"}, strict: true,
 			change: func(m *Member) { m.Moving, m.ReplacementRecorded = reasonNodeCrowded, true },
 		},
 		"a member that leaves a node with three may move to a node with one": {
-			members: placesOf("n1", "n3", "n2", "n2", "n2"), nodes: []string{"n2"}, strict: true,
+			members: votersAt("n1", "n3", "n2", "n2", "n2"), nodes: []string{"n2"}, strict: true,
 			change: func(m *Member) { m.Moving, m.ReplacementRecorded = reasonNodeCrowded, true },
 		},
-		"once the moved member is leaving, used nodes are no longer forbidden": {
-			members: placesOf("n1", "n2", "n3", "n1"), nodes: []string{"n1", "n2", "n3"},
+		"once the moved member is leaving, used nodes are avoided but no longer forbidden": {
+			members: votersAt("n1", "n2", "n3", "n1"), nodes: []string{"n1", "n2", "n3"},
 			change: func(m *Member) { m.Moving, m.Leaving = reasonNodeCrowded, true },
 		},
 	} {
@@ -88,9 +90,11 @@ func TestNewMembersAvoidTheNodesOfThoseThatStay(t *testing.T) {
 	}
 }
 
-// TestMovesComeToAnEnd plays moves between nodes until none is left. The scheduler may choose any node that the new member does not avoid.
+// TestMovesComeToAnEnd plays moves between nodes until none is left. Each new member gets the first place that it does not avoid.
+// The clusters have 3, 5 or 7 members, and have to end evenly spread over four nodes.
 func TestMovesComeToAnEnd(t *testing.T) {
 	free := []Place{{"n1", "a"}, {"n2", "b"}, {"n3", "b"}, {"n4", "b"}}
+	// The digits of start in base 4 give each member its first node.
 	for start := range 4 * 4 * 4 * 4 * 4 * 4 * 4 {
 		size := 3 + 2*(start%3)
 		places := make([]string, size)
@@ -98,7 +102,7 @@ func TestMovesComeToAnEnd(t *testing.T) {
 			places[i] = free[rest%4].Node + "/" + free[rest%4].Zone
 		}
 		c := Cluster{
-			Want: size, ClusterID: 1, Listed: true, FreePlaces: free, OrdinalsRecorded: true, Members: placesOf(places...),
+			Want: size, ClusterID: 1, Listed: true, FreePlaces: free, OrdinalsRecorded: true, Members: votersAt(places...),
 			MaxReplacementsPerHour: 5,
 		}
 		for moves := 0; ; moves++ {

@@ -53,6 +53,7 @@ func (w *world) observe(c *Cluster) {
 
 var freePlaces = []Place{{Node: "free"}}
 
+// observeOrphan adds the traces of member i, whose EtcdMember is gone: its volume, and its entry in etcd's member list.
 func (w *world) observeOrphan(c *Cluster, i int) {
 	actual, name := w.members[i], memberLetters[i:i+1]
 	hasVolume := !actual.lost && !actual.volumeSetAside
@@ -131,6 +132,8 @@ func (w *world) rollout() Rollout {
 	return r
 }
 
+// observeTemplate sets how the settings (the template) of a member compare with the wanted and the recorded ones, and how long the member
+// has been up or unready.
 func (w *world) observeTemplate(m *Member, actual realMember) {
 	target := w.target()
 	switch {

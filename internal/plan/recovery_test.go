@@ -12,7 +12,8 @@ var readingStates = map[string]ReadingState{
 	"unread": NotRead, "reading": Reading, "read": Read, "unreadable": Unreadable, "outdated": Outdated,
 }
 
-// parseRecovery parses arguments about a recovery. A source is written as name/state/term/index/revision.
+// parseRecovery parses the arguments of a scenario file that concern a recovery, and returns false for other arguments. A source is a copy
+// of the data from which the cluster could form again. It is written as name/state/term/index/revision.
 func parseRecovery(t *testing.T, d *datadriven.TestData, r *Recovery, a datadriven.CmdArg) bool {
 	t.Helper()
 	switch a.Key {
@@ -54,6 +55,7 @@ func parseRecovery(t *testing.T, d *datadriven.TestData, r *Recovery, a datadriv
 	return true
 }
 
+// A quorum has stored each acknowledged write. So the remaining logs have all such writes if every possible quorum includes one of them.
 func TestDataIsCompleteIfTheLogsOverlapWithEveryQuorum(t *testing.T) {
 	for _, tc := range []struct {
 		voters, logs int
@@ -76,16 +78,18 @@ func TestLogsOfDifferentClustersAreComparedByRevision(t *testing.T) {
 	}
 }
 
+// Restored data has the passwords and the authentication setting of its time. RestoredAccess says how to change them: "Root" gives root the
+// password that the operator knows, "Everyone" turns authentication off, and "" changes nothing.
 func TestRestoredDataDoesNotLockTheOperatorOut(t *testing.T) {
 	for _, c := range []struct {
 		claim                      string
-		wanted, enabled, knowsRoot bool
+		wanted, enabled, knowsRoot bool // the spec enables authentication; it is on now; the operator has root's password
 		want                       string
 	}{
 		{"the data may have an earlier password", true, true, true, "Root"},
 		{"authentication is just being enabled", true, false, true, "Root"},
 		{"the operator knows no password", true, true, false, ""},
-		{"the data is from a time with authentication", false, false, false, "Everyone"},
+		{"authentication is off, but may be on in the data", false, false, false, "Everyone"},
 		{"somebody else has enabled authentication", false, true, true, ""},
 	} {
 		if got := RestoredAccess(c.wanted, c.enabled, c.knowsRoot); got != c.want {

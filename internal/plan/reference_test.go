@@ -13,7 +13,8 @@ import (
 
 const reference = "../../docs/reference"
 
-// TestReferencePagesAreUpToDate rewrites the pages with -rewrite, the flag that also records the scenarios.
+// TestReferencePagesAreUpToDate compares three pages of docs/reference with the text that this file generates from the planner's tables.
+// With -rewrite, the flag that also records the scenarios, it writes the pages first.
 func TestReferencePagesAreUpToDate(t *testing.T) {
 	for name, page := range map[string]string{"rules.md": rulesPage(), "invariants.md": invariantsPage(), "evidence.md": evidencePage()} {
 		path := filepath.Join(reference, name)
