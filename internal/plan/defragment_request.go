@@ -27,7 +27,7 @@ func defragmentOnRequest(c Cluster) (Decision, bool) {
 	}
 	if !hasRoomForCopy(c, m) { // the database has grown since the EtcdDefrag selected it
 		return takeStep(RecordDefragmentation{m.Ref(), noRoomForCopy}, "Defragmenting",
-			fmt.Sprintf("the volume of %s has no room for a defragmentation", m.Name))
+			fmt.Sprintf("not defragmenting %s: its volume has no room for a copy of the database", m.Name))
 	}
 	if d, wait := awaitSettled(c, "defragmenting "+m.Name+" next"); wait {
 		return d, wait

@@ -13,8 +13,8 @@ func cancelDowngrade(c Cluster) (Decision, bool) {
 	d := v.Downgrade
 	switch {
 	case d.Target == "" && v.Enabled == Yes && c.hasToAddMembers():
-		return askEtcd(CancelDowngrade{}, "CancellingDowngrade", "cancelling a downgrade that the operator did not begin, because no member "+
-			"can join meanwhile")
+		return askEtcd(CancelDowngrade{}, "CancellingDowngrade", "cancelling a downgrade that was enabled outside the operator: no member "+
+			"can join while it is enabled")
 	case d.Target == "":
 		return noDecision()
 	}

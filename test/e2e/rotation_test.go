@@ -48,7 +48,7 @@ func (c *cluster) newUserCA() *userCA {
 	return p
 }
 
-// replaceCA creates a new CA that is valid for the duration life, which began the duration ago before now. Tests choose a short life to
+// replaceCA creates a new CA that is valid from now-ago until now-ago+life. Tests choose a short life to
 // save time: the operator waits a twelfth of it for clients to trust a new CA before members use it.
 func (p *userCA) replaceCA(generation int, life, ago time.Duration) {
 	p.t.Helper()

@@ -100,7 +100,7 @@ func TestDamagedClustersOfVersion05AreRepaired(t *testing.T) {
 			before: func(e *earlierCluster) {
 				members := e.memberNames()
 				name := e.name + "-" + rand.String(5)
-				e.addLearner(name) // etcd refuses this while a Pod is missing
+				e.addLearner(name) // first, because etcd refuses a learner while a Pod is missing
 				e.createEarlierMember(e.get(), name, append(slices.Clone(members), name))
 				e.deletePod(members[0], false)
 			},
