@@ -56,8 +56,8 @@ The new cluster gets the spec of the cluster that the snapshot was taken from, i
 --like.
 
 With --in-place, the data of an existing cluster is replaced. The cluster keeps its name, Services, certificates and
-users, and does not serve for some seconds. The present data is saved first, and --from previous brings it back.
-With --from present, the cluster keeps its data, and the password of etcd's user root is reset to the one that the
+users, and does not serve for some seconds. The present data is saved first, and "--from previous" brings it back.
+With "--from present", the cluster keeps its data, and the password of etcd's user root is reset to the one that the
 operator knows.`,
 		Example: `  kubectl etcd restore demo-2 --from nightly-20261121-020000
   kubectl etcd restore demo-2 --from nightly-20261121-020000 --apply

@@ -114,8 +114,8 @@ func operatorFaults() []fault {
 	}
 }
 
-// apiErrors lets calls fail while the cluster recovers, for two minutes at most. Meanwhile five of six attempts of the operator to read the
-// state of the cluster fail, so each deletion of a volume can take half a minute.
+// apiErrors lets calls fail while the cluster recovers, for two minutes at most. Reading the state of a cluster takes many calls, so
+// most passes of the operator fail meanwhile, and a single step can take half a minute.
 func apiErrors(s *faultRun) error {
 	o := s.world.operator()
 	o.update(func(m *interference) {

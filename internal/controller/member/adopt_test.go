@@ -93,7 +93,7 @@ func TestAnAdoptedMemberStartsOnItsDataWhateverFails(t *testing.T) {
 				w.restoreIdentity()
 				w.settle()
 				if w.failure() != "" {
-					t.Errorf("the previous Pod still exists: failure %s", w.failure())
+					t.Errorf("want no failure while the previous Pod still exists, got %s", w.failure())
 				}
 				w.removeObject(w.pod()) // as the garbage collector does
 				w.settle()

@@ -48,7 +48,7 @@ func (r *LastSnapshotReconciler) Reconcile(ctx context.Context, req reconcile.Re
 func newestSnapshots(c *v1alpha2.EtcdCluster, all []v1alpha2.EtcdSnapshot) (last, verified *v1alpha2.EtcdSnapshot) {
 	for i := range all {
 		s := &all[i]
-		if !isOfCluster(c, s) {
+		if !countsForCluster(c, s) {
 			continue
 		}
 		if isNewer(s, last) {
@@ -61,8 +61,8 @@ func newestSnapshots(c *v1alpha2.EtcdCluster, all []v1alpha2.EtcdSnapshot) (last
 	return last, verified
 }
 
-// isOfCluster reports whether a snapshot is complete, not being deleted, and of this cluster instead of a previous one of the same name.
-func isOfCluster(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) bool {
+// countsForCluster reports whether a snapshot is complete, not being deleted, and of this cluster, not of a previous one with its name.
+func countsForCluster(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) bool {
 	a := s.Status.Artifact
 	if s.Spec.ClusterRef.Name != c.Name || s.Status.Phase != v1alpha2.SnapshotComplete || a == nil || s.Status.CompletedAt == nil ||
 		!s.DeletionTimestamp.IsZero() {

@@ -18,7 +18,7 @@ func (c *Cluster) StartAddOn(ctx context.Context, name string) error {
 	}
 	c.Out.Expect(1)
 	return c.locked(ctx, func() error {
-		// A cluster that was created by an older version of this program has no keys for the add-on.
+		// Configure writes the add-on's certificate and kubeconfig, which are missing if an older version of this program created the cluster.
 		if err := controlplane.Configure(c.Layout, c.nodes()); err != nil {
 			return err
 		}
