@@ -34,8 +34,8 @@ const (
 // the operator may not read StorageClasses.
 const resizeUnsupported = "must support resize"
 
-// shrinkUnsupported is part of the message of API servers before Kubernetes 1.32 if a claim has requested a larger size
-// before. Such a claim never gets the wanted size.
+// shrinkUnsupported is part of the error with which API servers older than Kubernetes 1.32 refuse to lower the size that a claim
+// requests. Such a claim never gets the wanted size.
 const shrinkUnsupported = "can not be less than previous value"
 
 // nodeExpansionTimeout is how long the operator waits for the kubelet to expand a file system before it restarts the Pod. A kubelet that

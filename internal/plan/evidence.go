@@ -68,7 +68,8 @@ var EvidenceClasses = []Evidence{
 	},
 	{
 		Reason: "CorruptLog", Remedy: Replace, DataLost: true, Times: repeatedCrashes,
-		Doc: "etcd cannot read its write-ahead log, or a part of it is missing. One crash is enough if a checksum or its peers prove it.",
+		Doc: "etcd cannot read its write-ahead log, or a part of it is missing. One crash is enough if a checksum or the other " +
+			"members prove the damage.",
 	},
 	{
 		Reason: "CorruptDatabase", Remedy: Replace, DataLost: true, Times: repeatedCrashes,

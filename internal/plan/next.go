@@ -64,7 +64,7 @@ var rules = []rule{
 		awaitFormation},
 	{"adopt", "If the EtcdMember of a voter's volume is gone, it is created again. A volume that no voter uses is set aside.", adoptVolumes},
 	{"recall", "If the status of a member lacks its member ID and its vote, both are restored from its volume.", restoreRecords},
-	{"grant-late", "An initial member that has never served may still start on an empty volume, once.", grantLateMember},
+	{"grant-late", "An initial member that has never served is still allowed one start on an empty volume.", grantLateMember},
 	{"record", "The ID and the volume of a member are recorded as soon as it answers, and before it can be promoted.", recordMembers},
 	{"finish-departure", "After etcd has removed a member, its Pod is deleted, then its volume.", finishDeparture},
 	{"forget-removed", "The EtcdMember of a removed member is deleted when its Pod and volume are gone.", forgetRemoved},

@@ -35,7 +35,8 @@ var clusters = []Reason{
 	{"AwaitingNamesake", "Objects of an earlier cluster with the same name still exist.",
 		"If their deletion hangs, check their finalizers. The message names those without an owner, which Kubernetes never deletes: " +
 			"delete each by its name when nothing needs it any more."},
-	{"DeletingCopies", "Pods or EtcdMembers come from a backup or an export. The operator deletes them, because it never used them.", ""},
+	{"DeletingCopies", "Pods or EtcdMembers were created from a Kubernetes backup or from exported manifests. The operator " +
+		"never used these copies, and deletes them.", ""},
 	{"VolumesFromBackup", "Volumes of an earlier cluster with the same name were restored from a backup. No member starts on them, because " +
 		"their data may be old, and the new cluster does not start empty beside them.",
 		"[Start with the data of one of them](../operations/gitops.md#volumes-from-a-backup), or start empty with the command in the message."},

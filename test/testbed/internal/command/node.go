@@ -53,7 +53,7 @@ func newPartition(o *options) *cobra.Command {
 			return c.Partition(ctx, name, fromHost)
 		})
 	cmd.Flags().BoolVar(&fromHost, "from-host", false,
-		"disconnect it only from the host, with the control plane and DNS, but not from other nodes")
+		"disconnect it only from the host, which runs the control plane and DNS; other nodes still reach it")
 	return cmd
 }
 
