@@ -30,7 +30,7 @@ run() { # name, command
 		failed+=" $name"
 		return
 	fi
-	if [ -n "$(git status --porcelain -- . ":!$results")" ]; then
+	if [ -n "$(git status --porcelain -- . ':!test/results')" ]; then
 		echo "$name passed; this is not recorded, because the tree has uncommitted changes"
 		return
 	fi
