@@ -62,13 +62,17 @@ func statusOf(o *observation) ClusterStatus {
 // recordedStatus returns the status that the operator has recorded in the EtcdCluster.
 func recordedStatus(c *v1alpha2.EtcdCluster, now time.Time) ClusterStatus {
 	st := &c.Status
+	secured := resource.StageOf(c, resource.ClientPlane) != v1alpha2.TLSPlain
+	if len(st.InitialMembers) == 0 { // no member exists yet, and the first ones start as the spec says
+		secured, _ = resource.WantsTLS(c, resource.ClientPlane)
+	}
 	s := ClusterStatus{
 		TypeMeta: metav1.TypeMeta{APIVersion: Schema, Kind: "ClusterStatus"},
 		Name:     c.Name, Namespace: c.Namespace,
 		Source: FromStatus, StatusAgeSeconds: statusAgeSeconds(c, now),
 		MembersWanted: wantedMembers(c), MembersReady: int(st.ReadyMembers),
 		Version: st.Version, ClusterID: st.ClusterID, Leader: st.Leader,
-		Endpoint: resource.ServiceURL(c, resource.StageOf(c, resource.ClientPlane) != v1alpha2.TLSPlain),
+		Endpoint: resource.ServiceURL(c, secured),
 		Operator: publishedAnswer(c),
 		Members:  []Member{},
 	}

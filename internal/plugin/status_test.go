@@ -21,3 +21,11 @@ func TestStatusShowsARequestedReplacement(t *testing.T) {
 		}
 	}
 }
+
+func TestNewClusterWithTLSShowsAnHTTPSEndpoint(t *testing.T) {
+	c := &v1alpha2.EtcdCluster{}
+	c.Spec.TLS = &v1alpha2.EtcdClusterTLS{Client: &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{}}}
+	if got := recordedStatus(c, now).Endpoint; !strings.HasPrefix(got, "https://") {
+		t.Errorf("the endpoint is %s", got)
+	}
+}
