@@ -6,7 +6,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// EtcdSnapshot is one snapshot of a cluster. It is Complete only after the stored snapshot was read back and verified.
+// EtcdSnapshot is one snapshot of a cluster. It is Complete only after the stored snapshot was read back with the right checksum.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:shortName=etcds,categories={etcd-operator}

@@ -27,7 +27,7 @@ func (s *State) setProblem(m *Member, p *plan.Member, now time.Time) {
 	s.applyFinding(m, p, s.strongestFinding(m, p, now))
 	asked := m.Object.Annotations[v1alpha2.AnnotationReplace]
 	if p.ReplacementRequested = !p.RemovalConfirmed && !meansNo(asked); p.ReplacementRequested && p.Problem == "" {
-		p.Problem = v1alpha2.FailureRequested
+		p.Problem = plan.ProblemRequested
 	}
 }
 

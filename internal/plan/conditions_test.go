@@ -8,7 +8,7 @@ import (
 func TestWhenAClusterIsDegraded(t *testing.T) {
 	well := Member{Role: Voter, Answered: true, Healthy: true, Ready: true}
 	requested, silent, broken := well, Member{Role: Voter}, Member{Role: Voter, Lost: true, DataUnusable: true}
-	requested.ReplacementRequested, requested.Problem = true, "Requested"
+	requested.ReplacementRequested, requested.Problem = true, ProblemRequested
 	refused := Member{Name: "a", Role: Voter, LossReason: podRefused, Problem: "PodRefused: exceeded quota"}
 	for claim, tc := range map[string]struct {
 		members  []Member

@@ -233,10 +233,13 @@ func awaitReplacement(c Cluster) (Decision, bool) {
 	return waitForInvariant("ReplacementRefused", message, refusal, retryDelay)
 }
 
+// ProblemRequested is the Problem of a member that has no other one than that a user wants it replaced.
+const ProblemRequested = reasonRequested + ": a user has asked for its replacement"
+
 // replacementReason returns why m is replaced, for messages.
 func replacementReason(c Cluster, m Member) string {
 	switch {
-	case m.Problem != "" && m.Problem != reasonRequested: // a request alone is reported as this one word, and is spelled out below
+	case m.Problem != "" && m.Problem != ProblemRequested:
 		return m.Problem
 	case isLearnerStuck(c, m):
 		return "the learner has not caught up in time"

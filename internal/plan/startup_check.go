@@ -139,8 +139,7 @@ func awaitStartupCheck(c Cluster) (Decision, bool) {
 // check stops no other step.
 func reportStartupCheck(c Cluster) (Decision, bool) {
 	r := c.StartupCheck
-	failure := fmt.Sprintf("no member gets the settings that were checked, because the startup check of etcd %s failed: %s",
-		r.Version, r.Message)
+	failure := fmt.Sprintf("no member gets the new settings, because their startup check with etcd %s failed: %s", r.Version, r.Message)
 	switch {
 	case r.Obstacle.Holds:
 		return stall(r.Obstacle.Reason, r.Obstacle.Message)

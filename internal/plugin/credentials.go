@@ -51,8 +51,8 @@ func (obs *observer) readUser(ctx context.Context, c *v1alpha2.EtcdCluster) (nam
 		name = declaredUser(c.Spec.Auth, obs.credentials)
 	}
 	if name == "" || password == "" {
-		return "", "", fmt.Errorf("the Secret %s in --credentials-secret needs the keys username and password; only a Secret that spec.auth "+
-			"names needs no username", obs.credentials)
+		return "", "", fmt.Errorf("the Secret %s in --credentials-secret needs the keys username and password; username may be left out "+
+			"only if spec.auth refers to the Secret", obs.credentials)
 	}
 	return name, password, nil
 }

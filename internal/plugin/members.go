@@ -135,7 +135,7 @@ func memberState(p plan.Member, from *observe.Member) string {
 		return failureReason(p, from)
 	case p.Answered && !p.Healthy:
 		return "no quorum"
-	case p.Problem == v1alpha2.FailureRequested:
+	case p.Problem == plan.ProblemRequested:
 		return "being replaced"
 	case p.Problem != "" && !p.Answered:
 		return unreachableState(p, from)

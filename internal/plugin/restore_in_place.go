@@ -47,7 +47,7 @@ func (r *restoreRequest) restoreInPlace(ctx context.Context) error {
 		return err
 	}
 	if !r.apply {
-		return r.say(r.Out, "With --apply, %s. All members stop for that, and the cluster serves again with new ones.\n"+
+		return r.say(r.Out, "Nothing was changed. With --apply, %s. All members then stop, and new members serve the restored data.\n"+
 			"%sTo get the present data back afterwards: kubectl etcd restore %s --in-place --from %s\n",
 			r.describeChange(existing, recovery.ask.Volumes, before), r.notesText("Note: "), existing.Name, previousData)
 	}

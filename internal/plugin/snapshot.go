@@ -25,15 +25,15 @@ func snapshotCommand(s *cli) *cobra.Command {
 		Long: `Take, list, verify and delete snapshots, or save one to this machine.
 
 The operator takes an EtcdSnapshot, and stores it in an S3 store or on a PersistentVolumeClaim. It is Complete only
-after the stored data was read back and verified. "save" needs neither the operator nor a store: it copies the data
-from a member to a file. "snapshot FILE --pod MEMBER" does the same with a certain member.`,
+after the stored data was read back with the right checksum. "save" needs neither the operator nor a store: it copies
+the data from a member to a file. "snapshot FILE --pod MEMBER" does the same with a certain member.`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case len(args) == 0 && m.pod == "":
 				return cmd.Help()
 			case m.pod == "" || len(args) > 1:
-				return fmt.Errorf("unknown command %q; to save a snapshot to a file, use \"snapshot save CLUSTER FILE\"", args[0])
+				return fmt.Errorf(`unknown command %q: use "snapshot create CLUSTER" for a store, or "snapshot save CLUSTER FILE"`, args[0])
 			case len(args) == 0:
 				return errors.New("name the file: snapshot FILE --pod MEMBER")
 			}

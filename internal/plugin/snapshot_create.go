@@ -40,7 +40,8 @@ func createCommand(s *cli) *cobra.Command {
 		Long: `Take a snapshot of a cluster. The operator stores it in an S3 store or on a PersistentVolumeClaim.
 
 Without --to, the location is that of the cluster's schedule, or else that of the cluster's last complete snapshot.
-With --wait, the command ends after the stored data was read back and verified. If that fails, the exit code is 1.`,
+With --wait, the command ends after the stored data was read back with the right checksum. If that fails, the exit
+code is 1.`,
 		Example: `  kubectl etcd snapshot create demo --wait
   kubectl etcd snapshot create demo --to s3://backup/demo --endpoint https://s3.example.com:9000 --credentials s3 --ca s3-ca
   kubectl etcd snapshot create demo --to pvc://backup/demo --name before-upgrade`,

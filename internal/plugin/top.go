@@ -117,7 +117,7 @@ func (m *maintenance) loadView(ctx context.Context, args []string) (viewFunc, er
 func (m *maintenance) readCounters(ctx context.Context, o *observation) (map[string]etcd.Counters, error) {
 	all, err := forEachMember(ctx, o, m.readCounter)
 	if len(all) == 0 {
-		return nil, errors.Join(fmt.Errorf("no member of %s has answered", o.cluster.Name), err)
+		return nil, errors.Join(fmt.Errorf("no member of %[1]s has answered: see kubectl etcd status %[1]s", o.cluster.Name), err)
 	}
 	return all, nil
 }

@@ -43,7 +43,7 @@ func outputFlag(cmd *cobra.Command, output *string, formats ...string) {
 	completion(cmd, "output", formats...)
 	cmd.PreRunE = func(*cobra.Command, []string) error {
 		if !slices.Contains(formats, *output) {
-			return fmt.Errorf("--output is %q: use one of %v", *output, formats)
+			return fmt.Errorf("--output is %q: use one of %s", *output, strings.Join(formats, ", "))
 		}
 		return nil
 	}

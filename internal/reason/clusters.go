@@ -103,7 +103,7 @@ var clusters = []Reason{
 	{"RemovingStranger", "etcd lists a member without an EtcdMember and without a volume. The operator removes it.", ""},
 
 	// Members are replaced.
-	{"ReplacingMember", "A new member replaces a lost one.", ""},
+	{"ReplacingMember", "A new member replaces one that is lost, or whose replacement was requested.", ""},
 	{"ReplacementRefused", "The lost member cannot be replaced safely now.", seeObstacle},
 	{"ReplacementManual", "`spec.memberReplacement.mode` is `Manual`, so the operator waits for your decision.",
 		"Repair the member, or annotate its EtcdMember with `etcd-operator.cozystack.io/replace=true`."},
@@ -211,7 +211,7 @@ var clusters = []Reason{
 	{"RehearsalPassed", "Startup check: etcd starts with the new settings.", ""},
 	{
 		"RehearsalFailed", "Startup check: etcd does not start with the new settings. No member gets them.",
-		"Correct the option that the message names.",
+		"Correct the option that the message names. If the image cannot be pulled, check `spec.version` and the registry.",
 	},
 	{
 		"QuotaBelowDatabase",

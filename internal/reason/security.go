@@ -25,18 +25,18 @@ var certificates = []Reason{
 	{"TrustingBothCAs", "Members restart one by one, to trust both the old and the new CA.", ""},
 	{"ReplacingCertificates", "Members get certificates of the new CA, without a restart.", ""},
 	{"DroppingOldCA", "Members restart one by one, to stop trusting the old CA.", ""},
-	{"RenewingCertificates", "Certificates are renewed by the same CA, without a restart.", ""},
+	{"RenewingCertificates", "Certificates are issued for new members, or renewed by the same CA, without a restart.", ""},
 	{"PlainClientsRefused", "TLS was turned on without `acceptPlaintext`: after its next restart, each member rejects clients without TLS.",
 		"Set `spec.tls.client.acceptPlaintext` to true until all clients use TLS."},
 	{
-		"TLSBundle", "The replacement of the CA has begun.",
-		"Clients that read `ca.crt` only when they start need a restart: see [applications](../operations/applications.md).",
+		"TLSBundle", "Members get the CAs to trust: the first ones of a new cluster, or a CA that replaces another.",
+		"If a CA is replaced, restart clients that read `ca.crt` only when they start: see [applications](../operations/applications.md).",
 	},
 	{"TLSLeaves", "Members get certificates of the new CA.", ""},
 	{"TLSDropping", "Members stop trusting the old CA.", ""},
 	{"TLSRenewing", "Certificates are being renewed.", ""},
 	{"TLSExpired", "All certificates have expired.", ""},
-	{"TLSSettled", "The change of certificates is complete.", ""},
+	{"TLSSettled", "The change of certificates is complete. In a new cluster, this comes before the first member starts.", ""},
 }
 
 // authentication explains the reasons of the condition AuthReady.

@@ -300,7 +300,7 @@ func TestAMissingStorageClassIsNamed(t *testing.T) {
 	w.settle()
 	edit(w, w.claim(), func(c *corev1.PersistentVolumeClaim) { c.Status.Phase = corev1.ClaimPending })
 	w.rejectPod("0/3 nodes are available: pod has unbound immediate PersistentVolumeClaims. not found")
-	const want = " gets no volume: the StorageClass fsat does not exist: create it"
+	const want = " gets no volume: the StorageClass fsat does not exist: check the name, or create it"
 	if f := w.member().Status.Failure; f == nil || !strings.HasSuffix(f.Message, want) {
 		t.Errorf("got %+v", f)
 	}

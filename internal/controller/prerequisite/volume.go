@@ -54,7 +54,7 @@ func missingClass(ctx context.Context, live client.Reader, claim *corev1.Persist
 	var c storagev1.StorageClass
 	err := live.Get(ctx, types.NamespacedName{Name: *name}, &c)
 	if apierrors.IsNotFound(err) {
-		return fmt.Sprintf("the StorageClass %s does not exist: create it", *name), false
+		return fmt.Sprintf("the StorageClass %s does not exist: check the name, or create it", *name), false
 	}
 	return "", err == nil && c.VolumeBindingMode != nil && *c.VolumeBindingMode == storagev1.VolumeBindingWaitForFirstConsumer &&
 		claim.Annotations[annotationSelectedNode] == ""

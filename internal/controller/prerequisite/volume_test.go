@@ -28,7 +28,7 @@ func TestAPendingClaimExplainsWhyAPodHasNoNode(t *testing.T) {
 		forbidden bool // the operator may not read StorageClasses
 		want      string
 	}{
-		"its class is missing":          {class: new("fsat"), want: none + "the StorageClass fsat does not exist: create it"},
+		"its class is missing":          {class: new("fsat"), want: none + "the StorageClass fsat does not exist: check the name, or create it"},
 		"no class is the default":       {want: none + "it names no StorageClass, and none is the default: "},
 		"its class creates nothing":     {class: new("fast"), want: describe},
 		"it has to be bound by hand":    {class: new(""), want: describe},

@@ -53,7 +53,7 @@ spec:
     schema:
       openAPIV3Schema:
         description: EtcdSnapshot is one snapshot of a cluster. It is Complete only
-          after the stored snapshot was read back and verified.
+          after the stored snapshot was read back with the right checksum.
         properties:
           apiVersion:
             description: |-
