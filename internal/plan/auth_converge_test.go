@@ -10,12 +10,12 @@ import (
 const mostAuthSteps = 40
 
 // disturbOneIn shortens the exhaustive tests of this package: they add interference, such as a change of the spec while the operator works,
-// to only one state in so many. With PLAN_FULL=1, they add it to every state.
-var disturbOneIn = map[bool]int{true: 1, false: 8}[os.Getenv("PLAN_FULL") != ""]
+// to only one state in so many. With INTERRUPT_ALL=1, they add it to every state.
+var disturbOneIn = map[bool]int{true: 1, false: 8}[os.Getenv("INTERRUPT_ALL") != ""]
 
 // TestAuthSettlesFromEveryStateWithoutLockingOutTheOperator begins in every possible state. From there it follows every step,
 // including steps whose record is lost in a crash, every change of the spec, and every harmful change that others may make.
-// Without PLAN_FULL=1, it tries only some of those changes while the operator works. A state is an authWorld: a model of etcd with the
+// Without INTERRUPT_ALL=1, it tries only some of those changes while the operator works. A state is an authWorld: a model of etcd with the
 // users root and u and the role r, of the spec, and of the record in which the operator remembers its own users, roles and passwords.
 func TestAuthSettlesFromEveryStateWithoutLockingOutTheOperator(t *testing.T) {
 	seen, rests := map[authWorld]bool{}, map[authWorld]bool{}

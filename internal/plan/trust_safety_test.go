@@ -31,7 +31,7 @@ func TestMembersAlwaysAcceptEachOther(t *testing.T) {
 		"one of two joins, with clients":        {steadyTrust(2, 1).forClients().with(withIssuedLeaves(1, 0)), false, 35960},
 		"three members":                         {steadyTrust(3, 0).with(withCAChanges(1)), true, 13240},
 	}
-	if disturbOneIn == 1 { // only with PLAN_FULL=1, because these take long
+	if disturbOneIn == 1 { // only with INTERRUPT_ALL=1, because these take long
 		beginnings["two members, issued certificates, two changes"] = beginning{steadyTrust(2, 0).with(withIssuedLeaves(2, 0)), true, 178_928}
 		beginnings["three members, issued certificates"] = beginning{steadyTrust(3, 0).with(withIssuedLeaves(1, 0)), false, 132_544}
 	}

@@ -316,8 +316,8 @@ func TestExpiredCertificatesAreReplacedAtOnce(t *testing.T) {
 	}
 }
 
-// crashOneIn limits the crash tests to one in so many writes. With CERTIFICATE_FULL=1, they let every write fail.
-var crashOneIn = map[bool]int{true: 1, false: 9}[os.Getenv("CERTIFICATE_FULL") != ""]
+// crashOneIn limits the crash tests to one in so many writes. With INTERRUPT_ALL=1, they let every write fail.
+var crashOneIn = map[bool]int{true: 1, false: 9}[os.Getenv("INTERRUPT_ALL") != ""]
 
 // TestRenewalSurvivesACrashAtAnyWrite lets one write fail in each run, before or after it takes effect. See crashOneIn for which ones.
 func TestRenewalSurvivesACrashAtAnyWrite(t *testing.T) {
