@@ -10,6 +10,7 @@ import (
 
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -19,6 +20,7 @@ const (
 	operatorName    = "etcd-operator"
 	operatorProgram = "etcd-operator"
 	operatorLease   = "etcd-operator.cozystack.io"
+	formerLease     = "aa20b3a9.etcd-operator.cozystack.io" // that of version 0.5, which the leader holds too
 )
 
 // ErrNoLeader means that no operator Pod holds the Lease at the moment.
@@ -52,22 +54,25 @@ func (b *Bed) Leader(ctx context.Context) (*corev1.Pod, *coordinationv1.Lease, e
 	return nil, nil, ErrNoLeader
 }
 
-// KillOperator kills the leading operator with SIGKILL, so that it cannot release its Lease, and returns the name of its Pod. To
-// save time, the Lease is then cleared, because it would expire only after 15 s, and the Pod is deleted, because the kubelet
+// KillOperator kills the leading operator with SIGKILL, so that it cannot release its Leases, and returns the name of its Pod. To
+// save time, both Leases are then cleared, because they would expire only after 15 s, and the Pod is deleted, because the kubelet
 // would restart its container with growing delays.
 func (b *Bed) KillOperator(ctx context.Context) (string, error) {
-	pod, lease, err := b.Leader(ctx)
+	pod, _, err := b.Leader(ctx)
 	if err != nil {
 		return "", err
 	}
 	if err := Signal(pod, operatorProgram, syscall.SIGKILL); err != nil {
 		return "", err
 	}
-	// The patch has no resource version: the killed operator may have renewed the Lease since it was read. No other operator can
-	// have acquired it yet.
+	// The patch has no resource version: the killed operator may have renewed a Lease since it was read. No other operator can
+	// acquire either Lease before both are free.
 	free := client.RawPatch(types.MergePatchType, []byte(`{"spec":{"holderIdentity":""}}`))
-	if err := b.Patch(ctx, lease, free); err != nil {
-		return "", fmt.Errorf("clear the Lease of %s: %w", pod.Name, err)
+	for _, name := range []string{formerLease, operatorLease} {
+		lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: name}}
+		if err := b.Patch(ctx, lease, free); client.IgnoreNotFound(err) != nil {
+			return "", fmt.Errorf("clear the Lease %s of %s: %w", name, pod.Name, err)
+		}
 	}
 	if err := b.Delete(ctx, pod, client.GracePeriodSeconds(0)); client.IgnoreNotFound(err) != nil {
 		return "", fmt.Errorf("delete Pod %s: %w", pod.Name, err)
