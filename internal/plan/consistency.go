@@ -66,7 +66,7 @@ func Compare(hashes []Hash) Consistency {
 			len(same), n, c.Revision, c.Diverged)
 	}
 	if len(answers) > len(group) {
-		c.Message += fmt.Sprintf("; %d voters could not be compared: their hashes cover a different range of revisions", len(answers)-len(group))
+		c.Message += fmt.Sprintf("; the hashes of %d cover a different range of revisions, and were not compared", len(answers)-len(group))
 	}
 	for _, h := range hashes {
 		if h.Missing != "" {

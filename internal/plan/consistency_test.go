@@ -43,7 +43,7 @@ func TestOnlyAMajorityDecidesWhichDataIsRight(t *testing.T) {
 		{claim: "no voter answers", hashes: []Hash{noAnswer(1)}, want: Unclear},
 		{claim: "there are no voters", want: Unclear},
 		{claim: "a hash of other revisions is not compared", hashes: []Hash{hashOf(1, 6), hashOf(2, 6), otherRevisions}, want: Agreed,
-			compared: []uint64{1, 2}, incomparable: true, says: "1 could not be compared"},
+			compared: []uint64{1, 2}, incomparable: true, says: "the hashes of 1 cover a different range"},
 		{claim: "a hash of other revisions does not count even if it is equal", hashes: []Hash{hashOf(1, 7), noAnswer(2), otherRevisions},
 			want: Unclear, compared: []uint64{1}, incomparable: true},
 		{claim: "a single voter is a majority", hashes: []Hash{hashOf(1, 7)}, want: Agreed, compared: []uint64{1}},
