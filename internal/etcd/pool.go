@@ -14,7 +14,7 @@ import (
 	"k8s.io/utils/clock"
 )
 
-// Pool is a Dialer that shares connections. Equal targets get the same connection; targets with other credentials or TLS settings get
+// Pool is a Dialer that shares connections. Equal targets get the same connection; targets with other credentials or settings get
 // another one. Closing a Client of a Pool only returns the connection to the Pool. A connection is closed after it was unused for the idle
 // time, so never during a call.
 type Pool struct {
@@ -97,11 +97,11 @@ func (l *lease) Close() error {
 	return nil
 }
 
-// fingerprint returns a hash that is equal only for targets with the same endpoints and credentials. It does not help to guess a password,
-// because the key is secret and different in each pool.
+// fingerprint returns a hash that is equal only for targets with the same endpoints, credentials and ping interval. It does not help
+// to guess a password, because the key is secret and different in each pool.
 func (p *Pool) fingerprint(t Target) [sha256.Size]byte {
 	hash := hmac.New(sha256.New, p.key)
-	for _, part := range append([]string{t.Endpoint, t.Username, t.Password.Reveal()}, t.LoginAt...) {
+	for _, part := range append([]string{t.Endpoint, t.Username, t.Password.Reveal(), t.MinPingInterval.String()}, t.LoginAt...) {
 		_, _ = fmt.Fprintf(hash, "%d:%s", len(part), part)
 	}
 	return [sha256.Size]byte(hash.Sum(nil))

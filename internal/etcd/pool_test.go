@@ -88,6 +88,7 @@ func TestPoolSharesAConnectionOnlyBetweenEqualTargets(t *testing.T) {
 		"another user":                {func(t *etcd.Target) { t.Username = "reader" }, false},
 		"another password":            {func(t *etcd.Target) { t.Password = etcd.NewSecret("changed") }, false},
 		"other voters for logins":     {func(t *etcd.Target) { t.LoginAt = []string{"https://b:2379"} }, false},
+		"another ping interval":       {func(t *etcd.Target) { t.MinPingInterval = time.Minute }, false},
 		"another client certificate":  {func(t *etcd.Target) { t.TLS = material("ca", "renewed") }, false},
 		"another CA":                  {func(t *etcd.Target) { t.TLS = material("rotated", "leaf") }, false},
 		"another server name":         {func(t *etcd.Target) { t.TLS.ServerName = "c" }, false},
