@@ -190,6 +190,28 @@ func TestUndoWorksForSeveralClustersOneAfterTheOther(t *testing.T) {
 	w.must(second.undo(t.Context()))
 }
 
+func TestUndoGivesEachWebhookItsFormerFailurePolicy(t *testing.T) {
+	w := newBackupWorld(t)
+	before, after := &admissionv1.ValidatingWebhookConfiguration{}, &admissionv1.ValidatingWebhookConfiguration{}
+	w.must(w.Get(t.Context(), types.NamespacedName{Name: "earlier"}, before))
+	before.Webhooks = append(before.Webhooks, admissionv1.ValidatingWebhook{
+		Name: "optional", FailurePolicy: new(admissionv1.Ignore), Rules: before.Webhooks[0].Rules,
+	})
+	w.must(w.Update(t.Context(), before))
+	m := w.plan()
+	w.must(m.run(t.Context()))
+	w.must(m.undo(t.Context()))
+	w.must(w.Get(t.Context(), types.NamespacedName{Name: "earlier"}, after))
+	for i, got := range after.Webhooks {
+		if want := *before.Webhooks[i].FailurePolicy; *got.FailurePolicy != want {
+			t.Errorf("the webhook %s has the failure policy %s, want %s", got.Name, *got.FailurePolicy, want)
+		}
+	}
+	if len(after.Annotations) > 0 {
+		t.Errorf("annotations are left: %v", after.Annotations)
+	}
+}
+
 // --undo fails on a half-migrated cluster. The operator must still ignore that cluster, or it would create Pods beside
 // those of the StatefulSet.
 func TestOperatorStillIgnoresAHalfMigratedClusterAfterAFailedUndo(t *testing.T) {

@@ -4,16 +4,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
+	"strings"
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// annotationWebhooks marks a webhook configuration in which the migration has changed the failure policy from Fail to Ignore.
+// annotationWebhooks lists the webhooks of a configuration whose failure policy the migration has changed from Fail to Ignore. Their
+// names are separated by spaces.
 const annotationWebhooks = "etcd-operator.cozystack.io/webhooks-required"
 
 // suspendWebhooks sets the failure policy of the earlier operator's webhooks to Ignore. That operator is stopped, so
@@ -78,41 +81,46 @@ func (m *migration) setFailurePolicy(ctx context.Context, to admissionv1.Failure
 }
 
 // changePolicies changes the earlier operator's webhooks in one configuration, and reports whether it has changed one.
-// It goes back to Fail only in a configuration that has annotationWebhooks.
-func (m *migration) changePolicies(o client.Object, to admissionv1.FailurePolicyType) bool {
-	annotations := maps.Clone(o.GetAnnotations())
-	if to == admissionv1.Fail && annotations[annotationWebhooks] == "" || !m.setPolicies(o, to) {
+// Only the webhooks in annotationWebhooks go back to Fail.
+func (m *migration) changePolicies(o client.Object, to admissionv1.FailurePolicyType) (changed bool) {
+	suspended := sets.New(strings.Fields(o.GetAnnotations()[annotationWebhooks])...)
+	for name, policy := range m.earlierPolicies(o) {
+		if *policy != to && (to == admissionv1.Ignore || suspended.Has(name)) {
+			*policy, changed = to, true
+			suspended.Insert(name)
+		}
+	}
+	if !changed {
 		return false
 	}
-	if annotations == nil {
-		annotations = map[string]string{}
-	}
-	if delete(annotations, annotationWebhooks); to == admissionv1.Ignore {
-		annotations[annotationWebhooks] = "true"
+	annotations := labels.Merge(o.GetAnnotations(), labels.Set{annotationWebhooks: strings.Join(sets.List(suspended), " ")})
+	if to == admissionv1.Fail {
+		delete(annotations, annotationWebhooks)
 	}
 	o.SetAnnotations(annotations)
 	return true
 }
 
-// setPolicies sets the failure policy of the webhooks in o that cover the earlier operator's API group. It reports whether one has changed.
-func (m *migration) setPolicies(o client.Object, to admissionv1.FailurePolicyType) (changed bool) {
-	set := func(policy **admissionv1.FailurePolicyType, rules []admissionv1.RuleWithOperations) {
+// earlierPolicies returns pointers to the failure policies of the webhooks in o that cover the earlier operator's API group, by name.
+func (m *migration) earlierPolicies(o client.Object) map[string]*admissionv1.FailurePolicyType {
+	policies := map[string]*admissionv1.FailurePolicyType{}
+	add := func(name string, policy *admissionv1.FailurePolicyType, rules []admissionv1.RuleWithOperations) {
 		isTheirs := slices.ContainsFunc(rules, func(r admissionv1.RuleWithOperations) bool {
 			return slices.Contains(r.APIGroups, m.source.origin().kind.Group)
 		})
-		if isTheirs && *policy != nil && **policy != to {
-			*policy, changed = &to, true
+		if isTheirs && policy != nil {
+			policies[name] = policy
 		}
 	}
 	switch o := o.(type) {
 	case *admissionv1.ValidatingWebhookConfiguration:
-		for i := range o.Webhooks {
-			set(&o.Webhooks[i].FailurePolicy, o.Webhooks[i].Rules)
+		for _, w := range o.Webhooks {
+			add(w.Name, w.FailurePolicy, w.Rules)
 		}
 	case *admissionv1.MutatingWebhookConfiguration:
-		for i := range o.Webhooks {
-			set(&o.Webhooks[i].FailurePolicy, o.Webhooks[i].Rules)
+		for _, w := range o.Webhooks {
+			add(w.Name, w.FailurePolicy, w.Rules)
 		}
 	}
-	return changed
+	return policies
 }
