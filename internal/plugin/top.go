@@ -13,12 +13,14 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
 // MemberLoad is what a member did in the last seconds.
 type MemberLoad struct {
-	Name   string `json:"name"`
-	Leader bool   `json:"leader,omitempty"`
+	Name    string `json:"name"`
+	Leader  bool   `json:"leader,omitempty"`
+	Learner bool   `json:"learner,omitempty"`
 	// RequestsPerSecond are those of clients, WritesPerSecond the changes that the member applied.
 	RequestsPerSecond float64 `json:"requestsPerSecond"`
 	WritesPerSecond   float64 `json:"writesPerSecond"`
@@ -131,9 +133,9 @@ func loadOf(o *observation, before, now map[string]etcd.Counters) ClusterLoad {
 			continue
 		}
 		i := slices.IndexFunc(o.state.Members, func(m *observe.Member) bool { return m.Object.Name == name })
-		l := now[name].Since(earlier)
+		m, l := o.planned.Members[i], now[name].Since(earlier)
 		load.Members = append(load.Members, MemberLoad{
-			Name: name, Leader: o.planned.Members[i].Leader, Lag: int64(o.planned.Members[i].Lag),
+			Name: name, Leader: m.Leader, Learner: m.Role == plan.Learner, Lag: int64(m.Lag),
 			RequestsPerSecond: l.Requests, WritesPerSecond: l.Writes, SlowWrites: l.SlowWrites, Watchers: l.Watchers,
 			LogMilliseconds: milliseconds(l.LogSync), DatabaseMilliseconds: milliseconds(l.Commit), NetworkMilliseconds: milliseconds(l.RoundTrip),
 		})
@@ -162,8 +164,11 @@ func loadText(load ClusterLoad, p page) string {
 	}
 	for _, m := range load.Members {
 		role := "follower"
-		if m.Leader {
+		switch {
+		case m.Leader:
 			role = "leader"
+		case m.Learner:
+			role = "learner"
 		}
 		slow := cell{text: groupThousands(int64(m.SlowWrites))}
 		if m.SlowWrites > 0 {

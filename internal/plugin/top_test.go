@@ -32,6 +32,14 @@ demo-b  follower           0         0     0         0  1,200      -      8 ms  
 	}
 }
 
+func TestTopShowsALearnerAsALearner(t *testing.T) {
+	out, err := testEnv{state: observations["growing"]().state, operator: func(client.Client) {}}.run(t, "top", "demo")
+	if err != nil {
+		t.Fatal(err)
+	}
+	contains(t, out, "learner")
+}
+
 func TestTopLeavesOutUnknownDurations(t *testing.T) {
 	out, err := testEnv{state: demoState(3), operator: func(client.Client) {}}.run(t, "top", "demo", "-o", "json")
 	if err != nil || !strings.Contains(out, `"lag": 0`) || strings.Contains(out, "Milliseconds") {
