@@ -24,7 +24,7 @@ import (
 // drill is "recover --drill". It copies the cluster, destroys a majority of the copy, recovers the copy, and checks that its keys are
 // unchanged. The original cluster only sends a snapshot.
 func (r *recoverRequest) drill(ctx context.Context) (err error) {
-	if r.timeout = drillTimeout; r.snapshot != "" || r.yes || r.ask.Force || len(r.ask.NodesOff) > 0 {
+	if r.snapshot != "" || r.yes || r.ask.Force || len(r.ask.NodesOff) > 0 {
 		return errors.New("--drill works on a copy of the cluster: remove --yes, --from, --force and --node-off")
 	}
 	original := r.key
@@ -194,5 +194,5 @@ func (r *recoverRequest) annotate(ctx context.Context, o client.Object, name, ke
 	return nil
 }
 
-// drillTimeout is how long each part of a drill may take.
+// drillTimeout is how long each part of a drill may take, unless --timeout is given.
 const drillTimeout = 30 * time.Minute

@@ -63,10 +63,13 @@ the volumes of a majority, recovers it, compares its data, and deletes it. This 
 			if r.kube, _, _, err = s.connect(); err != nil {
 				return err
 			}
-			if drill {
-				return r.drill(cmd.Context())
+			if !drill {
+				return r.run(cmd.Context())
 			}
-			return r.run(cmd.Context())
+			if !cmd.Flags().Changed("timeout") {
+				r.timeout = drillTimeout
+			}
+			return r.drill(cmd.Context())
 		},
 	}
 	flags := cmd.Flags()
@@ -75,7 +78,7 @@ the volumes of a majority, recovers it, compares its data, and deletes it. This 
 	flags.StringVar(&r.snapshot, "from", "", "EtcdSnapshot to recover from, instead of the newest data")
 	flags.StringArrayVar(&r.ask.NodesOff, "node-off", nil, "Node that is switched off, although Kubernetes only sees that it does not respond")
 	flags.BoolVar(&r.ask.Force, "force", false, "Give up members that could still come back")
-	flags.DurationVar(&r.timeout, "timeout", 10*time.Minute, "How long to wait until the cluster serves again")
+	flags.DurationVar(&r.timeout, "timeout", 10*time.Minute, "How long to wait until the cluster serves again; a drill waits 30m by default")
 	outputFlag(cmd, &r.output, "text", "json", "yaml")
 	_ = cmd.RegisterFlagCompletionFunc("from", s.completeSnapshot)
 	return cmd
