@@ -30,6 +30,9 @@ type childOrder struct {
 func TestMain(m *testing.M) {
 	text := os.Getenv(childVariable)
 	if text == "" {
+		// All agents of this process read the same credentials, so a test that changes them must not be parallel.
+		_ = os.Setenv("AWS_ACCESS_KEY_ID", accessKey)
+		_ = os.Setenv("AWS_SECRET_ACCESS_KEY", secretKey)
 		os.Exit(m.Run())
 	}
 	var o childOrder

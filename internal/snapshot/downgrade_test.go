@@ -16,6 +16,7 @@ import (
 // restored cluster, and it must be possible to cancel it there. Package plan relies on both.
 func TestASnapshotContainsAnEnabledDowngrade(t *testing.T) {
 	etcdtest.NeedReal(t)
+	t.Parallel()
 	const version = "3.6.16"
 	w, m := newTestAgent(t), startEtcd(t, version)
 	call := func(url string, do func(etcd.Client) error) func() error {

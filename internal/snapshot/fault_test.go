@@ -142,6 +142,7 @@ func (w *testAgent) onDial(run func()) {
 // "At the last moment" is just before the store gets the conditional request that creates the object.
 func TestANewObjectIsNotOverwritten(t *testing.T) {
 	etcdtest.NeedReal(t)
+	t.Parallel()
 	small, large := startEtcd(t, "3.6.16"), startEtcd(t, "3.6.16")
 	small.put(t, 10, 1024)
 	large.put(t, 40, 1<<20)
@@ -182,6 +183,7 @@ func TestANewObjectIsNotOverwritten(t *testing.T) {
 // It looks at the store again just before it writes, so that it overwrites no object that has appeared meanwhile.
 func TestAStoreWithoutConditionalWritesKeepsForeignObjects(t *testing.T) {
 	etcdtest.NeedReal(t)
+	t.Parallel()
 	server, m := startS3(t), startEtcd(t, "3.6.16")
 	m.put(t, 40, 1<<20)
 	w := newTestAgent(t)
@@ -209,6 +211,7 @@ func TestAStoreWithoutConditionalWritesKeepsForeignObjects(t *testing.T) {
 // TestALostAnswerOfTheStoreIsNotReportedAsAForeignObject: the object was stored, but the agent did not get the answer.
 func TestALostAnswerOfTheStoreIsNotReportedAsAForeignObject(t *testing.T) {
 	etcdtest.NeedReal(t)
+	t.Parallel()
 	server, small, large := startS3(t), startEtcd(t, "3.6.16"), startEtcd(t, "3.6.16")
 	small.put(t, 10, 1024)
 	large.put(t, 40, 1<<20)

@@ -23,6 +23,7 @@ import (
 // refuse to overwrite it for another UID.
 func TestSnapshotsOfVersion05(t *testing.T) {
 	etcdtest.NeedReal(t)
+	t.Parallel()
 	m := startEtcd(t, "3.6.16")
 	m.put(t, 100, 1024)
 	stream, err := m.client.Snapshot(t.Context())

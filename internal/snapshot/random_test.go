@@ -16,6 +16,7 @@ import (
 // By default there are a few rounds that are always the same; with CONTRACT_FULL=1 there are many, and they differ each time.
 func TestTheHashOfASnapshotEqualsThatOfEtcd(t *testing.T) {
 	etcdtest.NeedReal(t)
+	t.Parallel()
 	const steps = 10
 	rounds, seed := 10, uint64(1)
 	if etcdtest.Full() {

@@ -25,6 +25,7 @@ import (
 // TestSnapshotsMatchTheMember compares the report with the member and with the stored bytes.
 func TestSnapshotsMatchTheMember(t *testing.T) {
 	etcdtest.NeedReal(t)
+	t.Parallel()
 	server := startS3(t)
 	for _, version := range etcdtest.Versions(t) {
 		m := startEtcd(t, version)
@@ -133,6 +134,7 @@ func TestADamagedSnapshotIsReplacedFromAnotherMember(t *testing.T) {
 // TestARestoredClusterCanBeSaved also restores the snapshot of a restored cluster. Each time etcdutl adds a revision without a key.
 func TestARestoredClusterCanBeSaved(t *testing.T) {
 	etcdtest.NeedReal(t)
+	t.Parallel()
 	for _, version := range etcdtest.Versions(t) {
 		w, m := newTestAgent(t), startEtcd(t, version)
 		w.agent.Roots.Programs = filepath.Dir(etcdtest.Program(t, "etcd-v"+version+"/etcd"))

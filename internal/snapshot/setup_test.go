@@ -246,8 +246,6 @@ type testAgent struct {
 func newTestAgent(t *testing.T) *testAgent {
 	t.Helper()
 	w := &testAgent{env: map[string]string{}}
-	t.Setenv("AWS_ACCESS_KEY_ID", accessKey)
-	t.Setenv("AWS_SECRET_ACCESS_KEY", secretKey)
 	w.agent = &Agent{
 		Roots:  Roots{Volume: t.TempDir(), Scratch: t.TempDir(), EtcdTLS: t.TempDir(), StoreCA: t.TempDir()},
 		Getenv: func(name string) string { return w.env[name] },

@@ -42,7 +42,7 @@ func (m *member) overwrite(t *testing.T, rounds int) error {
 			revision = done.Header.Revision
 		}
 		if _, err := m.client.Compact(t.Context(), revision, clientv3.WithCompactPhysical()); err != nil {
-			t.Fatal(err)
+			return fmt.Errorf("compact in round %d: %w", round, err)
 		}
 		time.Sleep(150 * time.Millisecond) // etcd frees pages with each commit
 	}
@@ -53,21 +53,27 @@ func (m *member) overwrite(t *testing.T, rounds int) error {
 // grows to its quota, and etcd rejects writes.
 func TestASlowStoreStopsNoWrites(t *testing.T) {
 	etcdtest.NeedReal(t)
+	t.Parallel()
 	m, server, w := startWithSmallQuota(t), startS3(t), newTestAgent(t)
-	location, begun := server.location(""), make(chan struct{}, 100)
+	location, begun, written := server.location(""), make(chan struct{}, 100), make(chan struct{})
 	location.S3.Endpoint = newHTTPProxy(t, server.url, func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 		if r.Method == http.MethodPut {
 			begun <- struct{}{}
-			time.Sleep(5 * time.Second)
+			<-written
 		}
 		next.ServeHTTP(w, r)
 	})
 	done := make(chan task.Report, 1)
 	go func() { done <- w.agent.Run(t.Context(), task.Save, saveTask(m, location)) }()
-	<-begun
+	select {
+	case <-begun:
+	case report := <-done:
+		t.Fatalf("the agent ended before its upload began: %+v", report)
+	}
 	if err := m.overwrite(t, 15); err != nil {
 		t.Errorf("write during the snapshot: %v", err)
 	}
+	close(written)
 	if report := <-done; !report.Succeeded {
 		t.Errorf("save the snapshot: %+v", report)
 	}

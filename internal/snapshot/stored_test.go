@@ -229,6 +229,7 @@ func TestNothingIsFetchedForAMemberWithData(t *testing.T) {
 // TestSavingRemovesIncompleteUploads: a killed Pod cannot remove them itself.
 func TestSavingRemovesIncompleteUploads(t *testing.T) {
 	etcdtest.NeedReal(t)
+	t.Parallel()
 	server, w, m := startS3(t), newTestAgent(t), startEtcd(t, "3.6.16")
 	core := minio.Core{Client: server.client}
 	for _, key := range []string{"nightly.db", "nightly.db.zst", "other/nightly.db"} {
@@ -277,6 +278,7 @@ func TestTheFirstOfTwoWritersWins(t *testing.T) {
 // TestA404OfAProxyDoesNotMeanThatTheObjectIsMissing: the task must fail instead, and with another reason than SnapshotMissing.
 func TestA404OfAProxyDoesNotMeanThatTheObjectIsMissing(t *testing.T) {
 	etcdtest.NeedReal(t)
+	t.Parallel()
 	server, w, m := startS3(t), newTestAgent(t), startEtcd(t, "3.6.16")
 	m.put(t, 10, 1024)
 	what := saveTask(m, server.location(""))

@@ -82,6 +82,7 @@ func writePEM(dir, name, kind string, data []byte) error {
 // TestTheStoreIsVerifiedWithItsCA checks that a store with a certificate of another CA is not trusted.
 func TestTheStoreIsVerifiedWithItsCA(t *testing.T) {
 	etcdtest.NeedReal(t)
+	t.Parallel()
 	ca, other, m, w := newAuthority(t), newAuthority(t), startEtcd(t, "3.6.16"), newTestAgent(t)
 	m.put(t, 40, 1<<20)
 	dir := t.TempDir()
@@ -105,6 +106,7 @@ func TestTheStoreIsVerifiedWithItsCA(t *testing.T) {
 // TestMembersAreVerifiedWithTheirCA also checks that the agent authenticates with its client certificate.
 func TestMembersAreVerifiedWithTheirCA(t *testing.T) {
 	etcdtest.NeedReal(t)
+	t.Parallel()
 	for _, version := range etcdtest.Versions(t) {
 		t.Run(version, func(t *testing.T) {
 			ca, w, dir := newAuthority(t), newTestAgent(t), t.TempDir()

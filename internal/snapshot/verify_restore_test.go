@@ -17,6 +17,7 @@ import (
 // TestAStoredSnapshotIsVerified uses etcd of the same version with authentication, and checks that differing data is detected.
 func TestAStoredSnapshotIsVerified(t *testing.T) {
 	etcdtest.NeedReal(t)
+	t.Parallel()
 	for _, version := range etcdtest.Versions(t) {
 		t.Run(version, func(t *testing.T) {
 			w, m := newTestAgent(t), startEtcd(t, version)
