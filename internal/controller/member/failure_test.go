@@ -295,6 +295,19 @@ func TestAVolumeTooSmallForEtcdIsReported(t *testing.T) {
 	}
 }
 
+func TestOnlyAnUnexpectedRemovalCausesAWarning(t *testing.T) {
+	for _, removal := range []*v1alpha2.MemberRemoval{nil, {Reason: "ScaledDown"}} {
+		w := newWorld(t, nil)
+		w.settle()
+		edit(w, w.member(), func(m *v1alpha2.EtcdMember) { m.Spec.Removal = removal })
+		edit(w, w.pod(), func(p *corev1.Pod) { p.Status = status(exited(0, ""), noState, 0) })
+		w.settle()
+		if events := w.drainEvents(); strings.Contains(events, "Warning RemovedFromEtcd") != (removal == nil) {
+			t.Errorf("with the removal %+v, the events are: %s", removal, events)
+		}
+	}
+}
+
 func TestAMissingStorageClassIsNamed(t *testing.T) {
 	w := newWorld(t, func(c *v1alpha2.EtcdCluster) { c.Spec.Storage.StorageClassName = new("fsat") })
 	w.settle()

@@ -42,11 +42,19 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *memberState, next plan
 	if err := client.IgnoreNotFound(r.patchStatus(ctx, s.member, changed)); err != nil {
 		return err
 	}
-	if found, before := changed.Status.Failure, s.member.Status.Failure; found != nil && (before == nil || before.Reason != found.Reason) {
-		r.Recorder.Eventf(s.member, nil, corev1.EventTypeWarning, found.Reason, "Observe", "%s", found.Message)
-	}
+	r.recordFailureEvent(s.member, changed.Status.Failure)
 	r.recordExpansionEvent(s, changed)
 	return nil
+}
+
+// recordFailureEvent warns of a failure that the member's status did not have before.
+func (r *Reconciler) recordFailureEvent(m *v1alpha2.EtcdMember, found *v1alpha2.MemberFailure) {
+	switch before := m.Status.Failure; {
+	case found == nil, before != nil && before.Reason == found.Reason:
+	case found.Reason == v1alpha2.FailureRemovedFromEtcd && m.Spec.Removal != nil: // expected: the operator removes this member
+	default:
+		r.Recorder.Eventf(m, nil, corev1.EventTypeWarning, found.Reason, "Observe", "%s", found.Message)
+	}
 }
 
 // setFacts sets the fields that follow from the observed objects. It leaves the fields of the cluster controller
