@@ -83,7 +83,7 @@ func verdictText(out *strings.Builder, verdicts []Verdict, p page) {
 	}
 	t := &table{fold: true, columns: []column{{head: "MEMBER"}, {head: "CHANGE"}, {head: "ALLOWED"}, {head: "REASON"}}}
 	for _, v := range verdicts {
-		member, allowed, reason, with := v.Member, "no", v.Invariant+": "+v.Why, red
+		member, allowed, reason, with := v.Member, "no", "violates "+v.Invariant+": "+v.Why, red
 		if member == "" {
 			member = "(new member)"
 		}
