@@ -296,13 +296,17 @@ func TestAVolumeTooSmallForEtcdIsReported(t *testing.T) {
 }
 
 func TestOnlyAnUnexpectedRemovalCausesAWarning(t *testing.T) {
-	for _, removal := range []*v1alpha2.MemberRemoval{nil, {Reason: "ScaledDown"}} {
+	for removal, warns := range map[*v1alpha2.MemberRemoval]bool{
+		nil:                         true,
+		{Reason: "RemovedFromEtcd"}: true, // the cluster controller has noticed the removal first
+		{Reason: "ScaledDown"}:      false,
+	} {
 		w := newWorld(t, nil)
 		w.settle()
 		edit(w, w.member(), func(m *v1alpha2.EtcdMember) { m.Spec.Removal = removal })
 		edit(w, w.pod(), func(p *corev1.Pod) { p.Status = status(exited(0, ""), noState, 0) })
 		w.settle()
-		if events := w.drainEvents(); strings.Contains(events, "Warning RemovedFromEtcd") != (removal == nil) {
+		if events := w.drainEvents(); strings.Contains(events, "Warning RemovedFromEtcd") != warns {
 			t.Errorf("with the removal %+v, the events are: %s", removal, events)
 		}
 	}
