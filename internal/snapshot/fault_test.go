@@ -98,6 +98,7 @@ func TestFaultsAreReported(t *testing.T) {
 			repair: func(f *faultyStore) { f.what.Endpoints[0].URL = m.url }},
 	} {
 		t.Run(fault.name, func(t *testing.T) {
+			t.Setenv("AWS_SECRET_ACCESS_KEY", secretKey) // restores the secret also if the test fails before its repair
 			f := newFaultyStore(t, server, m)
 			fault.cause(f)
 			if fault.reason == "" {
