@@ -15,8 +15,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// annotationWebhooks lists the webhooks of a configuration whose failure policy the migration has changed from Fail to Ignore. Their
-// names are separated by spaces.
+// annotationWebhooks is set on a webhook configuration. It lists the webhooks that the migration has changed from Fail to Ignore,
+// separated by spaces.
 const annotationWebhooks = "etcd-operator.cozystack.io/webhooks-required"
 
 // suspendWebhooks sets the failure policy of the earlier operator's webhooks to Ignore. That operator is stopped, so
@@ -84,7 +84,7 @@ func (m *migration) setFailurePolicy(ctx context.Context, to admissionv1.Failure
 // Only the webhooks in annotationWebhooks go back to Fail.
 func (m *migration) changePolicies(o client.Object, to admissionv1.FailurePolicyType) (changed bool) {
 	suspended := sets.New(strings.Fields(o.GetAnnotations()[annotationWebhooks])...)
-	for name, policy := range m.earlierPolicies(o) {
+	for name, policy := range m.failurePolicies(o) {
 		if *policy != to && (to == admissionv1.Ignore || suspended.Has(name)) {
 			*policy, changed = to, true
 			suspended.Insert(name)
@@ -101,8 +101,9 @@ func (m *migration) changePolicies(o client.Object, to admissionv1.FailurePolicy
 	return true
 }
 
-// earlierPolicies returns pointers to the failure policies of the webhooks in o that cover the earlier operator's API group, by name.
-func (m *migration) earlierPolicies(o client.Object) map[string]*admissionv1.FailurePolicyType {
+// failurePolicies returns pointers to the failure policies of the webhooks in o that cover the earlier operator's API group.
+// The keys are the names of the webhooks.
+func (m *migration) failurePolicies(o client.Object) map[string]*admissionv1.FailurePolicyType {
 	policies := map[string]*admissionv1.FailurePolicyType{}
 	add := func(name string, policy *admissionv1.FailurePolicyType, rules []admissionv1.RuleWithOperations) {
 		isTheirs := slices.ContainsFunc(rules, func(r admissionv1.RuleWithOperations) bool {

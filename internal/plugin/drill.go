@@ -194,5 +194,5 @@ func (r *recoverRequest) annotate(ctx context.Context, o client.Object, name, ke
 	return nil
 }
 
-// drillTimeout is how long each part of a drill may take, unless --timeout is given.
+// drillTimeout is how long each wait of a drill may take, unless --timeout is given.
 const drillTimeout = 30 * time.Minute

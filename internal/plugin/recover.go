@@ -78,7 +78,8 @@ the volumes of a majority, recovers it, compares its data, and deletes it. This 
 	flags.StringVar(&r.snapshot, "from", "", "EtcdSnapshot to recover from, instead of the newest data")
 	flags.StringArrayVar(&r.ask.NodesOff, "node-off", nil, "Node that is switched off, although Kubernetes only sees that it does not respond")
 	flags.BoolVar(&r.ask.Force, "force", false, "Give up members that could still come back")
-	flags.DurationVar(&r.timeout, "timeout", 10*time.Minute, "How long to wait until the cluster serves again; a drill waits 30m by default")
+	flags.DurationVar(&r.timeout, "timeout", 10*time.Minute,
+		"How long to wait until the cluster serves again; with --drill, the limit for each wait, 30m unless set")
 	outputFlag(cmd, &r.output, "text", "json", "yaml")
 	_ = cmd.RegisterFlagCompletionFunc("from", s.completeSnapshot)
 	return cmd
