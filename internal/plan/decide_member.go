@@ -272,6 +272,8 @@ func handleGatedPod(p MemberObjects) MemberDecision {
 	switch {
 	case p.Pod.UsedGrant, !p.Pod.HasGrant:
 		return MemberDecision{Step: ReleasePod, Message: "the Pod may start"}
+	case p.PodOutdated: // later it would need a restart, which is impossible in memory
+		return MemberDecision{Step: DeletePod, Message: "the member has new settings, and the Pod has not started yet"}
 	case p.Pod.OnVolume && p.mayStartEmpty():
 		return MemberDecision{Step: UseGrant, Message: "the Pod is about to start on the empty volume"}
 	case !p.Pod.OnVolume:

@@ -36,16 +36,17 @@ type MemberField struct {
 // instead, unless it has never started. expands says whether the StorageClass of its volume allows expansion.
 func (f MemberField) ClassFor(m *v1alpha2.EtcdMember, expands bool) Class {
 	memory := m.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
-	if f.Class == Grow && !expands || memory && f.Class != Live && (f.Class != Restart || mayHaveStarted(m)) {
+	if f.Class == Grow && !expands || memory && f.Class != Live && (f.Class != Restart || CannotRestart(m)) {
 		return Replace
 	}
 	return f.Class
 }
 
-// mayHaveStarted reports whether etcd may have started as m. Only an unused grant, the permission for the first start, proves that it
-// has not.
-func mayHaveStarted(m *v1alpha2.EtcdMember) bool {
-	return m.Status.Incarnation != nil || m.Status.Grant == nil || m.Status.Grant.State != v1alpha2.GrantOpen
+// CannotRestart reports whether m keeps its data in memory, and etcd may have started. Only an unused grant, the permission for the
+// first start, proves that it has not.
+func CannotRestart(m *v1alpha2.EtcdMember) bool {
+	mayHaveStarted := m.Status.Incarnation != nil || m.Status.Grant == nil || m.Status.Grant.State != v1alpha2.GrantOpen
+	return m.Spec.Storage.Medium == v1alpha2.StorageMediumMemory && mayHaveStarted
 }
 
 // MemberFields lists the fields that members get from their cluster, in the order of the API.

@@ -45,7 +45,7 @@ func (h *history) pause(*v1alpha2.EtcdMember) {
 func (h *history) changeSettings(*v1alpha2.EtcdMember) {
 	secret := fmt.Sprintf("registry-%d", h.rng.IntN(3))
 	h.logf("new settings: %s", secret)
-	h.change(func(s *v1alpha2.EtcdClusterSpec) { s.ImagePullSecrets = []corev1.LocalObjectReference{{Name: secret}} })
+	h.setPullSecret(secret)
 }
 
 func (h *history) changeVersion(*v1alpha2.EtcdMember) {

@@ -136,7 +136,7 @@ func TestMemberStaysOnACordonedNodeIfNoOtherNodeHasRoom(t *testing.T) {
 	})
 	w.waitFor("only the old member is left", func() bool { return w.ready() && len(w.identities()) == 1 })
 	w.verifySameMembers()
-	w.change(func(s *v1alpha2.EtcdClusterSpec) { s.ImagePullSecrets = []corev1.LocalObjectReference{{Name: "new"}} })
+	w.setPullSecret("new")
 	w.uncordonAll() // the new settings restart the member, and its next Pod needs a node
 	w.waitFor("the settings are applied", func() bool { return w.ready() && w.cluster().Status.UpdatedMembers == 1 })
 	w.clock.Step(time.Hour)

@@ -240,9 +240,7 @@ func TestSettingsThatDisconnectMembersAreRolledBack(t *testing.T) {
 	for _, n := range []int32{2, 3} {
 		w := newWorld(t, 1)
 		w.createAndSettle(n, "")
-		w.change(func(s *v1alpha2.EtcdClusterSpec) {
-			s.ImagePullSecrets = []corev1.LocalObjectReference{{Name: "astray"}}
-		})
+		w.setPullSecret("astray")
 		w.waitFor("the settings are rolled back", func() bool {
 			w.etcd.Heal()
 			for _, p := range w.kubelet.processes {

@@ -263,9 +263,7 @@ func TestOlderComparisonDoesNotDisarmAnAlarm(t *testing.T) {
 func TestOperatorDowntimeDoesNotFailTheRollout(t *testing.T) {
 	w := newWorld(t, 1)
 	w.createAndSettle(3, v1alpha2.StorageMediumMemory)
-	w.change(func(s *v1alpha2.EtcdClusterSpec) {
-		s.ImagePullSecrets = []corev1.LocalObjectReference{{Name: "registry"}}
-	})
+	w.setPullSecret("registry")
 	w.waitFor("a new member may start", func() bool {
 		for _, m := range w.members() {
 			if !m.Spec.Bootstrap && m.Spec.InitialCluster != "" {
@@ -358,9 +356,7 @@ func TestDisruptionBudgetCountsNewVotersImmediately(t *testing.T) {
 	for _, n := range []int32{1, 3} {
 		w := newWorld(t, 1)
 		w.createAndSettle(n, v1alpha2.StorageMediumMemory)
-		w.change(func(s *v1alpha2.EtcdClusterSpec) {
-			s.ImagePullSecrets = []corev1.LocalObjectReference{{Name: "registry"}}
-		})
+		w.setPullSecret("registry")
 		w.waitFor("there is one more voter", func() bool {
 			list, _ := w.memberList()
 			return len(list.Members) == int(n)+1 && !slices.ContainsFunc(list.Members, func(m etcd.Member) bool { return m.Learner })

@@ -83,9 +83,7 @@ func (w *world) message() string { return w.readyCondition().Message }
 // requestOneRestart gives new settings to one member. It is not restarted yet, because the controller for members does not run.
 func (w *world) requestOneRestart() *v1alpha2.EtcdMember {
 	w.t.Helper()
-	w.change(func(s *v1alpha2.EtcdClusterSpec) {
-		s.ImagePullSecrets = []corev1.LocalObjectReference{{Name: "registry"}}
-	})
+	w.setPullSecret("registry")
 	for {
 		w.clock.Step(300 * time.Millisecond)
 		w.reconcile(w.t.Context(), w.clusterReconciler, demo)
