@@ -194,6 +194,11 @@ func (h *history) keepsData(m string) bool {
 	return exists && (h.inMemory || claim != nil && claim.DeletionTimestamp == nil)
 }
 
+// isBeingDeleted reports whether only the finalizer of version 0.5 still keeps the EtcdMember of m. Its Pod may stop at any time.
+func (h *history) isBeingDeleted(m string) bool {
+	return slices.ContainsFunc(h.members(), func(o v1alpha2.EtcdMember) bool { return o.Name == m && o.DeletionTimestamp != nil })
+}
+
 // canLoseData reports whether member m can lose its data without harm: the cluster has a quorum, and either m has no vote, or a majority
 // of the voters has the data without m.
 func (h *history) canLoseData(m string) bool {
@@ -203,7 +208,7 @@ func (h *history) canLoseData(m string) bool {
 	}
 	others := 0
 	for name, serves := range voters {
-		if name != m && serves && h.keepsData(name) {
+		if name != m && serves && h.keepsData(name) && !h.isBeingDeleted(name) {
 			others++
 		}
 	}
