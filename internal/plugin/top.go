@@ -13,14 +13,13 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
 // MemberLoad is what a member did in the last seconds.
 type MemberLoad struct {
-	Name    string `json:"name"`
-	Leader  bool   `json:"leader,omitempty"`
-	Learner bool   `json:"learner,omitempty"`
+	Name   string `json:"name"`
+	Leader bool   `json:"leader,omitempty"`
+	Role   string `json:"role"` // as in the output of "status"
 	// RequestsPerSecond are those of clients, WritesPerSecond the changes that the member applied.
 	RequestsPerSecond float64 `json:"requestsPerSecond"`
 	WritesPerSecond   float64 `json:"writesPerSecond"`
@@ -135,7 +134,7 @@ func loadOf(o *observation, before, now map[string]etcd.Counters) ClusterLoad {
 		i := slices.IndexFunc(o.state.Members, func(m *observe.Member) bool { return m.Object.Name == name })
 		m, l := o.planned.Members[i], now[name].Since(earlier)
 		load.Members = append(load.Members, MemberLoad{
-			Name: name, Leader: m.Leader, Learner: m.Role == plan.Learner, Lag: int64(m.Lag),
+			Name: name, Leader: m.Leader, Role: memberRole(m, o), Lag: int64(m.Lag),
 			RequestsPerSecond: l.Requests, WritesPerSecond: l.Writes, SlowWrites: l.SlowWrites, Watchers: l.Watchers,
 			LogMilliseconds: milliseconds(l.LogSync), DatabaseMilliseconds: milliseconds(l.Commit), NetworkMilliseconds: milliseconds(l.RoundTrip),
 		})
@@ -163,18 +162,11 @@ func loadText(load ClusterLoad, p page) string {
 		return c
 	}
 	for _, m := range load.Members {
-		role := "follower"
-		switch {
-		case m.Leader:
-			role = "leader"
-		case m.Learner:
-			role = "learner"
-		}
 		slow := cell{text: groupThousands(int64(m.SlowWrites))}
 		if m.SlowWrites > 0 {
 			slow.paint = yellow
 		}
-		t.add(cell{text: m.Name}, cell{text: role}, cell{text: groupThousands(int64(m.RequestsPerSecond + 0.5))},
+		t.add(cell{text: m.Name}, cell{text: m.Role}, cell{text: groupThousands(int64(m.RequestsPerSecond + 0.5))},
 			cell{text: groupThousands(int64(m.WritesPerSecond + 0.5))}, slow, cell{text: groupThousands(int64(m.Watchers))},
 			cell{text: groupThousands(m.Lag)}, duration(m.LogMilliseconds, 10), duration(m.DatabaseMilliseconds, 25),
 			duration(m.NetworkMilliseconds, 50))

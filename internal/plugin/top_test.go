@@ -20,8 +20,8 @@ func TestTopShowsEachMember(t *testing.T) {
 		t.Errorf("got %d lines:\n%s", lines, out)
 	}
 	load := ClusterLoad{Members: []MemberLoad{
-		{Name: "demo-a", Leader: true, RequestsPerSecond: 1204.4, WritesPerSecond: 33, Watchers: 12, LogMilliseconds: 64, SlowWrites: 2},
-		{Name: "demo-b", DatabaseMilliseconds: 8, NetworkMilliseconds: 0.4, Lag: 1200},
+		{Name: "demo-a", Role: "leader", RequestsPerSecond: 1204.4, WritesPerSecond: 33, Watchers: 12, LogMilliseconds: 64, SlowWrites: 2},
+		{Name: "demo-b", Role: "follower", DatabaseMilliseconds: 8, NetworkMilliseconds: 0.4, Lag: 1200},
 	}}
 	want := `MEMBER  ROLE      REQUESTS/S  WRITES/S  SLOW  WATCHERS    LAG    LOG  DATABASE  NETWORK
 demo-a  leader         1,204        33     2        12      0  64 ms         -        -
@@ -32,12 +32,14 @@ demo-b  follower           0         0     0         0  1,200      -      8 ms  
 	}
 }
 
-func TestTopShowsALearnerAsALearner(t *testing.T) {
-	out, err := testEnv{state: observations["growing"]().state, operator: func(client.Client) {}}.run(t, "top", "demo")
-	if err != nil {
-		t.Fatal(err)
+func TestTopShowsTheSameRolesAsStatus(t *testing.T) {
+	for state, role := range map[string]string{"growing": "learner", "quorum-lost": "voter"} {
+		out, err := testEnv{state: observations[state]().state, operator: func(client.Client) {}}.run(t, "top", "demo")
+		if err != nil {
+			t.Fatal(err)
+		}
+		contains(t, out, role)
 	}
-	contains(t, out, "learner")
 }
 
 func TestTopLeavesOutUnknownDurations(t *testing.T) {
