@@ -29,13 +29,16 @@ func forgetRemoved(c Cluster) (Decision, bool) {
 		fmt.Sprintf("deleting the EtcdMember of %s: its Pod is gone, and its volume was deleted or set aside", m.Name))
 }
 
+// RemovedFromEtcd is the reason for the removal of a member that was removed from etcd without the operator.
+const RemovedFromEtcd = "RemovedFromEtcd"
+
 // replaceExpelled marks a member as leaving that was removed from etcd without the operator. Other rules then clean up and add a new one.
 func replaceExpelled(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(func(m Member) bool { return m.Admitted && m.Role == Unlisted && !m.Leaving })
 	if !ok {
 		return noDecision()
 	}
-	return takeStep(MarkLeaving{m.Name, "RemovedFromEtcd", m.RecordedVoter}, "MemberExpelled",
+	return takeStep(MarkLeaving{m.Name, RemovedFromEtcd, m.RecordedVoter}, "MemberExpelled",
 		fmt.Sprintf("%s was removed from etcd, but not by the operator: deleting its Pod and its EtcdMember", m.Name))
 }
 

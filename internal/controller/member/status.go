@@ -49,7 +49,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *memberState, next plan
 
 // recordFailureEvent warns of a failure that the member's status did not have before.
 func (r *Reconciler) recordFailureEvent(m *v1alpha2.EtcdMember, found *v1alpha2.MemberFailure) {
-	removedByOperator := m.Spec.Removal != nil && m.Spec.Removal.Reason != v1alpha2.FailureRemovedFromEtcd
+	removedByOperator := m.Spec.Removal != nil && m.Spec.Removal.Reason != plan.RemovedFromEtcd
 	switch before := m.Status.Failure; {
 	case found == nil, before != nil && before.Reason == found.Reason:
 	case found.Reason == v1alpha2.FailureRemovedFromEtcd && removedByOperator: // expected, so no warning
