@@ -107,8 +107,8 @@ func (s *State) setDifferences(a rolloutTarget, m *Member, p *plan.Member, now t
 
 // setChanges sets the differences d of o in p, and how the settings of o compare with the requested, the wanted and the recorded template.
 func (a rolloutTarget) setChanges(o *v1alpha2.EtcdMember, d resource.Changes, p *plan.Member) {
-	if p.PodOutdated && resource.CannotRestart(o) { // the member controller keeps this Pod, so the planner must not wait for a restart
-		p.PodOutdated, d.Replace = false, append(d.Replace, "Pod settings")
+	if p.CannotRestart = resource.CannotRestart(o); p.CannotRestart && p.PodOutdated {
+		d.Replace = append(d.Replace, "Pod settings")
 	}
 	if p.Disk.Fixed && p.Disk.Obstacle == "" && len(d.Replace) == 0 {
 		d.Replace = append(d.Replace, "storage.size")

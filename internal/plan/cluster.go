@@ -200,6 +200,7 @@ type Member struct {
 	Gone              bool          // it has neither a Pod nor a volume
 	DistrustsOperator bool          // it rejects the operator's TLS certificate, as opposed to the login as an etcd user
 	EndOverdueFor     time.Duration // time since its Pod should have stopped or, without a Pod, since its volume was deleted
+	CannotRestart     bool          // it has its data in memory, so the member controller keeps its Pod even if that is outdated
 	PodOutdated       bool          // its Pod was created with other settings than its EtcdMember has now
 	LacksCertificate  bool          // its next Pod needs a certificate that does not exist
 	OnDelete          bool          // it gets new settings only when a person deletes its Pod

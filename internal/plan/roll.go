@@ -15,11 +15,14 @@ func needsRestart(m Member) bool { return m.NeedsRestart != "" && !m.Leaving }
 // not count, because it keeps its Pod until it has a new certificate. That may take until the other members have restarted to trust the CA
 // of that certificate.
 func isRestarting(m Member) bool {
-	return m.PodOutdated && !m.Leaving && !m.Stopped && !m.OnDelete && (!m.LacksCertificate || m.Stopping)
+	return needsNewPod(m) && !m.OnDelete && (!m.LacksCertificate || m.Stopping)
 }
 
+// needsNewPod reports whether m gets settings that its EtcdMember has already as soon as its Pod is deleted.
+func needsNewPod(m Member) bool { return m.PodOutdated && !m.CannotRestart && !m.Leaving && !m.Stopped }
+
 // awaitsPodDeletion reports whether m gets its new settings when a person deletes its Pod.
-func awaitsPodDeletion(m Member) bool { return m.PodOutdated && !m.Leaving && !m.Stopped && m.OnDelete }
+func awaitsPodDeletion(m Member) bool { return needsNewPod(m) && m.OnDelete }
 
 // awaitTrustedCAs keeps the later rules from creating or changing members until the CAs that they have to trust are known.
 func awaitTrustedCAs(c Cluster) (Decision, bool) {

@@ -355,6 +355,7 @@ var words = map[string]func(*Member){
 	"peer-url-changed": func(m *Member) { m.NextPeerURL, m.ListedPeerURL, m.WantedPeerURL = "https", "https", "https" },
 	"peer-url-wrong":   func(m *Member) { m.NextPeerURL, m.ListedPeerURL, m.WantedPeerURL = "http", "elsewhere", "http" },
 	"certificate-gone": func(m *Member) { m.LacksCertificate = true },
+	"cannot-restart":   func(m *Member) { m.CannotRestart = true },
 	"pod-outdated":     func(m *Member) { m.PodOutdated = true },
 	"needs-expansion": func(m *Member) {
 		m.Disk.NotRequested, m.Disk.TooSmall, m.Disk.Progress = true, true, "it has 1Gi of 2Gi"

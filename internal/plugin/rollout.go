@@ -96,10 +96,10 @@ func buildRollout(o *observation, published Operator) (*Rollout, []Turn) {
 }
 
 // turnOf returns the turn of member i. differs is true if its EtcdMember lacks settings of the cluster's spec. All such members get
-// TurnLater here; markNext then picks the next one.
+// TurnLater here, and so do outdated members in memory; markNext then picks the next one.
 func turnOf(o *observation, i int, differs bool) Turn {
 	switch p := o.planned.Members[i]; {
-	case differs:
+	case differs, p.PodOutdated && p.CannotRestart:
 		return TurnLater
 	case p.PodOutdated && o.cluster.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete:
 		return TurnPod
