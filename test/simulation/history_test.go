@@ -194,9 +194,12 @@ func (h *history) keepsData(m string) bool {
 	return exists && (h.inMemory || claim != nil && claim.DeletionTimestamp == nil)
 }
 
-// isBeingDeleted reports whether only the finalizer of version 0.5 still keeps the EtcdMember of m. Its Pod may stop at any time.
+// isBeingDeleted reports whether the EtcdMember of m was deleted after its conversion. The operator then removes the finalizer of version
+// 0.5 at once, so the Pod may stop at any time.
 func (h *history) isBeingDeleted(m string) bool {
-	return slices.ContainsFunc(h.members(), func(o v1alpha2.EtcdMember) bool { return o.Name == m && o.DeletionTimestamp != nil })
+	return slices.ContainsFunc(h.members(), func(o v1alpha2.EtcdMember) bool {
+		return o.Name == m && resource.AwaitsRelease(&o) && !resource.IsInherited(&o) && !resource.AwaitsRemoval(&o)
+	})
 }
 
 // canLoseData reports whether member m can lose its data without harm: the cluster has a quorum, and either m has no vote, or a majority
