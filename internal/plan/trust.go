@@ -58,6 +58,7 @@ type TrustMember struct {
 	Name    string
 	InUse   bool // its Pod takes part in this plane: it runs, or may start again, with the bundle that it has
 	Answers bool // a handshake with it succeeded in this pass
+	Memory  bool // its data is in memory, so it is replaced instead of restarted
 	// Has is the bundle that its process started with, and the certificate that it presented last. The bundle is known only if it
 	// cannot change under the process: it has to be mounted from an immutable object, which the Pod names by its hash.
 	Has   Holding
@@ -91,6 +92,11 @@ type Trust struct {
 	Clients   []TrustClient
 	Published []PublishedCA
 	Grace     time.Duration // time that clients have to use a new certificate or to trust a new CA
+}
+
+// InMemory reports whether a member has its data in memory.
+func (t Trust) InMemory() bool {
+	return slices.ContainsFunc(t.Members, func(m TrustMember) bool { return m.Memory })
 }
 
 // PublishedCA is a CA that is published to clients.
@@ -262,10 +268,11 @@ func (t Trust) canReplaceLost(m TrustMember, l Leaf) bool {
 }
 
 // cannotWait reports whether m gains nothing by waiting for a certificate that all others accept. Either m presents no certificate at all,
-// or all members that have to restart have lost their certificates too, so that one of them has to go first.
+// or all members that have to restart have lost their certificates too, so that one of them has to go first. A member in
+// memory never goes first: the others would reject its certificate, and no restart could end that.
 func (t Trust) cannotWait(m TrustMember) bool {
 	bundle := t.nextBundle()
-	return !m.Has.Leaf.exists() || t.Peers && !slices.ContainsFunc(t.Members, func(o TrustMember) bool {
+	return !m.Has.Leaf.exists() || t.Peers && !m.Memory && !slices.ContainsFunc(t.Members, func(o TrustMember) bool {
 		return o.InUse && !o.Has.Bundle.equal(bundle) && !o.SecretLost
 	})
 }

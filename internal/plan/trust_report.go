@@ -81,6 +81,9 @@ func (t Trust) explainRotation(d *TrustDecision) {
 	d.Phase, d.Reason = TrustBundle, "TrustingBothCAs"
 	fresh, left := t.newCAs()
 	switch {
+	case t.InMemory() && t.rejectsRestartedMember():
+		d.Message = "members in memory cannot restart to trust the new CA, and they reject new members: restore the Secret of the previous " +
+			"CA, or restore a snapshot as a new cluster"
 	case len(d.Publish)+len(d.Restart) > 0:
 		d.Message = "old and new CA are both trusted during the change: " + t.bundleMessage(d)
 	case len(d.Give) == 0 && len(t.awaitedMembers()) == 0 && left > 0:

@@ -8,6 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // The settings change again while the Pod of a new member in memory still has its scheduling gate. That Pod can never restart. So the
@@ -48,6 +49,48 @@ func TestSettingsChangeBeforeAMemberInMemoryStarts(t *testing.T) {
 			w.verify()
 		})
 	}
+}
+
+// Earlier versions of the operator could leave a member in memory with settings that its Pod never got. These must not be recorded as the
+// ones to roll back to.
+func TestSettingsThatNeverRanInMemoryAreRolledBack(t *testing.T) {
+	w := newWorld(t, 1)
+	w.createAndSettle(1, v1alpha2.StorageMediumMemory)
+	w.kubelet.crashingVersion = "3.6.17"
+	w.setVersion("3.6.17")
+	m := &w.members()[0]
+	resource.UpdateForRestart(w.cluster(), m, m.Spec.PeerURL, false)
+	w.must(w.store.Update(t.Context(), m))
+	w.syncCache()
+	w.waitFor("the rollout has failed", func() bool { return w.reason() == "RolloutFailed" })
+	w.verify()
+}
+
+// The CA and the certificates of the peers are deleted. With new certificates the members would reject each other until they restart, which
+// they cannot do.
+func TestMembersInMemoryServeWithoutTheirSecrets(t *testing.T) {
+	w := newWorld(t, 1)
+	w.simulateTLS()
+	w.create(3, v1alpha2.StorageMediumMemory)
+	w.change(func(s *v1alpha2.EtcdClusterSpec) {
+		s.TLS = &v1alpha2.EtcdClusterTLS{Peer: &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}}}
+	})
+	w.waitFor("all members use TLS", w.readyWithTLS)
+	u, ca := newUser(w), w.secret(resource.AuthorityName(demo.Name, resource.PeerPlane))
+	u.deleteSecret(ca.Name)
+	for _, m := range w.members() {
+		u.deleteSecret(resource.LeafName(m.Name, resource.PeerPlane))
+	}
+	for range 200 {
+		if w.turn(); w.countServing() < 3 {
+			t.Fatalf("%d of 3 members serve", w.countServing())
+		}
+	}
+	u.deleteSecret(ca.Name)
+	ca.ResourceVersion = ""
+	w.must(w.store.Create(t.Context(), ca))
+	w.waitFor("the restored CA repairs the cluster", w.readyWithTLS)
+	w.verify()
 }
 
 // awaitGatedPod returns the next Pod with a scheduling gate, in the turn in which the operator has created it.

@@ -92,7 +92,7 @@ func (p *plane) buildTrustMember(m *member) plan.TrustMember {
 	t := plan.TrustMember{Name: m.name, Answers: shown != nil, FollowsSource: m.followsSource(p.kind)}
 	hash, process := resource.PodTrust(m.pod, p.cluster.Name, p.kind)
 	next, secured := resource.MemberTrust(m.object, p.kind)
-	t.InUse = process
+	t.InUse, t.Memory = process, m.object != nil && m.object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
 	if t.Given.Bundle = p.bundleFingerprints(next); !secured { // its first start with TLS takes the bundle that is published then
 		t.Given.Bundle = p.publishedFingerprints()
 	}
@@ -204,7 +204,11 @@ func (p *plane) receivesCertificate(holder string) bool {
 func (p *plane) decideJointRestart() {
 	if p.kind == resource.ClientPlane {
 		if p.isOperatorDenied() {
-			p.decision.Message += "; all running members reject the operator's certificate: they are restarted one at a time"
+			remedy := "they are restarted one at a time"
+			if p.trustInput.InMemory() {
+				remedy = "members in memory cannot restart, so restore the Secret of the previous CA"
+			}
+			p.decision.Message += "; all running members reject the operator's certificate: " + remedy
 		}
 		return
 	}
