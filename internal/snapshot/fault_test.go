@@ -324,7 +324,7 @@ func TestTheNextAgentCleansUpAfterAKilledOne(t *testing.T) {
 	for _, stopped := range []bool{true, false} {
 		t.Run(map[bool]string{true: "stopped", false: "killed"}[stopped], func(t *testing.T) {
 			f := newFaultyStore(t, server, m)
-			halfWay := f.proxy.holdAt(t, to, 30<<20)
+			halfWay, _ := f.proxy.holdAt(t, to, 30<<20)
 			c := f.child(t, task.Save, f.what, "")
 			halfWay()
 			if stopped {

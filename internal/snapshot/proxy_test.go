@@ -155,19 +155,20 @@ func cutAt(way int, offset int64, times int) func(*packet) {
 	}
 }
 
-// holdAt stops one connection once offset bytes have passed in the direction way, until the test ends. Other connections continue. The
-// returned function waits until the connection has stopped.
-func (w *faultProxy) holdAt(t *testing.T, way int, offset int64) (held func()) {
+// holdAt stops one connection once offset bytes have passed in the direction way, until release is called or the test ends. Other
+// connections continue. held waits until the connection has stopped.
+func (w *faultProxy) holdAt(t *testing.T, way int, offset int64) (held, release func()) {
 	t.Helper()
 	end, reached := make(chan struct{}), make(chan struct{})
-	t.Cleanup(func() { close(end) })
+	release = sync.OnceFunc(func() { close(end) })
+	t.Cleanup(release)
 	w.set(func(m *packet) {
 		if m.back == (way == back) && m.offset >= offset && offset > 0 {
 			m.hold, offset = end, 0
 			close(reached)
 		}
 	})
-	return func() { <-reached }
+	return func() { <-reached }, release
 }
 
 // flipAt returns a fault that changes one bit, in the byte at offset of the direction way.

@@ -2,13 +2,11 @@ package snapshot
 
 import (
 	"bytes"
-	"context"
 	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/minio/minio-go/v7"
 
@@ -243,33 +241,27 @@ func TestSavingRemovesIncompleteUploads(t *testing.T) {
 	}
 }
 
-// TestTheFirstOfTwoWritersWins: schedules of two clusters may use the same place.
+// TestTheFirstOfTwoWritersWins: schedules of two clusters may use the same place. Both uploads have begun before one of them ends.
 func TestTheFirstOfTwoWritersWins(t *testing.T) {
 	etcdtest.NeedReal(t)
 	server, m := startS3(t), startEtcd(t, "3.6.16")
 	m.put(t, 60, 1<<20)
-	f, second := newFaultyStore(t, server, m), newTestAgent(t)
-	f.proxy.set(func(m *packet) { m.delay = time.Millisecond / 2 })
-	sent := func(bytes int64) {
-		eventually(t, "send a part", func() error {
-			if f.proxy.sent() < bytes {
-				return context.DeadlineExceeded
-			}
-			return nil
-		})
+	first, second := newFaultyStore(t, server, m), newFaultyStore(t, server, m)
+	second.what.UID = "uid-2"
+	begin := func(f *faultyStore) (finish func() task.Report) {
+		halfWay, release := f.proxy.holdAt(t, to, 30<<20)
+		writer := f.child(t, task.Save, f.what, "")
+		halfWay()
+		return func() task.Report { release(); return writer.report(t) }
 	}
-	first := f.child(t, task.Save, f.what, "")
-	sent(30 << 20)
-	other := f.what
-	other.UID = "uid-2"
-	late := second.child(t, task.Save, other, "")
-	if report := first.report(t); !report.Succeeded {
+	finishFirst, finishSecond := begin(first), begin(second)
+	if report := finishFirst(); !report.Succeeded {
 		t.Errorf("the first writer got %+v", report)
 	}
-	if report := late.report(t); report.Succeeded {
+	if report := finishSecond(); report.Succeeded {
 		t.Error("the second writer succeeded too")
 	}
-	second.fails(t, task.Save, other, task.ForeignObject)
+	second.fails(t, task.Save, second.what, task.ForeignObject)
 	if left := server.uploads(t); len(left) > 0 {
 		t.Errorf("incomplete uploads remain: %v", left)
 	}
