@@ -139,12 +139,6 @@ func (w *faultProxy) cutAll() {
 	w.conns = map[net.Conn]bool{}
 }
 
-func (w *faultProxy) sent() int64 {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.passed[to]
-}
-
 // cutAt returns a fault that breaks connections once offset bytes have passed in the direction way. times limits the number of cuts.
 func cutAt(way int, offset int64, times int) func(*packet) {
 	return func(m *packet) {

@@ -92,7 +92,7 @@ func (p *plane) buildTrustMember(m *member) plan.TrustMember {
 	t := plan.TrustMember{Name: m.name, Answers: shown != nil, FollowsSource: m.followsSource(p.kind)}
 	hash, process := resource.PodTrust(m.pod, p.cluster.Name, p.kind)
 	next, secured := resource.MemberTrust(m.object, p.kind)
-	t.InUse, t.Memory = process, m.object != nil && m.object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
+	t.InUse, t.Memory = process, m.inMemory()
 	if t.Given.Bundle = p.bundleFingerprints(next); !secured { // its first start with TLS takes the bundle that is published then
 		t.Given.Bundle = p.publishedFingerprints()
 	}

@@ -57,6 +57,10 @@ func (p *plane) isPrepared(m *member) bool {
 	return m.object == nil || next && (runs || m.pod == nil)
 }
 
+func (m *member) inMemory() bool {
+	return m.object != nil && m.object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
+}
+
 // listensSecured reports whether other members need TLS to connect to m, now or after its next start.
 func (m *member) listensSecured() bool {
 	return m.object != nil && resource.IsSecure(m.object.Spec.PeerURL) || resource.RequiresTLSFromPeers(m.pod)
