@@ -141,8 +141,8 @@ func TestSnapshotsAreTakenVerifiedDownloadedAndDeleted(t *testing.T) {
 		t.Helper()
 		d.Expect(d.runPlugin(args...)).To(gomega.ContainSubstring(want))
 	}
-	says("first is complete after ", "snapshot", "create", d.name, "--name", "first", "--wait", "--compress", "--to", "s3://"+at.Bucket+"/by-hand",
-		"--endpoint", at.Endpoint, "--credentials", "s3", "--ca", "s3", "--region", at.Region)
+	says("first is complete after ", "snapshot", "create", d.name, "--name", "first", "--wait", "--compress",
+		"--to", "s3://"+at.Bucket+"/by-hand", "--endpoint", at.Endpoint, "--credentials", "s3", "--ca", "s3", "--region", at.Region)
 	says("second is complete after ", "snapshot", "create", d.name, "--name", "second", "--wait")
 	says("s3://"+at.Bucket+"/by-hand/first.db.zst", "snapshot", "list", d.name)
 	says("second is verified: ", "snapshot", "verify", "second", "--wait")

@@ -2,6 +2,7 @@ package bed
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"os"
@@ -41,13 +42,27 @@ func Flip(path string, offset int64, n int) error {
 	})
 }
 
-// FlipLog damages a record near the beginning of the write-ahead log segment, where the oldest entries are.
+// FlipLog damages a record near the beginning of the write-ahead log segment, where the oldest entries are. It changes only the
+// last bytes, which belong to the payload, so that the checksum fails. etcd would take a damaged length for a torn write: it would drop the
+// rest of the log, and start.
 func FlipLog(volume string) error {
 	path, err := Log(volume)
 	if err != nil {
 		return err
 	}
-	return Flip(path, 2000, 8)
+	log, err := os.ReadFile(path)
+	if err != nil {
+		return fmt.Errorf("read the write-ahead log: %w", err)
+	}
+	// A record follows its length, in the lower 56 of 64 bits, and is padded to a multiple of 8 bytes (etcd: decodeFrameSize).
+	for at := 0; at+8 <= len(log); {
+		size := int(binary.LittleEndian.Uint64(log[at:]) & (1<<56 - 1))
+		if at >= 1000 && size >= 32 {
+			return Flip(path, int64(at+size), 8)
+		}
+		at += 8 + (size+7)&^7
+	}
+	return fmt.Errorf("find a record in %s: %w", path, ErrNotThere)
 }
 
 // ScrambleDatabase inverts the two meta pages, without which nothing in the database can be found.
