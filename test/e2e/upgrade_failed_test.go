@@ -42,7 +42,10 @@ func TestVersionThatCannotReadTheDataAffectsOneMember(t *testing.T) {
 func TestUpgradeIsRolledBackOnAFullVolume(t *testing.T) {
 	parallel(t, 3)
 	w := newBusyCluster(t, 3, withStorageClass("fixed", "300Mi"))
-	before := w.identity()
+	before, nodes := w.identity(), map[string]string{}
+	for _, p := range w.pods() {
+		nodes[p.Name] = p.Spec.NodeName
+	}
 	w.change(withVersion("3.7.3"))
 	var victim string
 	w.await("the first member gets the new version", func() {
@@ -53,9 +56,13 @@ func TestUpgradeIsRolledBackOnAFullVolume(t *testing.T) {
 		}
 		w.Expect(victim).NotTo(gomega.BeEmpty())
 	})
-	node, dir := w.pod(victim).Spec.NodeName, w.volumeDir(victim)
-	w.Expect(testbed.FillVolume(w.ctx, node, dir)).To(gomega.Succeed())
-	w.growDatabase()
+	node, dir := nodes[victim], w.volumeDir(victim)
+	w.withoutPod(victim, func() { // etcd frees and allocates space when it stops and starts
+		w.Expect(testbed.FillVolume(w.ctx, node, dir)).To(gomega.Succeed())
+		// A failed start can free the unused 64 MB of a log segment. Log and database together need more than that for 40 MiB.
+		w.growDatabase()
+		w.growDatabase()
+	})
 	w.await("the version is rolled back", func() {
 		w.Expect(w.get().Status.Rollout).To(gomega.HaveField("Failed.Reason", v1alpha2.FailureDiskFull))
 		for _, m := range w.members() {
