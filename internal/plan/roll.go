@@ -18,7 +18,7 @@ func isRestarting(m Member) bool {
 	return needsNewPod(m) && !m.OnDelete && (!m.LacksCertificate || m.Stopping)
 }
 
-// needsNewPod reports whether m gets settings that its EtcdMember has already as soon as its Pod is deleted.
+// needsNewPod reports whether the Pod of m is older than the settings in its EtcdMember, and a new Pod would apply them.
 func needsNewPod(m Member) bool { return m.PodOutdated && !m.CannotRestart && !m.Leaving && !m.Stopped }
 
 // awaitsPodDeletion reports whether m gets its new settings when a person deletes its Pod.

@@ -94,8 +94,7 @@ type Trust struct {
 	Grace     time.Duration // time that clients have to use a new certificate or to trust a new CA
 }
 
-// InMemory reports whether a member has its data in memory.
-func (t Trust) InMemory() bool {
+func (t Trust) hasMemoryMember() bool {
 	return slices.ContainsFunc(t.Members, func(m TrustMember) bool { return m.Memory })
 }
 

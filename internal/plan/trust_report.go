@@ -81,7 +81,7 @@ func (t Trust) explainRotation(d *TrustDecision) {
 	d.Phase, d.Reason = TrustBundle, "TrustingBothCAs"
 	fresh, left := t.newCAs()
 	switch {
-	case t.InMemory() && t.rejectsRestartedMember():
+	case t.hasMemoryMember() && t.rejectsRestartedMember():
 		d.Message = "members in memory cannot restart to trust the new CA, and they reject new members: restore the Secret of the previous " +
 			"CA, or restore a snapshot as a new cluster"
 	case len(d.Publish)+len(d.Restart) > 0:
@@ -102,6 +102,15 @@ func (t Trust) explainRotation(d *TrustDecision) {
 			d.Message += fmt.Sprintf("; the previous CA stays trusted, because there is no other certificate for %s", joinNames(held))
 		}
 	}
+}
+
+// ExplainRejectedOperator says what ends the state in which all running members reject the operator's certificate.
+func (t Trust) ExplainRejectedOperator() string {
+	const problem = "all running members reject the operator's certificate: "
+	if t.hasMemoryMember() {
+		return problem + "members in memory cannot restart, so restore the Secret of the previous CA"
+	}
+	return problem + "they are restarted one at a time"
 }
 
 // membersOfFormerSource returns the members that present a certificate of a CA that is no longer wanted, and cannot get another one without

@@ -155,3 +155,11 @@ func parseLeaf(text string) Leaf {
 	}
 	return l
 }
+
+func TestARejectedOperatorIsNotPromisedRestartsOfMembersInMemory(t *testing.T) {
+	for memory, want := range map[bool]string{false: "restarted one at a time", true: "restore the Secret of the previous CA"} {
+		if got := (Trust{Members: []TrustMember{{}, {Memory: memory}}}).ExplainRejectedOperator(); !strings.HasSuffix(got, want) {
+			t.Errorf("in memory %t: got %q, want it to end with %q", memory, got, want)
+		}
+	}
+}

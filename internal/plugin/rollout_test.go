@@ -1,6 +1,7 @@
 package plugin
 
 import (
+	"testing"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -10,8 +11,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// upgrading returns a cluster that is being upgraded from 3.6.16 to 3.7.3. The first n followers already run the new version. This file
-// has no tests: its other functions turn this cluster into the stages of a rollout that golden_test.go renders.
+// upgrading returns a cluster that is being upgraded from 3.6.16 to 3.7.3. The first n followers already run the new version. Other
+// functions turn this cluster into the stages of a rollout that golden_test.go renders.
 func upgrading(n int) *observe.State {
 	s := demoState(3)
 	for i, m := range s.Members {
@@ -97,6 +98,17 @@ func reportReason(s *observe.State, stalled metav1.ConditionStatus, reason, mess
 			c.Status, c.Reason, c.Message = metav1.ConditionFalse, reason, message
 		case v1alpha2.ConditionStalled:
 			c.Status = stalled
+		}
+	}
+}
+
+func TestAnOutdatedMemberInMemoryWaitsForItsReplacement(t *testing.T) {
+	for _, strategy := range []v1alpha2.UpdateStrategyType{"", v1alpha2.UpdateOnDelete} {
+		o := observationOf(demoState(3))
+		o.cluster.Spec.UpdateStrategy.Type = strategy
+		o.planned.Members[1].PodOutdated, o.planned.Members[1].CannotRestart = true, true
+		if got := turnOf(o, 1, false); got != TurnLater {
+			t.Errorf("strategy %q: the turn is %q, want %q", strategy, got, TurnLater)
 		}
 	}
 }

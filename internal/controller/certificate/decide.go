@@ -204,11 +204,7 @@ func (p *plane) receivesCertificate(holder string) bool {
 func (p *plane) decideJointRestart() {
 	if p.kind == resource.ClientPlane {
 		if p.isOperatorDenied() {
-			remedy := "they are restarted one at a time"
-			if p.trustInput.InMemory() {
-				remedy = "members in memory cannot restart, so restore the Secret of the previous CA"
-			}
-			p.decision.Message += "; all running members reject the operator's certificate: " + remedy
+			p.decision.Message += "; " + p.trustInput.ExplainRejectedOperator()
 		}
 		return
 	}
