@@ -266,7 +266,7 @@ func (f formats) hashes() {
 func (f formats) launcher(t *testing.T) {
 	for _, r := range []launcher.Reason{
 		launcher.ForeignData, launcher.DataLost, launcher.DataUnreadable, launcher.RestoreFailed,
-		launcher.StartupCheckFailed, launcher.StartupCheckTimedOut,
+		launcher.StartupCheckFailed, launcher.StartupCheckTimedOut, launcher.CorruptLog,
 	} {
 		f.add("exit", r, r.ExitCode())
 	}

@@ -76,6 +76,9 @@ func (l Launcher) checkAndRecord() error {
 	if err := l.Volume.checkDatabase(); err != nil {
 		return err
 	}
+	if err := l.Volume.CheckLog(); err != nil {
+		return err
+	}
 	l.Volume.removeUnfinishedCopies()
 	if err := l.claimData(found); err != nil {
 		return err

@@ -389,7 +389,7 @@ func TestARefusalIsOneLineOfJSON(t *testing.T) {
 }
 
 func TestEachReasonHasItsExitCode(t *testing.T) {
-	for reason, code := range map[Reason]int{ForeignData: 41, DataLost: 42, DataUnreadable: 43, RestoreFailed: 44} {
+	for reason, code := range map[Reason]int{ForeignData: 41, DataLost: 42, DataUnreadable: 43, RestoreFailed: 44, CorruptLog: 47} {
 		if got := reason.ExitCode(); got != code {
 			t.Errorf("%s has exit code %d", reason, got)
 		}

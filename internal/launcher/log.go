@@ -10,16 +10,21 @@ import (
 )
 
 // These constants describe etcd's write-ahead log (go.etcd.io/etcd/server/v3/storage/wal, encoder.go and walpb.Record). A log is a sequence
-// of frames. A frame is a length of 8 bytes, whose highest byte holds the size of the padding, followed by a record that begins with its
-// type. A new log contains a checksum, metadata and an empty snapshot.
+// of frames. A frame is a length of 8 bytes, whose highest byte holds the size of the padding, followed by a record: its type, a checksum
+// and its data. A new log contains a checksum, metadata and an empty snapshot.
 const (
 	frameHead    = 8
 	frameLength  = 1<<56 - 1
 	framePadded  = 1 << 63
 	framePadding = 7 << 56
 
-	typeField      = 0x08
+	typeField     = 0x08
+	checksumField = 0x10
+	dataField     = 0x1a
+
 	recordMetadata = 1
+	recordEntry    = 2
+	recordState    = 3
 	recordChecksum = 4
 	recordSnapshot = 5
 )

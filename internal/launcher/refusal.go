@@ -13,6 +13,7 @@ const (
 	ForeignData    Reason = "ForeignData"    // the data belongs to another member, cluster or volume
 	DataLost       Reason = "DataLost"       // the member's own data is missing or incomplete
 	DataUnreadable Reason = "DataUnreadable" // the volume cannot be read or written, so the state of the data is unknown
+	CorruptLog     Reason = "CorruptLog"     // the write-ahead log is damaged in a part that etcd had flushed
 	RestoreFailed  Reason = "RestoreFailed"  // the snapshot could not be restored; the volume is unchanged
 
 	StartupCheckFailed   Reason = "RehearsalFailed" // in a startup check, etcd did not start with the new settings; no member is affected
@@ -34,6 +35,8 @@ func (r Reason) ExitCode() int {
 		return 45
 	case StartupCheckTimedOut:
 		return 46
+	case CorruptLog:
+		return 47
 	}
 	return 1
 }

@@ -68,8 +68,8 @@ var EvidenceClasses = []Evidence{
 	},
 	{
 		Reason: "CorruptLog", Remedy: Replace, DataLost: true, Times: repeatedCrashes,
-		Doc: "etcd cannot read its write-ahead log, or a part of it is missing. One crash is enough if a checksum or the other " +
-			"members prove the damage.",
+		Doc: "etcd cannot read its write-ahead log, or a part of it is missing. One crash is enough if a checksum, the other " +
+			"members or the launcher (exit code 47) prove the damage.",
 	},
 	{
 		Reason: "CorruptDatabase", Remedy: Replace, DataLost: true, Times: repeatedCrashes,

@@ -105,6 +105,7 @@ var launcherExitCodes = map[int32]string{
 	42: v1alpha2.FailureDataLost,
 	43: v1alpha2.FailureDataUnreadable,
 	44: v1alpha2.FailureRestore,
+	47: v1alpha2.FailureCorruptLog,
 }
 
 // launcherFailure returns the failure that the launcher reported, or "" if the exit came from etcd itself.
@@ -219,11 +220,11 @@ func reasonInLog(tail string) string {
 	return ""
 }
 
-// conclusivePatterns show damage that another start cannot change: a wrong checksum, or missing entries that other
-// members rely on.
+// conclusivePatterns show damage that another start cannot change: a wrong checksum, missing entries that other
+// members rely on, or damage that the launcher has found.
 var conclusivePatterns = map[string][]string{
 	v1alpha2.FailureCorruptDatabase: {"invalid database"},
-	v1alpha2.FailureCorruptLog:      {"crc mismatch", "Was the raft log corrupted"},
+	v1alpha2.FailureCorruptLog:      {"crc mismatch", "Was the raft log corrupted", `"reason":"CorruptLog"`},
 }
 
 // isConclusive reports whether a single exit with this log proves the failure.

@@ -87,6 +87,8 @@ func TestTheFailureOfAMemberIsDerivedFromTheStatusOfItsPod(t *testing.T) {
 		{"lost data, in back-off", status(backOff, exited(42, "etcd-launcher: waiting\n"+dataLostOutput), 1), dataLost(1, 1)},
 		{"lost data, and the next attempt is running", status(running, exited(42, dataLostOutput), 3), dataLost(1, 2)},
 		{"lost data, but etcd has started since", status(running, exited(42, dataLostOutput), 9), nil},
+		{"the launcher reports a damaged log", status(exited(47, `{"reason":"CorruptLog","message":"damaged","volume":"v"}`), noState, 0),
+			&v1alpha2.MemberFailure{Reason: v1alpha2.FailureCorruptLog, Message: "damaged", ExitCode: new(int32(47)), Times: 1, Proven: true}},
 		{"the launcher's exit code without its report", status(exited(42, "killed"), noState, 0), nil},
 		{"exited once, for an unknown cause", status(exited(1, crashOutput), noState, 0), nil},
 		{"keeps exiting", status(backOff, exited(1, crashOutput), 2), crashing(1, "discovery failed: something new")},

@@ -15,6 +15,8 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"go.uber.org/zap"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/cozystack/etcd-operator/internal/launcher"
 )
 
 // ErrDamaged: the log or the database cannot be read.
@@ -54,11 +56,23 @@ func readLog(dir string) (end logEnd, err error) {
 		}
 		parts[i], end.writtenAt = fileutil.NewFileReader(file), info.ModTime()
 	}
+	if err := checkLog(dir); err != nil {
+		return logEnd{}, err
+	}
 	err = end.read(wal.NewDecoder(parts...))
 	if err == nil && end.index == 0 { // a learner that has not received anything yet, or a log that was cut off
 		err = fmt.Errorf("%w: the write-ahead log has no entries", ErrDamaged)
 	}
 	return end, err
+}
+
+// checkLog finds the damage that etcd's decoder takes for the end of the log. A recovery would otherwise count a part of a log as whole.
+func checkLog(dir string) error {
+	err := launcher.Volume{DataDir: dir}.CheckLog()
+	if refusal := (*launcher.Refusal)(nil); errors.As(err, &refusal) && refusal.Reason == launcher.CorruptLog {
+		return fmt.Errorf("%w: %s", ErrDamaged, refusal.Message)
+	}
+	return err
 }
 
 func (e *logEnd) read(log wal.Decoder) (err error) {

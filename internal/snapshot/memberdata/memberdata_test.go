@@ -9,6 +9,7 @@ import (
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/server/v3/storage/wal"
+	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
 	"google.golang.org/protobuf/proto"
@@ -82,6 +83,27 @@ func TestReadLogFindsTheLastCompleteEntry(t *testing.T) {
 	}
 	if _, err := Inspect(t.TempDir()); !errors.Is(err, ErrDamaged) {
 		t.Errorf("an empty volume: got %v, want ErrDamaged", err)
+	}
+}
+
+func TestALogWithADamagedLengthDoesNotCountAsAShorterOne(t *testing.T) {
+	dir := writeLog(t, 2, 2, 2)
+	w, err := wal.Open(zap.NewNop(), logDir(dir), &walpb.Snapshot{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, state, _, err := w.ReadAll()
+	second := 0 // offset of the second write
+	changeLog(t, dir, func(log []byte) []byte { second = (len(log) + 7) &^ 7; return log })
+	for index := range uint64(5) {
+		err = errors.Join(err, w.Save(state, []*raftpb.Entry{{Term: new(uint64(2)), Index: new(4 + index)}}))
+	}
+	if err := errors.Join(err, w.Close()); err != nil {
+		t.Fatal(err)
+	}
+	changeLog(t, dir, func(log []byte) []byte { log[second+4] ^= 1; return log })
+	if end, err := readLog(dir); !errors.Is(err, ErrDamaged) {
+		t.Errorf("the last entry is %d, with error %v; want ErrDamaged", end.index, err)
 	}
 }
 
