@@ -69,6 +69,8 @@ func findDamage(path string) (int64, error) {
 			sawEntry = true
 		case kind == recordState:
 			sawFlush = sawEntry
+		case kind == recordSnapshot: // etcd flushes after each
+			sawFlush = true
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"go.etcd.io/etcd/server/v3/storage/wal"
+	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
 )
@@ -84,7 +85,7 @@ func valuesOf(sizes ...int) (values [][]byte) {
 }
 
 func TestALogWithAnIncompleteLastWriteIsAccepted(t *testing.T) {
-	// A client can store anything, even a log. Its records must not count, wherever they lie.
+	// A client can store anything, even a log. Its records must not count as those of the member.
 	last, inner := valuesOf(0, 30, 700, 5), saveLog(t, valuesOf(1), valuesOf(2), valuesOf(3), valuesOf(4))
 	withLogs := slices.Clone(last)
 	for shift := range 8 {
@@ -150,5 +151,22 @@ func TestAnIntactLogOfSeveralFilesIsAccepted(t *testing.T) {
 		if err := v.CheckLog(); err != nil {
 			t.Fatalf("after write %d: %v", i, err)
 		}
+	}
+}
+
+func TestASnapshotRecordProvesAFlush(t *testing.T) {
+	l := saveLog(t, valuesOf(1), valuesOf(2))
+	w, err := wal.Open(zap.NewNop(), l.walDir(), &walpb.Snapshot{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, state, _, err := w.ReadAll()
+	snapshot := &walpb.Snapshot{Index: new(uint64(9000)), Term: new(uint64(2)), ConfState: &raftpb.ConfState{}}
+	if err := errors.Join(err, w.SaveSnapshot(snapshot), w.Save(state, nil), w.Close()); err != nil {
+		t.Fatal(err)
+	}
+	l.readUsedPart(t)
+	if !l.isRefused(t, func(text []byte) []byte { text[l.flushed[0]+4] ^= 1; return text }) {
+		t.Error("the log is accepted, although etcd would drop its snapshot")
 	}
 }

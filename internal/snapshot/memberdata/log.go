@@ -29,6 +29,7 @@ var errNoLog = fmt.Errorf("%w: the data directory has no write-ahead log of etcd
 type logEnd struct {
 	clusterID, memberID, term, index uint64
 	writtenAt                        time.Time
+	files                            int // how many files of the log were read
 }
 
 func logDir(dir string) string { return filepath.Join(dir, "member", "wal") }
@@ -59,9 +60,12 @@ func readLog(dir string) (end logEnd, err error) {
 	if err := checkLog(dir); err != nil {
 		return logEnd{}, err
 	}
-	err = end.read(wal.NewDecoder(parts...))
-	if err == nil && end.index == 0 { // a learner that has not received anything yet, or a log that was cut off
+	switch err = end.read(wal.NewDecoder(parts...)); {
+	case err != nil:
+	case end.index == 0: // a learner that has not received anything yet, or a log that was cut off
 		err = fmt.Errorf("%w: the write-ahead log has no entries", ErrDamaged)
+	case end.files < len(names):
+		err = fmt.Errorf("%w: the write-ahead log breaks off in file %d of %d", ErrDamaged, end.files, len(names))
 	}
 	return end, err
 }
@@ -114,7 +118,8 @@ func (e *logEnd) add(log wal.Decoder, record *walpb.Record) error {
 		if at.GetIndex() > e.index {
 			e.term, e.index = at.GetTerm(), at.GetIndex()
 		}
-	case wal.CrcType:
+	case wal.CrcType: // the first record of each file
+		e.files++
 		if sum := log.LastCRC(); sum != 0 && record.Validate(sum) != nil {
 			return fmt.Errorf("%w: a checksum in the write-ahead log is wrong", ErrDamaged)
 		}

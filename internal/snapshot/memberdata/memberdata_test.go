@@ -9,7 +9,6 @@ import (
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/server/v3/storage/wal"
-	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
 	"google.golang.org/protobuf/proto"
@@ -87,23 +86,43 @@ func TestReadLogFindsTheLastCompleteEntry(t *testing.T) {
 }
 
 func TestALogWithADamagedLengthDoesNotCountAsAShorterOne(t *testing.T) {
-	dir := writeLog(t, 2, 2, 2)
-	w, err := wal.Open(zap.NewNop(), logDir(dir), &walpb.Snapshot{})
+	defer func(size int64) { wal.SegmentSizeBytes = size }(wal.SegmentSizeBytes)
+	wal.SegmentSizeBytes = 4096
+	dir := t.TempDir()
+	w, err := wal.Create(zap.NewNop(), logDir(dir), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, state, _, err := w.ReadAll()
-	second := 0 // offset of the second write
-	changeLog(t, dir, func(log []byte) []byte { second = (len(log) + 7) &^ 7; return log })
-	for index := range uint64(5) {
-		err = errors.Join(err, w.Save(state, []*raftpb.Entry{{Term: new(uint64(2)), Index: new(4 + index)}}))
+	for i := range uint64(70) {
+		entry := &raftpb.Entry{Term: new(uint64(2)), Index: new(i + 1), Data: make([]byte, 100)}
+		err = errors.Join(err, w.Save(&raftpb.HardState{Term: entry.Term, Commit: entry.Index}, []*raftpb.Entry{entry}))
 	}
-	if err := errors.Join(err, w.Close()); err != nil {
-		t.Fatal(err)
+	names, _ := filepath.Glob(filepath.Join(logDir(dir), "*.wal"))
+	if err := errors.Join(err, w.Close()); err != nil || len(names) != 3 {
+		t.Fatalf("want a log of 3 files, got %v: %v", names, err)
 	}
-	changeLog(t, dir, func(log []byte) []byte { log[second+4] ^= 1; return log })
-	if end, err := readLog(dir); !errors.Is(err, ErrDamaged) {
-		t.Errorf("the last entry is %d, with error %v; want ErrDamaged", end.index, err)
+	for _, name := range names {
+		intact, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		damaged, at := slices.Clone(intact), 0
+		for range 6 { // these records are shorter than 256 bytes, and padded to a multiple of 8
+			at += 8 + (int(intact[at])+7)&^7
+		}
+		damaged[at+4] ^= 1
+		if err := os.WriteFile(name, damaged, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if end, err := readLog(dir); !errors.Is(err, ErrDamaged) {
+			t.Errorf("%s: the last entry is %d, with error %v; want ErrDamaged", filepath.Base(name), end.index, err)
+		}
+		if err := os.WriteFile(name, intact, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if end, err := readLog(dir); err != nil || end.index != 70 {
+		t.Errorf("the intact log ends with entry %d, with error %v", end.index, err)
 	}
 }
 
