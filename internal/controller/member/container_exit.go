@@ -188,8 +188,10 @@ var logPatterns = []struct {
 		// After a memory fault the log has only stack traces. These functions read the database at the start.
 		"bbolt.(*DB).freepages", "mvcc.restoreIntoIndex",
 	}},
+	// Before etcd drops an incomplete last write, it copies the whole file. It logs the lack of space for that only as a warning.
+	{v1alpha2.FailureDiskFull, []string{"failed to repair WAL"}},
 	{v1alpha2.FailureCorruptLog, []string{
-		"walpb: ", "wal: ", `"error":"proto:`, "failed to open WAL", "failed to read WAL", "failed to repair WAL",
+		"walpb: ", "wal: ", `"error":"proto:`, "failed to open WAL", "failed to read WAL",
 		"Was the raft log corrupted", "cannot use none as id",
 	}},
 	{v1alpha2.FailureDiskFull, []string{"failed to create WAL"}}, // the launcher has checked that the volume is writable

@@ -53,6 +53,7 @@ var recordedExits = map[string]struct {
 	"disk-small":        {v1alpha2.FailureDiskFull, "failed to create WAL"},
 	"disk-full":         {v1alpha2.FailureDiskFull, "the volume is full"},
 	"disk-full-restart": {v1alpha2.FailureDiskFull, "the volume is full"},
+	"disk-full-torn":    {v1alpha2.FailureDiskFull, "the volume is full: failed to repair WAL"},
 
 	"join-not-added": {v1alpha2.FailureMembershipMoved, "member count is unequal"},
 	"join-moved":     {v1alpha2.FailureMembershipMoved, "member count is unequal"},
