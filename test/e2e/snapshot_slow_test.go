@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// TestSlowStoreStopsNoWrites takes a snapshot while the store accepts only 1 MB/s and all data is overwritten several times.
+// TestSlowStoreStopsNoWrites takes a snapshot while the store accepts only 16 KiB/s and all data is overwritten twice.
 // etcd's quota is twice the size of the data. If the snapshot prevented etcd from reusing freed space, the database would exceed
 // the quota.
 func TestSlowStoreStopsNoWrites(t *testing.T) {
@@ -39,14 +39,17 @@ func TestSlowStoreStopsNoWrites(t *testing.T) {
 		write()
 	}
 	_, relay, at := c.newRelayedBucket()
-	relay.Slow(1 << 20)
+	relay.Slow(16 << 10)
 	c.createSnapshot("now", at, nil)
-	c.awaitAgent("now", "save")
-	for c.snapshot("now").Status.Phase != v1alpha2.SnapshotComplete {
+	c.await("etcd has sent the snapshot to the agent", func() { // until then, even a fast store would let the database grow
+		c.Expect(testbed.Logs(c.ctx, &c.pods()[0])).To(gomega.ContainSubstring("successfully sent database snapshot to client"))
+	})
+	for written < 3*keys {
 		write()
-		time.Sleep(100 * time.Millisecond)
+		time.Sleep(100 * time.Millisecond) // etcd frees pages with each commit
 	}
-	t.Logf("%d MiB were written during the snapshot", written-keys)
-	c.Expect(written).To(gomega.BeNumerically(">", 3*keys), "the snapshot completed too early: the store was not slow")
+	c.Expect(c.snapshot("now").Status.Phase).NotTo(gomega.Equal(v1alpha2.SnapshotComplete), "the store was not slow")
+	relay.Slow(0)
+	c.awaitComplete("now")
 	c.awaitReady(1)
 }
