@@ -7,6 +7,7 @@ cd "$(dirname "$0")/.."
 
 began=$SECONDS
 declare -a report
+complete=
 logs=.testbed/logs/tests
 
 # slowest lists the slowest tests from the events of "go test -json". It subtracts the time that an end-to-end test waited until the testbed
@@ -23,6 +24,7 @@ slowest() {
 
 finish() {
 	local code=$?
+	[ $code != 0 ] || [ -n "$complete" ] || code=1 # After a signal, $? is that of the last command that has ended.
 	set +e # The summary does not decide whether the tests passed.
 	printf '\n== %s after %d s ==\n' "$([ $code = 0 ] && echo PASSED || echo FAILED)" $((SECONDS - began))
 	printf '%s\n' "${report[@]}"
@@ -59,3 +61,4 @@ section "charts and workflows"         target lint-manifests
 section "contract: etcd"               target test-contract
 section "testbed: up, with the operator" target testbed-up deploy
 section "end to end"                   target e2e
+complete=1
