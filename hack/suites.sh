@@ -19,8 +19,14 @@ suites() { # function
 	done 9<hack/suites.txt
 }
 
+is_tree_of() { # commit: reports whether the working tree has exactly the code of the commit
+	[ -z "$(git status --porcelain -- . ':!test/results')" ] && git diff --quiet "$1" -- . ':!test/results'
+}
+
 run() { # name, command
-	local name=$1 command=$2 start=$SECONDS
+	local name=$1 command=$2 start=$SECONDS commit clean=1
+	commit=$(git rev-parse --short=12 HEAD)
+	is_tree_of "$commit" || clean=
 	printf '\n== %s: %s ==\n' "$name" "$command"
 	if [[ $command =~ e2e|testbed && -z ${deployed:-} ]]; then
 		make --no-print-directory testbed-up deploy
@@ -30,15 +36,15 @@ run() { # name, command
 		failed+=" $name"
 		return
 	fi
-	if [ -n "$(git status --porcelain -- . ':!test/results')" ]; then
-		echo "$name passed; this is not recorded, because the tree has uncommitted changes"
+	if [ -z "$clean" ] || ! is_tree_of "$commit"; then
+		echo "$name passed; this is not recorded, because the tree had uncommitted changes, or changed during the run"
 		return
 	fi
 	mkdir -p "$(dirname "$results")"
 	touch "$results"
 	{
 		grep -v "^$name " "$results" || true
-		printf '%s %s %s %d s\n' "$name" "$(git rev-parse --short=12 HEAD)" "$(date -u +%F)" $((SECONDS - start))
+		printf '%s %s %s %d s\n' "$name" "$commit" "$(date -u +%F)" $((SECONDS - start))
 	} | sort >"$results.new"
 	mv "$results.new" "$results"
 }
