@@ -28,9 +28,9 @@ run() { # name, command
 	commit=$(git rev-parse --short=12 HEAD)
 	is_tree_of "$commit" || clean=
 	printf '\n== %s: %s ==\n' "$name" "$command"
-	if [[ $command =~ e2e|testbed && -z ${deployed:-} ]]; then
+	# Before every suite, because the tree may have changed, and a suite that was cut off may have left another operator.
+	if [[ $command =~ e2e|testbed ]]; then
 		make --no-print-directory testbed-up deploy
-		deployed=1
 	fi
 	if ! bash -c "$command"; then
 		failed+=" $name"
