@@ -7,6 +7,9 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
+# With these variables, a suite would run fewer tests, ignore failures ("make -i") or use another cluster than the testbed.
+unset ARGS MORE FAULTS N WORLDS MAKEFLAGS KUBECONFIG
+
 results=test/results/suites.txt
 base=${BASE:-origin/main}
 

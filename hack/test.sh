@@ -44,7 +44,8 @@ section() { # name, command...
 	report[-1]=$(printf '%5d s  %s' $((SECONDS - start)) "$name")
 }
 
-target() { env -u KUBECONFIG make --no-print-directory "$@"; }
+# With these variables, a part would run other tests, ignore failures ("make -i") or use another cluster than the testbed.
+target() { env -u ARGS -u MORE -u SUITE -u MAKEFLAGS -u KUBECONFIG make --no-print-directory "$@"; }
 
 if [ -z "${KEEP:-}" ]; then
 	echo "The tests begin with an empty testbed: .testbed/ is deleted, except for programs and logs. Use KEEP=1 to keep it."
