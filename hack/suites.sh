@@ -90,8 +90,13 @@ change)
 	suites among
 	;;
 all)
-	wanted=${ONLY:-}
-	[ -n "$wanted" ] || suites named
+	suites named
+	for name in ${ONLY:-}; do
+		[[ "$wanted " != *" $name "* ]] || continue
+		echo "test-full: there is no suite \"$name\": set ONLY to some of these, separated by spaces:$wanted" >&2
+		exit 2
+	done
+	wanted=${ONLY:-$wanted}
 	suites among
 	;;
 outdated)
