@@ -52,6 +52,11 @@ run() { # name, command
 	mv "$results.new" "$results"
 }
 
+# paths_since lists the paths that differ from a commit, with untracked files and both names of a renamed file. -z turns off quoting.
+paths_since() { # commit
+	{ git diff -z --name-only --no-renames "$1" && git ls-files -z --others --exclude-standard; } | tr '\0' '\n'
+}
+
 changed() { # name, command, paths: selects the suite if one of its paths has changed
 	local why
 	why=$(grep -E "$3" <<<"$paths_changed" | head -n 3 | tr '\n' ' ') || true
@@ -70,7 +75,7 @@ outdated() { # name, command, paths
 	local commit
 	read -r _ commit _ < <(grep "^$1 " "$results" 2>/dev/null) || true
 	# grep -q would close the pipe early, and pipefail would count the killed git as a failure.
-	if ! git cat-file -e "${commit:-none}" 2>/dev/null || git diff --name-only "$commit" | grep -E "$3" >/dev/null; then
+	if ! git cat-file -e "${commit:-none}" 2>/dev/null || paths_since "$commit" | grep -E "$3" >/dev/null; then
 		wanted+=" $1"
 	fi
 }
@@ -83,7 +88,7 @@ change)
 		echo "test-change: there is no $base to compare with: set BASE to the commit before your changes" >&2
 		exit 2
 	fi
-	paths_changed=$(git diff --name-only "$since" && git ls-files --others --exclude-standard)
+	paths_changed=$(paths_since "$since")
 	suites changed
 	[ -n "$wanted" ] || echo "The changes since $base need no suite: \"make test\" is enough."
 	[ -z "${DRY:-}" ] || exit 0
