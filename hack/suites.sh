@@ -89,7 +89,7 @@ change)
 		exit 2
 	fi
 	paths_changed=$(paths_since "$since")
-	suites changed
+	[ -z "$paths_changed" ] || suites changed
 	[ -n "$wanted" ] || echo "The changes since $base need no suite: \"make test\" is enough."
 	[ -z "${DRY:-}" ] || exit 0
 	suites among
