@@ -13,12 +13,18 @@ unset ARGS MORE FAULTS N WORLDS MAKEFLAGS KUBECONFIG
 results=test/results/suites.txt
 base=${BASE:-origin/main}
 
+# test_files prints "|^path$" for each file with an end-to-end test of a suite, to extend the pattern of its paths.
+test_files() { # name
+	awk -v key="\"$1\":" '/^\t"/ { suite = $1 } suite == key' test/e2e/suites.go | grep -o '"Test[^"]*' | sed 's/"/^func /; s/$/(/' |
+		grep -lf - test/e2e/*_test.go | sed 's/.*/|^&$/' | tr -d '\n' || true
+}
+
 # suites calls a function for each suite, with its name, command and paths.
 suites() { # function
 	local name command paths
 	while IFS=';' read -r -u 9 name command paths; do
 		case $name in '#'* | '') continue ;; esac
-		"$1" "$name" "${command# }" "${paths# }"
+		"$1" "$name" "${command# }" "${paths# }$(test_files "$name")"
 	done 9<hack/suites.txt
 }
 
