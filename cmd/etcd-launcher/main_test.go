@@ -12,6 +12,12 @@ import (
 // asNobody builds the launcher, and returns the settings to run it without root's rights, because root can read and write everything.
 func asNobody(t *testing.T) (binary string, as *syscall.SysProcAttr, owner int) {
 	t.Helper()
+	// Makes the cached result of go test depend on the launcher's source files. An import does not: the linker drops unused code.
+	for _, source := range []string{".", "../../internal/launcher", "../../internal/launcher/etcdctl", "../../internal/version"} {
+		if _, err := os.ReadDir(source); err != nil {
+			t.Fatal(err)
+		}
+	}
 	dir := t.TempDir()
 	binary = filepath.Join(dir, "etcd-launcher")
 	build := exec.Command("go", "build", "-o", binary, ".")

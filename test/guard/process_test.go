@@ -30,8 +30,11 @@ func etcdProgram(t *testing.T, version string) string {
 func buildLauncher(t *testing.T) string {
 	t.Helper()
 	const source = "../../cmd/etcd-launcher"
-	if _, err := os.ReadDir(source); err != nil { // makes the cached result of go test depend on the launcher's source files
-		t.Fatal(err)
+	// Makes the cached result of go test depend on the launcher's source files. An import does not: the linker drops unused code.
+	for _, dir := range []string{source, "../../internal/launcher", "../../internal/launcher/etcdctl", "../../internal/version"} {
+		if _, err := os.ReadDir(dir); err != nil {
+			t.Fatal(err)
+		}
 	}
 	path := filepath.Join(t.TempDir(), "etcd-launcher")
 	if out, err := exec.Command("go", "build", "-o", path, source).CombinedOutput(); err != nil {
