@@ -59,6 +59,10 @@ func (b Builder) Build(ctx context.Context, t Target, stamp string) error {
 		return fmt.Errorf("create build folder: %w", err)
 	}
 	defer func() { _ = os.RemoveAll(tmp) }()
+	// If the installation is cut off, the old stamp must not stay beside new programs.
+	if err := os.RemoveAll(t.stampFile(b.Bin)); err != nil {
+		return fmt.Errorf("remove old stamp: %w", err)
+	}
 	if !b.copyFromCache(t, stamp, tmp) {
 		if err := b.compile(ctx, t, tmp); err != nil {
 			return err
