@@ -43,6 +43,16 @@ func stampOf(t *testing.T, target Target, source, goVersion string) string {
 	return stamp
 }
 
+// neededStamp returns the stamp with which a builder has to build a target.
+func neededStamp(t *testing.T, b Builder, target Target) string {
+	t.Helper()
+	stale, err := b.Stale(t.Context(), []Target{target})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return stale[target.Name]
+}
+
 func TestStampChangesOnlyWithTheInputsOfABuild(t *testing.T) {
 	target, source := module(t)
 	first := stampOf(t, target, source, "go1")
@@ -103,15 +113,16 @@ func TestBuildCopiesTheFolderOfAModuleBesideThePrograms(t *testing.T) {
 	}
 	bin := t.TempDir()
 	b := Builder{Source: source, Bin: bin, Logs: t.TempDir(), Out: progress.New(&bytes.Buffer{})}
+	stamp := neededStamp(t, b, target)
 	for _, content := range []string{"kind: A", "kind: B"} {
 		put(t, filepath.Join(source, "m", "kinds", "a.yaml"), content)
-		if err := b.Build(t.Context(), target, content); err != nil {
+		if err := b.Build(t.Context(), target, stamp); err != nil {
 			t.Fatal(err)
 		}
 		if raw, err := os.ReadFile(filepath.Join(bin, "m-kinds", "a.yaml")); err != nil || string(raw) != content {
 			t.Errorf("the file is %q, %v", raw, err)
 		}
-		if !target.isFresh(bin, content) {
+		if !target.isFresh(bin, stamp) {
 			t.Error("not fresh right after the build")
 		}
 	}
@@ -121,7 +132,7 @@ func TestBuildCopiesTheFolderOfAModuleBesideThePrograms(t *testing.T) {
 	if err := os.RemoveAll(filepath.Join(bin, "m-kinds")); err != nil {
 		t.Fatal(err)
 	}
-	if target.isFresh(bin, "kind: B") {
+	if target.isFresh(bin, stamp) {
 		t.Error("fresh without the folder")
 	}
 	target.Folder.From = "nowhere"
@@ -136,15 +147,19 @@ func TestAnotherCloneGetsBuiltProgramsFromTheCache(t *testing.T) {
 	put(t, filepath.Join(source, "m", "cmd", "x", "main.go"), "package main\n\nfunc main() {}\n")
 	kept := t.TempDir()
 	first := Builder{Source: source, Bin: t.TempDir(), Logs: t.TempDir(), Cache: kept, Out: progress.New(&bytes.Buffer{})}
-	if err := first.Build(t.Context(), target, "s"); err != nil {
+	if err := first.Build(t.Context(), target, "stamp of earlier sources"); err == nil {
+		t.Error("kept programs under the stamp of other sources")
+	}
+	stamp := neededStamp(t, first, target)
+	if err := first.Build(t.Context(), target, stamp); err != nil {
 		t.Fatal(err)
 	}
 	another := first
 	another.Bin, another.Source = t.TempDir(), t.TempDir() // an empty folder, so nothing can be compiled
-	if err := another.Build(t.Context(), target, "s"); err != nil {
+	if err := another.Build(t.Context(), target, stamp); err != nil {
 		t.Errorf("compile what is in the cache: %v", err)
 	}
-	if !target.isFresh(another.Bin, "s") {
+	if !target.isFresh(another.Bin, stamp) {
 		t.Error("the other clone did not get the programs")
 	}
 	if err := another.Build(t.Context(), target, "another stamp"); err == nil {

@@ -67,6 +67,13 @@ func (b Builder) Build(ctx context.Context, t Target, stamp string) error {
 		if err := b.compile(ctx, t, tmp); err != nil {
 			return err
 		}
+		now, err := b.Stale(ctx, []Target{t})
+		if err != nil {
+			return err
+		}
+		if now[t.Name] != stamp {
+			return fmt.Errorf("build %s: its sources have changed during the build: run the command again", t.Name)
+		}
 		if err := b.addToCache(t, stamp, tmp); err != nil {
 			b.Out.Say("%s is built, but could not be cached for other clones: %v", t.Name, err)
 		}
