@@ -8,7 +8,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 # With these variables, a suite would run fewer tests, ignore failures ("make -i") or use another cluster than the testbed.
-unset ARGS MORE FAULTS N WORLDS MAKEFLAGS KUBECONFIG
+unset ARGS MORE FAULTS N WORLDS CHART_ARGS MAKEFLAGS KUBECONFIG
 
 results=test/results/suites.txt
 base=${BASE:-origin/main}
@@ -32,6 +32,15 @@ is_tree_of() { # commit: reports whether the working tree has exactly the code o
 	[ -z "$(git status --porcelain -- . ':!test/results')" ] && git diff --quiet "$1" -- . ':!test/results'
 }
 
+record() { # name, line: replaces the result of a suite; without a line, removes it
+	mkdir -p "$(dirname "$results")"
+	{
+		grep -sv "^$1 " "$results" || true
+		[ -z "${2:-}" ] || echo "$2"
+	} | sort >"$results.new"
+	mv "$results.new" "$results"
+}
+
 run() { # name, command
 	local name=$1 command=$2 start=$SECONDS commit clean=1
 	commit=$(git rev-parse --short=12 HEAD)
@@ -43,19 +52,14 @@ run() { # name, command
 	fi
 	if ! bash -c "$command"; then
 		failed+=" $name"
+		[ -z "$clean" ] || record "$name"
 		return
 	fi
 	if [ -z "$clean" ] || ! is_tree_of "$commit"; then
 		echo "$name passed; this is not recorded, because the tree had uncommitted changes, or changed during the run"
 		return
 	fi
-	mkdir -p "$(dirname "$results")"
-	touch "$results"
-	{
-		grep -v "^$name " "$results" || true
-		printf '%s %s %s %d s\n' "$name" "$commit" "$(date -u +%F)" $((SECONDS - start))
-	} | sort >"$results.new"
-	mv "$results.new" "$results"
+	record "$name" "$name $commit $(date -u +%F) $((SECONDS - start)) s"
 }
 
 # paths_since lists the paths that differ from a commit, with untracked files and both names of a renamed file. -z turns off quoting.

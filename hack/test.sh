@@ -45,7 +45,7 @@ section() { # name, command...
 }
 
 # With these variables, a part would run other tests, ignore failures ("make -i") or use another cluster than the testbed.
-target() { env -u ARGS -u MORE -u SUITE -u MAKEFLAGS -u KUBECONFIG make --no-print-directory "$@"; }
+target() { env -u ARGS -u MORE -u SUITE -u CHART_ARGS -u MAKEFLAGS -u KUBECONFIG make --no-print-directory "$@"; }
 
 if [ -z "${KEEP:-}" ]; then
 	echo "The tests begin with an empty testbed: .testbed/ is deleted, except for programs and logs. Use KEEP=1 to keep it."

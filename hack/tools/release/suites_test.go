@@ -1,0 +1,87 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// newSuitesRepository returns a repository with hack/suites.sh and hack/test.sh. Its suites and "make build" run the variable ACTION.
+func newSuitesRepository(t *testing.T) repository {
+	t.Helper()
+	r := newRepository(t)
+	files := map[string]string{
+		"hack/suites.txt":       "heal; make suite; ^plan/\nslow; make suite; ^$\n",
+		"test/e2e/suites.go":    "\t\"heal\": {\n\t\t\"TestHeal\",\n\t},\n",
+		"test/e2e/heal_test.go": "func TestHeal() {}\n",
+		"plan/next.go":          "package plan\n",
+		"Makefile":              "suite build:\n\t@sh -c \"$$ACTION\"\n%:\n\t@:\n",
+	}
+	for _, name := range []string{"suites.sh", "test.sh"} {
+		script, err := os.ReadFile("../../" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		files["hack/"+name] = string(script)
+	}
+	for name, content := range files {
+		path := filepath.Join(r.folder, name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(path, []byte(content), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	r.run("git", "add", ".")
+	r.run("git", "commit", "--quiet", "--message", "Second")
+	return r
+}
+
+func TestAChangeSelectsItsSuites(t *testing.T) {
+	for change, want := range map[string]string{
+		"true":                         "The changes since HEAD need no suite",
+		"echo >>plan/next.go":          "heal is needed for plan/next.go",
+		"git mv plan/next.go .":        "heal is needed for plan/next.go",
+		"touch plan/é.go":              "heal is needed for plan/é.go",
+		"echo >>test/e2e/heal_test.go": "heal is needed for test/e2e/heal_test.go",
+	} {
+		if out := newSuitesRepository(t).run("sh", "-c", change+"; BASE=HEAD DRY=1 hack/suites.sh change"); !strings.HasPrefix(out, want) {
+			t.Errorf("after %q, the output is %q, want %q", change, out, want)
+		}
+	}
+}
+
+func TestASuiteIsRecordedOnlyIfItPassedOnOneCommit(t *testing.T) {
+	const all = " hack/suites.sh all"
+	for commands, want := range map[string]bool{
+		"ACTION=true" + all:                                             true,
+		"ACTION=true" + all + "; ACTION=false" + all:                    false,
+		"ACTION='echo >>plan/next.go; git commit -qam Third'" + all:     false,
+		"echo >>plan/next.go; ACTION='git checkout -q plan'" + all:      false,
+		"MAKEFLAGS=i ACTION=false" + all:                                false,
+		`ARGS=a KUBECONFIG=b ACTION='test -n "$ARGS$KUBECONFIG"'` + all: false,
+	} {
+		r := newSuitesRepository(t)
+		out, _ := r.try("env", "ONLY=heal", "sh", "-c", commands)
+		results, _ := os.ReadFile(filepath.Join(r.folder, "test/results/suites.txt")) // missing if no suite has passed
+		if recorded := strings.HasPrefix(string(results), "heal "); recorded != want {
+			t.Errorf("%s: recorded is %t, want %t: %s", commands, recorded, want, out)
+		}
+	}
+}
+
+func TestAnUnknownSuiteIsRefused(t *testing.T) {
+	if out, err := newSuitesRepository(t).try("env", "ONLY=hael", "hack/suites.sh", "all"); err == nil || !strings.Contains(out, "heal slow") {
+		t.Errorf("the result is %v, and the output %q does not list the suites", err, out)
+	}
+}
+
+func TestAnInterruptedRunOfAllTestsIsReportedAsFailed(t *testing.T) {
+	// After exec, hack/test.sh has the process ID that ACTION sends the signal to.
+	out, _ := newSuitesRepository(t).try("sh", "-c", `ACTION="kill -TERM $$" exec hack/test.sh`)
+	if !strings.Contains(out, "== FAILED") {
+		t.Errorf("the output is %q", out)
+	}
+}
