@@ -3,7 +3,6 @@
 version: "2"
 
 run:
-  timeout: 10m
   build-tags: [grpcnotrace, kustomize_disable_go_plugin_support, e2e, bench, robustness, bugs]
   modules-download-mode: readonly
   allow-parallel-runners: true
