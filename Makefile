@@ -17,7 +17,7 @@ GOTESTSUM := $(TOOLS)/gotestsum
 # The duration of each test is written to .testbed/logs/tests/. Tests allocate much and keep little, so GOGC=400 saves a third of the
 # simulation's time.
 TEST = GOGC=400 $(GOTESTSUM) --format $(or $(FORMAT),pkgname) --format-hide-empty-pkg --hide-summary skipped \
-	--jsonfile .testbed/logs/tests/$@.json --
+	--post-run-command hack/require-tests.sh --jsonfile .testbed/logs/tests/$@.json --
 # Full runs bypass Go's test cache, which does not notice variables that a package reads before its tests begin.
 UNCACHED = $(if $(PLAN_FULL)$(SIMULATION_FULL)$(CONTRACT_FULL),-count=1)
 UNIT_PACKAGES := ./api/... ./cmd/... ./internal/... ./test/e2e/... ./test/robustness/... ./test/wording
@@ -224,6 +224,8 @@ deploy: $(TOOLS)/chart-render $(TESTBED) ## Install the operator from this tree 
 .PHONY: e2e
 e2e: $(GOTESTSUM) $(TESTBED) ## Run end-to-end tests on the testbed (make testbed-up deploy first): the quick ones, SUITE=heal,nodes or ARGS="-run TestScale"
 	[ -n "$${KUBECONFIG:-}" ] || $(TESTBED) up --with s3 --etcd 3.5.35,3.6.16$(if $(SUITE)$(ARGS),$(comma)3.6.14$(comma)3.7.3)
+	@[ -n "$${KUBECONFIG:-}" ] || .testbed/bin/kubectl --kubeconfig .testbed/kubeconfig get crd etcdclusters.etcd-operator.cozystack.io >/dev/null || \
+		{ echo 'e2e: the operator is not installed: run "make deploy"' >&2; exit 1; }
 	$(TEST) -tags=$(TAGS),e2e -count=1 -parallel 32 -timeout 6h ./test/e2e/ $(ARGS) -args -suite=$(or $(SUITE),quick) $(MORE)
 
 .PHONY: e2e-full
