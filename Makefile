@@ -60,8 +60,8 @@ test-change: ## Run the suites that the changes since BASE (origin/main) need be
 	hack/suites.sh change
 
 .PHONY: test-full
-test-full: ## Run "make test" and every other suite, and record that in test/results/suites.txt
-	$(MAKE) --no-print-directory test
+test-full: ## Run "make test" and every other suite, and record that in test/results/suites.txt; ONLY="heal nodes" runs only these suites
+	$(if $(ONLY),,$(MAKE) --no-print-directory test)
 	hack/suites.sh all
 
 .PHONY: test-repeat

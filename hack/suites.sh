@@ -46,6 +46,7 @@ run() { # name, command
 	commit=$(git rev-parse --short=12 HEAD)
 	is_tree_of "$commit" || clean=
 	printf '\n== %s: %s ==\n' "$name" "$command"
+	[ -n "$clean" ] || echo "The result will not be recorded, because the tree has uncommitted changes."
 	# Before every suite, because the tree may have changed, and a suite that was cut off may have left another operator.
 	if [[ $command =~ e2e|testbed ]]; then
 		make --no-print-directory testbed-up deploy
@@ -60,6 +61,7 @@ run() { # name, command
 		return
 	fi
 	record "$name" "$name $commit $(date -u +%F) $((SECONDS - start)) s"
+	echo "$name passed; this is recorded in $results"
 }
 
 # paths_since lists the paths that differ from a commit, with untracked files and both names of a renamed file. -z turns off quoting.
