@@ -8,6 +8,7 @@
 # Every fifth run gets only one core, which exposes tests that depend on the speed of the machine.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+source hack/test-environment.sh
 
 results=test/results/repeats.txt
 logs=.testbed/logs/repeats
@@ -44,8 +45,7 @@ run() { # part
 	((n % 5 != 2)) || cores=(taskset -c "$(taskset -cp $$ | sed 's/.*: //; s/[,-].*//')")
 	log=$logs/$1-$(date -u +%Y%m%d-%H%M%S).log
 	printf '%s, run %d of %d%s: ' "$1" "$n" "${goal[$1]}" "${cores:+, on one core}"
-	# Without MAKEFLAGS, because "make -i" would hide failures, and "make -j" would deploy before the testbed is up.
-	if ! "${cores[@]}" env -u KUBECONFIG -u MAKEFLAGS make --no-print-directory "${targets[@]}" UNCACHED=-count=1 >"$log" 2>&1; then
+	if ! "${cores[@]}" make --no-print-directory "${targets[@]}" UNCACHED=-count=1 >"$log" 2>&1; then
 		record "$1" 0
 		echo "FAILED; the output is in $log"
 		exit 1
@@ -60,9 +60,6 @@ for part in $parts; do
 	[ -n "${goal[$part]:-}" ] || refuse "there is no part \"$part\": use simulation, integration, contract or e2e"
 done
 [[ ${MINUTES:-1} =~ ^[1-9][0-9]*$ ]] || refuse "MINUTES must be a whole number above 0, not \"$MINUTES\""
-for name in ARGS MORE SUITE CONTRACT_VERSIONS; do
-	[ -z "${!name:-}" ] || refuse "only runs of the same tests as in \"make test\" count: unset $name"
-done
 code=$(code_hash)
 mkdir -p "$logs"
 touch "$results"

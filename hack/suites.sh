@@ -6,9 +6,7 @@
 #   suites.sh outdated    lists the suites that have not passed since their paths changed
 set -euo pipefail
 cd "$(dirname "$0")/.."
-
-# With these variables, a suite would run fewer tests, ignore failures ("make -i") or use another cluster than the testbed.
-unset ARGS MORE FAULTS N WORLDS CHART_ARGS MAKEFLAGS KUBECONFIG
+source hack/test-environment.sh
 
 results=test/results/suites.txt
 base=${BASE:-origin/main}

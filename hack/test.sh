@@ -4,6 +4,7 @@
 # KEEP=1 keeps the state of a running testbed. By default, the testbed is emptied first, so that the tests do not depend on leftovers.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+source hack/test-environment.sh
 
 began=$SECONDS
 declare -a report
@@ -44,8 +45,7 @@ section() { # name, command...
 	report[-1]=$(printf '%5d s  %s' $((SECONDS - start)) "$name")
 }
 
-# With these variables, a part would run other tests, ignore failures ("make -i") or use another cluster than the testbed.
-target() { env -u ARGS -u MORE -u SUITE -u CHART_ARGS -u MAKEFLAGS -u KUBECONFIG make --no-print-directory "$@"; }
+target() { make --no-print-directory "$@"; }
 
 if [ -z "${KEEP:-}" ]; then
 	echo "The tests begin with an empty testbed: .testbed/ is deleted, except for programs and logs. Use KEEP=1 to keep it."

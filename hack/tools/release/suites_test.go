@@ -10,33 +10,13 @@ import (
 // newSuitesRepository returns a repository with hack/suites.sh and hack/test.sh. Its suites and "make build" run the variable ACTION.
 func newSuitesRepository(t *testing.T) repository {
 	t.Helper()
-	r := newRepository(t)
-	files := map[string]string{
+	return newRepository(t, map[string]string{
 		"hack/suites.txt":       "heal; make suite; ^plan/\nslow; make suite; ^$\n",
 		"test/e2e/suites.go":    "\t\"heal\": {\n\t\t\"TestHeal\",\n\t},\n",
 		"test/e2e/heal_test.go": "func TestHeal() {}\n",
 		"plan/next.go":          "package plan\n",
 		"Makefile":              "suite build:\n\t@sh -c \"$$ACTION\"\n%:\n\t@:\n",
-	}
-	for _, name := range []string{"suites.sh", "test.sh"} {
-		script, err := os.ReadFile("../../" + name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		files["hack/"+name] = string(script)
-	}
-	for name, content := range files {
-		path := filepath.Join(r.folder, name)
-		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(path, []byte(content), 0o755); err != nil {
-			t.Fatal(err)
-		}
-	}
-	r.run("git", "add", ".")
-	r.run("git", "commit", "--quiet", "--message", "Second")
-	return r
+	}, "suites.sh", "test.sh", "test-environment.sh")
 }
 
 func TestAChangeSelectsItsSuites(t *testing.T) {
@@ -84,4 +64,22 @@ func TestAnInterruptedRunOfAllTestsIsReportedAsFailed(t *testing.T) {
 	if !strings.Contains(out, "== FAILED") {
 		t.Errorf("the output is %q", out)
 	}
+}
+
+func TestAllTestsRunWithoutASelection(t *testing.T) {
+	for _, name := range []string{"ARGS", "MORE", "SUITE", "CONTRACT_VERSIONS", "CHART_ARGS", "KUBECONFIG"} {
+		out, err := newSuitesRepository(t).try("env", name+"=some", `ACTION=test -z "$`+name+`"`, "hack/test.sh")
+		if err != nil {
+			t.Errorf("%s reaches the tests: %v: %s", name, err, out)
+		}
+	}
+}
+
+func TestARunWithoutTestsFails(t *testing.T) {
+	r := newRepository(t, map[string]string{}, "require-tests.sh")
+	if out, err := r.try("env", "TESTS_TOTAL=0", "TESTS_ERRORS=0", "hack/require-tests.sh"); err == nil || !strings.Contains(out, "no test") {
+		t.Errorf("the result is %v, and the output %q", err, out)
+	}
+	r.run("env", "TESTS_TOTAL=1", "TESTS_ERRORS=0", "hack/require-tests.sh")
+	r.run("env", "TESTS_TOTAL=0", "TESTS_ERRORS=1", "hack/require-tests.sh") // The compiler's message is the cause, not the pattern.
 }
