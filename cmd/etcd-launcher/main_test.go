@@ -7,28 +7,18 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/cozystack/etcd-operator/internal/etcd/etcdtest"
 )
 
 // asNobody builds the launcher, and returns the settings to run it without root's rights, because root can read and write everything.
 func asNobody(t *testing.T) (binary string, as *syscall.SysProcAttr, owner int) {
 	t.Helper()
-	// Makes the cached result of go test depend on the launcher's source files. An import does not: the linker drops unused code.
-	for _, source := range []string{".", "../../internal/launcher", "../../internal/launcher/etcdctl", "../../internal/version"} {
-		if _, err := os.ReadDir(source); err != nil {
-			t.Fatal(err)
-		}
-	}
-	dir := t.TempDir()
-	binary = filepath.Join(dir, "etcd-launcher")
-	build := exec.Command("go", "build", "-o", binary, ".")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	binary = etcdtest.BuildLauncher(t)
 	if os.Geteuid() != 0 {
 		return binary, nil, os.Geteuid()
 	}
-	for d := dir; d != os.TempDir() && d != "/"; d = filepath.Dir(d) {
+	for d := filepath.Dir(binary); d != os.TempDir() && d != "/"; d = filepath.Dir(d) {
 		if err := os.Chmod(d, 0o755); err != nil {
 			t.Fatal(err)
 		}

@@ -106,7 +106,7 @@ func TestWithoutTheLauncherAFailedDiskLosesAcknowledgedWrites(t *testing.T) {
 }
 
 func TestWithTheLauncherAFailedDiskLosesNothing(t *testing.T) {
-	program := buildLauncher(t)
+	program := etcdtest.BuildLauncher(t)
 	forEachDiskFault(t, func(t *testing.T, etcd string, fault diskFault) {
 		c, j := harmDiskOfVoter(t, etcd, program, fault)
 		a, b, leader := c.members[0], c.members[1], c.members[2]

@@ -68,7 +68,7 @@ func envOf(c corev1.Container) (env []string) {
 }
 
 func TestEachMinorVersionAcceptsEveryOption(t *testing.T) {
-	program := buildLauncher(t)
+	program := etcdtest.BuildLauncher(t)
 	for _, version := range etcdtest.Versions(t) {
 		t.Run(version, func(t *testing.T) {
 			o := everyOption(version)
@@ -100,7 +100,7 @@ func TestEachMinorVersionAcceptsEveryOption(t *testing.T) {
 }
 
 func TestFailedStartupCheckQuotesTheErrorOfEtcd(t *testing.T) {
-	program := buildLauncher(t)
+	program := etcdtest.BuildLauncher(t)
 	for _, version := range etcdtest.Versions(t) {
 		for claim, tc := range map[string]struct {
 			options v1alpha2.EtcdOptions
@@ -133,7 +133,7 @@ func TestFailedStartupCheckQuotesTheErrorOfEtcd(t *testing.T) {
 }
 
 func TestImageOfAnotherMinorVersionIsDetected(t *testing.T) {
-	program := buildLauncher(t)
+	program := etcdtest.BuildLauncher(t)
 	command := exec.Command(program, "rehearse", "--url=http://"+etcdtest.FreeAddress(t), "--version=3.7.3", "--", "/bin/sh", "-c", "exit 1")
 	if out, _ := command.CombinedOutput(); command.ProcessState.ExitCode() != startupCheckFailed {
 		t.Errorf("%s", out)

@@ -26,23 +26,6 @@ func etcdProgram(t *testing.T, version string) string {
 	return etcdtest.Program(t, "etcd-v"+version+"/etcd")
 }
 
-// buildLauncher builds the launcher of this source tree.
-func buildLauncher(t *testing.T) string {
-	t.Helper()
-	const source = "../../cmd/etcd-launcher"
-	// Makes the cached result of go test depend on the launcher's source files. An import does not: the linker drops unused code.
-	for _, dir := range []string{source, "../../internal/launcher", "../../internal/launcher/etcdctl", "../../internal/version"} {
-		if _, err := os.ReadDir(dir); err != nil {
-			t.Fatal(err)
-		}
-	}
-	path := filepath.Join(t.TempDir(), "etcd-launcher")
-	if out, err := exec.Command("go", "build", "-o", path, source).CombinedOutput(); err != nil {
-		t.Fatalf("build the launcher: %v: %s", err, out)
-	}
-	return path
-}
-
 // member is a member of a test cluster, with its disk.
 type member struct {
 	name, client, peer string

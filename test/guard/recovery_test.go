@@ -37,7 +37,7 @@ func (c *cluster) recoverFrom(lost *member) *member {
 // withEachEtcd runs a test with a cluster of each version of etcd, and with a journal of its writes.
 func withEachEtcd(t *testing.T, members []string, run func(c *cluster, j *traffic.Journal)) {
 	t.Helper()
-	program := buildLauncher(t)
+	program := etcdtest.BuildLauncher(t)
 	for _, version := range etcdtest.Versions(t) {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()

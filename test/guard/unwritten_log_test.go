@@ -62,7 +62,7 @@ func TestWithoutTheLauncherAnIncompleteFirstStartIsPermanent(t *testing.T) {
 }
 
 func TestWithTheLauncherAnIncompleteFirstStartIsRepeated(t *testing.T) {
-	program := buildLauncher(t)
+	program := etcdtest.BuildLauncher(t)
 	for _, version := range etcdtest.Versions(t) {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()

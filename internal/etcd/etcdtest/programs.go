@@ -76,6 +76,30 @@ func Program(t testing.TB, name string) string {
 	return path
 }
 
+// BuildLauncher builds etcd-launcher from this source tree into a temporary folder, and returns its path.
+func BuildLauncher(t testing.TB) string {
+	t.Helper()
+	run := func(args ...string) string {
+		var stderr strings.Builder
+		cmd := exec.Command("go", append(args, "./cmd/etcd-launcher")...)
+		cmd.Dir, cmd.Env, cmd.Stderr = repository(t), append(os.Environ(), "CGO_ENABLED=0"), &stderr
+		out, err := cmd.Output()
+		if err != nil {
+			t.Fatalf("%s: %v: %s", cmd, err, &stderr)
+		}
+		return string(out)
+	}
+	// Reading the source folders makes the cached result of go test depend on them. An import does not: the linker drops unused code.
+	for dir := range strings.Lines(run("list", "-deps", "-f", "{{if not .Standard}}{{.Dir}}{{end}}")) {
+		if _, err := os.ReadDir(strings.TrimSpace(dir)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	path := filepath.Join(t.TempDir(), "etcd-launcher")
+	run("build", "-o", path)
+	return path
+}
+
 // repository returns the path from the package under test to the root of the repository.
 func repository(t testing.TB) string {
 	t.Helper()
