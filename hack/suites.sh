@@ -4,6 +4,8 @@
 #   suites.sh change      runs the suites that the changes since BASE need; with DRY=1, only lists them with the reason
 #   suites.sh all         runs all suites, or only some, for example with ONLY="heal nodes"
 #   suites.sh outdated    lists the suites that have not passed since their paths changed
+#
+# Each suite that needs the testbed begins with an empty one. KEEP=1 keeps its state.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 source hack/test-environment.sh
@@ -45,8 +47,8 @@ run() { # name, command
 	is_tree_of "$commit" || clean=
 	printf '\n== %s: %s ==\n' "$name" "$command"
 	[ -n "$clean" ] || echo "The result will not be recorded, because the tree has uncommitted changes."
-	# Before every suite, because the tree may have changed, and a suite that was cut off may have left another operator.
 	if [[ $command =~ e2e|testbed ]]; then
+		[ -n "${KEEP:-}" ] || empty_testbed
 		make --no-print-directory testbed-up deploy
 	fi
 	if ! bash -c "$command"; then
@@ -119,7 +121,7 @@ outdated)
 	[ -z "$wanted" ] || echo "not passed since their paths changed:$wanted (\"make test-full\" runs them)"
 	;;
 *)
-	sed -n '2,6s/^# \{0,1\}//p' "$0" >&2
+	sed -n '2,8s/^# \{0,1\}//p' "$0" >&2
 	exit 2
 	;;
 esac

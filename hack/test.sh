@@ -47,10 +47,7 @@ section() { # name, command...
 
 target() { make --no-print-directory "$@"; }
 
-if [ -z "${KEEP:-}" ]; then
-	echo "The tests begin with an empty testbed: .testbed/ is deleted, except for programs and logs. Use KEEP=1 to keep it."
-	section "testbed: empty it" target testbed-empty
-fi
+[ -n "${KEEP:-}" ] || section "testbed: empty it" empty_testbed
 rm -f "$logs"/*.json
 section "build"                        target build tools
 section "generated files"              target verify-generate

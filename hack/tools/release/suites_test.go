@@ -52,6 +52,19 @@ func TestASuiteIsRecordedOnlyIfItPassedOnOneCommit(t *testing.T) {
 	}
 }
 
+func TestASuiteFindsNothingThatAnotherLeftInTheTestbed(t *testing.T) {
+	for keep, want := range map[string]string{"": "heal passed", "1": "failed: heal"} {
+		r := newRepository(t, map[string]string{
+			"hack/suites.txt":    "release; mkdir cluster; ^$\nheal; make e2e; ^$\n",
+			"test/e2e/suites.go": "",
+			"Makefile":           "testbed-empty:\n\trmdir cluster\ne2e:\n\ttest ! -e cluster\n%:\n\t@:\n",
+		}, "suites.sh", "test-environment.sh")
+		if out, _ := r.try("env", "KEEP="+keep, "ONLY=", "hack/suites.sh", "all"); !strings.Contains(out, want) {
+			t.Errorf("with KEEP=%s, the output is %q, want %q", keep, out, want)
+		}
+	}
+}
+
 func TestAnUnknownSuiteIsRefused(t *testing.T) {
 	if out, err := newSuitesRepository(t).try("env", "ONLY=hael", "hack/suites.sh", "all"); err == nil || !strings.Contains(out, "heal slow") {
 		t.Errorf("the result is %v, and the output %q does not list the suites", err, out)
