@@ -96,6 +96,10 @@ kubectl apply --namespace shop -f - <<-YAML
 YAML
 operates 0.9.0
 
+section "The nodes have pulled the image of etcd, and other tests can still use it under its loaded name"
+kubectl run loaded --namespace shop --image localhost/etcd:v3.6.16 --restart=Never -- --version
+kubectl wait --namespace shop --for=jsonpath='{.status.phase}'=Succeeded pod/loaded --timeout=2m
+
 section "Upgrade, roll back, and upgrade again"
 helm upgrade etcd-operator "$new/etcd-operator-1.0.0.tgz" "${system[@]}" --reset-then-reuse-values --wait >/dev/null
 operates 1.0.0

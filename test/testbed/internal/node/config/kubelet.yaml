@@ -17,6 +17,8 @@ rotateCertificates: false
 # Never remove images, because they cannot be pulled again.
 imageGCHighThresholdPercent: 100
 imageGCLowThresholdPercent: 99
+# By default, a kubelet that has pulled an image uses it only under that name, and tries to pull the same image under its loaded name.
+imagePullCredentialsVerificationPolicy: NeverVerify
 evictionHard: {memory.available: 50Mi, nodefs.available: 1%, imagefs.available: 1%}
 nodeStatusUpdateFrequency: 2s
 nodeLeaseDurationSeconds: 8
