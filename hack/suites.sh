@@ -5,7 +5,7 @@
 #   suites.sh all         runs all suites, or only some, for example with ONLY="heal nodes"
 #   suites.sh outdated    lists the suites that have not passed since their paths changed
 #
-# Each suite that needs the testbed begins with an empty one. KEEP=1 keeps its state.
+# Each end-to-end suite begins with an empty testbed. KEEP=1 keeps its state.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 source hack/test-environment.sh
