@@ -3491,6 +3491,10 @@ spec:
                         description: MemberData is true if source is the data directory
                           of an earlier member, not a snapshot.
                         type: boolean
+                      minRevision:
+                        description: MinRevision is the lowest revision at which the restored cluster begins.
+                        format: int64
+                        type: integer
                       revisionBump:
                         description: |-
                           RevisionBump is added to the revision of the snapshot, and all earlier revisions are marked as compacted. 0 keeps
@@ -7916,6 +7920,10 @@ spec:
                     description: MemberData is true if source is the data directory
                       of an earlier member, not a snapshot.
                     type: boolean
+                  minRevision:
+                    description: MinRevision is the lowest revision at which the restored cluster begins.
+                    format: int64
+                    type: integer
                   revisionBump:
                     description: |-
                       RevisionBump is added to the revision of the snapshot, and all earlier revisions are marked as compacted. 0 keeps

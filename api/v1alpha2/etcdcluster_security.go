@@ -368,7 +368,8 @@ type RestoreSpec struct {
 	// RevisionBump is added to the revision of the snapshot, and all earlier revisions are marked as compacted.
 	//
 	// Clients that have watched the cluster since before the restore then get an error, and can list again. With 0,
-	// revisions are used twice, and such clients miss changes without noticing.
+	// revisions are used twice, and such clients miss changes without noticing. The default also raises the revision to a
+	// floor from the clock, so that two restores of one snapshot share none.
 	//
 	// +kubebuilder:default=1000000000
 	// +kubebuilder:validation:Minimum=0

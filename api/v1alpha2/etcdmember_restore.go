@@ -31,6 +31,10 @@ type MemberRestore struct {
 	// the revisions.
 	// +optional
 	RevisionBump int64 `json:"revisionBump,omitempty"`
+
+	// MinRevision is the lowest revision at which the restored cluster begins.
+	// +optional
+	MinRevision int64 `json:"minRevision,omitempty"`
 }
 
 // RestoredAccess says how authentication in restored data changes before the first start.

@@ -138,6 +138,7 @@ func parseArgs(args []string) (options, error) {
 	flags.StringVar(&o.joining, "watch-join", "", "URL of etcd's metrics, to watch the first start of a joining member; empty watches nothing")
 	flags.StringVar(&o.snapshot.File, "restore", "", "snapshot to restore before the first start; empty restores nothing")
 	flags.Int64Var(&o.snapshot.Bump, "revision-bump", 0, "number to add to the revision of the snapshot")
+	flags.Int64Var(&o.snapshot.MinRevision, "min-revision", 0, "revision to raise the snapshot to if --revision-bump leaves it lower")
 	flags.StringVar(&o.hosts.Path, "hosts", "", "file that is mounted as /etc/hosts; empty if none is")
 	address := flags.String("address", "", "address of the member, for its /etc/hosts")
 	flags.StringVar(&o.peers, "peers", "", "file with the lines of the other members for /etc/hosts; the operator keeps it up to date")

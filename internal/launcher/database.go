@@ -16,6 +16,7 @@ const (
 	pageHeader      = 16 // length of the page header, which precedes the metadata
 	metaLength      = 64
 	metaPageSize    = 8  // offsets in the metadata
+	metaRoot        = 16 // page with the names of the buckets
 	metaPages       = 40 // number of pages in use
 	metaTransaction = 48
 	metaChecksum    = 56
@@ -48,23 +49,32 @@ func (v Volume) checkDatabase() error {
 
 // lengthInUse returns the number of bytes that a database uses according to its header, or 0 if no meta page is valid.
 func lengthInUse(db io.ReaderAt) (int64, error) {
-	var length int64
+	meta, err := newestMeta(db)
+	if meta == nil {
+		return 0, err
+	}
+	return int64(binary.NativeEndian.Uint64(meta[metaPages:])) * int64(binary.NativeEndian.Uint32(meta[metaPageSize:])), nil
+}
+
+// newestMeta returns the metadata that applies, or nil if no meta page is valid.
+func newestMeta(db io.ReaderAt) (found []byte, _ error) {
 	var newest uint64
-	for _, offset := range []int64{0, int64(os.Getpagesize())} {
+	pageSize := int64(os.Getpagesize())
+	for page := range int64(2) {
 		meta := make([]byte, metaLength)
-		if _, err := db.ReadAt(meta, offset+pageHeader); errors.Is(err, io.EOF) {
+		if _, err := db.ReadAt(meta, page*pageSize+pageHeader); errors.Is(err, io.EOF) {
 			continue
 		} else if err != nil {
-			return 0, err
+			return nil, err
 		}
 		sum := fnv.New64a()
 		sum.Write(meta[:metaChecksum])
 		transaction := binary.NativeEndian.Uint64(meta[metaTransaction:])
 		valid := binary.NativeEndian.Uint32(meta) == boltMagic && binary.NativeEndian.Uint64(meta[metaChecksum:]) == sum.Sum64()
 		if valid && transaction >= newest {
-			newest = transaction
-			length = int64(binary.NativeEndian.Uint64(meta[metaPages:])) * int64(binary.NativeEndian.Uint32(meta[metaPageSize:]))
+			newest, found = transaction, meta
+			pageSize = int64(binary.NativeEndian.Uint32(meta[metaPageSize:])) // a snapshot may come from another kind of machine
 		}
 	}
-	return length, nil
+	return found, nil
 }

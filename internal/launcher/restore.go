@@ -20,6 +20,8 @@ import (
 type Snapshot struct {
 	File string // path of a snapshot file, which ends with etcd's checksum, or of a copy of another member's data directory
 	Bump int64  // amount by which the revision is raised; earlier revisions are then marked as compacted; 0 changes nothing
+	// MinRevision is the lowest revision that the restored data may have. The revision is raised to it if Bump is not enough.
+	MinRevision int64
 }
 
 // restorePath returns the directory in which etcdutl creates the data, in the root of the volume.
@@ -76,6 +78,11 @@ func (v Volume) unpack(ctx context.Context, s Snapshot, command []string) error 
 		}
 		args = append(args, "--skip-hash-check") // only snapshots have a checksum
 	}
+	bump, err := s.bumpArgs(args[2])
+	if err != nil {
+		return err
+	}
+	args = append(args, bump...)
 	runtime.LockOSThread() // Pdeathsig refers to the thread that starts the process
 	defer runtime.UnlockOSThread()
 	tool := exec.CommandContext(ctx, filepath.Join(filepath.Dir(command[0]), "etcdutl"), append(args, "--data-dir="+v.restorePath())...)
@@ -134,10 +141,23 @@ func restoreArgs(s Snapshot, command []string) ([]string, error) {
 		}
 		args = append(args, given)
 	}
-	if s.Bump > 0 {
-		args = append(args, "--bump-revision="+strconv.FormatInt(s.Bump, 10), "--mark-compacted")
-	}
 	return args, nil
+}
+
+// bumpArgs returns the arguments with which etcdutl raises the revision of a database.
+func (s Snapshot) bumpArgs(database string) ([]string, error) {
+	bump := s.Bump
+	if s.MinRevision > 0 {
+		revision, err := lastRevision(database)
+		if err != nil {
+			return nil, refuseStart(RestoreFailed, "the revision of the snapshot cannot be read: %v", err)
+		}
+		bump = max(bump, s.MinRevision-revision)
+	}
+	if bump <= 0 {
+		return nil, nil
+	}
+	return []string{"--bump-revision=" + strconv.FormatInt(bump, 10), "--mark-compacted"}, nil
 }
 
 // checkUnpacked checks that the data is complete: one log and a database. etcdutl's exit code is not enough.

@@ -15,7 +15,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// defaultRevisionBump is the API's default, for objects that were created before the API had one.
+// defaultRevisionBump is the API's default, for objects that were created before the API had one. Only this value gets a floor from
+// the clock. The default itself has to stay: spec.bootstrap is immutable, so stored objects would refuse their own manifests.
 const defaultRevisionBump = 1_000_000_000
 
 // findSnapshot finds the snapshot that the cluster starts from. As soon as there is a member, its EtcdMember records
@@ -37,6 +38,9 @@ func (o *Observer) findSnapshot(ctx context.Context, from client.Reader, s *Stat
 	found := &v1alpha2.MemberRestore{RevisionBump: defaultRevisionBump}
 	if spec.RevisionBump != nil {
 		found.RevisionBump = *spec.RevisionBump
+	}
+	if found.RevisionBump == defaultRevisionBump {
+		found.MinRevision = plan.RevisionFloor(o.Now())
 	}
 	if up := spec.Upload; up != nil {
 		found.Upload, found.Artifact = up.File, &v1alpha2.SnapshotArtifact{Checksum: up.Checksum, StoredBytes: up.SizeBytes}
@@ -77,6 +81,9 @@ func (s *State) findUsableSnapshot(
 	usable := source.Usable(s.Cluster.Spec.Version, quota)
 	if usable.Obstacle == "" {
 		found.Snapshot, found.Source, found.Artifact = name, task.Exact(&snapshot), snapshot.Status.Artifact.DeepCopy()
+		if taken := snapshot.CreationTimestamp; found.MinRevision > 0 && !taken.IsZero() {
+			found.MinRevision += plan.RevisionLead(found.Artifact.Revision+found.RevisionBump, taken.Time)
+		}
 	}
 	return usable, nil
 }

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -44,7 +45,7 @@ func (s *State) mustFindSnapshot(t *testing.T, objects ...client.Object) {
 		t.Fatal(err)
 	}
 	from := fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).Build()
-	if err := (&Observer{}).findSnapshot(t.Context(), from, s); err != nil {
+	if err := (&Observer{Now: func() time.Time { return noon }}).findSnapshot(t.Context(), from, s); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -180,5 +181,27 @@ func TestMemberRestartsToReleaseSnapshotVolume(t *testing.T) {
 				t.Errorf("it needs a restart for %q although its Pod is about to be replaced", pending)
 			}
 		})
+	}
+}
+
+func TestOnlyTheDefaultBumpGetsAFloorFromTheClock(t *testing.T) {
+	floor, taken := plan.RevisionFloor(noon), noon.Add(-time.Minute)
+	recent := nightlySnapshot() // of a cluster that was just restored
+	recent.Name, recent.CreationTimestamp, recent.Status.Artifact.Revision = "recent", metav1.NewTime(taken), plan.RevisionFloor(taken)
+	nightly := &corev1.LocalObjectReference{Name: "nightly"}
+	for spec, want := range map[v1alpha2.RestoreSpec]int64{
+		{SnapshotRef: nightly}: floor,
+		{SnapshotRef: nightly, RevisionBump: new(int64(defaultRevisionBump))}: floor,
+		{SnapshotRef: nightly, RevisionBump: new(int64(0))}:                   0,
+		{SnapshotRef: nightly, RevisionBump: new(int64(5))}:                   0,
+		{SnapshotRef: &corev1.LocalObjectReference{Name: "recent"}}:           floor + defaultRevisionBump,
+		{Upload: &v1alpha2.SnapshotUpload{}}:                                  floor,
+		{Source: &recent.Spec.Destination}:                                    floor,
+	} {
+		s := restoringState()
+		s.Cluster.Spec.Bootstrap.Restore = &spec
+		if s.mustFindSnapshot(t, nightlySnapshot(), recent); s.Restore.MinRevision != want {
+			t.Errorf("got %+v, want the minimum %d", s.Restore, want)
+		}
 	}
 }

@@ -275,6 +275,9 @@ func etcdArgs(m *v1alpha2.EtcdMember, in PodIntent) []string {
 	}
 	if startsFromSnapshot(m, in) {
 		args = append(args, restoreArg+fetchedPath(m.Spec.Restore), fmt.Sprintf("--revision-bump=%d", m.Spec.Restore.RevisionBump))
+		if floor := m.Spec.Restore.MinRevision; floor > 0 {
+			args = append(args, fmt.Sprintf("--min-revision=%d", floor))
+		}
 	}
 	args = append(args, "--", etcdPath)
 	return append(args, etcdFlags(m, in.MayFormCluster && m.Spec.Bootstrap)...)

@@ -63,6 +63,9 @@ func newCluster(t *testing.T, etcd, launcher string, names ...string) *cluster {
 // revisionBump is added to all revisions of restored data.
 const revisionBump = 1_000_000_000
 
+// minRevision is the lowest revision of restored data.
+const minRevision = 6_000_000_000_000
+
 // start starts a member as its Pod would. The flags are always the same, except that the first start creates the cluster.
 func (c *cluster) start(m *member) {
 	c.t.Helper()
@@ -88,7 +91,8 @@ func (c *cluster) start(m *member) {
 		argv = append([]string{
 			c.launcher, "start", "--token=guard", "--member=" + m.name, "--volume=disk-of-" + m.name, "--grant=" + grant,
 			"--data-dir=" + filepath.Join(m.disk, "data"), "--marker=" + filepath.Join(m.disk, "member.json"),
-			"--state-dir=" + c.t.TempDir(), "--restore=" + m.restore, fmt.Sprintf("--revision-bump=%d", revisionBump), "--",
+			"--state-dir=" + c.t.TempDir(), "--restore=" + m.restore, fmt.Sprintf("--revision-bump=%d", revisionBump),
+			fmt.Sprintf("--min-revision=%d", minRevision), "--",
 		}, argv...)
 	}
 	m.started, m.command, m.ended = true, exec.Command(argv[0], argv[1:]...), make(chan struct{})

@@ -143,7 +143,7 @@ func TestARecoveryKeepsTheEndOfTheLog(t *testing.T) {
 		if err != nil {
 			c.t.Fatal(err)
 		}
-		if after.Header.Revision < before.Header.Revision+revisionBump {
+		if after.Header.Revision != minRevision {
 			c.t.Errorf("the revision was %d and is %d", before.Header.Revision, after.Header.Revision)
 		}
 	})
