@@ -7,8 +7,9 @@ import (
 
 // RecoverySpec asks the operator, once, to form the cluster again from one copy of its data.
 //
-// All members stop first. The cluster keeps its name, its Services, its certificates and its users. It gets new members
-// with new volumes, and a new cluster ID. The volumes of the previous members are set aside: unused, and deleted later.
+// The operator prepares a new member with that data, and stops the present members last. The cluster keeps its name, Services,
+// certificates and users, and gets new members and a new cluster ID. The previous data is set aside: unused, and deleted later.
+// To withdraw the request, remove it before the phase is Replacing.
 //
 // +kubebuilder:validation:XValidation:rule="[has(self.snapshotRef), has(self.source), has(self.volumes)].filter(x, x).size() <= 1",message="recovery needs at most one of snapshotRef, source and volumes"
 // +kubebuilder:validation:XValidation:rule="!self.token.startsWith('restore-') || has(self.snapshotRef) || has(self.source) || has(self.volumes)",message="a token that begins with restore- needs the data to restore: snapshotRef, source or volumes"
@@ -33,7 +34,8 @@ type RecoverySpec struct {
 	Source *SnapshotLocation `json:"source,omitempty"`
 
 	// Volumes are PersistentVolumeClaims of present or earlier members of this cluster. The one with the newest data is used. If
-	// snapshotRef, source and volumes are unset, the operator uses the volumes of the current members, or else the last snapshot.
+	// snapshotRef, source and volumes are unset, the operator uses the data in status.quorumLoss, or newer data.
+	// <claim>/<directory> names data that was set aside on a volume that a later member uses.
 	//
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=16
@@ -50,15 +52,28 @@ type RecoverySpec struct {
 	NodesOff []string `json:"nodesOff,omitempty"`
 
 	// Force recovers a cluster even if enough members could still come back. Data that only they have is then lost.
+	// It also stops the members early if no node has room for one more, and ends members in memory whose data cannot be saved.
 	// +optional
 	Force bool `json:"force,omitempty"`
+
+	// TimeoutSeconds is how long the request is valid until the members begin to stop. If unset, it is 1800.
+	//
+	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Maximum=86400
+	// +optional
+	TimeoutSeconds *int32 `json:"timeoutSeconds,omitempty"`
+
+	// Cancel withdraws the request with this token, like its removal.
+	// +optional
+	Cancel bool `json:"cancel,omitempty"`
 }
 
 // QuorumLossStatus describes a loss of quorum: the remaining members, and the data that a recovery can save.
 type QuorumLossStatus struct {
-	// Token permits the recovery from this loss, as spec.recovery.token.
+	// Token permits the recovery from this loss, as spec.recovery.token. It changes when it was used, and when data
+	// gets worse.
 	Token string `json:"token"`
-	// Since is when the operator noticed the loss. The cluster has acknowledged no writes since then.
+	// Since is when the operator noticed the loss.
 	Since metav1.Time `json:"since"`
 	// Permanent is true if the data of a majority is gone, so that the cluster cannot come back by itself.
 	// +optional
@@ -69,9 +84,12 @@ type QuorumLossStatus struct {
 	// +listMapKey=name
 	// +optional
 	Members []RemainingMember `json:"members,omitempty"`
-	// Data is the copy that a recovery would use now. It is unset if there is no volume that could be read, and no snapshot.
+	// Data is the copy that a recovery would use now. It is unset if no copy can be used.
 	// +optional
 	Data *RecoveryData `json:"data,omitempty"`
+	// Others are the other copies, and the newest snapshots. Those that cannot be used have a problem.
+	// +optional
+	Others []RecoveryData `json:"others,omitempty"`
 }
 
 // RemainingState is the state of a voter after a loss of quorum.
@@ -99,20 +117,40 @@ type RemainingMember struct {
 	Message string `json:"message,omitempty"`
 }
 
+// RecoveryDataKind says where a copy of the data is.
+type RecoveryDataKind string
+
+const (
+	// DataOnVolume: on the volume of a present or earlier member.
+	DataOnVolume RecoveryDataKind = "Volume"
+	// DataInSnapshot: in a snapshot.
+	DataInSnapshot RecoveryDataKind = "Snapshot"
+	// DataInMember: in a running member that loses it when it stops, such as one in memory.
+	DataInMember RecoveryDataKind = "Member"
+)
+
 // RecoveryData is a copy of the data from which the cluster can form again.
 type RecoveryData struct {
-	// Name of the PersistentVolumeClaim, or the name or location of the snapshot.
+	// Name of the PersistentVolumeClaim or the member, or the name or location of the snapshot.
 	Name string `json:"name"`
+	// Kind is Volume, Snapshot or Member.
+	// +optional
+	Kind RecoveryDataKind `json:"kind,omitempty"`
+	// ClusterID of the etcd cluster that wrote the copy.
+	// +optional
+	ClusterID string `json:"clusterID,omitempty"`
 	// Revision is the newest revision that the copy is known to contain.
 	// +optional
 	Revision int64 `json:"revision,omitempty"`
-	// WrittenAt is when the copy was last written.
+	// WrittenAt is when the copy last had every acknowledged write. It is unset if that is unknown.
 	// +optional
 	WrittenAt *metav1.Time `json:"writtenAt,omitempty"`
-	// Complete is true if the data certainly has every write that was acknowledged before the loss of quorum. Otherwise,
-	// writes between writtenAt and the loss may be missing.
+	// Complete is true if the data certainly has every acknowledged write. Otherwise, writes since writtenAt may be missing.
 	// +optional
 	Complete bool `json:"complete,omitempty"`
+	// Problem says why the copy cannot be used.
+	// +optional
+	Problem string `json:"problem,omitempty"`
 }
 
 // RecoveryPhase is the progress of a recovery.
@@ -121,11 +159,11 @@ type RecoveryData struct {
 type RecoveryPhase string
 
 const (
-	// RecoveryChecking: the operator checks that the requested data can be read. The members keep running.
+	// RecoveryChecking: the operator prepares the new member and its data. The members keep running.
 	RecoveryChecking RecoveryPhase = "Checking"
-	// RecoveryStopping: all members stop. Then the operator chooses the newest data.
+	// RecoveryStopping: all members pause. They resume if the recovery fails or is withdrawn.
 	RecoveryStopping RecoveryPhase = "Stopping"
-	// RecoveryReplacing: the volumes of the previous members are set aside.
+	// RecoveryReplacing: the previous members never start again, and their volumes are set aside.
 	RecoveryReplacing RecoveryPhase = "Replacing"
 	// RecoveryForming: the cluster forms again, with one member that has the data.
 	RecoveryForming RecoveryPhase = "Forming"
@@ -133,27 +171,48 @@ const (
 	RecoveryGrowing RecoveryPhase = "Growing"
 	// RecoveryComplete: the cluster has all its members again.
 	RecoveryComplete RecoveryPhase = "Complete"
-	// RecoveryFailed: the requested data cannot be used. The members were not stopped.
+	// RecoveryFailed: the recovery has failed, has expired or was withdrawn. The cluster has its previous members and data.
 	RecoveryFailed RecoveryPhase = "Failed"
 )
 
 // RecoveryStatus is the progress of the last recovery.
 type RecoveryStatus struct {
-	// Request is the part of the spec that the operator carries out. Later changes of the spec do not affect it.
+	// Request is the part of the spec that the operator carries out.
 	Request RecoverySpec `json:"request"`
 	// Phase is the progress.
 	Phase RecoveryPhase `json:"phase"`
 	// StartedAt is when the operator accepted the request.
 	StartedAt metav1.Time `json:"startedAt"`
+	// ExpiresAt is when the operator gives the recovery up, unless it has reached its next phase.
+	// +optional
+	ExpiresAt *metav1.Time `json:"expiresAt,omitempty"`
+	// FollowsSpec is true if the removal of spec.recovery withdraws the request. Earlier versions of kubectl etcd remove it at once.
+	// +optional
+	FollowsSpec bool `json:"followsSpec,omitempty"`
+	// StoppedAt is when all previous members were gone. Every lost write lies between data.writtenAt and this time.
+	// +optional
+	StoppedAt *metav1.Time `json:"stoppedAt,omitempty"`
 	// ServingSince is when the cluster had formed again.
 	// +optional
 	ServingSince *metav1.Time `json:"servingSince,omitempty"`
-	// Data is the copy that the operator has chosen.
+	// Data is the copy that was agreed to and, from the phase Replacing on, the one that the operator has used.
 	// +optional
 	Data *RecoveryData `json:"data,omitempty"`
 	// Restore is how the first member gets this data.
 	// +optional
 	Restore *MemberRestore `json:"restore,omitempty"`
+	// Successor is the first new member.
+	// +optional
+	Successor *RecoverySuccessor `json:"successor,omitempty"`
+	// Origin is the copy that an earlier recovery has used. The cluster keeps that data if this recovery fails.
+	// +optional
+	Origin *RecoveryData `json:"origin,omitempty"`
+	// LeaderVolume is the PersistentVolumeClaim of the last leader, which has all of the previous data.
+	// +optional
+	LeaderVolume string `json:"leaderVolume,omitempty"`
+	// ReusesVolumes is true if new members take over the volumes of the previous ones, because no others are available.
+	// +optional
+	ReusesVolumes bool `json:"reusesVolumes,omitempty"`
 	// PreviousClusterID is etcd's cluster ID before the recovery.
 	// +optional
 	PreviousClusterID string `json:"previousClusterID,omitempty"`
@@ -165,17 +224,52 @@ type RecoveryStatus struct {
 	Message string `json:"message,omitempty"`
 }
 
-// The annotation, the label value and the condition reasons that recoveries use.
+// RecoverySuccessor is the member that forms the cluster again. Its Pod gets the data before its EtcdMember exists.
+type RecoverySuccessor struct {
+	// Ordinal is the number from which its name is derived.
+	Ordinal int64 `json:"ordinal"`
+	// Since is when the operator chose it.
+	Since metav1.Time `json:"since"`
+	// Beside is the PersistentVolumeClaim that it shares with the previous data. It is unset if it has its own.
+	// +optional
+	Beside string `json:"beside,omitempty"`
+	// Tried are volumes that had no room for it.
+	// +optional
+	Tried []string `json:"tried,omitempty"`
+	// Grant names its Pod and the volume with its data, from the phase Forming on.
+	// +optional
+	Grant *StartGrant `json:"grant,omitempty"`
+}
+
+// The annotations, the label value, the condition and its reasons that recoveries use.
 const (
+	// AnnotationSuccessor on the Pod of the first new member describes that member and its data, as JSON.
+	AnnotationSuccessor = "etcd-operator.cozystack.io/successor"
+	// AnnotationSender on that Pod names the Pod that sends it the data of a volume, as JSON.
+	AnnotationSender = "etcd-operator.cozystack.io/sender"
+	// AnnotationSubdirectory on a volume is spec.subdirectory of its member.
+	AnnotationSubdirectory = "etcd-operator.cozystack.io/subdirectory"
+	// AnnotationUnusedData on a volume lists its data directories that no member uses, as JSON.
+	AnnotationUnusedData = "etcd-operator.cozystack.io/unused-data"
+	// AnnotationClusterToken on a volume that was set aside is the cluster token of its member. Each recovery changes that token.
+	AnnotationClusterToken = "etcd-operator.cozystack.io/cluster-token"
 	// AnnotationRecovery on a Pod that reads a copy of the data is the token of the recovery that it was created for. It is
 	// empty before a recovery.
 	AnnotationRecovery = "etcd-operator.cozystack.io/recovery"
 	// SetAsideRecovered is the value of LabelSetAside on the volumes of members that a recovery has replaced.
 	SetAsideRecovered = "Recovered"
 
+	// ConditionRecovering is True from a request in spec.recovery until the cluster serves again, and says what the recovery does or
+	// waits for. It is False while spec.recovery has a request that has failed or has no effect, and absent otherwise.
+	ConditionRecovering = "Recovering"
+
+	// ReasonRecoveryPending: a recovery is being prepared, and no member has stopped yet.
+	ReasonRecoveryPending = "RecoveryPending"
+	// ReasonRecoveryRefused: spec.recovery has no effect.
+	ReasonRecoveryRefused = "RecoveryRefused"
 	// ReasonRecovering: the cluster forms again from one copy of its data.
 	ReasonRecovering = "Recovering"
-	// ReasonRecoveryFailed: the data that spec.recovery names cannot be used.
+	// ReasonRecoveryFailed: the recovery has failed, has expired or was withdrawn.
 	ReasonRecoveryFailed = "RecoveryFailed"
 	// ReasonNoUsableData: no volume of a member can be read, and there is no snapshot.
 	ReasonNoUsableData = "NoUsableData"

@@ -341,6 +341,9 @@ type MemberSummary struct {
 	// UnhealthySince is when a voter stopped being healthy.
 	// +optional
 	UnhealthySince *metav1.Time `json:"unhealthySince,omitempty"`
+	// CurrentAt is a time at which the member had every acknowledged write: the last one that is known, if it is unhealthy.
+	// +optional
+	CurrentAt *metav1.Time `json:"currentAt,omitempty"`
 	// MissedSince is when both the operator and the leader lost contact with the member.
 	// +optional
 	MissedSince *metav1.Time `json:"missedSince,omitempty"`

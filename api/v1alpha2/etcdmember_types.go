@@ -133,6 +133,14 @@ type EtcdMemberSpec struct {
 	// +optional
 	DataDirectory string `json:"dataDirectory,omitempty"`
 
+	// Subdirectory is the directory of the volume with everything of this member, if the volume had another member before a recovery.
+	//
+	// +kubebuilder:validation:MaxLength=63
+	// +kubebuilder:validation:Pattern=`^member-[0-9]+$`
+	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="subdirectory is immutable: the data stays where it is"
+	// +optional
+	Subdirectory string `json:"subdirectory,omitempty"`
+
 	// ClaimName is the name of the member's PersistentVolumeClaim. If unset, it is data-<member>. Members that came from
 	// another operator keep their volumes, whose names differ.
 	//

@@ -233,8 +233,8 @@ func (s *State) setVolumes(c *plan.Cluster, now time.Time) {
 		kept := claim.Labels[v1alpha2.LabelSetAside] == v1alpha2.SetAsideScaledDown || resource.IsCopy(claim)
 		if claim.DeletionTimestamp == nil && !kept {
 			c.SetAside = append(c.SetAside, plan.SetAsideVolume{
-				Volume: claim.Name, Since: timeSince(setAsideSince(claim), now), Empty: claim.Annotations[v1alpha2.AnnotationEmpty] == "true",
-				ComparedSince: claim.Annotations[v1alpha2.AnnotationSetAsideAt] != "" && s.dataAgreedSince(setAsideSince(claim)) && s.dataAgrees(),
+				Volume: claim.Name, Since: timeSince(resource.SetAsideAt(claim), now), Empty: claim.Annotations[v1alpha2.AnnotationEmpty] == "true",
+				ComparedSince: claim.Annotations[v1alpha2.AnnotationSetAsideAt] != "" && s.dataAgreedSince(resource.SetAsideAt(claim)) && s.dataAgrees(),
 			})
 		}
 	}
@@ -244,16 +244,6 @@ func (s *State) setVolumes(c *plan.Cluster, now time.Time) {
 // volume's ordinal. For volumes from version 0.5 of the operator, any name is accepted.
 func (s *State) isMemberName(name string, claim *corev1.PersistentVolumeClaim) bool {
 	return name == resource.MemberName(s.Cluster.Name, s.Cluster.UID, Ordinal(claim)) || resource.IsInheritedClaim(claim)
-}
-
-// setAsideSince returns when claim was set aside. If the annotation is missing, the creation time counts, so that no
-// volume stays forever.
-func setAsideSince(claim *corev1.PersistentVolumeClaim) time.Time {
-	at, err := time.Parse(time.RFC3339, claim.Annotations[v1alpha2.AnnotationSetAsideAt])
-	if err != nil {
-		return claim.CreationTimestamp.Time
-	}
-	return at
 }
 
 // setAlarms sets the alarms that any answering member reports, and whether the members' data agrees.

@@ -158,3 +158,16 @@ func RestoreMemberData(claim *corev1.PersistentVolumeClaim) *v1alpha2.MemberRest
 		PVC: &v1alpha2.PVCLocation{ClaimName: claim.Name, SubPath: dir},
 	}}
 }
+
+// SnapshotData describes a snapshot as a copy of the data of c. A snapshot has every write that was acknowledged before it was created.
+// That says nothing about c if the snapshot is of another cluster, or from before a recovery.
+func SnapshotData(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) v1alpha2.RecoveryData {
+	data := v1alpha2.RecoveryData{Name: s.Name, Kind: v1alpha2.DataInSnapshot}
+	if a := s.Status.Artifact; a != nil {
+		data.ClusterID, data.Revision = a.ClusterID, a.Revision
+	}
+	if data.ClusterID != "" && data.ClusterID == c.Status.ClusterID {
+		data.WrittenAt = s.CreationTimestamp.DeepCopy()
+	}
+	return data
+}

@@ -25,3 +25,12 @@ func MarkEmpty(claim metav1.Object) {
 
 // IsAside reports whether a claim was set aside.
 func IsAside(claim metav1.Object) bool { return claim.GetLabels()[v1alpha2.LabelSetAside] != "" }
+
+// SetAsideAt returns when a claim was set aside. If the annotation is missing, the creation time counts, so that no volume stays forever.
+func SetAsideAt(claim metav1.Object) time.Time {
+	at, err := time.Parse(time.RFC3339, claim.GetAnnotations()[v1alpha2.AnnotationSetAsideAt])
+	if err != nil {
+		return claim.GetCreationTimestamp().Time
+	}
+	return at
+}

@@ -1,0 +1,125 @@
+package resource
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"path"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+)
+
+// UnusedData is a data directory that no member uses. If a recovery gets no new volumes, its members take over the old ones:
+//
+//	member.json, data/                    the previous member: unused, and deleted later
+//	member-4/member.json, member-4/data/  the new member
+type UnusedData struct {
+	Directory string `json:"directory"` // relative to the root of the volume
+	// SetAsideAt is when its member left. It is zero for the data of a new member that has never served.
+	SetAsideAt   time.Time `json:"setAsideAt,omitzero"`
+	ClusterToken string    `json:"clusterToken,omitempty"`
+}
+
+// UnusedDataOf returns the unused data directories on a volume, the oldest first. The list never has the directory of the volume's member,
+// whatever the annotation says.
+func UnusedDataOf(claim metav1.Object) (all []UnusedData) {
+	if json.Unmarshal([]byte(claim.GetAnnotations()[v1alpha2.AnnotationUnusedData]), &all) != nil {
+		return nil
+	}
+	return slices.DeleteFunc(all, func(d UnusedData) bool { return path.Clean(d.Directory) == DirectoryOf(claim) })
+}
+
+// SetUnusedData records the unused data directories on a volume.
+func SetUnusedData(claim *corev1.PersistentVolumeClaim, all []UnusedData) {
+	if delete(claim.Annotations, v1alpha2.AnnotationUnusedData); len(all) > 0 {
+		metav1.SetMetaDataAnnotation(&claim.ObjectMeta, v1alpha2.AnnotationUnusedData, encodeJSON(all))
+	}
+}
+
+// HasPreviousData reports whether a volume has the data of an earlier member beside that of its own.
+func HasPreviousData(claim metav1.Object) bool {
+	return slices.ContainsFunc(UnusedDataOf(claim), func(d UnusedData) bool { return !d.SetAsideAt.IsZero() })
+}
+
+// DirectoryOf returns the data directory of a volume's member, relative to the root of the volume.
+func DirectoryOf(claim metav1.Object) string {
+	has := claim.GetAnnotations()
+	return path.Join(has[v1alpha2.AnnotationSubdirectory], cmp.Or(has[v1alpha2.AnnotationDataDirectory], path.Base(DataDir)))
+}
+
+func subdirectory(ordinal int64) string { return fmt.Sprintf("member-%d", ordinal) }
+
+// SharedDirectory returns the data directory of the member with this ordinal, on a volume that it takes over.
+func SharedDirectory(ordinal int64) string {
+	return path.Join(subdirectory(ordinal), path.Base(DataDir))
+}
+
+// AwaitsHandOver reports whether m has to take over a volume that is still marked as that of an earlier member.
+func AwaitsHandOver(m *v1alpha2.EtcdMember, claim metav1.Object) bool {
+	return m.Spec.Subdirectory != "" && IsAside(claim) && claim.GetLabels()[v1alpha2.LabelMember] != m.Name
+}
+
+// HandOver gives m a volume that was set aside. The data on it stays, and is recorded as unused.
+func HandOver(m *v1alpha2.EtcdMember, claim *corev1.PersistentVolumeClaim) {
+	SetUnusedData(claim, append(UnusedDataOf(claim), setAsideData(claim)))
+	delete(claim.Labels, v1alpha2.LabelSetAside)
+	for _, key := range []string{
+		v1alpha2.AnnotationSetAsideAt, v1alpha2.AnnotationClusterToken, v1alpha2.AnnotationEmpty, v1alpha2.AnnotationMemberID,
+		v1alpha2.AnnotationDataDirectory, v1alpha2.AnnotationHeadlessService,
+	} {
+		delete(claim.Annotations, key)
+	}
+	claim.Annotations[v1alpha2.AnnotationMemberUID] = string(m.UID)
+	MarkClaim(m, claim)
+	SetUnusedData(claim, UnusedDataOf(claim)) // without the directory of m
+}
+
+// setAsideData describes the data of the last member of a volume that was set aside.
+func setAsideData(claim *corev1.PersistentVolumeClaim) UnusedData {
+	return UnusedData{DirectoryOf(claim), SetAsideAt(claim), claim.Annotations[v1alpha2.AnnotationClusterToken]}
+}
+
+// maxVolumes is the most entries of spec.recovery.volumes.
+const maxVolumes = 16
+
+// PreviousData returns the data that the last recovery has replaced, as names for spec.recovery.volumes, and when it was set aside.
+func PreviousData(claims []corev1.PersistentVolumeClaim) (names []string, setAsideAt time.Time) {
+	type namedData struct {
+		name string
+		UnusedData
+	}
+	var all []namedData
+	for i := range claims {
+		claim := &claims[i]
+		if claim.DeletionTimestamp != nil {
+			continue
+		}
+		if claim.Labels[v1alpha2.LabelSetAside] == v1alpha2.SetAsideRecovered && claim.Annotations[v1alpha2.AnnotationMemberID] != "" {
+			all = append(all, namedData{claim.Name, setAsideData(claim)})
+		}
+		for _, d := range UnusedDataOf(claim) {
+			all = append(all, namedData{claim.Name + "/" + d.Directory, d})
+		}
+	}
+	slices.SortFunc(all, func(a, b namedData) int { return b.SetAsideAt.Compare(a.SetAsideAt) })
+	for _, d := range all {
+		if !d.SetAsideAt.IsZero() && d.ClusterToken == all[0].ClusterToken && len(names) < maxVolumes {
+			names, setAsideAt = append(names, d.name), all[0].SetAsideAt
+		}
+	}
+	slices.Sort(names)
+	return names, setAsideAt
+}
+
+func encodeJSON(value any) string {
+	text, err := json.Marshal(value)
+	if err != nil { // plain structs can always be encoded
+		panic(fmt.Sprintf("encode %T: %v", value, err))
+	}
+	return string(text)
+}
