@@ -112,3 +112,9 @@ func (s *State) holdsSnapshotVolume(m *Member) bool {
 	return s.Cluster.Status.ClusterID != "" && m.Pod != nil && resource.HoldsSource(m.Pod) &&
 		m.Object.Spec.Storage.Medium != v1alpha2.StorageMediumMemory
 }
+
+// SnapshotObstacle returns why a recovery of c cannot use a snapshot, or an empty string.
+func SnapshotObstacle(c *v1alpha2.EtcdCluster, snapshot *v1alpha2.EtcdSnapshot) string {
+	c = resource.RecoveryTarget(c)
+	return snapshotSource(snapshot).RecoveryObstacle(resource.WantedVersion(c), resource.Quota(resource.OptionsOf(c), c.Spec.Storage.Size))
+}

@@ -60,6 +60,23 @@ func (s Source) Usable(etcdVersion string, quota int64) Restore {
 	return Restore{Wanted: true}
 }
 
+// RecoveryObstacle returns why an existing cluster cannot be recovered from the snapshot, or an empty string. A recovery does not wait for
+// a snapshot, and its advice keeps the cluster.
+func (s Source) RecoveryObstacle(etcdVersion string, quota int64) string {
+	switch {
+	case !s.Found:
+		return "EtcdSnapshot " + s.Name + " does not exist"
+	case s.Leaving:
+		return "EtcdSnapshot " + s.Name + " is being deleted"
+	case !s.Complete && !s.Failed:
+		return "EtcdSnapshot " + s.Name + " is not complete yet"
+	case s.VerificationFailed:
+		return fmt.Sprintf("the verification of EtcdSnapshot %s found that its data is wrong: %s; to use it anyway, name its location "+
+			"instead", s.Name, s.Finding)
+	}
+	return s.Usable(etcdVersion, quota).Obstacle
+}
+
 // isNewerMinor reports whether the etcd that wrote some data has a newer minor version than the etcd that has to read it. The older etcd
 // cannot read such data.
 func isNewerMinor(writer, reader string) bool {

@@ -171,3 +171,14 @@ func SnapshotData(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) v1alpha2.Re
 	}
 	return data
 }
+
+// RecoveryTarget returns c with the settings that a recovery gives to the first new member: those of the spec, unless they have failed.
+func RecoveryTarget(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster {
+	r := c.Status.Rollout
+	if r == nil {
+		return c
+	}
+	rolledBack := r.Failed != nil && r.Failed.Template == TemplateHash(Template(c))
+	refused := r.Rehearsal != nil && r.Rehearsal.Result == v1alpha2.RehearsalFailed && r.Rehearsal.Template == StartupCheckHash(c)
+	return Target(c, !rolledBack && !refused)
+}
