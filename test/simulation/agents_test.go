@@ -27,6 +27,7 @@ type agent struct {
 // runJobs does the work of the Job controller, the kubelets and the agents.
 func (a *archive) runJobs() {
 	a.t.Helper()
+	a.syncStorage(context.Background())
 	var jobs batchv1.JobList
 	a.must(a.store.List(context.Background(), &jobs))
 	for i := range jobs.Items {
@@ -54,7 +55,7 @@ func (a *archive) runJob(job *batchv1.Job) {
 		a.finishJob(job, batchv1.JobFailed, batchv1.JobReasonDeadlineExceeded)
 	case pod == nil:
 		a.finishJob(job, batchv1.JobFailed, batchv1.JobReasonBackoffLimitExceeded)
-	case a.nodeDown:
+	case a.nodeDown, !a.startAgentPod(pod):
 	case running == nil && a.secret("store") != nil:
 		a.agents[job.UID] = &agent{endsAt: a.clock.Now().Add(time.Duration(a.rng.Int64N(int64(a.maxTaskTime))))}
 	case running != nil && !a.clock.Now().Before(running.endsAt):
@@ -111,9 +112,21 @@ func (a *archive) startJobPod(job *batchv1.Job) {
 		Namespace: namespace, Name: jobPodName(job), Labels: map[string]string{batchv1.JobNameLabel: job.Name},
 		OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(job, batchv1.SchemeGroupVersion.WithKind("Job"))},
 	}}
+	spec := job.Spec.Template.Spec
+	pod.Spec = corev1.PodSpec{NodeName: spec.NodeName, Affinity: spec.Affinity, Tolerations: spec.Tolerations, Volumes: spec.Volumes}
 	a.must(a.store.Create(context.Background(), pod))
-	pod.Status.Phase = corev1.PodRunning
-	a.must(a.store.Status().Update(context.Background(), pod))
+	a.startAgentPod(pod)
+}
+
+// startAgentPod reports whether the Pod of a Job runs. It starts once it has a node and its volumes.
+func (a *archive) startAgentPod(pod *corev1.Pod) bool {
+	a.t.Helper()
+	runs := a.kubelet.canRun(context.Background(), pod)
+	if runs && pod.Status.Phase != corev1.PodRunning {
+		pod.Status.Phase = corev1.PodRunning
+		a.must(a.store.Status().Update(context.Background(), pod))
+	}
+	return runs
 }
 
 func (a *archive) deleteJobPod(pod *corev1.Pod) {

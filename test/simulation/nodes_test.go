@@ -2,22 +2,23 @@ package simulation
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
 func newNode(name string) *corev1.Node {
-	return &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}, Status: corev1.NodeStatus{
-		Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}},
-	}}
+	return &corev1.Node{
+		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{corev1.LabelHostname: name}},
+		Status:     corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}},
+	}
 }
 
 // addNodes adds two nodes to the first one. Every node can reach every volume.
@@ -27,42 +28,46 @@ func (w *world) addNodes() {
 	}
 }
 
-// schedule assigns a Pod to the node with the fewest Pods among those that fit. If none fits, it marks the Pod unschedulable and
-// returns false.
-func (k *kubelet) schedule(ctx context.Context, pod *corev1.Pod) bool {
+// addNode adds a node to a zone. With localDisks, it brings one free disk.
+func (w *world) addNode(name, zone string) {
+	node := newNode(name)
+	node.Labels[corev1.LabelTopologyZone] = zone
+	w.must(w.store.Create(context.Background(), node))
+}
+
+func (w *world) nodes() []corev1.Node {
 	var nodes corev1.NodeList
-	var pods corev1.PodList
-	k.w.must(k.w.store.List(ctx, &nodes))
-	k.w.must(k.w.store.List(ctx, &pods))
-	onNode := map[string]int{}
-	for i := range pods.Items {
-		onNode[pods.Items[i].Spec.NodeName]++
+	w.must(w.store.List(context.Background(), &nodes))
+	return nodes.Items
+}
+
+// nodeNamed returns a node, or nil if it does not exist.
+func (w *world) nodeNamed(name string) *corev1.Node {
+	node := &corev1.Node{}
+	if w.store.Get(context.Background(), client.ObjectKey{Name: name}, node) != nil {
+		return nil
 	}
-	best, wanted := "", nodeaffinity.GetRequiredNodeAffinity(pod)
-	for i := range nodes.Items {
-		node := &nodes.Items[i]
-		fits, err := wanted.Match(node)
-		k.w.must(err)
-		if fits && !node.Spec.Unschedulable && (k.room == 0 || onNode[node.Name] < k.room) && (best == "" || onNode[node.Name] < onNode[best]) {
-			best = node.Name
+	return node
+}
+
+// zones returns the zones that have a Node object, whether it is up or not.
+func (w *world) zones() (zones []string) {
+	for _, node := range w.nodes() {
+		zones = append(zones, node.Labels[corev1.LabelTopologyZone])
+	}
+	slices.Sort(zones)
+	return slices.Compact(zones)
+}
+
+// nodesInZoneOf returns all nodes of the zone in which a Pod runs.
+func (w *world) nodesInZoneOf(pod string) (names []string) {
+	zone := w.nodeNamed(w.podOf(pod).Spec.NodeName).Labels[corev1.LabelTopologyZone]
+	for _, node := range w.nodes() {
+		if node.Labels[corev1.LabelTopologyZone] == zone {
+			names = append(names, node.Name)
 		}
 	}
-	if len(nodes.Items) == 0 {
-		best = "node" // a test has deleted the only Node object for a moment, but the machine still runs
-	}
-	if best != "" {
-		pod.Spec.NodeName = best
-		k.w.must(k.w.store.Update(ctx, pod))
-		return true
-	}
-	if len(pod.Status.Conditions) == 0 {
-		pod.Status.Conditions = []corev1.PodCondition{{
-			Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: corev1.PodReasonUnschedulable, Message: "no node takes the Pod",
-			LastTransitionTime: metav1.NewTime(k.w.clock.Now()),
-		}}
-		k.w.must(k.w.store.Status().Update(ctx, pod))
-	}
-	return false
+	return names
 }
 
 // cordon changes whether a node takes Pods.

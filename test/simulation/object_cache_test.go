@@ -9,6 +9,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
+	storagev1 "k8s.io/api/storage/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -22,7 +23,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// newLists returns an empty list of every type that the operator reads.
+// newLists returns an empty list of every type that the operator reads, except for those of the storage system.
 func newLists() []client.ObjectList {
 	return []client.ObjectList{
 		&v1alpha2.EtcdClusterList{}, &v1alpha2.EtcdMemberList{}, &corev1.PodList{}, &corev1.PersistentVolumeClaimList{},
@@ -106,7 +107,7 @@ func (h *objectStore) invalidate(o client.Object) {
 }
 
 func (h *objectStore) current() (objectCache, error) {
-	for _, list := range newLists() {
+	for _, list := range append(newLists(), &corev1.PersistentVolumeList{}, &storagev1.StorageClassList{}) {
 		kind, err := itemType(list)
 		if err != nil {
 			return nil, err
