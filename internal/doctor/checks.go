@@ -1,5 +1,7 @@
 package doctor
 
+import "github.com/cozystack/etcd-operator/internal/observe"
+
 // Checks lists all checks by severity: problems first, then warnings, then advice. Each entry has a name, a severity, the remedy that
 // users see below the finding, and the function that looks for the risk.
 var Checks = []Check{
@@ -11,7 +13,14 @@ var Checks = []Check{
 	{"SpecNotMet", Problem, "See `kubectl etcd explain CLUSTER`", specNotMet},
 	{"CertificatesNotReady", Problem, "See the condition `TLSReady`.", certificatesNotReady},
 	{"BackupFailing", Problem, "See `kubectl describe etcdsnapshotschedule`", backupFailing},
+	{"Recovering", Problem, "The operator replaces the members. Follow it: `kubectl etcd status CLUSTER -w`",
+		requestIs(observe.RequestRunning)},
 
+	{"RecoveryPending", Warning, "A request will replace the data. If you do not want that: `kubectl etcd recover CLUSTER --cancel`",
+		requestIs(observe.RequestWaiting)},
+	{"RecoveryRefused", Warning, "Remove the obstacle, or withdraw the request: `kubectl etcd recover CLUSTER --cancel`",
+		requestIs(observe.RequestNoEffect)},
+	{"RecoveryFailed", Warning, "The data was not replaced. Make a new request, or remove `spec.recovery`.", requestIs(observe.RequestFailed)},
 	{"CertificateEnds", Warning, "Renew the certificates. With `auto` or `certManager`, see the condition `TLSReady`.", certificateEnds},
 	{"CAEnds", Warning, "Replace the CA early, so that clients have time to trust the new one.", authorityEnds},
 	{"OneMember", Warning, "Set `replicas` to 3. One member stops with each restart, and its volume is the only copy of the data.", oneMember},

@@ -91,6 +91,18 @@ var risks = map[string]func(*Subject){
 	"CertificatesNotReady": func(s *Subject) {
 		s.condition(v1alpha2.ConditionTLSReady, metav1.ConditionFalse, v1alpha2.ReasonSecretMissing)
 	},
+	"Recovering": func(s *Subject) {
+		s.Cluster.Status.Recovery = &v1alpha2.RecoveryStatus{Phase: v1alpha2.RecoveryStopping}
+	},
+	"RecoveryPending": func(s *Subject) {
+		s.condition(v1alpha2.ConditionRecovering, metav1.ConditionTrue, v1alpha2.ReasonRecoveryPending)
+	},
+	"RecoveryRefused": func(s *Subject) {
+		s.condition(v1alpha2.ConditionRecovering, metav1.ConditionFalse, v1alpha2.ReasonRecoveryRefused)
+	},
+	"RecoveryFailed": func(s *Subject) {
+		s.condition(v1alpha2.ConditionRecovering, metav1.ConditionFalse, v1alpha2.ReasonRecoveryFailed)
+	},
 	"BackupFailing": func(s *Subject) { s.Schedules[0].Status.ConsecutiveFailures = 2 },
 	"CertificateEnds": func(s *Subject) {
 		s.Cluster.Status.TLS.Peer.NotAfter = &metav1.Time{Time: now.Add(3 * day)}

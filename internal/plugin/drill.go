@@ -24,8 +24,8 @@ import (
 // drill is "recover --drill". It copies the cluster, destroys a majority of the copy, recovers the copy, and checks that its keys are
 // unchanged. The original cluster only sends a snapshot.
 func (r *recoverRequest) drill(ctx context.Context) (err error) {
-	if r.snapshot != "" || r.yes || r.ask.Force || len(r.ask.NodesOff) > 0 {
-		return errors.New("--drill works on a copy of the cluster: remove --yes, --from, --force and --node-off")
+	if r.from != "" || r.yes || r.isSet() {
+		return errors.New("--drill works on a copy of the cluster: remove --yes, --from, --force, --node-off, --expect, --valid-for and --cancel")
 	}
 	original := r.key
 	r.key.Name += "-drill"

@@ -1,6 +1,10 @@
 package plugin
 
-import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/internal/observe"
+)
 
 // Schema is the apiVersion of the output with -o json and -o yaml. Fields can be added to it, but are never renamed or
 // removed: that would need a new version.
@@ -69,6 +73,8 @@ type ClusterStatus struct {
 	Operator Operator `json:"operator"`
 	// Rollout is the progress of rolling out the spec. It is absent if all members are up to date.
 	Rollout *Rollout `json:"rollout,omitempty"`
+	// Recovery is the request for a recovery or a restore in place. It is absent if there is none, or if it has succeeded.
+	Recovery *observe.RequestSummary `json:"recovery,omitempty"`
 	// FromHere is the result of the operator's rules on what the plugin sees. It is absent if the operator has reported
 	// the same.
 	FromHere *Answer  `json:"fromHere,omitempty"`

@@ -1,34 +1,85 @@
 package plugin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
-	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
+
+// consentFlags are the flags that "recover" and "restore --in-place" share.
+type consentFlags struct {
+	force, cancel bool
+	nodesOff      []string
+	expect        string
+	validFor      time.Duration
+}
+
+// defaultValidity is the API's default for spec.recovery.timeoutSeconds.
+const defaultValidity = 30 * time.Minute
+
+func (f *consentFlags) addFlags(cmd *cobra.Command) {
+	flags := cmd.Flags()
+	flags.StringArrayVar(&f.nodesOff, "node-off", nil, "Node that is switched off, although Kubernetes only sees that it does not respond")
+	flags.BoolVar(&f.force, "force", false,
+		"Give up members that could come back and data in memory that cannot be saved, and stop members early if no node has room")
+	flags.StringVar(&f.expect, "expect", "", "Change nothing unless the source of the plan has this name")
+	flags.DurationVar(&f.validFor, "valid-for", defaultValidity, "Time after which the request expires, unless members have begun to stop")
+	flags.BoolVar(&f.cancel, "cancel", false, "Withdraw the recovery or restore that waits or runs")
+}
+
+// text returns the flags that a suggested command has to repeat.
+func (f *consentFlags) text() (out string) {
+	if f.force {
+		out += " --force"
+	}
+	for _, node := range f.nodesOff {
+		out += " --node-off " + shellWord(node)
+	}
+	if f.validFor != defaultValidity {
+		out += " --valid-for " + f.validFor.String()
+	}
+	return out
+}
+
+func (f *consentFlags) isSet() bool { return f.cancel || f.expect+f.text() != "" }
+
+func (f *consentFlags) check(from string) error {
+	switch {
+	case f.cancel && from+f.expect+f.text() != "":
+		return errors.New("--cancel withdraws whichever request is open: remove --from, --expect, --force, --node-off and --valid-for")
+	case f.validFor < time.Second || f.validFor > 24*time.Hour:
+		return errors.New("--valid-for must be between 1s and 24h")
+	}
+	return nil
+}
+
+// addTo returns a request with the consent of the flags added.
+func (f *consentFlags) addTo(request v1alpha2.RecoverySpec) v1alpha2.RecoverySpec {
+	request.Force = request.Force || f.force
+	request.NodesOff = slices.Compact(slices.Sorted(slices.Values(slices.Concat(request.NodesOff, f.nodesOff))))
+	return request
+}
 
 // recoverRequest is a call of the command "recover", or of "restore --in-place".
 type recoverRequest struct {
 	*cli
-	kube     client.Client
-	key      types.NamespacedName
-	yes      bool
-	timeout  time.Duration
-	output   string
-	snapshot string
-	ask      v1alpha2.RecoverySpec
+	consentFlags
+	kube    client.Client
+	key     types.NamespacedName
+	yes     bool
+	timeout time.Duration
+	output  string
+	from    string
 }
 
 func recoverCommand(s *cli) *cobra.Command {
@@ -36,10 +87,14 @@ func recoverCommand(s *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "recover CLUSTER",
 		Short: "Show what is left after a loss of quorum, and recover the cluster",
-		Long: `Show what is left of a cluster that has lost its quorum, and which writes a recovery may lose. With --yes, recover it.
+		Long: `Show what is left of a cluster that has lost its quorum, and the plan of a recovery: its source, the writes that it
+may lose, and the other copies of the data. With --yes, recover the cluster, or follow the recovery that runs already.
 
-The operator stops all members, compares their write-ahead logs, and forms the cluster again from the newest data. The
-cluster keeps its name, Services, certificates and users. The old volumes are set aside, and nothing is written to them.
+The operator prepares a new member with the newest data, stops the old members, and forms the cluster again. The
+cluster keeps its name, Services, certificates and users. Data on the old volumes is set aside. While a member may have
+newer data, the command uses a snapshot only if --expect or --from names it.
+
+The request stays after Ctrl-C, until --valid-for has passed. --cancel withdraws it, and fails if that is too late.
 
 A cluster whose members can still come back is not recovered: repair them instead. If you know that a node is switched
 off, name it with --node-off. Only --force gives up members that could come back, with the data that only they have.
@@ -50,8 +105,10 @@ the volumes of a majority, recovers it, compares its data, and deletes it. This 
   kubectl etcd recover demo --yes
   kubectl etcd recover demo --yes --node-off worker-2 --node-off worker-3
   kubectl etcd recover demo --yes --from nightly-20261121-020000
+  kubectl etcd recover demo --cancel
   kubectl etcd recover demo --drill`,
-		Annotations: requiresRights("`get` on `etcdclusters`; with `--yes` also `patch`. With `--drill`, the rights of `snapshot save` and of " +
+		Annotations: requiresRights("`get` on `etcdclusters`, with `--from` also on `etcdsnapshots`; with `--yes` or `--cancel` " +
+			"also `patch` on `etcdclusters`. With `--drill`, the rights of `snapshot save` and of " +
 			"`restore` with a file; also `patch` and `delete` on `etcdclusters`, `get`, `patch` and `delete` on core `persistentvolumeclaims`, " +
 			"and `delete` on core `pods`"),
 		Args:              cobra.ExactArgs(1),
@@ -75,9 +132,8 @@ the volumes of a majority, recovers it, compares its data, and deletes it. This 
 	flags := cmd.Flags()
 	flags.BoolVar(&drill, "drill", false, "Rehearse a loss of quorum on a copy of the cluster")
 	flags.BoolVarP(&r.yes, "yes", "y", false, "Recover the cluster")
-	flags.StringVar(&r.snapshot, "from", "", "EtcdSnapshot to recover from, instead of the newest data")
-	flags.StringArrayVar(&r.ask.NodesOff, "node-off", nil, "Node that is switched off, although Kubernetes only sees that it does not respond")
-	flags.BoolVar(&r.ask.Force, "force", false, "Give up members that could still come back")
+	flags.StringVar(&r.from, "from", "", "EtcdSnapshot, or volume that the plan lists, to use instead of the newest data")
+	r.addFlags(cmd)
 	flags.DurationVar(&r.timeout, "timeout", 10*time.Minute,
 		"How long to wait until the cluster serves again; with --drill, the limit for each wait, 30m unless set")
 	outputFlag(cmd, &r.output, "text", "json", "yaml")
@@ -86,48 +142,125 @@ the volumes of a majority, recovers it, compares its data, and deletes it. This 
 }
 
 func (r *recoverRequest) run(ctx context.Context) error {
-	c, err := r.get(ctx)
+	if err := r.check(r.from); err != nil {
+		return err
+	}
+	if r.cancel {
+		return r.cancelRequests(ctx)
+	}
+	c, err := r.getSettled(ctx)
 	if err != nil {
 		return err
 	}
-	loss := c.Status.QuorumLoss
-	switch {
-	case loss == nil && resource.ActiveRecovery(c) != nil && r.yes:
-		return r.join(ctx, c)
-	case loss == nil:
+	if c.Status.QuorumLoss == nil && openRequest(c) == nil {
 		return r.print(rendering{text: func(p page) string { return p.commands(noLossText(c)) }, object: c.Status.Recovery}, r.output)
-	case !r.yes:
-		return r.print(rendering{text: func(p page) string { return quorumLossText(c, p) }, object: loss}, r.output)
 	}
-	if r.ask.Token = loss.Token; r.snapshot != "" {
-		restore := &restoreRequest{cli: r.cli, kube: r.kube, from: r.snapshot, cluster: c}
-		restore.given = func(string) bool { return false }
-		if err := restore.nameSnapshot(ctx, &r.ask); err != nil {
-			return err
-		}
-	}
-	if err := r.request(ctx, c); err != nil {
+	plan, err := r.plan(ctx, c)
+	if err != nil {
 		return err
 	}
-	return r.follow(ctx, loss.Token)
+	if err := r.show(plan); err != nil || !r.yes {
+		return err
+	}
+	return r.carryOut(ctx, plan)
 }
 
-// join follows a recovery that has begun. Nodes that are off, and --force, can still be added to it.
-func (r *recoverRequest) join(ctx context.Context, c *v1alpha2.EtcdCluster) error {
-	current := c.Status.Recovery.Request
-	if asked := c.Spec.Recovery; asked != nil && asked.Token == current.Token {
-		current = *asked.DeepCopy()
+// getSettled returns the cluster. With --yes, it first waits for the end of a request that was just withdrawn, instead of joining it.
+func (r *recoverRequest) getSettled(ctx context.Context) (*v1alpha2.EtcdCluster, error) {
+	if c, err := r.get(ctx); err != nil || !r.yes || !isRequestEnding(c) {
+		return c, err
 	}
-	if r.ask.Force || len(r.ask.NodesOff) > 0 {
-		current.Force, current.NodesOff = current.Force || r.ask.Force, append(current.NodesOff, r.ask.NodesOff...)
-		slices.Sort(current.NodesOff)
-		current.NodesOff = slices.Compact(current.NodesOff)
-		r.ask = current
-		if err := r.request(ctx, c); err != nil {
+	return r.awaitAnswer(ctx, func(c *v1alpha2.EtcdCluster) bool { return !isRequestEnding(c) })
+}
+
+// isRequestEnding reports whether the operator still has to end the last request, or to replace the token that it has used.
+func isRequestEnding(c *v1alpha2.EtcdCluster) bool {
+	loss := c.Status.QuorumLoss
+	return isBeingWithdrawn(c) || loss != nil && openRequest(c) == nil && recorded(c, loss.Token) != nil
+}
+
+// plan returns the plan of the request that is open, or else that of a new one.
+func (r *recoverRequest) plan(ctx context.Context, c *v1alpha2.EtcdCluster) (plan *recoveryPlan, err error) {
+	if open := openRequest(c); open != nil {
+		plan, err = r.planToJoin(c, open)
+	} else {
+		plan = newPlan(c, r.addTo(v1alpha2.RecoverySpec{Token: c.Status.QuorumLoss.Token}))
+		err = r.chooseSource(ctx, plan)
+	}
+	if err != nil {
+		return nil, err
+	}
+	plan.next = "kubectl etcd recover " + c.Name + " --yes" + r.text()
+	if r.from != "" {
+		plan.next += " --from " + shellWord(r.from)
+	} else if plan.data != nil {
+		plan.next += " --expect " + shellWord(plan.data.Name)
+	}
+	return plan, nil
+}
+
+// planToJoin returns the plan of an open request. Nodes that are off, and --force, can still be added to it.
+func (r *recoverRequest) planToJoin(c *v1alpha2.EtcdCluster, open *v1alpha2.RecoverySpec) (*recoveryPlan, error) {
+	plan := newPlan(c, r.addTo(*open))
+	plan.joins = true
+	if recovery := recorded(c, open.Token); recovery != nil && recovery.Data != nil {
+		plan.data = recovery.Data
+	} else if name := namedSource(open); name != "" {
+		plan.data = cmp.Or(plan.findCopy(name), &v1alpha2.RecoveryData{Name: name})
+	}
+	if r.from != "" && !plan.uses(r.from) {
+		return nil, fmt.Errorf("a %s is requested already, and does not use %s: follow it without --from, or first withdraw it with: %s",
+			requestName(open), r.from, cancelCommand(c.Name, open.Token))
+	}
+	if r.validFor != defaultValidity {
+		plan.notes = append(plan.notes, "--valid-for does not change a request that was made before")
+		r.validFor = defaultValidity
+	}
+	return plan, nil
+}
+
+// chooseSource makes the data in --from the source of the plan.
+func (r *recoverRequest) chooseSource(ctx context.Context, plan *recoveryPlan) error {
+	switch listed := cmp.Or(plan.findCopy(r.from), &v1alpha2.RecoveryData{}); {
+	case r.from == "":
+	case listed.Kind == v1alpha2.DataOnVolume:
+		plan.data, plan.ask.Volumes = listed, []string{r.from}
+	case listed.Kind != v1alpha2.DataInMember:
+		restore := &restoreRequest{cli: r.cli, kube: r.kube, from: r.from, cluster: plan.cluster}
+		restore.given = func(string) bool { return false }
+		return restore.useSnapshot(ctx, plan)
+	case !plan.uses(r.from):
+		return fmt.Errorf("%s is a member in memory, and the operator chooses among those itself: remove --from", r.from)
+	}
+	return nil
+}
+
+// show prints the plan, in a preview with the next step. It returns an error if the plan must not be carried out.
+func (r *recoverRequest) show(plan *recoveryPlan) error {
+	refusal := plan.check(r.expect)
+	if r.yes || refusal != nil && r.output == "text" {
+		return cmp.Or(r.print(rendering{text: func(p page) string { return plan.text(p) + "\n" }}, "text"), refusal)
+	}
+	preview := rendering{object: plan.cluster.Status.Recovery, text: func(p page) string {
+		return plan.text(p) + plan.nextText(p) + "\nThis is a preview: nothing was changed.\n"
+	}}
+	if loss := plan.cluster.Status.QuorumLoss.DeepCopy(); loss != nil {
+		loss.Data, loss.Others = plan.data, plan.others()
+		preview.object = loss
+	}
+	return cmp.Or(r.print(preview, r.output), refusal)
+}
+
+func (r *recoverRequest) carryOut(ctx context.Context, plan *recoveryPlan) error {
+	if !plan.joins || r.force || len(r.nodesOff) > 0 {
+		if warning := plan.newerDataWarning(); warning != "" && r.expect+r.from+namedSource(&plan.ask) == "" {
+			return fmt.Errorf("%s, so nothing was changed. Repair the members, or agree to the snapshot with: %s", warning, plan.next)
+		}
+		if err := r.request(ctx, plan.cluster, &plan.ask); err != nil {
 			return err
 		}
 	}
-	return r.follow(ctx, current.Token)
+	return r.follow(ctx, plan.cluster, plan.ask.Token, !plan.joins)
 }
 
 func (r *recoverRequest) get(ctx context.Context) (*v1alpha2.EtcdCluster, error) {
@@ -140,83 +273,4 @@ func (r *recoverRequest) get(ctx context.Context) (*v1alpha2.EtcdCluster, error)
 		return nil, fmt.Errorf("get EtcdCluster: %w", err)
 	}
 	return c, nil
-}
-
-// request writes r.ask into spec.recovery, which makes the operator begin the recovery.
-func (r *recoverRequest) request(ctx context.Context, c *v1alpha2.EtcdCluster) error {
-	changed := c.DeepCopy()
-	changed.Spec.Recovery = &r.ask
-	if err := r.kube.Patch(ctx, changed, client.MergeFrom(c)); err != nil {
-		return fmt.Errorf("request the recovery of %s: %w", c.Name, err)
-	}
-	return nil
-}
-
-const (
-	// refusalPatience is how long follow waits before it treats a refusal by the operator as final.
-	refusalPatience = 10 * time.Second
-	// refusedRecovery begins the part of the operator's message that says why it does not accept the request.
-	refusedRecovery = "spec.recovery has no effect: "
-)
-
-// follow prints what the operator does until the cluster serves again. If the operator refuses the request, follow removes it from the
-// spec: otherwise it could take effect later, when nobody expects it.
-func (r *recoverRequest) follow(ctx context.Context, token string) error {
-	line, began := r.progressLine(), r.Clock.Now()
-	line.keep = true
-	defer line.end()
-	text := "waiting for the operator"
-	var c *v1alpha2.EtcdCluster
-	err := r.await(ctx, r.timeout, func() (done bool, err error) {
-		if c, err = r.get(ctx); err != nil {
-			return false, err
-		}
-		if ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady); ready != nil {
-			text = ready.Message
-		}
-		line.update(text, "")
-		if recovery := c.Status.Recovery; recovery != nil && recovery.Request.Token == token {
-			return r.isServing(ctx, c)
-		}
-		_, why, refused := strings.Cut(text, refusedRecovery)
-		if refused && r.Clock.Since(began) > refusalPatience {
-			return false, errors.Join(fmt.Errorf("the operator does not recover %s: %s", c.Name, why), r.takeBack(ctx, c))
-		}
-		return false, nil
-	}, func() error {
-		return fmt.Errorf("%s does not serve yet after %s, and the operator continues: %s", r.key.Name, r.timeout, text)
-	})
-	if errors.Is(err, context.Canceled) {
-		return fmt.Errorf("the operator continues the recovery; follow it again with \"kubectl etcd recover %s --yes\": %w", r.key.Name, err)
-	}
-	if err != nil {
-		return err
-	}
-	return r.say(r.Out, "%s", recoveredText(c, r.Clock.Since(began)))
-}
-
-// isServing reports whether the recovered cluster serves. Once the operator has copied the request into the status, isServing removes it
-// from the spec. Otherwise fields such as force would stay there, and apply to the next recovery too.
-func (r *recoverRequest) isServing(ctx context.Context, c *v1alpha2.EtcdCluster) (bool, error) {
-	recovery, asked := c.Status.Recovery, c.Spec.Recovery
-	if recovery.Phase == v1alpha2.RecoveryFailed {
-		return false, errors.Join(errors.New(recovery.Message), r.takeBack(ctx, c))
-	}
-	serves := recovery.ServingSince != nil && meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionAvailable)
-	isRecorded := asked != nil && asked.Token == recovery.Request.Token && (serves || equality.Semantic.DeepEqual(*asked, recovery.Request))
-	if isRecorded {
-		return serves, r.takeBack(ctx, c)
-	}
-	return serves, nil
-}
-
-// takeBack removes spec.recovery. It does nothing if the EtcdCluster has changed since c was read.
-func (r *recoverRequest) takeBack(ctx context.Context, c *v1alpha2.EtcdCluster) error {
-	changed := c.DeepCopy()
-	changed.Spec.Recovery = nil
-	err := r.kube.Patch(ctx, changed, client.MergeFromWithOptions(c, client.MergeFromWithOptimisticLock{}))
-	if err != nil && !apierrors.IsConflict(err) {
-		return fmt.Errorf("remove spec.recovery from the EtcdCluster: %w", err)
-	}
-	return nil
 }

@@ -28,7 +28,7 @@ func lossEnv(change func(*v1alpha2.EtcdCluster)) testEnv {
 			{Name: names[1], State: v1alpha2.MemberLost, Message: "VolumeMissing: the PersistentVolumeClaim data-" + names[1] + " is gone"},
 			{Name: names[2], State: v1alpha2.MemberStartable, Message: "NodeDown: the node worker-3 is down"},
 		},
-		Data: &v1alpha2.RecoveryData{Name: "data-" + names[0], Revision: 12345, WrittenAt: &written},
+		Data: &v1alpha2.RecoveryData{Name: "data-" + names[0], Kind: v1alpha2.DataOnVolume, Revision: 12345, WrittenAt: &written},
 	}
 	if change != nil {
 		change(s.Cluster)
@@ -44,7 +44,7 @@ func TestTheLossOfAQuorumIsDescribed(t *testing.T) {
 		"recover-away":     func(c *v1alpha2.EtcdCluster) { c.Status.QuorumLoss.Permanent = false },
 		"recover-complete": func(c *v1alpha2.EtcdCluster) { c.Status.QuorumLoss.Data.Complete = true },
 		"recover-no-data":  func(c *v1alpha2.EtcdCluster) { c.Status.QuorumLoss.Data = nil },
-		"recover-snapshot": func(c *v1alpha2.EtcdCluster) { c.Status.QuorumLoss.Data.Name = "nightly-20261120-020000" },
+		"recover-snapshot": onlySnapshot,
 		"recover-healthy":  func(c *v1alpha2.EtcdCluster) { c.Status.QuorumLoss = nil },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -62,7 +62,7 @@ func TestARefusedRecoveryIsTakenBack(t *testing.T) {
 	env := lossEnv(func(c *v1alpha2.EtcdCluster) {
 		meta.SetStatusCondition(&c.Status.Conditions, metav1.Condition{
 			Type: v1alpha2.ConditionReady, Status: metav1.ConditionFalse, Reason: v1alpha2.ReasonQuorumLost,
-			Message: "the quorum is lost; " + refusedRecovery + "enough members have their data",
+			Message: "the quorum is lost; spec.recovery has no effect: enough members have their data",
 		})
 	})
 	env.operator = func(client.Client) {}
@@ -149,8 +149,10 @@ func TestThePreviousDataIsThatBeforeTheLastSuccessfulRestore(t *testing.T) {
 	c.Status.Recovery = &v1alpha2.RecoveryStatus{Phase: v1alpha2.RecoveryFailed, StartedAt: metav1.NewTime(now)}
 	env.objects = append(env.objects, &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
 		Namespace: c.Namespace, Name: "data-before",
-		Labels:      map[string]string{v1alpha2.LabelClusterUID: string(c.UID), v1alpha2.LabelSetAside: v1alpha2.SetAsideRecovered},
-		Annotations: map[string]string{v1alpha2.AnnotationSetAsideAt: now.Add(-time.Hour).UTC().Format(time.RFC3339)},
+		Labels: map[string]string{v1alpha2.LabelClusterUID: string(c.UID), v1alpha2.LabelSetAside: v1alpha2.SetAsideRecovered},
+		Annotations: map[string]string{
+			v1alpha2.AnnotationSetAsideAt: now.Add(-time.Hour).UTC().Format(time.RFC3339), v1alpha2.AnnotationMemberID: "a1",
+		},
 	}})
 	out, err := env.run(t, "restore", "demo", "--in-place", "--from", "previous")
 	if err != nil {

@@ -1,23 +1,21 @@
 package plugin
 
 import (
+	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
 func noLossText(c *v1alpha2.EtcdCluster) string {
-	if r := resource.ActiveRecovery(c); r != nil {
-		return fmt.Sprintf("A recovery of %[1]s has been running since %[2]s.\nFollow it with: kubectl etcd status %[1]s -w\n",
-			c.Name, formatTime(r.StartedAt.Time))
-	}
 	ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady)
 	if ready != nil && ready.Reason == v1alpha2.ReasonQuorumLost {
 		return c.Name + " has lost its quorum just now. The operator is checking which data is left: try again in a few seconds.\n"
@@ -33,6 +31,9 @@ var remainingPaint = map[v1alpha2.RemainingState]paint{
 
 func quorumLossText(c *v1alpha2.EtcdCluster, p page) string {
 	loss := c.Status.QuorumLoss
+	if loss == nil {
+		return ""
+	}
 	var out strings.Builder
 	fmt.Fprintf(&out, "%s has lost its quorum since %s.\n\n", p.paint(c.Name, bold), formatTime(loss.Since.Time))
 	t := &table{fold: true, columns: []column{{head: "MEMBER"}, {head: "STATE"}, {head: "PROBLEM"}}}
@@ -42,64 +43,148 @@ func quorumLossText(c *v1alpha2.EtcdCluster, p page) string {
 	if len(loss.Members) > 0 {
 		out.WriteString(t.render(p) + "\n")
 	}
-	hasVolumes := slices.ContainsFunc(loss.Members, func(m v1alpha2.RemainingMember) bool { return m.State != v1alpha2.MemberLost })
-	next := fmt.Sprintf("kubectl etcd recover %s --yes", c.Name)
-	switch {
-	case !loss.Permanent: // the volumes are read only if they are needed
-	case loss.Data != nil:
-		out.WriteString(p.field("Data", dataText(loss.Data), plain))
-		out.WriteString(p.field("Loss", lossText(loss.Data, loss.Since), plain))
-		if hasVolumes && !isOnVolume(loss) {
-			out.WriteString(p.field("Hint", "the remaining volumes may have newer data. The operator reads them, and uses the newest", yellow))
-		}
-	case hasVolumes:
-		out.WriteString(p.field("Data", "the operator has not read the remaining volumes yet: try again in a few seconds", yellow))
-	default:
-		out.WriteString(p.field("Data", "no volume is left, and there is no snapshot", red))
-	}
-	switch {
-	case !loss.Permanent:
-		next = "repair the members: the cluster serves again as soon as a majority runs. If they are on nodes that will not come back, delete " +
-			"these nodes, or name them with --node-off"
-	case loss.Data == nil && !hasVolumes:
-		next = fmt.Sprintf("kubectl etcd restore %s --in-place --from SNAPSHOT, with the location of any snapshot", c.Name)
-	}
-	out.WriteString(p.field("Next", next, bold))
 	return out.String()
 }
 
-// isOnVolume reports whether the newest known data is that of a member, not a snapshot.
-func isOnVolume(loss *v1alpha2.QuorumLossStatus) bool {
-	return slices.ContainsFunc(loss.Members, func(m v1alpha2.RemainingMember) bool { return strings.HasSuffix(loss.Data.Name, m.Name) })
+// commandField is like field, but never breaks the line, so that the command works when pasted.
+func (p page) commandField(name, command string, with paint) string {
+	p.width = 0
+	return p.field(name, command, with)
+}
+
+func restoreCommandLine(cluster, from string) string {
+	return fmt.Sprintf("kubectl etcd restore %s --in-place --from %s", cluster, from)
+}
+
+func cancelCommand(cluster, token string) string {
+	if isRestore(token) {
+		return "kubectl etcd restore " + cluster + " --in-place --cancel"
+	}
+	return "kubectl etcd recover " + cluster + " --cancel"
 }
 
 func dataText(data *v1alpha2.RecoveryData) string {
-	text := data.Name
+	text := strings.TrimSpace(strings.ToLower(string(data.Kind)) + " " + data.Name)
 	if data.Revision > 0 {
 		text += ", revision " + groupThousands(data.Revision)
-	}
-	if data.WrittenAt != nil {
-		text += ", last written " + formatTime(data.WrittenAt.Time)
 	}
 	return text
 }
 
-// lossText says which acknowledged writes may be missing in the data.
-func lossText(data *v1alpha2.RecoveryData, until metav1.Time) string {
+// copyText describes a copy of the data with its age, or with the reason why it cannot be used.
+func copyText(data *v1alpha2.RecoveryData) string {
+	switch {
+	case data.Problem != "":
+		return dataText(data) + " (unusable: " + data.Problem + ")"
+	case data.WrittenAt != nil:
+		return dataText(data) + ", all writes until " + formatTime(data.WrittenAt.Time)
+	}
+	return dataText(data)
+}
+
+// lossText says which acknowledged writes may be missing in the data. until is nil while the previous members may still take writes.
+func lossText(data *v1alpha2.RecoveryData, until *metav1.Time) string {
 	switch {
 	case data.Complete:
 		return "none: this data has every acknowledged write"
-	case data.WrittenAt == nil || !data.WrittenAt.Before(&until):
-		return "writes of the last moments before " + formatTime(until.Time) + " may be missing"
+	case data.WrittenAt == nil || until.Before(data.WrittenAt):
+		return "unknown: writes of any age may be missing"
+	case until == nil:
+		return "writes since " + formatTime(data.WrittenAt.Time) + " may be missing"
 	}
 	return fmt.Sprintf("writes between %s and %s may be missing", formatTime(data.WrittenAt.Time), formatTime(until.Time))
 }
 
-func recoveredText(c *v1alpha2.EtcdCluster, took time.Duration) string {
+func recoveredText(c *v1alpha2.EtcdCluster, took time.Duration, wayBack string) string {
 	r := c.Status.Recovery
-	text := fmt.Sprintf("%s serves again after %s, with the data of %s.\n", c.Name, formatDuration(took), dataText(r.Data))
-	if r.LostSince != nil {
-		text += "Lost writes: " + lossText(r.Data, *r.LostSince) + ".\n"
+	text := fmt.Sprintf("%s serves again after %s, with the data of %s.\nLost writes: %s.\n",
+		c.Name, formatDuration(took), dataText(r.Data), lossText(r.Data, cmp.Or(r.StoppedAt, r.ServingSince)))
+	if wayBack != "" {
+		text += "To get the replaced data back: " + wayBack + "\n"
 	}
-	return text + "The other members join now, and the old volumes are set aside. Follow it with: kubectl etcd status " + c.Name + " -w\n"
+	if wantedMembers(c) > 1 {
+		text += "The other members join now. Follow it with: kubectl etcd status " + c.Name + " -w\n"
+	}
+	return text
+}
+
+// namedSource returns the data that a request names, or "" if it leaves the choice to the operator.
+func namedSource(request *v1alpha2.RecoverySpec) string {
+	switch {
+	case request.SnapshotRef != nil:
+		return request.SnapshotRef.Name
+	case request.Source != nil:
+		return task.URI(*request.Source)
+	}
+	return strings.Join(request.Volumes, ", ")
+}
+
+// requestName returns a name such as "restore from nightly".
+func requestName(request *v1alpha2.RecoverySpec) string {
+	name := "recovery"
+	if isRestore(request.Token) {
+		name = "restore"
+	}
+	if source := namedSource(request); source != "" {
+		name += " from " + source
+	}
+	return name
+}
+
+// staysText says what becomes of a request that the command no longer follows.
+func (r *recoverRequest) staysText(c *v1alpha2.EtcdCluster, token string) string {
+	follow := "Follow it with: kubectl etcd status " + c.Name + " -w"
+	seconds := int64(r.validFor / time.Second)
+	if isInSpec(c, token) {
+		seconds = int64(ptr.Deref(c.Spec.Recovery.TimeoutSeconds, int32(defaultValidity/time.Second)))
+	}
+	until := duration(seconds) + " after the operator has accepted it"
+	switch recovery := recorded(c, token); {
+	case recovery == nil:
+	case !observe.CanCancel(recovery):
+		return "The operator continues, and the request can no longer be withdrawn.\n" + follow
+	case recovery.ExpiresAt != nil:
+		until = formatTime(recovery.ExpiresAt.Time)
+	}
+	return fmt.Sprintf("The request stays, and the operator may still replace the data. It is valid until %s.\nWithdraw it with: %s\n%s",
+		until, cancelCommand(c.Name, token), follow)
+}
+
+func withdrawnText(c *v1alpha2.EtcdCluster, request *v1alpha2.RecoverySpec) string {
+	text := fmt.Sprintf("The %s is withdrawn in time: it has not replaced the data of %s.\n", requestName(request), c.Name)
+	if recorded(c, request.Token) == nil {
+		return text + "If a manifest has the request, remove it there too: its token is still valid.\n"
+	}
+	if !serves(c) {
+		text += "Members that it has stopped start again. Follow it with: kubectl etcd status " + c.Name + " -w\n"
+	}
+	return text
+}
+
+func tooLate(c *v1alpha2.EtcdCluster) error {
+	r := c.Status.Recovery
+	return fmt.Errorf("it is too late to withdraw the %s that began at %s: its phase is %s, and the previous members never start again. "+
+		"See kubectl etcd status %s", requestName(&r.Request), formatTime(r.StartedAt.Time), r.Phase, c.Name)
+}
+
+// requestStates has the words and the colour for each state of a request.
+var requestStates = map[observe.RequestState]cell{
+	observe.RequestWaiting: {"waits", yellow}, observe.RequestRunning: {"runs", yellow},
+	observe.RequestFailed: {"has failed", red}, observe.RequestNoEffect: {"has no effect", red},
+}
+
+// requestText renders the request for a recovery or a restore in place, if there is one.
+func requestText(s *observe.RequestSummary, cluster string, p page) string {
+	if s == nil {
+		return ""
+	}
+	state := requestStates[s.State]
+	out := p.field("Recovery", state.text+": "+s.Message, state.paint)
+	if s.ExpiresAt != nil {
+		out += p.field("", "the request is valid until "+formatTime(s.ExpiresAt.Time), plain)
+	}
+	if s.CanCancel {
+		out += p.commandField("", "withdraw it with: kubectl etcd recover "+cluster+" --cancel", plain)
+	}
+	return out
 }

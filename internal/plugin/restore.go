@@ -32,6 +32,7 @@ type restoreRequest struct {
 	version           string
 	apply, inPlace    bool
 	output            string
+	consent           consentFlags
 
 	snapshot *v1alpha2.EtcdSnapshot // nil if --from is a location or a file
 	file     *upload.File           // nil unless --from is a file on this machine
@@ -55,21 +56,22 @@ of the API server; it can come from "kubectl etcd snapshot save" or "etcdctl sna
 The new cluster gets the spec of the cluster that the snapshot was taken from, if that still exists, or of the one in
 --like.
 
-With --in-place, the data of an existing cluster is replaced. The cluster keeps its name, Services, certificates and
-users, and does not serve for some seconds. The present data is saved first, and "--from previous" brings it back.
-With "--from present", the cluster keeps its data, and the password of etcd's user root is reset to the one that the
-operator knows.`,
+` + inPlaceHelp,
 		Example: `  kubectl etcd restore demo-2 --from nightly-20261121-020000
   kubectl etcd restore demo-2 --from nightly-20261121-020000 --apply
   kubectl etcd restore demo -n elsewhere --from prod/nightly-20261121-020000 > demo.yaml
   kubectl etcd restore demo --from ./old.db --apply
   kubectl etcd restore demo --in-place --from nightly-20261121-020000 --apply
+  kubectl etcd restore demo --in-place --cancel
   kubectl etcd restore demo --from s3://backup/demo/now.db --endpoint https://s3.example.com:9000 --credentials s3 --version 3.6.16`,
 		Annotations: requiresRights("`get` on `etcdsnapshots` and `etcdclusters`; with `--apply` also `create` on `etcdclusters`; " +
 			"for a file also `list` on core `pods` and `create` on core `pods/portforward`; with `--in-place` `patch` on `etcdclusters`, " +
-			"`create` and `list` on `etcdsnapshots`, `list` on `etcdsnapshotschedules` and core `persistentvolumeclaims`"),
+			"`create` and `list` on `etcdsnapshots`, `list` on `etcdsnapshotschedules`, `etcdmembers` and core `persistentvolumeclaims`"),
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			if err := r.checkFlags(); err != nil {
+				return err
+			}
 			key, err := s.key(args[0])
 			if err != nil {
 				return err
@@ -95,7 +97,7 @@ operator knows.`,
 	flags.StringVar(&r.version, "version", "", "Version of etcd (default: that of the copied spec, or of the snapshot)")
 	flags.BoolVar(&r.apply, "apply", false, "Create the cluster instead of printing its manifest; with --in-place, replace the data")
 	outputFlag(cmd, &r.output, "yaml", "json")
-	_ = cmd.MarkFlagRequired("from") // fails only for a flag that does not exist
+	r.consent.addFlags(cmd)
 	_ = cmd.RegisterFlagCompletionFunc("from", s.completeSnapshot)
 	return cmd
 }
@@ -377,7 +379,7 @@ func (r *restoreRequest) notesText(before string) string {
 
 func (r *restoreRequest) printManifest(ctx context.Context) error {
 	if err := r.kube.Get(ctx, client.ObjectKeyFromObject(r.cluster), &v1alpha2.EtcdCluster{}); err == nil {
-		r.note("EtcdCluster %s already exists: to replace its data, add --in-place instead; or delete it before you apply this manifest",
+		r.note("EtcdCluster %s already exists: to replace its data, add --in-place instead; to keep it, use another name",
 			r.cluster.Name)
 	}
 	manifest, err := runtime.DefaultUnstructuredConverter.ToUnstructured(r.cluster)

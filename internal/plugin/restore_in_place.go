@@ -9,11 +9,15 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
 // These values of --from stand for volumes instead of a snapshot.
@@ -22,156 +26,291 @@ const (
 	presentData  = "present"  // the data of the present members
 )
 
+// beforeRestore follows the name of the cluster in the name of the snapshot that is taken before a restore.
+const beforeRestore = "-before-restore-"
+
+const inPlaceHelp = `With --in-place, the command shows a plan to replace the data of an existing cluster, and --apply carries it out. The
+cluster keeps its name, Services, certificates and users, and does not serve for some seconds. "--from previous" brings
+the replaced data back. With "--from present", the cluster keeps its data, and the password of etcd's user root is reset
+to the one that the operator knows. Both need volumes: for a cluster in memory, the way back is a snapshot.
+
+The request stays after Ctrl-C, until --valid-for has passed. --cancel withdraws it, and fails if that is too late. A
+second restore replaces one that can still be withdrawn. --cancel, --expect, --force, --node-off and --valid-for need
+--in-place.`
+
+func (r *restoreRequest) checkFlags() error {
+	switch {
+	case !r.inPlace && r.consent.isSet():
+		return errors.New("--cancel, --expect, --force, --node-off and --valid-for are for an existing cluster: add --in-place")
+	case r.inPlace && r.likeCluster+r.version != "":
+		return errors.New("--like and --version are for new clusters: with --in-place, the cluster keeps its spec")
+	case r.from == "" && !r.consent.cancel:
+		return errors.New(`required flag(s) "from" not set`)
+	}
+	return r.consent.check(r.from)
+}
+
 // restoreInPlace replaces the data of an existing cluster. Without --apply, it only says what would happen.
 func (r *restoreRequest) restoreInPlace(ctx context.Context) error {
-	if r.likeCluster+r.version != "" {
-		return errors.New("--like and --version are for new clusters: with --in-place, the cluster keeps its spec")
+	recovery := &recoverRequest{
+		cli: r.cli, consentFlags: r.consent, kube: r.kube, key: client.ObjectKeyFromObject(r.cluster), yes: r.apply,
+		timeout: time.Hour, output: "text",
 	}
-	recovery := &recoverRequest{cli: r.cli, kube: r.kube, key: client.ObjectKeyFromObject(r.cluster), timeout: time.Hour}
-	existing, err := recovery.get(ctx)
+	if recovery.cancel {
+		return recovery.cancelRequests(ctx)
+	}
+	c, err := recovery.getSettled(ctx)
 	if err != nil {
 		return err
 	}
-	number := max(r.Clock.Now().Unix(), resource.LastRecoveryNumber(existing)+1)
-	recovery.ask.Token = resource.RecoveryToken(resource.RestoreToken, existing.UID, number)
-	var before time.Time
-	switch r.from {
-	case previousData:
-		recovery.ask.Volumes, before, err = r.previousVolumes(ctx, existing)
-	case presentData:
-		recovery.ask.Volumes, err = r.presentVolumes(ctx, existing)
-	default:
-		err = r.nameSnapshot(ctx, &recovery.ask)
-	}
+	plan, err := r.planInPlace(ctx, c)
 	if err != nil {
 		return err
 	}
-	if !r.apply {
-		return r.say(r.Out, "Nothing was changed. With --apply, %s. All members then stop, and new members serve the restored data.\n"+
-			"%sTo get the present data back afterwards: kubectl etcd restore %s --in-place --from %s\n",
-			r.describeChange(existing, recovery.ask.Volumes, before), r.notesText("Note: "), existing.Name, previousData)
+	replaces, err := plan.noteOpenRequest()
+	if err != nil {
+		return err
 	}
-	if r.from != presentData {
-		if err := r.savePresentData(ctx, existing); err != nil {
+	save := r.planSnapshot(ctx, plan)
+	if err := recovery.show(plan); err != nil || !r.apply {
+		return err
+	}
+	if replaces { // before the snapshot, during which the earlier restore could pass its point of no return
+		if c, err = recovery.makeWay(ctx, c); err != nil {
 			return err
 		}
 	}
-	if err := recovery.request(ctx, existing); err != nil {
+	if err := r.savePresentData(ctx, save); err != nil {
 		return err
 	}
-	return recovery.follow(ctx, recovery.ask.Token)
-}
-
-// describeChange says what a restore in place does with the data. before is the time of the previous data.
-func (r *restoreRequest) describeChange(c *v1alpha2.EtcdCluster, volumes []string, before time.Time) string {
-	switch r.from {
-	case presentData:
-		return c.Name + " keeps its data, and root gets the password that the operator knows"
-	case previousData:
-		return fmt.Sprintf("all data of %s is replaced by the data from before %s, on %s",
-			c.Name, formatTime(before), strings.Join(volumes, ", "))
+	if err := recovery.request(ctx, c, &plan.ask); err != nil {
+		return err
 	}
-	return fmt.Sprintf("all data of %s is replaced by %s", c.Name, r.from)
+	return recovery.follow(ctx, c, plan.ask.Token, true)
 }
 
-func (r *restoreRequest) nameSnapshot(ctx context.Context, into *v1alpha2.RecoverySpec) error {
+// makeWay withdraws the restore that a new one replaces.
+func (r *recoverRequest) makeWay(ctx context.Context, c *v1alpha2.EtcdCluster) (*v1alpha2.EtcdCluster, error) {
+	c, err := r.withdrawAll(ctx, c)
+	if err == nil && openRequest(c) != nil {
+		err = fmt.Errorf("another request has come meanwhile: see kubectl etcd status %s", c.Name)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("the new restore was not requested: %w", err)
+	}
+	return c, nil
+}
+
+// noteOpenRequest adds a note about an earlier request, and reports whether the restore has to withdraw that first.
+func (plan *recoveryPlan) noteOpenRequest() (replaces bool, err error) {
+	c, open := plan.cluster, openRequest(plan.cluster)
+	switch active := resource.ActiveRecovery(c); {
+	case open == nil:
+		return false, nil
+	case resource.IsFormingAgain(c): // another restore is the way out if the new member does not start
+		plan.notes = append(plan.notes, "this restore replaces the "+requestName(open)+". The previous members are gone already")
+		return false, nil
+	case active != nil && !observe.CanCancel(active):
+		return false, tooLate(c)
+	case !isRestore(open.Token):
+		return false, fmt.Errorf("a %s is requested already: first withdraw it with: %s", requestName(open), cancelCommand(c.Name, open.Token))
+	}
+	plan.notes = append(plan.notes, "this restore withdraws and replaces the "+requestName(open))
+	return true, nil
+}
+
+func (r *restoreRequest) planInPlace(ctx context.Context, c *v1alpha2.EtcdCluster) (plan *recoveryPlan, err error) {
+	number := max(r.Clock.Now().Unix(), resource.LastRecoveryNumber(c)+1)
+	if isInSpec(c, resource.RecoveryToken(resource.RestoreToken, c.UID, number)) {
+		number++
+	}
+	plan = newPlan(c, r.consent.addTo(v1alpha2.RecoverySpec{Token: resource.RecoveryToken(resource.RestoreToken, c.UID, number)}))
+	switch r.from {
+	case previousData:
+		err = r.usePreviousData(ctx, plan)
+	case presentData:
+		err = r.usePresentData(ctx, plan)
+	default:
+		err = r.useSnapshot(ctx, plan)
+	}
+	if err != nil {
+		return nil, err
+	}
+	from := "--from " + shellWord(r.from)
+	if isLocation(r.from) {
+		from = flagsFor(*plan.ask.Source)
+	} else if r.from == previousData { // each restore changes what that word means
+		from += " --expect " + plan.ask.Volumes[0]
+	}
+	plan.next = fmt.Sprintf("kubectl etcd restore %s --in-place %s%s --apply", c.Name, from, r.consent.text())
+	r.offerSnapshots(ctx, plan)
+	return plan, nil
+}
+
+// useSnapshot makes the snapshot in --from the source of the plan. One that the cluster cannot use becomes a source with a problem.
+func (r *restoreRequest) useSnapshot(ctx context.Context, plan *recoveryPlan) error {
 	if isFile(r.from) {
 		return errors.New("a file cannot be restored in place: restore it into a new cluster, or copy it to an S3 store or a " +
 			"PersistentVolumeClaim, and name that location in --from")
 	}
 	from, err := r.restoreSource(ctx)
-	if err != nil {
-		return err
+	plan.data = &v1alpha2.RecoveryData{Name: r.from, Kind: v1alpha2.DataInSnapshot}
+	if r.snapshot != nil {
+		*plan.data = snapshotCopy(plan.cluster, r.snapshot)
+		if meta.IsStatusConditionFalse(r.snapshot.Status.Conditions, v1alpha2.ConditionVerified) {
+			r.note("to use it anyway: kubectl etcd restore %s --in-place %s", plan.cluster.Name, flagsFor(task.Exact(r.snapshot)))
+		}
 	}
-	into.SnapshotRef, into.Source = from.SnapshotRef, from.Source
+	if plan.notes = r.notes; plan.data.Problem != "" {
+		return nil
+	}
+	if err == nil {
+		plan.ask.SnapshotRef, plan.ask.Source = from.SnapshotRef, from.Source
+	}
+	return err
+}
+
+func snapshotCopy(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) v1alpha2.RecoveryData {
+	data := resource.SnapshotData(c, s)
+	data.Problem = observe.SnapshotObstacle(c, s)
+	return data
+}
+
+// offeredSnapshots is how many usable snapshots a plan lists, and how many unusable ones.
+const offeredSnapshots = 3
+
+// offerSnapshots adds the newest other snapshots of the cluster to the plan.
+func (r *restoreRequest) offerSnapshots(ctx context.Context, plan *recoveryPlan) {
+	c := plan.cluster
+	var list v1alpha2.EtcdSnapshotList
+	if err := r.kube.List(ctx, &list, client.InNamespace(c.Namespace)); err != nil {
+		plan.notes = append(plan.notes, fmt.Sprintf("cannot list the other snapshots: %v", err))
+		return
+	}
+	slices.SortStableFunc(list.Items, func(a, b v1alpha2.EtcdSnapshot) int { return b.CreationTimestamp.Compare(a.CreationTimestamp.Time) })
+	byUsability, more := map[bool]int{}, 0
+	for i := range list.Items {
+		s := &list.Items[i]
+		if s.Spec.ClusterRef.Name != c.Name || plan.uses(s.Name) || plan.findCopy(s.Name) != nil {
+			continue
+		}
+		data := snapshotCopy(c, s)
+		usable := data.Problem == ""
+		if byUsability[usable]++; byUsability[usable] > offeredSnapshots {
+			more++
+		} else {
+			plan.copies = append(plan.copies, data)
+		}
+	}
+	if more > 0 {
+		plan.notes = append(plan.notes, fmt.Sprintf("for %s, see: kubectl etcd snapshot list %s", plural(more, "older snapshot"), c.Name))
+	}
+}
+
+// usePreviousData makes the data that the last recovery has replaced the source of the plan.
+func (r *restoreRequest) usePreviousData(ctx context.Context, plan *recoveryPlan) error {
+	c := plan.cluster
+	var claims corev1.PersistentVolumeClaimList
+	err := r.kube.List(ctx, &claims, client.InNamespace(c.Namespace), client.MatchingLabels{v1alpha2.LabelClusterUID: string(c.UID)})
+	if err != nil {
+		return fmt.Errorf("list PersistentVolumeClaims: %w", err)
+	}
+	names, before := resource.PreviousData(claims.Items)
+	switch {
+	case len(names) == 0 && isInMemory(c):
+		return fmt.Errorf("%[1]s has no previous data, because its members are in memory: look for a snapshot %[1]s%[2]sNUMBER with: "+
+			"kubectl etcd snapshot list %[1]s", c.Name, beforeRestore)
+	case len(names) == 0:
+		return fmt.Errorf("%s has no previous data: it was never recovered or restored in place, or the old volumes were "+
+			"deleted after storage.replacedVolumeTTLSeconds", c.Name)
+	}
+	plan.useVolumes("the data from before "+formatTime(before), names)
+	plan.loss = "all writes since this data was replaced, and any that it lacked then"
 	return nil
 }
 
-// previousVolumes returns the volumes that the last recovery has set aside. If that recovery failed, it has set none aside. The result
-// is then the volumes of all earlier recoveries, and the operator uses the one with the newest data. before is the start of the last
-// recovery or, if that failed, the time when the last volume was set aside.
-func (r *restoreRequest) previousVolumes(ctx context.Context, c *v1alpha2.EtcdCluster) (names []string, before time.Time, err error) {
-	var claims corev1.PersistentVolumeClaimList
-	err = r.kube.List(ctx, &claims, client.InNamespace(c.Namespace), client.MatchingLabels{
-		v1alpha2.LabelClusterUID: string(c.UID), v1alpha2.LabelSetAside: v1alpha2.SetAsideRecovered,
-	})
-	if err != nil {
-		return nil, before, fmt.Errorf("list PersistentVolumeClaims: %w", err)
+// usePresentData makes the volumes of the present voters the source of the plan.
+func (r *restoreRequest) usePresentData(ctx context.Context, plan *recoveryPlan) error {
+	c := plan.cluster
+	if isInMemory(c) {
+		return fmt.Errorf("--from present needs volumes, but the members of %s are in memory: restore a snapshot instead", c.Name)
 	}
-	for _, claim := range claims.Items {
-		at, err := time.Parse(time.RFC3339, claim.Annotations[v1alpha2.AnnotationSetAsideAt])
-		last := c.Status.Recovery
-		if err == nil && last != nil && (last.Phase == v1alpha2.RecoveryFailed || !at.Before(last.StartedAt.Truncate(time.Second))) {
-			names = append(names, claim.Name)
-			if at.After(before) {
-				before = at
-			}
-		}
-	}
-	if len(names) == 0 {
-		return nil, before, fmt.Errorf("%s has no previous data: it was never recovered or restored in place, or the old volumes were "+
-			"deleted after storage.replacedVolumeTTLSeconds", c.Name)
-	}
-	slices.Sort(names)
-	if last := c.Status.Recovery; last.Phase != v1alpha2.RecoveryFailed {
-		before = last.StartedAt.Time
-	}
-	return names, before, nil
-}
-
-// presentVolumes returns the volumes of the present members.
-func (r *restoreRequest) presentVolumes(ctx context.Context, c *v1alpha2.EtcdCluster) (names []string, err error) {
 	var members v1alpha2.EtcdMemberList
 	if err := r.kube.List(ctx, &members, client.InNamespace(c.Namespace), client.MatchingLabels{v1alpha2.LabelCluster: c.Name}); err != nil {
-		return nil, fmt.Errorf("list EtcdMembers: %w", err)
+		return fmt.Errorf("list EtcdMembers: %w", err)
 	}
+	var names []string
 	for i := range members.Items {
 		if m := &members.Items[i]; m.Status.IsVoter {
 			names = append(names, resource.ClaimNameOf(m))
 		}
 	}
 	if len(names) == 0 {
-		return nil, fmt.Errorf("--from present needs the data of a voter, but %s has no voter", c.Name)
+		return fmt.Errorf("--from present needs the data of a voter, but %s has no voter", c.Name)
 	}
-	return names, nil
+	if plan.useVolumes("the present data", names); c.Status.QuorumLoss == nil {
+		plan.loss = "none, if the operator can read a majority of these volumes"
+	}
+	plan.notes = append(plan.notes, "root gets the password that the operator knows")
+	return nil
 }
 
-// savePresentData takes a snapshot before the data is replaced, because the old volumes keep that data only for a while. If the cluster
-// does not serve, or if no location for snapshots is known, it only prints that no snapshot is taken.
-func (r *restoreRequest) savePresentData(ctx context.Context, c *v1alpha2.EtcdCluster) error {
-	save := &createRequest{cli: r.cli, kube: r.kube, cluster: client.ObjectKeyFromObject(c), timeout: time.Hour}
-	save.given = func(string) bool { return false }
-	serves := slices.ContainsFunc(c.Status.Conditions, func(condition metav1.Condition) bool {
-		return condition.Type == v1alpha2.ConditionAvailable && condition.Status == metav1.ConditionTrue
-	})
-	skip := func(why string) error {
-		return r.say(r.ErrOut, "No snapshot is taken before the restore, because %s\nThe present data stays on the old volumes for %s.\n",
-			why, keptFor(c))
+func (plan *recoveryPlan) useVolumes(what string, names []string) {
+	plan.ask.Volumes, plan.data = names, &v1alpha2.RecoveryData{Name: what + ", on " + strings.Join(names, ", ")}
+}
+
+// planSnapshot returns the snapshot to take before the data is replaced, because the old volumes keep that data only for a while. It
+// returns nil if none is needed or possible. For a cluster in memory, the operator takes it.
+func (r *restoreRequest) planSnapshot(ctx context.Context, plan *recoveryPlan) *v1alpha2.EtcdSnapshot {
+	const none = ". No snapshot is taken first, because "
+	c := plan.cluster
+	if r.from == presentData || isInMemory(c) {
+		return nil
 	}
-	if !serves {
-		return skip(c.Name + " does not serve.")
+	if !serves(c) {
+		plan.saving = none + c.Name + " does not serve"
+		return nil
 	}
-	spec, err := save.spec(ctx)
+	spec, err := r.snapshotRequest().spec(ctx)
 	if err != nil { // the error may advise flags of that command, which "restore" does not have
-		return skip(fmt.Sprintf("\"kubectl etcd snapshot create %s\" would fail: %v", c.Name, err))
+		plan.saving = none + fmt.Sprintf("\"kubectl etcd snapshot create %s\" would fail: %v", c.Name, err)
+		return nil
 	}
-	o := &v1alpha2.EtcdSnapshot{Spec: spec, ObjectMeta: metav1.ObjectMeta{
-		Namespace: c.Namespace, Name: c.Name + "-before-restore-" + r.Clock.Now().UTC().Format("20060102-150405"),
+	plan.saving = ". The command first takes a snapshot of it"
+	return &v1alpha2.EtcdSnapshot{Spec: spec, ObjectMeta: metav1.ObjectMeta{
+		Namespace: c.Namespace, Name: c.Name + beforeRestore + r.Clock.Now().UTC().Format("20060102-150405"),
 	}}
+}
+
+func (r *restoreRequest) snapshotRequest() *createRequest {
+	save := &createRequest{cli: r.cli, kube: r.kube, cluster: client.ObjectKeyFromObject(r.cluster), timeout: time.Hour}
+	save.given = func(string) bool { return false }
+	return save
+}
+
+// savePresentData takes the snapshot o, unless that is nil.
+func (r *restoreRequest) savePresentData(ctx context.Context, o *v1alpha2.EtcdSnapshot) error {
+	if o == nil {
+		return nil
+	}
 	if err := r.kube.Create(ctx, o); err != nil {
 		return fmt.Errorf("save the present data: %w", err)
 	}
-	if _, err := save.awaitEnd(ctx, o); err != nil {
+	if _, err := r.snapshotRequest().awaitEnd(ctx, o); err != nil {
 		return fmt.Errorf("the snapshot of the present data did not complete, so the restore was not started: %w", err)
 	}
 	return r.say(r.ErrOut, "The present data is saved as EtcdSnapshot %s.\n", o.Name)
 }
 
-// keptFor returns how long volumes that were set aside stay.
-func keptFor(c *v1alpha2.EtcdCluster) string {
-	seconds := int64(24 * 60 * 60)
-	if ttl := c.Spec.Storage.ReplacedVolumeTTLSeconds; ttl != nil {
-		seconds = *ttl
-	}
-	return duration(seconds)
+func serves(c *v1alpha2.EtcdCluster) bool {
+	return meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionAvailable)
+}
+
+func isInMemory(c *v1alpha2.EtcdCluster) bool {
+	return c.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
+}
+
+// keptSeconds returns how long data that was set aside stays.
+func keptSeconds(c *v1alpha2.EtcdCluster) int64 {
+	return ptr.Deref(c.Spec.Storage.ReplacedVolumeTTLSeconds, 24*60*60)
 }

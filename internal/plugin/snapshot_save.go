@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -22,6 +23,7 @@ import (
 
 func saveCommand(s *cli) *cobra.Command {
 	var force bool
+	var member string
 	cmd := &cobra.Command{
 		Use:   "save CLUSTER FILE",
 		Short: "Save a snapshot to a file on this machine",
@@ -31,6 +33,9 @@ complete. You can restore it with "etcdutl snapshot restore".
 
 If the connection is too slow for the writes of the cluster, the command stops before the database of the member
 reaches its quota.
+
+With --member, the data comes from that member, even without a quorum. It may then lack acknowledged writes. etcd checks
+passwords only with a quorum, so this does not work with a login by password.
 
 The file has all keys and values unencrypted. Only you can read it.`,
 		Example:     `  kubectl etcd snapshot save demo demo.db`,
@@ -58,10 +63,14 @@ The file has all keys and values unencrypted. Only you can read it.`,
 			if err != nil {
 				return err
 			}
+			if member != "" && o.unreachable == nil {
+				return s.saveFromMember(cmd.Context(), o, member, args[1], force)
+			}
 			return s.saveSnapshot(cmd.Context(), o, snapshotSources(o), args[1], force)
 		},
 	}
 	cmd.Flags().BoolVar(&force, "force", false, "Overwrite an existing file")
+	cmd.Flags().StringVar(&member, "member", "", "Member whose data is saved, even if it is not healthy")
 	return cmd
 }
 
@@ -116,6 +125,20 @@ func snapshotSources(o *observation) (all []*observe.Member) {
 	return all
 }
 
+// saveFromMember saves the data of a member that answers, whether it is healthy or not.
+func (s *cli) saveFromMember(ctx context.Context, o *observation, name, file string, force bool) error {
+	m := o.state.Find(name)
+	switch {
+	case m == nil:
+		return fmt.Errorf("%s is not a member of %s, whose members are: %s", name, o.cluster.Name, strings.Join(memberNamesOf(o), ", "))
+	case m.Answer.Status == nil || m.Answer.Client == nil:
+		return fmt.Errorf("%s does not answer: see kubectl etcd status %s", name, o.cluster.Name)
+	case !slices.Contains(snapshotSources(o), m):
+		fmt.Fprintf(s.ErrOut, "warning: %s is not a healthy voter, so its data may lack acknowledged writes\n", name)
+	}
+	return s.saveSnapshot(ctx, o, []*observe.Member{m}, file, force)
+}
+
 // saveFromPod saves the data of the member in --pod.
 func (m *maintenance) saveFromPod(ctx context.Context, file string, force bool) error {
 	if err := checkOverwrite(file, force); err != nil {
@@ -134,7 +157,8 @@ func (s *cli) saveSnapshot(ctx context.Context, o *observation, from []*observe.
 		return fmt.Errorf("reach the members: %w", o.unreachable)
 	}
 	if len(from) == 0 {
-		return fmt.Errorf("no member of %[1]s is healthy enough for a snapshot: see kubectl etcd status %[1]s", o.cluster.Name)
+		return fmt.Errorf("no member of %[1]s is healthy enough for a snapshot: see kubectl etcd status %[1]s. To save the data of a "+
+			"member anyway: kubectl etcd snapshot save %[1]s FILE --member MEMBER", o.cluster.Name)
 	}
 	ctx, end := context.WithCancelCause(ctx) // ends the stream
 	defer end(nil)

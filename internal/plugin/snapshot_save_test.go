@@ -111,3 +111,18 @@ func TestProgressBar(t *testing.T) {
 		}
 	}
 }
+
+func TestASurvivorWithoutQuorumIsSavedOnlyOnRequest(t *testing.T) {
+	s, data := demoState(3), snapshotData(1024)
+	stopAnswering(s.Members[1], true)
+	stopAnswering(s.Members[2], true)
+	loseLeader(s.Members[0])
+	env := testEnv{state: s, stream: func(context.Context, etcd.Client) (io.Reader, int64, error) {
+		return bytes.NewReader(data), int64(len(data)), nil
+	}}
+	save := "snapshot save demo " + filepath.Join(t.TempDir(), "demo.db")
+	contains(t, env.transcript(t, save), "error: no member", "--member MEMBER")
+	contains(t, env.transcript(t, save+" --member other"), "is not a member")
+	contains(t, env.transcript(t, save+" --member "+names[1]), "does not answer")
+	contains(t, env.transcript(t, save+" --member "+names[0]), "may lack acknowledged writes", "checksum verified")
+}

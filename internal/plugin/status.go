@@ -74,6 +74,7 @@ func recordedStatus(c *v1alpha2.EtcdCluster, now time.Time) ClusterStatus {
 		Version: st.Version, ClusterID: st.ClusterID, Leader: st.Leader,
 		Endpoint: resource.ServiceURL(c, secured),
 		Operator: publishedAnswer(c),
+		Recovery: observe.SummarizeRequest(c),
 		Members:  []Member{},
 	}
 	if s.Version == "" {

@@ -32,6 +32,7 @@ func statusText(s ClusterStatus, p page) string {
 	}
 	out.WriteString(p.field("Alarms", alarms, with))
 	out.WriteString(rolloutText(s.Rollout, s.Operator, p))
+	out.WriteString(requestText(s.Recovery, s.Name, p))
 	operatorText(&out, s.Operator, s.FromHere, p)
 	for _, note := range s.Notes {
 		out.WriteString(p.field("Note", note, dim))
@@ -303,6 +304,8 @@ func messageCell(s ClusterStatus) string {
 		return "alarm " + strings.Join(s.Alarms, ", ")
 	case s.Operator.Behind != "":
 		return s.Operator.Behind
+	case s.Recovery != nil && (s.Recovery.CanCancel || s.Health == Healthy):
+		return "recovery " + requestStates[s.Recovery.State].text + ": " + s.Recovery.Message
 	case s.Health == Healthy && s.Operator.Outlook == plan.StatusReady.String():
 		return ""
 	}

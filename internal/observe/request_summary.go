@@ -1,0 +1,89 @@
+package observe
+
+import (
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// RequestState says how far the request for a recovery or a restore in place has come.
+type RequestState string
+
+// The values of RequestState.
+const (
+	RequestWaiting  RequestState = "Waiting"  // no member has stopped yet
+	RequestRunning  RequestState = "Running"  // the members stop, or are replaced
+	RequestFailed   RequestState = "Failed"   // it has failed, has expired or was withdrawn
+	RequestNoEffect RequestState = "NoEffect" // the operator refuses it, at least for now
+)
+
+// RequestSummary describes the request for a recovery or a restore in place, for people.
+type RequestSummary struct {
+	State RequestState `json:"state"`
+	// Message says what the operator does, or why it does not carry out the request.
+	Message string `json:"message"`
+	// CanCancel is true while the request can take effect, and can be withdrawn.
+	CanCancel bool `json:"canCancel,omitempty"`
+	// ExpiresAt is when the operator gives the request up, unless it has reached its next phase.
+	ExpiresAt *metav1.Time `json:"expiresAt,omitempty"`
+}
+
+// UnrecordedRequest returns spec.recovery if its token is still unused and can start a recovery. Otherwise it returns nil.
+func UnrecordedRequest(c *v1alpha2.EtcdCluster) *v1alpha2.RecoverySpec {
+	asked, last, loss := c.Spec.Recovery, c.Status.Recovery, c.Status.QuorumLoss
+	if asked == nil || asked.Cancel || last != nil && last.Request.Token == asked.Token {
+		return nil
+	}
+	kind, number, _ := resource.ParseRecoveryToken(asked.Token, c.UID)
+	if loss != nil && loss.Token == asked.Token || kind == resource.RestoreToken && number > resource.LastRecoveryNumber(c) {
+		return asked
+	}
+	return nil
+}
+
+// CanCancel reports whether a recovery is in progress, and has not passed its point of no return.
+func CanCancel(r *v1alpha2.RecoveryStatus) bool {
+	return r != nil && (r.Phase == v1alpha2.RecoveryChecking || r.Phase == v1alpha2.RecoveryStopping)
+}
+
+// SummarizeRequest describes the request of a cluster, also if the operator has not seen it. It returns nil if there is none.
+func SummarizeRequest(c *v1alpha2.EtcdCluster) *RequestSummary {
+	active, unrecorded := resource.ActiveRecovery(c), UnrecordedRequest(c) != nil
+	s := &RequestSummary{State: RequestWaiting, Message: "the operator has not answered yet", CanCancel: unrecorded || CanCancel(active)}
+	if CanCancel(active) {
+		s.ExpiresAt = active.ExpiresAt
+	}
+	if active != nil && active.Phase != v1alpha2.RecoveryChecking {
+		s.State = RequestRunning
+	}
+	switch condition := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionRecovering); {
+	case condition != nil:
+		s.setAnswer(c, condition)
+	case active == nil && !unrecorded:
+		return nil
+	default: // earlier operators answer in the condition Ready
+		if ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady); ready != nil {
+			s.setAnswer(c, ready)
+		}
+	}
+	return s
+}
+
+func (s *RequestSummary) setAnswer(c *v1alpha2.EtcdCluster, condition *metav1.Condition) {
+	_, why, refused := strings.Cut(condition.Message, "spec.recovery has no effect: ")
+	switch seen := condition.ObservedGeneration; {
+	case s.CanCancel && seen != 0 && seen < c.Generation: // the answer to an earlier spec
+	case condition.Reason == v1alpha2.ReasonRecoveryFailed:
+		s.State, s.Message = RequestFailed, condition.Message
+	case refused:
+		s.State, s.Message = RequestNoEffect, why
+	case condition.Reason == v1alpha2.ReasonRecoveryRefused:
+		s.State, s.Message = RequestNoEffect, condition.Message
+	case condition.Type == v1alpha2.ConditionRecovering || condition.Status != metav1.ConditionTrue:
+		s.Message = condition.Message
+	}
+}
