@@ -324,6 +324,21 @@ type AuthStatus struct {
 	Adopted bool `json:"adopted,omitempty"`
 }
 
+// AuthHistory names the users and roles that the operator manages or has removed.
+type AuthHistory struct {
+	// ClusterID is the cluster that was last checked for them.
+	// +optional
+	ClusterID string `json:"clusterID,omitempty"`
+	// Users that the operator manages or has removed.
+	// +listType=atomic
+	// +optional
+	Users []string `json:"users,omitempty"`
+	// Roles that the operator manages or has removed.
+	// +listType=atomic
+	// +optional
+	Roles []string `json:"roles,omitempty"`
+}
+
 // AuthUserRecord is a user that the operator created.
 type AuthUserRecord struct {
 	// Name of the user.

@@ -70,6 +70,10 @@ type EtcdClusterStatus struct {
 	// +optional
 	Auth *AuthStatus `json:"auth,omitempty"`
 
+	// AuthHistory keeps removed users and roles from coming back with a restore.
+	// +optional
+	AuthHistory *AuthHistory `json:"authHistory,omitempty"`
+
 	// TLS is the state of the certificates, and the progress of their changes.
 	// +optional
 	TLS *TLSStatus `json:"tls,omitempty"`

@@ -19,6 +19,7 @@ type Auth struct {
 	WasOn        bool // authentication was on when etcd was last observed
 	Want         AuthWant
 	Record       AuthRecord
+	History      AuthHistory
 	Observed     AuthObserved
 }
 
@@ -100,6 +101,7 @@ type authRule struct {
 // so that users keep access that moves to another role.
 var authRules = []authRule{
 	{"let-in", awaitAccess},
+	{"returned", deleteReturned},
 	{"disable", disableAuth},
 	{"remember", recordRootPassword},
 	{"root", ensureRoot},

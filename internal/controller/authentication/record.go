@@ -101,6 +101,18 @@ func (s *authState) statusRecord() *v1alpha2.AuthStatus {
 	return status
 }
 
+// statusHistory returns the history as it is stored in status. It keeps the previous cluster ID until restored data has been checked.
+func (s *authState) statusHistory() *v1alpha2.AuthHistory {
+	next, id := s.auth.NextHistory(), s.cluster.Status.ClusterID
+	if len(next.Users)+len(next.Roles) == 0 {
+		return nil
+	}
+	if next.DataReplaced {
+		id = s.cluster.Status.AuthHistory.ClusterID
+	}
+	return &v1alpha2.AuthHistory{ClusterID: id, Users: next.Users, Roles: next.Roles}
+}
+
 // deleteRecord deletes the Secret and then the record in status, when neither is needed any more.
 func (r *Reconciler) deleteRecord(ctx context.Context, s *authState) error {
 	if err := r.deleteSecret(ctx, s.secret); err != nil {

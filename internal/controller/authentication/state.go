@@ -46,6 +46,9 @@ func (r *Reconciler) readState(ctx context.Context, observed *observe.State, all
 		s.root = resource.ParseRoot(s.secret)
 	}
 	s.auth.Record = s.planRecord()
+	if h := c.Status.AuthHistory; h != nil {
+		s.auth.History = plan.AuthHistory{Users: h.Users, Roles: h.Roles, DataReplaced: h.ClusterID != c.Status.ClusterID}
+	}
 	if c.Spec.Auth == nil {
 		return s, nil
 	}

@@ -37,7 +37,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *authState, d plan.Auth
 		after.Status.Auth, after.Status.AuthEnabled = recordWithoutSpec(before), false
 		meta.RemoveStatusCondition(&after.Status.Conditions, v1alpha2.ConditionAuthReady)
 	} else {
-		after.Status.Auth = s.statusRecord()
+		after.Status.Auth, after.Status.AuthHistory = s.statusRecord(), s.statusHistory()
 		if s.observedEtcd() {
 			after.Status.AuthEnabled = s.auth.Observed.Enabled
 		}
