@@ -79,6 +79,7 @@ func (s *State) buildRollout(a rolloutTarget, now time.Time) plan.Rollout {
 func (s *State) setDifferences(a rolloutTarget, m *Member, p *plan.Member, now time.Time) {
 	o := m.Object
 	p.NextPeerURL, p.WantedPeerURL = o.Spec.PeerURL, resource.WantedPeerURLOf(s.Cluster, o)
+	p.OldPeerURL = m.Pod != nil && resource.HasOldPeerURL(m.Pod, o)
 	d := resource.Differences(a.target, o, s.canExpand(a.target, m))
 	memory := o.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
 	addRestart := func(field string) {

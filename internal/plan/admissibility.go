@@ -50,16 +50,24 @@ func MayRestart(c Cluster, m Member) Refusal { return checkInvariants(RestartInv
 // down, or the cluster has not formed), and if members reject each other's certificates, because only restarts repair that.
 func MayStillRestart(c Cluster, name string) Refusal {
 	m, ok := c.findMember(name)
-	switch wanted := cmp.Or(c.Want, c.SizeBeforePause); {
+	switch {
 	case !ok || m.Role != Voter || m.Down || c.LacksMutualTrust || !c.isFormed():
 		return Refusal{}
-	case m.Healthy && c.Voters() <= 2 && len(c.Members) > 1 && wanted > 2:
+	case isThirdVoterComing(c, m):
+		wanted := cmp.Or(c.Want, c.SizeBeforePause)
 		return Refusal{"QuorumWithoutIt", fmt.Sprintf("only %d of %d voters are left, and another one is about to join", c.Voters(), wanted)}
 	}
 	if o, ok := returningVoter(c, name); ok {
 		return Refusal{"QuorumWithoutIt", o.Name + " has just restarted, and its Pod is not ready for clients yet"}
 	}
 	return MayRestart(c, m)
+}
+
+// isThirdVoterComing reports whether the restart of m can wait for more voters, and then interrupts nothing. None can join while the only
+// voter listens on its old peer URL.
+func isThirdVoterComing(c Cluster, m Member) bool {
+	blocksJoin := c.Voters() == 1 && m.OldPeerURL
+	return m.Healthy && c.Voters() <= 2 && len(c.Members) > 1 && cmp.Or(c.Want, c.SizeBeforePause) > 2 && !blocksJoin
 }
 
 // returningVoter finds a voter other than except that has just restarted and is healthy, but whose Pod is not ready yet.

@@ -228,6 +228,7 @@ type Member struct {
 	PodRefusedFor       time.Duration // how long Kubernetes has refused its next Pod
 
 	NextPeerURL   string // peer URL with which it starts next time
+	OldPeerURL    bool   // its Pod still listens on another one
 	ListedPeerURL string // peer URL in etcd's member list; empty if it is not a voter
 	WantedPeerURL string // peer URL that the spec asks for
 

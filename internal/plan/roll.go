@@ -121,6 +121,12 @@ func isPeerURLChanging(m Member) bool {
 	return isListed(m) && m.ListedPeerURL == m.WantedPeerURL && m.NextPeerURL != m.WantedPeerURL
 }
 
+// isHiddenFromJoiner reports whether a new member cannot reach the only voter m, because etcd lists m under a URL where it does not listen
+// yet. The restart for that URL would wait for the new member, so the change of the URL has to begin again later.
+func isHiddenFromJoiner(c Cluster, m Member) bool {
+	return c.Voters() == 1 && isVoter(m) && m.ListedPeerURL != "" && m.ListedPeerURL != m.NextPeerURL && c.count(isJoiner) > 0
+}
+
 // needsRoll reports whether m needs a restart, or another peer URL, and will not be replaced anyway.
 func (c Cluster) needsRoll(m Member) bool {
 	return !c.mayRenew(m) && (needsRestart(m) || isListed(m) && m.NextPeerURL != m.WantedPeerURL)
@@ -129,7 +135,7 @@ func (c Cluster) needsRoll(m Member) bool {
 // updatePeerURLs corrects a wrong peer URL in etcd's member list. It comes before all rules that wait for a member, because the other
 // members may be unable to reach that member until then.
 func updatePeerURLs(c Cluster) (Decision, bool) {
-	m, ok := c.firstMember(isListedElsewhere)
+	m, ok := c.firstMember(func(m Member) bool { return isListedElsewhere(m) || isHiddenFromJoiner(c, m) })
 	if !ok {
 		return noDecision()
 	}

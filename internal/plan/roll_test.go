@@ -96,3 +96,13 @@ func playRoll(t *testing.T, c Cluster) {
 	}
 	t.Fatal("the rollout does not end")
 }
+
+func TestTheOnlyVoterRestartsBeforeAJoinThatNeedsItsNewPeerURL(t *testing.T) {
+	for _, old := range []bool{true, false} {
+		c := Cluster{Want: 3, ClusterID: 1, Listed: true, Members: []Member{{Name: "a", OldPeerURL: old}, {Name: "b", Role: Learner}}}
+		words["well"](&c.Members[0])
+		if got := MayStillRestart(c, "a"); got.Allowed() != old {
+			t.Errorf("it listens on its old URL: %t; the refusal is %q", old, got)
+		}
+	}
+}

@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
@@ -36,13 +38,21 @@ func etcdFlags(m *v1alpha2.EtcdMember, form bool) []string {
 		fmt.Sprintf(listenPeersFlag+"%s://0.0.0.0:%d", schemeOf(m.Spec.PeerURL), PeerPort),
 		fmt.Sprintf("--listen-metrics-urls=http://0.0.0.0:%d", MetricsPort),
 		"--advertise-client-urls=" + ClientURLOf(m, tls != nil && tls.ClientServerSecretRef != nil),
-		"--initial-advertise-peer-urls=" + m.Spec.PeerURL,
+		peerURLFlag + m.Spec.PeerURL,
 		initialClusterFlag(m),
 		"--initial-cluster-token=" + m.Spec.ClusterToken,
 		"--initial-cluster-state=" + state,
 	}
 	flags = append(flags, tlsFlags(tls)...)
 	return append(flags, tunedFlags(m.Spec.Version, withDefaultQuota(m.Spec.Storage.Size, m.Spec.Options))...)
+}
+
+const peerURLFlag = "--initial-advertise-peer-urls="
+
+// HasOldPeerURL reports whether a Pod was started with another peer URL than m has now.
+func HasOldPeerURL(pod *corev1.Pod, m *v1alpha2.EtcdMember) bool {
+	url := flagOf(pod, peerURLFlag)
+	return url != "" && url != m.Spec.PeerURL
 }
 
 const listenForClientsFlag = "--listen-client-urls="
