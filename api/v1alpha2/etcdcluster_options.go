@@ -133,7 +133,7 @@ type EtcdOptions struct {
 	// +optional
 	MaxSnapshots *int32 `json:"maxSnapshots,omitempty"`
 
-	// MaxWALs is how many files of the write-ahead log etcd keeps. 0 means all. Default 5.
+	// MaxWALs is how many files of the write-ahead log etcd keeps. 0 means all. Default 5; 2 on volumes below 4Gi.
 	//
 	// +kubebuilder:validation:Minimum=0
 	// +optional

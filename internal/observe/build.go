@@ -65,6 +65,7 @@ func BuildCluster(s *State, now time.Time) plan.Cluster {
 			c.ObservedID = m.Answer.Status.ClusterID
 		}
 	}
+	s.setLogs(&c)
 	c.UnknownMembers = s.unknownMembers()
 	s.avoid = plan.PlacesToAvoid(c)
 	for _, kind := range []plan.ObjectKind{plan.HeadlessService, plan.DisruptionBudget, plan.ClientService} {

@@ -27,12 +27,11 @@ func (s *State) buildSpace() (space plan.Space) {
 	return space
 }
 
-// buildHistory returns the newest revision, whether etcd compacts its history itself, and the compaction that the operator has planned.
+// buildHistory returns the newest revision, and the compaction that the operator has planned.
 func (s *State) buildHistory(now time.Time) plan.History {
-	options := resource.OptionsOf(s.Cluster)
-	h := plan.History{Configured: options != nil && options.AutoCompactionRetention != "", Revision: s.Revision()}
+	h := plan.History{Revision: s.Revision()}
 	if planned := s.Cluster.Status.Compaction; planned != nil {
-		h.Planned, h.Since, h.Dropped = planned.Revision, timeSince(planned.Time.Time, now), planned.Done || h.Configured
+		h.Planned, h.Since, h.Dropped = planned.Revision, timeSince(planned.Time.Time, now), planned.Done
 	}
 	return h
 }
@@ -95,4 +94,18 @@ func outgrewQuota(m *Member, d plan.Disk) bool {
 	st, quota := m.Answer.Status, quotaOf(m)
 	possible := resource.Quota(m.Object.Spec.Options, m.Object.Spec.Storage.Size)
 	return st != nil && !d.TooSmall && !plan.FitsQuota(st.DBSize, quota) && quota < possible
+}
+
+// setLogs sets which members keep a short write-ahead log, and asks for a restart where only that makes room to defragment a full database.
+func (s *State) setLogs(c *plan.Cluster) {
+	for i, m := range s.Members {
+		p := &c.Members[i]
+		p.ShortLog = m.Pod != nil && resource.HasShortLog(m.Pod)
+		p.CanShortenLog = !p.CannotRestart && resource.GetsShortLog(m.Object)
+	}
+	for i, p := range c.Members {
+		if p.NeedsRestart == "" && !p.PodOutdated && plan.NeedsShorterLog(*c, p) {
+			c.Members[i].NeedsRestart = "write-ahead log (too long for a defragmentation)"
+		}
+	}
 }

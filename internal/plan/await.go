@@ -27,7 +27,7 @@ func awaitHealth(c Cluster) (Decision, bool) {
 		every = etcdDelay
 	}
 	return waitFor("MemberNotReady", fmt.Sprintf("%d of %d members are not ready: %s%s%s", len(unready), len(c.Members),
-		memberNames(unready), memberProblems(unready), c.Rollout.rollbackMessage()), every)
+		memberNames(unready), memberProblems(unready), c.Rollout.rollbackMessage())+spaceWaitsFor(c), every)
 }
 
 // awaitDeletion names the members that get new settings only when a person deletes their Pods or has them replaced (update strategy

@@ -221,6 +221,8 @@ type Member struct {
 	DBSize              int64         // size of its database in bytes, while it answers
 	DBInUse             int64         // the part of it that is not free
 	Quota               int64         // database size in bytes at which it raises NOSPACE
+	ShortLog            bool          // its etcd keeps at most two files of the write-ahead log that it no longer needs
+	CanShortenLog       bool          // ShortLog is true after a restart
 	Defragmentation     Defragmentation
 	UnreadyFor          time.Duration // how long its current Pod has not been ready, not counting time without a working node
 	ProblemOfEarlierPod bool          // its failure was observed on an earlier Pod

@@ -24,22 +24,21 @@ const (
 
 // History is the history of the keys, which uses space in the database until it is dropped.
 type History struct {
-	Configured bool  // the options say how long etcd keeps it
-	Revision   int64 // the newest revision
+	Revision int64 // the newest revision
 
 	// Planned is the revision up to which the operator drops the history once Since has reached keptHistory; 0 if nothing is planned.
 	Planned int64
-	Dropped bool          // the operator has dropped the history up to Planned, or etcd compacts by itself
+	Dropped bool          // the operator has dropped the history up to Planned
 	Since   time.Duration // time since the compaction was planned or, once it is done, since it was done
 }
 
 // isDue reports whether the history has to be dropped, or the free space counted again.
 func (h History) isDue() bool {
-	return h.Planned == 0 || h.Dropped && (h.Since >= recountInterval || h.Revision > h.Planned && !h.Configured)
+	return h.Planned == 0 || h.Dropped && (h.Since >= recountInterval || h.Revision > h.Planned)
 }
 
-// compactHistory compacts a full database, unless the options say how long etcd keeps the history. Deleted keys use space until a
-// compaction, so the database would otherwise stay full. Afterwards the members have to count the space that is now free.
+// compactHistory compacts a full database, because deleted keys use space until then. etcd's own compaction is no help: it waits for hours,
+// or for revisions that NOSPACE prevents. Afterwards the members have to count the space that is now free.
 func compactHistory(c Cluster) (Decision, bool) {
 	h := c.History
 	full := c.membersThat(isFull)
@@ -48,8 +47,6 @@ func compactHistory(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	switch {
-	case h.isDue() && h.Configured:
-		return takeStep(ScheduleCompaction{}, "DroppingHistory", "the database is full; asking the members how much space is free")
 	case h.isDue():
 		return takeStep(ScheduleCompaction{}, "DroppingHistory",
 			fmt.Sprintf("the database is full; in %s, the operator compacts it, which drops the earlier values of keys", keptHistory))

@@ -15,6 +15,8 @@ const (
 	maxCopied = 2 << 30
 	// logSize is the usual size of a member's write-ahead log, in bytes: six files of 64 MiB.
 	logSize = 6 * 64 << 20
+	// shortLogSize applies to Member.ShortLog: two files, the one that etcd prepares, and the size of one for the file system.
+	shortLogSize = 4 * 64 << 20
 )
 
 // hasFreeSpace reports whether a defragmentation would bring the database of m well below its quota. Every database holds some data, so a
@@ -41,7 +43,32 @@ func canDefragment(c Cluster, m Member) bool {
 
 // hasRoomForCopy reports whether the volume of m has room for a copy of its data, beside the database and the log.
 func hasRoomForCopy(c Cluster, m Member) bool {
-	return c.Space.Volume == 0 || m.DBSize+dataSize(c)+logSize <= c.Space.Volume
+	return c.Space.Volume == 0 || dataSize(c) <= roomForCopy(c, m)
+}
+
+// roomForCopy estimates the free space on the volume of m. A short log counts only during an alarm: otherwise writes let it grow.
+func roomForCopy(c Cluster, m Member) int64 {
+	if m.ShortLog && len(c.Alarms) > 0 {
+		return c.Space.Volume - m.DBSize - shortLogSize
+	}
+	return c.Space.Volume - m.DBSize - logSize
+}
+
+// afterRestart returns m with the write-ahead log that a restart would leave.
+func afterRestart(m Member) Member {
+	m.ShortLog = m.ShortLog || m.CanShortenLog
+	return m
+}
+
+// NeedsShorterLog reports whether the full database of m can be defragmented only after a restart, in which etcd deletes old log files.
+func NeedsShorterLog(c Cluster, m Member) bool {
+	return !isCorrupt(c) && isFull(m) && !canDefragment(c, m) && canDefragment(c, afterRestart(m))
+}
+
+// getsMoreSpace reports whether m is about to get a quota or a volume with more room. That comes first, because a defragmentation that
+// fails again and again would hold it up.
+func getsMoreSpace(c Cluster, m Member) bool {
+	return needsRestart(m) && FitsQuota(m.DBSize, c.Space.Quota) || c.mayRenew(m) && m.Disk.TooSmall
 }
 
 // defragment frees the space of deleted data, so that a database that was full accepts writes again. etcd refuses writes until every member
@@ -49,7 +76,7 @@ func hasRoomForCopy(c Cluster, m Member) bool {
 func defragment(c Cluster) (Decision, bool) {
 	full := c.membersThat(isFull)
 	if len(c.Alarms) == 0 || isCorrupt(c) || len(full) == 0 || !c.Listed || c.HealthyVoters() < c.Voters() ||
-		slices.ContainsFunc(full, func(m Member) bool { return m.Role != Voter || !canDefragment(c, m) }) {
+		slices.ContainsFunc(full, func(m Member) bool { return m.Role != Voter || !canDefragment(c, m) || getsMoreSpace(c, m) }) {
 		return noDecision()
 	}
 	next := full[0]

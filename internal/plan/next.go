@@ -101,7 +101,7 @@ var rules = []rule{
 		replaceLost},
 	{"disarm", "CORRUPT is disarmed when its member is gone and all voters hold the same data, NOSPACE when every member has room.",
 		disarmAlarms},
-	{"compact", "If a database is full, and the options do not say how long its history is kept, the history is dropped. Until then, " +
+	{"compact", "If a database is full, its history is dropped, whatever the options say about compaction. Until then, " +
 		"deleted keys use space. Every half hour, members count their free space again.", compactHistory},
 	{"defragment", "If databases were full and keys have been deleted since, their space is freed in one member at a time, the leader last.",
 		defragment},
@@ -160,6 +160,7 @@ var rules = []rule{
 	{"await-end", "If the Pod of a removed member does not stop, or its volume remains, that is reported. Nothing waits for it.", awaitEnd},
 	{"await-certificates", "Certificates have to match the spec. Problems that have to be repaired by hand are reported.", awaitCertificates},
 	{"await-auth", "Authentication, users and roles have to match the spec.", awaitAuthentication},
+	{"await-space", "A full database is reported, with what gives it room again.", awaitSpace},
 }
 
 // Next returns the decision of the first rule that has one.

@@ -205,8 +205,6 @@ func parseHealing(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven
 		c.History.Since, _ = time.ParseDuration(since)
 	case "dropped":
 		c.History.Dropped = true
-	case "history-configured":
-		c.History.Configured, c.History.Dropped = true, true
 	case "volume-full":
 		c.Space.Volume = 2500 << 20
 	case "snapshot-running":

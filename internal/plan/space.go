@@ -47,6 +47,15 @@ func hasRoom(c Cluster) bool {
 	return c.count(func(m Member) bool { return m.Role != Unlisted && (!m.Answered || isFull(m)) }) == 0
 }
 
+// awaitSpace reports a NOSPACE alarm that no step can end now.
+func awaitSpace(c Cluster) (Decision, bool) {
+	if len(c.Alarms) == 0 || isCorrupt(c) {
+		return noDecision()
+	}
+	v := alarmVerdict(c)
+	return waitFor(v.Reason, v.Message, repairDelay)
+}
+
 // fullMembers names one member whose database is full, and the remedy, to be appended to the message about the alarm NOSPACE.
 func fullMembers(c Cluster) string {
 	m, ok := c.firstMember(func(m Member) bool { return isFull(m) && !canDefragment(c, m) }) // while it is full, no member is defragmented
@@ -54,15 +63,39 @@ func fullMembers(c Cluster) string {
 		m, ok = c.firstMember(isFull)
 	}
 	if !ok {
-		return "; the operator disarms the alarm when every member answers and has room"
+		return "; the operator disarms the alarm when every member answers and has room" + spaceWaitsFor(c)
 	}
-	text := fmt.Sprintf(": the database of %s uses %d MiB of its quota of %d MiB", m.Name, m.DBSize>>20, m.Quota>>20)
-	switch free := (m.DBSize - usedSpace(c, m)) >> 20; {
-	case !hasFreeSpace(c, m):
-		return text + "; raise options.quotaBackendBytes, or delete keys: the operator then frees their space"
+	return fmt.Sprintf(": the database of %s uses %d MiB of its quota of %d MiB", m.Name, m.DBSize>>20, m.Quota>>20) +
+		spaceRemedy(c, afterRestart(m)) + spaceWaitsFor(c)
+}
+
+// spaceRemedy says what gives the full database of m room again.
+func spaceRemedy(c Cluster, m Member) string {
+	most := min(m.Quota/100*maxUsedShare, maxCopied)
+	if c.Space.Volume > 0 {
+		most = min(most, roomForCopy(c, m))
+	}
+	deleteKeys := fmt.Sprintf("delete keys until at most %d MiB are in use: the operator then frees their space", most>>20)
+	free := fmt.Sprintf(", of which %d MiB are free", (m.DBSize-usedSpace(c, m))>>20)
+	switch {
 	case canDefragment(c, m):
-		return text + fmt.Sprintf(", of which %d MiB are free; the operator defragments it as soon as all members are healthy", free)
-	default:
-		return text + fmt.Sprintf(", of which %d MiB are free: run kubectl exec %s -- etcdctl defrag --command-timeout=15m", free, m.Name)
+		return free + "; the operator defragments it as soon as all members are healthy"
+	case most < 1<<20:
+		return "; its volume has no room for a defragmentation, so deleting keys is not enough: raise spec.storage.size"
+	case !hasFreeSpace(c, m):
+		return "; raise options.quotaBackendBytes, or " + deleteKeys
+	case !hasRoomForCopy(c, m):
+		return free + "; its volume has no room for the copy that a defragmentation makes: raise spec.storage.size, or " + deleteKeys
 	}
+	return free + fmt.Sprintf(": run kubectl exec %s -- etcdctl defrag --command-timeout=15m", m.Name)
+}
+
+// spaceWaitsFor names the voters without which the alarm NOSPACE cannot end, to be appended to a message.
+func spaceWaitsFor(c Cluster) string {
+	down := c.membersThat(func(m Member) bool { return isVoter(m) && !m.Healthy })
+	if len(c.Alarms) == 0 || isCorrupt(c) || len(down) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; the end of NOSPACE waits for the return or replacement of %s: until then, the operator neither defragments "+
+		"the other members nor restarts them for a larger quota", memberNames(down))
 }

@@ -70,12 +70,15 @@ func TestClusterWithNoSpaceAlarmIsNotAvailable(t *testing.T) {
 }
 
 // TestNoAutomaticDefragmentationWithTooMuchDataOrTooLittleRoom has a full database of 8000 MiB. The operator defragments it only if at most
-// 2 GiB are in use, and if the volume has room for a copy of these beside the database and the log. Otherwise it names the command.
+// 2 GiB are in use, and if the volume has room for a copy of these beside the database and the log. Otherwise it names the remedy.
 func TestNoAutomaticDefragmentationWithTooMuchDataOrTooLittleRoom(t *testing.T) {
 	const mib = 1 << 20
 	for name, change := range map[string]func(*Cluster){
-		"3000 MiB are in use":   func(*Cluster) {},
-		"no space for the copy": func(c *Cluster) { c.Members[0].DBInUse, c.Space.Volume = 1000*mib, 9000*mib },
+		"run kubectl exec a -- etcdctl defrag": func(*Cluster) {},
+		"raise spec.storage.size, or delete keys until at most 616 MiB": func(c *Cluster) {
+			c.Members[0].DBInUse, c.Space.Volume = 1000*mib, 9000*mib
+		},
+		"deleting keys is not enough": func(c *Cluster) { c.Space.Volume = 8200 * mib },
 	} {
 		m := Member{Name: "a", DBSize: 8000 * mib, DBInUse: 3000 * mib, Quota: 8192 * mib}
 		c := Cluster{Want: 1, ClusterID: 1, Listed: true, Alarms: []Alarm{{ID: 1}}, Members: []Member{m}}
@@ -84,7 +87,7 @@ func TestNoAutomaticDefragmentationWithTooMuchDataOrTooLittleRoom(t *testing.T) 
 		if d := Next(c); d.Step == (Defragment{c.Members[0].Ref()}) {
 			t.Errorf("%s: got %+v", name, d)
 		}
-		if got := Available(c).Message; !strings.Contains(got, "run kubectl exec a -- etcdctl defrag") {
+		if got := Available(c).Message; !strings.Contains(got, name) {
 			t.Errorf("%s: got %q", name, got)
 		}
 	}
@@ -105,5 +108,24 @@ func TestOldEtcdIsDefragmentedIfAnyMemberReportsFreeSpace(t *testing.T) {
 		if d := Next(c); (d.Rule == "defragment") != begins {
 			t.Errorf("etcd %s: got %s: %s", version, d.Rule, d.Message)
 		}
+	}
+}
+
+// The default volume has 1 GiB, and the quota is half of it. A user has deleted two thirds of a full database.
+func TestAFullDatabaseOfTheDefaultSizeIsDefragmented(t *testing.T) {
+	c := Cluster{Want: 1, ClusterID: 1, Listed: true, Alarms: []Alarm{{ID: 1}}, Space: Space{Quota: 512 << 20, Volume: 1 << 30},
+		Members: []Member{{Name: "a", DBSize: 512 << 20, DBInUse: 170 << 20, Quota: 512 << 20, CanShortenLog: true}}}
+	m := &c.Members[0]
+	words["well"](m)
+	if d := Next(c); d.Rule == "defragment" || !NeedsShorterLog(c, *m) {
+		t.Errorf("beside a long log, the copy has no room: %+v", d)
+	}
+	m.ShortLog = true
+	if d := Next(c); d.Rule != "defragment" || NeedsShorterLog(c, *m) {
+		t.Errorf("with a short log: %+v", d)
+	}
+	m.NeedsRestart, c.Space.Quota = "options", 600<<20
+	if d := Next(c); d.Rule != "roll" {
+		t.Errorf("with a larger quota in the spec: %+v", d)
 	}
 }

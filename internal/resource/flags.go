@@ -44,7 +44,7 @@ func etcdFlags(m *v1alpha2.EtcdMember, form bool) []string {
 		"--initial-cluster-state=" + state,
 	}
 	flags = append(flags, tlsFlags(tls)...)
-	return append(flags, tunedFlags(m.Spec.Version, withDefaultQuota(m.Spec.Storage.Size, m.Spec.Options))...)
+	return append(flags, tunedFlags(m.Spec.Version, withVolumeDefaults(m.Spec.Storage.Size, m.Spec.Options))...)
 }
 
 const peerURLFlag = "--initial-advertise-peer-urls="

@@ -11,7 +11,14 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-const quotaFlag = "--quota-backend-bytes="
+const (
+	quotaFlag    = "--quota-backend-bytes="
+	logFilesFlag = "--max-wals="
+	// shortLogFiles replaces etcd's five files of 64 MB on volumes below smallVolume, where they take the room that the defragmentation of
+	// a full database needs. etcd never deletes a file that it needs for a restart.
+	shortLogFiles = 2
+	smallVolume   = 4 << 30
+)
 
 // Quota returns the size of the database in bytes at which etcd refuses writes. If the options do not set it, half of
 // the volume remains free for the log and for snapshots. A user can raise a quota that is used up, but a full disk
@@ -23,13 +30,28 @@ func Quota(o *v1alpha2.EtcdOptions, volume resource.Quantity) int64 {
 	return min(cmp.Or(volume.Value()/2, v1alpha2.DefaultQuotaBackendBytes), v1alpha2.DefaultQuotaBackendBytes)
 }
 
-// withDefaultQuota returns the options with a quota that fits the volume, if o does not set one.
-func withDefaultQuota(volume resource.Quantity, o *v1alpha2.EtcdOptions) *v1alpha2.EtcdOptions {
+// withVolumeDefaults returns the options with a quota and a write-ahead log that fit the volume, if o does not set them.
+func withVolumeDefaults(volume resource.Quantity, o *v1alpha2.EtcdOptions) *v1alpha2.EtcdOptions {
 	options := ptr.Deref(o, v1alpha2.EtcdOptions{})
 	if options.QuotaBackendBytes == nil && !volume.IsZero() {
 		options.QuotaBackendBytes = new(Quota(nil, volume))
 	}
+	if options.MaxWALs == nil && !volume.IsZero() && volume.Value() < smallVolume {
+		options.MaxWALs = new(int32(shortLogFiles))
+	}
 	return &options
+}
+
+// HasShortLog reports whether the etcd of a Pod keeps few files of its write-ahead log.
+func HasShortLog(pod *corev1.Pod) bool {
+	n, err := strconv.Atoi(flagOf(pod, logFilesFlag))
+	return err == nil && n > 0 && n <= shortLogFiles
+}
+
+// GetsShortLog reports whether HasShortLog is true for the next Pod of m.
+func GetsShortLog(m *v1alpha2.EtcdMember) bool {
+	n := ptr.Deref(withVolumeDefaults(m.Spec.Storage.Size, m.Spec.Options).MaxWALs, 0)
+	return n > 0 && n <= shortLogFiles
 }
 
 // QuotaOfPod returns the quota that the etcd of a Pod was started with. Without the flag, or with 0, it is etcd's

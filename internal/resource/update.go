@@ -98,10 +98,10 @@ func HasOldMemberList(m *v1alpha2.EtcdMember, pod *corev1.Pod) bool {
 }
 
 // etcdFlagsOf returns the flags of etcd in a member's Pod, for a comparison. It leaves out --initial-cluster-state, which differs at the
-// first start, and the quota, whose default changes with the size of the volume.
+// first start, and the quota and the number of log files, whose defaults change with the size of the volume.
 func etcdFlagsOf(pod *corev1.Pod) []string {
 	return slices.DeleteFunc(slices.Clone(etcdCommand(pod)), func(arg string) bool {
-		return strings.HasPrefix(arg, "--initial-cluster-state=") || strings.HasPrefix(arg, quotaFlag)
+		return strings.HasPrefix(arg, "--initial-cluster-state=") || strings.HasPrefix(arg, quotaFlag) || strings.HasPrefix(arg, logFilesFlag)
 	})
 }
 

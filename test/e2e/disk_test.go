@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/onsi/gomega"
+	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -146,6 +147,33 @@ func TestFullClusterAcceptsWritesAfterKeysAreDeleted(t *testing.T) {
 	})
 	w.awaitCondition(v1alpha2.ConditionAvailable, "True")
 	w.awaitEvent("Defragmenting")
+	w.awaitAcks(w.load, 20)
+	w.expectSurvivors(before)
+	w.stopAndVerify(w.load)
+}
+
+// TestFullClusterThatCompactsByRevisionAcceptsWritesAgain only deletes keys. etcd would compact after 100,000 more revisions, which the
+// alarm prevents.
+func TestFullClusterThatCompactsByRevisionAcceptsWritesAgain(t *testing.T) {
+	parallel(t, 3)
+	w := newBusyCluster(t, 3, withSize("1Gi"), func(o *v1alpha2.EtcdCluster) {
+		o.Spec.Options = &v1alpha2.EtcdOptions{
+			QuotaBackendBytes: new(int64(32 << 20)), AutoCompactionMode: "revision", AutoCompactionRetention: "100000",
+		}
+	})
+	before, keys := w.identity(), 0
+	etcd := w.dial(endpoint(w.pod(w.memberNames()[0])))
+	w.await("etcd rejects writes", func() {
+		keys++
+		_, err := etcd.Put(w.callContext(), fmt.Sprint("fat/", keys), strings.Repeat("x", 512<<10))
+		w.Expect(err).To(gomega.MatchError(gomega.ContainSubstring("database space exceeded")))
+	})
+	w.awaitCondition(v1alpha2.ConditionReady, "False NoSpaceAlarm")
+	w.await("the keys are deleted", func() {
+		_, err := etcd.Delete(w.callContext(), "fat/", clientv3.WithPrefix())
+		w.Expect(err).NotTo(gomega.HaveOccurred())
+	})
+	w.awaitCondition(v1alpha2.ConditionAvailable, "True")
 	w.awaitAcks(w.load, 20)
 	w.expectSurvivors(before)
 	w.stopAndVerify(w.load)

@@ -92,6 +92,7 @@ var suites = map[string][]string{
 	"storage": {
 		"TestFullClusterAcceptsWritesAfterItsVolumeGrows",
 		"TestFullClusterAcceptsWritesAfterKeysAreDeleted",
+		"TestFullClusterThatCompactsByRevisionAcceptsWritesAgain",
 		"TestMemberWithAFullVolumeIsNotReplaced",
 		"TestMembersAreReplacedIfTheirVolumesCannotChange",
 		"TestPolicyDefragmentsALargeDatabaseUnderLoad",

@@ -58,6 +58,7 @@ spec:
     - --auto-compaction-mode=periodic
     - --auto-compaction-retention=30m
     - --snapshot-count=10000
+    - --max-wals=2
     - --experimental-watch-progress-notify-interval=5s
     - --experimental-compact-hash-check-enabled=true
     command:

@@ -1,0 +1,63 @@
+package simulation
+
+import (
+	"slices"
+	"testing"
+
+	apiresource "k8s.io/apimachinery/pkg/api/resource"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcd"
+)
+
+func (w *world) fillDatabases(inUse int64) {
+	for _, p := range w.kubelet.processes {
+		p.SetDBSize(v1alpha2.DefaultQuotaBackendBytes, inUse)
+	}
+}
+
+func TestAFullDatabaseIsCompactedWithEverySetting(t *testing.T) {
+	for retention, mode := range map[string]v1alpha2.CompactionMode{"1000": "revision", "0": "", "72h": "periodic"} {
+		w := newWorld(t, 1)
+		w.createAndSettle(1, "")
+		w.change(func(s *v1alpha2.EtcdClusterSpec) {
+			s.Options = &v1alpha2.EtcdOptions{AutoCompactionMode: mode, AutoCompactionRetention: retention}
+		})
+		w.waitFor("the member has the options", w.ready)
+		w.fillDatabases(v1alpha2.DefaultQuotaBackendBytes)
+		w.must(w.kubelet.processes[0].RaiseAlarm(etcd.AlarmNoSpace))
+		w.waitFor("the history is dropped in spite of the retention "+retention, func() bool {
+			c := w.cluster().Status.Compaction
+			return c != nil && c.Done
+		})
+	}
+}
+
+// Pods of an earlier operator keep five log files, which take the room for the copy.
+func TestAFullMemberWithALongLogRestartsOnceAndIsDefragmented(t *testing.T) {
+	w := newWorld(t, 1)
+	w.createAndSettle(3, "")
+	w.change(func(s *v1alpha2.EtcdClusterSpec) {
+		s.Storage.Size, s.Options = apiresource.MustParse("2560Mi"), &v1alpha2.EtcdOptions{QuotaBackendBytes: new(int64(0))}
+	})
+	w.waitFor("the members have the sizes", w.ready)
+	before := w.members()
+	for _, m := range before {
+		pod := (&history{world: w}).findPod(m.Name)
+		pod.Spec.Containers[0].Args = slices.DeleteFunc(pod.Spec.Containers[0].Args, func(arg string) bool { return arg == "--max-wals=2" })
+		w.must(w.store.Update(t.Context(), pod))
+	}
+	w.must(w.kubelet.processes[0].RaiseAlarm(etcd.AlarmNoSpace))
+	w.fillDatabases(170 << 20)
+	w.waitFor("the defragmentation begins", func() bool {
+		w.fillDatabases(170 << 20) // the fake forgets the sizes in a restart
+		return w.reason() == v1alpha2.ReasonDefragmenting
+	})
+	w.waitFor("etcd accepts writes", func() bool { return isAvailable(w) })
+	for i, m := range w.members() {
+		if restarts := m.Spec.Start - before[i].Spec.Start; restarts != 1 {
+			t.Errorf("%s has restarted %d times", m.Name, restarts)
+		}
+	}
+	w.verify()
+}
