@@ -1213,7 +1213,8 @@ spec:
                           RevisionBump is added to the revision of the snapshot, and all earlier revisions are marked as compacted.
 
                           Clients that have watched the cluster since before the restore then get an error, and can list again. With 0,
-                          revisions are used twice, and such clients miss changes without noticing.
+                          revisions are used twice, and such clients miss changes without noticing. The default also raises the revision to a
+                          floor from the clock, so that two restores of one snapshot share none.
                         format: int64
                         minimum: 0
                         type: integer
@@ -1678,7 +1679,7 @@ spec:
                     type: integer
                   maxWALs:
                     description: MaxWALs is how many files of the write-ahead log
-                      etcd keeps. 0 means all. Default 5.
+                      etcd keeps. 0 means all. Default 5; 2 on volumes below 4Gi.
                     format: int32
                     minimum: 0
                     type: integer
@@ -1777,9 +1778,14 @@ spec:
                   Recovery forms the cluster again from one copy of its data: after a loss of quorum, or to restore a snapshot in place.
                   It needs a token, and each token works once. "kubectl etcd recover" writes this field.
                 properties:
+                  cancel:
+                    description: Cancel withdraws the request with this token, like
+                      its removal.
+                    type: boolean
                   force:
-                    description: Force recovers a cluster even if enough members could
-                      still come back. Data that only they have is then lost.
+                    description: |-
+                      Force recovers a cluster even if enough members could still come back. Data that only they have is then lost.
+                      It also stops the members early if no node has room for one more, and ends members in memory whose data cannot be saved.
                     type: boolean
                   nodesOff:
                     description: |-
@@ -1915,6 +1921,13 @@ spec:
                     x-kubernetes-validations:
                     - message: name exactly one of s3 and pvc
                       rule: has(self.s3) != has(self.pvc)
+                  timeoutSeconds:
+                    description: TimeoutSeconds is how long the request is valid until
+                      the members begin to stop. If unset, it is 1800.
+                    format: int32
+                    maximum: 86400
+                    minimum: 1
+                    type: integer
                   token:
                     description: |-
                       Token permits one recovery of one cluster, so that an old manifest never starts another one.
@@ -1930,7 +1943,8 @@ spec:
                   volumes:
                     description: |-
                       Volumes are PersistentVolumeClaims of present or earlier members of this cluster. The one with the newest data is used. If
-                      snapshotRef, source and volumes are unset, the operator uses the volumes of the current members, or else the last snapshot.
+                      snapshotRef, source and volumes are unset, the operator uses the data in status.quorumLoss, or newer data.
+                      <claim>/<directory> names data that was set aside on a volume that a later member uses.
                     items:
                       type: string
                     maxItems: 16
@@ -2803,6 +2817,27 @@ spec:
               authEnabled:
                 description: AuthEnabled is true if etcd's authentication is on.
                 type: boolean
+              authHistory:
+                description: AuthHistory keeps removed users and roles from coming
+                  back with a restore.
+                properties:
+                  clusterID:
+                    description: ClusterID is the cluster that was last checked for
+                      them.
+                    type: string
+                  roles:
+                    description: Roles that the operator manages or has removed.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  users:
+                    description: Users that the operator manages or has removed.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
+                type: object
               brokenMembers:
                 description: BrokenMembers is the number of members whose data cannot
                   be used.
@@ -3037,6 +3072,11 @@ spec:
                       items:
                         type: string
                       type: array
+                    currentAt:
+                      description: 'CurrentAt is a time at which the member had every
+                        acknowledged write: the last one that is known, if it is unhealthy.'
+                      format: date-time
+                      type: string
                     dbSize:
                       anyOf:
                       - type: integer
@@ -3120,16 +3160,26 @@ spec:
                 properties:
                   data:
                     description: Data is the copy that a recovery would use now. It
-                      is unset if there is no volume that could be read, and no snapshot.
+                      is unset if no copy can be used.
                     properties:
+                      clusterID:
+                        description: ClusterID of the etcd cluster that wrote the
+                          copy.
+                        type: string
                       complete:
-                        description: |-
-                          Complete is true if the data certainly has every write that was acknowledged before the loss of quorum. Otherwise,
-                          writes between writtenAt and the loss may be missing.
+                        description: Complete is true if the data certainly has every
+                          acknowledged write. Otherwise, writes since writtenAt may
+                          be missing.
                         type: boolean
+                      kind:
+                        description: Kind is Volume, Snapshot or Member.
+                        type: string
                       name:
-                        description: Name of the PersistentVolumeClaim, or the name
-                          or location of the snapshot.
+                        description: Name of the PersistentVolumeClaim or the member,
+                          or the name or location of the snapshot.
+                        type: string
+                      problem:
+                        description: Problem says why the copy cannot be used.
                         type: string
                       revision:
                         description: Revision is the newest revision that the copy
@@ -3137,7 +3187,8 @@ spec:
                         format: int64
                         type: integer
                       writtenAt:
-                        description: WrittenAt is when the copy was last written.
+                        description: WrittenAt is when the copy last had every acknowledged
+                          write. It is unset if that is unknown.
                         format: date-time
                         type: string
                     required:
@@ -3169,17 +3220,58 @@ spec:
                     x-kubernetes-list-map-keys:
                     - name
                     x-kubernetes-list-type: map
+                  others:
+                    description: Others are the other copies, and the newest snapshots.
+                      Those that cannot be used have a problem.
+                    items:
+                      description: RecoveryData is a copy of the data from which the
+                        cluster can form again.
+                      properties:
+                        clusterID:
+                          description: ClusterID of the etcd cluster that wrote the
+                            copy.
+                          type: string
+                        complete:
+                          description: Complete is true if the data certainly has
+                            every acknowledged write. Otherwise, writes since writtenAt
+                            may be missing.
+                          type: boolean
+                        kind:
+                          description: Kind is Volume, Snapshot or Member.
+                          type: string
+                        name:
+                          description: Name of the PersistentVolumeClaim or the member,
+                            or the name or location of the snapshot.
+                          type: string
+                        problem:
+                          description: Problem says why the copy cannot be used.
+                          type: string
+                        revision:
+                          description: Revision is the newest revision that the copy
+                            is known to contain.
+                          format: int64
+                          type: integer
+                        writtenAt:
+                          description: WrittenAt is when the copy last had every acknowledged
+                            write. It is unset if that is unknown.
+                          format: date-time
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    type: array
                   permanent:
                     description: Permanent is true if the data of a majority is gone,
                       so that the cluster cannot come back by itself.
                     type: boolean
                   since:
-                    description: Since is when the operator noticed the loss. The
-                      cluster has acknowledged no writes since then.
+                    description: Since is when the operator noticed the loss.
                     format: date-time
                     type: string
                   token:
-                    description: Token permits the recovery from this loss, as spec.recovery.token.
+                    description: |-
+                      Token permits the recovery from this loss, as spec.recovery.token. It changes when it was used, and when data
+                      gets worse.
                     type: string
                 required:
                 - since
@@ -3193,16 +3285,27 @@ spec:
                 description: Recovery is the progress of the last recovery.
                 properties:
                   data:
-                    description: Data is the copy that the operator has chosen.
+                    description: Data is the copy that was agreed to and, from the
+                      phase Replacing on, the one that the operator has used.
                     properties:
+                      clusterID:
+                        description: ClusterID of the etcd cluster that wrote the
+                          copy.
+                        type: string
                       complete:
-                        description: |-
-                          Complete is true if the data certainly has every write that was acknowledged before the loss of quorum. Otherwise,
-                          writes between writtenAt and the loss may be missing.
+                        description: Complete is true if the data certainly has every
+                          acknowledged write. Otherwise, writes since writtenAt may
+                          be missing.
                         type: boolean
+                      kind:
+                        description: Kind is Volume, Snapshot or Member.
+                        type: string
                       name:
-                        description: Name of the PersistentVolumeClaim, or the name
-                          or location of the snapshot.
+                        description: Name of the PersistentVolumeClaim or the member,
+                          or the name or location of the snapshot.
+                        type: string
+                      problem:
+                        description: Problem says why the copy cannot be used.
                         type: string
                       revision:
                         description: Revision is the newest revision that the copy
@@ -3210,12 +3313,27 @@ spec:
                         format: int64
                         type: integer
                       writtenAt:
-                        description: WrittenAt is when the copy was last written.
+                        description: WrittenAt is when the copy last had every acknowledged
+                          write. It is unset if that is unknown.
                         format: date-time
                         type: string
                     required:
                     - name
                     type: object
+                  expiresAt:
+                    description: ExpiresAt is when the operator gives the recovery
+                      up, unless it has reached its next phase.
+                    format: date-time
+                    type: string
+                  followsSpec:
+                    description: FollowsSpec is true if the removal of spec.recovery
+                      withdraws the request. Earlier versions of kubectl etcd remove
+                      it at once.
+                    type: boolean
+                  leaderVolume:
+                    description: LeaderVolume is the PersistentVolumeClaim of the
+                      last leader, which has all of the previous data.
+                    type: string
                   lostSince:
                     description: LostSince is when the quorum was lost. It is unset
                       if the cluster served until the recovery.
@@ -3224,6 +3342,42 @@ spec:
                   message:
                     description: Message says why the recovery failed.
                     type: string
+                  origin:
+                    description: Origin is the copy that an earlier recovery has used.
+                      The cluster keeps that data if this recovery fails.
+                    properties:
+                      clusterID:
+                        description: ClusterID of the etcd cluster that wrote the
+                          copy.
+                        type: string
+                      complete:
+                        description: Complete is true if the data certainly has every
+                          acknowledged write. Otherwise, writes since writtenAt may
+                          be missing.
+                        type: boolean
+                      kind:
+                        description: Kind is Volume, Snapshot or Member.
+                        type: string
+                      name:
+                        description: Name of the PersistentVolumeClaim or the member,
+                          or the name or location of the snapshot.
+                        type: string
+                      problem:
+                        description: Problem says why the copy cannot be used.
+                        type: string
+                      revision:
+                        description: Revision is the newest revision that the copy
+                          is known to contain.
+                        format: int64
+                        type: integer
+                      writtenAt:
+                        description: WrittenAt is when the copy last had every acknowledged
+                          write. It is unset if that is unknown.
+                        format: date-time
+                        type: string
+                    required:
+                    - name
+                    type: object
                   phase:
                     description: Phase is the progress.
                     enum:
@@ -3241,12 +3395,16 @@ spec:
                     type: string
                   request:
                     description: Request is the part of the spec that the operator
-                      carries out. Later changes of the spec do not affect it.
+                      carries out.
                     properties:
+                      cancel:
+                        description: Cancel withdraws the request with this token,
+                          like its removal.
+                        type: boolean
                       force:
-                        description: Force recovers a cluster even if enough members
-                          could still come back. Data that only they have is then
-                          lost.
+                        description: |-
+                          Force recovers a cluster even if enough members could still come back. Data that only they have is then lost.
+                          It also stops the members early if no node has room for one more, and ends members in memory whose data cannot be saved.
                         type: boolean
                       nodesOff:
                         description: |-
@@ -3382,6 +3540,13 @@ spec:
                         x-kubernetes-validations:
                         - message: name exactly one of s3 and pvc
                           rule: has(self.s3) != has(self.pvc)
+                      timeoutSeconds:
+                        description: TimeoutSeconds is how long the request is valid
+                          until the members begin to stop. If unset, it is 1800.
+                        format: int32
+                        maximum: 86400
+                        minimum: 1
+                        type: integer
                       token:
                         description: |-
                           Token permits one recovery of one cluster, so that an old manifest never starts another one.
@@ -3397,7 +3562,8 @@ spec:
                       volumes:
                         description: |-
                           Volumes are PersistentVolumeClaims of present or earlier members of this cluster. The one with the newest data is used. If
-                          snapshotRef, source and volumes are unset, the operator uses the volumes of the current members, or else the last snapshot.
+                          snapshotRef, source and volumes are unset, the operator uses the data in status.quorumLoss, or newer data.
+                          <claim>/<directory> names data that was set aside on a volume that a later member uses.
                         items:
                           type: string
                         maxItems: 16
@@ -3492,7 +3658,8 @@ spec:
                           of an earlier member, not a snapshot.
                         type: boolean
                       minRevision:
-                        description: MinRevision is the lowest revision at which the restored cluster begins.
+                        description: MinRevision is the lowest revision at which the
+                          restored cluster begins.
                         format: int64
                         type: integer
                       revisionBump:
@@ -3617,6 +3784,10 @@ spec:
                           sends.
                         type: string
                     type: object
+                  reusesVolumes:
+                    description: ReusesVolumes is true if new members take over the
+                      volumes of the previous ones, because no others are available.
+                    type: boolean
                   servingSince:
                     description: ServingSince is when the cluster had formed again.
                     format: date-time
@@ -3625,6 +3796,54 @@ spec:
                     description: StartedAt is when the operator accepted the request.
                     format: date-time
                     type: string
+                  stoppedAt:
+                    description: StoppedAt is when all previous members were gone.
+                      Every lost write lies between data.writtenAt and this time.
+                    format: date-time
+                    type: string
+                  successor:
+                    description: Successor is the first new member.
+                    properties:
+                      beside:
+                        description: Beside is the PersistentVolumeClaim that it shares
+                          with the previous data. It is unset if it has its own.
+                        type: string
+                      grant:
+                        description: Grant names its Pod and the volume with its data,
+                          from the phase Forming on.
+                        properties:
+                          podUID:
+                            description: PodUID is the UID of the Pod that the grant
+                              was used for.
+                            type: string
+                          state:
+                            description: State is Open or Used.
+                            type: string
+                          volumeUID:
+                            description: VolumeUID is the UID of the volume that the
+                              grant is for; with medium Memory, the UID of the Pod.
+                            type: string
+                        required:
+                        - state
+                        type: object
+                      ordinal:
+                        description: Ordinal is the number from which its name is
+                          derived.
+                        format: int64
+                        type: integer
+                      since:
+                        description: Since is when the operator chose it.
+                        format: date-time
+                        type: string
+                      tried:
+                        description: Tried are volumes that had no room for it.
+                        items:
+                          type: string
+                        type: array
+                    required:
+                    - ordinal
+                    - since
+                    type: object
                 required:
                 - phase
                 - request
@@ -3934,7 +4153,8 @@ spec:
                         type: integer
                       maxWALs:
                         description: MaxWALs is how many files of the write-ahead
-                          log etcd keeps. 0 means all. Default 5.
+                          log etcd keeps. 0 means all. Default 5; 2 on volumes below
+                          4Gi.
                         format: int32
                         minimum: 0
                         type: integer
@@ -5137,7 +5357,8 @@ spec:
                         type: integer
                       maxWALs:
                         description: MaxWALs is how many files of the write-ahead
-                          log etcd keeps. 0 means all. Default 5.
+                          log etcd keeps. 0 means all. Default 5; 2 on volumes below
+                          4Gi.
                         format: int32
                         minimum: 0
                         type: integer
@@ -7659,7 +7880,7 @@ spec:
                     type: integer
                   maxWALs:
                     description: MaxWALs is how many files of the write-ahead log
-                      etcd keeps. 0 means all. Default 5.
+                      etcd keeps. 0 means all. Default 5; 2 on volumes below 4Gi.
                     format: int32
                     minimum: 0
                     type: integer
@@ -7921,7 +8142,8 @@ spec:
                       of an earlier member, not a snapshot.
                     type: boolean
                   minRevision:
-                    description: MinRevision is the lowest revision at which the restored cluster begins.
+                    description: MinRevision is the lowest revision at which the restored
+                      cluster begins.
                     format: int64
                     type: integer
                   revisionBump:
@@ -8122,6 +8344,15 @@ spec:
                 x-kubernetes-validations:
                 - message: storage.size must be greater than zero, for example 1Gi
                   rule: quantity(string(self.size)).isGreaterThan(quantity('0'))
+              subdirectory:
+                description: Subdirectory is the directory of the volume with everything
+                  of this member, if the volume had another member before a recovery.
+                maxLength: 63
+                pattern: ^member-[0-9]+$
+                type: string
+                x-kubernetes-validations:
+                - message: 'subdirectory is immutable: the data stays where it is'
+                  rule: self == oldSelf
               tls:
                 description: TLS defines which certificates and trusted CAs the member
                   mounts.

@@ -1246,7 +1246,7 @@ spec:
                     type: integer
                   maxWALs:
                     description: MaxWALs is how many files of the write-ahead log
-                      etcd keeps. 0 means all. Default 5.
+                      etcd keeps. 0 means all. Default 5; 2 on volumes below 4Gi.
                     format: int32
                     minimum: 0
                     type: integer
@@ -1508,7 +1508,8 @@ spec:
                       of an earlier member, not a snapshot.
                     type: boolean
                   minRevision:
-                    description: MinRevision is the lowest revision at which the restored cluster begins.
+                    description: MinRevision is the lowest revision at which the restored
+                      cluster begins.
                     format: int64
                     type: integer
                   revisionBump:
@@ -1709,6 +1710,15 @@ spec:
                 x-kubernetes-validations:
                 - message: storage.size must be greater than zero, for example 1Gi
                   rule: quantity(string(self.size)).isGreaterThan(quantity('0'))
+              subdirectory:
+                description: Subdirectory is the directory of the volume with everything
+                  of this member, if the volume had another member before a recovery.
+                maxLength: 63
+                pattern: ^member-[0-9]+$
+                type: string
+                x-kubernetes-validations:
+                - message: 'subdirectory is immutable: the data stays where it is'
+                  rule: self == oldSelf
               tls:
                 description: TLS defines which certificates and trusted CAs the member
                   mounts.
