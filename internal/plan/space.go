@@ -81,7 +81,8 @@ func spaceRemedy(c Cluster, m Member) string {
 	case canDefragment(c, m):
 		return free + "; the operator defragments it as soon as all members are healthy"
 	case most < 1<<20:
-		return "; its volume has no room for a defragmentation, so deleting keys is not enough: raise spec.storage.size"
+		return "; its volume has no room for a defragmentation, so deleting keys is not enough: raise spec.storage.size, " +
+			"and options.quotaBackendBytes if it is set"
 	case !hasFreeSpace(c, m):
 		return "; raise options.quotaBackendBytes, or " + deleteKeys
 	case !hasRoomForCopy(c, m):

@@ -15,7 +15,7 @@ import (
 func restoredMember(c *v1alpha2.EtcdCluster, from v1alpha2.SnapshotLocation) *v1alpha2.EtcdMember {
 	m := resource.Member(c, resource.MemberIntent{
 		Ordinal: 1, InitialMember: true, InitialCluster: "db-a=http://db-a:2380",
-		Restore: &v1alpha2.MemberRestore{Source: from, Snapshot: "now", RevisionBump: 1000, MinRevision: 5000, Artifact: &v1alpha2.SnapshotArtifact{
+		Restore: &v1alpha2.MemberRestore{Source: from, Snapshot: "now", RevisionBump: 1000, MinRevision: 50, Artifact: &v1alpha2.SnapshotArtifact{
 			URI: "s3://backups/db/now.db", SizeBytes: 7, Checksum: "sha256:ab", EtcdVersion: "3.5.35",
 		}},
 	})

@@ -69,7 +69,8 @@ func (r *Reconciler) readInputs(ctx context.Context, c *v1alpha2.EtcdCluster) (s
 		}
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s %s %d %t %s %d/%d", c.UID, c.Status.ClusterID, c.Generation, c.Status.AuthEnabled, record, healthy, len(c.Status.Members))
+	fmt.Fprintf(&b, "%s %s %d %t %s %d/%d",
+		c.UID, c.Status.ClusterID, c.Generation, c.Status.AuthEnabled, record, healthy, len(c.Status.Members))
 	if ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady); c.Status.ClusterID == "" && ready != nil {
 		b.WriteString(" " + ready.Reason) // a cluster that starts from a snapshot may require a login before it has formed
 	}

@@ -31,7 +31,7 @@ spec:
       etcdVersion: 3.5.35
       sizeBytes: 7
       uri: s3://backups/db/now.db
-    minRevision: 5000
+    minRevision: 50
     revisionBump: 1000
     snapshot: now
     source:

@@ -45,7 +45,7 @@ spec:
     - --await-host=db-m5gq6.db.prod.svc
     - --restore=/scratch/snapshot.db
     - --revision-bump=1000
-    - --min-revision=5000
+    - --min-revision=50
     - --
     - /usr/local/bin/etcd
     - --name=db-m5gq6
