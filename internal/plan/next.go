@@ -160,7 +160,6 @@ var rules = []rule{
 	{"await-end", "If the Pod of a removed member does not stop, or its volume remains, that is reported. Nothing waits for it.", awaitEnd},
 	{"await-certificates", "Certificates have to match the spec. Problems that have to be repaired by hand are reported.", awaitCertificates},
 	{"await-auth", "Authentication, users and roles have to match the spec.", awaitAuthentication},
-	{"await-space", "A full database is reported, with what gives it room again.", awaitSpace},
 }
 
 // Next returns the decision of the first rule that has one.
@@ -175,7 +174,7 @@ func Next(c Cluster) Decision {
 		}
 	}
 	return Decision{Step: Nothing{}, Rule: "steady", Status: StatusReady, Reason: "AsDesired",
-		Message: desiredMessage(c) + copiedVolumesNote(c), Recheck: idleDelay}
+		Message: desiredMessage(c) + alarmNote(c) + copiedVolumesNote(c), Recheck: idleDelay}
 }
 
 // takeStep returns a decision to take s and to look again at once.

@@ -47,13 +47,12 @@ func hasRoom(c Cluster) bool {
 	return c.count(func(m Member) bool { return m.Role != Unlisted && (!m.Answered || isFull(m)) }) == 0
 }
 
-// awaitSpace reports a NOSPACE alarm that no step can end now.
-func awaitSpace(c Cluster) (Decision, bool) {
-	if len(c.Alarms) == 0 || isCorrupt(c) {
-		return noDecision()
+// alarmNote is appended to the message of a cluster that matches its spec, and so is ready even with a full database.
+func alarmNote(c Cluster) string {
+	if len(c.Alarms) == 0 {
+		return ""
 	}
-	v := alarmVerdict(c)
-	return waitFor(v.Reason, v.Message, repairDelay)
+	return "; etcd refuses writes: see the condition Available"
 }
 
 // fullMembers names one member whose database is full, and the remedy, to be appended to the message about the alarm NOSPACE.

@@ -168,7 +168,7 @@ func TestFullClusterThatCompactsByRevisionAcceptsWritesAgain(t *testing.T) {
 		_, err := etcd.Put(w.callContext(), fmt.Sprint("fat/", keys), strings.Repeat("x", 512<<10))
 		w.Expect(err).To(gomega.MatchError(gomega.ContainSubstring("database space exceeded")))
 	})
-	w.awaitCondition(v1alpha2.ConditionReady, "False NoSpaceAlarm")
+	w.awaitCondition(v1alpha2.ConditionAvailable, "False NoSpaceAlarm")
 	w.await("the keys are deleted", func() {
 		_, err := etcd.Delete(w.callContext(), "fat/", clientv3.WithPrefix())
 		w.Expect(err).NotTo(gomega.HaveOccurred())

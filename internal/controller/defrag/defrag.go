@@ -235,8 +235,7 @@ func (r *Reconciler) obstacle(ctx context.Context, defrag *v1alpha2.EtcdDefrag) 
 		return ""
 	}
 	ready := meta.FindStatusCondition(cluster.Status.Conditions, v1alpha2.ConditionReady)
-	if ready != nil && ready.Status != metav1.ConditionTrue && ready.Reason != v1alpha2.ReasonDefragmenting &&
-		ready.Reason != v1alpha2.ReasonNoSpaceAlarm {
+	if ready != nil && ready.Status != metav1.ConditionTrue && ready.Reason != v1alpha2.ReasonDefragmenting {
 		return "; the next member waits until the EtcdCluster is ready; its condition Ready has the reason " + ready.Reason
 	}
 	var snapshots v1alpha2.EtcdSnapshotList
