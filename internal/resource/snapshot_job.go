@@ -54,6 +54,8 @@ type AgentSource struct {
 	Root      string    // Secret with root's password; empty if no login is required
 	// PasswordKey is the key of the password in Root.
 	PasswordKey string
+	// DatabaseBytes is the size of the database, 0 if it is unknown.
+	DatabaseBytes int64
 }
 
 // PasswordKeys returns the keys of root's passwords in the Secret with the operator's credentials, the most likely one

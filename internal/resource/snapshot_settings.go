@@ -21,13 +21,27 @@ func followMembers(pod *corev1.PodSpec, s *v1alpha2.EtcdSnapshot, in AgentIntent
 	case in.Earlier != nil:
 		pod.ImagePullSecrets, pod.PriorityClassName = in.Earlier.ImagePullSecrets, in.Earlier.PriorityClassName
 		pod.Affinity, pod.Tolerations = in.Earlier.Affinity, in.Earlier.Tolerations
-		*resources = in.Earlier.Containers[0].Resources
+		*resources = *in.Earlier.Containers[0].Resources.DeepCopy()
+		delete(resources.Requests, corev1.ResourceEphemeralStorage) // it depends on the task
+		delete(resources.Limits, corev1.ResourceEphemeralStorage)
 	default:
 		*resources = agentResources(corev1.ResourceRequirements{}, in.Kind)
 	}
 	if own := s.Spec.Resources; len(own.Requests) > 0 || len(own.Limits) > 0 {
 		*resources = own
 	}
+	*resources = WithScratch(*resources, agentScratchBytes(s, in))
+}
+
+// agentScratchBytes returns how much data an agent keeps on its node, 0 if it keeps none or the size is unknown.
+func agentScratchBytes(s *v1alpha2.EtcdSnapshot, in AgentIntent) int64 {
+	switch {
+	case in.Kind == task.Save:
+		return in.Source.DatabaseBytes
+	case in.Kind == task.Verify && s.Status.Artifact != nil:
+		return 2 * s.Status.Artifact.SizeBytes // the snapshot, and the database that is restored from it
+	}
+	return 0
 }
 
 // agentAffinity returns the node affinity of the members for an agent. If the snapshot is stored on a claim, required terms become

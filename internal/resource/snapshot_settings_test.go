@@ -115,3 +115,27 @@ func TestPodsOfAgentsDoNotCountAsMembers(t *testing.T) {
 		t.Errorf("the Pod has the labels %v", job.Spec.Template.Labels)
 	}
 }
+
+func TestAgentsRequestRoomOnTheNodeForTheDatabase(t *testing.T) {
+	save := resource.AgentIntent{Kind: task.Save, Source: resource.AgentSource{DatabaseBytes: 4 << 30}}
+	earlier := &agentJob(t, storedInS3(), save).Spec.Template.Spec
+	for name, tc := range map[string]struct {
+		in   resource.AgentIntent
+		own  corev1.ResourceList // requests of the EtcdSnapshot
+		want string              // request and limit
+	}{
+		"one copy to save":             {save, nil, "5376Mi 5376Mi"},
+		"two copies to verify":         {resource.AgentIntent{Kind: task.Verify, Earlier: earlier}, nil, "10496Mi 10496Mi"},
+		"nothing to delete":            {resource.AgentIntent{Kind: task.Delete, Earlier: earlier}, nil, "0 0"},
+		"no limit for an unknown size": {resource.AgentIntent{Kind: task.Save}, nil, "0 0"},
+		"beside other requests":        {save, amounts("1", ""), "5376Mi 5376Mi"},
+		"the user's amount counts":     {save, corev1.ResourceList{corev1.ResourceEphemeralStorage: apiresource.MustParse("1Gi")}, "1Gi 0"},
+	} {
+		s := storedInS3()
+		s.Spec.Resources.Requests, s.Status.Artifact = tc.own, &v1alpha2.SnapshotArtifact{SizeBytes: 4 << 30}
+		r := agentJob(t, s, tc.in).Spec.Template.Spec.Containers[0].Resources
+		if got := fmt.Sprint(r.Requests.StorageEphemeral(), r.Limits.StorageEphemeral()); got != tc.want {
+			t.Errorf("%s: got %s, want %s", name, got, tc.want)
+		}
+	}
+}

@@ -123,6 +123,7 @@ func readSource(ctx context.Context, from client.Reader, s *snapshotState) error
 		return secured
 	}
 	a.source.ClusterID, a.source.UID = a.cluster.Status.ClusterID, a.cluster.UID
+	a.source.DatabaseBytes = databaseBytes(a.cluster)
 	// In the first attempt, the agent chooses the member. That member may only look healthy, so later attempts prefer the voters in turn.
 	failed := s.input.Record.Attempts
 	for i, m := range voters {
@@ -140,6 +141,13 @@ func readSource(ctx context.Context, from client.Reader, s *snapshotState) error
 		return nil // no password is sent in plain text
 	}
 	return readPasswords(ctx, from, a, s.input.Record.Attempts)
+}
+
+func databaseBytes(c *v1alpha2.EtcdCluster) int64 {
+	if c.Status.DBSize == nil {
+		return 0
+	}
+	return c.Status.DBSize.Value()
 }
 
 // findVoters returns the voters of the cluster, sorted by name. If there are none to save from, it sets a.clusterObstacle.

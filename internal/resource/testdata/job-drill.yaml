@@ -1,7 +1,9 @@
 metadata:
   annotations:
-    etcd-operator.cozystack.io/agent-resources: '&ResourceRequirements{Limits:ResourceList{},Requests:ResourceList{cpu:
-      {{100 -3} {<nil>} 100m DecimalSI},memory: {{67108864 0} {<nil>}  BinarySI},},Claims:[]ResourceClaim{},}'
+    etcd-operator.cozystack.io/agent-resources: '&ResourceRequirements{Limits:ResourceList{ephemeral-storage:
+      {{268435456 0} {<nil>}  BinarySI},},Requests:ResourceList{cpu: {{100 -3} {<nil>}
+      100m DecimalSI},ephemeral-storage: {{268435456 0} {<nil>}  BinarySI},memory:
+      {{67108864 0} {<nil>}  BinarySI},},Claims:[]ResourceClaim{},}'
     etcd-operator.cozystack.io/verify: "2026-01-02T12:00:00Z"
   labels:
     app.kubernetes.io/component: snapshot
@@ -48,8 +50,11 @@ spec:
           name: progress
           protocol: TCP
         resources:
+          limits:
+            ephemeral-storage: 256Mi
           requests:
             cpu: 100m
+            ephemeral-storage: 256Mi
             memory: 64Mi
         securityContext:
           allowPrivilegeEscalation: false
@@ -79,8 +84,11 @@ spec:
         imagePullPolicy: IfNotPresent
         name: install-agent
         resources:
+          limits:
+            ephemeral-storage: 256Mi
           requests:
             cpu: 100m
+            ephemeral-storage: 256Mi
             memory: 64Mi
         securityContext:
           allowPrivilegeEscalation: false
