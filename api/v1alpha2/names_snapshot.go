@@ -18,6 +18,9 @@ const (
 	// AnnotationAgentResources on a Job has the resource requests and limits that the operator set for its container.
 	// The Pod template of the Job is no reliable record, because admission policies may change it.
 	AnnotationAgentResources = "etcd-operator.cozystack.io/agent-resources"
+	// AnnotationOrigin on an EtcdSnapshot repeats its UID and its result as JSON, because backup tools drop both. With it, a copy
+	// adopts the stored snapshot instead of taking a new one.
+	AnnotationOrigin = "etcd-operator.cozystack.io/origin"
 	// AnnotationVerify on an EtcdSnapshot requests a verification. Each new value requests another one.
 	AnnotationVerify = "etcd-operator.cozystack.io/verify"
 	// FinalizerSnapshot keeps an EtcdSnapshot until its stored data is deleted. It is set only with the deletion policy

@@ -106,6 +106,7 @@ type Snapshot struct {
 	NeededBy               string        // the cluster that is being restored from its data, empty if there is none
 	MarkedForDeletion      time.Time     // when its schedule marked it for deletion, zero if it did not
 	Replaced               bool          // the cluster to save is gone, and another one has its name
+	Adopts                 bool          // it takes no new snapshot: its attempts read the one that is stored already
 	Record                 SnapshotRecord
 	// Saves, Deletes and Verifications are the attempts whose Jobs exist, ordered by number.
 	Saves, Deletes, Verifications []Attempt
@@ -212,7 +213,7 @@ func decideSnapshot(s Snapshot) SnapshotDecision {
 		}
 	}
 	d := s.run(SaveAgent, s.countAttempts()+1, "")
-	d.Rule, d.Reason, d.Message = "begin", "Saving", fmt.Sprintf("saving the snapshot: attempt %d begins", s.countAttempts()+1)
+	d.Rule, d.Reason, d.Message = "begin", "Saving", fmt.Sprintf("%s: attempt %d begins", s.activity(), s.countAttempts()+1)
 	d.Record = SnapshotRecord{Phase: SnapshotStarted, Attempts: s.countAttempts() + 1, AnsweredRequest: s.Record.AnsweredRequest}
 	return d
 }

@@ -51,15 +51,23 @@ func (s Snapshot) isHanging(t *Attempt) bool {
 	return !t.Works && s.Now.Sub(s.end()) > hangTimeout && s.Now.Sub(t.EndsBy) > hangTimeout
 }
 
+// activity says what the attempts do, for messages.
+func (s Snapshot) activity() string {
+	if s.Adopts {
+		return "adopting the stored snapshot"
+	}
+	return "saving the snapshot"
+}
+
 func saveRunning(s Snapshot) (SnapshotDecision, bool) {
 	t := s.currentSave()
 	if t == nil || t.State != AttemptRunning {
 		return SnapshotDecision{}, false
 	}
-	d := s.report(StatusProgressing, "Saving", fmt.Sprintf("saving the snapshot: attempt %d runs in Job %s", t.Number, t.Job), AgentRecheck)
+	d := s.report(StatusProgressing, "Saving", fmt.Sprintf("%s: attempt %d runs in Job %s", s.activity(), t.Number, t.Job), AgentRecheck)
 	d.Record = SnapshotRecord{Phase: SnapshotStarted, Attempts: t.Number, AnsweredRequest: s.Record.AnsweredRequest}
 	if t.Message != "" {
-		d.Message = fmt.Sprintf("saving the snapshot: attempt %d waits in Job %s: %s", t.Number, t.Job, t.Message)
+		d.Message = fmt.Sprintf("%s: attempt %d waits in Job %s: %s", s.activity(), t.Number, t.Job, t.Message)
 	}
 	if t.Outdated && !t.JobDeleting {
 		d.Step = DeleteJob{t.Job}
@@ -95,7 +103,7 @@ func saveFailed(s Snapshot) (SnapshotDecision, bool) {
 	d.Failed = t
 	d.Message = fmt.Sprintf("attempt %d failed: %s; the next one begins %s later", t.Number, t.Message, retryDelayAfter(t.Number))
 	switch {
-	case t.Final:
+	case t.Final, s.Adopts && t.ConcernsStored:
 		d.Status, d.Record.Phase, d.Recheck = StatusStalled, SnapshotFailed, 0
 		d.Message = fmt.Sprintf("attempt %d failed, and another one would fail too: %s", t.Number, t.Message)
 	case !d.Record.Ended.Add(retryDelayAfter(t.Number)).Before(s.end()):

@@ -25,6 +25,12 @@ func IsCopy(o metav1.Object) bool {
 	return recorded != "" && recorded != string(o.GetUID())
 }
 
+// isRestoredByVelero reports whether Velero created o. It reveals copies of objects that the operator had not annotated yet.
+func isRestoredByVelero(o metav1.Object) bool { return o.GetLabels()["velero.io/restore-name"] != "" }
+
+// IsCopiedCluster reports whether an EtcdCluster was created from a backup or an export of another one.
+func IsCopiedCluster(c *v1alpha2.EtcdCluster) bool { return IsCopy(c) || isRestoredByVelero(c) }
+
 // IsCopiedPod reports whether a Pod is a copy that can be deleted. The launcher never starts etcd in a copy, and the operator never
 // adopts one. A Pod that has a controller or runs etcd never counts as a copy, whatever its annotation says.
 func IsCopiedPod(pod *corev1.Pod) bool {

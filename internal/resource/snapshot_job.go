@@ -38,6 +38,8 @@ type AgentIntent struct {
 	Earlier *corev1.PodSpec
 	// Proxy holds the environment variables, such as HTTPS_PROXY, with which the agent reaches the store.
 	Proxy []corev1.EnvVar
+	// Adopt means that a Save only reads the snapshot that is stored already.
+	Adopt bool
 	// Source is the etcd that a Save streams from.
 	Source AgentSource
 	// EtcdVersion is the version of etcd that a verification runs.
@@ -108,7 +110,11 @@ func AgentJob(s *v1alpha2.EtcdSnapshot, in AgentIntent) (*batchv1.Job, error) {
 	if err != nil {
 		return nil, err
 	}
-	meta := helperMeta(s.Namespace, AgentJobName(s.Name, in.Kind, in.Number, in.Request), map[string]string{
+	name := s.Name
+	if in.Adopt {
+		name += "-adopt-" + digest(string(s.UID), 6) // the backup may also contain Jobs of the original
+	}
+	meta := helperMeta(s.Namespace, AgentJobName(name, in.Kind, in.Number, in.Request), map[string]string{
 		labelName:                  "etcd-snapshot",
 		labelComponent:             "snapshot",
 		labelManagedBy:             "etcd-operator",
@@ -144,8 +150,10 @@ func AgentJob(s *v1alpha2.EtcdSnapshot, in AgentIntent) (*batchv1.Job, error) {
 }
 
 func agentTask(s *v1alpha2.EtcdSnapshot, in AgentIntent) task.Task {
-	t := task.Task{Snapshot: s.Name, UID: string(s.UID), Location: s.Spec.Destination, Compression: s.Spec.Compression}
+	t := task.Task{Snapshot: s.Name, UID: string(storedOwner(s)), Location: s.Spec.Destination, Compression: s.Spec.Compression}
 	if in.Kind == task.Save {
+		origin, _ := OriginOf(s)
+		t.Adopt, t.OriginalUID, t.Expect = in.Adopt, string(origin.UID), origin.Artifact
 		t.Endpoints, t.ClusterID = in.Source.Endpoints, in.Source.ClusterID
 		return t
 	}

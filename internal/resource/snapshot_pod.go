@@ -51,7 +51,7 @@ func agentPod(s *v1alpha2.EtcdSnapshot, in AgentIntent, taskText string) corev1.
 		useEtcdImage(&pod, in)
 	}
 	addEtcdAccess(&pod, in)
-	addStoreAccess(&pod, s.Spec.Destination, in.Kind == task.Verify)
+	addStoreAccess(&pod, s.Spec.Destination, in.Kind == task.Verify || in.Adopt)
 	return pod
 }
 

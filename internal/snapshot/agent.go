@@ -52,9 +52,12 @@ var errTask = errors.New("the snapshot command got invalid settings")
 func (a *Agent) Run(ctx context.Context, kind task.Kind, t task.Task) task.Report {
 	report := task.Report{Succeeded: true}
 	var err error
-	if kind == task.Inspect {
+	switch {
+	case kind == task.Inspect:
 		report.Member, err = a.inspectMember(t)
-	} else {
+	case kind == task.Save && t.Adopt:
+		report.Artifact, report.StoredAt, err = a.adopt(ctx, t)
+	default:
 		report.Artifact, err = a.runTask(ctx, kind, t)
 	}
 	if err != nil {
@@ -122,7 +125,7 @@ func requireComplete(kind task.Kind, t task.Task) error {
 	if (kind == task.Save || kind == task.Delete) && t.UID == "" {
 		return fmt.Errorf("%w: the UID of the EtcdSnapshot is missing", errTask)
 	}
-	if kind == task.Save && (t.Snapshot == "" || len(t.Endpoints) == 0) {
+	if kind == task.Save && (t.Snapshot == "" || len(t.Endpoints) == 0 && !t.Adopt) {
 		return fmt.Errorf("%w: saving needs the name of the snapshot and at least one member's endpoint, but got the name %q and %d endpoints",
 			errTask, t.Snapshot, len(t.Endpoints))
 	}

@@ -14,7 +14,7 @@ var hints = map[task.Reason]string{
 	task.StoreMissing:       "create the bucket, or name an existing one in s3.bucket",
 	task.StoreFull:          "free space in the store, or keep fewer snapshots",
 	task.StoreFailed:        "check s3.endpoint and s3.region, the clock of the node, and the log of the store",
-	task.ForeignObject:      "move the existing object away, or create an EtcdSnapshot with another name or destination",
+	task.ForeignObject:      "it stays unchanged, and may be a backup that you can restore by its location; give new snapshots another name",
 	task.ReadBackDiffers:    "check the store and the connection to it: one of them corrupts data",
 	task.SnapshotMissing:    "find out what deletes objects from the store",
 	task.SnapshotDamaged:    "do not rely on this snapshot: take another one",

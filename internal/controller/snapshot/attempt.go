@@ -69,7 +69,7 @@ func (s *snapshotState) readOutcome(t *plan.Attempt, job *batchv1.Job, pod *core
 		report = task.Report{Reason: task.Interrupted, Message: "the container of the Job ended without an error, but reported no result"}
 	}
 	if t.State == plan.AttemptSucceeded {
-		s.artifact = report.Artifact
+		s.artifact, s.storedAt = report.Artifact, report.StoredAt
 		t.Message = report.Message
 		return
 	}

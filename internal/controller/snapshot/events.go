@@ -56,11 +56,19 @@ func eventFor(before, after *v1alpha2.EtcdSnapshot, d plan.SnapshotDecision) (re
 	case d.Failed != nil:
 		return eventRetried, d.Failed.Reason + ": " + ready.Message
 	case before.Status.Attempts == 0 && after.Status.Attempts > 0:
-		return eventStarted, "saving EtcdCluster " + after.Spec.ClusterRef.Name + " to " + task.URI(task.Exact(after))
+		return eventStarted, startMessage(after, d)
 	case d.Reason != "" && was.Reason != d.Reason && (d.Status == plan.StatusWaiting || d.Status == plan.StatusStalled):
 		return eventWaiting, d.Reason + ": " + d.Message
 	}
 	return "", ""
+}
+
+// startMessage describes the first attempt. One that adopts a stored snapshot saves no cluster.
+func startMessage(s *v1alpha2.EtcdSnapshot, d plan.SnapshotDecision) string {
+	if s.Status.ClusterUID == "" && d.Message != "" {
+		return d.Message
+	}
+	return "saving EtcdCluster " + s.Spec.ClusterRef.Name + " to " + task.URI(task.Exact(s))
 }
 
 func readyCondition(s *v1alpha2.EtcdSnapshot) metav1.Condition {

@@ -45,7 +45,7 @@ func (r *Reconciler) readPrerequisites(ctx context.Context, from client.Reader, 
 	case err == nil:
 		s.prerequisites.cluster = c
 	}
-	if kind == task.Save {
+	if kind == task.Save && !s.input.Adopts {
 		if err := readSource(ctx, from, s); err != nil { // not returned, so that the snapshot still fails at its deadline
 			s.prerequisites.clusterObstacle = plan.Obstacle{
 				Reason: v1alpha2.ReasonClusterNotReady, Message: "cannot read the addresses and credentials of the cluster's members: " + err.Error(),
@@ -236,7 +236,7 @@ func (s *snapshotState) agentIntent(kind task.Kind) resource.AgentIntent {
 	in := resource.AgentIntent{Kind: kind, EtcdVersion: resource.VerificationVersion(s.snapshot, s.prerequisites.cluster)}
 	deadline := s.input.Deadline
 	if kind == task.Save {
-		in.Source = s.prerequisites.source
+		in.Source, in.Adopt = s.prerequisites.source, s.input.Adopts
 		if s.input.Record.Attempts > 0 { // the first attempt gets the full deadline, later ones what is left of it
 			deadline = s.input.Created.Add(deadline).Sub(s.input.Now)
 		}

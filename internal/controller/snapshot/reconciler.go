@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -80,7 +81,7 @@ func (r *Reconciler) reconcileOnce(ctx context.Context, key types.NamespacedName
 	d := plan.NextSnapshot(s.input)
 	s.progress = r.readProgress(ctx, s)
 	if _, noStep := d.Step.(plan.Nothing); noStep && s.alreadyRecorded(d) {
-		return d.Recheck, r.updateStatus(ctx, s, d)
+		return d.Recheck, errors.Join(r.recordOrigin(ctx, s), r.updateStatus(ctx, s, d))
 	}
 	progress := s.progress
 	if s, err = r.readState(ctx, r.Live, key); err != nil {

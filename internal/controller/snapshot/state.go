@@ -39,6 +39,7 @@ type snapshotState struct {
 	agentAddress  string // IP address of the Pod that saves the snapshot, empty if none runs
 	progress      *v1alpha2.SnapshotProgress
 	artifact      *v1alpha2.SnapshotArtifact // the result of a successful attempt
+	storedAt      time.Time                  // when the snapshot was stored, if that attempt has adopted it
 }
 
 // readState reads the EtcdSnapshot and its Jobs, from the cache or the API server. Each Job is one attempt, in which a process, the
@@ -53,6 +54,9 @@ func (r *Reconciler) readState(ctx context.Context, from client.Reader, key type
 		return nil, err
 	}
 	if err := r.readInheritedJob(ctx, from, s); err != nil {
+		return nil, err
+	}
+	if err := s.readAdoption(ctx, from); err != nil {
 		return nil, err
 	}
 	if err := r.findSidecars(ctx, s); err != nil {

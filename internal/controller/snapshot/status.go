@@ -48,6 +48,10 @@ func (r *Reconciler) buildStatus(s *snapshotState, d plan.SnapshotDecision) v1al
 	if st.Phase == v1alpha2.SnapshotComplete && st.Artifact == nil && d.Basis != nil {
 		st.Artifact = s.artifactOf(d.Basis)
 		d.Message = artifactSummary(st.Artifact)
+		if !s.storedAt.IsZero() {
+			s.setAdopted(&st)
+			d.Message = "adopted from an earlier EtcdSnapshot; " + d.Message
+		}
 	}
 	if d.Outcome != "" {
 		st.Verification = s.buildVerification(d, now)
@@ -71,7 +75,7 @@ func (s *snapshotState) setAccepted(st *v1alpha2.EtcdSnapshotStatus, d plan.Snap
 	}
 	resource.ClampFuture(*now, st.AcceptedAt)
 	st.ClusterUID = s.clusterUID()
-	if c := s.prerequisites.cluster; c != nil && st.ClusterUID == "" && c.Status.ClusterID != "" && !d.Record.Final() {
+	if c := s.prerequisites.cluster; c != nil && st.ClusterUID == "" && c.Status.ClusterID != "" && !d.Record.Final() && !s.input.Adopts {
 		st.ClusterUID = c.UID
 	}
 }

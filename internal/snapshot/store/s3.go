@@ -70,7 +70,7 @@ func (b *Bucket) URI() string { return "s3://" + b.bucket + "/" + b.key }
 func (b *Bucket) Look(ctx context.Context) (*Stored, error) {
 	info, err := b.core.StatObject(ctx, b.bucket, b.key, minio.StatObjectOptions{})
 	if err == nil {
-		return &Stored{Mark: markOf(info), Bytes: info.Size, version: info.ETag}, nil
+		return &Stored{Mark: markOf(info), Bytes: info.Size, Modified: info.LastModified, version: info.ETag}, nil
 	}
 	failure := b.storeError(ctx, "read the metadata of", err)
 	switch {

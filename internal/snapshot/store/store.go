@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"time"
 )
 
 // The errors of stores. Compare them with errors.Is.
@@ -37,8 +38,9 @@ type Mark struct {
 // Stored is what is stored under a name. If the mark has no UID, the owner is unknown.
 type Stored struct {
 	Mark
-	Bytes   int64
-	version string // the store's identifier for this content
+	Bytes    int64
+	Modified time.Time
+	version  string // the store's identifier for this content
 }
 
 // Data is the data to store.

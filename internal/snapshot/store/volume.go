@@ -61,7 +61,7 @@ func (v Volume) look(ctx context.Context, root *os.Root) (*Stored, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the metadata of %s: %w", v.URI(), volumeError(err))
 	}
-	stored := &Stored{Bytes: info.Size()}
+	stored := &Stored{Bytes: info.Size(), Modified: info.ModTime()}
 	if !info.Mode().IsRegular() {
 		return stored, nil
 	}

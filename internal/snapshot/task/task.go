@@ -46,6 +46,10 @@ type Task struct {
 	Exact       bool                         `json:"exact,omitempty"`
 	Compression v1alpha2.SnapshotCompression `json:"compression,omitempty"`
 
+	// Adopt means that Save reads and describes the snapshot that an earlier EtcdSnapshot of this name has stored. It writes nothing.
+	Adopt bool `json:"adopt,omitempty"`
+	// OriginalUID is the UID of that EtcdSnapshot, empty if it is unknown.
+	OriginalUID string `json:"originalUID,omitempty"`
 	// Endpoints are the members that can provide the snapshot. The agent prefers a healthy follower.
 	Endpoints []Endpoint `json:"endpoints,omitempty"`
 	// ClusterID is the expected cluster ID of the members, in hexadecimal; empty if it is unknown.
@@ -171,7 +175,8 @@ type Report struct {
 	Reason    Reason                     `json:"reason,omitempty"`
 	Message   string                     `json:"message,omitempty"`
 	Artifact  *v1alpha2.SnapshotArtifact `json:"artifact,omitempty"`
-	Member    *MemberData                `json:"member,omitempty"` // set if and only if data was inspected
+	Member    *MemberData                `json:"member,omitempty"`  // set if and only if data was inspected
+	StoredAt  time.Time                  `json:"storedAt,omitzero"` // when an adopted snapshot was stored
 	EndedAt   time.Time                  `json:"endedAt,omitzero"`
 }
 

@@ -1,0 +1,57 @@
+package snapshot
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// readAdoption finds out whether an unfinished EtcdSnapshot stands for a snapshot that is stored already. That holds for a copy from a
+// backup. It also holds if the cluster to save starts from this snapshot: otherwise each would wait for the other.
+func (s *snapshotState) readAdoption(ctx context.Context, from client.Reader) error {
+	if s.input.Record.Final() || s.clusterUID() != "" {
+		return nil
+	}
+	c := &v1alpha2.EtcdCluster{}
+	if err := from.Get(ctx, clusterKey(s.snapshot), c); client.IgnoreNotFound(err) != nil {
+		return fmt.Errorf("get EtcdCluster: %w", err)
+	}
+	origin, copied := resource.OriginOf(s.snapshot)
+	restore := resource.RestoreOf(c)
+	awaited := c.Status.ClusterID == "" && restore != nil && restore.SnapshotRef != nil && restore.SnapshotRef.Name == s.snapshot.Name
+	s.input.Adopts, s.prerequisites.source.DatabaseBytes = copied || awaited, origin.Artifact.SizeBytes
+	return nil
+}
+
+// setAdopted gives an adopted snapshot the times of the original, so that old data does not pass for new.
+func (s *snapshotState) setAdopted(st *v1alpha2.EtcdSnapshotStatus) {
+	origin, _ := resource.OriginOf(s.snapshot)
+	st.CompletedAt = cmp.Or(origin.CompletedAt, new(metav1.NewTime(s.storedAt).Rfc3339Copy()))
+	st.StartedAt = cmp.Or(origin.StartedAt, st.CompletedAt)
+}
+
+// recordOrigin updates the annotation with which a copy of the EtcdSnapshot adopts the stored data. A policy that rejects it must not delay
+// the attempts, so the error is returned only for a finished snapshot, which would get no further pass otherwise.
+func (r *Reconciler) recordOrigin(ctx context.Context, s *snapshotState) error {
+	marked := s.snapshot.DeepCopy()
+	if err := resource.RecordOrigin(marked); err != nil || s.input.Deleting || maps.Equal(marked.Annotations, s.snapshot.Annotations) {
+		return err
+	}
+	switch err := r.Client.Patch(ctx, marked, client.MergeFromWithOptions(s.snapshot, client.MergeFromWithOptimisticLock{})); {
+	case err == nil:
+		s.snapshot = marked
+	case s.input.Record.Final():
+		return fmt.Errorf("annotate the EtcdSnapshot with its origin: %w", err)
+	default:
+		log.FromContext(ctx).V(1).Info("cannot annotate the EtcdSnapshot with its origin yet", "error", err)
+	}
+	return nil
+}

@@ -1,0 +1,60 @@
+package resource
+
+import (
+	"encoding/json"
+	"fmt"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// SnapshotOrigin is the content of AnnotationOrigin. It describes an EtcdSnapshot to its copies.
+type SnapshotOrigin struct {
+	UID types.UID `json:"uid"`
+	URI string    `json:"uri"`
+	// The other fields are set once the snapshot is complete.
+	StartedAt   *metav1.Time              `json:"startedAt,omitempty"`
+	CompletedAt *metav1.Time              `json:"completedAt,omitempty"`
+	Artifact    v1alpha2.SnapshotArtifact `json:"artifact,omitzero"`
+}
+
+// OriginOf reports whether s is a copy, and returns what is known about the original. An export with another name or destination is no
+// copy: it asks for a new snapshot.
+func OriginOf(s *v1alpha2.EtcdSnapshot) (origin SnapshotOrigin, copied bool) {
+	if json.Unmarshal([]byte(s.Annotations[v1alpha2.AnnotationOrigin]), &origin) != nil {
+		return SnapshotOrigin{}, isRestoredByVelero(s)
+	}
+	if origin.UID == s.UID || origin.URI != task.URI(task.Exact(s)) {
+		return SnapshotOrigin{}, false
+	}
+	return origin, true
+}
+
+// RecordOrigin updates AnnotationOrigin. A copy keeps that of the original, whose UID is stored with the data.
+func RecordOrigin(s *v1alpha2.EtcdSnapshot) error {
+	if _, copied := OriginOf(s); copied {
+		return nil
+	}
+	origin := SnapshotOrigin{UID: s.UID, URI: task.URI(task.Exact(s))}
+	if s.Status.Artifact != nil {
+		origin.StartedAt, origin.CompletedAt, origin.Artifact = s.Status.StartedAt, s.Status.CompletedAt, *s.Status.Artifact
+	}
+	text, err := json.Marshal(origin)
+	if err != nil {
+		return fmt.Errorf("encode the origin of EtcdSnapshot %s: %w", s.Name, err)
+	}
+	metav1.SetMetaDataAnnotation(&s.ObjectMeta, v1alpha2.AnnotationOrigin, string(text))
+	return nil
+}
+
+// storedOwner returns the UID whose stored data s may delete. A copy owns an adopted file on a claim of its namespace. It never owns an
+// object in S3, because the original may still rely on that, in another namespace or Kubernetes cluster.
+func storedOwner(s *v1alpha2.EtcdSnapshot) types.UID {
+	if origin, _ := OriginOf(s); origin.UID != "" && s.Spec.Destination.PVC != nil && s.Status.Artifact != nil {
+		return origin.UID
+	}
+	return s.UID
+}
