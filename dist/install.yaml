@@ -1201,7 +1201,8 @@ spec:
                     > 0'
               bootstrap:
                 description: |-
-                  Bootstrap defines the initial data of the cluster, for example from a snapshot. It cannot be added or changed later.
+                  Bootstrap defines the initial data of the cluster, for example from a snapshot. It cannot be added or changed later,
+                  unless the cluster waits for a decision about its data.
                   Remove it once the cluster has formed: otherwise, deleting and recreating the EtcdCluster restores the old data again.
                 properties:
                   restore:
@@ -1454,6 +1455,11 @@ spec:
                     type LoadBalancer
                   rule: '!has(self.loadBalancerClass) && !has(self.loadBalancerSourceRanges)
                     || has(self.type) && self.type == ''LoadBalancer'''
+              deletionProtection:
+                description: |-
+                  DeletionProtection makes the operator's admission policy reject the deletion of this EtcdCluster. Without that policy, the
+                  volumes outlive a deletion, and a new cluster with this field waits for a decision instead of starting empty beside them.
+                type: boolean
               headlessService:
                 description: |-
                   HeadlessService is the name of the Service that gives the members their DNS names. Default: the name of the cluster.
@@ -5941,8 +5947,11 @@ spec:
           message: 'bootstrap cannot be changed: it defines the initial data of the
             cluster; create another EtcdCluster instead. You can remove it once the
             cluster has formed (status.clusterID is set)'
-          rule: 'has(self.spec.bootstrap) ? has(oldSelf.spec.bootstrap) && self.spec.bootstrap
-            == oldSelf.spec.bootstrap : !has(oldSelf.spec.bootstrap) || has(oldSelf.status.clusterID)'
+          rule: '(has(self.spec.bootstrap) ? has(oldSelf.spec.bootstrap) && self.spec.bootstrap
+            == oldSelf.spec.bootstrap : !has(oldSelf.spec.bootstrap) || has(oldSelf.status.clusterID))
+            || !has(oldSelf.status.initialMembers) && has(oldSelf.status.conditions)
+            && oldSelf.status.conditions.exists(c, c.reason in [''ClusterFromBackup'',
+            ''VolumesFromBackup'', ''VolumesRetained''])'
         - fieldPath: .spec.headlessService
           message: headlessService must not be the name of the Service for clients
           rule: '!has(self.spec.headlessService) || self.spec.headlessService != self.metadata.name
@@ -10086,10 +10095,11 @@ rules:
   - etcd-operator.cozystack.io
   resources:
   - etcdclusters
-  - etcddefragpolicies
+  - etcdsnapshotschedules
   verbs:
   - get
   - list
+  - patch
   - watch
 - apiGroups:
   - etcd-operator.cozystack.io
@@ -10114,6 +10124,14 @@ rules:
 - apiGroups:
   - etcd-operator.cozystack.io
   resources:
+  - etcddefragpolicies
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - etcd-operator.cozystack.io
+  resources:
   - etcddefrags
   verbs:
   - create
@@ -10129,15 +10147,6 @@ rules:
   verbs:
   - create
   - delete
-  - get
-  - list
-  - patch
-  - watch
-- apiGroups:
-  - etcd-operator.cozystack.io
-  resources:
-  - etcdsnapshotschedules
-  verbs:
   - get
   - list
   - patch
@@ -10436,7 +10445,7 @@ spec:
               app.kubernetes.io/instance: etcd-operator
 ---
 # The operator removes a member from etcd before it deletes the member's data. This policy rejects deletions by hand, which skip that step,
-# unless an annotation allows them.
+# unless an annotation allows them. It also rejects the deletion of EtcdClusters with spec.deletionProtection.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -10454,6 +10463,10 @@ spec:
         apiVersions: ["*"]
         resources: [etcdmembers]
         operations: [DELETE, UPDATE]
+      - apiGroups: [etcd-operator.cozystack.io]
+        apiVersions: ["*"]
+        resources: [etcdclusters]
+        operations: [DELETE]
       - apiGroups: [""]
         apiVersions: [v1]
         resources: [persistentvolumeclaims]
@@ -10461,21 +10474,25 @@ spec:
   matchConditions:
     # If a request deletes a collection, the API server evaluates this policy once for each object.
     # Members of an earlier operator have no peerURL. This policy does not apply to them.
-    - name: is-a-member-or-its-volume
+    - name: is-protected
       expression: >-
+        request.resource.resource == "etcdclusters" ? has(oldObject.spec.deletionProtection) && oldObject.spec.deletionProtection :
         request.resource.resource == "etcdmembers" ? has(oldObject.spec.peerURL) :
         has(oldObject.metadata.labels) && "etcd-operator.cozystack.io/member" in oldObject.metadata.labels
     - name: is-not-set-aside
       expression: >-
-        request.operation == "UPDATE" || !(has(oldObject.metadata.labels) &&
+        request.operation == "UPDATE" || request.resource.resource == "etcdclusters" || !(has(oldObject.metadata.labels) &&
         "etcd-operator.cozystack.io/set-aside" in oldObject.metadata.labels)
     - name: is-not-allowed-on-the-object
       expression: >-
-        request.operation == "UPDATE" || !(has(oldObject.metadata.annotations) &&
+        request.operation == "UPDATE" || request.resource.resource == "etcdclusters" || !(has(oldObject.metadata.annotations) &&
         oldObject.metadata.annotations[?"etcd-operator.cozystack.io/allow-deletion"].orValue("") == "true")
     # Kubernetes controllers act as system:kube-controller-manager in clusters where they have no ServiceAccounts of their own.
+    # A protected EtcdCluster outlives its owner, but not its namespace, whose volumes Kubernetes deletes in any case.
     - name: is-not-by-a-controller
       expression: >-
+        request.resource.resource == "etcdclusters" &&
+        request.userInfo.username == "system:serviceaccount:kube-system:generic-garbage-collector" ||
         !(request.userInfo.username in [
         "system:serviceaccount:etcd-operator-system:etcd-operator",
         "system:serviceaccount:kube-system:generic-garbage-collector",
@@ -10488,13 +10505,18 @@ spec:
         " etcd-operator.cozystack.io/replace=true. To delete the whole cluster, delete the EtcdCluster." +
         " To delete this object anyway, annotate it with etcd-operator.cozystack.io/allow-deletion=true first."
   validations:
+    - expression: request.resource.resource != "etcdclusters"
+      reason: Forbidden
+      messageExpression: >-
+        "EtcdCluster " + oldObject.metadata.name + " has spec.deletionProtection. If a tool wants to replace it after a rejected change," +
+        " undo that change: a new EtcdCluster does not have the data. If the data is no longer needed, set the field to false first."
     - expression: request.operation == "UPDATE" || request.resource.resource != "etcdmembers"
       reason: Forbidden
       messageExpression: >-
         "etcd would still count member " + oldObject.metadata.name + ", and the operator would recreate the EtcdMember from its" +
         " volume. Without a volume, its vote and its data would be lost. " + variables.instead
     # Retained volumes have no owner, so the policy cannot know whether their cluster still exists.
-    - expression: request.resource.resource == "etcdmembers"
+    - expression: request.resource.resource != "persistentvolumeclaims"
       reason: Forbidden
       messageExpression: >-
         (has(oldObject.metadata.ownerReferences) ? "" :

@@ -21,7 +21,7 @@ import (
 // +kubebuilder:printcolumn:name="Leader",type=string,priority=1,JSONPath=`.status.leader`
 // +kubebuilder:printcolumn:name="DB size",type=string,priority=1,JSONPath=`.status.dbSize`
 // +kubebuilder:validation:XValidation:rule="self.metadata.name.size() <= 56 && self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$') || oldSelf.hasValue()",optionalOldSelf=true,message="metadata.name must be a DNS-1035 label of at most 56 characters (lower-case letters, digits and '-', starting with a letter): Services and Pods carry it"
-// +kubebuilder:validation:XValidation:rule="has(self.spec.bootstrap) ? has(oldSelf.spec.bootstrap) && self.spec.bootstrap == oldSelf.spec.bootstrap : !has(oldSelf.spec.bootstrap) || has(oldSelf.status.clusterID)",fieldPath=".spec.bootstrap",message="bootstrap cannot be changed: it defines the initial data of the cluster; create another EtcdCluster instead. You can remove it once the cluster has formed (status.clusterID is set)"
+// +kubebuilder:validation:XValidation:rule="(has(self.spec.bootstrap) ? has(oldSelf.spec.bootstrap) && self.spec.bootstrap == oldSelf.spec.bootstrap : !has(oldSelf.spec.bootstrap) || has(oldSelf.status.clusterID)) || !has(oldSelf.status.initialMembers) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason in ['ClusterFromBackup', 'VolumesFromBackup', 'VolumesRetained'])",fieldPath=".spec.bootstrap",message="bootstrap cannot be changed: it defines the initial data of the cluster; create another EtcdCluster instead. You can remove it once the cluster has formed (status.clusterID is set)"
 // +kubebuilder:validation:XValidation:rule="!has(self.spec.headlessService) || self.spec.headlessService != self.metadata.name + '-client'",fieldPath=".spec.headlessService",message="headlessService must not be the name of the Service for clients"
 // +kubebuilder:validation:XValidation:rule="!has(self.spec.tls) || has(self.spec.tls.client) || has(self.spec.tls.peer) || oldSelf.hasValue()",optionalOldSelf=true,fieldPath=".spec.tls",message="tls is empty, so nothing would be encrypted: set tls.client, tls.peer or both, or remove tls"
 // +kubebuilder:validation:XValidation:rule="!quantity(string(self.spec.storage.size)).isLessThan(quantity('1Mi')) || oldSelf.hasValue()",optionalOldSelf=true,fieldPath=".spec.storage.size",message="storage.size is less than 1Mi: is the unit missing? For example 8Gi"
@@ -121,7 +121,8 @@ type EtcdClusterSpec struct {
 	// +optional
 	ClientService *ClientServiceSpec `json:"clientService,omitempty"`
 
-	// Bootstrap defines the initial data of the cluster, for example from a snapshot. It cannot be added or changed later.
+	// Bootstrap defines the initial data of the cluster, for example from a snapshot. It cannot be added or changed later,
+	// unless the cluster waits for a decision about its data.
 	// Remove it once the cluster has formed: otherwise, deleting and recreating the EtcdCluster restores the old data again.
 	// +optional
 	Bootstrap *BootstrapSpec `json:"bootstrap,omitempty"`
@@ -130,6 +131,11 @@ type EtcdClusterSpec struct {
 	// It needs a token, and each token works once. "kubectl etcd recover" writes this field.
 	// +optional
 	Recovery *RecoverySpec `json:"recovery,omitempty"`
+
+	// DeletionProtection makes the operator's admission policy reject the deletion of this EtcdCluster. Without that policy, the
+	// volumes outlive a deletion, and a new cluster with this field waits for a decision instead of starting empty beside them.
+	// +optional
+	DeletionProtection bool `json:"deletionProtection,omitempty"`
 
 	// Resources are the requests and limits of the etcd container. Default: requests of 100m CPU and 128Mi memory, no
 	// limits.

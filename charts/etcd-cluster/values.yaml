@@ -5,6 +5,7 @@ fullnameOverride: ""
 
 # Spec of the EtcdCluster. It can have every field of the API: see docs/reference/api.md of the project. Without a version, the operator
 # chooses the newest version of etcd that it supports, and keeps it. To remove a default, set it to null.
+# With deletionProtection: true, the cluster and the Secrets with its passwords stay when the release is uninstalled.
 spec:
   replicas: 3
   storage:
@@ -48,6 +49,5 @@ alerts:
 
 # Labels of all objects.
 commonLabels: {}
-# Annotations of the EtcdCluster and of the Secrets with passwords, for example {helm.sh/resource-policy: keep}, so that both stay when the
-# release is uninstalled.
+# Annotations of the EtcdCluster and of the Secrets with passwords.
 annotations: {}

@@ -32,6 +32,7 @@ func BuildCluster(s *State, now time.Time) plan.Cluster {
 		PreviousObjects:  s.PreviousObjects,
 		LeftBehind:       s.LeftBehind,
 		CopiedVolumes:    s.CopiedVolumes,
+		Origin:           s.buildOrigin(),
 		TakeOver:         s.buildTakeOver(now),
 		TrustUnknown:     s.Cluster.Status.ClusterID == "" && len(s.Members) == 0 && !resource.CanSecure(s.Cluster),
 		LacksMutualTrust: s.lacksMutualTrust(),

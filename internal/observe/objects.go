@@ -46,6 +46,7 @@ func readCluster(ctx context.Context, from, live client.Reader, key types.Namesp
 		return cmp.Or(cmp.Compare(Ordinal(a.Object), Ordinal(b.Object)), cmp.Compare(a.Object.Name, b.Object.Name))
 	})
 	slices.Sort(s.CopiedVolumes)
+	slices.Sort(s.UnusedVolumes)
 	slices.SortFunc(s.Copies, func(a, b client.Object) int { return cmp.Compare(a.GetUID(), b.GetUID()) })
 	// A cache lists objects in a different order each time. Before a step, the operator observes again without the cache, and takes the
 	// step only if both observations choose the same volume.
@@ -199,6 +200,15 @@ func (s *State) isOwnClaim(c *corev1.PersistentVolumeClaim) bool {
 		s.UnusedVolumes = append(s.UnusedVolumes, c.Name)
 	}
 	return false
+}
+
+func (s *State) buildOrigin() plan.Origin {
+	c := s.Cluster
+	return plan.Origin{
+		Namespace: c.Namespace, Name: c.Name, UID: string(c.UID),
+		Copied: resource.IsCopiedCluster(c), Protected: c.Spec.DeletionProtection, RetainedVolumes: s.UnusedVolumes,
+		StartWith: c.Annotations[v1alpha2.AnnotationStartWith],
+	}
 }
 
 func (s *State) readObjects(ctx context.Context, from, live client.Reader) error {

@@ -85,8 +85,6 @@ func createInitialMembers(c Cluster) (Decision, bool) {
 	case c.Want == 0:
 		return Decision{Step: Nothing{}, Status: StatusReady, Reason: "Paused", Recheck: idleDelay,
 			Message: "paused before the first start; set replicas above 0 to start the cluster"}, true
-	case len(c.CopiedVolumes) > 0 && !c.Restore.Wanted:
-		return askAboutCopiedVolumes(c)
 	}
 	if c.Restore.Wanted {
 		return takeStep(NameInitialMembers{1}, reasonRestoring, "choosing the name of the member that starts from the snapshot; the others join")

@@ -32,6 +32,7 @@ type Cluster struct {
 	Copies          []Copy   // objects that a backup tool or a person has created from an export of the operator's objects
 	CopiedVolumes   []string // such copies of volumes that no member uses: their data may be old
 	NameConflicts   []string // objects outside this cluster that have a needed name, as "Kind name"
+	Origin          Origin   // signs of a previous cluster with data
 	TakeOver        TakeOver // only if version 0.5 of the operator created the cluster
 
 	Orphans            []Orphan         // volumes of this cluster without an EtcdMember

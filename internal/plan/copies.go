@@ -1,9 +1,6 @@
 package plan
 
-import (
-	"fmt"
-	"strings"
-)
+import "fmt"
 
 // deleteCopies deletes Pods and EtcdMembers that were created from a backup or an export. Otherwise their names and labels could pass for
 // those of real members. If a voter has lost its EtcdMember, adoptVolumes creates it again from the volume.
@@ -30,16 +27,6 @@ func awaitPreviousCluster(c Cluster) (Decision, bool) {
 			joinNames(c.PreviousObjects), retryDelay)
 	}
 	return noDecision()
-}
-
-// askAboutCopiedVolumes keeps a cluster from starting empty while volumes exist that a person has probably restored for it. No member
-// starts on them, because a voter with old data has forgotten its later votes. The message lists all names, unlike joinNames, because the
-// suggested command needs every one.
-func askAboutCopiedVolumes(c Cluster) (Decision, bool) {
-	return stall("VolumesFromBackup", fmt.Sprintf("volumes of a previous cluster with this name were restored from a backup, and no member "+
-		"starts on them, because their data may be old: %s; docs/operations/gitops.md explains how to start with the data of one of them; to "+
-		"start with an empty cluster, run: kubectl label pvc %s etcd-operator.cozystack.io/cluster-",
-		strings.Join(c.CopiedVolumes, ", "), strings.Join(c.CopiedVolumes, " ")))
 }
 
 // copiedVolumesNote names copied volumes, to be appended to the message of a cluster that matches its spec.

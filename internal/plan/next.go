@@ -52,12 +52,14 @@ var rules = []rule{
 	{"copies", "Pods and EtcdMembers that were created from a backup or an export are deleted: nothing runs with them, and they have no data.",
 		deleteCopies},
 	{"namesake", "No cluster is formed while objects of a previous cluster with the same name still exist.", awaitPreviousCluster},
+	{"first-data", "A new cluster waits for a decision about its data if it or its volumes come from a backup, or if it has " +
+		"deletionProtection and finds retained volumes of its name.", askAboutFirstData},
 	{"restore", "A cluster that starts from a snapshot gets no Services and no members until the snapshot is known to be usable.",
 		checkRestoreSource},
 	{"objects", "Services and PodDisruptionBudget match the spec. The client Service is created once status records a majority of the voters.",
 		applyObjects},
 	{"found", "The names of the initial members are recorded before the first one is created. None is created if there are members or " +
-		"volumes that the status does not record, or volumes from a backup.",
+		"volumes that the status does not record.",
 		createInitialMembers},
 	{"secure", "No member is created or changed until the CAs that it has to trust are known.", awaitTrustedCAs},
 	{"form", "All initial members start at once. One that cannot start gets corrected settings. The cluster ID is recorded once.",
@@ -174,7 +176,7 @@ func Next(c Cluster) Decision {
 		}
 	}
 	return Decision{Step: Nothing{}, Rule: "steady", Status: StatusReady, Reason: "AsDesired",
-		Message: desiredMessage(c) + alarmNote(c) + copiedVolumesNote(c), Recheck: idleDelay}
+		Message: desiredMessage(c) + alarmNote(c) + copiedVolumesNote(c) + retainedVolumesNote(c), Recheck: idleDelay}
 }
 
 // takeStep returns a decision to take s and to look again at once.

@@ -56,7 +56,7 @@ func parseCluster(t *testing.T, d *datadriven.TestData) Cluster {
 func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.CmdArg) {
 	t.Helper()
 	if parseRecovery(t, d, &c.Recovery, a) || parseHealing(t, d, c, a) || parseStartupCheck(t, d, c, a) ||
-		c.parseVersions(a) || c.parseMoves(a) {
+		c.parseVersions(a) || c.parseMoves(a) || c.parseOrigin(a) {
 		return
 	}
 	switch a.Key {
@@ -97,8 +97,6 @@ func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.Cmd
 			kind, name, _ := strings.Cut(v, " ")
 			c.Copies = append(c.Copies, Copy{kind, name})
 		}
-	case "copied-volumes":
-		c.CopiedVolumes = a.Vals
 	case "orphans":
 		for _, v := range a.Vals {
 			c.Orphans = append(c.Orphans, Orphan{Volume: "data-" + v, Member: v})

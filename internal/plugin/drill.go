@@ -98,7 +98,7 @@ func (r *recoverRequest) copyCluster(ctx context.Context, original types.Namespa
 		cli: r.cli, kube: r.kube, from: filepath.Join(dir, "drill.db"), likeCluster: original.Name, apply: true,
 		cluster: &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: r.key.Namespace, Name: r.key.Name}},
 		adjust: func(spec *v1alpha2.EtcdClusterSpec) { // the copy has no clients, and leaves nothing behind
-			spec.ClientService, spec.Storage.PersistentVolumeClaimRetentionPolicy = nil, nil
+			spec.ClientService, spec.Storage.PersistentVolumeClaimRetentionPolicy, spec.DeletionProtection = nil, nil, false
 		},
 	}
 	restore.given = func(string) bool { return false }

@@ -54,7 +54,8 @@ pvc://claim/file, or a file on this machine, as ./old.db. A file is sent to the 
 of the API server; it can come from "kubectl etcd snapshot save" or "etcdctl snapshot save".
 
 The new cluster gets the spec of the cluster that the snapshot was taken from, if that still exists, or of the one in
---like.
+--like. A cluster that waits for a decision about its data, for example after a backup tool has brought it back, keeps
+its spec and starts from the snapshot.
 
 ` + inPlaceHelp,
 		Example: `  kubectl etcd restore demo-2 --from nightly-20261121-020000
@@ -64,7 +65,8 @@ The new cluster gets the spec of the cluster that the snapshot was taken from, i
   kubectl etcd restore demo --in-place --from nightly-20261121-020000 --apply
   kubectl etcd restore demo --in-place --cancel
   kubectl etcd restore demo --from s3://backup/demo/now.db --endpoint https://s3.example.com:9000 --credentials s3 --version 3.6.16`,
-		Annotations: requiresRights("`get` on `etcdsnapshots` and `etcdclusters`; with `--apply` also `create` on `etcdclusters`; " +
+		Annotations: requiresRights("`get` on `etcdsnapshots` and `etcdclusters`; with `--apply` also `create` on `etcdclusters`, " +
+			"or `patch` on `etcdclusters` for a cluster that waits; " +
 			"for a file also `list` on core `pods` and `create` on core `pods/portforward`; with `--in-place` `patch` on `etcdclusters`, " +
 			"`create` and `list` on `etcdsnapshots`, `list` on `etcdsnapshotschedules`, `etcdmembers` and core `persistentvolumeclaims`"),
 		Args: cobra.ExactArgs(1),
@@ -83,10 +85,7 @@ The new cluster gets the spec of the cluster that the snapshot was taken from, i
 				TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha2.GroupVersion.String(), Kind: "EtcdCluster"},
 				ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name},
 			}
-			if r.inPlace {
-				return r.restoreInPlace(cmd.Context())
-			}
-			return r.run(cmd.Context())
+			return r.dispatch(cmd.Context())
 		},
 	}
 	r.addFlags(cmd)

@@ -2,7 +2,7 @@ package reason
 
 // snapshots explains the reasons in the conditions and Events of an EtcdSnapshot. Each entry has a name, a meaning, and what to do.
 var snapshots = []Reason{
-	{"Saving", "A Job saves the snapshot.", ""},
+	{"Saving", "A Job saves the snapshot, or reads the stored one for an EtcdSnapshot that a backup tool has brought back.", ""},
 	{"Complete", "The snapshot is stored, and was read back.", ""},
 	{"DeadlineExceeded", "The snapshot was not complete within `spec.activeDeadlineSeconds`.",
 		"The end of the message says why the last attempt failed, or why none began."},
@@ -35,7 +35,7 @@ var snapshots = []Reason{
 	{"StoreFull", "The store has no space left.", "Free space, or keep fewer snapshots."},
 	{"StoreFailed", "The store answered with another error.", "See the message and the log of the store."},
 	{"ForeignObject", "Another object or file is already stored under the snapshot's name. The operator neither overwrites it nor retries.",
-		"Move it away, or choose another name or prefix."},
+		"Choose another name or prefix. The object may be a backup: `kubectl etcd restore --from` accepts its location."},
 	{"ReadBackDiffers", "The stored data differs from the data that was sent.", "Check the store and the network: one of them changes data."},
 	{"SnapshotMissing", "The object or file of the snapshot is no longer in the store.", "Find out what deletes data in the store."},
 	{"SnapshotDamaged", "The stored data is incomplete or damaged.", "Do not rely on this snapshot. Take another one."},

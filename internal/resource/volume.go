@@ -119,7 +119,7 @@ func IsRetained(claim metav1.Object) bool {
 func Retains(c *v1alpha2.EtcdCluster, claim metav1.Object) bool {
 	policy := c.Spec.Storage.PersistentVolumeClaimRetentionPolicy
 	useful := !IsAside(claim) || claim.GetLabels()[v1alpha2.LabelSetAside] == v1alpha2.SetAsideScaledDown
-	return policy != nil && policy.WhenDeleted == v1alpha2.VolumeRetain && useful
+	return useful && (c.Spec.DeletionProtection || policy != nil && policy.WhenDeleted == v1alpha2.VolumeRetain)
 }
 
 // ApplyRetention sets or removes the cluster as the owner of a claim, as its retention policy says. A retained claim does not

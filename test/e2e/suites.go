@@ -128,6 +128,7 @@ var suites = map[string][]string{
 		"TestIssuerCAIsReplacedWithAllCertificatesAtOnce",
 	},
 	"snapshots": {
+		"TestClusterFromABackupToolWaitsForADecision",
 		"TestClusterWaitsForItsSnapshot",
 		"TestClusterWithoutTLSIsSavedToAVolume",
 		"TestInterruptedRestoreIsRepeated",

@@ -74,6 +74,17 @@ func TestUpgradeNeverReplacesACluster(t *testing.T) {
 	h.run("would delete EtcdCluster store with its data", "upgrade", "shop", clusterChart, "--reset-values")
 }
 
+func TestHelmKeepsAProtectedClusterAndItsPasswords(t *testing.T) {
+	h := newHelm(t)
+	h.run("", "install", "shop", clusterChart, "--set", "spec.deletionProtection=true,rootPassword=a-long-password")
+	h.run("protected EtcdCluster shop", "upgrade", "shop", clusterChart, "--set", "fullnameOverride=store")
+	h.run("", "uninstall", "shop")
+	err := kube.Get(t.Context(), client.ObjectKey{Namespace: h.namespace, Name: "shop-root"}, &corev1.Secret{})
+	if err != nil || h.cluster("shop") == nil {
+		t.Errorf("the cluster or its password is gone: %v", err)
+	}
+}
+
 // TestClustersOfOneParentChartAreSeparate adds clusters to a parent chart that already has one. Each needs its own name, or it would
 // overwrite the first cluster.
 func TestClustersOfOneParentChartAreSeparate(t *testing.T) {

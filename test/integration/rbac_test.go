@@ -25,7 +25,7 @@ batch/jobs: get list watch create delete
 cert-manager.io/certificates: list create update delete
 configmaps: get list watch create update delete
 etcd-operator.cozystack.io/etcdclusters/status: get patch
-etcd-operator.cozystack.io/etcdclusters: get list watch
+etcd-operator.cozystack.io/etcdclusters: get list watch patch
 etcd-operator.cozystack.io/etcddefragpolicies/status: get patch
 etcd-operator.cozystack.io/etcddefragpolicies: get list watch
 etcd-operator.cozystack.io/etcddefrags/status: get patch

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"slices"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -10,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
 // backUp copies all objects as Velero does: without UIDs, owners and statuses.
@@ -83,10 +85,7 @@ func TestNoMemberStartsFromARestoredNamespace(t *testing.T) {
 	if n := len(w.members()) + w.countPods(); n > 0 {
 		t.Errorf("%d EtcdMembers and Pods are left over", n)
 	}
-	for _, claim := range w.claims() { // remove the label, as the message of the condition advises
-		delete(claim.Labels, v1alpha2.LabelCluster)
-		w.must(w.store.Update(t.Context(), &claim))
-	}
+	w.startEmpty()
 	w.waitFor("an empty cluster is ready", w.ready)
 	if n := len(w.claims()); n != 6 {
 		t.Errorf("there are %d volumes, want 3 new ones and 3 from the backup", n)
@@ -107,4 +106,57 @@ func TestReplacedMemberFromABackupIsDeleted(t *testing.T) {
 	}
 	w.waitFor("the copies are deleted", func() bool { return w.ready() && len(w.members()) == 3 && w.countPods() == 3 })
 	w.verify()
+}
+
+// startEmpty takes the decision to start without data, as the message of the condition advises.
+func (w *world) startEmpty() {
+	w.t.Helper()
+	c := w.cluster()
+	metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha2.AnnotationStartWith, plan.StartDecision(string(c.UID), false))
+	w.must(w.store.Update(w.t.Context(), c))
+}
+
+// createAgain deletes the EtcdCluster, creates it with its spec and these annotations, and waits until it asks for a decision.
+func (w *world) createAgain(annotations map[string]string, reason string) {
+	w.t.Helper()
+	old := w.cluster()
+	w.watchdog.disabled = true
+	w.must(w.store.Delete(w.t.Context(), old))
+	w.waitFor("the members are deleted", func() bool { return len(w.members())+w.countPods() == 0 })
+	w.must(w.store.Create(w.t.Context(), &v1alpha2.EtcdCluster{
+		ObjectMeta: metav1.ObjectMeta{Namespace: old.Namespace, Name: old.Name, Annotations: annotations}, Spec: old.Spec,
+	}))
+	w.waitFor("the cluster waits with "+reason, func() bool {
+		if len(w.members()) > 0 {
+			w.t.Fatal("the cluster starts empty without a decision")
+		}
+		ready := meta.FindStatusCondition(w.cluster().Status.Conditions, v1alpha2.ConditionReady)
+		return ready != nil && ready.Reason == reason
+	})
+}
+
+func TestEachCopyOfAClusterWaitsForItsOwnDecision(t *testing.T) {
+	w := newWorld(t, 1)
+	w.createAndSettle(3, "")
+	for range 2 {
+		w.createAgain(w.cluster().Annotations, "ClusterFromBackup")
+		w.startEmpty()
+		w.waitFor("an empty cluster is ready", w.ready)
+	}
+}
+
+// The simulation has no admission policy, so a tool can delete the cluster and create it again.
+func TestReplacedProtectedClusterKeepsItsVolumesAndWaits(t *testing.T) {
+	w := newWorld(t, 1)
+	w.createAndSettle(3, "")
+	c := w.cluster()
+	c.Spec.DeletionProtection = true
+	w.must(w.store.Update(t.Context(), c))
+	w.waitFor("no volume has an owner", func() bool {
+		return !slices.ContainsFunc(w.claims(), func(c corev1.PersistentVolumeClaim) bool { return len(c.OwnerReferences) > 0 })
+	})
+	w.createAgain(nil, "VolumesRetained")
+	if n := len(w.claims()); n != 3 {
+		t.Errorf("%d of 3 volumes are left", n)
+	}
 }

@@ -60,3 +60,12 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- if $roles }}{{ $_ := set $auth "roles" $roles }}{{ end -}}
 {{- toYaml $auth -}}
 {{- end -}}
+
+{{- /* Annotations of the EtcdCluster and its Secrets. Helm and Argo CD keep a protected cluster, and the passwords that it needs. */}}
+{{- define "etcd-cluster.annotations" -}}
+{{- $all := deepCopy (.Values.annotations | default dict) }}
+{{- if (.Values.spec).deletionProtection }}
+{{- $all = merge $all (dict "helm.sh/resource-policy" "keep" "argocd.argoproj.io/sync-options" "Prune=false,Delete=false") }}
+{{- end }}
+{{- toYaml $all }}
+{{- end }}

@@ -8,7 +8,7 @@ metadata:
   namespace: {{ $.Release.Namespace }}
   labels:
     {{- include "etcd-cluster.labels" $ | nindent 4 }}
-  {{- with $.Values.annotations }}
+  {{- with include "etcd-cluster.annotations" $ | fromYaml }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
@@ -26,7 +26,7 @@ metadata:
   namespace: {{ $.Release.Namespace }}
   labels:
     {{- include "etcd-cluster.labels" $ | nindent 4 }}
-  {{- with $.Values.annotations }}
+  {{- with include "etcd-cluster.annotations" $ | fromYaml }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}

@@ -93,10 +93,11 @@ rules:
   - etcd-operator.cozystack.io
   resources:
   - etcdclusters
-  - etcddefragpolicies
+  - etcdsnapshotschedules
   verbs:
   - get
   - list
+  - patch
   - watch
 - apiGroups:
   - etcd-operator.cozystack.io
@@ -121,6 +122,14 @@ rules:
 - apiGroups:
   - etcd-operator.cozystack.io
   resources:
+  - etcddefragpolicies
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - etcd-operator.cozystack.io
+  resources:
   - etcddefrags
   verbs:
   - create
@@ -136,15 +145,6 @@ rules:
   verbs:
   - create
   - delete
-  - get
-  - list
-  - patch
-  - watch
-- apiGroups:
-  - etcd-operator.cozystack.io
-  resources:
-  - etcdsnapshotschedules
-  verbs:
   - get
   - list
   - patch

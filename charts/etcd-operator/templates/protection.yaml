@@ -3,7 +3,7 @@
 {{- $name := printf "%s-protection" (include "etcd-operator.name" .) }}
 {{- $operator := printf "system:serviceaccount:%s:%s" .Release.Namespace (include "etcd-operator.serviceAccount" .) }}
 # The operator removes a member from etcd before it deletes the member's data. This policy rejects deletions by hand, which skip that step,
-# unless an annotation allows them.
+# unless an annotation allows them. It also rejects the deletion of EtcdClusters with spec.deletionProtection.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -18,6 +18,10 @@ spec:
         apiVersions: ["*"]
         resources: [etcdmembers]
         operations: [DELETE, UPDATE]
+      - apiGroups: [etcd-operator.cozystack.io]
+        apiVersions: ["*"]
+        resources: [etcdclusters]
+        operations: [DELETE]
       - apiGroups: [""]
         apiVersions: [v1]
         resources: [persistentvolumeclaims]
@@ -25,21 +29,25 @@ spec:
   matchConditions:
     # If a request deletes a collection, the API server evaluates this policy once for each object.
     # Members of an earlier operator have no peerURL. This policy does not apply to them.
-    - name: is-a-member-or-its-volume
+    - name: is-protected
       expression: >-
+        request.resource.resource == "etcdclusters" ? has(oldObject.spec.deletionProtection) && oldObject.spec.deletionProtection :
         request.resource.resource == "etcdmembers" ? has(oldObject.spec.peerURL) :
         has(oldObject.metadata.labels) && "etcd-operator.cozystack.io/member" in oldObject.metadata.labels
     - name: is-not-set-aside
       expression: >-
-        request.operation == "UPDATE" || !(has(oldObject.metadata.labels) &&
+        request.operation == "UPDATE" || request.resource.resource == "etcdclusters" || !(has(oldObject.metadata.labels) &&
         "etcd-operator.cozystack.io/set-aside" in oldObject.metadata.labels)
     - name: is-not-allowed-on-the-object
       expression: >-
-        request.operation == "UPDATE" || !(has(oldObject.metadata.annotations) &&
+        request.operation == "UPDATE" || request.resource.resource == "etcdclusters" || !(has(oldObject.metadata.annotations) &&
         oldObject.metadata.annotations[?"etcd-operator.cozystack.io/allow-deletion"].orValue("") == "true")
     # Kubernetes controllers act as system:kube-controller-manager in clusters where they have no ServiceAccounts of their own.
+    # A protected EtcdCluster outlives its owner, but not its namespace, whose volumes Kubernetes deletes in any case.
     - name: is-not-by-a-controller
       expression: >-
+        request.resource.resource == "etcdclusters" &&
+        request.userInfo.username == "system:serviceaccount:kube-system:generic-garbage-collector" ||
         !(request.userInfo.username in [
         {{ $operator | quote }},
         "system:serviceaccount:kube-system:generic-garbage-collector",
@@ -52,13 +60,18 @@ spec:
         " etcd-operator.cozystack.io/replace=true. To delete the whole cluster, delete the EtcdCluster." +
         " To delete this object anyway, annotate it with etcd-operator.cozystack.io/allow-deletion=true first."
   validations:
+    - expression: request.resource.resource != "etcdclusters"
+      reason: Forbidden
+      messageExpression: >-
+        "EtcdCluster " + oldObject.metadata.name + " has spec.deletionProtection. If a tool wants to replace it after a rejected change," +
+        " undo that change: a new EtcdCluster does not have the data. If the data is no longer needed, set the field to false first."
     - expression: request.operation == "UPDATE" || request.resource.resource != "etcdmembers"
       reason: Forbidden
       messageExpression: >-
         "etcd would still count member " + oldObject.metadata.name + ", and the operator would recreate the EtcdMember from its" +
         " volume. Without a volume, its vote and its data would be lost. " + variables.instead
     # Retained volumes have no owner, so the policy cannot know whether their cluster still exists.
-    - expression: request.resource.resource == "etcdmembers"
+    - expression: request.resource.resource != "persistentvolumeclaims"
       reason: Forbidden
       messageExpression: >-
         (has(oldObject.metadata.ownerReferences) ? "" :

@@ -7,6 +7,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
@@ -24,6 +25,21 @@ func (r *Reconciler) recordStatus(ctx context.Context, s *observe.State, change 
 	c.Spec = s.Cluster.Spec // the observed spec has a version even if the object has none
 	c.DeepCopyInto(s.Cluster)
 	return nil
+}
+
+// identify annotates a cluster that has formed with its UID, which reveals later copies. Another UID stays: it reveals them too, and may
+// come from Git. This is no step, because a policy that rejects the annotation must not hold up the cluster. The next pass tries again.
+func (r *Reconciler) identify(ctx context.Context, c *v1alpha2.EtcdCluster, observed plan.Cluster) {
+	if observed.ClusterID == 0 || observed.Disabled || observed.TakeOver.Open || c.Annotations[v1alpha2.AnnotationUID] != "" {
+		return
+	}
+	marked := c.DeepCopy()
+	resource.Identify(marked, c.UID)
+	if err := r.Client.Patch(ctx, marked, client.MergeFromWithOptions(c, client.MergeFromWithOptimisticLock{})); err != nil {
+		log.FromContext(ctx).Info("cannot annotate the EtcdCluster with its UID yet", "error", err)
+		return
+	}
+	c.ObjectMeta = marked.ObjectMeta
 }
 
 // nameInitialMembers records the names of the members that form a new cluster, with the cluster token and the version of etcd.

@@ -115,8 +115,11 @@ func (r *Reconciler) warnUnusedVolumes(s *observe.State) {
 	if len(s.UnusedVolumes) == 0 {
 		return
 	}
-	slices.Sort(s.UnusedVolumes)
+	start := "starts empty"
+	if resource.StartsWithData(s.Cluster) {
+		start = "starts from restored data"
+	}
 	r.Recorder.Eventf(s.Cluster, nil, corev1.EventTypeWarning, "VolumesNotUsed", "Found",
-		"the cluster does not use the volumes of a previous cluster with the same name: %s; "+
-			"docs/operations/storage.md explains how to recover their data", strings.Join(s.UnusedVolumes, ", "))
+		"the cluster %s, and does not use the volumes of a previous cluster with the same name: %s; "+
+			"docs/operations/storage.md explains how to recover their data", start, strings.Join(s.UnusedVolumes, ", "))
 }

@@ -28,6 +28,7 @@ var All = []Setting{
 	{"auth", Live, "[Authentication](../operations/authentication.md). The operator changes users and roles in etcd, " +
 		"and passwords when their Secrets change."},
 
+	{"deletionProtection", Live, "[Protection](../operations/protection.md#protect-a-cluster). Also retains the volumes."},
 	{"memberReplacement", Live, ""},
 	{"updateStrategy", Live, "Selects whether the operator restarts members, or you do it by deleting their Pods."},
 	{"progressDeadlineSeconds", Live, ""},
@@ -38,5 +39,6 @@ var All = []Setting{
 	{"recovery", Live, "Without a valid token, a change has no effect. With one, all members are replaced: " +
 		"[recovery](../operations/recovery.md)."},
 	{"bootstrap", Never, "It describes the first data of a new cluster. Create another EtcdCluster instead. You can remove it " +
-		"once the cluster has formed, and [should](../operations/backup.md#restore)."},
+		"once the cluster has formed, and [should](../operations/backup.md#restore). You can change it while the cluster " +
+		"[waits for a decision](../operations/gitops.md#restore-a-namespace)."},
 }

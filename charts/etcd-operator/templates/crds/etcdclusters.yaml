@@ -1157,7 +1157,8 @@ spec:
                     > 0'
               bootstrap:
                 description: |-
-                  Bootstrap defines the initial data of the cluster, for example from a snapshot. It cannot be added or changed later.
+                  Bootstrap defines the initial data of the cluster, for example from a snapshot. It cannot be added or changed later,
+                  unless the cluster waits for a decision about its data.
                   Remove it once the cluster has formed: otherwise, deleting and recreating the EtcdCluster restores the old data again.
                 properties:
                   restore:
@@ -1410,6 +1411,11 @@ spec:
                     type LoadBalancer
                   rule: '!has(self.loadBalancerClass) && !has(self.loadBalancerSourceRanges)
                     || has(self.type) && self.type == ''LoadBalancer'''
+              deletionProtection:
+                description: |-
+                  DeletionProtection makes the operator's admission policy reject the deletion of this EtcdCluster. Without that policy, the
+                  volumes outlive a deletion, and a new cluster with this field waits for a decision instead of starting empty beside them.
+                type: boolean
               headlessService:
                 description: |-
                   HeadlessService is the name of the Service that gives the members their DNS names. Default: the name of the cluster.
@@ -5897,8 +5903,11 @@ spec:
           message: 'bootstrap cannot be changed: it defines the initial data of the
             cluster; create another EtcdCluster instead. You can remove it once the
             cluster has formed (status.clusterID is set)'
-          rule: 'has(self.spec.bootstrap) ? has(oldSelf.spec.bootstrap) && self.spec.bootstrap
-            == oldSelf.spec.bootstrap : !has(oldSelf.spec.bootstrap) || has(oldSelf.status.clusterID)'
+          rule: '(has(self.spec.bootstrap) ? has(oldSelf.spec.bootstrap) && self.spec.bootstrap
+            == oldSelf.spec.bootstrap : !has(oldSelf.spec.bootstrap) || has(oldSelf.status.clusterID))
+            || !has(oldSelf.status.initialMembers) && has(oldSelf.status.conditions)
+            && oldSelf.status.conditions.exists(c, c.reason in [''ClusterFromBackup'',
+            ''VolumesFromBackup'', ''VolumesRetained''])'
         - fieldPath: .spec.headlessService
           message: headlessService must not be the name of the Service for clients
           rule: '!has(self.spec.headlessService) || self.spec.headlessService != self.metadata.name

@@ -1,0 +1,23 @@
+package plan
+
+import "github.com/cockroachdb/datadriven"
+
+// parseOrigin parses arguments about a previous cluster with data. The EtcdCluster is prod/demo, with the UID u2.
+func (c *Cluster) parseOrigin(a datadriven.CmdArg) bool {
+	c.Origin.Namespace, c.Origin.Name, c.Origin.UID = "prod", "demo", "u2"
+	switch a.Key {
+	case "copied":
+		c.Origin.Copied = true
+	case "copied-volumes":
+		c.CopiedVolumes = a.Vals
+	case "protected":
+		c.Origin.Protected = true
+	case "retained-volumes":
+		c.Origin.RetainedVolumes = a.Vals
+	case "start-with":
+		c.Origin.StartWith = a.Vals[0]
+	default:
+		return false
+	}
+	return true
+}

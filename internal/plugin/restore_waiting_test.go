@@ -1,0 +1,34 @@
+package plugin
+
+import (
+	"strings"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+)
+
+func TestRestoreGivesAWaitingClusterItsSnapshot(t *testing.T) {
+	for flags, decides := range map[string]bool{"": false, "--apply": true, "--in-place --apply": true} {
+		c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "back", UID: "u2"}}
+		c.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Upload: &v1alpha2.SnapshotUpload{File: "old.db"}}}
+		c.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionReady, Reason: "ClusterFromBackup"}}
+		c.Status.WantedVersion = "3.7.4"
+		env := restoreEnv(nil)
+		env.objects = append(env.objects, c)
+		env.inspect = func(kube client.Client) {
+			if err := kube.Get(t.Context(), client.ObjectKeyFromObject(c), c); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if _, err := env.run(t, strings.Fields("restore back --from now "+flags)...); err != nil {
+			t.Fatal(err)
+		}
+		from, decision := c.Spec.Bootstrap.Restore, c.Annotations[v1alpha2.AnnotationStartWith]
+		if (from.SnapshotRef != nil && from.Upload == nil) != decides || (decision == "snapshot-u2") != decides {
+			t.Errorf("%q: the cluster starts from %+v, with the decision %q", flags, from, decision)
+		}
+	}
+}
