@@ -13,6 +13,7 @@ func TestNeverRan(t *testing.T) {
 	type pod = corev1.Pod
 	type container = corev1.ContainerStatus
 	running := corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}
+	rejected := corev1.PodStatus{Phase: corev1.PodFailed, Reason: "OutOfcpu", Message: "Pod was rejected: Node didn't have enough resource"}
 	for name, tt := range map[string]struct {
 		change func(*pod, *container)
 		want   bool
@@ -26,6 +27,8 @@ func TestNeverRan(t *testing.T) {
 		// The kubelet can lose the status of a container. NeverRan trusts the status only if a volume would show that etcd has run.
 		"the data was in memory":        {func(p *pod, _ *container) { p.Spec.Volumes[0].VolumeSource = corev1.VolumeSource{} }, false},
 		"the status of etcd is missing": {func(p *pod, _ *container) { p.Status.ContainerStatuses = nil }, false},
+		"the kubelet rejected the Pod":  {func(p *pod, _ *container) { p.Status = rejected }, true},
+		"it rejected a Pod in memory":   {func(p *pod, _ *container) { p.Status, p.Spec.Volumes = rejected, nil }, false},
 	} {
 		p := &pod{}
 		p.Spec.Volumes = []corev1.Volume{{Name: volumeData, VolumeSource: corev1.VolumeSource{

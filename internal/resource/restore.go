@@ -58,7 +58,7 @@ func HoldsSource(pod *corev1.Pod) bool {
 }
 
 // NeverRan reports whether a Pod has ended permanently before its etcd container was created. It is false if the status of that
-// container is missing, because the kubelet may have lost it.
+// container is missing, because the kubelet may have lost it, unless the kubelet has rejected the Pod.
 //
 // It is true for a Pod that has not fetched its snapshot yet, because etcd starts only afterwards. For any other Pod, the status may be
 // wrong after the kubelet lost its own state. So NeverRan trusts the status only if the data is on a volume: if etcd has run after all,
@@ -66,7 +66,10 @@ func HoldsSource(pod *corev1.Pod) bool {
 func NeverRan(pod *corev1.Pod) bool {
 	hasEnded := pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded
 	etcd := EtcdStatus(pod)
-	return hasEnded && etcd != nil && (Restores(pod) && AwaitsSnapshot(pod) || isOnVolume(pod) && !wasContainerCreated(etcd))
+	if etcd == nil { // a kubelet that restarts can also reject a Pod that has run
+		return hasEnded && isOnVolume(pod) && strings.HasPrefix(pod.Status.Message, "Pod was rejected")
+	}
+	return hasEnded && (Restores(pod) && AwaitsSnapshot(pod) || isOnVolume(pod) && !wasContainerCreated(etcd))
 }
 
 // isOnVolume reports whether the data of a member's Pod is on a volume, and not in memory.

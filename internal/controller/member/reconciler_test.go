@@ -106,6 +106,9 @@ func TestTheNextPodGetsTheGrantOnlyIfEtcdProvablyNeverStarted(t *testing.T) {
 		{"deleted on a node", func(p *corev1.Pod) { p.DeletionTimestamp, p.Spec.NodeName = new(metav1.Now()), "node1" }, false},
 		{"deleted on a node that had not pulled the image", func(p *corev1.Pod) { setFinalStatus(p, "") }, true},
 		{"deleted on a node that had started etcd", func(p *corev1.Pod) { setFinalStatus(p, "containerd://1") }, false},
+		{"rejected by the kubelet", func(p *corev1.Pod) {
+			p.Spec.NodeName, p.Status = "node1", corev1.PodStatus{Phase: corev1.PodFailed, Message: "Pod was rejected: too little CPU"}
+		}, true},
 		{"gone without proof that etcd never started", func(*corev1.Pod) {}, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
