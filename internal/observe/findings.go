@@ -90,7 +90,7 @@ func applyJudgement(f finding, p *plan.Member) {
 // strongestFinding returns the most serious evidence against m.
 func (s *State) strongestFinding(m *Member, p *plan.Member, now time.Time) finding {
 	hasNoProcess := m.Pod == nil || m.Pod.Spec.NodeName == "" // so the leader cannot hear it
-	f := finding{Finding: plan.Finding{ByNode: s.nodeLossGracePeriod(), Unheard: m.UnheardByLeader || hasNoProcess}}
+	f := finding{Finding: plan.Finding{ByNode: resource.NodeLossGracePeriod(s.Cluster), Unheard: m.UnheardByLeader || hasNoProcess}}
 	switch {
 	case p.RemovalConfirmed:
 	case s.hasDiverged(p.ID):
@@ -139,13 +139,6 @@ func (s *State) setRecordedFailure(f *finding, o *v1alpha2.EtcdMember, now time.
 		f.SeenFor = timeSince(failure.Since.Time, now)
 		f.Agreed = s.dataAgreedSince(failure.Since.Time)
 	}
-}
-
-func (s *State) nodeLossGracePeriod() time.Duration {
-	if g := s.Cluster.Spec.MemberReplacement.NodeLossGracePeriodSeconds; g != nil {
-		return time.Duration(*g) * time.Second
-	}
-	return 5 * time.Minute
 }
 
 // unheardFor returns for how long neither the operator nor the leader has heard from m, according to the status.

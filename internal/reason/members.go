@@ -55,7 +55,7 @@ var members = []Reason{
 
 	// The node or the network.
 	{"NodeLost", "The node is gone or down, and no other node can access the data of the member.",
-		"Repair the node. If it will not return, delete the Node object: the operator then replaces the member immediately."},
+		"Repair the node, or start one in the volume's zone. Otherwise the member is replaced after `nodeLossGracePeriodSeconds`."},
 	{"NodeDown", "The node is down. The member can move to another node, but only after you confirm that this one is off.",
 		"If the node is off, taint it with `node.kubernetes.io/out-of-service=nodeshutdown:NoExecute`."},
 	{"Unreachable", "etcd runs, but neither the operator nor the leader reaches it.", "Check the network of the node, and network policies."},

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strconv"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -72,4 +73,12 @@ func memberOwner(m *v1alpha2.EtcdMember) []metav1.OwnerReference {
 // clusterOwner returns the owner reference that deletes an object together with its cluster.
 func clusterOwner(c *v1alpha2.EtcdCluster) []metav1.OwnerReference {
 	return []metav1.OwnerReference{*metav1.NewControllerRef(c, v1alpha2.GroupVersion.WithKind("EtcdCluster"))}
+}
+
+// NodeLossGracePeriod returns how long a member may be without a node that reaches its data.
+func NodeLossGracePeriod(c *v1alpha2.EtcdCluster) time.Duration {
+	if g := c.Spec.MemberReplacement.NodeLossGracePeriodSeconds; g != nil {
+		return time.Duration(*g) * time.Second
+	}
+	return 5 * time.Minute
 }

@@ -93,6 +93,7 @@ func (w *world) useStorage(kind storageKind) {
 	}
 	w.syncStorage(ctx)
 	w.syncCache()
+	w.startOperator()
 }
 
 // admitClaim applies the quota and the defaults of the API server to a new claim.

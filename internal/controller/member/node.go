@@ -35,12 +35,16 @@ type placement struct {
 	state           nodeState // state of the Pod's node
 	nodeExpired     bool      // the node has been gone for at least nodeQuarantine
 	dataUnreachable bool      // no node that is up can reach the member's data
-	dataOff         bool      // dataUnreachable, and every node that could reach the data is deleted or shut down
+	dataOff         bool      // dataUnreachable, and the nodes that could reach the data are deleted or shut down
+	zonal           bool      // the volume belongs to a zone or region, which can get new nodes
 	cordoned        string    // the node that has the data, if every node that is up and can reach the data is cordoned
 }
 
 // isNodeDead reports whether it is certain that nothing runs on the node.
 func (o placement) isNodeDead() bool { return o.state == nodeOff || o.nodeExpired }
+
+// awaitsZone reports whether the zone of the volume has no node that is up, and does not count as off yet.
+func (o placement) awaitsZone() bool { return o.zonal && o.dataUnreachable && !o.dataOff }
 
 // nodeQuarantine is how long a node has to be gone before its Pods are deleted, as in Kubernetes itself
 // (podgc.quarantineTime). Deleting a Node object stops nothing on the machine, and the node may register again.
@@ -83,12 +87,8 @@ func (s *memberState) nodeFailure() *finding {
 	f := &finding{}
 	f.NodeOff = s.placement.dataOff
 	switch {
-	case s.placement.dataUnreachable && cause == "":
-		f.Reason, f.Message = v1alpha2.FailureNodeLost, "no node that is up can reach the volume"
-	case s.placement.dataUnreachable && s.inMemory():
-		f.Reason, f.Message = v1alpha2.FailureNodeLost, cause+", and the member's data is in its memory"
 	case s.placement.dataUnreachable:
-		f.Reason, f.Message = v1alpha2.FailureNodeLost, cause+", and no other node can reach the volume"
+		f.Reason, f.Message = v1alpha2.FailureNodeLost, s.nodeLostMessage(cause)
 	case s.placement.isNodeDead():
 		f.Reason, f.Message = v1alpha2.FailureNodeDown, cause+": the member continues on another node"
 	case s.placement.state == nodeGone:
@@ -102,6 +102,20 @@ func (s *memberState) nodeFailure() *finding {
 		return nil
 	}
 	return f
+}
+
+// nodeLostMessage says why no node reaches the data. cause is the state of the Pod's node, or empty if the Pod has none.
+func (s *memberState) nodeLostMessage(cause string) string {
+	switch {
+	case cause == "" && s.placement.awaitsZone():
+		return "the zone of the volume has no node that is up: start a node there; if the zone is lost, delete its Node objects and " +
+			"wait for nodeLossGracePeriodSeconds"
+	case cause == "":
+		return "no node that is up can reach the volume"
+	case s.inMemory():
+		return cause + ", and the member's data is in its memory"
+	}
+	return cause + ", and no other node can reach the volume"
 }
 
 // readPlacement sets s.placement. If the operator has no permission to read an object, its state stays unknown and
@@ -147,8 +161,7 @@ func (s *memberState) waitsForNode() bool {
 	return before != nil && before.Reason == v1alpha2.FailureNodeLost || s.pod != nil && unscheduledCondition(s.pod) != nil
 }
 
-// readDataPlacement sets whether a node can reach the member's data. A volume that belongs to a whole zone counts as
-// reachable, because the zone can get new nodes.
+// readDataPlacement sets whether a node can reach the member's data.
 func (r *Reconciler) readDataPlacement(ctx context.Context, s *memberState) error {
 	if s.inMemory() {
 		s.placement.dataUnreachable, s.placement.dataOff = s.placement.state != nodeUp, s.placement.isNodeDead()
@@ -169,15 +182,37 @@ func (r *Reconciler) readDataPlacement(ctx context.Context, s *memberState) erro
 		return r.ignoreForbidden(ctx, "list Nodes", err)
 	}
 	s.placement.cordoned = cordonedNode(nodes.Items, volume)
-	if !isPinned(volume) {
-		return nil
-	}
 	reaches := func(state nodeState) bool {
 		return slices.ContainsFunc(nodes.Items, func(n corev1.Node) bool { return s.stateOf(&n) == state && isReachable(&n, volume) })
 	}
-	s.placement.dataUnreachable = !reaches(nodeUp)
-	s.placement.dataOff = s.placement.dataUnreachable && !reaches(nodeDown)
+	s.placement.zonal, s.placement.dataUnreachable = !isPinned(volume), !reaches(nodeUp)
+	s.placement.dataOff = s.placement.dataUnreachable && s.isVolumeOff(reaches, r.Now())
 	return nil
+}
+
+// isVolumeOff reports whether a recovery may give up a volume that no running node reaches. reaches says whether a node in some state does.
+//
+// A zone can have many nodes, so it is enough that the member's node is off. The recorded failure remembers that when the Pod is gone.
+func (s *memberState) isVolumeOff(reaches func(nodeState) bool, now time.Time) bool {
+	before := s.member.Status.Failure
+	switch {
+	case !s.placement.zonal:
+		return !reaches(nodeDown)
+	case s.placement.state == nodeDown:
+		return false
+	case reaches(nodeOff), before != nil && before.NodeOff:
+		return true
+	case reaches(nodeDown):
+		return s.placement.state == nodeGone
+	}
+	return s.hasGracePeriodPassed(now) // the zone has no nodes, but an autoscaler may be starting one
+}
+
+// hasGracePeriodPassed reports whether the failure NodeLost has lasted for spec.memberReplacement.nodeLossGracePeriodSeconds.
+func (s *memberState) hasGracePeriodPassed(now time.Time) bool {
+	f := s.member.Status.Failure
+	return s.cluster != nil && f != nil && f.Reason == v1alpha2.FailureNodeLost && f.Since != nil &&
+		now.Sub(f.Since.Time) >= resource.NodeLossGracePeriod(s.cluster)
 }
 
 // cordonedNode looks at the nodes that are up and can reach the volume. If all of them are cordoned, it returns the name of the first.

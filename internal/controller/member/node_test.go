@@ -123,8 +123,7 @@ func TestAMemberOnADownNodeIsLostOnlyIfItsDataIsTiedToThatNode(t *testing.T) {
 		{"a volume tied to n1 by a storage driver's label",
 			onNodes("storage.example/node", corev1.NodeSelectorOpIn, "n1"), nil, v1alpha2.FailureNodeLost},
 		{"a volume that both nodes reach", onNodes(corev1.LabelHostname, corev1.NodeSelectorOpExists), nil, v1alpha2.FailureNodeDown},
-		{"a volume tied to other zones, which may get new nodes",
-			onNodes(corev1.LabelTopologyZone, corev1.NodeSelectorOpNotIn, "z"), nil, v1alpha2.FailureNodeDown},
+		{"a volume of a zone with another node", onNodes(corev1.LabelTopologyZone, corev1.NodeSelectorOpIn, "z"), nil, v1alpha2.FailureNodeDown},
 		{"a volume without node affinity", nil, nil, v1alpha2.FailureNodeDown},
 		{"in memory", nil, inMemory, v1alpha2.FailureNodeLost},
 	} {
@@ -257,13 +256,11 @@ func TestALostNodeStaysReportedWhileThePodIsCreatedAgain(t *testing.T) {
 	}
 }
 
-// The keys are what the volume is tied to. No node is in the zone, location or region "y", but new nodes may appear there.
+// The keys are what the volume is tied to.
 func TestAnUnschedulableMemberIsNotLostWhileANodeMayReachItsVolume(t *testing.T) {
 	for name, affinity := range map[string]*corev1.VolumeNodeAffinity{
 		"any node": nil, "a node that is up": onNodes(corev1.LabelHostname, corev1.NodeSelectorOpIn, "n2.example"),
-		"a zone":                   onNodes("topology.example/zone", corev1.NodeSelectorOpIn, "y"),
-		"a location of Hetzner":    onNodes("csi.hetzner.cloud/location", corev1.NodeSelectorOpIn, "y"),
-		"a region of DigitalOcean": onNodes("region", corev1.NodeSelectorOpIn, "y"),
+		"a zone with nodes": onNodes(corev1.LabelTopologyZone, corev1.NodeSelectorOpIn, "z"),
 	} {
 		w := newScheduledMember(t, affinity, nil)
 		w.removeObject(w.pod())

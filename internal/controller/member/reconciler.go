@@ -134,7 +134,7 @@ func (s *memberState) recheckAfter(next plan.MemberDecision) time.Duration {
 	switch {
 	case next.Recheck != 0:
 		return next.Recheck
-	case s.podRefused != "" || s.placement.state == nodeGone || resource.AwaitsRemoval(s.member):
+	case s.podRefused != "" || s.placement.state == nodeGone || s.placement.awaitsZone() || resource.AwaitsRemoval(s.member):
 		return requeue.MaxDelay / 2
 	case len(s.labelsRefused) > 0:
 		return labelRetry
