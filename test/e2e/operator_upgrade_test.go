@@ -14,8 +14,11 @@ import (
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
 
-// released is the oldest commit whose clusters all later versions of the operator must support.
-const released = "29af9e0"
+// The released commits, whose clusters all later versions of the operator must support.
+const (
+	firstReleased          = "29af9e0"
+	releasedWithRecoveries = "c1fecffa"
+)
 
 // deploy installs the operator of this tree, or that of a commit if settings contain RELEASE.
 func deploy(t *testing.T, settings ...string) {
@@ -27,15 +30,29 @@ func deploy(t *testing.T, settings ...string) {
 	}
 }
 
-// TestOperatorUpgradeRestartsNoMember creates clusters with the first released operator and upgrades the operator. Members
-// must not restart, and everything that clusters need from the operator must continue to work.
-func TestOperatorUpgradeRestartsNoMember(t *testing.T) {
+// deployRelease installs the operator of a commit, which the test then has to upgrade.
+func deployRelease(t *testing.T, commit string) {
+	t.Helper()
 	t.Cleanup(func() {
 		if t.Failed() {
 			deploy(t) // other tests need the operator of this tree
 		}
 	})
-	deploy(t, "RELEASE="+released)
+	deploy(t, "RELEASE="+commit)
+}
+
+// TestOperatorUpgradeRestartsNoMember creates clusters with each released operator and upgrades the operator. Members
+// must not restart, and everything that clusters need from the operator must continue to work.
+func TestOperatorUpgradeRestartsNoMember(t *testing.T) {
+	for _, commit := range []string{firstReleased, releasedWithRecoveries} {
+		t.Run(commit, func(t *testing.T) {
+			deployRelease(t, commit)
+			upgradeUnderClusters(t)
+		})
+	}
+}
+
+func upgradeUnderClusters(t *testing.T) {
 	plain := newBusyCluster(t, 3)
 	secured := newClusterWithAuth(t, replicas(3), autoTLS, authenticated)
 	inMemory := newBusyCluster(t, 3, memory)

@@ -93,6 +93,7 @@ var suites = map[string][]string{
 		"TestFullClusterAcceptsWritesAfterItsVolumeGrows",
 		"TestFullClusterAcceptsWritesAfterKeysAreDeleted",
 		"TestFullClusterThatCompactsByRevisionAcceptsWritesAgain",
+		"TestMemberWaitsForItsVolumeOnEveryKindOfStorage",
 		"TestMemberWithAFullVolumeIsNotReplaced",
 		"TestMembersAreReplacedIfTheirVolumesCannotChange",
 		"TestPolicyDefragmentsALargeDatabaseUnderLoad",
@@ -149,7 +150,7 @@ var suites = map[string][]string{
 		"TestOfficialClusterIsMigratedWithoutARestart", "TestStatefulSetClusterIsMigratedWithoutARestart",
 		"TestStatefulSetClusterKeepsItsAuthentication",
 	},
-	"upgrade": {"TestOperatorUpgradeRestartsNoMember"},
+	"upgrade": {"TestOperatorUpgradeCompletesRecoveriesInEveryPhase", "TestOperatorUpgradeRestartsNoMember"},
 	"versions": {
 		"TestMinorVersionIsUpgradedInMemory",
 		"TestUnavailableVersionReachesNoMember",
