@@ -44,7 +44,7 @@ func (w *world) powerOn(nodes ...string) {
 	}
 }
 
-// destroyNodes stops nodes for good, and deletes their Node objects.
+// destroyNodes stops nodes permanently, and deletes their Node objects.
 func (w *world) destroyNodes(nodes ...string) {
 	w.powerOff(nodes...)
 	for _, name := range nodes {

@@ -35,7 +35,7 @@ type placement struct {
 	state           nodeState // state of the Pod's node
 	nodeExpired     bool      // the node has been gone for at least nodeQuarantine
 	dataUnreachable bool      // no node that is up can reach the member's data
-	dataOff         bool      // dataUnreachable, and the nodes that could reach the data are deleted or shut down
+	dataOff         bool      // dataUnreachable, and the nodes that could reach it are deleted or shut down
 	zonal           bool      // the volume belongs to a zone or region, which can get new nodes
 	cordoned        string    // the node that has the data, if every node that is up and can reach the data is cordoned
 }
