@@ -236,7 +236,7 @@ type RecoverySuccessor struct {
 	// Tried are volumes that had no room for it.
 	// +optional
 	Tried []string `json:"tried,omitempty"`
-	// Grant names its Pod and the volume with its data, from the phase Forming on.
+	// Grant names its Pod and the volume with its data.
 	// +optional
 	Grant *StartGrant `json:"grant,omitempty"`
 }
@@ -252,7 +252,7 @@ const (
 	// AnnotationUnusedData on a volume lists its data directories that no member uses, as JSON.
 	AnnotationUnusedData = "etcd-operator.cozystack.io/unused-data"
 	// AnnotationClusterToken on a volume that was set aside is the cluster token of its member. Each recovery changes that token.
-	AnnotationClusterToken = "etcd-operator.cozystack.io/cluster-token"
+	AnnotationClusterToken = "etcd-operator.cozystack.io/cluster-token" //nolint:gosec // the name of an annotation
 	// AnnotationRecovery on a Pod that reads a copy of the data is the token of the recovery that it was created for. It is
 	// empty before a recovery.
 	AnnotationRecovery = "etcd-operator.cozystack.io/recovery"

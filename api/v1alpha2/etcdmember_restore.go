@@ -23,6 +23,10 @@ type MemberRestore struct {
 	// +optional
 	MemberData bool `json:"memberData,omitempty"`
 
+	// Prepared is true if a recovery has restored the data before the member was created.
+	// +optional
+	Prepared bool `json:"prepared,omitempty"`
+
 	// Access says who may use the restored data. Unset means the users and passwords in the data.
 	// +optional
 	Access RestoredAccess `json:"access,omitempty"`

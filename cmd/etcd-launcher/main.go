@@ -64,9 +64,16 @@ func run(args []string) error {
 	if len(args) == 0 || args[0] != "start" {
 		return errors.New("usage: etcd-launcher install TARGET [HOSTS] | etcd-launcher start|rehearse FLAGS -- COMMAND ARGS")
 	}
-	o, err := parseArgs(args[1:])
-	if err != nil {
+	return runStart(args[1:])
+}
+
+func runStart(args []string) error {
+	o, err := parseArgs(args)
+	switch {
+	case err != nil:
 		return err
+	case o.successor.Release != "":
+		return startSuccessor(o)
 	}
 	return start(o)
 }
@@ -109,6 +116,8 @@ func install(to string, hosts launcher.Hosts) error {
 type options struct {
 	launcher    launcher.Launcher
 	snapshot    launcher.Snapshot
+	successor   launcher.Successor
+	check       string // what a successor checks instead of starting
 	awaitedHost string // DNS name to wait for
 	joining     string // URL of etcd's metrics, if the member joins a cluster
 	install     string // path for a copy of the launcher
@@ -139,6 +148,10 @@ func parseArgs(args []string) (options, error) {
 	flags.StringVar(&o.snapshot.File, "restore", "", "snapshot to restore before the first start; empty restores nothing")
 	flags.Int64Var(&o.snapshot.Bump, "revision-bump", 0, "number to add to the revision of the snapshot")
 	flags.Int64Var(&o.snapshot.MinRevision, "min-revision", 0, "revision to raise the snapshot to if --revision-bump leaves it lower")
+	flags.StringVar(&o.successor.Release, "release", "", "file that has to get content before etcd starts; empty does not wait")
+	flags.StringVar(&o.check, "check", "", "with --release: check the settings or the data, and end")
+	flags.Int64Var(&o.successor.Expected, "expected-bytes", 0, "with --check: size of the database, if it is known")
+	flags.Int64Var(&o.successor.Reserve, "reserve-bytes", 0, "with --check: room that has to stay free on the volume")
 	flags.StringVar(&o.hosts.Path, "hosts", "", "file that is mounted as /etc/hosts; empty if none is")
 	address := flags.String("address", "", "address of the member, for its /etc/hosts")
 	flags.StringVar(&o.peers, "peers", "", "file with the lines of the other members for /etc/hosts; the operator keeps it up to date")

@@ -25,14 +25,11 @@ func (s Snapshot) isMemberCopy() bool {
 // replayLog lets etcd apply the whole log of the copy, and returns the path of its database, which then has all data. etcd runs alone for
 // that: it forms a cluster of its own, and listens only locally.
 func (s Snapshot) replayLog(ctx context.Context, etcd string) (string, error) {
-	client, err := freeURL()
+	urls, err := freeURLs(2)
 	if err != nil {
 		return "", err
 	}
-	peer, err := freeURL()
-	if err != nil {
-		return "", err
-	}
+	client, peer := urls[0], urls[1]
 	err = StartupCheck{
 		Command: []string{
 			etcd, "--data-dir=" + s.File, "--force-new-cluster", "--unsafe-no-fsync", "--name=copy", "--log-level=warn",
@@ -48,11 +45,15 @@ func (s Snapshot) replayLog(ctx context.Context, etcd string) (string, error) {
 	return Volume{DataDir: s.File}.db(), err
 }
 
-// freeURL returns a URL on loopback that nothing listens on.
-func freeURL() (string, error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return "", fmt.Errorf("find a free port: %w", err)
+// freeURLs returns different URLs on loopback that nothing listens on.
+func freeURLs(count int) (urls []string, err error) {
+	for range count {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			return nil, fmt.Errorf("find a free port: %w", err)
+		}
+		defer func() { _ = l.Close() }()
+		urls = append(urls, "http://"+l.Addr().String())
 	}
-	return "http://" + l.Addr().String(), l.Close()
+	return urls, nil
 }

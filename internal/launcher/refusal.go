@@ -15,6 +15,7 @@ const (
 	DataUnreadable Reason = "DataUnreadable" // the volume cannot be read or written, so the state of the data is unknown
 	CorruptLog     Reason = "CorruptLog"     // the write-ahead log is damaged in a part that etcd had flushed
 	RestoreFailed  Reason = "RestoreFailed"  // the snapshot could not be restored; the volume is unchanged
+	NoRoom         Reason = "NoRoom"         // the volume is too full for the data of a recovery
 
 	StartupCheckFailed   Reason = "RehearsalFailed" // in a startup check, etcd did not start with the new settings; no member is affected
 	StartupCheckTimedOut Reason = "RehearsalLate"   // in a startup check, etcd did not serve in time; a later attempt may succeed
@@ -37,6 +38,8 @@ func (r Reason) ExitCode() int {
 		return 46
 	case CorruptLog:
 		return 47
+	case NoRoom:
+		return 48
 	}
 	return 1
 }

@@ -29,6 +29,7 @@ var errNotRunning = errors.New("etcd is not running")
 // queryMembers queries all members in parallel. Then it reads from a healthy voter what concerns the whole cluster: the
 // member list and the versions.
 func (o *Observer) queryMembers(ctx context.Context, s *State) {
+	s.QueriedAt = o.Now()
 	var wg sync.WaitGroup
 	for _, m := range s.Members {
 		if !isRunning(m.Pod) || isRemoved(m.Object) {

@@ -32,7 +32,10 @@ func (o *Observer) readCredentials(ctx context.Context, from client.Reader, s *S
 	case err != nil:
 		s.loginError = client.IgnoreNotFound(err)
 	case secret.Labels[v1alpha2.LabelClusterUID] == string(s.Cluster.UID):
-		s.passwords = resource.ParseRoot(&secret).Passwords()
+		root := resource.ParseRoot(&secret)
+		if s.passwords = root.Passwords(); root.Password != "" {
+			s.rootVersion = secret.ResourceVersion
+		}
 	}
 }
 

@@ -227,7 +227,8 @@ func (s *State) setVolumes(c *plan.Cluster, now time.Time) {
 		if claim.DeletionTimestamp == nil && !kept {
 			c.SetAside = append(c.SetAside, plan.SetAsideVolume{
 				Volume: claim.Name, Since: timeSince(resource.SetAsideAt(claim), now), Empty: claim.Annotations[v1alpha2.AnnotationEmpty] == "true",
-				ComparedSince: claim.Annotations[v1alpha2.AnnotationSetAsideAt] != "" && s.dataAgreedSince(resource.SetAsideAt(claim)) && s.dataAgrees(),
+				ComparedSince: claim.Annotations[v1alpha2.AnnotationSetAsideAt] != "" && s.dataAgreedSince(resource.SetAsideAt(claim)) &&
+					s.dataAgrees(),
 			})
 		}
 	}

@@ -45,6 +45,7 @@ func readCluster(ctx context.Context, from, live client.Reader, key types.Namesp
 	slices.SortFunc(s.Members, func(a, b *Member) int {
 		return cmp.Or(cmp.Compare(Ordinal(a.Object), Ordinal(b.Object)), cmp.Compare(a.Object.Name, b.Object.Name))
 	})
+	s.recoveryPods, s.successorClaims = ofCluster(s.Cluster, s.recoveryPods), ofCluster(s.Cluster, s.successorClaims)
 	slices.Sort(s.CopiedVolumes)
 	slices.Sort(s.UnusedVolumes)
 	slices.SortFunc(s.Copies, func(a, b client.Object) int { return cmp.Compare(a.GetUID(), b.GetUID()) })
@@ -59,6 +60,19 @@ func readCluster(ctx context.Context, from, live client.Reader, key types.Namesp
 func (s *State) list(ctx context.Context, from client.Reader, into client.ObjectList) error {
 	return listError(into, from.List(ctx, into, client.InNamespace(s.Cluster.Namespace),
 		client.MatchingLabels{v1alpha2.LabelCluster: s.Cluster.Name}))
+}
+
+// listWithHelpers is like list, and adds the objects that the operator creates beside the members of any cluster.
+func (s *State) listWithHelpers(ctx context.Context, from client.Reader, into client.ObjectList) error {
+	ours := client.MatchingLabelsSelector{Selector: resource.PodSelector(s.Cluster)}
+	return listError(into, from.List(ctx, into, client.InNamespace(s.Cluster.Namespace), ours))
+}
+
+// ofCluster returns those of all objects that have the cluster's UID in their labels. A clone has it too, but no controller.
+func ofCluster[T client.Object](c *v1alpha2.EtcdCluster, all []T) []T {
+	return slices.DeleteFunc(all, func(o T) bool {
+		return o.GetLabels()[v1alpha2.LabelClusterUID] != string(c.UID) || len(o.GetOwnerReferences()) == 0
+	})
 }
 
 func listError(into client.ObjectList, err error) error {
@@ -129,10 +143,8 @@ func (s *State) readMembers(ctx context.Context, from client.Reader) error {
 
 func (s *State) readPods(ctx context.Context, from client.Reader) error {
 	var list corev1.PodList
-	ours := client.MatchingLabelsSelector{Selector: resource.PodSelector(s.Cluster)}
-	err := from.List(ctx, &list, client.InNamespace(s.Cluster.Namespace), ours)
-	if err != nil {
-		return listError(&list, err)
+	if err := s.listWithHelpers(ctx, from, &list); err != nil {
+		return err
 	}
 	for i := range list.Items {
 		p := &list.Items[i]
@@ -140,10 +152,8 @@ func (s *State) readPods(ctx context.Context, from client.Reader) error {
 			s.Copies = append(s.Copies, p)
 			continue
 		}
-		if resource.IsReader(p) {
-			if p.Labels[v1alpha2.LabelClusterUID] == string(s.Cluster.UID) {
-				s.readers = append(s.readers, p)
-			}
+		if resource.IsOfRecovery(p) {
+			s.recoveryPods = append(s.recoveryPods, p)
 			continue
 		}
 		if isCheck := resource.IsStartupCheck(p); isCheck && p.Name != resource.StartupCheckName(s.Cluster.Name) || !s.isOurs("Pod", p) {
@@ -164,11 +174,15 @@ func (s *State) readPods(ctx context.Context, from client.Reader) error {
 // EtcdMember was deleted. A user's clone of a volume has the same labels, but another name, and is left alone.
 func (s *State) readClaims(ctx context.Context, from client.Reader) error {
 	var list corev1.PersistentVolumeClaimList
-	if err := s.list(ctx, from, &list); err != nil {
+	if err := s.listWithHelpers(ctx, from, &list); err != nil {
 		return err
 	}
 	for i := range list.Items {
 		c := &list.Items[i]
+		if resource.IsSuccessor(c) {
+			s.successorClaims = append(s.successorClaims, c)
+			continue
+		}
 		member, owner := c.Labels[v1alpha2.LabelMember], s.inheritedOwner(c)
 		m := cmp.Or(s.Find(member), owner)
 		if m == nil && resource.IsCopy(c) {

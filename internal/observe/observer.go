@@ -66,7 +66,7 @@ func (o *Observer) observe(ctx context.Context, from client.Reader, key types.Na
 	o.findMissingCertificates(ctx, s)
 	o.readCredentials(ctx, from, s)
 	o.queryMembers(ctx, s)
-	if err := o.readRecoverySources(ctx, from, s); err != nil {
+	if err := o.readRecovery(ctx, from, s); err != nil {
 		return nil, plan.Cluster{}, err
 	}
 	return s, BuildCluster(s, o.Now()), nil

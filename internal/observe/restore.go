@@ -23,8 +23,7 @@ const defaultRevisionBump = 1_000_000_000
 // the snapshot, and findSnapshot does not look again.
 func (o *Observer) findSnapshot(ctx context.Context, from client.Reader, s *State) error {
 	if resource.IsFormingAgain(s.Cluster) {
-		recovery := s.Cluster.Status.Recovery
-		s.restoreSource.Wanted, s.restoreSource.Name, s.Restore = true, recovery.Data.Name, recovery.Restore
+		s.restoreSource.Wanted, s.restoreSource.Name = true, s.Cluster.Status.Recovery.Data.Name
 		return nil
 	}
 	spec := resource.RestoreOf(s.Cluster)

@@ -3,6 +3,7 @@ package observe
 import (
 	"crypto/tls"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -46,8 +47,9 @@ type State struct {
 	operatorCertificate pki.Material // presented to members that require a client certificate
 	// passwords are the passwords that root may have, the most likely one first. It is empty if the operator does not log
 	// in.
-	passwords  []string
-	loginError error
+	passwords   []string
+	loginError  error
+	rootVersion string // resource version of the Secret with these passwords, if etcd is known to accept one
 
 	// freePlaces are nodes that accept a new member, and movesElsewhere counts the other clusters that are moving one. Both
 	// are read only if a member may have to move. BuildCluster sets avoid, which lists where a new member should not run.
@@ -59,10 +61,16 @@ type State struct {
 	Restore       *v1alpha2.MemberRestore
 	restoreSource plan.Restore
 
-	// RecoverySources are the copies of the data from which the cluster can form again, if it may have to. readers are the Pods that read
-	// them.
+	// RecoverySources are the copies of the data from which the cluster can form again, if it may have to. OtherSnapshots are used only if
+	// a person names them.
 	RecoverySources []*RecoverySource
-	readers         []*corev1.Pod
+	OtherSnapshots  []v1alpha2.RecoveryData
+	// recoveryPods are readers, sweepers and successors. successorClaims are the volumes of the latter.
+	recoveryPods    []*corev1.Pod
+	successorClaims []*corev1.PersistentVolumeClaim
+	successor       successorState
+	// volumePlaces are the node affinities of volumes, by the names of their claims. They are read if a new member takes one over.
+	volumePlaces map[string]string
 
 	// clusterVersion is the version that the members have agreed on, empty if unknown. downgrading says whether etcd has a
 	// downgrade enabled.
@@ -77,6 +85,7 @@ type State struct {
 	// skipsStartupCheck is true if the startup check has failed or takes long. Settings that it does not cover then roll out without it.
 	skipsStartupCheck bool
 
+	QueriedAt  time.Time        // just before the members were queried
 	MemberList *etcd.MemberList // nil if no voter could be queried
 }
 

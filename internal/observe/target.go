@@ -17,6 +17,8 @@ import (
 func (s *State) Target() *v1alpha2.EtcdCluster {
 	waits := s.templateObstacle().Holds || !s.passedStartupCheck()
 	switch {
+	case resource.IsFormingAgain(s.Cluster):
+		return resource.RecoveryTarget(s.Cluster)
 	case s.route.Target == plan.TargetLastCommon, s.lacksMutualTrust(): // several members may restart now, so none gets untested settings
 		return s.withRequestedSize(s.withFormerTemplate())
 	case s.route.Target == plan.TargetCurrent && s.isGivenToMember(s.withFormerVersion()): // a change that has begun goes on

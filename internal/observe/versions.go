@@ -309,7 +309,14 @@ func readyMessage(o *v1alpha2.EtcdSnapshot) string {
 // It uses the destination and the settings of the oldest schedule, otherwise those of the last snapshot. It prefers active schedules and
 // complete snapshots, because the destination of a suspended schedule or a failed snapshot may not exist.
 func (s *State) UpgradeSnapshot(now time.Time) *v1alpha2.EtcdSnapshot {
-	var spec v1alpha2.EtcdSnapshotSpec
+	if spec, ok := s.usualSnapshotSpec(); ok {
+		return resource.UpgradeSnapshot(s.Cluster, spec, metav1.NewTime(now))
+	}
+	return nil
+}
+
+// usualSnapshotSpec returns where and how the cluster's snapshots are stored, and false if it has none.
+func (s *State) usualSnapshotSpec() (spec v1alpha2.EtcdSnapshotSpec, ok bool) {
 	switch {
 	case len(s.schedules) > 0:
 		active := max(0, slices.IndexFunc(s.schedules, func(o *v1alpha2.EtcdSnapshotSchedule) bool { return !o.Spec.Suspend }))
@@ -322,7 +329,7 @@ func (s *State) UpgradeSnapshot(now time.Time) *v1alpha2.EtcdSnapshot {
 		spec.Destination, spec.Compression, spec.Resources = from.Destination, from.Compression, from.Resources
 		spec.ActiveDeadlineSeconds = from.ActiveDeadlineSeconds
 	default:
-		return nil
+		return spec, false
 	}
-	return resource.UpgradeSnapshot(s.Cluster, spec, metav1.NewTime(now))
+	return spec, true
 }

@@ -86,7 +86,7 @@ func removeUnknownMember(c Cluster) (Decision, bool) {
 
 // deleteExpiredVolumes deletes a volume that was set aside for KeepSetAsideFor, but only while the cluster has all wanted voters.
 func deleteExpiredVolumes(c Cluster) (Decision, bool) {
-	if c.count(isVoter) < c.Want || c.Recovery.Phase == RecoveryChecking { // a restore may be about to use one of them
+	if c.count(isVoter) < c.Want {
 		return noDecision()
 	}
 	for _, a := range c.SetAside {

@@ -151,7 +151,7 @@ func (c Cluster) cannotStart(m Member) bool {
 // before the cluster has formed. Without such a change, it returns an empty string.
 func (c Cluster) frozenSettings() string {
 	m, ok := c.firstMember(needsReplacement)
-	if !ok {
+	if !ok || c.Recovery.HasStopped() {
 		return ""
 	}
 	return fmt.Sprintf("; %s cannot be changed before the cluster has formed: delete this EtcdCluster, and create it again",

@@ -12,7 +12,6 @@ type MemberObjects struct {
 	Adopted          bool // its EtcdMember was created again for an existing volume, so it must not start without data
 	Admitted         bool // its EtcdMember contains the list of members to join, so its Pod may start
 	ShouldPause      bool // it has to be paused
-	DataGivenUp      bool // a recovery may stop its Pod even if that loses its data
 	RemovalConfirmed bool // etcd has removed it
 	KeepVolume       bool // after its removal, its volume is set aside (kept for a while) instead of deleted
 
@@ -40,6 +39,7 @@ type MemberVolume struct {
 	Known         bool // it is the volume that the permission to start empty was used for, or the recorded one
 	Lost          bool // its PersistentVolume is gone
 	SetAside      bool // it was taken out of use
+	Bequeathed    bool // it was set aside by an earlier member, and this one has to take it over
 
 	Labelled       bool // its labels and its annotation with the voter's member ID are right, or Kubernetes refuses to correct them
 	NeedsExpansion bool // it is smaller than the wanted size and does not ask for that size yet
@@ -51,7 +51,7 @@ type MemberPod struct {
 	Exists           bool
 	Ours             bool // the EtcdMember owns it
 	OfPreviousMember bool // an earlier EtcdMember with the same name owned it
-	Orphaned         bool // it outlived an earlier EtcdMember and has no owner, and it matches the Pod that this EtcdMember would get
+	Orphaned         bool // an earlier EtcdMember or a recovery has left it, and it matches the Pod that this EtcdMember would get
 	Deleting         bool // it is being deleted
 	Ended            bool // it has failed or succeeded: none of its containers will run again
 	Gated            bool // it has a scheduling gate, and was never scheduled
@@ -79,6 +79,7 @@ const (
 	AdoptPod         MemberStep = "AdoptPod"         // become the owner of a Pod that an earlier EtcdMember left running
 	LabelPod         MemberStep = "LabelPod"
 	LabelVolume      MemberStep = "LabelVolume"
+	TakeOverVolume   MemberStep = "TakeOverVolume" // mark the volume of an earlier member as this one's
 	DeletePod        MemberStep = "DeletePod"
 	RestartPod       MemberStep = "RestartPod"     // delete a working Pod, if the others can do without it and Kubernetes accepts the next one
 	AbandonPod       MemberStep = "AbandonPod"     // delete the Pod without waiting for its dead node, unless etcd still answers
@@ -126,13 +127,22 @@ func chooseMemberStep(p MemberObjects) MemberDecision {
 	case p.Pod.isOwn() && p.Pod.NodeDead:
 		return MemberDecision{Step: AbandonPod, Message: "the node of the Pod is gone or shut down", Recheck: repairDelay}
 	case p.Pod.Orphaned:
-		return MemberDecision{Step: AdoptPod, Message: "an earlier EtcdMember with this name has left the Pod running"}
+		return MemberDecision{Step: AdoptPod, Message: "the Pod of the member is older than its EtcdMember", Recheck: CacheDelay}
 	case p.RemovalConfirmed:
 		return removeParts(p)
+	}
+	return maintainMember(p)
+}
+
+// maintainMember decides about a member that stays.
+func maintainMember(p MemberObjects) MemberDecision {
+	switch {
 	case p.Pod.OfPreviousMember:
 		return MemberDecision{Message: "waiting until the Pod of an earlier EtcdMember with this name is gone"}
 	case p.nameConflict() != "":
 		return MemberDecision{Failure: NameTaken, Message: p.nameConflict()}
+	case p.Volume.Bequeathed:
+		return MemberDecision{Step: TakeOverVolume, Message: "the member keeps its data beside that of an earlier one"}
 	case p.Volume.needsLabels():
 		return MemberDecision{Step: LabelVolume, Message: "the labels or annotations of the PersistentVolumeClaim are out of date"}
 	case p.ShouldPause:
@@ -183,11 +193,11 @@ func pauseMember(p MemberObjects) MemberDecision {
 	switch {
 	case !p.Pod.Exists && p.isVolumeLost():
 		return p.reportMissingVolume()
-	case !p.Pod.Exists || p.Memory && !p.DataGivenUp:
+	case !p.Pod.Exists || p.Memory:
 		return MemberDecision{}
 	case p.Pod.Deleting:
 		return MemberDecision{Message: "waiting for the Pod to stop"}
-	case p.Volume.Deleting && !p.DataGivenUp:
+	case p.Volume.Deleting:
 		return p.keepLastUser()
 	default:
 		return MemberDecision{Step: DeletePod, Message: "the member is paused"}

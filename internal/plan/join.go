@@ -80,9 +80,9 @@ func addMembers(c Cluster) (Decision, bool) {
 			fmt.Sprintf("the cluster has %d of %d members, but cannot add one yet: %s", have, c.Want, refusal), refusal, retryDelay)
 	}
 	if m, ok := c.firstMember(isReplacementPending); ok {
-		return takeStep(CreateMember{}, "ReplacingMember", fmt.Sprintf("creating a member to replace %s", m.Name))
+		return takeStep(c.newMember(), "ReplacingMember", fmt.Sprintf("creating a member to replace %s", m.Name))
 	}
-	return takeStep(CreateMember{}, "Growing", fmt.Sprintf("the cluster has %d of %d members: creating one", have, c.Want))
+	return takeStep(c.newMember(), "Growing", fmt.Sprintf("the cluster has %d of %d members: creating one", have, c.Want))
 }
 
 // isOnlyVoterRestarting reports whether the only voter is about to restart. No member is added until then: a learner could not reach the

@@ -35,10 +35,10 @@ var optionalRules = []string{
 }
 
 // WithoutStep returns c with the step of d recorded as refused, so that Next decides without it. It returns false if the step cannot be
-// skipped: its rule is not one of optionalRules, or the cluster has not formed.
+// skipped: its rule is not one of optionalRules, or the cluster has not formed. A recovery decides by itself what follows from a refusal.
 func WithoutStep(c Cluster, d Decision, why string) (Cluster, bool) {
 	c.RefusedSteps = append(slices.Clone(c.RefusedSteps), RefusedStep{d.Step, d.Message + ": " + why})
-	return c, c.isFormed() && slices.Contains(optionalRules, d.Rule)
+	return c, d.Rule == "recover" || c.isFormed() && slices.Contains(optionalRules, d.Rule)
 }
 
 // rules are tried in order, and the first one that returns a decision wins. The order is the policy: a change that has begun is finished
@@ -47,7 +47,8 @@ var rules = []rule{
 	{"disabled", "The annotation etcd-operator.cozystack.io/reconcile=disabled stops the operator for this cluster.", reportDisabled},
 	{"take-over", "A cluster that version 0.5 of the operator created gets the records and labels of this one. Its Pods go on, and no " +
 		"other step is taken before that is complete.", takeOver},
-	{"recover", "With the consent in spec.recovery, all members stop, and the cluster forms again from one copy of its data.", recoverCluster},
+	{"recover", "With the consent in spec.recovery, a new member gets one copy of the data. Then all members stop, and it forms the " +
+		"cluster again. Until then, a failure, the deadline or a withdrawal keeps the previous members.", recoverCluster},
 	{"names-taken", "No cluster is formed while a name that it needs belongs to an object outside the cluster.", reportNameConflicts},
 	{"copies", "Pods and EtcdMembers that were created from a backup or an export are deleted: nothing runs with them, and they have no data.",
 		deleteCopies},
@@ -108,6 +109,7 @@ var rules = []rule{
 	{"defragment", "If databases were full and keys have been deleted since, their space is freed in one member at a time, the leader last.",
 		defragment},
 	{"shrink", "If there are more members than wanted, the least needed one is marked as leaving.", removeSurplus},
+	{"reuse-volumes", "If new members get no volumes after a recovery, they take over those of the previous members.", reuseVolumes},
 	{"make-room", "If a quota refuses the volume of a new member, an empty volume that was set aside is deleted. Before that, all " +
 		"voters must be healthy, and a comparison must have shown that their data is equal.", makeRoom},
 	{"join", "A new member is added to etcd as a learner, started, and promoted when it has caught up.", bringUpJoining},
@@ -125,6 +127,7 @@ var rules = []rule{
 		"records the result.",
 		awaitDefragmentation},
 	{"await-health", "Every member has to be healthy and ready.", awaitHealth},
+	{"await-recovery", "While a recovery is prepared, no member restarts or moves without need, and no volume expires.", awaitRecovery},
 	{"await-objects", "Objects that Kubernetes refuses are reported, and so are objects of others that have a needed name. Members are " +
 		"still replaced without them.", awaitObjects},
 	{"corrupt", "A CORRUPT alarm waits for a comparison of the members' data. If that shows no cause, a person has to decide.",

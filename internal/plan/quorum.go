@@ -68,13 +68,20 @@ func reportNoMemberList(c Cluster) (Decision, bool) {
 
 // adviseRecovery says how people recover a cluster that has lost its quorum permanently.
 func adviseRecovery(c Cluster) string {
+	if c.Recovery.Phase == RecoveryChecking {
+		return "a recovery was requested" + refusedRecovery(c)
+	}
 	return "run kubectl etcd recover to see which data is left, and to recover the cluster from it" + refusedRecovery(c)
 }
 
-// refusedRecovery says why the recovery that the spec asks for does not begin, or returns an empty string.
+// refusedRecovery says what a recovery waits for before it stops any member, or why the request has no effect. Without a request, it
+// returns an empty string.
 func refusedRecovery(c Cluster) string {
-	if why := RecoveryObstacle(c); c.Recovery.Requested && why != "" {
-		return "; spec.recovery has no effect: " + why
+	if d, ok := awaitRecovery(c); ok {
+		return "; " + d.Message
+	}
+	if why := c.Recovery.Inactive.Message; why != "" {
+		return "; " + why
 	}
 	return ""
 }

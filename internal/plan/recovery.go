@@ -3,7 +3,10 @@ package plan
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
 // RecoveryPhase is the progress of a recovery, with the same values as in package v1alpha2.
@@ -20,284 +23,278 @@ const (
 	RecoveryFailed    RecoveryPhase = "Failed"
 )
 
-// Recovery is everything that decides about a recovery: all members stop, and the cluster forms again from one copy of its data.
+// Recovery is everything that decides about a recovery, which forms the cluster again from one copy of its data. For example, a person
+// takes the members a, b and c back to a snapshot:
 //
-// For example, two of three members have lost their disks. A person agrees to a recovery from the third one. That member stops, a Pod reads
-// the end of its log, its volume is set aside, and a new member starts with a copy of the data. Then the cluster grows to three members.
+//	Checking    a, b and c serve. The Pod of d, the successor, restores the snapshot, lets etcd open it, and waits.
+//	Stopping    a, b and c pause. Up to here, a failure, the deadline or a withdrawal resumes them.
+//	Replacing   a, b and c are retired, and their volumes are set aside.
+//	Forming     d becomes a member, and serves.
+//	Growing     e and f join.
+//
+// If the source is the volume of a, then d gets its data in the phase Stopping, when a no longer writes to it.
 type Recovery struct {
 	Phase     RecoveryPhase // of the last recovery, as recorded in status; empty if there was none
-	Requested bool          // the spec permits a recovery that has not begun
-	AfterLoss bool          // this permission counts only while the quorum is lost
-	Force     bool          // the permission also counts if the quorum could come back, or if not all data can be read
-	NamesData bool          // spec.recovery names the snapshot or the volumes to recover from
-	NodesOff  []string      // nodes that a person knows to be switched off
-	Sources   []DataSource  // copies of the data that can be used
-	Readers   []string      // Pods that read or have read one of the Sources
-	Agreed    string        // name of the copy that a person has agreed to recover from; empty if none was known then
+	Requested bool          // the spec permits a recovery that is not recorded yet
+	Inactive  Verdict       // why the request in the spec has failed or has no effect; empty otherwise
+	Consent
+
+	Served     bool     // the cluster had its quorum when the members began to stop
+	Unpausable []string // members that lose their data when they stop
+	StrayPods  []string // Pods of members whose EtcdMembers are gone
+	Saving     Saving
+
+	Sources   []DataSource // copies of the data
+	Voters    int          // how many voters the cluster may have had
+	Successor Successor
+	Leftovers []Leftover
+
+	Reuse  Reuse
+	Unused []UnusedData
 }
 
-// ReadingState is how far the operator has read a copy of the data.
-type ReadingState int
+// Consent is what a person has agreed to for the recorded recovery.
+type Consent struct {
+	Agreed    Promise  // the data that the status showed
+	AfterLoss bool     // it counts only while the quorum is lost
+	Force     bool     // it also counts if the quorum could come back, or if not all data can be read
+	NamesData bool     // it names the snapshot or the volumes to recover from
+	NodesOff  []string // nodes that the person knows to be switched off
+	Detached  bool     // the request no longer has to be in the spec, so it must not wait there unseen
+	Withdrawn bool
+	Expired   bool
+}
 
-// The states of reading.
+// Saving is the snapshot of members that cannot pause.
+type Saving struct {
+	Begun, Complete bool
+	Problem         string // why it has failed, or cannot be taken
+}
+
+// Leftover is a Pod or a volume that a recovery has created, and no longer needs.
+type Leftover struct{ Kind, Name string }
+
 const (
-	NotRead    ReadingState = iota
-	Reading                 // a Pod is reading it
-	Read                    // it can be used
-	Unreadable              // it cannot be used
-	Outdated                // it was read before the recovery began, when a member could still write to it
+	// ConsentTimeout is how long a request is valid by default. That is enough for a slow attachment, and to restore gigabytes.
+	ConsentTimeout = 30 * time.Minute
+	// StopTimeout is how long the members of a cluster that served stay paused for a recovery, unless its progress deadline is longer.
+	StopTimeout = 10 * time.Minute
+
+	reasonRecovering = "Recovering"
 )
-
-// DataSource is a copy of the data: the volume of a member, or a snapshot.
-type DataSource struct {
-	Name        string // of the PersistentVolumeClaim or the snapshot
-	Reader      string // Pod that reads or has read it; empty if there is none
-	InUse       bool   // a member may still write to it
-	State       ReadingState
-	Why         string // why it cannot be used, or what reading it waits for
-	Revision    int64  // its newest revision, or a little more
-	ClusterID   string // of its log
-	Term, Index uint64 // of the last entry in its log; 0 for a snapshot
-}
-
-// isNewerThan compares two copies. Logs of the same cluster are compared as in a Raft election: by the term and index of the last entry.
-// Otherwise the revision decides, because a snapshot has no log, and terms begin again after a recovery. A snapshot can be newer than the
-// log of a member that was down for long.
-func (s DataSource) isNewerThan(other DataSource) bool {
-	switch isLog, otherIsLog := s.Index > 0, other.Index > 0; {
-	case isLog != otherIsLog:
-		return s.Revision > other.Revision || s.Revision == other.Revision && isLog
-	case s.ClusterID != other.ClusterID:
-		return s.Revision > other.Revision
-	case s.Term != other.Term:
-		return s.Term > other.Term
-	case s.Index != other.Index:
-		return s.Index > other.Index
-	}
-	return s.Revision > other.Revision
-}
-
-// NewestData returns the newest of the copies that were read and can be used.
-func (r Recovery) NewestData() (newest DataSource, ok bool) {
-	for _, s := range r.Sources {
-		if s.State == Read && (!ok || s.isNewerThan(newest)) {
-			newest, ok = s, true
-		}
-	}
-	return newest, ok
-}
 
 // HasStopped reports whether a recovery has begun to stop the members, and the cluster does not serve again yet.
 func (r Recovery) HasStopped() bool {
 	return r.Phase == RecoveryStopping || r.Phase == RecoveryReplacing || r.Phase == RecoveryForming
 }
 
-// readingTimeout is how long a forced recovery waits for a copy of the data that may be newer than the others.
-const readingTimeout = time.Minute
+func (r Recovery) isActive() bool { return r.Phase == RecoveryChecking || r.HasStopped() }
 
-const reasonRecovering = "Recovering"
+// hasWayBack reports whether the previous members can go on. Earlier operators also entered the phase Stopping from Forming, when these
+// members were retired already.
+func (c Cluster) hasWayBack() bool {
+	isForming := !c.isFormed() && len(c.InitialMembers) > 0 && len(c.SetAside) > 0
+	return c.Recovery.Phase == RecoveryChecking || c.Recovery.Phase == RecoveryStopping && !isForming
+}
 
-// recoverCluster carries out a recovery until the cluster can form again. It comes before all rules for a working cluster, because from the
-// moment when the members stop, nothing but the copies of the data counts.
+// recoverCluster carries out a recovery until the cluster can form again. While it only waits, and no member has stopped, the later rules
+// go on caring for the cluster.
 func recoverCluster(c Cluster) (Decision, bool) {
+	if d, ok := tidyUp(c); ok {
+		return d, ok
+	}
+	d, ok := decideRecovery(c)
+	return d, ok && (d.Advances() || c.Recovery.HasStopped())
+}
+
+// awaitRecovery keeps restarts and moves back while a recovery is prepared, because its Pods may share the volumes of members.
+func awaitRecovery(c Cluster) (Decision, bool) {
+	if c.Recovery.Phase != RecoveryChecking {
+		return noDecision()
+	}
+	return decideRecovery(c)
+}
+
+// Recovering reports what a recovery does or waits for, whichever rule has made the decision d.
+func Recovering(c Cluster, d Decision) Verdict {
 	switch r := c.Recovery; {
-	case r.Requested && RecoveryObstacle(c) == "":
-		return beginRecovery(c)
+	case r.HasStopped():
+		return Verdict{true, reasonRecovering, d.Message}
+	case r.Phase != RecoveryChecking && !r.Requested:
+		return r.Inactive
+	case !c.Disabled && !c.TakeOver.Open:
+		d, _ = decideRecovery(c)
+	}
+	return Verdict{true, "RecoveryPending", d.Message}
+}
+
+func decideRecovery(c Cluster) (Decision, bool) {
+	d, ok := advanceRecovery(c)
+	if why := c.refusalOf(d.Step); why != "" {
+		d, ok = c.awaitInRecovery(why)
+	}
+	if why := c.endOfConsent(d); why != "" && c.hasWayBack() {
+		d, ok = c.failRecovery(why)
+	}
+	if why := c.refusalOf(d.Step); why != "" {
+		return c.awaitInRecovery(why)
+	}
+	return d, ok
+}
+
+// endOfConsent returns why the consent no longer counts, or an empty string. next is what the recovery would do otherwise.
+func (c Cluster) endOfConsent(next Decision) string {
+	switch r := c.Recovery; {
+	case r.Withdrawn || r.Requested:
+		return "the request was withdrawn"
+	case r.AfterLoss && c.Listed:
+		return "the quorum is back"
+	case r.Expired:
+		return "the request has expired at this point: " + next.Message
+	}
+	return ""
+}
+
+func advanceRecovery(c Cluster) (Decision, bool) {
+	switch r := c.Recovery; {
+	case r.Requested && !r.isActive():
+		return takeStep(BeginRecovery{RecoveryChecking}, reasonRecovering, "preparing the recovery that spec.recovery asks for")
+	case r.Requested && c.isRecoveryStuck():
+		return takeStep(BeginRecovery{RecoveryReplacing}, reasonRecovering, "going on with the data that spec.recovery names now")
 	case r.Phase == RecoveryChecking:
-		return checkRequestedData(c)
+		return prepareRecovery(c)
 	case r.Phase == RecoveryStopping:
-		return chooseData(c)
+		return stopForRecovery(c)
 	case r.Phase == RecoveryReplacing:
 		return replaceAllMembers(c)
 	case r.Phase == RecoveryForming && !c.isFormed():
 		return startOver(c)
-	case len(r.Readers) > 0 && !c.IsQuorumGone():
-		return takeStep(EndReading{r.Readers[0]}, reasonRecovering, "deleting a Pod that has read a copy of the data")
 	}
 	return noDecision()
 }
 
-// RecoveryObstacle returns why the requested recovery must not begin, or an empty string. While a majority of the voters still has its data
-// (IsQuorumGone is false), the quorum can come back with the newest data. A recovery from a loss of quorum then needs force.
-func RecoveryObstacle(c Cluster) string {
-	switch r := c.Recovery; {
-	case c.Want == 0:
-		return "the cluster is paused: set replicas above 0 first"
-	case !r.AfterLoss && !r.Force && c.mayMissNewestData():
-		return "it names volumes of members, and not all of them can be read: repair the members first"
-	case !r.AfterLoss:
-		return ""
-	case !c.HasLostQuorum() && !c.IsQuorumGone():
-		return "the cluster has not lost its quorum"
-	case !c.IsQuorumGone() && !r.Force:
-		return "enough members have their data, and the cluster serves again once they start"
-	case len(r.Sources) == 0:
-		return "no volume with data is left, and the cluster has no snapshot"
+// isRecoveryStuck reports whether the previous members are retired, and no new one is about to serve. Only then may a new request take the
+// place of the recorded one.
+func (c Cluster) isRecoveryStuck() bool {
+	if c.Recovery.Phase == RecoveryForming {
+		return !c.isFormed() && c.ObservedID == 0 && c.count(func(m Member) bool { return m.LossReason != "" || m.AccessDenied }) > 0
 	}
-	return ""
+	return !c.hasWayBack() && c.Recovery.Successor.State != SuccessorProven
 }
 
-// mayMissNewestData reports whether the request names volumes of members while the quorum is lost, but could come back. Members that are
-// only down may then have newer data than the named volumes.
-func (c Cluster) mayMissNewestData() bool {
-	return c.HasLostQuorum() && !c.IsQuorumGone() && slices.ContainsFunc(c.Recovery.Sources, func(s DataSource) bool { return s.InUse })
-}
-
-func beginRecovery(c Cluster) (Decision, bool) {
-	if c.Recovery.NamesData && !c.Recovery.HasStopped() {
-		return takeStep(BeginRecovery{RecoveryChecking}, reasonRecovering, "checking the data that spec.recovery names, before any member stops")
+// prepareRecovery proves all that can be proven while the members run.
+func prepareRecovery(c Cluster) (Decision, bool) {
+	switch why := recoveryObstacle(c); {
+	case why != "" && c.Recovery.Detached:
+		return c.failRecovery(why)
+	case why != "":
+		return c.awaitInRecovery("spec.recovery has no effect: " + why)
+	case stopObstacle(c) != "":
+		return c.awaitInRecovery("not stopping any member yet: " + stopObstacle(c))
 	}
-	return stopForRecovery(BeginRecovery{RecoveryStopping})
-}
-
-func stopForRecovery(s Step) (Decision, bool) {
-	d, ok := takeStep(s, reasonRecovering, "stopping all members, to form the cluster again from one copy of its data")
+	source, d, ok := prepareSuccessor(c)
+	if ok && !c.needsRoomOfMembers(d) {
+		return d, ok
+	}
+	if d, ok := saveUnpausable(c); ok {
+		return d, ok
+	}
+	d, ok = takeStep(BeginStop{}, reasonRecovering, "pausing all members, to form the cluster again from "+source.describe())
 	d.CausesOutage = true
 	return d, ok
 }
 
-// checkRequestedData reads the requested data while the cluster goes on. Otherwise a damaged snapshot would be noticed only when nothing
-// serves any more. A volume that a member uses is read once that member has stopped.
-func checkRequestedData(c Cluster) (Decision, bool) {
-	// A volume in use can be known to be unusable already: if it was deleted, it disappears as soon as its member stops.
-	if i := slices.IndexFunc(c.Recovery.Sources, func(s DataSource) bool { return s.InUse && s.State == Unreadable }); i >= 0 {
-		return failRecovery(c.Recovery.Sources[i].Name + ": " + c.Recovery.Sources[i].Why)
-	}
-	var unread *DataSource
-	why := "it does not exist"
-	for _, s := range c.Recovery.Sources {
-		switch {
-		case s.State == Read && s.InUse:
-			return takeStep(EndReading{s.Reader}, reasonRecovering, "reading "+s.Name+" again, once its member has stopped")
-		case s.State == Read, s.InUse:
-			return stopForRecovery(RecordRecovery{Phase: RecoveryStopping})
-		case s.State == Unreadable:
-			why = s.Name + ": " + s.Why
-		case unread == nil:
-			unread = &s
-		}
-	}
-	if unread == nil {
-		return failRecovery(why)
-	}
-	return readSource(c, *unread)
-}
-
-func failRecovery(why string) (Decision, bool) {
-	return takeStep(RecordRecovery{RecoveryFailed, why}, "RecoveryFailed",
-		"not recovering the cluster, because the requested data cannot be used: "+why)
-}
-
-// readSource lets a Pod read a copy of the data. It has no decision while the Pod is working.
-func readSource(c Cluster, s DataSource) (Decision, bool) {
-	reason := reasonRecovering
-	if c.Recovery.Phase != RecoveryChecking && !c.Recovery.HasStopped() {
-		reason = "QuorumLost"
-	}
-	switch {
-	case s.State == NotRead && !c.wasRefused(ReadData{s.Name}):
-		return takeStep(ReadData{s.Name}, reason, "reading "+s.Name+" for a recovery, without changing it")
-	case s.State == Outdated:
-		return takeStep(EndReading{s.Reader}, reason, "reading "+s.Name+" again, now that its member has stopped")
-	}
-	return noDecision()
-}
-
-// readRemains reads the volumes that are left after a permanent loss of quorum, so that people see what a recovery can save.
-func readRemains(c Cluster) (Decision, bool) {
-	if !c.IsQuorumGone() {
-		return noDecision()
-	}
-	for _, s := range c.Recovery.Sources {
-		if d, ok := readSource(c, s); ok {
-			return d, ok
-		}
-	}
-	return noDecision()
-}
-
-// chooseData waits until no member runs any more, and then chooses the newest data.
-func chooseData(c Cluster) (Decision, bool) {
-	if d, ok := stopMembers(c); ok {
-		d.Reason, d.Message = reasonRecovering, "recovering the cluster: "+d.Message+stopObstacle(c)
-		return d, ok
-	}
-	problems := ""
-	for _, s := range c.Recovery.Sources {
-		if d, ok := readSource(c, s); ok {
-			return d, ok
-		}
-		if s.State == Unreadable {
-			problems += "; " + s.Name + ": " + s.Why
-		}
-	}
-	newest, ok := c.Recovery.NewestData()
-	if d, ok := awaitReading(c, newest); ok {
-		return d, ok
-	}
-	if !ok {
-		return stall("NoUsableData", "all members are stopped, and no copy of the data can be used"+problems+
-			"; choose a snapshot with kubectl etcd restore --in-place")
-	}
-	isAgreedLost := func(s DataSource) bool { return s.Name == c.Recovery.Agreed && s.State == Unreadable }
-	if !c.Recovery.Force && slices.ContainsFunc(c.Recovery.Sources, isAgreedLost) {
-		return stall("NoUsableData", fmt.Sprintf("all members are stopped, and the data for this recovery cannot be used%s; to recover from %s "+
-			"instead, which may be older, use kubectl etcd recover --yes --force", problems, newest.Name))
-	}
-	return takeStep(ChooseData{newest.Name}, reasonRecovering, "recovering the cluster from "+newest.Name+", which has the newest data")
-}
-
-// awaitReading waits for a copy that is being read, because it may have newer data than the newest of the others. With force, it waits only
-// for a while.
-func awaitReading(c Cluster, newest DataSource) (Decision, bool) {
-	i := slices.IndexFunc(c.Recovery.Sources, func(s DataSource) bool { return s.State == Reading })
-	isLate := newest.Name != "" && c.SinceLastStep >= readingTimeout
-	if i < 0 || isLate && c.Recovery.Force {
-		return noDecision()
-	}
-	message := "recovering the cluster: reading " + c.Recovery.Sources[i].Name + c.Recovery.Sources[i].Why
-	if isLate {
-		message += "; it may have newer data than " + newest.Name + "; to go on without it, use kubectl etcd recover --yes --force"
-	}
-	return waitFor(reasonRecovering, message, retryDelay)
-}
-
-// stopObstacle says why a member still runs, and what to do about it. It returns an empty string if nothing is known.
-func stopObstacle(c Cluster) string {
-	for _, m := range c.Members {
-		switch {
-		case m.Stopped:
-		case m.LossReason == reasonNodeLost, m.LossReason == "NodeDown":
-			return fmt.Sprintf("; %[1]s may still run on the node %[2]s, which does not respond: delete the node, taint it with "+
-				"node.kubernetes.io/out-of-service, or, if you know that it is switched off, use kubectl etcd recover --yes --node-off %[2]s",
-				m.Name, m.Place.Node)
-		case m.LossReason == "VolumeTerminating":
-			return fmt.Sprintf("; the volume of %[1]s was deleted, and its data is lost as soon as the Pod %[1]s stops: delete the Pod if you "+
-				"do not need the data", m.Name)
-		}
+// recoveryObstacle returns why the recorded request must not be carried out now, or an empty string. While a majority of the voters still
+// has its data (IsQuorumGone is false), the quorum can come back with the newest data. A recovery from a loss of quorum then needs force.
+func recoveryObstacle(c Cluster) string {
+	switch r := c.Recovery; {
+	case c.Want == 0:
+		return "the cluster is paused: set replicas above 0 first"
+	case r.Force || c.IsQuorumGone():
+		return ""
+	case r.AfterLoss:
+		return "enough members have their data, and the cluster serves again once they start"
+	case c.HasLostQuorum() && slices.ContainsFunc(r.Sources, func(s DataSource) bool { return s.InUse }):
+		return "it names volumes of members, and not all of them can be read: repair the members first"
 	}
 	return ""
 }
 
-// startOver goes back to the phase Replacing if the first new member has lost its copy of the data before the cluster has formed. That
-// loses no write, because no client has had access yet.
-func startOver(c Cluster) (Decision, bool) {
-	m, ok := c.firstMember(func(m Member) bool { return c.RemainsOf(m) == Gone && !m.RemovalConfirmed })
-	if !ok || c.ObservedID != 0 {
+// needsRoomOfMembers reports whether the members have to pause before the successor is proven, because d waits for the room of their Pods.
+// If they serve, that needs force.
+func (c Cluster) needsRoomOfMembers(d Decision) bool {
+	_, isVolume := d.Step.(CreateSuccessorVolume)
+	lacksRoom := !d.Advances() && c.Recovery.Successor.Lacks == LacksNodeRoom ||
+		!isVolume && strings.Contains(c.refusalOf(d.Step), "exceeded quota")
+	return lacksRoom && !c.InMemory && (c.Recovery.Force || c.HasLostQuorum())
+}
+
+// saveUnpausable takes a snapshot of a cluster that serves, if the members that can pause are too few to keep its data.
+func saveUnpausable(c Cluster) (Decision, bool) {
+	switch r := c.Recovery; {
+	case !c.Listed || len(r.Unpausable) <= quorum.Tolerance(c.Voters()) || r.Saving.Complete || r.Saving.Problem != "" && r.Force:
 		return noDecision()
+	case r.Saving.Problem != "":
+		return c.failRecovery("the members lose their data when they stop, and it cannot be saved: " + r.Saving.Problem +
+			"; to give it up, ask again with --force")
+	case !r.Saving.Begun:
+		return takeStep(SavePresentData{}, reasonRecovering, "taking a snapshot, because the members lose their data when they stop")
 	}
-	return takeStep(RecordRecovery{Phase: RecoveryReplacing}, reasonRecovering,
-		fmt.Sprintf("copying the data again, because %s has lost its copy (%s)", m.Name, m.Problem))
+	return c.awaitInRecovery("waiting for the snapshot of the present data: kubectl get etcdsnapshots shows its progress")
+}
+
+// stopForRecovery pauses the members, and gives them up once the successor is proven.
+func stopForRecovery(c Cluster) (Decision, bool) {
+	r, pausable := c.Recovery, c
+	pausable.Members = c.membersThat(func(m Member) bool { return !slices.Contains(r.Unpausable, m.Name) })
+	d, stopping := stopMembers(pausable)
+	switch why := stopObstacle(c); {
+	case r.Served && why != "":
+		return c.failRecovery(why)
+	case r.Served && r.Successor.State == SuccessorLost && c.hasWayBack():
+		return c.failRecovery(r.Successor.Problem)
+	case why != "" && !(stopping && d.Advances()):
+		return c.awaitInRecovery(why)
+	case stopping:
+		d.Reason = reasonRecovering
+		return d, true
+	}
+	source, d, ok := prepareSuccessor(c)
+	switch {
+	case ok:
+		return d, ok
+	case source.InUse: // its member has become unable to pause
+		return c.failRecovery(source.Name + " was deleted, and its data is lost when its member stops")
+	}
+	return takeStep(ChooseData{source.Name}, reasonRecovering,
+		fmt.Sprintf("%s has the data of %s: the previous members never start again", r.Successor.Name, source.Name))
+}
+
+// stopObstacle says why a member cannot be stopped, and what to do about it. It returns an empty string if nothing is known.
+func stopObstacle(c Cluster) string {
+	for _, m := range c.Members {
+		isOff := m.NodeOff || slices.Contains(c.Recovery.NodesOff, m.Place.Node)
+		if !m.Stopped && !m.RemovalConfirmed && isOnSilentNode(m) && m.Place.Node != "" && !isOff {
+			return fmt.Sprintf("%[1]s may still run on the node %[2]s, which does not respond: delete the node, taint it with "+
+				"node.kubernetes.io/out-of-service, or, if you know that it is switched off, use kubectl etcd recover --yes --node-off %[2]s",
+				m.Name, m.Place.Node)
+		}
+	}
+	if pods := c.Recovery.StrayPods; len(pods) > 0 {
+		return "the Pod " + pods[0] + " has no EtcdMember, and may still serve"
+	}
+	return ""
+}
+
+func isOnSilentNode(m Member) bool {
+	return m.LossReason == reasonNodeLost || m.LossReason == "NodeDown"
 }
 
 // replaceAllMembers retires all previous members and sets their volumes aside, which keeps their data. Then it gives the cluster a new
-// identity, so that it forms again.
+// identity, so that the successor forms it again.
 func replaceAllMembers(c Cluster) (Decision, bool) {
-	if len(c.Recovery.Readers) > 0 {
-		return takeStep(EndReading{c.Recovery.Readers[0]}, reasonRecovering, "deleting a Pod that has read a copy of the data")
-	}
 	if m, ok := c.firstMember(func(m Member) bool { return !m.RemovalConfirmed }); ok {
-		return takeStep(RetireMember{m.Name}, reasonRecovering, "setting the volume of "+m.Name+" aside")
+		return takeStep(RetireMember{m.Name}, reasonRecovering, "retiring "+m.Name)
 	}
 	if len(c.Orphans) > 0 {
 		return takeStep(SetAside{c.Orphans[0].Volume}, reasonRecovering, "setting the volume "+c.Orphans[0].Volume+" aside")
@@ -305,9 +302,58 @@ func replaceAllMembers(c Cluster) (Decision, bool) {
 	if d, ok := forgetRemoved(c); ok {
 		return d, ok
 	}
-	if c.countPresent() > 0 {
-		return waitFor(reasonRecovering, "recovering the cluster: waiting until the previous members are gone: "+memberNames(c.Members),
-			retryDelay)
+	r, left := c.Recovery, c.membersThat(func(m Member) bool { return !m.Stopped || !isEndOverdue(m) })
+	if len(left)+len(r.StrayPods) > 0 {
+		return c.awaitInRecovery("waiting until the previous members are gone: " + strings.Trim(memberNames(left)+" "+joinNames(r.StrayPods), " "))
 	}
-	return takeStep(FormAgain{}, reasonRecovering, "naming the new member that starts with the recovered data; the others join it later")
+	return finishSuccessor(c)
+}
+
+// finishSuccessor forms the cluster. Usually the successor is proven by now. Otherwise it was lost, or an earlier operator has begun the
+// recovery, and it is prepared without a way back.
+func finishSuccessor(c Cluster) (Decision, bool) {
+	r := c.Recovery
+	_, hasSource := c.PlannedData()
+	if r.Successor.State != SuccessorProven || r.Agreed.Name == "" || r.Successor.Outdated && hasSource {
+		source, d, ok := prepareSuccessor(c)
+		if ok {
+			return d, ok
+		}
+		return takeStep(ChooseData{source.Name}, reasonRecovering, r.Successor.Name+" has the data of "+source.Name)
+	}
+	return takeStep(FormAgain{}, reasonRecovering, "forming the cluster again with "+r.Successor.Name+"; the others join it later")
+}
+
+// startOver goes back to the phase Replacing if the first new member has lost its copy of the data before the cluster has formed. The same
+// helps if an earlier operator has created that member, and it gets no volume or node. No write is lost: no client has had access yet.
+func startOver(c Cluster) (Decision, bool) {
+	isUnproven := c.Recovery.Successor.State == NoSuccessor
+	m, ok := c.firstMember(func(m Member) bool {
+		isStuck := m.LacksVolumeQuota || m.LacksRoom && m.UnreadyFor >= lastingFailureTimeout
+		return !m.RemovalConfirmed && (c.RemainsOf(m) == Gone || isUnproven && isStuck)
+	})
+	switch {
+	case ok && c.ObservedID == 0:
+		return takeStep(RecordRecovery{Phase: RecoveryReplacing}, reasonRecovering,
+			fmt.Sprintf("copying the data again, because %s cannot start (%s)", m.Name, m.Problem))
+	case c.count(func(m Member) bool { return slices.Contains(c.InitialMembers, m.Name) }) == 0 && c.Recovery.Successor.State != SuccessorProven:
+		return takeStep(RecordRecovery{Phase: RecoveryReplacing}, reasonRecovering, "copying the data again, because no new member has it")
+	}
+	return noDecision()
+}
+
+// failRecovery ends a recovery that has a way back: the rule "resume" then starts paused members. Any other one waits for a person.
+func (c Cluster) failRecovery(why string) (Decision, bool) {
+	if !c.hasWayBack() {
+		return stall("NoUsableData", "the previous members are retired, and the recovery cannot go on: "+why+
+			"; repair that, or choose other data with kubectl etcd restore --in-place")
+	}
+	return takeStep(RecordRecovery{RecoveryFailed, why}, "RecoveryFailed", "the cluster keeps its members and its data: "+why)
+}
+
+func (c Cluster) awaitInRecovery(message string) (Decision, bool) {
+	if c.Recovery.Phase == RecoveryChecking {
+		return waitFor("RecoveryPending", message, retryDelay)
+	}
+	return waitFor(reasonRecovering, message, retryDelay)
 }

@@ -156,10 +156,32 @@ type (
 	}
 	// ReadData creates a Pod that reads a copy of the data, and changes nothing in it.
 	ReadData struct{ Source string }
-	// EndReading deletes such a Pod.
-	EndReading struct{ Pod string }
-	// ChooseData records in status from which copy of the data the cluster forms again.
+	// DeleteLeftover deletes a Pod or a volume that a recovery has created.
+	DeleteLeftover Leftover
+	// NameSuccessor records the first new member of a recovery in status, and the volume that it shares, if any.
+	NameSuccessor struct{ Beside string }
+	// CreateSuccessorVolume creates its volume, or records its directory on the shared one.
+	CreateSuccessorVolume struct{}
+	// CreateSuccessorPod creates its Pod, which restores a copy of the data and then waits.
+	CreateSuccessorPod struct{ Source string }
+	// RecordSuccessor records that Pod and its volume in status.
+	RecordSuccessor struct{}
+	// ConnectSuccessor tells that Pod the address of the Pod that sends a copy of the data.
+	ConnectSuccessor struct{ Source string }
+	// SavePresentData creates an EtcdSnapshot of members that cannot pause.
+	SavePresentData struct{}
+	// BeginStop records in status that the members pause for a recovery.
+	BeginStop struct{}
+	// ChooseData records in status from which copy of the data the cluster forms again. It is the point of no return.
 	ChooseData struct{ Source string }
+	// RecordReuse records in status that new members take over volumes that a recovery has set aside.
+	RecordReuse struct{}
+	// CreateHeir creates the EtcdMember of an additional member that takes over such a volume.
+	CreateHeir struct{ Volume string }
+	// SweepData creates a Pod that deletes an unused data directory.
+	SweepData struct{ Volume, Directory string }
+	// ForgetData records on the volume that this directory is gone.
+	ForgetData struct{ Volume, Directory string }
 	// RetireMember marks a member as removed during a recovery, when no etcd is left to remove it from. Its volume is set aside.
 	RetireMember struct{ Name string }
 	// FormAgain gives the cluster a new identity: in one write, it forgets its cluster ID, and gets a token and an initial member.
@@ -221,7 +243,18 @@ func (ResumeMember) step()          {}
 func (BeginRecovery) step()         {}
 func (RecordRecovery) step()        {}
 func (ReadData) step()              {}
-func (EndReading) step()            {}
+func (DeleteLeftover) step()        {}
+func (NameSuccessor) step()         {}
+func (CreateSuccessorVolume) step() {}
+func (CreateSuccessorPod) step()    {}
+func (RecordSuccessor) step()       {}
+func (ConnectSuccessor) step()      {}
+func (SavePresentData) step()       {}
+func (BeginStop) step()             {}
+func (RecordReuse) step()           {}
+func (CreateHeir) step()            {}
+func (SweepData) step()             {}
+func (ForgetData) step()            {}
 func (ChooseData) step()            {}
 func (RetireMember) step()          {}
 func (FormAgain) step()             {}
@@ -233,7 +266,7 @@ var releasedStepNames = map[string]string{
 	"AdmitMember": "Admit", "UpdatePeerURL": "Readdress", "RemoveUnknownMember": "RemoveStranger", "AdoptVolume": "Adopt",
 	"RestoreRecord": "Recall", "DisarmAlarm": "Disarm", "UpdateMember": "Update", "UpdateLiveFields": "Adapt", "StartStartupCheck": "Rehearse",
 	"RecordStartupCheck": "RecordRehearsal", "EndStartupCheck": "EndRehearsal", "SetVolumeRetention": "RetainVolume",
-	"PauseMember": "Park", "ResumeMember": "Wake",
+	"PauseMember": "Park", "ResumeMember": "Wake", "DeleteLeftover": "EndReading",
 }
 
 // StepName returns the name of a step for metrics and messages, such as Promote.

@@ -41,7 +41,7 @@ func MarkClaim(m *v1alpha2.EtcdMember, claim *corev1.PersistentVolumeClaim) {
 	}
 	for key, value := range map[string]string{
 		v1alpha2.AnnotationDataDirectory: m.Spec.DataDirectory, v1alpha2.AnnotationHeadlessService: m.Spec.HeadlessService,
-		v1alpha2.AnnotationClaimName: m.Spec.ClaimName,
+		v1alpha2.AnnotationClaimName: m.Spec.ClaimName, v1alpha2.AnnotationSubdirectory: m.Spec.Subdirectory,
 	} {
 		if value != "" {
 			metav1.SetMetaDataAnnotation(&claim.ObjectMeta, key, value)

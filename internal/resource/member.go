@@ -24,6 +24,8 @@ type MemberIntent struct {
 	Restore *v1alpha2.MemberRestore
 	// Volume is the existing claim if a deleted EtcdMember is created again for it. It is nil for a new member.
 	Volume *corev1.PersistentVolumeClaim
+	// Bequest is the volume of an earlier member that a new member takes over, or nil.
+	Bequest *corev1.PersistentVolumeClaim
 	// Avoid lists where the first Pod of the member should not run, nil if it may run anywhere.
 	Avoid *v1alpha2.AvoidedPlaces
 }
@@ -31,7 +33,7 @@ type MemberIntent struct {
 // Member returns the EtcdMember for a new member of c.
 func Member(c *v1alpha2.EtcdCluster, in MemberIntent) *v1alpha2.EtcdMember {
 	name, inherited := MemberName(c.Name, c.UID, in.Ordinal), map[string]string{}
-	if in.Volume != nil && IsInheritedClaim(in.Volume) {
+	if in.Volume != nil && (IsInheritedClaim(in.Volume) || in.Volume.Annotations[v1alpha2.AnnotationSubdirectory] != "") {
 		name, inherited = in.Volume.Labels[v1alpha2.LabelMember], in.Volume.Annotations
 	}
 	own := memberLabels(c.Name, c.UID, name, strconv.FormatInt(in.Ordinal, 10))
@@ -47,6 +49,7 @@ func Member(c *v1alpha2.EtcdCluster, in MemberIntent) *v1alpha2.EtcdMember {
 			Restore:         in.Restore,
 			Avoid:           in.Avoid,
 			DataDirectory:   inherited[v1alpha2.AnnotationDataDirectory],
+			Subdirectory:    inherited[v1alpha2.AnnotationSubdirectory],
 			ClaimName:       inherited[v1alpha2.AnnotationClaimName],
 			HeadlessService: cmp.Or(inherited[v1alpha2.AnnotationHeadlessService], c.Spec.HeadlessService),
 		},
@@ -55,6 +58,12 @@ func Member(c *v1alpha2.EtcdCluster, in MemberIntent) *v1alpha2.EtcdMember {
 	m.OwnerReferences = clusterOwner(c)
 	for _, field := range MemberFields {
 		field.apply(m, c)
+	}
+	if in.Bequest != nil {
+		m.Spec.ClaimName, m.Spec.Subdirectory = in.Bequest.Name, subdirectory(in.Ordinal)
+		if m.Spec.Storage.StorageClassName != nil { // if the spec asks for another class, the member is renewed later
+			m.Spec.Storage.StorageClassName = in.Bequest.Spec.StorageClassName
+		}
 	}
 	return m
 }

@@ -105,7 +105,7 @@ func Pod(m *v1alpha2.EtcdMember, in PodIntent) *corev1.Pod {
 		avoidPlaces(m.Spec.Avoid, pod)
 	}
 	if startsFromSnapshot(m, in) {
-		addSnapshotFetch(m, in, pod)
+		addSnapshotFetch(m, in, pod, fetchTask(m), func(fetch *corev1.PodSpec) { addStoreAccess(fetch, m.Spec.Restore.Source, true) })
 	}
 	annotateStart(m, pod)
 	annotateLocalVolumes(m, pod)
@@ -138,7 +138,9 @@ func StartsOn(pod *corev1.Pod, volume types.UID) bool {
 // IsOwnContainer reports whether the operator created the container with this name in a member's Pod or in that of a
 // startup check. Service meshes and policies add others.
 func IsOwnContainer(name string) bool {
-	return slices.Contains([]string{EtcdContainer, installerContainer, FetchContainer, StartupCheckContainer}, name)
+	return slices.Contains([]string{
+		EtcdContainer, installerContainer, FetchContainer, StartupCheckContainer, SettingsContainer, DataContainer,
+	}, name)
 }
 
 // EtcdStatus returns the status of the etcd container in a member's Pod, or nil if there is none.
@@ -260,7 +262,7 @@ func launcherArgs(m *v1alpha2.EtcdMember, in PodIntent) []string {
 		"--pod=$(POD_UID)",
 		"--recorded-pod=$(RECORDED_POD_UID)",
 		dataDirFlag + dataDir(m),
-		"--marker=" + MarkerPath,
+		"--marker=" + path.Join(DataRoot, m.Spec.Subdirectory, path.Base(MarkerPath)),
 		"--state-dir=" + stateDir,
 		"--hosts=" + hostsPath,
 	}
@@ -274,10 +276,7 @@ func etcdArgs(m *v1alpha2.EtcdMember, in PodIntent) []string {
 		args = append(args, fmt.Sprintf("--watch-join=http://127.0.0.1:%d/metrics", MetricsPort))
 	}
 	if startsFromSnapshot(m, in) {
-		args = append(args, restoreArg+fetchedPath(m.Spec.Restore), fmt.Sprintf("--revision-bump=%d", m.Spec.Restore.RevisionBump))
-		if floor := m.Spec.Restore.MinRevision; floor > 0 {
-			args = append(args, fmt.Sprintf("--min-revision=%d", floor))
-		}
+		args = append(args, restoreArgs(m.Spec.Restore)...)
 	}
 	args = append(args, "--", etcdPath)
 	return append(args, etcdFlags(m, in.MayFormCluster && m.Spec.Bootstrap)...)
@@ -301,7 +300,7 @@ func VersionOf(pod *corev1.Pod) string {
 // dataDir returns etcd's data directory in the container of m.
 func dataDir(m *v1alpha2.EtcdMember) string {
 	if m.Spec.DataDirectory == "" {
-		return DataDir
+		return path.Join(DataRoot, m.Spec.Subdirectory, path.Base(DataDir))
 	}
 	return path.Join(DataRoot, m.Spec.DataDirectory)
 }

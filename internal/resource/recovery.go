@@ -1,17 +1,18 @@
 package resource
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
-	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
 // TokenKind is the first word of spec.recovery.token, which has the form KIND-UID-NUMBER. With such a token, users permit one recovery
@@ -77,86 +78,77 @@ func RecoveryConsent(c *v1alpha2.EtcdCluster) (nodesOff []string, force bool) {
 	}
 	nodesOff, force = r.Request.NodesOff, r.Request.Force
 	if asked != nil && asked.Token == r.Request.Token {
-		nodesOff, force = slices.Concat(nodesOff, asked.NodesOff), force || asked.Force
+		nodesOff, force = slices.Compact(slices.Sorted(slices.Values(slices.Concat(nodesOff, asked.NodesOff)))), force || asked.Force
 	}
 	return nodesOff, force
 }
 
-// GivesUpData reports whether a recovery may stop m even if the data of m is lost with its Pod. It is true only while the recovery stops
-// the members, and only if the data of m is in memory, or users have chosen a snapshot or the volumes of other members as the source.
-func GivesUpData(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) bool {
-	r := ActiveRecovery(c)
-	if r == nil || r.Phase != v1alpha2.RecoveryStopping {
+// NamesData reports whether a request names its snapshot or volumes.
+func NamesData(r v1alpha2.RecoverySpec) bool { return !NamesSameData(r, v1alpha2.RecoverySpec{}) }
+
+// NamesSameData reports whether two requests ask for the same data.
+func NamesSameData(a, b v1alpha2.RecoverySpec) bool {
+	return equality.Semantic.DeepEqual(a.SnapshotRef, b.SnapshotRef) && equality.Semantic.DeepEqual(a.Source, b.Source) &&
+		slices.Equal(slices.Sorted(slices.Values(a.Volumes)), slices.Sorted(slices.Values(b.Volumes)))
+}
+
+// RequestOrigin returns when spec.recovery was written at the latest, so that it also expires while no operator runs. followsSpec is false
+// if an earlier version of the plugin wrote it: that sets no timeout, and removes its request as soon as the status has it.
+func RequestOrigin(c *v1alpha2.EtcdCluster, now time.Time) (at time.Time, followsSpec bool) {
+	at, followsSpec = now, true
+	for _, f := range c.ManagedFields {
+		if f.Subresource != "" || f.FieldsV1 == nil || f.Time == nil || !strings.Contains(f.FieldsV1.String(), `"f:token"`) {
+			continue
+		}
+		if f.Time.Time.Before(at) {
+			at = f.Time.Time
+		}
+		followsSpec = !strings.HasPrefix(f.Manager, "kubectl-etcd") || c.Spec.Recovery.TimeoutSeconds != nil
+	}
+	return at, followsSpec
+}
+
+// RecoveryDeadline returns when a recovery expires. Earlier operators recorded no such time: their requests are valid for usual since they
+// began, or from now on if the members have stopped.
+func RecoveryDeadline(r *v1alpha2.RecoveryStatus, usual time.Duration, now time.Time) *metav1.Time {
+	if r.Phase == v1alpha2.RecoveryChecking {
+		now = r.StartedAt.Time
+	}
+	return cmp.Or(r.ExpiresAt, &metav1.Time{Time: now.Add(usual)})
+}
+
+// IsFinal reports whether a recovery has passed its point of no return.
+func IsFinal(r *v1alpha2.RecoveryStatus) bool {
+	return r.Phase != v1alpha2.RecoveryChecking && r.Phase != v1alpha2.RecoveryStopping && r.Phase != v1alpha2.RecoveryFailed
+}
+
+// DataOrigin returns the copy from which a recovery has formed the present cluster, or nil.
+func DataOrigin(c *v1alpha2.EtcdCluster) *v1alpha2.RecoveryData {
+	r := c.Status.Recovery
+	switch {
+	case r == nil:
+		return nil
+	case !IsFinal(r) || r.Data == nil:
+		return r.Origin
+	}
+	origin := r.Data.DeepCopy()
+	if origin.Kind == "" { // an earlier operator has recorded it
+		origin.ClusterID = r.PreviousClusterID
+	}
+	return origin
+}
+
+// IsAncestor reports whether a snapshot shows an earlier state of the present data of c. A recovery changes the cluster ID, but snapshots
+// up to the data that it has used still count. Later ones have the writes that it has discarded.
+func IsAncestor(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) bool {
+	a, origin := s.Status.Artifact, DataOrigin(c)
+	switch {
+	case a == nil || s.Status.CompletedAt == nil:
 		return false
+	case a.ClusterID == "" || c.Status.ClusterID == "" && origin == nil:
+		return !s.Status.CompletedAt.Before(&c.CreationTimestamp)
 	}
-	usesOther := r.Request.SnapshotRef != nil || r.Request.Source != nil || r.Request.Volumes != nil
-	return m.Spec.Storage.Medium == v1alpha2.StorageMediumMemory || usesOther && !slices.Contains(r.Request.Volumes, ClaimNameOf(m))
-}
-
-const componentReader = "data-reader"
-
-// IsReader reports whether a Pod examines a possible source of a recovery (see Reader).
-func IsReader(pod *corev1.Pod) bool { return pod.Labels[labelComponent] == componentReader }
-
-// ReaderName returns the name of the Pod that reads this source of a recovery.
-func ReaderName(cluster, source string) string { return cluster + "-read-" + digest(source, 8) }
-
-// Reader returns a Pod that examines one possible source of a recovery, a member's volume or a snapshot, without changing it. A
-// snapshot is fetched and checked as for a restore.
-func Reader(c *v1alpha2.EtcdCluster, source string, from *v1alpha2.MemberRestore, in AgentIntent) *corev1.Pod {
-	t := task.Task{Snapshot: from.Snapshot, Location: from.Source, Exact: true, EtcdVersion: c.Spec.Version, File: fetchedPath(from)}
-	if from.Artifact != nil {
-		t.Expect = *from.Artifact
-	}
-	if in.Kind = task.Fetch; from.MemberData {
-		in.Kind = task.Inspect
-	}
-	text, err := t.Encode()
-	if err != nil { // strings and numbers can always be encoded
-		panic(fmt.Sprintf("encode the task for %s: %v", source, err))
-	}
-	pod := &corev1.Pod{
-		ObjectMeta: helperMeta(c.Namespace, ReaderName(c.Name, source), map[string]string{
-			labelName: "etcd-" + componentReader, labelComponent: componentReader, labelManagedBy: "etcd-operator",
-			v1alpha2.LabelCluster:    "", // the cache needs the label, but with the cluster's name the Pod would be selected as a member
-			v1alpha2.LabelClusterUID: string(c.UID),
-		}, &c.Spec),
-		Spec: corev1.PodSpec{
-			Hostname:                     componentReader, // the name of the Pod may be too long for a host name
-			RestartPolicy:                corev1.RestartPolicyNever,
-			AutomountServiceAccountToken: new(false),
-			EnableServiceLinks:           new(false),
-			ImagePullSecrets:             c.Spec.ImagePullSecrets,
-			SecurityContext:              podSecurity(in.PlatformUserIDs),
-			Tolerations:                  helperTolerations(&c.Spec),
-			PriorityClassName:            c.Spec.PriorityClassName,
-			Containers:                   []corev1.Container{agentContainer(in, text)},
-			Volumes:                      []corev1.Volume{emptyDir(volumeScratch)},
-		},
-	}
-	agent := &pod.Spec.Containers[0]
-	agent.Resources = smallRequests(c.Spec.Resources)
-	agent.VolumeMounts = []corev1.VolumeMount{{Name: volumeScratch, MountPath: task.ScratchRoot}}
-	if s3 := from.Source.S3; s3 != nil {
-		pod.Spec.ServiceAccountName = s3.ServiceAccountName
-	}
-	addStoreAccess(&pod.Spec, from.Source, true)
-	if r := ActiveRecovery(c); r != nil {
-		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, v1alpha2.AnnotationRecovery, r.Request.Token)
-	}
-	pod.OwnerReferences = clusterOwner(c)
-	return pod
-}
-
-// RestoreMemberData returns the spec.restore with which a new member copies the data directory from the claim of an earlier member.
-func RestoreMemberData(claim *corev1.PersistentVolumeClaim) *v1alpha2.MemberRestore {
-	dir := claim.Annotations[v1alpha2.AnnotationDataDirectory]
-	if dir == "" {
-		dir = "data"
-	}
-	return &v1alpha2.MemberRestore{MemberData: true, Source: v1alpha2.SnapshotLocation{
-		PVC: &v1alpha2.PVCLocation{ClaimName: claim.Name, SubPath: dir},
-	}}
+	return a.ClusterID == c.Status.ClusterID || origin != nil && a.ClusterID == origin.ClusterID && a.Revision <= origin.Revision
 }
 
 // SnapshotData describes a snapshot as a copy of the data of c. A snapshot has every write that was acknowledged before it was created.
@@ -166,7 +158,8 @@ func SnapshotData(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) v1alpha2.Re
 	if a := s.Status.Artifact; a != nil {
 		data.ClusterID, data.Revision = a.ClusterID, a.Revision
 	}
-	if data.ClusterID != "" && data.ClusterID == c.Status.ClusterID {
+	isCopy := s.Status.CompletedAt.Before(&s.CreationTimestamp) // a backup tool has created it again
+	if data.ClusterID != "" && data.ClusterID == c.Status.ClusterID && !isCopy {
 		data.WrittenAt = s.CreationTimestamp.DeepCopy()
 	}
 	return data

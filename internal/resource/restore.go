@@ -42,7 +42,21 @@ func StartsWithData(c *v1alpha2.EtcdCluster) bool { return RestoreOf(c) != nil |
 // start on an empty volume: that Pod may disappear before the data is restored, and a later Pod must not start with an empty database.
 // The launcher, which starts etcd, sees from the volume whether it still has to restore.
 func startsFromSnapshot(m *v1alpha2.EtcdMember, in PodIntent) bool {
-	return in.MayFormCluster && m.Spec.Bootstrap && m.Spec.Restore != nil
+	return in.MayFormCluster && NeedsRestore(m)
+}
+
+// NeedsRestore reports whether m gets its data from a snapshot at its first start.
+func NeedsRestore(m *v1alpha2.EtcdMember) bool {
+	return m.Spec.Bootstrap && m.Spec.Restore != nil && !m.Spec.Restore.Prepared
+}
+
+// restoreArgs returns the arguments with which the launcher restores the fetched data.
+func restoreArgs(from *v1alpha2.MemberRestore) []string {
+	args := []string{restoreArg + fetchedPath(from), fmt.Sprintf("--revision-bump=%d", from.RevisionBump)}
+	if from.MinRevision > 0 {
+		args = append(args, fmt.Sprintf("--min-revision=%d", from.MinRevision))
+	}
+	return args
 }
 
 // Restores reports whether a Pod was created to start from a snapshot.
@@ -140,9 +154,9 @@ func StoreAccess(pod *corev1.Pod) string { return pod.Annotations[v1alpha2.Annot
 
 // addSnapshotFetch adds the init container that fetches the snapshot. That container first runs the launcher, which prepares the volume.
 // So the volume itself records that etcd has never run on it, even if this Pod disappears.
-func addSnapshotFetch(m *v1alpha2.EtcdMember, in PodIntent, pod *corev1.Pod) {
-	fetchPod := &corev1.PodSpec{Containers: []corev1.Container{fetchContainer(m, in)}, Volumes: []corev1.Volume{emptyDir(volumeScratch)}}
-	addStoreAccess(fetchPod, m.Spec.Restore.Source, true)
+func addSnapshotFetch(m *v1alpha2.EtcdMember, in PodIntent, pod *corev1.Pod, t task.Task, addAccess func(*corev1.PodSpec)) {
+	fetchPod := &corev1.PodSpec{Containers: []corev1.Container{fetchContainer(m, in, t)}, Volumes: []corev1.Volume{emptyDir(volumeScratch)}}
+	addAccess(fetchPod)
 	makeSecretsOptional(fetchPod)
 	fetch, etcd := &fetchPod.Containers[0], &pod.Spec.Containers[0]
 	if m.Spec.Restore.Access == v1alpha2.AccessRoot {
@@ -168,18 +182,22 @@ func makeSecretsOptional(pod *corev1.PodSpec) {
 		if v.Projected == nil {
 			continue
 		}
-		for i := range v.Projected.Sources {
-			v.Projected.Sources[i].Secret.Optional = new(true)
+		for _, source := range v.Projected.Sources {
+			if source.Secret != nil {
+				source.Secret.Optional = new(true)
+			} else {
+				source.ConfigMap.Optional = new(true)
+			}
 		}
 	}
 }
 
-func fetchContainer(m *v1alpha2.EtcdMember, in PodIntent) corev1.Container {
+func fetchContainer(m *v1alpha2.EtcdMember, in PodIntent, t task.Task) corev1.Container {
 	c := installContainer(m, in)
 	c.Name = FetchContainer
 	c.Command = []string{"/etcd-launcher", "start"}
 	c.Args = append([]string{"--install=" + launcherPath}, launcherArgs(m, in)...)
-	c.Args = append(c.Args, "--", operatorPath, "snapshot", string(task.Fetch), "--task="+fetchTask(m))
+	c.Args = append(c.Args, "--", operatorPath, "snapshot", string(task.Fetch), "--task="+encodeTask(t))
 	c.TerminationMessagePolicy, c.TerminationMessagePath = corev1.TerminationMessageReadFile, task.TerminationPath
 	c.VolumeMounts = append(c.VolumeMounts,
 		corev1.VolumeMount{Name: volumeData, MountPath: DataRoot},
@@ -187,7 +205,7 @@ func fetchContainer(m *v1alpha2.EtcdMember, in PodIntent) corev1.Container {
 	return c
 }
 
-func fetchTask(m *v1alpha2.EtcdMember) string {
+func fetchTask(m *v1alpha2.EtcdMember) task.Task {
 	from := m.Spec.Restore
 	t := task.Task{
 		Snapshot: from.Snapshot, Location: from.Source, Upload: from.Upload, Exact: true,
@@ -196,9 +214,13 @@ func fetchTask(m *v1alpha2.EtcdMember) string {
 	if from.Artifact != nil {
 		t.Expect = *from.Artifact
 	}
+	return t
+}
+
+func encodeTask(t task.Task) string {
 	text, err := t.Encode()
 	if err != nil { // strings and numbers can always be encoded
-		panic(fmt.Sprintf("encode the fetch task of %s: %v", m.Name, err))
+		panic(fmt.Sprintf("encode a task: %v", err))
 	}
 	return text
 }

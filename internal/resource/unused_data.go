@@ -23,6 +23,7 @@ type UnusedData struct {
 	// SetAsideAt is when its member left. It is zero for the data of a new member that has never served.
 	SetAsideAt   time.Time `json:"setAsideAt,omitzero"`
 	ClusterToken string    `json:"clusterToken,omitempty"`
+	MemberID     string    `json:"memberID,omitempty"` // empty if its member has never answered
 }
 
 // UnusedDataOf returns the unused data directories on a volume, the oldest first. The list never has the directory of the volume's member,
@@ -74,14 +75,18 @@ func HandOver(m *v1alpha2.EtcdMember, claim *corev1.PersistentVolumeClaim) {
 	} {
 		delete(claim.Annotations, key)
 	}
-	claim.Annotations[v1alpha2.AnnotationMemberUID] = string(m.UID)
+	// A successor has its data already, and must never get a permission to start empty.
+	if delete(claim.Annotations, v1alpha2.AnnotationMemberUID); !m.Spec.Bootstrap {
+		claim.Annotations[v1alpha2.AnnotationMemberUID] = string(m.UID)
+	}
 	MarkClaim(m, claim)
 	SetUnusedData(claim, UnusedDataOf(claim)) // without the directory of m
 }
 
 // setAsideData describes the data of the last member of a volume that was set aside.
 func setAsideData(claim *corev1.PersistentVolumeClaim) UnusedData {
-	return UnusedData{DirectoryOf(claim), SetAsideAt(claim), claim.Annotations[v1alpha2.AnnotationClusterToken]}
+	has := claim.Annotations
+	return UnusedData{DirectoryOf(claim), SetAsideAt(claim), has[v1alpha2.AnnotationClusterToken], has[v1alpha2.AnnotationMemberID]}
 }
 
 // maxVolumes is the most entries of spec.recovery.volumes.
@@ -99,16 +104,17 @@ func PreviousData(claims []corev1.PersistentVolumeClaim) (names []string, setAsi
 		if claim.DeletionTimestamp != nil {
 			continue
 		}
-		if claim.Labels[v1alpha2.LabelSetAside] == v1alpha2.SetAsideRecovered && claim.Annotations[v1alpha2.AnnotationMemberID] != "" {
+		if claim.Labels[v1alpha2.LabelSetAside] == v1alpha2.SetAsideRecovered {
 			all = append(all, namedData{claim.Name, setAsideData(claim)})
 		}
 		for _, d := range UnusedDataOf(claim) {
 			all = append(all, namedData{claim.Name + "/" + d.Directory, d})
 		}
 	}
+	all = slices.DeleteFunc(all, func(d namedData) bool { return d.MemberID == "" })
 	slices.SortFunc(all, func(a, b namedData) int { return b.SetAsideAt.Compare(a.SetAsideAt) })
 	for _, d := range all {
-		if !d.SetAsideAt.IsZero() && d.ClusterToken == all[0].ClusterToken && len(names) < maxVolumes {
+		if d.ClusterToken == all[0].ClusterToken && len(names) < maxVolumes {
 			names, setAsideAt = append(names, d.name), all[0].SetAsideAt
 		}
 	}

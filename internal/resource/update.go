@@ -156,7 +156,8 @@ func IsOrphaned(m *v1alpha2.EtcdMember, pod *corev1.Pod, volume types.UID) bool 
 
 // AdoptPod makes m the owner of an orphaned Pod. It annotates the Pod with the current spec.start of m, so that the Pod is not stale.
 func AdoptPod(m *v1alpha2.EtcdMember, pod metav1.Object) {
-	pod.SetOwnerReferences(append(pod.GetOwnerReferences(), memberOwner(m)...))
+	others := slices.DeleteFunc(pod.GetOwnerReferences(), func(o metav1.OwnerReference) bool { return o.UID == ClusterUID(m) })
+	pod.SetOwnerReferences(append(others, memberOwner(m)...))
 	annotations := pod.GetAnnotations()
 	annotations[v1alpha2.AnnotationStart] = strconv.FormatInt(m.Spec.Start, 10)
 	pod.SetAnnotations(annotations)

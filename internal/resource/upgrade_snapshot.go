@@ -23,3 +23,11 @@ func UpgradeSnapshot(c *v1alpha2.EtcdCluster, spec v1alpha2.EtcdSnapshotSpec, at
 		Spec: spec,
 	}
 }
+
+// RestoreSnapshot returns the EtcdSnapshot that is taken before the active recovery ends members that cannot pause. It stays too.
+func RestoreSnapshot(c *v1alpha2.EtcdCluster, spec v1alpha2.EtcdSnapshotSpec) *v1alpha2.EtcdSnapshot {
+	s := UpgradeSnapshot(c, spec, metav1.Time{})
+	s.Name = c.Name + "-before-restore-" + strconv.FormatInt(LastRecoveryNumber(c), 10)
+	delete(s.Labels, v1alpha2.LabelBeforeVersion)
+	return s
+}

@@ -115,10 +115,11 @@ func IsRetained(claim metav1.Object) bool {
 }
 
 // Retains reports whether the cluster wants a claim to stay when the cluster is deleted. Of the claims that no member uses any more
-// (set aside), only those from scaling down are worth keeping.
+// (set aside), only those from scaling down and from recoveries are worth keeping: the latter may have the only copy of the data.
 func Retains(c *v1alpha2.EtcdCluster, claim metav1.Object) bool {
 	policy := c.Spec.Storage.PersistentVolumeClaimRetentionPolicy
-	useful := !IsAside(claim) || claim.GetLabels()[v1alpha2.LabelSetAside] == v1alpha2.SetAsideScaledDown
+	useful := !IsAside(claim) || HasPreviousData(claim) ||
+		slices.Contains([]string{v1alpha2.SetAsideScaledDown, v1alpha2.SetAsideRecovered}, claim.GetLabels()[v1alpha2.LabelSetAside])
 	return useful && (c.Spec.DeletionProtection || policy != nil && policy.WhenDeleted == v1alpha2.VolumeRetain)
 }
 

@@ -32,7 +32,8 @@ type Agent struct {
 
 // Roots are the directories that the agent uses: the mounts of its Pod, and the directory with etcd's programs.
 type Roots struct {
-	Volume, Scratch, EtcdTLS, StoreCA, Programs string
+	Volume, Scratch, EtcdTLS, StoreCA, TransferTLS, Programs string
+	Sender                                                   string // a file
 }
 
 // programs is the directory with etcd's programs in the images of etcd.
@@ -42,6 +43,7 @@ const programs = "/usr/local/bin"
 func PodRoots() Roots {
 	return Roots{
 		Volume: task.VolumeRoot, Scratch: task.ScratchRoot, EtcdTLS: task.EtcdTLSRoot, StoreCA: task.StoreCARoot, Programs: programs,
+		TransferTLS: task.TransferTLSRoot, Sender: task.SenderPath,
 	}
 }
 
@@ -53,12 +55,20 @@ func (a *Agent) Run(ctx context.Context, kind task.Kind, t task.Task) task.Repor
 	report := task.Report{Succeeded: true}
 	var err error
 	switch {
-	case kind == task.Inspect:
-		report.Member, err = a.inspectMember(t)
 	case kind == task.Save && t.Adopt:
 		report.Artifact, report.StoredAt, err = a.adopt(ctx, t)
+	case kind == task.Inspect:
+		report.Member, err = a.inspectMember(t)
+	case kind == task.Fetch:
+		err = a.fetchAny(ctx, t)
+	case kind == task.Send:
+		err = a.send(ctx, t)
+	case kind == task.Reach:
+		err = a.reach(ctx, t)
+	case kind == task.Sweep:
+		err = a.sweep(t)
 	default:
-		report.Artifact, err = a.runTask(ctx, kind, t)
+		report.Artifact, err = a.runInStore(ctx, kind, t)
 	}
 	if err != nil {
 		reason := reasonOf(ctx, err)
@@ -69,18 +79,28 @@ func (a *Agent) Run(ctx context.Context, kind task.Kind, t task.Task) task.Repor
 	return report
 }
 
-func (a *Agent) runTask(ctx context.Context, kind task.Kind, t task.Task) (*v1alpha2.SnapshotArtifact, error) {
+// fetchAny fetches the data from wherever the task says.
+func (a *Agent) fetchAny(ctx context.Context, t task.Task) error {
 	switch {
-	case kind == task.Fetch && t.Upload != "":
-		return nil, a.receive(ctx, t)
-	case kind == task.Fetch && t.MemberData:
-		return nil, a.copyMember(ctx, t)
+	case t.Upload != "":
+		return a.receive(ctx, t)
+	case t.MemberData:
+		return a.copyMember(ctx, t)
+	case t.FromSender:
+		return a.fetch(ctx, t, sender{a, task.URI(t.Location)})
+	case t.Location == v1alpha2.SnapshotLocation{} && len(t.Endpoints) > 0:
+		return a.fetchFromSurvivor(ctx, t)
 	}
+	_, err := a.runInStore(ctx, task.Fetch, t)
+	return err
+}
+
+func (a *Agent) runInStore(ctx context.Context, kind task.Kind, t task.Task) (*v1alpha2.SnapshotArtifact, error) {
 	place, err := a.place(kind, t)
 	if err != nil {
 		return nil, err
 	}
-	switch kind { //nolint:exhaustive // Inspect has another result
+	switch kind { //nolint:exhaustive // the other kinds need no store
 	case task.Save:
 		return a.save(ctx, t, place)
 	case task.Delete:

@@ -28,6 +28,9 @@ func Command(getenv func(string) string) *cobra.Command {
 		task.Delete:  "Delete a stored snapshot",
 		task.Fetch:   "Download a stored snapshot to a file, and check it",
 		task.Inspect: "Report the IDs and the last write in the data directory of a member, and change nothing",
+		task.Send:    "Offer a snapshot or the data directory of a member to the first new member of a recovery",
+		task.Reach:   "Wait until the Pod that offers the data answers",
+		task.Sweep:   "Delete a data directory that no member uses",
 		task.Verify:  "Restore a stored snapshot into a temporary member, and compare the data",
 	} {
 		cmd.AddCommand(taskCommand(kind, short, getenv))

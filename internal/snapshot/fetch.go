@@ -41,6 +41,10 @@ func (a *Agent) fetch(ctx context.Context, t task.Task, place source) error {
 	if err != nil {
 		return err
 	}
+	if info, err := os.Stat(temporary); err == nil && t.Quota > 0 && info.Size() >= t.Quota {
+		return withReason(task.BadTask, fmt.Errorf("%s has a database of %d MiB, and would take no writes with a quota of %d MiB: raise "+
+			"options.quotaBackendBytes", place.URI(), info.Size()>>20, t.Quota>>20))
+	}
 	if err := a.setSnapshotAccess(t, temporary); err != nil {
 		return err
 	}

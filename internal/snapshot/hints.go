@@ -44,7 +44,7 @@ const maxMessage = 1000
 // errorMessage returns the message for users: the error and a hint. Fetch gets no hint, because the controller of the member adds its own.
 func errorMessage(kind task.Kind, at v1alpha2.SnapshotLocation, reason task.Reason, err error) string {
 	text, hint := err.Error(), ""
-	if h := hintFor(at, reason); h != "" && kind != task.Fetch {
+	if h := hintFor(at, reason); h != "" && kind != task.Fetch && kind != task.Reach {
 		hint = "; " + h
 	}
 	const cut = "..."

@@ -36,7 +36,7 @@ var errNoSource = errors.New("no member can provide a snapshot")
 
 // findSources reads the status of all members, and returns those that can provide a snapshot, the preferred ones first.
 func (a *Agent) findSources(ctx context.Context, t task.Task) ([]memberSource, error) {
-	trust, err := a.etcdTLS(t.ServerName)
+	trust, err := readTLS(a.Roots.EtcdTLS, t.ServerName)
 	if err != nil {
 		return nil, withReason(task.BadTask, err)
 	}
@@ -197,10 +197,10 @@ func closeAll(all []memberSource) {
 	}
 }
 
-// etcdTLS returns the TLS settings for connections to members.
-func (a *Agent) etcdTLS(serverName string) (*tls.Config, error) {
+// readTLS returns TLS settings with the CAs and the certificate in a directory, as far as it has them.
+func readTLS(dir, serverName string) (*tls.Config, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: serverName}
-	cas, err := readOptional(filepath.Join(a.Roots.EtcdTLS, "ca.crt"))
+	cas, err := readOptional(filepath.Join(dir, "ca.crt"))
 	if err != nil {
 		return nil, fmt.Errorf("read the CA of etcd: %w", err)
 	}
@@ -210,11 +210,11 @@ func (a *Agent) etcdTLS(serverName string) (*tls.Config, error) {
 			return nil, fmt.Errorf("%w: the CA bundle for connections to etcd (ca.crt) contains no certificate", errTask)
 		}
 	}
-	certificate, err := readOptional(filepath.Join(a.Roots.EtcdTLS, "tls.crt"))
+	certificate, err := readOptional(filepath.Join(dir, "tls.crt"))
 	if err != nil || certificate == nil {
 		return config, err
 	}
-	key, err := readOptional(filepath.Join(a.Roots.EtcdTLS, "tls.key"))
+	key, err := readOptional(filepath.Join(dir, "tls.key"))
 	if err != nil {
 		return nil, fmt.Errorf("read the key of the client certificate for etcd: %w", err)
 	}

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -8,6 +9,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
@@ -33,6 +35,12 @@ func (a *Agent) inspectMember(t task.Task) (*task.MemberData, error) {
 	if err != nil {
 		return nil, memberDataError(err)
 	}
+	if found.Revision > 0 { // otherwise etcd has locked the database
+		facts, err := database.InspectHeader(memberdata.DatabasePath(dir))
+		if err = cmp.Or(err, checkVersion(facts, t.EtcdVersion)); errors.Is(err, errTooNew) {
+			return nil, fmt.Errorf("%w: set spec.version to that minor version", err)
+		}
+	}
 	a.Log.Info("read the member's data directory", "claim", t.Location.PVC.ClaimName,
 		"term", found.Term, "index", found.Index, "revision", found.Revision)
 	return &found, nil
@@ -41,6 +49,9 @@ func (a *Agent) inspectMember(t task.Task) (*task.MemberData, error) {
 func memberDataError(err error) error {
 	if errors.Is(err, memberdata.ErrDamaged) {
 		return withReason(task.SnapshotDamaged, err)
+	}
+	if errors.As(err, new(taskError)) {
+		return err
 	}
 	return scratchError(err)
 }
@@ -52,15 +63,11 @@ func (a *Agent) copyMember(ctx context.Context, t task.Task) error {
 		a.Log.Info("the member's data directory is not copied, because etcd has data already", "dataDir", t.DataDir)
 		return nil
 	}
-	from, err := a.memberDir(t)
-	if err != nil {
-		return err
-	}
 	temporary := t.File + ".tmp"
 	if err := errors.Join(os.RemoveAll(temporary), os.RemoveAll(t.File)); err != nil {
 		return scratchError(fmt.Errorf("prepare the scratch directory: %w", err))
 	}
-	if err := memberdata.Copy(ctx, from, temporary); err != nil {
+	if err := a.copyData(ctx, t, temporary); err != nil {
 		return memberDataError(err)
 	}
 	if err := a.setAccess(t, memberdata.DatabasePath(temporary)); err != nil {
@@ -69,8 +76,39 @@ func (a *Agent) copyMember(ctx context.Context, t task.Task) error {
 	if err := os.Rename(temporary, t.File); err != nil {
 		return scratchError(fmt.Errorf("rename the copy of the member's data directory: %w", err))
 	}
-	a.Log.Info("copied the member's data directory", "claim", t.Location.PVC.ClaimName, "to", t.File)
+	a.Log.Info("copied the member's data directory", "to", t.File)
 	return nil
+}
+
+func (a *Agent) copyData(ctx context.Context, t task.Task, to string) error {
+	if !t.FromSender { // an earlier operator has created the member
+		from, err := a.memberDir(t)
+		if err != nil {
+			return err
+		}
+		return memberdata.Copy(ctx, from, to)
+	}
+	data, err := sender{agent: a}.Read(ctx)
+	if err != nil {
+		return err
+	}
+	defer data.Close()
+	return memberdata.Unpack(data, to)
+}
+
+// sharedDirectory matches the data directory of a member that has its own subdirectory on a volume.
+var sharedDirectory = regexp.MustCompile(`^member-[0-9]+/data$`)
+
+// sweep deletes an unused data directory. That may be the root of the volume, so it deletes only what etcd keeps there.
+func (a *Agent) sweep(t task.Task) error {
+	dir, err := a.memberDir(t)
+	if err != nil {
+		return err
+	}
+	if sharedDirectory.MatchString(t.Location.PVC.SubPath) {
+		return os.RemoveAll(filepath.Dir(dir))
+	}
+	return os.RemoveAll(filepath.Join(dir, "member"))
 }
 
 // setAccess changes authentication in a database as t.Access says: it turns authentication off, sets the password of root, or does

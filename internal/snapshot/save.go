@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"strconv"
 	"time"
 
@@ -145,8 +146,8 @@ func (a *Agent) storeStream(
 	return transfer{size: body.size, stored: *stored, checksum: sent.Sum()}, nil
 }
 
-// streamReader gives errors of a member's snapshot stream the reason StreamBroken.
-type streamReader struct{ from *etcd.Snapshot }
+// streamReader gives errors of a stream from another Pod the reason StreamBroken.
+type streamReader struct{ from io.Reader }
 
 func (b streamReader) Read(p []byte) (int, error) {
 	n, err := b.from.Read(p)

@@ -96,6 +96,9 @@ func (s *clusterState) readMembers(ctx context.Context, from client.Reader) erro
 			}
 		}
 	}
+	if name := resource.SuccessorName(s.cluster); name != "" && s.findMember(name) == nil { // so does the first new member of a recovery
+		s.members = append(s.members, &member{name: name})
+	}
 	for i := range s.pods {
 		if m := s.findMember(s.pods[i].Name); m != nil {
 			m.pod = &s.pods[i]

@@ -25,6 +25,9 @@ var (
 // createInitialMember creates the EtcdMember for a name in status.initialMembers, the members that form the cluster. The name is derived
 // from the member's ordinal, so the ordinal is found by trying all that were given out.
 func (r *Reconciler) createInitialMember(ctx context.Context, s *observe.State, name string) error {
+	if resource.IsFormingAgain(s.Cluster) {
+		return r.createSuccessorMember(ctx, s)
+	}
 	intent := resource.MemberIntent{InitialMember: true, Restore: s.Restore}
 	if resource.StartsWithData(s.Cluster) && intent.Restore == nil {
 		return fmt.Errorf("create initial member %s: %w", name, errNoSnapshot)
@@ -112,10 +115,12 @@ func (r *Reconciler) patchMember(ctx context.Context, m *v1alpha2.EtcdMember, ch
 	return nil
 }
 
-// grantEmptyStart records that the member may start once on an empty volume.
-func (r *Reconciler) grantEmptyStart(ctx context.Context, m *observe.Member) error {
+// grantEmptyStart records that the member may start once on an empty volume. The first member of a recovery has done that already.
+func (r *Reconciler) grantEmptyStart(ctx context.Context, s *observe.State, m *observe.Member) error {
 	return r.patchMemberStatus(ctx, m, func(st *v1alpha2.EtcdMemberStatus) {
-		st.Grant = &v1alpha2.StartGrant{State: v1alpha2.GrantOpen}
+		if st.Grant = (&v1alpha2.StartGrant{State: v1alpha2.GrantOpen}); m.Object.Name == resource.SuccessorName(s.Cluster) {
+			st.Grant = s.Cluster.Status.Recovery.Successor.Grant
+		}
 	})
 }
 

@@ -48,7 +48,8 @@ type Reconciler struct {
 	PlatformUserIDs               bool            // Pods get no user and group IDs, so that the platform assigns them
 	Proxy                         []corev1.EnvVar // variables that name the proxy to the store of snapshots
 
-	moves moves
+	moves     moves
+	sightings sightings
 }
 
 // +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdclusters,verbs=get;list;watch;patch
@@ -69,6 +70,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	state, observed, err := r.Observer.Observe(ctx, req.NamespacedName)
 	if apierrors.IsNotFound(err) {
 		r.Meter.Forget(req.NamespacedName)
+		r.sightings.forget(req.NamespacedName)
 		return reconcile.Result{}, nil
 	}
 	if err != nil {

@@ -28,6 +28,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, observe
 	}
 	before := s.Cluster.DeepCopy()
 	s.Cluster.Status = buildStatus(s, observed, d, r.Now())
+	r.sightings.record(s, s.Cluster.Status.Members)
 	r.setRisks(ctx, s, observed)
 	if equality.Semantic.DeepEqual(before.Status, s.Cluster.Status) {
 		return nil
@@ -128,9 +129,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 		st.LastProgressTime = &metav1.Time{Time: now.Truncate(time.Second)}
 	}
 	setConditions(&st, observed, d, conditions)
-	st.HighestRevision = highestRevision(s, old.HighestRevision)
-	st.Recovery = recoveryProgress(&st, observed, metav1.NewTime(now.Truncate(time.Second)))
-	st.QuorumLoss = quorumLoss(s, observed, d, &st, metav1.NewTime(now))
+	setRecovery(s, observed, d, &st, conditions)
 	correctFutureTimes(&st, metav1.NewTime(now))
 	return st
 }

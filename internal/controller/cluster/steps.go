@@ -65,14 +65,36 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 		return r.recordRecovery(ctx, s, step)
 	case plan.ReadData:
 		return r.readData(ctx, s, step.Source)
-	case plan.EndReading:
-		return r.endReading(ctx, s, step.Pod)
+	case plan.DeleteLeftover:
+		return r.deleteLeftover(ctx, s.FindLeftover(plan.Leftover(step)))
+	case plan.NameSuccessor:
+		return r.nameSuccessor(ctx, s, step.Beside)
+	case plan.CreateSuccessorVolume:
+		return r.createSuccessorVolume(ctx, s)
+	case plan.CreateSuccessorPod:
+		return r.createSuccessorPod(ctx, s, step.Source)
+	case plan.RecordSuccessor:
+		return r.recordSuccessor(ctx, s)
+	case plan.ConnectSuccessor:
+		return r.connectSuccessor(ctx, s, step.Source)
+	case plan.SavePresentData:
+		return r.createOnce(ctx, s.RestoreSnapshot())
+	case plan.BeginStop:
+		return r.beginStop(ctx, s)
 	case plan.ChooseData:
 		return r.chooseData(ctx, s, step.Source)
 	case plan.RetireMember:
 		return r.retireMember(ctx, s, step.Name)
 	case plan.FormAgain:
 		return r.formAgain(ctx, s)
+	case plan.RecordReuse:
+		return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) { recovery.ReusesVolumes = true })
+	case plan.CreateHeir:
+		return r.createMember(ctx, s, resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Bequest: s.FindClaim(step.Volume)})
+	case plan.SweepData:
+		return r.createAtVolume(ctx, s, resource.Sweeper(s.Cluster, step.Volume, step.Directory, r.agentIntent()))
+	case plan.ForgetData:
+		return r.forgetData(ctx, s, step)
 
 	case plan.RecordTakeOver:
 		return r.recordTakeOver(ctx, s, v1alpha2.TakeOverPhase(step.Phase))
@@ -85,7 +107,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 	case plan.RecordMember:
 		return r.recordMember(ctx, s.Find(step.Member.Name), step)
 	case plan.GrantEmptyStart:
-		return r.grantEmptyStart(ctx, s.Find(step.Member.Name))
+		return r.grantEmptyStart(ctx, s, s.Find(step.Member.Name))
 	case plan.AdmitMember:
 		return r.admitMember(ctx, s, step.Member)
 	case plan.MarkLeaving:
@@ -116,11 +138,11 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 	case plan.RestoreRecord:
 		return r.restoreRecord(ctx, s.Find(step.Name))
 	case plan.SetAside:
-		return r.setAside(ctx, findClaim(s.Orphans, hasName(step.Volume)))
+		return r.setAside(ctx, s, s.FindClaim(step.Volume))
 	case plan.SetVolumeRetention:
 		return r.setRetention(ctx, s, step)
 	case plan.DropVolume:
-		return r.deleteVolume(ctx, findClaim(s.SetAside, hasName(step.Volume)))
+		return r.deleteVolume(ctx, s.FindClaim(step.Volume))
 
 	// etcd.
 	case plan.AddLearner:

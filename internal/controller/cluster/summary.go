@@ -29,6 +29,9 @@ func memberSummaries(s *observe.State, observed plan.Cluster, old []v1alpha2.Mem
 		if j := slices.IndexFunc(old, func(o v1alpha2.MemberSummary) bool { return o.Name == p.Name }); j >= 0 {
 			before = old[j]
 		}
+		if before.Healthy || !p.Healthy { // a member that has recovered gets a new time
+			out[i].CurrentAt = before.CurrentAt
+		}
 		out[i].VolumeSize = volumeCapacity(m)
 		out[i].UnhealthySince = unhealthySince(p, before.UnhealthySince, now)
 		out[i].MissedSince = unheardSince(m, p, before.MissedSince, now)

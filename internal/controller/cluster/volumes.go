@@ -22,10 +22,6 @@ func findClaim(claims []*corev1.PersistentVolumeClaim, matches func(*corev1.Pers
 	return claims[slices.IndexFunc(claims, matches)]
 }
 
-func hasName(name string) func(*corev1.PersistentVolumeClaim) bool {
-	return func(c *corev1.PersistentVolumeClaim) bool { return c.Name == name }
-}
-
 // adoptVolume creates a deleted EtcdMember again for its existing volume, under its old name. etcd's --initial-cluster only needs an entry
 // for the member itself, because etcd ignores the others if the member has data.
 func (r *Reconciler) adoptVolume(ctx context.Context, s *observe.State, name string) error {
@@ -38,9 +34,14 @@ func (r *Reconciler) adoptVolume(ctx context.Context, s *observe.State, name str
 
 // setAside marks a volume that no member uses and that the cluster does not need. It is kept for a while, so that users can recover its
 // data, and then deleted.
-func (r *Reconciler) setAside(ctx context.Context, claim *corev1.PersistentVolumeClaim) error {
+func (r *Reconciler) setAside(ctx context.Context, s *observe.State, claim *corev1.PersistentVolumeClaim) error {
 	changed := claim.DeepCopy()
-	resource.SetAside(changed, "Orphaned", r.Now())
+	reason := "Orphaned"
+	if recovery := resource.ActiveRecovery(s.Cluster); recovery != nil && resource.IsFinal(recovery) { // it may have been a voter's
+		reason = v1alpha2.SetAsideRecovered
+	}
+	resource.SetAside(changed, reason, r.Now())
+	changed.Annotations[v1alpha2.AnnotationClusterToken] = s.Cluster.Status.ClusterToken
 	if err := r.Client.Patch(ctx, changed, client.MergeFromWithOptions(claim, client.MergeFromWithOptimisticLock{})); err != nil {
 		return fmt.Errorf("set aside volume %s: %w", claim.Name, err)
 	}
@@ -49,13 +50,7 @@ func (r *Reconciler) setAside(ctx context.Context, claim *corev1.PersistentVolum
 
 // setRetention sets or removes the owner of a volume, so that it is deleted with the cluster or retained.
 func (r *Reconciler) setRetention(ctx context.Context, s *observe.State, step plan.SetVolumeRetention) error {
-	claims := slices.Clone(s.SetAside)
-	for _, m := range s.Members {
-		if m.Claim != nil {
-			claims = append(claims, m.Claim)
-		}
-	}
-	claim := findClaim(claims, hasName(step.Volume))
+	claim := s.FindClaim(step.Volume)
 	changed := claim.DeepCopy()
 	for _, m := range s.Members {
 		if m.Claim == claim && resource.IsInherited(m.Object) {

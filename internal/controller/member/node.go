@@ -312,5 +312,5 @@ func matchesRequirements(wanted []corev1.NodeSelectorRequirement, have labels.Se
 
 func isDeclaredOff(c *v1alpha2.EtcdCluster, node string) bool {
 	nodesOff, _ := resource.RecoveryConsent(c)
-	return slices.Contains(nodesOff, node)
+	return slices.Contains(nodesOff, node) && c.Status.Recovery.Phase != v1alpha2.RecoveryChecking // which stops no member
 }

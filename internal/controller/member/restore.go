@@ -16,7 +16,7 @@ import (
 // isRestoring reports whether the member gets its initial data from a snapshot. Once the cluster has formed, no member restores any
 // more.
 func (s *memberState) isRestoring() bool {
-	return s.cluster != nil && s.cluster.Status.ClusterID == "" && s.member.Spec.Bootstrap && s.member.Spec.Restore != nil
+	return s.cluster != nil && s.cluster.Status.ClusterID == "" && resource.NeedsRestore(s.member)
 }
 
 // readFetchInputs records in s.missingSource which objects and keys for fetching the snapshot are missing. It reads from the API server,

@@ -123,13 +123,12 @@ func (s *memberState) planObjects() plan.MemberObjects {
 		Recorded:         m.Status.Incarnation != nil,
 		Admitted:         m.Spec.InitialCluster != "",
 		ShouldPause:      m.Spec.Dormant,
-		DataGivenUp:      s.cluster != nil && resource.GivesUpData(s.cluster, m),
 		Adopted:          resource.IsAdopted(m),
 		RemovalConfirmed: m.Spec.Removal != nil && m.Spec.Removal.Confirmed,
 		KeepVolume:       s.keepsVolume(),
 		GrantOpen:        m.Status.Grant != nil && m.Status.Grant.State == v1alpha2.GrantOpen,
 		GrantUsed:        s.grantUsed(),
-		NeverStarted:     s.neverStarted,
+		NeverStarted:     s.neverStarted && (m.Spec.Restore == nil || !m.Spec.Restore.Prepared),
 		MissingMounts:    strings.Join(s.missingMounts, ", "),
 		Restoring:        s.isRestoring(),
 		MissingSource:    strings.Join(s.missingSource, ", "),
@@ -141,11 +140,11 @@ func (s *memberState) planObjects() plan.MemberObjects {
 	}
 }
 
-// keepsVolume reports whether the volume stays when the member is removed: the removal asks for that, or the claim is a copy, such as a
-// backup tool restores.
+// keepsVolume reports whether the volume stays when the member is removed: the removal asks for that, the volume has the data of an
+// earlier member, or the claim is a copy, such as a backup tool restores.
 func (s *memberState) keepsVolume() bool {
 	removal := s.member.Spec.Removal
-	return removal != nil && (removal.KeepVolume || s.claim != nil && resource.IsCopy(s.claim))
+	return removal != nil && (removal.KeepVolume || s.claim != nil && (resource.IsCopy(s.claim) || resource.HasPreviousData(s.claim)))
 }
 
 func (s *memberState) planVolume() plan.MemberVolume {
@@ -161,6 +160,7 @@ func (s *memberState) planVolume() plan.MemberVolume {
 	p.Known = string(c.UID) == s.recordedVolumeUID()
 	p.Lost = c.Status.Phase == corev1.ClaimLost
 	p.SetAside = resource.IsAside(c)
+	p.Bequeathed = resource.AwaitsHandOver(m, c)
 	p.Labelled = resource.IsMarked(m, c) || s.labelsRefused[plan.LabelVolume] != ""
 	p.NeedsExpansion = s.volumeSize().Unasked()
 	return p
@@ -175,11 +175,11 @@ func (s *memberState) planPod() plan.MemberPod {
 	p.Exists = true
 	p.Ours = s.ownsPod()
 	p.OfPreviousMember = !p.Ours && s.previousOwnsPod()
-	p.Orphaned = !p.Ours && s.claim != nil && s.ownsClaim() && isEtcdRunning(pod) && resource.IsOrphaned(m, pod, s.claim.UID)
+	p.Orphaned = resource.IsPreparedFor(m, pod) || s.ownsClaim() && isEtcdRunning(pod) && resource.IsOrphaned(m, pod, s.claim.UID)
 	p.NodeDead = s.placement.isNodeDead()
 	p.NodeDown = s.placement.state == nodeDown
 	p.Deleting = !pod.DeletionTimestamp.IsZero()
-	p.Ended = pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded
+	p.Ended = resource.HasEnded(pod)
 	p.Gated = resource.IsGated(pod)
 	p.HasGrant = resource.HoldsGrant(pod)
 	p.UsedGrant = s.grantUsed() && m.Status.Grant.PodUID == string(pod.UID)

@@ -32,7 +32,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *memberState, next plan.Me
 		})
 	case plan.ReopenGrant:
 		return r.recordGrant(ctx, m, v1alpha2.StartGrant{State: v1alpha2.GrantOpen})
-	case plan.ReleasePod, plan.AdoptPod, plan.LabelPod, plan.LabelVolume, plan.SetVolumeAside, plan.ExpandVolume:
+	case plan.ReleasePod, plan.AdoptPod, plan.LabelPod, plan.LabelVolume, plan.TakeOverVolume, plan.SetVolumeAside, plan.ExpandVolume:
 		return r.changeObject(ctx, s, next.Step)
 	default:
 		return r.removeObject(ctx, s, next)
@@ -72,10 +72,13 @@ func (r *Reconciler) changeObject(ctx context.Context, s *memberState, step plan
 	case plan.LabelPod:
 		wanted := s.refreshedPod()
 		return r.patchObject(ctx, s.pod, func(o client.Object) { resource.RefreshPod(wanted, o) })
+	case plan.TakeOverVolume:
+		return r.patchObject(ctx, s.claim, func(o client.Object) { resource.HandOver(s.member, o.(*corev1.PersistentVolumeClaim)) })
 	case plan.SetVolumeAside:
 		return r.patchObject(ctx, s.claim, func(o client.Object) {
 			resource.SetAside(o, s.member.Spec.Removal.Reason, r.Now())
-			if f := s.member.Status.Failure; f != nil && f.EmptyVolumeUID == string(o.GetUID()) {
+			o.GetAnnotations()[v1alpha2.AnnotationClusterToken] = s.member.Spec.ClusterToken
+			if f := s.member.Status.Failure; f != nil && f.EmptyVolumeUID == string(o.GetUID()) && !resource.HasPreviousData(o) {
 				resource.MarkEmpty(o)
 			}
 		})

@@ -125,6 +125,9 @@ func restoreOf(c *v1alpha2.EtcdCluster) *v1alpha2.RestoreSpec {
 		if r.Restore != nil && r.Restore.Snapshot != "" { // the operator has chosen the last snapshot, because no volume is usable
 			spec.SnapshotRef = &corev1.LocalObjectReference{Name: r.Restore.Snapshot}
 		}
+		if r.Restore == nil && r.Data != nil && r.Data.Kind == v1alpha2.DataInSnapshot && spec.Source == nil { // or it plans to
+			spec.SnapshotRef = &corev1.LocalObjectReference{Name: r.Data.Name}
+		}
 		return spec
 	}
 	if c.Spec.Bootstrap == nil || c.Status.ClusterID != "" {

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // LastSnapshotReconciler maintains status.lastSnapshot of the clusters, and the metrics of their snapshots.
@@ -63,16 +64,8 @@ func newestSnapshots(c *v1alpha2.EtcdCluster, all []v1alpha2.EtcdSnapshot) (last
 
 // countsForCluster reports whether a snapshot is complete, not being deleted, and of this cluster, not of a previous one with its name.
 func countsForCluster(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) bool {
-	a := s.Status.Artifact
-	if s.Spec.ClusterRef.Name != c.Name || s.Status.Phase != v1alpha2.SnapshotComplete || a == nil || s.Status.CompletedAt == nil ||
-		!s.DeletionTimestamp.IsZero() {
-		return false
-	}
-	if a.ClusterID != "" && c.Status.ClusterID != "" {
-		recovered := c.Status.Recovery // a recovery changes the cluster ID, but earlier snapshots still count
-		return a.ClusterID == c.Status.ClusterID || recovered != nil && a.ClusterID == recovered.PreviousClusterID
-	}
-	return !s.Status.CompletedAt.Before(&c.CreationTimestamp)
+	return s.Spec.ClusterRef.Name == c.Name && s.Status.Phase == v1alpha2.SnapshotComplete && s.DeletionTimestamp.IsZero() &&
+		resource.IsAncestor(c, s)
 }
 
 // isNewer compares revisions, which do not depend on clocks. For equal revisions, the time of completion decides, and then the name.

@@ -29,6 +29,7 @@ var errNoLog = fmt.Errorf("%w: the data directory has no write-ahead log of etcd
 type logEnd struct {
 	clusterID, memberID, term, index uint64
 	writtenAt                        time.Time
+	bytes                            int64
 	files                            int // how many files of the log were read
 }
 
@@ -56,6 +57,7 @@ func readLog(dir string) (end logEnd, err error) {
 			return logEnd{}, err
 		}
 		parts[i], end.writtenAt = fileutil.NewFileReader(file), info.ModTime()
+		end.bytes += info.Size()
 	}
 	if err := checkLog(dir); err != nil {
 		return logEnd{}, err

@@ -25,6 +25,12 @@ const (
 	Inspect Kind = "inspect"
 	// Verify restores a stored snapshot into a temporary member, and compares the data.
 	Verify Kind = "drill"
+	// Send offers a snapshot or the data directory of a member, on a volume, to a Fetch in another Pod.
+	Send Kind = "send"
+	// Reach waits until that Pod answers.
+	Reach Kind = "reach"
+	// Sweep deletes a data directory that no member uses.
+	Sweep Kind = "sweep"
 )
 
 // Task is the argument of "etcd-operator snapshot <kind> --task=<JSON>". It contains no secrets.
@@ -42,6 +48,12 @@ type Task struct {
 	Access v1alpha2.RestoredAccess `json:"access,omitempty"`
 	// Upload is the name of the file that a user uploads for Fetch. Then Location is empty.
 	Upload string `json:"upload,omitempty"`
+	// FromSender means that Fetch gets the data of Location from the Sender in the file SenderPath.
+	FromSender bool `json:"fromSender,omitempty"`
+	// Sender is the name and the address under which Send offers the data.
+	Sender Sender `json:"sender,omitzero"`
+	// Quota is the size in bytes from which etcd would take no writes. Fetch refuses such a snapshot. 0 accepts any.
+	Quota int64 `json:"quota,omitempty"`
 	// Exact means that Location is the exact place, also for Save.
 	Exact       bool                         `json:"exact,omitempty"`
 	Compression v1alpha2.SnapshotCompression `json:"compression,omitempty"`
@@ -50,7 +62,8 @@ type Task struct {
 	Adopt bool `json:"adopt,omitempty"`
 	// OriginalUID is the UID of that EtcdSnapshot, empty if it is unknown.
 	OriginalUID string `json:"originalUID,omitempty"`
-	// Endpoints are the members that can provide the snapshot. The agent prefers a healthy follower.
+	// Endpoints are the members that can provide the snapshot. Save prefers a healthy follower. For Fetch, it is one
+	// member that has survived a loss of quorum, and Location is empty.
 	Endpoints []Endpoint `json:"endpoints,omitempty"`
 	// ClusterID is the expected cluster ID of the members, in hexadecimal; empty if it is unknown.
 	ClusterID string `json:"clusterID,omitempty"`
@@ -77,6 +90,14 @@ func (t Task) Encode() (string, error) {
 	return strings.ReplaceAll(string(text), "$", `\u0024`), nil
 }
 
+// Sender is a Pod that sends the data of a volume.
+type Sender struct {
+	Name    string `json:"name"`
+	Address string `json:"address"`          // host and port
+	Source  string `json:"source,omitempty"` // name of the data
+	InUse   bool   `json:"inUse,omitempty"`  // a member may still write to the data, so it must not be fetched yet
+}
+
 // Endpoint is the client endpoint of a member.
 type Endpoint struct {
 	Member string `json:"member"`
@@ -97,6 +118,11 @@ const (
 	EtcdTLSRoot = "/etcd-tls"
 	// StoreCARoot contains ca.crt to verify the S3 store.
 	StoreCARoot = "/store-ca"
+	// TransferTLSRoot contains the certificate of both ends of a Send, which is for SenderHost.
+	TransferTLSRoot = "/transfer-tls"
+	SenderHost      = "sender"
+	// SenderPath is a file with a Sender as JSON. It is empty until the operator names one.
+	SenderPath = "/run/recovery/sender"
 	// EnvEtcdUser and EnvEtcdPassword are the variables with the credentials for etcd.
 	EnvEtcdUser     = "ETCD_USER"
 	EnvEtcdPassword = "ETCD_PASSWORD"
@@ -182,12 +208,14 @@ type Report struct {
 
 // MemberData is what the data directory of a member contains.
 type MemberData struct {
-	ClusterID string    `json:"clusterID"` // in hexadecimal
-	MemberID  string    `json:"memberID"`  // in hexadecimal
-	Term      uint64    `json:"term"`      // of the last entry in the log
-	Index     uint64    `json:"index"`     // of the last entry in the log
-	Revision  int64     `json:"revision"`  // newest revision, or a little more; 0 while etcd runs
-	WrittenAt time.Time `json:"writtenAt"` // when the log was last written
+	ClusterID string    `json:"clusterID"`          // in hexadecimal
+	MemberID  string    `json:"memberID"`           // in hexadecimal
+	Term      uint64    `json:"term"`               // of the last entry in the log
+	Index     uint64    `json:"index"`              // of the last entry in the log
+	Revision  int64     `json:"revision"`           // newest revision, or a little more; 0 while etcd runs
+	WrittenAt time.Time `json:"writtenAt"`          // when the log was last written; etcd also writes it when it starts or stops
+	Bytes     int64     `json:"bytes,omitempty"`    // size of the database
+	LogBytes  int64     `json:"logBytes,omitempty"` // size of the log
 }
 
 // A termination message has at most maxReport bytes. maxMessage leaves room for the rest of the report.

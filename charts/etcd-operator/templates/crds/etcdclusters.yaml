@@ -3624,6 +3624,10 @@ spec:
                           restored cluster begins.
                         format: int64
                         type: integer
+                      prepared:
+                        description: Prepared is true if a recovery has restored the
+                          data before the member was created.
+                        type: boolean
                       revisionBump:
                         description: |-
                           RevisionBump is added to the revision of the snapshot, and all earlier revisions are marked as compacted. 0 keeps
@@ -3771,8 +3775,7 @@ spec:
                           with the previous data. It is unset if it has its own.
                         type: string
                       grant:
-                        description: Grant names its Pod and the volume with its data,
-                          from the phase Forming on.
+                        description: Grant names its Pod and the volume with its data.
                         properties:
                           podUID:
                             description: PodUID is the UID of the Pod that the grant

@@ -1512,6 +1512,10 @@ spec:
                       cluster begins.
                     format: int64
                     type: integer
+                  prepared:
+                    description: Prepared is true if a recovery has restored the data
+                      before the member was created.
+                    type: boolean
                   revisionBump:
                     description: |-
                       RevisionBump is added to the revision of the snapshot, and all earlier revisions are marked as compacted. 0 keeps

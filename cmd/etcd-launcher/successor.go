@@ -1,0 +1,37 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os/signal"
+	"syscall"
+)
+
+// startSuccessor runs a container of the first new member of a recovery: one of its checks, or etcd after the release.
+func startSuccessor(o options) error {
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
+	defer stop()
+	if o.check == "" {
+		if !o.successor.AwaitRelease(ctx) {
+			return nil
+		}
+		stop()
+		return start(o)
+	}
+	if o.successor.IsReleased() {
+		return nil
+	}
+	if err := o.launcher.Admit(); err != nil {
+		return err
+	}
+	if err := o.hosts.Write(""); err != nil { // DNS does not know the member's name yet
+		return err
+	}
+	switch o.check {
+	case "settings":
+		return o.successor.CheckSettings(ctx, o.launcher.Volume, o.snapshot, o.command)
+	case "data":
+		return o.successor.CheckData(ctx, o.launcher, o.snapshot, o.command)
+	}
+	return fmt.Errorf("unknown check %q: --check must be settings or data", o.check)
+}

@@ -1,0 +1,206 @@
+package cluster
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/pki"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// This file has the steps for the Pods and volumes of a recovery.
+
+// +kubebuilder:rbac:groups="",resources=pods;persistentvolumeclaims,verbs=create;patch;delete
+// +kubebuilder:rbac:groups="",resources=secrets,verbs=get;create
+
+// revisionGap is added to the highest revision that the operator has seen, so that clients never see revisions go back after a recovery.
+// The cluster may have had more writes since, but not a billion.
+const revisionGap = 1_000_000_000
+
+var errIncompleteSecret = errors.New("the Secret lacks keys")
+
+func (r *Reconciler) nameSuccessor(ctx context.Context, s *observe.State, beside string) error {
+	next := &v1alpha2.RecoverySuccessor{Ordinal: s.LastOrdinal + 1, Since: metav1.NewTime(r.Now()), Beside: beside}
+	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
+		if before := st.Recovery.Successor; before != nil && before.Beside != "" && beside != "" {
+			next.Tried = append(slices.Clone(before.Tried), before.Beside)
+		}
+		st.LastOrdinal, st.Recovery.Successor = next.Ordinal, next
+	})
+}
+
+// createSuccessorVolume creates the claim of the successor. On a shared volume, it records the successor's directory as unused instead, so
+// that the directory is deleted if the recovery fails.
+func (r *Reconciler) createSuccessorVolume(ctx context.Context, s *observe.State) error {
+	record := s.Cluster.Status.Recovery.Successor
+	if record.Beside == "" {
+		return r.createOnce(ctx, resource.SuccessorClaim(s.Cluster))
+	}
+	claim := s.SuccessorClaim()
+	own := resource.UnusedData{Directory: resource.SharedDirectory(record.Ordinal)}
+	return r.recordUnusedData(ctx, claim, append(resource.UnusedDataOf(claim), own))
+}
+
+func (r *Reconciler) createSuccessorPod(ctx context.Context, s *observe.State, name string) error {
+	source, m := s.FindRecoverySource(name), s.SuccessorMember()
+	restore := source.Restore.DeepCopy()
+	m.Spec.Restore, restore.Prepared, restore.RevisionBump = restore, true, revisionGap
+	restore.MinRevision = max(s.Cluster.Status.HighestRevision+revisionGap, plan.RevisionFloor(r.Now()))
+	p := resource.SuccessorPlan{Member: m.Spec, Source: name}
+	restore.Access, p.Root = s.RestoredAccess(restore)
+	in := resource.SuccessorIntent{Bytes: source.Bytes, PodIntent: resource.PodIntent{
+		OperatorImage: r.OperatorImage, EtcdRepository: r.EtcdRepository, PlatformUserIDs: r.PlatformUserIDs, Proxy: r.Proxy,
+	}}
+	for _, other := range s.RecoverySources { // another volume may turn out to be the newest
+		if other == source || other.Kind == plan.OnVolume && source.Kind == plan.OnVolume {
+			in.CopyBytes = max(in.CopyBytes, other.Bytes+other.LogBytes)
+		}
+	}
+	if claim := s.SuccessorClaim(); claim != nil {
+		in.VolumeUID = claim.UID
+	}
+	switch source.Kind {
+	case plan.OnVolume:
+		p.Source = ""
+	case plan.InMember:
+		in.Survivor, in.Proxy = resource.SurvivorAccess(s.Cluster, s.Find(source.Member).Object), nil
+	case plan.InSnapshot:
+		if err := r.checkStoreAccess(ctx, m); err != nil {
+			return err
+		}
+	}
+	return r.createAtVolume(ctx, s, resource.SuccessorPod(s.Cluster, p, in))
+}
+
+// checkStoreAccess returns an error if the objects for fetching the snapshot of m are missing or incomplete.
+func (r *Reconciler) checkStoreAccess(ctx context.Context, m *v1alpha2.EtcdMember) error {
+	for _, o := range resource.StoreNeeds(m) {
+		if err := r.Observer.Live.Get(ctx, client.ObjectKeyFromObject(o), o); err != nil {
+			return fmt.Errorf("get access to the snapshot: %w", err)
+		}
+		if secret, is := o.(*corev1.Secret); is && len(resource.StoreLacks(m, secret)) > 0 {
+			return fmt.Errorf("read %s: %w: %s", secret.Name, errIncompleteSecret, strings.Join(resource.StoreLacks(m, secret), ", "))
+		}
+	}
+	return nil
+}
+
+func (r *Reconciler) recordSuccessor(ctx context.Context, s *observe.State) error {
+	pod := s.SuccessorPod()
+	grant := &v1alpha2.StartGrant{State: v1alpha2.GrantUsed, PodUID: string(pod.UID), VolumeUID: string(pod.UID)}
+	if len(resource.ClaimsOf(pod)) > 0 {
+		grant.VolumeUID = string(s.SuccessorClaim().UID)
+	}
+	return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) { recovery.Successor.Grant = grant })
+}
+
+func (r *Reconciler) connectSuccessor(ctx context.Context, s *observe.State, source string) error {
+	pod := s.SuccessorPod().DeepCopy()
+	resource.SetSender(pod, s.FindRecoverySource(source).Address)
+	if err := r.Client.Patch(ctx, pod, client.MergeFromWithOptions(s.SuccessorPod(), client.MergeFromWithOptimisticLock{})); err != nil {
+		return fmt.Errorf("annotate Pod %s: %w", pod.Name, err)
+	}
+	return nil
+}
+
+// createSuccessorMember creates the EtcdMember for the Pod of the successor. The member controller then adopts and releases that Pod.
+func (r *Reconciler) createSuccessorMember(ctx context.Context, s *observe.State) error {
+	given, _ := resource.SuccessorPlanOf(s.SuccessorPod())
+	m := s.SuccessorMember()
+	m.Spec = given.Member
+	return r.createOnce(ctx, m)
+}
+
+func (r *Reconciler) agentIntent() resource.AgentIntent {
+	return resource.AgentIntent{OperatorImage: r.OperatorImage, PlatformUserIDs: r.PlatformUserIDs}
+}
+
+// readData creates the Pod that reads a copy of the data on a volume.
+func (r *Reconciler) readData(ctx context.Context, s *observe.State, name string) error {
+	if resource.ActiveRecovery(s.Cluster) != nil {
+		if err := r.createTransferSecret(ctx, s.Cluster); err != nil {
+			return err
+		}
+	}
+	source := s.FindRecoverySource(name)
+	reader := resource.ReaderName(s.Cluster, name, source.InUse)
+	return r.createAtVolume(ctx, s, resource.Reader(s.Cluster, reader, source.Restore, r.agentIntent()))
+}
+
+// createTransferSecret creates the certificate for readers and successors, unless it exists. Its CA signs nothing else, and is forgotten.
+func (r *Reconciler) createTransferSecret(ctx context.Context, c *v1alpha2.EtcdCluster) error {
+	const life = 100 * 365 * 24 * time.Hour
+	secret := resource.TransferSecret(c)
+	if err := r.Observer.Live.Get(ctx, client.ObjectKeyFromObject(secret), &corev1.Secret{}); !apierrors.IsNotFound(err) {
+		return err
+	}
+	ca, err := pki.NewAuthority(pki.AuthorityRequest{Cluster: "transfer", Life: life, Now: r.Now(), Random: rand.Reader})
+	if err != nil {
+		return err
+	}
+	leaf, err := ca.Issue(pki.LeafRequest{
+		DNSNames: []string{task.SenderHost}, Usages: pki.PeerUsages(), Life: life, Now: r.Now(), Random: rand.Reader,
+	})
+	if err != nil {
+		return err
+	}
+	if secret.Data, err = leaf.Data(pki.NewBundle(ca.Certificate())); err != nil {
+		return err
+	}
+	return r.createOnce(ctx, secret)
+}
+
+// createAtVolume creates a Pod on the node where its volume is in use, if there is one.
+func (r *Reconciler) createAtVolume(ctx context.Context, s *observe.State, pod *corev1.Pod) error {
+	resource.FollowVolume(pod, s.VolumeUsers())
+	return r.createOnce(ctx, pod)
+}
+
+// createOnce creates an object that the observation did not find. If the name is taken nevertheless, that is an error.
+func (r *Reconciler) createOnce(ctx context.Context, o client.Object) error {
+	if err := r.Client.Create(ctx, o); err != nil {
+		return fmt.Errorf("create %s: %w", o.GetName(), err)
+	}
+	return nil
+}
+
+// deleteLeftover deletes a Pod or a volume of a recovery. It no longer waits for the node of a Pod that was deleted before.
+func (r *Reconciler) deleteLeftover(ctx context.Context, o client.Object) error {
+	options := []client.DeleteOption{client.Preconditions{UID: new(o.GetUID()), ResourceVersion: new(o.GetResourceVersion())}}
+	if options = append(options, client.GracePeriodSeconds(1)); o.GetDeletionTimestamp() != nil {
+		options = append(options, client.GracePeriodSeconds(0))
+	}
+	if err := r.Client.Delete(ctx, o, options...); client.IgnoreNotFound(err) != nil {
+		return fmt.Errorf("delete %s: %w", o.GetName(), err)
+	}
+	return nil
+}
+
+func (r *Reconciler) forgetData(ctx context.Context, s *observe.State, step plan.ForgetData) error {
+	claim := s.FindClaim(step.Volume)
+	isSwept := func(d resource.UnusedData) bool { return d.Directory == step.Directory }
+	return r.recordUnusedData(ctx, claim, slices.DeleteFunc(resource.UnusedDataOf(claim), isSwept))
+}
+
+func (r *Reconciler) recordUnusedData(ctx context.Context, claim *corev1.PersistentVolumeClaim, all []resource.UnusedData) error {
+	changed := claim.DeepCopy()
+	resource.SetUnusedData(changed, all)
+	if err := r.Client.Patch(ctx, changed, client.MergeFromWithOptions(claim, client.MergeFromWithOptimisticLock{})); err != nil {
+		return fmt.Errorf("annotate volume %s: %w", claim.Name, err)
+	}
+	return nil
+}

@@ -1,0 +1,131 @@
+package cluster
+
+import (
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// setRecovery sets the parts of the status that describe a loss of quorum and a recovery.
+func setRecovery(s *observe.State, observed plan.Cluster, d plan.Decision, st *v1alpha2.EtcdClusterStatus, conditions conditionWriter) {
+	now := metav1.NewTime(conditions.now.Truncate(time.Second))
+	st.HighestRevision = highestRevision(s, st.HighestRevision)
+	st.Recovery = recoveryProgress(st, observed, now)
+	if r, leader := st.Recovery, s.Leader(); r != nil && r.Phase == v1alpha2.RecoveryStopping && leader != nil && leader.Claim != nil {
+		r.LeaderVolume = leader.Claim.Name
+	}
+	st.QuorumLoss = quorumLoss(s, observed, d, st, now)
+	if v := plan.Recovering(observed, d); v.Reason != "" {
+		conditions.set(v1alpha2.ConditionRecovering, v.Holds, v.Reason, v.Message)
+	} else {
+		meta.RemoveStatusCondition(&st.Conditions, v1alpha2.ConditionRecovering)
+	}
+}
+
+// forgottenRecovery returns the value for status.recovery, which is usually the current one. If the whole status was lost, the recovery in
+// the spec may have happened already and must not run again. It is then recorded as failed, until a new token requests it.
+func forgottenRecovery(c *v1alpha2.EtcdCluster, now metav1.Time) *v1alpha2.RecoveryStatus {
+	asked := c.Spec.Recovery
+	if c.Status.ObservedGeneration != 0 || c.Status.Recovery != nil || asked == nil {
+		return c.Status.Recovery
+	}
+	return &v1alpha2.RecoveryStatus{
+		Request: *asked.DeepCopy(), Phase: v1alpha2.RecoveryFailed, StartedAt: now,
+		Message: "the status of the cluster was lost, so this recovery may have happened already; " +
+			"to run it, request it again with a new spec.recovery.token",
+	}
+}
+
+// recoveryProgress returns the recovery with its current phase, once the cluster has formed again.
+func recoveryProgress(st *v1alpha2.EtcdClusterStatus, observed plan.Cluster, now metav1.Time) *v1alpha2.RecoveryStatus {
+	r := st.Recovery
+	if r == nil || st.ClusterID == "" {
+		return r
+	}
+	switch r = r.DeepCopy(); {
+	case r.Phase == v1alpha2.RecoveryChecking, r.Phase == v1alpha2.RecoveryStopping:
+		r.ExpiresAt = resource.RecoveryDeadline(r, plan.ConsentTimeout, now.Time)
+	case r.Phase == v1alpha2.RecoveryForming:
+		r.Phase, r.ServingSince = v1alpha2.RecoveryGrowing, &now
+	case r.Phase == v1alpha2.RecoveryGrowing && observed.IsWhole():
+		r.Phase = v1alpha2.RecoveryComplete
+	}
+	return r
+}
+
+// revisionStep is the unit to which status.highestRevision is rounded up, so that the status is not written after every write to etcd.
+const revisionStep = 1_000_000
+
+func highestRevision(s *observe.State, before int64) int64 {
+	if now := s.Revision(); now > before {
+		return (now/revisionStep + 1) * revisionStep
+	}
+	return before
+}
+
+// quorumLossReasons are the reasons that the planner reports while the cluster has no quorum.
+var quorumLossReasons = []string{v1alpha2.ReasonQuorumLost, v1alpha2.ReasonClusterUnreachable}
+
+var remainingStates = map[plan.Remains]v1alpha2.RemainingState{
+	plan.Running: v1alpha2.MemberRunning, plan.Startable: v1alpha2.MemberStartable, plan.Gone: v1alpha2.MemberLost,
+}
+
+// quorumLoss returns status.quorumLoss, or nil if the quorum is not lost.
+func quorumLoss(
+	s *observe.State, observed plan.Cluster, d plan.Decision, st *v1alpha2.EtcdClusterStatus, now metav1.Time,
+) *v1alpha2.QuorumLossStatus {
+	active := resource.ActiveRecovery(s.Cluster)
+	if !isQuorumLost(observed, d, st) || active != nil && active.Phase != v1alpha2.RecoveryChecking {
+		return nil
+	}
+	loss := &v1alpha2.QuorumLossStatus{Since: now}
+	if st.QuorumLoss != nil {
+		loss = st.QuorumLoss.DeepCopy()
+	}
+	loss.Permanent, loss.Members = observed.IsQuorumGone(), nil
+	for _, m := range observed.Members {
+		if m.Role == plan.Voter {
+			loss.Members = append(loss.Members, v1alpha2.RemainingMember{
+				Name: m.Name, State: remainingStates[observed.RemainsOf(m)], Message: m.Problem,
+			})
+		}
+	}
+	_, number, isValid := resource.ParseRecoveryToken(loss.Token, s.Cluster.UID)
+	used := resource.LastRecoveryNumber(s.Cluster)
+	if active == nil && observed.Recovery.Phase != plan.RecoveryChecking { // a request has its own sources
+		isValid = setPlannedData(s, observed, loss) && number > used
+	}
+	if !isValid {
+		loss.Token = resource.RecoveryToken(resource.QuorumToken, s.Cluster.UID, max(now.Unix(), used+1, number+1))
+	}
+	return loss
+}
+
+func isQuorumLost(observed plan.Cluster, d plan.Decision, st *v1alpha2.EtcdClusterStatus) bool {
+	// The planner gives another reason while the members are just starting, and while it takes a step.
+	isReported := slices.Contains(quorumLossReasons, d.Reason) || st.QuorumLoss != nil && observed.Want > 0
+	return !observed.Recovery.HasStopped() && (observed.IsQuorumGone() || observed.HasLostQuorum() && isReported)
+}
+
+// setPlannedData sets the copies of the data, and reports whether a consent to the previous plan covers the new one.
+func setPlannedData(s *observe.State, observed plan.Cluster, loss *v1alpha2.QuorumLossStatus) bool {
+	shown := observe.PromiseOf(loss.Data)
+	planned, ok := observed.PlannedData()
+	if loss.Data, loss.Others = nil, nil; ok {
+		loss.Data = observe.DescribeData(planned, observed.Recovery.PromiseOf(planned).Complete)
+	}
+	for _, source := range observed.Recovery.Sources {
+		if source.Name != planned.Name {
+			loss.Others = append(loss.Others, *observe.DescribeData(source, false))
+		}
+	}
+	loss.Others = append(loss.Others, s.OtherSnapshots...)
+	return observed.Recovery.Keeps(shown, planned)
+}

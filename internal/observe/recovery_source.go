@@ -1,0 +1,302 @@
+package observe
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// RecoverySource is a copy of the data from which the cluster can form again.
+type RecoverySource struct {
+	plan.DataSource
+	Restore  *v1alpha2.MemberRestore // where the data is; nil if it cannot be used
+	Bytes    int64                   // size of its database; 0 if that is unknown
+	LogBytes int64                   // size of its write-ahead log
+	Address  task.Sender             // of the Pod that sends it
+
+	reader *corev1.Pod
+}
+
+// FindRecoverySource returns the copy of the data with this name. It panics if there is none.
+func (s *State) FindRecoverySource(name string) *RecoverySource {
+	return s.RecoverySources[slices.IndexFunc(s.RecoverySources, func(r *RecoverySource) bool { return r.Name == name })]
+}
+
+// readRecoverySources finds the copies of the data, if a recovery may need them.
+func (s *State) readRecoverySources(ctx context.Context, from client.Reader) (err error) {
+	r := resource.ActiveRecovery(s.Cluster)
+	if r == nil && (s.MemberList != nil || s.Cluster.Status.ClusterID == "") || resource.IsFormingAgain(s.Cluster) {
+		return nil
+	}
+	if err = s.ReadSnapshots(ctx, from); err == nil {
+		err = s.addSources(ctx, from, cmp.Or(r, &v1alpha2.RecoveryStatus{}))
+	}
+	for _, source := range s.RecoverySources {
+		s.findReader(source)
+	}
+	if apierrors.IsForbidden(err) { // a user of the plugin may not read snapshots
+		return nil
+	}
+	return err
+}
+
+func (s *State) addSources(ctx context.Context, from client.Reader, r *v1alpha2.RecoveryStatus) error {
+	switch request := r.Request; {
+	case r.Restore != nil && r.Data != nil:
+		s.addChosenData(r)
+	case request.SnapshotRef != nil:
+		return s.addNamedSnapshot(ctx, from, request.SnapshotRef.Name)
+	case request.Source != nil:
+		s.addSource(task.URI(*request.Source), plan.InSnapshot, &v1alpha2.MemberRestore{Source: task.Source(*request.Source)})
+	case request.Volumes != nil:
+		for _, name := range request.Volumes {
+			claim, directory, _ := strings.Cut(name, "/")
+			s.addVolume(name, claim, directory)
+		}
+	default:
+		s.addPresentData()
+		s.addSnapshots()
+	}
+	return nil
+}
+
+func (s *State) addSource(name string, kind plan.SourceKind, at *v1alpha2.MemberRestore) *RecoverySource {
+	source := &RecoverySource{DataSource: plan.DataSource{Name: name, Kind: kind}, Restore: at}
+	if kind != plan.OnVolume {
+		source.State = plan.Read
+	}
+	if at != nil && at.Artifact != nil {
+		source.Bytes = at.Artifact.SizeBytes
+	}
+	s.RecoverySources = append(s.RecoverySources, source)
+	return source
+}
+
+func (s *RecoverySource) reject(why string) { s.State, s.Why, s.Restore = plan.Unreadable, why, nil }
+
+// addChosenData adds the copy that the status records after the point of no return. The data of a running member is gone by then.
+func (s *State) addChosenData(r *v1alpha2.RecoveryStatus) {
+	switch at := r.Restore; {
+	case at.MemberData && at.Source.PVC != nil:
+		s.addVolume(r.Data.Name, at.Source.PVC.ClaimName, at.Source.PVC.SubPath)
+	case r.Data.Kind != v1alpha2.DataInMember:
+		s.addSource(r.Data.Name, plan.InSnapshot, at)
+	}
+}
+
+// addPresentData adds the data of the members, and the volumes without an EtcdMember. If no voter has any, it also adds the volume that the
+// last recovery used, if that still exists.
+func (s *State) addPresentData() {
+	for _, m := range s.Members {
+		switch {
+		case !hasPresentData(m):
+		case cannotPause(m):
+			s.addSurvivor(m)
+		case m.Claim != nil:
+			s.addVolume(m.Claim.Name, m.Claim.Name, "")
+		}
+	}
+	hasVoter := slices.ContainsFunc(s.RecoverySources, func(r *RecoverySource) bool { return r.Voter })
+	for _, claim := range s.Orphans {
+		s.addVolume(claim.Name, claim.Name, "")
+	}
+	if origin := resource.DataOrigin(s.Cluster); origin != nil && !hasVoter && slices.Contains(s.SetAside, s.FindClaim(origin.Name)) {
+		s.addVolume(origin.Name, origin.Name, "")
+	}
+}
+
+func hasPresentData(m *Member) bool {
+	f := m.Object.Status.Failure
+	return (m.Object.Status.Incarnation != nil || m.Object.Spec.Bootstrap) && (f == nil || !f.NodeOff) && !isRemoved(m.Object)
+}
+
+// addSurvivor adds a member that cannot pause, if it runs. Its data has to come through etcd.
+func (s *State) addSurvivor(m *Member) {
+	if !isRunning(m.Pod) || !wasVoter(m) {
+		return
+	}
+	source := s.addSource(m.Object.Name, plan.InMember, &v1alpha2.MemberRestore{})
+	s.describeMember(source, m)
+	switch tls := m.Object.Spec.TLS; {
+	case s.Cluster.Status.AuthEnabled && (tls == nil || !tls.ClientMTLS):
+		source.reject("etcd checks no password without a quorum, and the cluster takes no client certificates")
+	case m.Answer.Status == nil && m.Object.Status.Failure != nil:
+		source.reject(m.Object.Status.Failure.Message)
+	}
+}
+
+func (s *State) describeMember(source *RecoverySource, m *Member) {
+	source.Member, source.Voter, source.ClusterID = m.Object.Name, wasVoter(m), s.Cluster.Status.ClusterID
+	if st := m.Answer.Status; st != nil {
+		source.Revision, source.Bytes = st.Revision, st.DBSize
+	}
+	for _, summary := range s.Cluster.Status.Members {
+		if summary.Name == source.Member && summary.CurrentAt != nil {
+			source.CurrentAt = summary.CurrentAt.Time
+		}
+	}
+}
+
+// addVolume adds a data directory on a volume of a present or earlier member. Without a directory, it is that of the volume's last member.
+func (s *State) addVolume(name, claimName, directory string) {
+	claim := s.FindClaim(claimName)
+	if claim == nil {
+		s.addSource(name, plan.OnVolume, nil).reject("this cluster has no PersistentVolumeClaim of this name")
+		return
+	}
+	directory = cmp.Or(directory, resource.DirectoryOf(claim))
+	source := s.addSource(name, plan.OnVolume, resource.RestoreMemberData(claim.Name, directory))
+	isKept := func(d resource.UnusedData) bool { return d.Directory == directory && !d.SetAsideAt.IsZero() }
+	switch {
+	case directory == resource.DirectoryOf(claim):
+		s.describeOwner(source, claim)
+	case !slices.ContainsFunc(resource.UnusedDataOf(claim), isKept):
+		source.reject("the volume has no data that was set aside in this directory")
+	case s.findPod(resource.SweeperName(s.Cluster.Name, claim.Name, directory)) != nil:
+		source.reject("it is being deleted")
+	}
+	// The last reader keeps a deleted volume until the successor has its data.
+	if claim.DeletionTimestamp != nil && s.findPod(resource.ReaderName(s.Cluster, name, false)) == nil {
+		source.reject("it is being deleted")
+	}
+}
+
+// describeOwner adds what is known about the member of a volume. That member may write to it until a recovery has stopped it.
+func (s *State) describeOwner(source *RecoverySource, claim *corev1.PersistentVolumeClaim) {
+	if resource.IsAside(claim) {
+		return
+	}
+	r, name := resource.ActiveRecovery(s.Cluster), claim.Labels[v1alpha2.LabelMember]
+	source.InUse = r == nil || r.Phase == v1alpha2.RecoveryChecking || slices.Contains(s.Pods, name)
+	if m := s.Find(name); m != nil {
+		s.describeMember(source, m)
+	}
+}
+
+func (s *State) addNamedSnapshot(ctx context.Context, from client.Reader, name string) error {
+	snapshot := &v1alpha2.EtcdSnapshot{}
+	switch err := from.Get(ctx, types.NamespacedName{Namespace: s.Cluster.Namespace, Name: name}, snapshot); {
+	case apierrors.IsNotFound(err):
+		s.addSource(name, plan.InSnapshot, nil).reject(plan.Source{Name: name}.RecoveryObstacle("", 0))
+	case err != nil:
+		return fmt.Errorf("get EtcdSnapshot %s: %w", name, err)
+	default:
+		s.addSnapshot(snapshot)
+	}
+	return nil
+}
+
+// offeredSnapshots is how many snapshots the status lists, unless none of them can be used.
+const offeredSnapshots = 5
+
+// addSnapshots adds the newest snapshots. Those with other data than the cluster had are only offered: a person has to name them.
+func (s *State) addSnapshots() {
+	count, hasUsable := 0, false
+	for _, o := range s.snapshots {
+		problem, isAncestor := SnapshotObstacle(s.Cluster, o), resource.IsAncestor(s.Cluster, o)
+		isUsable := problem == "" && isAncestor
+		if o.Status.Phase != v1alpha2.SnapshotComplete || count >= offeredSnapshots && (hasUsable || !isUsable) {
+			continue
+		}
+		if count, hasUsable = count+1, hasUsable || isUsable; isAncestor {
+			s.addSnapshot(o)
+			continue
+		}
+		other := resource.SnapshotData(s.Cluster, o)
+		other.Problem = problem
+		s.OtherSnapshots = append(s.OtherSnapshots, other)
+	}
+}
+
+func (s *State) addSnapshot(o *v1alpha2.EtcdSnapshot) {
+	at := &v1alpha2.MemberRestore{Snapshot: o.Name, Source: task.Exact(o), Artifact: o.Status.Artifact.DeepCopy()}
+	source, data := s.addSource(o.Name, plan.InSnapshot, at), resource.SnapshotData(s.Cluster, o)
+	source.ClusterID, source.Revision, source.CurrentAt = data.ClusterID, data.Revision, PromiseOf(&data).CurrentAt
+	if why := SnapshotObstacle(s.Cluster, o); why != "" {
+		source.reject(why)
+	}
+}
+
+// findReader adds what the Pod that reads and sends a copy on a volume has done so far.
+func (s *State) findReader(source *RecoverySource) {
+	if source.Restore == nil || source.Restore.Source.PVC == nil {
+		return
+	}
+	source.Sender = plan.NoSender
+	pod := s.findPod(resource.ReaderName(s.Cluster, source.Name, source.InUse))
+	if pod == nil {
+		return
+	}
+	source.reader, source.Sender = pod, plan.SenderStarting
+	if why := podDelay(pod); why != "" {
+		source.Why = ": " + why
+	}
+	if source.Kind == plan.OnVolume {
+		source.setInspection(pod)
+	}
+	if containerOf(pod, resource.SenderContainer).State.Running == nil || pod.Status.PodIP == "" || pod.DeletionTimestamp != nil {
+		return
+	}
+	source.Sender, source.Address = plan.SenderReady, task.Sender{
+		Name: pod.Name, Address: net.JoinHostPort(pod.Status.PodIP, strconv.Itoa(resource.PeerPort)), Source: source.Name, InUse: source.InUse,
+	}
+	if to := s.SuccessorPod(); to != nil && resource.SenderOf(to) == source.Address {
+		source.Sender = plan.SenderKnown
+	}
+}
+
+func (s *RecoverySource) setInspection(pod *corev1.Pod) {
+	switch report, ok := inspectionOf(pod); {
+	case !ok:
+		s.State = plan.Reading
+	case report.Member == nil:
+		s.reject(OneLine(fmt.Sprintf("%s: %s", report.Reason, report.Message)))
+	default:
+		m := report.Member
+		s.State, s.ClusterID, s.Term, s.Index = plan.Read, m.ClusterID, m.Term, m.Index
+		s.Revision, s.Bytes, s.LogBytes = max(s.Revision, m.Revision), max(s.Bytes, m.Bytes), m.LogBytes
+	}
+}
+
+// inspectionOf returns what a reader has found, and false if it has no result.
+func inspectionOf(pod *corev1.Pod) (task.Report, bool) {
+	end := containerOf(pod, resource.AgentContainer).State.Terminated
+	if end == nil {
+		return task.Report{}, false
+	}
+	report := task.ParseReport(end.Message)
+	return report, report.Reason != task.Interrupted
+}
+
+// containerOf returns the status of a container or an init container. It is empty if the Pod reports none.
+func containerOf(pod *corev1.Pod, name string) corev1.ContainerStatus {
+	for _, c := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+		if c.Name == name {
+			return c
+		}
+	}
+	return corev1.ContainerStatus{}
+}
+
+// podDelay returns what keeps a Pod from starting, or an empty string.
+func podDelay(pod *corev1.Pod) string {
+	why := cmp.Or(unscheduledReason(pod), waitingReason(pod))
+	if why == "" && pod.Spec.NodeName != "" && pod.Status.PodIP == "" {
+		return "the Pod " + pod.Name + " waits for its volumes or its network on the node " + pod.Spec.NodeName
+	}
+	return why
+}

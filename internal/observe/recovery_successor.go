@@ -1,0 +1,237 @@
+package observe
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/launcher"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// successorState is what the objects of the first new member of a recovery do not show.
+type successorState struct {
+	missingMount string // a certificate that its Pod needs
+	isNodeDown   bool
+}
+
+// SuccessorPod returns the Pod of the first new member of a recovery, while that is not a member's Pod yet. Otherwise it returns nil.
+func (s *State) SuccessorPod() *corev1.Pod { return s.findPod(resource.SuccessorName(s.Cluster)) }
+
+// SuccessorClaim returns the volume of the recorded successor, or nil.
+func (s *State) SuccessorClaim() *corev1.PersistentVolumeClaim {
+	if beside := s.Cluster.Status.Recovery.Successor.Beside; beside != "" {
+		return s.FindClaim(beside)
+	}
+	return findNamed(s.successorClaims, resource.ClaimName(resource.SuccessorName(s.Cluster)))
+}
+
+// SuccessorMember returns the EtcdMember that the recorded successor would get now.
+func (s *State) SuccessorMember() *v1alpha2.EtcdMember {
+	return resource.SuccessorMember(s.Cluster, s.FindClaim(s.Cluster.Status.Recovery.Successor.Beside))
+}
+
+// RestoredAccess returns how a recovery has to change authentication in its data, so that the operator has access afterwards. root
+// identifies the password for that.
+func (s *State) RestoredAccess(from *v1alpha2.MemberRestore) (access v1alpha2.RestoredAccess, root string) {
+	auth := s.Cluster.Spec.Auth
+	if auth == nil && (from.MemberData || from.Source == v1alpha2.SnapshotLocation{}) { // the cluster's own data stays as it is
+		return "", ""
+	}
+	access = v1alpha2.RestoredAccess(plan.RestoredAccess(auth != nil && auth.Enabled, s.Cluster.Status.AuthEnabled, s.rootVersion != ""))
+	if access == v1alpha2.AccessRoot {
+		root = s.rootVersion
+	}
+	return access, root
+}
+
+func (o *Observer) readSuccessor(ctx context.Context, from client.Reader, s *State) error {
+	if resource.SuccessorName(s.Cluster) == "" {
+		return nil
+	}
+	if s.loginError != nil && !apierrors.IsForbidden(s.loginError) { // otherwise the successor would seem to need no password
+		return fmt.Errorf("get the operator's credentials for etcd: %w", s.loginError)
+	}
+	if pod := s.SuccessorPod(); pod != nil {
+		s.successor.isNodeDown = o.isNodeDown(ctx, pod.Spec.NodeName)
+		return nil
+	}
+	for _, mount := range resource.Mounts(s.SuccessorMember()) {
+		if apierrors.IsNotFound(from.Get(ctx, client.ObjectKeyFromObject(mount), mount)) {
+			s.successor.missingMount = "waiting for " + mount.GetName() + ", which the new member needs: see the condition TLSReady"
+		}
+	}
+	return nil
+}
+
+func (o *Observer) isNodeDown(ctx context.Context, name string) bool {
+	node := &corev1.Node{}
+	return name != "" && o.Global != nil && o.Global.Get(ctx, types.NamespacedName{Name: name}, node) == nil &&
+		slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
+			return c.Type == corev1.NodeReady && c.Status != corev1.ConditionTrue
+		})
+}
+
+func (s *State) buildSuccessor(now time.Time) plan.Successor {
+	record := s.Cluster.Status.Recovery.Successor
+	if record == nil {
+		return plan.Successor{}
+	}
+	m, pod := s.SuccessorMember(), s.SuccessorPod()
+	n := plan.Successor{State: plan.SuccessorNamed, Name: m.Name, Age: timeSince(record.Since.Time, now), Beside: record.Beside}
+	inMemory := m.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
+	if !inMemory {
+		n.Hosts = s.hosts(record)
+	}
+	switch lost := s.lostPart(record); {
+	case lost != "":
+		n.State, n.Problem = plan.SuccessorLost, "the new member "+n.Name+" has lost its "+lost
+	case pod != nil:
+		n.Source, n.Outdated = s.judgePlan(pod, m)
+		if n.State = plan.SuccessorHasPod; record.Grant != nil {
+			setProgress(&n, pod)
+		}
+	case inMemory, s.hasSuccessorVolume(record):
+		n.State, n.Problem, n.Outdated = plan.SuccessorHasVolume, s.successor.missingMount, inMemory && n.Beside != ""
+	}
+	return n
+}
+
+func (s *State) hasSuccessorVolume(record *v1alpha2.RecoverySuccessor) bool {
+	isOwn := func(d resource.UnusedData) bool { return d.Directory == resource.SharedDirectory(record.Ordinal) }
+	claim := s.SuccessorClaim()
+	return claim != nil && (record.Beside == "" || slices.ContainsFunc(resource.UnusedDataOf(claim), isOwn))
+}
+
+// lostPart names what the successor had and has no longer, or returns an empty string.
+func (s *State) lostPart(record *v1alpha2.RecoverySuccessor) string {
+	pod, claim := s.SuccessorPod(), s.SuccessorClaim()
+	hadVolume := record.Beside != "" || pod != nil && len(resource.ClaimsOf(pod)) > 0
+	switch {
+	case claim == nil && hadVolume, claim != nil && claim.DeletionTimestamp != nil:
+		return "volume"
+	case record.Grant != nil && !isLivePod(pod, record.Grant.PodUID):
+		return "Pod"
+	case s.successor.isNodeDown:
+		return "node"
+	}
+	return ""
+}
+
+func isLivePod(pod *corev1.Pod, uid string) bool {
+	if pod == nil {
+		return false
+	}
+	_, hasPlan := resource.SuccessorPlanOf(pod)
+	return hasPlan && pod.DeletionTimestamp == nil && string(pod.UID) == uid
+}
+
+// judgePlan returns the source for which the Pod of a successor was created, and whether it lacks what the member wanted has.
+func (s *State) judgePlan(pod *corev1.Pod, wanted *v1alpha2.EtcdMember) (source string, outdated bool) {
+	p, ok := resource.SuccessorPlanOf(pod)
+	if !ok {
+		return "", true
+	}
+	if sender := resource.SenderOf(pod); p.Source == "" && !sender.InUse {
+		p.Source = sender.Source
+	}
+	given := &v1alpha2.EtcdMember{Spec: p.Member}
+	access, root := s.RestoredAccess(given.Spec.Restore)
+	return p.Source, access != given.Spec.Restore.Access || root != p.Root || given.Spec.PeerURL != wanted.Spec.PeerURL ||
+		!equality.Semantic.DeepEqual(given.Spec.TLS, wanted.Spec.TLS) ||
+		!equality.Semantic.DeepEqual(resource.TemplateOf(given), resource.TemplateOf(wanted))
+}
+
+// setProgress sets how far the containers of a successor are.
+func setProgress(n *plan.Successor, pod *corev1.Pod) {
+	isDone := func(name string) bool {
+		end := containerOf(pod, name).State.Terminated
+		return end != nil && end.ExitCode == 0
+	}
+	n.Problem, n.Lacks = podDelay(pod), shortageOf(pod)
+	switch {
+	case resource.HasEnded(pod):
+		n.State, n.Problem = plan.SuccessorFailed, OneLine("the Pod "+pod.Name+" has ended: "+pod.Status.Reason+" "+pod.Status.Message)
+		return
+	case isRunning(pod):
+		n.State = plan.SuccessorProven
+	case isDone(resource.FetchContainer):
+		n.State = plan.SuccessorRestoring
+	case isDone(resource.SettingsContainer):
+		n.State = plan.SuccessorFetching
+	default:
+		n.State = plan.SuccessorStarting
+	}
+	for _, c := range pod.Status.InitContainerStatuses {
+		if end := cmp.Or(c.State.Terminated, c.LastTerminationState.Terminated); end != nil && end.ExitCode != 0 {
+			setFailure(n, c, end)
+		}
+	}
+}
+
+// maxRestarts is how often a container of a successor may end for a reason that could pass.
+const maxRestarts = 3
+
+func setFailure(n *plan.Successor, c corev1.ContainerStatus, end *corev1.ContainerStateTerminated) {
+	var report struct{ Reason, Message string } // of the launcher, or of an agent
+	if json.Unmarshal([]byte(end.Message), &report) != nil {
+		report.Reason, report.Message = string(task.Interrupted), fmt.Sprintf("%s ended with %d (%s)", c.Name, end.ExitCode, end.Reason)
+	}
+	n.Problem = OneLine(report.Message)
+	isShort := report.Reason == string(launcher.NoRoom) || report.Reason == string(launcher.DataUnreadable)
+	mayPass := slices.Contains([]task.Reason{
+		task.Interrupted, task.StoreUnreachable, task.StoreFailed, task.StreamBroken, task.NoHealthyMember,
+	}, task.Reason(report.Reason))
+	switch {
+	case isShort && n.Beside != "":
+		n.Lacks, n.Problem = plan.LacksSpace, n.Beside+": "+n.Problem
+	case !mayPass || c.RestartCount > maxRestarts:
+		n.State, n.Problem = plan.SuccessorFailed, "the new member cannot start with the data: "+report.Reason+": "+n.Problem
+	}
+}
+
+// shortageOf returns why the scheduler has no node for a Pod. Only its message shows that.
+func shortageOf(pod *corev1.Pod) plan.Shortage {
+	switch why := unscheduledReason(pod); {
+	case why == "":
+		return plan.LacksNothing
+	case strings.Contains(why, "didn't find available persistent volumes"), strings.Contains(why, "did not have enough free storage"):
+		return plan.LacksVolume
+	case strings.Contains(why, "Insufficient "), strings.Contains(why, "Too many pods"):
+		return plan.LacksNodeRoom
+	}
+	return plan.LacksNode
+}
+
+// hosts returns the volumes that the successor has not tried to share. Those of members that answer come first: their disks work.
+func (s *State) hosts(record *v1alpha2.RecoverySuccessor) (names []string) {
+	var working, others []*corev1.PersistentVolumeClaim
+	for _, m := range s.Members {
+		switch f := m.Object.Status.Failure; {
+		case m.Claim == nil, m.Object.Spec.Removal != nil, f != nil && f.Reason == v1alpha2.FailureNodeLost:
+		case isRunning(m.Pod):
+			working = append(working, m.Claim)
+		default:
+			others = append(others, m.Claim)
+		}
+	}
+	for _, claim := range slices.Concat(working, others, s.recoveredClaims()) {
+		if isSound(claim) && claim.Name != record.Beside && !slices.Contains(record.Tried, claim.Name) {
+			names = append(names, claim.Name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,243 @@
+package observe
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// This file observes what recoveries leave: their Pods, volumes that new members can take over, and unused data on these.
+
+func findNamed[T metav1.Object](all []T, name string) (found T) {
+	if i := slices.IndexFunc(all, func(o T) bool { return o.GetName() == name }); i >= 0 {
+		return all[i]
+	}
+	return found
+}
+
+func (s *State) findPod(name string) *corev1.Pod { return findNamed(s.recoveryPods, name) }
+
+// claims returns the volumes of present and earlier members.
+func (s *State) claims() []*corev1.PersistentVolumeClaim {
+	all := slices.Concat(s.SetAside, s.Orphans)
+	for _, m := range s.Members {
+		if m.Claim != nil {
+			all = append(all, m.Claim)
+		}
+	}
+	return all
+}
+
+// FindClaim returns the volume of a present or earlier member, or nil.
+func (s *State) FindClaim(name string) *corev1.PersistentVolumeClaim {
+	return findNamed(s.claims(), name)
+}
+
+// VolumeUsers returns the Pods that may hold a volume of the cluster on their nodes.
+func (s *State) VolumeUsers() (pods []*corev1.Pod) {
+	for _, m := range s.Members {
+		if m.Pod != nil {
+			pods = append(pods, m.Pod)
+		}
+	}
+	return append(pods, s.recoveryPods...)
+}
+
+const (
+	kindPod   = "Pod"
+	kindClaim = "PersistentVolumeClaim"
+
+	// readerRetry and sweeperRetry are the shortest times from one Pod that does not get its work done to the next one.
+	readerRetry  = 10 * time.Second
+	sweeperRetry = 10 * time.Minute
+)
+
+// FindLeftover returns the object that a step of the planner names.
+func (s *State) FindLeftover(o plan.Leftover) client.Object {
+	if o.Kind == kindPod {
+		return s.findPod(o.Name)
+	}
+	return findNamed(s.successorClaims, o.Name)
+}
+
+func (s *State) leftovers(now time.Time) (all []plan.Leftover) {
+	for _, pod := range s.recoveryPods {
+		// A Pod on a node that is down stays until it is deleted by force. It would keep its name and its volume.
+		isStuck := pod.DeletionTimestamp != nil && timeSince(pod.DeletionTimestamp.Time, now) > readerRetry &&
+			ptr.Deref(pod.DeletionGracePeriodSeconds, 0) > 0
+		if isStuck || pod.DeletionTimestamp == nil && !s.needsPod(pod, timeSince(pod.CreationTimestamp.Time, now)) {
+			all = append(all, plan.Leftover{Kind: kindPod, Name: pod.Name})
+		}
+	}
+	for _, claim := range s.successorClaims {
+		if claim.DeletionTimestamp == nil && claim.Name != resource.ClaimName(resource.SuccessorName(s.Cluster)) && !s.isClaimed(claim) {
+			all = append(all, plan.Leftover{Kind: kindClaim, Name: claim.Name})
+		}
+	}
+	slices.SortFunc(all, func(a, b plan.Leftover) int { return cmp.Or(cmp.Compare(b.Kind, a.Kind), cmp.Compare(a.Name, b.Name)) })
+	return all
+}
+
+// isClaimed reports whether an EtcdMember names a volume, whatever its labels say.
+func (s *State) isClaimed(claim *corev1.PersistentVolumeClaim) bool {
+	return slices.ContainsFunc(s.Members, func(m *Member) bool { return resource.ClaimNameOf(m.Object) == claim.Name })
+}
+
+func (s *State) needsPod(pod *corev1.Pod, age time.Duration) bool {
+	switch {
+	case resource.IsSuccessor(pod):
+		return pod.Name == resource.SuccessorName(s.Cluster) || s.Find(pod.Name) != nil
+	case resource.IsReader(pod):
+		report, hasResult := inspectionOf(pod)
+		isBroken := resource.HasEnded(pod) && (!hasResult || report.Succeeded && pod.Annotations[v1alpha2.AnnotationRecovery] != "")
+		return (!isBroken || age < readerRetry) && s.needsReader(pod)
+	}
+	hasWork := slices.ContainsFunc(s.claims(), func(claim *corev1.PersistentVolumeClaim) bool {
+		return slices.ContainsFunc(resource.UnusedDataOf(claim), func(d resource.UnusedData) bool {
+			return pod.Name == resource.SweeperName(s.Cluster.Name, claim.Name, d.Directory)
+		})
+	})
+	return hasWork && (age < sweeperRetry || pod.Status.Phase == corev1.PodSucceeded)
+}
+
+// needsReader reports whether a Pod reads a source, or keeps its volume attached until the next reader has it. The volume of a snapshot is
+// given back as soon as possible, because other snapshots need it.
+func (s *State) needsReader(pod *corev1.Pod) bool {
+	to := s.SuccessorPod()
+	return slices.ContainsFunc(s.RecoverySources, func(source *RecoverySource) bool {
+		if source.reader == pod {
+			return source.Kind == plan.OnVolume || to == nil || !isRunning(to)
+		}
+		isAwaited := source.State == plan.NotRead || source.State == plan.Reading
+		return isAwaited && pod.Spec.NodeName != "" && pod.Name == resource.ReaderName(s.Cluster, source.Name, true)
+	})
+}
+
+// unusedData returns the data directories that no member uses, as far as a Pod can get at them now.
+func (s *State) unusedData(now time.Time) (all []plan.UnusedData) {
+	for _, claim := range s.claims() {
+		for _, d := range resource.UnusedDataOf(claim) {
+			if !s.maySweep(claim, d) {
+				continue
+			}
+			u := plan.UnusedData{
+				Volume: claim.Name, Directory: d.Directory, Since: timeSince(d.SetAsideAt, now), Abandoned: d.SetAsideAt.IsZero(),
+				Redundant: s.hasLeaderCopy(claim, d),
+			}
+			switch pod := s.findPod(resource.SweeperName(s.Cluster.Name, claim.Name, d.Directory)); {
+			case pod == nil:
+			case pod.Status.Phase == corev1.PodSucceeded:
+				u.Sweep = plan.Swept
+			default:
+				u.Sweep = plan.Sweeping
+			}
+			all = append(all, u)
+		}
+	}
+	return all
+}
+
+// maySweep reports whether no successor has a directory, and whether the node is known on which the volume's member needs the volume.
+func (s *State) maySweep(claim *corev1.PersistentVolumeClaim, d resource.UnusedData) bool {
+	if r := resource.ActiveRecovery(s.Cluster); r != nil && r.Successor != nil && d.Directory == resource.SharedDirectory(r.Successor.Ordinal) {
+		return false
+	}
+	isWriter := func(pod *corev1.Pod) bool {
+		return resource.IsSuccessor(pod) && slices.Contains(resource.ClaimsOf(pod), claim.Name)
+	}
+	isUnsettled := func(m *Member) bool {
+		return resource.ClaimNameOf(m.Object) == claim.Name && (m.Claim == nil || m.Pod == nil || m.Pod.Spec.NodeName == "")
+	}
+	return claim.DeletionTimestamp == nil && !slices.ContainsFunc(s.recoveryPods, isWriter) && !slices.ContainsFunc(s.Members, isUnsettled)
+}
+
+// hasLeaderCopy reports whether d is from before the last recovery, and another volume has the data of the leader of that time.
+func (s *State) hasLeaderCopy(claim *corev1.PersistentVolumeClaim, d resource.UnusedData) bool {
+	r := s.Cluster.Status.Recovery
+	if r == nil || !resource.IsFinal(r) || r.LeaderVolume == claim.Name || d.SetAsideAt.Before(r.StartedAt.Time) {
+		return false
+	}
+	leader := s.FindClaim(r.LeaderVolume)
+	isSame := func(o resource.UnusedData) bool { return o.ClusterToken == d.ClusterToken }
+	return leader != nil && isSound(leader) && d.ClusterToken != "" &&
+		(leader.Annotations[v1alpha2.AnnotationClusterToken] == d.ClusterToken || slices.ContainsFunc(resource.UnusedDataOf(leader), isSame))
+}
+
+func isSound(claim *corev1.PersistentVolumeClaim) bool {
+	return claim.DeletionTimestamp == nil && claim.Status.Phase != corev1.ClaimPending && claim.Status.Phase != corev1.ClaimLost &&
+		!resource.IsCopy(claim)
+}
+
+// recoveredClaims returns the volumes that recoveries have set aside, and that a new member can take over.
+func (s *State) recoveredClaims() []*corev1.PersistentVolumeClaim {
+	return slices.DeleteFunc(slices.Clone(s.SetAside), func(claim *corev1.PersistentVolumeClaim) bool {
+		return claim.Labels[v1alpha2.LabelSetAside] != v1alpha2.SetAsideRecovered || !isSound(claim) || s.isClaimed(claim)
+	})
+}
+
+// readBequests reads on which nodes or in which zones the volumes are, if the next member takes one over.
+func (o *Observer) readBequests(ctx context.Context, s *State) {
+	if r := s.Cluster.Status.Recovery; r == nil || !r.ReusesVolumes || s.countVoters() >= s.wantedMembers() || len(s.recoveredClaims()) < 2 {
+		return
+	}
+	s.volumePlaces = map[string]string{}
+	for _, claim := range s.claims() {
+		volume := &corev1.PersistentVolume{}
+		if name := claim.Spec.VolumeName; name != "" && o.Live.Get(ctx, types.NamespacedName{Name: name}, volume) == nil {
+			s.volumePlaces[claim.Name] = volume.Spec.NodeAffinity.String()
+		}
+	}
+}
+
+func (s *State) buildReuse() (r plan.Reuse) {
+	last, storage := s.Cluster.Status.Recovery, s.Cluster.Spec.Storage
+	if last == nil || storage.Medium == v1alpha2.StorageMediumMemory {
+		return r
+	}
+	r.Recorded = last.ReusesVolumes
+	claims := s.recoveredClaims()
+	slices.SortStableFunc(claims, func(a, b *corev1.PersistentVolumeClaim) int {
+		return cmp.Or(cmp.Compare(s.bequestRank(a), s.bequestRank(b)), resource.SetAsideAt(a).Compare(resource.SetAsideAt(b)))
+	})
+	for _, claim := range claims {
+		r.Volumes = append(r.Volumes, claim.Name)
+	}
+	for _, m := range s.Members {
+		switch {
+		case m.Object.Spec.Subdirectory != "":
+			r.Heirs = append(r.Heirs, m.Object.Name)
+		case m.Pod != nil && shortageOf(m.Pod) == plan.LacksVolume:
+			r.Volumeless = append(r.Volumeless, m.Object.Name)
+		}
+	}
+	return r
+}
+
+// bequestRank orders the volumes that a new member can take over; the lowest is the best.
+func (s *State) bequestRank(claim *corev1.PersistentVolumeClaim) int {
+	isNeighbour := func(m *Member) bool {
+		return m.Claim != nil && s.volumePlaces[m.Claim.Name] == s.volumePlaces[claim.Name]
+	}
+	rank := 0
+	switch {
+	case claim.Annotations[v1alpha2.AnnotationMemberID] == "": // its last member could not start on it
+		return 4
+	case slices.ContainsFunc(s.Members, isNeighbour):
+		rank = 2
+	}
+	if claim.Name == s.Cluster.Status.Recovery.LeaderVolume { // its previous data has to stay
+		rank++
+	}
+	return rank
+}

@@ -1,0 +1,226 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// SourceKind says where a copy of the data is, with the same values as in package v1alpha2.
+type SourceKind string
+
+// The kinds of sources.
+const (
+	OnVolume   SourceKind = "Volume"
+	InSnapshot SourceKind = "Snapshot"
+	InMember   SourceKind = "Member" // a member that runs, and cannot pause
+)
+
+// ReadingState is how far the operator has read a copy of the data.
+type ReadingState int
+
+// The states of reading. Only volumes need a Pod to be read: the other kinds begin as Read or Unreadable.
+const (
+	NotRead    ReadingState = iota
+	Reading                 // a Pod is reading it
+	Read                    // it can be used
+	Unreadable              // it cannot be used
+)
+
+// SenderState is the state of the Pod that sends a copy of the data to the successor. For a member's volume, it is the Pod that reads it.
+type SenderState int
+
+// The states of a sender.
+const (
+	NeedsNoSender SenderState = iota // the copy is not on a volume
+	NoSender
+	SenderStarting
+	SenderReady
+	SenderKnown // the successor has its address
+)
+
+// DataSource is a copy of the data.
+type DataSource struct {
+	Name       string // of the PersistentVolumeClaim, the snapshot or the member
+	Kind       SourceKind
+	Member     string // the present member that has it; empty if there is none
+	Voter      bool   // that member votes
+	InUse      bool   // it is a volume, and a member may still write to it
+	State      ReadingState
+	ReadingFor time.Duration
+	Sender     SenderState
+	Why        string // why it cannot be used, or what its Pod waits for
+
+	CurrentAt   time.Time // when it last had every acknowledged write; zero if that is unknown
+	Revision    int64     // its newest revision, or a little more; 0 if that is unknown
+	ClusterID   string
+	Term, Index uint64 // of the last entry in its log; 0 unless it is a volume that was read
+}
+
+// Promise is what people are told about the data of a recovery.
+type Promise struct {
+	Name      string
+	CurrentAt time.Time // no write before this time is lost
+	Complete  bool      // no write is lost
+}
+
+// readingTimeout is how long a recovery waits for a volume that it may do without.
+const readingTimeout = time.Minute
+
+func (s DataSource) isPending() bool { return s.State == NotRead || s.State == Reading }
+
+// describe names s. Which of the volumes in use is the newest is open until their members have stopped.
+func (s DataSource) describe() string {
+	if s.InUse || s.Name == "" {
+		return "the newest data"
+	}
+	return s.Name
+}
+
+// isNewerThan compares two copies. Logs of the same cluster are compared as in a Raft election: by the term and index of the last entry.
+// Otherwise the revision decides, because a snapshot has no log, and terms begin again after a recovery. A snapshot can be newer than the
+// log of a member that was down for long.
+func (s DataSource) isNewerThan(other DataSource) bool {
+	switch areLogs := s.Index > 0 && other.Index > 0 && s.ClusterID == other.ClusterID; {
+	case areLogs && s.Term != other.Term:
+		return s.Term > other.Term
+	case areLogs && s.Index != other.Index:
+		return s.Index > other.Index
+	case (s.Kind == InSnapshot) != (other.Kind == InSnapshot) && (min(s.Revision, other.Revision) == 0 || s.Revision == other.Revision):
+		return other.Kind == InSnapshot
+	case s.Revision != other.Revision:
+		return s.Revision > other.Revision
+	}
+	return s.CurrentAt.After(other.CurrentAt)
+}
+
+func (r Recovery) newest(counts func(DataSource) bool) (newest DataSource, ok bool) {
+	for _, s := range r.Sources {
+		if counts(s) && (!ok || s.isNewerThan(newest)) {
+			newest, ok = s, true
+		}
+	}
+	return newest, ok
+}
+
+// NewestData returns the newest of the copies that were read and can be used.
+func (r Recovery) NewestData() (DataSource, bool) {
+	return r.newest(func(s DataSource) bool { return s.State == Read })
+}
+
+// PlannedData returns the copy that a recovery would use. A volume counts before it was read, unless its member shows that it is of no use:
+// people must not agree to a snapshot only because a disk attaches slowly.
+func (c Cluster) PlannedData() (DataSource, bool) {
+	return c.Recovery.newest(func(s DataSource) bool {
+		m, _ := c.findMember(s.Member)
+		return s.State == Read || s.isPending() && !m.DataUnusable && m.LossReason != reasonNodeLost
+	})
+}
+
+// PromiseOf returns what a recovery from s, the newest copy, may lose.
+func (r Recovery) PromiseOf(s DataSource) Promise {
+	logs := 0
+	for _, other := range r.Sources {
+		if other.Voter && other.State == Read && other.Index > 0 {
+			logs++
+		}
+	}
+	return Promise{s.Name, s.CurrentAt, s.Voter && s.Index > 0 && IsDataComplete(r.Voters, logs)}
+}
+
+// Keeps reports whether a recovery from s, the newest copy, loses no more than people have agreed to.
+func (r Recovery) Keeps(agreed Promise, s DataSource) bool {
+	if complete := r.PromiseOf(s).Complete; complete || agreed.Complete {
+		return complete
+	}
+	isNewer := slices.ContainsFunc(r.Sources, func(o DataSource) bool { return o.Name == agreed.Name && o.State == Read })
+	isLater := !agreed.CurrentAt.IsZero() && !s.CurrentAt.Before(agreed.CurrentAt)
+	return agreed.Name == "" || agreed.Name == s.Name || isNewer || isLater
+}
+
+// readRemains reads the volumes that are left after a permanent loss of quorum, so that people see what a recovery can save.
+func readRemains(c Cluster) (Decision, bool) {
+	if !c.IsQuorumGone() || c.Recovery.isActive() {
+		return noDecision()
+	}
+	d, ok := readVolumes(c)
+	d.Reason = "QuorumLost"
+	return d, ok
+}
+
+// readVolumes lets Pods read all volumes at the same time.
+func readVolumes(c Cluster) (Decision, bool) {
+	for _, s := range c.Recovery.Sources {
+		if s.State == NotRead && !c.isOnNodeOff(s) && !c.wasRefused(ReadData{s.Name}) {
+			return readSource(s)
+		}
+	}
+	return noDecision()
+}
+
+func readSource(s DataSource) (Decision, bool) {
+	return takeStep(ReadData{s.Name}, reasonRecovering, "reading "+s.Name+" for a recovery, without changing it")
+}
+
+func (c Cluster) isOnNodeOff(s DataSource) bool {
+	m, ok := c.findMember(s.Member)
+	return ok && !m.DataLost && c.RemainsOf(m) == Gone
+}
+
+// chooseSource returns the copy to recover from, or a decision if that is not settled.
+func chooseSource(c Cluster) (DataSource, Decision, bool) {
+	r := c.Recovery
+	newest, found := r.NewestData()
+	suffices := found && r.Keeps(r.Agreed, newest)
+	d, ok := readVolumes(c)
+	if !ok {
+		d, ok = awaitReading(c, suffices)
+	}
+	isInUseUnreadable := slices.ContainsFunc(r.Sources, func(s DataSource) bool { return s.InUse && s.State == Unreadable })
+	switch {
+	case ok:
+	case !found, r.NamesData && isInUseUnreadable && c.Listed && !r.Force && !r.PromiseOf(newest).Complete:
+		d, ok = c.failRecovery("the data cannot be used: " + sourceProblems(r.Sources))
+	case !suffices:
+		d, ok = c.failRecovery(fmt.Sprintf("the recovery could lose more writes than was agreed: %s; to recover from %[2]s, use kubectl etcd "+
+			"recover --from %[2]s", sourceProblems(r.Sources), newest.Name))
+	}
+	return newest, d, ok
+}
+
+// awaitReading waits for a volume that may have newer data than the others. If these suffice for what was agreed, it does not wait long
+// for the volume of a member that has lost its data, or that force gives up.
+func awaitReading(c Cluster, suffices bool) (Decision, bool) {
+	for _, s := range c.Recovery.Sources {
+		isLate := s.ReadingFor >= readingTimeout
+		switch {
+		case !s.isPending(), c.isOnNodeOff(s), suffices && c.maySkip(s) && (isLate || s.InUse):
+			continue
+		case s.State == NotRead:
+			return readSource(s) // Kubernetes refuses it
+		case suffices && isLate && !c.IsAnswering(s.Member):
+			s.Why += "; to go on without it, use kubectl etcd recover --yes --force"
+		}
+		return c.awaitInRecovery("reading " + s.Name + s.Why)
+	}
+	return noDecision()
+}
+
+func (c Cluster) maySkip(s DataSource) bool {
+	m, _ := c.findMember(s.Member)
+	return s.Name != c.Recovery.Agreed.Name && !isAnswering(m) && (m.DataLost || c.Recovery.Force)
+}
+
+func sourceProblems(all []DataSource) string {
+	var problems []string
+	for _, s := range all {
+		if s.State == Unreadable {
+			problems = append(problems, s.Name+": "+s.Why)
+		}
+	}
+	if len(problems) == 0 {
+		return "it is gone, or on a node that is off"
+	}
+	return strings.Join(problems, "; ")
+}

@@ -1,0 +1,92 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Reuse decides whether members that join after a recovery take over the volumes of the previous ones. With one disk per node, or with a
+// quota, these volumes are in the way. Deleting them would lose the previous data, and a local disk may never become available again.
+type Reuse struct {
+	Recorded   bool     // the status records that no new volumes are available
+	Volumes    []string // volumes that a recovery has set aside, the best first
+	Volumeless []string // members for which no free disk exists
+	Heirs      []string // members that have taken over a volume
+}
+
+// UnusedData is a data directory that no member uses, on a volume that has another member's.
+type UnusedData struct {
+	Volume, Directory string
+	Since             time.Duration // since it was set aside
+	Abandoned         bool          // a successor has left it without ever serving
+	Redundant         bool          // another volume has the data of its last leader
+	Sweep             SweepState
+}
+
+// SweepState is the state of the Pod that deletes unused data.
+type SweepState int
+
+// The states of a sweep.
+const (
+	NotSwept SweepState = iota
+	Sweeping
+	Swept
+)
+
+// tidyUp removes what recoveries have left. Once members have stopped, the later rules do not run, so it also applies the retention policy.
+func tidyUp(c Cluster) (Decision, bool) {
+	if d, ok := updateRetention(c); ok && c.Recovery.HasStopped() && !c.wasRefused(d.Step) {
+		return d, ok
+	}
+	for _, o := range c.Recovery.Leftovers {
+		if step := DeleteLeftover(o); !c.wasRefused(step) {
+			return takeStep(step, "CleaningUp", fmt.Sprintf("deleting the %s %s, which no recovery needs any more", o.Kind, o.Name))
+		}
+	}
+	for _, u := range c.Recovery.Unused {
+		if d, ok := sweepData(c, u); ok && !c.wasRefused(d.Step) {
+			return d, ok
+		}
+	}
+	return noDecision()
+}
+
+// sweepData deletes unused data, which takes room from a member. One complete copy of the previous data stays as long as a volume that was
+// set aside.
+func sweepData(c Cluster, u UnusedData) (Decision, bool) {
+	isDue := u.Abandoned || c.Listed && !c.Recovery.isActive() && !c.Recovery.Requested && (u.Redundant || u.Since >= c.KeepSetAsideFor)
+	switch where := fmt.Sprintf("the unused data in %s/%s", u.Volume, u.Directory); {
+	case u.Sweep == Swept:
+		return takeStep(ForgetData{u.Volume, u.Directory}, "CleaningUp", "recording that "+where+" is deleted")
+	case u.Sweep == NotSwept && isDue:
+		return takeStep(SweepData{u.Volume, u.Directory}, "CleaningUp", "deleting "+where)
+	}
+	return noDecision()
+}
+
+// reuseVolumes gives up a joining member that gets no volume, or no node for the volume that it has taken over. The next member then takes
+// over a volume that a recovery has set aside.
+func reuseVolumes(c Cluster) (Decision, bool) {
+	r := c.Recovery.Reuse
+	m, ok := c.firstMember(func(m Member) bool {
+		isStranded := slices.Contains(r.Heirs, m.Name) && m.LacksRoom && m.UnreadyFor >= placeTimeout
+		return isJoiner(m) && !m.Recorded && (m.LacksVolumeQuota || slices.Contains(r.Volumeless, m.Name) || isStranded)
+	})
+	switch {
+	case !ok || len(r.Volumes) == 0 || c.Recovery.isActive():
+		return noDecision()
+	case !r.Recorded:
+		return takeStep(RecordReuse{}, "Growing", m.Name+" gets no volume: new members take over those that the recovery has set aside")
+	}
+	return takeStep(MarkLeaving{m.Name, "Recovered", slices.Contains(r.Heirs, m.Name)}, "Growing",
+		fmt.Sprintf("removing %s, so that another member can take over a volume that was set aside%s", m.Name, memberProblems([]Member{m})))
+}
+
+// newMember returns the step that creates one more member. While a recovery is prepared, it may need the volumes that were set aside.
+func (c Cluster) newMember() Step {
+	if r := c.Recovery; r.Reuse.Recorded && len(r.Reuse.Volumes) > 0 && !r.isActive() {
+		return CreateHeir{r.Reuse.Volumes[0]}
+	}
+	return CreateMember{}
+}

@@ -1,0 +1,165 @@
+package resource
+
+import (
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// This file has the Pods that work on one volume for a recovery: a reader examines and sends its data, and a sweeper deletes unused data.
+
+const (
+	componentReader  = "data-reader"
+	componentSweeper = "data-sweeper"
+
+	// SenderContainer is the container of a reader that sends the data.
+	SenderContainer = "sender"
+
+	volumeTransferTLS = "transfer-tls"
+)
+
+// IsReader reports whether a Pod reads a source of a recovery (see Reader).
+func IsReader(pod *corev1.Pod) bool { return pod.Labels[labelComponent] == componentReader }
+
+// IsSweeper reports whether a Pod deletes unused data (see Sweeper).
+func IsSweeper(pod *corev1.Pod) bool { return pod.Labels[labelComponent] == componentSweeper }
+
+// IsOfRecovery reports whether a Pod is a reader, a sweeper or a successor.
+func IsOfRecovery(pod *corev1.Pod) bool { return IsReader(pod) || IsSweeper(pod) || IsSuccessor(pod) }
+
+// ReaderName returns the name of the Pod that reads a source now. Each recovery reads for itself, and reads a volume again once its member
+// has stopped. The earlier Pod stays meanwhile, so that the volume stays attached to its node.
+func ReaderName(c *v1alpha2.EtcdCluster, source string, inUse bool) string {
+	if r := ActiveRecovery(c); r != nil {
+		source = fmt.Sprintln(source, r.Request.Token, inUse)
+	}
+	return c.Name + "-read-" + digest(source, 8)
+}
+
+// Reader returns a Pod that examines the data directory of a member, without changing it. During a recovery, it then stays and sends the
+// data to the successor. A snapshot is only sent.
+func Reader(c *v1alpha2.EtcdCluster, name string, from *v1alpha2.MemberRestore, in AgentIntent) *corev1.Pod {
+	t := task.Task{Location: from.Source, Exact: true, MemberData: from.MemberData, EtcdVersion: RecoveryTarget(c).Spec.Version}
+	in.Kind = task.Inspect
+	inspector := volumePod(c, name, componentReader, t, in)
+	r := ActiveRecovery(c)
+	if r == nil {
+		return inspector
+	}
+	in.Kind, t.Sender = task.Send, task.Sender{Name: name, Address: fmt.Sprintf(":%d", PeerPort)}
+	pod := volumePod(c, name, componentReader, t, in)
+	pod.Spec.Containers[0].Name = SenderContainer
+	mountTransferSecret(c, &pod.Spec)
+	if from.MemberData {
+		pod.Spec.InitContainers = inspector.Spec.Containers
+	}
+	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, v1alpha2.AnnotationRecovery, r.Request.Token)
+	return pod
+}
+
+// SweeperName returns the name of the Pod that deletes a data directory.
+func SweeperName(cluster, claim, directory string) string {
+	return cluster + "-sweep-" + digest(claim+"/"+directory, 8)
+}
+
+// Sweeper returns a Pod that deletes an unused data directory.
+func Sweeper(c *v1alpha2.EtcdCluster, claim, directory string, in AgentIntent) *corev1.Pod {
+	in.Kind = task.Sweep
+	t := task.Task{Location: RestoreMemberData(claim, directory).Source}
+	return volumePod(c, SweeperName(c.Name, claim, directory), componentSweeper, t, in)
+}
+
+func volumePod(c *v1alpha2.EtcdCluster, name, component string, t task.Task, in AgentIntent) *corev1.Pod {
+	c = RecoveryTarget(c)
+	pod := &corev1.Pod{
+		ObjectMeta: recoveryMeta(c, name, component),
+		Spec: corev1.PodSpec{
+			Hostname:                      component, // the name of the Pod may be too long for a host name
+			RestartPolicy:                 corev1.RestartPolicyNever,
+			TerminationGracePeriodSeconds: new(int64(1)),
+			AutomountServiceAccountToken:  new(false),
+			EnableServiceLinks:            new(false),
+			ImagePullSecrets:              c.Spec.ImagePullSecrets,
+			SecurityContext:               podSecurity(in.PlatformUserIDs),
+			Tolerations:                   append(helperTolerations(&c.Spec), tolerateCordon),
+			PriorityClassName:             c.Spec.PriorityClassName,
+			Containers:                    []corev1.Container{agentContainer(in, encodeTask(t))},
+		},
+	}
+	pod.Spec.Containers[0].Resources, pod.Spec.Containers[0].Ports = smallRequests(c.Spec.Resources), nil
+	addStoreAccess(&pod.Spec, t.Location, in.Kind != task.Sweep)
+	return pod
+}
+
+// tolerateCordon lets a Pod reach a volume on a cordoned node.
+var tolerateCordon = corev1.Toleration{
+	Key: corev1.TaintNodeUnschedulable, Operator: corev1.TolerationOpExists, Effect: corev1.TaintEffectNoSchedule,
+}
+
+// recoveryMeta returns the metadata of an object that a recovery creates beside the members.
+func recoveryMeta(c *v1alpha2.EtcdCluster, name, component string) metav1.ObjectMeta {
+	meta := helperMeta(c.Namespace, name, map[string]string{
+		labelName: "etcd-" + component, labelComponent: component, labelManagedBy: "etcd-operator",
+		v1alpha2.LabelCluster:    "", // the cache needs the label, but with the cluster's name the object would be selected as a member's
+		v1alpha2.LabelClusterUID: string(c.UID),
+	}, &c.Spec)
+	meta.OwnerReferences = clusterOwner(c)
+	return meta
+}
+
+// ClaimsOf returns the names of the claims that a Pod mounts.
+func ClaimsOf(pod *corev1.Pod) (names []string) {
+	for _, v := range pod.Spec.Volumes {
+		if v.PersistentVolumeClaim != nil {
+			names = append(names, v.PersistentVolumeClaim.ClaimName)
+		}
+	}
+	return names
+}
+
+// FollowVolume makes a new Pod run on the node of one of the others that uses its volume. Most disks attach to one node at a time.
+func FollowVolume(pod *corev1.Pod, others []*corev1.Pod) {
+	i := slices.IndexFunc(others, func(o *corev1.Pod) bool {
+		return o.Spec.NodeName != "" && o.DeletionTimestamp == nil && !HasEnded(o) &&
+			slices.ContainsFunc(ClaimsOf(o), func(name string) bool { return slices.Contains(ClaimsOf(pod), name) })
+	})
+	if i < 0 {
+		return
+	}
+	pod.Spec.TopologySpreadConstraints = nil
+	pod.Spec.Affinity = &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{
+		RequiredDuringSchedulingIgnoredDuringExecution: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{
+			MatchFields: []corev1.NodeSelectorRequirement{
+				{Key: metav1.ObjectNameField, Operator: corev1.NodeSelectorOpIn, Values: []string{others[i].Spec.NodeName}},
+			},
+		}}},
+	}}
+}
+
+// HasEnded reports whether no container of a Pod will run again.
+func HasEnded(pod *corev1.Pod) bool {
+	return pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded
+}
+
+// TransferSecret returns the Secret for the certificate with which readers and successors know each other. It has no data yet.
+func TransferSecret(c *v1alpha2.EtcdCluster) *corev1.Secret {
+	return &corev1.Secret{ObjectMeta: recoveryMeta(c, c.Name+"-transfer-"+digest(string(c.UID), 8), "transfer")}
+}
+
+func mountTransferSecret(c *v1alpha2.EtcdCluster, pod *corev1.PodSpec) {
+	mountFiles(pod, volumeTransferTLS, task.TransferTLSRoot, []corev1.VolumeProjection{{Secret: &corev1.SecretProjection{
+		LocalObjectReference: corev1.LocalObjectReference{Name: TransferSecret(c).Name},
+	}}})
+}
+
+// RestoreMemberData describes the data directory of a member as the source of a restore.
+func RestoreMemberData(claim, directory string) *v1alpha2.MemberRestore {
+	return &v1alpha2.MemberRestore{MemberData: true, Source: v1alpha2.SnapshotLocation{
+		PVC: &v1alpha2.PVCLocation{ClaimName: claim, SubPath: directory},
+	}}
+}

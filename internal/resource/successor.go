@@ -1,0 +1,193 @@
+package resource
+
+import (
+	"encoding/json"
+	"fmt"
+	"path"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// The successor is the first new member of a recovery. Its Pod is that of a member, with other labels, and with init containers that
+// prepare the data:
+//
+//	install-launcher  also waits until the Pod that sends the data answers
+//	check-settings    checks the room on the volume, and starts etcd without data
+//	fetch-snapshot    copies the data to the node's disk
+//	check-data        restores it on the volume, and lets etcd open it
+//	etcd              waits until the Pod has the label of a member
+const (
+	// SettingsContainer and DataContainer are the init containers with the two checks.
+	SettingsContainer = "check-settings"
+	DataContainer     = "check-data"
+
+	componentSuccessor = "successor"
+	volumeRecovery     = "recovery"
+	releaseFile        = "member"
+
+	// sharedReserve has to stay free on a volume with two members: two files of 64 MiB for the write-ahead log of each.
+	sharedReserve = 256 << 20
+)
+
+// SuccessorPlan is what the Pod of a successor was created for. The Pod keeps it, and the EtcdMember is created from it.
+type SuccessorPlan struct {
+	Member v1alpha2.EtcdMemberSpec `json:"member"`
+	// Source names the copy of the data. It is empty for a member's volume, which AnnotationSender names later.
+	Source string `json:"source,omitempty"`
+	// Root is the resource version of the Secret with the password that root gets in the data.
+	Root string `json:"root,omitempty"`
+}
+
+// SuccessorIntent is what the Pod of a successor needs in addition to its plan.
+type SuccessorIntent struct {
+	PodIntent
+	Bytes     int64       // size of the database; 0 if it is unknown
+	CopyBytes int64       // size of all that is fetched to the node
+	Survivor  AgentSource // the running member that has the data, if that is the source
+}
+
+// IsSuccessor reports whether a Pod or a claim was created for a successor, and is not a member's yet.
+func IsSuccessor(o metav1.Object) bool { return o.GetLabels()[labelComponent] == componentSuccessor }
+
+// SuccessorName returns the name of the successor, or an empty string if no recovery has one now.
+func SuccessorName(c *v1alpha2.EtcdCluster) string {
+	if r := ActiveRecovery(c); r != nil && r.Successor != nil {
+		return MemberName(c.Name, c.UID, r.Successor.Ordinal)
+	}
+	return ""
+}
+
+// SuccessorPlanOf returns the plan of a Pod, and false if it was not created for a successor.
+func SuccessorPlanOf(pod *corev1.Pod) (p SuccessorPlan, ok bool) {
+	err := json.Unmarshal([]byte(pod.Annotations[v1alpha2.AnnotationSuccessor]), &p)
+	return p, err == nil && p.Member.Restore != nil
+}
+
+// SuccessorMember returns the EtcdMember that the successor would get now. shared is the volume that it takes over, or nil.
+func SuccessorMember(c *v1alpha2.EtcdCluster, shared *corev1.PersistentVolumeClaim) *v1alpha2.EtcdMember {
+	ordinal := c.Status.Recovery.Successor.Ordinal
+	m := Member(RecoveryTarget(c), MemberIntent{Ordinal: ordinal, InitialMember: true, Bequest: shared})
+	m.Spec.InitialCluster = InitialCluster(Peer{Name: m.Name, URL: m.Spec.PeerURL})
+	m.Spec.ClusterToken = fmt.Sprintf("%s-%d", ClusterToken(c.Namespace, c.Name, c.UID), ordinal)
+	return m
+}
+
+// SuccessorClaim returns the claim of a successor that has its own volume.
+func SuccessorClaim(c *v1alpha2.EtcdCluster) *corev1.PersistentVolumeClaim {
+	claim := Claim(SuccessorMember(c, nil))
+	claim.Labels = recoveryMeta(c, claim.Name, componentSuccessor).Labels
+	return claim
+}
+
+// SuccessorPod returns the Pod of the successor.
+func SuccessorPod(c *v1alpha2.EtcdCluster, p SuccessorPlan, in SuccessorIntent) *corev1.Pod {
+	m := SuccessorMember(c, nil)
+	m.Spec, in.Grant = p.Member, GrantEmpty
+	pod, meta := Pod(m, in.PodIntent), recoveryMeta(RecoveryTarget(c), m.Name, componentSuccessor)
+	pod.Labels, pod.OwnerReferences, pod.Spec.SchedulingGates = meta.Labels, meta.OwnerReferences, nil
+	pod.Annotations[v1alpha2.AnnotationSuccessor] = encodeJSON(p)
+	pod.Spec.Affinity = ignoreMembers(c, pod.Spec.Affinity)
+	reserve := 0
+	if m.Spec.Subdirectory != "" {
+		pod.Spec.Tolerations, reserve = append(slices.Clone(pod.Spec.Tolerations), tolerateCordon), sharedReserve
+	}
+
+	t, access := successorFetch(c, m, in)
+	addSnapshotFetch(m, in.PodIntent, pod, t, access)
+	fetch, etcd := &pod.Spec.InitContainers[0], &pod.Spec.Containers[0]
+	mount := corev1.VolumeMount{Name: volumeRecovery, MountPath: path.Dir(task.SenderPath), ReadOnly: true}
+	fetch.VolumeMounts, etcd.VolumeMounts = append(fetch.VolumeMounts, mount), append(etcd.VolumeMounts, mount)
+	pod.Spec.Volumes = append(pod.Spec.Volumes, recoveryVolume())
+	etcd.Args = append([]string{"--release=" + path.Join(mount.MountPath, releaseFile)}, etcd.Args...)
+
+	reach := *fetch.DeepCopy()
+	reach.Name, reach.Args[slices.Index(reach.Args, string(task.Fetch))] = installerContainer, string(task.Reach)
+	check := func(name, what string) corev1.Container {
+		o := *etcd.DeepCopy()
+		o.Name, o.Ports, o.StartupProbe, o.LivenessProbe, o.ReadinessProbe = name, nil, nil, nil, nil
+		o.Args = slices.Concat([]string{
+			"--check=" + what, fmt.Sprintf("--expected-bytes=%d", in.Bytes), fmt.Sprintf("--reserve-bytes=%d", reserve),
+		}, restoreArgs(m.Spec.Restore), o.Args)
+		return o
+	}
+	fetch.Resources = WithScratch(fetch.Resources, in.CopyBytes)
+	pod.Spec.InitContainers = []corev1.Container{reach, check(SettingsContainer, "settings"), *fetch, check(DataContainer, "data")}
+	return pod
+}
+
+// successorFetch returns the task that fetches the data, and a function that gives it access. The Pod mounts no volume but its own.
+func successorFetch(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, in SuccessorIntent) (task.Task, func(*corev1.PodSpec)) {
+	t := fetchTask(m)
+	if len(in.Survivor.Endpoints) > 0 {
+		t.Endpoints, t.ClusterID = in.Survivor.Endpoints, in.Survivor.ClusterID
+		return t, func(pod *corev1.PodSpec) { addEtcdAccess(pod, AgentIntent{Source: in.Survivor}) }
+	}
+	t.Quota = Quota(m.Spec.Options, m.Spec.Storage.Size)
+	if t.FromSender = t.Location.PVC != nil; t.FromSender {
+		return t, func(pod *corev1.PodSpec) { mountTransferSecret(c, pod) }
+	}
+	return t, func(pod *corev1.PodSpec) { addStoreAccess(pod, t.Location, true) }
+}
+
+// SurvivorAccess returns how a successor connects to a member that runs without a quorum. It cannot log in with a password.
+func SurvivorAccess(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) AgentSource {
+	_, secured := MemberTrust(m, ClientPlane)
+	access := AgentSource{ClusterID: c.Status.ClusterID, Endpoints: []task.Endpoint{
+		{Member: m.Name, URL: ClientURLOf(m, secured), MinPingInterval: MinPingInterval(m.Spec.Options)},
+	}}
+	if secured {
+		access.Trust, access.Client = TrustName(c.Name, ClientPlane, BundleOf(c, ClientPlane)), OperatorClientName(c.Name)
+	}
+	return access
+}
+
+// recoveryVolume shows the containers of a successor two fields of their Pod that the operator sets later.
+func recoveryVolume() corev1.Volume {
+	file := func(name, field string) corev1.DownwardAPIVolumeFile {
+		return corev1.DownwardAPIVolumeFile{Path: name, FieldRef: &corev1.ObjectFieldSelector{APIVersion: "v1", FieldPath: field}}
+	}
+	return corev1.Volume{Name: volumeRecovery, VolumeSource: corev1.VolumeSource{DownwardAPI: &corev1.DownwardAPIVolumeSource{
+		Items: []corev1.DownwardAPIVolumeFile{
+			file(releaseFile, "metadata.labels['"+v1alpha2.LabelMember+"']"),
+			file(path.Base(task.SenderPath), "metadata.annotations['"+v1alpha2.AnnotationSender+"']"),
+		},
+	}}}
+}
+
+// ignoreMembers lets the successor share a node with a member that it replaces. With one member on each node, it would find none otherwise.
+func ignoreMembers(c *v1alpha2.EtcdCluster, a *corev1.Affinity) *corev1.Affinity {
+	if a = a.DeepCopy(); a == nil || a.PodAntiAffinity == nil {
+		return a
+	}
+	required := &a.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution
+	*required = slices.DeleteFunc(*required, func(t corev1.PodAffinityTerm) bool { // these compare labels that the Pod does not have yet
+		return t.LabelSelector == nil || len(t.MatchLabelKeys)+len(t.MismatchLabelKeys) > 0
+	})
+	for _, t := range *required {
+		t.LabelSelector.MatchExpressions = append(t.LabelSelector.MatchExpressions, metav1.LabelSelectorRequirement{
+			Key: v1alpha2.LabelClusterUID, Operator: metav1.LabelSelectorOpNotIn, Values: []string{string(c.UID)},
+		})
+	}
+	return a
+}
+
+// SenderOf returns the Pod from which a successor fetches the data of a volume. It is empty until the operator names one.
+func SenderOf(pod *corev1.Pod) (s task.Sender) {
+	_ = json.Unmarshal([]byte(pod.Annotations[v1alpha2.AnnotationSender]), &s)
+	return s
+}
+
+// SetSender names that Pod.
+func SetSender(pod *corev1.Pod, s task.Sender) {
+	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, v1alpha2.AnnotationSender, encodeJSON(s))
+}
+
+// IsPreparedFor reports whether a recovery has created a Pod for m, which m does not own yet.
+func IsPreparedFor(m *v1alpha2.EtcdMember, pod *corev1.Pod) bool {
+	return IsSuccessor(pod) && ControlledBy(pod, ClusterUID(m)) && m.Spec.Restore != nil && m.Spec.Restore.Prepared
+}
