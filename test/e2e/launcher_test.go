@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"cmp"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -183,7 +184,7 @@ func (c *cluster) awaitRefusal(name string, code int32, reason, words string) {
 
 func (c *cluster) volumeDir(member string) string {
 	c.t.Helper()
-	dir, err := testbed.VolumeDir(c.ctx, c.namespace, "data-"+member)
+	dir, err := testbed.VolumeDir(c.ctx, c.namespace, cmp.Or(c.member(member).Spec.ClaimName, "data-"+member))
 	c.Expect(err).NotTo(gomega.HaveOccurred())
 	return dir
 }

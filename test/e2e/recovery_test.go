@@ -56,15 +56,24 @@ func (w *busyCluster) recover(size int32, args ...string) {
 	w.t.Logf("%s serves again %.1f s after the recover command began", w.name, time.Since(began).Seconds())
 	w.awaitAcks(w.load, 20)
 	w.awaitReady(size)
-	recovery := w.get().Status.Recovery
-	w.Expect(recovery.Phase).To(gomega.Equal(v1alpha2.RecoveryComplete))
+	w.Expect(w.get().Status.Recovery.Phase).To(gomega.Equal(v1alpha2.RecoveryComplete))
 	w.Expect(w.load.Stop()).To(gomega.Succeed())
-	mustSurvive := w.load.Journal.Acked()
-	if data := recovery.Data; !data.Complete {
-		w.Expect(data.WrittenAt).NotTo(gomega.BeNil())
-		w.Expect(recovery.LostSince).NotTo(gomega.BeNil())
-		mustSurvive = w.load.Journal.AckedOutside(data.WrittenAt.Time, recovery.LostSince.Add(time.Second)) // the status has whole seconds
+	w.expectKeys(w.promisedKeys())
+}
+
+// promisedKeys returns the acknowledged writes outside the window of loss that the last recovery has announced.
+func (w *busyCluster) promisedKeys() []string {
+	w.t.Helper()
+	recovery := w.get().Status.Recovery
+	if recovery.Data.Complete {
+		return w.load.Journal.Acked()
 	}
+	w.Expect(recovery.Data.WrittenAt).NotTo(gomega.BeNil())
+	return w.load.Journal.AckedOutside(recovery.Data.WrittenAt.Time, recovery.StoppedAt.Time)
+}
+
+func (w *busyCluster) expectKeys(mustSurvive []string) {
+	w.t.Helper()
 	w.await("every member has the writes", func() {
 		all, err := w.endpoints(w.ctx)
 		w.Expect(err).NotTo(gomega.HaveOccurred())
@@ -176,7 +185,8 @@ func TestClusterRecoversFromItsLastSnapshot(t *testing.T) {
 		harm[name] = bed.Wipe
 	}
 	w.breakVolumes(harm)
-	w.Expect(w.awaitQuorumLoss().Data.Name).To(gomega.Equal("last"))
+	w.awaitQuorumLoss()
+	w.await("no volume is left", func() { w.Expect(w.get().Status.QuorumLoss.Data).To(gomega.HaveField("Name", "last")) })
 	t.Log(c.runPlugin("recover", c.name, "--yes"))
 	c.awaitReady(3)
 	c.awaitAuth("True")

@@ -60,14 +60,17 @@ var suites = map[string][]string{
 		"TestVolumeOfAReplacedMemberStaysUntilTheReplacementVotes",
 	},
 	"recovery": {
+		"TestClusterInMemoryIsRestoredAndRecoveredFromItsSurvivor",
 		"TestClusterRecoversAfterTwoNodesAreDestroyed",
 		"TestClusterRecoversFromItsLastSnapshot",
 		"TestClusterRecoversFromOneOfThreeVolumes",
 		"TestClusterRecoversFromTwoOfFiveVolumes",
 		"TestClusterRecoversFromTwoOfFourVolumesWithoutLoss",
 		"TestOnlyForceGivesUpMembersThatCouldComeBack",
+		"TestRestoreAndRecoveryWorkOnEveryKindOfStorage",
 		"TestRestoreInPlaceFromAnS3Store",
 		"TestRestoreInPlaceShowsNoOldObjects",
+		"TestWithdrawnRestoreKeepsMembersAndWrites",
 	},
 	"nodes": {
 		"TestClusterLivesInARestrictedNamespace",
