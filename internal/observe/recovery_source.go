@@ -140,7 +140,8 @@ func (s *State) addSurvivor(m *Member) {
 }
 
 func (s *State) describeMember(source *RecoverySource, m *Member) {
-	source.Member, source.Voter, source.ClusterID = m.Object.Name, wasVoter(m), s.Cluster.Status.ClusterID
+	source.Member, source.ClusterID = m.Object.Name, s.Cluster.Status.ClusterID
+	source.Voter = wasVoter(m) && m.Object.Spec.Removal == nil // etcd may have removed a leaving member, whose log then proves nothing
 	if st := m.Answer.Status; st != nil {
 		source.Revision, source.Bytes = st.Revision, st.DBSize
 	}
