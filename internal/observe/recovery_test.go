@@ -43,7 +43,7 @@ func TestATokenPermitsOneRecoveryOfOneCluster(t *testing.T) {
 			if c.last != "" {
 				s.Cluster.Status.Recovery = &v1alpha2.RecoveryStatus{Request: v1alpha2.RecoverySpec{Token: c.last}}
 			}
-			if got := s.isRecoveryRequested(noon); got != c.want {
+			if got, _ := s.judgeRequest(noon); got != c.want {
 				t.Errorf("got %v", got)
 			}
 		})
@@ -51,7 +51,7 @@ func TestATokenPermitsOneRecoveryOfOneCluster(t *testing.T) {
 }
 
 // Before a recovery, a "reader" Pod inspects each copy of the data. A reader that ended without a result says nothing about the data, so
-// its state is Outdated and it is created again.
+// the copy still counts as being read.
 func TestDataIsUnreadableOnlyIfItsReaderReportsThat(t *testing.T) {
 	read := task.Report{Succeeded: true, Member: &task.MemberData{Term: 3, Index: 40, Revision: 35}}
 	for name, c := range map[string]struct {
@@ -62,8 +62,8 @@ func TestDataIsUnreadableOnlyIfItsReaderReportsThat(t *testing.T) {
 		"the reader runs":           {corev1.PodRunning, nil, plan.Reading},
 		"the reader has finished":   {corev1.PodSucceeded, &read, plan.Read},
 		"the data is damaged":       {corev1.PodFailed, &task.Report{Reason: task.SnapshotDamaged, Message: "torn"}, plan.Unreadable},
-		"the reader was stopped":    {corev1.PodFailed, &task.Report{Reason: task.Interrupted}, plan.Outdated},
-		"the reader left no report": {corev1.PodFailed, nil, plan.Outdated},
+		"the reader was stopped":    {corev1.PodFailed, &task.Report{Reason: task.Interrupted}, plan.Reading},
+		"the reader left no report": {corev1.PodFailed, nil, plan.Reading},
 		"the reader is pending":     {corev1.PodPending, nil, plan.Reading},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -73,12 +73,12 @@ func TestDataIsUnreadableOnlyIfItsReaderReportsThat(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: resource.AgentContainer, State: corev1.ContainerState{
+				pod.Status.InitContainerStatuses = []corev1.ContainerStatus{{Name: resource.AgentContainer, State: corev1.ContainerState{
 					Terminated: &corev1.ContainerStateTerminated{Message: string(message)},
 				}}}
 			}
 			source := &RecoverySource{}
-			source.setResult(pod)
+			source.setInspection(pod)
 			if source.State != c.want || c.want == plan.Read && (source.Term != 3 || source.Index != 40 || source.Revision != 35) {
 				t.Errorf("got %+v", source.DataSource)
 			}
@@ -90,7 +90,7 @@ func TestDataIsUnreadableOnlyIfItsReaderReportsThat(t *testing.T) {
 // use them.
 func TestVolumesWithoutMembersCountAsPresentData(t *testing.T) {
 	s := &State{Cluster: &v1alpha2.EtcdCluster{}, Orphans: []*corev1.PersistentVolumeClaim{{ObjectMeta: metav1.ObjectMeta{Name: "data-a"}}}}
-	if err := s.addPresentData(t.Context(), nil); err != nil || len(s.RecoverySources) != 1 {
-		t.Errorf("got %d copies of the data, with error %v", len(s.RecoverySources), err)
+	if s.addPresentData(); len(s.RecoverySources) != 1 {
+		t.Errorf("got %d copies of the data", len(s.RecoverySources))
 	}
 }

@@ -4,55 +4,155 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/datadriven"
 )
 
-var readingStates = map[string]ReadingState{
-	"unread": NotRead, "reading": Reading, "read": Read, "unreadable": Unreadable, "outdated": Outdated,
+// recoveryWords are the arguments of a scenario that concern a recovery, and have no value.
+var recoveryWords = map[string]func(*Recovery){
+	"consent":            func(r *Recovery) { r.Requested = true },
+	"after-loss":         func(r *Recovery) { r.AfterLoss = true },
+	"names-data":         func(r *Recovery) { r.NamesData = true },
+	"force":              func(r *Recovery) { r.Force = true },
+	"detached":           func(r *Recovery) { r.Detached = true },
+	"withdrawn":          func(r *Recovery) { r.Withdrawn = true },
+	"request-expired":    func(r *Recovery) { r.Expired = true },
+	"agreed-complete":    func(r *Recovery) { r.Agreed.Complete = true },
+	"served":             func(r *Recovery) { r.Served = true },
+	"saving":             func(r *Recovery) { r.Saving.Begun = true },
+	"saved":              func(r *Recovery) { r.Saving.Complete = true },
+	"saving-failed":      func(r *Recovery) { r.Saving.Problem = "the bucket is full" },
+	"reuses-volumes":     func(r *Recovery) { r.Reuse.Recorded = true },
+	"successor-outdated": func(r *Recovery) { r.Successor.Outdated = true },
 }
 
-// parseRecovery parses the arguments of a scenario file that concern a recovery, and returns false for other arguments. A source is a copy
-// of the data from which the cluster could form again. It is written as name/state/term/index/revision.
-func parseRecovery(t *testing.T, d *datadriven.TestData, r *Recovery, a datadriven.CmdArg) bool {
+var (
+	readingStates = map[string]DataSource{
+		"unread":     {State: NotRead, Sender: NoSender},
+		"reading":    {State: Reading, Sender: SenderStarting},
+		"reading-1m": {State: Reading, Sender: SenderStarting, ReadingFor: time.Minute},
+		"read":       {State: Read, Sender: SenderReady},
+		"connected":  {State: Read, Sender: SenderKnown},
+		"unreadable": {State: Unreadable, Why: "a checksum is wrong"},
+	}
+	successorStates = map[string]Successor{
+		"named":        {State: SuccessorNamed},
+		"has-volume":   {State: SuccessorHasVolume},
+		"has-pod":      {State: SuccessorHasPod},
+		"lacks-node":   {State: SuccessorStarting, Lacks: LacksNode, Problem: "no node takes it"},
+		"lacks-room":   {State: SuccessorStarting, Lacks: LacksNodeRoom, Problem: "Insufficient memory"},
+		"lacks-volume": {State: SuccessorStarting, Lacks: LacksVolume, Problem: "no disk is free"},
+		"lacks-space":  {State: SuccessorStarting, Lacks: LacksSpace, Problem: "the volume is full"},
+		"fetching":     {State: SuccessorFetching},
+		"restoring":    {State: SuccessorRestoring},
+		"proven":       {State: SuccessorProven},
+		"failed":       {State: SuccessorFailed, Problem: "etcd cannot open the data"},
+		"lost":         {State: SuccessorLost, Problem: "the Pod n is gone"},
+	}
+	unusedStates = map[string]UnusedData{
+		"kept": {}, "old": {Since: 25 * time.Hour}, "redundant": {Redundant: true}, "abandoned": {Abandoned: true}, "swept": {Sweep: Swept},
+	}
+	successorSteps = map[string]Step{"volume": CreateSuccessorVolume{}, "pod": CreateSuccessorPod{"nightly"}}
+)
+
+func lookUp[T any](t *testing.T, d *datadriven.TestData, table map[string]T, word string) T {
 	t.Helper()
+	value, ok := table[word]
+	if !ok {
+		d.Fatalf(t, "unknown word %q", word)
+	}
+	return value
+}
+
+// parseRecovery parses the arguments of a scenario file that concern a recovery, and returns false for other arguments.
+func parseRecovery(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.CmdArg) bool {
+	t.Helper()
+	r := &c.Recovery
+	if set, ok := recoveryWords[a.Key]; ok {
+		set(r)
+		return true
+	}
+	lists := map[string]*[]string{
+		"nodes-off": &r.NodesOff, "unpausable": &r.Unpausable, "stray-pods": &r.StrayPods, "hosts": &r.Successor.Hosts,
+		"reusable": &r.Reuse.Volumes, "volumeless": &r.Reuse.Volumeless, "heirs": &r.Reuse.Heirs,
+	}
+	if list, ok := lists[a.Key]; ok {
+		*list = a.Vals
+		return true
+	}
 	switch a.Key {
 	case "recovery":
 		r.Phase = RecoveryPhase(a.Vals[0])
-	case "consent":
-		r.Requested, r.AfterLoss = true, true
-	case "request":
-		r.Requested, r.NamesData = true, true
-	case "force":
-		r.Force = true
-	case "nodes-off":
-		r.NodesOff = a.Vals
 	case "agreed":
-		r.Agreed = a.Vals[0]
-	case "readers":
-		r.Readers = a.Vals
+		r.Agreed.Name = a.Vals[0]
+	case "leftover-pod":
+		r.Leftovers = []Leftover{{"Pod", a.Vals[0]}}
+	case "unused":
+		u := lookUp(t, d, unusedStates, a.Vals[0])
+		u.Volume, u.Directory = "data-a", "data"
+		r.Unused = append(r.Unused, u)
 	case "sources", "sources-in-use":
 		for _, v := range a.Vals {
-			f := strings.Split(v, "/")
-			state, ok := readingStates[f[1]]
-			if !ok {
-				d.Fatalf(t, "unknown state %q", f[1])
-			}
-			s := DataSource{Name: f[0], Reader: "read-" + f[0], State: state, InUse: a.Key == "sources-in-use"}
-			if state == Unreadable {
-				s.Why = "a checksum in the log is wrong"
-			}
-			if len(f) > 2 {
-				s.Term, _ = strconv.ParseUint(f[2], 10, 64)
-				s.Index, _ = strconv.ParseUint(f[3], 10, 64)
-				s.Revision, _ = strconv.ParseInt(f[4], 10, 64)
-			}
-			r.Sources = append(r.Sources, s)
+			s := parseDataSource(t, d, v)
+			s.InUse = a.Key == "sources-in-use"
+			r.Sources, r.Voters = append(r.Sources, s), c.Want
 		}
+	default:
+		return parseSuccessor(t, d, c, a)
+	}
+	return true
+}
+
+// parseSuccessor parses the arguments about the successor, whose name is n. The first one is successor=state/source.
+func parseSuccessor(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.CmdArg) bool {
+	t.Helper()
+	switch n := &c.Recovery.Successor; a.Key {
+	case "successor":
+		state, source, _ := strings.Cut(a.Vals[0], "/")
+		*n = lookUp(t, d, successorStates, state)
+		n.Name, n.Source = "n", source
+	case "successor-age":
+		n.Age, _ = time.ParseDuration(a.Vals[0])
+	case "beside":
+		n.Beside = a.Vals[0]
+	case "quota-refuses":
+		c.RefusedSteps = append(c.RefusedSteps, RefusedStep{lookUp(t, d, successorSteps, a.Vals[0]), "exceeded quota"})
 	default:
 		return false
 	}
 	return true
+}
+
+// parseDataSource parses name/state/term/index/revision. "data-a" is the volume of a, "a" is that member itself, and any other name is a
+// snapshot in S3.
+func parseDataSource(t *testing.T, d *datadriven.TestData, text string) DataSource {
+	t.Helper()
+	f := strings.Split(text, "/")
+	s := lookUp(t, d, readingStates, f[1])
+	s.Name = f[0]
+	switch member, isVolume := strings.CutPrefix(s.Name, "data-"); {
+	case isVolume:
+		s.Kind, s.Member, s.Voter = OnVolume, member, true
+	case len(member) == 1:
+		s.Kind, s.Member, s.Voter, s.Sender = InMember, member, true, NeedsNoSender
+	default:
+		s.Kind, s.Sender = InSnapshot, NeedsNoSender
+	}
+	if len(f) > 2 {
+		s.Term, _ = strconv.ParseUint(f[2], 10, 64)
+		s.Index, _ = strconv.ParseUint(f[3], 10, 64)
+		s.Revision, _ = strconv.ParseInt(f[4], 10, 64)
+	}
+	return s
+}
+
+// describeRecovering returns a line with the condition Recovering, if that says something else than the decision.
+func describeRecovering(c Cluster, d Decision) string {
+	if v := Recovering(c, d); v.Holds && v.Message != d.Message {
+		return v.Reason + ": " + v.Message + "\n"
+	}
+	return ""
 }
 
 // A quorum has stored each acknowledged write. So the remaining logs have all such writes if every possible quorum includes one of them.

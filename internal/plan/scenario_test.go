@@ -22,8 +22,9 @@ func TestScenarios(t *testing.T) {
 			if d.Cmd != "next" {
 				d.Fatalf(t, "unknown command %q", d.Cmd)
 			}
-			got := Next(parseCluster(t, d))
-			return fmt.Sprintf("%s %s: %s\n%s\n", got.Rule, got.Status, describe(got.Step), got.Reason+": "+got.Message)
+			c := parseCluster(t, d)
+			got := Next(c)
+			return fmt.Sprintf("%s %s: %s\n%s\n", got.Rule, got.Status, describe(got.Step), got.Reason+": "+got.Message) + describeRecovering(c, got)
 		})
 	})
 }
@@ -55,7 +56,7 @@ func parseCluster(t *testing.T, d *datadriven.TestData) Cluster {
 
 func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.CmdArg) {
 	t.Helper()
-	if parseRecovery(t, d, &c.Recovery, a) || parseHealing(t, d, c, a) || parseStartupCheck(t, d, c, a) ||
+	if parseRecovery(t, d, c, a) || parseHealing(t, d, c, a) || parseStartupCheck(t, d, c, a) ||
 		c.parseVersions(a) || c.parseMoves(a) || c.parseOrigin(a) {
 		return
 	}
@@ -277,13 +278,11 @@ var words = map[string]func(*Member){
 	"down":                  func(m *Member) { m.Down = true },
 	"stopped":               func(m *Member) { m.Stopping, m.Stopped, m.Down = true, true, true },
 	"leaving":               func(m *Member) { m.Leaving = true },
-	"removed": func(m *Member) {
-		m.Leaving, m.RemovalConfirmed = true, true
-	},
-	"gone":      func(m *Member) { m.Stopped, m.Gone = true, true },
-	"lost":      func(m *Member) { m.Lost, m.DataLost, m.DataUnusable, m.LossReason = true, true, true, "DataLost" },
-	"node-lost": func(m *Member) { m.LossReason, m.Place.Node = reasonNodeLost, "node-of-"+m.Name },
-	"node-off":  func(m *Member) { m.LossReason, m.NodeOff = reasonNodeLost, true },
+	"removed":               func(m *Member) { m.Leaving, m.RemovalConfirmed = true, true },
+	"gone":                  func(m *Member) { m.Stopped, m.Gone = true, true },
+	"lost":                  func(m *Member) { m.Lost, m.DataLost, m.DataUnusable, m.LossReason = true, true, true, "DataLost" },
+	"node-lost":             func(m *Member) { m.LossReason, m.Place.Node = reasonNodeLost, "node-of-"+m.Name },
+	"node-off":              func(m *Member) { m.LossReason, m.NodeOff = reasonNodeLost, true },
 	"unreachable": func(m *Member) {
 		m.Lost, m.MaybeEnvironment, m.LossReason = true, true, "Unreachable"
 	},
