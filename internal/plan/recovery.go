@@ -39,7 +39,7 @@ type Recovery struct {
 	Inactive  Verdict       // why the request in the spec has failed or has no effect; empty otherwise
 	Consent
 
-	Served     bool     // the cluster had its quorum when the members began to stop
+	Served     bool     // the cluster had its quorum at the request or, later, when the members began to stop
 	Unpausable []string // members that lose their data when they stop
 	StrayPods  []string // Pods of members whose EtcdMembers are gone
 	Saving     Saving
@@ -226,13 +226,20 @@ func (c Cluster) needsRoomOfMembers(d Decision) bool {
 	_, isVolume := d.Step.(CreateSuccessorVolume)
 	lacksRoom := !d.Advances() && c.Recovery.Successor.Lacks == LacksNodeRoom ||
 		!isVolume && strings.Contains(c.refusalOf(d.Step), "exceeded quota")
-	return lacksRoom && !c.InMemory && (c.Recovery.Force || c.HasLostQuorum())
+	return lacksRoom && !c.InMemory && (c.Recovery.Force || c.HasLostQuorum() && !c.isInterrupted())
 }
+
+// isInterrupted reports whether a cluster that served at the request does not answer now, but may again: for example, after an election.
+func (c Cluster) isInterrupted() bool { return c.Recovery.Served && !c.Listed && !c.IsQuorumGone() }
 
 // saveUnpausable takes a snapshot of a cluster that serves, if the members that can pause are too few to keep its data.
 func saveUnpausable(c Cluster) (Decision, bool) {
 	switch r := c.Recovery; {
-	case !c.Listed || len(r.Unpausable) <= quorum.Tolerance(c.Voters()) || r.Saving.Complete || r.Saving.Problem != "" && r.Force:
+	case len(r.Unpausable) <= quorum.Tolerance(c.Voters()), r.Saving.Complete:
+		return noDecision()
+	case c.isInterrupted() && !r.Force:
+		return c.awaitInRecovery("waiting until the cluster answers, to save its data; to give that up, use kubectl etcd recover --yes --force")
+	case !c.Listed, r.Saving.Problem != "" && r.Force:
 		return noDecision()
 	case r.Saving.Problem != "":
 		return c.failRecovery("the members lose their data when they stop, and it cannot be saved: " + r.Saving.Problem +
