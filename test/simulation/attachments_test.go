@@ -43,7 +43,7 @@ func hasEnded(pod *corev1.Pod) bool {
 // protects reports whether a Pod keeps a deleted claim from disappearing. In Kubernetes, each Pod with a node does, even after its end.
 func (w *world) protects(pod *corev1.Pod, claim string) bool {
 	if w.storage.kind == idealStorage {
-		return resource.ClaimName(pod.Name) == claim
+		return resource.ClaimName(pod.Name) == claim || slices.Contains(claimsOf(pod), claim)
 	}
 	return pod.Spec.NodeName != "" && slices.Contains(claimsOf(pod), claim)
 }

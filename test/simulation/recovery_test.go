@@ -1,74 +1,12 @@
 package simulation
 
 import (
-	"cmp"
-	"context"
-	"encoding/json"
 	"slices"
-	"strings"
 	"testing"
 
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/types"
-
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/resource"
-	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
-
-// taskOf returns the task of the agent in a Pod, and false if there is none.
-func taskOf(pod *corev1.Pod) (t task.Task, ok bool) {
-	for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
-		for _, arg := range slices.Concat(c.Command, c.Args) {
-			if text, is := strings.CutPrefix(arg, "--task="); is {
-				return t, json.Unmarshal([]byte(text), &t) == nil
-			}
-		}
-	}
-	return t, false
-}
-
-// volumeOf returns the UID of the claim that a task names, which identifies its data.
-func (k *kubelet) volumeOf(t task.Task) string {
-	claim := &corev1.PersistentVolumeClaim{}
-	key := types.NamespacedName{Namespace: namespace, Name: t.Location.PVC.ClaimName}
-	if k.w.store.Get(context.Background(), key, claim) != nil {
-		return ""
-	}
-	return string(claim.UID)
-}
-
-// recoveredVolume returns the volume whose data a Pod copies to start its member in a recovery, or "" for any other Pod.
-func (k *kubelet) recoveredVolume(pod *corev1.Pod) string {
-	if t, ok := taskOf(pod); ok && t.MemberData {
-		return k.volumeOf(t)
-	}
-	return ""
-}
-
-// readData simulates the Pod that inspects a volume before a recovery. It reports where the log of etcd on that volume ends.
-func (k *kubelet) readData(ctx context.Context, pod *corev1.Pod) {
-	if pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed {
-		return
-	}
-	t, _ := taskOf(pod)
-	volume := k.volumeOf(t)
-	report := task.Report{Reason: task.SnapshotDamaged, Message: "there is no log of etcd"}
-	if k.w.etcd.HasData(volume) {
-		cluster, term, index, revision := k.w.etcd.LogEnd(volume)
-		report = task.Report{Succeeded: true, Member: &task.MemberData{
-			ClusterID: observe.FormatID(cluster), Term: term, Index: index, Revision: revision, WrittenAt: k.w.clock.Now(),
-		}}
-	}
-	text, err := report.Encode()
-	k.w.must(err)
-	pod.Status.Phase = corev1.PodSucceeded
-	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: resource.AgentContainer, State: corev1.ContainerState{
-		Terminated: &corev1.ContainerStateTerminated{Message: string(text)},
-	}}}
-	k.w.must(k.w.store.Status().Update(ctx, pod))
-}
 
 // loseQuorumForGood deletes all volumes except one that has every acknowledged write. Then it requests the recovery, as a user would.
 func loseQuorumForGood(w *world) {
@@ -96,7 +34,7 @@ func loseQuorumForGood(w *world) {
 func restoreInPlace(w *world) {
 	request := &v1alpha2.RecoverySpec{Token: resource.RecoveryToken(resource.RestoreToken, w.cluster().UID, w.clock.Now().Unix())}
 	for _, m := range w.members() {
-		request.Volumes = append(request.Volumes, resource.ClaimName(m.Name))
+		request.Volumes = append(request.Volumes, resource.ClaimNameOf(&m))
 	}
 	w.change(func(s *v1alpha2.EtcdClusterSpec) { s.Recovery = request })
 }
@@ -177,23 +115,23 @@ func TestANewRestoreIsPossibleWithoutTheStatus(t *testing.T) {
 	w.verify()
 }
 
-// While a restored cluster is forming, another restore names the volumes of all its members so far.
+// While a restored cluster is forming, another restore names the volumes of all its members so far. It waits for that cluster.
 func TestARestoreBeginsWhileAnotherOneIsForming(t *testing.T) {
 	for _, phase := range []v1alpha2.RecoveryPhase{v1alpha2.RecoveryForming, v1alpha2.RecoveryGrowing} {
 		w := newWorld(t, 1)
 		runningRecorded(w)
 		restoreInPlace(w)
-		first := w.cluster().Status.ClusterID
 		w.waitFor(string(phase), func() bool {
 			r := w.cluster().Status.Recovery
 			return r != nil && r.Phase == phase
 		})
-		previous := cmp.Or(w.cluster().Status.ClusterID, first)
 		request := &v1alpha2.RecoverySpec{Token: resource.RecoveryToken(resource.RestoreToken, w.cluster().UID, w.clock.Now().Unix()+100)}
 		for _, c := range w.claims() {
 			request.Volumes = append(request.Volumes, c.Name)
 		}
 		w.change(func(s *v1alpha2.EtcdClusterSpec) { s.Recovery = request })
+		w.waitFor("the first restore has formed a cluster", func() bool { return w.cluster().Status.ClusterID != "" })
+		previous := w.cluster().Status.ClusterID
 		w.waitFor("the second restore is complete", func() bool {
 			return isRecovered(w) && w.cluster().Status.Recovery.Request.Token == request.Token
 		})

@@ -19,7 +19,6 @@ type Args struct {
 	Existing       bool   // --initial-cluster-state=existing, else new
 	Volume         string // the volume with --data-dir; a name that was never used is an empty volume
 	Version        string // of the binary, such as 3.6.16
-	Restore        string // volume whose keys a new cluster of one member starts with (etcdutl snapshot restore)
 
 	CheckAtStart      bool // InitialCorruptCheck: compare hashes with the peers before serving
 	CheckAtCompaction bool // CompactHashCheck: the leader compares hashes after a compaction
@@ -135,11 +134,24 @@ func (w *World) formCluster(data *volume, a Args, initial []etcd.Member) error {
 		w.firstLogs[key] = initialLog(initial)
 	}
 	*data = volume{formatted: true, clusterID: ClusterID(ids...), memberID: self, term: 1, log: w.firstLogs[key]}
-	if from := w.volumes[a.Restore]; from != nil {
-		for _, key := range slices.Sorted(slices.Values(from.log.keys())) {
+	return nil
+}
+
+// Restore replaces the data of a.Volume with that of a new cluster, which has the keys of the volume from (etcdutl snapshot restore).
+func (w *World) Restore(from string, a Args) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	data := &volume{}
+	a.Existing = false
+	if err := w.createData(data, a); err != nil {
+		return err
+	}
+	if source := w.volumes[from]; source != nil {
+		for _, key := range slices.Sorted(slices.Values(source.log.keys())) {
 			data.log = data.log.append(1, data.log.state, key)
 		}
 	}
+	w.volumes[a.Volume] = data
 	return nil
 }
 

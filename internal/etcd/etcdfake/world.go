@@ -2,7 +2,9 @@ package etcdfake
 
 import (
 	"crypto/x509"
+	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -77,11 +79,11 @@ func (w *World) LogEnd(name string) (clusterID, term, index uint64, revision int
 	return v.clusterID, v.log.term, v.log.index, v.log.revision()
 }
 
-// Wipe empties a volume. A process that runs on the volume keeps its data until it ends.
-func (w *World) Wipe(volume string) {
+// Wipe empties a volume, and its subdirectories: the volumes named name/... A process that runs on one keeps its data until it ends.
+func (w *World) Wipe(name string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	delete(w.volumes, volume)
+	maps.DeleteFunc(w.volumes, func(other string, _ *volume) bool { return strings.HasPrefix(other+"/", name+"/") })
 }
 
 // Copy replaces the data of volume to with the current data of volume from, as a storage snapshot does.
