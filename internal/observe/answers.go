@@ -152,7 +152,7 @@ func (o *Observer) queryTarget(ctx context.Context, m *Member, target etcd.Targe
 	if err != nil {
 		return Answer{Err: err}
 	}
-	ctx, cancel := context.WithTimeout(ctx, o.answerTimeout(m))
+	ctx, cancel := context.WithTimeout(ctx, o.answerTimeout(m, target))
 	defer cancel()
 	a := Answer{Client: client}
 	status, err := client.Status(ctx)
@@ -172,11 +172,11 @@ func (o *Observer) queryTarget(ctx context.Context, m *Member, target etcd.Targe
 	return a
 }
 
-func (o *Observer) answerTimeout(m *Member) time.Duration {
+func (o *Observer) answerTimeout(m *Member, target etcd.Target) time.Duration {
 	switch {
 	case o.Timeout > 0:
 		return o.Timeout
-	case isPodReady(m.Pod):
+	case isPodReady(m.Pod), len(target.LoginAt) > 0: // a learner is never ready, and a busy voter checks a password slowly
 		return readyTimeout
 	}
 	return startingTimeout
