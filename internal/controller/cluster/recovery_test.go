@@ -2,12 +2,16 @@ package cluster
 
 import (
 	"testing"
+	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // The first member of a recovery may serve clients before the operator notices. If its disk is lost then, another member starts from the
@@ -17,24 +21,54 @@ func TestARecoveryThatStartsOverBeginsAtHigherRevisions(t *testing.T) {
 		c.Status.Recovery = &v1alpha2.RecoveryStatus{Phase: v1alpha2.RecoveryStopping}
 	})
 	r := newTestReconciler(t, nil, []client.Object{c})
-	s := &observe.State{Cluster: c, RecoverySources: []*observe.RecoverySource{{
-		DataSource: plan.DataSource{Name: "data-a", Revision: 700}, Restore: &v1alpha2.MemberRestore{},
-	}}}
-	var last int64 // the highest revision that clients have seen, counted from the revision of the data, as RevisionBump is
-	for _, step := range []plan.Step{
-		// The first attempt chooses its data, the phase Replacing starts the recovery over, and the second attempt chooses the same data.
-		plan.ChooseData{Source: "data-a"}, plan.RecordRecovery{Phase: plan.RecoveryReplacing}, plan.ChooseData{Source: "data-a"},
-	} {
-		if err := r.live.Get(t.Context(), demo, s.Cluster); err != nil {
+	var seen int64 // the highest revision that clients may have seen
+	for ordinal := range int64(2) {
+		c.Status.Recovery.Successor = &v1alpha2.RecoverySuccessor{Ordinal: ordinal, Since: metav1.NewTime(r.Now())}
+		if err := r.live.Status().Update(t.Context(), c); err != nil {
 			t.Fatal(err)
 		}
-		if err := r.applyStep(t.Context(), s, step); err != nil {
+		for _, step := range []plan.Step{plan.CreateSuccessorPod{Source: "data-a"}, plan.ChooseData{Source: "data-a"}, plan.FormAgain{}} {
+			s, _, err := r.Observer.ObserveLive(t.Context(), demo)
+			if err != nil {
+				t.Fatal(err)
+			}
+			s.RecoverySources = []*observe.RecoverySource{{
+				DataSource: plan.DataSource{Name: "data-a", Kind: plan.OnVolume}, Restore: resource.RestoreMemberData("data-a", "data"),
+			}}
+			if err := r.applyStep(t.Context(), s, step); err != nil {
+				t.Fatal(err)
+			}
+			c = s.Cluster
+		}
+		pod := &corev1.Pod{}
+		if err := r.live.Get(t.Context(), client.ObjectKey{Namespace: c.Namespace, Name: resource.SuccessorName(c)}, pod); err != nil {
 			t.Fatal(err)
 		}
-		if bump := s.Cluster.Status.Recovery.Restore.RevisionBump; bump <= last {
-			t.Errorf("%s: RevisionBump is %d, want more than %d, which clients may have seen", plan.StepName(step), bump, last)
-		} else {
-			last = bump + 1_000_000 // clients have written
+		given, _ := resource.SuccessorPlanOf(pod)
+		first := given.Member.Restore.MinRevision
+		if first <= seen {
+			t.Errorf("attempt %d begins at revision %d, but clients may have seen %d", ordinal, first, seen)
+		}
+		seen = first + 1_000_000
+	}
+}
+
+// A possible loss begins when a member was last seen with all writes. The status gets that time only when the member's health changes.
+func TestTheStatusRecordsWhenAMemberLastHadAllWrites(t *testing.T) {
+	g, start := &sightings{}, time.Unix(1_800_000_000, 0)
+	s := &observe.State{Cluster: &v1alpha2.EtcdCluster{}}
+	members := []v1alpha2.MemberSummary{{Name: "a", Role: v1alpha2.MemberRoleVoter}, {Name: "learner", Healthy: true}}
+	for minute, pass := range []struct {
+		healthy, restarted bool
+		want               time.Duration
+	}{{true, false, 0}, {true, false, 0}, {false, false, time.Minute}, {false, false, time.Minute}, {false, true, time.Minute}} {
+		if pass.restarted {
+			g = &sightings{}
+		}
+		s.QueriedAt, members[0].Healthy = start.Add(time.Duration(minute)*time.Minute+time.Second), pass.healthy
+		g.record(s, members)
+		if got := members[0].CurrentAt.Sub(start); got != pass.want || members[1].CurrentAt != nil {
+			t.Errorf("minute %d: got %v, and %v for the learner", minute, got, members[1].CurrentAt)
 		}
 	}
 }

@@ -1,0 +1,82 @@
+package resource
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+)
+
+func TestManagedFieldsShowWhoAskedForARecoveryAndWhen(t *testing.T) {
+	const object = `{"spec": {"recovery": {"token": "t", "timeoutSeconds": %s}}, "metadata": {"managedFields": [
+		{"manager": "helm", "time": "2026-01-01T00:00:00Z", "fieldsV1": {"f:spec": {"f:replicas": {}}}},
+		{"manager": %q, "time": "2026-01-03T00:00:00Z", "fieldsV1": {"f:spec": {"f:recovery": {".": {}, "f:token": {}}}}},
+		{"manager": "etcd-operator", "time": "2026-01-02T00:00:00Z", "subresource": "status",
+			"fieldsV1": {"f:status": {"f:quorumLoss": {"f:token": {}}}}}]}}`
+	asked := time.Date(2026, 1, 3, 0, 0, 0, 0, time.UTC)
+	for _, tc := range []struct {
+		manager, timeout string
+		follows          bool
+	}{{"kubectl-etcd", "null", false}, {"kubectl-etcd", "60", true}, {"kubectl-patch", "null", true}} {
+		c := &v1alpha2.EtcdCluster{}
+		if err := json.Unmarshal(fmt.Appendf(nil, object, tc.timeout, tc.manager), c); err != nil {
+			t.Fatal(err)
+		}
+		if at, follows := RequestOrigin(c, asked.Add(time.Hour)); !at.Equal(asked) || follows != tc.follows {
+			t.Errorf("%+v: got %v, %v", tc, at, follows)
+		}
+	}
+}
+
+func TestSnapshotsWithDiscardedWritesAreNoAncestors(t *testing.T) {
+	origin := &v1alpha2.RecoveryData{Kind: v1alpha2.DataInSnapshot, ClusterID: "old", Revision: 50}
+	for _, last := range []*v1alpha2.RecoveryStatus{
+		{Phase: v1alpha2.RecoveryComplete, Data: origin},
+		{Phase: v1alpha2.RecoveryFailed, Origin: origin, Data: &v1alpha2.RecoveryData{ClusterID: "other", Revision: 50}},
+	} {
+		c, s := &v1alpha2.EtcdCluster{}, &v1alpha2.EtcdSnapshot{}
+		c.Status.ClusterID, c.Status.Recovery, s.Status.CompletedAt = "new", last, &metav1.Time{}
+		for _, tc := range []struct {
+			id       string
+			revision int64
+			want     bool
+		}{{"new", 900, true}, {"old", 50, true}, {"old", 51, false}, {"other", 1, false}} {
+			if s.Status.Artifact = (&v1alpha2.SnapshotArtifact{ClusterID: tc.id, Revision: tc.revision}); IsAncestor(c, s) != tc.want {
+				t.Errorf("phase %s: wrong result for %+v", last.Phase, tc)
+			}
+		}
+	}
+}
+
+func TestAVolumeThatIsTakenOverKeepsItsPreviousData(t *testing.T) {
+	aside := func(name, token, at string) corev1.PersistentVolumeClaim {
+		return corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
+			Name: name, Labels: map[string]string{v1alpha2.LabelSetAside: v1alpha2.SetAsideRecovered},
+			Annotations: map[string]string{
+				v1alpha2.AnnotationSetAsideAt: at, v1alpha2.AnnotationClusterToken: token, v1alpha2.AnnotationMemberID: "a1",
+			},
+		}}
+	}
+	claims := []corev1.PersistentVolumeClaim{
+		aside("a", "second", "2026-01-02T00:00:00Z"), aside("b", "second", "2026-01-02T00:00:05Z"), aside("c", "first", "2026-01-01T00:00:00Z"),
+	}
+	m, shared := &v1alpha2.EtcdMember{}, &claims[0]
+	m.Name, m.Spec.Subdirectory = "n", subdirectory(4)
+	SetUnusedData(shared, []UnusedData{{Directory: SharedDirectory(4)}})
+	HandOver(m, shared)
+	if unused := UnusedDataOf(shared); len(unused) != 1 || DirectoryOf(shared) != "member-4/data" || IsAside(shared) {
+		t.Errorf("got %+v", shared.ObjectMeta)
+	}
+	if names, _ := PreviousData(claims); !slices.Equal(names, []string{"a/data", "b"}) {
+		t.Errorf("the previous data is %v", names)
+	}
+	if SetUnusedData(shared, []UnusedData{{Directory: "member-4/data/"}}); len(UnusedDataOf(shared)) > 0 {
+		t.Error("the data of the member counts as unused")
+	}
+}
