@@ -58,7 +58,7 @@ type DataSource struct {
 	Term, Index uint64 // of the last entry in its log; 0 unless it is a volume that was read
 }
 
-// Promise is what people are told about the data of a recovery.
+// Promise is what the status says about the data of a recovery.
 type Promise struct {
 	Name      string
 	CurrentAt time.Time // no write before this time is lost
