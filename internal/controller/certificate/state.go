@@ -105,6 +105,22 @@ func (s *clusterState) readMembers(ctx context.Context, from client.Reader) erro
 		}
 	}
 	slices.SortFunc(s.members, func(a, b *member) int { return strings.Compare(a.name, b.name) })
+	return s.readSuccessor(ctx, from)
+}
+
+// readSuccessor adds the Pod of the first new member of a recovery. It lacks the labels of a member, but all that it mounts has to stay.
+func (s *clusterState) readSuccessor(ctx context.Context, from client.Reader) error {
+	m := s.findMember(resource.SuccessorName(s.cluster))
+	if m == nil || m.pod != nil {
+		return nil
+	}
+	var pod corev1.Pod
+	switch err := from.Get(ctx, types.NamespacedName{Namespace: s.cluster.Namespace, Name: m.name}, &pod); {
+	case err == nil:
+		s.pods = append(s.pods, pod)
+	case !apierrors.IsNotFound(err):
+		return fmt.Errorf("get Pod %s: %w", m.name, err)
+	}
 	return nil
 }
 
