@@ -25,9 +25,18 @@ func (w *world) randomMember() *v1alpha2.EtcdMember {
 	return &members.Items[w.rng.IntN(len(members.Items))]
 }
 
+// claimNameOf returns the name of a member's claim. After a recovery, it can be that of an earlier member.
+func (w *world) claimNameOf(member string) string {
+	m := &v1alpha2.EtcdMember{}
+	if w.store.Get(context.Background(), types.NamespacedName{Namespace: namespace, Name: member}, m) != nil {
+		return resource.ClaimName(member)
+	}
+	return resource.ClaimNameOf(m)
+}
+
 func (w *world) claimOf(member string) *corev1.PersistentVolumeClaim {
 	claim := &corev1.PersistentVolumeClaim{}
-	w.must(w.store.Get(context.Background(), types.NamespacedName{Namespace: namespace, Name: resource.ClaimName(member)}, claim))
+	w.must(w.store.Get(context.Background(), types.NamespacedName{Namespace: namespace, Name: w.claimNameOf(member)}, claim))
 	return claim
 }
 

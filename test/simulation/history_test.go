@@ -220,7 +220,7 @@ func (h *history) canLoseData(m string) bool {
 
 func (h *history) findClaim(m string) *corev1.PersistentVolumeClaim {
 	claim := &corev1.PersistentVolumeClaim{}
-	if h.store.Get(h.t.Context(), types.NamespacedName{Namespace: namespace, Name: resource.ClaimName(m)}, claim) != nil {
+	if h.store.Get(h.t.Context(), types.NamespacedName{Namespace: namespace, Name: h.claimNameOf(m)}, claim) != nil {
 		return nil
 	}
 	return claim

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -38,6 +39,16 @@ func (k *kubelet) dataOfAgent(pod *corev1.Pod) string {
 		return string(directoryOn(string(claim.UID), t.Location.PVC.SubPath))
 	}
 	return ""
+}
+
+// save gives a snapshot the data of a member that serves.
+func (k *kubelet) save(s *v1alpha2.EtcdSnapshot) {
+	for _, p := range k.processes {
+		if pod := k.w.podByUID(p.pod); p.Ready() && pod.UID != "" {
+			k.w.etcd.Copy(etcdArgs(pod).Volume, task.URI(task.Exact(s)))
+			_, _, _, s.Status.Artifact.Revision = k.w.etcd.LogEnd(etcdArgs(pod).Volume)
+		}
+	}
 }
 
 // runForRecovery runs the next container of a reader, a sweeper or a successor. A container that has failed is not started again.

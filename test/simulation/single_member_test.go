@@ -41,3 +41,17 @@ func TestAMemberJoinsTheOnlyVoterWhilePeerTLSChanges(t *testing.T) {
 		}
 	}
 }
+
+// The only member gets TLS between members, and its replacement is requested just after etcd has listed its new URL.
+func TestSingleMemberIsReplacedWhilePeerTLSChanges(t *testing.T) {
+	w := newWorld(t, 1)
+	w.simulateTLS()
+	w.createAndSettle(1, "")
+	w.change(func(s *v1alpha2.EtcdClusterSpec) {
+		s.TLS = &v1alpha2.EtcdClusterTLS{Peer: &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}}}
+	})
+	w.waitFor("etcd lists the new URL", func() bool { return w.reason() == "ChangingPeerURL" })
+	(&history{world: w}).requestReplacement(&w.members()[0])
+	w.waitFor("the member is replaced", func() bool { return isOnlyMemberReplaced(w) })
+	w.verify()
+}

@@ -191,6 +191,7 @@ func (w *world) runOtherControllers(ctx context.Context) {
 		if s := &snapshots.Items[i]; s.Status.Phase == "" && (w.canSave == nil || w.canSave()) {
 			s.Status.Phase, s.Status.CompletedAt = v1alpha2.SnapshotComplete, &metav1.Time{Time: w.clock.Now()}
 			s.Status.Artifact = &v1alpha2.SnapshotArtifact{ClusterID: c.Status.ClusterID}
+			w.kubelet.save(s)
 			w.must(w.store.Status().Update(ctx, s))
 		}
 	}
