@@ -117,7 +117,7 @@ type options struct {
 	launcher    launcher.Launcher
 	snapshot    launcher.Snapshot
 	successor   launcher.Successor
-	check       string // what a successor checks instead of starting
+	check       string // the check that a successor runs instead of starting
 	awaitedHost string // DNS name to wait for
 	joining     string // URL of etcd's metrics, if the member joins a cluster
 	install     string // path for a copy of the launcher
