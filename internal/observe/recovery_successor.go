@@ -125,7 +125,7 @@ func (s *State) lostPart(record *v1alpha2.RecoverySuccessor) string {
 		return "volume"
 	case record.Grant != nil && !isLivePod(pod, record.Grant.PodUID):
 		return "Pod"
-	case s.successor.isNodeDown:
+	case s.successor.isNodeDown, s.isDisplaced(pod):
 		return "node"
 	}
 	return ""

@@ -45,13 +45,24 @@ func (s *State) FindClaim(name string) *corev1.PersistentVolumeClaim {
 }
 
 // VolumeUsers returns the Pods that may hold a volume of the cluster on their nodes.
-func (s *State) VolumeUsers() (pods []*corev1.Pod) {
+func (s *State) VolumeUsers() []*corev1.Pod { return append(s.podsOfMembers(), s.recoveryPods...) }
+
+func (s *State) podsOfMembers() (pods []*corev1.Pod) {
 	for _, m := range s.Members {
 		if m.Pod != nil {
 			pods = append(pods, m.Pod)
 		}
 	}
-	return append(pods, s.recoveryPods...)
+	return pods
+}
+
+// isDisplaced reports whether a member needs the volume of a recovery's Pod on another node. One of the two could never start.
+func (s *State) isDisplaced(pod *corev1.Pod) bool {
+	if pod == nil || pod.Spec.NodeName == "" || resource.HasEnded(pod) {
+		return false
+	}
+	node := resource.VolumeNode(pod, s.podsOfMembers())
+	return node != "" && node != pod.Spec.NodeName
 }
 
 const (
@@ -98,6 +109,8 @@ func (s *State) needsPod(pod *corev1.Pod, age time.Duration) bool {
 	switch {
 	case resource.IsSuccessor(pod):
 		return pod.Name == resource.SuccessorName(s.Cluster) || s.Find(pod.Name) != nil
+	case s.isDisplaced(pod):
+		return false
 	case resource.IsReader(pod):
 		report, hasResult := inspectionOf(pod)
 		isBroken := resource.HasEnded(pod) && (!hasResult || report.Succeeded && pod.Annotations[v1alpha2.AnnotationRecovery] != "")

@@ -122,20 +122,29 @@ func ClaimsOf(pod *corev1.Pod) (names []string) {
 	return names
 }
 
-// FollowVolume makes a new Pod run on the node of one of the others that uses its volume. Most disks attach to one node at a time.
-func FollowVolume(pod *corev1.Pod, others []*corev1.Pod) {
+// VolumeNode returns the node of the first of the others that uses a volume of pod, or an empty string.
+func VolumeNode(pod *corev1.Pod, others []*corev1.Pod) string {
 	i := slices.IndexFunc(others, func(o *corev1.Pod) bool {
 		return o.Spec.NodeName != "" && o.DeletionTimestamp == nil && !HasEnded(o) &&
 			slices.ContainsFunc(ClaimsOf(o), func(name string) bool { return slices.Contains(ClaimsOf(pod), name) })
 	})
 	if i < 0 {
+		return ""
+	}
+	return others[i].Spec.NodeName
+}
+
+// FollowVolume makes a new Pod run on the node of one of the others that uses its volume. Most disks attach to one node at a time.
+func FollowVolume(pod *corev1.Pod, others []*corev1.Pod) {
+	node := VolumeNode(pod, others)
+	if node == "" {
 		return
 	}
 	pod.Spec.TopologySpreadConstraints = nil
 	pod.Spec.Affinity = &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{
 		RequiredDuringSchedulingIgnoredDuringExecution: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{
 			MatchFields: []corev1.NodeSelectorRequirement{
-				{Key: metav1.ObjectNameField, Operator: corev1.NodeSelectorOpIn, Values: []string{others[i].Spec.NodeName}},
+				{Key: metav1.ObjectNameField, Operator: corev1.NodeSelectorOpIn, Values: []string{node}},
 			},
 		}}},
 	}}
