@@ -25,7 +25,7 @@ func (w *world) randomMember() *v1alpha2.EtcdMember {
 	return &members.Items[w.rng.IntN(len(members.Items))]
 }
 
-// claimNameOf returns the name of a member's claim. After a recovery, it can be that of an earlier member.
+// claimNameOf returns the name of a member's claim. After a recovery, it may come from an earlier member.
 func (w *world) claimNameOf(member string) string {
 	m := &v1alpha2.EtcdMember{}
 	if w.store.Get(context.Background(), types.NamespacedName{Namespace: namespace, Name: member}, m) != nil {
