@@ -73,7 +73,7 @@ func runStart(args []string) error {
 	case err != nil:
 		return err
 	case o.successor.Release != "":
-		return startSuccessor(o)
+		return startSuccessor(context.Background(), o)
 	}
 	return start(o)
 }

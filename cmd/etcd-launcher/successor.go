@@ -8,8 +8,8 @@ import (
 )
 
 // startSuccessor runs a container of the first new member of a recovery: one of its checks, or etcd after the release.
-func startSuccessor(o options) error {
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
+func startSuccessor(ctx context.Context, o options) error {
+	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
 	if o.check == "" {
 		if !o.successor.AwaitRelease(ctx) {

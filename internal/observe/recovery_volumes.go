@@ -163,7 +163,8 @@ func (s *State) unusedData(now time.Time) (all []plan.UnusedData) {
 
 // maySweep reports whether no successor has a directory, and whether the node is known on which the volume's member needs the volume.
 func (s *State) maySweep(claim *corev1.PersistentVolumeClaim, d resource.UnusedData) bool {
-	if r := resource.ActiveRecovery(s.Cluster); r != nil && r.Successor != nil && d.Directory == resource.SharedDirectory(r.Successor.Ordinal) {
+	r := resource.ActiveRecovery(s.Cluster)
+	if r != nil && r.Successor != nil && d.Directory == resource.SharedDirectory(r.Successor.Ordinal) {
 		return false
 	}
 	isWriter := func(pod *corev1.Pod) bool {

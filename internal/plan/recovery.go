@@ -260,7 +260,7 @@ func stopForRecovery(c Cluster) (Decision, bool) {
 		return c.failRecovery(why)
 	case r.Served && r.Successor.State == SuccessorLost && c.hasWayBack():
 		return c.failRecovery(r.Successor.Problem)
-	case why != "" && !(stopping && d.Advances()):
+	case why != "" && (!stopping || !d.Advances()):
 		return c.awaitInRecovery(why)
 	case stopping:
 		d.Reason = reasonRecovering
@@ -311,7 +311,8 @@ func replaceAllMembers(c Cluster) (Decision, bool) {
 	}
 	r, left := c.Recovery, c.membersThat(func(m Member) bool { return !m.Stopped || !isEndOverdue(m) })
 	if len(left)+len(r.StrayPods) > 0 {
-		return c.awaitInRecovery("waiting until the previous members are gone: " + strings.Trim(memberNames(left)+" "+joinNames(r.StrayPods), " "))
+		names := strings.TrimSpace(memberNames(left) + " " + joinNames(r.StrayPods))
+		return c.awaitInRecovery("waiting until the previous members are gone: " + names)
 	}
 	return finishSuccessor(c)
 }
@@ -334,6 +335,7 @@ func finishSuccessor(c Cluster) (Decision, bool) {
 // startOver goes back to the phase Replacing if the first new member has lost its copy of the data before the cluster has formed. The same
 // helps if an earlier operator has created that member, and it gets no volume or node. No write is lost: no client has had access yet.
 func startOver(c Cluster) (Decision, bool) {
+	isFirst := func(m Member) bool { return slices.Contains(c.InitialMembers, m.Name) }
 	isUnproven := c.Recovery.Successor.State == NoSuccessor
 	m, ok := c.firstMember(func(m Member) bool {
 		isStuck := m.LacksVolumeQuota || m.LacksRoom && m.UnreadyFor >= lastingFailureTimeout
@@ -343,7 +345,7 @@ func startOver(c Cluster) (Decision, bool) {
 	case ok && c.ObservedID == 0:
 		return takeStep(RecordRecovery{Phase: RecoveryReplacing}, reasonRecovering,
 			fmt.Sprintf("copying the data again, because %s cannot start (%s)", m.Name, m.Problem))
-	case c.count(func(m Member) bool { return slices.Contains(c.InitialMembers, m.Name) }) == 0 && c.Recovery.Successor.State != SuccessorProven:
+	case c.count(isFirst) == 0 && c.Recovery.Successor.State != SuccessorProven:
 		return takeStep(RecordRecovery{Phase: RecoveryReplacing}, reasonRecovering, "copying the data again, because no new member has it")
 	}
 	return noDecision()
