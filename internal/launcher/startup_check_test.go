@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -68,14 +70,20 @@ exit 1`, nowhere, ": failed to verify flags: too short"},
 // writes may be missing.
 func TestARunWithStopWithinFailsUnlessEtcdStopsCleanly(t *testing.T) {
 	for script, want := range map[string]string{
-		"exec sleep 60": "",
-		`trap "exit 0" TERM; while :; do sleep 0.02; done`: "",
-		`trap "exit 1" TERM; while :; do sleep 0.02; done`: "may not have written all data before it ended (exit status 1)",
+		`: >"$0"; exec sleep 60`:                                    "",
+		`trap "exit 0" TERM; : >"$0"; while :; do sleep 0.02; done`: "",
+		`trap "exit 1" TERM; : >"$0"; while :; do sleep 0.02; done`: "may not have written all data before it ended (exit status 1)",
 	} {
 		t.Run(script, func(t *testing.T) {
 			t.Parallel()
-			command := []string{"/bin/sh", "-c", script}
-			err := StartupCheck{Command: command, URL: serveVersion(t, "3.6.16"), Limit: time.Minute, StopWithin: time.Minute}.Run(t.Context())
+			answers := t.TempDir() // the script becomes healthy once it has set its trap
+			if err := os.WriteFile(filepath.Join(answers, "version"), []byte(`{"etcdserver":"3.6.16"}`), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			server := httptest.NewServer(http.FileServer(http.Dir(answers)))
+			t.Cleanup(server.Close)
+			command := []string{"/bin/sh", "-c", script, filepath.Join(answers, "health")}
+			err := StartupCheck{Command: command, URL: server.URL, Limit: time.Minute, StopWithin: time.Minute}.Run(t.Context())
 			if refusal := (*Refusal)(nil); (err != nil) != (want != "") || errors.As(err, &refusal) && !strings.Contains(refusal.Message, want) {
 				t.Errorf("got %v", err)
 			}
