@@ -256,8 +256,8 @@ func stopForRecovery(c Cluster) (Decision, bool) {
 	pausable.Members = c.membersThat(func(m Member) bool { return !slices.Contains(r.Unpausable, m.Name) })
 	d, stopping := stopMembers(pausable)
 	switch why := stopObstacle(c); {
-	case r.Served && why != "":
-		return c.failRecovery(why)
+	case r.Served && why != "": // the request ends here, so nothing can be added to it
+		return c.failRecovery(strings.Replace(why, "use kubectl etcd recover --yes", "ask again with", 1))
 	case r.Served && r.Successor.State == SuccessorLost && c.hasWayBack():
 		return c.failRecovery(r.Successor.Problem)
 	case why != "" && (!stopping || !d.Advances()):
