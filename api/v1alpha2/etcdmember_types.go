@@ -101,6 +101,13 @@ type EtcdMemberSpec struct {
 	// +optional
 	Bootstrap bool `json:"bootstrap,omitempty"`
 
+	// InitialAuth turns authentication on in the first data of an initial member, before etcd takes clients. It says how root logs
+	// in. All initial members of a cluster have the same value.
+	//
+	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="initialAuth is immutable: all initial members start with the same data"
+	// +optional
+	InitialAuth RootLogin `json:"initialAuth,omitempty"`
+
 	// InitialCluster is etcd's --initial-cluster. For a joining member it is empty until the member is in etcd's member
 	// list: its Pod waits for that.
 	// +optional

@@ -20,7 +20,7 @@ type S3Location struct {
 	// Endpoint is the URL of the store, for example https://s3.example.com:9000.
 	//
 	// +kubebuilder:validation:MaxLength=512
-	// +kubebuilder:validation:XValidation:rule="self.matches('^https?://[^/?#@]+/?$')",message="endpoint must be a URL of scheme http or https without a path, for example https://s3.example.com:9000"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^https?://[^/?#@]+/?$')",message="endpoint must be a URL of scheme http or https without a path, for example https://s3.example.com:9000: the name of the bucket belongs in bucket, and folders in key"
 	Endpoint string `json:"endpoint"`
 
 	// Bucket is the name of an existing bucket. In s3://etcd/prod or etcd/prod, the part after the name goes before Key.

@@ -1,0 +1,13 @@
+package v1alpha2
+
+// RootLogin says how etcd's user root logs in.
+//
+// +kubebuilder:validation:Enum=Password;Certificate
+type RootLogin string
+
+const (
+	// RootWithPassword: root has the password in the Secret <cluster>-operator-root.
+	RootWithPassword RootLogin = "Password"
+	// RootWithCertificate: nobody knows a password of root, so it needs a certificate with its name.
+	RootWithCertificate RootLogin = "Certificate"
+)
