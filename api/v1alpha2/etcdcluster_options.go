@@ -120,6 +120,13 @@ type EtcdOptions struct {
 	// +optional
 	MaxConcurrentStreams *int64 `json:"maxConcurrentStreams,omitempty"`
 
+	// AuthTokenTTLSeconds is how long a member remembers a login that is not used. Default 300. It has no effect with
+	// auth.signedTokens.
+	//
+	// +kubebuilder:validation:Minimum=10
+	// +optional
+	AuthTokenTTLSeconds *int32 `json:"authTokenTTLSeconds,omitempty"`
+
 	// SnapshotCatchUpEntries is how many log entries etcd keeps after a snapshot, so that slow followers can catch up from
 	// the log. Default 5000.
 	//

@@ -45,6 +45,9 @@ type MemberTemplate struct {
 	// Resources of the etcd container.
 	// +optional
 	Resources corev1.ResourceRequirements `json:"resources,omitzero"`
+	// SignedTokens is auth.signedTokens.
+	// +optional
+	SignedTokens *SignedTokens `json:"signedTokens,omitempty"`
 	// Affinity of the member's Pod.
 	// +optional
 	Affinity *corev1.Affinity `json:"affinity,omitempty"`

@@ -223,6 +223,10 @@ type AuthSpec struct {
 	// +listMapKey=name
 	// +optional
 	Roles []AuthRole `json:"roles,omitempty"`
+	// SignedTokens lets logins survive restarts and replacements of members. Any change of a user or role then ends all
+	// logins. Changing this field restarts the members.
+	// +optional
+	SignedTokens *SignedTokens `json:"signedTokens,omitempty"`
 }
 
 // AuthUser is a user of etcd.

@@ -179,6 +179,9 @@ type EtcdMemberSpec struct {
 	// TLS defines which certificates and trusted CAs the member mounts.
 	// +optional
 	TLS *EtcdMemberTLS `json:"tls,omitempty"`
+	// SignedTokens is set if the member signs the tokens of logins.
+	// +optional
+	SignedTokens *MemberSignedTokens `json:"signedTokens,omitempty"`
 
 	// Restore is the snapshot that the member's initial data is restored from.
 	// +optional
