@@ -121,6 +121,11 @@ type EtcdClusterSpec struct {
 	// +optional
 	ClientService *ClientServiceSpec `json:"clientService,omitempty"`
 
+	// NetworkPolicy makes the operator create NetworkPolicies that allow the connections of this cluster, and no others. The
+	// operator needs the chart value networkPolicy.forClusters. A change takes effect immediately.
+	// +optional
+	NetworkPolicy *NetworkPolicySpec `json:"networkPolicy,omitempty"`
+
 	// Bootstrap defines the initial data of the cluster, for example from a snapshot. It cannot be added or changed later,
 	// unless the cluster waits for a decision about its data.
 	// Remove it once the cluster has formed: otherwise, deleting and recreating the EtcdCluster restores the old data again.

@@ -139,6 +139,9 @@ podDisruptionBudget:
 networkPolicy:
   # Blocks all connections to the operator, except those to its metrics.
   enabled: false
+  # Lets EtcdClusters ask for NetworkPolicies with spec.networkPolicy. Whoever may edit an EtcdCluster can then open connections that the
+  # namespace denies by default. See docs/operations/network.md.
+  forClusters: false
 
 # Resources of the operator.
 resources:
