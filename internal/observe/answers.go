@@ -22,6 +22,8 @@ import (
 const (
 	readyTimeout    = 2 * time.Second
 	startingTimeout = 400 * time.Millisecond
+	// A member without a leader holds a read back. That outlasts an election, but after a loss of quorum it delays each step of a recovery.
+	leaderlessTimeout = 50 * time.Millisecond
 )
 
 var errNotRunning = errors.New("etcd is not running")
@@ -140,14 +142,14 @@ func (o *Observer) queryMember(ctx context.Context, s *State, m *Member) (a Answ
 		if a.Client != nil {
 			_ = a.Client.Close()
 		}
-		if a = o.queryTarget(ctx, m, target); !errors.Is(a.Err, etcd.ErrAuthFailed) {
+		if a = o.queryTarget(ctx, s, m, target); !errors.Is(a.Err, etcd.ErrAuthFailed) {
 			break
 		}
 	}
 	return a
 }
 
-func (o *Observer) queryTarget(ctx context.Context, m *Member, target etcd.Target) Answer {
+func (o *Observer) queryTarget(ctx context.Context, s *State, m *Member, target etcd.Target) Answer {
 	client, err := o.Dialer.Dial(target)
 	if err != nil {
 		return Answer{Err: err}
@@ -164,12 +166,21 @@ func (o *Observer) queryTarget(ctx context.Context, m *Member, target etcd.Targe
 	read := client.Read
 	if status.Learner {
 		read = client.ReadLocal
+	} else if status.Leader == 0 && s.expectsNoLeader() {
+		ctx, cancel = context.WithTimeout(ctx, leaderlessTimeout)
+		defer cancel()
 	}
 	if a.Err = read(ctx); errors.Is(a.Err, etcd.ErrAuthChanged) { // users or roles changed at that moment
 		a.Err = read(ctx)
 	}
 	a.Healthy = a.Err == nil
 	return a
+}
+
+// expectsNoLeader reports whether the quorum is lost for good, or a recovery stops the members.
+func (s *State) expectsNoLeader() bool {
+	loss, recovery := s.Cluster.Status.QuorumLoss, s.Cluster.Status.Recovery
+	return loss != nil && loss.Permanent || recovery != nil && recovery.Phase == v1alpha2.RecoveryStopping
 }
 
 func (o *Observer) answerTimeout(m *Member, target etcd.Target) time.Duration {

@@ -49,8 +49,8 @@ var (
 	consistentIndex = []byte("consistent_index")
 )
 
-// lockTimeout limits the wait for a file that another process has locked.
-const lockTimeout = 5 * time.Second
+// lockTimeout limits the wait for a file that another process has locked. A running etcd never releases its lock.
+const lockTimeout = time.Second
 
 // Inspect reads the whole database at path once.
 func Inspect(path string) (Facts, error) {
