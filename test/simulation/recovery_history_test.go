@@ -74,7 +74,7 @@ func newRecoveryHistory(t *testing.T, seed int) *history {
 		medium = v1alpha2.StorageMediumMemory
 	}
 	h.createAndSettle(size, medium)
-	h.requestSnapshot()
+	h.requestSnapshot("saved")
 	h.runTurns(40)
 	h.storage.claimQuota = len(h.claims()) + []int{0, 1, 100}[h.rng.IntN(3)]
 	h.logf("created with %d members on %s, in memory: %t, quota for claims: %d", size, h.storage.kind, h.inMemory, h.storage.claimQuota)
@@ -108,14 +108,15 @@ func (h *history) runRecoveryEvent() {
 	}
 }
 
-// requestSnapshot creates the EtcdSnapshot "saved", and a file share for it.
-func (w *world) requestSnapshot() {
-	share := bareClaim("backups")
+// requestSnapshot creates an EtcdSnapshot, and a file share for it.
+func (w *world) requestSnapshot(name string) *v1alpha2.EtcdSnapshot {
+	share := bareClaim("backups-" + name)
 	share.Spec.AccessModes = []corev1.PersistentVolumeAccessMode{corev1.ReadWriteMany}
 	w.must(w.store.Create(w.t.Context(), share))
-	s := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "saved"}}
+	s := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
 	s.Spec.ClusterRef.Name, s.Spec.Destination.PVC = demo.Name, &v1alpha2.PVCLocation{ClaimName: share.Name}
 	w.must(w.store.Create(w.t.Context(), s))
+	return s
 }
 
 // acceptLoss requests the recovery that the status offers after a permanent loss of quorum, and reports whether it has.
