@@ -94,3 +94,16 @@ func TestVolumesWithoutMembersCountAsPresentData(t *testing.T) {
 		t.Errorf("got %d copies of the data", len(s.RecoverySources))
 	}
 }
+
+// A snapshot of another cluster may have authentication on. Without spec.auth, the operator could not log in afterwards.
+func TestSnapshotIsOpenedForAClusterWithoutAuthentication(t *testing.T) {
+	s := &State{Cluster: &v1alpha2.EtcdCluster{}}
+	from := &v1alpha2.MemberRestore{Source: v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "backups"}}}
+	if access, _ := s.RestoredAccess(from); access != v1alpha2.AccessEveryone {
+		t.Errorf("a snapshot: got the access %q, want Everyone", access)
+	}
+	from.MemberData = true
+	if access, _ := s.RestoredAccess(from); access != "" {
+		t.Errorf("the cluster's own volume: got the access %q, want no change", access)
+	}
+}
