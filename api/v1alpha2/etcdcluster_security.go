@@ -21,6 +21,7 @@ type EtcdClusterTLS struct {
 //
 // +kubebuilder:validation:XValidation:rule="[has(self.serverSecretRef), has(self.certManager), has(self.auto)].filter(x, x).size() == 1",message="tls.client needs exactly one source: serverSecretRef, certManager or auto"
 // +kubebuilder:validation:XValidation:rule="!has(self.operatorClientSecretRef) || has(self.serverSecretRef)",message="tls.client.operatorClientSecretRef belongs to serverSecretRef: with certManager use operatorClientIssuerRef; with auto the operator issues its own certificate"
+// +kubebuilder:validation:XValidation:rule="!has(self.additionalCASecretRef) || (has(self.operatorClientSecretRef) || self.?certManager.?operatorClientIssuerRef.hasValue() || has(self.auto) && self.auto.?clientAuthentication.orValue(”) != 'None')",message="tls.client.additionalCASecretRef has no effect unless clients need certificates: set auto.clientAuthentication to Required, or name the operator's client certificate"
 type ClientTLS struct {
 	// ServerSecretRef names a Secret with tls.crt, tls.key and ca.crt, which all members use as their server certificate.
 	// The certificate must cover <cluster>.<namespace>.svc and *.<cluster>.<namespace>.svc. A changed certificate is
@@ -31,6 +32,10 @@ type ClientTLS struct {
 	// all clients need certificates (mTLS). With auth, its common name must be root.
 	// +optional
 	OperatorClientSecretRef *corev1.LocalObjectReference `json:"operatorClientSecretRef,omitempty"`
+	// AdditionalCASecretRef names a Secret with further CAs whose client certificates members accept. Such a CA can issue a
+	// certificate for any user, also for root. A change restarts the members, one at a time.
+	// +optional
+	AdditionalCASecretRef *CASecretReference `json:"additionalCASecretRef,omitempty"`
 	// AcceptPlaintext also lets clients connect without TLS and without a certificate, on the same port. Use it while
 	// clients move to or from TLS: set it together with tls.client, and again before you remove tls.client.
 	// +optional
@@ -193,21 +198,26 @@ type TrustedCA struct {
 	// Since is the time since which the CA has been published to clients without interruption. Members use certificates
 	// of a new CA only after clients have had time to trust it.
 	Since metav1.Time `json:"since"`
+	// ClientsOnly is true if the CA only vouches for clients. Clients do not trust servers of this CA.
+	// +optional
+	ClientsOnly bool `json:"clientsOnly,omitempty"`
 }
 
 // AuthSpec configures etcd's authentication, users and roles.
 //
-// +kubebuilder:validation:XValidation:rule="!(has(self.enabled) && self.enabled) || has(self.rootCredentialsSecretRef) && has(self.rootCredentialsSecretRef.name) && self.rootCredentialsSecretRef.name.size() > 0",message="auth.enabled needs auth.rootCredentialsSecretRef: a Secret of type kubernetes.io/basic-auth with username root and root's password"
+// +kubebuilder:validation:XValidation:rule="!(has(self.enabled) && self.enabled) || !has(self.rootCredentialsSecretRef) || has(self.rootCredentialsSecretRef.name) && self.rootCredentialsSecretRef.name.size() > 0",message="auth.enabled needs auth.rootCredentialsSecretRef to name a Secret with root's password"
 type AuthSpec struct {
 	// Enabled turns on etcd's authentication, as soon as all members exist and are healthy. It can be changed at any time.
-	// It needs rootCredentialsSecretRef and tls.client.
+	// It needs tls.client.
 	// +optional
 	Enabled bool `json:"enabled,omitempty"`
-	// RootCredentialsSecretRef names a Secret of type kubernetes.io/basic-auth with the username root. When its password
+	// RootCredentialsSecretRef names a Secret with root's password, by default under the key password. When it
 	// changes, the operator changes it in etcd too, and never loses access meanwhile. The password must have 1 to 72
-	// bytes.
+	// bytes. Unset means that root logs in only with a certificate: clients must then need certificates.
 	// +optional
 	RootCredentialsSecretRef *corev1.LocalObjectReference `json:"rootCredentialsSecretRef,omitempty"`
+	// RootPasswordKey is rootCredentialsSecretRef.key in a manifest.
+	RootPasswordKey string `json:"-"`
 	// Users that the operator creates in etcd and keeps equal to this list, even while authentication is off. Users that
 	// were created elsewhere are not changed. Users need tls.client.
 	//
@@ -239,11 +249,14 @@ type AuthUser struct {
 	// +kubebuilder:validation:Pattern=`^[A-Za-z0-9]([A-Za-z0-9._:@/-]*[A-Za-z0-9])?$`
 	// +kubebuilder:validation:XValidation:rule="self != 'root'",message="user root is the operator's: set its password in the Secret of auth.rootCredentialsSecretRef"
 	Name string `json:"name"`
-	// PasswordSecretRef names a Secret whose key password holds the password, with 1 to 72 bytes. When it changes, the
-	// operator changes it in etcd too.
+	// PasswordSecretRef names a Secret with the password of 1 to 72 bytes, by default under the key password. When it
+	// changes, the operator changes it in etcd too. Unset means that the user logs in only with a certificate.
 	//
 	// +kubebuilder:validation:XValidation:rule="has(self.name) && self.name.size() > 0",message="passwordSecretRef needs the name of a Secret with the key password"
+	// +optional
 	PasswordSecretRef corev1.LocalObjectReference `json:"passwordSecretRef"`
+	// PasswordKey is passwordSecretRef.key in a manifest.
+	PasswordKey string `json:"-"`
 	// Roles of the user: roles that are declared here, or that were created elsewhere. The role root has all permissions.
 	//
 	// +kubebuilder:validation:MaxItems=32
@@ -351,47 +364,4 @@ type AuthUserRecord struct {
 	// <cluster>-operator-root, it reveals nothing else. It is empty while the password is being set.
 	// +optional
 	PasswordDigest string `json:"passwordDigest,omitempty"`
-}
-
-// BootstrapSpec defines the initial data of a cluster. It has no effect once the cluster has formed.
-type BootstrapSpec struct {
-	// Restore starts the cluster from a snapshot.
-	// +optional
-	Restore *RestoreSpec `json:"restore,omitempty"`
-}
-
-// RestoreSpec names the snapshot that a cluster starts from: exactly one of source, snapshotRef and upload. It has no
-// effect once the cluster has formed.
-//
-// +kubebuilder:validation:XValidation:rule="[has(self.source), has(self.snapshotRef), has(self.upload)].filter(x, x).size() == 1",message="restore needs exactly one of source, snapshotRef and upload"
-type RestoreSpec struct {
-	// Source is the exact location of a snapshot: s3.key or pvc.subPath are required. A snapshot whose name ends in .zst
-	// is decompressed.
-	//
-	// +kubebuilder:validation:XValidation:rule="!has(self.s3) || has(self.s3.key) && self.s3.key.size() > 0",message="source.s3.key must be the exact key of the snapshot"
-	// +kubebuilder:validation:XValidation:rule="!has(self.pvc) || has(self.pvc.subPath) && self.pvc.subPath.size() > 0",message="source.pvc.subPath must be the exact file of the snapshot"
-	// +optional
-	Source *SnapshotLocation `json:"source,omitempty"`
-
-	// SnapshotRef names a complete EtcdSnapshot in the same namespace. It can be a snapshot of any cluster.
-	//
-	// +kubebuilder:validation:XValidation:rule="has(self.name) && self.name.size() > 0",message="snapshotRef.name must name an EtcdSnapshot"
-	// +optional
-	SnapshotRef *corev1.LocalObjectReference `json:"snapshotRef,omitempty"`
-
-	// Upload is a snapshot on your own machine. The cluster waits until "kubectl etcd restore --from FILE --apply" sends it.
-	// That command also writes this field.
-	// +optional
-	Upload *SnapshotUpload `json:"upload,omitempty"`
-
-	// RevisionBump is added to the revision of the snapshot, and all earlier revisions are marked as compacted.
-	//
-	// Clients that have watched the cluster since before the restore then get an error, and can list again. With 0,
-	// revisions are used twice, and such clients miss changes without noticing. The default also raises the revision to a
-	// floor from the clock, so that two restores of one snapshot share none.
-	//
-	// +kubebuilder:default=1000000000
-	// +kubebuilder:validation:Minimum=0
-	// +optional
-	RevisionBump *int64 `json:"revisionBump,omitempty"`
 }

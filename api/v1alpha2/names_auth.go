@@ -9,6 +9,8 @@ const ConditionAuthReady = "AuthReady"
 const (
 	// ReasonRootRefused: authentication is on, and etcd accepts none of the known passwords for root.
 	ReasonRootRefused = "RootRefused"
+	// ReasonRootWithoutPassword: the spec names a password for root, but root was created without one, and etcd never adds one.
+	ReasonRootWithoutPassword = "RootWithoutPassword"
 	// ReasonSecretRefused: Kubernetes rejects the operator's own Secret.
 	ReasonSecretRefused = "SecretRefused"
 	// ReasonAuthConflict: a user or role of spec.auth already exists in etcd, and was not created by the operator.

@@ -36,7 +36,7 @@ const (
 	// tls.crt, tls.key and ca.crt into the Secret, and renews them as long as the label exists.
 	LabelClientCertificateOf = "etcd-operator.cozystack.io/client-certificate-of"
 	// AnnotationCommonName is the common name of the requested certificate. With authentication, it is the name of the
-	// user. Default: the name of the Secret.
+	// user. Default: the name of the Secret. An empty value requests a certificate without a common name, for etcd's HTTP API.
 	AnnotationCommonName = "etcd-operator.cozystack.io/common-name"
 	// AnnotationCertificateRefused is the reason why the operator issues no certificate into such a Secret.
 	AnnotationCertificateRefused = "etcd-operator.cozystack.io/certificate-refused"

@@ -50,10 +50,13 @@ type S3Location struct {
 	// +optional
 	ServiceAccountName string `json:"serviceAccountName,omitempty"`
 
-	// CASecretRef names a Secret whose key ca.crt has the CA certificates (PEM) to trust instead of those of the system.
+	// CASecretRef names a Secret with the CAs (PEM) to trust instead of the system's, by default under the key ca.crt.
 	//
 	// +optional
 	CASecretRef *corev1.LocalObjectReference `json:"caSecretRef,omitempty"`
+
+	// CAKey is caSecretRef.key in a manifest.
+	CAKey string `json:"-"`
 
 	// Region of the bucket. Unset means that the store is queried for it.
 	//

@@ -35,6 +35,7 @@ func rewrite(file string) error {
 	}
 	for _, version := range at(crd, "spec")["versions"].([]any) {
 		fields := at(version, "schema", "openAPIV3Schema", "properties")
+		addSecretKeys(at(version, "schema", "openAPIV3Schema"))
 		dropRules(at(fields, "status"))
 		switch at(crd, "spec", "names")["kind"] {
 		case "EtcdMember":
@@ -96,5 +97,23 @@ func acceptObject(schedule node) {
 	schedule["properties"] = node{
 		"cron":     node{"type": "string", "minLength": 1, "description": "Cron is the schedule as a string."},
 		"timezone": node{"type": "string", "description": "Timezone takes the place of spec.timeZone."},
+	}
+}
+
+// defaultKeys has the references to Secrets that take a key although their Go type has none.
+var defaultKeys = map[string]string{"rootCredentialsSecretRef": "password", "passwordSecretRef": "password", "caSecretRef": "ca.crt"}
+
+// addSecretKeys adds the field key to those references, wherever they occur.
+func addSecretKeys(schema node) {
+	for name, field := range at(schema, "properties") {
+		if key, takesKey := defaultKeys[name]; takesKey {
+			at(field, "properties")["key"] = node{
+				"type": "string", "maxLength": 253, "pattern": "^[-._a-zA-Z0-9]+$", "description": "Key in the Secret. Default " + key + ".",
+			}
+		}
+		addSecretKeys(at(field))
+	}
+	if items := at(schema, "items"); items != nil {
+		addSecretKeys(items)
 	}
 }

@@ -1,0 +1,46 @@
+package v1alpha2
+
+import corev1 "k8s.io/api/core/v1"
+
+// BootstrapSpec defines the initial data of a cluster. It has no effect once the cluster has formed.
+type BootstrapSpec struct {
+	// Restore starts the cluster from a snapshot.
+	// +optional
+	Restore *RestoreSpec `json:"restore,omitempty"`
+}
+
+// RestoreSpec names the snapshot that a cluster starts from: exactly one of source, snapshotRef and upload. It has no
+// effect once the cluster has formed.
+//
+// +kubebuilder:validation:XValidation:rule="[has(self.source), has(self.snapshotRef), has(self.upload)].filter(x, x).size() == 1",message="restore needs exactly one of source, snapshotRef and upload"
+type RestoreSpec struct {
+	// Source is the exact location of a snapshot: s3.key or pvc.subPath are required. A snapshot whose name ends in .zst
+	// is decompressed.
+	//
+	// +kubebuilder:validation:XValidation:rule="!has(self.s3) || has(self.s3.key) && self.s3.key.size() > 0",message="source.s3.key must be the exact key of the snapshot"
+	// +kubebuilder:validation:XValidation:rule="!has(self.pvc) || has(self.pvc.subPath) && self.pvc.subPath.size() > 0",message="source.pvc.subPath must be the exact file of the snapshot"
+	// +optional
+	Source *SnapshotLocation `json:"source,omitempty"`
+
+	// SnapshotRef names a complete EtcdSnapshot in the same namespace. It can be a snapshot of any cluster.
+	//
+	// +kubebuilder:validation:XValidation:rule="has(self.name) && self.name.size() > 0",message="snapshotRef.name must name an EtcdSnapshot"
+	// +optional
+	SnapshotRef *corev1.LocalObjectReference `json:"snapshotRef,omitempty"`
+
+	// Upload is a snapshot on your own machine. The cluster waits until "kubectl etcd restore --from FILE --apply" sends it.
+	// That command also writes this field.
+	// +optional
+	Upload *SnapshotUpload `json:"upload,omitempty"`
+
+	// RevisionBump is added to the revision of the snapshot, and all earlier revisions are marked as compacted.
+	//
+	// Clients that have watched the cluster since before the restore then get an error, and can list again. With 0,
+	// revisions are used twice, and such clients miss changes without noticing. The default also raises the revision to a
+	// floor from the clock, so that two restores of one snapshot share none.
+	//
+	// +kubebuilder:default=1000000000
+	// +kubebuilder:validation:Minimum=0
+	// +optional
+	RevisionBump *int64 `json:"revisionBump,omitempty"`
+}
