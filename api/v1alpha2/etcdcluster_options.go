@@ -47,6 +47,7 @@ const DefaultQuotaBackendBytes int64 = 2 << 30
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.autoCompactionRetention) || self.autoCompactionRetention.matches('^[0-9]+$') || (!(has(self.autoCompactionMode) && self.autoCompactionMode == 'revision') && self.autoCompactionRetention.matches('^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'))",message="options.autoCompactionRetention must be an integer (revisions, or hours with mode periodic) or, with mode periodic, a duration such as 30m"
 // +kubebuilder:validation:XValidation:rule="self.?electionTimeoutMilliseconds.orValue(1000) >= 5 * self.?heartbeatIntervalMilliseconds.orValue(100)",message="options.electionTimeoutMilliseconds (default 1000) must be at least 5 times heartbeatIntervalMilliseconds (default 100): etcd does not start otherwise"
+// +kubebuilder:validation:XValidation:rule="!has(self.cipherSuites) || !has(self.tlsMinVersion) || self.tlsMinVersion != 'TLS1.3'",message="options.cipherSuites apply only to TLS 1.2: etcd does not start with them and tlsMinVersion TLS1.3"
 type EtcdOptions struct {
 	// QuotaBackendBytes is the size of the database, in bytes, at which etcd stops accepting writes.
 	//
@@ -260,4 +261,27 @@ type EtcdOptions struct {
 	// +kubebuilder:validation:Enum=basic;extensive
 	// +optional
 	Metrics string `json:"metrics,omitempty"`
+
+	// TLSMinVersion is the oldest version of TLS that etcd accepts: TLS1.2 (default) or TLS1.3.
+	//
+	// +kubebuilder:validation:Enum="TLS1.2";"TLS1.3"
+	// +optional
+	TLSMinVersion string `json:"tlsMinVersion,omitempty"`
+
+	// CipherSuites are the cipher suites that etcd accepts with TLS 1.2. Members and the operator use TLS 1.3, whose suites are fixed.
+	//
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:items:Enum=TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256;TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256;TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384;TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384;TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256;TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256;TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305;TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305;TLS_RSA_WITH_AES_128_GCM_SHA256;TLS_RSA_WITH_AES_256_GCM_SHA384
+	// +kubebuilder:validation:XValidation:rule="'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256' in self || 'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256' in self",message="options.cipherSuites must include TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256 or TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256: HTTP/2 requires one of them"
+	// +listType=atomic
+	// +optional
+	CipherSuites []string `json:"cipherSuites,omitempty"`
+
+	// BcryptCost is the cost of the hashes of new passwords. Each step doubles the time of a login. Default 10.
+	//
+	// +kubebuilder:validation:Minimum=4
+	// +kubebuilder:validation:Maximum=12
+	// +optional
+	BcryptCost *int32 `json:"bcryptCost,omitempty"`
 }

@@ -60,12 +60,21 @@ type MemberTemplate struct {
 	// PriorityClassName of the member's Pod.
 	// +optional
 	PriorityClassName string `json:"priorityClassName,omitempty"`
+	// NodeSelector of the member's Pod.
+	// +optional
+	NodeSelector map[string]string `json:"nodeSelector,omitempty"`
+	// SchedulerName of the member's Pod.
+	// +optional
+	SchedulerName string `json:"schedulerName,omitempty"`
 	// Options are settings of etcd itself.
 	// +optional
 	Options *EtcdOptions `json:"options,omitempty"`
 	// ImagePullSecrets of the member's Pod.
 	// +optional
 	ImagePullSecrets []corev1.LocalObjectReference `json:"imagePullSecrets,omitempty"`
+
+	Customization `json:",inline"`
+
 	// RestartedAt is the value of the annotation kubectl.kubernetes.io/restartedAt on the EtcdCluster, which requests a
 	// restart.
 	// +optional

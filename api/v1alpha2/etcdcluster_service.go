@@ -60,4 +60,11 @@ type ClientServiceSpec struct {
 	// +listType=set
 	// +optional
 	LoadBalancerSourceRanges []string `json:"loadBalancerSourceRanges,omitempty"`
+
+	// TrafficDistribution sends clients to members nearby. PreferClose needs Kubernetes 1.31; PreferSameZone and PreferSameNode
+	// need 1.34.
+	//
+	// +kubebuilder:validation:Enum=PreferClose;PreferSameZone;PreferSameNode
+	// +optional
+	TrafficDistribution string `json:"trafficDistribution,omitempty"`
 }

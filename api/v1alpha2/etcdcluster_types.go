@@ -179,6 +179,20 @@ type EtcdClusterSpec struct {
 	// +optional
 	PriorityClassName string `json:"priorityClassName,omitempty"`
 
+	// NodeSelector limits members to nodes with these labels. The Pods of startup checks and snapshots get it too.
+	//
+	// +kubebuilder:validation:MaxProperties=64
+	// +kubebuilder:validation:XValidation:rule="self.all(k, k.matches('^([a-z0-9][a-z0-9.-]*/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$'))",message="the keys of nodeSelector must be names of labels"
+	// +optional
+	NodeSelector map[string]string `json:"nodeSelector,omitempty"`
+
+	// SchedulerName is the scheduler for the Pods of members, startup checks and snapshots. Default: that of Kubernetes.
+	//
+	// +kubebuilder:validation:MaxLength=253
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')",message="schedulerName must be the name of a scheduler"
+	// +optional
+	SchedulerName string `json:"schedulerName,omitempty"`
+
 	// Options are settings of etcd itself.
 	// +optional
 	Options *EtcdOptions `json:"options,omitempty"`
@@ -186,6 +200,8 @@ type EtcdClusterSpec struct {
 	// ImagePullSecrets are the Secrets that the Pods of members use to pull images.
 	// +optional
 	ImagePullSecrets []corev1.LocalObjectReference `json:"imagePullSecrets,omitempty"`
+
+	Customization `json:",inline"`
 
 	// MemberReplacement defines when a member that has lost its data is replaced by a new one. A change takes effect
 	// immediately.

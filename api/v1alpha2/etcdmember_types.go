@@ -80,12 +80,20 @@ type EtcdMemberSpec struct {
 	// PriorityClassName of the member's Pod.
 	// +optional
 	PriorityClassName string `json:"priorityClassName,omitempty"`
+	// NodeSelector of the member's Pod.
+	// +optional
+	NodeSelector map[string]string `json:"nodeSelector,omitempty"`
+	// SchedulerName of the member's Pod.
+	// +optional
+	SchedulerName string `json:"schedulerName,omitempty"`
 	// Options are settings of etcd itself.
 	// +optional
 	Options *EtcdOptions `json:"options,omitempty"`
 	// ImagePullSecrets of the member's Pod.
 	// +optional
 	ImagePullSecrets []corev1.LocalObjectReference `json:"imagePullSecrets,omitempty"`
+
+	Customization `json:",inline"`
 
 	// RestartedAt is the last requested restart that the member got: the value of the annotation
 	// kubectl.kubernetes.io/restartedAt on the EtcdCluster.
@@ -349,29 +357,6 @@ type StartGrant struct {
 	// VolumeUID is the UID of the volume that the grant is for; with medium Memory, the UID of the Pod.
 	// +optional
 	VolumeUID string `json:"volumeUID,omitempty"`
-}
-
-// MemberDefragmentation is a defragmentation of a member's database that an EtcdDefrag requested.
-type MemberDefragmentation struct {
-	// Request names the EtcdDefrag, like the annotation etcd-operator.cozystack.io/defrag.
-	Request string `json:"request"`
-	// StartedAt is when etcd got the request. It is unset until then.
-	// +optional
-	StartedAt *metav1.Time `json:"startedAt,omitempty"`
-	// DBSizeBefore is the size of the database before the defragmentation, in bytes.
-	DBSizeBefore int64 `json:"dbSizeBefore"`
-	// FinishedAt is when the member answered again.
-	// +optional
-	FinishedAt *metav1.Time `json:"finishedAt,omitempty"`
-	// DBSizeAfter is the size of the database after the defragmentation, in bytes.
-	// +optional
-	DBSizeAfter int64 `json:"dbSizeAfter,omitempty"`
-	// Reason is why the database was not defragmented, in one word. It is empty if it was.
-	// +optional
-	Reason string `json:"reason,omitempty"`
-	// Message explains the reason.
-	// +optional
-	Message string `json:"message,omitempty"`
 }
 
 // MemberFailure is the reason why a member cannot serve.
