@@ -21,7 +21,7 @@ type EtcdClusterTLS struct {
 //
 // +kubebuilder:validation:XValidation:rule="[has(self.serverSecretRef), has(self.certManager), has(self.auto)].filter(x, x).size() == 1",message="tls.client needs exactly one source: serverSecretRef, certManager or auto"
 // +kubebuilder:validation:XValidation:rule="!has(self.operatorClientSecretRef) || has(self.serverSecretRef)",message="tls.client.operatorClientSecretRef belongs to serverSecretRef: with certManager use operatorClientIssuerRef; with auto the operator issues its own certificate"
-// +kubebuilder:validation:XValidation:rule="!has(self.additionalCASecretRef) || (has(self.operatorClientSecretRef) || self.?certManager.?operatorClientIssuerRef.hasValue() || has(self.auto) && self.auto.?clientAuthentication.orValue(”) != 'None')",message="tls.client.additionalCASecretRef has no effect unless clients need certificates: set auto.clientAuthentication to Required, or name the operator's client certificate"
+// +kubebuilder:validation:XValidation:rule="!has(self.additionalCASecretRef) || (has(self.operatorClientSecretRef) || self.?certManager.?operatorClientIssuerRef.hasValue() || has(self.auto) && self.auto.?clientAuthentication.orValue('Required') != 'None')",message="tls.client.additionalCASecretRef has no effect unless clients need certificates: set auto.clientAuthentication to Required, or name the operator's client certificate"
 type ClientTLS struct {
 	// ServerSecretRef names a Secret with tls.crt, tls.key and ca.crt, which all members use as their server certificate.
 	// The certificate must cover <cluster>.<namespace>.svc and *.<cluster>.<namespace>.svc. A changed certificate is

@@ -1059,6 +1059,90 @@ spec:
                 description: 'Dormant pauses the member: its Pod is stopped, its volume
                   and identity stay.'
                 type: boolean
+              env:
+                description: Env are further environment variables of etcd, such as
+                  GOMEMLIMIT. They need allowCustomization.
+                items:
+                  description: EnvVar is an environment variable of etcd. It cannot
+                    refer to another object, whose change would reach members without
+                    a check.
+                  properties:
+                    name:
+                      description: Name of the variable.
+                      maxLength: 128
+                      pattern: ^[A-Za-z_][A-Za-z0-9_]*$
+                      type: string
+                      x-kubernetes-validations:
+                      - message: 'this variable is reserved: it changes how members
+                          start, check their data or reach each other'
+                        optionalOldSelf: true
+                        rule: (!self.matches('^(PATH|GOTRACEBACK|POD_IP|(RECORDED_)?POD_UID|MEMBER_(ID|ROLE)|(ETCDCTL|LD|GOFAIL)_.*|(ETCD|BBOLT)_VERIFY|(?i:https?_proxy))$'))
+                          || oldSelf.hasValue() && self == oldSelf.value()
+                      - message: this variable sets a flag that the operator manages
+                        optionalOldSelf: true
+                        rule: (!self.matches('^ETCD_(EXPERIMENTAL_)?(NAME|DATA_DIR|WAL_DIR|CONFIG_FILE|VERSION|HELP|H|LISTEN_.*|.*ADVERTISE_.*|INITIAL_CLUSTER.*|DISCOVERY.*|PROXY.*|(PEER_)?(CLIENT_)?(CERT|KEY|CRL|TRUSTED_CA)_FILE|(PEER_)?CLIENT_CERT_AUTH|(PEER_)?AUTO_TLS|SELF_SIGNED_CERT_VALIDITY|AUTH_TOKEN|MAX_LEARNERS|COMPACT_HASH_CHECK_ENABLED|LOGGER|LOG_OUTPUTS|LOG_FORMAT|.*LOG_ROTATION.*)$'))
+                          || oldSelf.hasValue() && self == oldSelf.value()
+                      - message: this variable sets a flag that endangers the data
+                          or can lock members out
+                        optionalOldSelf: true
+                        rule: (!self.matches('^ETCD_(EXPERIMENTAL_)?(FORCE_.*|UNSAFE_.*|STRICT_RECONFIG_CHECK|PRE_VOTE|INITIAL_CORRUPT_CHECK|MEMORY_MLOCK|BOOTSTRAP_DEFRAG_.*|ENABLE_V2.*|V2_DEPRECATION|.*_CERT_ALLOWED_.*|HOST_WHITELIST|TLS_MAX_VERSION)$'))
+                          || oldSelf.hasValue() && self == oldSelf.value()
+                      - message: 'this variable sets a flag that has a field in spec.options:
+                          use that field'
+                        optionalOldSelf: true
+                        rule: (!self.matches('^ETCD_(EXPERIMENTAL_)?(QUOTA_BACKEND_BYTES|AUTO_COMPACTION_(MODE|RETENTION)|SNAPSHOT_(COUNT|CATCHUP_ENTRIES)|HEARTBEAT_INTERVAL|ELECTION_TIMEOUT|LOG_LEVEL|MAX_(REQUEST_BYTES|TXN_OPS|CONCURRENT_STREAMS|SNAPSHOTS|WALS)|COMPACTION_(BATCH_LIMIT|SLEEP_INTERVAL)|BACKEND_BATCH_(INTERVAL|LIMIT)|GRPC_KEEPALIVE_(MIN_TIME|INTERVAL|TIMEOUT)|WATCH_PROGRESS_NOTIFY_INTERVAL|WARNING_(APPLY|UNARY_REQUEST)_DURATION|(COMPACT_HASH|CORRUPT)_CHECK_TIME|METRICS|TLS_MIN_VERSION|CIPHER_SUITES|BCRYPT_COST|AUTH_TOKEN_TTL)$'))
+                          || oldSelf.hasValue() && self == oldSelf.value()
+                      - message: 'set feature-gates in extraArgs: etcd does not accept
+                          this variable beside the operator''s flag'
+                        optionalOldSelf: true
+                        rule: (self != 'ETCD_FEATURE_GATES') || oldSelf.hasValue()
+                          && self == oldSelf.value()
+                    value:
+                      description: Value of the variable. $(NAME) is not expanded.
+                      maxLength: 4096
+                      type: string
+                  required:
+                  - name
+                  type: object
+                maxItems: 64
+                type: array
+                x-kubernetes-list-map-keys:
+                - name
+                x-kubernetes-list-type: map
+              extraArgs:
+                additionalProperties:
+                  type: string
+                description: ExtraArgs are further flags of etcd, by their names without
+                  leading dashes. They need allowCustomization.
+                maxProperties: 64
+                type: object
+                x-kubernetes-validations:
+                - message: a key of extraArgs is the name of a flag in lower case,
+                    without leading dashes or a value, for example enable-pprof
+                  optionalOldSelf: true
+                  rule: (self.all(f, f.matches('^[a-z][a-z0-9-]{0,127}$'))) || oldSelf.hasValue()
+                    && self == oldSelf.value()
+                - message: 'extraArgs has a flag that the operator manages: names,
+                    directories, addresses, membership, certificates, tokens, the
+                    log''s output, or config-file'
+                  optionalOldSelf: true
+                  rule: (self.all(f, !f.matches('^(experimental-)?(name|data-dir|wal-dir|config-file|version|help|h|listen-.*|.*advertise-.*|initial-cluster.*|discovery.*|proxy.*|(peer-)?(client-)?(cert|key|crl|trusted-ca)-file|(peer-)?client-cert-auth|(peer-)?auto-tls|self-signed-cert-validity|auth-token|max-learners|compact-hash-check-enabled|logger|log-outputs|log-format|.*log-rotation.*)$')))
+                    || oldSelf.hasValue() && self == oldSelf.value()
+                - message: extraArgs has a flag that endangers the data or can lock
+                    members out, such as force-new-cluster, unsafe-no-fsync or tls-max-version
+                  optionalOldSelf: true
+                  rule: (self.all(f, !f.matches('^(experimental-)?(force-.*|unsafe-.*|strict-reconfig-check|pre-vote|initial-corrupt-check|memory-mlock|bootstrap-defrag-.*|enable-v2.*|v2-deprecation|.*-cert-allowed-.*|host-whitelist|tls-max-version)$')))
+                    || oldSelf.hasValue() && self == oldSelf.value()
+                - message: 'extraArgs has a flag that has a field in spec.options:
+                    use that field'
+                  optionalOldSelf: true
+                  rule: (self.all(f, !f.matches('^(experimental-)?(quota-backend-bytes|auto-compaction-(mode|retention)|snapshot-(count|catchup-entries)|heartbeat-interval|election-timeout|log-level|max-(request-bytes|txn-ops|concurrent-streams|snapshots|wals)|compaction-(batch-limit|sleep-interval)|backend-batch-(interval|limit)|grpc-keepalive-(min-time|interval|timeout)|watch-progress-notify-interval|warning-(apply|unary-request)-duration|(compact-hash|corrupt)-check-time|metrics|tls-min-version|cipher-suites|bcrypt-cost|auth-token-ttl)$')))
+                    || oldSelf.hasValue() && self == oldSelf.value()
+                - message: 'feature-gates must not name CompactHashCheck, InitialCorruptCheck,
+                    AllAlpha or AllBeta: the operator manages the checks of the data'
+                  optionalOldSelf: true
+                  rule: (!('feature-gates' in self) || !self['feature-gates'].matches('(Hash|Corrupt)Check|All[AB]'))
+                    || oldSelf.hasValue() && self == oldSelf.value()
               headlessService:
                 description: HeadlessService is the Service in the member's DNS name.
                   If unset, it has the name of the cluster.
@@ -1083,14 +1167,61 @@ spec:
                   type: object
                   x-kubernetes-map-type: atomic
                 type: array
+              imageRepository:
+                description: |-
+                  ImageRepository is the image of etcd without its tag. Default: that of the operator. It needs allowCustomization in the
+                  operator's chart.
+                maxLength: 255
+                type: string
+                x-kubernetes-validations:
+                - message: imageRepository must be the name of an image without tag
+                    or digest, for example registry.example/team/etcd
+                  optionalOldSelf: true
+                  rule: (self.matches('^([A-Za-z0-9][A-Za-z0-9.-]*(:[0-9]+)?/)?[a-z0-9]+(([._/]|__|-+)[a-z0-9]+)*$'))
+                    || oldSelf.hasValue() && self == oldSelf.value()
+              imageTagSuffix:
+                description: ImageTagSuffix follows the version in the image's tag,
+                  as -fips does in v3.6.16-fips. It needs allowCustomization.
+                maxLength: 64
+                type: string
+                x-kubernetes-validations:
+                - message: imageTagSuffix must begin with a hyphen, followed by letters,
+                    digits, '.', '_' or '-'
+                  optionalOldSelf: true
+                  rule: (self.matches('^-[A-Za-z0-9_.-]+$')) || oldSelf.hasValue()
+                    && self == oldSelf.value()
+              initialAuth:
+                description: |-
+                  InitialAuth turns authentication on in the first data of an initial member, before etcd takes clients. It says how root logs
+                  in. All initial members of a cluster have the same value.
+                enum:
+                - Password
+                - Certificate
+                type: string
+                x-kubernetes-validations:
+                - message: 'initialAuth is immutable: all initial members start with
+                    the same data'
+                  rule: self == oldSelf
               initialCluster:
                 description: |-
                   InitialCluster is etcd's --initial-cluster. For a joining member it is empty until the member is in etcd's member
                   list: its Pod waits for that.
                 type: string
+              nodeSelector:
+                additionalProperties:
+                  type: string
+                description: NodeSelector of the member's Pod.
+                type: object
               options:
                 description: Options are settings of etcd itself.
                 properties:
+                  authTokenTTLSeconds:
+                    description: |-
+                      AuthTokenTTLSeconds is how long a member remembers a login that is not used. Default 300. It has no effect with
+                      auth.signedTokens.
+                    format: int32
+                    minimum: 10
+                    type: integer
                   autoCompactionMode:
                     description: |-
                       AutoCompactionMode defines whether etcd keeps its history by time (periodic, the default) or by number of revisions
@@ -1118,6 +1249,34 @@ spec:
                     format: int32
                     minimum: 1
                     type: integer
+                  bcryptCost:
+                    description: BcryptCost is the cost of the hashes of new passwords.
+                      Each step doubles the time of a login. Default 10.
+                    format: int32
+                    maximum: 12
+                    minimum: 4
+                    type: integer
+                  cipherSuites:
+                    description: CipherSuites are the cipher suites that etcd accepts
+                      with TLS 1.2. Members and the operator use TLS 1.3, whose suites
+                      are fixed.
+                    items:
+                      enum:
+                      - TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256
+                      - TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256
+                      - TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384
+                      - TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384
+                      - TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256
+                      - TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256
+                      - TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305
+                      - TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305
+                      - TLS_RSA_WITH_AES_128_GCM_SHA256
+                      - TLS_RSA_WITH_AES_256_GCM_SHA384
+                      type: string
+                    maxItems: 16
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: atomic
                   compactHashCheckTime:
                     description: |-
                       CompactHashCheckTime is how often the leader compares hashes of the data that the members have compacted. Default
@@ -1255,6 +1414,13 @@ spec:
                     format: int64
                     minimum: 1
                     type: integer
+                  tlsMinVersion:
+                    description: 'TLSMinVersion is the oldest version of TLS that
+                      etcd accepts: TLS1.2 (default) or TLS1.3.'
+                    enum:
+                    - TLS1.2
+                    - TLS1.3
+                    type: string
                   warningApplyDuration:
                     description: WarningApplyDuration is how long applying a request
                       may take before etcd logs a warning. Default 100ms.
@@ -1521,10 +1687,15 @@ spec:
                               rule: (!self.matches('^https?://')) || oldSelf.hasValue()
                                 && self == oldSelf.value()
                           caSecretRef:
-                            description: CASecretRef names a Secret whose key ca.crt
-                              has the CA certificates (PEM) to trust instead of those
-                              of the system.
+                            description: CASecretRef names a Secret with the CAs (PEM)
+                              to trust instead of the system's, by default under the
+                              key ca.crt.
                             properties:
+                              key:
+                                description: Key in the Secret. Default ca.crt.
+                                maxLength: 253
+                                pattern: ^[-._a-zA-Z0-9]+$
+                                type: string
                               name:
                                 default: ""
                                 description: |-
@@ -1559,8 +1730,10 @@ spec:
                             maxLength: 512
                             type: string
                             x-kubernetes-validations:
-                            - message: endpoint must be a URL of scheme http or https
-                                without a path, for example https://s3.example.com:9000
+                            - message: 'endpoint must be a URL of scheme http or https
+                                without a path, for example https://s3.example.com:9000:
+                                the name of the bucket belongs in bucket, and folders
+                                in key'
                               optionalOldSelf: true
                               rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
                                 && self == oldSelf.value()
@@ -1604,6 +1777,38 @@ spec:
                   upload:
                     description: Upload is the name of the file that a person sends.
                     type: string
+                type: object
+              schedulerName:
+                description: SchedulerName of the member's Pod.
+                type: string
+              signedTokens:
+                description: SignedTokens is set if the member signs the tokens of
+                  logins.
+                properties:
+                  keySecretName:
+                    description: KeySecretName is the name of the Secret with the
+                      key.
+                    type: string
+                  keyVersion:
+                    description: KeyVersion numbers the key. Raise it to replace the
+                      key, which ends all logins. Default 0.
+                    format: int32
+                    minimum: 0
+                    type: integer
+                  lifetime:
+                    description: Lifetime is how long a token is valid after the login.
+                      Using the token does not extend it. Default 24h.
+                    maxLength: 32
+                    pattern: ^([0-9]+(s|m|h))+$
+                    type: string
+                    x-kubernetes-validations:
+                    - message: auth.signedTokens.lifetime must be between 10s and
+                        87600h
+                      optionalOldSelf: true
+                      rule: (duration(self) >= duration('10s') && duration(self) <=
+                        duration('87600h')) || oldSelf.hasValue() && self == oldSelf.value()
+                required:
+                - keySecretName
                 type: object
               start:
                 description: |-

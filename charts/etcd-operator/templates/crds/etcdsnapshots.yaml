@@ -162,10 +162,15 @@ spec:
                           rule: (!self.matches('^https?://')) || oldSelf.hasValue()
                             && self == oldSelf.value()
                       caSecretRef:
-                        description: CASecretRef names a Secret whose key ca.crt has
-                          the CA certificates (PEM) to trust instead of those of the
-                          system.
+                        description: CASecretRef names a Secret with the CAs (PEM)
+                          to trust instead of the system's, by default under the key
+                          ca.crt.
                         properties:
+                          key:
+                            description: Key in the Secret. Default ca.crt.
+                            maxLength: 253
+                            pattern: ^[-._a-zA-Z0-9]+$
+                            type: string
                           name:
                             default: ""
                             description: |-
@@ -200,8 +205,10 @@ spec:
                         maxLength: 512
                         type: string
                         x-kubernetes-validations:
-                        - message: endpoint must be a URL of scheme http or https
-                            without a path, for example https://s3.example.com:9000
+                        - message: 'endpoint must be a URL of scheme http or https
+                            without a path, for example https://s3.example.com:9000:
+                            the name of the bucket belongs in bucket, and folders
+                            in key'
                           optionalOldSelf: true
                           rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
                             && self == oldSelf.value()
