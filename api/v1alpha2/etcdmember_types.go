@@ -307,6 +307,9 @@ type EtcdMemberStatus struct {
 	// PodUID is the UID of the member's Pod.
 	// +optional
 	PodUID string `json:"podUID,omitempty"`
+	// NodeName is the node on which etcd has started in the member's last Pod. The next Pod prefers it.
+	// +optional
+	NodeName string `json:"nodeName,omitempty"`
 	// PVCName is the name of the member's PersistentVolumeClaim.
 	// +optional
 	PVCName string `json:"pvcName,omitempty"`
