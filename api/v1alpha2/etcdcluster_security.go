@@ -207,7 +207,7 @@ type TrustedCA struct {
 //
 // +kubebuilder:validation:XValidation:rule="!(has(self.enabled) && self.enabled) || !has(self.rootCredentialsSecretRef) || has(self.rootCredentialsSecretRef.name) && self.rootCredentialsSecretRef.name.size() > 0",message="auth.enabled needs auth.rootCredentialsSecretRef to name a Secret with root's password"
 type AuthSpec struct {
-	// Enabled turns on etcd's authentication, as soon as all members exist and are healthy. It can be changed at any time.
+	// Enabled turns on etcd's authentication: in a new cluster from its first start, later once all members are healthy.
 	// It needs tls.client.
 	// +optional
 	Enabled bool `json:"enabled,omitempty"`
