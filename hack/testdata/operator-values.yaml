@@ -6,7 +6,7 @@ createNamespace: true
 podMonitor: {enabled: true, members: true}
 alerts: {enabled: true}
 dashboards: {enabled: true}
-networkPolicy: {enabled: true}
+networkPolicy: {enabled: true, forClusters: true}
 protection: {requireTLS: true}
 priorityClassName: system-cluster-critical
 extraArgs: [--zap-encoder=json]

@@ -101,6 +101,14 @@ spec:
             - name: PROTECT_DEFINITIONS
               value: "true"
             {{- end }}
+            {{- if .Values.networkPolicy.forClusters }}
+            {{- $labels := list }}
+            {{- range $key, $value := include "etcd-operator.selector" . | fromYaml }}
+            {{- $labels = printf "%s=%v" $key $value | append $labels }}
+            {{- end }}
+            - name: NETWORK_POLICY_OPERATOR
+              value: {{ printf "%s:%s" .Release.Namespace (join "," $labels) | quote }}
+            {{- end }}
             {{- if .Values.leaderElection }}
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}

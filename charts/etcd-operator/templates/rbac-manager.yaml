@@ -1,6 +1,11 @@
 {{- include "etcd-operator.values" . }}
 {{- $name := printf "%s-manager" (include "etcd-operator.name" .) }}
-{{- $rules := .Files.Get "generated/manager-rules.yaml" }}
+{{- $rules := list }}
+{{- range (.Files.Get "generated/manager-rules.yaml" | fromYaml).rules }}
+{{- if or $.Values.networkPolicy.forClusters (not (has "networkpolicies" .resources)) }}
+{{- $rules = append $rules . }}
+{{- end }}
+{{- end }}
 {{- if not .Values.watchNamespaces }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -8,7 +13,8 @@ metadata:
   name: {{ $name }}
   labels:
     {{- include "etcd-operator.labels" . | nindent 4 }}
-{{ $rules }}
+rules:
+{{ toYaml $rules }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -35,7 +41,7 @@ metadata:
   labels:
     {{- include "etcd-operator.labels" $ | nindent 4 }}
 rules:
-  {{- range (fromYaml $rules).rules }}
+  {{- range $rules }}
   {{- if not (has (first .resources) $wide) }}
   {{- list . | toYaml | nindent 2 }}
   {{- end }}
