@@ -115,6 +115,8 @@ const (
 	ConditionQuotaNearVolumeSize = "QuotaNearVolumeSize"
 	// ConditionSmallVolume is True when the smallest volume lacks room for the write-ahead log beside a full database.
 	ConditionSmallVolume = "SmallVolume"
+	// ConditionWriteSizeLimited is True when the memory limit has no room for a log of the largest writes that etcd accepts.
+	ConditionWriteSizeLimited = "WriteSizeLimited"
 	// ConditionAtRisk is True while checks of "kubectl etcd doctor" warn about the cluster. Its message has their names.
 	ConditionAtRisk = "AtRisk"
 	// ConditionUpgradeReady is present while the spec requests another minor version of etcd. It is True when all checks
