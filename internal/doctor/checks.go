@@ -49,6 +49,7 @@ var Checks = []Check{
 	{"ClocksApart", Warning, "Synchronize the clocks of the nodes. Certificates may count as expired, or as not valid yet.", clocksApart},
 	{"Restarts", Warning, "See why the container ended: `kubectl describe pod`", manyRestarts},
 	{"FaultyVersion", Warning, "Update to the newest patch: `kubectl etcd upgrade CLUSTER --to VERSION`", faultyVersion},
+	{"NetworkPolicyNotReady", Warning, "See the condition `NetworkPolicyReady`.", networkPolicyNotReady},
 	{"PlainClients", Warning, "Set `tls.client` without `acceptPlaintext`. Anyone on the network can read and change the data.", plainClients},
 	{"PlainPeers", Warning, "Set `tls.peer`. Anyone on the network can read and change the data.", plainPeers},
 	{"NoAuthentication", Warning, "Require client certificates, or turn on `auth`.", noAuthentication},

@@ -94,6 +94,9 @@ var risks = map[string]func(*Subject){
 	"CertificatesNotReady": func(s *Subject) {
 		s.condition(v1alpha2.ConditionTLSReady, metav1.ConditionFalse, v1alpha2.ReasonSecretMissing)
 	},
+	"NetworkPolicyNotReady": func(s *Subject) {
+		s.condition(v1alpha2.ConditionNetworkPolicyReady, metav1.ConditionFalse, v1alpha2.ReasonPoliciesNotAllowed)
+	},
 	"Recovering": func(s *Subject) {
 		s.Cluster.Status.Recovery = &v1alpha2.RecoveryStatus{Phase: v1alpha2.RecoveryStopping}
 	},

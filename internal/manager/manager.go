@@ -226,7 +226,7 @@ func addControllers(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		comparisons.SetupWithManager(mgr, o.Workers), connections.SetupWithManager(mgr, o.Workers),
 		certificates.SetupWithManager(mgr, o.Workers, secretNames), authentications.SetupWithManager(mgr, o.Workers, secretNames),
 		schedules.SetupWithManager(mgr, o.Workers), defrag.SetupWithManager(ctx, mgr, defrags, o.Workers, o.WatchNamespaces),
-		addSnapshots(mgr, o, meter, recorder))
+		addSnapshots(mgr, o, meter, recorder), addNetworkPolicies(ctx, mgr, o, recorder))
 }
 
 func addSnapshots(mgr ctrl.Manager, o Options, meter *metrics.Meter, recorder events.EventRecorder) error {

@@ -65,6 +65,8 @@ type Options struct {
 	ConsistencyInterval time.Duration
 	// ProtectDefinitions prevents the deletion of the CustomResourceDefinitions while there are clusters.
 	ProtectDefinitions bool
+	// NetworkPolicyOperator selects the operator's Pods in the NetworkPolicies of clusters; empty forbids such policies.
+	NetworkPolicyOperator string
 	// Log configures logging.
 	Log zap.Options
 }
@@ -93,6 +95,10 @@ func (o *Options) AddFlags(fs *pflag.FlagSet, getenv func(string) string) {
 	fs.DurationVar(&o.ConsistencyInterval, "consistency-check-interval", time.Hour,
 		"time between comparisons of the data of a cluster's members; databases larger than 256 MiB are compared less often; "+
 			"0 compares the data only when etcd reports an inconsistency")
+
+	fs.StringVar(&o.NetworkPolicyOperator, "network-policy-operator", getenv("NETWORK_POLICY_OPERATOR"),
+		"the operator's Pods as NAMESPACE:LABEL=VALUE,..., which the NetworkPolicies of clusters admit; "+
+			"if empty, spec.networkPolicy has no effect (NETWORK_POLICY_OPERATOR)")
 
 	protect := slices.Contains([]string{"true", "1", "yes", "on"}, strings.ToLower(getenv("PROTECT_DEFINITIONS")))
 	fs.BoolVar(&o.ProtectDefinitions, "protect-definitions", protect,
@@ -142,7 +148,8 @@ func (o *Options) Validate() error {
 			errs = append(errs, fmt.Errorf("--watch-namespace: %q is not a valid namespace: %s", ns, strings.Join(problems, ", ")))
 		}
 	}
-	return errors.Join(errs...)
+	_, err := operatorPeer(o.NetworkPolicyOperator)
+	return errors.Join(append(errs, err)...)
 }
 
 func splitList(list string) []string {

@@ -30,6 +30,7 @@ var Topics = []Topic{
 	{"Members", "`status.failure` and the conditions of an EtcdMember, and its Events.", members},
 	{"Certificates", "The condition `TLSReady` of an EtcdCluster, and Events about certificates.", certificates},
 	{"Authentication", "The condition `AuthReady` of an EtcdCluster.", authentication},
+	{"Network policies", "The condition `NetworkPolicyReady` of an EtcdCluster.", networkPolicies},
 	{"Snapshots", "Conditions of an EtcdSnapshot, and its Events.", snapshots},
 	{"Schedules", "Conditions of an EtcdSnapshotSchedule, and its Events.", schedules},
 	{"Defragmentations", "Conditions of EtcdDefrags and EtcdDefragPolicies, and `status.members` of an EtcdDefrag.", defragmentations},

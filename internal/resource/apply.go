@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -25,8 +26,8 @@ func IsCurrent(desired, actual Object) bool {
 }
 
 // ApplyDesired returns a copy of actual with everything set that desired asks for. Values that others or the API server added stay. It
-// corrects the metadata, the spec of Services and PodDisruptionBudgets, and the data of ConfigMaps. An object without a controller,
-// for example from a backup, gets the owners of desired.
+// corrects the metadata, the spec of Services, NetworkPolicies and PodDisruptionBudgets, and the data of ConfigMaps. An object without a
+// controller, for example from a backup, gets the owners of desired.
 func ApplyDesired(desired, actual Object) Object {
 	corrected := actual.DeepCopyObject().(Object)
 	removeAdded(corrected)
@@ -40,6 +41,8 @@ func ApplyDesired(desired, actual Object) Object {
 		applyServiceSpec(&desired.(*corev1.Service).Spec, &to.Spec)
 	case *corev1.ConfigMap:
 		to.Data = maps.Clone(desired.(*corev1.ConfigMap).Data)
+	case *networkingv1.NetworkPolicy:
+		desired.(*networkingv1.NetworkPolicy).Spec.DeepCopyInto(&to.Spec)
 	case *policyv1.PodDisruptionBudget:
 		from := desired.(*policyv1.PodDisruptionBudget).DeepCopy()
 		from.Spec.DeepCopyInto(&to.Spec)

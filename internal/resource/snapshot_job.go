@@ -119,6 +119,7 @@ func AgentJob(s *v1alpha2.EtcdSnapshot, in AgentIntent) (*batchv1.Job, error) {
 		labelComponent:             "snapshot",
 		labelManagedBy:             "etcd-operator",
 		v1alpha2.LabelSnapshot:     SnapshotLabel(s.Name),
+		v1alpha2.LabelSnapshotOf:   SnapshotLabel(s.Spec.ClusterRef.Name),
 		v1alpha2.LabelSnapshotTask: string(in.Kind),
 		v1alpha2.LabelAttempt:      strconv.Itoa(in.Number),
 	}, in.Members)

@@ -159,6 +159,7 @@ var suites = map[string][]string{
 		"TestOfficialClusterIsMigratedWithoutARestart", "TestStatefulSetClusterIsMigratedWithoutARestart",
 		"TestStatefulSetClusterKeepsItsAuthentication",
 	},
+	"network": {"TestNetworkPolicyIsTurnedOnAndOffUnderLoad", "TestNetworkPolicyLetsAClusterLiveUnderDefaultDeny"},
 	"upgrade": {"TestOperatorUpgradeCompletesRecoveriesInEveryPhase", "TestOperatorUpgradeRestartsNoMember"},
 	"versions": {
 		"TestMinorVersionIsUpgradedInMemory",

@@ -59,6 +59,7 @@ func TestOperatorWorksWithItsOwnPermissions(t *testing.T) {
 	stop := startManager(t, manager.Options{
 		MetricsAddress: metrics, ProbeAddress: probes, LeaderElect: true, LeaderElectionNamespace: operatorNamespace, ProtectDefinitions: true,
 		OperatorImage: "localhost/etcd-operator:dev", EtcdImageRepository: "localhost/etcd", Workers: 2,
+		NetworkPolicyOperator: operatorNamespace + ":app=operator",
 	})
 	g.Eventually(httpStatus(t, "http://"+probes+"/readyz", "")).Should(Equal(http.StatusOK))
 	g.Eventually(httpStatus(t, "http://"+probes+"/healthz", "")).Should(Equal(http.StatusOK))
@@ -87,6 +88,7 @@ func TestOperatorWorksWithItsOwnPermissions(t *testing.T) {
 	checkSchedules(t, g)
 	t.Run("the CustomResourceDefinitions stay while there are clusters", checkDefinitionProtection)
 	t.Run("unreadable objects are reported", func(t *testing.T) { checkUnreadable(t, withUnreadable) })
+	t.Run("a missing permission for NetworkPolicies is reported", checkMissingPolicyPermission)
 	t.Run("a foreign Service is not taken over", checkForeignService)
 	t.Run("a cluster of version 0.5 is taken over", func(t *testing.T) { checkTakeOver(t, inherited) })
 
@@ -100,7 +102,7 @@ func TestOperatorWorksWithItsOwnPermissions(t *testing.T) {
 	checkWayBack(t, stop)
 	g.Expect(leaseHolder(t, "etcd-operator.cozystack.io")).To(BeEmpty(), "a leader should release the Lease when it stops")
 	for line := range strings.Lines(operatorLog.String()) {
-		if strings.Contains(line, "forbidden") {
+		if strings.Contains(line, "forbidden") && !strings.Contains(line, "networkpolicies") {
 			t.Errorf("a permission is missing: %s", line)
 		}
 	}

@@ -1,5 +1,3 @@
 // Package network keeps the NetworkPolicies of a cluster as spec.networkPolicy asks, and reports them in the condition
 // NetworkPolicyReady.
 package network
-
-// +kubebuilder:rbac:groups=networking.k8s.io,resources=networkpolicies,verbs=list;watch;create;update;delete

@@ -33,6 +33,7 @@ var All = []Setting{
 	{"updateStrategy", Live, "Selects whether the operator restarts members, or you do it by deleting their Pods."},
 	{"progressDeadlineSeconds", Live, ""},
 
+	{"networkPolicy", Live, "Clients that it does not list lose their access: [network policies](../operations/network.md)."},
 	{"clientService", Live, "Certificates for new hosts are issued without a restart: " +
 		"[clients outside Kubernetes](../operations/applications.md#clients-outside-kubernetes)."},
 	{"headlessService", Never, "The members know each other by names in this Service."},

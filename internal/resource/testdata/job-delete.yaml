@@ -9,6 +9,7 @@ metadata:
     app.kubernetes.io/name: etcd-snapshot
     etcd-operator.cozystack.io/attempt: "1"
     etcd-operator.cozystack.io/snapshot: nightly
+    etcd-operator.cozystack.io/snapshot-of: db
     etcd-operator.cozystack.io/snapshot-task: delete
   name: nightly-delete-1
   namespace: prod
@@ -30,6 +31,7 @@ spec:
         app.kubernetes.io/name: etcd-snapshot
         etcd-operator.cozystack.io/attempt: "1"
         etcd-operator.cozystack.io/snapshot: nightly
+        etcd-operator.cozystack.io/snapshot-of: db
         etcd-operator.cozystack.io/snapshot-task: delete
     spec:
       automountServiceAccountToken: false
@@ -38,7 +40,7 @@ spec:
         - /etcd-operator
         - snapshot
         - delete
-        - --task={"snapshot":"nightly","uid":"snapshot-uid","location":{"s3":{"endpoint":"https://s3.example.org","bucket":"backup","key":"db/nightly.db.zst","credentialsSecretRef":{"name":"store"},"serviceAccountName":"backup","caSecretRef":{"name":"store-ca"},"region":"eu"}},"exact":true,"compression":"Zstd"}
+        - --task={"snapshot":"nightly","uid":"snapshot-uid","location":{"s3":{"endpoint":"https://s3.example.org","bucket":"backup","key":"db/nightly.db.zst","credentialsSecretRef":{"name":"store"},"serviceAccountName":"backup","region":"eu","caSecretRef":{"name":"store-ca"}}},"exact":true,"compression":"Zstd"}
         env:
         - name: AWS_ACCESS_KEY_ID
           valueFrom:

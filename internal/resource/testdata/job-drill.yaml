@@ -12,6 +12,7 @@ metadata:
     app.kubernetes.io/name: etcd-snapshot
     etcd-operator.cozystack.io/attempt: "1"
     etcd-operator.cozystack.io/snapshot: nightly
+    etcd-operator.cozystack.io/snapshot-of: db
     etcd-operator.cozystack.io/snapshot-task: drill
   name: nightly-drill-b318c3-1
   namespace: prod
@@ -33,6 +34,7 @@ spec:
         app.kubernetes.io/name: etcd-snapshot
         etcd-operator.cozystack.io/attempt: "1"
         etcd-operator.cozystack.io/snapshot: nightly
+        etcd-operator.cozystack.io/snapshot-of: db
         etcd-operator.cozystack.io/snapshot-task: drill
     spec:
       automountServiceAccountToken: false

@@ -9,6 +9,7 @@ metadata:
     app.kubernetes.io/name: etcd-snapshot
     etcd-operator.cozystack.io/attempt: "2"
     etcd-operator.cozystack.io/snapshot: nightly
+    etcd-operator.cozystack.io/snapshot-of: db
     etcd-operator.cozystack.io/snapshot-task: save
   name: nightly-2
   namespace: prod
@@ -30,6 +31,7 @@ spec:
         app.kubernetes.io/name: etcd-snapshot
         etcd-operator.cozystack.io/attempt: "2"
         etcd-operator.cozystack.io/snapshot: nightly
+        etcd-operator.cozystack.io/snapshot-of: db
         etcd-operator.cozystack.io/snapshot-task: save
     spec:
       automountServiceAccountToken: false

@@ -10,6 +10,7 @@ metadata:
     app.kubernetes.io/name: etcd-snapshot
     etcd-operator.cozystack.io/attempt: "1"
     etcd-operator.cozystack.io/snapshot: nightly
+    etcd-operator.cozystack.io/snapshot-of: db
     etcd-operator.cozystack.io/snapshot-task: save
     team: storage
   name: nightly-1
@@ -34,6 +35,7 @@ spec:
         app.kubernetes.io/name: etcd-snapshot
         etcd-operator.cozystack.io/attempt: "1"
         etcd-operator.cozystack.io/snapshot: nightly
+        etcd-operator.cozystack.io/snapshot-of: db
         etcd-operator.cozystack.io/snapshot-task: save
         team: storage
     spec:
@@ -43,7 +45,7 @@ spec:
         - /etcd-operator
         - snapshot
         - save
-        - --task={"snapshot":"nightly","uid":"snapshot-uid","location":{"s3":{"endpoint":"https://s3.example.org","bucket":"backup","key":"db","credentialsSecretRef":{"name":"store"},"serviceAccountName":"backup","caSecretRef":{"name":"store-ca"},"region":"eu"}},"compression":"Zstd","endpoints":[{"member":"db-a","url":"https://db-a.db.prod.svc:2379"}]}
+        - --task={"snapshot":"nightly","uid":"snapshot-uid","location":{"s3":{"endpoint":"https://s3.example.org","bucket":"backup","key":"db","credentialsSecretRef":{"name":"store"},"serviceAccountName":"backup","region":"eu","caSecretRef":{"name":"store-ca"}}},"compression":"Zstd","endpoints":[{"member":"db-a","url":"https://db-a.db.prod.svc:2379"}]}
         env:
         - name: ETCD_USER
           value: root

@@ -1,0 +1,140 @@
+package network
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/client-go/tools/events"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/controller/condition"
+	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// Reconciler writes the NetworkPolicies of a cluster, at most one per pass.
+type Reconciler struct {
+	Client client.Client
+	// Live reads from the API server instead of the cache.
+	Live     client.Reader
+	Recorder events.EventRecorder
+	Now      func() time.Time
+	// Operator selects the operator's own Pods. It is nil unless the administrator allows NetworkPolicies.
+	Operator *v1alpha2.NetworkPeer
+}
+
+// +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdclusters,verbs=get;list;watch
+// +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdclusters/status,verbs=get;patch
+// +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdclusters/finalizers,verbs=update
+// +kubebuilder:rbac:groups="",resources=pods,verbs=get;list;watch
+// +kubebuilder:rbac:groups=networking.k8s.io,resources=networkpolicies,verbs=list;watch;create;update;delete
+// +kubebuilder:rbac:groups=events.k8s.io,resources=events,verbs=create;patch
+
+// Reconcile takes one step, or publishes the condition. A cluster without the field and the condition causes no request.
+func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+	var c *v1alpha2.EtcdCluster
+	for _, from := range []client.Reader{r.Client, r.Live} {
+		c = &v1alpha2.EtcdCluster{}
+		if err := from.Get(ctx, req.NamespacedName, c); err != nil || !needsPass(c) {
+			return reconcile.Result{}, client.IgnoreNotFound(err)
+		}
+	}
+	d, err := r.decide(ctx, c)
+	if err == nil && d.writes() {
+		err = r.write(ctx, d)
+	}
+	if kube.IsBlocked(err) {
+		d, err = stall(v1alpha2.ReasonPolicyRefused, "%.1000s", err.Error()), nil
+	}
+	if err != nil {
+		return reconcile.Result{}, err
+	}
+	if d.writes() {
+		return reconcile.Result{RequeueAfter: pass.CacheDelay}, nil
+	}
+	return r.publish(ctx, c, d.Standing)
+}
+
+func needsPass(c *v1alpha2.EtcdCluster) bool {
+	return c.DeletionTimestamp == nil && (c.Spec.NetworkPolicy != nil || isRecorded(c))
+}
+
+// isRecorded reports whether policies may exist. The condition comes before the first one, and goes after the last.
+func isRecorded(c *v1alpha2.EtcdCluster) bool {
+	return meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionNetworkPolicyReady) != nil
+}
+
+func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster) (decision, error) {
+	switch {
+	case r.Operator == nil && c.Spec.NetworkPolicy == nil:
+		return decision{}, nil
+	case r.Operator == nil:
+		return stall(v1alpha2.ReasonPoliciesNotAllowed,
+			"spec.networkPolicy has no effect: an administrator has to set networkPolicy.forClusters in the operator's chart"), nil
+	case !isRecorded(c):
+		return decision{Standing: pass.Progressing.Because(v1alpha2.ReasonPoliciesPending, "creating the NetworkPolicies")}, nil
+	}
+	var policies networkingv1.NetworkPolicyList
+	if err := r.Live.List(ctx, &policies, client.InNamespace(c.Namespace)); err != nil {
+		return decision{}, fmt.Errorf("list NetworkPolicies: %w", err)
+	}
+	var pods corev1.PodList
+	if err := r.Client.List(ctx, &pods, client.InNamespace(c.Namespace), client.MatchingLabels{v1alpha2.LabelCluster: c.Name}); err != nil {
+		return decision{}, fmt.Errorf("list Pods: %w", err)
+	}
+	s := state{cluster: c, pods: pods.Items, have: policies.Items, want: resource.NetworkPolicies(c, *r.Operator)}
+	d := s.decide()
+	if d.writes() && c.Annotations[v1alpha2.AnnotationReconcile] == v1alpha2.ReconcileDisabled {
+		d = stall(v1alpha2.ReasonPoliciesPending, "the NetworkPolicies differ from the spec: remove the annotation %s",
+			v1alpha2.AnnotationReconcile)
+	}
+	return d, nil
+}
+
+func (r *Reconciler) write(ctx context.Context, d decision) (err error) {
+	var verb, name string
+	switch {
+	case d.create != nil:
+		verb, name, err = "create", d.create.Name, r.Client.Create(ctx, d.create)
+	case d.update != nil:
+		verb, name, err = "update", d.update.Name, r.Client.Update(ctx, d.update)
+	default:
+		verb, name, err = "delete", d.remove.Name, r.Client.Delete(ctx, d.remove, client.Preconditions{UID: &d.remove.UID})
+	}
+	if err != nil {
+		return fmt.Errorf("%s NetworkPolicy %s: %w", verb, name, err)
+	}
+	log.FromContext(ctx).Info("changed a NetworkPolicy", "verb", verb, "policy", name)
+	return nil
+}
+
+func (r *Reconciler) publish(ctx context.Context, c *v1alpha2.EtcdCluster, s pass.Standing) (result reconcile.Result, err error) {
+	after := c.DeepCopy()
+	conditions := condition.NewWriter(&after.Status.Conditions, c.Generation, r.Now())
+	if s.Reason == "" {
+		conditions.Remove(v1alpha2.ConditionNetworkPolicyReady)
+	} else {
+		conditions.Set(v1alpha2.ConditionNetworkPolicyReady, s.Status == pass.Ready, s.Reason, s.Message)
+	}
+	if !equality.Semantic.DeepEqual(c.Status, after.Status) {
+		if err := kube.PatchStatus(ctx, r.Client, c, after); err != nil {
+			return result, err
+		}
+		if s.Status == pass.Stalled {
+			r.Recorder.Eventf(c, nil, corev1.EventTypeWarning, s.Reason, "Isolate", "%s", s.Message)
+		}
+	}
+	if s.Status != pass.Ready {
+		result.RequeueAfter = pass.IdleDelay // no watch reports foreign policies or new permissions
+	}
+	return result, nil
+}

@@ -1,0 +1,70 @@
+package manager
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	networkingv1 "k8s.io/api/networking/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/client-go/tools/events"
+	"k8s.io/utils/clock"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/controller/network"
+)
+
+// operatorPeer reads Options.NetworkPolicyOperator. It returns nil for an empty text.
+func operatorPeer(text string) (*v1alpha2.NetworkPeer, error) {
+	if text == "" {
+		return nil, nil
+	}
+	namespace, selector, _ := strings.Cut(text, ":")
+	pods, err := labels.ConvertSelectorToLabelsMap(selector)
+	if err != nil || len(pods) == 0 || len(validation.IsDNS1123Label(namespace)) > 0 {
+		return nil, fmt.Errorf("--network-policy-operator must have the form NAMESPACE:LABEL=VALUE,LABEL=VALUE, not %q", text)
+	}
+	return &v1alpha2.NetworkPeer{Namespace: namespace, PodLabels: pods}, nil
+}
+
+func addNetworkPolicies(ctx context.Context, mgr ctrl.Manager, o Options, recorder events.EventRecorder) error {
+	operator, err := operatorPeer(o.NetworkPolicyOperator)
+	if err != nil {
+		return err
+	}
+	var policies cache.Informer
+	if operator != nil {
+		if policies, err = watchNetworkPolicies(ctx, mgr, o.WatchNamespaces); err != nil {
+			return fmt.Errorf("watch NetworkPolicies: %w", err)
+		}
+	}
+	r := &network.Reconciler{
+		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Recorder: recorder, Now: clock.RealClock{}.Now, Operator: operator,
+	}
+	return r.SetupWithManager(mgr, o.Workers, policies)
+}
+
+// watchNetworkPolicies uses a cache for which nothing waits, so that the operator also starts without the permission to fill it.
+func watchNetworkPolicies(ctx context.Context, mgr ctrl.Manager, namespaces []string) (cache.Informer, error) {
+	ofClusters, err := labelSelector(v1alpha2.LabelCluster)
+	if err != nil {
+		return nil, err
+	}
+	policies, err := cache.New(mgr.GetConfig(), cache.Options{
+		HTTPClient: mgr.GetHTTPClient(), Scheme: mgr.GetScheme(), Mapper: mgr.GetRESTMapper(), DefaultNamespaces: namespaceConfigs(namespaces),
+		DefaultLabelSelector: ofClusters, DefaultTransform: cache.TransformStripManagedFields(),
+	})
+	if err != nil {
+		return nil, err
+	}
+	if err := mgr.Add(policies); err != nil {
+		return nil, err
+	}
+	kind := &metav1.PartialObjectMetadata{}
+	kind.SetGroupVersionKind(networkingv1.SchemeGroupVersion.WithKind("NetworkPolicy"))
+	return policies.GetInformer(ctx, kind, cache.BlockUntilSynced(false))
+}

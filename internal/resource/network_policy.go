@@ -1,0 +1,132 @@
+package resource
+
+import (
+	"maps"
+	"slices"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/intstr"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// dnsPorts are open at any address, because the server may be a cache on the node. The DNS Pods of OpenShift listen on 5353.
+var dnsPorts = []int32{53, 5353}
+
+// NetworkPolicies returns the policies for the members, for the Pods of recoveries and startup checks, and for those of snapshots. Each
+// allows all that its own Pods need, so they can be written in any order. It returns nil if the spec asks for none.
+func NetworkPolicies(c *v1alpha2.EtcdCluster, operator v1alpha2.NetworkPeer) []*networkingv1.NetworkPolicy {
+	spec := c.Spec.NetworkPolicy
+	if spec == nil {
+		return nil
+	}
+	// The name selects members, because inherited Pods get the cluster's UID one after the other.
+	members := v1alpha2.NetworkPeer{PodLabels: map[string]string{v1alpha2.LabelCluster: c.Name}}
+	helpers := v1alpha2.NetworkPeer{PodLabels: map[string]string{v1alpha2.LabelCluster: "", v1alpha2.LabelClusterUID: string(c.UID)}}
+	agents := v1alpha2.NetworkPeer{PodLabels: map[string]string{v1alpha2.LabelSnapshotOf: SnapshotLabel(c.Name)}}
+	clients := spec.Clients
+	if clients == nil {
+		clients = []v1alpha2.NetworkPeer{{Namespace: c.Namespace}}
+	}
+
+	m := newPolicy(c, "members", labels.Merge(members.PodLabels, labels.Set{labelName: "etcd"}))
+	m.Spec.PodSelector.MatchExpressions = []metav1.LabelSelectorRequirement{ // snapshots of version 0.5 have the cluster's label, too
+		{Key: batchv1.JobNameLabel, Operator: metav1.LabelSelectorOpDoesNotExist},
+	}
+	m.allowFrom(tcpPorts(ClientPort, PeerPort), members)
+	m.allowFrom(tcpPorts(ClientPort, PeerPort, MetricsPort, task.ProgressPort), operator)
+	m.allowFrom(tcpPorts(ClientPort), helpers, agents)
+	m.allowFrom(tcpPorts(ClientPort), clients...)
+	m.allowFrom(tcpPorts(MetricsPort), spec.Metrics...)
+	m.allowTo(tcpPorts(ClientPort, PeerPort), members)
+	if StartsWithData(c) && c.Status.ClusterID == "" {
+		m.allowStores(spec.Stores)
+	}
+
+	h := newPolicy(c, "helpers", helpers.PodLabels)
+	h.allowFrom(tcpPorts(PeerPort), helpers)
+	h.allowTo(tcpPorts(PeerPort), helpers)
+	a := newPolicy(c, "snapshots", agents.PodLabels)
+	for _, p := range []policyBuilder{h, a} {
+		p.allowFrom(tcpPorts(task.ProgressPort), operator)
+		p.allowTo(tcpPorts(ClientPort), members)
+		p.allowStores(spec.Stores)
+	}
+	return []*networkingv1.NetworkPolicy{m.NetworkPolicy, h.NetworkPolicy, a.NetworkPolicy}
+}
+
+// IsolatesMembers reports whether a policy applies to one of these Pods of c, or to a member that c creates later.
+func IsolatesMembers(p *networkingv1.NetworkPolicy, c *v1alpha2.EtcdCluster, pods []corev1.Pod) bool {
+	selector, err := metav1.LabelSelectorAsSelector(&p.Spec.PodSelector)
+	later := labels.Merge(allowedMetadata(c.Spec.AdditionalMetadata).Labels, Labels(c.Name, c.UID, componentMember))
+	return err != nil || selector.Matches(later) ||
+		slices.ContainsFunc(pods, func(pod corev1.Pod) bool { return selector.Matches(labels.Set(pod.Labels)) })
+}
+
+// policyBuilder adds rules to a policy. It adds none for an empty list of peers, which Kubernetes would read as "everybody".
+type policyBuilder struct{ *networkingv1.NetworkPolicy }
+
+// newPolicy returns a policy that allows only DNS.
+func newPolicy(c *v1alpha2.EtcdCluster, suffix string, pods map[string]string) policyBuilder {
+	meta := objectMeta(c.Namespace, c.Name+"-"+suffix, Labels(c.Name, c.UID, componentCluster), c.Spec.AdditionalMetadata)
+	meta.OwnerReferences = clusterOwner(c)
+	dns := slices.Concat(policyPorts(corev1.ProtocolUDP, dnsPorts), tcpPorts(dnsPorts...))
+	return policyBuilder{&networkingv1.NetworkPolicy{ObjectMeta: meta, Spec: networkingv1.NetworkPolicySpec{
+		PodSelector: metav1.LabelSelector{MatchLabels: pods},
+		PolicyTypes: []networkingv1.PolicyType{networkingv1.PolicyTypeIngress, networkingv1.PolicyTypeEgress},
+		Egress:      []networkingv1.NetworkPolicyEgressRule{{Ports: dns}},
+	}}}
+}
+
+func (p policyBuilder) allowFrom(ports []networkingv1.NetworkPolicyPort, peers ...v1alpha2.NetworkPeer) {
+	if len(peers) > 0 {
+		p.Spec.Ingress = append(p.Spec.Ingress, networkingv1.NetworkPolicyIngressRule{Ports: ports, From: policyPeers(peers)})
+	}
+}
+
+func (p policyBuilder) allowTo(ports []networkingv1.NetworkPolicyPort, peers ...v1alpha2.NetworkPeer) {
+	if len(peers) > 0 {
+		p.Spec.Egress = append(p.Spec.Egress, networkingv1.NetworkPolicyEgressRule{Ports: ports, To: policyPeers(peers)})
+	}
+}
+
+// allowStores opens all ports, because a Service may lead to another port than the one in the store's URL.
+func (p policyBuilder) allowStores(stores []v1alpha2.NetworkPeer) {
+	all := []networkingv1.NetworkPolicyPort{{Protocol: new(corev1.ProtocolTCP)}}
+	if stores == nil {
+		p.Spec.Egress = append(p.Spec.Egress, networkingv1.NetworkPolicyEgressRule{Ports: all})
+	}
+	p.allowTo(all, stores...)
+}
+
+func tcpPorts(numbers ...int32) []networkingv1.NetworkPolicyPort {
+	return policyPorts(corev1.ProtocolTCP, numbers)
+}
+
+func policyPorts(protocol corev1.Protocol, numbers []int32) (all []networkingv1.NetworkPolicyPort) {
+	for _, n := range numbers {
+		all = append(all, networkingv1.NetworkPolicyPort{Protocol: new(protocol), Port: new(intstr.FromInt32(n))})
+	}
+	return all
+}
+
+func policyPeers(peers []v1alpha2.NetworkPeer) []networkingv1.NetworkPolicyPeer {
+	all := make([]networkingv1.NetworkPolicyPeer, len(peers))
+	for i, peer := range peers {
+		all[i].PodSelector = &metav1.LabelSelector{MatchLabels: maps.Clone(peer.PodLabels)}
+		switch {
+		case peer.CIDR != "":
+			all[i] = networkingv1.NetworkPolicyPeer{IPBlock: &networkingv1.IPBlock{CIDR: peer.CIDR}}
+		case peer.Namespace == "*" || peer.NamespaceLabels != nil:
+			all[i].NamespaceSelector = &metav1.LabelSelector{MatchLabels: maps.Clone(peer.NamespaceLabels)}
+		case peer.Namespace != "":
+			all[i].NamespaceSelector = &metav1.LabelSelector{MatchLabels: map[string]string{corev1.LabelMetadataName: peer.Namespace}}
+		}
+	}
+	return all
+}
