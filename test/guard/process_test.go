@@ -34,6 +34,7 @@ type member struct {
 	restore            string // copy of the data of another member, for the first start
 	command            *exec.Cmd
 	ended              chan struct{}
+	joins              bool // it is no initial member
 }
 
 // cluster is a cluster on the loopback interface.
@@ -72,6 +73,9 @@ func (c *cluster) start(m *member) {
 	state, grant := "existing", ""
 	if !m.started {
 		state, grant = "new", "empty"
+	}
+	if m.joins {
+		state = "existing"
 	}
 	if err := os.MkdirAll(m.disk, 0o700); err != nil {
 		c.t.Fatal(err)

@@ -3,6 +3,7 @@ package guard
 import (
 	"context"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -62,6 +63,32 @@ func TestRecoveryFromOneOfTwoDisksLosesNothing(t *testing.T) {
 		restored := c.recoverFrom(c.members[1])
 		stored := c.read(restored, patience)
 		if err := j.Check(j.Acked(), stored); err != nil {
+			c.t.Error(err)
+		}
+	})
+}
+
+// A learner can have the newest log, or the only one. etcd alone cannot form a cluster from it: --force-new-cluster leaves no voter.
+func TestRecoveryFromTheDiskOfALearner(t *testing.T) {
+	withEachEtcd(t, []string{"a"}, func(c *cluster, j *traffic.Journal) {
+		learner := &member{
+			name: "b", client: etcdtest.FreeAddress(c.t), peer: etcdtest.FreeAddress(c.t), disk: filepath.Join(c.t.TempDir(), "b"), joins: true,
+		}
+		if _, err := c.dial(c.members[0]).MemberAddAsLearner(c.t.Context(), []string{"http://" + learner.peer}); err != nil {
+			c.t.Fatal(err)
+		}
+		c.members = append(c.members, learner)
+		c.start(learner)
+		c.eventually("the learner has caught up", func() error {
+			ctx, cancel := context.WithTimeout(c.t.Context(), time.Second)
+			defer cancel()
+			_, err := c.dial(learner).Status(ctx, learner.client) // etcd serves once it has applied the entry of its own start
+			return err
+		})
+		c.members[0].kill()
+		_ = learner.command.Process.Signal(os.Interrupt)
+		<-learner.ended
+		if err := j.Check(j.Acked(), c.read(c.recoverFrom(learner), patience)); err != nil {
 			c.t.Error(err)
 		}
 	})

@@ -13,6 +13,7 @@ import (
 	"go.etcd.io/etcd/client/pkg/v3/fileutil"
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
+	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
 	"google.golang.org/protobuf/proto"
 
@@ -154,7 +155,7 @@ func commitWholeLog(dir string) error {
 		if err != nil {
 			return fmt.Errorf("open the write-ahead log: %w", err)
 		}
-		_, state, entries, err := w.ReadAll()
+		owner, state, entries, err := w.ReadAll()
 		if errors.Is(err, io.ErrUnexpectedEOF) && !repaired {
 			repaired = true
 			if err := w.Close(); err != nil {
@@ -168,11 +169,26 @@ func commitWholeLog(dir string) error {
 		if err != nil {
 			return errors.Join(fmt.Errorf("%w: read the write-ahead log: %w", ErrDamaged, err), w.Close())
 		}
-		if len(entries) > 0 {
-			state.Commit = proto.Uint64(max(state.GetCommit(), entries[len(entries)-1].GetIndex()))
-		}
-		return errors.Join(w.Save(state, nil), w.Close())
+		state.Commit = new(start.GetIndex() + uint64(len(entries)) + 1)
+		return errors.Join(savePromotion(w, owner, state), w.Close())
 	}
+}
+
+// savePromotion appends the committed entry that makes the owner of a log a voter. etcd cannot form a cluster from the data of a learner
+// without it, and rejects it without harm if the owner votes already.
+func savePromotion(w *wal.WAL, metadata []byte, state *raftpb.HardState) error {
+	var owner etcdserverpb.Metadata
+	if err := proto.Unmarshal(metadata, &owner); err != nil {
+		return fmt.Errorf("%w: read the member ID in the write-ahead log: %w", ErrDamaged, err)
+	}
+	change, err := proto.Marshal(&raftpb.ConfChange{
+		Type: raftpb.ConfChangeAddNode.Enum(), NodeId: new(owner.GetNodeID()),
+		Context: fmt.Appendf(nil, `{"id":%d,"isPromote":true}`, owner.GetNodeID()),
+	})
+	if err != nil {
+		return fmt.Errorf("encode the promotion: %w", err)
+	}
+	return w.Save(state, []*raftpb.Entry{{Type: raftpb.EntryConfChange.Enum(), Term: state.Term, Index: state.Commit, Data: change}})
 }
 
 // newestSnapshot returns the last Raft snapshot that a log records. etcd reads the log from there on.

@@ -148,8 +148,8 @@ func TestCopyMarksTheWholeLogAsCommitted(t *testing.T) {
 				t.Fatal(err)
 			}
 			state, err := wal.Verify(zap.NewNop(), logDir(to), start)
-			if err != nil || state.GetCommit() != end.index {
-				t.Errorf("%d of %d entries are committed, with error %v", state.GetCommit(), end.index, err)
+			if err != nil || state.GetCommit() != end.index+1 { // with the promotion
+				t.Errorf("%d of %d entries are committed, with error %v", state.GetCommit(), end.index+1, err)
 			}
 			changeLog(t, dir, func(log []byte) []byte {
 				if !slices.Equal(log, before) {
