@@ -64,8 +64,8 @@ type Role struct {
 //   - a user with read access to ProbeKey: Read, ReadLocal
 //   - root: HashKV, MoveLeader, Disarm, AddLearner, Promote, UpdatePeerURL, Remove; also snapshots and defragmentation
 //
-// Logging in with a password needs a quorum and a voter (see Target.LoginAt). A login is valid until the member restarts, the password
-// changes, or 5 minutes pass without a request. A client certificate with the name root needs neither a quorum nor a voter.
+// Logging in with a password needs a quorum and a voter (see Target.LoginAt). The client logs in again when etcd
+// rejects its token. A client certificate with the name root needs neither a quorum nor a voter.
 type Authority interface {
 	// LogIn checks the name and the password of the Target, even if a certificate would be enough. It returns ErrAuthFailed if they are
 	// wrong, ErrNoPassword if the user has no password, and ErrAuthOff while etcd does not check them.

@@ -84,6 +84,8 @@ func needsLogin(err error, token string) bool {
 	switch errorText(err) {
 	case rpctypes.ErrorDesc(rpctypes.ErrGRPCUserEmpty), rpctypes.ErrorDesc(rpctypes.ErrGRPCInvalidAuthToken):
 		return true
+	case rpctypes.ErrorDesc(rpctypes.ErrGRPCAuthOldRevision): // a signed token from before a change of users or roles
+		return token != ""
 	case rpctypes.ErrorDesc(rpctypes.ErrGRPCPermissionDenied), rpctypes.ErrorDesc(rpctypes.ErrGRPCUserNotFound):
 		return token == ""
 	}

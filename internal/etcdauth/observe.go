@@ -76,9 +76,9 @@ func isRefused(err error) bool {
 	return errors.Is(err, etcd.ErrAuthRequired) || errors.Is(err, etcd.ErrPermission) || errors.Is(err, etcd.ErrUserNotFound)
 }
 
-// logInAsRoot logs in with the password that has this fingerprint. Usually it only lists the users: this proves the password too, and costs
+// logInAsRoot logs in with the password that has this fingerprint. Usually it only reads a key: this proves the password too, and costs
 // less on a shared connection that is already logged in. With a client certificate it sends a real login, because the certificate alone
-// could be enough for the list.
+// could be enough for the read.
 func (d Connection) logInAsRoot(ctx context.Context, fingerprint string) (etcd.Client, error) {
 	secret, held := d.Passwords[fingerprint]
 	if !held {
@@ -93,7 +93,7 @@ func (d Connection) logInAsRoot(ctx context.Context, fingerprint string) (etcd.C
 	if hasCertificate(target) {
 		err = client.LogIn(ctx)
 	} else {
-		_, err = client.Users(ctx)
+		err = client.Read(ctx) // not Users: for that, etcd accepts a signed token from before a change of the password
 	}
 	if err != nil {
 		_ = client.Close()
@@ -124,7 +124,7 @@ func (d Connection) readUsersAndRoles(ctx context.Context, client etcd.Client, a
 				return fmt.Errorf("read user %s: %w", name, err)
 			}
 			user.Roles = read.Roles
-			if user.NoPassword, err = d.lacksPassword(ctx, name, a.NextPassword(name), observed.Enabled); err != nil {
+			if err := d.tryPassword(ctx, &user, a.NextPassword(name), observed.Enabled); err != nil {
 				return err
 			}
 		}
@@ -133,25 +133,29 @@ func (d Connection) readUsersAndRoles(ctx context.Context, client etcd.Client, a
 	return readRoles(ctx, client, a, observed)
 }
 
-// lacksPassword reports whether a user was created without a password. etcd silently ignores a new password for such a user, and reveals
-// that only at a login. A login is slow, so lacksPassword tries one only if a password is about to be set; next is its fingerprint.
-func (d Connection) lacksPassword(ctx context.Context, user, next string, authOn bool) (bool, error) {
+// tryPassword finds out whether a user has the next password already, or was created without one: etcd then silently ignores a new
+// password. Only a login reveals either. It is slow, so it is tried only if a password is about to be set; next is its fingerprint.
+func (d Connection) tryPassword(ctx context.Context, user *auth.User, next string, authOn bool) error {
 	secret, held := d.Passwords[next]
 	if !held || !authOn || d.Target.TLS == nil {
-		return false, nil
+		return nil
 	}
 	target := d.Target
-	target.Username, target.Password = user, secret
+	target.Username, target.Password = user.Name, secret
 	client, err := d.Dialer.Dial(target)
 	if err != nil {
-		return false, err
+		return err
 	}
 	defer client.Close()
-	err = client.LogIn(ctx)
-	if err != nil && !errors.Is(err, etcd.ErrAuthFailed) {
-		return false, fmt.Errorf("log in as %s: %w", user, err)
+	switch err := client.LogIn(ctx); {
+	case err == nil:
+		user.Password = next
+	case errors.Is(err, etcd.ErrAuthFailed):
+		user.NoPassword = errors.Is(err, etcd.ErrNoPassword)
+	default:
+		return fmt.Errorf("log in as %s: %w", user.Name, err)
 	}
-	return errors.Is(err, etcd.ErrNoPassword), nil
+	return nil
 }
 
 func readRoles(ctx context.Context, client etcd.Client, a auth.State, observed *auth.Observed) error {

@@ -53,7 +53,7 @@ type Observed struct {
 	Roles    []Role // all roles in etcd; their permissions are known only if NeedsRole is true
 }
 
-// User is a user. Password is known only for declared users.
+// User is a user. Password is the declared one. In Observed, it is NextPassword if etcd accepts that, and otherwise empty.
 type User struct {
 	Name       string
 	Roles      []string

@@ -167,8 +167,16 @@ func (a State) ensureUser(want, have User, exists bool) (Decision, bool) {
 	case !a.Observed.Enabled:
 		return takeAuthStep(DeleteUser{want.Name}, "KeepingUsers", "deleting user %s to create it again with its password", want.Name)
 	default:
-		return takeAuthStep(SetPassword{want.Name, want.Password}, "KeepingUsers", "setting the password of user %s", want.Name)
+		return ensurePassword(want, have)
 	}
+}
+
+// ensurePassword sets a password unless the user has it. Setting the same one would end the logins of all clients with signed tokens.
+func ensurePassword(want, have User) (Decision, bool) {
+	if have.Password == want.Password {
+		return takeAuthStep(RecordPassword{want.Name, want.Password}, "KeepingUsers", "recording that user %s has its password", want.Name)
+	}
+	return takeAuthStep(SetPassword{want.Name, want.Password}, "KeepingUsers", "setting the password of user %s", want.Name)
 }
 
 func (a State) grantRoles(want User, have []string) (Decision, bool) {
