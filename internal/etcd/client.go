@@ -140,6 +140,8 @@ type PeerReader interface {
 	// Two calls at least 10 s apart are needed: the first one returns every member from which a message was ever received. A member that
 	// does not answer is an error, never an empty list.
 	ConnectedPeers(ctx context.Context, metricsURL string) ([]uint64, error)
+	// Progress reads how far this member has followed its leader. It needs no login.
+	Progress(ctx context.Context, metricsURL string) (Progress, error)
 }
 
 // Dialer connects to members. Dial does not wait for the member: the first call does.

@@ -37,6 +37,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/controller/member"
 	"github.com/cozystack/etcd-operator/internal/controller/schedule"
 	"github.com/cozystack/etcd-operator/internal/controller/snapshot"
+	"github.com/cozystack/etcd-operator/internal/controller/tokenkey"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/metrics"
 	"github.com/cozystack/etcd-operator/internal/observe"
@@ -226,7 +227,12 @@ func addControllers(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		comparisons.SetupWithManager(mgr, o.Workers), connections.SetupWithManager(mgr, o.Workers),
 		certificates.SetupWithManager(mgr, o.Workers, secretNames), authentications.SetupWithManager(mgr, o.Workers, secretNames),
 		schedules.SetupWithManager(mgr, o.Workers), defrag.SetupWithManager(ctx, mgr, defrags, o.Workers, o.WatchNamespaces),
-		addSnapshots(mgr, o, meter, recorder), addNetworkPolicies(ctx, mgr, o, recorder))
+		addTokenKeys(mgr, o, recorder), addSnapshots(mgr, o, meter, recorder), addNetworkPolicies(ctx, mgr, o, recorder))
+}
+
+func addTokenKeys(mgr ctrl.Manager, o Options, recorder events.EventRecorder) error {
+	keys := &tokenkey.Reconciler{Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Recorder: recorder}
+	return keys.SetupWithManager(mgr, o.Workers)
 }
 
 func addSnapshots(mgr ctrl.Manager, o Options, meter *metrics.Meter, recorder events.EventRecorder) error {

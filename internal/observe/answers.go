@@ -52,6 +52,7 @@ func (o *Observer) queryMembers(ctx context.Context, s *State) {
 		if list, err := voter.Members(ctx); err == nil && s.isThisCluster(list.ClusterID) {
 			s.MemberList = &list
 			s.matchListEntries()
+			o.queryLockedLearners(ctx, s)
 			o.queryLeader(ctx, s)
 			o.queryVersions(ctx, s, voter)
 		}
@@ -170,8 +171,8 @@ func (o *Observer) queryTarget(ctx context.Context, s *State, m *Member, target 
 		ctx, cancel = context.WithTimeout(ctx, leaderlessTimeout)
 		defer cancel()
 	}
-	if a.Err = read(ctx); errors.Is(a.Err, etcd.ErrAuthChanged) { // users or roles changed at that moment
-		a.Err = read(ctx)
+	if a.Err = read(ctx); errors.Is(a.Err, etcd.ErrAuthChanged) {
+		a.Err = nil // users or roles changed at that moment; etcd checks that only after a quorum has confirmed the read
 	}
 	a.Healthy = a.Err == nil
 	return a

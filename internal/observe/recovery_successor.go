@@ -71,7 +71,7 @@ func (o *Observer) readSuccessor(ctx context.Context, from client.Reader, s *Sta
 	}
 	for _, mount := range resource.Mounts(s.SuccessorMember()) {
 		if apierrors.IsNotFound(from.Get(ctx, client.ObjectKeyFromObject(mount), mount)) {
-			s.successor.missingMount = "waiting for " + mount.GetName() + ", which the new member needs: see the condition TLSReady"
+			s.successor.missingMount = "waiting for " + mount.GetName() + ", which the new member needs: see the condition TLSReady and Events"
 		}
 	}
 	return nil

@@ -94,6 +94,9 @@ func (s *State) setDifferences(a rolloutTarget, m *Member, p *plan.Member, now t
 	if s.NextPeerURL(m) != p.NextPeerURL || memory && p.NextPeerURL != p.WantedPeerURL {
 		addRestart("peerURL")
 	}
+	if s.needsNewTokenKey(m) {
+		addRestart("key for tokens (the former one is lost)")
+	}
 	if s.holdsSnapshotVolume(m) && !p.PodOutdated {
 		addRestart("snapshot volume (still mounted)")
 	}

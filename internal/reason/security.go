@@ -65,6 +65,9 @@ var authentication = []Reason{
 			"[Disaster recovery](../operations/recovery.md#set-roots-password-again).",
 	},
 	{"SecretRefused", "Kubernetes refuses the Secret for the operator's own credentials.", "Correct the cause that the message quotes."},
+	{"TokenKeyRefused", "Kubernetes refuses a write for the key of signed tokens.", "Correct the cause that the message quotes."},
+	{"TokenKeyLost", "Both Secrets with the key for signed tokens were deleted or edited. Members get a new key.",
+		"After the members have restarted, restart the clients that do not [log in again](../operations/logins.md) by themselves."},
 	{
 		"AuthConflict", "A user or role of `spec.auth` already exists in etcd, and the operator did not create it.",
 		"Delete it in etcd, or remove it from the spec.",

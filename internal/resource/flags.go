@@ -43,6 +43,7 @@ func etcdFlags(m *v1alpha2.EtcdMember, form bool) []string {
 		"--initial-cluster-token=" + m.Spec.ClusterToken,
 		"--initial-cluster-state=" + state,
 	}
+	flags = append(flags, tokenFlags(m.Spec.SignedTokens)...)
 	flags = append(flags, tlsFlags(tls)...)
 	return append(flags, tunedFlags(m.Spec.Version, withVolumeDefaults(m.Spec.Storage.Size, m.Spec.Options))...)
 }

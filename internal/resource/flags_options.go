@@ -42,6 +42,7 @@ var options = []option{
 	{"maxRequestBytes", "max-request-bytes", "", func(o *etcdOptions) string { return formatNumber(o.MaxRequestBytes) }},
 	{"maxTxnOps", "max-txn-ops", "", func(o *etcdOptions) string { return formatNumber(o.MaxTxnOps) }},
 	{"maxConcurrentStreams", "max-concurrent-streams", "", func(o *etcdOptions) string { return formatNumber(o.MaxConcurrentStreams) }},
+	{"authTokenTTLSeconds", "auth-token-ttl", "", func(o *etcdOptions) string { return formatNumber(o.AuthTokenTTLSeconds) }},
 	{"snapshotCatchUpEntries", "snapshot-catchup-entries", experimental, func(o *etcdOptions) string {
 		return formatNumber(o.SnapshotCatchUpEntries)
 	}},

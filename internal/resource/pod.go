@@ -107,6 +107,7 @@ func Pod(m *v1alpha2.EtcdMember, in PodIntent) *corev1.Pod {
 	if startsFromSnapshot(m, in) {
 		addSnapshotFetch(m, in, pod, fetchTask(m), func(fetch *corev1.PodSpec) { addStoreAccess(fetch, m.Spec.Restore.Source, true) })
 	}
+	mountTokenKey(m.Spec.SignedTokens, pod)
 	annotateStart(m, pod)
 	annotateLocalVolumes(m, pod)
 	annotateDefaultContainer(pod)

@@ -74,6 +74,7 @@ func SuccessorMember(c *v1alpha2.EtcdCluster, shared *corev1.PersistentVolumeCla
 	m := Member(RecoveryTarget(c), MemberIntent{Ordinal: ordinal, InitialMember: true, Bequest: shared})
 	m.Spec.InitialCluster = InitialCluster(Peer{Name: m.Name, URL: m.Spec.PeerURL})
 	m.Spec.ClusterToken = fmt.Sprintf("%s-%d", ClusterToken(c.Namespace, c.Name, c.UID), ordinal)
+	m.Spec.SignedTokens = memberTokens(RecoveryTarget(c), m.Spec.ClusterToken)
 	return m
 }
 

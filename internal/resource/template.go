@@ -58,6 +58,7 @@ var MemberFields = []MemberField{
 		m.Spec.Storage.StorageClassName = c.Spec.Storage.DeepCopy().StorageClassName
 	}},
 	{"tls", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) { m.Spec.TLS = memberTLS(c, m.Name) }},
+	{"auth.signedTokens", Restart, applyTokens},
 	{"resources", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) { m.Spec.Resources = *c.Spec.Resources.DeepCopy() }},
 	{"additionalMetadata", Live, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) {
 		m.Spec.AdditionalMetadata = c.Spec.AdditionalMetadata.DeepCopy()
@@ -135,6 +136,7 @@ func TemplateOf(m *v1alpha2.EtcdMember) v1alpha2.MemberTemplate {
 		Version:                   spec.Version,
 		Storage:                   templateStorage(spec.Storage),
 		Resources:                 spec.Resources,
+		SignedTokens:              templateTokens(spec.SignedTokens),
 		Affinity:                  spec.Affinity,
 		TopologySpreadConstraints: spec.TopologySpreadConstraints,
 		Tolerations:               spec.Tolerations,
@@ -182,6 +184,7 @@ func StartHash(t v1alpha2.MemberTemplate) string {
 // storage.
 func ChangesPlacement(a, b v1alpha2.MemberTemplate) bool {
 	a.Version, a.Options, a.ImagePullSecrets, a.RestartedAt = b.Version, b.Options, b.ImagePullSecrets, b.RestartedAt
+	a.SignedTokens = b.SignedTokens
 	return !equality.Semantic.DeepEqual(a, b)
 }
 
@@ -202,6 +205,7 @@ func Target(c *v1alpha2.EtcdCluster, cleared bool) *v1alpha2.EtcdCluster {
 	}
 	target, t := c.DeepCopy(), c.Status.Template.DeepCopy()
 	spec := &target.Spec
+	setTokens(spec, t.SignedTokens)
 	spec.Version, spec.Resources, spec.Affinity = t.Version, t.Resources, t.Affinity
 	spec.TopologySpreadConstraints, spec.Options, spec.ImagePullSecrets = t.TopologySpreadConstraints, t.Options, t.ImagePullSecrets
 	spec.Tolerations, spec.PriorityClassName = t.Tolerations, t.PriorityClassName

@@ -171,11 +171,11 @@ func memberTLS(c *v1alpha2.EtcdCluster, member string) *v1alpha2.EtcdMemberTLS {
 	return &tls
 }
 
-// Mounts returns the Secrets and ConfigMaps with certificates that a member mounts. Only their names are set.
-func Mounts(m *v1alpha2.EtcdMember) (all []Object) {
-	tls := m.Spec.TLS
+// Mounts returns the Secrets and ConfigMaps with certificates and keys that a member mounts. Only their names are set.
+func Mounts(m *v1alpha2.EtcdMember) []Object {
+	all, tls := tokenMounts(m), m.Spec.TLS
 	if tls == nil {
-		return nil
+		return all
 	}
 	for _, ref := range []*corev1.LocalObjectReference{tls.ClientServerSecretRef, tls.PeerSecretRef} {
 		if ref != nil {

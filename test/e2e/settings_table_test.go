@@ -106,6 +106,7 @@ var fieldTests = map[string]fieldTest{
 	"options.maxRequestBytes":               etcdFlag(`1600000`, "--max-request-bytes=1600000"),
 	"options.maxTxnOps":                     etcdFlag(`130`, "--max-txn-ops=130"),
 	"options.maxConcurrentStreams":          etcdFlag(`1000`, "--max-concurrent-streams=1000"),
+	"options.authTokenTTLSeconds":           etcdFlag(`3600`, "--auth-token-ttl=3600"),
 	"options.snapshotCatchUpEntries":        etcdFlag(`6000`, "--snapshot-catchup-entries=6000"),
 	"options.maxSnapshots":                  etcdFlag(`4`, "--max-snapshots=4"),
 	"options.maxWALs":                       etcdFlag(`4`, "--max-wals=4"),
@@ -166,4 +167,6 @@ var fieldTests = map[string]fieldTest{
 	"auth.roles[].permissions[].key":    {test: "TestUsersAndRolesFollowTheSpec"},
 	"auth.roles[].permissions[].prefix": {test: "TestUsersAndRolesFollowTheSpec"},
 	"auth.roles[].permissions[].access": {test: "TestUsersAndRolesFollowTheSpec"},
+	"auth.signedTokens.lifetime":        {test: "TestOneLoginOutlastsRestartsAndReplacements"},
+	"auth.signedTokens.keyVersion":      {test: "TestOneLoginOutlastsRestartsAndReplacements"},
 }

@@ -125,6 +125,7 @@ var suites = map[string][]string{
 		"TestCertificateSettingsAreApplied",
 		"TestCertificateSourcesChangeUnderLoad",
 		"TestClusterWithItsOwnCAServesOnlyTrustedClients",
+		"TestOneLoginOutlastsRestartsAndReplacements",
 		"TestTLSAndAuthenticationChangeInOneEdit",
 		"TestTLSChangedDuringAPauseIsAppliedAfterResuming",
 		"TestTLSIsTurnedOnAndOffUnderLoad",

@@ -25,7 +25,7 @@ func everyOption(version string) *v1alpha2.EtcdOptions {
 	o := &v1alpha2.EtcdOptions{
 		QuotaBackendBytes: new(int64(1 << 30)), AutoCompactionMode: v1alpha2.CompactionRevision, AutoCompactionRetention: "1000",
 		SnapshotCount: new(int64(5000)), HeartbeatIntervalMilliseconds: new(int32(50)), ElectionTimeoutMilliseconds: new(int32(600)),
-		LogLevel: v1alpha2.LogLevelDebug, MaxRequestBytes: new(int64(2 << 20)), MaxTxnOps: new(int32(256)),
+		LogLevel: v1alpha2.LogLevelDebug, MaxRequestBytes: new(int64(2 << 20)), MaxTxnOps: new(int32(256)), AuthTokenTTLSeconds: new(int32(900)),
 		MaxConcurrentStreams: new(int64(1000)), SnapshotCatchUpEntries: new(int64(6000)), MaxSnapshots: new(int32(0)), MaxWALs: new(int32(7)),
 		CompactionBatchLimit: new(int32(500)), CompactionSleepInterval: lasting(1500 * time.Microsecond),
 		BackendBatchInterval: lasting(90 * time.Millisecond), BackendBatchLimit: new(int32(5000)),

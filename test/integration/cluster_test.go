@@ -139,6 +139,10 @@ bootstrap: {restore: {snapshotRef: {name: s}, source: {pvc: {claimName: c, subPa
 		{"no heartbeat", `{version: 3.6.16, options: {heartbeatIntervalMilliseconds: 0}}`, "should be greater than or equal to 10"},
 		{"an unknown log level", `{version: 3.6.16, options: {logLevel: fatal}}`, `supported values: "debug", "info", "warn", "error"`},
 		{"requests that are too small", `{version: 3.6.16, options: {maxRequestBytes: 0}}`, "should be greater than or equal to 1024"},
+		{"too short a login", `{version: 3.6.16, options: {authTokenTTLSeconds: 0}}`, "greater than or equal to 10"},
+		{"too short a signed login", `{version: 3.6.16, auth: {signedTokens: {lifetime: 1s}}}`, "lifetime must be between 10s and 87600h"},
+		{"a lifetime in days", `{version: 3.6.16, auth: {signedTokens: {lifetime: 30d}}}`, "signedTokens.lifetime"},
+		{"a negative version of a key", `{version: 3.6.16, auth: {signedTokens: {keyVersion: -1}}}`, "greater than or equal to 0"},
 		{"too many streams", `{version: 3.6.16, options: {maxConcurrentStreams: 4294967296}}`,
 			"should be less than or equal to 4294967295"},
 		{"a negative duration", `{version: 3.6.16, options: {warningApplyDuration: -1s}}`, "should match"},
@@ -227,6 +231,7 @@ auth:
   - {name: app, permissions: [{prefix: /app/, access: ReadWrite}, {key: one, access: Read}, {prefix: "", access: Write}]}
   - {name: none}`},
 		{"with credentials before they are needed", `{version: 3.6.16, auth: {rootCredentialsSecretRef: {name: root}, roles: [{name: r}]}}`},
+		{"with signed tokens", `{version: 3.6.16, auth: {signedTokens: {lifetime: 87600h, keyVersion: 2}}}`},
 		{"from a snapshot", `{version: 3.6.16, bootstrap: {restore: {snapshotRef: {name: s}}}}`},
 		{"from a file", `{version: 3.6.16, bootstrap: {restore: {revisionBump: 0, source: {pvc: {claimName: c, subPath: a/p.db.zst}}}}}`},
 		{"from a bucket", `

@@ -28,6 +28,7 @@ type user struct {
 // token is the result of a login at a member. All members that have replicated the login accept it.
 type token struct {
 	user           string
+	key            string // Args.TokenKey of the member that issued it
 	loggedIn       *entry // the log entry of the login
 	disabled       int    // authority.disabled at that time
 	passwordChange uint64 // user.passwordChange at that time
@@ -43,9 +44,12 @@ func (a authority) clone() authority {
 	return a
 }
 
+// TokenKey returns Args.TokenKey.
+func (p *Process) TokenKey() string { return p.args.TokenKey }
+
 // acceptsToken reports whether p has replicated the login of t and t is still valid (etcd: auth/simple_token.go).
 func (p *Process) acceptsToken(t *token) bool {
-	if t == nil || p.data.log.lastIndex() < t.loggedIn.lastIndex() || !p.data.log.continues(t.loggedIn) ||
+	if t == nil || t.key != p.args.TokenKey || p.data.log.lastIndex() < t.loggedIn.lastIndex() || !p.data.log.continues(t.loggedIn) ||
 		p.tokensValidAfter.lastIndex() >= t.loggedIn.lastIndex() {
 		return false
 	}
@@ -122,6 +126,7 @@ func (c *client) loginAt(p *Process) error {
 		return fmt.Errorf("%w: log in: %w", etcd.ErrAuthRequired, err)
 	}
 	c.token = &token{user: name, loggedIn: p.data.log, disabled: p.state().auth.disabled, passwordChange: u.passwordChange}
+	c.token.key = p.args.TokenKey
 	return nil
 }
 

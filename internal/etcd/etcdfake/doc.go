@@ -12,7 +12,7 @@
 // Some things differ from etcd on purpose:
 //   - Nothing takes time. A call that would block until its deadline fails immediately, as if the deadline had passed.
 //   - A proposal without a majority leaves no trace; in etcd it may be committed later. Use Inject to simulate that.
-//   - Tokens do not expire.
+//   - Tokens do not expire. Signed tokens are plain ones that only members with the same key accept.
 //   - CertificateReader returns the certificates that were set with PresentCertificate. It does not check whether they are trusted.
 //   - TLS is not simulated, nor users that are named by certificates, nor the rules for mixed versions.
 package etcdfake

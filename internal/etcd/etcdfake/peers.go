@@ -17,21 +17,11 @@ type peerReader struct{ world *World }
 // ConnectedPeers implements etcd.PeerReader. It returns the members that are connected to the one at metricsURL. A leader leaves out
 // those that World.Stall has stopped.
 func (r peerReader) ConnectedPeers(ctx context.Context, metricsURL string) ([]uint64, error) {
-	if err := ctx.Err(); err != nil {
-		return nil, fmt.Errorf("%w: %w", etcd.ErrUnreachable, err)
-	}
-	host, err := hostOf(metricsURL)
-	if err != nil {
-		return nil, fmt.Errorf("parse metrics URL: %w", err)
-	}
 	r.world.mu.Lock()
 	defer r.world.mu.Unlock()
-	p := r.world.find(func(p *Process) bool {
-		own, err := hostOf(p.args.ClientURL)
-		return err == nil && own == host
-	})
-	if err := r.world.checkAnswers(p); err != nil {
-		return nil, fmt.Errorf("%w: %w", etcd.ErrUnreachable, err)
+	p, err := r.processAt(ctx, metricsURL)
+	if err != nil {
+		return nil, err
 	}
 	var heard []uint64
 	for id, q := range p.peers {
@@ -41,6 +31,37 @@ func (r peerReader) ConnectedPeers(ctx context.Context, metricsURL string) ([]ui
 	}
 	slices.Sort(heard)
 	return heard, nil
+}
+
+// Progress implements etcd.PeerReader.
+func (r peerReader) Progress(ctx context.Context, metricsURL string) (etcd.Progress, error) {
+	r.world.mu.Lock()
+	defer r.world.mu.Unlock()
+	p, err := r.processAt(ctx, metricsURL)
+	if err != nil {
+		return etcd.Progress{}, err
+	}
+	s := p.status()
+	return etcd.Progress{MemberID: s.MemberID, HasLeader: s.Leader != 0, RaftAppliedIndex: s.RaftAppliedIndex}, nil
+}
+
+// processAt returns the process that answers at metricsURL. The caller holds the world's lock.
+func (r peerReader) processAt(ctx context.Context, metricsURL string) (*Process, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, fmt.Errorf("%w: %w", etcd.ErrUnreachable, err)
+	}
+	host, err := hostOf(metricsURL)
+	if err != nil {
+		return nil, fmt.Errorf("parse metrics URL: %w", err)
+	}
+	p := r.world.find(func(p *Process) bool {
+		own, err := hostOf(p.args.ClientURL)
+		return err == nil && own == host
+	})
+	if err := r.world.checkAnswers(p); err != nil {
+		return nil, fmt.Errorf("%w: %w", etcd.ErrUnreachable, err)
+	}
+	return p, nil
 }
 
 func hostOf(address string) (string, error) {

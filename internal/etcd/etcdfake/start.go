@@ -19,6 +19,7 @@ type Args struct {
 	Existing       bool   // --initial-cluster-state=existing, else new
 	Volume         string // the volume with --data-dir; a name that was never used is an empty volume
 	Version        string // of the binary, such as 3.6.16
+	TokenKey       string // the key of --auth-token=jwt; empty for plain tokens
 
 	CheckAtStart      bool // InitialCorruptCheck: compare hashes with the peers before serving
 	CheckAtCompaction bool // CompactHashCheck: the leader compares hashes after a compaction

@@ -67,6 +67,7 @@ type processes struct {
 	members map[string]*process
 	metrics *etcd.Metrics
 	files   []string // flags for TLS on the client port; empty without TLS
+	flags   []string // further flags for the next processes
 }
 
 func newProcesses(t testing.TB, version string) *processes {
@@ -128,6 +129,7 @@ func (r *processes) Start(t testing.TB, args etcdfake.Args) {
 		"--initial-cluster="+args.InitialCluster, "--initial-cluster-token="+args.Token, "--initial-cluster-state="+state,
 		"--unsafe-no-fsync", "--bcrypt-cost=4", "--log-level=warn")
 	p.command.Args = append(append(p.command.Args, dataChecks(args)...), r.files...)
+	p.command.Args = append(p.command.Args, r.flags...)
 	p.command.Stdout, p.command.Stderr = log, log
 	if err := p.command.Start(); err != nil {
 		t.Fatalf("start etcd: %v", err)

@@ -340,7 +340,7 @@ func (p Objects) awaitedObjects() string {
 	case !p.GrantOpen && !p.GrantUsed && !p.Recorded && !p.Adopted:
 		return "the operator permits the member to start on an empty volume"
 	case p.MissingMounts != "":
-		return "the certificates of the member exist: " + p.MissingMounts
+		return "the certificates and keys of the member exist: " + p.MissingMounts
 	default:
 		return ""
 	}

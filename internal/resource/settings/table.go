@@ -27,6 +27,7 @@ var All = []Setting{
 		"Certificates are renewed without a restart."},
 	{"auth", Live, "[Authentication](../operations/authentication.md). The operator changes users and roles in etcd, " +
 		"and passwords when their Secrets change."},
+	{"auth.signedTokens", Restart, "[Logins](../operations/logins.md). Each change but that of `lifetime` ends all logins."},
 
 	{"deletionProtection", Live, "[Protection](../operations/protection.md#protect-a-cluster). Also retains the volumes."},
 	{"memberReplacement", Live, ""},

@@ -1,0 +1,115 @@
+// Package tokenkey keeps the Secrets with the keys for signed tokens. It never calls etcd, so it also works before a cluster has formed,
+// during a pause and without a quorum. The cluster controller restarts the members that need another key.
+package tokenkey
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/client-go/tools/events"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/controller/requeue"
+	"github.com/cozystack/etcd-operator/internal/controller/watch"
+	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/signing"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// Reconciler keeps the keys of a cluster, with one write per pass.
+type Reconciler struct {
+	Client   client.Client
+	Live     client.Reader // reads past the cache
+	Recorder events.EventRecorder
+}
+
+// +kubebuilder:rbac:groups="",resources=secrets,verbs=get;list;watch;create;update;delete
+// +kubebuilder:rbac:groups="",resources=pods,verbs=list;watch;patch
+
+// SetupWithManager watches the Secrets, and the objects that name them.
+func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
+	b := ctrl.NewControllerManagedBy(mgr).
+		Named("tokenkey").
+		For(&v1alpha2.EtcdCluster{}).
+		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
+	for _, o := range []client.Object{&v1alpha2.EtcdMember{}, &corev1.Pod{}, &corev1.Secret{}} {
+		b = b.Watches(o, handler.EnqueueRequestsFromMapFunc(watch.ByCluster))
+	}
+	if err := b.Complete(requeue.Wrap(r)); err != nil {
+		return fmt.Errorf("set up token key controller: %w", err)
+	}
+	return nil
+}
+
+// Reconcile takes the first step that succeeds, so that a quota that rejects a new key does not hold up the repair of another.
+func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+	s, err := readState(ctx, r.Client, req.NamespacedName)
+	if err == nil && len(s.steps()) > 0 {
+		s, err = readState(ctx, r.Live, req.NamespacedName)
+	}
+	if err != nil {
+		return reconcile.Result{}, client.IgnoreNotFound(err)
+	}
+	var failures []error
+	for _, step := range s.steps() {
+		err := r.takeStep(ctx, s, step)
+		if err == nil {
+			log.FromContext(ctx).Info("keeping the keys for signed tokens", "step", step.Action, "object", step.Name)
+			return reconcile.Result{RequeueAfter: pass.CacheDelay}, nil
+		}
+		if kube.IsBlocked(err) {
+			r.Recorder.Eventf(s.cluster, nil, corev1.EventTypeWarning, "TokenKeyRefused", "Authenticate",
+				"Kubernetes rejects a write to %s, which signed tokens need: %s", step.Name, kube.Message(err))
+		}
+		failures = append(failures, fmt.Errorf("write %s: %w", step.Name, err))
+	}
+	return reconcile.Result{}, errors.Join(failures...)
+}
+
+func (r *Reconciler) takeStep(ctx context.Context, s *keyState, step signing.Step) error {
+	switch step.Action {
+	case signing.Generate:
+		return r.writeKey(ctx, s, step.Name, rand.Text()+rand.Text()) // at least 256 random bits
+	case signing.Copy:
+		key, _ := resource.ParseTokenKey(s.secrets[step.From])
+		return r.writeKey(ctx, s, step.Name, key)
+	case signing.MarkPod:
+		return r.markPod(ctx, s.cluster, s.pods[step.Name])
+	case signing.Delete:
+		return client.IgnoreNotFound(r.Client.Delete(ctx, s.secrets[step.Name]))
+	}
+	return fmt.Errorf("unknown step %s", step.Action)
+}
+
+// writeKey overwrites any Secret of this name. The name contains a hash of the cluster's UID, so it is nobody else's.
+func (r *Reconciler) writeKey(ctx context.Context, s *keyState, name, key string) error {
+	wanted := resource.TokenKeySecret(s.cluster, name, key)
+	if s.secrets[name] == nil {
+		return r.Client.Create(ctx, wanted)
+	}
+	corrected, _ := resource.ApplyDesired(wanted, s.secrets[name]).(*corev1.Secret)
+	corrected.Data = wanted.Data
+	return r.Client.Update(ctx, corrected)
+}
+
+func (r *Reconciler) markPod(ctx context.Context, c *v1alpha2.EtcdCluster, pod *corev1.Pod) error {
+	marked := pod.DeepCopy()
+	resource.MarkLostTokenKey(marked)
+	if err := r.Client.Patch(ctx, marked, client.MergeFrom(pod)); err != nil {
+		return err
+	}
+	r.Recorder.Eventf(c, pod, corev1.EventTypeWarning, "TokenKeyLost", "Authenticate",
+		"Secret %s and its spare were deleted or edited: %s gets a new key with its next restart, and clients must then log in again",
+		resource.TokenKeyOf(pod), pod.Name)
+	return nil
+}

@@ -1,0 +1,41 @@
+package etcd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"strconv"
+)
+
+// idMetric has the ID of the member as its only label.
+const idMetric = "etcd_server_id"
+
+// Progress is how far a member has followed its leader.
+type Progress struct {
+	MemberID         uint64
+	HasLeader        bool
+	RaftAppliedIndex uint64
+}
+
+// Progress implements PeerReader.
+func (m *Metrics) Progress(ctx context.Context, metricsURL string) (p Progress, err error) {
+	err = m.read(ctx, metricsURL, func(answer *http.Response) error {
+		families, err := parseFamilies(io.LimitReader(answer.Body, maxMetricsBytes), idMetric, appliedMetric)
+		if err != nil {
+			return err
+		}
+		var id string
+		for _, metric := range families[idMetric].GetMetric() {
+			for _, label := range metric.GetLabel() {
+				id = label.GetValue()
+			}
+		}
+		if p.MemberID, err = strconv.ParseUint(id, 16, 64); err != nil {
+			return fmt.Errorf("parse %s: %w: %w", idMetric, ErrNoMetrics, err)
+		}
+		p.HasLeader, p.RaftAppliedIndex = sum(families[leaderMetric]) > 0, uint64(sum(families[appliedMetric]))
+		return nil
+	})
+	return p, err
+}

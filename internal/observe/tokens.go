@@ -1,0 +1,41 @@
+package observe
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// queryLockedLearners reads the metrics of learners that reject the tokens of the voters, because they have another key or another kind
+// of tokens. A learner accepts no login of its own, so it would otherwise never be promoted.
+func (o *Observer) queryLockedLearners(ctx context.Context, s *State) {
+	for _, m := range s.Members {
+		if o.Peers == nil || m.Entry == nil || !m.Entry.Learner || !errors.Is(m.Answer.Err, etcd.ErrAuthRequired) || !s.hasOtherTokens(m) {
+			continue
+		}
+		p, err := o.Peers.Progress(ctx, MetricsURL(m.Object))
+		if err != nil || p.MemberID != m.Entry.ID || !p.HasLeader {
+			continue
+		}
+		m.Answer = Answer{Client: m.Answer.Client, Healthy: true, Status: &etcd.Status{
+			ClusterID: s.MemberList.ClusterID, MemberID: p.MemberID, Version: m.Object.Spec.Version, Learner: true,
+			RaftIndex: p.RaftAppliedIndex, RaftAppliedIndex: p.RaftAppliedIndex,
+		}}
+	}
+}
+
+// hasOtherTokens reports whether m may reject the tokens of another member.
+func (s *State) hasOtherTokens(m *Member) bool {
+	return slices.ContainsFunc(s.Members, func(o *Member) bool {
+		return o.Pod != nil && resource.TokenKeyOf(o.Pod) != resource.TokenKeyOf(m.Pod) || resource.HasLostTokenKey(o.Pod)
+	})
+}
+
+// needsNewTokenKey reports whether m has to restart because its key is lost: the next member that starts would reject its tokens. The
+// only member of a cluster keeps running.
+func (s *State) needsNewTokenKey(m *Member) bool {
+	return resource.HasLostTokenKey(m.Pod) && len(s.Members) > 1 && (!resource.IsStale(m.Object, m.Pod) || resource.IsOnDelete(m.Object))
+}

@@ -1,0 +1,64 @@
+// Package signing decides how the keys for signed tokens are created, repaired and deleted. Like package plan, it is pure.
+package signing
+
+// Key is a key that members use, or may get. Two Secrets hold it, because nobody can read it back from etcd.
+type Key struct {
+	Mounted, Spare Secret
+	Unmarked       []string // Pods that mount the key, and are not marked as having a lost one
+}
+
+// Secret is one of the two Secrets of a key.
+type Secret struct {
+	Name     string
+	Sum      string // checksum of its key; empty if the Secret is missing or damaged
+	Labelled bool   // it has the wanted labels, annotations and owner
+}
+
+// Action is a kind of step.
+type Action string
+
+// The actions.
+const (
+	Generate Action = "Generate" // writes a new key to the Secret
+	Copy     Action = "Copy"     // writes the key of the Secret From to the Secret
+	MarkPod  Action = "MarkPod"  // records that the key of the Pod is lost, which leads to its restart
+	Delete   Action = "Delete"   // deletes the Secret
+)
+
+// Step is one write to the Secret or Pod with this name.
+type Step struct {
+	Action     Action
+	Name, From string
+}
+
+// Next returns the steps that are due, at most one for each key. None depends on another. unused are the Secrets of all other keys.
+func Next(keys []Key, unused []string) (steps []Step) {
+	for _, key := range keys {
+		if step := key.next(); step.Action != "" {
+			steps = append(steps, step)
+		}
+	}
+	for _, name := range unused {
+		steps = append(steps, Step{Action: Delete, Name: name})
+	}
+	return steps
+}
+
+func (k Key) next() Step {
+	source := k.Spare
+	if source.Sum == "" {
+		source = k.Mounted
+	}
+	switch {
+	case source.Sum == "" && len(k.Unmarked) > 0: // first, because nothing shows the loss once there is a new key
+		return Step{Action: MarkPod, Name: k.Unmarked[0]}
+	case source.Sum == "":
+		return Step{Action: Generate, Name: k.Mounted.Name}
+	}
+	for _, s := range []Secret{k.Mounted, k.Spare} {
+		if s.Sum != source.Sum || !s.Labelled {
+			return Step{Action: Copy, Name: s.Name, From: source.Name}
+		}
+	}
+	return Step{}
+}
