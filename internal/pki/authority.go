@@ -8,6 +8,7 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/binary"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
@@ -82,7 +83,29 @@ func ParseAuthority(data map[string][]byte) (Authority, error) {
 func (a Authority) Certificate() *x509.Certificate { return a.material.Leaf() }
 
 // Data returns the data for the Secret of the authority. Its ca.crt contains the CAs in trust, which are several while a CA is replaced.
-func (a Authority) Data(trust Bundle) (map[string][]byte, error) { return a.material.Data(trust) }
+func (a Authority) Data(trust Bundle) (map[string][]byte, error) {
+	data, err := a.material.Data(trust)
+	if err != nil {
+		return nil, err
+	}
+	data[PrivateKeyEntry] = TraditionalKey(data[PrivateKeyEntry])
+	return data, nil
+}
+
+// TraditionalKey returns an ECDSA key as EC PRIVATE KEY (SEC 1), and any other text as it is. Kamaji signs with the key of a CA, and
+// reads PKCS #8 only from 26.7.5-edge on.
+func TraditionalKey(text []byte) []byte {
+	key, err := parseKey(text)
+	elliptical, is := key.(*ecdsa.PrivateKey)
+	if err != nil || !is {
+		return text
+	}
+	der, err := x509.MarshalECPrivateKey(elliptical)
+	if err != nil {
+		return text
+	}
+	return pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: der})
+}
 
 // String describes the certificate, without its key.
 func (a Authority) String() string { return a.material.String() }
@@ -94,6 +117,7 @@ func (a Authority) GoString() string { return a.material.String() }
 // certificate is also valid for a client, so its CommonName must not be the name of a user.
 type LeafRequest struct {
 	CommonName string
+	Unit       string // the organizational unit: it fills the subject of a client without a common name, as X.509 requires
 	DNSNames   []string
 	IPs        []net.IP
 	Usages     []x509.ExtKeyUsage
@@ -102,9 +126,17 @@ type LeafRequest struct {
 	Random     io.Reader
 }
 
+func (r LeafRequest) subject() pkix.Name {
+	name := pkix.Name{CommonName: r.CommonName}
+	if r.Unit != "" {
+		name.OrganizationalUnit = []string{r.Unit}
+	}
+	return name
+}
+
 // Issue creates a key and a certificate for it. The certificate never expires after the authority.
 func (a Authority) Issue(r LeafRequest) (Material, error) {
-	if len(r.Usages) == 0 || r.CommonName == "" && len(r.DNSNames) == 0 && len(r.IPs) == 0 {
+	if len(r.Usages) == 0 || r.CommonName+r.Unit == "" && len(r.DNSNames) == 0 && len(r.IPs) == 0 {
 		return Material{}, fmt.Errorf("issue certificate for %q: %w: a name or a usage is missing", r.CommonName, ErrRequest)
 	}
 	if len(r.CommonName) > maxCommonNameLength {
@@ -126,7 +158,7 @@ func (a Authority) Issue(r LeafRequest) (Material, error) {
 		return Material{}, fmt.Errorf("issue certificate for %q: %w: %q is valid from %s to %s", r.CommonName, ErrTooLate, ca.Subject,
 			ca.NotBefore.Format(time.RFC3339), ca.NotAfter.Format(time.RFC3339))
 	}
-	template.Subject = pkix.Name{CommonName: r.CommonName}
+	template.Subject = r.subject()
 	template.DNSNames, template.IPAddresses = r.DNSNames, r.IPs
 	template.KeyUsage, template.ExtKeyUsage = x509.KeyUsageDigitalSignature, r.Usages
 	certificate, err := sign(r.Random, template, ca, key.Public(), a.material.key)

@@ -58,7 +58,7 @@ func securedState(t *testing.T, mutual bool) (*observe.State, pki.Authority, []c
 
 func issueCertificate(t *testing.T, ca pki.Authority, name string, life time.Duration) map[string][]byte {
 	t.Helper()
-	m, err := ca.Issue(pki.LeafRequest{CommonName: name, Usages: pki.ClientUsages(), Life: life, Now: now, Random: rand.Reader})
+	m, err := ca.Issue(pki.LeafRequest{CommonName: name, Unit: "u", Usages: pki.ClientUsages(), Life: life, Now: now, Random: rand.Reader})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -147,6 +147,19 @@ func TestCertificateIsRequestedOnceAndNotPrinted(t *testing.T) {
 	contains(t, out, "valid until 2026-11-21T10:00:00Z")
 }
 
+func TestCertificateWithoutACommonNameIsRequestedByAnEmptyAnnotation(t *testing.T) {
+	s, ca, objects := securedState(t, true)
+	st := testEnv{state: s, objects: objects, onCreateSecret: func(secret *corev1.Secret) {
+		name, annotated := secret.Annotations[v1alpha2.AnnotationCommonName]
+		if !annotated {
+			name = secret.Name
+		}
+		secret.Data = issueCertificate(t, ca, name, time.Hour)
+	}}
+	contains(t, st.transcript(t, "certificate demo shop --no-common-name"),
+		"Secret demo-client-shop has a client certificate without a common name")
+}
+
 // Cases without args run "certificate demo shop", which asks for a certificate for the client shop in the Secret demo-client-shop. The
 // operator issues certificates only with spec.tls.client.auto. For other clusters, the error says what to do instead.
 func TestErrorsOfCertificateRequests(t *testing.T) {
@@ -167,6 +180,7 @@ func TestErrorsOfCertificateRequests(t *testing.T) {
 		"cert-manager": {&v1alpha2.ClientTLS{CertManager: &v1alpha2.ClientCertManagerTLS{
 			OperatorClientIssuerRef: &v1alpha2.IssuerReference{Kind: "ClusterIssuer", Name: "clients"}}}, nil, nil,
 			"issuerRef ClusterIssuer clients"},
+		"an empty name":                {auto, nil, []string{"demo", "", "--secret=s"}, "--no-common-name"},
 		"an invalid name for a Secret": {auto, nil, []string{"demo", "Shop Keeper"}, "--secret"},
 		"no right to create Secrets": {auto, func(st *testEnv) { st.forbidden = []string{"Secret"} }, nil,
 			"create Secret demo-client-shop: "},

@@ -22,7 +22,7 @@ import (
 // operator only writes the certificate into it and never deletes it.
 type application struct {
 	secret *corev1.Secret
-	name   string // the common name for the certificate: from an annotation, otherwise the name of the Secret
+	name   string // the common name for the certificate: from an annotation, which may be empty, otherwise the name of the Secret
 	failed error  // why the Secret could not be written in this pass
 }
 
@@ -78,8 +78,8 @@ func (a *application) secretProblem() string {
 		return "the Secret is immutable"
 	case a.holdsForeignData():
 		return "the Secret already contains a certificate, key or CA, which the operator does not overwrite: use an empty Secret"
-	case a.name == "" || len(a.name) > maxCommonNameLength:
-		return fmt.Sprintf("the common name has %d characters, but needs 1 to %d", len(a.name), maxCommonNameLength)
+	case len(a.name) > maxCommonNameLength:
+		return fmt.Sprintf("the common name has %d characters, but may have at most %d", len(a.name), maxCommonNameLength)
 	case strings.ContainsFunc(a.name, func(r rune) bool { return r > unicode.MaxASCII || !unicode.IsPrint(r) }):
 		return "the common name contains characters that are not printable ASCII"
 	}

@@ -272,8 +272,7 @@ func TestRefusalReasonIsWrittenOnTheSecret(t *testing.T) {
 		change func(*corev1.Secret)
 		reason string
 	}{
-		"an empty name":            {annotated(""), "the common name has 0 characters, but needs 1 to 64"},
-		"a name that is too long":  {annotated(strings.Repeat("n", 65)), "the common name has 65 characters, but needs 1 to 64"},
+		"a name that is too long":  {annotated(strings.Repeat("n", 65)), "the common name has 65 characters, but may have at most 64"},
 		"a name with a line break": {annotated("a\nb"), "not printable ASCII"},
 		"an immutable Secret":      {func(s *corev1.Secret) { s.Immutable = new(true) }, "immutable"},
 		"a Secret that has a key":  {func(s *corev1.Secret) { s.Data = map[string][]byte{"tls.key": []byte("theirs")} }, "does not overwrite"},
@@ -300,7 +299,7 @@ func TestRefusalReasonIsWrittenOnTheSecret(t *testing.T) {
 func TestRefusalIsRemovedWhenTheRequestIsCorrected(t *testing.T) {
 	t.Parallel()
 	w := newClusterWithApplication(t, autoTLS(90*day, 900*day))
-	w.requestCertificate("odd", func(s *corev1.Secret) { s.Annotations = map[string]string{v1alpha2.AnnotationCommonName: ""} })
+	w.requestCertificate("odd", func(s *corev1.Secret) { s.Annotations = map[string]string{v1alpha2.AnnotationCommonName: "\t"} })
 	w.runAll()
 	s := w.secret("odd")
 	s.Annotations[v1alpha2.AnnotationCommonName] = "fine"

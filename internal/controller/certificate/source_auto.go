@@ -145,6 +145,7 @@ func (a *authorities) maintainSecret(p *plane) *step {
 	secret := a.secret.DeepCopy()
 	description := "publish CAs " + p.decision.Bundle.Short() + " in Secret " + secret.Name
 	secret.Data[pki.BundleEntry] = p.memberBundle().PEM()
+	secret.Data[pki.PrivateKeyEntry] = pki.TraditionalKey(secret.Data[pki.PrivateKeyEntry]) // earlier releases wrote PKCS #8
 	_, hasFormer := secret.Data[formerChain]
 	if hasFormer && (a.former == nil || p.isRetired(pki.Fingerprint(a.former.Certificate()))) {
 		delete(secret.Data, formerChain)
@@ -176,7 +177,11 @@ func (s *certificateSource) addOffers(p *plane, by pki.Authority, durations v1al
 		return by.Issue(p.leafRequest(to, life, random))
 	}})
 	s.clientOffers = append(s.clientOffers, offer{leaf, description, func(to string, random io.Reader) (pki.Material, error) {
-		return by.Issue(pki.LeafRequest{CommonName: p.commonName(to), Usages: pki.ClientUsages(), Life: life, Now: p.now, Random: random})
+		r := pki.LeafRequest{CommonName: p.commonName(to), Usages: pki.ClientUsages(), Life: life, Now: p.now, Random: random}
+		if r.CommonName == "" {
+			r.Unit = "etcd clients"
+		}
+		return by.Issue(r)
 	}})
 }
 

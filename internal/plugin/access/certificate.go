@@ -24,6 +24,7 @@ import (
 
 func certificateCommand(s *cli.Session) *cobra.Command {
 	var secret string
+	var noCommonName bool
 	var timeout time.Duration
 	cmd := &cobra.Command{
 		Use:   "certificate CLUSTER NAME",
@@ -35,15 +36,22 @@ creates a Secret that requests the certificate, and the operator writes tls.crt,
 operator renews them in place as long as the Secret exists, also when the CA changes. So mount the Secret, and do not
 copy it.
 
+Clients of etcd's HTTP/JSON API, such as Patroni and APISIX, need --no-common-name: with authentication, that API rejects
+other certificates. Such a client logs in with a password, and NAME only names the Secret.
+
 You can run the command again: it then uses the existing Secret. The output contains no private key.`,
 		Example: `  kubectl etcd certificate demo shop
-  kubectl etcd certificate demo shop --secret shop-etcd`,
+  kubectl etcd certificate demo shop --secret shop-etcd
+  kubectl etcd certificate demo patroni --no-common-name`,
 		Annotations: cli.RequiresRights("`get` on `etcdclusters`, `get` and `create` on core `secrets`"),
 		Args:        cobra.ExactArgs(2),
 		ValidArgsFunction: func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
 			return s.CompleteCluster(cmd, args, begun)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if args[1] == "" {
+				return errors.New("NAME is empty: for a certificate without a common name, give any name and add --no-common-name")
+			}
 			key, err := s.ClusterKey(args[0])
 			if err != nil {
 				return err
@@ -57,10 +65,14 @@ You can run the command again: it then uses the existing Secret. The output cont
 			if secret == "" {
 				a.key.Name = key.Name + "-client-" + args[1]
 			}
+			if noCommonName {
+				a.name = ""
+			}
 			return a.run(cmd.Context(), key)
 		},
 	}
 	cmd.Flags().StringVar(&secret, "secret", "", "Name of the Secret (default CLUSTER-client-NAME)")
+	cmd.Flags().BoolVar(&noCommonName, "no-common-name", false, "Leave the common name out, for a client of the HTTP/JSON API")
 	cmd.Flags().DurationVar(&timeout, "timeout", time.Minute, "How long to wait for the certificate")
 	return cmd
 }
@@ -70,7 +82,7 @@ type certificateRequest struct {
 	*cli.Session
 	kube    client.Client
 	cluster *v1alpha2.EtcdCluster
-	name    string               // common name of the certificate
+	name    string               // common name of the certificate; empty for none
 	key     types.NamespacedName // of the Secret
 	timeout time.Duration
 }
@@ -112,7 +124,8 @@ func checkIssuable(c *v1alpha2.EtcdCluster) error {
 	case tls.CertManager != nil:
 		issuer := tls.CertManager.OperatorClientIssuerRef
 		return fmt.Errorf("the certificates of %s come from cert-manager: create a Certificate in namespace %s, with issuerRef %s %s, "+
-			"the etcd user as commonName, and the usages [client auth]", c.Name, c.Namespace, issuer.Kind, issuer.Name)
+			"the etcd user as commonName, and the usages [client auth]; for the HTTP/JSON API, set subject.organizations instead of commonName",
+			c.Name, c.Namespace, issuer.Kind, issuer.Name)
 	}
 	return fmt.Errorf("%s uses certificates that you provide: get a client certificate from the CA that issued the one in Secret %s; members "+
 		"accept it if it verifies with the ca.crt of Secret %s", c.Name, tls.OperatorClientSecretRef.Name, tls.ServerSecretRef.Name)
@@ -144,9 +157,10 @@ func (a *certificateRequest) createSecret(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if existing.Labels[v1alpha2.LabelClientCertificateOf] != a.cluster.Name || existing.Annotations[v1alpha2.AnnotationCommonName] != a.name {
-		return fmt.Errorf("the Secret %s already exists, and does not request a certificate of %s for %s: set another name with --secret",
-			a.key.Name, a.cluster.Name, a.name)
+	name, annotated := existing.Annotations[v1alpha2.AnnotationCommonName]
+	if existing.Labels[v1alpha2.LabelClientCertificateOf] != a.cluster.Name || !annotated || name != a.name {
+		return fmt.Errorf("the Secret %s already exists, and does not request a certificate of %s %s: set another name with --secret",
+			a.key.Name, a.cluster.Name, describeName(a.name))
 	}
 	return nil
 }
@@ -188,13 +202,20 @@ func (a *certificateRequest) timeoutError(ctx context.Context) error {
 	return fmt.Errorf("%w, and the operator has reported nothing about the certificates of %s: check whether it runs", late, a.cluster.Name)
 }
 
+func describeName(commonName string) string {
+	if commonName == "" {
+		return "without a common name"
+	}
+	return "for " + commonName
+}
+
 // issuedText shows how an application uses the Secret.
 func issuedText(c *v1alpha2.EtcdCluster, secret *corev1.Secret) string {
 	m, err := pki.ParsePair(secret.Name, secret.Data)
 	if err != nil {
 		return "" // cannot happen: awaitCertificate has parsed the same Secret
 	}
-	return fmt.Sprintf(`Secret %[1]s has a client certificate for %[2]s, valid until %[3]s. It is renewed in place: mount it, do not copy it.
+	return fmt.Sprintf(`Secret %[1]s has a client certificate %[2]s, valid until %[3]s. It is renewed in place: mount it, do not copy it.
 Applications that read ca.crt only at their start, such as kube-apiserver, must be restarted when the CA is replaced.
 
   # in the Pod
@@ -211,6 +232,6 @@ Applications that read ca.crt only at their start, such as kube-apiserver, must 
     volumeMounts:
     - name: etcd                 # ca.crt, tls.crt, tls.key
       mountPath: /etc/etcd-client
-`, secret.Name, m.Leaf().Subject.CommonName, m.Leaf().NotAfter.UTC().Format(time.RFC3339), resource.ConnectionName(c.Name),
-		resource.ServiceURL(c, true))
+`, secret.Name, describeName(m.Leaf().Subject.CommonName), m.Leaf().NotAfter.UTC().Format(time.RFC3339),
+		resource.ConnectionName(c.Name), resource.ServiceURL(c, true))
 }

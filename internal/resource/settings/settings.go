@@ -64,8 +64,9 @@ func fields(t reflect.Type, path string) (all []string) {
 	}
 	for i := range t.NumField() {
 		field := t.Field(i)
-		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
-		all = append(all, fields(field.Type, childPath(path, name))...)
+		if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name != "-" { // the key of a Secret is a part of its reference
+			all = append(all, fields(field.Type, childPath(path, name))...)
+		}
 	}
 	return all
 }

@@ -1,0 +1,55 @@
+package certificate
+
+import (
+	"crypto/x509"
+	"encoding/pem"
+	"maps"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/kubetest"
+	"github.com/cozystack/etcd-operator/internal/pki"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// etcd's HTTP gateway calls its own member with the member's certificate, so that one must name no user either.
+func TestAClientOfTheHTTPAPIIsNoUser(t *testing.T) {
+	t.Parallel()
+	w := newAutoCluster(t)
+	w.requestCertificate("patroni", func(s *corev1.Secret) { s.Annotations = map[string]string{v1alpha2.AnnotationCommonName: ""} })
+	w.runAll()
+	m := w.certificateIn("patroni").material
+	if subject := m.Leaf().Subject; subject.CommonName != "" || subject.String() == "" || !w.isAccepted(m) {
+		t.Errorf("got %s, want an accepted certificate with a subject, but without a common name", m)
+	}
+	for name, p := range w.running {
+		if shown := p.shows[resource.ClientPlane]; shown.Leaf().Subject.CommonName != "" {
+			t.Errorf("%s presents %s", name, shown)
+		}
+	}
+}
+
+func TestOlderKamajiCanReadTheKeyOfNewAndExistingCAs(t *testing.T) {
+	t.Parallel()
+	w := newAutoCluster(t)
+	secret, before := w.secret("demo-ca"), w.tlsState()
+	written := maps.Clone(secret.Data)
+	block, _ := pem.Decode(written[pki.PrivateKeyEntry])
+	key, err := x509.ParseECPrivateKey(block.Bytes)
+	if err != nil || block.Type != "EC PRIVATE KEY" {
+		t.Fatalf("the key is a %s: %v", block.Type, err)
+	}
+	der, err := x509.MarshalPKCS8PrivateKey(key)
+	kubetest.Must(t, err)
+	secret.Data[pki.PrivateKeyEntry] = pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})
+	kubetest.Must(t, w.store.Update(t.Context(), secret))
+	w.runAll()
+	if !equalData(w.secret("demo-ca").Data, written) {
+		t.Error("the key of an existing CA was not converted")
+	}
+	if w.restarts > 0 || !maps.Equal(before, w.tlsState()) {
+		t.Errorf("%d restarts; certificates changed from %v to %v", w.restarts, before, w.tlsState())
+	}
+}
