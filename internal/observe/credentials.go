@@ -49,7 +49,7 @@ func (o *Observer) readDeclaredPassword(ctx context.Context, c *v1alpha2.EtcdClu
 	if err := o.Live.Get(ctx, key, &secret); err != nil {
 		return nil, fmt.Errorf("get the password of root: %w", err)
 	}
-	return []string{string(secret.Data[corev1.BasicAuthPasswordKey])}, nil
+	return []string{string(secret.Data[resource.PasswordKey(c.Spec.Auth.RootPasswordKey)])}, nil
 }
 
 // RootPassword returns the most likely password of root. It is empty if there is none, or if it could not be read.

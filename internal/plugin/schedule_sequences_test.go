@@ -20,11 +20,12 @@ func TestScheduleSetKeepsTheOtherRetentionRule(t *testing.T) {
 // The existing schedule has the S3 location of the variable store. Each row has flags, and the only changes that they may make to it.
 func TestScheduleSetKeepsTheS3SettingsThatNoFlagChanges(t *testing.T) {
 	for args, change := range map[string]func(*v1alpha2.S3Location){
-		"--every 1h":        func(*v1alpha2.S3Location) {},
-		"--credentials new": func(s *v1alpha2.S3Location) { s.CredentialsSecretRef.Name = "new" },
-		"--ca=":             func(s *v1alpha2.S3Location) { s.CASecretRef = nil },
-		"--path-style=0":    func(s *v1alpha2.S3Location) { s.ForcePathStyle = false },
-		"--to s3://new/key": func(s *v1alpha2.S3Location) { s.Bucket, s.Key = "new", "key" },
+		"--every 1h":            func(*v1alpha2.S3Location) {},
+		"--credentials new":     func(s *v1alpha2.S3Location) { s.CredentialsSecretRef.Name = "new" },
+		"--ca=s3-ca/public.crt": func(s *v1alpha2.S3Location) { s.CAKey = "public.crt" },
+		"--ca=":                 func(s *v1alpha2.S3Location) { s.CASecretRef = nil },
+		"--path-style=0":        func(s *v1alpha2.S3Location) { s.ForcePathStyle = false },
+		"--to s3://new/key":     func(s *v1alpha2.S3Location) { s.Bucket, s.Key = "new", "key" },
 		"--to s3://new/key --endpoint https://other": func(s *v1alpha2.S3Location) {
 			s.Bucket, s.Key, s.Endpoint = "new", "key", "https://other"
 		},

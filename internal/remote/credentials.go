@@ -9,6 +9,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // userDialer logs in to members as the user in --credentials-secret, instead of with the operator's credentials.
@@ -32,28 +33,31 @@ func (obs *Observer) ReadUser(ctx context.Context, c *v1alpha2.EtcdCluster) (nam
 	if err := obs.Reader.Get(ctx, types.NamespacedName{Namespace: c.Namespace, Name: obs.Credentials}, &secret); err != nil {
 		return "", "", fmt.Errorf("read --credentials-secret: %w", err)
 	}
-	name, password = string(secret.Data[corev1.BasicAuthUsernameKey]), string(secret.Data[corev1.BasicAuthPasswordKey])
-	if name == "" {
-		name = declaredUser(c.Spec.Auth, obs.Credentials)
-	}
+	name, key := declaredUser(c.Spec.Auth, obs.Credentials, string(secret.Data[corev1.BasicAuthUsernameKey]))
+	password = string(secret.Data[resource.PasswordKey(key)])
 	if name == "" || password == "" {
-		return "", "", fmt.Errorf("the Secret %s in --credentials-secret needs the keys username and password; username may be left out "+
-			"only if spec.auth refers to the Secret", obs.Credentials)
+		return "", "", fmt.Errorf("the Secret %s in --credentials-secret needs the keys username and %s; username may be left out "+
+			"only if spec.auth refers to the Secret", obs.Credentials, resource.PasswordKey(key))
 	}
 	return name, password, nil
 }
 
-// declaredUser returns the user whose password spec.auth takes from this Secret.
-func declaredUser(auth *v1alpha2.AuthSpec, secret string) string {
+// declaredUser returns the first user whose password spec.auth takes from a Secret, and the key that it names. If the Secret has a
+// username, only that user counts.
+func declaredUser(auth *v1alpha2.AuthSpec, secret, username string) (name, key string) {
 	if auth == nil {
-		return ""
+		return username, ""
 	}
+	fits := func(user string) bool { return username == "" || username == user }
 	for _, user := range auth.Users {
-		if user.PasswordSecretRef.Name == secret {
-			return user.Name
+		if user.PasswordSecretRef.Name == secret && fits(user.Name) {
+			return user.Name, user.PasswordKey
 		}
 	}
-	return ""
+	if ref := auth.RootCredentialsSecretRef; ref != nil && ref.Name == secret && fits(etcd.Root) {
+		return etcd.Root, auth.RootPasswordKey
+	}
+	return username, ""
 }
 
 // memberDialer returns the dialer for the members of a cluster, with the user in --credentials-secret if that is set.

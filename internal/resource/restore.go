@@ -138,7 +138,7 @@ func StoreNeeds(m *v1alpha2.EtcdMember) (all []Object) {
 func StoreLacks(m *v1alpha2.EtcdMember, s *corev1.Secret) (keys []string) {
 	s3 := m.Spec.Restore.Source.S3
 	needed := map[string]*corev1.LocalObjectReference{
-		S3AccessKey: s3.CredentialsSecretRef, S3SecretKey: s3.CredentialsSecretRef, trustFile: s3.CASecretRef,
+		S3AccessKey: s3.CredentialsSecretRef, S3SecretKey: s3.CredentialsSecretRef, CAKey(s3.CAKey): s3.CASecretRef,
 	}
 	for key, ref := range needed {
 		if ref != nil && ref.Name == s.Name && len(bytes.TrimSpace(s.Data[key])) == 0 {

@@ -124,7 +124,7 @@ func addStoreAccess(pod *corev1.PodSpec, at v1alpha2.SnapshotLocation, readOnly 
 	}
 	if ref := at.S3.CASecretRef; ref != nil {
 		mountFiles(pod, volumeStoreCA, task.StoreCARoot, []corev1.VolumeProjection{{Secret: &corev1.SecretProjection{
-			LocalObjectReference: *ref, Items: keyItems(trustFile),
+			LocalObjectReference: *ref, Items: []corev1.KeyToPath{{Key: CAKey(at.S3.CAKey), Path: trustFile}},
 		}}})
 	}
 }

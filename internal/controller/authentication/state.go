@@ -85,7 +85,7 @@ func (r *Reconciler) readSpec(ctx context.Context, s *authState) (err error) {
 	spec, want := s.cluster.Spec.Auth, &s.auth.Want
 	want.Enabled = spec.Enabled
 	if ref := spec.RootCredentialsSecretRef; ref != nil {
-		if want.Root, err = r.readPassword(ctx, s, ref.Name, resource.RootUser, "auth.rootCredentialsSecretRef"); err != nil {
+		if want.Root, err = r.readPassword(ctx, s, ref.Name, spec.RootPasswordKey, resource.RootUser, "auth.rootCredentialsSecretRef"); err != nil {
 			return err
 		}
 	}
@@ -94,7 +94,7 @@ func (r *Reconciler) readSpec(ctx context.Context, s *authState) (err error) {
 	}
 	for i := range spec.Users {
 		u := &spec.Users[i]
-		password, err := r.readPassword(ctx, s, u.PasswordSecretRef.Name, "", "the password of user "+u.Name)
+		password, err := r.readPassword(ctx, s, u.PasswordSecretRef.Name, u.PasswordKey, "", "the password of user "+u.Name)
 		if err != nil {
 			return err
 		}
@@ -105,21 +105,24 @@ func (r *Reconciler) readSpec(ctx context.Context, s *authState) (err error) {
 
 // readPassword returns the digest of the password in a Secret. If the Secret has no valid password, the digest is empty, and s.problems
 // gets a message that names the purpose of the Secret. If username is set, the Secret must not name another user.
-func (r *Reconciler) readPassword(ctx context.Context, s *authState, name, username, purpose string) (string, error) {
+func (r *Reconciler) readPassword(ctx context.Context, s *authState, name, key, username, purpose string) (string, error) {
 	secret, err := r.readSecret(ctx, s.cluster.Namespace, name)
 	if err != nil {
 		return "", err
+	}
+	if key = resource.PasswordKey(key); key != corev1.BasicAuthPasswordKey {
+		username = "" // the Secret's username belongs to the key password
 	}
 	var problem string
 	switch {
 	case secret == nil:
 		problem = "does not exist"
-	case len(secret.Data[corev1.BasicAuthPasswordKey]) == 0:
-		problem = "has no value for the key " + corev1.BasicAuthPasswordKey
+	case len(secret.Data[key]) == 0:
+		problem = "has no value for the key " + key + ": add it, or set key in the reference to the Secret"
 	case username != "" && cmp.Or(string(secret.Data[corev1.BasicAuthUsernameKey]), username) != username:
 		problem = "has a value other than " + username + " for the key " + corev1.BasicAuthUsernameKey
 	default:
-		password := etcd.NewSecret(string(secret.Data[corev1.BasicAuthPasswordKey]))
+		password := etcd.NewSecret(string(secret.Data[key]))
 		if strings.HasSuffix(password.Reveal(), "\n") {
 			s.remarks = append(s.remarks, fmt.Sprintf("the password in Secret %s ends with a line break, which clients have to send too", name))
 		}

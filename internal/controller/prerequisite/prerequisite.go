@@ -5,6 +5,7 @@ package prerequisite
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -44,7 +45,7 @@ func findMissing(ctx context.Context, live client.Reader, namespace string, at v
 		keys []string
 	}{
 		{at.S3.CredentialsSecretRef, "the credentials of the store", []string{task.S3AccessKey, task.S3SecretKey}},
-		{at.S3.CASecretRef, "the CAs of the store", []string{task.TrustKey}},
+		{at.S3.CASecretRef, "the CAs of the store", []string{cmp.Or(at.S3.CAKey, task.TrustKey)}},
 	} {
 		if need.ref == nil {
 			continue

@@ -30,7 +30,7 @@ func (p *LocationFlags) AddFlags(cmd *cobra.Command) {
 	flags.StringVar(&p.region, "region", "", "Region of the bucket (default: the store is queried for it)")
 	flags.StringVar(&p.credentials, "credentials", "",
 		"Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY (default: the identity that the cloud gives to the Pod)")
-	flags.StringVar(&p.ca, "ca", "", "Secret whose ca.crt is trusted instead of the system's CAs")
+	flags.StringVar(&p.ca, "ca", "", "Secret whose ca.crt is trusted instead of the system's CAs; NAME/KEY for another key")
 	flags.StringVar(&p.serviceAccount, "service-account", "", "ServiceAccount whose identity in the cloud is used")
 	flags.BoolVar(&p.pathStyle, "path-style", false,
 		"Put the bucket into the path of the URL instead of the host name (default: true, except for Amazon S3)")
@@ -82,7 +82,7 @@ func FlagsFor(at v1alpha2.SnapshotLocation) string {
 	}
 	for _, flag := range [][2]string{
 		{"endpoint", at.S3.Endpoint}, {"region", at.S3.Region}, {"credentials", nameOf(at.S3.CredentialsSecretRef)},
-		{"ca", nameOf(at.S3.CASecretRef)}, {"service-account", at.S3.ServiceAccountName},
+		{"ca", strings.TrimSuffix(nameOf(at.S3.CASecretRef)+"/"+at.S3.CAKey, "/")}, {"service-account", at.S3.ServiceAccountName},
 	} {
 		if flag[1] != "" {
 			text += fmt.Sprintf(" --%s %s", flag[0], ui.ShellWord(flag[1]))
@@ -105,8 +105,12 @@ func (p *LocationFlags) applyTo(at *v1alpha2.S3Location) error {
 	setGiven(p, "region", &at.Region, p.region)
 	setGiven(p, "service-account", &at.ServiceAccountName, p.serviceAccount)
 	setGiven(p, "credentials", &at.CredentialsSecretRef, secretNamed(p.credentials))
-	setGiven(p, "ca", &at.CASecretRef, secretNamed(p.ca))
+	ca, key, _ := strings.Cut(p.ca, "/")
+	setGiven(p, "ca", &at.CASecretRef, secretNamed(ca))
+	setGiven(p, "ca", &at.CAKey, key)
 	switch {
+	case ca == "" && p.ca != "":
+		return fmt.Errorf("--ca %s names no Secret: use NAME or NAME/KEY", p.ca)
 	case at.Endpoint == "" && at.Region == "":
 		return errors.New("the address of the S3 store is missing: add --endpoint https://..., or --region for Amazon S3")
 	case at.Endpoint == "":
