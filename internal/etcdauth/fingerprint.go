@@ -3,6 +3,7 @@ package etcdauth
 import (
 	"crypto/hmac"
 	"crypto/sha256"
+	"crypto/sha512"
 	"encoding/hex"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
@@ -29,4 +30,15 @@ func (p Passwords) Add(key []byte, password etcd.Secret) string {
 		p[fingerprint] = password
 	}
 	return fingerprint
+}
+
+// AddUndisclosed stores a password for a user that logs in with a certificate, and returns its fingerprint, or "" without a key. Only the
+// holder of the key can compute the password. A user that etcd creates without any password could never get one later.
+func (p Passwords) AddUndisclosed(key []byte, user string) string {
+	if len(key) == 0 {
+		return ""
+	}
+	hash := hmac.New(sha512.New512_256, key) // not the hash of Fingerprint, whose results are public
+	_, _ = hash.Write([]byte(user))
+	return p.Add(key, etcd.NewSecret(hex.EncodeToString(hash.Sum(nil))))
 }

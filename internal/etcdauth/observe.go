@@ -47,9 +47,11 @@ func (d Connection) logIn(ctx context.Context, a auth.State) (auth.Observed, etc
 	case err == nil && !status.Enabled:
 		return auth.Observed{LoggedIn: true}, client, nil // without authentication, anyone may act as root
 	}
+	passwordless := false
 	for _, password := range d.sendablePasswords(a.Passwords()) {
 		root, err := d.logInAsRoot(ctx, password)
 		if errors.Is(err, etcd.ErrAuthFailed) {
+			passwordless = errors.Is(err, etcd.ErrNoPassword)
 			continue
 		}
 		_ = client.Close()
@@ -60,7 +62,7 @@ func (d Connection) logIn(ctx context.Context, a auth.State) (auth.Observed, etc
 		_ = client.Close()
 		return auth.Observed{}, nil, fmt.Errorf("check whether the client certificate is for root: %w", err)
 	}
-	return auth.Observed{Enabled: true, LoggedIn: err == nil}, client, nil
+	return auth.Observed{Enabled: true, LoggedIn: err == nil, RootHasNoPassword: passwordless}, client, nil
 }
 
 // sendablePasswords returns the passwords that may be sent over this connection: none without TLS.

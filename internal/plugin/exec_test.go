@@ -1,6 +1,7 @@
 package plugin
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/tools/remotecommand"
+	"k8s.io/utils/exec"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
@@ -18,6 +20,7 @@ import (
 // etcdctl is a fake of etcdctl in a Pod. It records each call as "COMMAND < INPUT".
 type etcdctl struct {
 	calls  []string
+	result error
 	during func(context.Context) // called during each call; may be nil
 }
 
@@ -48,7 +51,7 @@ func (c etcdctlCall) StreamWithContext(ctx context.Context, streams remotecomman
 	if c.during != nil {
 		c.during(ctx)
 	}
-	return ctx.Err()
+	return cmp.Or(ctx.Err(), c.result)
 }
 
 // In "while read k; do kubectl etcd exec demo -- del $k; done < keys", the input belongs to the loop. If exec read it, the loop would end
@@ -129,5 +132,17 @@ func runShell(t *testing.T, input string) (out string, calls []string) {
 func TestShellDoesNotMistakeALongLineForTheEndOfItsInput(t *testing.T) {
 	if out, calls := runShell(t, "put big "+strings.Repeat("x", 70<<10)+"\nput small y\n"); len(calls) != 2 {
 		t.Errorf("%d of 2 commands have run: %s", len(calls), out)
+	}
+}
+
+func TestExecSaysHowARootWithoutAPasswordLogsIn(t *testing.T) {
+	for _, on := range []bool{true, false} {
+		s := demoState(3)
+		s.Cluster.Status.AuthEnabled = on
+		e := &etcdctl{result: exec.CodeExitError{Err: io.EOF, Code: 1}}
+		out := testEnv{state: s, attach: e.attach}.transcript(t, "exec demo -- get a")
+		if strings.Contains(out, "kubectl get secret -n default demo-operator-tls") != on {
+			t.Errorf("authentication on: %t, output: %s", on, out)
+		}
 	}
 }

@@ -64,6 +64,10 @@ var authentication = []Reason{
 		"Write the correct password into the Secret of `spec.auth.rootCredentialsSecretRef`. If it is lost, see " +
 			"[Disaster recovery](../operations/recovery.md#set-roots-password-again).",
 	},
+	{
+		"RootWithoutPassword", "The spec names a password for root, but root was created without one.",
+		"Run one of the commands in the message: see [Authentication](../operations/authentication.md#if-others-turned-authentication-on).",
+	},
 	{"SecretRefused", "Kubernetes refuses the Secret for the operator's own credentials.", "Correct the cause that the message quotes."},
 	{"TokenKeyRefused", "Kubernetes refuses a write for the key of signed tokens.", "Correct the cause that the message quotes."},
 	{"TokenKeyLost", "Both Secrets with the key for signed tokens were deleted or edited. Members get a new key.",

@@ -56,6 +56,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
 	if isIdle(cluster) {
+		if mayBeOnUnnoticed(cluster) {
+			return r.noticeAuthentication(ctx, cluster)
+		}
 		r.idle.forget(req.NamespacedName)
 		return reconcile.Result{}, nil
 	}
@@ -80,9 +83,13 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 // declared and nothing is left of an earlier spec.
 func isIdle(c *v1alpha2.EtcdCluster) bool {
 	unformed := c.Status.ClusterID == "" && !resource.StartsWithData(c)
-	return !c.DeletionTimestamp.IsZero() || unformed || c.Spec.Replicas != nil && *c.Spec.Replicas == 0 ||
-		c.Annotations[v1alpha2.AnnotationReconcile] == v1alpha2.ReconcileDisabled ||
-		isUndeclared(c) && equality.Semantic.DeepEqual(c.Status.Auth, recordWithoutSpec(c))
+	return unformed || isStopped(c) || isUndeclared(c) && equality.Semantic.DeepEqual(c.Status.Auth, recordWithoutSpec(c))
+}
+
+// isStopped reports whether the cluster is being deleted or is paused, or the operator is switched off for it.
+func isStopped(c *v1alpha2.EtcdCluster) bool {
+	return !c.DeletionTimestamp.IsZero() || c.Spec.Replicas != nil && *c.Spec.Replicas == 0 ||
+		c.Annotations[v1alpha2.AnnotationReconcile] == v1alpha2.ReconcileDisabled
 }
 
 // isUndeclared reports whether nothing is declared and authentication is off.

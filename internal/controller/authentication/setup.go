@@ -50,7 +50,9 @@ func referencedSecrets(c *v1alpha2.EtcdCluster) (names []string) {
 		names = append(names, ref.Name)
 	}
 	for i := range c.Spec.Auth.Users {
-		names = append(names, c.Spec.Auth.Users[i].PasswordSecretRef.Name)
+		if name := c.Spec.Auth.Users[i].PasswordSecretRef.Name; name != "" {
+			names = append(names, name)
+		}
 	}
 	return names
 }

@@ -35,6 +35,7 @@ type authState struct {
 func (r *Reconciler) readState(ctx context.Context, observed *observe.State, allHealthy bool) (*authState, error) {
 	c := observed.Cluster
 	s := &authState{cluster: c, passwords: etcdauth.Passwords{}, auth: auth.State{
+		Name: c.Name, Namespace: c.Namespace,
 		AllHealthy: allHealthy, PlainClients: observed.HasPlainClients(), Forming: c.Status.ClusterID == "",
 		Restored: resource.RestoreOf(c) != nil || hasRestoredMember(observed), WasOn: c.Status.AuthEnabled,
 	}}
@@ -84,6 +85,9 @@ func (s *authState) passwordDigest(password string) string {
 func (r *Reconciler) readSpec(ctx context.Context, s *authState) (err error) {
 	spec, want := s.cluster.Spec.Auth, &s.auth.Want
 	want.Enabled = spec.Enabled
+	if want.RootByCertificate = spec.Enabled && spec.RootCredentialsSecretRef == nil; want.RootByCertificate {
+		want.Root = s.passwords.AddUndisclosed(s.root.Digest, resource.RootUser)
+	}
 	if ref := spec.RootCredentialsSecretRef; ref != nil {
 		if want.Root, err = r.readPassword(ctx, s, ref.Name, spec.RootPasswordKey, resource.RootUser, "auth.rootCredentialsSecretRef"); err != nil {
 			return err
@@ -94,6 +98,11 @@ func (r *Reconciler) readSpec(ctx context.Context, s *authState) (err error) {
 	}
 	for i := range spec.Users {
 		u := &spec.Users[i]
+		if u.PasswordSecretRef.Name == "" {
+			password := s.passwords.AddUndisclosed(s.root.Digest, u.Name)
+			want.Users = append(want.Users, auth.User{Name: u.Name, Roles: u.Roles, Password: password, ByCertificate: true})
+			continue
+		}
 		password, err := r.readPassword(ctx, s, u.PasswordSecretRef.Name, u.PasswordKey, "", "the password of user "+u.Name)
 		if err != nil {
 			return err

@@ -53,3 +53,37 @@ func TestOlderKamajiCanReadTheKeyOfNewAndExistingCAs(t *testing.T) {
 		t.Errorf("%d restarts; certificates changed from %v to %v", w.restarts, before, w.tlsState())
 	}
 }
+
+func TestMembersGetNoCertificateThatNamesAUser(t *testing.T) {
+	t.Parallel()
+	w, ca := newSecretCluster(t)
+	w.change(func(c *v1alpha2.EtcdCluster) {
+		c.Spec.Auth = &v1alpha2.AuthSpec{Enabled: true, Users: []v1alpha2.AuthUser{{Name: "app"}, {Name: "etcd"}}}
+	})
+	before := w.tlsState()
+	for _, name := range []string{"root", "app", "etcd"} {
+		w.putSecret("theirs", ca.issue(func(r *pki.LeafRequest) { r.CommonName = name }))
+		w.runAll()
+		reason, isRenewal := v1alpha2.ReasonCertificateInvalid, name == "etcd"
+		if isRenewal {
+			reason = v1alpha2.ReasonCertificatesValid
+		}
+		w.expectCondition(reason, `"`+name+`" is a user of etcd`)
+		if kept := maps.Equal(before, w.tlsState()); kept == isRenewal {
+			t.Errorf("%s: members have kept their certificates: %t", name, kept)
+		}
+	}
+}
+
+func TestClientsNeedCertificatesUntilTheOperatorHasAPassword(t *testing.T) {
+	t.Parallel()
+	w := newAutoCluster(t)
+	w.change(func(c *v1alpha2.EtcdCluster) {
+		c.Status.AuthEnabled, c.Spec.TLS.Client.Auto.ClientAuthentication = true, v1alpha2.ClientAuthenticationNone
+	})
+	w.runAll()
+	w.expectCondition(v1alpha2.ReasonChangingTransport, "until the operator has a password of root")
+	kubetest.Must(t, w.store.Create(t.Context(), resource.RootSecret(w.cluster(), resource.Root{Kept: true, Password: "p"})))
+	w.runAll()
+	w.expectCondition(v1alpha2.ReasonCertificatesValid)
+}

@@ -1,8 +1,10 @@
 package certificate
 
 import (
+	"cmp"
 	"crypto/x509"
 	"fmt"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -119,7 +121,7 @@ func (p *plane) checkSecret(n secretReference, need pki.Need) (pki.Material, *pr
 	m, err := pki.Check(n.String(), secret.Data, need)
 	switch {
 	case err == nil:
-		return m, nil
+		return m, p.checkGatewayName(n, m, need)
 	case p.suffices(secret, need):
 		p.warnings = append(p.warnings, fmt.Sprintf("%v: the existing members work with this certificate, but new members may not", err))
 		return m, nil
@@ -148,4 +150,31 @@ func (p *plane) checkRootName(n secretReference, m pki.Material) *problem {
 			fmt.Sprintf("%s: the certificate has the common name %q, but with spec.auth.enabled it must be %s", n, name, rootUser)}
 	}
 	return nil
+}
+
+// checkGatewayName checks that the members' certificate names no user. etcd's HTTP gateway calls its member with it, so HTTP clients would
+// be that user without a password. If members have that name already, it only warns: their certificates must not expire.
+func (p *plane) checkGatewayName(n secretReference, m pki.Material, need pki.Need) *problem {
+	name := m.Leaf().Subject.CommonName
+	if p.kind != resource.ClientPlane || !p.mutual || !slices.Contains(need.Usages, x509.ExtKeyUsageServerAuth) || !p.isUser(name) {
+		return nil
+	}
+	message := fmt.Sprintf("%s: the common name %q is a user of etcd, whose rights clients of the HTTP API get without a password: "+
+		"issue the certificate with another common name, or with none", n, name)
+	hasName := func(m *member) bool {
+		stored := p.certificates[m.name]
+		return stored.usable && stored.material.Leaf().Subject.CommonName == name
+	}
+	if p.isBeingInherited() || slices.ContainsFunc(p.members, hasName) {
+		p.warnings = append(p.warnings, message)
+		return nil
+	}
+	return &problem{v1alpha2.ReasonCertificateInvalid, message}
+}
+
+// isUser reports whether authentication is on or wanted, and name is root or a declared user.
+func (p *plane) isUser(name string) bool {
+	auth := cmp.Or(p.cluster.Spec.Auth, &v1alpha2.AuthSpec{})
+	declared := slices.ContainsFunc(auth.Users, func(u v1alpha2.AuthUser) bool { return u.Name == name })
+	return (auth.Enabled || p.cluster.Status.AuthEnabled) && (declared || name == rootUser)
 }

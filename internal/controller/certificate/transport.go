@@ -20,7 +20,7 @@ func (p *plane) transportState() trust.Transport {
 	t := trust.Transport{
 		Peers: p.kind == resource.PeerPlane, Wanted: p.wanted, Mutual: p.mutual, UsesPasswords: usesPasswords(p.cluster),
 		TrustPublished: p.decided && p.isBundlePublished(), OperatorAccepted: p.isOperatorAccepted(),
-		Now: trust.Stage(resource.StageOf(p.cluster, p.kind)),
+		Now: trust.Stage(resource.StageOf(p.cluster, p.kind)), LacksPassword: p.lacksPassword(),
 	}
 	if p.isBeingInherited() && t.Now != trust.StageSelfSigned {
 		t.Now = trust.StagePlain // an earlier release recorded a stage without giving certificates to the members
@@ -37,6 +37,11 @@ func (p *plane) transportState() trust.Transport {
 // usesPasswords reports whether clients log in with passwords, or will soon because the operator is turning authentication on.
 func usesPasswords(c *v1alpha2.EtcdCluster) bool {
 	return c.Status.AuthEnabled || c.Status.Auth != nil && c.Status.Auth.KeptOn
+}
+
+// lacksPassword reports whether authentication is on, and etcd has acknowledged no password of root to the operator.
+func (p *plane) lacksPassword() bool {
+	return p.cluster.Status.AuthEnabled && resource.ParseRoot(p.secrets[resource.OperatorRootName(p.cluster.Name)]).Password == ""
 }
 
 // isOperatorAccepted reports whether the operator has a certificate that newly started members accept.
@@ -134,11 +139,18 @@ func (p *plane) stageProgress() string {
 		return ""
 	}
 	message := fmt.Sprintf("TLS for %s connections changes in stages: %d of %d members have reached the stage %s", p.kind, reached, all, stage)
+	return message + p.remainingStages(stage, final)
+}
+
+// remainingStages returns the end of that message: the final stage, or what keeps members from it.
+func (p *plane) remainingStages(stage, final v1alpha2.TLSStage) string {
 	switch {
-	case stage != final && !p.wanted && usesPasswords(p.cluster) && p.kind == resource.ClientPlane:
-		message += "; TLS is not turned off while authentication is on"
-	case stage != final:
-		message += fmt.Sprintf("; the final stage is %s", final)
+	case stage == final:
+		return ""
+	case !p.wanted && usesPasswords(p.cluster) && p.kind == resource.ClientPlane:
+		return "; TLS is not turned off while authentication is on"
+	case stage == v1alpha2.TLSMutual && p.lacksPassword():
+		return "; clients need certificates until the operator has a password of root: see spec.auth.rootCredentialsSecretRef"
 	}
-	return message
+	return fmt.Sprintf("; the final stage is %s", final)
 }

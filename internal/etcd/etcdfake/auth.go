@@ -58,10 +58,13 @@ func (p *Process) acceptsToken(t *token) bool {
 	return known && u.passwordChange == t.passwordChange && a.disabled == t.disabled
 }
 
-// caller returns the name of the user that the client is logged in as at p, and logs in if necessary. The name is empty if the client
-// has no username.
+// caller returns the name of the user that the client is logged in as at p, and logs in if necessary. Without a username, it is the
+// common name of the client's certificate, or empty.
 func (c *client) caller(p *Process) (string, error) {
 	if c.target.Username == "" {
+		if secure := c.target.TLS; secure != nil && len(secure.Certificates) > 0 && secure.Certificates[0].Leaf != nil {
+			return secure.Certificates[0].Leaf.Subject.CommonName, nil
+		}
 		return "", nil
 	}
 	if p.acceptsToken(c.token) {

@@ -14,6 +14,8 @@ const rootName = "root"
 // State is everything that the next step towards the declared authentication depends on. It contains fingerprints of passwords,
 // never the passwords. An empty fingerprint means that there is no password or that it is unknown.
 type State struct {
+	Name, Namespace string // of the cluster, for commands in messages
+
 	AllHealthy   bool // every member exists and is healthy
 	PlainClients bool // at least one member serves clients without TLS: no password is sent until that changes
 	Forming      bool // the cluster has not formed yet, and its members cannot switch to TLS until it has
@@ -31,6 +33,8 @@ type Want struct {
 	Root    string // password in root's Secret
 	Roles   []Role
 	Users   []User
+	// RootByCertificate means that the spec names no password for root. Root is then one that only the operator knows.
+	RootByCertificate bool
 }
 
 // Record is what the operator remembers. Users and roles are recorded before they are created, and forgotten after they are
@@ -51,6 +55,8 @@ type Observed struct {
 	Password string // the password from State.Passwords that etcd accepts for root; known only while authentication is on
 	Users    []User // all users in etcd; their roles are known only if NeedsUser is true
 	Roles    []Role // all roles in etcd; their permissions are known only if NeedsRole is true
+	// RootHasNoPassword means that root was created without a password. It is known only after an attempt to log in.
+	RootHasNoPassword bool
 }
 
 // User is a user. Password is the declared one. In Observed, it is NextPassword if etcd accepts that, and otherwise empty.
@@ -59,6 +65,8 @@ type User struct {
 	Roles      []string
 	Password   string
 	NoPassword bool // created without a password, so etcd accepts none; known only if NextPassword is not empty and authentication is on
+	// ByCertificate means that the spec names no password. Password is then one that no client knows, and etcd may ignore it.
+	ByCertificate bool
 }
 
 // Role is a role.
@@ -114,6 +122,7 @@ var authRules = []authRule{
 	{"adopted", finishAdoption},
 	{"enable", enableAuth},
 	{"unresolved", reportUnresolved},
+	{"passwordless", reportPasswordlessRoot},
 }
 
 // Next returns the next step towards the authentication, users and roles that the spec declares.
@@ -156,11 +165,11 @@ func (a State) NeedsUser(name string) bool {
 }
 
 // NextPassword returns the password that the operator is about to set for a user: the declared one, if the operator manages the user and
-// has no password on record for it. Otherwise it returns an empty string.
+// has no password on record for it. Otherwise, and for a user that needs no password, it returns an empty string.
 func (a State) NextPassword(name string) string {
 	known, ours := a.Record.Users[name]
 	i := slices.IndexFunc(a.Want.Users, func(u User) bool { return u.Name == name })
-	if !ours || known != "" || i < 0 {
+	if !ours || known != "" || i < 0 || a.Want.Users[i].ByCertificate {
 		return ""
 	}
 	return a.Want.Users[i].Password
@@ -190,6 +199,9 @@ func awaitAccess(a State) (Decision, bool) {
 		return authWait(pass.Stalled, "AwaitingTLS", plainTextMessage+"delete this EtcdCluster and create it again with spec.tls.client")
 	case a.PlainClients:
 		return authWait(pass.Stalled, "AwaitingTLS", plainTextMessage+"set spec.tls.client")
+	case a.Observed.RootHasNoPassword, a.Want.RootByCertificate:
+		return authWait(pass.Stalled, "RootRefused", "authentication is on, and root can log in only with a certificate: let spec.tls.client "+
+			"require client certificates, with the common name root for the operator (auto: {clientAuthentication: Required} does both)")
 	case n == 0:
 		return authWait(pass.Stalled, "AuthRequiredNotConfigured",
 			"authentication is on, but no credentials are configured: name a Secret with root's password in spec.auth.rootCredentialsSecretRef")
@@ -259,7 +271,7 @@ func sendsPassword(s Step) bool {
 	}
 }
 
-// reportUnresolved reports name conflicts, users without a password, and missing Secrets and roles. It is the last rule, so that these
+// reportUnresolved reports name conflicts, users without a password, and missing Secrets and roles. It comes after all steps, so that these
 // problems stop no other step.
 func reportUnresolved(a State) (Decision, bool) {
 	if conflicts := a.conflicts(); len(conflicts) > 0 {

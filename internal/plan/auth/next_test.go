@@ -78,8 +78,12 @@ func TestNextAuth(t *testing.T) {
 			a.Want.Root, a.Record.Next, a.Observed.Password = "C", "B", "B"
 		}, RecordPassword{"root", "B"}, pass.Progressing, "ChangingRootPassword", "has its new password"},
 		// The operator is logged in, but with none of the passwords. etcd ignores a new password for a user that was created without one.
-		{"a password that has no effect is reported", func(a *State) { a.Record.Next, a.Observed.Password = "B", "" },
-			SetPassword{"root", "B"}, pass.Progressing, "ChangingRootPassword", "root was created without a password"},
+		{"a password that has no effect is given up", func(a *State) {
+			a.Record.Next, a.Observed.Password, a.Observed.RootHasNoPassword = "B", "", true
+		}, RenewRoot{}, pass.Progressing, "KeepingAccess", "root has no password"},
+		{"a root without a password needs client certificates", func(a *State) {
+			a.Observed = Observed{Enabled: true, RootHasNoPassword: true}
+		}, Nothing{}, pass.Stalled, "RootRefused", "only with a certificate"},
 		{"a missing permission is granted", withPermissions([]Permission{permOne}), GrantPermission{"r", permMany}, pass.Progressing,
 			"KeepingRoles", `granting role r write access to keys from "b" up to "c"`},
 		{"an undeclared permission is revoked", withPermissions([]Permission{permOne, permMany,

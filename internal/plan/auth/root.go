@@ -2,6 +2,7 @@ package auth
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
@@ -18,6 +19,8 @@ func ensureRoot(a State) (Decision, bool) {
 		return Decision{}, false
 	case !ours:
 		return takeAuthStep(RecordUser{rootName}, "PreparingRoot", "recording that the operator manages user root")
+	case a.Observed.RootHasNoPassword:
+		return a.acceptPasswordlessRoot()
 	case a.Observed.Enabled:
 		return a.changeRootPassword()
 	case a.Record.Enabled && a.WasOn:
@@ -61,21 +64,45 @@ func (a State) changeRootPassword() (Decision, bool) {
 	case next != "" && accepted == next:
 		return takeAuthStep(RecordPassword{rootName, next}, "ChangingRootPassword", "recording that root has its new password")
 	case next != "":
-		d, ok := takeAuthStep(SetPassword{rootName, next}, "ChangingRootPassword", "changing the password of root")
-		if accepted == "" { // root logged in with a certificate: a user created without a password never gets one
-			d.Recheck = pass.RepairDelay
-			d.Message += "; if this repeats, root was created without a password: disable authentication for a moment, " +
-				"so that the operator can create root again"
-		}
-		return d, ok
+		return takeAuthStep(SetPassword{rootName, next}, "ChangingRootPassword", "changing the password of root")
 	case accepted == a.Want.Root && known != accepted:
 		return takeAuthStep(RecordPassword{rootName, accepted}, "ChangingRootPassword", "recording that root has the password in its Secret")
 	case accepted != a.Want.Root:
 		return a.recordNextPassword()
-	case !a.Record.Enabled:
-		return takeAuthStep(RecordAuth{true}, "EnablingAuth", "authentication is on already: recording that the operator keeps it on")
 	}
-	return Decision{}, false
+	return a.keepOn()
+}
+
+// keepOn takes over authentication that others have enabled.
+func (a State) keepOn() (Decision, bool) {
+	if a.Record.Enabled {
+		return Decision{}, false
+	}
+	return takeAuthStep(RecordAuth{true}, "EnablingAuth", "authentication is on already: recording that the operator keeps it on")
+}
+
+// acceptPasswordlessRoot works with a root that others have created without a password. While authentication is on, etcd neither deletes
+// that user nor gives it a password, and each attempt would end the logins of clients.
+func (a State) acceptPasswordlessRoot() (Decision, bool) {
+	if a.Record.Users[rootName] != "" || a.Record.Next != "" {
+		return takeAuthStep(RenewRoot{}, "KeepingAccess", "recording that root has no password")
+	}
+	return a.keepOn()
+}
+
+// reportPasswordlessRoot reports that root cannot get the password of the spec. Only a person may decide to open etcd for that.
+func reportPasswordlessRoot(a State) (Decision, bool) {
+	if !a.Want.Enabled || a.Want.RootByCertificate || !a.Observed.RootHasNoPassword {
+		return Decision{}, false
+	}
+	patch := func(field string) string {
+		return fmt.Sprintf(`kubectl patch etcd %s -n %s --type=merge -p '{"spec":{"auth":{%s}}}'`, a.Name, a.Namespace, field)
+	}
+	d, ok := authWait(pass.Stalled, "RootWithoutPassword", "root was created without a password, and etcd adds none while authentication "+
+		"is on; to keep root as it is, run "+patch(`"rootCredentialsSecretRef":null`)+"; to set the password, run "+patch(`"enabled":false`)+
+		", wait for AuthReady, and set enabled to true again: meanwhile, every client that can connect has full access")
+	d.Recheck = pass.IdleDelay
+	return d, ok
 }
 
 func (a State) recordNextPassword() (Decision, bool) {

@@ -29,7 +29,7 @@ type (
 	ForgetUser struct{ User string }
 	// RecordNext records root's next password, and keeps the current one.
 	RecordNext struct{ Password string }
-	// RenewRoot records that root's current password is unknown, and that user root has to be created again with Password.
+	// RenewRoot records that root's current password is unknown, and that user root has to be created again with Password, if any.
 	RenewRoot struct{ Password string }
 	// RecordPassword records the password that a user has. For root, it drops the next password.
 	RecordPassword struct{ User, Password string }

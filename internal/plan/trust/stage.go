@@ -26,6 +26,8 @@ type Transport struct {
 	Wanted        bool // the spec asks for TLS
 	Mutual        bool // the spec asks for client certificates
 	UsesPasswords bool // clients log in with passwords: TLS is not removed while they do
+	// LacksPassword means that authentication is on, and the operator logs in only with its certificate: members keep asking for one.
+	LacksPassword bool
 
 	Forming          bool  // initial members exist, but the cluster has not formed
 	TrustPublished   bool  // the trusted CAs are published
@@ -46,7 +48,7 @@ type TransportMember struct {
 // members have to agree on their URLs.
 func NextStage(t Transport) Stage {
 	switch {
-	case t.Forming, !t.Peers && !t.Wanted && t.UsesPasswords:
+	case t.Forming, !t.Peers && !t.Wanted && t.UsesPasswords, t.Now == StageMutual && t.LacksPassword:
 		return t.Now
 	case t.Peers && t.isSelfSigned():
 		return t.nextSelfSignedStage()

@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/remote"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // runner runs etcdctl in a member, for the commands "exec" and "shell".
@@ -83,8 +84,7 @@ func (r *runner) healthyPod(o *remote.Observation) (*corev1.Pod, error) {
 // login adds --user to the arguments of etcdctl, and returns the password, which etcdctl reads as the first line of its input. It changes
 // nothing if authentication is off, if the arguments name a user, or if no password is known.
 func (r *runner) login(ctx context.Context, o *remote.Observation, args []string) (all []string, password string, err error) {
-	named := slices.ContainsFunc(args, func(arg string) bool { return arg == "--user" || strings.HasPrefix(arg, "--user=") })
-	if named || !o.Cluster.Status.AuthEnabled {
+	if namesUser(args) || !o.Cluster.Status.AuthEnabled {
 		return args, "", nil
 	}
 	name, password := etcd.Root, o.State.RootPassword()
@@ -101,6 +101,7 @@ func (r *runner) login(ctx context.Context, o *remote.Observation, args []string
 
 func (r *runner) runEtcdctl(ctx context.Context, o *remote.Observation, pod *corev1.Pod, args []string) error {
 	passesInput := readsInput(args)
+	named := namesUser(args)
 	args, password, err := r.login(ctx, o, args)
 	if err != nil {
 		return err
@@ -120,10 +121,33 @@ func (r *runner) runEtcdctl(ctx context.Context, o *remote.Observation, pod *cor
 	}
 	err = executor.StreamWithContext(ctx, streams)
 	if failed := (exec.ExitError)(nil); errors.As(err, &failed) && failed.Exited() {
+		if !named && password == "" {
+			r.adviseLogin(o)
+		}
 		return cli.Exit(failed.ExitStatus())
 	}
 	if err != nil {
 		return fmt.Errorf("run etcdctl in %s: %w", pod.Name, err)
 	}
 	return nil
+}
+
+func namesUser(args []string) bool {
+	return slices.ContainsFunc(args, func(arg string) bool { return arg == "--user" || strings.HasPrefix(arg, "--user=") })
+}
+
+// adviseLogin says how to log in, after etcdctl has failed without a user. In a member, etcdctl has no certificate of a user.
+func (r *runner) adviseLogin(o *remote.Observation) {
+	if !o.Cluster.Status.AuthEnabled {
+		return
+	}
+	_, _ = fmt.Fprintf(r.ErrOut, `Authentication is on, and no password of root is known. Name a user with --credentials-secret.
+If root has only a certificate, run etcdctl on your machine:
+
+  for file in ca.crt tls.crt tls.key; do
+    kubectl get secret -n %[1]s %[2]s -o go-template="{{index .data \"$file\" | base64decode}}" >$file
+  done
+  kubectl port-forward -n %[1]s svc/%[3]s 2379     # in another terminal
+  etcdctl --endpoints=https://localhost:2379 --cacert=ca.crt --cert=tls.crt --key=tls.key ...
+`, o.Cluster.Namespace, resource.OperatorClientName(o.Cluster.Name), resource.ClientServiceName(o.Cluster.Name))
 }
