@@ -76,6 +76,11 @@ func (b Bundle) Only(fingerprints []string) Bundle {
 	})...)
 }
 
+// Without returns the certificates that have none of these fingerprints.
+func (b Bundle) Without(fingerprints []string) Bundle {
+	return b.Only(slices.DeleteFunc(b.Fingerprints(), func(f string) bool { return slices.Contains(fingerprints, f) }))
+}
+
 // Len returns the number of certificates.
 func (b Bundle) Len() int { return len(b.certificates) }
 

@@ -54,6 +54,8 @@ type AgentSource struct {
 	Trust     string    // ConfigMap with the members' CA bundle; empty without TLS
 	Client    string    // Secret with a client certificate; empty if none is required
 	Root      string    // Secret with root's password; empty if no login is required
+	// HasClientCAs means that Trust also has CAs that only vouch for clients. The agent then takes its CAs from Client.
+	HasClientCAs bool
 	// PasswordKey is the key of the password in Root.
 	PasswordKey string
 	// DatabaseBytes is the size of the database, 0 if it is unknown.

@@ -91,9 +91,13 @@ func addEtcdAccess(pod *corev1.PodSpec, in AgentIntent) {
 			LocalObjectReference: corev1.LocalObjectReference{Name: in.Source.Trust}, Items: keyItems(trustFile),
 		}}}
 		if in.Source.Client != "" {
+			keys := []string{corev1.TLSCertKey, corev1.TLSPrivateKeyKey}
+			if in.Source.HasClientCAs {
+				sources, keys = nil, append(keys, trustFile)
+			}
 			sources = append(sources, corev1.VolumeProjection{Secret: &corev1.SecretProjection{
 				LocalObjectReference: corev1.LocalObjectReference{Name: in.Source.Client},
-				Items:                keyItems(corev1.TLSCertKey, corev1.TLSPrivateKeyKey),
+				Items:                keyItems(keys...),
 			}})
 		}
 		mountFiles(pod, volumeEtcdTLS, task.EtcdTLSRoot, sources)

@@ -153,6 +153,7 @@ func SurvivorAccess(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) AgentSource
 	}}
 	if secured {
 		access.Trust, access.Client = TrustName(c.Name, ClientPlane, BundleOf(c, ClientPlane)), OperatorClientName(c.Name)
+		access.HasClientCAs = len(ClientsOnlyCAs(c, ClientPlane)) > 0
 	}
 	return access
 }

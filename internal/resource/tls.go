@@ -114,6 +114,19 @@ func BundleOf(c *v1alpha2.EtcdCluster, p Plane) string {
 	return ""
 }
 
+// ClientsOnlyCAs returns the fingerprints of the CAs in that bundle that only vouch for clients. No client may verify a server with them.
+func ClientsOnlyCAs(c *v1alpha2.EtcdCluster, p Plane) (all []string) {
+	if p != ClientPlane || c.Status.TLS == nil || c.Status.TLS.Client == nil {
+		return nil
+	}
+	for _, ca := range c.Status.TLS.Client.CAs {
+		if ca.ClientsOnly {
+			all = append(all, ca.Fingerprint)
+		}
+	}
+	return all
+}
+
 // StageOf returns the TLS stage that members should be started with on a plane. TLS is turned on and off in stages, so that no
 // connection fails. The certificate controller decides on the stage.
 func StageOf(c *v1alpha2.EtcdCluster, p Plane) v1alpha2.TLSStage {

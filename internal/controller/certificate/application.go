@@ -146,7 +146,7 @@ func (p *plane) updateApplicationTrust() *step {
 		if a.isImmutable() || a.failed != nil {
 			continue
 		}
-		if step := p.updateSecretTrust(p.certificates[a.key()]); step != nil {
+		if step := p.updateSecretTrust(p.certificates[a.key()], p.clientBundle()); step != nil {
 			step.application = a
 			return step
 		}

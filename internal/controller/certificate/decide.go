@@ -29,12 +29,15 @@ func (p *plane) decide() {
 	p.offers = map[string][]offer{}
 	p.trustInput = trust.Plane{
 		Now: p.now, Peers: p.kind == resource.PeerPlane, Mutual: p.requiresCertificates, Want: want.Fingerprints(), Grace: p.clientGrace(want),
-		Connected: p.staysConnected(),
+		Connected: p.staysConnected(), ClientCAs: p.additionalCAs.Fingerprints(),
 	}
 	for _, m := range p.members {
 		p.trustInput.Members = append(p.trustInput.Members, p.buildTrustMember(m))
 	}
 	for _, ca := range p.recordedStatus(p.kind).CAs {
+		if ca.ClientsOnly {
+			continue
+		}
 		p.trustInput.Published = append(p.trustInput.Published, trust.PublishedCA{Fingerprint: ca.Fingerprint, For: p.now.Sub(ca.Since.Time)})
 	}
 	if name := p.operatorSecret(); name != "" {

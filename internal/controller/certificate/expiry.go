@@ -40,7 +40,7 @@ func (p *plane) expiries() []expiry {
 			leaf.keepEarliest(stored.material.Leaf(), p.usableUntil(stored), "the certificate of member "+m.name)
 		}
 	}
-	for _, c := range p.publishedCAs().Certificates() {
+	for _, c := range p.publishedCAs().With(p.additionalCAs).Certificates() {
 		// A former client CA that has expired does not count: no certificate depends on it any more.
 		if p.now.Before(c.NotAfter) || !slices.Contains(p.formerClientCAs, pki.Fingerprint(c)) {
 			ca.keepEarliest(c, c.NotAfter, fmt.Sprintf("the CA %q", c.Subject))

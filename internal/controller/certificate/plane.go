@@ -35,6 +35,8 @@ type plane struct {
 	knownCAs pki.Bundle
 	// source has the CAs and certificates from the source that the spec names.
 	source certificateSource
+	// additionalCAs are the further CAs for clients that the spec names.
+	additionalCAs pki.Bundle
 	// warnings describe flaws of certificates that are used.
 	warnings []string
 	// formerClientCAs are CAs that stay trusted only because clients may still have certificates of them.
@@ -74,7 +76,9 @@ func (r *Reconciler) buildPlanes(s *clusterState) (planes []*plane) {
 			p.knownCAs = p.knownCAs.With(stored.material.Bundle)
 		}
 		p.readApplications()
+		problems := p.readAdditionalCAs()
 		p.source = r.sourceFor(p)
+		p.source.problems = append(p.source.problems, problems...)
 		planes = append(planes, p)
 	}
 	return planes
@@ -115,8 +119,10 @@ func (p *plane) verifiedUsages() usages {
 	return pki.ServerUsages(false)
 }
 
-// publishedCAs returns the CAs that status.tls tells members and clients to trust. It omits those whose certificates are not found.
-func (p *plane) publishedCAs() pki.Bundle { return p.knownCAs.Only(p.publishedFingerprints()) }
+// publishedCAs returns the CAs that status.tls tells both members and clients to trust. It omits those whose certificates are not found.
+func (p *plane) publishedCAs() pki.Bundle {
+	return p.knownCAs.Only(p.publishedFingerprints()).Without(resource.ClientsOnlyCAs(p.cluster, p.kind))
+}
 
 func (p *plane) publishedFingerprints() (all trust.TrustedCAs) {
 	for _, ca := range p.recordedStatus(p.kind).CAs {
@@ -127,6 +133,9 @@ func (p *plane) publishedFingerprints() (all trust.TrustedCAs) {
 
 // memberBundle returns the CAs that members have to be started with, as decided in this pass.
 func (p *plane) memberBundle() pki.Bundle { return p.knownCAs.Only(p.decision.Bundle) }
+
+// clientBundle returns the CAs with which clients verify members, as decided in this pass.
+func (p *plane) clientBundle() pki.Bundle { return p.memberBundle().Without(p.decision.ClientsOnly) }
 
 // isRetired reports whether a CA is neither in the decided bundle nor in the published one.
 func (p *plane) isRetired(fingerprint string) bool {

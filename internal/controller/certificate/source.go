@@ -90,7 +90,7 @@ func (p *plane) keepFormerClientCAs(want pki.Bundle) pki.Bundle {
 	var former []*x509.Certificate
 	published := p.publishedCAs()
 	changes := slices.ContainsFunc(want.Fingerprints(), func(ca string) bool { return !slices.Contains(published.Fingerprints(), ca) })
-	for _, ca := range published.Certificates() {
+	for _, ca := range published.Without(p.additionalCAs.Fingerprints()).Certificates() {
 		if own := pki.IsAuthorityOf(p.cluster.Name, ca); !own && (!changes || p.now.Before(ca.NotAfter)) {
 			former = append(former, ca)
 		}

@@ -144,7 +144,7 @@ func (a *authorities) keepFormer(data map[string][]byte) {
 func (a *authorities) maintainSecret(p *plane) *step {
 	secret := a.secret.DeepCopy()
 	description := "publish CAs " + p.decision.Bundle.Short() + " in Secret " + secret.Name
-	secret.Data[pki.BundleEntry] = p.memberBundle().PEM()
+	secret.Data[pki.BundleEntry] = p.clientBundle().PEM()
 	secret.Data[pki.PrivateKeyEntry] = pki.TraditionalKey(secret.Data[pki.PrivateKeyEntry]) // earlier releases wrote PKCS #8
 	_, hasFormer := secret.Data[formerChain]
 	if hasFormer && (a.former == nil || p.isRetired(pki.Fingerprint(a.former.Certificate()))) {

@@ -47,6 +47,9 @@ func referencesOn(c *v1alpha2.EtcdCluster, kind resource.Plane) (members, operat
 
 // referencedSecrets returns the names of all Secrets that the spec names, and of those that cert-manager writes.
 func referencedSecrets(c *v1alpha2.EtcdCluster) (names []string) {
+	if ref := additionalCAReference(c); ref != nil {
+		names = append(names, ref.Name)
+	}
 	for _, kind := range bothPlanes {
 		members, operator := referencesOn(c, kind)
 		for _, n := range append(members, operator...) {
@@ -81,6 +84,7 @@ func secretSource(p *plane) (s certificateSource) {
 		if need.Bundle.Len() == 0 {
 			continue // without CAs it cannot be checked; the problem of the members' Secret is already reported
 		}
+		need.Bundle = need.Bundle.With(p.additionalCAs)
 		m, err := p.checkSecret(n, need)
 		if err == nil {
 			err = p.checkRootName(n, m)

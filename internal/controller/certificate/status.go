@@ -119,8 +119,9 @@ func (p *plane) setBundleTimes(status *v1alpha2.PlaneTLSStatus) {
 	status.Bundle, status.CAs = bundle.Hash(), nil
 	for _, fingerprint := range bundle.Fingerprints() {
 		ca := v1alpha2.TrustedCA{Fingerprint: fingerprint, Since: metav1.NewTime(p.now)}
+		ca.ClientsOnly = slices.Contains(p.decision.ClientsOnly, fingerprint)
 		for _, old := range before {
-			if old.Fingerprint == fingerprint {
+			if old.Fingerprint == fingerprint && old.ClientsOnly == ca.ClientsOnly {
 				ca.Since = old.Since
 			}
 		}

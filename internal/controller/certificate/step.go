@@ -128,7 +128,7 @@ func (p *plane) updateClientTrust() *step {
 			return step
 		}
 	}
-	if step := p.updateSecretTrust(p.certificates[p.operatorSecret()]); step != nil {
+	if step := p.updateSecretTrust(p.certificates[p.operatorSecret()], p.clientBundle()); step != nil {
 		return step
 	}
 	return p.updateConnectionTrust()
@@ -141,15 +141,15 @@ func (p *plane) updateMemberTrust() *step {
 		return nil
 	}
 	for _, m := range p.members {
-		if step := p.updateSecretTrust(p.certificates[m.name]); step != nil {
+		if step := p.updateSecretTrust(p.certificates[m.name], p.memberBundle()); step != nil {
 			return step
 		}
 	}
 	return nil
 }
 
-func (p *plane) updateSecretTrust(stored certificateSecret) *step {
-	text := p.memberBundle().PEM()
+func (p *plane) updateSecretTrust(stored certificateSecret, bundle pki.Bundle) *step {
+	text := bundle.PEM()
 	if stored.secret == nil || !stored.usable || string(stored.secret.Data[pki.BundleEntry]) == string(text) {
 		return nil
 	}
@@ -164,7 +164,7 @@ func (p *plane) updateSecretTrust(stored certificateSecret) *step {
 // updateConnectionTrust writes the decided CAs into the ConfigMap <cluster>-connection. The connection controller writes everything else
 // in it. The CAs are written here because they must be there before the grace period of clients starts.
 func (p *plane) updateConnectionTrust() *step {
-	text := string(p.memberBundle().PEM())
+	text := string(p.clientBundle().PEM())
 	if p.kind != resource.ClientPlane || p.connection == nil || p.connection.Data[pki.BundleEntry] == text {
 		return nil
 	}
@@ -192,7 +192,8 @@ func (p *plane) publishBundle() *step {
 
 func (p *plane) isBundlePublished() bool {
 	bundle := p.memberBundle()
-	return p.recordedStatus(p.kind).Bundle == bundle.Hash() && slices.Equal(p.publishedFingerprints(), bundle.Fingerprints())
+	return p.recordedStatus(p.kind).Bundle == bundle.Hash() && slices.Equal(p.publishedFingerprints(), bundle.Fingerprints()) &&
+		slices.Equal(resource.ClientsOnlyCAs(p.cluster, p.kind), bundle.Only(p.decision.ClientsOnly).Fingerprints())
 }
 
 // giveCertificate writes the next decided certificate for a member or the operator into its Secret, once status.tls has the decided CAs.
@@ -225,11 +226,11 @@ func (p *plane) writeCertificate(ctx context.Context, r *Reconciler, holder stri
 	if err != nil {
 		return err
 	}
-	usages := p.verifiedUsages()
+	usages, bundle := p.verifiedUsages(), p.memberBundle()
 	if holder == p.operatorSecret() || p.findApplication(holder) != nil {
-		usages = pki.ClientUsages()
+		usages, bundle = pki.ClientUsages(), p.clientBundle()
 	}
-	data, err := m.Data(p.memberBundle())
+	data, err := m.Data(bundle)
 	if err != nil {
 		return fmt.Errorf("encode the certificate for %s: %w", holder, err)
 	}

@@ -314,7 +314,7 @@ func (w *world) publishedBundle() pki.Bundle {
 	kubetest.Must(w.t, w.store.Get(w.t.Context(), key, trust))
 	bundle, err := pki.ParseBundle([]byte(trust.Data["ca.crt"]))
 	kubetest.Must(w.t, err)
-	return bundle
+	return bundle.Without(resource.ClientsOnlyCAs(w.cluster(), resource.ClientPlane))
 }
 
 // expectCondition checks the reason of TLSReady, and that its message contains all parts. Only ReasonCertificatesValid may be True.

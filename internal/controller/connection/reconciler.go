@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -146,7 +147,20 @@ func (r *Reconciler) trustedCAs(ctx context.Context, from client.Reader, s *conn
 	if err != nil || m == nil {
 		return "", err
 	}
-	return m.Data[resource.ConnectionTrust], nil
+	return withoutClientCAs(s.cluster, m.Data[resource.ConnectionTrust])
+}
+
+// withoutClientCAs removes the CAs that only vouch for clients from the members' bundle.
+func withoutClientCAs(c *v1alpha2.EtcdCluster, text string) (string, error) {
+	clientsOnly := resource.ClientsOnlyCAs(c, resource.ClientPlane)
+	if len(clientsOnly) == 0 {
+		return text, nil
+	}
+	bundle, err := pki.ParseBundle([]byte(text))
+	if err != nil {
+		return "", fmt.Errorf("read the members' CA bundle: %w", err)
+	}
+	return string(bundle.Without(clientsOnly).PEM()), nil
 }
 
 func (r *Reconciler) getConfigMap(

@@ -195,7 +195,7 @@ func readTrust(ctx context.Context, from client.Reader, a *prerequisites, voters
 		pending("the CA bundle")
 		return nil
 	}
-	a.source.Trust = trust
+	a.source.Trust, a.source.HasClientCAs = trust, len(resource.ClientsOnlyCAs(c, resource.ClientPlane)) > 0
 	asks := func(m *v1alpha2.EtcdMember) bool { return m.Spec.TLS != nil && m.Spec.TLS.ClientMTLS }
 	if resource.StageOf(c, resource.ClientPlane) != v1alpha2.TLSMutual && !slices.ContainsFunc(voters, asks) {
 		return nil

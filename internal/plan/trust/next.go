@@ -90,6 +90,7 @@ type Plane struct {
 	// restarted together.
 	Connected bool
 
+	ClientCAs TrustedCAs // further CAs that members trust, and clients do not
 	Clients   []Client
 	Published []PublishedCA
 	Grace     time.Duration // time that clients have to use a new certificate or to trust a new CA
@@ -128,6 +129,7 @@ type GivenLeaf struct {
 type Decision struct {
 	Phase           Phase
 	Bundle          TrustedCAs  // for the next start of every member, for clients, and for new members
+	ClientsOnly     TrustedCAs  // the CAs of Bundle that only vouch for clients, who must not trust servers of them
 	Publish         []string    // members that need another bundle on record
 	Give            []GivenLeaf // one at a time, except for members and clients without a valid certificate
 	Restart         []string    // members that run with another bundle than recorded, to restart one at a time
@@ -142,6 +144,7 @@ type Decision struct {
 // Next returns the CA bundle and the certificates that members and clients get next, and which members have to restart.
 func Next(t Plane) Decision {
 	d := Decision{Bundle: t.nextBundle()}
+	d.ClientsOnly = slices.DeleteFunc(slices.Clone(d.Bundle), t.vouchesForMembers)
 	for _, m := range t.Members {
 		switch {
 		case !m.Given.Bundle.equal(d.Bundle):
@@ -162,7 +165,7 @@ func Next(t Plane) Decision {
 // nextBundle returns the wanted CAs, and the issuers of all other certificates that may still be in use. A CA leaves the bundle
 // when no certificate of it is in use any more.
 func (t Plane) nextBundle() TrustedCAs {
-	all := t.Want.with(nil)
+	all := t.Want.with(t.ClientCAs)
 	for _, l := range t.shownLeaves() {
 		if !t.Want.accepts(l) {
 			all = all.with(l.TrustedBy)

@@ -21,7 +21,7 @@ func (t Plane) explain(d *Decision) {
 		t.reportSettled(d)
 	case t.allExpired(), d.RestartTogether:
 		t.explainExpired(d)
-	case !d.Bundle.equal(t.Want):
+	case !d.Bundle.equal(t.Want.with(t.ClientCAs)):
 		t.explainRotation(d)
 	case len(d.Publish)+len(d.Restart) > 0 && len(retired) > 0:
 		d.Phase, d.Reason = PhaseDropping, "DroppingOldCA"
