@@ -300,6 +300,9 @@ func (f formats) json(kind, path string, of reflect.Type) {
 	}
 	for i := range of.NumField() {
 		name, _, _ := strings.Cut(of.Field(i).Tag.Get("json"), ",")
+		if name == "-" {
+			continue
+		}
 		f.add(kind, path+"."+name)
 		f.json(kind, path+"."+name, of.Field(i).Type)
 	}

@@ -133,6 +133,8 @@ var fieldTests = map[string]fieldTest{
 
 	"tls.client.serverSecretRef":                           {test: "TestUserCertificatesAreCheckedRenewedAndReplacedUnderLoad"},
 	"tls.client.operatorClientSecretRef":                   {test: "TestUserCertificatesAreCheckedRenewedAndReplacedUnderLoad"},
+	"tls.client.additionalCASecretRef.name":                {test: "TestFurtherCAIssuesUsersWithoutPasswords"},
+	"tls.client.additionalCASecretRef.key":                 {test: "TestFurtherCAIssuesUsersWithoutPasswords"},
 	"tls.client.acceptPlaintext":                           {test: "TestTLSIsTurnedOnAndOffUnderLoad"},
 	"tls.client.certManager.serverIssuerRef.name":          {test: "TestClusterFormsOnceCertManagerIsInstalledAndRenewsWithoutARestart"},
 	"tls.client.certManager.serverIssuerRef.kind":          {test: "TestClusterFormsOnceCertManagerIsInstalledAndRenewsWithoutARestart"},

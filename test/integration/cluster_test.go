@@ -64,7 +64,7 @@ func TestInvalidClustersAreRefusedWithAdvice(t *testing.T) {
 			`{version: 3.6.16, tls: {client: {auto: {certificateDuration: 2h, caDuration: 3h}}}}`,
 			"caDuration must be at least twice certificateDuration"},
 		{"a duration in days", `{version: 3.6.16, tls: {peer: {auto: {caDuration: 30d}}}}`, "should match"},
-		{"authentication without credentials", `{version: 3.6.16, tls: {client: {auto: {}}}, auth: {enabled: true}}`,
+		{"authentication without credentials", `{version: 3.6.16, tls: {client: {auto: {clientAuthentication: None}}}, auth: {enabled: true}}`,
 			"auth.enabled needs auth.rootCredentialsSecretRef"},
 		{"authentication with credentials without a name",
 			`{version: 3.6.16, tls: {client: {auto: {}}}, auth: {enabled: true, rootCredentialsSecretRef: {name: ""}}}`,
