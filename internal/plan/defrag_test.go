@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -146,5 +147,23 @@ func TestDefragmentationNeedsRoomWhenItBegins(t *testing.T) {
 	m.Health, m.DBSize, m.DBInUse, m.Quota, m.Defragmentation.Requested = Leads, 3<<30, 2<<30, 8<<30, true
 	if d := Next(c); d.Step == Step(DefragmentOnRequest{m.Ref()}) {
 		t.Errorf("b is defragmented although its volume of 4 GiB has no room for a copy of 2 GiB beside 3 GiB: %+v", d)
+	}
+}
+
+func TestAVolumeWithoutRoomForACopyIsToldASizeThatIsEnough(t *testing.T) {
+	c := Cluster{Want: 1, ClusterID: 1, Listed: true, Space: Space{Volume: 256 << 20}, Members: []Member{{Name: "a"}}}
+	m := &c.Members[0]
+	words["well"](m)
+	m.Health, m.DBSize, m.DBInUse = Leads, 20<<10, 16<<10
+	targets, _ := SelectDefragTargets(c, DefragRule{All: true})
+	if len(targets) != 1 {
+		t.Fatalf("got %+v", targets)
+	}
+	if got := targets[0].Message; strings.Contains(got, " 0 MiB") || !strings.HasSuffix(got, "at least 385Mi") {
+		t.Errorf("got %q, want the size that is needed", got)
+	}
+	c.Space.Volume = 385 << 20
+	if targets, _ = SelectDefragTargets(c, DefragRule{All: true}); targets[0].Fail != "" {
+		t.Errorf("that size is not enough: %s", targets[0].Message)
 	}
 }
