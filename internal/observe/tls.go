@@ -150,7 +150,8 @@ func (o *Observer) clientTLS(ctx context.Context, from client.Reader, s *State, 
 	if err != nil {
 		return nil, err
 	}
-	config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: trusted.Without(resource.ClientsOnlyCAs(s.Cluster, resource.ClientPlane)).Pool()}
+	trusted = trusted.Without(resource.ClientsOnlyCAs(s.Cluster, resource.ClientPlane))
+	config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: trusted.Pool()}
 	if !mutual {
 		return config, nil
 	}

@@ -89,7 +89,8 @@ func (r *Reconciler) readSpec(ctx context.Context, s *authState) (err error) {
 		want.Root = s.passwords.AddUndisclosed(s.root.Digest, resource.RootUser)
 	}
 	if ref := spec.RootCredentialsSecretRef; ref != nil {
-		if want.Root, err = r.readPassword(ctx, s, ref.Name, spec.RootPasswordKey, resource.RootUser, "auth.rootCredentialsSecretRef"); err != nil {
+		want.Root, err = r.readPassword(ctx, s, ref.Name, spec.RootPasswordKey, resource.RootUser, "auth.rootCredentialsSecretRef")
+		if err != nil {
 			return err
 		}
 	}
