@@ -178,7 +178,7 @@ func (o *Observer) queryTarget(ctx context.Context, s *State, m *Member, target 
 	return a
 }
 
-// expectsNoLeader reports whether the quorum is lost for good, or a recovery stops the members.
+// expectsNoLeader reports whether the quorum is lost permanently, or a recovery stops the members.
 func (s *State) expectsNoLeader() bool {
 	loss, recovery := s.Cluster.Status.QuorumLoss, s.Cluster.Status.Recovery
 	return loss != nil && loss.Permanent || recovery != nil && recovery.Phase == v1alpha2.RecoveryStopping
