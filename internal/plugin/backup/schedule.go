@@ -232,7 +232,7 @@ func (r *scheduleRequest) change(spec *v1alpha2.EtcdSnapshotScheduleSpec) error 
 func (r *scheduleRequest) changeDestination(spec *v1alpha2.EtcdSnapshotScheduleSpec) (err error) {
 	to, store := r.to, spec.Destination.S3
 	if to == "" && store != nil {
-		to = "s3://" + store.Bucket + "/" + store.Key
+		return r.applyTo(store)
 	}
 	if to == "" {
 		return r.CheckUnused()
