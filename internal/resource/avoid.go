@@ -13,14 +13,7 @@ func avoidPlaces(places *v1alpha2.AvoidedPlaces, pod *corev1.Pod) {
 	if places == nil || len(places.Nodes)+len(places.Zones) == 0 {
 		return
 	}
-	affinity := pod.Spec.Affinity.DeepCopy()
-	if affinity == nil {
-		affinity = &corev1.Affinity{}
-	}
-	if affinity.NodeAffinity == nil {
-		affinity.NodeAffinity = &corev1.NodeAffinity{}
-	}
-	pod.Spec.Affinity = affinity
+	affinity := ownAffinity(pod)
 	if places.Strict {
 		requireElsewhere(places, affinity.NodeAffinity)
 		return
@@ -67,3 +60,32 @@ func notOnNodes(nodes []string) (requirements []corev1.NodeSelectorRequirement) 
 func notInZones(zones []string) corev1.NodeSelectorRequirement {
 	return corev1.NodeSelectorRequirement{Key: corev1.LabelTopologyZone, Operator: corev1.NodeSelectorOpNotIn, Values: zones}
 }
+
+// ownAffinity gives a Pod a copy of its affinity, with a part for nodes, and returns it.
+func ownAffinity(pod *corev1.Pod) *corev1.Affinity {
+	affinity := pod.Spec.Affinity.DeepCopy()
+	if affinity == nil {
+		affinity = &corev1.Affinity{}
+	}
+	if affinity.NodeAffinity == nil {
+		affinity.NodeAffinity = &corev1.NodeAffinity{}
+	}
+	pod.Spec.Affinity = affinity
+	return affinity
+}
+
+// annotationPreferredNode tells the term of PreferNode from those of users and webhooks.
+const annotationPreferredNode = "etcd-operator.cozystack.io/preferred-node"
+
+// PreferNode draws a Pod to a node. The term has the lowest weight, so that the nodes that users prefer come first.
+func PreferNode(pod *corev1.Pod, node string) {
+	on := corev1.NodeSelectorRequirement{Key: metav1.ObjectNameField, Operator: corev1.NodeSelectorOpIn, Values: []string{node}}
+	preferred := &ownAffinity(pod).NodeAffinity.PreferredDuringSchedulingIgnoredDuringExecution
+	*preferred = append(*preferred, corev1.PreferredSchedulingTerm{
+		Weight: 1, Preference: corev1.NodeSelectorTerm{MatchFields: []corev1.NodeSelectorRequirement{on}},
+	})
+	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, annotationPreferredNode, node)
+}
+
+// PrefersNode reports whether PreferNode has changed a Pod.
+func PrefersNode(pod *corev1.Pod) bool { return pod.Annotations[annotationPreferredNode] != "" }

@@ -1,37 +1,64 @@
 package member
 
 import (
+	"context"
 	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan/provision"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// maxBackOff is how long a member waits for the kubelet's next attempt, which may be five minutes away. A new Pod starts at once.
-const maxBackOff = time.Minute
-
-// volumeFailures are the failures that end with a repair of the volume. Such a repair changes no setting, so it causes no restart.
-var volumeFailures = []string{v1alpha2.FailureDiskFull, v1alpha2.FailureDataUnreadable}
-
-// awaitsRepair reports whether etcd has exited in the current Pod, and starts again once its volume is repaired.
-func (s *memberState) awaitsRepair() bool {
-	f := podFailure(s.pod)
-	return f != nil && slices.Contains(volumeFailures, f.Reason) && s.ownsPod() && !isEtcdRunning(s.pod) && s.placement.state == nodeUp
+// readBackOff returns the zero value unless a container waits for the kubelet after a failure of the volume or of the store.
+func (s *memberState) readBackOff(now time.Time) (b provision.BackOff) {
+	if !s.ownsPod() || s.pod.DeletionTimestamp != nil || s.placement.state != nodeUp {
+		return b
+	}
+	for _, c := range slices.Concat(s.pod.Status.InitContainerStatuses, s.pod.Status.ContainerStatuses) {
+		repair, end := s.repairOf(containerFailure(c)), lastEnd(c)
+		if repair == provision.NoRepair || end == nil || c.State.Running != nil || !resource.IsOwnContainer(c.Name) {
+			continue
+		}
+		b.Awaits, b.Debugged = repair, len(s.pod.Spec.EphemeralContainers) > 0
+		b.VolumeGrown = meta.IsStatusConditionTrue(s.member.Status.Conditions, v1alpha2.ConditionVolumeExpanding) && !s.volumeSize().Short()
+		if !end.FinishedAt.IsZero() { // the age of the Pod counts too, because the node's clock may be behind
+			b.For = min(now.Sub(end.FinishedAt.Time), now.Sub(s.pod.CreationTimestamp.Time))
+		}
+	}
+	return b
 }
 
-// isRetryDue reports whether a member that awaits a repair gets a new Pod: its volume has just grown, or the back-off has become long.
-func (s *memberState) isRetryDue(now time.Time) bool {
-	etcd := resource.EtcdStatus(s.pod)
-	if !s.awaitsRepair() || etcd == nil || len(s.pod.Spec.EphemeralContainers) > 0 { // somebody may be repairing it with kubectl debug
-		return false
+func (s *memberState) repairOf(f *finding) provision.Repair {
+	switch {
+	case f == nil:
+	case f.Reason == v1alpha2.FailureDiskFull, f.Reason == v1alpha2.FailureDataUnreadable:
+		return provision.VolumeRepair
+	case f.ofStore && resource.AwaitsSnapshot(s.pod):
+		return provision.StoreRepair
 	}
-	if meta.IsStatusConditionTrue(s.member.Status.Conditions, v1alpha2.ConditionVolumeExpanding) && !s.volumeSize().Short() {
-		return true
+	return provision.NoRepair
+}
+
+// deletePod takes the step DeletePod.
+func (r *Reconciler) deletePod(ctx context.Context, s *memberState, next provision.Decision) error {
+	if next.IfReplaceable {
+		trial := *s // a refusal of the next Pod must not hide the failure of this one
+		err := r.dryRunNextPod(ctx, &trial)
+		if refusal := trial.podRefused + trial.webhookDown; refusal != "" {
+			s.nextPodRefused = true
+			s.deletionWithheld = "the Pod stays, because Kubernetes rejects the Pod that would replace it: " + refusal
+			return nil
+		}
+		if err != nil {
+			return err
+		}
 	}
-	end := lastEnd(*etcd)
-	// The age of the Pod counts too, because the node's clock may be behind.
-	return end != nil && !end.FinishedAt.IsZero() && min(now.Sub(end.FinishedAt.Time), now.Sub(s.pod.CreationTimestamp.Time)) >= maxBackOff
+	if next.StopWithin > 0 {
+		return r.deleteObject(ctx, s.member, s.pod, next, client.GracePeriodSeconds(next.StopWithin.Seconds()))
+	}
+	return r.deleteObject(ctx, s.member, s.pod, next)
 }

@@ -262,12 +262,9 @@ func TestAnUnschedulableMemberIsNotLostWhileANodeMayReachItsVolume(t *testing.T)
 		w := newScheduledMember(t, affinity, nil)
 		w.removeObject(w.pod())
 		w.settle()
-		edit(w, w.pod(), func(p *corev1.Pod) {
-			p.Status.Conditions = []corev1.PodCondition{
-				{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: corev1.PodReasonUnschedulable, Message: "too little CPU"},
-			}
-		})
-		w.settle()
+		for range 2 { // with and without a preference for the last node
+			w.rejectPod("too little CPU")
+		}
 		if w.failure() != v1alpha2.FailureUnschedulable {
 			t.Errorf("%s: got %q", name, w.failure())
 		}

@@ -14,19 +14,13 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/plan/provision"
 )
 
 // +kubebuilder:rbac:groups="",resources=events,verbs=list
 
-const (
-	// pendingInterval is how old a Pod is when its wait is first reported, and how often its Events are read again.
-	pendingInterval = 10 * time.Second
-	// provisionTimeout is how long a Pod counts on a node that an autoscaler has announced (cluster autoscaler: --max-node-provision-time).
-	provisionTimeout = 15 * time.Minute
-)
-
-// podWait is the reason and the message of the condition PodPending. The zero value means that the member does not have it.
-type podWait struct{ reason, message string }
+// pendingInterval is how old a Pod is when its Events are first read, and how often they are read again.
+const pendingInterval = 10 * time.Second
 
 // isPending reports whether Kubernetes has yet to start the member's Pod.
 func (s *memberState) isPending() bool {
@@ -35,38 +29,33 @@ func (s *memberState) isPending() bool {
 
 // readWait returns what the Pod waits for. Kubelets and autoscalers say that only in Events. While these cannot be read, the last
 // explanation stays.
-func (r *Reconciler) readWait(ctx context.Context, s *memberState) podWait {
+func (r *Reconciler) readWait(ctx context.Context, s *memberState) provision.Wait {
 	if !s.isPending() || r.Now().Sub(s.pod.CreationTimestamp.Time) < pendingInterval {
-		return podWait{}
+		return provision.Wait{}
 	}
 	var events corev1.EventList
 	ofPod := client.MatchingFields{"involvedObject.uid": string(s.pod.UID)}
 	if err := r.Live.List(ctx, &events, client.InNamespace(s.pod.Namespace), ofPod); err != nil {
 		log.FromContext(ctx).V(1).Info("cannot read the Events of the Pod", "error", err.Error())
 		if c := meta.FindStatusCondition(s.member.Status.Conditions, v1alpha2.ConditionPodPending); c != nil && s.isRecordedPod() {
-			return podWait{c.Reason, c.Message}
+			return provision.Wait{Reason: c.Reason, Message: c.Message}
 		}
 	}
-	return s.explainWait(events.Items, r.Now())
+	return provision.ExplainWait(s.pendingPod(events.Items, r.Now()))
 }
 
-// explainWait returns the zero value for a Pod that no node takes, unless a node or a volume is on its way.
-func (s *memberState) explainWait(events []corev1.Event, now time.Time) podWait {
-	scaleUp := lastEvent(events, "TriggeredScaleUp", "Nominated")
+// pendingPod converts the Pod and its Events into the input of the planner.
+func (s *memberState) pendingPod(events []corev1.Event, now time.Time) provision.PendingPod {
 	step := lastEvent(events, "FailedAttachVolume", "SuccessfulAttachVolume", "FailedMount", "NetworkNotReady", sandboxEvent, "Pulling")
-	switch refused := unscheduledCondition(s.pod) != nil; {
-	case refused && scaleUp.Reason != "" && now.Sub(s.pod.CreationTimestamp.Time) < provisionTimeout:
-		return podWait{v1alpha2.ReasonAwaitingNode, "the Pod waits for a new node" + quoteEvent(scaleUp)}
-	case refused && strings.Contains(s.unscheduled, "unbound immediate PersistentVolumeClaims"):
-		return podWait{v1alpha2.ReasonAwaitingBinding, s.unscheduled}
-	case refused:
-		return podWait{}
-	case s.pod.Spec.NodeName == "":
-		return podWait{v1alpha2.ReasonAwaitingBinding, "the Pod waits for the scheduler, or until its volume is provisioned"}
-	case step.Reason == sandboxEvent:
-		return podWait{v1alpha2.ReasonSandboxFailed, "the node cannot create the sandbox of the Pod" + quoteEvent(step)}
+	p := provision.PendingPod{
+		Age: now.Sub(s.pod.CreationTimestamp.Time), Node: s.pod.Spec.NodeName, Unschedulable: unscheduledCondition(s.pod) != nil,
+		ScaleUp:  quoteEvent(lastEvent(events, "TriggeredScaleUp", "Nominated")),
+		LastStep: quoteEvent(step), SandboxFailed: step.Reason == sandboxEvent,
 	}
-	return podWait{v1alpha2.ReasonAwaitingKubelet, "the Pod waits for its volumes or images on " + s.pod.Spec.NodeName + quoteEvent(step)}
+	if strings.Contains(s.unscheduled, "unbound immediate PersistentVolumeClaims") {
+		p.Unbound = s.unscheduled
+	}
+	return p
 }
 
 const sandboxEvent = "FailedCreatePodSandBox"

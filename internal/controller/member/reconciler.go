@@ -95,13 +95,13 @@ func (s *memberState) isStepHeld() bool {
 }
 
 // takeStep takes a step. The member can run with the wrong labels, so if Kubernetes refuses to correct them, takeStep goes
-// on with the step that would follow.
+// on with the step that would follow. The same holds for a Pod that cannot be replaced.
 func (r *Reconciler) takeStep(ctx context.Context, s *memberState, next provision.Decision) (provision.Decision, error) {
 	err := r.applyStep(ctx, s, next)
 	if next.Step != provision.Nothing {
 		log.FromContext(ctx).Info(next.Message, "step", next.Step, "error", err)
 	}
-	if !s.recordRefusedLabels(next.Step, err) {
+	if kept := next.IfReplaceable && s.nextPodRefused; !kept && !s.recordRefusedLabels(next.Step, err) {
 		return next, err
 	}
 	return r.takeStep(ctx, s, provision.Next(s.planObjects()))
@@ -134,7 +134,7 @@ func (r *Reconciler) decide(ctx context.Context, from client.Reader, req reconci
 	if err := s.readFetchInputs(ctx, r.Live); err != nil {
 		return nil, provision.Decision{}, fmt.Errorf("read the state of the member: %w", err)
 	}
-	s.retryDue = s.isRetryDue(r.Now())
+	s.backOff = s.readBackOff(r.Now())
 	s.neverStarted = s.grantUsed() && (r.neverStarted.contains(req.NamespacedName, s.member.Status.Grant.PodUID) || s.neverRan())
 	return s, provision.Next(s.planObjects()), nil
 }
@@ -147,7 +147,7 @@ func (s *memberState) recheckAfter(next provision.Decision) time.Duration {
 		return next.Recheck
 	case s.podRefused != "" || s.placement.state == nodeGone || s.placement.awaitsZone() || resource.AwaitsRemoval(s.member):
 		return requeue.MaxDelay / 2
-	case s.isPending(), s.awaitsRepair():
+	case s.isPending(), s.backOff.Awaits != provision.NoRepair:
 		return pendingInterval
 	case len(s.labelsRefused) > 0:
 		return labelRetry

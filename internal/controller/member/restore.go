@@ -3,6 +3,7 @@ package member
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -83,8 +84,12 @@ func fetchFailure(c corev1.ContainerStatus) *finding {
 	message := fmt.Sprintf("fetching the snapshot failed: %s: %s%s", report.Reason, report.Message, fetchHints[report.Reason])
 	f := restoreFailure(reason, message)
 	f.accessDenied = report.Reason == task.StoreAccessDenied
+	f.ofStore = slices.Contains(storeFailures, report.Reason)
 	return f
 }
+
+// storeFailures leave out the faults of a snapshot itself: each further attempt would download all of it.
+var storeFailures = []task.Reason{task.StoreUnreachable, task.StoreAccessDenied, task.StoreMissing, task.StoreFailed, task.SnapshotMissing}
 
 // accessHint returns what to do if the store denies access to the snapshot.
 func (s *memberState) accessHint() string {

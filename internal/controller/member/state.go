@@ -26,6 +26,7 @@ type memberState struct {
 	claim     *corev1.PersistentVolumeClaim
 	placement placement
 	peers     map[string]string // addresses of the other members, by their DNS names
+	peerNodes []string          // nodes of the other members
 
 	expansionRefused string // why the API server refused to expand the volume
 	podRefused       string // why the API server rejected the next Pod or the volume
@@ -33,13 +34,14 @@ type memberState struct {
 	deletionWithheld string // why the current Pod was not deleted
 	unscheduled      string // why no node accepts the current Pod
 
-	wait     podWait // why the current Pod has not started; only read for the status
-	retryDue bool    // a new Pod should find out whether the volume is repaired
+	wait    provision.Wait // why the current Pod has not started; only read for the status
+	backOff provision.BackOff
 
 	// labelsRefused says why Kubernetes refused to correct the labels of the Pod or the volume, by step.
 	labelsRefused map[provision.Step]string
 
-	neverStarted bool // the Pod that was allowed to start on an empty volume (the grant) ended before etcd started
+	nextPodRefused bool // a Pod that does not work stays, because Kubernetes would reject the next one
+	neverStarted   bool // the Pod that was allowed to start on an empty volume (the grant) ended before etcd started
 
 	missingMounts []string // missing certificate objects that the Pod has to mount, as "Kind name"
 	serials       []string // serial numbers of the existing certificates
@@ -93,6 +95,7 @@ func (s *memberState) readPeers(ctx context.Context, from client.Reader) error {
 	for i := range pods.Items {
 		if pod := &pods.Items[i]; pod.Name != m.Name && pod.DeletionTimestamp == nil && pod.Status.PodIP != "" {
 			s.peers[resource.PeerHostOfPod(pod, m.Spec.ClusterName)] = pod.Status.PodIP
+			s.peerNodes = append(s.peerNodes, pod.Spec.NodeName)
 		}
 	}
 	return nil
@@ -138,12 +141,19 @@ func (s *memberState) planObjects() provision.Objects {
 		Restoring:        s.isRestoring(),
 		MissingSource:    strings.Join(s.missingSource, ", "),
 		ShouldRefetch:    s.shouldRefetch(),
-		PodOutdated:      s.ownsPod() && resource.IsStale(m, s.pod) && !resource.IsOnDelete(m),
-		NeedsAnotherRun:  s.needsConfirmingExit() || s.needsReason() || s.retryDue,
+		PodOutdated:      s.hasStalePod() && !resource.IsOnDelete(m),
+		AwaitsDeletion:   s.awaitsDeletion(),
+		NeedsAnotherRun:  s.needsConfirmingExit() || s.needsReason(),
+		NextPodRefused:   s.nextPodRefused,
+		BackOff:          s.backOff,
 		Volume:           s.planVolume(),
 		Pod:              s.planPod(),
 	}
 }
+
+func (s *memberState) hasStalePod() bool { return s.ownsPod() && resource.IsStale(s.member, s.pod) }
+
+func (s *memberState) awaitsDeletion() bool { return s.hasStalePod() && resource.IsOnDelete(s.member) }
 
 // keepsVolume reports whether the volume stays when the member is removed: the removal asks for that, the volume has the data of an
 // earlier member, or the claim is a copy, such as a backup tool restores.
@@ -185,6 +195,7 @@ func (s *memberState) planPod() provision.Pod {
 	p.NodeDown = s.placement.state == nodeDown
 	p.Deleting = !pod.DeletionTimestamp.IsZero()
 	p.Ended = resource.HasEnded(pod)
+	p.PrefersInVain = s.prefersInVain()
 	p.Gated = resource.IsGated(pod)
 	p.HasGrant = resource.HoldsGrant(pod)
 	p.UsedGrant = s.grantUsed() && m.Status.Grant.PodUID == string(pod.UID)

@@ -36,7 +36,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *memberState, next prov
 	conditions.Put(s.joinedCondition())
 	conditions.Put(s.driftedCondition(&changed.Status))
 	s.setExpanding(conditions)
-	conditions.SetWhile(v1alpha2.ConditionPodPending, s.wait.reason != "", s.wait.reason, s.wait.message)
+	conditions.SetWhile(v1alpha2.ConditionPodPending, s.wait.Reason != "", s.wait.Reason, s.wait.Message)
 	resource.ClampFutureConditions(now, changed.Status.Conditions)
 	if equality.Semantic.DeepEqual(s.member.Status, changed.Status) {
 		return nil
@@ -65,6 +65,7 @@ func (r *Reconciler) recordFailureEvent(m *v1alpha2.EtcdMember, found *v1alpha2.
 func (s *memberState) setFacts(st *v1alpha2.EtcdMemberStatus) {
 	st.ObservedGeneration = s.member.Generation
 	st.Selector = resource.MemberSelector(s.member)
+	st.NodeName = s.lastNodeName()
 	st.PVCName, st.VolumeUID = "", string(s.volumeUID())
 	if s.ownsClaim() && !s.inMemory() {
 		st.PVCName = s.claim.Name
@@ -86,13 +87,13 @@ func (s *memberState) readyCondition(st *v1alpha2.EtcdMemberStatus, next provisi
 	case s.isServing(st):
 		c.Status, c.Reason, c.Message = metav1.ConditionTrue, v1alpha2.ReasonMemberServing, s.servingMessage()
 	case st.Failure != nil:
-		c.Reason, c.Message = st.Failure.Reason, st.Failure.Message
+		c.Reason, c.Message = st.Failure.Reason, strings.TrimSuffix(st.Failure.Message+"; "+s.deletionWithheld, "; ")
 	case stepErr != nil:
 		c.Reason, c.Message = v1alpha2.ReasonMemberStarting, stepErr.Error()
 	case next.Message != "":
 		c.Reason, c.Message = v1alpha2.ReasonMemberStarting, cmp.Or(s.deletionWithheld, next.Message)
 	case !hasEtcdStarted(s.pod):
-		c.Reason, c.Message = v1alpha2.ReasonMemberStarting, cmp.Or(s.wait.message, s.fetchProgress, "etcd is starting")
+		c.Reason, c.Message = v1alpha2.ReasonMemberStarting, cmp.Or(s.wait.Message, s.fetchProgress, "etcd is starting")
 	case !s.member.Status.IsVoter:
 		c.Reason, c.Message = v1alpha2.ReasonMemberStarting, "etcd is running, but the member is not a voter yet"
 	default:

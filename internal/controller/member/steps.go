@@ -36,10 +36,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *memberState, next provisi
 	case provision.ReopenGrant:
 		return r.recordGrant(ctx, m, v1alpha2.StartGrant{State: v1alpha2.GrantOpen})
 	case provision.DeletePod:
-		if next.StopWithin > 0 {
-			return r.deleteObject(ctx, s.member, s.pod, next, client.GracePeriodSeconds(next.StopWithin.Seconds()))
-		}
-		return r.deleteObject(ctx, s.member, s.pod, next)
+		return r.deletePod(ctx, s, next)
 	case provision.RestartPod:
 		return r.restartPod(ctx, s, next)
 	case provision.AbandonPod:
@@ -108,7 +105,15 @@ func (r *Reconciler) createObject(ctx context.Context, m *v1alpha2.EtcdMember, o
 }
 
 func (r *Reconciler) createPod(ctx context.Context, s *memberState, grant resource.Grant, decision provision.Decision) error {
-	return s.recordRejection(r.createObject(ctx, s.member, resource.Pod(s.member, r.podIntent(s, grant)), decision))
+	pod := resource.Pod(s.member, r.podIntent(s, grant))
+	if r.readLastNode(ctx, s).IsPreferred() {
+		preferring := pod.DeepCopy()
+		resource.PreferNode(preferring, s.member.Status.NodeName)
+		if err := r.createObject(ctx, s.member, preferring, decision); !kube.IsRefusal(err) { // a policy may forbid Pods to name nodes
+			return s.recordRejection(err)
+		}
+	}
+	return s.recordRejection(r.createObject(ctx, s.member, pod, decision))
 }
 
 // recordRejection turns a rejection by Kubernetes into a failure of the member, and returns other errors.

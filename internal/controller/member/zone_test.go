@@ -15,7 +15,9 @@ func TestAZoneWithoutNodesCountsAsOffAfterTheGracePeriod(t *testing.T) {
 		w := newScheduledMember(t, onNodes(label, corev1.NodeSelectorOpIn, "y"), nil)
 		w.removeObject(w.pod())
 		w.settle()
-		w.rejectPod("volume affinity")
+		for range 2 { // with and without a preference for the last node
+			w.rejectPod("volume affinity")
+		}
 		for _, off := range []bool{false, true} {
 			w.settle()
 			if f := w.member().Status.Failure; w.failure() != v1alpha2.FailureNodeLost || f.NodeOff != off {

@@ -6,69 +6,6 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 )
 
-// Objects is everything that the next step for one member depends on: its EtcdMember, its volume and its Pod.
-type Objects struct {
-	Wanted           bool // the EtcdMember and its EtcdCluster exist, and neither is being deleted
-	Disabled         bool // an annotation stops the operator for the cluster
-	Memory           bool // the data is in the memory of the Pod, and is lost with it
-	InitialMember    bool // it is one of the members that form the cluster: from its first start on, the others count on its vote
-	Recorded         bool // its status records its member ID and its volume: it may vote
-	Adopted          bool // its EtcdMember was created again for an existing volume, so it must not start without data
-	Admitted         bool // its EtcdMember contains the list of members to join, so its Pod may start
-	ShouldPause      bool // it has to be paused
-	RemovalConfirmed bool // etcd has removed it
-	StopsForRecovery bool // a recovery stops all members, and clients wait until that is done
-	KeepVolume       bool // after its removal, its volume is set aside (kept for a while) instead of deleted
-
-	GrantOpen       bool   // its status records an unused grant: the permission to start on an empty volume; see Next
-	GrantUsed       bool   // a Pod may have used this permission
-	MissingMounts   string // certificates that its Pod has to mount and that do not exist; empty if none are missing
-	PodOutdated     bool   // its Pod was created with other settings than the EtcdMember has now
-	NeedsAnotherRun bool   // etcd has crashed, and one more start would prove that the member is lost, or that its volume is repaired
-	NeverStarted    bool   // the Pod that used the permission ended before etcd started in it
-	Restoring       bool   // it starts from a snapshot, and the cluster has not formed yet
-	MissingSource   string // object that is needed to fetch the snapshot and does not exist; empty if none is missing, or nothing is fetched
-	ShouldRefetch   bool   // fetching the snapshot failed, and the objects that it needs have changed since the Pod was created
-
-	Volume Volume
-	Pod    Pod
-}
-
-// Volume is the PersistentVolumeClaim of a member. The zero value means that it does not exist.
-type Volume struct {
-	Name          string
-	Exists        bool
-	Ours          bool // it belongs to this cluster and this member
-	Deleting      bool // it is being deleted
-	MadeForMember bool // it was created for this EtcdMember, not for an earlier one with the same name
-	Known         bool // it is the volume that the permission to start empty was used for, or the recorded one
-	Lost          bool // its PersistentVolume is gone
-	SetAside      bool // it was taken out of use
-	Bequeathed    bool // it was set aside by an earlier member, and this one has to take it over
-
-	Labelled       bool // its labels and its annotation with the voter's member ID are right, or Kubernetes refuses to correct them
-	NeedsExpansion bool // it is smaller than the wanted size and does not ask for that size yet
-}
-
-// Pod is the Pod of a member. The zero value means that it does not exist.
-type Pod struct {
-	Name             string
-	Exists           bool
-	Ours             bool // the EtcdMember owns it
-	OfPreviousMember bool // an earlier EtcdMember with the same name owned it
-	Orphaned         bool // an earlier EtcdMember or a recovery has left it, and it matches the Pod that this EtcdMember would get
-	Deleting         bool // it is being deleted
-	Ended            bool // it has failed or succeeded: none of its containers will run again
-	Gated            bool // it has a scheduling gate, and was never scheduled
-	HasGrant         bool // it may start on an empty volume
-	UsedGrant        bool // the status records that this Pod used the permission
-	OnVolume         bool // it was created for the current volume
-	HasOldList       bool // it has no node yet, and the list of members to join has changed since it was created
-	Labelled         bool // its labels are right and it names the current certificates, or Kubernetes refuses to correct that
-	NodeDead         bool // its node is gone or known to be shut down: nothing can be running there
-	NodeDown         bool // its node does not respond, and the Pod may still be running
-}
-
 // Step is one change for one member.
 type Step string
 
@@ -112,6 +49,8 @@ type Decision struct {
 	Recheck time.Duration
 	// StopWithin replaces the grace period of the Pod for DeletePod, unless it is zero.
 	StopWithin time.Duration
+	// IfReplaceable means that DeletePod is only taken if Kubernetes accepts the next Pod.
+	IfReplaceable bool
 }
 
 // recoveryGrace is the grace period when all members stop for a recovery. The last etcd would wait seven seconds or more for requests that
@@ -125,7 +64,11 @@ const recoveryGrace = 2 * time.Second
 // grant that is not recorded as used was never used. A used grant is opened again only if no other member can have counted on the first
 // start.
 func Next(p Objects) Decision {
-	r := expandClaim(p, chooseMemberStep(p))
+	r := chooseMemberStep(p)
+	if r.IfReplaceable && p.NextPodRefused {
+		r = Decision{}
+	}
+	r = expandClaim(p, r)
 	if r.Step == Nothing && p.Restoring && p.Wanted && !p.Disabled { // no watch reports changes of the Secrets that a snapshot needs
 		r.Recheck = pass.RepairDelay
 	}
@@ -235,7 +178,7 @@ func maintainPod(p Objects) Decision {
 	case p.cannotJoin():
 		return Decision{Step: DeletePod, Message: "the members have changed before the Pod could start, and etcd needs the current list"}
 	case p.ShouldRefetch:
-		return Decision{Step: DeletePod, Message: "fetching the snapshot failed, and the objects that it needs have changed"}
+		return Decision{Step: DeletePod, Message: "fetching the snapshot failed, and the objects that it needs have changed", IfReplaceable: true}
 	case !p.Pod.Labelled:
 		return Decision{Step: LabelPod, Message: "updating the labels and annotations of the Pod"}
 	default:
@@ -253,7 +196,7 @@ func restartOutdatedPod(p Objects) Decision {
 	switch {
 	case p.Memory:
 		return Decision{}
-	case p.Volume.Deleting && (p.PodOutdated || p.NeedsAnotherRun):
+	case p.Volume.Deleting && (p.PodOutdated || p.retryReason() != ""):
 		return p.keepLastUser()
 	case p.PodOutdated && p.MissingMounts != "":
 		return Decision{Message: "not restarting the Pod: waiting until " + p.awaitedObjects(), Recheck: pass.RetryDelay}
@@ -261,11 +204,8 @@ func restartOutdatedPod(p Objects) Decision {
 		return Decision{
 			Step: RestartPod, Message: "the member has new settings", Recheck: pass.RetryDelay,
 		}
-	case p.NeedsAnotherRun && p.Recorded:
-		return Decision{Step: DeletePod,
-			Message: "etcd has crashed; a new Pod shows at once, without the kubelet's back-off, whether etcd can use the data"}
 	default:
-		return Decision{}
+		return retryPod(p)
 	}
 }
 

@@ -24,6 +24,9 @@ func TestMemberScenarios(t *testing.T) {
 		if r.Recheck > 0 {
 			again = fmt.Sprintf(" (checks again after %s)", r.Recheck)
 		}
+		if r.IfReplaceable {
+			again += " (after a dry run)"
+		}
 		return strings.TrimSpace(fmt.Sprintf("%s %s\n%s%s", step, r.Failure, r.Message, again)) + "\n"
 	})
 }
@@ -36,7 +39,8 @@ func parseMemberObjects(t *testing.T, d *datadriven.TestData) Objects {
 		"disabled": &p.Disabled, "memory": &p.Memory, "initial": &p.InitialMember, "recorded": &p.Recorded, "paused": &p.ShouldPause,
 		"removed": &p.RemovalConfirmed, "grant-used": &p.GrantUsed, "never-started": &p.NeverStarted, "adopted": &p.Adopted,
 		"keep-volume": &p.KeepVolume, "restoring": &p.Restoring, "refetch": &p.ShouldRefetch,
-		"needs-another-run": &p.NeedsAnotherRun, "outdated": &p.PodOutdated, "ungranted": &ungranted,
+		"needs-another-run": &p.NeedsAnotherRun, "outdated": &p.PodOutdated, "ungranted": &ungranted, "on-delete": &p.AwaitsDeletion,
+		"grown": &p.BackOff.VolumeGrown, "debugged": &p.BackOff.Debugged,
 	}
 	for _, a := range d.CmdArgs {
 		switch fact, known := words[a.Key]; {
@@ -44,6 +48,9 @@ func parseMemberObjects(t *testing.T, d *datadriven.TestData) Objects {
 			*fact = true
 		case a.Key == "missing-certificate":
 			p.MissingMounts = "Secret a-peer-tls"
+		case a.Key == "awaits":
+			p.BackOff.Awaits = map[string]Repair{"volume": VolumeRepair, "store": StoreRepair}[a.Vals[0]]
+			a.Scan(t, 1, &p.BackOff.For)
 		case a.Key == "missing-source":
 			p.MissingSource = "Secret s3"
 		case a.Key == "not-admitted":
@@ -63,7 +70,7 @@ func parseMemberObjects(t *testing.T, d *datadriven.TestData) Objects {
 				Name: "a", Exists: true, Ours: !has("foreign") && !has("of-previous") && !has("orphaned"),
 				Orphaned: has("orphaned"), OfPreviousMember: has("of-previous"), Deleting: has("deleting"), Ended: has("ended"),
 				NodeDead: has("node-dead"), NodeDown: has("node-down"), Gated: has("gated"), HasGrant: has("granted"),
-				UsedGrant: has("used-grant"), OnVolume: !has("other-volume"), Labelled: !has("mislabelled"),
+				UsedGrant: has("used-grant"), OnVolume: !has("other-volume"), Labelled: !has("mislabelled"), PrefersInVain: has("prefers-in-vain"),
 			}
 		default:
 			d.Fatalf(t, "unknown word %q", a.Key)

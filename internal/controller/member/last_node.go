@@ -1,0 +1,43 @@
+package member
+
+import (
+	"context"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/plan/provision"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// lastNodeName returns the value for status.nodeName. A Pod in which etcd has not started clears it, because the node may be the cause.
+func (s *memberState) lastNodeName() string {
+	switch {
+	case !s.ownsPod() || s.pod.DeletionTimestamp != nil:
+		return s.member.Status.NodeName
+	case hasEtcdStarted(s.pod):
+		return s.pod.Spec.NodeName
+	}
+	return ""
+}
+
+// readLastNode returns the zero value for a node or a volume that it cannot read: a preference must not delay the Pod.
+func (r *Reconciler) readLastNode(ctx context.Context, s *memberState) provision.LastNode {
+	name, node, volume := s.member.Status.NodeName, &corev1.Node{}, &corev1.PersistentVolume{}
+	if name == "" || s.member.Status.Incarnation == nil || !s.ownsClaim() || s.claim.Spec.VolumeName == "" ||
+		r.Client.Get(ctx, types.NamespacedName{Name: name}, node) != nil ||
+		r.Live.Get(ctx, types.NamespacedName{Name: s.claim.Spec.VolumeName}, volume) != nil {
+		return provision.LastNode{}
+	}
+	return provision.LastNode{
+		TakesPods: nodeStateOf(node) == nodeUp && !kube.IsCordoned(node),
+		Shared:    slices.Contains(s.peerNodes, name),
+		DiskMoves: !isPinned(volume),
+	}
+}
+
+func (s *memberState) prefersInVain() bool {
+	return unscheduledCondition(s.pod) != nil && resource.PrefersNode(s.pod) && s.member.Status.NodeName == ""
+}

@@ -1,0 +1,62 @@
+package provision
+
+import "time"
+
+// MaxBackOff is how long a member waits for the kubelet's next attempt, which may be five minutes away. A new Pod starts at once.
+const MaxBackOff = time.Minute
+
+// Repair says what has to be repaired before a container can succeed. Such a repair changes no setting, so it causes no restart.
+type Repair int
+
+// What a Pod may wait for.
+const (
+	NoRepair     Repair = iota
+	VolumeRepair        // the volume is full, or refuses access
+	StoreRepair         // the store does not deliver the snapshot
+)
+
+// BackOff describes a Pod with a container that has failed, and that the kubelet has not started again yet.
+type BackOff struct {
+	Awaits      Repair
+	For         time.Duration // since the container has ended
+	VolumeGrown bool          // the volume has just reached a larger size
+	Debugged    bool          // somebody may be at work in the Pod with kubectl debug
+}
+
+// isRetryDue reports whether a new Pod should find out whether this repair is done.
+func (b BackOff) isRetryDue(repair Repair) bool {
+	return b.Awaits == repair && !b.Debugged && (b.For >= MaxBackOff || repair == VolumeRepair && b.VolumeGrown)
+}
+
+// retryReason returns why a Pod that does not work should make way for a new one, or an empty string.
+func (p Objects) retryReason() string {
+	switch {
+	case p.Restoring && p.MissingSource == "" && p.BackOff.isRetryDue(StoreRepair):
+		return "fetching the snapshot failed; a new Pod tries again at once, without the kubelet's back-off"
+	case !p.Recorded: // its next Pod might not be allowed to start on the empty volume
+		return ""
+	case p.NeedsAnotherRun, p.BackOff.isRetryDue(VolumeRepair):
+		return "etcd has crashed; a new Pod shows at once, without the kubelet's back-off, whether etcd can use the data"
+	case p.Pod.PrefersInVain:
+		return "no node takes the Pod, and some autoscalers add none for a Pod that prefers its last node"
+	}
+	return ""
+}
+
+// retryPod replaces a Pod that does not work, unless the next one would be worse than the wait for the kubelet.
+func retryPod(p Objects) Decision {
+	if p.retryReason() == "" || p.AwaitsDeletion || p.MissingMounts != "" {
+		return Decision{}
+	}
+	return Decision{Step: DeletePod, Message: p.retryReason(), IfReplaceable: true}
+}
+
+// LastNode describes the node on which a member has run before.
+type LastNode struct {
+	TakesPods bool // it is up, and not cordoned
+	Shared    bool // another member of the cluster is there
+	DiskMoves bool // other nodes can attach the member's volume too
+}
+
+// IsPreferred reports whether the next Pod should go to this node. Moving a disk can take minutes, but spreading the members matters more.
+func (n LastNode) IsPreferred() bool { return n.TakesPods && n.DiskMoves && !n.Shared }

@@ -1,0 +1,37 @@
+package provision
+
+import "time"
+
+// NewNodeTimeout is how long a Pod counts on a node that an autoscaler has announced (cluster autoscaler: --max-node-provision-time).
+const NewNodeTimeout = 15 * time.Minute
+
+// PendingPod describes a Pod that Kubernetes has yet to start. Events are given as ": REASON: MESSAGE", or are empty.
+type PendingPod struct {
+	Age           time.Duration
+	Node          string
+	Unschedulable bool   // the scheduler has found no node
+	Unbound       string // the scheduler's message, if it waits until a volume is provisioned
+	ScaleUp       string // the Event with which an autoscaler has announced a node
+	LastStep      string // the newest Event about volumes, sandbox or images
+	SandboxFailed bool   // LastStep is about the sandbox
+}
+
+// Wait is the reason and the message of the condition PodPending. The zero value means that the member does not have it.
+type Wait struct{ Reason, Message string }
+
+// ExplainWait returns the zero value for a Pod that no node takes, unless a node or a volume is on its way.
+func ExplainWait(p PendingPod) Wait {
+	switch {
+	case p.Unschedulable && p.ScaleUp != "" && p.Age < NewNodeTimeout:
+		return Wait{"AwaitingNode", "the Pod waits for a new node" + p.ScaleUp}
+	case p.Unbound != "":
+		return Wait{"AwaitingBinding", p.Unbound}
+	case p.Unschedulable:
+		return Wait{}
+	case p.Node == "":
+		return Wait{"AwaitingBinding", "the Pod waits for the scheduler, or until its volume is provisioned"}
+	case p.SandboxFailed:
+		return Wait{"SandboxFailed", "the node cannot create the sandbox of the Pod" + p.LastStep}
+	}
+	return Wait{"AwaitingKubelet", "the Pod waits for its volumes or images on " + p.Node + p.LastStep}
+}
