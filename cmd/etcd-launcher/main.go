@@ -24,7 +24,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/launcher"
 	"github.com/cozystack/etcd-operator/internal/launcher/etcdctl"
-	"github.com/cozystack/etcd-operator/internal/launcher/permission"
+	"github.com/cozystack/etcd-operator/internal/permission"
 	"github.com/cozystack/etcd-operator/internal/version"
 )
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -165,6 +166,23 @@ func TestStartWithInstallRunsItsCommandAfterWritingTheCopyAndTheMarker(t *testin
 			"--data-dir="+filepath.Join(dir, "data"), "--marker="+marker, "--state-dir="+dir, "--", "/bin/cat", target, marker).CombinedOutput()
 		if err != nil || !strings.Contains(string(out), `"member":"m"`) {
 			t.Fatalf("%v\n%s", err, out[max(0, len(out)-200):])
+		}
+	}
+}
+
+func TestAFileThatEtcdIsRefusedIsExplainedAfterItsExit(t *testing.T) {
+	binary, as, owner := asNobody(t)
+	for _, file := range []string{"data/member/wal/0.tmp", "tls.key"} {
+		dir, err := os.MkdirTemp(filepath.Dir(binary), "")
+		if err = errors.Join(err, os.Chown(dir, owner, -1)); err != nil {
+			t.Fatal(err)
+		}
+		cmd := exec.Command(binary, "start", "--hosts="+dir+"/hosts", "--peers="+dir+"/peers", "--token=t", "--member=m", "--volume=v",
+			"--grant=empty", "--data-dir="+dir+"/data", "--marker="+dir+"/member.json", "--state-dir="+dir,
+			"--", "/bin/sh", "-c", `umask 777; > "$0"; exit 2`, dir+"/"+file, "--data-dir="+dir+"/data", "--key-file="+dir+"/tls.key")
+		cmd.SysProcAttr = as
+		if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != 2 || !strings.Contains(string(out), file+" has mode 0000 and owner") {
+			t.Errorf("%s: %s: %s", file, cmd.ProcessState, out)
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/cozystack/etcd-operator/internal/migrate"
+	"github.com/cozystack/etcd-operator/internal/permission"
 )
 
 func main() {
@@ -24,7 +25,7 @@ func main() {
 	err := migrate.Command(streams, clock.RealClock{}.Now).ExecuteContext(ctx)
 	stop()
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "error:", err)
+		fmt.Fprintln(os.Stderr, "error:", permission.Explain(err))
 		os.Exit(1)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/cozystack/etcd-operator/internal/launcher/permission"
+	"github.com/cozystack/etcd-operator/internal/permission"
 )
 
 // Reason is the reason why a member must not start.

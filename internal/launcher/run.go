@@ -42,6 +42,8 @@ func runUntil(ctx context.Context, command []string, shouldEnd func(context.Cont
 		return false, nil
 	case stopped:
 		return true, nil
+	case err != nil:
+		reportClosedFile(command)
 	}
 	return false, err
 }

@@ -121,7 +121,6 @@ func readMarker(path string) (*Marker, error) {
 
 // checkAccess checks whether etcd can write to its files, so that a wrong owner or a read-only volume is reported clearly.
 func (v Volume) checkAccess() error {
-	const writable = 0x2
 	for _, dir := range []string{v.DataDir, filepath.Join(v.DataDir, "member"), v.walDir(), v.snapDir()} {
 		if err := syscall.Access(dir, writable); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return refuseUnreadable(&fs.PathError{Op: "write to", Path: dir, Err: err})

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cozystack/etcd-operator/internal/permission"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 )
 
@@ -44,10 +45,11 @@ func (e scopedError) Error() string { return e.text }
 func (e scopedError) Unwrap() error { return e.error }
 
 // addScope wraps the errors of cmd and all its subcommands in scopedError, so that the commands that they suggest work when pasted.
+// It also explains refusals of the local file system.
 func addScope(s *cli.Session, cmd *cobra.Command) {
 	if run := cmd.RunE; run != nil {
 		cmd.RunE = func(cmd *cobra.Command, args []string) error {
-			err := run(cmd, args)
+			err := permission.Explain(run(cmd, args))
 			if err == nil {
 				return nil
 			}

@@ -2,7 +2,7 @@ package snapshot
 
 import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/launcher/permission"
+	"github.com/cozystack/etcd-operator/internal/permission"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 

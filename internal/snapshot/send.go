@@ -12,7 +12,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/launcher/permission"
+	"github.com/cozystack/etcd-operator/internal/permission"
 	"github.com/cozystack/etcd-operator/internal/snapshot/memberdata"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )

@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/permission"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -79,8 +80,8 @@ func classifyExit(container string, end *corev1.ContainerStateTerminated) (reaso
 		return v1alpha2.FailureContainerNotCreated,
 			fmt.Sprintf("the node cannot start the container %s: %s", container, shortenMessage(end.Message))
 	}
-	logged := lastError(end.Message)
-	switch reason = reasonInLog(end.Message); {
+	reason, logged := readLog(end.Message)
+	switch {
 	case end.Reason == "OOMKilled":
 		return v1alpha2.FailureOutOfMemory, container + " was killed because it reached its memory limit"
 	case reason != "" && end.ExitCode != 0:
@@ -96,6 +97,16 @@ func classifyExit(container string, end *corev1.ContainerStateTerminated) (reaso
 		message += ": " + logged
 	}
 	return reason, message
+}
+
+// readLog returns the failure and the error that the end of a log shows. A file that is closed to etcd counts only if etcd says so too.
+func readLog(tail string) (reason, logged string) {
+	tail, closed, found := strings.Cut(tail, permission.LogPrefix)
+	reason, logged = reasonInLog(tail), lastError(tail)
+	if found && reason == v1alpha2.FailureDataUnreadable {
+		logged = strings.TrimPrefix(logged+"; "+strings.TrimSpace(closed), "; ")
+	}
+	return reason, logged
 }
 
 // launcherExitCodes are the exit codes of the launcher, with the failures that they stand for. The launcher runs first in the

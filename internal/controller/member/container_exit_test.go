@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/permission"
 )
 
 // recordedExits are the cases in testdata/exits. They were recorded from etcd 3.5, 3.6 and 3.7 with each kind of
@@ -188,6 +189,16 @@ func TestAnExitWithoutLogIsClassifiedByCodeAndDuration(t *testing.T) {
 	} {
 		if got, message := classifyExit("etcd", &tt.end); got != tt.want || message == "" {
 			t.Errorf("%s: got %q %q, want %q", tt.name, got, message, tt.want)
+		}
+	}
+}
+
+func TestAFileThatIsClosedToEtcdIsNamedOnlyIfEtcdFailedForThat(t *testing.T) {
+	const closed = permission.LogPrefix + "open 0.tmp: permission denied: 0.tmp has mode 0600 and owner 0:0\n"
+	for cause, want := range map[string]string{"permission denied": v1alpha2.FailureDataUnreadable, "other": v1alpha2.FailureCrashing} {
+		reason, message := classifyExit("etcd", &corev1.ContainerStateTerminated{ExitCode: 1, Message: "panic: " + cause + "\n" + closed})
+		if reason != want || strings.HasSuffix(message, "owner 0:0") != (want == v1alpha2.FailureDataUnreadable) {
+			t.Errorf("%s: got %s: %s", cause, reason, message)
 		}
 	}
 }

@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/cozystack/etcd-operator/internal/launcher/permission"
+	"github.com/cozystack/etcd-operator/internal/permission"
 )
 
 // Volume is the place of a file on a mounted PersistentVolumeClaim. A second file, the record <Path>.json, says which snapshot owns it.

@@ -13,6 +13,9 @@ import (
 	"syscall"
 )
 
+// LogPrefix begins the line with which the launcher names a file that is closed to etcd, after etcd has failed.
+const LogPrefix = "etcd-launcher: no access: "
+
 // explainedError is an error that has its explanation already.
 type explainedError struct{ error }
 
