@@ -114,7 +114,7 @@ func build(ctx context.Context, cfg *rest.Config, o Options) (ctrl.Manager, erro
 	if err != nil {
 		return nil, fmt.Errorf("set up the manager: %w", err)
 	}
-	mgr = unreadable.Guard(mgr, shortNotes{mgr.GetEventRecorder("etcd-operator")})
+	mgr = guardedManager{mgr, shortNotes{mgr.GetEventRecorder("etcd-operator")}}
 	if o.LeaderElect {
 		if err := leases.connect(mgr, o.LeaderElectionNamespace); err != nil {
 			return nil, err

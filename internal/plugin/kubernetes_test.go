@@ -1,6 +1,7 @@
 package plugin
 
 import (
+	"io"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -44,7 +45,7 @@ func TestEveryObservedKindHasAResource(t *testing.T) {
 // idleClient returns the plugin's real client of Kubernetes, for its scheme and its mapper. Creating it sends no request.
 func idleClient(t *testing.T) client.Client {
 	t.Helper()
-	kube, _, err := remote.Connect(&rest.Config{Host: "https://127.0.0.1:1"})
+	kube, _, err := remote.Connect(&rest.Config{Host: "https://127.0.0.1:1"}, io.Discard)
 	if err != nil {
 		t.Fatal(err)
 	}

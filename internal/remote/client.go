@@ -3,6 +3,7 @@ package remote
 import (
 	"errors"
 	"fmt"
+	"io"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -16,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/unreadable"
 )
 
 // newScheme returns a scheme with the kinds that the plugin reads.
@@ -49,16 +51,16 @@ func newMapper() meta.RESTMapper {
 	return mapper
 }
 
-// Connect creates a client of the Kubernetes API, and a Forwarder to its Pods.
-func Connect(config *rest.Config) (client.Client, *Forwarder, error) {
+// Connect creates a client of the Kubernetes API, and a Forwarder to its Pods. The client names objects that it cannot decode in warnings.
+func Connect(config *rest.Config, warnings io.Writer) (client.Client, *Forwarder, error) {
 	scheme, err := newScheme()
 	if err != nil {
 		return nil, nil, err
 	}
-	reader, err := client.New(config, client.Options{Scheme: scheme, Mapper: newMapper()})
+	reader, err := client.New(unreadable.Config(config, scheme), client.Options{Scheme: scheme, Mapper: newMapper()})
 	if err != nil {
 		return nil, nil, fmt.Errorf("create client: %w", err)
 	}
 	forwarder, err := NewForwarder(config)
-	return reader, forwarder, err
+	return unreadable.Warn(reader, warnings), forwarder, err
 }

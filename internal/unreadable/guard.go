@@ -9,27 +9,13 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/manager"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// Guard returns a manager whose clients refuse marked objects, and report them in Events.
-func Guard(mgr manager.Manager, recorder events.EventRecorder) manager.Manager {
-	return guardedManager{mgr, recorder}
-}
-
-type guardedManager struct {
-	manager.Manager
-	recorder events.EventRecorder
-}
-
-func (m guardedManager) GetClient() client.Client {
-	return guardedClient{m.Manager.GetClient(), m.Manager.GetClient(), m.recorder}
-}
-
-func (m guardedManager) GetAPIReader() client.Reader {
-	return guardedClient{m.Manager.GetClient(), m.Manager.GetAPIReader(), m.recorder}
+// Guard returns a client that writes through c and reads from another source. It refuses marked objects, and reports them in Events.
+func Guard(c client.Client, from client.Reader, recorder events.EventRecorder) client.Client {
+	return guardedClient{c, from, recorder}
 }
 
 type guardedClient struct {
@@ -53,7 +39,7 @@ func (c guardedClient) List(ctx context.Context, list client.ObjectList, opts ..
 	}
 	switch list := list.(type) {
 	case *v1alpha2.EtcdMemberList: // a label selects the members of one cluster, and no decision is safe without all of them
-		ofCluster := new(client.ListOptions).ApplyOptions(opts).LabelSelector != nil
+		ofCluster := selectsCluster(opts)
 		for i := range list.Items {
 			if ofCluster && isMarked(&list.Items[i]) {
 				return c.refuse(&list.Items[i])
@@ -67,11 +53,24 @@ func (c guardedClient) List(ctx context.Context, list client.ObjectList, opts ..
 	return nil
 }
 
+func selectsCluster(opts []client.ListOption) bool {
+	return new(client.ListOptions).ApplyOptions(opts).LabelSelector != nil
+}
+
 func isMarked(o client.Object) bool { return o.GetAnnotations()[mark] != "" }
 
 func (c guardedClient) refuse(o client.Object) error {
 	problems := o.GetAnnotations()[mark]
 	c.recorder.Eventf(o, nil, corev1.EventTypeWarning, "ObjectUnreadable", "Read",
 		"the operator leaves this object alone until you correct %s", problems)
+	return Error(o)
+}
+
+// Error returns why an object of a list has lost fields, or nil if it is whole.
+func Error(o client.Object) error {
+	problems := o.GetAnnotations()[mark]
+	if problems == "" {
+		return nil
+	}
 	return fmt.Errorf("decode %s %s: %s", reflect.TypeOf(o).Elem().Name(), client.ObjectKeyFromObject(o), problems)
 }

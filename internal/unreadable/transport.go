@@ -27,7 +27,7 @@ import (
 // refuses to store an object that has lost fields.
 const mark = "unreadable fields"
 
-// Config returns a copy of cfg whose clients can decode every list and watch of the operator's kinds. Use it only with Guard.
+// Config returns a copy of cfg whose clients can decode every list and watch of the operator's kinds. Use it only with Guard or Warn.
 func Config(cfg *rest.Config, scheme *runtime.Scheme) *rest.Config {
 	cfg = rest.CopyConfig(cfg)
 	cfg.Wrap(func(next http.RoundTripper) http.RoundTripper { return transport{next, scheme} })

@@ -78,7 +78,7 @@ func TestUnreadableMemberHoldsUpOnlyItsCluster(t *testing.T) {
 	}
 	mgr, err := ctrl.NewManager(unreadable.Config(admin, scheme), ctrl.Options{Scheme: scheme})
 	g.Expect(err).NotTo(HaveOccurred())
-	reader := unreadable.Guard(mgr, &events.FakeRecorder{}).GetAPIReader()
+	reader := unreadable.Guard(mgr.GetClient(), mgr.GetAPIReader(), &events.FakeRecorder{})
 	list, in := &v1alpha2.EtcdMemberList{}, client.InNamespace(ns)
 	g.Expect(kube.List(t.Context(), list, in)).NotTo(Succeed(), "a plain client should fail")
 	g.Expect(reader.List(t.Context(), list, in)).To(Succeed())

@@ -49,7 +49,7 @@ func (s *Session) connectLive() (client.Client, etcd.Dialer, func(pod string) er
 		return nil, nil, nil, err
 	}
 	config.QPS, config.Burst = 50, 100 // above the defaults of client-go, because a person waits for the output
-	reader, forwarder, err := remote.Connect(config)
+	reader, forwarder, err := remote.Connect(config, s.ErrOut)
 	if err != nil {
 		return nil, nil, nil, err
 	}

@@ -63,8 +63,12 @@ func examineAll(ctx context.Context, s *cli.Session, args []string, all bool) (R
 	}
 	for _, key := range keys {
 		d, err := examine(ctx, s, obs, key)
-		if err != nil {
+		if err != nil && (len(args) > 0 || ctx.Err() != nil) {
 			return list, err
+		}
+		if err != nil { // one cluster must not hide the others
+			d.noteError("check this cluster", err)
+			d.Findings, d.unreachable = []doctor.Finding{}, true
 		}
 		list.Items = append(list.Items, d)
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/quorum"
 	"github.com/cozystack/etcd-operator/internal/remote"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/unreadable"
 )
 
 // Of returns the status of a cluster from an observation. It is pure.
@@ -144,6 +145,9 @@ func statusAgeSeconds(c *v1alpha2.EtcdCluster, now time.Time) *int64 {
 
 // PublishedAnswer returns the operator's last decision, as far as the conditions Ready and Stalled of the cluster show it.
 func PublishedAnswer(c *v1alpha2.EtcdCluster) Operator {
+	if err := unreadable.Error(c); err != nil {
+		return Operator{Behind: "cannot " + err.Error()}
+	}
 	ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady)
 	if ready == nil || c.Status.ObservedGeneration == 0 {
 		return Operator{Behind: "the operator has not seen this cluster yet: it may still be starting, or not be running"}

@@ -9,6 +9,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/remote"
+	"github.com/cozystack/etcd-operator/internal/unreadable"
 )
 
 // ExitCode returns the exit code for h.
@@ -54,7 +55,7 @@ func clusterHealth(v healthInputs) Health {
 // recordedHealth returns the health according to the conditions that the operator has written. alarmed is true if etcd has an alarm.
 func recordedHealth(c *v1alpha2.EtcdCluster, alarmed bool, published Answer) Health {
 	available := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionAvailable)
-	if available == nil || available.Status == metav1.ConditionUnknown {
+	if available == nil || available.Status == metav1.ConditionUnknown || unreadable.Error(c) != nil {
 		return Unknown
 	}
 	v := healthInputs{

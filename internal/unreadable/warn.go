@@ -1,0 +1,53 @@
+package unreadable
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"sync"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+)
+
+// Warn returns a client for commands. It leaves marked objects out of lists, and writes one warning for each.
+func Warn(c client.Client, warnings io.Writer) client.Client {
+	return &warningClient{Client: c, warnings: warnings}
+}
+
+type warningClient struct {
+	client.Client
+	warnings io.Writer
+	warned   sync.Map
+}
+
+// List keeps marked clusters, so that a check of all clusters cannot pass without them. It fails for the members of one cluster, because no
+// decision is safe without all of them.
+func (c *warningClient) List(ctx context.Context, list client.ObjectList, opts ...client.ListOption) error {
+	_, clusters := list.(*v1alpha2.EtcdClusterList)
+	if err := c.Client.List(ctx, list, opts...); err != nil || clusters {
+		return err
+	}
+	_, members := list.(*v1alpha2.EtcdMemberList)
+	var whole []runtime.Object
+	err := meta.EachListItem(list, func(o runtime.Object) error {
+		switch err := Error(o.(client.Object)); {
+		case err == nil:
+			whole = append(whole, o)
+		case members && selectsCluster(opts):
+			return err
+		default:
+			if _, before := c.warned.LoadOrStore(err.Error(), nil); !before {
+				fmt.Fprintln(c.warnings, "warning: an object is left out:", err)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return meta.SetList(list, whole)
+}
