@@ -6,6 +6,7 @@ import "github.com/cozystack/etcd-operator/internal/observe"
 // users see below the finding, and the function that looks for the risk.
 var Checks = []Check{
 	{"Unavailable", Problem, "See `kubectl etcd explain CLUSTER`", unavailable},
+	{"AvailabilityUnknown", Problem, "The cluster may still serve. Check the connection: `kubectl etcd status CLUSTER`", availabilityUnknown},
 	{"MemberDown", Problem, "See `kubectl etcd explain CLUSTER`", memberDown},
 	{"AlarmRaised", Problem, "For NOSPACE, delete keys or raise `options.quotaBackendBytes`. For CORRUPT, wait for the operator.",
 		alarmRaised},

@@ -85,6 +85,11 @@ func (s *Subject) condition(kind string, status metav1.ConditionStatus, reason s
 // risks has, for each check, a change to the healthy cluster that the check must report.
 var risks = map[string]func(*Subject){
 	"Unavailable": func(s *Subject) {
+		for i := range s.Planned.Members {
+			s.Planned.Members[i].Health, s.Planned.Members[i].Ready = plan.Answers, false
+		}
+	},
+	"AvailabilityUnknown": func(s *Subject) {
 		s.Planned.Members[1].Health, s.Planned.Members[2].Health = plan.Answers, plan.Answers
 	},
 	"MemberDown":     func(s *Subject) { s.Planned.Members[1].Health = plan.Answers },

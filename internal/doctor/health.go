@@ -24,8 +24,15 @@ func (s *Subject) isRunning() bool { return s.State != nil && s.Planned.Want > 0
 
 // unavailable finds a cluster that does not serve. Like each function in Checks, it returns a description of what it has found, or "".
 func unavailable(s *Subject) string {
-	if available := plan.Available(s.Planned); s.isRunning() && !available.Holds {
+	if available := plan.Available(s.Planned); s.isRunning() && !available.Holds && availabilityUnknown(s) == "" {
 		return available.Message
+	}
+	return ""
+}
+
+func availabilityUnknown(s *Subject) string {
+	if s.isRunning() && (s.Planned.IsQuorumUnknown() || s.Planned.IsAccessDenied()) {
+		return plan.Available(s.Planned).Message
 	}
 	return ""
 }

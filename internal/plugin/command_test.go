@@ -212,7 +212,7 @@ func TestStatusObservesMembersAndSetsTheExitCode(t *testing.T) {
 	}{
 		"all answer":          {0, cli.ExitHealthy, "HEALTHY   3/3 members ready"},
 		"one does not answer": {1, cli.ExitDegraded, "DEGRADED   2/3 members ready"},
-		"two do not answer":   {2, cli.ExitUnavailable, "UNAVAILABLE   0/3 members ready"},
+		"two do not answer":   {2, cli.ExitUnavailable, "UNKNOWN   0 of 3 voters answer a read"},
 		"none answers":        {3, cli.ExitUnavailable, "ClusterUnreachable"},
 	} {
 		t.Run(name, func(t *testing.T) {

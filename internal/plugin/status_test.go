@@ -30,3 +30,17 @@ func TestNewClusterWithTLSShowsAnHTTPSEndpoint(t *testing.T) {
 		t.Errorf("the endpoint is %s", got)
 	}
 }
+
+func TestAClusterThatCannotBeAskedIsNotCalledUnavailable(t *testing.T) {
+	for ready, want := range map[bool][2]string{true: {"UNKNOWN   1 of 3", "AvailabilityUnknown:"}, false: {"UNAVAILABLE", "Unavailable:"}} {
+		s := demoState(3)
+		stopAnswering(s.Members[1], ready)
+		stopAnswering(s.Members[2], ready)
+		for i, command := range []string{"status", "doctor"} {
+			out, err := testEnv{state: s}.run(t, command, "demo")
+			if err == nil || !strings.Contains(out, want[i]) || ready && strings.Contains(out, "Unavailable") {
+				t.Errorf("want %q and an exit code, got %v and:\n%s", want[i], err, out)
+			}
+		}
+	}
+}

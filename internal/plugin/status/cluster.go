@@ -43,7 +43,7 @@ func Of(o *remote.Observation) Cluster {
 	s.Alarms = listAlarms(o)
 	s.Health = clusterHealth(healthInputs{
 		available: plan.Available(o.Planned), degraded: plan.Degraded(o.Planned).Holds || len(s.Alarms) > 0,
-		status: o.Decision.Status, reason: o.Decision.Reason, paused: o.Planned.Want == 0,
+		status: o.Decision.Status, reason: o.Decision.Reason, paused: o.Planned.Want == 0, unknown: o.Planned.IsQuorumUnknown(),
 	})
 	s.Health = stalledIfSecretMissing(s.Health, o.Cluster)
 	s.Quorum = quorumOf(o.Planned.Voters(), o.Planned.HealthyVoters())

@@ -59,6 +59,8 @@ func headlineText(s Cluster, p ui.Page) string {
 	parts := []ui.Cell{{Text: strings.ToUpper(string(s.Health)), Paint: paintOf(s.Health)}, {Text: membersReady(s)}}
 	switch q := s.Quorum; {
 	case q.Voters == 0 || s.Health == Paused:
+	case q.Healthy < q.MustAgree && s.Health == Unknown:
+		parts[1].Text = fmt.Sprintf("%d of %d voters answer a read", q.Healthy, q.Voters)
 	case q.Healthy < q.MustAgree:
 		parts = append(parts, ui.Cell{Text: fmt.Sprintf("quorum %d of %d, only %d healthy", q.MustAgree, q.Voters, q.Healthy), Paint: ui.Red})
 	default:

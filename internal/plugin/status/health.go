@@ -28,6 +28,7 @@ func (h Health) ExitCode() int {
 // recorded status.
 type healthInputs struct {
 	available plan.Verdict
+	unknown   bool // too few members answer, although Kubernetes reports a majority as ready
 	degraded  bool
 	status    pass.Status
 	reason    string // of the operator's decision
@@ -40,16 +41,25 @@ func clusterHealth(v healthInputs) Health {
 		return Paused // or pausing
 	case v.available.Reason == v1alpha2.ReasonBootstrapping:
 		return Forming
-	case !v.available.Holds && (v.reason == "Starting" || v.reason == "Resuming"):
-		return Starting
 	case !v.available.Holds:
-		return Unavailable
+		return healthWithoutQuorum(v)
 	case v.degraded:
 		return Degraded
 	case v.status == pass.Stalled:
 		return Stalled
 	}
 	return Healthy
+}
+
+// healthWithoutQuorum tells a cluster that does not serve from one that cannot be asked.
+func healthWithoutQuorum(v healthInputs) Health {
+	switch {
+	case v.reason == "Starting", v.reason == "Resuming":
+		return Starting
+	case v.unknown, v.available.Reason == "CertificateRefused", v.available.Reason == v1alpha2.ReasonAuthRequired:
+		return Unknown
+	}
+	return Unavailable
 }
 
 // recordedHealth returns the health according to the conditions that the operator has written. alarmed is true if etcd has an alarm.

@@ -18,7 +18,7 @@ const (
 	Forming     Health = "Forming"     // it has not formed yet
 	Starting    Health = "Starting"    // its members are starting
 	Unavailable Health = "Unavailable" // it does not serve linearizable reads and writes
-	Unknown     Health = "Unknown"     // the operator has not seen it yet
+	Unknown     Health = "Unknown"     // too few members can be asked, or the operator has not seen it yet
 )
 
 // Source is where figures come from.
