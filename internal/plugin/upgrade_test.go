@@ -276,3 +276,18 @@ func TestEstimateCoversLargeDatabases(t *testing.T) {
 		t.Errorf("replacing a member with 20 GiB takes %d seconds", got)
 	}
 }
+
+// Each restart takes 11 seconds and the minute of a slow disk. One Pod that has waited much longer is not typical.
+func TestEstimateFollowsTheLastStartOfThePods(t *testing.T) {
+	s := demoState(3)
+	for i, seconds := range []int64{63, 3600, 63} {
+		st := &s.Members[i].Pod.Status
+		st.StartTime, st.ContainerStatuses[0].State.Running.StartedAt = new(metav1.Unix(1000, 0)), metav1.Unix(1000+seconds, 0)
+	}
+	restart := func(c *v1alpha2.EtcdCluster) {
+		c.Annotations = map[string]string{v1alpha2.AnnotationRestartedAt: "now"}
+	}
+	if got := upgrade.Propose(observationOf(s), restart).EstimateSeconds; got != 220 {
+		t.Errorf("three restarts take %d seconds", got)
+	}
+}

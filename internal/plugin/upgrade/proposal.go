@@ -17,6 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/status"
 	"github.com/cozystack/etcd-operator/internal/remote"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // Proposal is the output of "upgrade" and "restart" before they change anything. It describes what the
@@ -50,7 +51,7 @@ type Proposal struct {
 	Outage string `json:"outage,omitempty"`
 	// First is the first decision of the operator after the change. It is absent if the members could not be reached.
 	First *status.Decision `json:"first,omitempty"`
-	// EstimateSeconds is the estimated duration, without pulling images. It is 0 if the duration depends on people.
+	// EstimateSeconds is the estimated duration, if Pods start as fast as last time. It is 0 if the duration depends on people.
 	EstimateSeconds int64    `json:"estimateSeconds"`
 	Notes           []string `json:"notes,omitempty"`
 }
@@ -78,6 +79,7 @@ const (
 	restartDuration    = 11 * time.Second // including the time until etcd considers its peers active again
 	replaceDuration    = 15 * time.Second
 	startDuration      = 8 * time.Second // the startup check and the other checks
+	quickPodStart      = 3 * time.Second // the part of a restart or replacement in which a node with local volumes prepares the Pod
 	copyBytesPerSecond = 50 << 20        // copying a database to a new member, or into a snapshot
 )
 
@@ -107,7 +109,7 @@ func Propose(o *remote.Observation, change func(*v1alpha2.EtcdCluster)) Proposal
 			p.Checks = append(p.Checks, Check(c))
 		}
 	}
-	p.estimateImpact(wanted, seen)
+	p.estimateImpact(wanted, seen, podStartTime(o.State))
 	if o.Unreachable != nil {
 		p.Notes = append(p.Notes, "cannot reach the members, so the rules cannot be evaluated: "+remote.ShortError(o.Unreachable))
 		return p
@@ -167,7 +169,7 @@ func (p *Proposal) orderMembers(s *observe.State, seen plan.Cluster) {
 }
 
 // estimateImpact sets the effects on clients, and the duration.
-func (p *Proposal) estimateImpact(c *v1alpha2.EtcdCluster, seen plan.Cluster) {
+func (p *Proposal) estimateImpact(c *v1alpha2.EtcdCluster, seen plan.Cluster, podStart time.Duration) {
 	p.TakenBack = len(p.Order) == 0 && p.FromVersion != p.ToVersion
 	p.ByHand = c.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete &&
 		slices.ContainsFunc(p.Order, func(stop Stop) bool { return !stop.Replaced })
@@ -175,7 +177,7 @@ func (p *Proposal) estimateImpact(c *v1alpha2.EtcdCluster, seen plan.Cluster) {
 		return
 	}
 	p.Outage = outageReason(seen, p.Order)
-	p.EstimateSeconds = (int64(estimateDuration(seen, *p).Seconds()) + 9) / 10 * 10
+	p.EstimateSeconds = (int64(estimateDuration(seen, *p, podStart).Seconds()) + 9) / 10 * 10
 }
 
 // outageReason returns why the cluster is unavailable during a rolling restart, or "" if it stays available.
@@ -190,8 +192,24 @@ func outageReason(seen plan.Cluster, order []Stop) string {
 	return "a majority needs both members, so the cluster is unavailable while one of them restarts"
 }
 
-func estimateDuration(seen plan.Cluster, p Proposal) time.Duration {
-	took := time.Duration(0)
+// podStartTime returns how long the nodes needed for the volumes and images of the current Pods: the median, or 0 if no Pod shows it.
+func podStartTime(s *observe.State) time.Duration {
+	var took []time.Duration
+	for _, m := range s.Members {
+		if c := resource.EtcdStatus(m.Pod); c != nil && c.RestartCount == 0 && c.State.Running != nil && m.Pod.Status.StartTime != nil &&
+			!resource.Restores(m.Pod) {
+			took = append(took, c.State.Running.StartedAt.Sub(m.Pod.Status.StartTime.Time))
+		}
+	}
+	if len(took) == 0 {
+		return 0
+	}
+	slices.Sort(took)
+	return took[(len(took)-1)/2]
+}
+
+func estimateDuration(seen plan.Cluster, p Proposal, podStart time.Duration) time.Duration {
+	took := time.Duration(len(p.Order)) * max(podStart-quickPodStart, 0)
 	copied := time.Duration(float64(seen.DBSize) / copyBytesPerSecond * float64(time.Second))
 	for _, stop := range p.Order {
 		if took += restartDuration; stop.Replaced {
