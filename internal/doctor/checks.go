@@ -57,6 +57,7 @@ var Checks = []Check{
 
 	{"EvenSize", Advice, "Set `replicas` to an odd number. A cluster with one member less tolerates as many failures.", evenSize},
 	{"BackupNotVerified", Advice, "Set `verify` in the schedule, or verify now: `kubectl etcd snapshot verify SNAPSHOT`", backupNotVerified},
+	{"WriteSizeLimited", Advice, "For larger writes, raise the limit or lower `options.snapshotCatchUpEntries`.", writeSizeLimited},
 	{"Fragmented", Advice, "Return the free space to the volumes: `kubectl etcd defrag CLUSTER`", fragmented},
 	{"NoMemoryRequest", Advice, "Set `resources.requests.memory`. Pods above their request are evicted first. etcd keeps the last " +
 		"5000 writes in memory, whatever their size (`options.snapshotCatchUpEntries`).", noMemoryRequest},

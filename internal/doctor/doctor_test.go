@@ -138,7 +138,8 @@ var risks = map[string]func(*Subject){
 	"DatabaseNearQuota": func(s *Subject) { s.Planned.Members[0].DBSize, s.Planned.Members[0].DBInUse = 1900<<20, 1900<<20 },
 	"SmallVolume":       func(s *Subject) { s.Planned.Space = plan.Space{Quota: 128 << 20, Volume: 256 << 20} },
 	"LogNearVolume":     func(s *Subject) { s.startWithoutFlags("3.6.16") },
-	"LogNearMemory":     func(s *Subject) { s.startWithoutFlags("3.6.16").limitMemory("1Gi") },
+	"LogNearMemory":     func(s *Subject) { s.startWithoutFlags("3.6.16").limitMemory("128Mi") },
+	"WriteSizeLimited":  func(s *Subject) { s.startWithoutFlags("3.6.16").limitMemory("1Gi") },
 	"DataNearMemory": func(s *Subject) {
 		s.limitMemory("1Gi")
 		s.Cluster.Spec.Storage = v1alpha2.StorageSpec{Medium: v1alpha2.StorageMediumMemory, Size: apiresource.MustParse("1Gi")}

@@ -30,20 +30,42 @@ func logNearVolume(s *Subject) string {
 	return ""
 }
 
-// logNearMemory is like logNearVolume for the memory limit. The operator does not shorten this log itself, because a follower that falls
-// behind it needs a copy of the whole database.
+// ordinaryWrite is a generous average for the writes of configuration, locks and the objects of Kubernetes.
+const ordinaryWrite = 16 << 10
+
+// logNearMemory finds a memory limit that even ordinary writes can exceed. The operator does not shorten this log itself, because a
+// follower that falls behind it needs a copy of the whole database.
 func logNearMemory(s *Subject) string {
-	room := s.memoryBesideData() / heapGrowth
+	if average, message := s.WriteSizeLimit(); average < ordinaryWrite {
+		return message
+	}
+	return ""
+}
+
+func writeSizeLimited(s *Subject) string {
+	if average, message := s.WriteSizeLimit(); average >= ordinaryWrite {
+		return message
+	}
+	return ""
+}
+
+// WriteSizeLimit returns the average size of writes above which the log exceeds the memory limit. The message is empty if the largest
+// writes fit, or if users have chosen the length of the log.
+func (s *Subject) WriteSizeLimit() (average int64, message string) {
+	room, entries := s.memoryBesideData()/heapGrowth, int64(0)
 	if s.State == nil || room <= 0 || s.options().SnapshotCatchUpEntries != nil {
-		return ""
+		return 0, ""
 	}
 	for _, m := range s.State.Members {
 		if log := resource.LogLimitsOf(m.Pod); log.InMemory*log.EntryBytes > room {
-			return fmt.Sprintf("%s keeps up to %d writes in memory: they exceed the limit of %s if they average more than %d KiB",
-				m.Object.Name, log.InMemory, s.Cluster.Spec.Resources.Limits.Memory(), room/log.InMemory>>10)
+			entries = max(entries, log.InMemory)
 		}
 	}
-	return ""
+	if entries == 0 {
+		return 0, ""
+	}
+	return room / entries, fmt.Sprintf("members keep up to %d writes in memory: these exceed the limit of %s if they average more than %d KiB",
+		entries, s.Cluster.Spec.Resources.Limits.Memory(), room/entries>>10)
 }
 
 func dataNearMemory(s *Subject) string {

@@ -26,11 +26,12 @@ func (s *Subject) limitMemory(limit string) *Subject {
 func TestALongLogIsReportedUntilUsersChooseItsLength(t *testing.T) {
 	for version, want := range map[string][2]string{"3.5.35": {" 81 KiB", " 2 KiB"}, "3.6.16": {" 819 KiB", " 51 KiB"}} {
 		s := healthy().startWithoutFlags(version).limitMemory("512Mi")
-		if volume, memory := logNearVolume(s), logNearMemory(s); !strings.HasSuffix(volume, want[0]) || !strings.HasSuffix(memory, want[1]) {
+		volume, memory := logNearVolume(s), logNearMemory(s)+writeSizeLimited(s)
+		if !strings.HasSuffix(volume, want[0]) || !strings.HasSuffix(memory, want[1]) {
 			t.Errorf("%s: got %q and %q, want %q", version, volume, memory, want)
 		}
 		s.Cluster.Spec.Options = &v1alpha2.EtcdOptions{SnapshotCount: new(int64(10000)), SnapshotCatchUpEntries: new(int64(5000))}
-		if got := logNearVolume(s) + logNearMemory(s); got != "" {
+		if got := logNearVolume(s) + logNearMemory(s) + writeSizeLimited(s); got != "" {
 			t.Errorf("%s, with both options: %s", version, got)
 		}
 	}

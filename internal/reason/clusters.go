@@ -231,8 +231,9 @@ var clusters = []Reason{
 		"Set the quota that the message names, or make the database smaller.",
 	},
 	{
-		"NoRoomForLog", "The smallest volume lacks room for the write-ahead log beside a full database.",
-		"Raise `spec.storage.size` to the size in the message.",
+		"NoRoomForLog", "The smallest volume lacks room for the write-ahead log beside a full database, or the memory limit " +
+			"for a log of large writes.",
+		"Raise `spec.storage.size` to the size in the message. For memory, act only if your writes are as large as the message says.",
 	},
 	{
 		"QuotaLeavesNoRoom", "The quota of the database is more than 80 % of the smallest volume.",

@@ -16,7 +16,7 @@ import (
 )
 
 // setRisks sets the condition AtRisk and its metric. It runs those checks of "kubectl etcd doctor" that need no further requests. The
-// condition has only the names of the checks that warn, because their details change all the time.
+// condition has only the names of the checks that warn, because their details change all the time. It also sets WriteSizeLimited.
 func (r *Reconciler) setRisks(ctx context.Context, s *observe.State, observed plan.Cluster) {
 	subject := &doctor.Subject{Now: r.Now(), Cluster: s.Cluster, State: s, Planned: observed}
 	var schedules v1alpha2.EtcdSnapshotScheduleList
@@ -40,6 +40,9 @@ func (r *Reconciler) setRisks(ctx context.Context, s *observe.State, observed pl
 		}
 	}
 	conditions := condition.NewWriter(&s.Cluster.Status.Conditions, s.Cluster.Generation, r.Now())
+	_, limit := subject.WriteSizeLimit()
+	conditions.SetWhile(v1alpha2.ConditionWriteSizeLimited, limit != "", v1alpha2.ReasonNoRoomForLog,
+		limit+"; for larger writes, raise resources.limits.memory or lower options.snapshotCatchUpEntries")
 	conditions.SetWhile(v1alpha2.ConditionAtRisk, len(risks) > 0, v1alpha2.ReasonRisksFound,
 		fmt.Sprintf("these checks found risks: %s; \"kubectl etcd doctor %s\" explains them", strings.Join(risks, ", "), s.Cluster.Name))
 }
