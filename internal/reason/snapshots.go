@@ -35,7 +35,7 @@ var snapshots = []Reason{
 	{"StoreFull", "The store has no space left.", "Free space, or keep fewer snapshots."},
 	{"StoreFailed", "The store answered with another error.", "See the message and the log of the store."},
 	{"ForeignObject", "Another object or file is already stored under the snapshot's name. The operator neither overwrites it nor retries.",
-		"Choose another name or prefix. The object may be a backup: `kubectl etcd restore --from` accepts its location."},
+		"Choose another name or prefix, or use `generateName`. The object may be a backup: `kubectl etcd restore --from` accepts its location."},
 	{"ReadBackDiffers", "The stored data differs from the data that was sent.", "Check the store and the network: one of them changes data."},
 	{"SnapshotMissing", "The object or file of the snapshot is no longer in the store.", "Find out what deletes data in the store."},
 	{"SnapshotDamaged", "The stored data is incomplete or damaged.", "Do not rely on this snapshot. Take another one."},

@@ -15,7 +15,7 @@ var hints = map[task.Reason]string{
 	task.StoreMissing:       "create the bucket, or name an existing one in s3.bucket",
 	task.StoreFull:          "free space in the store, or keep fewer snapshots",
 	task.StoreFailed:        "check s3.endpoint and s3.region, the clock of the node, and the log of the store",
-	task.ForeignObject:      "it stays unchanged, and may be a backup that you can restore by its location; give new snapshots another name",
+	task.ForeignObject:      nameTakenHint,
 	task.ReadBackDiffers:    "check the store and the connection to it: one of them corrupts data",
 	task.SnapshotMissing:    "find out what deletes objects from the store",
 	task.SnapshotDamaged:    "do not rely on this snapshot: take another one",
@@ -23,6 +23,10 @@ var hints = map[task.Reason]string{
 	task.ScratchFull:        "free space on the node, which needs room for a copy of the database, or repair its disk",
 	task.VerificationFailed: "do not rely on this snapshot: take another one",
 }
+
+// nameTakenHint does not depend on what is stored: a copy of a bucket, or version 0.5, leaves no sign of the earlier EtcdSnapshot.
+const nameTakenHint = "it stays unchanged, and may be a backup that you can restore by its location; give new snapshots another name, " +
+	`or replace metadata.name by metadata.generateName and use "kubectl create"`
 
 // hintFor returns the hint for a reason. If access was denied, the hint depends on the kind of store and credentials.
 func hintFor(at v1alpha2.SnapshotLocation, reason task.Reason) string {

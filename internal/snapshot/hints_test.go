@@ -4,9 +4,11 @@ import (
 	"errors"
 	"io/fs"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -60,5 +62,20 @@ func TestEveryTaskExplainsARefusalOfAFileSystem(t *testing.T) {
 	err := scratchError(&fs.PathError{Op: "open", Path: dir + "/db", Err: fs.ErrPermission})
 	if got := errorMessage(task.Fetch, v1alpha2.SnapshotLocation{}, task.BadTask, err); !strings.Contains(got, dir+" has mode") {
 		t.Errorf("got %q", got)
+	}
+}
+
+// The agent has no way to dial, so the refusal comes before any member is asked.
+func TestATakenNameIsRefusedAtOnceWithTheFormThatWorks(t *testing.T) {
+	a := &Agent{Roots: Roots{Volume: t.TempDir()}, Now: time.Now, Progress: &Progress{}}
+	file := a.Roots.Volume + "/now.db"
+	if err := os.WriteFile(file, []byte("a backup"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	report := a.Run(t.Context(), task.Save, task.Task{
+		UID: "second", Snapshot: "now", Endpoints: []task.Endpoint{{}}, Location: v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{}},
+	})
+	if !report.Reason.Final() || !strings.Contains(report.Message, "generateName") || string(read(t, file)) != "a backup" {
+		t.Errorf("got %+v, and the file has %q", report, read(t, file))
 	}
 }

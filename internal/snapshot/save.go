@@ -48,8 +48,7 @@ func foreignError(t task.Task, place store.Place, stored *store.Stored) error {
 	if stored.Snapshot != t.Snapshot {
 		return err
 	}
-	return fmt.Errorf("%w (to use a manifest more than once, replace its name by \"generateName: %s-\" and run \"kubectl create\"): "+
-		"an earlier EtcdSnapshot of this name stored it at %s", err, t.Snapshot, stored.Modified.UTC().Format(time.RFC3339))
+	return fmt.Errorf("%w: an earlier EtcdSnapshot of this name stored it at %s", err, stored.Modified.UTC().Format(time.RFC3339))
 }
 
 // reuseOrSave uses the snapshot of an earlier attempt if it is intact, and otherwise stores a new one. noSource is the

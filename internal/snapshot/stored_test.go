@@ -118,7 +118,7 @@ func TestForeignObjectsAreLeftAlone(t *testing.T) {
 		other := what
 		other.UID = "uid-2"
 		message := w.fails(t, task.Save, other, task.ForeignObject)
-		if !strings.Contains(message, "nightly.db") || !strings.Contains(message, "generateName: nightly-") {
+		if !strings.Contains(message, "nightly.db") || !strings.Contains(message, "generateName") {
 			t.Errorf("the message lacks the place or the way out: %s", message)
 		}
 		w.fails(t, task.Delete, exactTask(other, "nightly.db"), task.ForeignObject)
