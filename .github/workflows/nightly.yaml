@@ -1,4 +1,4 @@
-# Runs "make test-full" each night, with one job for each suite. The image lacks micromamba, which the suite oldest-kube needs.
+# Runs "make test-full" each night, with one job for each suite.
 name: Nightly
 on:
   schedule:
@@ -14,7 +14,7 @@ jobs:
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - id: list
-        run: echo "names=$(sed -n 's/^\([a-z][a-z-]*\);.*/\1/p' hack/suites.txt | jq -Rsc 'split("\n") - ["", "oldest-kube"]')" >>"$GITHUB_OUTPUT"
+        run: echo "names=$(sed -n 's/^\([a-z][a-z-]*\);.*/\1/p' hack/suites.txt | jq -Rsc 'split("\n") - [""]')" >>"$GITHUB_OUTPUT"
   suite:
     needs: suites
     runs-on: ubuntu-24.04
@@ -31,6 +31,15 @@ jobs:
         with:
           fetch-depth: 0
       - run: git config --global --add safe.directory "$PWD"
+      - name: Download the oldest kube-apiserver, because the image has no micromamba
+        if: matrix.name == 'oldest-kube'
+        run: |
+          curl -fsSL --retry 3 --create-dirs -o "$FILE" "$URL"
+          echo "$(curl -fsSL --retry 3 "$URL.sha256")  $FILE" | sha256sum --check
+          chmod +x "$FILE"
+        env:
+          URL: https://dl.k8s.io/v1.30.3/bin/linux/amd64/kube-apiserver
+          FILE: bin/kubernetes-1.30/bin/kube-apiserver
       - run: hack/suites.sh all
         env:
           ONLY: ${{ matrix.name }}
