@@ -137,6 +137,7 @@ func AgentJob(s *v1alpha2.EtcdSnapshot, in AgentIntent) (*batchv1.Job, error) {
 		},
 	}
 	metav1.SetMetaDataLabel(&job.ObjectMeta, labelInstance, shortenName(s.Spec.ClusterRef.Name, validation.LabelValueMaxLength))
+	keepNode(&job.Spec.Template.ObjectMeta)
 	if in.Request != "" {
 		metav1.SetMetaDataAnnotation(&job.ObjectMeta, v1alpha2.AnnotationVerify, in.Request)
 	}
@@ -219,4 +220,12 @@ func VerificationVersion(s *v1alpha2.EtcdSnapshot, c *v1alpha2.EtcdCluster) stri
 		version = cmp.Or(version, WantedVersion(c))
 	}
 	return version
+}
+
+// keepNode keeps Karpenter from evicting a Pod to save a node, unless users have set the annotation. The next attempt would start from
+// the first byte. The cluster autoscaler already waits, because of the Pod's emptyDir.
+func keepNode(pod *metav1.ObjectMeta) {
+	if key := "karpenter.sh/do-not-disrupt"; !metav1.HasAnnotation(*pod, key) {
+		metav1.SetMetaDataAnnotation(pod, key, "true")
+	}
 }

@@ -93,3 +93,14 @@ func TestLongSnapshotNamesGiveDistinctJobNames(t *testing.T) {
 		}
 	}
 }
+
+func TestKarpenterWaitsForASnapshotUnlessUsersSayOtherwise(t *testing.T) {
+	const key = "karpenter.sh/do-not-disrupt"
+	for want, given := range map[string]map[string]string{"true": nil, "false": {key: "false"}} {
+		members := &v1alpha2.EtcdClusterSpec{AdditionalMetadata: &v1alpha2.AdditionalMetadata{Annotations: given}}
+		job := agentJob(t, storedInS3(), resource.AgentIntent{Kind: task.Save, Members: members})
+		if got := job.Spec.Template.Annotations[key]; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -25,6 +25,8 @@ spec:
   backoffLimit: 0
   template:
     metadata:
+      annotations:
+        karpenter.sh/do-not-disrupt: "true"
       labels:
         app.kubernetes.io/component: snapshot
         app.kubernetes.io/managed-by: etcd-operator

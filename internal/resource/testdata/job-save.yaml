@@ -29,6 +29,7 @@ spec:
     metadata:
       annotations:
         contact: storage@example.org
+        karpenter.sh/do-not-disrupt: "true"
       labels:
         app.kubernetes.io/component: snapshot
         app.kubernetes.io/managed-by: etcd-operator
