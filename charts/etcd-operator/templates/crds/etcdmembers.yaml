@@ -2437,6 +2437,10 @@ spec:
               memberID:
                 description: MemberID is etcd's member ID in hexadecimal.
                 type: string
+              nodeName:
+                description: NodeName is the node on which etcd has started in the
+                  member's last Pod. The next Pod prefers it.
+                type: string
               observedGeneration:
                 description: ObservedGeneration is the generation of the spec that
                   this status describes.
