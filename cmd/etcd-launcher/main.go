@@ -73,6 +73,8 @@ func runStart(args []string) error {
 	switch {
 	case err != nil:
 		return err
+	case o.rootLogin != "":
+		return createFirstData(context.Background(), o)
 	case o.successor.Release != "":
 		return startSuccessor(context.Background(), o)
 	}
@@ -88,7 +90,8 @@ func start(o options) error {
 	}
 	// After a restart of the container, the peers file may still have the addresses from before it. Follow ignores them until they change.
 	known := ""
-	if !o.launcher.IsFirstStart() {
+	followsInit := o.firstData.File != "" && o.launcher.Volume.NeverStarted()
+	if !o.launcher.IsFirstStart() && !followsInit {
 		known = launcher.ReadPeers(o.peers)
 	}
 	if err := o.launcher.Admit(); err != nil {
@@ -117,6 +120,8 @@ func install(to string, hosts launcher.Hosts) error {
 type options struct {
 	launcher    launcher.Launcher
 	snapshot    launcher.Snapshot
+	firstData   launcher.Snapshot
+	rootLogin   string // how root logs in, if the launcher creates firstData instead of starting
 	successor   launcher.Successor
 	check       string // the check that a successor runs instead of starting
 	awaitedHost string // DNS name to wait for
@@ -149,6 +154,9 @@ func parseArgs(args []string) (options, error) {
 	flags.StringVar(&o.snapshot.File, "restore", "", "snapshot to restore before the first start; empty restores nothing")
 	flags.Int64Var(&o.snapshot.Bump, "revision-bump", 0, "number to add to the revision of the snapshot")
 	flags.Int64Var(&o.snapshot.MinRevision, "min-revision", 0, "revision to raise the snapshot to if --revision-bump leaves it lower")
+	flags.StringVar(&o.firstData.File, "first-data", "", "file with the data that all initial members start with; empty starts without data")
+	flags.StringVar(&o.rootLogin, "enable-auth", "", "create --first-data with authentication on, and end: "+
+		"root logs in with a Password (the variable ROOT_PASSWORD) or only with a Certificate")
 	flags.StringVar(&o.successor.Release, "release", "", "file that has to get content before etcd starts; empty does not wait")
 	flags.StringVar(&o.check, "check", "", "with --release: check the settings or the data, and end")
 	flags.Int64Var(&o.successor.Expected, "expected-bytes", 0, "with --check: size of the database, if it is known")
@@ -170,13 +178,14 @@ func parseArgs(args []string) (options, error) {
 // startMember prepares a first start, if this is one, and then runs the command. With --peers, the command runs as a child, because the
 // launcher has to keep /etc/hosts up to date. Otherwise the command replaces the launcher's process.
 func startMember(o options) error {
-	if o.snapshot.File != "" {
-		if proceed, err := restoreData(o); !proceed {
-			return err
-		}
+	if proceed, err := restoreData(o, o.snapshot); !proceed {
+		return err
 	}
 	if o.awaitedHost != "" && o.launcher.Volume.NeverStarted() && !awaitNames(o) {
 		return nil // asked to stop before etcd has started
+	}
+	if proceed, err := restoreData(o, o.firstData); !proceed { // only now: a member with data does not wait for names
+		return err
 	}
 	if o.joining != "" && o.launcher.Volume.NeverStarted() {
 		if again, err := joinCluster(o.command, o.joining); !again {
@@ -216,11 +225,14 @@ func requireComplete(l launcher.Launcher, command []string) error {
 	return nil
 }
 
-// restoreData restores the snapshot for the first start, and reports whether to proceed.
-func restoreData(o options) (bool, error) {
+// restoreData restores a snapshot for the first start, if there is one, and reports whether to proceed.
+func restoreData(o options, from launcher.Snapshot) (bool, error) {
+	if from.File == "" {
+		return true, nil
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
-	err := o.launcher.Restore(ctx, o.snapshot, o.command)
+	err := o.launcher.Restore(ctx, from, o.command)
 	if ctx.Err() != nil { // asked to stop; the next start continues from here
 		return false, nil
 	}

@@ -25,24 +25,33 @@ func (s Snapshot) isMemberCopy() bool {
 // replayLog lets etcd apply the whole log of the copy, and returns the path of its database, which then has all data. etcd runs alone for
 // that: it forms a cluster of its own, and listens only locally.
 func (s Snapshot) replayLog(ctx context.Context, etcd string) (string, error) {
-	urls, err := freeURLs(2)
+	// No quota: the recovered cluster would inherit an alarm NOSPACE.
+	run, err := onLoopback(etcd, s.File, "--force-new-cluster", "--quota-backend-bytes=-1")
 	if err != nil {
 		return "", err
 	}
-	client, peer := urls[0], urls[1]
-	err = StartupCheck{
-		Command: []string{
-			etcd, "--data-dir=" + s.File, "--force-new-cluster", "--unsafe-no-fsync", "--name=copy", "--log-level=warn",
-			"--quota-backend-bytes=-1", // no quota: the recovered cluster would inherit an alarm NOSPACE
-			"--listen-client-urls=" + client, "--advertise-client-urls=" + client,
-			"--listen-peer-urls=" + peer, "--initial-advertise-peer-urls=" + peer, "--initial-cluster=copy=" + peer,
-		},
-		URL: client, Limit: replayTimeout, StopWithin: commitTimeout,
-	}.Run(ctx)
+	err = run.Run(ctx)
 	if refusal := (*Refusal)(nil); errors.As(err, &refusal) {
 		return "", refuseStart(RestoreFailed, "etcd cannot read the copied data: %s", refusal.Message)
 	}
 	return Volume{DataDir: s.File}.db(), err
+}
+
+// onLoopback returns a run of etcd that prepares a data directory, without peers and without clients from outside.
+func onLoopback(etcd, dataDir string, flags ...string) (StartupCheck, error) {
+	urls, err := freeURLs(2)
+	if err != nil {
+		return StartupCheck{}, err
+	}
+	client, peer := urls[0], urls[1]
+	return StartupCheck{
+		Command: append([]string{
+			etcd, "--data-dir=" + dataDir, "--unsafe-no-fsync", "--name=copy", "--log-level=warn",
+			"--listen-client-urls=" + client, "--advertise-client-urls=" + client,
+			"--listen-peer-urls=" + peer, "--initial-advertise-peer-urls=" + peer, "--initial-cluster=copy=" + peer,
+		}, flags...),
+		URL: client, Limit: replayTimeout, StopWithin: commitTimeout,
+	}, nil
 }
 
 // freeURLs returns different URLs on loopback that nothing listens on.

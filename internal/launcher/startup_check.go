@@ -2,6 +2,7 @@ package launcher
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -24,6 +25,8 @@ type StartupCheck struct {
 	Limit   time.Duration // longest time until etcd must serve
 	// StopWithin is how long etcd may take to stop afterwards, so that its data is complete. With 0, etcd is killed.
 	StopWithin time.Duration
+	// Use is called while etcd serves, unless it is nil. Run returns its error.
+	Use func(context.Context) error
 }
 
 const startupCheckInterval = 30 * time.Millisecond
@@ -53,8 +56,13 @@ func (r StartupCheck) Run(ctx context.Context) error {
 		return refuseStart(StartupCheckFailed, "etcd cannot be started: %v", err)
 	}
 	served := make(chan string, 1)
+	var failedUse error
 	go func() {
-		served <- r.awaitVersion(running)
+		version := r.awaitVersion(running)
+		if version != "" && r.Use != nil {
+			failedUse = r.Use(running)
+		}
+		served <- version
 		end()
 	}()
 	_ = etcd.Wait() // the result is in ProcessState
@@ -64,7 +72,7 @@ func (r StartupCheck) Run(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return fmt.Errorf("check whether etcd starts: %w", ctx.Err())
 	}
-	return r.judge(version, etcd.ProcessState, late, output)
+	return cmp.Or(r.judge(version, etcd.ProcessState, late, output), failedUse)
 }
 
 // judge returns the result of a run. version is what etcd has reported, or empty if etcd never served. late means that Limit has passed.

@@ -32,6 +32,7 @@ func BuildCluster(s *State, now time.Time) plan.Cluster {
 		Origin:           s.buildOrigin(),
 		TakeOver:         s.buildTakeOver(now),
 		TrustUnknown:     s.Cluster.Status.ClusterID == "" && len(s.Members) == 0 && !resource.CanSecure(s.Cluster),
+		RootUnprepared:   s.isRootUnprepared(),
 		LacksMutualTrust: s.lacksMutualTrust(),
 		Restore:          s.restoreSource,
 		Recovery:         s.buildRecovery(now),

@@ -104,6 +104,13 @@ func resumeUnrecorded(c Cluster) (Decision, bool) {
 	return resumeMembers(c)
 }
 
+func awaitRoot(c Cluster) (Decision, bool) {
+	if !c.RootUnprepared {
+		return noDecision()
+	}
+	return waitFor("AuthPending", "no member starts until it can start with authentication: "+c.AuthPending, pass.RepairDelay)
+}
+
 // awaitFormation creates the initial members, lets them start, and records the cluster ID once they have formed the cluster.
 func awaitFormation(c Cluster) (Decision, bool) {
 	if c.isFormed() {

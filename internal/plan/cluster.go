@@ -49,6 +49,7 @@ type Cluster struct {
 	DBSize                 int64               // size of the largest database, in bytes
 
 	TrustUnknown     bool // spec.tls asks for certificates, and the CAs that the first members have to trust are not known yet
+	RootUnprepared   bool // the first members have to start with authentication on, and root's credentials are not recorded yet
 	LacksMutualTrust bool // members do not accept each other's certificates until they restart
 
 	Rollout      Rollout

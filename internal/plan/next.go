@@ -77,6 +77,7 @@ var formingRules = []rule{
 		"volumes that the status does not record.",
 		createInitialMembers},
 	{"secure", "No member is created or changed until the CAs that it has to trust are known.", awaitTrustedCAs},
+	{"protect", "A new cluster with authentication gets no member until the operator has root's credentials.", awaitRoot},
 	{"form", "All initial members start at once. One that cannot start gets corrected settings. The cluster ID is recorded once.",
 		awaitFormation},
 }

@@ -186,6 +186,8 @@ func parseHealing(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven
 		c.Rollout.Failed = "b: Crashing: exit 1"
 	case "trust-unknown":
 		c.TrustUnknown = true
+	case "root-unprepared":
+		c.RootUnprepared, c.AuthPending = true, "waiting for the Secret with the password of root"
 	case "tls-problem":
 		c.TLSProblem = "client: the Secret web is missing"
 	case "auth":

@@ -18,6 +18,8 @@ type MemberIntent struct {
 	Ordinal int64
 	// InitialMember is true if the member forms the cluster, together with the other initial members.
 	InitialMember bool
+	// InitialAuth turns authentication on in the first data of an initial member.
+	InitialAuth v1alpha2.RootLogin
 	// InitialCluster is etcd's --initial-cluster. It is empty for a joining member that etcd does not list yet.
 	InitialCluster string
 	// Restore is the snapshot that the member starts from, nil if there is none.
@@ -43,6 +45,7 @@ func Member(c *v1alpha2.EtcdCluster, in MemberIntent) *v1alpha2.EtcdMember {
 		Spec: v1alpha2.EtcdMemberSpec{
 			ClusterName:     c.Name,
 			Bootstrap:       in.InitialMember,
+			InitialAuth:     in.InitialAuth,
 			InitialCluster:  in.InitialCluster,
 			ClusterToken:    clusterTokenOf(c),
 			Replicas:        new(int32(1)),

@@ -108,6 +108,7 @@ func Pod(m *v1alpha2.EtcdMember, in PodIntent) *corev1.Pod {
 		addSnapshotFetch(m, in, pod, fetchTask(m), func(fetch *corev1.PodSpec) { addStoreAccess(fetch, m.Spec.Restore.Source, true) })
 	}
 	mountTokenKey(m.Spec.SignedTokens, pod)
+	addFirstData(m, in, pod)
 	annotateStart(m, pod)
 	annotateLocalVolumes(m, pod)
 	annotateDefaultContainer(pod)
@@ -140,7 +141,7 @@ func StartsOn(pod *corev1.Pod, volume types.UID) bool {
 // startup check. Service meshes and policies add others.
 func IsOwnContainer(name string) bool {
 	return slices.Contains([]string{
-		EtcdContainer, installerContainer, FetchContainer, StartupCheckContainer, SettingsContainer, DataContainer,
+		EtcdContainer, installerContainer, FetchContainer, StartupCheckContainer, SettingsContainer, DataContainer, AuthContainer,
 	}, name)
 }
 

@@ -159,7 +159,7 @@ func addSnapshotFetch(m *v1alpha2.EtcdMember, in PodIntent, pod *corev1.Pod, t t
 	addAccess(fetchPod)
 	makeSecretsOptional(fetchPod)
 	fetch, etcd := &fetchPod.Containers[0], &pod.Spec.Containers[0]
-	if m.Spec.Restore.Access == v1alpha2.AccessRoot {
+	if m.Spec.Restore.Access == v1alpha2.AccessRoot || m.Spec.InitialAuth == v1alpha2.RootWithPassword {
 		fetch.Env = append(fetch.Env, secretKeyEnv(task.EnvEtcdPassword, OperatorRootName(m.Spec.ClusterName), rootPassword, true))
 	}
 	fetch.Env = slices.Concat(fetch.Env, in.Proxy, launcherEnv())
@@ -208,7 +208,7 @@ func fetchContainer(m *v1alpha2.EtcdMember, in PodIntent, t task.Task) corev1.Co
 func fetchTask(m *v1alpha2.EtcdMember) task.Task {
 	from := m.Spec.Restore
 	t := task.Task{
-		Snapshot: from.Snapshot, Location: from.Source, Upload: from.Upload, Exact: true,
+		Snapshot: from.Snapshot, Location: from.Source, Upload: from.Upload, Exact: true, InitialAuth: m.Spec.InitialAuth,
 		EtcdVersion: m.Spec.Version, File: fetchedPath(from), DataDir: dataDir(m), MemberData: from.MemberData, Access: from.Access,
 	}
 	if from.Artifact != nil {

@@ -116,6 +116,8 @@ func (a *Agent) sweep(t task.Task) error {
 func (a *Agent) setAccess(t task.Task, db string) error {
 	var err error
 	switch password := a.Getenv(task.EnvEtcdPassword); {
+	case t.InitialAuth != "":
+		return enableAuth(db, t.InitialAuth, password)
 	case t.Access == v1alpha2.AccessEveryone:
 		err = database.DisableAuth(db)
 	case t.Access == v1alpha2.AccessRoot && password == "":
@@ -133,7 +135,7 @@ func (a *Agent) setAccess(t task.Task, db string) error {
 
 // setSnapshotAccess is setAccess for a snapshot file. It removes the checksum at the end first, and appends a new one afterwards.
 func (a *Agent) setSnapshotAccess(t task.Task, file string) error {
-	if t.Access == "" {
+	if t.Access == "" && t.InitialAuth == "" {
 		return nil
 	}
 	info, err := os.Stat(file)

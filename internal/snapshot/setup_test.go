@@ -3,6 +3,7 @@ package snapshot
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -16,6 +17,7 @@ import (
 	"github.com/go-logr/logr/testr"
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 
@@ -118,8 +120,10 @@ func (m *member) awaitServing(t *testing.T) {
 	eventually(t, "reach etcd", func() error {
 		ctx, end := context.WithTimeout(t.Context(), time.Second)
 		defer end()
-		_, err := m.client.Get(ctx, "x")
-		return err
+		if _, err := m.client.Get(ctx, "x"); !errors.Is(err, rpctypes.ErrUserEmpty) {
+			return err
+		}
+		return nil
 	})
 }
 

@@ -127,6 +127,7 @@ var suites = map[string][]string{
 		"TestClusterWithItsOwnCAServesOnlyTrustedClients",
 		"TestFurtherCAIssuesUsersWithoutPasswords",
 		"TestHTTPClientLogsInWithACertificateWithoutACommonName",
+		"TestNewClusterNeverTakesAnAnonymousWrite",
 		"TestOneLoginOutlastsRestartsAndReplacements",
 		"TestRootOfASetupJobIsAcceptedAndCanGetAPassword",
 		"TestTLSAndAuthenticationChangeInOneEdit",

@@ -32,6 +32,8 @@ type member struct {
 	disk               string // has the data, and the marker file in which the launcher records whose data it is
 	started            bool
 	restore            string // copy of the data of another member, for the first start
+	firstData          string // file with authentication on, for the first start
+	metrics            string // address for metrics; empty if there is none
 	command            *exec.Cmd
 	ended              chan struct{}
 	joins              bool // it is no initial member
@@ -67,8 +69,8 @@ const revisionBump = 1_000_000_000
 // minRevision is the lowest revision of restored data.
 const minRevision = 6_000_000_000_000
 
-// start starts a member as its Pod would. The flags are always the same, except that the first start creates the cluster.
-func (c *cluster) start(m *member) {
+// commandOf returns the command of a member. The flags are always the same, except that the first start creates the cluster.
+func (c *cluster) commandOf(m *member) []string {
 	c.t.Helper()
 	state, grant := "existing", ""
 	if !m.started {
@@ -91,14 +93,24 @@ func (c *cluster) start(m *member) {
 		"--initial-cluster=" + strings.Join(all, ","), "--initial-cluster-token=guard", "--initial-cluster-state=" + state,
 		"--log-level=panic",
 	}
+	if m.metrics != "" {
+		argv = append(argv, "--listen-metrics-urls=http://"+m.metrics)
+	}
 	if c.launcher != "" {
 		argv = append([]string{
 			c.launcher, "start", "--token=guard", "--member=" + m.name, "--volume=disk-of-" + m.name, "--grant=" + grant,
 			"--data-dir=" + filepath.Join(m.disk, "data"), "--marker=" + filepath.Join(m.disk, "member.json"),
 			"--state-dir=" + c.t.TempDir(), "--restore=" + m.restore, fmt.Sprintf("--revision-bump=%d", revisionBump),
-			fmt.Sprintf("--min-revision=%d", minRevision), "--",
+			fmt.Sprintf("--min-revision=%d", minRevision), "--first-data=" + m.firstData, "--",
 		}, argv...)
 	}
+	return argv
+}
+
+// start starts a member as its Pod would.
+func (c *cluster) start(m *member) {
+	c.t.Helper()
+	argv := c.commandOf(m)
 	m.started, m.command, m.ended = true, exec.Command(argv[0], argv[1:]...), make(chan struct{})
 	if err := m.command.Start(); err != nil {
 		c.t.Fatalf("start %s: %v", m.name, err)

@@ -72,6 +72,8 @@ func TestInvalidClustersAreRefusedWithAdvice(t *testing.T) {
 		{"authentication without client tls",
 			`{version: 3.6.16, tls: {peer: {auto: {}}}, auth: {enabled: true, rootCredentialsSecretRef: {name: r}}}`,
 			"auth.enabled and auth.users need tls.client"},
+		{"passwords without tls name the way", `{version: 3.6.16, auth: {enabled: true, rootCredentialsSecretRef: {name: r}}}`,
+			"set tls.client to {auto: {clientAuthentication: None}, acceptPlaintext: true}"},
 		{"only authentication", `{version: 3.6.16, auth: {enabled: true}}`, "auth.enabled and auth.users need tls.client"},
 		{"users without client tls", `{version: 3.6.16, auth: {users: [{name: u, passwordSecretRef: {name: s}}]}}`,
 			"auth.enabled and auth.users need tls.client"},

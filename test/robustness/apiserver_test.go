@@ -110,7 +110,7 @@ func (h *harness) installPrograms() error {
 	}
 	for _, v := range versions {
 		from := filepath.Join(assetsDir(), "etcd-v"+v, "etcd")
-		if err := command("cp", from, etcdBinary(v)); err != nil {
+		if err := errors.Join(command("cp", from, etcdBinary(v)), command("cp", from+"utl", etcdBinary(v)+"utl")); err != nil {
 			return fmt.Errorf("%w: run \"make robustness\", which builds it", err)
 		}
 	}

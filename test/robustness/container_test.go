@@ -19,6 +19,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
 // The simulated kubelet restarts a container immediately, then after backOff, then after twice that, up to backOffMax. Once a container has
@@ -50,12 +53,13 @@ func (p *process) hasEnded() bool {
 
 // createFileSystem creates the root file system of the containers.
 func (r *podRunner) createFileSystem() error {
-	for _, dir := range []string{"/var/lib/etcd", "/launcher", "/run/etcd-launcher", "/usr/local/bin", "/dev", "/etc", "/tmp", "/proc"} {
+	for _, dir := range []string{"/var/lib/etcd", "/launcher", "/run/etcd-launcher", "/usr/local/bin", "/dev", "/etc", "/tmp", "/proc",
+		task.ScratchRoot} {
 		if err := os.MkdirAll(r.root+dir, 0o755); err != nil {
 			return err
 		}
 	}
-	for _, dir := range []string{"/launcher", "/run/etcd-launcher"} {
+	for _, dir := range []string{"/launcher", "/run/etcd-launcher", task.ScratchRoot} {
 		if err := os.Chown(r.root+dir, nobodyUser, nobodyUser); err != nil {
 			return err
 		}
@@ -64,6 +68,8 @@ func (r *podRunner) createFileSystem() error {
 	version := image[strings.LastIndex(image, ":v")+2:]
 	err := errors.Join(
 		os.Link(etcdBinary(version), r.root+"/usr/local/bin/etcd"),
+		os.Link(etcdBinary(version)+"utl", r.root+"/usr/local/bin/etcdutl"),
+		os.WriteFile(r.root+os.DevNull, nil, 0o644), // the input of the programs that the launcher runs
 		os.Link(launcherBinary, r.root+"/etcd-launcher"),
 		os.WriteFile(r.root+"/etc/resolv.conf", []byte("nameserver "+hostIP+"\noptions timeout:1 attempts:2\n"), 0o644),
 		os.Symlink("../run/etcd-launcher/hosts", r.root+"/etc/hosts"),
@@ -83,17 +89,44 @@ func (r *podRunner) command(argv, env []string) *exec.Cmd {
 	return cmd
 }
 
-// installLauncher runs the init container.
-func (r *podRunner) installLauncher() error {
-	c := r.currentPod().Spec.InitContainers[0]
-	cmd := r.command(append(c.Command, c.Args...), nil)
+// expand returns the command and the variables of a container.
+func (r *podRunner) expand(c *corev1.Container) (argv, env []string) {
+	var references []string
+	for _, e := range c.Env {
+		value := e.Value
+		if from := e.ValueFrom; from != nil && from.SecretKeyRef != nil {
+			var secret corev1.Secret // it is optional
+			_ = r.k.w.h.kube.Get(r.k.w.ctx, client.ObjectKey{Namespace: r.k.w.ns, Name: from.SecretKeyRef.Name}, &secret)
+			value = string(secret.Data[from.SecretKeyRef.Key])
+		} else if from != nil {
+			value = r.fieldValue(from.FieldRef)
+		}
+		env, references = append(env, e.Name+"="+value), append(references, "$("+e.Name+")", value)
+	}
+	argv = append(argv, c.Command...)
+	for _, a := range c.Args {
+		argv = append(argv, strings.NewReplacer(references...).Replace(a))
+	}
+	return argv, env
+}
+
+func (r *podRunner) runInitContainers() error {
+	for _, c := range r.currentPod().Spec.InitContainers {
+		if err := r.runToEnd(r.command(r.expand(&c))); err != nil {
+			return fmt.Errorf("run %s: %w", c.Name, err)
+		}
+	}
+	return nil
+}
+
+func (r *podRunner) runToEnd(cmd *exec.Cmd) error {
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out
 	if err := r.network.start(cmd); err != nil {
 		return err
 	}
 	if err := cmd.Wait(); err != nil {
-		return fmt.Errorf("install the launcher: %w: %s", err, &out)
+		return fmt.Errorf("%w: %s", err, &out)
 	}
 	return nil
 }
@@ -141,19 +174,7 @@ func (r *podRunner) runContainer(ctx context.Context) {
 // startContainer starts the process that the Pod describes.
 func (r *podRunner) startContainer() (*process, error) {
 	pod := r.currentPod()
-	c := pod.Spec.Containers[0]
-	var env, references []string
-	for _, e := range c.Env {
-		value := e.Value
-		if e.ValueFrom != nil {
-			value = r.fieldValue(e.ValueFrom.FieldRef)
-		}
-		env, references = append(env, e.Name+"="+value), append(references, "$("+e.Name+")", value)
-	}
-	argv := append([]string{}, c.Command...)
-	for _, a := range c.Args {
-		argv = append(argv, strings.NewReplacer(references...).Replace(a))
-	}
+	argv, env := r.expand(&pod.Spec.Containers[0])
 	last := r.root + "/dev/termination-log"
 	if err := errors.Join(os.WriteFile(last, nil, 0o666), os.Chmod(last, 0o666)); err != nil {
 		return nil, err

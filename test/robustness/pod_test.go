@@ -199,7 +199,7 @@ func (r *podRunner) bind(ctx context.Context, pod *corev1.Pod, name string) {
 	}
 }
 
-// prepare creates the volumes, the network and the file system, and installs the launcher.
+// prepare creates the volumes, the network and the file system, and runs the init containers.
 func (r *podRunner) prepare(ctx context.Context) error {
 	for {
 		err := errors.Join(r.attachVolume(ctx), r.projectVolumes(ctx))
@@ -227,7 +227,7 @@ func (r *podRunner) prepare(ctx context.Context) error {
 	r.mu.Lock()
 	r.network = net
 	r.mu.Unlock()
-	return r.installLauncher()
+	return r.runInitContainers()
 }
 
 // attachVolume sets the directory of the data volume.

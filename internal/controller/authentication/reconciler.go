@@ -82,7 +82,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 // isIdle reports whether there is nothing to do: the operator is switched off for the cluster, no member runs, or nothing is
 // declared and nothing is left of an earlier spec.
 func isIdle(c *v1alpha2.EtcdCluster) bool {
-	unformed := c.Status.ClusterID == "" && !resource.StartsWithData(c)
+	unformed := c.Status.ClusterID == "" && !resource.StartsWithData(c) && !mayStartWithAuth(c)
 	return unformed || isStopped(c) || isUndeclared(c) && equality.Semantic.DeepEqual(c.Status.Auth, recordWithoutSpec(c))
 }
 
@@ -116,8 +116,8 @@ func (r *Reconciler) reconcileLive(ctx context.Context, key types.NamespacedName
 	if isIdle(observed.Cluster) {
 		return pass.CacheDelay, nil
 	}
-	// Before a cluster has formed, the operator has to log in only if authentication came with a snapshot.
-	if observed.Cluster.Status.ClusterID == "" && !seen.IsAccessDenied() {
+	logsIn, prepares := chooseWork(observed, seen.IsAccessDenied())
+	if !logsIn && !prepares {
 		return pass.RepairDelay, nil
 	}
 	if isUndeclared(observed.Cluster) && observed.Cluster.Status.Auth == nil { // restored from a snapshot: only record Adopted
@@ -127,11 +127,18 @@ func (r *Reconciler) reconcileLive(ctx context.Context, key types.NamespacedName
 	if err != nil {
 		return 0, err
 	}
+	return r.advance(ctx, s, observed, prepares)
+}
+
+// advance makes sure that the operator has its Secret, and then takes the next step.
+func (r *Reconciler) advance(ctx context.Context, s *authState, observed *observe.State, prepares bool) (time.Duration, error) {
 	switch owned, foreign := s.ownsSecret(); {
 	case foreign:
 		return r.finishPass(ctx, s, waitForName(s.secret.Name), false)
 	case !owned || len(s.root.Digest) == 0:
 		return r.ensureSecret(ctx, s)
+	case prepares:
+		return r.prepareFirstStart(ctx, s, observed)
 	}
 	client, err := r.openEtcd(ctx, s, r.Observer.VoterTargets(observed))
 	if err != nil {

@@ -29,7 +29,7 @@ func (r *Reconciler) createInitialMember(ctx context.Context, s *observe.State, 
 	if resource.IsFormingAgain(s.Cluster) {
 		return r.createSuccessorMember(ctx, s)
 	}
-	intent := resource.MemberIntent{InitialMember: true, Restore: s.Restore}
+	intent := resource.MemberIntent{InitialMember: true, Restore: s.Restore, InitialAuth: s.InitialAuth()}
 	if resource.StartsWithData(s.Cluster) && intent.Restore == nil {
 		return fmt.Errorf("create initial member %s: %w", name, errNoSnapshot)
 	}

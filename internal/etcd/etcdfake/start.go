@@ -21,6 +21,9 @@ type Args struct {
 	Version        string // of the binary, such as 3.6.16
 	TokenKey       string // the key of --auth-token=jwt; empty for plain tokens
 
+	// RootPassword turns authentication on in the first data of an initial member, as the launcher does with --first-data.
+	RootPassword string
+
 	CheckAtStart      bool // InitialCorruptCheck: compare hashes with the peers before serving
 	CheckAtCompaction bool // CompactHashCheck: the leader compares hashes after a compaction
 }
@@ -133,6 +136,15 @@ func (w *World) formCluster(data *volume, a Args, initial []etcd.Member) error {
 	key := fmt.Sprint(initial)
 	if w.firstLogs[key] == nil {
 		w.firstLogs[key] = initialLog(initial)
+		if a.RootPassword != "" {
+			w.firstLogs[key].state.auth = authority{
+				on: true, roles: map[string][]etcd.Permission{etcd.Root: nil},
+				users: map[string]user{etcd.Root: {password: a.RootPassword, roles: []string{etcd.Root}}},
+			}
+		}
+	}
+	if w.firstLogs[key].state.auth.on != (a.RootPassword != "") {
+		panic("initial members start with different data: the real etcd would not notice, and they would never agree")
 	}
 	*data = volume{formatted: true, clusterID: ClusterID(ids...), memberID: self, term: 1, log: w.firstLogs[key]}
 	return nil

@@ -72,6 +72,14 @@ func SetRoot(path, password string) error {
 // directory of a member, whose log may have writes that the database lacks. Writes from a time without authentication
 // name no user, so etcd would reject them if authentication were enabled now.
 func ReplaceRoot(path, password string) error {
+	if enabled, err := IsAuthEnabled(path); !enabled {
+		return err
+	}
+	return SetRoot(path, password)
+}
+
+// IsAuthEnabled reports whether authentication is enabled in a database.
+func IsAuthEnabled(path string) (bool, error) {
 	enabled := false
 	err := update(path, func(tx *bbolt.Tx) error {
 		auth := tx.Bucket(bucketAuth)
@@ -79,12 +87,9 @@ func ReplaceRoot(path, password string) error {
 		return nil
 	})
 	if err != nil {
-		return fmt.Errorf("read whether authentication is enabled: %w", err)
+		return false, fmt.Errorf("read whether authentication is enabled: %w", err)
 	}
-	if !enabled {
-		return nil
-	}
-	return SetRoot(path, password)
+	return enabled, nil
 }
 
 // DeleteUsers deletes those of the users that a database has.

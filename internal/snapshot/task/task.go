@@ -46,6 +46,8 @@ type Task struct {
 	MemberData bool `json:"memberData,omitempty"`
 	// Access says how Fetch changes authentication in the data. For AccessRoot, the password is in EnvEtcdPassword.
 	Access v1alpha2.RestoredAccess `json:"access,omitempty"`
+	// InitialAuth makes Fetch turn authentication on in a snapshot that has it off. A password for root is in EnvEtcdPassword.
+	InitialAuth v1alpha2.RootLogin `json:"initialAuth,omitempty"`
 	// RemovedUsers are deleted from a snapshot with AccessRoot. They stay in MemberData: etcd would refuse their writes in its log.
 	RemovedUsers []string `json:"removedUsers,omitempty"`
 	// Upload is the name of the file that a user uploads for Fetch. Then Location is empty.

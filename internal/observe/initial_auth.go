@@ -1,0 +1,25 @@
+package observe
+
+import (
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// InitialAuth returns how root logs in from the first start of a new cluster on. It is empty if the cluster starts without
+// authentication, or is not new. The first member decides for all: members that start with different data would never agree.
+func (s *State) InitialAuth() v1alpha2.RootLogin {
+	switch {
+	case !resource.IsFormingFirst(s.Cluster):
+		return ""
+	case len(s.Members) > 0:
+		return s.Members[0].Object.Spec.InitialAuth
+	}
+	return resource.RootLoginOf(s.Cluster)
+}
+
+// isRootUnprepared reports whether the first member needs authentication, and the operator has not recorded its access yet.
+func (s *State) isRootUnprepared() bool {
+	login, record := s.InitialAuth(), s.Cluster.Status.Auth
+	return login != "" && len(s.Members) == 0 &&
+		(record == nil || !record.KeptOn || login == v1alpha2.RootWithPassword && s.rootVersion == "")
+}

@@ -1,0 +1,28 @@
+package auth
+
+import "github.com/cozystack/etcd-operator/internal/plan/pass"
+
+// FirstStart says what the initial members of a new cluster have in their first data.
+type FirstStart struct {
+	Enabled  bool // authentication is on
+	Password bool // root has the password that the operator has recorded
+}
+
+// Prepare returns the next step before a new cluster has formed. It changes only the record, from which members take root's password.
+// A recorded password stays even if its Secret changes, so that all members get the same.
+func Prepare(a State, first FirstStart) Decision {
+	var d Decision
+	switch known := a.Record.Users[rootName] != ""; {
+	case !first.Enabled && a.Record.Enabled:
+		d, _ = takeAuthStep(RecordAuth{false}, "DisablingAuth", "recording that the cluster starts without authentication")
+	case first.Password && !known && a.Want.Root == "":
+		d, _ = authWait(pass.Waiting, "CredentialsMissing", "waiting for the Secret with the password of root")
+	case first.Password && !known:
+		d, _ = takeAuthStep(RecordPassword{rootName, a.Want.Root}, "PreparingRoot", "recording the password that root starts with")
+	case first.Enabled && !a.Record.Enabled:
+		d, _ = takeAuthStep(RecordAuth{true}, "EnablingAuth", "recording that the cluster starts with authentication")
+	default:
+		d, _ = authWait(pass.Waiting, "AwaitingWholeCluster", "users and roles are created once the cluster has formed")
+	}
+	return d
+}

@@ -1,0 +1,28 @@
+package snapshot
+
+import (
+	"crypto/rand"
+	"fmt"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/snapshot/database"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// enableAuth turns authentication on in the database of a new cluster. If it is on already, root keeps its password.
+func enableAuth(db string, login v1alpha2.RootLogin, password string) error {
+	if login == v1alpha2.RootWithCertificate {
+		password = rand.Text() // nobody knows it, but unlike none it can be changed later
+	}
+	if password == "" {
+		return withReason(task.BadTask, fmt.Errorf("%w: the password of root is missing", errTask))
+	}
+	enabled, err := database.IsAuthEnabled(db)
+	if err == nil && !enabled {
+		err = database.SetRoot(db, password)
+	}
+	if err != nil {
+		return scratchError(err)
+	}
+	return nil
+}
