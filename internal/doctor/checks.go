@@ -51,6 +51,8 @@ var Checks = []Check{
 	{"Restarts", Warning, "See why the container ended: `kubectl describe pod`", manyRestarts},
 	{"FaultyVersion", Warning, "Update to the newest patch: `kubectl etcd upgrade CLUSTER --to VERSION`", faultyVersion},
 	{"NetworkPolicyNotReady", Warning, "See the condition `NetworkPolicyReady`.", networkPolicyNotReady},
+	{"ProtectionPending", Warning, "See what the conditions `TLSReady` and `AuthReady` wait for: `kubectl etcd explain CLUSTER`",
+		protectionPending},
 	{"PlainClients", Warning, "Set `tls.client` without `acceptPlaintext`. Anyone on the network can read and change the data.", plainClients},
 	{"PlainPeers", Warning, "Set `tls.peer`. Anyone on the network can read and change the data.", plainPeers},
 	{"NoAuthentication", Warning, "Require client certificates, or turn on `auth`.", noAuthentication},

@@ -2,8 +2,10 @@ package doctor
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
@@ -115,9 +117,59 @@ func plainPeers(s *Subject) string {
 }
 
 func noAuthentication(s *Subject) string {
+	if s.Cluster.Status.AuthEnabled || resource.RootLoginOf(s.Cluster) != "" && !s.isAuthPending() {
+		return ""
+	}
 	_, mutual := resource.WantsTLS(s.Cluster, resource.ClientPlane)
-	if mutual || s.Cluster.Spec.Auth != nil && s.Cluster.Spec.Auth.Enabled {
+	if mutual && !s.Cluster.Spec.TLS.Client.AcceptPlaintext &&
+		s.membersWhosePod(resource.AcceptsPlainClients)+s.membersWhosePod(resource.AsksForNoClientCertificate) == "" {
 		return ""
 	}
 	return "clients need neither a certificate nor a password"
+}
+
+// isAuthPending reports whether etcd had authentication off when the operator last asked, although the spec enables it.
+func (s *Subject) isAuthPending() bool {
+	return resource.RootLoginOf(s.Cluster) != "" && s.Cluster.Status.ClusterID != "" && !s.Cluster.Status.AuthEnabled
+}
+
+// protectionPending compares the protections of the spec with the flags that etcd runs with, and with the state of its authentication.
+func protectionPending(s *Subject) string {
+	var open []string
+	if s.isAuthPending() {
+		open = append(open, "authentication is off")
+	}
+	clients, mutual := resource.WantsTLS(s.Cluster, resource.ClientPlane)
+	peers, _ := resource.WantsTLS(s.Cluster, resource.PeerPlane)
+	for _, p := range []struct {
+		wanted bool
+		lacks  func(*corev1.Pod) bool
+		text   string
+	}{
+		{clients && !s.Cluster.Spec.TLS.Client.AcceptPlaintext, resource.AcceptsPlainClients, "clients need no TLS at "},
+		{mutual, resource.AsksForNoClientCertificate, "clients need no certificate at "},
+		{peers, resource.AcceptsAnyPeer, "peers need no certificate at "},
+	} {
+		if names := s.membersWhosePod(p.lacks); p.wanted && names != "" {
+			open = append(open, p.text+names)
+		}
+	}
+	if len(open) == 0 {
+		return ""
+	}
+	return "contrary to the spec, " + strings.Join(open, "; ")
+}
+
+// membersWhosePod names the members whose Pods meet a condition.
+func (s *Subject) membersWhosePod(is func(*corev1.Pod) bool) string {
+	if s.State == nil {
+		return ""
+	}
+	var names []string
+	for _, m := range s.State.Members {
+		if m.Pod != nil && is(m.Pod) {
+			names = append(names, m.Object.Name)
+		}
+	}
+	return strings.Join(names, ", ")
 }

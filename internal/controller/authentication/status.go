@@ -22,6 +22,9 @@ func (r *Reconciler) finishPass(ctx context.Context, s *authState, d auth.Decisi
 	if d.Reason == v1alpha2.ReasonCredentialsMissing || d.Reason == v1alpha2.ReasonAuthRequired || d.Reason == v1alpha2.ReasonRootRefused {
 		d.Message = strings.Join(append([]string{d.Message}, s.problems...), "; ")
 	}
+	if s.auth.Want.Enabled && s.observedEtcd() && !s.auth.Observed.Enabled && !acted {
+		d.Message = "authentication is off, so every client that can connect has full access: " + d.Message
+	}
 	if d.Status == pass.Ready {
 		d.Message = strings.Join(append([]string{d.Message}, s.remarks...), "; ")
 	}
