@@ -90,7 +90,7 @@ const (
 
 // URI returns a place as text: s3://<bucket>/<key> or pvc://<claim>/<path>.
 func URI(at v1alpha2.SnapshotLocation) string {
-	switch {
+	switch at = tidy(at); {
 	case at.S3 != nil:
 		return fmt.Sprintf(s3Scheme+"%s/%s", at.S3.Bucket, at.S3.Key)
 	case at.PVC != nil:

@@ -46,6 +46,12 @@ func TestTheExactPlaceIsTheNameBelowThePrefix(t *testing.T) {
 	}
 }
 
+func TestAURIHasItsSchemeOnce(t *testing.T) {
+	if got := task.URI(v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{Bucket: "s3://b", Key: "a"}}); got != "s3://b/a" {
+		t.Errorf("got %s, want s3://b/a", got)
+	}
+}
+
 func TestARestoreMayNameTheURIOfASnapshot(t *testing.T) {
 	for want, at := range map[string]v1alpha2.SnapshotLocation{
 		"s3://b/a/now.db":  {S3: &v1alpha2.S3Location{Bucket: "b", Key: "s3://b/a/now.db\n"}},
