@@ -48,7 +48,14 @@ func backupOld(s *Subject) string {
 	return ""
 }
 
+// backupNotVerified leaves out clusters whose schedule verifies in time, because it takes other snapshots between two verifications.
 func backupNotVerified(s *Subject) string {
+	for i := range s.Schedules {
+		verify, at := s.Schedules[i].Spec.Verify, s.Schedules[i].Status.LastVerifiedTime
+		if verify != nil && at != nil && s.Now.Sub(at.Time)/2 < verify.Period.Duration {
+			return ""
+		}
+	}
 	if last := s.Cluster.Status.LastSnapshot; last != nil && !last.Verified {
 		return fmt.Sprintf("the last snapshot, %s, has not been verified by a test restore", last.Name)
 	}

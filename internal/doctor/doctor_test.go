@@ -146,6 +146,7 @@ var risks = map[string]func(*Subject){
 	},
 	"Fragmented":        func(s *Subject) { s.Planned.Members[0].DBInUse = 50 << 20 },
 	"NoMemoryRequest":   func(s *Subject) { s.Cluster.Spec.Resources = corev1.ResourceRequirements{} },
+	"NoCompaction":      func(s *Subject) { s.measure(func(m *etcd.Measurements) { m.History = 5000 }) },
 	"SlowDisk":          func(s *Subject) { s.measure(func(m *etcd.Measurements) { m.LogSync = 16 * time.Millisecond }) },
 	"SlowDatabase":      func(s *Subject) { s.measure(func(m *etcd.Measurements) { m.Commit = 64 * time.Millisecond }) },
 	"SlowNetwork":       func(s *Subject) { s.measure(func(m *etcd.Measurements) { m.RoundTrip = 100 * time.Millisecond }) },

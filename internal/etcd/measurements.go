@@ -19,6 +19,9 @@ const (
 	roundTripMetric     = "etcd_network_peer_round_trip_time_seconds"
 	leaderChangesMetric = "etcd_server_leader_changes_seen_total"
 	startTimeMetric     = "process_start_time_seconds"
+	revisionMetric      = "etcd_debugging_mvcc_current_revision"
+	compactedMetric     = "etcd_debugging_mvcc_compact_revision"
+	compactedAtMetric   = "etcd_debugging_mvcc_db_compaction_last"
 )
 
 // minSamples is how many operations a percentile needs. The first ones after a start are slow, and not typical.
@@ -33,6 +36,8 @@ type Measurements struct {
 	LeaderChanges int
 	Started       time.Time
 	Clock         time.Time // time of the member's machine, in whole seconds
+	History       int64     // revisions since the last compaction
+	Compacted     time.Time // of the last compaction; before Started if this process has made none
 }
 
 // Measure reads the measurements of a member.
@@ -72,13 +77,16 @@ func (m *Metrics) read(ctx context.Context, metricsURL string, parse func(*http.
 }
 
 func parseMeasurements(body io.Reader) (Measurements, error) {
-	families, err := parseFamilies(body, logSyncMetric, commitMetric, roundTripMetric, leaderChangesMetric, startTimeMetric)
+	families, err := parseFamilies(body, logSyncMetric, commitMetric, roundTripMetric, leaderChangesMetric, startTimeMetric,
+		revisionMetric, compactedMetric, compactedAtMetric)
 	if err != nil {
 		return Measurements{}, err
 	}
 	measured := Measurements{
 		LogSync: slowest(families[logSyncMetric]), Commit: slowest(families[commitMetric]), RoundTrip: slowest(families[roundTripMetric]),
 		LeaderChanges: int(sum(families[leaderChangesMetric])), Started: time.Unix(int64(sum(families[startTimeMetric])), 0),
+		History:   int64(sum(families[revisionMetric]) - max(sum(families[compactedMetric]), 0)), // etcd reports -1 for never
+		Compacted: time.Unix(int64(sum(families[compactedAtMetric])), 0),
 	}
 	return measured, nil
 }

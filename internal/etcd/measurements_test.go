@@ -15,6 +15,12 @@ etcd_server_has_leader 1
 etcd_server_leader_changes_seen_total 3
 # TYPE process_start_time_seconds gauge
 process_start_time_seconds 1.7e+09
+# TYPE etcd_debugging_mvcc_current_revision gauge
+etcd_debugging_mvcc_current_revision 900
+# TYPE etcd_debugging_mvcc_compact_revision gauge
+etcd_debugging_mvcc_compact_revision 200
+# TYPE etcd_debugging_mvcc_db_compaction_last gauge
+etcd_debugging_mvcc_db_compaction_last 1.8e+09
 # TYPE etcd_disk_wal_fsync_duration_seconds histogram
 etcd_disk_wal_fsync_duration_seconds_bucket{le="0.008"} 900
 etcd_disk_wal_fsync_duration_seconds_bucket{le="0.016"} 980
@@ -31,7 +37,10 @@ etcd_network_peer_round_trip_time_seconds_count{To="a"} 0
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := Measurements{LogSync: 16 * time.Millisecond, LeaderChanges: 3, Started: time.Unix(1_700_000_000, 0)}
+	want := Measurements{
+		LogSync: 16 * time.Millisecond, LeaderChanges: 3, Started: time.Unix(1_700_000_000, 0),
+		History: 700, Compacted: time.Unix(1_800_000_000, 0),
+	}
 	if got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
