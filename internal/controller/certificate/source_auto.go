@@ -152,6 +152,7 @@ func (a *authorities) maintainSecret(p *plane) *step {
 		delete(secret.Data, formerKey)
 		description = "remove the previous CA from Secret " + secret.Name
 	}
+	a.publishSigner(p, secret.Data)
 	if equalData(secret.Data, a.secret.Data) {
 		return nil
 	}

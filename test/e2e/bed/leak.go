@@ -35,7 +35,7 @@ import (
 const minSecretLength = 8
 
 // publicKeys are the keys of Secrets whose values are not confidential.
-var publicKeys = []string{corev1.TLSCertKey, "ca.crt", "previous.crt", corev1.BasicAuthUsernameKey}
+var publicKeys = []string{corev1.TLSCertKey, "ca.crt", "previous.crt", "signer.crt", corev1.BasicAuthUsernameKey}
 
 // SecretValues collects the passwords and keys in Secrets, so that tests can detect if they leak into logs, metrics or other objects.
 type SecretValues struct {

@@ -1,0 +1,34 @@
+package certificate
+
+import (
+	"crypto/x509"
+	"slices"
+
+	"github.com/cozystack/etcd-operator/internal/pki"
+)
+
+// Keys in the Secret of the client CA, for programs that sign client certificates themselves. Kamaji signs with the first certificate of
+// one file, and trusts all in it. tls.crt cannot be that file: it has a new CA before members accept it, and lacks the one that they show.
+const (
+	signerChain = "signer.crt"
+	signerKey   = "signer.key"
+)
+
+// publishSigner writes the CA of the operator's own certificate into the data of the Secret, followed by the other trusted CAs. That CA
+// changes when all members accept the next one, and stays trusted for the grace period. If its key was deleted, there is no signer.
+func (a *authorities) publishSigner(p *plane, data map[string][]byte) {
+	operator := p.certificates[p.operatorSecret()]
+	delete(data, signerChain)
+	delete(data, signerKey)
+	if !operator.usable {
+		return // these are peers, clients need no certificates, or the operator gets its certificate first
+	}
+	for key, ca := range map[string]*pki.Authority{pki.PrivateKeyEntry: &a.current, formerKey: a.former} {
+		if ca == nil || operator.material.Leaf().CheckSignatureFrom(ca.Certificate()) != nil {
+			continue
+		}
+		others := slices.DeleteFunc(p.clientBundle().Certificates(), ca.Certificate().Equal)
+		data[signerChain] = pki.ChainPEM(append([]*x509.Certificate{ca.Certificate()}, others...))
+		data[signerKey] = data[key]
+	}
+}
