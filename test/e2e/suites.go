@@ -179,6 +179,13 @@ var suites = map[string][]string{
 		"TestDefaultClusterIsCreatedHealedAndRolled",
 		"TestDefaultClusterIsRestoredInPlace",
 	},
+	"applications": {
+		"TestDoctorFindsNothingInTheProductionExample",
+		"TestHTTPCallsOfAPISIXWorkWithItsExample",
+		"TestMinimalExampleServes",
+		"TestPatroniKeepsItsPrimary",
+		"TestTenantsOfKamajiKeepServingAndStayApart",
+	},
 	"matrix": {
 		"TestAuthenticationWorksInEveryMinorVersion",
 		"TestEveryCombinationOfTLSSources",

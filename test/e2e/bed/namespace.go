@@ -75,9 +75,13 @@ func (b *Bed) Settle(ctx context.Context) error {
 	return nil
 }
 
+func (b *Bed) logFolder(t testing.TB, namespace string) string {
+	return filepath.Join(b.home, "logs", "e2e", strings.ReplaceAll(t.Name(), "/", "_"), namespace)
+}
+
 // record writes objects, events and logs to .testbed/logs/e2e/<test>/ to explain a failure.
 func (b *Bed) record(t testing.TB, namespace string) {
-	dir := filepath.Join(b.home, "logs", "e2e", strings.ReplaceAll(t.Name(), "/", "_"), namespace)
+	dir := b.logFolder(t, namespace)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		t.Logf("cannot record objects and logs: %v", err)
 		return

@@ -1,0 +1,55 @@
+# A cluster for one application, with snapshots in S3. Enter your store below, and first create its Secret:
+#   kubectl create secret generic s3 --from-literal=AWS_ACCESS_KEY_ID=... --from-literal=AWS_SECRET_ACCESS_KEY=...
+apiVersion: etcd-operator.cozystack.io/v1alpha2
+kind: EtcdCluster
+metadata: {name: demo}
+spec:
+  replicas: 3
+  version: 3.7.4
+  deletionProtection: true
+  storage:
+    size: 8Gi
+    # storageClassName: fast        # use SSDs: each write waits for the disks of a majority
+    persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain}
+  resources:
+    requests: {cpu: 500m, memory: 1Gi}
+  options:
+    autoCompactionRetention: 30m    # how long etcd keeps old values
+  tls: {client: {auto: {}}, peer: {auto: {}}}
+  auth:
+    enabled: true                   # root and app log in with certificates
+    signedTokens: {}                # for users with passwords: their logins survive restarts of members
+    users:
+    - {name: app, roles: [app]}
+    roles:
+    - name: app
+      permissions:
+      - {prefix: /app/, access: ReadWrite}
+  # networkPolicy: {}               # admits only this namespace; needs the chart value networkPolicy.forClusters
+---
+# The operator writes a client certificate into this Secret, and renews it.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: demo-client-app
+  labels:
+    etcd-operator.cozystack.io/client-certificate-of: demo
+  annotations:
+    etcd-operator.cozystack.io/common-name: app
+---
+apiVersion: etcd-operator.cozystack.io/v1alpha2
+kind: EtcdSnapshotSchedule
+metadata: {name: demo}
+spec:
+  clusterRef: {name: demo}
+  schedule: "@every 1h"
+  destination:
+    s3:
+      endpoint: https://s3.example.com
+      region: us-east-1
+      bucket: etcd-snapshots
+      key: prod/demo
+      forcePathStyle: true
+      credentialsSecretRef: {name: s3}
+  retention: {keepLast: 48}
+  verify: {period: 24h}
