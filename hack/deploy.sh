@@ -43,7 +43,8 @@ if [ -z "${KUBECONFIG:-}" ] || [ "$config" -ef "$testbed_config" ]; then
 	# needed to start new Pods for a new image.
 	settings+=(--set etcdImageRepository=localhost/etcd
 		--set-string "podAnnotations.image-digest=$(sha256sum <bin/etcd-operator.tar | cut -c1-16)")
-	[ -n "${RELEASE:-}" ] || settings+=(--set networkPolicy.forClusters=true) # for end-to-end tests; earlier charts lack the value
+	# End-to-end tests need these values, which the charts of earlier releases lack.
+	[ -n "${RELEASE:-}" ] || settings+=(--set networkPolicy.forClusters=true --set allowCustomization=true)
 elif [ -z "$image" ]; then
 	echo "deploy: set IMG to an image of the operator that the nodes of this cluster can pull, or run \"make install\"" >&2
 	exit 1

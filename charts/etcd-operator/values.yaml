@@ -26,6 +26,9 @@ imagePullSecrets: []
 # Repository of the etcd images, without a tag: it is "v" and spec.version. Default: the one that is built into the operator.
 etcdImageRepository: ""
 
+# Lets clusters set imageRepository, imageTagSuffix, extraArgs and env. Everyone who may edit an EtcdCluster can then run any image.
+allowCustomization: false
+
 # Leaves the user and group IDs of the operator and of the Pods that it creates to the platform: true, false, or auto, which means on
 # OpenShift.
 platformUserIDs: auto

@@ -179,7 +179,7 @@ func (w *errorFinder) considerLine(line string) {
 	case line == "":
 		return
 	case strings.HasPrefix(line, "flag provided but not defined"), strings.HasPrefix(line, "invalid value "),
-		strings.HasPrefix(line, "panic: "):
+		strings.HasPrefix(line, "invalid boolean value "), strings.HasPrefix(line, "panic: "):
 		w.lastError = line
 	case json.Unmarshal([]byte(line), &entry) == nil:
 		line = entry.Msg

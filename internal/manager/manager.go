@@ -162,6 +162,8 @@ func newObserver(mgr ctrl.Manager, o Options, members *podDialer, now clock.Cloc
 		Peers:     etcd.NewMetrics(members.connect),
 		ClientURL: observe.ClientURL,
 		Now:       now.Now,
+
+		AllowCustomization: o.AllowCustomization,
 	}
 	if canWatchNodes(o) {
 		observer.Global = mgr.GetClient()
@@ -183,17 +185,18 @@ func addControllers(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		Client: mgr.GetClient(), Observer: observer, Recorder: recorder, Meter: meter, Now: now.Now, Period: o.ConsistencyInterval,
 	}
 	members := &member.Reconciler{
-		Client:          mgr.GetClient(),
-		Live:            mgr.GetAPIReader(),
-		ObserveCluster:  observer.ObserveCluster,
-		Recorder:        recorder,
-		Now:             now.Now,
-		OperatorImage:   o.OperatorImage,
-		EtcdRepository:  o.EtcdImageRepository,
-		PlatformUserIDs: o.usesPlatformIDs(),
-		Proxy:           o.Proxy,
-		WatchNodes:      canWatchNodes(o),
-		FetchProgress:   snapshot.ReadAgentProgress,
+		Client:             mgr.GetClient(),
+		Live:               mgr.GetAPIReader(),
+		ObserveCluster:     observer.ObserveCluster,
+		Recorder:           recorder,
+		Now:                now.Now,
+		OperatorImage:      o.OperatorImage,
+		EtcdRepository:     o.EtcdImageRepository,
+		PlatformUserIDs:    o.usesPlatformIDs(),
+		Proxy:              o.Proxy,
+		WatchNodes:         canWatchNodes(o),
+		AllowCustomization: o.AllowCustomization,
+		FetchProgress:      snapshot.ReadAgentProgress,
 	}
 	secretNames, err := addSecretNameCache(mgr, o.WatchNamespaces)
 	certificates := &certificate.Reconciler{

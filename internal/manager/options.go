@@ -54,6 +54,8 @@ type Options struct {
 	Proxy []corev1.EnvVar
 	// EtcdImageRepository is the etcd image without its tag. The tag comes from a cluster's version, for example v3.6.16.
 	EtcdImageRepository string
+	// AllowCustomization lets clusters have own images, flags and variables.
+	AllowCustomization bool
 	// PlatformUserIDs says whether the platform chooses the user and group IDs of Pods: true, false, or auto, which means
 	// on OpenShift.
 	PlatformUserIDs string
@@ -86,6 +88,8 @@ func (o *Options) AddFlags(fs *pflag.FlagSet, getenv func(string) string) {
 		"image of the operator; the Pods of members copy the launcher, which starts etcd, from it (OPERATOR_IMAGE)")
 	fs.StringVar(&o.EtcdImageRepository, "etcd-image-repository", cmp.Or(getenv("ETCD_IMAGE_REPOSITORY"), defaultEtcdImageRepository),
 		"etcd image without its tag; the tag comes from spec.version, for example v3.6.16 (ETCD_IMAGE_REPOSITORY)")
+	fs.BoolVar(&o.AllowCustomization, "allow-customization", false,
+		"let clusters set imageRepository, imageTagSuffix, extraArgs and env; their authors can then run any image")
 	fs.StringVar(&o.PlatformUserIDs, "platform-user-ids", cmp.Or(getenv("PLATFORM_USER_IDS"), platformIDsAuto),
 		"leave the user and group IDs of Pods to the platform: true, false, or auto, which means on OpenShift (PLATFORM_USER_IDS)")
 	fs.StringSliceVar(&o.WatchNamespaces, "watch-namespace", splitList(getenv("WATCH_NAMESPACE")),

@@ -51,10 +51,13 @@ func translate(s *Source) *Target {
 	if service := s.StatefulSet.Spec.ServiceName; service != c.Name {
 		c.Spec.HeadlessService = service
 	}
+	if name := template.Spec.SchedulerName; name != corev1.DefaultSchedulerName {
+		c.Spec.SchedulerName = name
+	}
 	options, other := resource.ParseOptions(pod)
 	c.Spec.Options = options
 	if len(other) > 0 {
-		t.Notes = append(t.Notes, "members lose these flags when they restart: "+strings.Join(other, " "))
+		t.Notes = append(t.Notes, "members lose these flags when they restart: "+strings.Join(other, " ")+extraArgsAdvice(other))
 	}
 	if resource.IsSelfSigned(pod) {
 		t.Notes = append(t.Notes, "members encrypt their connections, but do not verify each other; to change that, set spec.tls.peer later")
@@ -80,6 +83,26 @@ func translate(s *Source) *Target {
 	return t
 }
 
+// extraArgsAdvice names the flags that spec.extraArgs accepts. The migration does not set it: without the administrator's permission,
+// the cluster would not become ready.
+func extraArgsAdvice(flags []string) string {
+	accepted := map[string]string{}
+	for _, flag := range flags {
+		name, value, hasValue := strings.Cut(strings.TrimLeft(flag, "-"), "=")
+		if !hasValue {
+			value = "true"
+		}
+		if resource.FlagRefusal(name, value) == "" {
+			accepted[name] = fmt.Sprintf("%s: %q", name, value)
+		}
+	}
+	if len(accepted) == 0 {
+		return ""
+	}
+	return "; with the chart value allowCustomization, you can then set extraArgs: {" +
+		strings.Join(slices.Sorted(maps.Values(accepted)), ", ") + "}"
+}
+
 func translateMember(s *Source, c *v1alpha2.EtcdCluster, pod *corev1.Pod) *v1alpha2.EtcdMember {
 	data, _ := s.dataOf(pod)
 	m := &v1alpha2.EtcdMember{
@@ -90,8 +113,8 @@ func translateMember(s *Source, c *v1alpha2.EtcdCluster, pod *corev1.Pod) *v1alp
 		Spec: v1alpha2.EtcdMemberSpec{
 			ClusterName: c.Name, Version: c.Spec.Version, Storage: c.Spec.Storage, Resources: c.Spec.Resources, Options: c.Spec.Options,
 			AdditionalMetadata: c.Spec.AdditionalMetadata, Affinity: c.Spec.Affinity, Tolerations: c.Spec.Tolerations,
-			TopologySpreadConstraints: c.Spec.TopologySpreadConstraints,
-			PriorityClassName:         c.Spec.PriorityClassName, ImagePullSecrets: c.Spec.ImagePullSecrets, InitialCluster: initialCluster(s),
+			TopologySpreadConstraints: c.Spec.TopologySpreadConstraints, SchedulerName: c.Spec.SchedulerName,
+			PriorityClassName: c.Spec.PriorityClassName, ImagePullSecrets: c.Spec.ImagePullSecrets, InitialCluster: initialCluster(s),
 			ClusterToken: s.clusterToken(), PeerURL: s.member(pod.Name).PeerURLs[0], Replicas: new(int32(1)),
 		},
 		Status: v1alpha2.EtcdMemberStatus{
@@ -115,7 +138,7 @@ func translateMember(s *Source, c *v1alpha2.EtcdCluster, pod *corev1.Pod) *v1alp
 	return m
 }
 
-// affinity returns the affinity of a Pod, with its nodeSelector added as required node affinity. An EtcdCluster has no nodeSelector.
+// affinity returns the affinity of a Pod, with its nodeSelector added as required node affinity.
 func affinity(pod *corev1.PodSpec) *corev1.Affinity {
 	if len(pod.NodeSelector) == 0 {
 		return pod.Affinity
@@ -199,10 +222,10 @@ func transport(s *Source) *v1alpha2.EtcdClusterTLS {
 var knownSettings = []string{
 	"affinity", "tolerations", "topologySpreadConstraints", "priorityClassName", "nodeSelector", "imagePullSecrets", "containers",
 	"terminationGracePeriodSeconds", "securityContext", "name", "image", "imagePullPolicy", "ports", "resources", "command", "args",
-	"livenessProbe", "readinessProbe", "startupProbe",
+	"livenessProbe", "readinessProbe", "startupProbe", "schedulerName",
 }
 
-// lostSettings returns the settings that people have added to the Pods, and that an EtcdCluster cannot have.
+// lostSettings returns the settings that people have added to the Pods, and that the new EtcdCluster does not get.
 func lostSettings(s *Source) (lost []string) {
 	pod, _, _ := unstructured.NestedMap(s.Cluster.Object, "spec", "podTemplate", "spec")
 	containers, _, _ := unstructured.NestedSlice(pod, "containers")

@@ -28,6 +28,8 @@ type Observer struct {
 	// Timeout limits how long a member may take to answer. Zero selects the operator's own limits, which are short because
 	// it runs close to the members.
 	Timeout time.Duration
+	// AllowCustomization lets clusters have own images, flags and variables.
+	AllowCustomization bool
 }
 
 // Observe reads the cluster through the cache. If the cluster does not exist, apierrors.IsNotFound recognizes the
@@ -56,6 +58,7 @@ func (o *Observer) observe(ctx context.Context, from client.Reader, key types.Na
 	if err != nil {
 		return nil, plan.Cluster{}, err
 	}
+	s.limitCustomization(o.AllowCustomization)
 	s.restoreLastOrdinal(o.Now())
 	if err := o.findSnapshot(ctx, from, s); err != nil {
 		return nil, plan.Cluster{}, err

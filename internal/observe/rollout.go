@@ -70,7 +70,7 @@ func (s *State) buildRollout(a rolloutTarget, now time.Time) plan.Rollout {
 	}
 	slices.Sort(given)
 	given = slices.Compact(given)
-	r.Unrecorded = len(given) == 1 && (a.recorded == nil || given[0] != resource.TemplateHash(*a.recorded))
+	r.Unrecorded = len(given) == 1 && (a.recorded == nil || given[0] != resource.TemplateHash(*a.recorded)) && !s.hasForbiddenCustomization()
 	return r
 }
 

@@ -25,6 +25,7 @@ func (s *State) needsStartupCheck() bool {
 	return s.Cluster.Status.Template != nil && resource.NeedsStartupCheck(resource.Target(s.Cluster, false), asked) &&
 		!slices.ContainsFunc(s.Members, func(m *Member) bool {
 			return m.Object.Spec.Version == asked.Spec.Version &&
+				resource.CheckedExtras(resource.TemplateOf(m.Object)) == resource.CheckedExtras(resource.Template(asked)) &&
 				equality.Semantic.DeepEqual(m.Object.Spec.Options, asked.Spec.Options)
 		})
 }
@@ -50,6 +51,7 @@ func (s *State) buildStartupCheck(now time.Time) plan.StartupCheck {
 		Version:  s.Requested().Spec.Version,
 		Pod:      s.startupCheckPod(now),
 		Obstacle: s.templateObstacle(),
+		Ignored:  s.ignored,
 	}
 	if record := s.startupCheckRecord(); record != nil {
 		r.Result, r.Message, r.Ago = startupResults[record.Result], record.Message, timeSince(record.Time.Time, now)

@@ -86,6 +86,9 @@ type State struct {
 	route plan.Route
 	// skipsStartupCheck is true if the startup check has failed or takes long. Settings that it does not cover then roll out without it.
 	skipsStartupCheck bool
+	// allowsCustomization is the administrator's permission. ignored says why Cluster lacks the customization of the stored spec.
+	allowsCustomization bool
+	ignored             plan.Verdict
 
 	QueriedAt  time.Time        // just before the members were queried
 	MemberList *etcd.MemberList // nil if no voter could be queried

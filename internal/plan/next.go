@@ -198,6 +198,7 @@ var reportRules = []rule{
 	{"await-end", "If the Pod of a removed member does not stop, or its volume remains, that is reported. Nothing waits for it.", awaitEnd},
 	{"await-certificates", "Certificates have to match the spec. Problems that have to be repaired by hand are reported.", awaitCertificates},
 	{"await-auth", "Authentication, users and roles have to match the spec.", awaitAuthentication},
+	{"ignored-settings", "An own image, flags or variables that members may not get are reported.", reportIgnoredSettings},
 }
 
 // rules are the rules of all stages, in order.

@@ -34,6 +34,7 @@ type StartupCheck struct {
 	Pod StartupCheckPod
 
 	Obstacle Verdict // why no member gets the template, whatever the result of a check
+	Ignored  Verdict // why the template lacks the own image, flags or variables of the spec
 }
 
 // StartupCheckPod is the Pod of a startup check.
@@ -160,4 +161,12 @@ func reportStartupCheck(c Cluster) (Decision, bool) {
 		message += ": " + r.Pod.Obstacle
 	}
 	return waitFor(reasonStartupCheck, message, pass.RetryDelay)
+}
+
+// reportIgnoredSettings may last for ever, so it comes after the rules that it would hide.
+func reportIgnoredSettings(c Cluster) (Decision, bool) {
+	if ignored := c.StartupCheck.Ignored; ignored.Holds {
+		return stall(ignored.Reason, ignored.Message)
+	}
+	return noDecision()
 }

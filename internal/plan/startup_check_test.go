@@ -17,6 +17,9 @@ var startupCheckWords = map[string]func(*StartupCheck){
 	"refused":   func(r *StartupCheck) { r.Result, r.Message = StartupRefused, "etcd does not start: invalid value" },
 	"prevented": func(r *StartupCheck) { r.Result, r.Message = StartupPrevented, "ErrImagePull: not found" },
 	"retry-due": func(r *StartupCheck) { r.Ago = preventedRetry },
+	"not-allowed": func(r *StartupCheck) {
+		r.Ignored = Verdict{true, "CustomizationNotAllowed", "no member gets the new extraArgs"}
+	},
 	"timer-conflict": func(r *StartupCheck) {
 		r.Required, r.Obstacle = false, Verdict{true, "TimersTooFarApart", "a has heartbeats every 100ms, the spec asks for 1s"}
 	},

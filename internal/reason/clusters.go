@@ -239,6 +239,10 @@ var clusters = []Reason{
 		"QuotaLeavesNoRoom", "The quota of the database is more than 80 % of the smallest volume.",
 		"Enlarge `spec.storage.size`, or lower the quota.",
 	},
+	{"CustomizationNotAllowed", "The spec asks for an own image, flags or variables, and the operator does not allow them.",
+		"Undo that change, or ask an administrator to set the chart value `allowCustomization`."},
+	{"CustomizationRefused", "`extraArgs` or `env` has an entry that the operator manages, or that endangers the data.",
+		"Remove the entry that the message names."},
 	{"TimersTooFarApart", "The new heartbeat interval or election timeout does not work together with that of the existing members.",
 		"Change the values in several smaller steps, as the message says."},
 

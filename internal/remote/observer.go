@@ -7,6 +7,7 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -53,6 +54,7 @@ func (obs *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Ob
 	lenient := &lenientReader{Reader: obs.Reader}
 	observer := &observe.Observer{
 		Cached: lenient, Live: lenient, Dialer: dialer, ClientURL: observe.ClientURL, Now: obs.Now, Timeout: obs.extraTimeout(ctx, key),
+		AllowCustomization: allowsCustomization(c),
 	}
 	state, seen, err := observer.Observe(ctx, key)
 	switch {
@@ -152,4 +154,10 @@ func DialVoter(
 		return nil, fmt.Errorf("no member of %s is healthy", key.Name)
 	}
 	return member, nil
+}
+
+// allowsCustomization reads the operator's permission from the status, because users cannot see its flags.
+func allowsCustomization(c *v1alpha2.EtcdCluster) bool {
+	ignored := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionCustomizationIgnored)
+	return ignored == nil || ignored.Reason != v1alpha2.ReasonCustomizationNotAllowed
 }

@@ -39,6 +39,7 @@ func ApplyDesired(desired, actual Object) Object {
 	switch to := corrected.(type) {
 	case *corev1.Service:
 		applyServiceSpec(&desired.(*corev1.Service).Spec, &to.Spec)
+		applyTrafficDistribution(desired.(*corev1.Service), actual.(*corev1.Service), to)
 	case *corev1.ConfigMap:
 		to.Data = maps.Clone(desired.(*corev1.ConfigMap).Data)
 	case *networkingv1.NetworkPolicy:

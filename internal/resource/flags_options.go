@@ -2,6 +2,7 @@ package resource
 
 import (
 	"strconv"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -76,11 +77,14 @@ var options = []option{
 	}},
 	{"corruptCheckTime", "corrupt-check-time", experimental, func(o *etcdOptions) string { return formatDuration(o.CorruptCheckTime) }},
 	{"metrics", "metrics", "", func(o *etcdOptions) string { return o.Metrics }},
+	{"tlsMinVersion", "tls-min-version", "", func(o *etcdOptions) string { return o.TLSMinVersion }},
+	{"cipherSuites", "cipher-suites", "", func(o *etcdOptions) string { return strings.Join(o.CipherSuites, ",") }},
+	{"bcryptCost", "bcrypt-cost", "", func(o *etcdOptions) string { return formatNumber(o.BcryptCost) }},
 }
 
 // firstPatches are the first patches of etcd 3.5 that know the flag of an option. Older ones would not start with it.
 var firstPatches = map[string]int{
-	"maxConcurrentStreams": 5, "compactHashCheckTime": 5, "snapshotCatchUpEntries": 14, "compactionSleepInterval": 16,
+	"maxConcurrentStreams": 5, "compactHashCheckTime": 5, "snapshotCatchUpEntries": 14, "compactionSleepInterval": 16, "tlsMinVersion": 8,
 }
 
 // optionFlags returns the flags for the users' options, with their names in this version of etcd.

@@ -2,6 +2,8 @@ package resource
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -15,6 +17,8 @@ import (
 // nodeLossTolerationSeconds is how long a helper Pod waits for a node that does not answer.
 const nodeLossTolerationSeconds = 30
 
+const largestWeight = 100 // of a preference for nodes
+
 // helperIntent is what all helper Pods are built from.
 type helperIntent struct {
 	members         *v1alpha2.EtcdClusterSpec // nil if the cluster is unknown
@@ -26,17 +30,36 @@ type helperIntent struct {
 func helperSpec(in helperIntent, container corev1.Container) corev1.PodSpec {
 	members := cmp.Or(in.members, &v1alpha2.EtcdClusterSpec{})
 	nodeLoss := []corev1.Toleration{tolerateFor(corev1.TaintNodeNotReady), tolerateFor(corev1.TaintNodeUnreachable)}
-	return corev1.PodSpec{
+	spec := corev1.PodSpec{
 		RestartPolicy:                corev1.RestartPolicyNever,
 		AutomountServiceAccountToken: new(false),
 		EnableServiceLinks:           new(false),
 		SecurityContext:              podSecurity(in.platformUserIDs),
 		ImagePullSecrets:             members.ImagePullSecrets,
 		PriorityClassName:            members.PriorityClassName,
+		NodeSelector:                 members.NodeSelector,
+		SchedulerName:                members.SchedulerName,
 		Affinity:                     helperAffinity(members.Affinity, in.mountsClaim),
 		Tolerations:                  append(nodeLoss, members.Tolerations...),
 		Containers:                   []corev1.Container{container},
 	}
+	if in.mountsClaim && len(spec.NodeSelector) > 0 {
+		preferSelectedNodes(&spec)
+	}
+	return spec
+}
+
+// preferSelectedNodes turns the nodeSelector into a preference, for the same reason as in helperAffinity.
+func preferSelectedNodes(spec *corev1.PodSpec) {
+	var term corev1.NodeSelectorTerm
+	for _, label := range slices.Sorted(maps.Keys(spec.NodeSelector)) {
+		term.MatchExpressions = append(term.MatchExpressions, corev1.NodeSelectorRequirement{
+			Key: label, Operator: corev1.NodeSelectorOpIn, Values: []string{spec.NodeSelector[label]},
+		})
+	}
+	spec.NodeSelector, spec.Affinity = nil, cmp.Or(spec.Affinity, &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{}})
+	preferred := &spec.Affinity.NodeAffinity.PreferredDuringSchedulingIgnoredDuringExecution
+	*preferred = append(*preferred, corev1.PreferredSchedulingTerm{Weight: largestWeight, Preference: term})
 }
 
 // helperPod returns a helper Pod without a Job. meta comes from clusterHelperMeta.
@@ -66,11 +89,10 @@ func helperAffinity(members *corev1.Affinity, mountsClaim bool) *corev1.Affinity
 		return nil
 	}
 	if required := nodes.RequiredDuringSchedulingIgnoredDuringExecution; required != nil && mountsClaim {
-		const weight = 100 // the largest
 		nodes.RequiredDuringSchedulingIgnoredDuringExecution = nil
 		for _, term := range required.NodeSelectorTerms {
 			nodes.PreferredDuringSchedulingIgnoredDuringExecution = append(nodes.PreferredDuringSchedulingIgnoredDuringExecution,
-				corev1.PreferredSchedulingTerm{Weight: weight, Preference: term})
+				corev1.PreferredSchedulingTerm{Weight: largestWeight, Preference: term})
 		}
 	}
 	return &corev1.Affinity{NodeAffinity: nodes}

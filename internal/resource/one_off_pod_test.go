@@ -36,12 +36,15 @@ func successorPod(c *v1alpha2.EtcdCluster, in resource.PodIntent) *corev1.Pod {
 }
 
 // helperPods returns each kind of Pod that the operator creates beside the members of a placedCluster. The platform chooses the user IDs.
-func helperPods(t *testing.T) map[string]*corev1.Pod {
-	c := recoveringCluster()
+func helperPods(t *testing.T) map[string]*corev1.Pod { return helperPodsOf(t, recoveringCluster()) }
+
+func helperPodsOf(t *testing.T, c *v1alpha2.EtcdCluster) map[string]*corev1.Pod {
+	idle := c.DeepCopy()
+	idle.Status.Recovery = nil
 	in := resource.AgentIntent{PlatformUserIDs: true}
 	all := map[string]*corev1.Pod{
 		"startup check":        resource.StartupCheck(c, resource.StartupCheckIntent{PlatformUserIDs: true}),
-		"reader":               resource.Reader(placedCluster(), "db-read", memberData, in),
+		"reader":               resource.Reader(idle, "db-read", memberData, in),
 		"sender of a volume":   resource.Reader(c, "db-read", memberData, in),
 		"sender of a snapshot": resource.Reader(c, "db-read", &v1alpha2.MemberRestore{Source: storedOnVolume().Spec.Destination}, in),
 		"sweeper":              resource.Sweeper(c, "data-db-a", "data", in),

@@ -2,6 +2,7 @@ package resource
 
 import (
 	"encoding/json"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -47,8 +48,14 @@ func joinValues(args []string) (joined []string) {
 	return joined
 }
 
-// setOption sets one field, whose value is a number or a text. It reports whether that was possible, and changes nothing otherwise.
+// setOption sets one field from the value of its flag. It reports whether that was possible, and changes nothing otherwise.
 func setOption(o *v1alpha2.EtcdOptions, field, value string) bool {
+	if field == "cipherSuites" {
+		return setCipherSuites(o, value)
+	}
+	if field == "bcryptCost" && !bcryptCosts.MatchString(value) {
+		return false
+	}
 	quoted, err := json.Marshal(value)
 	if err != nil {
 		return false
@@ -60,4 +67,23 @@ func setOption(o *v1alpha2.EtcdOptions, field, value string) bool {
 		}
 	}
 	return false
+}
+
+// etcd accepts more values than the API does. These patterns match those of the API.
+var (
+	bcryptCosts  = regexp.MustCompile(`^([4-9]|1[0-2])$`)
+	http2Suites  = regexp.MustCompile(`TLS_ECDHE_(ECDSA|RSA)_WITH_AES_128_GCM_SHA256`)
+	cipherSuites = regexp.MustCompile(
+		`^TLS_((ECDHE_ECDSA|ECDHE_RSA|RSA)_WITH_AES_(128_GCM_SHA256|256_GCM_SHA384)|ECDHE_(ECDSA|RSA)_WITH_CHACHA20_POLY1305(_SHA256)?)$`)
+	tls13Suites = regexp.MustCompile(`^TLS_(AES|CHACHA20)_`)
+)
+
+// setCipherSuites leaves out the suites of TLS 1.3, which etcd offers whether or not they are listed.
+func setCipherSuites(o *v1alpha2.EtcdOptions, value string) bool {
+	suites := slices.DeleteFunc(strings.Split(value, ","), tls13Suites.MatchString)
+	if !http2Suites.MatchString(value) || slices.ContainsFunc(suites, func(s string) bool { return !cipherSuites.MatchString(s) }) {
+		return false
+	}
+	o.CipherSuites = suites
+	return true
 }

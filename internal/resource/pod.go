@@ -94,6 +94,8 @@ func Pod(m *v1alpha2.EtcdMember, in PodIntent) *corev1.Pod {
 			Affinity:                      affinity(m),
 			Tolerations:                   m.Spec.Tolerations,
 			PriorityClassName:             m.Spec.PriorityClassName,
+			NodeSelector:                  m.Spec.NodeSelector,
+			SchedulerName:                 m.Spec.SchedulerName,
 			SecurityContext:               podSecurity(in.PlatformUserIDs),
 			InitContainers:                []corev1.Container{installContainer(m, in)},
 			Containers:                    []corev1.Container{etcdContainer(m, in)},
@@ -110,6 +112,7 @@ func Pod(m *v1alpha2.EtcdMember, in PodIntent) *corev1.Pod {
 	mountTokenKey(m.Spec.SignedTokens, pod)
 	addFirstData(m, in, pod)
 	annotateStart(m, pod)
+	annotateCustomization(m, pod)
 	annotateLocalVolumes(m, pod)
 	annotateDefaultContainer(pod)
 	annotateCertificates(pod, in.Certificates)
@@ -198,7 +201,7 @@ func installContainer(m *v1alpha2.EtcdMember, in PodIntent) corev1.Container {
 func etcdContainer(m *v1alpha2.EtcdMember, in PodIntent) corev1.Container {
 	c := corev1.Container{
 		Name:            EtcdContainer,
-		Image:           etcdImage(in.EtcdRepository, m.Spec.Version),
+		Image:           etcdImage(in.EtcdRepository, m.Spec.Version, m.Spec.Customization),
 		ImagePullPolicy: corev1.PullIfNotPresent,
 		Command:         []string{launcherPath, "start"},
 		Args:            etcdArgs(m, in),
@@ -225,6 +228,7 @@ func etcdContainer(m *v1alpha2.EtcdMember, in PodIntent) corev1.Container {
 	c.VolumeMounts = slices.Concat(c.VolumeMounts, addressesMounts(), certificates)
 	c.Env = append(c.Env, launcherEnv()...)
 	c.Env = append(c.Env, podFieldEnv("POD_IP", "status.podIP"))
+	c.Env = append(c.Env, extraEnv(m.Spec.Env)...)
 	return c
 }
 
@@ -281,10 +285,8 @@ func etcdArgs(m *v1alpha2.EtcdMember, in PodIntent) []string {
 		args = append(args, restoreArgs(m.Spec.Restore)...)
 	}
 	args = append(args, "--", etcdPath)
-	return append(args, etcdFlags(m, in.MayFormCluster && m.Spec.Bootstrap)...)
+	return append(args, withExtraArgs(etcdFlags(m, in.MayFormCluster && m.Spec.Bootstrap), m.Spec.ExtraArgs)...)
 }
-
-func etcdImage(repository, version string) string { return fmt.Sprintf("%s:v%s", repository, version) }
 
 // VersionOf returns the version of etcd in a member's Pod: the tag of its image. It is empty if the tag names no version.
 func VersionOf(pod *corev1.Pod) string {
@@ -293,6 +295,9 @@ func VersionOf(pod *corev1.Pod) string {
 			// Policies that pin images append a digest to the tag. A registry may have a port.
 			tagged, _, _ := strings.Cut(c.Image, "@")
 			_, version, _ := strings.Cut(path.Base(tagged), ":v")
+			if pod.Annotations[annotationCustomization] != "" {
+				version, _, _ = strings.Cut(version, "-") // imageTagSuffix
+			}
 			return version
 		}
 	}

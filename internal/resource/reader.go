@@ -126,7 +126,7 @@ func FollowVolume(pod *corev1.Pod, others []*corev1.Pod) {
 	if node == "" {
 		return
 	}
-	pod.Spec.TopologySpreadConstraints = nil
+	pod.Spec.TopologySpreadConstraints, pod.Spec.NodeSelector = nil, nil
 	pod.Spec.Affinity = &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{
 		RequiredDuringSchedulingIgnoredDuringExecution: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{
 			MatchFields: []corev1.NodeSelectorRequirement{

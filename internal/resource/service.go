@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -33,6 +34,10 @@ func ClientService(c *v1alpha2.EtcdCluster) *corev1.Service {
 		s.Spec.Type = cmp.Or(want.Type, corev1.ServiceTypeClusterIP)
 		s.Spec.Ports[0].Port, s.Spec.Ports[0].NodePort = cmp.Or(want.Port, ClientPort), want.NodePort
 		s.Spec.LoadBalancerSourceRanges = want.LoadBalancerSourceRanges
+		if want.TrafficDistribution != "" {
+			s.Spec.TrafficDistribution = new(want.TrafficDistribution)
+			metav1.SetMetaDataAnnotation(&s.ObjectMeta, annotationTrafficDistribution, want.TrafficDistribution)
+		}
 		if want.LoadBalancerClass != "" {
 			s.Spec.LoadBalancerClass = &want.LoadBalancerClass
 		}
@@ -90,4 +95,20 @@ func service(c *v1alpha2.EtcdCluster, name string, ports ...corev1.ServicePort) 
 
 func servicePort(name string, port int32) corev1.ServicePort {
 	return corev1.ServicePort{Name: name, Port: port, TargetPort: intstr.FromString(name), Protocol: corev1.ProtocolTCP}
+}
+
+// annotationTrafficDistribution has the value that the operator has last written to the field of a Service.
+const annotationTrafficDistribution = "etcd-operator.cozystack.io/traffic-distribution"
+
+// applyTrafficDistribution corrects to, a copy of actual. A value that only others have set stays. A value that has vanished is not
+// written again: Kubernetes 1.30 drops the field, and the operator would never get to its next step.
+func applyTrafficDistribution(desired, actual, to *corev1.Service) {
+	want, written := desired.Spec.TrafficDistribution, actual.Annotations[annotationTrafficDistribution]
+	switch {
+	case want == nil && written != "":
+		to.Spec.TrafficDistribution = nil
+		delete(to.Annotations, annotationTrafficDistribution)
+	case want != nil && (*want != written || actual.Spec.TrafficDistribution != nil):
+		to.Spec.TrafficDistribution = want
+	}
 }

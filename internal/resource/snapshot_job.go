@@ -44,6 +44,8 @@ type AgentIntent struct {
 	Source AgentSource
 	// EtcdVersion is the version of etcd that a verification runs.
 	EtcdVersion string
+	// Customization is that of the members. A verification uses only its image.
+	Customization v1alpha2.Customization
 }
 
 // AgentSource describes how the Job connects to etcd. Trust, Client and Root are names of objects.

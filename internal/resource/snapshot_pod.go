@@ -36,6 +36,7 @@ func agentPod(s *v1alpha2.EtcdSnapshot, in AgentIntent, taskText string) corev1.
 	if in.Members == nil && in.Earlier != nil {
 		pod.ImagePullSecrets, pod.PriorityClassName = in.Earlier.ImagePullSecrets, in.Earlier.PriorityClassName
 		pod.Affinity, pod.Tolerations = in.Earlier.Affinity, in.Earlier.Tolerations
+		pod.NodeSelector, pod.SchedulerName = in.Earlier.NodeSelector, in.Earlier.SchedulerName
 	}
 	pod.Volumes = []corev1.Volume{emptyDir(volumeScratch)}
 	agent := &pod.Containers[0]
@@ -78,7 +79,7 @@ func useEtcdImage(pod *corev1.PodSpec, in AgentIntent) {
 	pod.InitContainers = []corev1.Container{install}
 	pod.Volumes = append(pod.Volumes, emptyDir(volumeAgent))
 
-	agent.Image = etcdImage(in.EtcdRepository, in.EtcdVersion)
+	agent.Image = etcdImage(in.EtcdRepository, in.EtcdVersion, in.Customization)
 	agent.Command[0] = staged
 	agent.VolumeMounts = append(agent.VolumeMounts, corev1.VolumeMount{Name: volumeAgent, MountPath: agentDir, ReadOnly: true})
 }

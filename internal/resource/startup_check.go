@@ -38,11 +38,20 @@ func StartupCheckHash(c *v1alpha2.EtcdCluster) string {
 	if len(c.Spec.Tolerations) > 0 || c.Spec.PriorityClassName != "" { // only if set, so that hashes of earlier operators stay valid
 		all = append(all, c.Spec.Tolerations, c.Spec.PriorityClassName)
 	}
+	if extras := CheckedExtras(Template(c)); extras != CheckedExtras(v1alpha2.MemberTemplate{}) {
+		all = append(all, extras)
+	}
 	settings, err := json.Marshal(all)
 	if err != nil { // API types can always be encoded
 		panic(err)
 	}
 	return digest(string(settings), 16)
+}
+
+// CheckedExtras identifies the settings besides version and options whose change needs a startup check. Without one, a scheduler
+// that does not exist would leave a stopped member waiting, with no sign of a failure.
+func CheckedExtras(t v1alpha2.MemberTemplate) string {
+	return TemplateHash(v1alpha2.MemberTemplate{Customization: t.Customization, NodeSelector: t.NodeSelector, SchedulerName: t.SchedulerName})
 }
 
 // KeepCheckedSettings returns a copy of c in which all settings that StartupCheckHash covers are taken from former. If a check fails,
@@ -52,6 +61,7 @@ func KeepCheckedSettings(c, former *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster 
 	spec, kept := &c.Spec, &former.Spec
 	spec.Version, spec.Options, spec.ImagePullSecrets = kept.Version, kept.Options, kept.ImagePullSecrets
 	spec.Tolerations, spec.PriorityClassName = kept.Tolerations, kept.PriorityClassName
+	spec.NodeSelector, spec.SchedulerName, spec.Customization = kept.NodeSelector, kept.SchedulerName, kept.Customization
 	if !equality.Semantic.DeepEqual(nodeAffinity(spec.Affinity), nodeAffinity(kept.Affinity)) {
 		spec.Affinity = kept.Affinity
 	}
@@ -62,11 +72,11 @@ func KeepCheckedSettings(c, former *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster 
 	return c
 }
 
-// NeedsStartupCheck reports whether after has another version of etcd than before, or options that result in other flags. etcd may
-// refuse to start with either.
+// NeedsStartupCheck reports whether after has another version of etcd than before, options that result in other flags, or other
+// CheckedExtras. etcd may fail to start with each.
 func NeedsStartupCheck(before, after *v1alpha2.EtcdCluster) bool {
 	flags := func(c *v1alpha2.EtcdCluster) string {
-		return fmt.Sprint(c.Spec.Version, tunedFlags(c.Spec.Version, OptionsOf(c)))
+		return fmt.Sprint(c.Spec.Version, tunedFlags(c.Spec.Version, OptionsOf(c)), CheckedExtras(Template(c)))
 	}
 	return flags(before) != flags(after)
 }
@@ -78,6 +88,9 @@ func StartupCheck(c *v1alpha2.EtcdCluster, in StartupCheckIntent) *corev1.Pod {
 	meta := clusterHelperMeta(c, StartupCheckName(c.Name), componentStartupCheck)
 	pod := helperPod(meta, helperIntent{members: &c.Spec, platformUserIDs: in.PlatformUserIDs}, startupCheckContainer(c, in))
 	pod.Spec.InitContainers = []corev1.Container{startupCheckInstaller(c, in)}
+	if len(c.Spec.Env) > 0 { // a wrong variable of Go ends the launcher before it can write a report
+		pod.Spec.Containers[0].TerminationMessagePolicy = corev1.TerminationMessageFallbackToLogsOnError
+	}
 	pod.Spec.Volumes = []corev1.Volume{emptyDir(volumeData), emptyDir(volumeLauncher)}
 	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, v1alpha2.AnnotationTemplate, StartupCheckHash(c))
 	return pod
@@ -113,11 +126,11 @@ func startupCheckContainer(c *v1alpha2.EtcdCluster, in StartupCheckIntent) corev
 	}
 	return corev1.Container{
 		Name:                     StartupCheckContainer,
-		Image:                    etcdImage(in.EtcdRepository, c.Spec.Version),
+		Image:                    etcdImage(in.EtcdRepository, c.Spec.Version, c.Spec.Customization),
 		ImagePullPolicy:          corev1.PullIfNotPresent,
 		Command:                  []string{launcherPath, "rehearse"},
-		Args:                     append(args, tunedFlags(c.Spec.Version, OptionsOf(c))...),
-		Env:                      []corev1.EnvVar{{Name: "GOTRACEBACK", Value: "none"}},
+		Args:                     append(args, withExtraArgs(tunedFlags(c.Spec.Version, OptionsOf(c)), c.Spec.ExtraArgs)...),
+		Env:                      append([]corev1.EnvVar{{Name: "GOTRACEBACK", Value: "none"}}, extraEnv(c.Spec.Env)...),
 		Resources:                smallRequests(c.Spec.Resources),
 		SecurityContext:          containerSecurity(),
 		TerminationMessagePolicy: corev1.TerminationMessageReadFile,

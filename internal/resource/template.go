@@ -5,6 +5,8 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"maps"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -73,10 +75,18 @@ var MemberFields = []MemberField{
 	{"priorityClassName", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) {
 		m.Spec.PriorityClassName = c.Spec.PriorityClassName
 	}},
+	{"nodeSelector", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) {
+		m.Spec.NodeSelector = maps.Clone(c.Spec.NodeSelector)
+	}},
+	{"schedulerName", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) { m.Spec.SchedulerName = c.Spec.SchedulerName }},
 	{"options", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) { m.Spec.Options = OptionsOf(c) }},
 	{"imagePullSecrets", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) {
 		m.Spec.ImagePullSecrets = c.Spec.DeepCopy().ImagePullSecrets
 	}},
+	{"imageRepository", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) { m.Spec.ImageRepository = c.Spec.ImageRepository }},
+	{"imageTagSuffix", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) { m.Spec.ImageTagSuffix = c.Spec.ImageTagSuffix }},
+	{"extraArgs", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) { m.Spec.ExtraArgs = maps.Clone(c.Spec.ExtraArgs) }},
+	{"env", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) { m.Spec.Env = slices.Clone(c.Spec.Env) }},
 	{"restartedAt", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) { m.Spec.RestartedAt = restartedAt(c) }},
 }
 
@@ -141,6 +151,9 @@ func TemplateOf(m *v1alpha2.EtcdMember) v1alpha2.MemberTemplate {
 		TopologySpreadConstraints: spec.TopologySpreadConstraints,
 		Tolerations:               spec.Tolerations,
 		PriorityClassName:         spec.PriorityClassName,
+		NodeSelector:              spec.NodeSelector,
+		SchedulerName:             spec.SchedulerName,
+		Customization:             spec.Customization,
 		Options:                   spec.Options,
 		ImagePullSecrets:          spec.ImagePullSecrets,
 		RestartedAt:               spec.RestartedAt,
@@ -183,6 +196,7 @@ func StartHash(t v1alpha2.MemberTemplate) string {
 // ChangesPlacement reports whether two templates differ in a setting that can affect scheduling, such as resources, affinity or
 // storage.
 func ChangesPlacement(a, b v1alpha2.MemberTemplate) bool {
+	a.Customization = b.Customization
 	a.Version, a.Options, a.ImagePullSecrets, a.RestartedAt = b.Version, b.Options, b.ImagePullSecrets, b.RestartedAt
 	a.SignedTokens = b.SignedTokens
 	return !equality.Semantic.DeepEqual(a, b)
@@ -209,6 +223,7 @@ func Target(c *v1alpha2.EtcdCluster, cleared bool) *v1alpha2.EtcdCluster {
 	spec.Version, spec.Resources, spec.Affinity = t.Version, t.Resources, t.Affinity
 	spec.TopologySpreadConstraints, spec.Options, spec.ImagePullSecrets = t.TopologySpreadConstraints, t.Options, t.ImagePullSecrets
 	spec.Tolerations, spec.PriorityClassName = t.Tolerations, t.PriorityClassName
+	spec.NodeSelector, spec.SchedulerName, spec.Customization = t.NodeSelector, t.SchedulerName, t.Customization
 	spec.Storage.Size, spec.Storage.Medium, spec.Storage.StorageClassName = t.Storage.Size, t.Storage.Medium, t.Storage.StorageClassName
 	metav1.SetMetaDataAnnotation(&target.ObjectMeta, v1alpha2.AnnotationRestartedAt, t.RestartedAt)
 	return target

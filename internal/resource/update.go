@@ -134,6 +134,7 @@ func flagOf(pod *corev1.Pod, flag string) (value string) {
 // creationAnnotations describe how a member's Pod was created. The operator's own values never change while it exists.
 var creationAnnotations = []string{
 	v1alpha2.AnnotationStart, v1alpha2.AnnotationTemplate, v1alpha2.AnnotationRestartedAt, annotationLocalVolumes, annotationDefaultContainer,
+	annotationCustomization,
 }
 
 // annotateStart records in a new Pod the hash of the member's settings, its spec.start, and when a user last requested a restart.

@@ -96,6 +96,21 @@ var fieldTests = map[string]fieldTest{
 		w.Expect(w.member(p.Name).Annotations).To(gomega.HaveKeyWithValue("tried", "by settings_test"))
 	}),
 
+	"imageRepository":                   {test: "TestOwnImageFlagsAndVariablesAreCheckedAndRolledOut"},
+	"imageTagSuffix":                    {test: "TestOwnImageFlagsAndVariablesAreCheckedAndRolledOut"},
+	"env[].name":                        {test: "TestOwnImageFlagsAndVariablesAreCheckedAndRolledOut"},
+	"env[].value":                       {test: "TestOwnImageFlagsAndVariablesAreCheckedAndRolledOut"},
+	"options.tlsMinVersion":             {test: "TestOwnImageFlagsAndVariablesAreCheckedAndRolledOut"},
+	"options.cipherSuites":              {test: "TestOwnImageFlagsAndVariablesAreCheckedAndRolledOut"},
+	"clientService.trafficDistribution": {test: "TestOwnImageFlagsAndVariablesAreCheckedAndRolledOut"},
+	"schedulerName":                     {test: "TestOwnImageFlagsAndVariablesAreCheckedAndRolledOut"},
+
+	"extraArgs":          etcdFlag(`{"enable-pprof":"true"}`, "--enable-pprof=true"),
+	"options.bcryptCost": etcdFlag(`11`, "--bcrypt-cost=11"),
+	"nodeSelector": podSetting(`{"kubernetes.io/os":"linux"}`, func(w *busyCluster, p *corev1.Pod) {
+		w.Expect(p.Spec.NodeSelector).To(gomega.HaveKeyWithValue("kubernetes.io/os", "linux"))
+	}),
+
 	"options.quotaBackendBytes":             etcdFlag(`1000000000`, "--quota-backend-bytes=1000000000"),
 	"options.autoCompactionMode":            etcdFlag(`"revision"`, "--auto-compaction-mode=revision"),
 	"options.autoCompactionRetention":       etcdFlag(`"5000"`, "--auto-compaction-retention=5000"),

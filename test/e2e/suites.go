@@ -114,6 +114,7 @@ var suites = map[string][]string{
 		"TestEveryFieldOfTheSpecIsChangedOnARunningCluster",
 		"TestOnDeleteUpdatesMembersWhenTheirPodsAreDeleted",
 		"TestOptionsThatEtcdRejectsReachNoMember",
+		"TestOwnImageFlagsAndVariablesAreCheckedAndRolledOut",
 		"TestRunningClusterIsOpenedToClientsOutside",
 		"TestSettingThatBreaksEtcdAffectsOneMember",
 		"TestSettingsForbiddenByAQuotaStopNoMember",

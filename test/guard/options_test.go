@@ -23,6 +23,7 @@ var startupCheckFailed = launcher.StartupCheckFailed.ExitCode()
 func everyOption(version string) *v1alpha2.EtcdOptions {
 	lasting := func(d time.Duration) *metav1.Duration { return &metav1.Duration{Duration: d} }
 	o := &v1alpha2.EtcdOptions{
+		TLSMinVersion: "TLS1.2", CipherSuites: []string{"TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"}, BcryptCost: new(int32(11)),
 		QuotaBackendBytes: new(int64(1 << 30)), AutoCompactionMode: v1alpha2.CompactionRevision, AutoCompactionRetention: "1000",
 		SnapshotCount: new(int64(5000)), HeartbeatIntervalMilliseconds: new(int32(50)), ElectionTimeoutMilliseconds: new(int32(600)),
 		LogLevel: v1alpha2.LogLevelDebug, MaxRequestBytes: new(int64(2 << 20)), MaxTxnOps: new(int32(256)), AuthTokenTTLSeconds: new(int32(900)),
@@ -44,11 +45,16 @@ func everyOption(version string) *v1alpha2.EtcdOptions {
 // the options.
 func runStartupCheck(t *testing.T, program, version string, o *v1alpha2.EtcdOptions) (code int, output string) {
 	t.Helper()
-	c := &v1alpha2.EtcdCluster{Spec: v1alpha2.EtcdClusterSpec{Version: version, Options: o}}
+	return checkSpec(t, program, v1alpha2.EtcdClusterSpec{Version: version, Options: o})
+}
+
+func checkSpec(t *testing.T, program string, spec v1alpha2.EtcdClusterSpec) (code int, output string) {
+	t.Helper()
+	c := &v1alpha2.EtcdCluster{Spec: spec}
 	c.Name, c.Namespace = "db", "prod"
 	pod := resource.StartupCheck(c, resource.StartupCheckIntent{})
 	container := pod.Spec.Containers[0]
-	here := strings.NewReplacer("/usr/local/bin/etcd", etcdProgram(t, version), resource.DataDir, t.TempDir(),
+	here := strings.NewReplacer("/usr/local/bin/etcd", etcdProgram(t, spec.Version), resource.DataDir, t.TempDir(),
 		"127.0.0.1:2379", etcdtest.FreeAddress(t), "127.0.0.1:2380", etcdtest.FreeAddress(t))
 	args := container.Command[1:]
 	for _, arg := range container.Args {

@@ -83,6 +83,9 @@ spec:
             {{- with .Values.maxConcurrentReconciles }}
             - --max-concurrent-reconciles={{ . }}
             {{- end }}
+            {{- if .Values.allowCustomization }}
+            - --allow-customization
+            {{- end }}
             {{- with .Values.extraArgs }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

@@ -241,6 +241,8 @@ func setConditions(st *v1alpha2.EtcdClusterStatus, observed plan.Cluster, d plan
 	}
 	quota := plan.QuotaNearVolumeSize(observed.Space)
 	conditions.SetWhile(v1alpha2.ConditionQuotaNearVolumeSize, quota.Holds, quota.Reason, quota.Message)
+	ignored := observed.StartupCheck.Ignored
+	conditions.SetWhile(v1alpha2.ConditionCustomizationIgnored, ignored.Holds, ignored.Reason, ignored.Message)
 	small := plan.SmallVolume(observed.Space)
 	conditions.SetWhile(v1alpha2.ConditionSmallVolume, small.Holds, small.Reason, small.Message)
 	conditions.SetWhile(v1alpha2.ConditionEvenSize, observed.Want > 0 && observed.Want%2 == 0, v1alpha2.ReasonEvenSizeGainsNothing,

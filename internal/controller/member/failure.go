@@ -28,7 +28,7 @@ func (s *memberState) findFailure(next provision.Decision) *finding {
 	case s.webhookDown != "":
 		return &finding{MemberFailure: v1alpha2.MemberFailure{Reason: v1alpha2.FailureWebhookUnavailable, Message: s.webhookDown}}
 	}
-	f := podFailure(s.pod)
+	f := s.blameCustomization(podFailure(s.pod))
 	if node := s.nodeFailure(); node != nil && !requiresReplacement(f) {
 		return node
 	}

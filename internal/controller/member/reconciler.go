@@ -33,6 +33,8 @@ type Reconciler struct {
 
 	OperatorImage  string // image that contains the launcher as /etcd-launcher
 	EtcdRepository string // etcd image without its tag
+	// AllowCustomization lets clusters have own images, flags and variables.
+	AllowCustomization bool
 	// PlatformUserIDs leaves the user and group IDs of Pods to the platform.
 	PlatformUserIDs bool
 	// Proxy holds the environment variables, such as HTTPS_PROXY, for the container that fetches a snapshot.

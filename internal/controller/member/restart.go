@@ -120,7 +120,7 @@ func (r *Reconciler) observeCluster(ctx context.Context, s *memberState) (plan.C
 // dryRunNextPod checks with a dry run whether Kubernetes would accept the next Pod, and records a rejection in s.podRefused. It uses
 // another name, because the current Pod still exists.
 func (r *Reconciler) dryRunNextPod(ctx context.Context, s *memberState) error {
-	pod := resource.Pod(s.member, r.podIntent(s, resource.GrantNone))
+	pod := r.nextPod(s, resource.GrantNone)
 	pod.Name += "-next"
 	err := r.Client.Create(ctx, pod, client.DryRunAll)
 	if kube.IsRefusal(err) && !fitsInPlaceOf(s.pod, kube.Message(err)) {

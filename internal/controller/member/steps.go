@@ -105,7 +105,7 @@ func (r *Reconciler) createObject(ctx context.Context, m *v1alpha2.EtcdMember, o
 }
 
 func (r *Reconciler) createPod(ctx context.Context, s *memberState, grant resource.Grant, decision provision.Decision) error {
-	pod := resource.Pod(s.member, r.podIntent(s, grant))
+	pod := r.nextPod(s, grant)
 	if r.readLastNode(ctx, s).IsPreferred() {
 		preferring := pod.DeepCopy()
 		resource.PreferNode(preferring, s.member.Status.NodeName)

@@ -246,7 +246,7 @@ func (s *snapshotState) agentIntent(kind task.Kind) resource.AgentIntent {
 	}
 	in.Deadline = int64(deadline.Seconds())
 	if c := s.prerequisites.cluster; c != nil {
-		in.Members = &c.Spec
+		in.Members, in.Customization = &c.Spec, resource.RecordedCustomization(c)
 		return in
 	}
 	for _, job := range s.jobs {

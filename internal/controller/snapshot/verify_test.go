@@ -13,6 +13,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
+	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -155,5 +156,19 @@ func TestARejectedVerificationJobKeepsTheSnapshotComplete(t *testing.T) {
 	c := meta.FindStatusCondition(w.snapshot().Status.Conditions, v1alpha2.ConditionDrilling)
 	if c == nil || c.Reason != "Waiting" || !strings.Contains(c.Message, "exceeded quota") {
 		t.Errorf("Drilling is %+v", c)
+	}
+}
+
+func TestAVerificationRunsTheImageThatTheMembersHave(t *testing.T) {
+	c := &v1alpha2.EtcdCluster{}
+	c.Spec.ImageRepository = "not-allowed"
+	c.Status.Template = &v1alpha2.MemberTemplate{Customization: v1alpha2.Customization{ImageRepository: "own", ImageTagSuffix: "-fips"}}
+	w := worldWithStoredSnapshot(t, nil)
+	s := &snapshotState{snapshot: w.snapshot()}
+	s.prerequisites.cluster = c
+	job, err := resource.AgentJob(s.snapshot, s.agentIntent(task.Verify))
+	kubetest.Must(t, err)
+	if got := job.Spec.Template.Spec.Containers[0].Image; got != "own:v3.6.16-fips" {
+		t.Errorf("the verification runs %s", got)
 	}
 }

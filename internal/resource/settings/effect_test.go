@@ -82,11 +82,11 @@ func changeField(t *testing.T, v reflect.Value, path string) {
 		v.Set(differentValue(v))
 		return
 	}
-	for i := range v.NumField() {
-		name, _, _ := strings.Cut(v.Type().Field(i).Tag.Get("json"), ",")
+	for _, field := range reflect.VisibleFields(v.Type()) {
+		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 		rest, ok := strings.CutPrefix(path, name)
 		if ok && name != "" && (rest == "" || rest[0] == '.' || rest[0] == '[') {
-			changeField(t, v.Field(i), strings.TrimPrefix(rest, "."))
+			changeField(t, v.FieldByIndex(field.Index), strings.TrimPrefix(rest, "."))
 			return
 		}
 	}

@@ -86,7 +86,7 @@ func fieldNames(row string) string {
 	var below []string
 	for _, path := range settings.Fields() {
 		if s, _ := settings.For(path); s.Path == row && path != row {
-			name := strings.TrimPrefix(strings.TrimPrefix(path, row), ".")
+			name := strings.TrimLeft(strings.TrimPrefix(path, row), "[].")
 			if first, _, deep := strings.Cut(name, "."); deep {
 				name = first
 			}

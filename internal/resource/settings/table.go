@@ -1,5 +1,7 @@
 package settings
 
+const customization = "After a startup check, and only [if an administrator allows it](../operations/customization.md)."
+
 // All describes every field of the spec.
 var All = []Setting{
 	{"replicas", Resize, "One member at a time. 0 stops all members and keeps their volumes and identities."},
@@ -18,7 +20,13 @@ var All = []Setting{
 	{"topologySpreadConstraints", Restart, ""},
 	{"tolerations", Restart, ""},
 	{"priorityClassName", Restart, ""},
+	{"nodeSelector", Restart, "After a startup check."},
+	{"schedulerName", Restart, "After a startup check."},
 	{"imagePullSecrets", Restart, ""},
+	{"imageRepository", Restart, customization},
+	{"imageTagSuffix", Restart, customization},
+	{"extraArgs", Restart, customization},
+	{"env", Restart, customization},
 	{"options", Restart, "[Tuning](../operations/tuning.md). A startup check finds settings that etcd refuses before any member gets them."},
 	{"additionalMetadata", Live, "Also applies to existing objects: Services, Pods, volumes, Secrets and ConfigMaps. " +
 		"They lose entries that you remove from the spec, and keep those of others."},

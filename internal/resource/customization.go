@@ -1,0 +1,111 @@
+package resource
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+)
+
+// annotationCustomization identifies the own image, flags and variables that a member's Pod was created with, if it has any.
+const annotationCustomization = "etcd-operator.cozystack.io/customization"
+
+// RecordedCustomization returns the own image, flags and variables that all members of c have run well with. Users cannot write
+// the status, so it also proves that they were allowed.
+func RecordedCustomization(c *v1alpha2.EtcdCluster) v1alpha2.Customization {
+	if c.Status.Template == nil {
+		return v1alpha2.Customization{}
+	}
+	return *c.Status.Template.Customization.DeepCopy()
+}
+
+// CustomizationObstacle returns why no member of c may get asked, or empty strings. Without the administrator's permission,
+// members may keep or lose what they have, so that its withdrawal restarts none.
+func CustomizationObstacle(c *v1alpha2.EtcdCluster, asked v1alpha2.Customization, allowed bool) (reason, message string) {
+	added := addedFields(RecordedCustomization(c), asked)
+	if len(added) == 0 {
+		return "", ""
+	}
+	ignored := "no member gets the new " + strings.Join(added, ", ") + ": "
+	if !allowed {
+		return v1alpha2.ReasonCustomizationNotAllowed, ignored + "the operator was installed without the chart value allowCustomization"
+	}
+	if why := firstRefusal(asked); why != "" {
+		return v1alpha2.ReasonCustomizationRefused, ignored + why
+	}
+	return "", ""
+}
+
+// addedFields names the fields in which asked has something that has lacks.
+func addedFields(has, asked v1alpha2.Customization) (fields []string) {
+	newFlags := maps.Clone(asked.ExtraArgs)
+	maps.DeleteFunc(newFlags, func(name, value string) bool {
+		old, ok := has.ExtraArgs[name]
+		return ok && old == value
+	})
+	for name, isAdded := range map[string]bool{
+		"imageRepository": asked.ImageRepository != "" && asked.ImageRepository != has.ImageRepository,
+		"imageTagSuffix":  asked.ImageTagSuffix != "" && asked.ImageTagSuffix != has.ImageTagSuffix,
+		"extraArgs":       len(newFlags) > 0,
+		"env":             slices.ContainsFunc(asked.Env, func(v v1alpha2.EnvVar) bool { return !slices.Contains(has.Env, v) }),
+	} {
+		if isAdded {
+			fields = append(fields, name)
+		}
+	}
+	slices.Sort(fields)
+	return fields
+}
+
+// HasUnprovenCustomization reports whether a member's Pod differs in its own image, flags or variables from what all members of c
+// have run well with.
+func HasUnprovenCustomization(c *v1alpha2.EtcdCluster, pod *corev1.Pod) bool {
+	proven := cmp.Or(c.Status.Template, &v1alpha2.MemberTemplate{})
+	return pod.Annotations[annotationCustomization] != customizationHash(proven.Version, proven.Customization)
+}
+
+// customizationHash is empty without a customization. It covers the version, which selects the image and the meaning of flags.
+func customizationHash(version string, own v1alpha2.Customization) string {
+	if text := encodeJSON(own); text != "{}" {
+		return digest(version+text, 16)
+	}
+	return ""
+}
+
+func annotateCustomization(m *v1alpha2.EtcdMember, pod *corev1.Pod) {
+	if hash := customizationHash(m.Spec.Version, m.Spec.Customization); hash != "" {
+		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, annotationCustomization, hash)
+	}
+}
+
+func etcdImage(repository, version string, own v1alpha2.Customization) string {
+	return cmp.Or(own.ImageRepository, repository) + ":v" + version + own.ImageTagSuffix
+}
+
+// withExtraArgs adds the users' flags to those of the operator. Their feature gates join the operator's in one flag.
+func withExtraArgs(flags []string, extra map[string]string) []string {
+	for _, name := range slices.Sorted(maps.Keys(extra)) {
+		flag, value := "--"+name+"=", unexpanded(extra[name])
+		if i := slices.IndexFunc(flags, func(f string) bool { return strings.HasPrefix(f, flag) }); i >= 0 && name == featureGates {
+			flags[i] += "," + value
+		} else {
+			flags = append(flags, flag+value)
+		}
+	}
+	return flags
+}
+
+func extraEnv(own []v1alpha2.EnvVar) (env []corev1.EnvVar) {
+	for _, v := range own {
+		env = append(env, corev1.EnvVar{Name: v.Name, Value: unexpanded(v.Value)})
+	}
+	return env
+}
+
+// unexpanded keeps the kubelet from replacing $(NAME) and $$ in text.
+func unexpanded(text string) string { return strings.ReplaceAll(text, "$", "$$") }
