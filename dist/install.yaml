@@ -1056,8 +1056,8 @@ spec:
                 properties:
                   enabled:
                     description: |-
-                      Enabled turns on etcd's authentication, as soon as all members exist and are healthy. It can be changed at any time.
-                      It needs rootCredentialsSecretRef and tls.client.
+                      Enabled turns on etcd's authentication: in a new cluster from its first start, later once all members are healthy.
+                      It needs tls.client.
                     type: boolean
                   roles:
                     description: Roles that the operator creates and keeps as declared.
@@ -1122,10 +1122,15 @@ spec:
                     x-kubernetes-list-type: map
                   rootCredentialsSecretRef:
                     description: |-
-                      RootCredentialsSecretRef names a Secret of type kubernetes.io/basic-auth with the username root. When its password
+                      RootCredentialsSecretRef names a Secret with root's password, by default under the key password. When it
                       changes, the operator changes it in etcd too, and never loses access meanwhile. The password must have 1 to 72
-                      bytes.
+                      bytes. Unset means that root logs in only with a certificate: clients must then need certificates.
                     properties:
+                      key:
+                        description: Key in the Secret. Default password.
+                        maxLength: 253
+                        pattern: ^[-._a-zA-Z0-9]+$
+                        type: string
                       name:
                         default: ""
                         description: |-
@@ -1137,6 +1142,31 @@ spec:
                         type: string
                     type: object
                     x-kubernetes-map-type: atomic
+                  signedTokens:
+                    description: |-
+                      SignedTokens lets logins survive restarts and replacements of members. Any change of a user or role then ends all
+                      logins. Changing this field restarts the members.
+                    properties:
+                      keyVersion:
+                        description: KeyVersion numbers the key. Raise it to replace
+                          the key, which ends all logins. Default 0.
+                        format: int32
+                        minimum: 0
+                        type: integer
+                      lifetime:
+                        description: Lifetime is how long a token is valid after the
+                          login. Using the token does not extend it. Default 24h.
+                        maxLength: 32
+                        pattern: ^([0-9]+(s|m|h))+$
+                        type: string
+                        x-kubernetes-validations:
+                        - message: auth.signedTokens.lifetime must be between 10s
+                            and 87600h
+                          optionalOldSelf: true
+                          rule: (duration(self) >= duration('10s') && duration(self)
+                            <= duration('87600h')) || oldSelf.hasValue() && self ==
+                            oldSelf.value()
+                    type: object
                   users:
                     description: |-
                       Users that the operator creates in etcd and keeps equal to this list, even while authentication is off. Users that
@@ -1160,9 +1190,14 @@ spec:
                               oldSelf.value()
                         passwordSecretRef:
                           description: |-
-                            PasswordSecretRef names a Secret whose key password holds the password, with 1 to 72 bytes. When it changes, the
-                            operator changes it in etcd too.
+                            PasswordSecretRef names a Secret with the password of 1 to 72 bytes, by default under the key password. When it
+                            changes, the operator changes it in etcd too. Unset means that the user logs in only with a certificate.
                           properties:
+                            key:
+                              description: Key in the Secret. Default password.
+                              maxLength: 253
+                              pattern: ^[-._a-zA-Z0-9]+$
+                              type: string
                             name:
                               default: ""
                               description: |-
@@ -1193,7 +1228,6 @@ spec:
                           x-kubernetes-list-type: set
                       required:
                       - name
-                      - passwordSecretRef
                       type: object
                     maxItems: 64
                     type: array
@@ -1202,12 +1236,11 @@ spec:
                     x-kubernetes-list-type: map
                 type: object
                 x-kubernetes-validations:
-                - message: 'auth.enabled needs auth.rootCredentialsSecretRef: a Secret
-                    of type kubernetes.io/basic-auth with username root and root''s
-                    password'
+                - message: auth.enabled needs auth.rootCredentialsSecretRef to name
+                    a Secret with root's password
                   optionalOldSelf: true
-                  rule: (!(has(self.enabled) && self.enabled) || has(self.rootCredentialsSecretRef)
-                    && has(self.rootCredentialsSecretRef.name) && self.rootCredentialsSecretRef.name.size()
+                  rule: (!(has(self.enabled) && self.enabled) || !has(self.rootCredentialsSecretRef)
+                    || has(self.rootCredentialsSecretRef.name) && self.rootCredentialsSecretRef.name.size()
                     > 0) || oldSelf.hasValue() && self == oldSelf.value()
               bootstrap:
                 description: |-
@@ -1292,10 +1325,15 @@ spec:
                                   rule: (!self.matches('^https?://')) || oldSelf.hasValue()
                                     && self == oldSelf.value()
                               caSecretRef:
-                                description: CASecretRef names a Secret whose key
-                                  ca.crt has the CA certificates (PEM) to trust instead
-                                  of those of the system.
+                                description: CASecretRef names a Secret with the CAs
+                                  (PEM) to trust instead of the system's, by default
+                                  under the key ca.crt.
                                 properties:
+                                  key:
+                                    description: Key in the Secret. Default ca.crt.
+                                    maxLength: 253
+                                    pattern: ^[-._a-zA-Z0-9]+$
+                                    type: string
                                   name:
                                     default: ""
                                     description: |-
@@ -1330,8 +1368,10 @@ spec:
                                 maxLength: 512
                                 type: string
                                 x-kubernetes-validations:
-                                - message: endpoint must be a URL of scheme http or
-                                    https without a path, for example https://s3.example.com:9000
+                                - message: 'endpoint must be a URL of scheme http
+                                    or https without a path, for example https://s3.example.com:9000:
+                                    the name of the bucket belongs in bucket, and
+                                    folders in key'
                                   optionalOldSelf: true
                                   rule: (self.matches('^https?://[^/?#@]+/?$')) ||
                                     oldSelf.hasValue() && self == oldSelf.value()
@@ -1467,6 +1507,15 @@ spec:
                     maximum: 65535
                     minimum: 1
                     type: integer
+                  trafficDistribution:
+                    description: |-
+                      TrafficDistribution sends clients to members nearby. PreferClose needs Kubernetes 1.31; PreferSameZone and PreferSameNode
+                      need 1.34.
+                    enum:
+                    - PreferClose
+                    - PreferSameZone
+                    - PreferSameNode
+                    type: string
                   type:
                     default: ClusterIP
                     description: Type is ClusterIP, NodePort or LoadBalancer.
@@ -1493,6 +1542,90 @@ spec:
                   DeletionProtection makes the operator's admission policy reject the deletion of this EtcdCluster. Without that policy, the
                   volumes outlive a deletion, and a new cluster with this field waits for a decision instead of starting empty beside them.
                 type: boolean
+              env:
+                description: Env are further environment variables of etcd, such as
+                  GOMEMLIMIT. They need allowCustomization.
+                items:
+                  description: EnvVar is an environment variable of etcd. It cannot
+                    refer to another object, whose change would reach members without
+                    a check.
+                  properties:
+                    name:
+                      description: Name of the variable.
+                      maxLength: 128
+                      pattern: ^[A-Za-z_][A-Za-z0-9_]*$
+                      type: string
+                      x-kubernetes-validations:
+                      - message: 'this variable is reserved: it changes how members
+                          start, check their data or reach each other'
+                        optionalOldSelf: true
+                        rule: (!self.matches('^(PATH|GOTRACEBACK|POD_IP|(RECORDED_)?POD_UID|MEMBER_(ID|ROLE)|(ETCDCTL|LD|GOFAIL)_.*|(ETCD|BBOLT)_VERIFY|(?i:https?_proxy))$'))
+                          || oldSelf.hasValue() && self == oldSelf.value()
+                      - message: this variable sets a flag that the operator manages
+                        optionalOldSelf: true
+                        rule: (!self.matches('^ETCD_(EXPERIMENTAL_)?(NAME|DATA_DIR|WAL_DIR|CONFIG_FILE|VERSION|HELP|H|LISTEN_.*|.*ADVERTISE_.*|INITIAL_CLUSTER.*|DISCOVERY.*|PROXY.*|(PEER_)?(CLIENT_)?(CERT|KEY|CRL|TRUSTED_CA)_FILE|(PEER_)?CLIENT_CERT_AUTH|(PEER_)?AUTO_TLS|SELF_SIGNED_CERT_VALIDITY|AUTH_TOKEN|MAX_LEARNERS|COMPACT_HASH_CHECK_ENABLED|LOGGER|LOG_OUTPUTS|LOG_FORMAT|.*LOG_ROTATION.*)$'))
+                          || oldSelf.hasValue() && self == oldSelf.value()
+                      - message: this variable sets a flag that endangers the data
+                          or can lock members out
+                        optionalOldSelf: true
+                        rule: (!self.matches('^ETCD_(EXPERIMENTAL_)?(FORCE_.*|UNSAFE_.*|STRICT_RECONFIG_CHECK|PRE_VOTE|INITIAL_CORRUPT_CHECK|MEMORY_MLOCK|BOOTSTRAP_DEFRAG_.*|ENABLE_V2.*|V2_DEPRECATION|.*_CERT_ALLOWED_.*|HOST_WHITELIST|TLS_MAX_VERSION)$'))
+                          || oldSelf.hasValue() && self == oldSelf.value()
+                      - message: 'this variable sets a flag that has a field in spec.options:
+                          use that field'
+                        optionalOldSelf: true
+                        rule: (!self.matches('^ETCD_(EXPERIMENTAL_)?(QUOTA_BACKEND_BYTES|AUTO_COMPACTION_(MODE|RETENTION)|SNAPSHOT_(COUNT|CATCHUP_ENTRIES)|HEARTBEAT_INTERVAL|ELECTION_TIMEOUT|LOG_LEVEL|MAX_(REQUEST_BYTES|TXN_OPS|CONCURRENT_STREAMS|SNAPSHOTS|WALS)|COMPACTION_(BATCH_LIMIT|SLEEP_INTERVAL)|BACKEND_BATCH_(INTERVAL|LIMIT)|GRPC_KEEPALIVE_(MIN_TIME|INTERVAL|TIMEOUT)|WATCH_PROGRESS_NOTIFY_INTERVAL|WARNING_(APPLY|UNARY_REQUEST)_DURATION|(COMPACT_HASH|CORRUPT)_CHECK_TIME|METRICS|TLS_MIN_VERSION|CIPHER_SUITES|BCRYPT_COST|AUTH_TOKEN_TTL)$'))
+                          || oldSelf.hasValue() && self == oldSelf.value()
+                      - message: 'set feature-gates in extraArgs: etcd does not accept
+                          this variable beside the operator''s flag'
+                        optionalOldSelf: true
+                        rule: (self != 'ETCD_FEATURE_GATES') || oldSelf.hasValue()
+                          && self == oldSelf.value()
+                    value:
+                      description: Value of the variable. $(NAME) is not expanded.
+                      maxLength: 4096
+                      type: string
+                  required:
+                  - name
+                  type: object
+                maxItems: 64
+                type: array
+                x-kubernetes-list-map-keys:
+                - name
+                x-kubernetes-list-type: map
+              extraArgs:
+                additionalProperties:
+                  type: string
+                description: ExtraArgs are further flags of etcd, by their names without
+                  leading dashes. They need allowCustomization.
+                maxProperties: 64
+                type: object
+                x-kubernetes-validations:
+                - message: a key of extraArgs is the name of a flag in lower case,
+                    without leading dashes or a value, for example enable-pprof
+                  optionalOldSelf: true
+                  rule: (self.all(f, f.matches('^[a-z][a-z0-9-]{0,127}$'))) || oldSelf.hasValue()
+                    && self == oldSelf.value()
+                - message: 'extraArgs has a flag that the operator manages: names,
+                    directories, addresses, membership, certificates, tokens, the
+                    log''s output, or config-file'
+                  optionalOldSelf: true
+                  rule: (self.all(f, !f.matches('^(experimental-)?(name|data-dir|wal-dir|config-file|version|help|h|listen-.*|.*advertise-.*|initial-cluster.*|discovery.*|proxy.*|(peer-)?(client-)?(cert|key|crl|trusted-ca)-file|(peer-)?client-cert-auth|(peer-)?auto-tls|self-signed-cert-validity|auth-token|max-learners|compact-hash-check-enabled|logger|log-outputs|log-format|.*log-rotation.*)$')))
+                    || oldSelf.hasValue() && self == oldSelf.value()
+                - message: extraArgs has a flag that endangers the data or can lock
+                    members out, such as force-new-cluster, unsafe-no-fsync or tls-max-version
+                  optionalOldSelf: true
+                  rule: (self.all(f, !f.matches('^(experimental-)?(force-.*|unsafe-.*|strict-reconfig-check|pre-vote|initial-corrupt-check|memory-mlock|bootstrap-defrag-.*|enable-v2.*|v2-deprecation|.*-cert-allowed-.*|host-whitelist|tls-max-version)$')))
+                    || oldSelf.hasValue() && self == oldSelf.value()
+                - message: 'extraArgs has a flag that has a field in spec.options:
+                    use that field'
+                  optionalOldSelf: true
+                  rule: (self.all(f, !f.matches('^(experimental-)?(quota-backend-bytes|auto-compaction-(mode|retention)|snapshot-(count|catchup-entries)|heartbeat-interval|election-timeout|log-level|max-(request-bytes|txn-ops|concurrent-streams|snapshots|wals)|compaction-(batch-limit|sleep-interval)|backend-batch-(interval|limit)|grpc-keepalive-(min-time|interval|timeout)|watch-progress-notify-interval|warning-(apply|unary-request)-duration|(compact-hash|corrupt)-check-time|metrics|tls-min-version|cipher-suites|bcrypt-cost|auth-token-ttl)$')))
+                    || oldSelf.hasValue() && self == oldSelf.value()
+                - message: 'feature-gates must not name CompactHashCheck, InitialCorruptCheck,
+                    AllAlpha or AllBeta: the operator manages the checks of the data'
+                  optionalOldSelf: true
+                  rule: (!('feature-gates' in self) || !self['feature-gates'].matches('(Hash|Corrupt)Check|All[AB]'))
+                    || oldSelf.hasValue() && self == oldSelf.value()
               headlessService:
                 description: |-
                   HeadlessService is the name of the Service that gives the members their DNS names. Default: the name of the cluster.
@@ -1527,6 +1660,29 @@ spec:
                   type: object
                   x-kubernetes-map-type: atomic
                 type: array
+              imageRepository:
+                description: |-
+                  ImageRepository is the image of etcd without its tag. Default: that of the operator. It needs allowCustomization in the
+                  operator's chart.
+                maxLength: 255
+                type: string
+                x-kubernetes-validations:
+                - message: imageRepository must be the name of an image without tag
+                    or digest, for example registry.example/team/etcd
+                  optionalOldSelf: true
+                  rule: (self.matches('^([A-Za-z0-9][A-Za-z0-9.-]*(:[0-9]+)?/)?[a-z0-9]+(([._/]|__|-+)[a-z0-9]+)*$'))
+                    || oldSelf.hasValue() && self == oldSelf.value()
+              imageTagSuffix:
+                description: ImageTagSuffix follows the version in the image's tag,
+                  as -fips does in v3.6.16-fips. It needs allowCustomization.
+                maxLength: 64
+                type: string
+                x-kubernetes-validations:
+                - message: imageTagSuffix must begin with a hyphen, followed by letters,
+                    digits, '.', '_' or '-'
+                  optionalOldSelf: true
+                  rule: (self.matches('^-[A-Za-z0-9_.-]+$')) || oldSelf.hasValue()
+                    && self == oldSelf.value()
               memberReplacement:
                 default: {}
                 description: |-
@@ -1559,10 +1715,174 @@ spec:
                     format: int32
                     minimum: 0
                     type: integer
+                  spare:
+                    description: |-
+                      Spare keeps one learner up to date on a node without a voter, which takes the place of a lost voter. It needs three or
+                      more replicas. Clients must not use the headless Service, which lists the spare too.
+                    type: boolean
+                  spareGracePeriodSeconds:
+                    description: |-
+                      SpareGracePeriodSeconds is how long a voter may be silent, for the operator and for etcd's leader, before a ready spare
+                      takes its place. Default 15.
+                    format: int32
+                    minimum: 10
+                    type: integer
                 type: object
+              networkPolicy:
+                description: |-
+                  NetworkPolicy makes the operator create NetworkPolicies that allow the connections of this cluster, and no others. The
+                  operator needs the chart value networkPolicy.forClusters. A change takes effect immediately.
+                properties:
+                  clients:
+                    description: 'Clients may connect to port 2379. Default: all Pods
+                      of the cluster''s namespace. An empty list admits none.'
+                    items:
+                      description: NetworkPeer selects Pods, or a range of addresses.
+                      properties:
+                        cidr:
+                          description: CIDR is a range of addresses outside the network
+                            of Pods, for example 192.0.2.0/24.
+                          maxLength: 43
+                          pattern: ^(([0-9]{1,3}[.]){3}[0-9]{1,3}|[0-9a-f]*:[0-9a-f:]+)/[0-9]{1,3}$
+                          type: string
+                        namespace:
+                          description: 'Namespace is the namespace of the Pods, or
+                            "*" for all. Default: that of the cluster.'
+                          maxLength: 63
+                          pattern: ^([*]|[a-z0-9]([-a-z0-9]*[a-z0-9])?)$
+                          type: string
+                        namespaceLabels:
+                          additionalProperties:
+                            type: string
+                          description: NamespaceLabels selects the namespaces by their
+                            labels instead.
+                          minProperties: 1
+                          type: object
+                        podLabels:
+                          additionalProperties:
+                            type: string
+                          description: 'PodLabels selects the Pods that have all these
+                            labels. Default: all Pods.'
+                          minProperties: 1
+                          type: object
+                      type: object
+                      x-kubernetes-validations:
+                      - message: set either cidr, or at least one of namespace, namespaceLabels
+                          and podLabels
+                        rule: has(self.cidr) != (has(self.__namespace__) || has(self.namespaceLabels)
+                          || has(self.podLabels))
+                      - message: set namespace or namespaceLabels, not both
+                        rule: '!has(self.__namespace__) || !has(self.namespaceLabels)'
+                    maxItems: 32
+                    type: array
+                  metrics:
+                    description: 'Metrics lists who may connect to port 2381. Default:
+                      only the operator.'
+                    items:
+                      description: NetworkPeer selects Pods, or a range of addresses.
+                      properties:
+                        cidr:
+                          description: CIDR is a range of addresses outside the network
+                            of Pods, for example 192.0.2.0/24.
+                          maxLength: 43
+                          pattern: ^(([0-9]{1,3}[.]){3}[0-9]{1,3}|[0-9a-f]*:[0-9a-f:]+)/[0-9]{1,3}$
+                          type: string
+                        namespace:
+                          description: 'Namespace is the namespace of the Pods, or
+                            "*" for all. Default: that of the cluster.'
+                          maxLength: 63
+                          pattern: ^([*]|[a-z0-9]([-a-z0-9]*[a-z0-9])?)$
+                          type: string
+                        namespaceLabels:
+                          additionalProperties:
+                            type: string
+                          description: NamespaceLabels selects the namespaces by their
+                            labels instead.
+                          minProperties: 1
+                          type: object
+                        podLabels:
+                          additionalProperties:
+                            type: string
+                          description: 'PodLabels selects the Pods that have all these
+                            labels. Default: all Pods.'
+                          minProperties: 1
+                          type: object
+                      type: object
+                      x-kubernetes-validations:
+                      - message: set either cidr, or at least one of namespace, namespaceLabels
+                          and podLabels
+                        rule: has(self.cidr) != (has(self.__namespace__) || has(self.namespaceLabels)
+                          || has(self.podLabels))
+                      - message: set namespace or namespaceLabels, not both
+                        rule: '!has(self.__namespace__) || !has(self.namespaceLabels)'
+                    maxItems: 32
+                    type: array
+                  stores:
+                    description: |-
+                      Stores lists where Pods may connect to save or fetch a snapshot: S3, a proxy, the cloud's login. Default: anywhere. An empty
+                      list allows none.
+                    items:
+                      description: NetworkPeer selects Pods, or a range of addresses.
+                      properties:
+                        cidr:
+                          description: CIDR is a range of addresses outside the network
+                            of Pods, for example 192.0.2.0/24.
+                          maxLength: 43
+                          pattern: ^(([0-9]{1,3}[.]){3}[0-9]{1,3}|[0-9a-f]*:[0-9a-f:]+)/[0-9]{1,3}$
+                          type: string
+                        namespace:
+                          description: 'Namespace is the namespace of the Pods, or
+                            "*" for all. Default: that of the cluster.'
+                          maxLength: 63
+                          pattern: ^([*]|[a-z0-9]([-a-z0-9]*[a-z0-9])?)$
+                          type: string
+                        namespaceLabels:
+                          additionalProperties:
+                            type: string
+                          description: NamespaceLabels selects the namespaces by their
+                            labels instead.
+                          minProperties: 1
+                          type: object
+                        podLabels:
+                          additionalProperties:
+                            type: string
+                          description: 'PodLabels selects the Pods that have all these
+                            labels. Default: all Pods.'
+                          minProperties: 1
+                          type: object
+                      type: object
+                      x-kubernetes-validations:
+                      - message: set either cidr, or at least one of namespace, namespaceLabels
+                          and podLabels
+                        rule: has(self.cidr) != (has(self.__namespace__) || has(self.namespaceLabels)
+                          || has(self.podLabels))
+                      - message: set namespace or namespaceLabels, not both
+                        rule: '!has(self.__namespace__) || !has(self.namespaceLabels)'
+                    maxItems: 32
+                    type: array
+                type: object
+              nodeSelector:
+                additionalProperties:
+                  type: string
+                description: NodeSelector limits members to nodes with these labels.
+                  The Pods of startup checks and snapshots get it too.
+                maxProperties: 64
+                type: object
+                x-kubernetes-validations:
+                - message: the keys of nodeSelector must be names of labels
+                  optionalOldSelf: true
+                  rule: (self.all(k, k.matches('^([a-z0-9][a-z0-9.-]*/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$')))
+                    || oldSelf.hasValue() && self == oldSelf.value()
               options:
                 description: Options are settings of etcd itself.
                 properties:
+                  authTokenTTLSeconds:
+                    description: |-
+                      AuthTokenTTLSeconds is how long a member remembers a login that is not used. Default 300. It has no effect with
+                      auth.signedTokens.
+                    format: int32
+                    minimum: 10
+                    type: integer
                   autoCompactionMode:
                     description: |-
                       AutoCompactionMode defines whether etcd keeps its history by time (periodic, the default) or by number of revisions
@@ -1595,6 +1915,42 @@ spec:
                     format: int32
                     minimum: 1
                     type: integer
+                  bcryptCost:
+                    description: BcryptCost is the cost of the hashes of new passwords.
+                      Each step doubles the time of a login. Default 10.
+                    format: int32
+                    maximum: 12
+                    minimum: 4
+                    type: integer
+                  cipherSuites:
+                    description: CipherSuites are the cipher suites that etcd accepts
+                      with TLS 1.2. Members and the operator use TLS 1.3, whose suites
+                      are fixed.
+                    items:
+                      enum:
+                      - TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256
+                      - TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256
+                      - TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384
+                      - TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384
+                      - TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256
+                      - TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256
+                      - TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305
+                      - TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305
+                      - TLS_RSA_WITH_AES_128_GCM_SHA256
+                      - TLS_RSA_WITH_AES_256_GCM_SHA384
+                      type: string
+                    maxItems: 16
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: atomic
+                    x-kubernetes-validations:
+                    - message: 'options.cipherSuites must include TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256
+                        or TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256: HTTP/2 requires
+                        one of them'
+                      optionalOldSelf: true
+                      rule: ('TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256' in self ||
+                        'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256' in self) || oldSelf.hasValue()
+                        && self == oldSelf.value()
                   compactHashCheckTime:
                     description: |-
                       CompactHashCheckTime is how often the leader compares hashes of the data that the members have compacted. Default
@@ -1766,6 +2122,13 @@ spec:
                     format: int64
                     minimum: 1
                     type: integer
+                  tlsMinVersion:
+                    description: 'TLSMinVersion is the oldest version of TLS that
+                      etcd accepts: TLS1.2 (default) or TLS1.3.'
+                    enum:
+                    - TLS1.2
+                    - TLS1.3
+                    type: string
                   warningApplyDuration:
                     description: WarningApplyDuration is how long applying a request
                       may take before etcd logs a warning. Default 100ms.
@@ -1818,6 +2181,11 @@ spec:
                   optionalOldSelf: true
                   rule: (self.?electionTimeoutMilliseconds.orValue(1000) >= 5 * self.?heartbeatIntervalMilliseconds.orValue(100))
                     || oldSelf.hasValue() && self == oldSelf.value()
+                - message: 'options.cipherSuites apply only to TLS 1.2: etcd does
+                    not start with them and tlsMinVersion TLS1.3'
+                  optionalOldSelf: true
+                  rule: (!has(self.cipherSuites) || !has(self.tlsMinVersion) || self.tlsMinVersion
+                    != 'TLS1.3') || oldSelf.hasValue() && self == oldSelf.value()
               priorityClassName:
                 description: PriorityClassName is the PriorityClass of the Pods of
                   members. The Pods of startup checks and snapshots get it too.
@@ -1921,10 +2289,15 @@ spec:
                               rule: (!self.matches('^https?://')) || oldSelf.hasValue()
                                 && self == oldSelf.value()
                           caSecretRef:
-                            description: CASecretRef names a Secret whose key ca.crt
-                              has the CA certificates (PEM) to trust instead of those
-                              of the system.
+                            description: CASecretRef names a Secret with the CAs (PEM)
+                              to trust instead of the system's, by default under the
+                              key ca.crt.
                             properties:
+                              key:
+                                description: Key in the Secret. Default ca.crt.
+                                maxLength: 253
+                                pattern: ^[-._a-zA-Z0-9]+$
+                                type: string
                               name:
                                 default: ""
                                 description: |-
@@ -1959,8 +2332,10 @@ spec:
                             maxLength: 512
                             type: string
                             x-kubernetes-validations:
-                            - message: endpoint must be a URL of scheme http or https
-                                without a path, for example https://s3.example.com:9000
+                            - message: 'endpoint must be a URL of scheme http or https
+                                without a path, for example https://s3.example.com:9000:
+                                the name of the bucket belongs in bucket, and folders
+                                in key'
                               optionalOldSelf: true
                               rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
                                 && self == oldSelf.value()
@@ -2120,6 +2495,16 @@ spec:
                       More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
                     type: object
                 type: object
+              schedulerName:
+                description: 'SchedulerName is the scheduler for the Pods of members,
+                  startup checks and snapshots. Default: that of Kubernetes.'
+                maxLength: 253
+                type: string
+                x-kubernetes-validations:
+                - message: schedulerName must be the name of a scheduler
+                  optionalOldSelf: true
+                  rule: (self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')) || oldSelf.hasValue()
+                    && self == oldSelf.value()
               storage:
                 default:
                   size: 1Gi
@@ -2207,6 +2592,24 @@ spec:
                           AcceptPlaintext also lets clients connect without TLS and without a certificate, on the same port. Use it while
                           clients move to or from TLS: set it together with tls.client, and again before you remove tls.client.
                         type: boolean
+                      additionalCASecretRef:
+                        description: |-
+                          AdditionalCASecretRef names a Secret with further CAs whose client certificates members accept. Such a CA can issue a
+                          certificate for any user, also for root. A change restarts the members, one at a time.
+                        properties:
+                          key:
+                            description: Key in the Secret. Default ca.crt.
+                            maxLength: 253
+                            pattern: ^[-._a-zA-Z0-9]+$
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                            type: string
+                        required:
+                        - name
+                        type: object
                       auto:
                         description: Auto lets the operator issue the certificates,
                           from a CA for this cluster in the Secret <cluster>-ca.
@@ -2424,6 +2827,14 @@ spec:
                       optionalOldSelf: true
                       rule: (!has(self.operatorClientSecretRef) || has(self.serverSecretRef))
                         || oldSelf.hasValue() && self == oldSelf.value()
+                    - message: 'tls.client.additionalCASecretRef has no effect unless
+                        clients need certificates: set auto.clientAuthentication to
+                        Required, or name the operator''s client certificate'
+                      optionalOldSelf: true
+                      rule: (!has(self.additionalCASecretRef) || (has(self.operatorClientSecretRef)
+                        || self.?certManager.?operatorClientIssuerRef.hasValue() ||
+                        has(self.auto) && self.auto.?clientAuthentication.orValue('Required')
+                        != 'None')) || oldSelf.hasValue() && self == oldSelf.value()
                   peer:
                     description: Peer is TLS between members. Both sides always present
                       certificates.
@@ -2856,8 +3267,10 @@ spec:
               rule: (!(has(self.replicas) && self.replicas == 0 && has(self.storage)
                 && has(self.storage.medium) && self.storage.medium == 'Memory')) ||
                 oldSelf.hasValue() && self == oldSelf.value()
-            - message: 'auth.enabled and auth.users need tls.client: passwords are
-                never sent unencrypted'
+            - message: 'auth.enabled and auth.users need tls.client, because the operator
+                sends passwords only over TLS. For clients without TLS, set tls.client
+                to {auto: {clientAuthentication: None}, acceptPlaintext: true}: their
+                passwords and data then travel unencrypted'
               optionalOldSelf: true
               rule: (!has(self.auth) || !(has(self.auth.enabled) && self.auth.enabled)
                 && !(has(self.auth.users) && self.auth.users.size() > 0) || has(self.tls)
@@ -2881,6 +3294,12 @@ spec:
                 * oldSelf.?options.?heartbeatIntervalMilliseconds.orValue(100) &&
                 oldSelf.?options.?electionTimeoutMilliseconds.orValue(1000) >= 3 *
                 self.?options.?heartbeatIntervalMilliseconds.orValue(100)
+            - message: 'memberReplacement.spare does not work with tls.client.serverSecretRef,
+                whose clients use the headless Service and would reach the spare:
+                use certManager, auto, or five replicas'
+              optionalOldSelf: true
+              rule: (!self.?memberReplacement.?spare.orValue(false) || !self.?tls.?client.?serverSecretRef.hasValue())
+                || oldSelf.hasValue() && self == oldSelf.value()
             - message: 'etcd 3.5 does not support options.warningUnaryRequestDuration:
                 remove it'
               optionalOldSelf: true
@@ -2888,9 +3307,26 @@ spec:
                 || !has(self.version) || !self.version.startsWith('3.5.')) || oldSelf.hasValue()
                 && self == oldSelf.value()
             - message: 'headlessService cannot be changed: the members know each other
-                by names in this Service'
+                by names in this Service. To give clients another name, create a Service
+                of your own'
               rule: has(self.headlessService) == has(oldSelf.headlessService) && (!has(self.headlessService)
                 || self.headlessService == oldSelf.headlessService)
+            - message: auth.enabled needs auth.rootCredentialsSecretRef, a Secret
+                with root's password, unless tls.client requires client certificates
+              optionalOldSelf: true
+              rule: (!self.?auth.?enabled.orValue(false) || has(self.auth.rootCredentialsSecretRef)
+                || !self.?tls.?client.hasValue() || (has(self.tls.client.operatorClientSecretRef)
+                || self.tls.client.?certManager.?operatorClientIssuerRef.hasValue()
+                || has(self.tls.client.auto) && self.tls.client.auto.?clientAuthentication.orValue('Required')
+                != 'None')) || oldSelf.hasValue() && self == oldSelf.value()
+            - message: each of auth.users needs passwordSecretRef, unless tls.client
+                requires client certificates
+              optionalOldSelf: true
+              rule: (!self.?auth.?users.hasValue() || self.auth.users.all(u, has(u.passwordSecretRef))
+                || !self.?tls.?client.hasValue() || (has(self.tls.client.operatorClientSecretRef)
+                || self.tls.client.?certManager.?operatorClientIssuerRef.hasValue()
+                || has(self.tls.client.auto) && self.tls.client.auto.?clientAuthentication.orValue('Required')
+                != 'None')) || oldSelf.hasValue() && self == oldSelf.value()
           status:
             default:
               observedGeneration: -1
@@ -3591,10 +4027,15 @@ spec:
                                 minLength: 3
                                 type: string
                               caSecretRef:
-                                description: CASecretRef names a Secret whose key
-                                  ca.crt has the CA certificates (PEM) to trust instead
-                                  of those of the system.
+                                description: CASecretRef names a Secret with the CAs
+                                  (PEM) to trust instead of the system's, by default
+                                  under the key ca.crt.
                                 properties:
+                                  key:
+                                    description: Key in the Secret. Default ca.crt.
+                                    maxLength: 253
+                                    pattern: ^[-._a-zA-Z0-9]+$
+                                    type: string
                                   name:
                                     default: ""
                                     description: |-
@@ -3808,10 +4249,15 @@ spec:
                                 minLength: 3
                                 type: string
                               caSecretRef:
-                                description: CASecretRef names a Secret whose key
-                                  ca.crt has the CA certificates (PEM) to trust instead
-                                  of those of the system.
+                                description: CASecretRef names a Secret with the CAs
+                                  (PEM) to trust instead of the system's, by default
+                                  under the key ca.crt.
                                 properties:
+                                  key:
+                                    description: Key in the Secret. Default ca.crt.
+                                    maxLength: 253
+                                    pattern: ^[-._a-zA-Z0-9]+$
+                                    type: string
                                   name:
                                     default: ""
                                     description: |-
@@ -4074,6 +4520,80 @@ spec:
                 description: Selector matches exactly the Pods of the members. The
                   scale subresource uses it.
                 type: string
+              spare:
+                description: Spare is the learner of memberReplacement.spare. Its
+                  unhealthySince also counts a lag.
+                properties:
+                  alarms:
+                    description: 'Alarms that the member has raised: NOSPACE or CORRUPT.'
+                    items:
+                      type: string
+                    type: array
+                  currentAt:
+                    description: 'CurrentAt is a time at which the member had every
+                      acknowledged write: the last one that is known, if it is unhealthy.'
+                    format: date-time
+                    type: string
+                  dbSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: DBSize is the size of the member's database on disk.
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
+                  dbSizeInUse:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: DBSizeInUse is the part of the database that holds
+                      data.
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
+                  healthy:
+                    description: 'Healthy is true if the member has just answered
+                      a linearizable read (a learner: any read).'
+                    type: boolean
+                  memberID:
+                    description: MemberID is etcd's member ID in hexadecimal.
+                    type: string
+                  message:
+                    description: Message describes the problem of the member. It is
+                      empty if there is none.
+                    type: string
+                  missedSince:
+                    description: MissedSince is when both the operator and the leader
+                      lost contact with the member.
+                    format: date-time
+                    type: string
+                  name:
+                    description: Name of the member.
+                    type: string
+                  raftIndexLag:
+                    description: RaftIndexLag is how many log entries the member is
+                      behind the leader.
+                    format: int64
+                    type: integer
+                  role:
+                    description: Role is voter, learner or unlisted.
+                    type: string
+                  unhealthySince:
+                    description: UnhealthySince is when a voter stopped being healthy.
+                    format: date-time
+                    type: string
+                  version:
+                    description: Version of etcd that the member runs.
+                    type: string
+                  volumeSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: VolumeSize is the capacity of the member's volume.
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
+                required:
+                - healthy
+                - name
+                type: object
               takeOver:
                 description: |-
                   TakeOver is the progress of taking over a cluster that version 0.5 of the operator created, and what its members ran
@@ -4084,6 +4604,13 @@ spec:
                       Options are settings that members ran with under version 0.5, but that spec.options does not set. Members keep them
                       until spec.options sets other values. Otherwise the quota, for example, could drop below the size of the database.
                     properties:
+                      authTokenTTLSeconds:
+                        description: |-
+                          AuthTokenTTLSeconds is how long a member remembers a login that is not used. Default 300. It has no effect with
+                          auth.signedTokens.
+                        format: int32
+                        minimum: 10
+                        type: integer
                       autoCompactionMode:
                         description: |-
                           AutoCompactionMode defines whether etcd keeps its history by time (periodic, the default) or by number of revisions
@@ -4112,6 +4639,34 @@ spec:
                         format: int32
                         minimum: 1
                         type: integer
+                      bcryptCost:
+                        description: BcryptCost is the cost of the hashes of new passwords.
+                          Each step doubles the time of a login. Default 10.
+                        format: int32
+                        maximum: 12
+                        minimum: 4
+                        type: integer
+                      cipherSuites:
+                        description: CipherSuites are the cipher suites that etcd
+                          accepts with TLS 1.2. Members and the operator use TLS 1.3,
+                          whose suites are fixed.
+                        items:
+                          enum:
+                          - TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256
+                          - TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256
+                          - TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384
+                          - TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384
+                          - TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256
+                          - TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256
+                          - TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305
+                          - TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305
+                          - TLS_RSA_WITH_AES_128_GCM_SHA256
+                          - TLS_RSA_WITH_AES_256_GCM_SHA384
+                          type: string
+                        maxItems: 16
+                        minItems: 1
+                        type: array
+                        x-kubernetes-list-type: atomic
                       compactHashCheckTime:
                         description: |-
                           CompactHashCheckTime is how often the leader compares hashes of the data that the members have compacted. Default
@@ -4251,6 +4806,13 @@ spec:
                         format: int64
                         minimum: 1
                         type: integer
+                      tlsMinVersion:
+                        description: 'TLSMinVersion is the oldest version of TLS that
+                          etcd accepts: TLS1.2 (default) or TLS1.3.'
+                        enum:
+                        - TLS1.2
+                        - TLS1.3
+                        type: string
                       warningApplyDuration:
                         description: WarningApplyDuration is how long applying a request
                           may take before etcd logs a warning. Default 100ms.
@@ -5212,6 +5774,38 @@ spec:
                             x-kubernetes-list-type: atomic
                         type: object
                     type: object
+                  env:
+                    description: Env are further environment variables of etcd, such
+                      as GOMEMLIMIT. They need allowCustomization.
+                    items:
+                      description: EnvVar is an environment variable of etcd. It cannot
+                        refer to another object, whose change would reach members
+                        without a check.
+                      properties:
+                        name:
+                          description: Name of the variable.
+                          maxLength: 128
+                          pattern: ^[A-Za-z_][A-Za-z0-9_]*$
+                          type: string
+                        value:
+                          description: Value of the variable. $(NAME) is not expanded.
+                          maxLength: 4096
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  extraArgs:
+                    additionalProperties:
+                      type: string
+                    description: ExtraArgs are further flags of etcd, by their names
+                      without leading dashes. They need allowCustomization.
+                    maxProperties: 64
+                    type: object
                   imagePullSecrets:
                     description: ImagePullSecrets of the member's Pod.
                     items:
@@ -5231,9 +5825,32 @@ spec:
                       type: object
                       x-kubernetes-map-type: atomic
                     type: array
+                  imageRepository:
+                    description: |-
+                      ImageRepository is the image of etcd without its tag. Default: that of the operator. It needs allowCustomization in the
+                      operator's chart.
+                    maxLength: 255
+                    type: string
+                  imageTagSuffix:
+                    description: ImageTagSuffix follows the version in the image's
+                      tag, as -fips does in v3.6.16-fips. It needs allowCustomization.
+                    maxLength: 64
+                    type: string
+                  nodeSelector:
+                    additionalProperties:
+                      type: string
+                    description: NodeSelector of the member's Pod.
+                    type: object
                   options:
                     description: Options are settings of etcd itself.
                     properties:
+                      authTokenTTLSeconds:
+                        description: |-
+                          AuthTokenTTLSeconds is how long a member remembers a login that is not used. Default 300. It has no effect with
+                          auth.signedTokens.
+                        format: int32
+                        minimum: 10
+                        type: integer
                       autoCompactionMode:
                         description: |-
                           AutoCompactionMode defines whether etcd keeps its history by time (periodic, the default) or by number of revisions
@@ -5262,6 +5879,34 @@ spec:
                         format: int32
                         minimum: 1
                         type: integer
+                      bcryptCost:
+                        description: BcryptCost is the cost of the hashes of new passwords.
+                          Each step doubles the time of a login. Default 10.
+                        format: int32
+                        maximum: 12
+                        minimum: 4
+                        type: integer
+                      cipherSuites:
+                        description: CipherSuites are the cipher suites that etcd
+                          accepts with TLS 1.2. Members and the operator use TLS 1.3,
+                          whose suites are fixed.
+                        items:
+                          enum:
+                          - TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256
+                          - TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256
+                          - TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384
+                          - TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384
+                          - TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256
+                          - TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256
+                          - TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305
+                          - TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305
+                          - TLS_RSA_WITH_AES_128_GCM_SHA256
+                          - TLS_RSA_WITH_AES_256_GCM_SHA384
+                          type: string
+                        maxItems: 16
+                        minItems: 1
+                        type: array
+                        x-kubernetes-list-type: atomic
                       compactHashCheckTime:
                         description: |-
                           CompactHashCheckTime is how often the leader compares hashes of the data that the members have compacted. Default
@@ -5401,6 +6046,13 @@ spec:
                         format: int64
                         minimum: 1
                         type: integer
+                      tlsMinVersion:
+                        description: 'TLSMinVersion is the oldest version of TLS that
+                          etcd accepts: TLS1.2 (default) or TLS1.3.'
+                        enum:
+                        - TLS1.2
+                        - TLS1.3
+                        type: string
                       warningApplyDuration:
                         description: WarningApplyDuration is how long applying a request
                           may take before etcd logs a warning. Default 100ms.
@@ -5489,6 +6141,25 @@ spec:
                       RestartedAt is the value of the annotation kubectl.kubernetes.io/restartedAt on the EtcdCluster, which requests a
                       restart.
                     type: string
+                  schedulerName:
+                    description: SchedulerName of the member's Pod.
+                    type: string
+                  signedTokens:
+                    description: SignedTokens is auth.signedTokens.
+                    properties:
+                      keyVersion:
+                        description: KeyVersion numbers the key. Raise it to replace
+                          the key, which ends all logins. Default 0.
+                        format: int32
+                        minimum: 0
+                        type: integer
+                      lifetime:
+                        description: Lifetime is how long a token is valid after the
+                          login. Using the token does not extend it. Default 24h.
+                        maxLength: 32
+                        pattern: ^([0-9]+(s|m|h))+$
+                        type: string
+                    type: object
                   storage:
                     description: Storage of the member.
                     properties:
@@ -5751,6 +6422,11 @@ spec:
                           description: TrustedCA is a CA that members and clients
                             should trust.
                           properties:
+                            clientsOnly:
+                              description: ClientsOnly is true if the CA only vouches
+                                for clients. Clients do not trust servers of this
+                                CA.
+                              type: boolean
                             fingerprint:
                               description: Fingerprint is the beginning of the SHA-256
                                 digest of the CA's certificate.
@@ -5825,6 +6501,11 @@ spec:
                           description: TrustedCA is a CA that members and clients
                             should trust.
                           properties:
+                            clientsOnly:
+                              description: ClientsOnly is true if the CA only vouches
+                                for clients. Clients do not trust servers of this
+                                CA.
+                              type: boolean
                             fingerprint:
                               description: Fingerprint is the beginning of the SHA-256
                                 digest of the CA's certificate.
@@ -5950,7 +6631,8 @@ spec:
             || !has(self.status) || (has(self.status.volumeSize) ? !quantity(string(self.spec.storage.size)).isLessThan(quantity(string(self.status.volumeSize)))
             : !has(self.status.clusterID))'
         - fieldPath: .spec.version
-          message: 'version must be of a supported minor: 3.5, 3.6 or 3.7'
+          message: 'version must be of a supported minor: 3.5, 3.6 or 3.7. To bring
+            in the data of an older etcd, use etcd-migrate from'
           optionalOldSelf: true
           rule: '!has(self.spec.version) || !self.spec.version.matches(''^[0-9]+[.][0-9]+[.][0-9]+$'')
             || self.spec.version.matches(''^3[.](5|6|7)[.]'') || oldSelf.hasValue()
@@ -7715,6 +8397,90 @@ spec:
                 description: 'Dormant pauses the member: its Pod is stopped, its volume
                   and identity stay.'
                 type: boolean
+              env:
+                description: Env are further environment variables of etcd, such as
+                  GOMEMLIMIT. They need allowCustomization.
+                items:
+                  description: EnvVar is an environment variable of etcd. It cannot
+                    refer to another object, whose change would reach members without
+                    a check.
+                  properties:
+                    name:
+                      description: Name of the variable.
+                      maxLength: 128
+                      pattern: ^[A-Za-z_][A-Za-z0-9_]*$
+                      type: string
+                      x-kubernetes-validations:
+                      - message: 'this variable is reserved: it changes how members
+                          start, check their data or reach each other'
+                        optionalOldSelf: true
+                        rule: (!self.matches('^(PATH|GOTRACEBACK|POD_IP|(RECORDED_)?POD_UID|MEMBER_(ID|ROLE)|(ETCDCTL|LD|GOFAIL)_.*|(ETCD|BBOLT)_VERIFY|(?i:https?_proxy))$'))
+                          || oldSelf.hasValue() && self == oldSelf.value()
+                      - message: this variable sets a flag that the operator manages
+                        optionalOldSelf: true
+                        rule: (!self.matches('^ETCD_(EXPERIMENTAL_)?(NAME|DATA_DIR|WAL_DIR|CONFIG_FILE|VERSION|HELP|H|LISTEN_.*|.*ADVERTISE_.*|INITIAL_CLUSTER.*|DISCOVERY.*|PROXY.*|(PEER_)?(CLIENT_)?(CERT|KEY|CRL|TRUSTED_CA)_FILE|(PEER_)?CLIENT_CERT_AUTH|(PEER_)?AUTO_TLS|SELF_SIGNED_CERT_VALIDITY|AUTH_TOKEN|MAX_LEARNERS|COMPACT_HASH_CHECK_ENABLED|LOGGER|LOG_OUTPUTS|LOG_FORMAT|.*LOG_ROTATION.*)$'))
+                          || oldSelf.hasValue() && self == oldSelf.value()
+                      - message: this variable sets a flag that endangers the data
+                          or can lock members out
+                        optionalOldSelf: true
+                        rule: (!self.matches('^ETCD_(EXPERIMENTAL_)?(FORCE_.*|UNSAFE_.*|STRICT_RECONFIG_CHECK|PRE_VOTE|INITIAL_CORRUPT_CHECK|MEMORY_MLOCK|BOOTSTRAP_DEFRAG_.*|ENABLE_V2.*|V2_DEPRECATION|.*_CERT_ALLOWED_.*|HOST_WHITELIST|TLS_MAX_VERSION)$'))
+                          || oldSelf.hasValue() && self == oldSelf.value()
+                      - message: 'this variable sets a flag that has a field in spec.options:
+                          use that field'
+                        optionalOldSelf: true
+                        rule: (!self.matches('^ETCD_(EXPERIMENTAL_)?(QUOTA_BACKEND_BYTES|AUTO_COMPACTION_(MODE|RETENTION)|SNAPSHOT_(COUNT|CATCHUP_ENTRIES)|HEARTBEAT_INTERVAL|ELECTION_TIMEOUT|LOG_LEVEL|MAX_(REQUEST_BYTES|TXN_OPS|CONCURRENT_STREAMS|SNAPSHOTS|WALS)|COMPACTION_(BATCH_LIMIT|SLEEP_INTERVAL)|BACKEND_BATCH_(INTERVAL|LIMIT)|GRPC_KEEPALIVE_(MIN_TIME|INTERVAL|TIMEOUT)|WATCH_PROGRESS_NOTIFY_INTERVAL|WARNING_(APPLY|UNARY_REQUEST)_DURATION|(COMPACT_HASH|CORRUPT)_CHECK_TIME|METRICS|TLS_MIN_VERSION|CIPHER_SUITES|BCRYPT_COST|AUTH_TOKEN_TTL)$'))
+                          || oldSelf.hasValue() && self == oldSelf.value()
+                      - message: 'set feature-gates in extraArgs: etcd does not accept
+                          this variable beside the operator''s flag'
+                        optionalOldSelf: true
+                        rule: (self != 'ETCD_FEATURE_GATES') || oldSelf.hasValue()
+                          && self == oldSelf.value()
+                    value:
+                      description: Value of the variable. $(NAME) is not expanded.
+                      maxLength: 4096
+                      type: string
+                  required:
+                  - name
+                  type: object
+                maxItems: 64
+                type: array
+                x-kubernetes-list-map-keys:
+                - name
+                x-kubernetes-list-type: map
+              extraArgs:
+                additionalProperties:
+                  type: string
+                description: ExtraArgs are further flags of etcd, by their names without
+                  leading dashes. They need allowCustomization.
+                maxProperties: 64
+                type: object
+                x-kubernetes-validations:
+                - message: a key of extraArgs is the name of a flag in lower case,
+                    without leading dashes or a value, for example enable-pprof
+                  optionalOldSelf: true
+                  rule: (self.all(f, f.matches('^[a-z][a-z0-9-]{0,127}$'))) || oldSelf.hasValue()
+                    && self == oldSelf.value()
+                - message: 'extraArgs has a flag that the operator manages: names,
+                    directories, addresses, membership, certificates, tokens, the
+                    log''s output, or config-file'
+                  optionalOldSelf: true
+                  rule: (self.all(f, !f.matches('^(experimental-)?(name|data-dir|wal-dir|config-file|version|help|h|listen-.*|.*advertise-.*|initial-cluster.*|discovery.*|proxy.*|(peer-)?(client-)?(cert|key|crl|trusted-ca)-file|(peer-)?client-cert-auth|(peer-)?auto-tls|self-signed-cert-validity|auth-token|max-learners|compact-hash-check-enabled|logger|log-outputs|log-format|.*log-rotation.*)$')))
+                    || oldSelf.hasValue() && self == oldSelf.value()
+                - message: extraArgs has a flag that endangers the data or can lock
+                    members out, such as force-new-cluster, unsafe-no-fsync or tls-max-version
+                  optionalOldSelf: true
+                  rule: (self.all(f, !f.matches('^(experimental-)?(force-.*|unsafe-.*|strict-reconfig-check|pre-vote|initial-corrupt-check|memory-mlock|bootstrap-defrag-.*|enable-v2.*|v2-deprecation|.*-cert-allowed-.*|host-whitelist|tls-max-version)$')))
+                    || oldSelf.hasValue() && self == oldSelf.value()
+                - message: 'extraArgs has a flag that has a field in spec.options:
+                    use that field'
+                  optionalOldSelf: true
+                  rule: (self.all(f, !f.matches('^(experimental-)?(quota-backend-bytes|auto-compaction-(mode|retention)|snapshot-(count|catchup-entries)|heartbeat-interval|election-timeout|log-level|max-(request-bytes|txn-ops|concurrent-streams|snapshots|wals)|compaction-(batch-limit|sleep-interval)|backend-batch-(interval|limit)|grpc-keepalive-(min-time|interval|timeout)|watch-progress-notify-interval|warning-(apply|unary-request)-duration|(compact-hash|corrupt)-check-time|metrics|tls-min-version|cipher-suites|bcrypt-cost|auth-token-ttl)$')))
+                    || oldSelf.hasValue() && self == oldSelf.value()
+                - message: 'feature-gates must not name CompactHashCheck, InitialCorruptCheck,
+                    AllAlpha or AllBeta: the operator manages the checks of the data'
+                  optionalOldSelf: true
+                  rule: (!('feature-gates' in self) || !self['feature-gates'].matches('(Hash|Corrupt)Check|All[AB]'))
+                    || oldSelf.hasValue() && self == oldSelf.value()
               headlessService:
                 description: HeadlessService is the Service in the member's DNS name.
                   If unset, it has the name of the cluster.
@@ -7739,14 +8505,61 @@ spec:
                   type: object
                   x-kubernetes-map-type: atomic
                 type: array
+              imageRepository:
+                description: |-
+                  ImageRepository is the image of etcd without its tag. Default: that of the operator. It needs allowCustomization in the
+                  operator's chart.
+                maxLength: 255
+                type: string
+                x-kubernetes-validations:
+                - message: imageRepository must be the name of an image without tag
+                    or digest, for example registry.example/team/etcd
+                  optionalOldSelf: true
+                  rule: (self.matches('^([A-Za-z0-9][A-Za-z0-9.-]*(:[0-9]+)?/)?[a-z0-9]+(([._/]|__|-+)[a-z0-9]+)*$'))
+                    || oldSelf.hasValue() && self == oldSelf.value()
+              imageTagSuffix:
+                description: ImageTagSuffix follows the version in the image's tag,
+                  as -fips does in v3.6.16-fips. It needs allowCustomization.
+                maxLength: 64
+                type: string
+                x-kubernetes-validations:
+                - message: imageTagSuffix must begin with a hyphen, followed by letters,
+                    digits, '.', '_' or '-'
+                  optionalOldSelf: true
+                  rule: (self.matches('^-[A-Za-z0-9_.-]+$')) || oldSelf.hasValue()
+                    && self == oldSelf.value()
+              initialAuth:
+                description: |-
+                  InitialAuth turns authentication on in the first data of an initial member, before etcd takes clients. It says how root logs
+                  in. All initial members of a cluster have the same value.
+                enum:
+                - Password
+                - Certificate
+                type: string
+                x-kubernetes-validations:
+                - message: 'initialAuth is immutable: all initial members start with
+                    the same data'
+                  rule: self == oldSelf
               initialCluster:
                 description: |-
                   InitialCluster is etcd's --initial-cluster. For a joining member it is empty until the member is in etcd's member
                   list: its Pod waits for that.
                 type: string
+              nodeSelector:
+                additionalProperties:
+                  type: string
+                description: NodeSelector of the member's Pod.
+                type: object
               options:
                 description: Options are settings of etcd itself.
                 properties:
+                  authTokenTTLSeconds:
+                    description: |-
+                      AuthTokenTTLSeconds is how long a member remembers a login that is not used. Default 300. It has no effect with
+                      auth.signedTokens.
+                    format: int32
+                    minimum: 10
+                    type: integer
                   autoCompactionMode:
                     description: |-
                       AutoCompactionMode defines whether etcd keeps its history by time (periodic, the default) or by number of revisions
@@ -7774,6 +8587,34 @@ spec:
                     format: int32
                     minimum: 1
                     type: integer
+                  bcryptCost:
+                    description: BcryptCost is the cost of the hashes of new passwords.
+                      Each step doubles the time of a login. Default 10.
+                    format: int32
+                    maximum: 12
+                    minimum: 4
+                    type: integer
+                  cipherSuites:
+                    description: CipherSuites are the cipher suites that etcd accepts
+                      with TLS 1.2. Members and the operator use TLS 1.3, whose suites
+                      are fixed.
+                    items:
+                      enum:
+                      - TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256
+                      - TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256
+                      - TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384
+                      - TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384
+                      - TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256
+                      - TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256
+                      - TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305
+                      - TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305
+                      - TLS_RSA_WITH_AES_128_GCM_SHA256
+                      - TLS_RSA_WITH_AES_256_GCM_SHA384
+                      type: string
+                    maxItems: 16
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: atomic
                   compactHashCheckTime:
                     description: |-
                       CompactHashCheckTime is how often the leader compares hashes of the data that the members have compacted. Default
@@ -7911,6 +8752,13 @@ spec:
                     format: int64
                     minimum: 1
                     type: integer
+                  tlsMinVersion:
+                    description: 'TLSMinVersion is the oldest version of TLS that
+                      etcd accepts: TLS1.2 (default) or TLS1.3.'
+                    enum:
+                    - TLS1.2
+                    - TLS1.3
+                    type: string
                   warningApplyDuration:
                     description: WarningApplyDuration is how long applying a request
                       may take before etcd logs a warning. Default 100ms.
@@ -8177,10 +9025,15 @@ spec:
                               rule: (!self.matches('^https?://')) || oldSelf.hasValue()
                                 && self == oldSelf.value()
                           caSecretRef:
-                            description: CASecretRef names a Secret whose key ca.crt
-                              has the CA certificates (PEM) to trust instead of those
-                              of the system.
+                            description: CASecretRef names a Secret with the CAs (PEM)
+                              to trust instead of the system's, by default under the
+                              key ca.crt.
                             properties:
+                              key:
+                                description: Key in the Secret. Default ca.crt.
+                                maxLength: 253
+                                pattern: ^[-._a-zA-Z0-9]+$
+                                type: string
                               name:
                                 default: ""
                                 description: |-
@@ -8215,8 +9068,10 @@ spec:
                             maxLength: 512
                             type: string
                             x-kubernetes-validations:
-                            - message: endpoint must be a URL of scheme http or https
-                                without a path, for example https://s3.example.com:9000
+                            - message: 'endpoint must be a URL of scheme http or https
+                                without a path, for example https://s3.example.com:9000:
+                                the name of the bucket belongs in bucket, and folders
+                                in key'
                               optionalOldSelf: true
                               rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
                                 && self == oldSelf.value()
@@ -8261,6 +9116,42 @@ spec:
                     description: Upload is the name of the file that a person sends.
                     type: string
                 type: object
+              schedulerName:
+                description: SchedulerName of the member's Pod.
+                type: string
+              signedTokens:
+                description: SignedTokens is set if the member signs the tokens of
+                  logins.
+                properties:
+                  keySecretName:
+                    description: KeySecretName is the name of the Secret with the
+                      key.
+                    type: string
+                  keyVersion:
+                    description: KeyVersion numbers the key. Raise it to replace the
+                      key, which ends all logins. Default 0.
+                    format: int32
+                    minimum: 0
+                    type: integer
+                  lifetime:
+                    description: Lifetime is how long a token is valid after the login.
+                      Using the token does not extend it. Default 24h.
+                    maxLength: 32
+                    pattern: ^([0-9]+(s|m|h))+$
+                    type: string
+                    x-kubernetes-validations:
+                    - message: auth.signedTokens.lifetime must be between 10s and
+                        87600h
+                      optionalOldSelf: true
+                      rule: (duration(self) >= duration('10s') && duration(self) <=
+                        duration('87600h')) || oldSelf.hasValue() && self == oldSelf.value()
+                required:
+                - keySecretName
+                type: object
+              spare:
+                description: Spare keeps the member a learner, until the cluster needs
+                  a voter.
+                type: boolean
               start:
                 description: |-
                   Start counts how often the member got settings that need a new Pod. A Pod with a lower number is outdated, and is
@@ -9104,10 +9995,15 @@ spec:
                           rule: (!self.matches('^https?://')) || oldSelf.hasValue()
                             && self == oldSelf.value()
                       caSecretRef:
-                        description: CASecretRef names a Secret whose key ca.crt has
-                          the CA certificates (PEM) to trust instead of those of the
-                          system.
+                        description: CASecretRef names a Secret with the CAs (PEM)
+                          to trust instead of the system's, by default under the key
+                          ca.crt.
                         properties:
+                          key:
+                            description: Key in the Secret. Default ca.crt.
+                            maxLength: 253
+                            pattern: ^[-._a-zA-Z0-9]+$
+                            type: string
                           name:
                             default: ""
                             description: |-
@@ -9142,8 +10038,10 @@ spec:
                         maxLength: 512
                         type: string
                         x-kubernetes-validations:
-                        - message: endpoint must be a URL of scheme http or https
-                            without a path, for example https://s3.example.com:9000
+                        - message: 'endpoint must be a URL of scheme http or https
+                            without a path, for example https://s3.example.com:9000:
+                            the name of the bucket belongs in bucket, and folders
+                            in key'
                           optionalOldSelf: true
                           rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
                             && self == oldSelf.value()
@@ -9675,10 +10573,15 @@ spec:
                           rule: (!self.matches('^https?://')) || oldSelf.hasValue()
                             && self == oldSelf.value()
                       caSecretRef:
-                        description: CASecretRef names a Secret whose key ca.crt has
-                          the CA certificates (PEM) to trust instead of those of the
-                          system.
+                        description: CASecretRef names a Secret with the CAs (PEM)
+                          to trust instead of the system's, by default under the key
+                          ca.crt.
                         properties:
+                          key:
+                            description: Key in the Secret. Default ca.crt.
+                            maxLength: 253
+                            pattern: ^[-._a-zA-Z0-9]+$
+                            type: string
                           name:
                             default: ""
                             description: |-
@@ -9713,8 +10616,10 @@ spec:
                         maxLength: 512
                         type: string
                         x-kubernetes-validations:
-                        - message: endpoint must be a URL of scheme http or https
-                            without a path, for example https://s3.example.com:9000
+                        - message: 'endpoint must be a URL of scheme http or https
+                            without a path, for example https://s3.example.com:9000:
+                            the name of the bucket belongs in bucket, and folders
+                            in key'
                           optionalOldSelf: true
                           rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
                             && self == oldSelf.value()

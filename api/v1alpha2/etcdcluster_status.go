@@ -123,6 +123,9 @@ type EtcdClusterStatus struct {
 	// +listMapKey=name
 	// +optional
 	Members []MemberSummary `json:"members,omitempty"`
+	// Spare is the learner of memberReplacement.spare. Its unhealthySince also counts a lag.
+	// +optional
+	Spare *MemberSummary `json:"spare,omitempty"`
 
 	// Replacements are the replacements of members that began within the last hour. Each is recorded before its first
 	// step.

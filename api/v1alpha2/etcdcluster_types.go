@@ -60,6 +60,7 @@ type EtcdClusterList struct {
 // +kubebuilder:validation:XValidation:rule="!has(self.auth) || !(has(self.auth.enabled) && self.auth.enabled) && !(has(self.auth.users) && self.auth.users.size() > 0) || has(self.tls) && has(self.tls.client)",message="auth.enabled and auth.users need tls.client, because the operator sends passwords only over TLS. For clients without TLS, set tls.client to {auto: {clientAuthentication: None}, acceptPlaintext: true}: their passwords and data then travel unencrypted"
 // +kubebuilder:validation:XValidation:rule="self.?options.?heartbeatIntervalMilliseconds.orValue(100) <= 5 * oldSelf.?options.?heartbeatIntervalMilliseconds.orValue(100) && oldSelf.?options.?heartbeatIntervalMilliseconds.orValue(100) <= 5 * self.?options.?heartbeatIntervalMilliseconds.orValue(100) && self.?options.?electionTimeoutMilliseconds.orValue(1000) <= 5 * oldSelf.?options.?electionTimeoutMilliseconds.orValue(1000) && oldSelf.?options.?electionTimeoutMilliseconds.orValue(1000) <= 5 * self.?options.?electionTimeoutMilliseconds.orValue(1000)",message="options.heartbeatIntervalMilliseconds and electionTimeoutMilliseconds may change by at most a factor of 5 at a time, because members with old and new timers run side by side during the rollout: change them in steps"
 // +kubebuilder:validation:XValidation:rule="self.?options.?electionTimeoutMilliseconds.orValue(1000) >= 3 * oldSelf.?options.?heartbeatIntervalMilliseconds.orValue(100) && oldSelf.?options.?electionTimeoutMilliseconds.orValue(1000) >= 3 * self.?options.?heartbeatIntervalMilliseconds.orValue(100)",message="options.electionTimeoutMilliseconds must be at least 3 times heartbeatIntervalMilliseconds, also between old and new timers, or members would keep holding elections during the rollout: raise the election timeout first, or change the timers in steps"
+// +kubebuilder:validation:XValidation:rule="!self.?memberReplacement.?spare.orValue(false) || !self.?tls.?client.?serverSecretRef.hasValue()",message="memberReplacement.spare does not work with tls.client.serverSecretRef, whose clients use the headless Service and would reach the spare: use certManager, auto, or five replicas"
 // +kubebuilder:validation:XValidation:rule="!has(self.options) || !has(self.options.warningUnaryRequestDuration) || !has(self.version) || !self.version.startsWith('3.5.')",message="etcd 3.5 does not support options.warningUnaryRequestDuration: remove it"
 // +kubebuilder:validation:XValidation:rule="has(self.headlessService) == has(oldSelf.headlessService) && (!has(self.headlessService) || self.headlessService == oldSelf.headlessService)",message="headlessService cannot be changed: the members know each other by names in this Service. To give clients another name, create a Service of your own"
 // +kubebuilder:validation:XValidation:rule="!self.?auth.?enabled.orValue(false) || has(self.auth.rootCredentialsSecretRef) || !self.?tls.?client.hasValue() || (has(self.tls.client.operatorClientSecretRef) || self.tls.client.?certManager.?operatorClientIssuerRef.hasValue() || has(self.tls.client.auto) && self.tls.client.auto.?clientAuthentication.orValue('Required') != 'None')",message="auth.enabled needs auth.rootCredentialsSecretRef, a Secret with root's password, unless tls.client requires client certificates"
@@ -255,6 +256,18 @@ type MemberReplacement struct {
 	// +kubebuilder:validation:Minimum=1
 	// +optional
 	MaxPerHour *int32 `json:"maxPerHour,omitempty"`
+
+	// Spare keeps one learner up to date on a node without a voter, which takes the place of a lost voter. It needs three or
+	// more replicas. Clients must not use the headless Service, which lists the spare too.
+	// +optional
+	Spare bool `json:"spare,omitempty"`
+
+	// SpareGracePeriodSeconds is how long a voter may be silent, for the operator and for etcd's leader, before a ready spare
+	// takes its place. Default 15.
+	//
+	// +kubebuilder:validation:Minimum=10
+	// +optional
+	SpareGracePeriodSeconds *int32 `json:"spareGracePeriodSeconds,omitempty"`
 }
 
 // StorageMedium is the kind of storage that holds the data of a member.

@@ -199,6 +199,9 @@ type EtcdMemberSpec struct {
 	// follow the volume.
 	// +optional
 	Avoid *AvoidedPlaces `json:"avoid,omitempty"`
+	// Spare keeps the member a learner, until the cluster needs a voter.
+	// +optional
+	Spare bool `json:"spare,omitempty"`
 }
 
 // AvoidedPlaces are nodes and zones that have enough members.

@@ -766,6 +766,11 @@ func (in *EtcdClusterStatus) DeepCopyInto(out *EtcdClusterStatus) {
 			(*in)[i].DeepCopyInto(&(*out)[i])
 		}
 	}
+	if in.Spare != nil {
+		in, out := &in.Spare, &out.Spare
+		*out = new(MemberSummary)
+		(*in).DeepCopyInto(*out)
+	}
 	if in.Replacements != nil {
 		in, out := &in.Replacements, &out.Replacements
 		*out = make([]ReplacementRecord, len(*in))
@@ -1952,6 +1957,11 @@ func (in *MemberReplacement) DeepCopyInto(out *MemberReplacement) {
 	}
 	if in.MaxPerHour != nil {
 		in, out := &in.MaxPerHour, &out.MaxPerHour
+		*out = new(int32)
+		**out = **in
+	}
+	if in.SpareGracePeriodSeconds != nil {
+		in, out := &in.SpareGracePeriodSeconds, &out.SpareGracePeriodSeconds
 		*out = new(int32)
 		**out = **in
 	}

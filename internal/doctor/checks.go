@@ -58,6 +58,7 @@ var Checks = []Check{
 	{"PlainPeers", Warning, "Set `tls.peer`. Anyone on the network can read and change the data.", plainPeers},
 	{"NoAuthentication", Warning, "Require client certificates, or turn on `auth`.", noAuthentication},
 
+	{"NoReadySpare", Advice, "A spare needs a node without a voter. Until it is ready, a lost node costs minutes.", noReadySpare},
 	{"EvenSize", Advice, "Set `replicas` to an odd number. A cluster with one member less tolerates as many failures.", evenSize},
 	{"BackupNotVerified", Advice, "Set `verify` in the schedule, or verify now: `kubectl etcd snapshot verify SNAPSHOT`", backupNotVerified},
 	{"WriteSizeLimited", Advice, "For larger writes, raise the limit or lower `options.snapshotCatchUpEntries`.", writeSizeLimited},

@@ -160,7 +160,8 @@ var risks = map[string]func(*Subject){
 	"NoAuthentication": func(s *Subject) {
 		s.Cluster.Spec.TLS.Client.Auto.ClientAuthentication = v1alpha2.ClientAuthenticationNone
 	},
-	"EvenSize": func(s *Subject) { s.Planned.Want = 4 },
+	"NoReadySpare": func(s *Subject) { s.Planned.Spare.Wanted = true },
+	"EvenSize":     func(s *Subject) { s.Planned.Want = 4 },
 }
 
 func TestEachCheckFindsItsRisk(t *testing.T) {

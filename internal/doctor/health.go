@@ -56,6 +56,13 @@ func memberDown(s *Subject) string {
 	return "these members are not healthy: " + strings.Join(found, ", ")
 }
 
+func noReadySpare(s *Subject) string {
+	if spare := plan.SpareReady(s.Planned); s.isRunning() && !spare.Holds {
+		return spare.Message
+	}
+	return ""
+}
+
 func alarmRaised(s *Subject) string {
 	var raised []string
 	for _, a := range s.Planned.Alarms {

@@ -23,9 +23,9 @@ const (
 	leaderMetric = "etcd_server_has_leader"
 	// receivedMetric counts the bytes of raft messages that the member received. The label From is the ID of the sender.
 	receivedMetric = "etcd_network_peer_received_bytes_total"
-	// silenceLimit is how long a connected member may send nothing. By default a leader sends ten heartbeats a second and gets an answer to
+	// SilenceLimit is how long a connected member may send nothing. By default a leader sends ten heartbeats a second and gets an answer to
 	// each.
-	silenceLimit = 10 * time.Second
+	SilenceLimit = 10 * time.Second
 	// sampleLifetime is how long a member's samples are remembered.
 	sampleLifetime = time.Hour
 	// maxMetricsBytes limits how much of an answer is read. etcd's answers are well below 1 MiB.
@@ -106,7 +106,7 @@ func (m *Metrics) recentSenders(metricsURL string, received map[uint64]float64) 
 		}
 		s.seen = now
 		m.samples[key] = s
-		if now.Sub(s.since) < silenceLimit {
+		if now.Sub(s.since) < SilenceLimit {
 			peers = append(peers, from)
 		}
 	}

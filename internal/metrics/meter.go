@@ -14,6 +14,7 @@ import (
 type Meter struct {
 	members   *prometheus.GaugeVec
 	available *prometheus.GaugeVec
+	spare     *prometheus.GaugeVec
 	failed    *prometheus.GaugeVec
 	risks     *prometheus.GaugeVec
 	steps     *prometheus.CounterVec
@@ -50,6 +51,10 @@ func New(r prometheus.Registerer) *Meter {
 			Name: "etcd_operator_cluster_available",
 			Help: "1 if a cluster serves linearizable reads and writes, 0 if it does not or is paused.",
 		}, clusterLabels()),
+		spare: prometheus.NewGaugeVec(prometheus.GaugeOpts{
+			Name: "etcd_operator_cluster_spare_ready",
+			Help: "1 if the spare of a cluster could take the place of a lost voter at once, else 0. Absent unless the spec asks for one.",
+		}, clusterLabels()),
 		failed: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "etcd_operator_cluster_rollout_failed",
 			Help: "1 if a member failed to start with the settings of the spec, else 0.",
@@ -84,7 +89,7 @@ func New(r prometheus.Registerer) *Meter {
 			Help: "Earliest expiry of a cluster's certificates of a kind, in seconds since 1970.",
 		}, clusterLabels("plane", "kind")),
 	}
-	r.MustRegister(m.members, m.available, m.failed, m.risks, m.steps, m.refusals, m.durations, m.compared, m.agreement, m.expires)
+	r.MustRegister(m.members, m.available, m.spare, m.failed, m.risks, m.steps, m.refusals, m.durations, m.compared, m.agreement, m.expires)
 	for _, gauge := range m.schedules.all() {
 		r.MustRegister(gauge)
 	}
@@ -127,6 +132,14 @@ func (m *Meter) SetCluster(key types.NamespacedName, c plan.Cluster) {
 		available = 1
 	}
 	m.available.WithLabelValues(valuesOf(key)...).Set(available)
+	switch spare := plan.SpareReady(c); {
+	case spare.Holds:
+		m.spare.WithLabelValues(valuesOf(key)...).Set(1)
+	case spare.Reason != "":
+		m.spare.WithLabelValues(valuesOf(key)...).Set(0)
+	default:
+		m.spare.DeleteLabelValues(valuesOf(key)...)
+	}
 }
 
 // SetRollout sets how many members of a cluster have the settings of the spec, and whether a member failed with them.
@@ -181,6 +194,7 @@ func (m *Meter) Forget(key types.NamespacedName) {
 	of := prometheus.Labels{"namespace": key.Namespace, "cluster": key.Name}
 	m.members.DeletePartialMatch(of)
 	m.available.DeletePartialMatch(of)
+	m.spare.DeletePartialMatch(of)
 	m.failed.DeletePartialMatch(of)
 	m.risks.DeletePartialMatch(of)
 	m.SetComparison(key, "", time.Time{})

@@ -46,16 +46,19 @@ func (o *Observer) queryMembers(ctx context.Context, s *State) {
 		})
 	}
 	wg.Wait()
-	if voter := s.VoterClient(); voter != nil {
-		ctx, cancel := context.WithTimeout(ctx, readyTimeout)
-		defer cancel()
+	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
+	defer cancel()
+	voter := s.VoterClient()
+	if voter != nil {
 		if list, err := voter.Members(ctx); err == nil && s.isThisCluster(list.ClusterID) {
 			s.MemberList = &list
 			s.matchListEntries()
 			o.queryLockedLearners(ctx, s)
-			o.queryLeader(ctx, s)
-			o.queryVersions(ctx, s, voter)
 		}
+	}
+	if s.separateSpares(); s.MemberList != nil {
+		o.queryLeader(ctx, s)
+		o.queryVersions(ctx, s, voter)
 	}
 }
 
@@ -155,7 +158,7 @@ func (o *Observer) queryTarget(ctx context.Context, s *State, m *Member, target 
 	if err != nil {
 		return Answer{Err: err}
 	}
-	ctx, cancel := context.WithTimeout(ctx, o.answerTimeout(m, target))
+	ctx, cancel := context.WithTimeout(ctx, o.answerTimeout(s, m, target))
 	defer cancel()
 	a := Answer{Client: client}
 	status, err := client.Status(ctx)
@@ -184,10 +187,14 @@ func (s *State) expectsNoLeader() bool {
 	return loss != nil && loss.Permanent || recovery != nil && recovery.Phase == v1alpha2.RecoveryStopping
 }
 
-func (o *Observer) answerTimeout(m *Member, target etcd.Target) time.Duration {
-	switch {
+func (o *Observer) answerTimeout(s *State, m *Member, target etcd.Target) time.Duration {
+	switch last := s.summaryOf(m); {
 	case o.Timeout > 0:
 		return o.Timeout
+	case m.Object.Spec.Spare && last.Healthy:
+		return readyTimeout
+	case last.MissedSince != nil && s.Cluster.Status.Leader != "": // the Pod on a dead node stays ready, and would delay each step
+		return startingTimeout
 	case isPodReady(m.Pod), len(target.LoginAt) > 0: // a learner is never ready, and a busy voter checks a password slowly
 		return readyTimeout
 	}

@@ -54,7 +54,7 @@ func BuildCluster(s *State, now time.Time) plan.Cluster {
 	c.Versions, c.Space, c.History = s.buildVersions(now), s.buildSpace(), s.buildHistory(now)
 	s.chooseRoute(&c, now)
 	a := s.newRolloutTarget()
-	c.Rollout = s.buildRollout(a, now)
+	c.Rollout, c.Spare = s.buildRollout(a, now), s.buildSpare(a, now)
 	for _, m := range s.Members {
 		c.InMemory = c.InMemory || m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
 		c.Members = append(c.Members, s.buildMember(a, m, now))
@@ -149,7 +149,7 @@ func (s *State) InitialCluster() string {
 	var peers []resource.Peer
 	for _, e := range s.MemberList.Members {
 		name := e.Name
-		for _, m := range s.Members {
+		for _, m := range s.membersAndSpares() {
 			if m.Entry != nil && m.Entry.ID == e.ID {
 				name = m.Object.Name
 			}
@@ -177,7 +177,7 @@ func (s *State) unknownMembers() (out []plan.UnknownMember) {
 	}
 	for i := range s.MemberList.Members {
 		e := &s.MemberList.Members[i]
-		if slices.ContainsFunc(s.Members, func(m *Member) bool { return m.Entry == e }) {
+		if slices.ContainsFunc(s.membersAndSpares(), func(m *Member) bool { return m.Entry == e }) {
 			continue
 		}
 		url := strings.Join(e.PeerURLs, ",")

@@ -3,6 +3,7 @@ package observe
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -81,7 +82,11 @@ func (o *Observer) loginTargets(s *State, m *Member) (all []etcd.Target, err err
 
 func (s *State) voterURLs(url func(*v1alpha2.EtcdMember) string) (all []string) {
 	for _, m := range s.Members {
-		if m.Object.Status.IsVoter && isRunning(m.Pod) {
+		switch {
+		case !m.Object.Status.IsVoter || !isRunning(m.Pod):
+		case s.summaryOf(m).Healthy:
+			all = slices.Insert(all, 0, url(asRunning(m)))
+		default: // a voter on a dead node would use up the time for the login
 			all = append(all, url(asRunning(m)))
 		}
 	}

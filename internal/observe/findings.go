@@ -21,6 +21,7 @@ func (s *State) setProblem(m *Member, p *plan.Member, now time.Time) {
 		describeAnswer(m, p)
 	}
 	setPending(m, p)
+	p.Vanished = s.hasVanished(m, now)
 	asked := m.Object.Annotations[v1alpha2.AnnotationReplace]
 	if p.ReplacementRequested = !p.RemovalConfirmed() && !meansNo(asked); p.ReplacementRequested && p.Problem == "" {
 		p.Problem = plan.ProblemRequested
@@ -128,10 +129,8 @@ func (s *State) recordedFinding(m *Member, now time.Time) plan.Finding {
 
 // unheardFor returns for how long neither the operator nor the leader has heard from m, according to the status.
 func (s *State) unheardFor(m *Member, now time.Time) time.Duration {
-	for _, line := range s.Cluster.Status.Members {
-		if line.Name == m.Object.Name && line.MissedSince != nil {
-			return timeSince(line.MissedSince.Time, now)
-		}
+	if since := s.summaryOf(m).MissedSince; since != nil {
+		return timeSince(since.Time, now)
 	}
 	return 0
 }

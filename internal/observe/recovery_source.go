@@ -70,6 +70,7 @@ func (s *State) addSources(ctx context.Context, from client.Reader, r *v1alpha2.
 		}
 	default:
 		s.addPresentData()
+		s.addSpareData()
 		s.addSnapshots()
 	}
 	return nil
@@ -146,10 +147,8 @@ func (s *State) describeMember(source *RecoverySource, m *Member) {
 	if st := m.Answer.Status; st != nil {
 		source.Revision, source.Bytes = st.Revision, st.DBSize
 	}
-	for _, summary := range s.Cluster.Status.Members {
-		if summary.Name == source.Member && summary.CurrentAt != nil {
-			source.CurrentAt = summary.CurrentAt.Time
-		}
+	if at := s.summaryOf(m).CurrentAt; at != nil {
+		source.CurrentAt = at.Time
 	}
 }
 

@@ -32,7 +32,7 @@ func (s *State) findPod(name string) *corev1.Pod { return findNamed(s.recoveryPo
 // claims returns the volumes of present and earlier members.
 func (s *State) claims() []*corev1.PersistentVolumeClaim {
 	all := slices.Concat(s.SetAside, s.Orphans)
-	for _, m := range s.Members {
+	for _, m := range s.membersAndSpares() {
 		if m.Claim != nil {
 			all = append(all, m.Claim)
 		}
@@ -49,7 +49,7 @@ func (s *State) FindClaim(name string) *corev1.PersistentVolumeClaim {
 func (s *State) VolumeUsers() []*corev1.Pod { return append(s.podsOfMembers(), s.recoveryPods...) }
 
 func (s *State) podsOfMembers() (pods []*corev1.Pod) {
-	for _, m := range s.Members {
+	for _, m := range s.membersAndSpares() {
 		if m.Pod != nil {
 			pods = append(pods, m.Pod)
 		}

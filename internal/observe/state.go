@@ -18,7 +18,8 @@ import (
 // State is everything that one observation has read about a cluster.
 type State struct {
 	Cluster *v1alpha2.EtcdCluster
-	Members []*Member // sorted by ordinal
+	Members []*Member // sorted by ordinal, without the spares
+	Spares  []*Member
 	Objects map[plan.ObjectKind]client.Object
 
 	PreviousObjects []string // objects of a previous cluster of this name, as "Kind name"
@@ -132,7 +133,7 @@ func (m *Member) VolumeUID() string {
 
 // Close closes the connections to the members.
 func (s *State) Close() {
-	for _, m := range s.Members {
+	for _, m := range s.membersAndSpares() {
 		if m.Answer.Client != nil {
 			_ = m.Answer.Client.Close()
 		}
@@ -155,9 +156,9 @@ func (s *State) Alarms(memberID uint64) (types []string) {
 	return types
 }
 
-// Find returns the member with this name, or nil.
+// Find returns the member or spare with this name, or nil.
 func (s *State) Find(name string) *Member {
-	for _, m := range s.Members {
+	for _, m := range s.membersAndSpares() {
 		if m.Object.Name == name {
 			return m
 		}
@@ -258,7 +259,7 @@ func (s *State) countVoters() (n int) {
 
 // countReadyLearners counts the learners whose Pods are ready. Kubernetes counts them as serving.
 func (s *State) countReadyLearners() (n int) {
-	for _, m := range s.Members {
+	for _, m := range s.membersAndSpares() {
 		if m.Entry != nil && m.Entry.Learner && isPodReady(m.Pod) {
 			n++
 		}

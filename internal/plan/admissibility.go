@@ -109,6 +109,12 @@ var PromotionInvariants = []Invariant{
 		incarnationMarked,
 	},
 	{"QuorumAfterwards", "With the learner as a voter, a majority of the voters is healthy.", quorumAfterPromotion},
+	{
+		"QuorumWithoutLearner",
+		"While a voter is unhealthy, the healthy ones are a majority of the larger cluster by themselves. etcd also promotes a learner " +
+			"that has just died.",
+		quorumWithoutLearner,
+	},
 }
 
 // ReplacementInvariants have to hold before the replacement of a member begins.
@@ -189,8 +195,13 @@ func noDowngradeEnabled(c Cluster, _ Member) string {
 	return ""
 }
 
-func oneLearner(c Cluster, _ Member) string {
-	if n := c.countLearners(); n > 0 {
+// oneLearner ignores the spare for a member that does not exist yet: the spare gives way to it.
+func oneLearner(c Cluster, m Member) string {
+	n := c.countLearners()
+	if m.Name != "" && slices.ContainsFunc(c.Spare.Members, isLearner) {
+		n++
+	}
+	if n > 0 {
 		return fmt.Sprintf("there is already %d learner", n)
 	}
 	return ""
@@ -245,6 +256,13 @@ func quorumAfterPromotion(c Cluster, _ Member) string {
 	n, healthy := c.Voters()+1, c.HealthyVoters()+1
 	if healthy < quorum.Size(n) {
 		return fmt.Sprintf("with it %d of %d voters would be healthy; a quorum needs %d", healthy, n, quorum.Size(n))
+	}
+	return ""
+}
+
+func quorumWithoutLearner(c Cluster, _ Member) string {
+	if n, healthy := c.Voters(), c.HealthyVoters(); healthy < n && healthy < quorum.Size(n+1) {
+		return fmt.Sprintf("%d of %d voters are healthy, and with one more a quorum would need %d", healthy, n, quorum.Size(n+1))
 	}
 	return ""
 }

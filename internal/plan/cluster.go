@@ -22,6 +22,7 @@ type Cluster struct {
 
 	Members        []Member        // members with an EtcdMember, ordered by ordinal
 	UnknownMembers []UnknownMember // entries of etcd's member list without an EtcdMember
+	Spare          Spare
 
 	Restore  Restore // the snapshot that the cluster starts from
 	Recovery Recovery

@@ -189,8 +189,8 @@ var allowedEnds = map[string]func(*world) bool{
 	"UnknownMember": func(w *world) bool {
 		return w.unknownMember == foreignVoter || w.unknownMember == foreignLearner || w.manualReplacement && w.any(isOrphanWithoutVolume)
 	},
-	"ReplacementBudgetSpent": func(w *world) bool { return w.budgetSpent && w.any(isLostOrStuck) },
-	"ReplacementManual":      func(w *world) bool { return w.manualReplacement && w.any(isLostOrStuck) },
+	"ReplacementBudgetSpent": func(w *world) bool { return w.budgetSpent && (w.any(isLostOrStuck) || w.any(w.isGivenUp)) },
+	"ReplacementManual":      func(w *world) bool { return w.manualReplacement && (w.any(isLostOrStuck) || w.any(w.isGivenUp)) },
 	"CannotPause":            func(w *world) bool { return w.memory && w.want == 0 },
 
 	// A change waits for a member or a person.
@@ -208,7 +208,7 @@ var allowedEnds = map[string]func(*world) bool{
 		return w.any(isOrphanWithoutVolume) || w.hasUnhealthyVoter() && (w.unknownMember == unstartedLearner || w.any(isListedAndLeaving))
 	},
 	"ReplacementRefused": func(w *world) bool {
-		return w.hasUnhealthyVoter() && w.any(func(m realMember) bool { return (m.lost || m.replacementRequested) && !m.leaving })
+		return w.hasUnhealthyVoter() && w.any(func(m realMember) bool { return (w.isGivenUp(m) || m.replacementRequested) && !m.leaving })
 	},
 	"RestartRefused": func(w *world) bool {
 		return w.want <= 2 && (w.manualReplacement || w.moveGivenUp) && w.any(func(m realMember) bool { return m.cordoned })

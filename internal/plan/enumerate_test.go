@@ -214,6 +214,7 @@ func TestNoStepIsUnsafe(t *testing.T) {
 	unformed, all := 0, map[string]bool{}
 	var c Cluster
 	eachUnformedCluster(func(w *world) { unformed++; checkDecision(t, w, &c, all) })
+	eachClusterWithSpare(func(w *world) { checkDecision(t, w, &c, all) })
 	eachBusyCluster(func(w *world) { checkDecision(t, w, &c, all) })
 	formed, total := 0, unformed
 	for shard := range shards {

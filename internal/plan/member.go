@@ -122,6 +122,7 @@ type Failure struct {
 	LacksVolumeQuota    bool          // a ResourceQuota refuses its volume
 	NodeOff             bool          // its data is only on nodes that were deleted or are shut down
 
+	Vanished             bool // its process served, and neither operator nor leader has heard it for spareGracePeriodSeconds
 	Lost                 bool // the evidence is sufficient to replace it
 	ReplacementRequested bool // an annotation asks for its replacement
 	ReplacementRecorded  bool // the status of the cluster records that it has to be replaced

@@ -21,7 +21,7 @@ type rule struct {
 // the operator from replacing a lost member.
 var optionalRules = []string{
 	"copies", "objects", "adopt", "recall", "forget-removed", "retain-volumes", "expand", "rehearse", "defragment-on-request",
-	"read-remains",
+	"read-remains", "drop-spare",
 }
 
 // WithoutStep returns c with the step of d recorded as refused, so that Next decides without it. It returns false if the step cannot be
@@ -86,9 +86,10 @@ var recordRules = []rule{
 	{"adopt", "If the EtcdMember of a voter's volume is gone, it is created again. A volume that no voter uses is set aside.", adoptVolumes},
 	{"recall", "If the status of a member lacks its member ID and its vote, both are restored from its volume.", restoreRecords},
 	{"grant-late", "An initial member that has never served is still allowed one start on an empty volume.", grantLateMember},
-	{"record", "The ID and the volume of a member are recorded as soon as it answers, and before it can be promoted.", recordMembers},
-	{"finish-departure", "After etcd has removed a member, its Pod is deleted, then its volume.", finishDeparture},
-	{"forget-removed", "The EtcdMember of a removed member is deleted when its Pod and volume are gone.", forgetRemoved},
+	{"record", "The ID and the volume of a member are recorded as soon as it answers, and before it can be promoted.",
+		alsoForSpares(recordMembers)},
+	{"finish-departure", "After etcd has removed a member, its Pod is deleted, then its volume.", alsoForSpares(finishDeparture)},
+	{"forget-removed", "The EtcdMember of a removed member is deleted when its Pod and volume are gone.", alsoForSpares(forgetRemoved)},
 }
 
 var urgentRules = []rule{
@@ -102,6 +103,7 @@ var urgentRules = []rule{
 		runStartupCheck},
 	{"refit", "A member that does not serve gets its new settings at once, unless it may still recover with the current ones.",
 		correctTemplates},
+	{"drop-spare", "A spare is removed if it is in the way or has failed, or if it no longer matches the voters.", dropSpare},
 	{"pause", "With replicas 0, all members stop and keep their volumes, the leader last. If that would delete data, none stops.",
 		pauseMembers},
 	{"resume", "When replicas is above 0 again, all paused members start at once, before any other change.", resumeMembers},
@@ -139,6 +141,7 @@ var repairRules = []rule{
 	{"join", "A new member is added to etcd as a learner, started, and promoted when it has caught up.", bringUpJoining},
 	{"await-removal", "While the removal of a member is refused, nothing new begins, except that the last voter gets a replacement.",
 		awaitRemoval},
+	{"enlist-spare", "If a member is missing, the spare becomes an ordinary learner, which is promoted next.", enlistSpare},
 	{"grow", "If there are fewer members than wanted, one more is created.", addMembers},
 }
 
@@ -168,7 +171,7 @@ var changeRules = []rule{
 		runDowngrade},
 	{"record-template", "When all members are healthy with the same settings, these are recorded as the ones to roll back to.",
 		recordTemplate},
-	{"adapt", "Settings that need no restart are applied to running members.", updateLive},
+	{"adapt", "Settings that need no restart are applied to running members.", alsoForSpares(updateLive)},
 	{"await-expansion", "No member restarts in the first minute of the expansion of a volume.", awaitExpansion},
 	{"await-verdict", "No member restarts in the first 30 seconds of a startup check.", awaitStartupCheck},
 	{"roll", "Settings that need a restart are applied to one member at a time, the leader last, while all members are healthy.",
@@ -183,6 +186,7 @@ var changeRules = []rule{
 		prepareVersionChange},
 	{"expire-volumes", "Volumes that were set aside are deleted after storage.replacedVolumeTTLSeconds, once the cluster has all its voters.",
 		deleteExpiredVolumes},
+	{"keep-spare", "With memberReplacement.spare, a learner is added on a node without a voter. Nothing waits for it.", keepSpare},
 }
 
 var reportRules = []rule{
@@ -214,6 +218,17 @@ func Next(c Cluster) Decision {
 	if c.Want == 0 && c.SizeBeforePause > 0 && pauseObstacle(c) != "" {
 		c.Want, c.cannotPause = c.SizeBeforePause, true
 	}
+	if c.Spare.IsReady() {
+		c.Members = withVanishedLost(c.Members)
+	}
+	d := firstDecision(c)
+	if spare, ok := c.Spare.Current(); ok && !spare.Down {
+		d.Recheck = min(d.Recheck, spareRecheck)
+	}
+	return d
+}
+
+func firstDecision(c Cluster) Decision {
 	for _, r := range rules {
 		if d, ok := r.decide(c); ok && !c.wasRefused(d.Step) {
 			d.Rule = r.name

@@ -51,6 +51,7 @@ func (w *world) observe(c *Cluster) {
 		members = append(members, w.observeMember(i))
 	}
 	c.Members = members
+	w.observeSpare(c)
 	if s, ok := unknownMembers[w.unknownMember]; ok && w.answers() {
 		c.UnknownMembers = append(c.UnknownMembers, s)
 	}

@@ -255,6 +255,7 @@ func saveUnpausable(c Cluster) (Decision, bool) {
 func stopForRecovery(c Cluster) (Decision, bool) {
 	r, pausable := c.Recovery, c
 	pausable.Members = c.membersThat(func(m Member) bool { return !slices.Contains(r.Unpausable, m.Name) })
+	pausable.Members = append(pausable.Members, c.onlySpares().membersThat(r.hasSourceOf)...)
 	d, stopping := stopMembers(pausable)
 	switch why := stopObstacle(c); {
 	case r.Served && why != "": // the request ends here, so nothing can be added to it
@@ -301,8 +302,10 @@ func isOnSilentNode(m Member) bool {
 // replaceAllMembers retires all previous members and sets their volumes aside, which keeps their data. Then it gives the cluster a new
 // identity, so that the successor forms it again.
 func replaceAllMembers(c Cluster) (Decision, bool) {
-	if m, ok := c.firstMember(func(m Member) bool { return !m.RemovalConfirmed() }); ok {
-		return takeStep(RetireMember{m.Name}, reasonRecovering, "retiring "+m.Name)
+	for _, m := range slices.Concat(c.Members, c.Spare.Members) {
+		if !m.RemovalConfirmed() {
+			return takeStep(RetireMember{m.Name}, reasonRecovering, "retiring "+m.Name)
+		}
 	}
 	if len(c.Orphans) > 0 {
 		return takeStep(SetAside{c.Orphans[0].Volume}, reasonRecovering, "setting the volume "+c.Orphans[0].Volume+" aside")

@@ -104,6 +104,10 @@ func (r Recovery) newest(counts func(DataSource) bool) (newest DataSource, ok bo
 	return newest, ok
 }
 
+func (r Recovery) hasSourceOf(m Member) bool {
+	return slices.ContainsFunc(r.Sources, func(s DataSource) bool { return s.Member == m.Name })
+}
+
 // NewestData returns the newest of the copies that were read and can be used.
 func (r Recovery) NewestData() (DataSource, bool) {
 	return r.newest(func(s DataSource) bool { return s.State == Read })

@@ -80,7 +80,7 @@ func awaitsSuccessor(c Cluster, m Member) bool {
 	switch {
 	case isMoving(m) && (leaving || !isUseful(m) && !enoughVotersRemain(c)):
 		return true
-	case m.Role != Voter || c.Voters() < addFirstFrom && !isUseful(m) || leaving:
+	case m.Role != Voter || !c.addsBesideBroken() && !isUseful(m) || leaving:
 		return false
 	}
 	joiner, ok := c.firstMember(isSuccessor)
@@ -88,6 +88,11 @@ func awaitsSuccessor(c Cluster, m Member) bool {
 		return c.count(isStaying)-c.count(isReplacementPending) < c.Want && MayAdd(c, Member{}).Allowed()
 	}
 	return shouldAwaitJoiner(c, joiner, m)
+}
+
+// addsBesideBroken reports whether a new member may join while a broken voter is still listed. A ready spare has joined already.
+func (c Cluster) addsBesideBroken() bool {
+	return c.Voters() >= addFirstFrom && !c.Spare.IsReady() && quorumWithoutLearner(c, Member{}) == ""
 }
 
 // isListedAsLeaving reports whether m has to leave, and etcd still lists it.
@@ -129,9 +134,10 @@ func mustMakeRoom(c Cluster, joiner, m Member) bool {
 func isUseful(m Member) bool { return m.Healthy() && !m.DataLost() }
 
 // nextLost finds the member to replace next, and the reason. It prefers a member whose replacement may start now. While another member is
-// joining, it chooses no voter. It skips leaving members: removeLeaving removes them as soon as that is allowed.
+// joining, it chooses no voter, unless the promotion has to wait for that. It skips leaving members: removeLeaving removes them.
 func nextLost(c Cluster) (Member, string, bool) {
-	joining := isJoinProgressing(c) || c.count(func(m Member) bool { return isReplacementPending(m) && replacementFirst(c, m) }) > 0
+	isAwaited := c.count(func(m Member) bool { return isReplacementPending(m) && replacementFirst(c, m) }) > 0
+	joining := (isJoinProgressing(c) || isAwaited) && quorumWithoutLearner(c, Member{}) == ""
 	lost := c.membersThat(func(m Member) bool {
 		return !m.Leaving() && !isReplacementPending(m) && (isLearnerStuck(c, m) || isLost(m) && (m.Role != Voter || !joining))
 	})
@@ -182,7 +188,7 @@ func lacksPodForLong(c Cluster, m Member) bool {
 // isLearnerStuck reports whether a learner has failed to start or to catch up for longer than the size of the database explains. The time
 // before it could start does not count.
 func isLearnerStuck(c Cluster, m Member) bool {
-	if m.Role != Learner || m.Leaving() || !m.Admitted || m.RecoversItself || isMerelySlow(m) || m.AccessDenied() ||
+	if m.Role != Learner || m.Leaving() || !m.Admitted || isWorthWaitingFor(m) ||
 		m.Healthy() && m.CaughtUp && m.EndOverdueFor < endTimeout {
 		return false
 	}
@@ -191,6 +197,11 @@ func isLearnerStuck(c Cluster, m Member) bool {
 		timeout += startTimeout
 	}
 	return min(c.SinceLastStep, max(m.UpFor, m.UnreadyFor)) >= timeout
+}
+
+// isWorthWaitingFor reports whether another learner would meet the same obstacle as m. It would not get a node that is down.
+func isWorthWaitingFor(m Member) bool {
+	return m.RecoversItself && !isOnSilentNode(m) || isMerelySlow(m) || m.AccessDenied()
 }
 
 // mayStartReplacement decides whether the replacement of m may be recorded now.

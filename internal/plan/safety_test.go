@@ -22,6 +22,8 @@ func violation(w *world, d Decision) string {
 		return waitViolation(w, d)
 	case d.Status != pass.Progressing:
 		return "a decision with a step does not have StatusProgressing"
+	case w.isForSpare(d.Step):
+		return new(*w).actOnSpare(d.Step)
 	}
 	return stepViolation(w, d.Step)
 }
@@ -126,7 +128,7 @@ func stepViolation(w *world, s Step) string {
 		m := *w.memberNamed(s.Name)
 		return first(w.listKnown,
 			unless(!m.leaving, "marks a member twice"),
-			unless(isReplacementRecorded(m) || m.admitted && m.role == Unlisted ||
+			unless(isReplacementRecorded(m) || m.replacementRecorded && w.isGivenUp(m) || m.admitted && m.role == Unlisted ||
 				w.count(isStayingMember) > w.want, "removes a member without a reason, or without a record"),
 			unless(s.Keep == (m.recordedVoter && s.Reason != "ScaledDown" && s.Reason != "Renewed" && !IsMove(s.Reason)),
 				"deletes the volume of a lost voter, or keeps another one"),
@@ -227,7 +229,7 @@ func (w *world) replacementViolation(m realMember, reason string) string {
 		return isReplacementRecorded(o) && o.role == Voter && w.removalViolation(o) == ""
 	}
 	return first(
-		unless(m.lost || m.replacementRequested || m.role == Learner && w.overdue, "replaces a member that is not lost"),
+		unless(w.isGivenUp(m) || m.replacementRequested || m.role == Learner && w.overdue, "replaces a member that is not lost"),
 		unless(!m.leaving && !m.replacementRecorded, "replaces a member twice"),
 		unless(m.role != Voter || !w.any(canProceed), "another replacement has to continue first"),
 		unless(!w.budgetSpent || m.replacementRequested, "replaces a member although the limit of replacements is reached"),
@@ -251,6 +253,7 @@ func (w *world) promotionViolation(m realMember) string {
 		unless(m.role == Learner && m.process == up && m.caughtUp, "promotes a learner that is behind or down"),
 		unless(m.recorded, "promotes a learner whose volume is not recorded"),
 		unless(!isPodOutdated(m) || w.memory || w.overdue, "promotes a learner that is about to restart"),
+		unless(w.connected() >= min(w.voters(), majority(w.voters()+1)), "the quorum is lost if the learner has just died"),
 		unless(w.connected()+1 >= majority(w.voters()+1), "no majority is healthy after the promotion"))
 }
 
@@ -363,6 +366,9 @@ func describeWorld(w *world) string {
 			}
 		}
 		b.WriteByte('\n')
+	}
+	if w.spare.exists {
+		fmt.Fprintf(&b, "  spare %+v\n", w.spare)
 	}
 	return b.String()
 }

@@ -46,6 +46,8 @@ func parseCluster(t *testing.T, d *datadriven.TestData) Cluster {
 		f := strings.Fields(line)
 		switch {
 		case len(f) == 0:
+		case f[0] == spareName:
+			c.Spare.Members = append(c.Spare.Members, parseMember(t, d, i, line))
 		case f[0] == "unknown":
 			c.UnknownMembers = append(c.UnknownMembers, parseUnknownMember(f))
 		default:
@@ -73,6 +75,9 @@ func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.Cmd
 		c.ObservedID = 0xc1
 	case "initial":
 		c.InitialMembers = a.Vals
+	case "spare":
+		c.Spare.Wanted = true
+		c.Spare.UnreadyFor, _ = time.ParseDuration(strings.Join(a.Vals, ""))
 	case "memory":
 		c.InMemory = true
 	case "disabled":
@@ -289,6 +294,14 @@ var words = map[string]func(*Member){
 	"lost":                  func(m *Member) { m.Lost, m.Damage, m.LossReason = true, DataLost, "DataLost" },
 	"node-lost":             func(m *Member) { m.LossReason, m.Place.Node = reasonNodeLost, "node-of-"+m.Name },
 	"node-off":              func(m *Member) { m.LossReason, m.NodeOff = reasonNodeLost, true },
+	"vanished": func(m *Member) {
+		m.Vanished, m.LossReason, m.AwaitsFirst = true, "Unreachable", "is replaced if this lasts 5m0s"
+	},
+	"up-to-date": func(m *Member) {
+		m.Role, m.Health, m.CaughtUp, m.Admitted, m.Recorded, m.VolumeMarked = Learner, Serves, true, true, true, true
+	},
+	"being-defragmented": func(m *Member) { m.Defragmentation.Running = true },
+	"half-full":          func(m *Member) { m.DBSize, m.Quota = 1<<30, 2<<30 },
 	"unreachable": func(m *Member) {
 		m.Lost, m.MaybeEnvironment, m.LossReason = true, true, "Unreachable"
 	},

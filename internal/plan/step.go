@@ -39,6 +39,10 @@ type (
 	}
 	// CreateMember creates the EtcdMember of an additional member.
 	CreateMember struct{}
+	// CreateSpare creates the EtcdMember of a spare.
+	CreateSpare struct{}
+	// EnlistSpare records that a spare is an ordinary new member from now on.
+	EnlistSpare struct{ Name string }
 	// AddLearner adds a member to etcd as a learner.
 	AddLearner struct{ Name string }
 	// GrantEmptyStart permits a member to start on an empty volume, once.
@@ -196,6 +200,8 @@ func (NameInitialMembers) step()    {}
 func (CreateInitialMember) step()   {}
 func (RecordCluster) step()         {}
 func (RecordMember) step()          {}
+func (CreateSpare) step()           {}
+func (EnlistSpare) step()           {}
 func (CreateMember) step()          {}
 func (AddLearner) step()            {}
 func (GrantEmptyStart) step()       {}

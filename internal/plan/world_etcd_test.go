@@ -11,7 +11,7 @@ func (w *world) addLearner(m *realMember) error {
 		return errNoLeader
 	case m.role != Unlisted:
 		return errors.New("peer URL exists")
-	case w.learners() > 0:
+	case w.learners() > 0, w.spare.role == Learner:
 		return errors.New("too many learners")
 	case !w.mayAdd():
 		return errUnhealthy

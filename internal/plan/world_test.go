@@ -81,6 +81,7 @@ const (
 // tick lets Kubernetes and etcd react. Equal worlds develop in the same way.
 type world struct {
 	members           [maxMembers]realMember
+	spare             realSpare
 	n                 int // how many entries of members are in use
 	leader            int // index of the leader; -1 for none
 	want              int // how many members the spec asks for
@@ -113,6 +114,7 @@ type key struct {
 	cluster    uint64
 	nodes      uint32
 	activities uint64
+	spare      realSpare
 }
 
 func (w *world) key() (k key) {
@@ -121,6 +123,7 @@ func (w *world) key() (k key) {
 		k.members[i] = 1<<31 | uint32(m.role)<<8 | uint32(m.process)<<4 | bits(m.caughtUp, m.ready, m.lost, m.broken)
 		k.members[i] |= bits(m.gone, m.initialMember, m.admitted, m.recorded, m.recordedVoter, m.paused, m.leaving, m.removalConfirmed) << 12
 	}
+	k.spare = w.spare
 	k.activities = uint64(bits(w.noSpace, w.snapshot))
 	k.nodes = uint32(w.room)<<2 | bits(w.hasFreeNode, w.moveGivenUp)
 	for i := range w.n {
@@ -216,6 +219,10 @@ func (w *world) act(s Step) error {
 	defer w.dropInvalidLeader()
 	if s != Step(Nothing{}) {
 		w.overdue = false
+	}
+	if w.isForSpare(s) {
+		w.actOnSpare(s)
+		return nil
 	}
 	switch s := s.(type) {
 	case Nothing:
@@ -365,6 +372,7 @@ func (w *world) healthyVotersExcept(m realMember) int {
 // tick lets Kubernetes and etcd act. It reports whether anything has changed.
 func (w *world) tick() bool {
 	before := *w
+	w.spare.advance(w.memory, w.badTemplates)
 	for i := range w.n {
 		if !w.members[i].endActivity() && !w.lacksRoom(w.members[i]) {
 			w.members[i].advance(w.memory, w.badTemplates)

@@ -16,6 +16,14 @@ var clusters = []Reason{
 	{"EvenSizeGainsNothing", "`spec.replicas` is even. Such a cluster tolerates no more failures than one with one member fewer.",
 		"Use 1, 3 or 5 members."},
 
+	{"AddingSpare", "The operator adds the learner of `spec.memberReplacement.spare`.", ""},
+	{"DroppingSpare", "The operator removes the spare. A new one follows, if the spec asks for it.", ""},
+	{"EnlistingSpare", "The cluster needs a voter, and the spare is about to become one.", ""},
+	{"SpareCaughtUp", "The spare could take the place of a lost voter at once.", ""},
+	{"SpareMissing", "The spec asks for a spare, but the cluster has none.", "The message says what comes first."},
+	{"SpareNotReady", "The spare has no node, does not answer, or lags behind. It blocks nothing.",
+		"If it has no node, add one that runs no voter. The operator replaces a spare that has failed."},
+
 	{"RisksFound", "The cluster has risks that may cause an outage or a loss of data later: for example, two of three members are on one " +
 		"node, a certificate expires soon, or there is no backup. The message names the checks that have found them.",
 		"Run `kubectl etcd doctor`, which describes each risk and its remedy."},

@@ -45,7 +45,7 @@ func etcdFlags(m *v1alpha2.EtcdMember, form bool) []string {
 	}
 	flags = append(flags, tokenFlags(m.Spec.SignedTokens)...)
 	flags = append(flags, tlsFlags(tls)...)
-	return append(flags, tunedFlags(m.Spec.Version, withVolumeDefaults(m.Spec.Storage.Size, m.Spec.Options))...)
+	return append(flags, tunedFlags(m.Spec.Version, startOptions(m))...)
 }
 
 const peerURLFlag = "--initial-advertise-peer-urls="

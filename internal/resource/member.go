@@ -30,6 +30,8 @@ type MemberIntent struct {
 	Bequest *corev1.PersistentVolumeClaim
 	// Avoid lists where the first Pod of the member should not run, nil if it may run anywhere.
 	Avoid *v1alpha2.AvoidedPlaces
+	// Spare is true if the member stays a learner until the cluster needs a voter.
+	Spare bool
 }
 
 // Member returns the EtcdMember for a new member of c.
@@ -51,6 +53,7 @@ func Member(c *v1alpha2.EtcdCluster, in MemberIntent) *v1alpha2.EtcdMember {
 			Replicas:        new(int32(1)),
 			Restore:         in.Restore,
 			Avoid:           in.Avoid,
+			Spare:           in.Spare,
 			DataDirectory:   inherited[v1alpha2.AnnotationDataDirectory],
 			Subdirectory:    inherited[v1alpha2.AnnotationSubdirectory],
 			ClaimName:       inherited[v1alpha2.AnnotationClaimName],

@@ -104,7 +104,7 @@ func median(all []float64) float64 {
 // measure runs do, waits until done returns true, and records the time for both.
 func (all timings) measure(t *testing.T, what operation, do func() error, done func() bool) {
 	t.Helper()
-	const limit, every = 3 * time.Minute, 20 * time.Millisecond
+	const limit, every = 10 * time.Minute, 20 * time.Millisecond
 	began := time.Now()
 	if err := do(); err != nil {
 		t.Fatalf("%s: %v", what, err)

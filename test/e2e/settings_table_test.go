@@ -142,6 +142,8 @@ var fieldTests = map[string]fieldTest{
 	"progressDeadlineSeconds":                      podSetting(`1`, func(*busyCluster, *corev1.Pod) {}),
 	"memberReplacement.mode":                       {test: "TestManualModeReplacesMembersOnlyOnRequest"},
 	"memberReplacement.nodeLossGracePeriodSeconds": {test: "TestMembersOfALostNodeAreReplacedOnlyAfterTheGracePeriod"},
+	"memberReplacement.spare":                      {test: "TestSpareTakesThePlaceOfALostVoter"},
+	"memberReplacement.spareGracePeriodSeconds":    {test: "TestSpareTakesThePlaceOfALostVoter"},
 	"memberReplacement.maxPerHour":                 {test: "TestReplacementsWaitAtTheHourlyLimit"},
 
 	"updateStrategy.type": {test: "TestOnDeleteUpdatesMembersWhenTheirPodsAreDeleted"},

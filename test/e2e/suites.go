@@ -98,6 +98,7 @@ var suites = map[string][]string{
 		"TestSimultaneousDrainAndRestartStopOnlyOneMember",
 		"TestSnapshotContinuesOnAnotherNodeAfterItsNodeIsLost",
 	},
+	"spare": {"TestSpareTakesThePlaceOfALostVoter"},
 	"storage": {
 		"TestFullClusterAcceptsWritesAfterItsVolumeGrows",
 		"TestFullClusterAcceptsWritesAfterKeysAreDeleted",

@@ -44,7 +44,7 @@ func TestClustersRecoverAfterRandomEvents(t *testing.T) {
 					t.Log(strings.Join(h.log, "\n"))
 				}
 			})
-			h.runEvents()
+			h.runEvents(clusterEvents)
 			h.endFaults()
 			h.awaitRecovery()
 		})
@@ -87,10 +87,10 @@ func (h *history) logf(format string, args ...any) {
 	h.log = append(h.log, h.clock.Now().Format("01-02 15:04:05 ")+fmt.Sprintf(format, args...))
 }
 
-func (h *history) runEvents() {
+func (h *history) runEvents(events []func(*history, *v1alpha2.EtcdMember)) {
 	for range 5 + h.rng.IntN(12) {
 		if members := h.members(); len(members) > 0 {
-			clusterEvents[h.rng.IntN(len(clusterEvents))](h, &members[h.rng.IntN(len(members))])
+			events[h.rng.IntN(len(events))](h, &members[h.rng.IntN(len(members))])
 		}
 		for range []int{3, 20, 100}[h.rng.IntN(3)] {
 			h.turn()

@@ -64,6 +64,7 @@ var scenarios = []scenario{
 	{name: "lose a volume that is in use", setup: running(3, ""), begin: deleteUsedClaim, done: isOneReplaced, after: (*world).verify},
 	{name: "lose the only volume, in use", setup: running(1, ""), begin: deleteUsedClaim, done: isOnlyMemberReplaced, after: (*world).verify},
 	{name: "lose the data of a volume", setup: running(3, ""), begin: wipeVolume, done: isOneReplaced, after: (*world).verifyVolumes},
+	spareScenario,
 	{name: "reinstall a node", setup: runningRecorded, begin: reinstallNode, done: isOneReplaced, after: (*world).verifyVolumes},
 	{
 		name: "cordon the node of the only member", setup: runningOnThreeNodes(1),

@@ -34,7 +34,7 @@ func TestInheritedClustersRecoverAfterRandomEvents(t *testing.T) {
 			for range h.rng.IntN(60) {
 				h.turn()
 			}
-			h.runEvents()
+			h.runEvents(clusterEvents)
 			h.endFaults()
 			h.awaitRecovery()
 		})

@@ -42,6 +42,14 @@
         description: >-
           The operator replaces failed members by itself, but something has kept it from that for 30 minutes. The condition Ready of the
           EtcdCluster names the cause.
+    - alert: EtcdSpareNotReady
+      expr: max by (namespace, etcd_cluster) (etcd_operator_cluster_spare_ready) == 0
+      for: 30m
+      labels: {severity: warning}
+      annotations:
+        runbook_url: {{ printf "%s/spare.md#when-the-spare-is-not-ready" $manual | quote }}
+        summary: "{{ $cluster }} has had no ready spare for 30 minutes"
+        description: "The replacement of a lost voter would take minutes. The condition SpareReady of the EtcdCluster names the cause."
     - alert: EtcdDataDiverged
       expr: max by (namespace, etcd_cluster) (etcd_operator_consistency_check_result{verdict="Diverged"}) == 1
       labels: {severity: critical}

@@ -135,6 +135,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 		st.LastProgressTime = &metav1.Time{Time: now.Truncate(time.Second)}
 	}
 	setConditions(&st, observed, d, conditions)
+	setSpare(s, observed, &st, now)
 	setRecovery(s, observed, d, &st, metav1.NewTime(now.Truncate(time.Second)))
 	correctFutureTimes(&st, metav1.NewTime(now))
 	return st

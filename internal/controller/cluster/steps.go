@@ -27,6 +27,8 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 		return r.createInitialMember(ctx, s, step.Name)
 	case plan.CreateMember:
 		return r.createMember(ctx, s, resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: s.AvoidedPlaces()})
+	case plan.CreateSpare:
+		return r.createMember(ctx, s, resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: s.NodesOfMembers(), Spare: true})
 	case plan.DeleteMember:
 		return r.deleteMember(ctx, s.Find(step.Name).Object)
 	case plan.DeleteCopy:
@@ -110,6 +112,8 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 		return r.grantEmptyStart(ctx, s, s.Find(step.Member.Name))
 	case plan.AdmitMember:
 		return r.admitMember(ctx, s, step.Member)
+	case plan.EnlistSpare:
+		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.Spare = false })
 	case plan.MarkLeaving:
 		removal := &v1alpha2.MemberRemoval{Reason: step.Reason, KeepVolume: step.Keep}
 		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.Removal = removal })

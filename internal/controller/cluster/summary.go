@@ -18,37 +18,43 @@ import (
 func memberSummaries(s *observe.State, observed plan.Cluster, old []v1alpha2.MemberSummary, now time.Time) []v1alpha2.MemberSummary {
 	out := make([]v1alpha2.MemberSummary, len(s.Members))
 	for i, m := range s.Members {
-		p := observed.Members[i]
-		out[i] = v1alpha2.MemberSummary{
-			Name: p.Name, Role: memberRoles[p.Role], Healthy: p.Healthy(), Message: p.Problem, MemberID: m.Object.Status.MemberID,
-		}
-		if p.ID != 0 {
-			out[i].MemberID = observe.FormatID(p.ID)
-		}
 		before := v1alpha2.MemberSummary{}
-		if j := slices.IndexFunc(old, func(o v1alpha2.MemberSummary) bool { return o.Name == p.Name }); j >= 0 {
+		if j := slices.IndexFunc(old, func(o v1alpha2.MemberSummary) bool { return o.Name == m.Object.Name }); j >= 0 {
 			before = old[j]
 		}
-		if before.Healthy || !p.Healthy() { // a member that has recovered gets a new time
-			out[i].CurrentAt = before.CurrentAt
-		}
-		out[i].VolumeSize = volumeCapacity(m)
-		out[i].UnhealthySince = unhealthySince(p, before.UnhealthySince, now)
-		out[i].MissedSince = unheardSince(m, p, before.MissedSince, now)
-		if !p.Answered() {
-			continue
-		}
-		st := m.Answer.Status
-		out[i].Version = st.Version
-		out[i].DBSize = resource.NewQuantity(st.DBSize, resource.BinarySI)
-		out[i].DBSizeInUse = resource.NewQuantity(st.DBSizeInUse, resource.BinarySI)
-		if l := s.Leader(); l != nil {
-			lag := max(int64(l.Answer.Status.RaftIndex)-int64(st.RaftAppliedIndex), 0)
-			out[i].RaftIndexLag = &lag
-		}
-		out[i].Alarms = s.Alarms(st.MemberID)
-		keepSimilarValues(&out[i], before)
+		out[i] = memberSummary(s, m, observed.Members[i], before, now)
 	}
+	return out
+}
+
+func memberSummary(
+	s *observe.State, m *observe.Member, p plan.Member, before v1alpha2.MemberSummary, now time.Time,
+) v1alpha2.MemberSummary {
+	out := v1alpha2.MemberSummary{
+		Name: p.Name, Role: memberRoles[p.Role], Healthy: p.Healthy(), Message: p.Problem, MemberID: m.Object.Status.MemberID,
+	}
+	if p.ID != 0 {
+		out.MemberID = observe.FormatID(p.ID)
+	}
+	if before.Healthy || !p.Healthy() { // a member that has recovered gets a new time
+		out.CurrentAt = before.CurrentAt
+	}
+	out.VolumeSize = volumeCapacity(m)
+	out.UnhealthySince = unhealthySince(p, before.UnhealthySince, now)
+	out.MissedSince = unheardSince(m, p, before.MissedSince, now)
+	if !p.Answered() {
+		return out
+	}
+	st := m.Answer.Status
+	out.Version = st.Version
+	out.DBSize = resource.NewQuantity(st.DBSize, resource.BinarySI)
+	out.DBSizeInUse = resource.NewQuantity(st.DBSizeInUse, resource.BinarySI)
+	if l := s.Leader(); l != nil {
+		lag := max(int64(l.Answer.Status.RaftIndex)-int64(st.RaftAppliedIndex), 0)
+		out.RaftIndexLag = &lag
+	}
+	out.Alarms = s.Alarms(st.MemberID)
+	keepSimilarValues(&out, before)
 	return out
 }
 

@@ -181,7 +181,7 @@ func (s *memberState) configurationHint(reason string) string {
 		return " (etcd keeps its last writes in memory, whatever their size: raise the limit, or lower options.snapshotCatchUpEntries)"
 	case reason == v1alpha2.FailureDiskFull:
 		return " (it holds the database and the write-ahead log: raise spec.storage.size, and with large values lower options.snapshotCount)"
-	case reason == v1alpha2.FailureUnschedulable && !s.member.Spec.Bootstrap && !s.member.Status.IsVoter:
+	case reason == v1alpha2.FailureUnschedulable && !s.member.Spec.Bootstrap && !s.member.Status.IsVoter && !s.member.Spec.Spare:
 		return " (a new member starts before the member that it replaces is removed: the cluster needs room for one more member, " +
 			"and one more node if members must not share a node)"
 	default:

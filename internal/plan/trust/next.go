@@ -58,6 +58,7 @@ type Member struct {
 	Name    string
 	InUse   bool // its Pod takes part in this plane: it runs, or may start again, with the bundle that it has
 	Answers bool // a handshake with it succeeded in this pass
+	Spare   bool // it has no vote, and nothing waits for it while it is silent
 	Memory  bool // its data is in memory, so it is replaced instead of restarted
 	// Has is the bundle that its process started with, and the certificate that it presented last. The bundle is known only if it
 	// cannot change under the process: it has to be mounted from an immutable object, which the Pod names by its hash.
@@ -207,7 +208,7 @@ func (t Plane) clientInGracePeriod() (Client, bool) {
 // showsGiven reports whether m was seen to present the certificate that it was given, or follows the source anyway. A member without a Pod
 // is no exception: a Pod with the previous certificate may have been created a moment ago.
 func (m Member) showsGiven() bool {
-	return m.FollowsSource || m.Has.Leaf.Serial == m.Given.Leaf.Serial
+	return m.FollowsSource || m.Spare && !m.Answers || m.Has.Leaf.Serial == m.Given.Leaf.Serial
 }
 
 // isTrustedByAll reports whether every member accepts l: with the bundle that it runs with, with the one of its next start, and

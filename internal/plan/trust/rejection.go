@@ -44,8 +44,7 @@ func (t Plane) decideUrgentRestarts(d *Decision) {
 // lacksMutualTrust reports whether enough members run for a quorum, but no quorum of them accepts each other's certificates. A
 // member whose bundle is unknown counts as accepting all, so that nothing is restarted because of missing information.
 func (t Plane) lacksMutualTrust() bool {
-	running := slices.DeleteFunc(slices.Clone(t.Members), func(m Member) bool { return !m.InUse })
-	need := quorum.Size(len(t.Members))
+	running, need := t.runningVoters()
 	return t.Peers && !t.Connected && len(running) >= need && !t.canFormQuorum(nil, running, need)
 }
 
@@ -92,7 +91,14 @@ func (t Plane) isOperatorRejected(d Decision) bool {
 		return false
 	}
 	given := t.Clients[i].Given
-	running := slices.DeleteFunc(slices.Clone(t.Members), func(m Member) bool { return !m.InUse })
-	return t.isAccepted(given) && d.Bundle.accepts(given) && len(running) >= quorum.Size(len(t.Members)) &&
+	running, need := t.runningVoters()
+	return t.isAccepted(given) && d.Bundle.accepts(given) && len(running) >= need &&
 		!slices.ContainsFunc(running, func(m Member) bool { return len(m.Has.Bundle) == 0 || m.Has.Bundle.accepts(given) })
+}
+
+// runningVoters returns the members that run, and how many of them a quorum needs. Neither counts the spare.
+func (t Plane) runningVoters() (running []Member, need int) {
+	all := slices.DeleteFunc(slices.Clone(t.Members), func(m Member) bool { return m.Spare })
+	need = quorum.Size(len(all))
+	return slices.DeleteFunc(all, func(m Member) bool { return !m.InUse }), need
 }

@@ -40,7 +40,7 @@ func Of(o *remote.Observation) Cluster {
 		return s
 	}
 	s.Source = Live
-	s.Alarms = listAlarms(o)
+	s.Alarms, s.Spare = listAlarms(o), liveSpare(o.Planned)
 	s.Health = clusterHealth(healthInputs{
 		available: plan.Available(o.Planned), degraded: plan.Degraded(o.Planned).Holds || len(s.Alarms) > 0,
 		status: o.Decision.Status, reason: o.Decision.Reason, paused: o.Planned.Want == 0, unknown: o.Planned.IsQuorumUnknown(),
@@ -80,7 +80,7 @@ func Recorded(c *v1alpha2.EtcdCluster, now time.Time) Cluster {
 		Endpoint: resource.ServiceURL(c, secured),
 		Operator: PublishedAnswer(c),
 		Recovery: observe.SummarizeRequest(c),
-		Members:  []Member{},
+		Members:  []Member{}, Spare: recordedSpare(st),
 	}
 	if s.Version == "" {
 		s.Version = resource.WantedVersion(c)

@@ -33,6 +33,7 @@ func (s Cluster) Text(p ui.Page) string {
 		alarms, with = strings.Join(s.Alarms, ", "), ui.Red
 	}
 	out.WriteString(p.Field("Alarms", alarms, with))
+	out.WriteString(s.Spare.text(p))
 	out.WriteString(rolloutText(s.Rollout, s.Operator, p))
 	out.WriteString(RecoveryText(s.Recovery, s.Name, p))
 	operatorText(&out, s.Operator, s.FromHere, p)

@@ -75,6 +75,7 @@ type Cluster struct {
 	// the same.
 	FromHere *Answer  `json:"fromHere,omitempty"`
 	Members  []Member `json:"members"`
+	Spare    Spare    `json:"spare,omitzero"`
 	// Notes say which information is missing, and why.
 	Notes []string `json:"notes,omitempty"`
 

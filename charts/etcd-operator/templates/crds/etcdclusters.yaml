@@ -1011,7 +1011,7 @@ spec:
                 properties:
                   enabled:
                     description: |-
-                      Enabled turns on etcd's authentication, as soon as all members exist and are healthy. It can be changed at any time.
+                      Enabled turns on etcd's authentication: in a new cluster from its first start, later once all members are healthy.
                       It needs tls.client.
                     type: boolean
                   roles:
@@ -1669,6 +1669,18 @@ spec:
                       replaced.
                     format: int32
                     minimum: 0
+                    type: integer
+                  spare:
+                    description: |-
+                      Spare keeps one learner up to date on a node without a voter, which takes the place of a lost voter. It needs three or
+                      more replicas. Clients must not use the headless Service, which lists the spare too.
+                    type: boolean
+                  spareGracePeriodSeconds:
+                    description: |-
+                      SpareGracePeriodSeconds is how long a voter may be silent, for the operator and for etcd's leader, before a ready spare
+                      takes its place. Default 15.
+                    format: int32
+                    minimum: 10
                     type: integer
                 type: object
               networkPolicy:
@@ -3237,6 +3249,12 @@ spec:
                 * oldSelf.?options.?heartbeatIntervalMilliseconds.orValue(100) &&
                 oldSelf.?options.?electionTimeoutMilliseconds.orValue(1000) >= 3 *
                 self.?options.?heartbeatIntervalMilliseconds.orValue(100)
+            - message: 'memberReplacement.spare does not work with tls.client.serverSecretRef,
+                whose clients use the headless Service and would reach the spare:
+                use certManager, auto, or five replicas'
+              optionalOldSelf: true
+              rule: (!self.?memberReplacement.?spare.orValue(false) || !self.?tls.?client.?serverSecretRef.hasValue())
+                || oldSelf.hasValue() && self == oldSelf.value()
             - message: 'etcd 3.5 does not support options.warningUnaryRequestDuration:
                 remove it'
               optionalOldSelf: true
@@ -4457,6 +4475,80 @@ spec:
                 description: Selector matches exactly the Pods of the members. The
                   scale subresource uses it.
                 type: string
+              spare:
+                description: Spare is the learner of memberReplacement.spare. Its
+                  unhealthySince also counts a lag.
+                properties:
+                  alarms:
+                    description: 'Alarms that the member has raised: NOSPACE or CORRUPT.'
+                    items:
+                      type: string
+                    type: array
+                  currentAt:
+                    description: 'CurrentAt is a time at which the member had every
+                      acknowledged write: the last one that is known, if it is unhealthy.'
+                    format: date-time
+                    type: string
+                  dbSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: DBSize is the size of the member's database on disk.
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
+                  dbSizeInUse:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: DBSizeInUse is the part of the database that holds
+                      data.
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
+                  healthy:
+                    description: 'Healthy is true if the member has just answered
+                      a linearizable read (a learner: any read).'
+                    type: boolean
+                  memberID:
+                    description: MemberID is etcd's member ID in hexadecimal.
+                    type: string
+                  message:
+                    description: Message describes the problem of the member. It is
+                      empty if there is none.
+                    type: string
+                  missedSince:
+                    description: MissedSince is when both the operator and the leader
+                      lost contact with the member.
+                    format: date-time
+                    type: string
+                  name:
+                    description: Name of the member.
+                    type: string
+                  raftIndexLag:
+                    description: RaftIndexLag is how many log entries the member is
+                      behind the leader.
+                    format: int64
+                    type: integer
+                  role:
+                    description: Role is voter, learner or unlisted.
+                    type: string
+                  unhealthySince:
+                    description: UnhealthySince is when a voter stopped being healthy.
+                    format: date-time
+                    type: string
+                  version:
+                    description: Version of etcd that the member runs.
+                    type: string
+                  volumeSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: VolumeSize is the capacity of the member's volume.
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
+                required:
+                - healthy
+                - name
+                type: object
               takeOver:
                 description: |-
                   TakeOver is the progress of taking over a cluster that version 0.5 of the operator created, and what its members ran

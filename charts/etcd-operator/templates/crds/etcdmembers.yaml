@@ -1810,6 +1810,10 @@ spec:
                 required:
                 - keySecretName
                 type: object
+              spare:
+                description: Spare keeps the member a learner, until the cluster needs
+                  a voter.
+                type: boolean
               start:
                 description: |-
                   Start counts how often the member got settings that need a new Pod. A Pod with a lower number is outdated, and is

@@ -1,0 +1,36 @@
+package cluster
+
+import (
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/controller/condition"
+	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/plan"
+)
+
+// setSpare sets status.spare and the condition SpareReady.
+func setSpare(s *observe.State, observed plan.Cluster, st *v1alpha2.EtcdClusterStatus, now time.Time) {
+	conditions := condition.NewWriter(&st.Conditions, s.Cluster.Generation, now)
+	if v := plan.SpareReady(observed); v.Reason != "" {
+		conditions.Set(v1alpha2.ConditionSpareReady, v.Holds, v.Reason, v.Message)
+	} else {
+		conditions.Remove(v1alpha2.ConditionSpareReady)
+	}
+	p, exists := observed.Spare.Current()
+	var before v1alpha2.MemberSummary
+	if st.Spare != nil && st.Spare.Name == p.Name {
+		before = *st.Spare
+	}
+	if st.Spare = nil; !exists {
+		return
+	}
+	st.Spare = new(memberSummary(s, s.Find(p.Name), p, before, now))
+	if observed.Listed && !observed.Spare.IsReady() && !plan.HasNeverRun(p) {
+		if st.Spare.UnhealthySince = before.UnhealthySince; before.UnhealthySince == nil || before.UnhealthySince.After(now) {
+			st.Spare.UnhealthySince = &metav1.Time{Time: now.Truncate(time.Second)}
+		}
+	}
+}

@@ -1,0 +1,239 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
+)
+
+// Spare describes the learner that waits to take the place of a lost voter. It is not in Cluster.Members, so no other rule waits for it.
+// It is never promoted, restarted or repaired: it is either enlisted, which makes it an ordinary new member, or dropped.
+//
+// For example, the node of c loses power:
+//
+//	voters   learner
+//	a b c    spare s    c is silent. Because s is ready, c counts as lost after seconds, and is removed.
+//	a b      spare s    s still answers, and is enlisted.
+//	a b      s          The rule "join" checks s again, and promotes it. If s has just died, a and b are still a quorum.
+//	a b s    spare t    The cluster is whole again, and gets a new spare.
+type Spare struct {
+	Wanted     bool
+	Members    []Member      // the spare, and earlier ones that are leaving
+	Avoids     []string      // nodes that the spare must not use
+	UnreadyFor time.Duration // how long it has not been ready, although it has had a node
+}
+
+const (
+	minVotersForSpare = 3
+	// spareRecheck is how often a cluster with a running spare is observed. No watch reports a node that has just lost power.
+	spareRecheck = 3 * time.Second
+	// spareSilence is how long a missing voter waits for a spare that has just stopped answering.
+	spareSilence = 10 * time.Second
+	// spareTimeout is how long a spare may be unready, in addition to the time that its database needs at learnerRate.
+	spareTimeout = 5 * time.Minute
+	// maxShareForSpare is how full the databases may be for a new spare, in percent of the quota. It is below maxQuotaShare, where a
+	// spare is dropped, so that the two do not alternate.
+	maxShareForSpare = 80
+	// spareSlack is by how many bytes the databases of two members may differ without a defragmentation, however small they are.
+	spareSlack = 16 << 20
+)
+
+// Current returns the spare that is not leaving.
+func (s Spare) Current() (Member, bool) {
+	if i := slices.IndexFunc(s.Members, isStaying); i >= 0 {
+		return s.Members[i], true
+	}
+	return Member{}, false
+}
+
+// IsReady reports whether the spare could vote at once.
+func (s Spare) IsReady() bool {
+	m, ok := s.Current()
+	return ok && isLearner(m) && m.Healthy() && m.CaughtUp && m.Presence == PodPresent && m.Recorded && m.VolumeMarked
+}
+
+// WantsSpare reports whether the spec asks for a spare, and for enough members to have one.
+func (c Cluster) WantsSpare() bool { return c.Spare.Wanted && c.Want >= minVotersForSpare }
+
+// onlySpares returns c with the spares as its members, for the rules that concern one member alone.
+func (c Cluster) onlySpares() Cluster {
+	c.Members = c.Spare.Members
+	return c
+}
+
+// alsoForSpares extends a rule that concerns one member alone.
+func alsoForSpares(decide func(Cluster) (Decision, bool)) func(Cluster) (Decision, bool) {
+	return func(c Cluster) (Decision, bool) {
+		if d, ok := decide(c); ok || len(c.Spare.Members) == 0 {
+			return d, ok
+		}
+		return decide(c.onlySpares())
+	}
+}
+
+// withVanishedLost returns the members, with the voters that have vanished as lost. It is for a cluster whose spare is ready.
+func withVanishedLost(members []Member) []Member {
+	members = slices.Clone(members)
+	for i := range members {
+		m := &members[i]
+		isUnexplained := m.LossReason == "Unreachable" || isOnSilentNode(*m)
+		if m.Vanished && isUnexplained && !isDefragmenting(*m) {
+			m.Lost, m.MaybeEnvironment, m.AwaitsFirst = true, true, ""
+		}
+	}
+	return members
+}
+
+// dropSpare removes a spare that is in the way or of no use.
+func dropSpare(c Cluster) (Decision, bool) {
+	for _, m := range c.Spare.Members {
+		switch {
+		case !MayRemove(c, m).Allowed():
+			if c.Want == 0 && isNotPaused(m) {
+				return takeStep(PauseMember{m.Name}, "Pausing", "pausing the spare "+m.Name)
+			}
+		case isListedAsLeaving(m):
+			return askEtcd(Remove{m.Ref()}, "DroppingSpare", fmt.Sprintf("removing the spare %s from etcd", m.Name))
+		case isStaying(m):
+			if why := cmp.Or(spareInTheWay(c, m), spareFailure(c, m), spareMismatch(c, m)); why != "" {
+				return takeStep(MarkLeaving{m.Name, "SpareDropped", false}, "DroppingSpare", fmt.Sprintf("dropping the spare %s: %s", m.Name, why))
+			}
+		}
+	}
+	return noDecision()
+}
+
+// spareInTheWay returns what the spare m would hinder, or an empty string.
+func spareInTheWay(c Cluster, m Member) string {
+	switch {
+	case !c.WantsSpare(), m.ShouldPause:
+		return "the spec asks for none, or for fewer than three members"
+	case c.count(isJoiner) > 0:
+		return "another member joins, and etcd accepts only one learner"
+	case len(c.Alarms) > 0:
+		return "etcd has raised an alarm, and a learner can be neither defragmented nor compared"
+	case c.Recovery.isActive():
+		return "a recovery replaces all members"
+	case c.Versions.Downgrade.Target != "":
+		return "a downgrade begins"
+	}
+	return c.blame("may need its room", func(o Member) bool {
+		return o.LacksRoom && (o.UnreadyFor >= roomTimeout || o.PodRefusedFor > 0)
+	})
+}
+
+// spareFailure returns why the spare m is given up, or an empty string. Even a lost one stays for replacementPace, because each new one
+// costs the leader a copy of its database.
+func spareFailure(c Cluster, m Member) string {
+	switch unready := c.Spare.UnreadyFor; {
+	case m.Admitted && m.Role == Unlisted:
+		return "etcd no longer lists it"
+	case m.ReplacementRequested, m.Lost && (m.Healthy() || unready >= replacementPace):
+		return replacementReason(c, m)
+	case unready >= spareTimeout+time.Duration(c.DBSize/learnerRate)*time.Second && !isMerelySlow(m):
+		return "it has not been ready for " + unready.Round(time.Minute).String()
+	}
+	return ""
+}
+
+// spareMismatch returns why a new spare would be better than m, or an empty string. While a voter is in trouble, any spare is better than
+// none. No rollout begins before the cluster is whole, so no voter gets another version or quota beside an old spare.
+func spareMismatch(c Cluster, m Member) string {
+	nodes := countPlaces(c, nodeOf)
+	switch {
+	case !c.IsWhole():
+	case lacksSettings(m) || m.Disk.TooSmall:
+		return "the members get other settings"
+	case m.Answered() && (isFull(m) || m.DBSize > c.DBSize+c.DBSize/4+spareSlack):
+		return "its database is nearly full or larger than those of the voters, and a learner cannot be defragmented"
+	case nodes[m.Place.Node] > 0:
+		return "it shares its node with a voter"
+	case HasNeverRun(m) && slices.ContainsFunc(c.Spare.Avoids, func(node string) bool { return nodes[node] == 0 }):
+		return "it waits for a node, and avoids one that a voter has left"
+	}
+	return ""
+}
+
+func lacksSettings(m Member) bool {
+	return m.NeedsRestart+m.NeedsReplacement != "" || m.PodOutdated || m.NextPeerURL != m.WantedPeerURL
+}
+
+// HasNeverRun reports whether a new member still waits for its first node.
+func HasNeverRun(m Member) bool { return !m.Recorded && m.Place.Node == "" }
+
+// enlistSpare makes the spare an ordinary new member if one is missing. If the spare is of no use for that, the rule "grow" creates a
+// member, and the spare is dropped. That is so for a move, too, which needs a certain place.
+func enlistSpare(c Cluster) (Decision, bool) {
+	m, ok := c.Spare.Current()
+	isMissing := c.count(isStaying)-c.count(isReplacementPending) < c.Want
+	if !ok || !isMissing || !m.Recorded || c.count(isMoving) > 0 || !MayAdd(c, Member{}).Allowed() {
+		return noDecision()
+	}
+	switch {
+	case m.Healthy() && !m.Stopping():
+		return takeStep(EnlistSpare{m.Name}, "EnlistingSpare", fmt.Sprintf("the cluster needs a voter: the spare %s becomes one", m.Name))
+	case c.Spare.UnreadyFor < spareSilence:
+		return waitFor("EnlistingSpare", fmt.Sprintf("the cluster needs a voter: waiting up to %s for an answer of the spare %s",
+			spareSilence, m.Name), pass.RetryDelay)
+	}
+	return noDecision()
+}
+
+// keepSpare creates a spare, and takes the steps that let it start. It never waits for it.
+func keepSpare(c Cluster) (Decision, bool) {
+	switch m, exists := c.Spare.Current(); {
+	case !c.WantsSpare() || !c.IsWhole():
+	case !exists && spareObstacle(c) == "":
+		return takeStep(CreateSpare{}, "AddingSpare", "creating a spare")
+	case !exists, m.Recorded:
+	case m.Role == Unlisted && MayAdd(c, m).Allowed():
+		return askEtcd(AddLearner{m.Name}, "AddingSpare", fmt.Sprintf("adding the spare %s to etcd as a learner", m.Name))
+	case m.Role == Learner:
+		d, _ := bringUpMember(c.onlySpares(), m) // never a promotion: m is not recorded
+		return d, d.Step != Step(Nothing{})
+	}
+	return noDecision()
+}
+
+// spareObstacle returns why no spare is created now, or an empty string.
+func spareObstacle(c Cluster) string {
+	switch {
+	case !c.IsWhole():
+		return "not all wanted members are healthy voters"
+	case len(c.Alarms) > 0:
+		return "etcd has raised an alarm"
+	case c.Versions.Downgrade.Target != "":
+		return "a downgrade is in progress"
+	case slices.ContainsFunc(c.Spare.Members, func(m Member) bool { return !isEndOverdue(m) }):
+		return "the previous spare is still leaving"
+	}
+	return cmp.Or(
+		c.blame("has to get new settings first", lacksSettings),
+		c.blame(fmt.Sprintf("uses more than %d %% of its quota", maxShareForSpare), func(m Member) bool {
+			return m.DBSize > m.Quota/100*maxShareForSpare
+		}),
+		MayAdd(c, Member{}).Why)
+}
+
+// SpareReady reports whether a spare could take the place of a lost voter at once. It has no reason if the cluster should have none.
+func SpareReady(c Cluster) Verdict {
+	switch m, exists := c.Spare.Current(); {
+	case !c.Spare.Wanted || c.Want == 0:
+		return Verdict{}
+	case !c.WantsSpare():
+		return Verdict{false, "SpareMissing", "a spare needs three or more replicas: fewer cannot remove a lost voter"}
+	case !exists:
+		return Verdict{false, "SpareMissing", "there is no spare: " + cmp.Or(spareObstacle(c), "other work comes first")}
+	case c.Spare.IsReady():
+		return Verdict{true, "SpareCaughtUp", fmt.Sprintf("%s on %s is up to date", m.Name, m.Place.Node)}
+	case m.LacksRoom && HasNeverRun(m):
+		return Verdict{false, "SpareNotReady", m.Name + " needs room on a node without a voter: " + m.Problem}
+	case m.Answered():
+		return Verdict{false, "SpareNotReady", m.Name + " has not caught up with the leader"}
+	default:
+		return Verdict{false, "SpareNotReady", m.Name + ": " + cmp.Or(m.Problem, "it does not answer")}
+	}
+}

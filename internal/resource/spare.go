@@ -1,0 +1,27 @@
+package resource
+
+import (
+	"time"
+
+	"k8s.io/utils/ptr"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+)
+
+// IsSpare reports whether m waits as a learner to take the place of a lost voter.
+func IsSpare(m *v1alpha2.EtcdMember) bool { return m.Spec.Spare && !m.Status.IsVoter }
+
+// SpareGracePeriod returns how long a voter may be silent before a ready spare takes its place.
+func SpareGracePeriod(c *v1alpha2.EtcdCluster) time.Duration {
+	return time.Duration(ptr.Deref(c.Spec.MemberReplacement.SpareGracePeriodSeconds, 15)) * time.Second
+}
+
+// startOptions returns the options that the next Pod of m starts with. A learner at its quota stops the writes of the whole cluster, so a
+// spare gets a sixteenth more than the voters: they reach theirs first.
+func startOptions(m *v1alpha2.EtcdMember) *v1alpha2.EtcdOptions {
+	options := withVolumeDefaults(m.Spec.Storage.Size, m.Spec.Options)
+	if quota := Quota(options, m.Spec.Storage.Size); IsSpare(m) {
+		options.QuotaBackendBytes = new(quota + quota/16)
+	}
+	return options
+}
