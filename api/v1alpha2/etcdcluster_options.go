@@ -276,7 +276,7 @@ type EtcdOptions struct {
 	// +kubebuilder:validation:XValidation:rule="'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256' in self || 'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256' in self",message="options.cipherSuites must include TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256 or TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256: HTTP/2 requires one of them"
 	// +listType=atomic
 	// +optional
-	CipherSuites []string `json:"cipherSuites,omitempty"`
+	CipherSuites *[]string `json:"cipherSuites,omitempty"` // a pointer, so that programs can still compare options with ==
 
 	// BcryptCost is the cost of the hashes of new passwords. Each step doubles the time of a login. Default 10.
 	//

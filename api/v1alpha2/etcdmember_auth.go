@@ -8,6 +8,6 @@ type RootLogin string
 const (
 	// RootWithPassword: root has the password in the Secret <cluster>-operator-root.
 	RootWithPassword RootLogin = "Password"
-	// RootWithCertificate: nobody knows a password of root, so it needs a certificate with its name.
+	// RootWithCertificate: root has no known password, so it needs a certificate with its name.
 	RootWithCertificate RootLogin = "Certificate"
 )

@@ -1480,8 +1480,12 @@ func (in *EtcdOptions) DeepCopyInto(out *EtcdOptions) {
 	}
 	if in.CipherSuites != nil {
 		in, out := &in.CipherSuites, &out.CipherSuites
-		*out = make([]string, len(*in))
-		copy(*out, *in)
+		*out = new([]string)
+		if **in != nil {
+			in, out := *in, *out
+			*out = make([]string, len(*in))
+			copy(*out, *in)
+		}
 	}
 	if in.BcryptCost != nil {
 		in, out := &in.BcryptCost, &out.BcryptCost

@@ -142,7 +142,7 @@ podDisruptionBudget:
 networkPolicy:
   # Blocks all connections to the operator, except those to its metrics.
   enabled: false
-  # Lets EtcdClusters ask for NetworkPolicies with spec.networkPolicy. Whoever may edit an EtcdCluster can then open connections that the
+  # Lets EtcdClusters ask for NetworkPolicies with spec.networkPolicy. Users who may edit an EtcdCluster can then open connections that the
   # namespace denies by default. See docs/operations/network.md.
   forClusters: false
 

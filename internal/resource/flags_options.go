@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
@@ -78,7 +79,7 @@ var options = []option{
 	{"corruptCheckTime", "corrupt-check-time", experimental, func(o *etcdOptions) string { return formatDuration(o.CorruptCheckTime) }},
 	{"metrics", "metrics", "", func(o *etcdOptions) string { return o.Metrics }},
 	{"tlsMinVersion", "tls-min-version", "", func(o *etcdOptions) string { return o.TLSMinVersion }},
-	{"cipherSuites", "cipher-suites", "", func(o *etcdOptions) string { return strings.Join(o.CipherSuites, ",") }},
+	{"cipherSuites", "cipher-suites", "", func(o *etcdOptions) string { return strings.Join(ptr.Deref(o.CipherSuites, nil), ",") }},
 	{"bcryptCost", "bcrypt-cost", "", func(o *etcdOptions) string { return formatNumber(o.BcryptCost) }},
 }
 

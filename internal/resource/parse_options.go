@@ -84,6 +84,6 @@ func setCipherSuites(o *v1alpha2.EtcdOptions, value string) bool {
 	if !http2Suites.MatchString(value) || slices.ContainsFunc(suites, func(s string) bool { return !cipherSuites.MatchString(s) }) {
 		return false
 	}
-	o.CipherSuites = suites
+	o.CipherSuites = &suites
 	return true
 }

@@ -29,7 +29,7 @@ func TestOptionsAreReadFromTheFlagsOfAPod(t *testing.T) {
 		"of a repeated flag, the last one counts": {args: []string{"--quota-backend-bytes=1", quota}},
 		"cipher suites are a list": {
 			args: []string{"--cipher-suites=TLS_AES_128_GCM_SHA256,TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", "--bcrypt-cost=12", quota},
-			want: v1alpha2.EtcdOptions{CipherSuites: []string{"TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"}, BcryptCost: new(int32(12))},
+			want: v1alpha2.EtcdOptions{CipherSuites: &[]string{"TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"}, BcryptCost: new(int32(12))},
 		},
 		"values that the API would refuse are left out": {
 			args:  []string{"--cipher-suites=TLS_RSA_WITH_RC4_128_SHA", "--bcrypt-cost=20", quota},

@@ -12,7 +12,7 @@ import (
 // enableAuth turns authentication on in the database of a new cluster. If it is on already, root keeps its password.
 func enableAuth(db string, login v1alpha2.RootLogin, password string) error {
 	if login == v1alpha2.RootWithCertificate {
-		password = rand.Text() // nobody knows it, but unlike none it can be changed later
+		password = rand.Text() // it stays unknown, but unlike none it can be changed later
 	}
 	if password == "" {
 		return withReason(task.BadTask, fmt.Errorf("%w: the password of root is missing", errTask))

@@ -21,7 +21,7 @@ func TestOwnImageFlagsAndVariablesAreCheckedAndRolledOut(t *testing.T) {
 	const suite, suffix = tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, "-own"
 	c := newCluster(t, replicas(3), autoTLS, func(o *v1alpha2.EtcdCluster) {
 		o.Spec.TLS.Client.Auto.ClientAuthentication = v1alpha2.ClientAuthenticationNone
-		o.Spec.Options = &v1alpha2.EtcdOptions{CipherSuites: []string{tls.CipherSuiteName(suite)}}
+		o.Spec.Options = &v1alpha2.EtcdOptions{CipherSuites: &[]string{tls.CipherSuiteName(suite)}}
 	})
 	running, pods := c.awaitReady(3).Status.WantedVersion, c.podUIDs()
 	c.Expect(shakeHandsWithTLS12(&c.pods()[0], suite)).To(gomega.Succeed())

@@ -23,7 +23,7 @@ var startupCheckFailed = launcher.StartupCheckFailed.ExitCode()
 func everyOption(version string) *v1alpha2.EtcdOptions {
 	lasting := func(d time.Duration) *metav1.Duration { return &metav1.Duration{Duration: d} }
 	o := &v1alpha2.EtcdOptions{
-		TLSMinVersion: "TLS1.2", CipherSuites: []string{"TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"}, BcryptCost: new(int32(11)),
+		TLSMinVersion: "TLS1.2", CipherSuites: &[]string{"TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"}, BcryptCost: new(int32(11)),
 		QuotaBackendBytes: new(int64(1 << 30)), AutoCompactionMode: v1alpha2.CompactionRevision, AutoCompactionRetention: "1000",
 		SnapshotCount: new(int64(5000)), HeartbeatIntervalMilliseconds: new(int32(50)), ElectionTimeoutMilliseconds: new(int32(600)),
 		LogLevel: v1alpha2.LogLevelDebug, MaxRequestBytes: new(int64(2 << 20)), MaxTxnOps: new(int32(256)), AuthTokenTTLSeconds: new(int32(900)),

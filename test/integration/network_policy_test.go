@@ -53,7 +53,7 @@ func TestNetworkPolicyPermissionsComeWithTheChartValue(t *testing.T) {
 		ContainElement("networking.k8s.io/networkpolicies: list watch create update delete"))
 }
 
-// checkMissingPolicyPermission is for an operator that is told to manage NetworkPolicies, but has the role of an earlier version.
+// checkMissingPolicyPermission is for an operator that has to manage NetworkPolicies, but has the role of an earlier version.
 func checkMissingPolicyPermission(t *testing.T) {
 	o := object(t, "EtcdCluster", newNamespace(t), "demo", `{networkPolicy: {}}`)
 	create(t, o)

@@ -8,7 +8,7 @@ const MaxBackOff = time.Minute
 // Repair says what has to be repaired before a container can succeed. Such a repair changes no setting, so it causes no restart.
 type Repair int
 
-// What a Pod may wait for.
+// The repairs that a Pod may wait for.
 const (
 	NoRepair     Repair = iota
 	VolumeRepair        // the volume is full, or refuses access
