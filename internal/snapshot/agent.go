@@ -28,7 +28,13 @@ type Agent struct {
 	Log      logr.Logger
 	Progress *Progress
 	Uploads  *Uploads
+	// Patience is how long the agent keeps asking while it reaches no member.
+	Patience time.Duration
 }
+
+// admissionDelay is how long a network plugin may take to apply NetworkPolicies to a new Pod. The agent has to wait for that itself,
+// because the next attempt is a new Pod again.
+const admissionDelay = 30 * time.Second
 
 // Roots are the directories that the agent uses: the mounts of its Pod, and the directory with etcd's programs.
 type Roots struct {

@@ -27,6 +27,8 @@ type memberSource struct {
 const (
 	// statusTimeout limits the requests for the status of all members.
 	statusTimeout = 5 * time.Second
+	// statusInterval is the pause before the agent asks again.
+	statusInterval = 250 * time.Millisecond
 	// maxLag is how many log entries a follower may be behind the leader and still be preferred to it.
 	maxLag = 1000
 )
@@ -104,7 +106,30 @@ type answer struct {
 	err error
 }
 
+// readStatuses asks all members, and again while it reaches none, until its patience ends.
 func (a *Agent) readStatuses(ctx context.Context, t task.Task, trust *tls.Config) []answer {
+	patient, end := context.WithTimeout(ctx, a.Patience)
+	defer end()
+	tick := time.NewTicker(statusInterval)
+	defer tick.Stop()
+	for ; ; <-tick.C {
+		all := a.readStatusesOnce(ctx, t, trust)
+		if patient.Err() != nil || slices.ContainsFunc(all, answer.isFromMember) {
+			return all
+		}
+		for _, one := range all {
+			if one.saver != nil {
+				_ = one.saver.Close()
+			}
+		}
+	}
+}
+
+func (a answer) isFromMember() bool {
+	return !errors.Is(a.err, etcd.ErrUnreachable) && !errors.Is(a.err, context.DeadlineExceeded)
+}
+
+func (a *Agent) readStatusesOnce(ctx context.Context, t task.Task, trust *tls.Config) []answer {
 	ctx, end := context.WithTimeout(ctx, statusTimeout)
 	defer end()
 	answers := make(chan answer)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -96,5 +97,18 @@ func TestAccessIsDeniedOnlyIfAllMembersRejectTheCredentials(t *testing.T) {
 				t.Errorf("got %s: %v", got, err)
 			}
 		})
+	}
+}
+
+func TestAgentAsksAgainUntilTheNetworkAdmitsIt(t *testing.T) {
+	for patience, want := range map[time.Duration]error{0: etcd.ErrUnreachable, time.Hour: etcd.ErrAuthFailed} {
+		results := []error{etcd.ErrUnreachable, etcd.ErrUnreachable, etcd.ErrAuthFailed}
+		a := &Agent{Patience: patience, Getenv: func(string) string { return "" }, Dial: func(etcd.Target) (_ etcd.Saver, err error) {
+			err, results = results[0], results[1:]
+			return nil, err
+		}}
+		if got := a.readStatuses(t.Context(), task.Task{Endpoints: []task.Endpoint{{Member: "m"}}}, nil); !errors.Is(got[0].err, want) {
+			t.Errorf("with a patience of %s: got %v, want %v", patience, got[0].err, want)
+		}
 	}
 }

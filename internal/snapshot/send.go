@@ -70,8 +70,8 @@ func (a *Agent) openData(ctx context.Context, t task.Task) (io.ReadCloser, error
 
 const (
 	senderInterval = 50 * time.Millisecond
-	// senderTimeout is how long a sender may not answer. It may just be starting.
-	senderTimeout = 15 * time.Second
+	// senderTimeout is how long a sender may not answer. It may just be starting, or not be admitted yet.
+	senderTimeout = admissionDelay
 )
 
 // sender is the Pod that sends the data of a volume. It implements source.
