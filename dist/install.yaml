@@ -3258,6 +3258,11 @@ spec:
                   optionalOldSelf: true
                   rule: (self.matches('^[0-9]+[.][0-9]+[.][0-9]+$')) || oldSelf.hasValue()
                     && self == oldSelf.value()
+              verticalAutoscaling:
+                description: |-
+                  VerticalAutoscaling gives members the CPU and memory that a VerticalPodAutoscaler with this EtcdCluster as its
+                  targetRef recommends. When you turn it off, members return to spec.resources.
+                type: boolean
             type: object
             x-kubernetes-validations:
             - message: 'replicas 0 pauses a cluster by stopping its Pods, and a Memory
@@ -3398,6 +3403,78 @@ spec:
                       type: string
                     type: array
                     x-kubernetes-list-type: atomic
+                type: object
+              autoscaling:
+                description: Autoscaling is the state of spec.verticalAutoscaling.
+                properties:
+                  autoscaler:
+                    description: Autoscaler is the name of the one that the operator
+                      follows. It is unset while members only keep what they have.
+                    type: string
+                  current:
+                    description: Current is the recommendation that members get.
+                    properties:
+                      requests:
+                        additionalProperties:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                        description: Requests of the etcd container.
+                        type: object
+                      scalesLimits:
+                        description: ScalesLimits is true if limits keep the ratio
+                          to requests that they have in spec.resources.
+                        type: boolean
+                    type: object
+                  failure:
+                    description: Failure says why the last recommendation was withdrawn.
+                    type: string
+                  failures:
+                    description: Failures counts the recommendations that were withdrawn
+                      in a row.
+                    format: int32
+                    type: integer
+                  message:
+                    description: Message names the autoscaler that the operator follows,
+                      or says why it follows none.
+                    type: string
+                  method:
+                    description: 'Method is how members get it: InPlaceOrRestart,
+                      InPlace or NextPod.'
+                    type: string
+                  policyHash:
+                    description: PolicyHash identifies the spec of the autoscaler
+                      at that time.
+                    type: string
+                  previous:
+                    description: Previous is the recommendation that members return
+                      to if the current one fails.
+                    properties:
+                      requests:
+                        additionalProperties:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                        description: Requests of the etcd container.
+                        type: object
+                      scalesLimits:
+                        description: ScalesLimits is true if limits keep the ratio
+                          to requests that they have in spec.resources.
+                        type: boolean
+                    type: object
+                  resourcesHash:
+                    description: ResourcesHash identifies spec.resources at that time.
+                      It is unset once they have changed.
+                    type: string
+                  time:
+                    description: Time is when the operator last took or withdrew a
+                      recommendation.
+                    format: date-time
+                    type: string
                 type: object
               brokenMembers:
                 description: BrokenMembers is the number of members whose data cannot
@@ -11000,6 +11077,12 @@ rules:
 - apiGroups:
   - ""
   resources:
+  - pods/resize
+  verbs:
+  - patch
+- apiGroups:
+  - ""
+  resources:
   - services
   verbs:
   - create
@@ -11024,6 +11107,12 @@ rules:
   verbs:
   - delete
   - patch
+- apiGroups:
+  - autoscaling.k8s.io
+  resources:
+  - verticalpodautoscalers
+  verbs:
+  - list
 - apiGroups:
   - batch
   resources:

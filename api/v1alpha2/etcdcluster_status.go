@@ -156,6 +156,10 @@ type EtcdClusterStatus struct {
 	// +optional
 	Rollout *RolloutStatus `json:"rollout,omitempty"`
 
+	// Autoscaling is the state of spec.verticalAutoscaling.
+	// +optional
+	Autoscaling *AutoscalingStatus `json:"autoscaling,omitempty"`
+
 	// LastSnapshot is the newest complete EtcdSnapshot of the cluster.
 	// +optional
 	LastSnapshot *LastSnapshot `json:"lastSnapshot,omitempty"`

@@ -150,6 +150,11 @@ type EtcdClusterSpec struct {
 	// +optional
 	Resources corev1.ResourceRequirements `json:"resources,omitzero"`
 
+	// VerticalAutoscaling gives members the CPU and memory that a VerticalPodAutoscaler with this EtcdCluster as its
+	// targetRef recommends. When you turn it off, members return to spec.resources.
+	// +optional
+	VerticalAutoscaling bool `json:"verticalAutoscaling,omitempty"`
+
 	// AdditionalMetadata is added to every object that the operator creates for this cluster. The operator's own labels
 	// and annotations take precedence.
 	// +optional

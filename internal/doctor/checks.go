@@ -63,6 +63,10 @@ var Checks = []Check{
 	{"BackupNotVerified", Advice, "Set `verify` in the schedule, or verify now: `kubectl etcd snapshot verify SNAPSHOT`", backupNotVerified},
 	{"WriteSizeLimited", Advice, "For larger writes, raise the limit or lower `options.snapshotCatchUpEntries`.", writeSizeLimited},
 	{"Fragmented", Advice, "Return the free space to the volumes: `kubectl etcd defrag CLUSTER`", fragmented},
+	{"AutoscalerWithoutEffect", Advice, "Set `verticalAutoscaling: true`, or give the autoscaler the `updateMode` Off.",
+		autoscalerWithoutEffect},
+	{"NotAutoscaled", Advice, "Give the cluster one VerticalPodAutoscaler, with a `maxAllowed` that nodes and quotas have room for.",
+		notAutoscaled},
 	{"NoMemoryRequest", Advice, "Set `resources.requests.memory`. Pods above their request are evicted first. etcd keeps the last " +
 		"5000 writes in memory, whatever their size (`options.snapshotCatchUpEntries`).", noMemoryRequest},
 }

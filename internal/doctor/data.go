@@ -100,7 +100,7 @@ func fragmented(s *Subject) string {
 }
 
 func noMemoryRequest(s *Subject) string {
-	if set := s.Cluster.Spec.Resources; !set.Requests.Memory().IsZero() || !set.Limits.Memory().IsZero() {
+	if set := resource.ResourcesOf(s.Cluster); !set.Requests.Memory().IsZero() || !set.Limits.Memory().IsZero() {
 		return ""
 	}
 	pod := resource.Pod(resource.Member(s.Cluster, resource.MemberIntent{}), resource.PodIntent{})

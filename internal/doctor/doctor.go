@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/autoscaler"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -25,6 +26,7 @@ type Subject struct {
 	Quotas            []corev1.ResourceQuota // those of its namespace
 	Zones             map[string]string      // by node
 	Measurements      map[string]etcd.Measurements
+	Autoscaler        autoscaler.Found
 }
 
 // Severity says how soon a finding needs attention.

@@ -144,6 +144,10 @@ var risks = map[string]func(*Subject){
 		s.limitMemory("1Gi")
 		s.Cluster.Spec.Storage = v1alpha2.StorageSpec{Medium: v1alpha2.StorageMediumMemory, Size: apiresource.MustParse("1Gi")}
 	},
+	"AutoscalerWithoutEffect": func(s *Subject) { s.Autoscaler.Name = "demo" },
+	"NotAutoscaled": func(s *Subject) {
+		s.Cluster.Spec.VerticalAutoscaling, s.Cluster.Status.Autoscaling = true, &v1alpha2.AutoscalingStatus{Failure: "exceeded quota"}
+	},
 	"Fragmented":        func(s *Subject) { s.Planned.Members[0].DBInUse = 50 << 20 },
 	"NoMemoryRequest":   func(s *Subject) { s.Cluster.Spec.Resources = corev1.ResourceRequirements{} },
 	"NoCompaction":      func(s *Subject) { s.measure(func(m *etcd.Measurements) { m.History = 5000 }) },

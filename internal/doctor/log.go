@@ -5,6 +5,8 @@ import (
 
 	"k8s.io/utils/ptr"
 
+	apiresource "k8s.io/apimachinery/pkg/api/resource"
+
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -65,23 +67,28 @@ func (s *Subject) WriteSizeLimit() (average int64, message string) {
 		return 0, ""
 	}
 	return room / entries, fmt.Sprintf("members keep up to %d writes in memory: these exceed the limit of %s if they average more than %d KiB",
-		entries, s.Cluster.Spec.Resources.Limits.Memory(), room/entries>>10)
+		entries, s.memoryLimit(), room/entries>>10)
 }
 
 func dataNearMemory(s *Subject) string {
-	if limit := s.Cluster.Spec.Resources.Limits.Memory(); !limit.IsZero() && s.memoryBesideData() <= 0 {
+	if limit := s.memoryLimit(); !limit.IsZero() && s.memoryBesideData() <= 0 {
 		return fmt.Sprintf("the data may take %s of memory, which leaves etcd nothing of its limit of %s", &s.Cluster.Spec.Storage.Size, limit)
 	}
 	return ""
+}
+
+func (s *Subject) memoryLimit() *apiresource.Quantity {
+	limits := resource.ResourcesOf(s.Cluster).Limits
+	return limits.Memory()
 }
 
 // memoryBesideData returns the memory limit, without the size of a volume in memory. Without a limit, it is 0 or less.
 func (s *Subject) memoryBesideData() int64 {
 	spec := &s.Cluster.Spec
 	if spec.Storage.Medium == v1alpha2.StorageMediumMemory {
-		return spec.Resources.Limits.Memory().Value() - spec.Storage.Size.Value()
+		return s.memoryLimit().Value() - spec.Storage.Size.Value()
 	}
-	return spec.Resources.Limits.Memory().Value()
+	return s.memoryLimit().Value()
 }
 
 func (s *Subject) options() v1alpha2.EtcdOptions {

@@ -40,7 +40,8 @@ func BuildCluster(s *State, now time.Time) plan.Cluster {
 		TLSProblem:  s.tlsProblem(),
 		AuthPending: s.authPending(),
 
-		Activities: s.buildActivities(),
+		Activities:  s.buildActivities(),
+		Autoscaling: s.buildAutoscaling(now),
 
 		OrdinalsRecorded: s.Cluster.Status.LastOrdinal >= s.LastOrdinal,
 		SinceLastStep:    timeSince(lastStepTime(s.Cluster), now),

@@ -65,6 +65,7 @@ func (o *Observer) observe(ctx context.Context, from client.Reader, key types.Na
 	}
 	o.readClasses(ctx, s)
 	o.readPlaces(ctx, s)
+	o.readAutoscaler(ctx, s)
 	o.readTLS(ctx, from, s)
 	o.findMissingCertificates(ctx, s)
 	o.readCredentials(ctx, from, s)

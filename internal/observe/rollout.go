@@ -106,7 +106,9 @@ func (s *State) setDifferences(a rolloutTarget, m *Member, p *plan.Member, now t
 	if p.Disk = s.diskState(a.target, m, now); !p.PodOutdated { // else it restarts anyway
 		d.Restart = append(d.Restart, restartOnlyChanges(m, p.Disk)...)
 	}
+	s.setResize(a, m, p, &d, now)
 	a.setChanges(o, d, p)
+	excuseUntriedSize(m, p)
 }
 
 // setChanges sets the differences d of o in p, and how the settings of o compare with the requested, the wanted and the recorded template.
@@ -121,7 +123,7 @@ func (a rolloutTarget) setChanges(o *v1alpha2.EtcdMember, d resource.Changes, p 
 	p.DowngradesTo = downgradesTo(a.target, o)
 	p.NeedsLiveUpdate = strings.Join(d.Live, ", ")
 	p.HasRequested = p.NeedsReplacement+p.NeedsRestart+p.NeedsLiveUpdate == "" && p.NextPeerURL == p.WantedPeerURL &&
-		resource.TemplateHash(a.wanted) == resource.TemplateHash(a.requested)
+		!p.Resize.IsActive() && resource.TemplateHash(a.wanted) == resource.TemplateHash(a.requested)
 	hash := resource.StartHash
 	if !o.Status.IsVoter { // its volume was created with this size, which may be why it fails
 		hash = resource.TemplateHash

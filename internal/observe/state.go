@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/autoscaler"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -35,6 +36,8 @@ type State struct {
 	Orphans, SetAside []*corev1.PersistentVolumeClaim
 	// StartupCheck is the Pod of the startup check, nil if there is none.
 	StartupCheck *corev1.Pod
+	// Autoscaler is read only with spec.verticalAutoscaling.
+	Autoscaler autoscaler.Found
 	// classes are the StorageClasses of volumes that have to grow, by name. Volumes without a class are left out.
 	classes map[string]class
 	// Pods are the names of all member Pods of this cluster, including those without an EtcdMember.

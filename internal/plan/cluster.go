@@ -59,6 +59,7 @@ type Cluster struct {
 	Space        Space
 	History      History
 	Activities   Activities
+	Autoscaling  *Autoscaling // nil if it is off
 
 	RefusedSteps []RefusedStep // steps that Kubernetes refused in this pass
 

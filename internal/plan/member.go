@@ -86,6 +86,9 @@ type Settings struct {
 	CannotRestart    bool // it has its data in memory, so the member controller keeps its Pod even if that is outdated
 	LacksCertificate bool // its next Pod needs a certificate that does not exist
 	OnDelete         bool // it gets new settings only when a person deletes its Pod
+
+	ResizeOpen bool // its EtcdMember has CPU and memory that its Pod may still lack
+	Resize     Resize
 }
 
 // PeerURLs are the addresses of a member. They differ while TLS among the members is turned on or off.

@@ -94,6 +94,10 @@ var recordRules = []rule{
 
 var urgentRules = []rule{
 	{"go-back", "If a member fails to start with new settings, they are recorded as failed and rolled back on all members.", rollBack},
+	{"withdraw-recommendation", "An autoscaler's recommendation is withdrawn if it fails, or if it needs a restart that is not allowed.",
+		withdrawRecommendation},
+	{"autoscale", "An autoscaler's recommendation is recorded while nothing else changes, and all members are healthy or one lacks memory.",
+		takeRecommendation},
 	{"try-again", "Settings that Kubernetes refused are retried after a while, or as soon as it refuses the previous settings too.",
 		retryTemplate},
 	{"retain-volumes", "Each volume is set to stay or to be deleted with the cluster, as the retention policy says.", updateRetention},
@@ -174,6 +178,7 @@ var changeRules = []rule{
 	{"adapt", "Settings that need no restart are applied to running members.", alsoForSpares(updateLive)},
 	{"await-expansion", "No member restarts in the first minute of the expansion of a volume.", awaitExpansion},
 	{"await-verdict", "No member restarts in the first 30 seconds of a startup check.", awaitStartupCheck},
+	{"resize-pods", "CPU and memory change in the running Pod of one member at a time, the leader last.", resizePods},
 	{"roll", "Settings that need a restart are applied to one member at a time, the leader last, while all members are healthy.",
 		rollMembers},
 	{"renew", "Settings that only a new member can have are applied by adding one and then removing an old one, the leader last.",

@@ -28,7 +28,7 @@ func renewMembers(c Cluster) (Decision, bool) {
 	if len(old) == 0 {
 		return noDecision()
 	}
-	done := fmt.Sprintf("%d of %d members are up to date", len(c.Members)-len(old), len(c.Members))
+	done := fmt.Sprintf("%d of %d members are up to date", len(c.Members)-len(old)-c.count(awaitsResize), len(c.Members))
 	if d, wait := awaitSettled(c, done); wait {
 		return d, wait
 	}

@@ -149,7 +149,7 @@ func updatePeerURLs(c Cluster) (Decision, bool) {
 // healthy and ready.
 func rollMembers(c Cluster) (Decision, bool) {
 	old := c.membersThat(c.needsRoll)
-	done := fmt.Sprintf("%d of %d members are up to date", len(c.Members)-len(old), len(c.Members))
+	done := fmt.Sprintf("%d of %d members are up to date", len(c.Members)-len(old)-c.count(awaitsResize), len(c.Members))
 	if old = slices.DeleteFunc(old, func(m Member) bool { return mayNotReturn(c, m) }); len(old) == 0 {
 		return noDecision()
 	}

@@ -156,7 +156,7 @@ func reportStuckRollout(c Cluster) (Decision, bool) {
 // recordTemplate records the settings to roll back to, once all members have run with them for some seconds and caught up. If no settings
 // are recorded yet, it does not wait for that.
 func recordTemplate(c Cluster) (Decision, bool) {
-	if !c.Rollout.Unrecorded || c.count(func(m Member) bool { return m.PodOutdated }) > 0 {
+	if !c.Rollout.Unrecorded || c.count(hasUntriedSettings) > 0 {
 		return noDecision()
 	}
 	if d, wait := awaitSettled(c, "all members have the same settings"); wait && c.Rollout.HasRecord {

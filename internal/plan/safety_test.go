@@ -177,7 +177,7 @@ func stepViolation(w *world, s Step) string {
 		return unless(!w.memberAt(s.Member).defragmenting, "records the end of a defragmentation that goes on")()
 	case DisarmAlarm:
 		return unless(!w.any(func(m realMember) bool { return m.full && m.role != Unlisted }), "disarms NOSPACE although a database is full")()
-	case DropVolume, Nudge, UpdateLiveFields, UpdatePeerURL:
+	case DropVolume, Nudge, UpdateLiveFields, UpdatePeerURL, BeginResize, ResizePod, FinishResize, TakeRecommendation, WithdrawRecommendation:
 		return "the step has no reason: worlds have no expired volumes and no live settings"
 	case RemoveUnknownMember:
 		if s.ID == unknownMembers[unstartedLearner].ID {

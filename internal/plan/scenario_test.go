@@ -61,7 +61,7 @@ func parseCluster(t *testing.T, d *datadriven.TestData) Cluster {
 func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.CmdArg) {
 	t.Helper()
 	if parseRecovery(t, d, c, a) || parseHealing(t, d, c, a) || parseStartupCheck(t, d, c, a) ||
-		c.parseVersions(a) || c.parseMoves(a) || c.parseOrigin(a) {
+		c.parseVersions(a) || c.parseMoves(a) || c.parseOrigin(a) || c.parseAutoscaling(a) {
 		return
 	}
 	switch a.Key {
@@ -334,6 +334,14 @@ var words = map[string]func(*Member){
 	"recovers-itself":      func(m *Member) { m.RecoversItself = true },
 	"failing":              func(m *Member) { m.AwaitsFirst = "is replaced if this happens 2 times in a row" },
 	"broken":               func(m *Member) { m.Damage = DataUnusable },
+	"as-requested":         func(m *Member) { m.HasRequested = true },
+	"lacks-memory":         func(m *Member) { m.LossReason, m.RecoversItself = "OutOfMemory", true },
+	"resize-wanted":        func(m *Member) { m.Resize.Phase = ResizeWanted },
+	"resize-begun":         resizing(ResizeBegun, ""),
+	"resize-deferred":      resizing(ResizeAsked, "Deferred"),
+	"resize-applied":       resizing(ResizeApplied, ""),
+	"resize-held":          resizing(ResizeHeld, ""),
+	"resize-refused":       resizing(ResizeHeld, "Infeasible"),
 	"needs-restart":        func(m *Member) { m.NeedsRestart = "options" },
 	"needs-urgent-restart": func(m *Member) { m.NeedsRestart, m.Urgent = "tls", true },
 	"needs-downgrade":      func(m *Member) { m.NeedsRestart, m.DowngradesTo = "version", "3.6" },

@@ -206,6 +206,9 @@ var clusters = []Reason{
 	// Settings.
 	{"UpdatingMember", "A member gets the settings of the spec and restarts.", ""},
 	{"AdaptingMember", "A member gets settings that need no restart.", ""},
+	{"ResizingPod", "A member gets other CPU or memory while it runs.", ""},
+	{"Autoscaling", "The operator takes the recommendation of a VerticalPodAutoscaler.", ""},
+	{"RecommendationWithdrawn", "Members cannot get the recommended resources.", "Make room, or set `maxAllowed` in the autoscaler."},
 	{"RestartingMember", "A member restarts with new settings.", "If this continues, see why its Pod does not start."},
 	{
 		"RestartRefused", "No member can be restarted safely now.",

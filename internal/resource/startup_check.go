@@ -65,8 +65,8 @@ func KeepCheckedSettings(c, former *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster 
 	if !equality.Semantic.DeepEqual(nodeAffinity(spec.Affinity), nodeAffinity(kept.Affinity)) {
 		spec.Affinity = kept.Affinity
 	}
-	if !equality.Semantic.DeepEqual(spec.Resources.Limits, kept.Resources.Limits) {
-		spec.Resources = kept.Resources
+	if !equality.Semantic.DeepEqual(ResourcesOf(c).Limits, ResourcesOf(former).Limits) {
+		spec.Resources, spec.VerticalAutoscaling = ResourcesOf(former), false
 	}
 	metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha2.AnnotationRestartedAt, restartedAt(former))
 	return c

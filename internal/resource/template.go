@@ -61,7 +61,7 @@ var MemberFields = []MemberField{
 	}},
 	{"tls", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) { m.Spec.TLS = memberTLS(c, m.Name) }},
 	{"auth.signedTokens", Restart, applyTokens},
-	{"resources", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) { m.Spec.Resources = *c.Spec.Resources.DeepCopy() }},
+	{"resources", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) { m.Spec.Resources = ResourcesOf(c) }},
 	{"additionalMetadata", Live, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) {
 		m.Spec.AdditionalMetadata = c.Spec.AdditionalMetadata.DeepCopy()
 	}},
@@ -219,6 +219,7 @@ func Target(c *v1alpha2.EtcdCluster, cleared bool) *v1alpha2.EtcdCluster {
 	}
 	target, t := c.DeepCopy(), c.Status.Template.DeepCopy()
 	spec := &target.Spec
+	spec.VerticalAutoscaling = false // the template includes the recommendation of its time
 	setTokens(spec, t.SignedTokens)
 	spec.Version, spec.Resources, spec.Affinity = t.Version, t.Resources, t.Affinity
 	spec.TopologySpreadConstraints, spec.Options, spec.ImagePullSecrets = t.TopologySpreadConstraints, t.Options, t.ImagePullSecrets

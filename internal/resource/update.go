@@ -51,6 +51,7 @@ func IsOnDelete(m *v1alpha2.EtcdMember) bool {
 // settings only revert a change that the running Pod never got, that Pod stays (see IsStale).
 func UpdateForRestart(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, peerURL string, byHand bool) {
 	before := StartHash(TemplateOf(m))
+	reopenResize(c, m)
 	applyFields(c, m, Restart)
 	m.Spec.UpdateStrategy = nil
 	delete(m.Annotations, v1alpha2.AnnotationTemplate)
@@ -82,7 +83,7 @@ func IsStale(m *v1alpha2.EtcdMember, pod *corev1.Pod) bool {
 // version 0.5 of the operator created, it returns false, because no settings are recorded in it.
 func hasAllSettings(m *v1alpha2.EtcdMember, pod *corev1.Pod) bool {
 	wantedHash := m.Annotations[v1alpha2.AnnotationTemplate]
-	return wantedHash != "" && wantedHash == pod.Annotations[v1alpha2.AnnotationTemplate] &&
+	return wantedHash != "" && wantedHash == runningTemplate(pod) &&
 		slices.Equal(etcdFlagsOf(pod), etcdFlagsOf(Pod(m, PodIntent{}))) &&
 		!slices.ContainsFunc([]Plane{ClientPlane, PeerPlane}, func(p Plane) bool {
 			wantedTrust, wanted := MemberTrust(m, p)
@@ -153,7 +154,7 @@ func annotateStart(m *v1alpha2.EtcdMember, pod *corev1.Pod) {
 func IsOrphaned(m *v1alpha2.EtcdMember, pod *corev1.Pod, volume types.UID) bool {
 	return metav1.GetControllerOf(pod) == nil && pod.Labels[v1alpha2.LabelMember] == m.Name &&
 		pod.Labels[v1alpha2.LabelClusterUID] == string(ClusterUID(m)) &&
-		pod.Annotations[v1alpha2.AnnotationTemplate] == StartHash(TemplateOf(m)) && StartsOn(pod, volume)
+		runningTemplate(pod) == StartHash(TemplateOf(m)) && StartsOn(pod, volume)
 }
 
 // AdoptPod makes m the owner of an orphaned Pod. It annotates the Pod with the current spec.start of m, so that the Pod is not stale.

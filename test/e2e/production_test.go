@@ -28,7 +28,7 @@ func TestDefaultClusterIsCreatedHealedAndRolled(t *testing.T) {
 
 	before, mostStopped := w.identity(), w.watchStopped()
 	w.change(func(o *v1alpha2.EtcdCluster) {
-		o.Spec.Resources.Requests[corev1.ResourceMemory] = resource.MustParse("48Mi")
+		o.Spec.Resources.Requests = corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("48Mi")} // only a new Pod can drop CPU
 	})
 	w.await("all Pods have the new request", func() {
 		w.Expect(w.pods()).To(gomega.HaveLen(3))

@@ -51,7 +51,10 @@ func TestSettingsForbiddenByAQuotaStopNoMember(t *testing.T) {
 	w.Expect(condition(o, v1alpha2.ConditionReady)).To(gomega.ContainSubstring("exceeded quota: tenant"))
 	w.Expect(w.podUIDs()).To(gomega.Equal(before), "the Pod was recreated")
 	w.awaitAcks(w.load, 20)
-	w.change(withMemoryRequest("80Mi")) // more than the quota allows for a second Pod, but not for a new Pod after the old one is gone
+	w.change(func(o *v1alpha2.EtcdCluster) {
+		withMemoryRequest("80Mi")(o) // more than the quota allows for a second Pod, but not for a new Pod after the old one is gone
+		o.Spec.Tolerations = []corev1.Toleration{{Key: "needs-a-new-pod", Operator: corev1.TolerationOpExists}}
+	})
 	w.awaitReady(1)
 	w.Expect(w.podUIDs()).NotTo(gomega.Equal(before))
 	w.stopAndVerify(w.load)

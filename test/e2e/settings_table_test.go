@@ -69,6 +69,7 @@ var fieldTests = map[string]fieldTest{
 	}),
 	"storage.persistentVolumeClaimRetentionPolicy.whenScaled": {test: "TestRetainedVolumesAreNotUsedByTheNextCluster"},
 
+	"verticalAutoscaling": {test: "TestRecommenderChangesTheRequestsOfALoadedCluster"},
 	"resources": podSetting(`{"requests":{"cpu":"11m","memory":"33Mi"}}`, func(w *busyCluster, p *corev1.Pod) {
 		w.Expect(p.Spec.Containers[0].Resources.Requests.Memory().String()).To(gomega.Equal("33Mi"))
 	}),

@@ -60,6 +60,11 @@ var suites = map[string][]string{
 		"TestVolumeEmptiedDuringTheFirstStartIsRefused",
 		"TestVolumeOfAReplacedMemberStaysUntilTheReplacementVotes",
 	},
+	"resources": {
+		"TestOneMemberGetsMoreMemoryWhileItRuns",
+		"TestRecommenderChangesTheRequestsOfALoadedCluster",
+		"TestRefusedResizeBecomesARollout",
+	},
 	"recovery": {
 		"TestClusterInMemoryIsRestoredAndRecoveredFromItsSurvivor",
 		"TestClusterRecoversAfterTwoNodesAreDestroyed",

@@ -124,6 +124,7 @@ bootstrap: {restore: {snapshotRef: {name: s}, source: {pvc: {claimName: c, subPa
 		{"tolerationSeconds without NoExecute", `{version: 3.6.16, tolerations: [{key: k, value: v, tolerationSeconds: 9}]}`,
 			"tolerationSeconds needs the effect NoExecute"},
 		{"a priority with a space", `{version: 3.6.16, priorityClassName: "very high"}`, "must be the name of a PriorityClass"},
+		{"a mode for autoscaling", `{version: 3.6.16, verticalAutoscaling: Auto}`, "must be of type boolean"},
 		{"no progress deadline", `{version: 3.6.16, progressDeadlineSeconds: 0}`, "should be greater than or equal to 1"},
 		{"a negative quota", `{version: 3.6.16, options: {quotaBackendBytes: -1}}`, "should be greater than or equal to 0"},
 		{"no snapshot count", `{version: 3.6.16, options: {snapshotCount: 0}}`, "should be greater than or equal to 1"},

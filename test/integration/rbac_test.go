@@ -21,6 +21,7 @@ admissionregistration.k8s.io/validatingadmissionpolicies: create
 admissionregistration.k8s.io/validatingadmissionpolicybindings: create
 authentication.k8s.io/tokenreviews: create
 authorization.k8s.io/subjectaccessreviews: create
+autoscaling.k8s.io/verticalpodautoscalers: list
 batch/jobs: get list watch create delete
 cert-manager.io/certificates: list create update delete
 configmaps: get list watch create update delete
@@ -42,6 +43,7 @@ nodes: get list watch
 persistentvolumeclaims: get list watch create patch delete
 persistentvolumes: get
 pods/eviction: create
+pods/resize: patch
 pods: get list watch create patch delete
 policy/poddisruptionbudgets: get list watch create update
 secrets: get list watch create update delete
@@ -106,7 +108,8 @@ func permissionsIn(t *testing.T, serviceAccount, namespace string) (rights []str
 	if err != nil {
 		t.Fatal(err)
 	}
-	lists = append(lists, certManager)
+	lists = append(lists, certManager,
+		&metav1.APIResourceList{GroupVersion: "autoscaling.k8s.io/v1", APIResources: []metav1.APIResource{{Name: "verticalpodautoscalers"}}})
 	for _, list := range lists {
 		group, _, grouped := strings.Cut(list.GroupVersion, "/")
 		if !grouped {

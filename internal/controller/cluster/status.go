@@ -49,7 +49,8 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, observe
 // recordStepEvent records an Event for a step.
 func (r *Reconciler) recordStepEvent(c *v1alpha2.EtcdCluster, d plan.Decision) {
 	eventType := corev1.EventTypeNormal
-	if _, failed := d.Step.(plan.RecordFailure); failed {
+	_, withdrawn := d.Step.(plan.WithdrawRecommendation)
+	if _, failed := d.Step.(plan.RecordFailure); failed || withdrawn {
 		eventType = corev1.EventTypeWarning
 	}
 	r.Recorder.Eventf(c, nil, eventType, d.Reason, plan.StepName(d.Step), "%s", d.Message)
@@ -111,6 +112,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 	st.Replacements = recentReplacements(old.Replacements, observed, now)
 	st.ReadyMembers, st.UpdatedMembers, st.BrokenMembers = countMembers(observed)
 	clearOutdatedFailure(s.Cluster, &st)
+	st.Autoscaling = autoscalingStatus(s, now)
 	st.OldestClusterVersion = observed.Versions.OldestSoFar()
 	if oldest := observed.Versions.OldestUsable(); oldest != (plan.Version{}) {
 		st.ClusterVersion = oldest.MinorString()

@@ -55,6 +55,10 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 		return r.recordFailure(ctx, s, step)
 	case plan.ForgetFailure:
 		return r.recordRollout(ctx, s, func(rollout *v1alpha2.RolloutStatus) { rollout.Failed = nil })
+	case plan.TakeRecommendation:
+		return r.takeRecommendation(ctx, s, step)
+	case plan.WithdrawRecommendation:
+		return r.withdrawRecommendation(ctx, s, step.Why)
 	case plan.RecordStartupCheck:
 		return r.recordStartupCheck(ctx, s, step)
 	case plan.RecordDowngrade:
@@ -131,6 +135,13 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 		return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) {
 			resource.UpdateForRestart(s.Target(), o, s.NextPeerURL(m), step.ByHand)
 		})
+	case plan.BeginResize:
+		m := s.Find(step.Name)
+		return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) { resource.BeginResize(s.Target(), o, m.Pod) })
+	case plan.ResizePod:
+		return r.resizePod(ctx, s.Find(step.Name))
+	case plan.FinishResize:
+		return r.finishResize(ctx, s.Find(step.Name))
 	case plan.UpdateLiveFields:
 		return r.patchMember(ctx, s.Find(step.Name).Object, func(m *v1alpha2.EtcdMember) { resource.UpdateLive(s.Cluster, m) })
 

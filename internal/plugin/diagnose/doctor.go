@@ -8,11 +8,13 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/autoscaler"
 	"github.com/cozystack/etcd-operator/internal/doctor"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
@@ -145,6 +147,10 @@ func (d *Report) readSurroundings(ctx context.Context, reader client.Reader, sub
 	}
 	d.noteError("read the quotas of the namespace", reader.List(ctx, &quotas, client.InNamespace(d.Namespace)))
 	subject.Quotas = quotas.Items
+	// Most clusters have no autoscaler, so the lack of that right is not worth a note.
+	if subject.Autoscaler, err = autoscaler.Find(ctx, reader, subject.Cluster, subject.Now); !apierrors.IsForbidden(err) {
+		d.noteError("look for an autoscaler", err)
+	}
 	d.noteError("read the zones of the nodes", reader.List(ctx, &nodes))
 	subject.Zones = map[string]string{}
 	for i := range nodes.Items {

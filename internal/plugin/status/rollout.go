@@ -76,7 +76,7 @@ func buildRollout(o *remote.Observation, published Operator) (*Rollout, []Turn) 
 		changes := PendingChanges(o.Cluster, m)
 		r.Changes = MergeChanges(r.Changes, changes)
 		turns[i] = turnOf(o, i, len(changes) > 0)
-		outdated = outdated || o.Planned.Members[i].PodOutdated
+		outdated = outdated || o.Planned.Members[i].PodOutdated || o.Planned.Members[i].Resize.IsActive()
 		if turns[i] == TurnDone {
 			r.Updated++
 		}
@@ -105,7 +105,7 @@ func turnOf(o *remote.Observation, i int, differs bool) Turn {
 		return TurnLater
 	case p.PodOutdated && o.Cluster.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete:
 		return TurnPod
-	case p.PodOutdated, p.Leaving(), p.Role != plan.Voter, o.Unreachable == nil && !p.Healthy(), !p.Ready:
+	case p.PodOutdated, p.Resize.IsActive(), p.Leaving(), p.Role != plan.Voter, o.Unreachable == nil && !p.Healthy(), !p.Ready:
 		return TurnNow
 	}
 	return TurnDone

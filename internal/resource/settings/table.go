@@ -15,7 +15,8 @@ var All = []Setting{
 	{"storage.persistentVolumeClaimRetentionPolicy", Live,
 		"`whenDeleted` applies to all existing volumes, `whenScaled` to members that are removed after the change."},
 
-	{"resources", Restart, ""},
+	{"resources", Restart, "[CPU and memory](../operations/resources.md) change without a restart where Kubernetes can resize the Pods."},
+	{"verticalAutoscaling", Live, "Members then get other [resources](../operations/resources.md#follow-a-verticalpodautoscaler)."},
 	{"affinity", Restart, ""},
 	{"topologySpreadConstraints", Restart, ""},
 	{"tolerations", Restart, ""},

@@ -44,27 +44,51 @@ func (b *Bed) FreeVolume(ctx context.Context, node, dir string) error {
 // Squeeze lowers the memory limit of a Pod's program to 4 MiB, or with cgroup v1 as far as its current use allows. So the kernel kills it
 // when it needs more.
 func Squeeze(pod *corev1.Pod, program string) error {
+	file, err := memoryLimitFile(pod, program)
+	switch {
+	case err != nil:
+		return err
+	case filepath.Base(file) == "memory.max":
+		return os.WriteFile(file, []byte("4M"), 0)
+	}
+	return squeezeV1(filepath.Dir(file)) // cgroup v1 rejects a limit below the current use
+}
+
+// MemoryLimit returns the limit in the cgroup of a Pod's program, in bytes.
+func MemoryLimit(pod *corev1.Pod, program string) (limit int64, err error) {
+	file, err := memoryLimitFile(pod, program)
+	if err != nil {
+		return 0, err
+	}
+	text, err := os.ReadFile(file)
+	if err == nil {
+		_, err = fmt.Sscan(string(text), &limit)
+	}
+	return limit, err
+}
+
+func memoryLimitFile(pod *corev1.Pod, program string) (string, error) {
 	pids, err := Processes(pod, program)
 	if err != nil || len(pids) == 0 {
-		return fmt.Errorf("limit the memory of %s of Pod %s: %w", program, pod.Name, cmp.Or(err, errNotRunning))
+		return "", fmt.Errorf("find the memory limit of %s of Pod %s: %w", program, pod.Name, cmp.Or(err, errNotRunning))
 	}
 	group, err := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", pids[0]))
 	if err != nil {
-		return fmt.Errorf("limit the memory of Pod %s: %w", pod.Name, err)
+		return "", fmt.Errorf("find the memory limit of Pod %s: %w", pod.Name, err)
 	}
 	for line := range bytes.Lines(group) {
 		parts := strings.SplitN(strings.TrimSpace(string(line)), ":", 3)
 		switch {
 		case len(parts) != 3:
-		case parts[1] == "memory": // cgroup v1 rejects a limit below the current use
-			return squeezeV1(filepath.Join("/sys/fs/cgroup/memory", parts[2]))
+		case parts[1] == "memory":
+			return filepath.Join("/sys/fs/cgroup/memory", parts[2], "memory.limit_in_bytes"), nil
 		case parts[0] == "0" && parts[1] == "":
 			if path := filepath.Join("/sys/fs/cgroup", parts[2], "memory.max"); exists(path) {
-				return os.WriteFile(path, []byte("4M"), 0)
+				return path, nil
 			}
 		}
 	}
-	return fmt.Errorf("limit the memory of Pod %s: it has no memory cgroup", pod.Name)
+	return "", fmt.Errorf("find the memory limit of Pod %s: it has no memory cgroup", pod.Name)
 }
 
 func squeezeV1(dir string) error {

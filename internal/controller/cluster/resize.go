@@ -1,0 +1,95 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// +kubebuilder:rbac:groups="",resources=pods;pods/resize,verbs=patch
+
+// resizePod asks Kubernetes to resize the Pod of m, and records the answer. After a crash between the two, asking again changes nothing.
+func (r *Reconciler) resizePod(ctx context.Context, m *observe.Member) error {
+	patch := client.StrategicMergeFrom(m.Pod, client.MergeFromWithOptimisticLock{})
+	pod := resource.Resized(m.Object, m.Pod, true)
+	err := r.Client.SubResource("resize").Patch(ctx, pod, patch)
+	if kube.IsRefusal(err) { // Kubernetes resizes init containers only since 1.36
+		pod = resource.Resized(m.Object, m.Pod, false)
+		err = r.Client.SubResource("resize").Patch(ctx, pod, patch)
+	}
+	record, _ := resource.ResizeOf(m.Object, m.Pod)
+	switch record.Asked, record.Refusal = r.Now(), ""; {
+	case apierrors.IsNotFound(err), apierrors.IsMethodNotSupported(err): // if the Pod itself is gone, the record has no effect
+		record.Refusal = "Kubernetes does not resize Pods"
+	case kube.IsRefusal(err):
+		record.Refusal = observe.OneLine(kube.Message(err))
+	case err != nil:
+		return fmt.Errorf("resize Pod %s: %w", pod.Name, err)
+	case !resource.AsksForSize(m.Object, pod):
+		record.Refusal = "a webhook or a policy has changed the request"
+	}
+	return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) { resource.RecordResize(o, record) })
+}
+
+// finishResize marks the Pod first, because the record in the EtcdMember makes the next pass repeat this step.
+func (r *Reconciler) finishResize(ctx context.Context, m *observe.Member) error {
+	pod := m.Pod.DeepCopy()
+	resource.MarkResized(m.Object, pod)
+	if err := r.Client.Patch(ctx, pod, client.MergeFromWithOptions(m.Pod, client.MergeFromWithOptimisticLock{})); err != nil {
+		return fmt.Errorf("annotate Pod %s: %w", pod.Name, err)
+	}
+	return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) { delete(o.Annotations, v1alpha2.AnnotationResize) })
+}
+
+func (r *Reconciler) takeRecommendation(ctx context.Context, s *observe.State, step plan.TakeRecommendation) error {
+	a := autoscalingStatus(s, r.Now())
+	a.Current = v1alpha2.Recommendation{Requests: corev1.ResourceList{}, ScalesLimits: step.ScalesLimits}
+	for i, name := range resource.Resizable {
+		if step.Requests[i] > 0 {
+			a.Current.Requests[name] = resource.Quantity(name, step.Requests[i])
+		}
+	}
+	a.Method, a.Time, a.Failure = string(step.Method), &metav1.Time{Time: r.Now()}, ""
+	a.PolicyHash, a.ResourcesHash = s.Autoscaler.PolicyHash, resource.ResourcesHash(s.Cluster.Spec.Resources)
+	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.Autoscaling = a })
+}
+
+func (r *Reconciler) withdrawRecommendation(ctx context.Context, s *observe.State, why string) error {
+	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
+		a := st.Autoscaling
+		a.Current, a.Time, a.Failure, a.Failures = *a.Previous.DeepCopy(), &metav1.Time{Time: r.Now()}, why, a.Failures+1
+	})
+}
+
+// autoscalingStatus returns status.autoscaling. A recommendation that all members have run with becomes the one to return to.
+func autoscalingStatus(s *observe.State, now time.Time) *v1alpha2.AutoscalingStatus {
+	if !s.Cluster.Spec.VerticalAutoscaling {
+		return nil
+	}
+	a := s.Cluster.Status.Autoscaling.DeepCopy()
+	if a == nil {
+		a = &v1alpha2.AutoscalingStatus{}
+	}
+	if !resource.IsAutoscaled(s.Cluster) {
+		a.ResourcesHash = ""
+	}
+	if resource.HasProvenResources(s.Cluster) && a.Failure == "" {
+		a.Previous, a.Failures = *a.Current.DeepCopy(), 0
+	}
+	if a.Autoscaler, a.Message = "", s.Autoscaler.Message(); s.Autoscaler.Obstacle == "" {
+		a.Autoscaler = s.Autoscaler.Name
+	}
+	resource.ClampFuture(metav1.NewTime(now), a.Time)
+	return a
+}

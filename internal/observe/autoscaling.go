@@ -1,0 +1,59 @@
+package observe
+
+import (
+	"context"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/autoscaler"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+const autoscalerTimeout = 2 * time.Second
+
+// readAutoscaler never fails an observation: members keep their resources without it.
+func (o *Observer) readAutoscaler(ctx context.Context, s *State) {
+	if !s.Cluster.Spec.VerticalAutoscaling {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, max(o.Timeout, autoscalerTimeout))
+	defer cancel()
+	var err error
+	if s.Autoscaler, err = autoscaler.Find(ctx, o.Live, s.Cluster, o.Now()); err != nil {
+		s.Autoscaler.Obstacle = OneLine("cannot " + err.Error())
+	}
+}
+
+func (s *State) buildAutoscaling(now time.Time) *plan.Autoscaling {
+	c := s.Cluster
+	if !c.Spec.VerticalAutoscaling {
+		return nil
+	}
+	a := &plan.Autoscaling{
+		Autoscaler: s.Autoscaler.Autoscaler, SinceChange: s.Autoscaler.Age, NewPolicy: true,
+		Requests: amountsOf(resource.WithDefaultRequests(resource.ResourcesOf(c)).Requests), Limits: amountsOf(c.Spec.Resources.Limits),
+	}
+	if c.Spec.Storage.Medium == v1alpha2.StorageMediumMemory {
+		a.DataMemory = c.Spec.Storage.Size.Value()
+	}
+	if st := c.Status.Autoscaling; st != nil && st.Time != nil {
+		a.Taken, a.SinceChange = amountsOf(st.Current.Requests), timeSince(st.Time.Time, now)
+		a.NewPolicy = st.PolicyHash != s.Autoscaler.PolicyHash
+		a.Untried = !resource.HasProvenResources(c) && !equality.Semantic.DeepEqual(st.Current, st.Previous)
+		if st.Failure != "" {
+			a.Failures = int(st.Failures)
+		}
+	}
+	return a
+}
+
+func amountsOf(list corev1.ResourceList) (a plan.Amounts) {
+	for i, name := range resource.Resizable {
+		a[i] = resource.Amount(name, list[name])
+	}
+	return a
+}

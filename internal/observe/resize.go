@@ -1,0 +1,95 @@
+package observe
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+const fieldResources = "resources"
+
+// setResize takes resources out of the differences d if a running voter gets them in place, and puts them in if that has failed.
+func (s *State) setResize(a rolloutTarget, m *Member, p *plan.Member, d *resource.Changes, now time.Time) {
+	_, p.ResizeOpen = resource.ResizeOf(m.Object, m.Pod)
+	lacking := slices.Concat(d.Restart, d.Replace)
+	begun := p.ResizeOpen && len(lacking) == 0
+	if !begun && !slices.Equal(lacking, []string{fieldResources}) || !keepsPod(m, p) {
+		return
+	}
+	wanted := resource.ResourcesOf(a.target)
+	if p.Down && !begun || !resource.DiffersOnlyInSize(m.Object.Spec.Resources, wanted) {
+		return
+	}
+	p.Resize = plan.ChooseResize(s.resizeFacts(m, wanted, begun, now))
+	d.Restart, d.Replace = rolloutFor(m.Object, p.Resize, begun)
+}
+
+// excuseUntriedSize keeps a failure of m from counting against resources that its Pod never got. They may be the cure.
+func excuseUntriedSize(m *Member, p *plan.Member) {
+	if p.ResizeOpen && !p.PodOutdated && !resource.AsksForSize(m.Object, m.Pod) {
+		p.HasNewTemplate = false
+	}
+}
+
+func keepsPod(m *Member, p *plan.Member) bool {
+	return p.RecordedVoter && !p.Leaving() && !p.Stopping() && !p.PodOutdated && resource.EtcdStatus(m.Pod) != nil
+}
+
+func rolloutFor(o *v1alpha2.EtcdMember, r plan.Resize, begun bool) (restart, replace []string) {
+	field := fieldResources
+	if begun && r.Why != "" {
+		field += " (not in place: " + r.Why + ")"
+	}
+	switch {
+	case r.Phase != plan.ResizeByRollout:
+		return nil, nil
+	case resource.CannotRestart(o):
+		return nil, []string{field}
+	}
+	return []string{field}, nil
+}
+
+func (s *State) resizeFacts(m *Member, wanted corev1.ResourceRequirements, begun bool, now time.Time) plan.ResizeFacts {
+	f := plan.ResizeFacts{Method: plan.InPlaceOrRestart, Begun: begun, Refusal: resource.ResizeObstacle(m.Object, m.Pod, wanted)}
+	if onDelete := s.Cluster.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete; resource.IsAutoscaled(s.Cluster) {
+		f.Method = plan.AutomaticMethod(plan.ResizeMethod(s.Cluster.Status.Autoscaling.Method), s.wantedMembers(), onDelete)
+	} else if onDelete {
+		f.Refusal = "updateStrategy is OnDelete"
+	}
+	if !isPodReady(m.Pod) && (!m.Answer.Healthy || f.Method == plan.InPlaceOrRestart) { // etcd may serve beside a failing sidecar
+		f.UnreadyFor = timeSince(unreadySince(m.Pod, now), now)
+	}
+	if !begun {
+		return f
+	}
+	if r, _ := resource.ResizeOf(m.Object, m.Pod); !r.Asked.IsZero() && r.Asked.Sub(now) < pass.ClockSkew {
+		refusal, delay := answerOfNode(m.Pod)
+		f.Asked, f.AskedAgo, f.Refusal, f.Delay = true, timeSince(r.Asked, now), cmp.Or(f.Refusal, r.Refusal, refusal), delay
+	}
+	if f.Applied = resource.IsResized(m.Object, m.Pod); f.Applied {
+		f.Refusal, f.UnreadyFor = "", 0 // a new Pod would be the same
+	}
+	return f
+}
+
+// answerOfNode returns why the kubelet will never resize a Pod, or not now. A condition without a generation may be about an
+// earlier request, so it counts only as a delay.
+func answerOfNode(pod *corev1.Pod) (refusal, delay string) {
+	for _, c := range pod.Status.Conditions {
+		switch text := OneLine(c.Reason + ": " + c.Message); {
+		case c.Type != corev1.PodResizePending && c.Type != corev1.PodResizeInProgress, c.Reason == "":
+		case c.Reason == corev1.PodReasonInfeasible && c.ObservedGeneration >= pod.Generation:
+			refusal = text
+		default:
+			delay = text
+		}
+	}
+	return refusal, delay
+}

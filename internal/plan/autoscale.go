@@ -1,0 +1,198 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+)
+
+type (
+	// TakeRecommendation records in status the requests that members get instead of those of the spec.
+	TakeRecommendation struct {
+		Requests     Amounts
+		ScalesLimits bool
+		Method       ResizeMethod
+	}
+	// WithdrawRecommendation puts the previous requests back.
+	WithdrawRecommendation struct{ Why string }
+)
+
+func (TakeRecommendation) step()     {}
+func (WithdrawRecommendation) step() {}
+
+// Amounts are CPU in millicores and memory in bytes. 0 means none.
+type Amounts [2]int64
+
+// The indexes of Amounts.
+const (
+	CPU = iota
+	Memory
+)
+
+// Autoscaler is what a VerticalPodAutoscaler recommends and allows for the etcd container.
+type Autoscaler struct {
+	Name         string
+	Method       ResizeMethod // empty if it asks for no change
+	Target       Amounts      // only the resources that it controls
+	UpperBound   Amounts      // more than this is wasted; high while the autoscaler has seen little
+	Min, Max     Amounts
+	ScalesLimits bool
+	Requirements []ChangeRequirement // all must be met before a running Pod changes
+	Age          time.Duration
+}
+
+// ChangeRequirement is met if one of the resources changes in its direction.
+type ChangeRequirement struct {
+	Resources []int
+	Higher    bool
+}
+
+// Autoscaling is the state of spec.verticalAutoscaling.
+type Autoscaling struct {
+	Autoscaler
+	Requests   Amounts // the requests that members get now
+	Taken      Amounts // the part of it that comes from recommendations
+	Limits     Amounts // of the spec
+	DataMemory int64   // size of a volume in memory
+
+	SinceChange time.Duration // since a recommendation was taken or withdrawn; the age of the autoscaler if none was
+	NewPolicy   bool          // the spec of the autoscaler has changed since, or none was
+	Untried     bool          // not all members have run with the last recommendation yet
+	Failures    int           // recommendations that were withdrawn in a row, if the last one was
+}
+
+const (
+	// minChangePercent and slowLowerInterval are the defaults of the autoscaler's own updater.
+	minChangePercent  = 10
+	slowLowerInterval = 12 * time.Hour
+	lowerInterval     = time.Hour
+	raiseInterval     = 10 * time.Minute
+	// baseMemory is for etcd without data. The database counts twice, because a defragmentation and a received snapshot are second copies.
+	baseMemory = 128 << 20
+)
+
+// AutomaticMethod limits the method that an autoscaler allows to what the cluster allows.
+func AutomaticMethod(allowed ResizeMethod, members int, onDelete bool) ResizeMethod {
+	switch {
+	case onDelete:
+		return WithNextPod
+	case allowed == InPlaceOrRestart && members <= 2:
+		return InPlaceOnly
+	}
+	return allowed
+}
+
+// withdrawRecommendation gives up a recommendation that members cannot get. Otherwise it would also fail each later change of the spec.
+func withdrawRecommendation(c Cluster) (Decision, bool) {
+	if c.Autoscaling == nil || !c.Autoscaling.Untried {
+		return noDecision()
+	}
+	why := c.Rollout.Failed
+	if m, ok := c.firstMember(func(m Member) bool { return m.Resize.Phase == ResizeHeld && m.Resize.Why != "" }); ok {
+		why = fmt.Sprintf("%s would have to restart: %s", m.Name, m.Resize.Why)
+	}
+	if why == "" {
+		return noDecision()
+	}
+	return takeStep(WithdrawRecommendation{why}, "RecommendationWithdrawn", "members keep their previous resources: "+why)
+}
+
+// takeRecommendation follows the autoscaler while nothing else changes. More memory does not wait for the health of a member that lacks it.
+func takeRecommendation(c Cluster) (Decision, bool) {
+	a := c.Autoscaling
+	if a == nil || a.Method == "" || !isFreeToAutoscale(c) {
+		return noDecision()
+	}
+	step, after := TakeRecommendation{a.Taken, a.ScalesLimits, a.Method}, a.Requests
+	for i := range after {
+		if to := c.recommended(i); c.isChangeDue(i, to) {
+			step.Requests[i], after[i] = to, to
+		}
+	}
+	if after == a.Requests && (!a.NewPolicy || a.Taken == Amounts{}) || !c.allowsRequests(after) {
+		return noDecision()
+	}
+	return takeStep(step, "Autoscaling", fmt.Sprintf("following the VerticalPodAutoscaler %s: members request %dm CPU and %d MiB of memory",
+		a.Name, after[CPU], after[Memory]>>20))
+}
+
+func isOutOfMemory(m Member) bool { return m.LossReason == "OutOfMemory" }
+
+func isFreeToAutoscale(c Cluster) bool {
+	_, recovers := awaitRecovery(c)
+	changing := c.count(func(m Member) bool { return !m.HasRequested || m.PodOutdated }) > 0
+	held := c.count(func(m Member) bool { return m.Resize.Phase == ResizeHeld }) > 0
+	return !recovers && !changing && c.Rollout.HasRecord && (!c.Rollout.IsNew || held) && (c.IsWhole() || c.count(isOutOfMemory) > 0)
+}
+
+func (c Cluster) neededMemory() int64 { return baseMemory + 2*c.DBSize + c.Autoscaling.DataMemory }
+
+// leastMemory is the request below which memory is not lowered. A lower limit can kill etcd, which small clusters cannot afford.
+func (c Cluster) leastMemory() int64 {
+	a := c.Autoscaling
+	if c.Want <= 2 && a.ScalesLimits && a.Limits[Memory] > 0 {
+		return a.Requests[Memory]
+	}
+	return min(a.Requests[Memory], wholeMiB(c.neededMemory()))
+}
+
+func wholeMiB(bytes int64) int64 { return (bytes + 1<<20 - 1) >> 20 << 20 }
+
+// bounded applies the resource policy. The recommender does that too, but only some time after the policy has changed.
+func (a *Autoscaling) bounded(i int, amount int64) int64 {
+	return a.withinLimit(i, min(max(amount, a.Min[i]), cmp.Or(a.Max[i], math.MaxInt64)))
+}
+
+func (a *Autoscaling) withinLimit(i int, amount int64) int64 {
+	if a.ScalesLimits || a.Limits[i] == 0 {
+		return amount
+	}
+	return min(amount, a.Limits[i])
+}
+
+// recommended returns the request that members should have for resource i.
+func (c Cluster) recommended(i int) int64 {
+	switch a := c.Autoscaling; {
+	case a.Target[i] == 0:
+		return a.Requests[i]
+	case i == Memory:
+		return max(a.bounded(i, wholeMiB(max(a.Target[i], c.neededMemory()))), c.leastMemory())
+	default:
+		return a.bounded(i, a.Target[i])
+	}
+}
+
+// hasWaited reports whether the last change is long enough ago. Each failure doubles the wait, from 1 to 32 hours.
+func (a *Autoscaling) hasWaited(interval time.Duration) bool {
+	if a.Failures > 0 {
+		interval = time.Hour << min(a.Failures-1, 5)
+	}
+	return a.NewPolicy || a.SinceChange >= interval
+}
+
+// isChangeDue keeps requests from flapping: it ignores small changes, raises soon, and lowers late.
+func (c Cluster) isChangeDue(i int, to int64) bool {
+	a := c.Autoscaling
+	switch from := a.Requests[i]; {
+	case to == from, max(to-from, from-to)*100 < from*minChangePercent && a.bounded(i, from) == from:
+		return false
+	case c.count(isOutOfMemory) > 0:
+		return i == Memory && to > from && a.hasWaited(0)
+	case to > from:
+		return a.hasWaited(raiseInterval)
+	default:
+		return a.hasWaited(lowerInterval) && (from > a.bounded(i, a.UpperBound[i]) || a.SinceChange >= slowLowerInterval)
+	}
+}
+
+// allowsRequests checks the autoscaler's requirements, and that a return to the limit of the spec leaves the database enough memory.
+func (c Cluster) allowsRequests(after Amounts) bool {
+	a := c.Autoscaling
+	isUnmet := func(r ChangeRequirement) bool {
+		return !slices.ContainsFunc(r.Resources, func(i int) bool { return after[i] != a.Requests[i] && r.Higher == (after[i] > a.Requests[i]) })
+	}
+	return a.withinLimit(Memory, after[Memory]) >= c.leastMemory() &&
+		(a.Method == WithNextPod || after == a.Requests || !slices.ContainsFunc(a.Requirements, isUnmet))
+}
