@@ -237,7 +237,7 @@ testbed-build: $(TESTBED) ## Build everything that the testbed and most tests ne
 
 .PHONY: testbed-addons
 testbed-addons: $(TESTBED) ## Build the testbed's add-ons, which only some end-to-end tests need
-	$(TESTBED) build cert-manager
+	$(TESTBED) build cert-manager vpa
 
 .PHONY: testbed-up
 testbed-up: $(TESTBED) ## Start a three-node Kubernetes on this machine (kubeconfig in .testbed/kubeconfig); TESTBED_PROFILE=production or fast

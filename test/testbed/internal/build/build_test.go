@@ -168,7 +168,7 @@ func TestAnotherCloneGetsBuiltProgramsFromTheCache(t *testing.T) {
 }
 
 func TestAddOnsAreBuiltOnlyByName(t *testing.T) {
-	for _, name := range []string{"cert-manager", "s3"} {
+	for _, name := range []string{"cert-manager", "s3", "vpa"} {
 		if slices.Contains(Basic(), name) || !slices.Contains(Names(), name) {
 			t.Errorf("%s is built without being named", name)
 		}

@@ -19,6 +19,9 @@ const (
 // CRDFolder is the folder in bin with cert-manager's CustomResourceDefinitions.
 const CRDFolder = "cert-manager-crds"
 
+// VPACRDFolder is the folder in bin with the CustomResourceDefinitions of the VerticalPodAutoscaler.
+const VPACRDFolder = "vpa-crds"
+
 // DefaultEtcd is the version of etcd, etcdctl and etcdutl in the bin folder.
 const DefaultEtcd = "3.6.16"
 
@@ -83,7 +86,9 @@ func Basic() []string {
 }
 
 // Names returns the names of all targets. Those that Basic leaves out take minutes to build, so they are built only on request.
-func Names() []string { return append(Basic(), "etcd-"+olderEtcd, "cert-manager", "s3", "registry") }
+func Names() []string {
+	return append(Basic(), "etcd-"+olderEtcd, "cert-manager", "s3", "registry", "vpa")
+}
 
 // Lookup returns the target with this name.
 func Lookup(name string) (Target, error) {
@@ -98,6 +103,8 @@ func Lookup(name string) (Target, error) {
 		return s3Target(), nil
 	case name == "registry":
 		return registryTarget(), nil
+	case name == "vpa":
+		return vpaTarget(), nil
 	case strings.HasPrefix(name, "etcd-"):
 		return etcdTarget(strings.TrimPrefix(strings.TrimPrefix(name, "etcd-"), "v"))
 	}
@@ -151,6 +158,18 @@ func certManagerTarget() Target {
 		Programs: map[string]string{"cert-manager": "cert-manager"},
 		LDFlags:  "-s -w -X " + module + "/pkg/util.AppVersion=v" + CertManagerVersion,
 		Folder:   ModuleFolder{Module: module, From: "deploy/crds", Pattern: "*.yaml", To: CRDFolder},
+	}
+}
+
+// vpaTarget is the recommender of the VerticalPodAutoscaler, and metrics-server, from which it learns what Pods use.
+func vpaTarget() Target {
+	const module = "k8s.io/autoscaler/vertical-pod-autoscaler"
+	return Target{
+		Name: "vpa", Module: "modules/vpa",
+		Packages: []string{module + "/pkg/recommender", "sigs.k8s.io/metrics-server/cmd/metrics-server"},
+		Programs: map[string]string{"recommender": "vpa-recommender", "metrics-server": "metrics-server"},
+		LDFlags:  "-s -w" + kubeVersionFlags(),
+		Folder:   ModuleFolder{Module: module, From: "deploy", Pattern: "vpa-v1-crd-gen.yaml", To: VPACRDFolder},
 	}
 }
 

@@ -36,6 +36,9 @@ func (c *Cluster) StopAddOn(ctx context.Context, name string, wipe bool) error {
 		return err
 	}
 	return c.locked(ctx, func() error {
+		if err := c.removeAPIService(ctx, a); err != nil {
+			return err
+		}
 		left := slices.DeleteFunc(c.addOns(), func(have string) bool { return have == name })
 		err := errors.Join(append(stopGroup(c.table(), a.Programs, 0), c.saveSettings(c.nodes(), left, c.profile()))...)
 		if err == nil && wipe {
@@ -43,6 +46,17 @@ func (c *Cluster) StopAddOn(ctx context.Context, name string, wipe bool) error {
 		}
 		return err
 	})
+}
+
+// removeAPIService removes the API of an add-on. While an API does not answer, Kubernetes finishes the deletion of no namespace.
+func (c *Cluster) removeAPIService(ctx context.Context, a controlplane.AddOn) error {
+	if a.APIService == "" {
+		return nil
+	}
+	if err := c.kubectl(ctx, nil, "delete", "--ignore-not-found", "--request-timeout=1m", "apiservice", a.APIService); err != nil {
+		return fmt.Errorf("remove the APIService of %s, which needs a running API server: %w", a.Name, err)
+	}
+	return nil
 }
 
 // wipeAddOn removes the data of an add-on, and its CRDs with all their objects.
@@ -98,7 +112,7 @@ func (c *Cluster) startAddOn(ctx context.Context, name string) error {
 	}
 	step.Done(err)
 	if err != nil {
-		return fmt.Errorf("start %s: %w", name, err)
+		return fmt.Errorf("start %s: %w", name, errors.Join(err, c.removeAPIService(context.WithoutCancel(ctx), a)))
 	}
 	return nil
 }

@@ -69,7 +69,7 @@ func newStop(o *options) *cobra.Command {
 			return c.StopComponent(ctx, name, wipe)
 		})
 	cmd.Flags().BoolVar(&wipe, "wipe", false,
-		"also remove the data of an add-on: the CRDs of cert-manager with all their objects, or the buckets of s3")
+		"also remove the data of an add-on: the CRDs of cert-manager or vpa with all their objects, or the buckets of s3")
 	return cmd
 }
 

@@ -35,6 +35,8 @@ type AddOn struct {
 	Data string
 	// Ready are URLs that answer as soon as the add-on works, even if they answer with an error status.
 	Ready []string
+	// APIService names the API that it adds to the API server, if any. The object is one of Manifests.
+	APIService string
 }
 
 // addOns returns all add-ons.
@@ -46,6 +48,7 @@ func addOns(l layout.Layout) []AddOn {
 		},
 		{Name: registry, Programs: []string{registry}, Data: l.Run(registry), Ready: []string{registryURL + "/v2/"}},
 		{Name: "s3", Programs: []string{s3Plain, s3TLS}, Data: l.Buckets(), Ready: []string{S3URL, S3TLSURL}},
+		vpaAddOn(l),
 	}
 }
 
@@ -82,7 +85,7 @@ func FindAddOn(l layout.Layout, name string) (AddOn, error) {
 	return AddOn{}, fmt.Errorf("%w %q: use one of %s", ErrNoAddOn, name, strings.Join(AddOns(), ", "))
 }
 
-// Answers returns nil if all Ready URLs of the add-on answer, with any HTTP status.
+// Answers returns nil if all Ready URLs of the add-on answer, with any HTTP status, and the API server serves its API.
 func (c *Client) Answers(ctx context.Context, a AddOn) error {
 	for _, url := range a.Ready {
 		req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
@@ -96,6 +99,10 @@ func (c *Client) Answers(ctx context.Context, a AddOn) error {
 		if err := resp.Body.Close(); err != nil {
 			return fmt.Errorf("check whether %s is ready: %w", a.Name, err)
 		}
+	}
+	if version, group, ok := strings.Cut(a.APIService, "."); ok {
+		_, err := c.request(ctx, http.MethodGet, "/apis/"+group+"/"+version)
+		return err
 	}
 	return nil
 }

@@ -30,6 +30,7 @@ func Program(l layout.Layout, name string, speed profile.Profile) (process.Progr
 		"etcd": etcdArgs, "kube-apiserver": apiserverArgs, "kube-controller-manager": managerArgs,
 		"kube-scheduler": schedulerArgs, "coredns": dnsArgs, "provisioner": provisionerArgs,
 		"cert-manager": certManagerArgs, s3Plain: s3Args, s3TLS: s3TLSArgs, registry: registryArgs,
+		metricsServer: metricsServerArgs, recommender: recommenderArgs,
 	}[name]
 	p := process.Program{Name: name, Path: l.Bin(name), Args: args(l), Log: l.Logs(name + ".log"), Owner: l.Root}
 	var err error

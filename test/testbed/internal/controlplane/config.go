@@ -110,6 +110,8 @@ func clientCertificates(nodes int) []pki.Request {
 		{Name: "coredns", CommonName: "coredns"},
 		{Name: "provisioner", CommonName: "provisioner"},
 		{Name: "cert-manager", CommonName: "cert-manager"},
+		{Name: metricsServer, CommonName: metricsServer},
+		{Name: recommender, CommonName: recommender},
 	}
 	for n := 1; n <= nodes; n++ {
 		requests = append(requests, pki.Request{
