@@ -15,7 +15,7 @@ type EtcdClusterStatus struct {
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
 	// Conditions describe the state of the cluster. Ready, Reconciling and Stalled follow kstatus. The others are
-	// Available, Progressing, Degraded, EvenSize, QuotaNearVolumeSize, SmallVolume and AtRisk.
+	// Available, Progressing, Degraded, EvenSize, QuotaNearVolumeSize, SmallVolume, VolumeGrowthBlocked and AtRisk.
 	//
 	// +listType=map
 	// +listMapKey=type
@@ -116,6 +116,10 @@ type EtcdClusterStatus struct {
 	// VolumeSize is the capacity of the largest volume of a member. It is unset while there is no volume.
 	// +optional
 	VolumeSize *resource.Quantity `json:"volumeSize,omitempty"`
+
+	// GrownVolumeSize is the size to which volumes have grown by themselves. New volumes get at least this size.
+	// +optional
+	GrownVolumeSize *resource.Quantity `json:"grownVolumeSize,omitempty"`
 
 	// Members describes each member, from the information of both etcd and Kubernetes.
 	//

@@ -290,6 +290,8 @@ const (
 // StorageSpec defines where each member keeps its data.
 //
 // +kubebuilder:validation:XValidation:rule="quantity(string(self.size)).isGreaterThan(quantity('0'))",message="storage.size must be greater than zero, for example 1Gi"
+// +kubebuilder:validation:XValidation:rule="!has(self.maxSize) || !quantity(string(self.maxSize)).isLessThan(quantity(string(self.size)))",message="storage.maxSize must not be less than storage.size"
+// +kubebuilder:validation:XValidation:rule="!has(self.maxSize) || !has(self.medium) || self.medium != 'Memory'",message="storage.maxSize needs volumes: storage in memory cannot grow"
 type StorageSpec struct {
 	// Size is the size of each member's volume; with medium Memory, the limit of the tmpfs. Default 1Gi.
 	//
@@ -299,6 +301,10 @@ type StorageSpec struct {
 	// +kubebuilder:default="1Gi"
 	// +optional
 	Size resource.Quantity `json:"size,omitzero"`
+
+	// MaxSize lets volumes grow by themselves up to this size, if their StorageClass allows expansion. Unset turns that off.
+	// +optional
+	MaxSize *resource.Quantity `json:"maxSize,omitempty"`
 
 	// Medium is "" for a PersistentVolumeClaim, or Memory for a tmpfs.
 	// +optional

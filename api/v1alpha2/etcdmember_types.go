@@ -62,6 +62,10 @@ type EtcdMemberSpec struct {
 	// Storage of the member.
 	// +optional
 	Storage StorageSpec `json:"storage,omitzero"`
+
+	// VolumeGrowth is set if the volume grows beyond storage.size, as storage.maxSize of the cluster allows.
+	// +optional
+	VolumeGrowth *VolumeGrowth `json:"volumeGrowth,omitempty"`
 	// Resources of the etcd container.
 	// +optional
 	Resources corev1.ResourceRequirements `json:"resources,omitzero"`

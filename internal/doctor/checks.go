@@ -36,6 +36,7 @@ var Checks = []Check{
 	{"NoRoomToHeal", Warning, "Raise the ResourceQuota. The operator needs one more Pod and volume to replace a member.", noRoomToHeal},
 	{"QuotaNearVolume", Warning, "Lower `options.quotaBackendBytes`, or enlarge `storage.size`.", quotaNearVolume},
 	{"SmallVolume", Warning, "Enlarge `storage.size`.", smallVolume},
+	{"VolumeGrowthBlocked", Warning, "See the condition `VolumeGrowthBlocked`.", volumeGrowthBlocked},
 	{"LogNearVolume", Warning, "Set `options.snapshotCount`, or enlarge `storage.size`. A restart fits the default to the volume.",
 		logNearVolume},
 	{"LogNearMemory", Warning, "Raise the limit, or set `options.snapshotCatchUpEntries`: to etcd's 5000 if your writes are smaller.",

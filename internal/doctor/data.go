@@ -79,6 +79,8 @@ func backupFailing(s *Subject) string {
 
 func quotaNearVolume(s *Subject) string { return plan.QuotaNearVolumeSize(s.Planned.Space).Message }
 
+func volumeGrowthBlocked(s *Subject) string { return plan.VolumeGrowthBlocked(s.Planned).Message }
+
 func smallVolume(s *Subject) string { return plan.SmallVolume(s.Planned.Space).Message }
 
 func databaseNearQuota(s *Subject) string {

@@ -136,10 +136,13 @@ var risks = map[string]func(*Subject){
 	"NoRoomToHeal":      func(s *Subject) { s.Quotas[0].Status.Used["pods"] = apiresource.MustParse("10") },
 	"QuotaNearVolume":   func(s *Subject) { s.Planned.Space.Volume = 2 << 30 },
 	"DatabaseNearQuota": func(s *Subject) { s.Planned.Members[0].DBSize, s.Planned.Members[0].DBInUse = 1900<<20, 1900<<20 },
-	"SmallVolume":       func(s *Subject) { s.Planned.Space = plan.Space{Quota: 128 << 20, Volume: 256 << 20} },
-	"LogNearVolume":     func(s *Subject) { s.startWithoutFlags("3.6.16") },
-	"LogNearMemory":     func(s *Subject) { s.startWithoutFlags("3.6.16").limitMemory("128Mi") },
-	"WriteSizeLimited":  func(s *Subject) { s.startWithoutFlags("3.6.16").limitMemory("1Gi") },
+	"VolumeGrowthBlocked": func(s *Subject) {
+		s.Planned.VolumeGrowth = plan.VolumeGrowth{Limit: 1 << 30, Volumes: []plan.GrowingVolume{{Member: "a", Fixed: true}}}
+	},
+	"SmallVolume":      func(s *Subject) { s.Planned.Space = plan.Space{Quota: 128 << 20, Volume: 256 << 20} },
+	"LogNearVolume":    func(s *Subject) { s.startWithoutFlags("3.6.16") },
+	"LogNearMemory":    func(s *Subject) { s.startWithoutFlags("3.6.16").limitMemory("128Mi") },
+	"WriteSizeLimited": func(s *Subject) { s.startWithoutFlags("3.6.16").limitMemory("1Gi") },
 	"DataNearMemory": func(s *Subject) {
 		s.limitMemory("1Gi")
 		s.Cluster.Spec.Storage = v1alpha2.StorageSpec{Medium: v1alpha2.StorageMediumMemory, Size: apiresource.MustParse("1Gi")}

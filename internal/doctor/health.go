@@ -187,7 +187,7 @@ func needsOfMember(c *v1alpha2.EtcdCluster) corev1.ResourceList {
 	needs := corev1.ResourceList{"pods": one, "count/pods": one}
 	if c.Spec.Storage.Medium != v1alpha2.StorageMediumMemory {
 		needs["persistentvolumeclaims"], needs["count/persistentvolumeclaims"] = one, one
-		needs["requests.storage"] = c.Spec.Storage.Size
+		needs["requests.storage"] = resource.NewVolumeSize(c)
 	}
 	pod := resource.Pod(resource.Member(c, resource.MemberIntent{}), resource.PodIntent{})
 	etcd := pod.Spec.Containers[0].Resources

@@ -66,6 +66,7 @@ func BuildCluster(s *State, now time.Time) plan.Cluster {
 		}
 	}
 	s.setLogs(&c)
+	s.setVolumeGrowth(&c, now)
 	c.UnknownMembers = s.unknownMembers()
 	s.avoid, s.expectsSilence = plan.PlacesToAvoid(c), plan.ExpectsSilence(c)
 	for _, kind := range []plan.ObjectKind{plan.HeadlessService, plan.DisruptionBudget, plan.ClientService} {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apiresource "k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -14,7 +15,7 @@ import (
 // buildSpace returns the size of the smallest volume of a member, and the quota that the spec allows on it.
 func (s *State) buildSpace() (space plan.Space) {
 	for _, m := range s.Members {
-		size := m.Object.Spec.Storage.Size
+		size := resource.UsableSize(m.Object)
 		if m.Claim != nil {
 			if actual, known := m.Claim.Status.Capacity[corev1.ResourceStorage]; known {
 				size = actual
@@ -81,7 +82,7 @@ func (s *State) quotaTooSmall() plan.Verdict {
 	if recorded == nil || resource.TemplateHash(*recorded) == resource.TemplateHash(resource.Template(s.Cluster)) {
 		return plan.Verdict{}
 	}
-	quota := resource.Quota(resource.OptionsOf(s.Cluster), s.Cluster.Spec.Storage.Size)
+	quota := resource.Quota(resource.OptionsOf(s.Cluster), resource.NewVolumeSize(s.Cluster))
 	if !slices.ContainsFunc(s.Members, func(m *Member) bool { return m.Object.Spec.Removal == nil && quotaOf(m) > quota }) {
 		return plan.Verdict{}
 	}
@@ -91,9 +92,14 @@ func (s *State) quotaTooSmall() plan.Verdict {
 // outgrewQuota reports whether the database of m is near its quota, and a restart would give it a larger one. This happens
 // because a volume grows while etcd runs, but the quota that is derived from its size changes only at a restart.
 func outgrewQuota(m *Member, d plan.Disk) bool {
+	return !d.TooSmall && needsQuotaOf(m, m.Object.Spec.Storage.Size)
+}
+
+// needsQuotaOf reports whether the database of m is near its quota, and a volume of this size gives a larger one.
+func needsQuotaOf(m *Member, volume apiresource.Quantity) bool {
 	st, quota := m.Answer.Status, quotaOf(m)
-	possible := resource.Quota(m.Object.Spec.Options, m.Object.Spec.Storage.Size)
-	return st != nil && !d.TooSmall && !plan.FitsQuota(st.DBSize, quota) && quota < possible
+	possible := resource.Quota(m.Object.Spec.Options, volume)
+	return st != nil && !plan.FitsQuota(st.DBSize, quota) && quota < possible
 }
 
 // setLogs sets which members keep a short write-ahead log, and asks for a restart where only that makes room to defragment a full database.

@@ -76,7 +76,7 @@ func (s *State) findUsableSnapshot(
 	if err == nil {
 		source = snapshotSource(&snapshot)
 	}
-	quota := resource.Quota(resource.OptionsOf(s.Cluster), s.Cluster.Spec.Storage.Size)
+	quota := resource.Quota(resource.OptionsOf(s.Cluster), resource.NewVolumeSize(s.Cluster))
 	usable := source.Usable(s.Cluster.Spec.Version, quota)
 	if usable.Obstacle == "" {
 		found.Snapshot, found.Source, found.Artifact = name, task.Exact(&snapshot), snapshot.Status.Artifact.DeepCopy()
@@ -115,5 +115,6 @@ func (s *State) holdsSnapshotVolume(m *Member) bool {
 // SnapshotObstacle returns why a recovery of c cannot use a snapshot, or an empty string.
 func SnapshotObstacle(c *v1alpha2.EtcdCluster, snapshot *v1alpha2.EtcdSnapshot) string {
 	c = resource.RecoveryTarget(c)
-	return snapshotSource(snapshot).RecoveryObstacle(resource.WantedVersion(c), resource.Quota(resource.OptionsOf(c), c.Spec.Storage.Size))
+	quota := resource.Quota(resource.OptionsOf(c), resource.NewVolumeSize(c))
+	return snapshotSource(snapshot).RecoveryObstacle(resource.WantedVersion(c), quota)
 }

@@ -28,7 +28,9 @@ func (s *State) membersAndSpares() []*Member {
 func (s *State) buildSpare(a rolloutTarget, now time.Time) plan.Spare {
 	spare := plan.Spare{Wanted: s.Cluster.Spec.MemberReplacement.Spare}
 	for _, m := range s.Spares {
-		spare.Members = append(spare.Members, s.buildMember(a, m, now))
+		p := s.buildMember(a, m, now)
+		p.Disk.TooSmall = p.Disk.TooSmall || resource.LacksGrowth(a.target, m.Object)
+		spare.Members = append(spare.Members, p)
 	}
 	if current, ok := spare.Current(); ok {
 		m := s.Find(current.Name)

@@ -13,6 +13,7 @@ import (
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -42,9 +43,9 @@ const shrinkUnsupported = "can not be less than previous value"
 // can expand it under a running Pod checks about every second.
 const nodeExpansionTimeout = time.Minute
 
-// readClasses reads the StorageClasses of volumes that have to grow. If there are none, it reads nothing.
+// readClasses reads the StorageClasses of volumes that have to grow, or may. If there are none, it reads nothing.
 func (o *Observer) readClasses(ctx context.Context, s *State) {
-	wanted := s.Cluster.Spec.Storage.Size
+	wanted := ptr.Deref(s.Cluster.Spec.Storage.MaxSize, s.Cluster.Spec.Storage.Size)
 	for _, m := range s.Members {
 		if !resource.SizeOf(m.Claim, wanted).Short() {
 			continue
@@ -99,6 +100,10 @@ func expansionCondition(m *Member) *metav1.Condition {
 	return meta.FindStatusCondition(m.Object.Status.Conditions, v1alpha2.ConditionVolumeExpanding)
 }
 
+func isExpansionRefused(c *metav1.Condition) bool {
+	return c.Reason == v1alpha2.ReasonExpansionRefused || c.Reason == v1alpha2.ReasonExpansionFailed
+}
+
 // needsOtherSize reports whether the size in the EtcdMember has to change to the wanted size. It can go down only as long as the volume has
 // not reached the larger size that the EtcdMember asks for.
 func needsOtherSize(m *Member, volume resource.VolumeSize, wanted apiresource.Quantity) bool {
@@ -133,7 +138,7 @@ func (s *State) diskState(target *v1alpha2.EtcdCluster, m *Member, now time.Time
 	d.Progress = fmt.Sprintf("it has %s of %s", size.Has.String(), size.Wanted.String())
 	if c := expansionCondition(m); c != nil && !d.NotRequested {
 		d.RequestedFor = timeSince(c.LastTransitionTime.Time, now)
-		d.Refused = c.Reason == v1alpha2.ReasonExpansionRefused || c.Reason == v1alpha2.ReasonExpansionFailed
+		d.Refused = isExpansionRefused(c)
 		d.Progress += "; " + c.Reason
 		if c.Message != "" {
 			d.Progress += ": " + c.Message

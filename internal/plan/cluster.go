@@ -57,6 +57,7 @@ type Cluster struct {
 	Versions     Versions
 	StartupCheck StartupCheck
 	Space        Space
+	VolumeGrowth VolumeGrowth
 	History      History
 	Activities   Activities
 	Autoscaling  *Autoscaling // nil if it is off

@@ -21,7 +21,7 @@ type rule struct {
 // the operator from replacing a lost member.
 var optionalRules = []string{
 	"copies", "objects", "adopt", "recall", "forget-removed", "retain-volumes", "expand", "rehearse", "defragment-on-request",
-	"read-remains", "drop-spare",
+	"read-remains", "drop-spare", "grow-volumes",
 }
 
 // WithoutStep returns c with the step of d recorded as refused, so that Next decides without it. It returns false if the step cannot be
@@ -103,6 +103,7 @@ var urgentRules = []rule{
 	{"retain-volumes", "Each volume is set to stay or to be deleted with the cluster, as the retention policy says.", updateRetention},
 	{"expand", "A volume that is smaller than spec.storage.size is expanded if its class allows that, even if its member is unhealthy.",
 		expandVolumes},
+	{"grow-volumes", "Volumes double up to spec.storage.maxSize before the database or the log can fill them.", growVolumes},
 	{"rehearse", "Settings that etcd may refuse get a startup check first: etcd starts once with them, without data. Other steps go on.",
 		runStartupCheck},
 	{"refit", "A member that does not serve gets its new settings at once, unless it may still recover with the current ones.",

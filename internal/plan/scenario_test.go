@@ -26,7 +26,8 @@ func TestScenarios(t *testing.T) {
 			}
 			c := parseCluster(t, d)
 			got := Next(c)
-			return fmt.Sprintf("%s %s: %s\n%s\n", got.Rule, got.Status, describe(got.Step), got.Reason+": "+got.Message) + describeRecovering(c, got)
+			return fmt.Sprintf("%s %s: %s\n%s\n", got.Rule, got.Status, describe(got.Step), got.Reason+": "+got.Message) +
+				describeRecovering(c, got) + describeGrowth(c)
 		})
 	})
 }
@@ -61,7 +62,7 @@ func parseCluster(t *testing.T, d *datadriven.TestData) Cluster {
 func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.CmdArg) {
 	t.Helper()
 	if parseRecovery(t, d, c, a) || parseHealing(t, d, c, a) || parseStartupCheck(t, d, c, a) ||
-		c.parseVersions(a) || c.parseMoves(a) || c.parseOrigin(a) || c.parseAutoscaling(a) {
+		c.parseVersions(a) || c.parseMoves(a) || c.parseOrigin(a) || c.parseAutoscaling(a) || c.parseGrowth(a) {
 		return
 	}
 	switch a.Key {
@@ -365,6 +366,7 @@ var words = map[string]func(*Member){
 	"lagging":             func(m *Member) { m.Lag = maxLag },
 	"database-full":       func(m *Member) { m.DBSize, m.DBInUse, m.Quota = 2000<<20, 1900<<20, 2048<<20 },
 	"database-fragmented": func(m *Member) { m.DBSize, m.DBInUse, m.Quota = 2000<<20, 100<<20, 2048<<20 },
+	"quota-512":           func(m *Member) { m.Quota = 512 << 20 },
 	"database-fits":       func(m *Member) { m.DBSize, m.Quota = 2000<<20, 4096<<20 },
 	"defrag-requested":    func(m *Member) { m.Defragmentation.Requested = true },
 	"defragmenting":       func(m *Member) { m.Defragmentation = Defragmentation{Running: true, Since: 10 * time.Second} },

@@ -259,6 +259,11 @@ var clusters = []Reason{
 
 	// Volumes.
 	{"ExpandingVolume", "A volume is being enlarged.", ""},
+	{"GrowingVolume", "The operator changes the size of a volume within `spec.storage.maxSize`.", ""},
+	{"VolumeLimitReached", "Volumes have grown to their limit, and may need more room.", "Raise `spec.storage.maxSize`."},
+	{"VolumeCannotGrow", "A volume cannot grow by itself.", "Correct the cause that the message names."},
+	{"GrowthNeedsRestart", "A member of a cluster of one or two needs a restart to use its larger volume.",
+		"Delete its Pod when a short interruption suits you."},
 	{"VolumeExpansionRefused", "Kubernetes or the storage refuses to enlarge a volume.", "Correct the cause that the message quotes."},
 	{"VolumeExpansionImpossible", "The StorageClass of a volume does not exist any more, so volumes can be neither enlarged nor created.",
 		"Create it again, or set another one in `spec.storage.storageClassName`."},

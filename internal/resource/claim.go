@@ -18,7 +18,7 @@ func Claim(m *v1alpha2.EtcdMember) *corev1.PersistentVolumeClaim {
 			AccessModes:      []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
 			StorageClassName: m.Spec.Storage.StorageClassName,
 			Resources: corev1.VolumeResourceRequirements{
-				Requests: corev1.ResourceList{corev1.ResourceStorage: m.Spec.Storage.Size},
+				Requests: corev1.ResourceList{corev1.ResourceStorage: RequestedSize(m)},
 			},
 		},
 	}

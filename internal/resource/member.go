@@ -53,6 +53,7 @@ func Member(c *v1alpha2.EtcdCluster, in MemberIntent) *v1alpha2.EtcdMember {
 			Replicas:        new(int32(1)),
 			Restore:         in.Restore,
 			Avoid:           in.Avoid,
+			VolumeGrowth:    growthOfNewMember(c),
 			Spare:           in.Spare,
 			DataDirectory:   inherited[v1alpha2.AnnotationDataDirectory],
 			Subdirectory:    inherited[v1alpha2.AnnotationSubdirectory],

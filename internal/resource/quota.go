@@ -53,7 +53,7 @@ func HasShortLog(pod *corev1.Pod) bool {
 
 // GetsShortLog reports whether HasShortLog is true for the next Pod of m.
 func GetsShortLog(m *v1alpha2.EtcdMember) bool {
-	n := ptr.Deref(withVolumeDefaults(m.Spec.Storage.Size, m.Spec.Options).MaxWALs, 0)
+	n := ptr.Deref(withVolumeDefaults(UsableSize(m), m.Spec.Options).MaxWALs, 0)
 	return n > 0 && n <= shortLogFiles
 }
 

@@ -19,8 +19,8 @@ func SpareGracePeriod(c *v1alpha2.EtcdCluster) time.Duration {
 // startOptions returns the options that the next Pod of m starts with. A learner at its quota stops the writes of the whole cluster, so a
 // spare gets a sixteenth more than the voters: they reach theirs first.
 func startOptions(m *v1alpha2.EtcdMember) *v1alpha2.EtcdOptions {
-	options := withVolumeDefaults(m.Spec.Storage.Size, m.Spec.Options)
-	if quota := Quota(options, m.Spec.Storage.Size); IsSpare(m) {
+	options := withVolumeDefaults(UsableSize(m), m.Spec.Options)
+	if quota := Quota(options, UsableSize(m)); IsSpare(m) {
 		options.QuotaBackendBytes = new(quota + quota/16)
 	}
 	return options

@@ -128,7 +128,7 @@ func successorFetch(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, in Successo
 		t.Endpoints, t.ClusterID = in.Survivor.Endpoints, in.Survivor.ClusterID
 		return t, func(pod *corev1.PodSpec) { addEtcdAccess(pod, AgentIntent{Source: in.Survivor}) }
 	}
-	t.Quota, t.RemovedUsers = Quota(m.Spec.Options, m.Spec.Storage.Size), removedUsers(c)
+	t.Quota, t.RemovedUsers = Quota(m.Spec.Options, UsableSize(m)), removedUsers(c)
 	if t.Access == "" && !t.MemberData && RootLoginOf(c) != "" && StageOf(c, ClientPlane) == v1alpha2.TLSMutual {
 		t.InitialAuth = v1alpha2.RootWithCertificate // the operator knows no password of root, and needs none
 	}

@@ -36,7 +36,7 @@ func (s VolumeSize) Unasked() bool { return s.Short() && s.Asked.Cmp(s.Wanted) !
 
 // Expand makes a claim request the size that m asks for.
 func Expand(m *v1alpha2.EtcdMember, claim *corev1.PersistentVolumeClaim) {
-	claim.Spec.Resources.Requests = corev1.ResourceList{corev1.ResourceStorage: m.Spec.Storage.Size}
+	claim.Spec.Resources.Requests = corev1.ResourceList{corev1.ResourceStorage: RequestedSize(m)}
 }
 
 // Expansion returns the progress of an expansion: the reason for the member's condition, and the message of the storage

@@ -67,6 +67,26 @@ func TestVolumesGrowWhileMembersRun(t *testing.T) {
 	w.stopAndVerify(w.load)
 }
 
+// TestVolumeGrowsByItselfUpToTheLimit starts with room for a database of 6 MiB beside the usual log, and allows room for 25 MiB.
+func TestVolumeGrowsByItselfUpToTheLimit(t *testing.T) {
+	parallel(t, 1)
+	w := newBusyCluster(t, 1, withStorageClass("expandable", "400Mi"))
+	starts, etcd := w.podUIDs(), w.dial(endpoint(w.pod(w.memberNames()[0])))
+	w.change(func(o *v1alpha2.EtcdCluster) { o.Spec.Storage.MaxSize = new(resource.MustParse("448Mi")) })
+	for i := range 30 {
+		w.await("etcd stores a large value", func() {
+			_, err := etcd.Put(w.callContext(), fmt.Sprint("fat", i), strings.Repeat("x", 1<<20))
+			w.Expect(err).NotTo(gomega.HaveOccurred())
+		})
+	}
+	w.awaitVolumeSize("448Mi")
+	w.awaitCondition(v1alpha2.ConditionVolumeGrowthBlocked, "True VolumeLimitReached")
+	w.awaitEvent(v1alpha2.ReasonVolumeLimitReached)
+	w.Expect(w.get().Spec.Storage.Size.String()).To(gomega.Equal("400Mi"))
+	w.Expect(w.podUIDs()).To(gomega.Equal(starts), "a Pod was recreated")
+	w.stopAndVerify(w.load)
+}
+
 // TestVolumeSizeAboveAQuotaIsReportedAndCanBeReverted requests larger volumes than a ResourceQuota allows. As no volume has grown, the
 // size in the spec can be reduced again.
 func TestVolumeSizeAboveAQuotaIsReportedAndCanBeReverted(t *testing.T) {

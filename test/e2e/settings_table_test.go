@@ -62,6 +62,7 @@ var fieldTests = map[string]fieldTest{
 	"storage.size":                     {test: "TestVolumesGrowWhileMembersRun"},
 	"storage.medium":                   {test: "TestMembersAreReplacedIfTheirVolumesCannotChange"},
 	"storage.storageClassName":         {test: "TestMembersAreReplacedIfTheirVolumesCannotChange"},
+	"storage.maxSize":                  {test: "TestVolumeGrowsByItselfUpToTheLimit"},
 	"storage.replacedVolumeTTLSeconds": {test: "TestVolumeOfAReplacedMemberStaysUntilTheReplacementVotes"},
 
 	"storage.persistentVolumeClaimRetentionPolicy.whenDeleted": podSetting(`"Retain"`, func(w *busyCluster, p *corev1.Pod) {

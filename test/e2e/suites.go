@@ -113,6 +113,7 @@ var suites = map[string][]string{
 		"TestMembersAreReplacedIfTheirVolumesCannotChange",
 		"TestPolicyDefragmentsALargeDatabaseUnderLoad",
 		"TestRetainedVolumesAreNotUsedByTheNextCluster",
+		"TestVolumeGrowsByItselfUpToTheLimit",
 		"TestVolumeSizeAboveAQuotaIsReportedAndCanBeReverted",
 		"TestVolumesGrowWhileMembersRun",
 	},

@@ -72,6 +72,11 @@ func (r *Reconciler) recordSpaceEvents(before, after *v1alpha2.EtcdCluster) {
 	if message, ok := newMessage(v1alpha2.ConditionSmallVolume, v1alpha2.ReasonNoRoomForLog); ok {
 		r.Recorder.Eventf(after, nil, corev1.EventTypeWarning, v1alpha2.ConditionSmallVolume, "Observe", "%s", message)
 	}
+	for _, reason := range []string{v1alpha2.ReasonVolumeLimitReached, v1alpha2.ReasonVolumeCannotGrow, v1alpha2.ReasonGrowthNeedsRestart} {
+		if message, ok := newMessage(v1alpha2.ConditionVolumeGrowthBlocked, reason); ok {
+			r.Recorder.Eventf(after, nil, corev1.EventTypeWarning, reason, "Observe", "%s", message)
+		}
+	}
 	if message, ok := newMessage(v1alpha2.ConditionAvailable, v1alpha2.ReasonNoSpaceAlarm); ok {
 		r.Recorder.Eventf(after, nil, corev1.EventTypeWarning, v1alpha2.ReasonNoSpaceAlarm, "Observe", "%s", message)
 	}
@@ -122,6 +127,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 	}
 	st.CorruptSince = corruptSince(s, observed, old.CorruptSince, now)
 	st.Compaction = currentCompaction(observed, old.Compaction)
+	st.GrownVolumeSize = s.GrownVolumeSize()
 	st.Leader, st.Version, st.DBSize, st.VolumeSize = "", "", nil, nil
 	if l := s.Leader(); l != nil {
 		st.Leader = l.Object.Name
@@ -246,6 +252,8 @@ func setConditions(st *v1alpha2.EtcdClusterStatus, observed plan.Cluster, d plan
 	conditions.SetWhile(v1alpha2.ConditionQuotaNearVolumeSize, quota.Holds, quota.Reason, quota.Message)
 	ignored := observed.StartupCheck.Ignored
 	conditions.SetWhile(v1alpha2.ConditionCustomizationIgnored, ignored.Holds, ignored.Reason, ignored.Message)
+	growth := plan.VolumeGrowthBlocked(observed)
+	conditions.SetWhile(v1alpha2.ConditionVolumeGrowthBlocked, growth.Holds, growth.Reason, growth.Message)
 	small := plan.SmallVolume(observed.Space)
 	conditions.SetWhile(v1alpha2.ConditionSmallVolume, small.Holds, small.Reason, small.Message)
 	conditions.SetWhile(v1alpha2.ConditionEvenSize, observed.Want > 0 && observed.Want%2 == 0, v1alpha2.ReasonEvenSizeGainsNothing,

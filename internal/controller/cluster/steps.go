@@ -130,6 +130,9 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 	case plan.ExpandVolumeOf:
 		size := s.Target().Spec.Storage.Size
 		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.Storage.Size = size })
+	case plan.GrowVolumeOf:
+		growth := resource.Growth(step.Requested, step.Reached)
+		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.VolumeGrowth = growth })
 	case plan.UpdateMember:
 		m := s.Find(step.Name)
 		return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) {

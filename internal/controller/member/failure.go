@@ -170,7 +170,7 @@ var minimumStorage = apiresource.MustParse("192Mi")
 
 // configurationHint returns advice for a failure that may come from the configuration of the member.
 func (s *memberState) configurationHint(reason string) string {
-	size := s.member.Spec.Storage.Size
+	size := resource.UsableSize(s.member)
 	switch {
 	case reason == v1alpha2.FailureDiskFull && size.Cmp(minimumStorage) < 0:
 		return fmt.Sprintf(" (etcd allocates two log files of 64 MB each before it writes data: spec.storage.size is %s and "+

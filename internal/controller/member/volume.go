@@ -20,7 +20,7 @@ func (s *memberState) volumeSize() resource.VolumeSize {
 	if s.inMemory() || !s.ownsClaim() {
 		return resource.VolumeSize{}
 	}
-	return resource.SizeOf(s.claim, s.member.Spec.Storage.Size)
+	return resource.SizeOf(s.claim, resource.RequestedSize(s.member))
 }
 
 // expandVolume changes the claim to request the member's size. If the API server refuses, because of a quota or the

@@ -231,6 +231,7 @@ func (r *restoreRequest) copySpec(ctx context.Context) error {
 		return fmt.Errorf("get EtcdCluster: %w", err)
 	}
 	r.cluster.Spec = *model.Spec.DeepCopy()
+	r.cluster.Spec.Storage = resource.StorageLike(model)
 	r.cluster.Spec.Version, r.cluster.Spec.Recovery = resource.WantedVersion(model), nil
 	if n := r.cluster.Spec.Replicas; n != nil && *n == 0 {
 		r.cluster.Spec.Replicas = nil

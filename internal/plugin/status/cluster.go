@@ -126,7 +126,7 @@ func quorumOf(voters, healthy int) Quorum {
 }
 
 func configuredQuota(c *v1alpha2.EtcdCluster) int64 {
-	return resource.Quota(c.Spec.Options, c.Spec.Storage.Size)
+	return resource.Quota(c.Spec.Options, resource.NewVolumeSize(c))
 }
 
 // statusAgeSeconds returns the age of the recorded status. The API server keeps the time of its last change in managedFields.

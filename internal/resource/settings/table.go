@@ -9,6 +9,7 @@ var All = []Setting{
 
 	{"storage.size", Grow, "[Volumes](../operations/storage.md) never shrink. A StorageClass with `allowVolumeExpansion` grows volumes " +
 		"in place; with any other class, and in memory, members are replaced."},
+	{"storage.maxSize", Live, "Volumes [grow by themselves](../operations/storage.md#let-volumes-grow-by-themselves) up to this size."},
 	{"storage.medium", Replace, "From a volume into memory and back, with all data."},
 	{"storage.storageClassName", Replace, ""},
 	{"storage.replacedVolumeTTLSeconds", Live, "Also applies to volumes that were set aside before."},

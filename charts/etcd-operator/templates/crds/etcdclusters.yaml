@@ -2465,6 +2465,15 @@ spec:
                   size: 1Gi
                 description: Storage defines where each member keeps its data.
                 properties:
+                  maxSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: MaxSize lets volumes grow by themselves up to this
+                      size, if their StorageClass allows expansion. Unset turns that
+                      off.
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
                   medium:
                     description: Medium is "" for a PersistentVolumeClaim, or Memory
                       for a tmpfs.
@@ -2534,6 +2543,15 @@ spec:
                   optionalOldSelf: true
                   rule: (quantity(string(self.size)).isGreaterThan(quantity('0')))
                     || oldSelf.hasValue() && self == oldSelf.value()
+                - message: storage.maxSize must not be less than storage.size
+                  optionalOldSelf: true
+                  rule: (!has(self.maxSize) || !quantity(string(self.maxSize)).isLessThan(quantity(string(self.size))))
+                    || oldSelf.hasValue() && self == oldSelf.value()
+                - message: 'storage.maxSize needs volumes: storage in memory cannot
+                    grow'
+                  optionalOldSelf: true
+                  rule: (!has(self.maxSize) || !has(self.medium) || self.medium !=
+                    'Memory') || oldSelf.hasValue() && self == oldSelf.value()
               tls:
                 description: |-
                   TLS encrypts the connections of clients and between members. Each can use your own Secrets, cert-manager, or a CA
@@ -3476,7 +3494,7 @@ spec:
               conditions:
                 description: |-
                   Conditions describe the state of the cluster. Ready, Reconciling and Stalled follow kstatus. The others are
-                  Available, Progressing, Degraded, EvenSize, QuotaNearVolumeSize, SmallVolume and AtRisk.
+                  Available, Progressing, Degraded, EvenSize, QuotaNearVolumeSize, SmallVolume, VolumeGrowthBlocked and AtRisk.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -3592,6 +3610,14 @@ spec:
                   type: string
                 type: array
                 x-kubernetes-list-type: atomic
+              grownVolumeSize:
+                anyOf:
+                - type: integer
+                - type: string
+                description: GrownVolumeSize is the size to which volumes have grown
+                  by themselves. New volumes get at least this size.
+                pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                x-kubernetes-int-or-string: true
               highestRevision:
                 description: |-
                   HighestRevision is an upper bound of the cluster's revisions so far, in steps of a million. After a recovery, all

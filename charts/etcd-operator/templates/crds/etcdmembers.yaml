@@ -1826,6 +1826,15 @@ spec:
               storage:
                 description: Storage of the member.
                 properties:
+                  maxSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: MaxSize lets volumes grow by themselves up to this
+                      size, if their StorageClass allows expansion. Unset turns that
+                      off.
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
                   medium:
                     description: Medium is "" for a PersistentVolumeClaim, or Memory
                       for a tmpfs.
@@ -1895,6 +1904,15 @@ spec:
                   optionalOldSelf: true
                   rule: (quantity(string(self.size)).isGreaterThan(quantity('0')))
                     || oldSelf.hasValue() && self == oldSelf.value()
+                - message: storage.maxSize must not be less than storage.size
+                  optionalOldSelf: true
+                  rule: (!has(self.maxSize) || !quantity(string(self.maxSize)).isLessThan(quantity(string(self.size))))
+                    || oldSelf.hasValue() && self == oldSelf.value()
+                - message: 'storage.maxSize needs volumes: storage in memory cannot
+                    grow'
+                  optionalOldSelf: true
+                  rule: (!has(self.maxSize) || !has(self.medium) || self.medium !=
+                    'Memory') || oldSelf.hasValue() && self == oldSelf.value()
               subdirectory:
                 description: Subdirectory is the directory of the volume with everything
                   of this member, if the volume had another member before a recovery.
@@ -2223,6 +2241,31 @@ spec:
               version:
                 description: Version of etcd.
                 type: string
+              volumeGrowth:
+                description: VolumeGrowth is set if the volume grows beyond storage.size,
+                  as storage.maxSize of the cluster allows.
+                properties:
+                  reached:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: Reached is the last requested size that the volume
+                      has got. The default quota and the default length of the log
+                      follow it.
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
+                  requested:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: Requested is the size that the PersistentVolumeClaim
+                      should request.
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
+                required:
+                - reached
+                - requested
+                type: object
             required:
             - clusterName
             - clusterToken

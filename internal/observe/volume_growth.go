@@ -1,0 +1,82 @@
+package observe
+
+import (
+	"slices"
+	"time"
+
+	apiresource "k8s.io/apimachinery/pkg/api/resource"
+
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// growthTimeout is how long an expansion may take before the cluster reports it. Some storage never answers.
+const growthTimeout = 10 * time.Minute
+
+// setVolumeGrowth describes the volumes that may grow by themselves, and asks for a restart where a member needs one to use its volume.
+func (s *State) setVolumeGrowth(c *plan.Cluster, now time.Time) {
+	if limit := s.Cluster.Spec.Storage.MaxSize; limit != nil {
+		c.VolumeGrowth.Limit = limit.Value()
+	}
+	for i, m := range s.Members {
+		if m.Object.Spec.Removal != nil || c.VolumeGrowth.Limit == 0 && m.Object.Spec.VolumeGrowth == nil {
+			continue
+		}
+		v, p := s.growingVolume(m, now), &c.Members[i]
+		if v.Capacity == 0 {
+			continue
+		}
+		c.VolumeGrowth.Volumes = append(c.VolumeGrowth.Volumes, v)
+		if v.NeedsRestart && p.NeedsRestart == "" && !p.PodOutdated && plan.MayRestartForGrowth(*c) {
+			p.NeedsRestart = "volume (has grown)"
+		}
+	}
+}
+
+func (s *State) growingVolume(m *Member, now time.Time) plan.GrowingVolume {
+	size, usable := resource.SizeOf(m.Claim, resource.RequestedSize(m.Object)), resource.UsableSize(m.Object)
+	if size.Has.IsZero() {
+		return plan.GrowingVolume{}
+	}
+	name := className(m.Claim)
+	v := plan.GrowingVolume{
+		Member: m.Object.Name, Usable: usable.Value(), Requested: size.Wanted.Value(), Capacity: size.Has.Value(),
+		LongestLog: resource.LongestLog(m.Pod), Fixed: name == "" || s.classes[name] == classFixed || s.classes[name] == classGone,
+	}
+	if size.Wanted.Equal(m.Object.Spec.Storage.Size) { // a user has asked for this size: see diskState
+		return v
+	}
+	v.NeedsRestart = size.Short() && growsAtRestart(m, now) || v.Usable <= v.Capacity && needsQuotaOf(m, usable)
+	if size.Short() && !v.NeedsRestart {
+		v.Refusal = growthRefusal(m, now)
+	}
+	return v
+}
+
+func growthRefusal(m *Member, now time.Time) string {
+	c := expansionCondition(m)
+	if c == nil || !isExpansionRefused(c) && timeSince(c.LastTransitionTime.Time, now) < growthTimeout {
+		return ""
+	}
+	if c.Message == "" {
+		return c.Reason
+	}
+	return c.Reason + ": " + c.Message
+}
+
+// GrownVolumeSize returns status.grownVolumeSize. The members bring back a lost value, and the value outlasts the members in a recovery.
+func (s *State) GrownVolumeSize() *apiresource.Quantity {
+	var reached []apiresource.Quantity
+	for _, m := range s.Members {
+		if g := m.Object.Spec.VolumeGrowth; g != nil && g.Reached.Cmp(m.Object.Spec.Storage.Size) > 0 {
+			reached = append(reached, g.Reached)
+		}
+	}
+	if recorded := s.Cluster.Status.GrownVolumeSize; recorded != nil {
+		reached = append(reached, *recorded)
+	}
+	if len(reached) == 0 {
+		return nil
+	}
+	return new(slices.MaxFunc(reached, func(a, b apiresource.Quantity) int { return a.Cmp(b) }))
+}
