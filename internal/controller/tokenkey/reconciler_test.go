@@ -2,6 +2,7 @@ package tokenkey
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -40,6 +41,24 @@ func TestLossAndRefusalAreReportedAndOtherSecretsStay(t *testing.T) {
 	for _, want := range []string{"Warning TokenKeyLost", "Warning TokenKeyRefused", ""} {
 		if got := <-recorder.Events; !strings.HasPrefix(got, want) || want == "" && got != "" {
 			t.Errorf("got the Event %q, want %q", got, want)
+		}
+	}
+}
+
+// The cluster controller works with a spec that has the default version, and lacks an image that is not allowed.
+func TestRecoveryAfterAFailedRolloutHasItsKey(t *testing.T) {
+	stored := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo", UID: "u"}}
+	stored.Spec.ImageRepository, stored.Spec.Auth = "own", &v1alpha2.AuthSpec{SignedTokens: &v1alpha2.SignedTokens{KeyVersion: 1}}
+	stored.Status.Template = &v1alpha2.MemberTemplate{Version: "3.6.16", SignedTokens: &v1alpha2.SignedTokens{}}
+	stored.Status.Recovery = &v1alpha2.RecoveryStatus{Phase: v1alpha2.RecoveryChecking, Successor: &v1alpha2.RecoverySuccessor{Ordinal: 4}}
+	observed := stored.DeepCopy()
+	observed.Spec.Version, observed.Spec.ImageRepository = "3.6.16", ""
+	for _, failed := range []*v1alpha2.EtcdCluster{observed, stored} {
+		rollout := &v1alpha2.RolloutStatus{Failed: &v1alpha2.FailedRollout{Template: resource.TemplateHash(resource.Template(failed))}}
+		stored.Status.Rollout, observed.Status.Rollout = rollout, rollout
+		want := resource.SuccessorMember(observed, nil).Spec.SignedTokens.KeySecretName
+		if got := neededKeys(stored, nil, nil); !slices.Contains(got, want) {
+			t.Errorf("the recovery waits for %s, but only %v are created", want, got)
 		}
 	}
 }

@@ -60,7 +60,10 @@ func readState(ctx context.Context, from client.Reader, key types.NamespacedName
 func neededKeys(c *v1alpha2.EtcdCluster, members []v1alpha2.EtcdMember, pods []corev1.Pod) []string {
 	names := map[string]bool{resource.TokenKeyName(c): true, resource.TokenKeyName(resource.Target(c, false)): true}
 	if resource.SuccessorName(c) != "" {
-		members = append(slices.Clip(members), *resource.SuccessorMember(c, nil))
+		// The successor gets the spec's settings or the former ones. Only the observer, which completes the spec, knows which.
+		asked := c.DeepCopy()
+		asked.Status.Rollout = nil
+		members = append(slices.Clip(members), *resource.SuccessorMember(asked, nil), *resource.SuccessorMember(resource.Target(c, false), nil))
 	}
 	for i := range members {
 		if tokens := members[i].Spec.SignedTokens; tokens != nil {
