@@ -30,6 +30,8 @@ var (
 	// ErrAuthRequired: the member requires a login, and there was none. Either there are no credentials, or logging in failed because there
 	// is no quorum or the member is a learner. Nothing was changed.
 	ErrAuthRequired = errors.New("authentication is required")
+	// ErrLoginUnanswered is an ErrAuthRequired: the member is busy or has no quorum, so the credentials may be right.
+	ErrLoginUnanswered = fmt.Errorf("%w: the login did not finish", ErrAuthRequired)
 	// ErrAuthOff: logging in is impossible and unnecessary, because authentication is off.
 	ErrAuthOff = errors.New("authentication is off")
 	// ErrAuthFailed: the name or the password is wrong.

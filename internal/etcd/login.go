@@ -45,6 +45,11 @@ func (s *session) intercept(
 ) error {
 	token, state := s.token(), callOf(ctx)
 	err := invoke(withToken(ctx, token), method, request, answer, conn, options...)
+	if token != "" && s.target.HasCertificate() && errorText(err) == rpctypes.ErrorDesc(rpctypes.ErrGRPCInvalidAuthToken) {
+		token = "" // any token makes etcd ignore the certificate, which works without a quorum
+		s.storeToken(token)
+		err = invoke(ctx, method, request, answer, conn, options...)
+	}
 	if s.target.Username == "" || method == etcdserverpb.Auth_Authenticate_FullMethodName || state.loggedIn || !needsLogin(err, token) {
 		return err
 	}
@@ -139,7 +144,10 @@ func (s *session) requestToken(ctx context.Context, conn *grpc.ClientConn) (toke
 
 // loginError wraps the reason why logging in failed. The result is ErrAuthFailed if etcd rejected the credentials, else ErrAuthRequired.
 func loginError(err error) error {
-	if refusal := refusedErrors[errorText(err)]; errors.Is(refusal, ErrAuthFailed) {
+	switch refusal := refusedErrors[errorText(err)]; {
+	case refusal == nil:
+		return fmt.Errorf("%w: %w", ErrLoginUnanswered, err)
+	case errors.Is(refusal, ErrAuthFailed):
 		return fmt.Errorf("%w: log in: %w", refusal, err)
 	}
 	return fmt.Errorf("%w: log in: %w", ErrAuthRequired, err)

@@ -2,6 +2,7 @@ package etcd_test
 
 import (
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -138,8 +139,8 @@ func TestAChangeWhoseLoginTimesOutIsNotAmbiguous(t *testing.T) {
 	m := serverWithLogin(rpctypes.ErrGRPCUserEmpty)
 	m.login = rpctypes.ErrGRPCTimeout
 	err := addLearner(within(t, patience), connect(t, asRoot("http://"+m.serve(t, "127.0.0.1:0"), "right")))
-	if !errors.Is(err, etcd.ErrAuthRequired) || errors.Is(err, etcd.ErrAmbiguous) {
-		t.Errorf("got %v, want %v", err, etcd.ErrAuthRequired)
+	if !errors.Is(err, etcd.ErrLoginUnanswered) || errors.Is(err, etcd.ErrAmbiguous) {
+		t.Errorf("got %v, want %v", err, etcd.ErrLoginUnanswered)
 	}
 }
 
@@ -156,5 +157,27 @@ func TestATargetPrintsNoPassword(t *testing.T) {
 		if encoded, err := json.Marshal(shown); err != nil || strings.Contains(string(encoded), word) {
 			t.Errorf("JSON shows %s, %v", encoded, err)
 		}
+	}
+}
+
+// A check of root's password leaves a token in a shared connection. It expires while the member has no quorum for another login.
+func TestAnExpiredTokenDoesNotHideTheCertificate(t *testing.T) {
+	secured, config := tlsSettings(t)
+	config.Certificates = []tls.Certificate{{}}
+	m := serverWith(nil).withAnswer(func(ctx context.Context) error {
+		if len(metadata.ValueFromIncomingContext(ctx, rpctypes.TokenFieldNameGRPC)) > 0 {
+			return status.Error(codes.Unknown, "auth: invalid auth token")
+		}
+		return nil
+	})
+	target := asRoot("https://"+m.serve(t, "127.0.0.1:0", secured), "right")
+	target.TLS = config
+	c := connect(t, target)
+	if err := c.LogIn(within(t, patience)); err != nil {
+		t.Fatal(err)
+	}
+	m.login = rpctypes.ErrGRPCTimeout
+	if _, err := c.Status(within(t, patience)); err != nil {
+		t.Error(err)
 	}
 }

@@ -19,6 +19,11 @@ type Target struct {
 	MinPingInterval time.Duration
 }
 
+// HasCertificate reports whether the client has a certificate to show.
+func (t Target) HasCertificate() bool {
+	return t.TLS != nil && (len(t.TLS.Certificates) > 0 || t.TLS.GetClientCertificate != nil)
+}
+
 // String implements fmt.Stringer.
 func (t Target) String() string {
 	text := t.Endpoint

@@ -92,7 +92,7 @@ func (d Connection) logInAsRoot(ctx context.Context, fingerprint string) (etcd.C
 	if err != nil {
 		return nil, err
 	}
-	if hasCertificate(target) {
+	if target.HasCertificate() {
 		err = client.LogIn(ctx)
 	} else {
 		err = client.Read(ctx) // not Users: for that, etcd accepts a signed token from before a change of the password
@@ -102,10 +102,6 @@ func (d Connection) logInAsRoot(ctx context.Context, fingerprint string) (etcd.C
 		return nil, fmt.Errorf("log in as root: %w", err)
 	}
 	return client, nil
-}
-
-func hasCertificate(t etcd.Target) bool {
-	return t.TLS != nil && (len(t.TLS.Certificates) > 0 || t.TLS.GetClientCertificate != nil)
 }
 
 // readUsersAndRoles lists all users and roles. It reads the roles of a user, and the permissions of a role, only if the operator may change

@@ -124,7 +124,10 @@ func (a Answer) distrustsOperator() bool {
 	return errors.Is(a.Err, errOperatorDistrusted) || errors.Is(a.Err, errNoOperatorCertificate)
 }
 
-// AccessDenied reports whether the member rejected the operator's certificate or credentials.
+// IsLoginUnanswered reports whether the member asked for a login, and neither accepted nor rejected it.
+func (a Answer) IsLoginUnanswered() bool { return errors.Is(a.Err, etcd.ErrLoginUnanswered) }
+
+// AccessDenied reports whether the member rejected the operator's certificate or credentials, or did not finish the login.
 func (a Answer) AccessDenied() bool {
 	for _, denial := range []error{
 		errOperatorDistrusted, errNoOperatorCertificate, etcd.ErrAuthRequired, etcd.ErrAuthFailed, etcd.ErrPermission, etcd.ErrUserNotFound,

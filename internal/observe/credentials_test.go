@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -12,6 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
+	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -149,5 +151,24 @@ func TestAuthIsPendingUntilAuthReadyIsTrueForTheCurrentSpec(t *testing.T) {
 				t.Errorf("got %q", got)
 			}
 		})
+	}
+}
+
+func TestLoginThatDoesNotFinishIsNotBlamedOnTheCredentials(t *testing.T) {
+	for ready, want := range map[corev1.ConditionStatus]string{
+		corev1.ConditionTrue: "ClusterUnreachable", corev1.ConditionFalse: "QuorumLost",
+	} {
+		s := healthyState()
+		m := withEtcdRunning(s)
+		s.Cluster.Spec.Replicas, s.MemberList, m.Entry = new(int32(1)), nil, nil
+		m.Answer, m.Pod.Status.Conditions[0].Status = Answer{Err: etcd.ErrLoginUnanswered}, ready
+		c := BuildCluster(s, noon)
+		c.Objects = nil // no Service is missing
+		if got := plan.Available(c); got.Reason != want || strings.Contains(got.Message, "credentials") {
+			t.Errorf("got %+v, want %s", got, want)
+		}
+		if c.RemainsOf(c.Members[0]) != plan.Running {
+			t.Error("the member does not count as running")
+		}
 	}
 }

@@ -53,6 +53,9 @@ func accessProblem(p *plan.Member) string {
 	if p.DistrustsOperator() {
 		return errOperatorDistrusted.Error()
 	}
+	if p.Access == plan.LoginUnanswered {
+		return "it does not finish the operator's login: it is busy, or has no quorum"
+	}
 	return "it rejects the operator's credentials"
 }
 

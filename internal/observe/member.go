@@ -75,6 +75,8 @@ func (a Answer) access() plan.Access {
 	switch {
 	case a.distrustsOperator():
 		return plan.CertificateRejected
+	case a.IsLoginUnanswered():
+		return plan.LoginUnanswered
 	case a.AccessDenied():
 		return plan.LoginRejected
 	}

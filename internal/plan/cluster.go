@@ -152,6 +152,11 @@ func (c Cluster) countPresent() int { return len(c.Members) - c.count(isEndOverd
 
 // IsAccessDenied reports whether rejected credentials are what keeps the operator from reaching a majority.
 func (c Cluster) IsAccessDenied() bool {
+	return c.LacksAccess() && c.count(func(m Member) bool { return m.Role == Voter && m.Access >= LoginRejected }) > 0
+}
+
+// LacksAccess is like IsAccessDenied, but also holds if the logins only do not finish.
+func (c Cluster) LacksAccess() bool {
 	denied := c.count(func(m Member) bool { return m.Role == Voter && m.AccessDenied() })
 	return denied > 0 && c.HealthyVoters() < quorum.Size(c.Voters()) && c.HealthyVoters()+denied >= quorum.Size(c.Voters())
 }

@@ -37,12 +37,13 @@ type Access uint8
 // The degrees of rejection.
 const (
 	NotRejected         Access = iota
+	LoginUnanswered            // it asks for a login, but is too busy for it or has no quorum
 	LoginRejected              // as an etcd user
 	CertificateRejected        // already in the TLS handshake
 )
 
-// AccessDenied reports whether the member rejects the operator's login or certificate.
-func (a Access) AccessDenied() bool { return a >= LoginRejected }
+// AccessDenied reports whether the member rejects the operator's login or certificate, or does not finish the login.
+func (a Access) AccessDenied() bool { return a >= LoginUnanswered }
 
 // DistrustsOperator reports whether the member rejects the operator's certificate.
 func (a Access) DistrustsOperator() bool { return a == CertificateRejected }

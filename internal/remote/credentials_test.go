@@ -6,6 +6,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/observe"
 )
 
 func TestCredentialsComeFromTheKeyThatTheSpecNames(t *testing.T) {
@@ -16,6 +18,17 @@ func TestCredentialsComeFromTheKeyThatTheSpecNames(t *testing.T) {
 	for username, want := range map[string]string{"": "app/a", "root": "root/r", "jane": "jane/"} {
 		if name, key := declaredUser(auth, "all", username); name+"/"+key != want {
 			t.Errorf("username %q: got %s/%s, want %s", username, name, key, want)
+		}
+	}
+}
+
+func TestAUserIsNotRejectedForLackOfAQuorum(t *testing.T) {
+	obs := &Observer{}
+	obs.Credentials = "jane"
+	for answer, rejected := range map[error]bool{etcd.ErrAuthFailed: true, etcd.ErrLoginUnanswered: false} {
+		s := &observe.State{Members: []*observe.Member{{Answer: observe.Answer{Err: answer}}}}
+		if err := obs.checkUser(&Observation{State: s}); (err != nil) != rejected {
+			t.Errorf("%v: got %v", answer, err)
 		}
 	}
 }

@@ -44,6 +44,7 @@ var errorReasons = []struct {
 	{store.ErrBadLocation, task.BadTask},
 	{errTrailer, task.StreamBroken},
 	{database.ErrDamaged, task.SnapshotDamaged},
+	{etcd.ErrLoginUnanswered, task.NoHealthyMember},
 	{etcd.ErrAuthFailed, task.EtcdAccessDenied},
 	{etcd.ErrAuthRequired, task.EtcdAccessDenied},
 	{etcd.ErrPermission, task.EtcdAccessDenied},

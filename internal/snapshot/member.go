@@ -93,7 +93,7 @@ func joinErrors(all []error) string {
 // reasonOfEtcd returns the reason of a member's error.
 func reasonOfEtcd(err error) task.Reason {
 	for _, denied := range []error{etcd.ErrAuthFailed, etcd.ErrAuthRequired, etcd.ErrPermission, etcd.ErrUserNotFound} {
-		if errors.Is(err, denied) {
+		if errors.Is(err, denied) && !errors.Is(err, etcd.ErrLoginUnanswered) {
 			return task.EtcdAccessDenied
 		}
 	}

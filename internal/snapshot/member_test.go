@@ -87,6 +87,7 @@ func TestAccessIsDeniedOnlyIfAllMembersRejectTheCredentials(t *testing.T) {
 		refusals []error
 		want     task.Reason
 	}{
+		{"no login finishes", []error{etcd.ErrLoginUnanswered}, task.NoHealthyMember},
 		{"all members reject the credentials", []error{denied, denied}, task.EtcdAccessDenied},
 		{"one member rejects them, the other does not answer", []error{denied, gone}, task.NoHealthyMember},
 		{"there are no members", nil, task.NoHealthyMember},

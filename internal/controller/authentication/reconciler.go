@@ -116,7 +116,7 @@ func (r *Reconciler) reconcileLive(ctx context.Context, key types.NamespacedName
 	if isIdle(observed.Cluster) {
 		return pass.CacheDelay, nil
 	}
-	logsIn, prepares := chooseWork(observed, seen.IsAccessDenied())
+	logsIn, prepares := chooseWork(observed, seen.LacksAccess())
 	if !logsIn && !prepares {
 		return pass.RepairDelay, nil
 	}

@@ -119,14 +119,14 @@ func (c *client) loginAt(p *Process) error {
 	u, known := p.state().auth.users[name]
 	switch {
 	case c.world.checkRead(p) != nil:
-		return fmt.Errorf("%w: log in: %w", etcd.ErrAuthRequired, errNoAnswer)
+		return fmt.Errorf("%w: %w", etcd.ErrLoginUnanswered, errNoAnswer)
 	case known && u.password == "":
 		return fmt.Errorf("%w: log in", etcd.ErrNoPassword)
 	case !known || u.password != c.target.Password.Reveal():
 		return fmt.Errorf("%w: log in", etcd.ErrAuthFailed)
 	}
 	if err := c.world.commit(p, p.state(), ""); err != nil {
-		return fmt.Errorf("%w: log in: %w", etcd.ErrAuthRequired, err)
+		return fmt.Errorf("%w: %w", etcd.ErrLoginUnanswered, err)
 	}
 	c.token = &token{user: name, loggedIn: p.data.log, disabled: p.state().auth.disabled, passwordChange: u.passwordChange}
 	c.token.key = p.args.TokenKey

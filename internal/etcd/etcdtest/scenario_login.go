@@ -233,7 +233,7 @@ func loginsOfACluster(t *testing.T, c *cluster) {
 		_, err := clients[last].Status(within(t, patience))
 		wantOK(t, "read status", err)
 		_, err = c.dial(t, last).Status(within(t, deadline))
-		wantErr(t, "read status over a new connection", err, etcd.ErrAuthRequired)
+		wantErr(t, "read status over a new connection", err, etcd.ErrLoginUnanswered)
 	})
 }
 
