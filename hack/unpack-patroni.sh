@@ -2,7 +2,7 @@
 # Unpacks Debian's Patroni and PostgreSQL into the given folder, for the suite "applications". Needs root on Debian 12.
 #
 # Only their libraries are installed, because the packages themselves would start services. Patroni comes from Debian 14 (forky):
-# the versions in Debian 12 and 13 do not log in again when they renew their lease (docs/operations/examples.md).
+# the version in Debian 12 does not log in again when it renews its lease (docs/operations/examples.md).
 set -euo pipefail
 cd "${1:?usage: unpack-patroni.sh FOLDER}"
 
