@@ -71,7 +71,7 @@ type patroni struct {
 func (c *cluster) startPatroni(password string) *patroni {
 	c.t.Helper()
 	const nobody = 65534                    // PostgreSQL does not run as root
-	dir, err := os.MkdirTemp("", "patroni") //nolint:usetesting // only root can enter the test's folders
+	dir, err := os.MkdirTemp("", "patroni") // only root can enter the test's folders
 	c.Expect(err).NotTo(gomega.HaveOccurred())
 	c.t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	out, err := exec.CommandContext(c.ctx, "../../hack/unpack-patroni.sh", dir).CombinedOutput()
