@@ -84,11 +84,13 @@ func TestGrowthRestartsNoClusterOfOneOrTwo(t *testing.T) {
 		if !w.podsHaveQuota(512 << 20) {
 			t.Fatalf("one of %d members has restarted", members)
 		}
-		w.waitFor("all volumes have grown", func() bool { return w.volumesHave("2Gi") && w.ready() })
+		w.waitFor("all members record the new size", func() bool {
+			return !slices.ContainsFunc(w.members(), func(m v1alpha2.EtcdMember) bool { return new(resource.UsableSize(&m)).Value() < 2<<30 })
+		})
 		for _, m := range w.members() {
 			w.deletePod(m.Name)
 		}
-		w.waitFor("new Pods have the larger quota", func() bool { return w.podsHaveQuota(1<<30) && w.ready() })
+		w.waitFor("new Pods have the larger quota", func() bool { return w.podsHaveQuota(1<<30) && w.countServing() == int(members) })
 		w.verify()
 	}
 }
