@@ -151,8 +151,11 @@ func (s *memberState) recordRefusedLabels(step provision.Step, err error) bool {
 func (r *Reconciler) deleteObject(
 	ctx context.Context, m *v1alpha2.EtcdMember, o client.Object, decision provision.Decision, options ...client.DeleteOption,
 ) error {
-	uid, version := o.GetUID(), o.GetResourceVersion()
-	options = append(options, client.Preconditions{UID: &uid, ResourceVersion: &version})
+	same := client.Preconditions{UID: new(o.GetUID()), ResourceVersion: new(o.GetResourceVersion())}
+	if _, isPod := o.(*corev1.Pod); isPod && m.Spec.Removal != nil && m.Spec.Removal.Confirmed {
+		same.ResourceVersion = nil // a removed etcd keeps crashing, so its Pod may change faster than a busy operator acts
+	}
+	options = append(options, same)
 	if err := r.Client.Delete(ctx, o, options...); client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("delete %s %s: %w", kindOf(o), o.GetName(), err)
 	}
