@@ -4,6 +4,7 @@ import (
 	"math"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -48,6 +49,18 @@ func ResourcesOf(c *v1alpha2.EtcdCluster) corev1.ResourceRequirements {
 			request = r.Limits[name]
 		}
 		r.Requests[name] = request.DeepCopy()
+	}
+	return r
+}
+
+// RecommendationIn returns the recommendation with which ResourcesOf gives the resources of m.
+func RecommendationIn(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) v1alpha2.Recommendation {
+	spec, has := WithDefaultRequests(c.Spec.Resources), WithDefaultRequests(m.Spec.Resources)
+	r := v1alpha2.Recommendation{Requests: corev1.ResourceList{}, ScalesLimits: !equality.Semantic.DeepEqual(spec.Limits, has.Limits)}
+	for _, name := range Resizable {
+		if request, set := has.Requests[name]; set && !request.Equal(spec.Requests[name]) {
+			r.Requests[name] = request
+		}
 	}
 	return r
 }

@@ -158,3 +158,23 @@ func TestAutoscalerInModeInitialChangesOnlyNewPods(t *testing.T) {
 	w.setVersion("3.7.4")
 	w.settleAt("1Gi", 0)
 }
+
+func TestRecommendationOutlastsALostStatus(t *testing.T) {
+	w := newResizingWorld(t, 1, "")
+	w.setMemory("256Mi", "512Mi")
+	w.settleAt("256Mi", 1)
+	w.recommend("Auto", "1Gi")
+	w.setAutoscaling(true)
+	w.settleAt("1Gi", 1)
+	w.pending = corev1.PodReasonDeferred // etcd uses more than the limit of the spec
+	c := w.cluster()
+	c.Status = v1alpha2.EtcdClusterStatus{}
+	w.must(w.store.Status().Update(t.Context(), c))
+	w.waitFor("the status is back", func() bool {
+		if w.countWith("1Gi") != 1 {
+			t.Fatal("the member has lost its memory")
+		}
+		return w.ready()
+	})
+	w.settleAt("1Gi", 1)
+}

@@ -79,7 +79,7 @@ func autoscalingStatus(s *observe.State, now time.Time) *v1alpha2.AutoscalingSta
 	}
 	a := s.Cluster.Status.Autoscaling.DeepCopy()
 	if a == nil {
-		a = &v1alpha2.AutoscalingStatus{}
+		return firstAutoscalingStatus(s, now)
 	}
 	if !resource.IsAutoscaled(s.Cluster) {
 		a.ResourcesHash = ""
@@ -91,5 +91,18 @@ func autoscalingStatus(s *observe.State, now time.Time) *v1alpha2.AutoscalingSta
 		a.Autoscaler = s.Autoscaler.Name
 	}
 	resource.ClampFuture(metav1.NewTime(now), a.Time)
+	return a
+}
+
+// firstAutoscalingStatus takes the recommendation from the members if the status was lost. The memory of the spec may be far too little.
+func firstAutoscalingStatus(s *observe.State, now time.Time) *v1alpha2.AutoscalingStatus {
+	a := &v1alpha2.AutoscalingStatus{Message: s.Autoscaler.Message()}
+	if s.Cluster.Status.Template != nil || len(s.Members) == 0 {
+		return a
+	}
+	if a.Current = resource.RecommendationIn(s.Cluster, s.Members[0].Object); len(a.Current.Requests) > 0 {
+		a.Previous, a.Method, a.Time = *a.Current.DeepCopy(), string(plan.InPlaceOnly), &metav1.Time{Time: now}
+		a.ResourcesHash = resource.ResourcesHash(s.Cluster.Spec.Resources)
+	}
 	return a
 }
