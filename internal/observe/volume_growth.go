@@ -6,6 +6,7 @@ import (
 
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -27,9 +28,17 @@ func (s *State) setVolumeGrowth(c *plan.Cluster, now time.Time) {
 			continue
 		}
 		c.VolumeGrowth.Volumes = append(c.VolumeGrowth.Volumes, v)
-		if v.NeedsRestart && p.NeedsRestart == "" && !p.PodOutdated && plan.MayRestartForGrowth(*c) {
-			p.NeedsRestart = "volume (has grown)"
-		}
+		setGrowthNeeds(m, p, v.NeedsRestart, plan.MayRestartForGrowth(*c))
+	}
+}
+
+// setGrowthNeeds also covers a member that its full volume has stopped. It reports no quota, and a new Pod interrupts nothing.
+func setGrowthNeeds(m *Member, p *plan.Member, needsRestart, mayRestart bool) {
+	if p.LossReason == v1alpha2.FailureDiskFull {
+		p.Quota, mayRestart = quotaOf(m), mayRestart || p.Down
+	}
+	if needsRestart && mayRestart && p.NeedsRestart == "" && !p.PodOutdated {
+		p.NeedsRestart = "volume (has grown)"
 	}
 }
 

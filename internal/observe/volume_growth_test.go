@@ -1,0 +1,35 @@
+package observe
+
+import (
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apiresource "k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+func TestOnlyMemberThatAFullVolumeHasStoppedGetsRoom(t *testing.T) {
+	s, size := healthyState(), apiresource.MustParse("1Gi")
+	m := s.Members[0]
+	s.Cluster.Spec.Storage.Size, s.Cluster.Spec.Storage.MaxSize, m.Object.Spec.Storage.Size = size, new(apiresource.MustParse("8Gi")), size
+	m.Answer, m.Object.Status.Failure = Answer{}, &v1alpha2.MemberFailure{Reason: v1alpha2.FailureDiskFull}
+	m.Pod, m.Claim = resource.Pod(m.Object, resource.PodIntent{}), resource.Claim(m.Object)
+	m.Claim.Status.Phase, m.Claim.Status.Capacity = corev1.ClaimBound, corev1.ResourceList{corev1.ResourceStorage: size}
+	if got := BuildCluster(s, noon).Members[0]; got.Quota != 512*mib || got.NeedsRestart != "" {
+		t.Errorf("the quota, which stands for the size of its database, is %d; it restarts for %q", got.Quota, got.NeedsRestart)
+	}
+
+	m.Object.Spec.VolumeGrowth = resource.Growth(2<<30, 1<<30)
+	resource.Expand(m.Object, m.Claim)
+	m.Claim.Status.Conditions = []corev1.PersistentVolumeClaimCondition{{
+		Type: corev1.PersistentVolumeClaimFileSystemResizePending, Status: corev1.ConditionTrue,
+		LastTransitionTime: metav1.NewTime(noon.Add(-time.Hour)),
+	}}
+	if BuildCluster(s, noon).Members[0].NeedsRestart == "" {
+		t.Error("it gets no new Pod, although its file system grows only then")
+	}
+}
