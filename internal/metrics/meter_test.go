@@ -134,3 +134,23 @@ func expect(t *testing.T, r prometheus.Gatherer, want string, names ...string) {
 		t.Error(err)
 	}
 }
+
+func TestSpareHasASeriesOnlyWhileItIsWanted(t *testing.T) {
+	const name = "etcd_operator_cluster_spare_ready"
+	const series = "# HELP " + name + " 1 if the spare of a cluster could take the place of a lost voter at once, else 0. " +
+		"Absent unless the spec asks for one.\n# TYPE " + name + " gauge\n" + name + `{cluster="demo",etcd_cluster="demo",namespace="a"} `
+	ready := plan.Member{Role: plan.Learner, Health: plan.Serves}
+	ready.CaughtUp, ready.Recorded, ready.VolumeMarked = true, true, true
+	r := prometheus.NewPedanticRegistry()
+	m := metrics.New(r)
+	check := func(spare plan.Spare, want string) {
+		t.Helper()
+		m.SetCluster(demo, plan.Cluster{Want: 3, Spare: spare})
+		if err := testutil.GatherAndCompare(r, strings.NewReader(want), name); err != nil {
+			t.Error(err)
+		}
+	}
+	check(plan.Spare{Wanted: true}, series+"0\n")
+	check(plan.Spare{Wanted: true, Members: []plan.Member{ready}}, series+"1\n")
+	check(plan.Spare{}, "")
+}

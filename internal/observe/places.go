@@ -56,7 +56,8 @@ func countMoves(clusters []v1alpha2.EtcdCluster, own types.UID, now time.Time) (
 // mayNeedMove reports whether a member's node is cordoned, a node has several members, or a zone has the majority of the members.
 func (s *State) mayNeedMove() bool {
 	onNode, inZone := map[string]int{}, map[string]int{}
-	for _, m := range s.Members {
+	members := s.withoutSpares()
+	for _, m := range members {
 		if m.Node == nil {
 			continue
 		}
@@ -64,7 +65,7 @@ func (s *State) mayNeedMove() bool {
 		if zone := zoneOf(m.Node); zone != "" {
 			inZone[zone]++
 		}
-		if kube.IsCordoned(m.Node) || onNode[m.Node.Name] > 1 || len(s.Members) > 2 && 2*inZone[zoneOf(m.Node)] > len(s.Members) {
+		if kube.IsCordoned(m.Node) || onNode[m.Node.Name] > 1 || len(members) > 2 && 2*inZone[zoneOf(m.Node)] > len(members) {
 			return true
 		}
 	}
@@ -75,12 +76,13 @@ func zoneOf(node *corev1.Node) string { return node.Labels[corev1.LabelTopologyZ
 
 // findFreePlaces returns the nodes that accept a new member. It ignores their free capacity, which only the scheduler knows.
 func (s *State) findFreePlaces(nodes []corev1.Node) (places []plan.Place) {
-	pod := resource.Pod(s.Members[0].Object, resource.PodIntent{})
+	members := s.withoutSpares() // a spare gives way to a new member
+	pod := resource.Pod(members[0].Object, resource.PodIntent{})
 	wanted := nodeaffinity.GetRequiredNodeAffinity(pod)
 	for i := range nodes {
 		node := &nodes[i]
 		matches, err := wanted.Match(node)
-		isTaken := requiresOwnNode(pod) && slices.ContainsFunc(s.Members, func(m *Member) bool {
+		isTaken := requiresOwnNode(pod) && slices.ContainsFunc(members, func(m *Member) bool {
 			return m.Node != nil && m.Node.Name == node.Name
 		})
 		if err == nil && matches && !isTaken && isOpen(node, pod) {

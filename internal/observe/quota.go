@@ -83,10 +83,18 @@ func (s *State) quotaTooSmall() plan.Verdict {
 		return plan.Verdict{}
 	}
 	quota := resource.Quota(resource.OptionsOf(s.Cluster), resource.NewVolumeSize(s.Cluster))
-	if !slices.ContainsFunc(s.Members, func(m *Member) bool { return m.Object.Spec.Removal == nil && quotaOf(m) > quota }) {
+	if !s.lowersQuota(quota) {
 		return plan.Verdict{}
 	}
 	return plan.QuotaBelowDatabase(quota, s.databaseSize())
+}
+
+// lowersQuota reports whether a member has more than quota. The margin of a former spare is of no use while another member lacks it.
+func (s *State) lowersQuota(quota int64) bool {
+	if slices.ContainsFunc(s.Members, func(m *Member) bool { return m.Object.Spec.Removal == nil && quotaOf(m) == quota }) {
+		quota = resource.SpareQuota(quota)
+	}
+	return slices.ContainsFunc(s.Members, func(m *Member) bool { return m.Object.Spec.Removal == nil && quotaOf(m) > quota })
 }
 
 // outgrewQuota reports whether the database of m is near its quota, and a restart would give it a larger one. This happens

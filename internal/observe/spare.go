@@ -21,6 +21,11 @@ func (s *State) separateSpares() {
 	})
 }
 
+// withoutSpares is for the time before separateSpares.
+func (s *State) withoutSpares() []*Member {
+	return slices.DeleteFunc(slices.Clone(s.Members), func(m *Member) bool { return resource.IsSpare(m.Object) })
+}
+
 func (s *State) membersAndSpares() []*Member {
 	return append(slices.Clip(s.Members), s.Spares...)
 }

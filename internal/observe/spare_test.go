@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -8,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -37,5 +39,53 @@ func TestOnlyAProcessThatHasServedCanVanish(t *testing.T) {
 		if got := s.hasVanished(m, noon); got != c.wants {
 			t.Errorf("%s: got %t, want %t", name, got, c.wants)
 		}
+	}
+}
+
+// stateWithSpare has voters on the nodes n1 to n3, and the spare "n4" on n4. The spare is not separated yet.
+func stateWithSpare() *State {
+	s := healthyState()
+	for _, name := range []string{"n2", "n3", "n4"} {
+		m := healthyState().Members[0]
+		m.Object.Name, m.Pod.Spec.NodeName = name, name
+		m.Object.Spec.Spare, m.Entry.Learner, m.Object.Status.IsVoter = name == "n4", name == "n4", name != "n4"
+		s.Members = append(s.Members, m)
+	}
+	return s
+}
+
+// A promotion often leaves two voters in one zone, and the next spare in the zone without any.
+func TestSpareHidesNeitherACrowdedZoneNorItsNode(t *testing.T) {
+	s := stateWithSpare()
+	s.Members[0].Object.Spec.Affinity = &corev1.Affinity{PodAntiAffinity: &corev1.PodAntiAffinity{
+		RequiredDuringSchedulingIgnoredDuringExecution: []corev1.PodAffinityTerm{{TopologyKey: corev1.LabelHostname}},
+	}}
+	in := func(zone string) func(*corev1.Node) {
+		return func(n *corev1.Node) { n.Labels[corev1.LabelTopologyZone] = zone }
+	}
+	seen := observeOn(t, s, node("n1", in("a")), node("n2", in("a")), node("n3", in("b")), node("n4", in("c")))
+	if want := []plan.Place{{Node: "n4", Zone: "c"}}; !slices.Equal(seen.FreePlaces, want) {
+		t.Errorf("got %v, want %v", seen.FreePlaces, want)
+	}
+}
+
+// The Pod of a member that answers is not deleted by force: a second process would start on its volume.
+func TestSpareCountsAsAnswering(t *testing.T) {
+	s := stateWithSpare()
+	if s.separateSpares(); !BuildCluster(s, noon).IsAnswering("n4") {
+		t.Error("the spare does not count")
+	}
+}
+
+func TestQuotaOfAFormerSpareBlocksNoChange(t *testing.T) {
+	s := stateWithLargeDatabase()
+	former := stateWithLargeDatabase().Members[0]
+	former.Answer.Status.DBSize, former.Answer.Status.DBSizeQuota = 7800*mib, 8704*mib
+	s.Members, s.Cluster.Spec.PriorityClassName = append(s.Members, former), "high"
+	if got := s.quotaTooSmall(); got.Holds {
+		t.Errorf("beside a voter with the usual quota: %s", got.Message)
+	}
+	if s.Members = s.Members[1:]; !s.quotaTooSmall().Holds {
+		t.Error("nothing protects a database that relies on the larger quota")
 	}
 }

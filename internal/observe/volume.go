@@ -173,7 +173,7 @@ func growsAtRestart(m *Member, now time.Time) bool {
 // wrongOwners lists the volumes whose owner references do not match the cluster's persistentVolumeClaimRetentionPolicy.
 func (s *State) wrongOwners() (differing []plan.Ownership) {
 	claims := s.SetAside
-	for _, m := range s.Members {
+	for _, m := range s.membersAndSpares() {
 		if m.Claim != nil {
 			claims = append(claims[:len(claims):len(claims)], m.Claim)
 		}

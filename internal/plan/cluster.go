@@ -104,8 +104,7 @@ func (c Cluster) findMember(name string) (Member, bool) {
 
 // IsAnswering reports whether etcd answers as the member of this name.
 func (c Cluster) IsAnswering(name string) bool {
-	m, ok := c.findMember(name)
-	return ok && isAnswering(m)
+	return slices.ContainsFunc(slices.Concat(c.Members, c.Spare.Members), func(m Member) bool { return m.Name == name && isAnswering(m) })
 }
 
 func (c Cluster) membersThat(is func(Member) bool) (ms []Member) {

@@ -43,7 +43,13 @@ func bringUpMember(c Cluster, m Member) (Decision, bool) {
 		if m.CaughtUp {
 			reason = "PromotionRefused"
 		}
-		return waitForInvariant(reason, fmt.Sprintf("cannot promote %s yet: %s", m.Name, refusal), refusal, etcdDelay)
+		message := fmt.Sprintf("cannot promote %s yet: %s", m.Name, refusal)
+		if refusal.Invariant == "QuorumWithoutLearner" { // this may last, and hides the later rules that would name the voter
+			down := c.membersThat(func(o Member) bool { return isVoter(o) && !isHealthyVoter(o) })
+			return waitForInvariant(reason, fmt.Sprintf("%s; repair %s, or have it replaced with the annotation "+
+				"etcd-operator.cozystack.io/replace%s", message, memberNames(down), memberProblems(down)), refusal, pass.RetryDelay)
+		}
+		return waitForInvariant(reason, message, refusal, etcdDelay)
 	}
 	return askEtcd(Promote{m.Ref()}, "PromotingLearner", fmt.Sprintf("promoting %s, which has caught up", m.Name))
 }

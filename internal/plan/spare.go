@@ -39,6 +39,9 @@ const (
 	maxShareForSpare = 80
 	// spareSlack is by how many bytes the databases of two members may differ without a defragmentation, however small they are.
 	spareSlack = 16 << 20
+	// spareMinAge is how long a spare stays although its database has much free space. While the leader still has its whole log, each new
+	// spare replays it, and becomes as large as the voters were before their defragmentation.
+	spareMinAge = time.Hour
 )
 
 // Current returns the spare that is not leaving.
@@ -92,7 +95,8 @@ func dropSpare(c Cluster) (Decision, bool) {
 	for _, m := range c.Spare.Members {
 		switch {
 		case !MayRemove(c, m).Allowed():
-			if c.Want == 0 && isNotPaused(m) {
+			needsRoom := c.count(func(o Member) bool { return isVoter(o) && o.LacksRoom }) > 0 // that voter may bring the quorum back
+			if (c.Want == 0 || needsRoom) && isNotPaused(m) {
 				return takeStep(PauseMember{m.Name}, "Pausing", "pausing the spare "+m.Name)
 			}
 		case isListedAsLeaving(m):
@@ -109,8 +113,12 @@ func dropSpare(c Cluster) (Decision, bool) {
 // spareInTheWay returns what the spare m would hinder, or an empty string.
 func spareInTheWay(c Cluster, m Member) string {
 	switch {
-	case !c.WantsSpare(), m.ShouldPause:
+	case !c.WantsSpare():
 		return "the spec asks for none, or for fewer than three members"
+	case m.ShouldPause:
+		return "it was paused"
+	case m.Answered() && isFull(m) && !hasFreeSpace(c, m):
+		return "its database is nearly full, and would stop all writes"
 	case c.count(isJoiner) > 0:
 		return "another member joins, and etcd accepts only one learner"
 	case len(c.Alarms) > 0:
@@ -147,7 +155,7 @@ func spareMismatch(c Cluster, m Member) string {
 	case !c.IsWhole():
 	case lacksSettings(m) || m.Disk.TooSmall:
 		return "the members get other settings"
-	case m.Answered() && (isFull(m) || m.DBSize > c.DBSize+c.DBSize/4+spareSlack):
+	case m.Answered() && m.UpFor >= spareMinAge && (isFull(m) || m.DBSize > c.DBSize+c.DBSize/4+spareSlack):
 		return "its database is nearly full or larger than those of the voters, and a learner cannot be defragmented"
 	case nodes[m.Place.Node] > 0:
 		return "it shares its node with a voter"
@@ -162,7 +170,7 @@ func lacksSettings(m Member) bool {
 }
 
 // HasNeverRun reports whether a new member still waits for its first node.
-func HasNeverRun(m Member) bool { return !m.Recorded && m.Place.Node == "" }
+func HasNeverRun(m Member) bool { return !m.Recorded && m.Place.Node == "" && !m.Lost }
 
 // enlistSpare makes the spare an ordinary new member if one is missing. If the spare is of no use for that, the rule "grow" creates a
 // member, and the spare is dropped. That is so for a move, too, which needs a certain place.

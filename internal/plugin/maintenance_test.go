@@ -241,3 +241,13 @@ func TestTheWaitForADefragmentedMemberNamesItsLastAnswer(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestCommandsForAMemberRefuseTheSpare(t *testing.T) {
+	s := roomyState(4)
+	spare := s.Members[3]
+	s.Cluster.Spec.Replicas, spare.Object.Spec.Spare, spare.Object.Status.IsVoter, spare.Entry.Learner = new(int32(3)), true, false, true
+	spare.Answer.Status.Learner = true
+	if _, _, err := recordRun(t, s, nil, "defrag", "demo", "-p", spare.Object.Name); err == nil || !strings.Contains(err.Error(), "spare") {
+		t.Errorf("got %v", err)
+	}
+}

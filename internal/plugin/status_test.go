@@ -44,3 +44,13 @@ func TestAClusterThatCannotBeAskedIsNotCalledUnavailable(t *testing.T) {
 		}
 	}
 }
+
+func TestStatusHasALineForAWantedSpare(t *testing.T) {
+	for _, wanted := range []bool{false, true} {
+		s := demoState(3)
+		s.Cluster.Spec.MemberReplacement.Spare = wanted
+		if out, _ := (testEnv{state: s}).run(t, "status", "demo"); strings.Contains(out, "there is no spare") != wanted {
+			t.Errorf("a spare is wanted: %t; got:\n%s", wanted, out)
+		}
+	}
+}

@@ -49,3 +49,15 @@ func TestQuotaFitsVolume(t *testing.T) {
 		t.Errorf("a Pod without the flag has %d", got)
 	}
 }
+
+func TestOnlyASpareStartsWithALargerQuota(t *testing.T) {
+	c := plainCluster()
+	c.Spec.Options = &v1alpha2.EtcdOptions{QuotaBackendBytes: new(int64(1600))}
+	for votes, want := range map[bool]int64{false: 1700, true: 1600} {
+		m := resource.Member(c, resource.MemberIntent{Spare: true})
+		m.Status.IsVoter = votes
+		if got := resource.QuotaOfPod(resource.Pod(m, resource.PodIntent{})); got != want {
+			t.Errorf("as a voter: %t; got %d, want %d", votes, got, want)
+		}
+	}
+}

@@ -21,7 +21,10 @@ func SpareGracePeriod(c *v1alpha2.EtcdCluster) time.Duration {
 func startOptions(m *v1alpha2.EtcdMember) *v1alpha2.EtcdOptions {
 	options := withVolumeDefaults(UsableSize(m), m.Spec.Options)
 	if quota := Quota(options, UsableSize(m)); IsSpare(m) {
-		options.QuotaBackendBytes = new(quota + quota/16)
+		options.QuotaBackendBytes = new(SpareQuota(quota))
 	}
 	return options
 }
+
+// SpareQuota returns the quota of a spare beside voters with this one. After its promotion, it keeps that until it gets a new Pod.
+func SpareQuota(quota int64) int64 { return quota + quota/16 }

@@ -107,6 +107,8 @@ func parseTrustMember(t *testing.T, d *datadriven.TestData, f []string, offers [
 			m.Answers = false
 		case "follows":
 			m.FollowsSource = true
+		case "spare":
+			m.Spare = true
 		case "memory":
 			m.Memory = true
 		case "lost":
