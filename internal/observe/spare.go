@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/utils/ptr"
+
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -70,7 +72,8 @@ func (s *State) hasVanished(m *Member, now time.Time) bool {
 		return false
 	}
 	isStopping := m.Pod.DeletionTimestamp != nil && endOverdueFor(m, now) == 0
-	hasServed := resource.EtcdStatus(m.Pod).Ready || process.StartedAt.Before(summary.CurrentAt)
+	container := resource.EtcdStatus(m.Pod)
+	hasServed := container.Ready || ptr.Deref(container.Started, true) && process.StartedAt.Before(summary.CurrentAt)
 	silence := min(timeSince(summary.UnhealthySince.Time, now), s.unheardFor(m, now)+etcd.SilenceLimit, runningFor(m.Pod, process, now))
 	return hasServed && !isStopping && silence >= resource.SpareGracePeriod(s.Cluster)
 }

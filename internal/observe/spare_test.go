@@ -18,18 +18,20 @@ func TestOnlyAProcessThatHasServedCanVanish(t *testing.T) {
 		return &metav1.Time{Time: noon.Add(-time.Duration(seconds) * time.Second)}
 	}
 	for name, c := range map[string]struct {
-		started, missed     int // seconds ago; it was last healthy 100 s ago
-		heard, stops, wants bool
+		started, missed             int // seconds ago; it was last healthy 100 s ago
+		heard, stops, starts, wants bool
 	}{
 		"its node has lost power":          {started: 900, missed: 80, wants: true},
 		"it opens a large database":        {started: 90, missed: 80},
+		"the same, with a clock that lags": {started: 900, missed: 80, starts: true},
 		"it takes long to stop":            {started: 900, missed: 80, stops: true},
 		"the leader hears it":              {started: 900, missed: 80, heard: true},
 		"the leader has only just lost it": {started: 900, missed: 1},
 	} {
 		m := &Member{Object: &v1alpha2.EtcdMember{}, Pod: &corev1.Pod{}, UnheardByLeader: !c.heard}
 		m.Pod.Status = corev1.PodStatus{Phase: corev1.PodRunning, ContainerStatuses: []corev1.ContainerStatus{{
-			Name: resource.EtcdContainer, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: *ago(c.started)}},
+			Started: new(!c.starts),
+			Name:    resource.EtcdContainer, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: *ago(c.started)}},
 		}}}
 		if c.stops {
 			m.Pod.DeletionTimestamp = ago(-10)

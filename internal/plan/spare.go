@@ -55,7 +55,7 @@ func (s Spare) Current() (Member, bool) {
 // IsReady reports whether the spare could vote at once.
 func (s Spare) IsReady() bool {
 	m, ok := s.Current()
-	return ok && isLearner(m) && m.Healthy() && m.CaughtUp && m.Presence == PodPresent && m.Recorded && m.VolumeMarked
+	return ok && isLearner(m) && m.Healthy() && m.CaughtUp && m.Presence == PodPresent && m.Recorded
 }
 
 // WantsSpare reports whether the spec asks for a spare, and for enough members to have one.

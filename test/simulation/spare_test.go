@@ -103,6 +103,23 @@ func TestRecoveryEndsWithANewSpare(t *testing.T) {
 	}
 }
 
+// As a voter's, its log would count towards the promise that a recovery loses no write.
+func TestVolumeOfASpareNeverPassesForThatOfAVoter(t *testing.T) {
+	w := newWorld(t, 1)
+	runningWithSpare(w)
+	w.runTurns(20)
+	w.watchdog.membersDeleted = true
+	spare := &v1alpha2.EtcdMember{}
+	spare.Namespace, spare.Name = namespace, w.cluster().Status.Spare.Name
+	for _, name := range w.stayingVoters()[:2] {
+		w.powerOffNodeOf(name)
+	}
+	w.must(w.store.Delete(t.Context(), spare))
+	if w.runFor(time.Minute); slices.Contains(w.stayingVoters(), spare.Name) {
+		t.Errorf("the spare is recorded as a voter: %s", w.describe())
+	}
+}
+
 // TestSparesAmongRandomEvents adds lost nodes and changes of memberReplacement.spare to the events of other histories.
 func TestSparesAmongRandomEvents(t *testing.T) {
 	count, first := seedRange(t, 8, 1000)
