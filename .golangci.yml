@@ -169,7 +169,7 @@ linters:
             - github.com/cozystack/etcd-operator/internal/snapshot/task
         etcd:
           list-mode: lax
-          files: ["**/internal/etcd/**/*.go", "**/internal/etcd/*.go"]
+          files: ["**/internal/etcd/**/*.go", "**/internal/etcd/*.go", "!**/etcdtest/real_tokens_test.go"] # it tries the operator's own flags
           deny:
             - {pkg: k8s.io/api, desc: "the etcd client works without Kubernetes"}
             - {pkg: k8s.io/apimachinery, desc: "the etcd client works without Kubernetes"}
@@ -188,8 +188,12 @@ linters:
             - {pkg: go.etcd.io/etcd, desc: "only internal/etcd talks to etcd, and only memberdata and database read its files"}
         launcher:
           list-mode: strict
-          files: ["**/internal/launcher/*.go", "**/cmd/etcd-launcher/*.go", "!$test"]
-          allow: [$gostd, github.com/cozystack/etcd-operator/internal/launcher, github.com/cozystack/etcd-operator/internal/version]
+          files: ["**/internal/launcher/*.go", "**/internal/permission/*.go", "**/cmd/etcd-launcher/*.go", "!$test"]
+          allow:
+            - $gostd
+            - github.com/cozystack/etcd-operator/internal/launcher
+            - github.com/cozystack/etcd-operator/internal/permission
+            - github.com/cozystack/etcd-operator/internal/version
         snapshot-task:
           list-mode: strict
           files: ["**/internal/snapshot/task/*.go", "!$test"]

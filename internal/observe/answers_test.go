@@ -42,7 +42,8 @@ func TestReadWaitsForALeaderOnlyIfOneCanCome(t *testing.T) {
 	} {
 		voter := &timedVoter{leader: c.leader}
 		o := Observer{Dialer: voter, Timeout: 24 * time.Hour}
-		o.queryTarget(t.Context(), &State{Cluster: &v1alpha2.EtcdCluster{Status: c.status}}, &Member{Object: &v1alpha2.EtcdMember{}}, etcd.Target{})
+		s := &State{Cluster: &v1alpha2.EtcdCluster{Status: c.status}}
+		o.queryTarget(t.Context(), s, &Member{Object: &v1alpha2.EtcdMember{}}, etcd.Target{})
 		if waits := time.Until(voter.deadline) > time.Hour; waits != c.waits {
 			t.Errorf("%s: the read waits: got %t, want %t", name, waits, c.waits)
 		}

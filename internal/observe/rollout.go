@@ -81,27 +81,13 @@ func (s *State) setDifferences(a rolloutTarget, m *Member, p *plan.Member, now t
 	p.NextPeerURL, p.WantedPeerURL = o.Spec.PeerURL, resource.WantedPeerURLOf(s.Cluster, o)
 	p.OldPeerURL = m.Pod != nil && resource.HasOldPeerURL(m.Pod, o)
 	d := resource.Differences(a.target, o, s.canExpand(a.target, m))
-	memory := o.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
-	addRestart := func(field string) {
-		p.Urgent = true
-		if memory { // a restart would lose its data
-			d.Replace = append(d.Replace, field)
-			return
-		}
-		d.Restart = append(d.Restart, field)
-	}
-	p.Urgent = slices.Contains(slices.Concat(d.Restart, d.Replace), "tls")
-	if s.NextPeerURL(m) != p.NextPeerURL || memory && p.NextPeerURL != p.WantedPeerURL {
-		addRestart("peerURL")
-	}
-	if s.needsNewTokenKey(m) {
-		addRestart("key for tokens (the former one is lost)")
-	}
-	if s.holdsSnapshotVolume(m) && !p.PodOutdated {
-		addRestart("snapshot volume (still mounted)")
-	}
-	if p.OnDelete = resource.IsOnDelete(o); p.OnDelete && p.PodOutdated && s.Cluster.Spec.UpdateStrategy.Type != v1alpha2.UpdateOnDelete {
-		addRestart("updateStrategy")
+	p.OnDelete = resource.IsOnDelete(o)
+	urgent := s.urgentChanges(m, p)
+	p.Urgent = len(urgent) > 0 || slices.Contains(slices.Concat(d.Restart, d.Replace), "tls")
+	if o.Spec.Storage.Medium == v1alpha2.StorageMediumMemory { // a restart would lose its data
+		d.Replace = append(d.Replace, urgent...)
+	} else {
+		d.Restart = append(d.Restart, urgent...)
 	}
 	if p.Disk = s.diskState(a.target, m, now); !p.PodOutdated { // else it restarts anyway
 		d.Restart = append(d.Restart, restartOnlyChanges(m, p.Disk)...)
@@ -109,6 +95,24 @@ func (s *State) setDifferences(a rolloutTarget, m *Member, p *plan.Member, now t
 	s.setResize(a, m, p, &d, now)
 	a.setChanges(o, d, p)
 	excuseUntriedSize(m, p)
+}
+
+// urgentChanges returns why m needs a new Pod, apart from its settings.
+func (s *State) urgentChanges(m *Member, p *plan.Member) (fields []string) {
+	memory := m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
+	if s.NextPeerURL(m) != p.NextPeerURL || memory && p.NextPeerURL != p.WantedPeerURL {
+		fields = append(fields, "peerURL")
+	}
+	if s.needsNewTokenKey(m) {
+		fields = append(fields, "key for tokens (the former one is lost)")
+	}
+	if s.holdsSnapshotVolume(m) && !p.PodOutdated {
+		fields = append(fields, "snapshot volume (still mounted)")
+	}
+	if p.OnDelete && p.PodOutdated && s.Cluster.Spec.UpdateStrategy.Type != v1alpha2.UpdateOnDelete {
+		fields = append(fields, "updateStrategy")
+	}
+	return fields
 }
 
 // setChanges sets the differences d of o in p, and how the settings of o compare with the requested, the wanted and the recorded template.

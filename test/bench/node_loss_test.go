@@ -30,7 +30,8 @@ func TestNodeLoss(t *testing.T) {
 	with, without := newBenchCluster(t, b, "", megabytes), newBenchCluster(t, b, "", megabytes)
 	_, err = b.Kubectl(t, "uncordon", "node4")
 	with.must(err)
-	with.must(b.Patch(t.Context(), with.cluster, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"memberReplacement":{"spare":true}}}`))))
+	spare := []byte(`{"spec":{"memberReplacement":{"spare":true}}}`)
+	with.must(b.Patch(t.Context(), with.cluster, client.RawPatch(types.MergePatchType, spare)))
 	with.await("the spare", func() bool {
 		return meta.IsStatusConditionTrue(with.refresh().Status.Conditions, v1alpha2.ConditionSpareReady)
 	})

@@ -3,16 +3,16 @@
 package e2e
 
 import (
-"strings"
-"testing"
-"crypto/tls"
-"net"
+	"crypto/tls"
+	"net"
+	"strings"
+	"testing"
 
-corev1 "k8s.io/api/core/v1"
-"github.com/onsi/gomega"
+	"github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
 
-"github.com/cozystack/etcd-operator/api/v1alpha2"
-"github.com/cozystack/etcd-operator/test/e2e/bed"
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
 
 // The operator needs the chart value allowCustomization, which "make deploy" sets on the testbed.

@@ -92,7 +92,7 @@ func (p *plane) buildTrustMember(m *member) trust.Member {
 	t := trust.Member{Name: m.name, Answers: shown != nil, FollowsSource: m.followsSource(p.kind)}
 	hash, process := resource.PodTrust(m.pod, p.cluster.Name, p.kind)
 	next, secured := resource.MemberTrust(m.object, p.kind)
-	t.InUse, t.Memory, t.Spare = process, m.inMemory(), m.object != nil && resource.IsSpare(m.object)
+	t.InUse, t.Memory, t.Spare = process, m.inMemory(), m.isSpare()
 	if t.Given.Bundle = p.bundleFingerprints(next); !secured { // its first start with TLS takes the bundle that is published then
 		t.Given.Bundle = p.publishedFingerprints()
 	}

@@ -66,6 +66,8 @@ func (m *member) inMemory() bool {
 	return m.object != nil && m.object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
 }
 
+func (m *member) isSpare() bool { return m.object != nil && resource.IsSpare(m.object) }
+
 // listensSecured reports whether other members need TLS to connect to m, now or after its next start.
 func (m *member) listensSecured() bool {
 	return m.object != nil && resource.IsSecure(m.object.Spec.PeerURL) || resource.RequiresTLSFromPeers(m.pod)
