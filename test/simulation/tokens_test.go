@@ -68,7 +68,7 @@ func (w *world) awaitOneKey() (key string) {
 		var all corev1.SecretList
 		w.must(w.store.List(w.t.Context(), &all))
 		key = w.tokenKeyIn(name)
-		return (key == "") == (name == "") && w.tokenKeyIn(name+"-spare") == key &&
+		return (key == "") == (name == "") && w.tokenKeyIn(name+"-copy") == key &&
 			slices.Equal(slices.Compact(slices.Collect(maps.Values(w.runningKeys()))), []string{key}) &&
 			!slices.ContainsFunc(all.Items, func(s corev1.Secret) bool { return resource.IsTokenKeySecret(&s) && w.tokenKeyIn(s.Name) != key })
 	})
@@ -95,7 +95,7 @@ func TestTokenKeyChangesOnARunningCluster(t *testing.T) {
 func TestTokenKeyOutlastsDamageToOneSecretAndAPause(t *testing.T) {
 	w, u := createSigning(t, 3, "")
 	key, name, before := w.awaitOneKey(), resource.TokenKeyName(w.cluster()), w.runningKeys()
-	for _, secret := range []string{name, name + "-spare"} {
+	for _, secret := range []string{name, name + "-copy"} {
 		u.deleteSecret(secret)
 		w.awaitOneKey()
 		edited := w.secret(secret)
@@ -121,7 +121,7 @@ func TestLostTokenKeyIsReplacedInAllMembers(t *testing.T) {
 		w.change(func(s *v1alpha2.EtcdClusterSpec) { s.UpdateStrategy.Type = v1alpha2.UpdateOnDelete })
 		w.awaitOneKey()
 		u.deleteSecret(resource.TokenKeyName(w.cluster()))
-		u.deleteSecret(resource.TokenKeyName(w.cluster()) + "-spare")
+		u.deleteSecret(resource.TokenKeyName(w.cluster()) + "-copy")
 		w.awaitOneKey()
 		w.verify()
 	}
@@ -132,7 +132,7 @@ func TestLostTokenKeyStopsNoSingleMember(t *testing.T) {
 	w.awaitOneKey()
 	name, before := resource.TokenKeyName(w.cluster()), w.runningKeys()
 	u.deleteSecret(name)
-	u.deleteSecret(name + "-spare")
+	u.deleteSecret(name + "-copy")
 	w.waitFor("there is a new key", func() bool { return w.tokenKeyIn(name) != "" })
 	if w.runTurns(100); !maps.Equal(before, w.runningKeys()) {
 		t.Error("the member was restarted")

@@ -109,7 +109,7 @@ func (r *Reconciler) markPod(ctx context.Context, c *v1alpha2.EtcdCluster, pod *
 		return err
 	}
 	r.Recorder.Eventf(c, pod, corev1.EventTypeWarning, "TokenKeyLost", "Authenticate",
-		"Secret %s and its spare were deleted or edited: %s gets a new key with its next restart, and clients must then log in again",
+		"Secret %s and its copy were deleted or edited: %s gets a new key with its next restart, and clients must then log in again",
 		resource.TokenKeyOf(pod), pod.Name)
 	return nil
 }

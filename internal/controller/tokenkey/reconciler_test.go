@@ -35,7 +35,7 @@ func TestLossAndRefusalAreReportedAndOtherSecretsStay(t *testing.T) {
 		}
 	}
 	if len(writes.Log) != 4 || strings.Contains(strings.Join(writes.Log, " "), "theirs") {
-		t.Errorf("got %q, want the mark, a refused key, the key and its spare", writes.Log)
+		t.Errorf("got %q, want the mark, a refused key, the key and its copy", writes.Log)
 	}
 	close(recorder.Events)
 	for _, want := range []string{"Warning TokenKeyLost", "Warning TokenKeyRefused", ""} {

@@ -17,8 +17,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// spareSuffix follows the name of the mounted Secret in the name of its copy.
-const spareSuffix = "-spare"
+// copySuffix follows the name of the mounted Secret in the name of its copy.
+const copySuffix = "-copy"
 
 // keyState is what is known about the keys of a cluster. Its Pods and Secrets may be those of the cache: copy them before a change.
 type keyState struct {
@@ -80,7 +80,7 @@ func neededKeys(c *v1alpha2.EtcdCluster, members []v1alpha2.EtcdMember, pods []c
 // readUnlabelled finds the needed Secrets that have lost their labels or their owner.
 func (s *keyState) readUnlabelled(ctx context.Context, from client.Reader) error {
 	for _, mounted := range s.needed {
-		for _, name := range []string{mounted, mounted + spareSuffix} {
+		for _, name := range []string{mounted, mounted + copySuffix} {
 			if s.secrets[name] != nil {
 				continue
 			}
@@ -100,13 +100,13 @@ func (s *keyState) readUnlabelled(ctx context.Context, from client.Reader) error
 func (s *keyState) steps() []signing.Step {
 	keys := make([]signing.Key, len(s.needed))
 	for i, name := range s.needed {
-		keys[i] = signing.Key{Mounted: s.planSecret(name), Spare: s.planSecret(name + spareSuffix)}
+		keys[i] = signing.Key{Mounted: s.planSecret(name), Copy: s.planSecret(name + copySuffix)}
 		keys[i].Unmarked = slices.DeleteFunc(slices.Sorted(maps.Keys(s.pods)), func(pod string) bool {
 			return resource.TokenKeyOf(s.pods[pod]) != name || resource.HasLostTokenKey(s.pods[pod])
 		})
 	}
 	return signing.Next(keys, slices.DeleteFunc(slices.Sorted(maps.Keys(s.secrets)), func(name string) bool {
-		return slices.Contains(s.needed, strings.TrimSuffix(name, spareSuffix)) || s.secrets[name].DeletionTimestamp != nil
+		return slices.Contains(s.needed, strings.TrimSuffix(name, copySuffix)) || s.secrets[name].DeletionTimestamp != nil
 	}))
 }
 

@@ -3,8 +3,8 @@ package signing
 
 // Key is a key that members use, or may get. Two Secrets hold it, because nobody can read it back from etcd.
 type Key struct {
-	Mounted, Spare Secret
-	Unmarked       []string // Pods that mount the key, and are not marked as having a lost one
+	Mounted, Copy Secret
+	Unmarked      []string // Pods that mount the key, and are not marked as having a lost one
 }
 
 // Secret is one of the two Secrets of a key.
@@ -45,7 +45,7 @@ func Next(keys []Key, unused []string) (steps []Step) {
 }
 
 func (k Key) next() Step {
-	source := k.Spare
+	source := k.Copy
 	if source.Sum == "" {
 		source = k.Mounted
 	}
@@ -55,7 +55,7 @@ func (k Key) next() Step {
 	case source.Sum == "":
 		return Step{Action: Generate, Name: k.Mounted.Name}
 	}
-	for _, s := range []Secret{k.Mounted, k.Spare} {
+	for _, s := range []Secret{k.Mounted, k.Copy} {
 		if s.Sum != source.Sum || !s.Labelled {
 			return Step{Action: Copy, Name: s.Name, From: source.Name}
 		}

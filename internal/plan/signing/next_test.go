@@ -6,8 +6,8 @@ import (
 )
 
 func TestAKeyIsReplacedOnlyIfBothSecretsAreLostAndAllPodsAreMarked(t *testing.T) {
-	key := func(mounted, spare string, pods ...string) Key {
-		return Key{Secret{"key", mounted, true}, Secret{"spare", spare, true}, pods}
+	key := func(mounted, second string, pods ...string) Key {
+		return Key{Secret{"key", mounted, true}, Secret{"second", second, true}, pods}
 	}
 	unlabelled := key("1", "1")
 	unlabelled.Mounted.Labelled = false
@@ -17,10 +17,10 @@ func TestAKeyIsReplacedOnlyIfBothSecretsAreLostAndAllPodsAreMarked(t *testing.T)
 	}{
 		"at rest":                   {key("1", "1", "a"), nil},
 		"new, or all Pods marked":   {key("", ""), []Step{{Generate, "key", ""}}},
-		"without a spare":           {key("1", "", "a"), []Step{{Copy, "spare", "key"}}},
-		"with only the spare":       {key("", "1", "a"), []Step{{Copy, "key", "spare"}}},
-		"overwritten by other keys": {key("2", "1", "a"), []Step{{Copy, "key", "spare"}}},
-		"without labels":            {unlabelled, []Step{{Copy, "key", "spare"}}},
+		"without a copy":            {key("1", "", "a"), []Step{{Copy, "second", "key"}}},
+		"with only the copy":        {key("", "1", "a"), []Step{{Copy, "key", "second"}}},
+		"overwritten by other keys": {key("2", "1", "a"), []Step{{Copy, "key", "second"}}},
+		"without labels":            {unlabelled, []Step{{Copy, "key", "second"}}},
 		"lost while in use":         {key("", "", "a", "b"), []Step{{MarkPod, "a", ""}}},
 	} {
 		want := slices.Concat(tc.want, []Step{{Delete, "old", ""}})
