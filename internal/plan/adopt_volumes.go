@@ -61,7 +61,7 @@ func grantLateMember(c Cluster) (Decision, bool) {
 }
 
 // removeUnknownMember handles an entry of etcd's member list that has no EtcdMember. It removes the entry only if the operator once added
-// that member, and it is a learner or its Pod and volume are gone.
+// that member, and its volume is gone.
 func removeUnknownMember(c Cluster) (Decision, bool) {
 	if len(c.UnknownMembers) == 0 {
 		return noDecision()
@@ -72,7 +72,7 @@ func removeUnknownMember(c Cluster) (Decision, bool) {
 	case s.Member == "":
 		return stall("UnknownMember", fmt.Sprintf("etcd lists member %s, which has no EtcdMember and was not created by this operator: "+
 			"the membership is not changed until you remove it from etcd (etcdctl member remove)", id))
-	case s.Remains && !s.Learner: // no learner is adopted, and the Pod on a dead node would hold up all repairs
+	case c.awaitsRemains(s):
 		return waitFor("UnknownMember",
 			fmt.Sprintf("etcd lists member %s, which has no EtcdMember: waiting until its Pod and volume are gone", id), pass.RetryDelay)
 	case s.Name != "" && !s.Learner && c.ManualReplacement:
@@ -89,6 +89,11 @@ func removeUnknownMember(c Cluster) (Decision, bool) {
 	}
 	return askEtcd(RemoveUnknownMember{s.ID}, "RemovingStranger",
 		fmt.Sprintf("removing member %s from etcd: its EtcdMember and volume are gone", id))
+}
+
+// awaitsRemains ignores the Pod of a learner, which would hold up all repairs if its node is dead.
+func (c Cluster) awaitsRemains(s UnknownMember) bool {
+	return s.Remains && (!s.Learner || slices.ContainsFunc(c.Orphans, func(o Orphan) bool { return o.Member == s.Member }))
 }
 
 // deleteExpiredVolumes deletes a volume that was set aside for KeepSetAsideFor, but only while the cluster has all wanted voters.

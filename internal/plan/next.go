@@ -124,7 +124,7 @@ var urgentRules = []rule{
 var repairRules = []rule{
 	{"readdress", "If etcd lists a voter under a wrong peer URL, the list is corrected to the URL where the voter listens.", updatePeerURLs},
 	{"stranger", "If etcd lists a member without an EtcdMember, no later rule applies until it is removed. The operator removes it only " +
-		"if it once added it, and it is a learner or its Pod and volume are gone.",
+		"if it once added it, its volume is gone, and so is the Pod of a voter.",
 		removeUnknownMember},
 	{"expelled", "A member that was removed from etcd without the operator is cleaned up.", replaceExpelled},
 	{"cancel-downgrade", "A downgrade is cancelled before a member is replaced or added, or when the spec asks for another version. A " +
