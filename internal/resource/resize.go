@@ -106,12 +106,25 @@ func ResizeObstacle(m *v1alpha2.EtcdMember, pod *corev1.Pod, wanted corev1.Resou
 		return "the node does not resize Pods"
 	case removedField(m, pod, wanted) != "":
 		return removedField(m, pod, wanted) + " cannot be removed from a Pod"
+	case changesQoSClass(etcdContainerOf(pod).Resources, WithDefaultRequests(wanted)):
+		return "the QoS class of a Pod cannot change"
 	case slices.ContainsFunc(etcdContainerOf(pod).ResizePolicy, restarts):
 		return "the resizePolicy of the Pod restarts etcd"
 	case inMemory(m):
 		return memoryObstacle(running.Limits.Memory().Value(), wanted.Limits.Memory().Value(), m.Spec.Storage.Size.Value())
 	}
 	return ""
+}
+
+// changesQoSClass reports whether a container becomes Guaranteed, or stops being so. Kubernetes accepts the former as long as the init
+// containers keep their size, but the Pod then stays Burstable.
+func changesQoSClass(has, wanted corev1.ResourceRequirements) bool {
+	isGuaranteed := func(requests, limits corev1.ResourceList) bool {
+		return !slices.ContainsFunc(Resizable, func(name corev1.ResourceName) bool {
+			return Amount(name, limits[name]) == 0 || !limits[name].Equal(requests[name])
+		})
+	}
+	return isGuaranteed(has.Requests, has.Limits) != isGuaranteed(withSize(has.Requests, wanted.Requests), withSize(has.Limits, wanted.Limits))
 }
 
 func memoryObstacle(limit, wanted, volume int64) string {
