@@ -16,11 +16,15 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
+
+// Kind is the kind of an autoscaler.
+var Kind = schema.GroupVersionKind{Group: "autoscaling.k8s.io", Version: "v1", Kind: "VerticalPodAutoscaler"}
 
 // Found is the autoscaler that counts for a cluster. Its Name is empty if there is none.
 type Found struct {
@@ -36,8 +40,7 @@ type Found struct {
 // Find returns the oldest autoscaler of c that is not off, as the autoscaler's own updater chooses.
 func Find(ctx context.Context, from client.Reader, c *v1alpha2.EtcdCluster, now time.Time) (Found, error) {
 	list := &unstructured.UnstructuredList{}
-	list.SetAPIVersion("autoscaling.k8s.io/v1")
-	list.SetKind("VerticalPodAutoscalerList")
+	list.SetGroupVersionKind(Kind.GroupVersion().WithKind(Kind.Kind + "List"))
 	if err := from.List(ctx, list, client.InNamespace(c.Namespace)); err != nil && !meta.IsNoMatchError(err) && !apierrors.IsNotFound(err) {
 		return Found{}, fmt.Errorf("list VerticalPodAutoscalers: %w", err)
 	}
