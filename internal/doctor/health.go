@@ -41,7 +41,7 @@ func availabilityUnknown(s *Subject) string {
 func memberDown(s *Subject) string {
 	var found []string
 	for _, m := range s.Planned.Members {
-		restarts := m.Stopping() || m.PodOutdated || m.Starting
+		restarts := m.Stopping() || m.PodOutdated || m.Starting && !m.WasReady()
 		switch {
 		case !s.isRunning() || m.Role != plan.Voter || m.Healthy():
 		case m.Problem != "":

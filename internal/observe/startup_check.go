@@ -81,6 +81,10 @@ func (s *State) templateObstacle() plan.Verdict {
 	if conflict := s.timerConflict(); conflict != "" {
 		return plan.Verdict{Holds: true, Reason: v1alpha2.ReasonTimersTooFarApart, Message: conflict}
 	}
+	limit := s.Cluster.Spec.Resources.Limits.Memory()
+	if tiny := plan.MemoryLimitTooSmall(limit.String(), limit.Value()); tiny.Holds && s.Cluster.Status.Template != nil {
+		return tiny
+	}
 	return s.quotaTooSmall()
 }
 

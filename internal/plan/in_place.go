@@ -104,6 +104,14 @@ func ChooseResize(f ResizeFacts) Resize {
 	return Resize{ResizeAsked, f.Delay}
 }
 
+// MemoryLimitTooSmall reports whether a limit can only be a mistake in the unit. No member gets it: a cluster of one would stop serving.
+func MemoryLimitTooSmall(written string, bytes int64) Verdict {
+	if bytes == 0 || bytes >= 1<<20 {
+		return Verdict{}
+	}
+	return Verdict{true, "MemoryLimitTooSmall", "resources.limits.memory is " + written + ", which is less than 1 MiB: use the unit Mi or Gi"}
+}
+
 const reasonResizing = "ResizingPod"
 
 // resizePods changes CPU and memory of one running member at a time. If a member needs a new Pod instead, the others wait for that,

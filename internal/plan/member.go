@@ -62,6 +62,9 @@ type Process struct {
 	EndOverdueFor time.Duration // time since its Pod should have stopped or, without a Pod, since its volume was deleted
 }
 
+// WasReady reports whether the present process has made its Pod ready before. If it is silent now, it hangs.
+func (p Process) WasReady() bool { return p.UnreadyFor > 0 && p.UpFor > p.UnreadyFor+time.Second }
+
 // Placement says where a member runs, and whether it stays there.
 type Placement struct {
 	Place    Place  // where its Pod is

@@ -83,8 +83,12 @@ func withVanishedLost(members []Member) []Member {
 	for i := range members {
 		m := &members[i]
 		isUnexplained := m.LossReason == "Unreachable" || isOnSilentNode(*m)
-		if m.Vanished && isUnexplained && !isDefragmenting(*m) {
+		switch {
+		case !isUnexplained || isDefragmenting(*m):
+		case m.Vanished:
 			m.Lost, m.MaybeEnvironment, m.AwaitsFirst = true, true, ""
+		case m.AwaitsFirst != "":
+			m.AwaitsFirst += ", or after spareGracePeriodSeconds unless it only restarts"
 		}
 	}
 	return members
@@ -210,7 +214,7 @@ func keepSpare(c Cluster) (Decision, bool) {
 func spareObstacle(c Cluster) string {
 	switch {
 	case !c.IsWhole():
-		return "not all wanted members are healthy voters"
+		return "a member is unhealthy, joins or leaves"
 	case len(c.Alarms) > 0:
 		return "etcd has raised an alarm"
 	case c.Versions.Downgrade.Target != "":

@@ -254,6 +254,7 @@ var clusters = []Reason{
 		"Undo that change, or ask an administrator to set the chart value `allowCustomization`."},
 	{"CustomizationRefused", "`extraArgs` or `env` has an entry that the operator manages, or that endangers the data.",
 		"Remove the entry that the message names."},
+	{"MemoryLimitTooSmall", "The memory limit is below 1 MiB, so no member gets it. `512m` means half a byte.", "Write `512Mi`."},
 	{"TimersTooFarApart", "The new heartbeat interval or election timeout does not work together with that of the existing members.",
 		"Change the values in several smaller steps, as the message says."},
 
