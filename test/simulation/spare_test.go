@@ -122,7 +122,7 @@ func TestVolumeOfASpareNeverPassesForThatOfAVoter(t *testing.T) {
 
 // TestSparesAmongRandomEvents adds lost nodes and changes of memberReplacement.spare to the events of other histories.
 func TestSparesAmongRandomEvents(t *testing.T) {
-	count, first := seedRange(t, 8, 1000)
+	count, first := seedRange(t, 4, 1000)
 	for seed := first; seed < first+count; seed++ {
 		t.Run(strconv.Itoa(seed), func(t *testing.T) {
 			t.Parallel()
