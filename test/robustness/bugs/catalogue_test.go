@@ -126,7 +126,7 @@ var bugs = []bug{
 		name:   "names-again",
 		breaks: "Ordinals are derived from the number of existing members. Names and peer URLs are used again.",
 		edits: []edit{{controller + "steps.go",
-			`resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid:`, `resource.MemberIntent{Ordinal: int64(len(s.Members)) + 1, Avoid:`}},
+			`s.LastOrdinal + 1, Avoid: s.Avoided`, `int64(len(s.Members)) + 1, Avoid: s.Avoided`}},
 		suite: simulation("lose_a_memory_member"), caughtBy: "simulation: a scenario does not end",
 		message: `the name .* was used twice|not after \d+ turns`,
 	},
