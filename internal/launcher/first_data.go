@@ -37,7 +37,7 @@ func (s Snapshot) CreateWithAuth(ctx context.Context, etcd, rootPassword string)
 	if err != nil {
 		return fmt.Errorf("read the first data: %w", err)
 	}
-	sum := sha256.Sum256(database) // etcdutl refuses a file that was not written completely
+	sum := sha256.Sum256(database)                                                   // etcdutl refuses a file that was not written completely
 	if err := os.WriteFile(s.File, append(database, sum[:]...), 0o600); err != nil { //nolint:gosec // the operator chooses the path
 		return fmt.Errorf("write the first data: %w", err)
 	}
