@@ -175,8 +175,6 @@ func progressState(p plan.Member) string {
 		return "catching up"
 	case p.Stopped():
 		return "no Pod"
-	case !p.Healthy() && p.WasReady():
-		return "no answer"
 	case !p.Healthy():
 		return "starting"
 	case !p.Ready:
