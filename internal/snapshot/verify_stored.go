@@ -10,10 +10,10 @@ import (
 	"path/filepath"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+	"github.com/cozystack/etcd-operator/internal/snapshot/unpack"
 )
 
 const checksumPrefix = "sha256:"
@@ -141,7 +141,7 @@ func (a *Agent) readThrough(ctx context.Context, place source, from io.ReadClose
 		return transfer{}, stream.err
 	case to.err != nil:
 		return transfer{}, scratchError(fmt.Errorf("write the downloaded snapshot to the node's disk: %w", to.err))
-	case errors.Is(err, archive.ErrUnusable):
+	case errors.Is(err, unpack.ErrUnusable):
 		return got, withReason(task.BadTask, fmt.Errorf("%s: %w", place.URI(), err))
 	case err != nil:
 		return got, withReason(task.SnapshotDamaged, fmt.Errorf("%s: %w", place.URI(), err))
@@ -156,12 +156,12 @@ func copyUnpacked(to *copyWriter, stored *bufio.Reader) (got transfer, err error
 		got = transfer{size: body.size, stored: body.size, checksum: body.Sum()}
 		return err
 	}
-	if !archive.IsPacked(stored) {
+	if !unpack.IsPacked(stored) {
 		err = copyChecked(stored)
 		return got, err
 	}
 	packed := newHashReader(stored)
-	if err = archive.Unpack(packed, copyChecked); to.err == nil && !errors.Is(err, archive.ErrUnusable) {
+	if err = unpack.Snapshot(packed, copyChecked); to.err == nil && !errors.Is(err, unpack.ErrUnusable) {
 		_, _ = io.Copy(io.Discard, packed) // read the rest, because the checksum is that of all stored bytes
 	}
 	got.stored, got.checksum = packed.size, packed.Sum()

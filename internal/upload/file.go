@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
+	"github.com/cozystack/etcd-operator/internal/snapshot/unpack"
 )
 
 // File is a snapshot on this machine.
@@ -42,7 +42,7 @@ func Describe(path string) (File, error) {
 	}
 	f := File{Path: path, SnapshotUpload: v1alpha2.SnapshotUpload{File: filepath.Base(path), SizeBytes: info.Size()}}
 	whole := sha256.New()
-	if content := bufio.NewReader(io.TeeReader(file, whole)); archive.IsPacked(content) {
+	if content := bufio.NewReader(io.TeeReader(file, whole)); unpack.IsPacked(content) {
 		f.DatabaseBytes, err = unpackedSize(content)
 	} else {
 		err = f.inspect(content)
@@ -56,7 +56,7 @@ func Describe(path string) (File, error) {
 
 // unpackedSize reads packed to its end.
 func unpackedSize(packed io.Reader) (size int64, err error) {
-	err = archive.Unpack(packed, func(snapshot io.Reader) (err error) {
+	err = unpack.Snapshot(packed, func(snapshot io.Reader) (err error) {
 		size, err = io.Copy(io.Discard, snapshot)
 		return err
 	})

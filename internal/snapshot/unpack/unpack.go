@@ -1,5 +1,5 @@
-// Package archive reads a snapshot out of a compressed file or a tar archive. It goes by the content, because people rename files.
-package archive
+// Package unpack reads a snapshot out of a compressed file or a tar archive. It goes by the content, because people rename files.
+package unpack
 
 import (
 	"archive/tar"
@@ -46,8 +46,8 @@ func IsPacked(from *bufio.Reader) bool {
 	return format != "" && format != "database"
 }
 
-// Unpack calls use with the snapshot in packed. It may leave the end of packed unread.
-func Unpack(packed io.Reader, use func(snapshot io.Reader) error) error {
+// Snapshot calls use with the snapshot in packed. It may leave the end of packed unread.
+func Snapshot(packed io.Reader, use func(snapshot io.Reader) error) error {
 	plain, err := decompress(bufio.NewReader(packed))
 	if err != nil {
 		return fmt.Errorf("decompress: %w", err)
