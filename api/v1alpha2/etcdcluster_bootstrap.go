@@ -13,14 +13,21 @@ type BootstrapSpec struct {
 // effect once the cluster has formed.
 //
 // +kubebuilder:validation:XValidation:rule="[has(self.source), has(self.snapshotRef), has(self.upload)].filter(x, x).size() == 1",message="restore needs exactly one of source, snapshotRef and upload"
+// +kubebuilder:validation:XValidation:rule="!has(self.until) || has(self.source) && !has(self.source.pvc)",message="until needs the bucket with the archive in source"
+// +kubebuilder:validation:XValidation:rule="has(self.until) || !has(self.source) || !has(self.source.s3) || has(self.source.s3.key) && self.source.s3.key.size() > 0",message="source.s3.key must be the exact key of the snapshot"
+// +kubebuilder:validation:XValidation:rule="has(self.until) || !has(self.source) || !has(self.source.azure) || has(self.source.azure.key) && self.source.azure.key.size() > 0",message="source.azure.key must be the exact key of the snapshot"
+// +kubebuilder:validation:XValidation:rule="has(self.until) || !has(self.source) || !has(self.source.gcs) || has(self.source.gcs.key) && self.source.gcs.key.size() > 0",message="source.gcs.key must be the exact key of the snapshot"
 type RestoreSpec struct {
-	// Source is the exact location of a snapshot: s3.key or pvc.subPath are required. A snapshot whose name ends in .zst
+	// Source is the exact location of a snapshot: key or pvc.subPath is required. A snapshot whose name ends in .zst
 	// is decompressed.
 	//
-	// +kubebuilder:validation:XValidation:rule="!has(self.s3) || has(self.s3.key) && self.s3.key.size() > 0",message="source.s3.key must be the exact key of the snapshot"
 	// +kubebuilder:validation:XValidation:rule="!has(self.pvc) || has(self.pvc.subPath) && self.pvc.subPath.size() > 0",message="source.pvc.subPath must be the exact file of the snapshot"
 	// +optional
 	Source *SnapshotLocation `json:"source,omitempty"`
+
+	// Until restores a point from the archive of a continuous backup. Source is then the destination of its schedule. {} is the end.
+	// +optional
+	Until *ArchiveTarget `json:"until,omitempty"`
 
 	// SnapshotRef names a complete EtcdSnapshot in the same namespace. It can be a snapshot of any cluster.
 	//

@@ -13,6 +13,7 @@ import (
 //
 // +kubebuilder:validation:XValidation:rule="[has(self.snapshotRef), has(self.source), has(self.volumes)].filter(x, x).size() <= 1",message="recovery needs at most one of snapshotRef, source and volumes"
 // +kubebuilder:validation:XValidation:rule="!self.token.startsWith('restore-') || has(self.snapshotRef) || has(self.source) || has(self.volumes)",message="a token that begins with restore- needs the data to restore: snapshotRef, source or volumes"
+// +kubebuilder:validation:XValidation:rule="!has(self.until) || has(self.source) && !has(self.source.pvc)",message="until needs the bucket with the archive in source"
 type RecoverySpec struct {
 	// Token permits one recovery of one cluster, so that an old manifest never starts another one.
 	//
@@ -32,6 +33,10 @@ type RecoverySpec struct {
 	// Source is the exact location of a snapshot with the data.
 	// +optional
 	Source *SnapshotLocation `json:"source,omitempty"`
+
+	// Until restores a point from the archive of a continuous backup. Source is then the destination of its schedule. {} is the end.
+	// +optional
+	Until *ArchiveTarget `json:"until,omitempty"`
 
 	// Volumes are PersistentVolumeClaims of present or earlier members of this cluster. The one with the newest data is used. If
 	// snapshotRef, source and volumes are unset, the operator uses the data in status.quorumLoss, or newer data.
@@ -125,6 +130,8 @@ const (
 	DataOnVolume RecoveryDataKind = "Volume"
 	// DataInSnapshot: in a snapshot.
 	DataInSnapshot RecoveryDataKind = "Snapshot"
+	// DataInArchive: in the archive of a continuous backup.
+	DataInArchive RecoveryDataKind = "Archive"
 	// DataInMember: in a running member that loses it when it stops, such as one in memory.
 	DataInMember RecoveryDataKind = "Member"
 )
@@ -133,7 +140,7 @@ const (
 type RecoveryData struct {
 	// Name of the PersistentVolumeClaim or the member, or the name or location of the snapshot.
 	Name string `json:"name"`
-	// Kind is Volume, Snapshot or Member.
+	// Kind is Volume, Snapshot, Archive or Member.
 	// +optional
 	Kind RecoveryDataKind `json:"kind,omitempty"`
 	// ClusterID of the etcd cluster that wrote the copy.

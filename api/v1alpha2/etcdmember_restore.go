@@ -7,6 +7,10 @@ type MemberRestore struct {
 	// +optional
 	Source SnapshotLocation `json:"source,omitzero"`
 
+	// Until is the point to restore if source has an archive.
+	// +optional
+	Until *ArchiveTarget `json:"until,omitempty"`
+
 	// Upload is the name of the file that a person sends.
 	// +optional
 	Upload string `json:"upload,omitempty"`

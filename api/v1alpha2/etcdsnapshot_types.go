@@ -204,7 +204,7 @@ type SnapshotProgress struct {
 
 // SnapshotArtifact describes a stored snapshot.
 type SnapshotArtifact struct {
-	// URI is s3://<bucket>/<key> or pvc://<claim>/<path>.
+	// URI is s3://<bucket>/<key>, az://<container>/<key>, gs://<bucket>/<key> or pvc://<claim>/<path>.
 	URI string `json:"uri"`
 	// SizeBytes is the size of etcd's snapshot before compression, including the SHA-256 checksum at its end.
 	SizeBytes int64 `json:"sizeBytes"`
@@ -213,6 +213,9 @@ type SnapshotArtifact struct {
 	StoredBytes int64 `json:"storedBytes,omitempty"`
 	// Checksum of the stored object: "sha256:" and the hexadecimal digest.
 	Checksum string `json:"checksum"`
+	// EncryptedFor is the public key of age whose private key opens the stored object. It is empty without encryption.
+	// +optional
+	EncryptedFor string `json:"encryptedFor,omitempty"`
 	// EtcdVersion is the version of the member that the snapshot was taken from.
 	// +optional
 	EtcdVersion string `json:"etcdVersion,omitempty"`

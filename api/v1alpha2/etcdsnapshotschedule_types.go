@@ -42,6 +42,8 @@ type EtcdSnapshotScheduleList struct {
 
 // EtcdSnapshotScheduleSpec defines when to take snapshots, of which cluster, where to store them, and how long to keep
 // them.
+//
+// +kubebuilder:validation:XValidation:rule="!has(self.continuous) || has(self.destination) && !has(self.destination.pvc)",message="continuous needs a bucket as destination: s3, azure or gcs"
 type EtcdSnapshotScheduleSpec struct {
 	// Schedule is when to take snapshots, for example "30 2 * * *".
 	//
@@ -76,6 +78,12 @@ type EtcdSnapshotScheduleSpec struct {
 	//
 	// +optional
 	Destination SnapshotLocation `json:"destination,omitzero"`
+
+	// Continuous also archives every change under <prefix>/archive/, so that any second between the snapshots can be restored.
+	// {} is enough.
+	//
+	// +optional
+	Continuous *ContinuousBackup `json:"continuous,omitempty"`
 
 	// Compression of the stored snapshots: None or Zstd.
 	//
@@ -227,6 +235,16 @@ type EtcdSnapshotScheduleStatus struct {
 	// Missed is the number of snapshots that were skipped since the schedule was created.
 	// +optional
 	Missed int64 `json:"missed,omitempty"`
+
+	// Continuous describes the archive.
+	// +optional
+	Continuous *ContinuousStatus `json:"continuous,omitempty"`
+
+	// NeededKeys are the public keys of age whose private keys the stored data still needs.
+	//
+	// +listType=set
+	// +optional
+	NeededKeys []string `json:"neededKeys,omitempty"`
 
 	// Conditions are Ready, Reconciling and Stalled, which follow kstatus. Ready is True if the last snapshot succeeded,
 	// or none has ended yet, and if nothing prevents the next snapshot, verification or deletion.

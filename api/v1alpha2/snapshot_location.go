@@ -2,10 +2,10 @@ package v1alpha2
 
 import corev1 "k8s.io/api/core/v1"
 
-// SnapshotLocation is where a snapshot is stored: in an S3-compatible store, or on a PersistentVolumeClaim. Set exactly
-// one of s3 and pvc.
+// SnapshotLocation is where a snapshot is stored: in a bucket, or on a PersistentVolumeClaim. Set exactly one of s3, azure,
+// gcs and pvc.
 //
-// +kubebuilder:validation:XValidation:rule="has(self.s3) != has(self.pvc)",message="name exactly one of s3 and pvc"
+// +kubebuilder:validation:XValidation:rule="[has(self.s3), has(self.azure), has(self.gcs), has(self.pvc)].filter(x, x).size() == 1",message="name exactly one of s3, azure, gcs and pvc"
 type SnapshotLocation struct {
 	// S3 is a location in an S3-compatible store.
 	// +optional
@@ -13,6 +13,19 @@ type SnapshotLocation struct {
 	// PVC is a location on a PersistentVolumeClaim.
 	// +optional
 	PVC *PVCLocation `json:"pvc,omitempty"`
+	// Azure is a location in Azure Blob Storage.
+	// +optional
+	Azure *AzureLocation `json:"azure,omitempty"`
+	// GCS is a location in Google Cloud Storage.
+	// +optional
+	GCS *GCSLocation `json:"gcs,omitempty"`
+
+	// EncryptionSecretRef names a Secret with private keys of age in keys.txt. New data is encrypted for the first key before it
+	// leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
+	//
+	// +kubebuilder:validation:XValidation:rule="has(self.name) && self.name.size() > 0",message="encryptionSecretRef.name must name a Secret"
+	// +optional
+	EncryptionSecretRef *corev1.LocalObjectReference `json:"encryptionSecretRef,omitempty"`
 }
 
 // S3Location is a location in an S3-compatible store.

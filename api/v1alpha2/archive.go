@@ -1,0 +1,74 @@
+package v1alpha2
+
+import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+// ArchiveTarget selects a point in the archive of a continuous backup. Without time and revision, it is the end of the archive.
+//
+// +kubebuilder:validation:XValidation:rule="!has(self.time) || !has(self.revision)",message="until needs at most one of time and revision"
+type ArchiveTarget struct {
+	// Time selects the last revision that the archiver had seen at that time, for example 2026-12-27T09:41:07Z.
+	// +optional
+	Time *metav1.Time `json:"time,omitempty"`
+
+	// Revision is the last revision to restore.
+	//
+	// +kubebuilder:validation:Minimum=1
+	// +optional
+	Revision int64 `json:"revision,omitempty"`
+
+	// Timeline is the cluster ID of the history to use. It is needed only if several fit. "kubectl etcd archive" lists them.
+	//
+	// +kubebuilder:validation:MaxLength=16
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[0-9a-f]+$')",message="timeline must be a cluster ID in hexadecimal, such as 5e73a2b78ca5c273"
+	// +optional
+	Timeline string `json:"timeline,omitempty"`
+}
+
+// ArchivePoint is a point in an archive that can be restored.
+type ArchivePoint struct {
+	// Timeline is the cluster ID of the history.
+	Timeline string `json:"timeline"`
+	// Revision is the last revision that the point contains.
+	Revision int64 `json:"revision"`
+	// Time is a time at which the cluster had this revision.
+	// +optional
+	Time metav1.Time `json:"time,omitzero"`
+}
+
+// ContinuousBackup archives every change between the snapshots of a schedule.
+type ContinuousBackup struct {
+	// Period is how long the archiver collects changes before it stores them: from 1s to 5m. Default 2s.
+	//
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('1s') && duration(self) <= duration('5m')",message="continuous.period must be between 1s and 5m"
+	// +optional
+	Period *metav1.Duration `json:"period,omitempty"`
+}
+
+// ContinuousStatus describes the archive of a schedule.
+type ContinuousStatus struct {
+	// Timeline is the cluster ID under which changes are archived now.
+	// +optional
+	Timeline string `json:"timeline,omitempty"`
+	// RestorableSince is the earliest time of this timeline that can be restored. It is unset until a snapshot is complete.
+	// +optional
+	RestorableSince *metav1.Time `json:"restorableSince,omitempty"`
+	// Gaps are the newest periods that cannot be restored.
+	//
+	// +listType=atomic
+	// +optional
+	Gaps []ArchiveGap `json:"gaps,omitempty"`
+}
+
+// ArchiveGap is a range of revisions that the archiver has missed.
+type ArchiveGap struct {
+	// After is the last point before the gap.
+	After ArchivePoint `json:"after"`
+	// ResumedAt is the revision from which changes are archived again. A snapshot of this revision or a later one closes the gap.
+	ResumedAt int64 `json:"resumedAt"`
+	// ClosedAt is the time of that snapshot. It is unset while the gap is open.
+	// +optional
+	ClosedAt *metav1.Time `json:"closedAt,omitempty"`
+}
+
+// ConditionArchiving of an EtcdSnapshotSchedule is True while the newest changes can be restored from the archive.
+const ConditionArchiving = "Archiving"

@@ -1,0 +1,137 @@
+// Package encryption encrypts snapshots and segments with age, so that the ordinary program age opens them.
+package encryption
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"filippo.io/age"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+)
+
+// Suffix ends the name of an encrypted object.
+const Suffix = ".age"
+
+var (
+	// ErrNoKey: the data may be intact, but none of the keys opens it.
+	ErrNoKey = errors.New("the data is encrypted, and its private key is missing")
+	// ErrBadKey: a text is not a key of age. The message never contains the text.
+	ErrBadKey = errors.New("invalid key of age")
+)
+
+// Keys are private keys. The first one is for new data. The zero value has none, and reads only plain data.
+type Keys struct {
+	private []age.Identity
+	public  []PublicKey
+}
+
+// PublicKey is a public key of age, such as age1ql3z…. The empty one leaves data plain.
+type PublicKey string
+
+// ParseKeys reads the output of age-keygen, or several such outputs in a row. It also accepts them as editors on Windows save them.
+func ParseKeys(file []byte) (Keys, error) {
+	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), file)
+	if err != nil {
+		return Keys{}, fmt.Errorf("%w: %w", ErrBadKey, err)
+	}
+	var keys Keys
+	for i, line := range strings.Split(string(text), "\n") {
+		if line = strings.Trim(line, " \t\r\ufeff"); line == "" || strings.HasPrefix(line, "#") {
+			continue
+		}
+		key, err := age.ParseX25519Identity(line)
+		if err != nil {
+			return Keys{}, fmt.Errorf("%w: line %d %s", ErrBadKey, i+1, describeBadKey(line))
+		}
+		keys.private, keys.public = append(keys.private, key), append(keys.public, PublicKey(key.Recipient().String()))
+	}
+	if len(keys.private) == 0 {
+		return Keys{}, fmt.Errorf("%w: no line begins with %s; age-keygen makes a key", ErrBadKey, privatePrefix)
+	}
+	return keys, nil
+}
+
+const privatePrefix = "AGE-SECRET-KEY-1"
+
+func describeBadKey(line string) string {
+	switch {
+	case strings.HasPrefix(line, privatePrefix):
+		return "is incomplete or mistyped"
+	case strings.HasPrefix(line, "age1"):
+		return "is a public key, but the private one is needed to read each snapshot back"
+	}
+	return "does not begin with " + privatePrefix + "; use the output of age-keygen without options"
+}
+
+// Current returns the key for new data.
+func (k Keys) Current() PublicKey {
+	if len(k.public) == 0 {
+		return ""
+	}
+	return k.public[0]
+}
+
+// Public returns the public halves of all keys.
+func (k Keys) Public() []PublicKey { return k.public }
+
+// Encrypt returns a writer that encrypts into to. Its Close writes the end of the data, and leaves to open.
+func (p PublicKey) Encrypt(to io.Writer) (io.WriteCloser, error) {
+	if p == "" {
+		return plainWriter{to}, nil
+	}
+	recipient, err := age.ParseX25519Recipient(string(p))
+	if err != nil {
+		return nil, fmt.Errorf("%w: the public key is incomplete or mistyped", ErrBadKey)
+	}
+	return age.Encrypt(to, recipient)
+}
+
+type plainWriter struct{ io.Writer }
+
+func (plainWriter) Close() error { return nil }
+
+// IsEncrypted reports whether the data begins as a file of age does.
+func IsEncrypted(from *bufio.Reader) bool {
+	const intro = "age-encryption.org/"
+	first, _ := from.Peek(len(intro))
+	return string(first) == intro
+}
+
+// Decrypt returns the plain data, and the key that has opened it. Data that is not encrypted passes unchanged, because an archive
+// can be older than its first key. The reader returns an error if the data was cut or changed.
+func (k Keys) Decrypt(from io.Reader) (plain io.Reader, opener PublicKey, err error) {
+	stored := bufio.NewReader(from)
+	if !IsEncrypted(stored) {
+		return stored, "", nil
+	}
+	search := &keySearch{keys: k}
+	plain, err = age.Decrypt(stored, search)
+	switch {
+	case errors.As(err, new(*age.NoIdentityMatchError)):
+		return nil, "", ErrNoKey
+	case err != nil:
+		return nil, "", fmt.Errorf("decrypt: %w", err)
+	}
+	return plain, search.found, nil
+}
+
+// keySearch tries all keys, and records the one that fits.
+type keySearch struct {
+	keys  Keys
+	found PublicKey
+}
+
+// Unwrap implements age.Identity.
+func (s *keySearch) Unwrap(header []*age.Stanza) ([]byte, error) {
+	for i, key := range s.keys.private {
+		if fileKey, err := key.Unwrap(header); !errors.Is(err, age.ErrIncorrectIdentity) {
+			s.found = s.keys.public[i]
+			return fileKey, err
+		}
+	}
+	return nil, age.ErrIncorrectIdentity
+}

@@ -1,0 +1,58 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"io"
+	"iter"
+	"net"
+	"time"
+)
+
+// ErrExists: an object with this name exists, and was left unchanged. It may be that of an earlier request whose answer was lost.
+var ErrExists = errors.New("an object with this name exists")
+
+// Folder holds the objects under a prefix in a bucket. Names are relative to the prefix, and may contain slashes.
+type Folder interface {
+	// URI returns the folder for messages, without a slash at its end.
+	URI() string
+	// Put stores a small object completely or not at all. It returns ErrExists if the name is taken, but some stores replace the object.
+	Put(ctx context.Context, name string, data []byte) error
+	// Get reads an object of any size, or returns ErrNothing. The name is enough; then Get also looks for a hidden version.
+	Get(ctx context.Context, o Object) (io.ReadCloser, error)
+	// List returns each name once. Deep listings are in the order of the names. It ends after the first error.
+	List(ctx context.Context, l Listing) iter.Seq2[Object, error]
+	// Delete deletes an object, or hides it in a bucket with versions. It succeeds if there is none.
+	Delete(ctx context.Context, name string) error
+}
+
+// Object is an entry of a Folder.
+type Object struct {
+	Name     string
+	Bytes    int64
+	Modified time.Time
+	// HiddenVersion is set if the object was deleted, but the bucket still has this version of it, as it does under Object Lock.
+	HiddenVersion string
+}
+
+// Listing selects objects of a Folder.
+type Listing struct {
+	Prefix string // of the names
+	After  string // only names that sort after this one; some stores still send the others, so choose a narrow Prefix too
+	// Shallow lists the folders after Prefix as names that end in a slash, instead of their objects.
+	Shallow bool
+	// Hidden also lists deleted objects that still have a version, if the store has versions and the credentials may list them.
+	Hidden bool
+}
+
+// Access is what a program needs besides the location to reach a store.
+type Access struct {
+	// Secret returns the value of a key in the Secret with the credentials, or "". It is asked again for later requests.
+	Secret func(key string) string
+	// InPod permits the identity that the cloud gives to the Pod.
+	InPod bool
+	// CAs are trusted instead of those of the system (PEM).
+	CAs []byte
+	// Dial opens the connections to the store if it is set, for example through a forwarded port.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+}

@@ -1,0 +1,121 @@
+// Package storetest has a store in memory for tests.
+package storetest
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/cozystack/etcd-operator/internal/snapshot/store"
+)
+
+// Memory is a store.Folder. Its zero value is empty.
+type Memory struct {
+	// Locked makes Delete only hide objects, as a bucket with Object Lock does.
+	Locked bool
+
+	mu      sync.Mutex
+	objects map[string]object
+	failure error
+}
+
+type object struct {
+	data          []byte
+	hiddenVersion string
+}
+
+var _ store.Folder = (*Memory)(nil)
+
+// Fail makes all requests fail with err. nil ends that.
+func (m *Memory) Fail(err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.failure = err
+}
+
+// URI implements store.Folder.
+func (*Memory) URI() string { return "s3://etcd/demo" }
+
+// Put implements store.Folder.
+func (m *Memory) Put(_ context.Context, name string, data []byte) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	switch o, found := m.objects[name]; {
+	case m.failure != nil:
+		return m.failure
+	case found && o.hiddenVersion == "":
+		return fmt.Errorf("write %s/%s: %w", m.URI(), name, store.ErrExists)
+	case m.objects == nil:
+		m.objects = map[string]object{}
+	}
+	m.objects[name] = object{data: bytes.Clone(data)}
+	return nil
+}
+
+// Get implements store.Folder.
+func (m *Memory) Get(_ context.Context, wanted store.Object) (io.ReadCloser, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	o, found := m.objects[wanted.Name]
+	switch {
+	case m.failure != nil:
+		return nil, m.failure
+	case !found:
+		return nil, fmt.Errorf("read %s/%s: %w", m.URI(), wanted.Name, store.ErrNothing)
+	}
+	return io.NopCloser(bytes.NewReader(o.data)), nil
+}
+
+// List implements store.Folder.
+func (m *Memory) List(_ context.Context, l store.Listing) iter.Seq2[store.Object, error] {
+	return func(yield func(store.Object, error) bool) {
+		listed, err := m.list(l)
+		if err != nil {
+			yield(store.Object{}, err)
+			return
+		}
+		for _, name := range slices.Sorted(maps.Keys(listed)) {
+			if !yield(listed[name], nil) {
+				return
+			}
+		}
+	}
+}
+
+func (m *Memory) list(l store.Listing) (map[string]store.Object, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	listed := map[string]store.Object{}
+	for name, o := range m.objects {
+		rest, matches := strings.CutPrefix(name, l.Prefix)
+		entry := store.Object{Name: name, Bytes: int64(len(o.data)), HiddenVersion: o.hiddenVersion}
+		if folder, _, isDeeper := strings.Cut(rest, "/"); l.Shallow && isDeeper {
+			entry = store.Object{Name: l.Prefix + folder + "/"}
+		}
+		if matches && entry.Name > l.After && (l.Hidden || o.hiddenVersion == "") {
+			listed[entry.Name] = entry
+		}
+	}
+	return listed, m.failure
+}
+
+// Delete implements store.Folder.
+func (m *Memory) Delete(_ context.Context, name string) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	switch o, found := m.objects[name]; {
+	case m.failure != nil:
+		return m.failure
+	case found && m.Locked:
+		m.objects[name] = object{data: o.data, hiddenVersion: "1"}
+	default:
+		delete(m.objects, name)
+	}
+	return nil
+}
