@@ -176,6 +176,14 @@ type EtcdClusterStatus struct {
 	// +optional
 	Recovery *RecoveryStatus `json:"recovery,omitempty"`
 
+	// RestoredFrom is the point of an archive from which the present cluster ID began.
+	// +optional
+	RestoredFrom *ArchivePoint `json:"restoredFrom,omitempty"`
+
+	// Standby says how far a standby has followed its archive.
+	// +optional
+	Standby *StandbyStatus `json:"standby,omitempty"`
+
 	// HighestRevision is an upper bound of the cluster's revisions so far, in steps of a million. After a recovery, all
 	// revisions are above it, so that clients never mistake old data for new.
 	// +optional

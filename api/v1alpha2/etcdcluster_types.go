@@ -65,6 +65,8 @@ type EtcdClusterList struct {
 // +kubebuilder:validation:XValidation:rule="has(self.headlessService) == has(oldSelf.headlessService) && (!has(self.headlessService) || self.headlessService == oldSelf.headlessService)",message="headlessService cannot be changed: the members know each other by names in this Service. To give clients another name, create a Service of your own"
 // +kubebuilder:validation:XValidation:rule="!self.?auth.?enabled.orValue(false) || has(self.auth.rootCredentialsSecretRef) || !self.?tls.?client.hasValue() || (has(self.tls.client.operatorClientSecretRef) || self.tls.client.?certManager.?operatorClientIssuerRef.hasValue() || has(self.tls.client.auto) && self.tls.client.auto.?clientAuthentication.orValue('Required') != 'None')",message="auth.enabled needs auth.rootCredentialsSecretRef, a Secret with root's password, unless tls.client requires client certificates"
 // +kubebuilder:validation:XValidation:rule="!self.?auth.?users.hasValue() || self.auth.users.all(u, has(u.passwordSecretRef)) || !self.?tls.?client.hasValue() || (has(self.tls.client.operatorClientSecretRef) || self.tls.client.?certManager.?operatorClientIssuerRef.hasValue() || has(self.tls.client.auto) && self.tls.client.auto.?clientAuthentication.orValue('Required') != 'None')",message="each of auth.users needs passwordSecretRef, unless tls.client requires client certificates"
+// +kubebuilder:validation:XValidation:rule="!has(self.standby) || !self.standby || has(self.bootstrap) && has(self.bootstrap.restore) && has(self.bootstrap.restore.until) && !has(self.bootstrap.restore.until.time) && !has(self.bootstrap.restore.until.revision)",message="standby needs bootstrap.restore.until, without time and revision"
+// +kubebuilder:validation:XValidation:rule="!has(self.standby) || !self.standby || has(oldSelf.standby) && oldSelf.standby",message="standby cannot be turned on: create another EtcdCluster instead"
 type EtcdClusterSpec struct {
 	// Replicas is the number of members. 0 pauses the cluster: all members stop, their volumes and identities stay.
 	//
@@ -134,6 +136,10 @@ type EtcdClusterSpec struct {
 	// Remove it once the cluster has formed: otherwise, deleting and recreating the EtcdCluster restores the old data again.
 	// +optional
 	Bootstrap *BootstrapSpec `json:"bootstrap,omitempty"`
+
+	// Standby makes a new cluster follow the archive in bootstrap.restore instead of serving. False promotes it, which is final.
+	// +optional
+	Standby bool `json:"standby,omitempty"`
 
 	// Recovery forms the cluster again from one copy of its data: after a loss of quorum, or to restore a snapshot in place.
 	// It needs a token, and each token works once. "kubectl etcd recover" writes this field.

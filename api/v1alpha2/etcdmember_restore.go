@@ -11,6 +11,10 @@ type MemberRestore struct {
 	// +optional
 	Until *ArchiveTarget `json:"until,omitempty"`
 
+	// Standby is true if the member follows the archive until the cluster is promoted.
+	// +optional
+	Standby bool `json:"standby,omitempty"`
+
 	// Upload is the name of the file that a person sends.
 	// +optional
 	Upload string `json:"upload,omitempty"`
