@@ -194,6 +194,10 @@ type EtcdClusterStatus struct {
 	// +optional
 	TakeOver *TakeOverStatus `json:"takeOver,omitempty"`
 
+	// Join is the progress of spec.join.
+	// +optional
+	Join *JoinStatus `json:"join,omitempty"`
+
 	// ExternalEndpoints are the addresses and ports at which clients outside Kubernetes reach the cluster, as in
 	// spec.clientService.
 	//

@@ -34,6 +34,8 @@ import (
 // +kubebuilder:validation:XValidation:rule="!has(self.spec.version) || has(oldSelf.spec.version) && self.spec.version == oldSelf.spec.version || !has(oldSelf.status.clusterID) || !self.spec.version.matches('^3[.]6[.]([0-9]|10)$') || (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ? oldSelf.status.version.matches('^3[.]6[.]([0-9]|10)$') : has(oldSelf.spec.version) && oldSelf.spec.version.matches('^3[.]6[.]([0-9]|10)$'))",message="version: a running cluster cannot change to a patch of etcd 3.6 before 3.6.11: set version to 3.6.17"
 // +kubebuilder:validation:XValidation:rule="!has(self.spec.version) || has(oldSelf.spec.version) && self.spec.version == oldSelf.spec.version || !has(oldSelf.status.clusterID) || !self.spec.version.matches('^3[.]7[.][01]$') || (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ? oldSelf.status.version.matches('^3[.]7[.][01]$') : has(oldSelf.spec.version) && oldSelf.spec.version.matches('^3[.]7[.][01]$'))",message="version: a running cluster cannot change to a patch of etcd 3.7 before 3.7.2: set version to 3.7.4"
 // +kubebuilder:validation:XValidation:rule="!has(self.spec.version) || has(oldSelf.spec.version) && self.spec.version == oldSelf.spec.version || !has(oldSelf.status.clusterID) || !(has(self.spec.storage.medium) && self.spec.storage.medium == 'Memory' && (self.spec.version.startsWith('3.5.') && (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ? oldSelf.status.version.startsWith('3.6.') : has(oldSelf.spec.version) && oldSelf.spec.version.startsWith('3.6.')) || self.spec.version.startsWith('3.6.') && (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ? oldSelf.status.version.startsWith('3.7.') : has(oldSelf.spec.version) && oldSelf.spec.version.startsWith('3.7.'))))",message="version: a cluster in memory cannot be downgraded, because no member can join during a downgrade of etcd: change storage.medium to \"\" first"
+// +kubebuilder:validation:XValidation:rule="has(self.spec.join) == has(oldSelf.spec.join) || !has(self.spec.join) && (oldSelf.?status.?join.?reached.orValue('-') == 'Own' || oldSelf.?status.?quorumLoss.hasValue())",fieldPath=".spec.join",message="join can be set only at creation, and removed only once status.join.reached is Own. To give up, set join.stage to Leave"
+// +kubebuilder:validation:XValidation:rule="!has(self.spec.join) || self.?status.?join.?reached.orValue('-') == 'Own' || has(self.spec.version) && self.spec.replicas >= 3 && !has(self.spec.bootstrap) && !has(self.spec.recovery) && !(self.spec.join.?peerAutoTLS.orValue(false) && self.spec.?tls.?peer.hasValue())",fieldPath=".spec.join",message="until it is complete, a join needs version and at least 3 replicas, and excludes bootstrap and recovery; peerAutoTLS excludes tls.peer"
 type EtcdCluster struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
@@ -140,6 +142,10 @@ type EtcdClusterSpec struct {
 	// Standby makes a new cluster follow the archive in bootstrap.restore instead of serving. False promotes it, which is final.
 	// +optional
 	Standby bool `json:"standby,omitempty"`
+
+	// Join adds the members to a running etcd cluster, to take it over. "etcd-migrate join" writes this field.
+	// +optional
+	Join *JoinSpec `json:"join,omitempty"`
 
 	// Recovery forms the cluster again from one copy of its data: after a loss of quorum, or to restore a snapshot in place.
 	// It needs a token, and each token works once. "kubectl etcd recover" writes this field.
