@@ -73,6 +73,8 @@ type Task struct {
 	ClusterID string `json:"clusterID,omitempty"`
 	// ServerName is the expected name in the members' certificates, if it differs from the host of the endpoint.
 	ServerName string `json:"serverName,omitempty"`
+	// Archive is set if the task belongs to a continuous backup.
+	Archive *ArchiveSettings `json:"archive,omitempty"`
 
 	// Expect contains the known facts about the stored snapshot. Empty fields are not compared.
 	Expect v1alpha2.SnapshotArtifact `json:"expect,omitzero"`
@@ -206,6 +208,7 @@ type Report struct {
 	Message   string                     `json:"message,omitempty"`
 	Artifact  *v1alpha2.SnapshotArtifact `json:"artifact,omitempty"`
 	Member    *MemberData                `json:"member,omitempty"`  // set if and only if data was inspected
+	Proof     *ArchiveProof              `json:"proof,omitempty"`   // set by a Verify with ArchiveSettings
 	StoredAt  time.Time                  `json:"storedAt,omitzero"` // when an adopted snapshot was stored
 	EndedAt   time.Time                  `json:"endedAt,omitzero"`
 }
