@@ -57,6 +57,47 @@ type ContinuousStatus struct {
 	// +listType=atomic
 	// +optional
 	Gaps []ArchiveGap `json:"gaps,omitempty"`
+	// End is the newest point that is known to be restorable. It is set only while the archive does not follow the cluster, for
+	// example after a loss of quorum or during a pause.
+	// +optional
+	End *ArchivePoint `json:"end,omitempty"`
+	// Sealed is true if the cluster is paused, and the archive records that it has all changes.
+	// +optional
+	Sealed bool `json:"sealed,omitempty"`
+	// Keys are the keys that the archive is encrypted for.
+	//
+	// +listType=atomic
+	// +optional
+	Keys []ArchiveKey `json:"keys,omitempty"`
+	// PrunedFor is a digest of the oldest snapshots at the time when older changes were last deleted.
+	// +optional
+	PrunedFor string `json:"prunedFor,omitempty"`
+	// Proof is the last conclusive comparison of the archive with a snapshot.
+	// +optional
+	Proof *ArchiveProof `json:"proof,omitempty"`
+}
+
+// ArchiveKey is a key that changes of a timeline are encrypted for.
+type ArchiveKey struct {
+	// PublicKey is the public key of age.
+	PublicKey string `json:"publicKey"`
+	// Timeline is the cluster ID of the changes.
+	Timeline string `json:"timeline"`
+	// UsedUntil is when the last archiver with this key had stopped. It is unset while one runs.
+	// +optional
+	UsedUntil *metav1.Time `json:"usedUntil,omitempty"`
+}
+
+// ArchiveProof says whether an earlier snapshot and the archived changes give the same data as a later snapshot.
+type ArchiveProof struct {
+	// Outcome is Verified (the data is equal), Failed (it differs, or the archive is damaged) or Inconclusive.
+	Outcome VerificationOutcome `json:"outcome"`
+	// Time is when the comparison ended.
+	// +optional
+	Time metav1.Time `json:"time,omitzero"`
+	// Message describes the result.
+	// +optional
+	Message string `json:"message,omitempty"`
 }
 
 // ArchiveGap is a range of revisions that the archiver has missed.
@@ -72,3 +113,7 @@ type ArchiveGap struct {
 
 // ConditionArchiving of an EtcdSnapshotSchedule is True while the newest changes can be restored from the archive.
 const ConditionArchiving = "Archiving"
+
+// AnnotationArchiveBase with the value "true" on an EtcdSnapshot enters it into the archive at its destination, so that restores to
+// later points can begin with it. Schedules with spec.continuous set it.
+const AnnotationArchiveBase = "etcd-operator.cozystack.io/archive-base"

@@ -262,6 +262,9 @@ type SnapshotVerification struct {
 	// Message describes the result.
 	// +optional
 	Message string `json:"message,omitempty"`
+	// Proof compares the archive of a continuous backup with this snapshot. It does not change the outcome.
+	// +optional
+	Proof *ArchiveProof `json:"proof,omitempty"`
 }
 
 // VerificationOutcome is the result of a verification.

@@ -91,7 +91,7 @@ type EtcdSnapshotScheduleSpec struct {
 	// +optional
 	Compression SnapshotCompression `json:"compression,omitempty"`
 
-	// Suspend stops new snapshots. Old ones are still deleted and verified. After the suspension, the last missed snapshot
+	// Suspend stops new snapshots and archiving. Old ones are still deleted and verified. After the suspension, the last missed snapshot
 	// is taken.
 	//
 	// +optional
@@ -129,7 +129,8 @@ type EtcdSnapshotScheduleSpec struct {
 	// +optional
 	Retention *SnapshotRetention `json:"retention,omitempty"`
 
-	// Verify regularly restores the newest snapshot into a temporary member, to verify it.
+	// Verify regularly restores the newest snapshot into a temporary member, to verify it. With continuous, it also proves the
+	// archive, and the default period is 24h.
 	//
 	// +optional
 	Verify *SnapshotDrill `json:"verify,omitempty"`
@@ -247,7 +248,8 @@ type EtcdSnapshotScheduleStatus struct {
 	NeededKeys []string `json:"neededKeys,omitempty"`
 
 	// Conditions are Ready, Reconciling and Stalled, which follow kstatus. Ready is True if the last snapshot succeeded,
-	// or none has ended yet, and if nothing prevents the next snapshot, verification or deletion.
+	// or none has ended yet, and if nothing prevents the next snapshot, verification or deletion. With spec.continuous, Archiving is
+	// True while the newest changes can be restored.
 	//
 	// +listType=map
 	// +listMapKey=type
