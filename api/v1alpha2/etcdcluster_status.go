@@ -217,6 +217,10 @@ type EtcdClusterStatus struct {
 	// from it.
 	// +optional
 	LastProgressTime *metav1.Time `json:"lastProgressTime,omitempty"`
+
+	// Shard is absent while the default installation has the cluster.
+	// +optional
+	Shard *ShardStatus `json:"shard,omitempty"`
 }
 
 // HistoryCompaction says up to which revision the operator drops the history of the keys.
