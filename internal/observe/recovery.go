@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
 // clockSkew is how far in the future the Unix time in spec.recovery.token may be. Each token must have a later time than the last one, so a
@@ -194,11 +195,7 @@ func (s *State) RestoreSnapshot() *v1alpha2.EtcdSnapshot {
 	if len(s.RecoverySources) != 1 || s.RecoverySources[0].Kind != plan.InSnapshot || s.RecoverySources[0].Restore == nil {
 		return nil
 	}
-	at := s.RecoverySources[0].Restore.Source.DeepCopy()
-	if at.S3 != nil {
-		at.S3.Key, _ = path.Split(at.S3.Key)
-	} else if at.PVC != nil {
-		at.PVC.SubPath, _ = path.Split(at.PVC.SubPath)
-	}
-	return resource.RestoreSnapshot(s.Cluster, v1alpha2.EtcdSnapshotSpec{Destination: *at})
+	at := s.RecoverySources[0].Restore.Source
+	folder, _ := path.Split(task.KeyOf(at))
+	return resource.RestoreSnapshot(s.Cluster, v1alpha2.EtcdSnapshotSpec{Destination: task.WithKey(at, folder)})
 }

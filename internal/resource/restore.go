@@ -1,7 +1,6 @@
 package resource
 
 import (
-	"bytes"
 	"fmt"
 	"slices"
 	"strings"
@@ -123,25 +122,16 @@ func StoreNeeds(m *v1alpha2.EtcdMember) (all []Object) {
 	if from.PVC != nil {
 		all = append(all, &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: m.Namespace, Name: from.PVC.ClaimName}})
 	}
-	if from.S3 == nil {
-		return all
-	}
-	for _, ref := range []*corev1.LocalObjectReference{from.S3.CredentialsSecretRef, from.S3.CASecretRef} {
-		if ref != nil {
-			all = append(all, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: m.Namespace, Name: ref.Name}})
-		}
+	for _, name := range task.SecretsOf(from) {
+		all = append(all, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: m.Namespace, Name: name}})
 	}
 	return all
 }
 
 // StoreLacks returns the keys that are missing in a Secret from StoreNeeds.
 func StoreLacks(m *v1alpha2.EtcdMember, s *corev1.Secret) (keys []string) {
-	s3 := m.Spec.Restore.Source.S3
-	needed := map[string]*corev1.LocalObjectReference{
-		S3AccessKey: s3.CredentialsSecretRef, S3SecretKey: s3.CredentialsSecretRef, CAKey(s3.CAKey): s3.CASecretRef,
-	}
-	for key, ref := range needed {
-		if ref != nil && ref.Name == s.Name && len(bytes.TrimSpace(s.Data[key])) == 0 {
+	for _, need := range task.NeedsOf(m.Spec.Restore.Source) {
+		if key := need.Lacks(s.Data); need.Secret == s.Name && key != "" {
 			keys = append(keys, key)
 		}
 	}
@@ -166,8 +156,8 @@ func addSnapshotFetch(m *v1alpha2.EtcdMember, in PodIntent, pod *corev1.Pod, t t
 	pod.Spec.InitContainers = fetchPod.Containers // it also installs the launcher: another init container would delay the start
 	pod.Spec.Volumes = append(pod.Spec.Volumes, fetchPod.Volumes...)
 	etcd.VolumeMounts = append(etcd.VolumeMounts, corev1.VolumeMount{Name: volumeScratch, MountPath: task.ScratchRoot})
-	if s3 := m.Spec.Restore.Source.S3; s3 != nil {
-		pod.Spec.ServiceAccountName = s3.ServiceAccountName // as in every member's Pod, its Kubernetes token is not mounted
+	if from := m.Spec.Restore.Source; task.InBucket(from) {
+		pod.Spec.ServiceAccountName = task.ServiceAccountOf(from) // as in every member's Pod, its Kubernetes token is not mounted
 	}
 	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, v1alpha2.AnnotationStoreAccess, in.StoreAccess)
 }
@@ -185,7 +175,7 @@ func makeSecretsOptional(pod *corev1.PodSpec) {
 		for _, source := range v.Projected.Sources {
 			if source.Secret != nil {
 				source.Secret.Optional = new(true)
-			} else {
+			} else if source.ConfigMap != nil {
 				source.ConfigMap.Optional = new(true)
 			}
 		}

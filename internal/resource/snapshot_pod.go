@@ -25,7 +25,7 @@ const (
 const (
 	S3AccessKey    = task.S3AccessKey
 	S3SecretKey    = task.S3SecretKey
-	S3SessionToken = "AWS_SESSION_TOKEN" //nolint:gosec // the name of a key, not its value
+	S3SessionToken = task.S3SessionToken
 )
 
 // agentPod returns the Pod for the Job of an EtcdSnapshot. It runs the agent: the operator's binary, which saves, verifies or deletes
@@ -42,9 +42,6 @@ func agentPod(s *v1alpha2.EtcdSnapshot, in AgentIntent, taskText string) corev1.
 	agent := &pod.Containers[0]
 	agent.Resources = WithScratch(chooseResources(s, in), agentScratchBytes(s, in))
 	agent.VolumeMounts = []corev1.VolumeMount{{Name: volumeScratch, MountPath: task.ScratchRoot}}
-	if s3 := s.Spec.Destination.S3; s3 != nil && s3.ServiceAccountName != "" {
-		pod.ServiceAccountName = s3.ServiceAccountName // the cloud's webhook mounts its own token for this ServiceAccount
-	}
 	if in.Kind == task.Verify {
 		useEtcdImage(&pod, in)
 	}
@@ -106,31 +103,6 @@ func addEtcdAccess(pod *corev1.PodSpec, in AgentIntent) {
 	if in.Source.Root != "" {
 		agent.Env = append(agent.Env, corev1.EnvVar{Name: task.EnvEtcdUser, Value: RootUser},
 			secretKeyEnv(task.EnvEtcdPassword, in.Source.Root, in.Source.PasswordKey, false))
-	}
-}
-
-// addStoreAccess adds the volume or the credentials for access to the stored snapshot.
-func addStoreAccess(pod *corev1.PodSpec, at v1alpha2.SnapshotLocation, readOnly bool) {
-	agent := &pod.Containers[0]
-	if at.PVC != nil {
-		pod.Volumes = append(pod.Volumes, corev1.Volume{Name: volumeStore, VolumeSource: corev1.VolumeSource{
-			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: at.PVC.ClaimName},
-		}})
-		agent.VolumeMounts = append(agent.VolumeMounts, corev1.VolumeMount{
-			Name: volumeStore, MountPath: task.VolumeRoot, ReadOnly: readOnly,
-		})
-	}
-	if at.S3 == nil {
-		return
-	}
-	if ref := at.S3.CredentialsSecretRef; ref != nil {
-		agent.Env = append(agent.Env, secretKeyEnv(S3AccessKey, ref.Name, S3AccessKey, false),
-			secretKeyEnv(S3SecretKey, ref.Name, S3SecretKey, false), secretKeyEnv(S3SessionToken, ref.Name, S3SessionToken, true))
-	}
-	if ref := at.S3.CASecretRef; ref != nil {
-		mountFiles(pod, volumeStoreCA, task.StoreCARoot, []corev1.VolumeProjection{{Secret: &corev1.SecretProjection{
-			LocalObjectReference: *ref, Items: []corev1.KeyToPath{{Key: CAKey(at.S3.CAKey), Path: trustFile}},
-		}}})
 	}
 }
 

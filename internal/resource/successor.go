@@ -133,7 +133,10 @@ func successorFetch(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, in Successo
 		t.InitialAuth = v1alpha2.RootWithCertificate // the operator knows no password of root, and needs none
 	}
 	if t.FromSender = t.Location.PVC != nil; t.FromSender {
-		return t, func(pod *corev1.PodSpec) { mountTransferSecret(c, pod) }
+		return t, func(pod *corev1.PodSpec) {
+			mountTransferSecret(c, pod)
+			addPrivateKeys(pod, t.Location)
+		}
 	}
 	return t, func(pod *corev1.PodSpec) { addStoreAccess(pod, t.Location, true) }
 }

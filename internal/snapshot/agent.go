@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"path/filepath"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -39,6 +38,7 @@ const admissionDelay = 30 * time.Second
 // Roots are the directories that the agent uses: the mounts of its Pod, and the directory with etcd's programs.
 type Roots struct {
 	Volume, Scratch, EtcdTLS, StoreCA, TransferTLS, Programs string
+	StoreLogin, Keys                                         string
 	Sender                                                   string // a file
 }
 
@@ -49,7 +49,7 @@ const programs = "/usr/local/bin"
 func PodRoots() Roots {
 	return Roots{
 		Volume: task.VolumeRoot, Scratch: task.ScratchRoot, EtcdTLS: task.EtcdTLSRoot, StoreCA: task.StoreCARoot, Programs: programs,
-		TransferTLS: task.TransferTLSRoot, Sender: task.SenderPath,
+		TransferTLS: task.TransferTLSRoot, Sender: task.SenderPath, StoreLogin: task.StoreLoginRoot, Keys: task.KeysRoot,
 	}
 }
 
@@ -129,12 +129,12 @@ func (a *Agent) place(kind task.Kind, t task.Task) (store.Place, error) {
 		at = task.StoredAt(t.Snapshot, at, t.Compression)
 	}
 	switch {
-	case at.S3 != nil:
-		cas, err := readOptional(filepath.Join(a.Roots.StoreCA, "ca.crt"))
+	case task.InBucket(at):
+		access, err := a.storeAccess()
 		if err != nil {
-			return nil, withReason(task.BadTask, err)
+			return nil, err
 		}
-		return store.Connect(*at.S3, cas)
+		return store.OpenPlace(at, access)
 	case at.PVC != nil:
 		name := path.Clean(at.PVC.SubPath)
 		if !fs.ValidPath(name) || name == "." {
@@ -142,7 +142,7 @@ func (a *Agent) place(kind task.Kind, t task.Task) (store.Place, error) {
 		}
 		return store.Volume{Root: a.Roots.Volume, Claim: at.PVC.ClaimName, Path: name}, nil
 	}
-	return nil, withReason(task.BadTask, fmt.Errorf("%w: the location has neither s3 nor pvc", errTask))
+	return nil, withReason(task.BadTask, fmt.Errorf("%w: the location has neither a bucket nor a claim", errTask))
 }
 
 // requireComplete returns an error if the task lacks a field that its kind needs. The UID matters most: stored data of

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
+	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -42,6 +43,7 @@ var errorReasons = []struct {
 	{store.ErrUnreachable, task.StoreUnreachable},
 	{store.ErrNothing, task.SnapshotMissing},
 	{store.ErrBadLocation, task.BadTask},
+	{encryption.ErrNoKey, task.KeyMissing},
 	{errTrailer, task.StreamBroken},
 	{database.ErrDamaged, task.SnapshotDamaged},
 	{etcd.ErrLoginUnanswered, task.NoHealthyMember},

@@ -19,9 +19,18 @@ var hints = map[task.Reason]string{
 	task.ReadBackDiffers:    "check the store and the connection to it: one of them corrupts data",
 	task.SnapshotMissing:    "find out what deletes objects from the store",
 	task.SnapshotDamaged:    "do not rely on this snapshot: take another one",
+	task.KeyMissing:         "put the private key into keys.txt of the Secret in encryptionSecretRef",
 	task.SnapshotTooNew:     "use etcd of the same minor version or a newer one",
 	task.ScratchFull:        "free space on the node, which needs room for a copy of the database, or repair its disk",
 	task.VerificationFailed: "do not rely on this snapshot: take another one",
+}
+
+// cloudHints replace the hints that name fields of S3.
+var cloudHints = map[task.Reason]string{
+	task.StoreUnreachable:  "check the endpoint, and the network policies for Pods of this namespace",
+	task.StoreMissing:      "create the bucket or container, or name an existing one",
+	task.StoreFailed:       "check the endpoint, the clock of the node, and the log of the store",
+	task.StoreAccessDenied: "correct credentialsSecretRef or workloadIdentity, or grant the role that docs/operations/stores.md names",
 }
 
 // nameTakenHint does not depend on what is stored: a copy of a bucket, or version 0.5, leaves no sign of the earlier EtcdSnapshot.
@@ -32,6 +41,8 @@ const nameTakenHint = "it stays unchanged, and may be a backup that you can rest
 func hintFor(at v1alpha2.SnapshotLocation, reason task.Reason) string {
 	const permissions = "; s3:ListBucket is needed too (docs/operations/backup.md lists all permissions)"
 	switch {
+	case (at.Azure != nil || at.GCS != nil) && cloudHints[reason] != "":
+		return cloudHints[reason]
 	case reason != task.StoreAccessDenied:
 		return hints[reason]
 	case at.S3 == nil:

@@ -123,6 +123,10 @@ func beginSnapshot(ctx context.Context, from etcd.Saver) (*etcd.Snapshot, error)
 func (a *Agent) storeStream(
 	ctx context.Context, end func(), t task.Task, place store.Place, over *store.Stored, mark store.Mark, snapshot *etcd.Snapshot,
 ) (transfer, error) {
+	key, err := a.keyFor(t.Location)
+	if err != nil {
+		return transfer{}, err
+	}
 	stream, err := newSpool(a.Roots.Scratch, streamReader{snapshot})
 	if err != nil {
 		return transfer{}, err
@@ -134,11 +138,8 @@ func (a *Agent) storeStream(
 	body := newChecksumReader(a.Progress.countReads(stream))
 	body.most = snapshot.Bytes
 	sent, stored := store.Data(body), &body.size
-	if t.Compression == v1alpha2.CompressionZstd {
-		packed, err := compress(body)
-		if err != nil {
-			return transfer{}, err
-		}
+	if t.Compression == v1alpha2.CompressionZstd || key != "" {
+		packed := pack(body, t.Compression, key)
 		defer packed.Close()
 		data := newHashReader(packed)
 		data.most = snapshot.Bytes + snapshot.Bytes/100 // data that cannot be compressed becomes slightly larger

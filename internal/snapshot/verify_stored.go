@@ -11,6 +11,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
+	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 	"github.com/cozystack/etcd-operator/internal/snapshot/unpack"
@@ -40,16 +41,16 @@ func (a *Agent) verifyStored(ctx context.Context, place store.Place, mark store.
 	artifact := &v1alpha2.SnapshotArtifact{
 		URI: place.URI(), SizeBytes: got.size, StoredBytes: got.stored, Checksum: checksumPrefix + got.checksum,
 		EtcdVersion: mark.EtcdVersion, Revision: facts.Revision, CompactRevision: facts.CompactRevision,
-		HashKV: formatHash(facts), ClusterID: mark.ClusterID, Member: mark.Member,
+		HashKV: formatHash(facts), ClusterID: mark.ClusterID, Member: mark.Member, EncryptedFor: string(got.key),
 	}
 	a.Log.Info("verified", "uri", place.URI(), "bytes", got.size, "revision", facts.Revision, "hashKV", artifact.HashKV)
 	return artifact, nil
 }
 
-// readBack reads the stored snapshot completely, and returns a function that inspects the database. An uncompressed local file is inspected
+// readBack reads the stored snapshot completely, and returns a function that inspects the database. A plain local file is inspected
 // in place, everything else as a copy.
 func (a *Agent) readBack(ctx context.Context, place store.Place) (transfer, func() (database.Facts, error), error) {
-	if on, local := place.(store.Local); local && !isCompressed(place.URI()) {
+	if on, local := place.(store.Local); local && !isPacked(place.URI()) {
 		return a.hashAndInspect(ctx, on)
 	}
 	file := filepath.Join(a.Roots.Scratch, "snapshot.db")
@@ -111,9 +112,10 @@ type transfer struct {
 	size     int64  // bytes of the snapshot
 	stored   int64  // bytes in the store, where the snapshot may be compressed
 	checksum string // of the stored bytes
+	key      encryption.PublicKey
 }
 
-// download writes the stored snapshot to a file, decompressed.
+// download writes the stored snapshot to a file, decrypted and decompressed.
 func (a *Agent) download(ctx context.Context, place source, name string) (transfer, error) {
 	from, err := place.Read(ctx)
 	if err != nil {
@@ -134,13 +136,19 @@ func (a *Agent) download(ctx context.Context, place source, name string) (transf
 // the correct checksum at its end.
 func (a *Agent) readThrough(ctx context.Context, place source, from io.ReadCloser, to *copyWriter) (transfer, error) {
 	defer from.Close()
+	keys, err := a.keys()
+	if err != nil {
+		return transfer{}, err
+	}
 	stream := &storeReader{Reader: a.Progress.countReads(from), ctx: ctx}
-	got, err := copyUnpacked(to, bufio.NewReader(stream))
+	got, err := copyUnpacked(to, bufio.NewReader(stream), keys)
 	switch {
 	case stream.err != nil:
 		return transfer{}, stream.err
 	case to.err != nil:
 		return transfer{}, scratchError(fmt.Errorf("write the downloaded snapshot to the node's disk: %w", to.err))
+	case errors.Is(err, encryption.ErrNoKey):
+		return got, fmt.Errorf("%s: %w", place.URI(), err)
 	case errors.Is(err, unpack.ErrUnusable):
 		return got, withReason(task.BadTask, fmt.Errorf("%s: %w", place.URI(), err))
 	case err != nil:
@@ -149,7 +157,7 @@ func (a *Agent) readThrough(ctx context.Context, place source, from io.ReadClose
 	return got, nil
 }
 
-func copyUnpacked(to *copyWriter, stored *bufio.Reader) (got transfer, err error) {
+func copyUnpacked(to *copyWriter, stored *bufio.Reader, keys encryption.Keys) (got transfer, err error) {
 	copyChecked := func(snapshot io.Reader) error {
 		body := newChecksumReader(snapshot)
 		_, err := store.Copy(to, body)
@@ -161,10 +169,14 @@ func copyUnpacked(to *copyWriter, stored *bufio.Reader) (got transfer, err error
 		return got, err
 	}
 	packed := newHashReader(stored)
-	if err = unpack.Snapshot(packed, copyChecked); to.err == nil && !errors.Is(err, unpack.ErrUnusable) {
+	plain, key, err := keys.Decrypt(packed)
+	if err == nil {
+		err = unpack.Snapshot(plain, copyChecked)
+	}
+	if to.err == nil && !errors.Is(err, unpack.ErrUnusable) && !errors.Is(err, encryption.ErrNoKey) {
 		_, _ = io.Copy(io.Discard, packed) // read the rest, because the checksum is that of all stored bytes
 	}
-	got.stored, got.checksum = packed.size, packed.Sum()
+	got.stored, got.checksum, got.key = packed.size, packed.Sum(), key
 	return got, err
 }
 

@@ -96,6 +96,8 @@ func (s *memberState) accessHint() string {
 	switch restore := s.member.Spec.Restore; {
 	case restore != nil && restore.Source.PVC != nil:
 		return "; make the snapshot file on the volume readable for the group ID that the member's Pod runs with"
+	case restore != nil && (restore.Source.Azure != nil || restore.Source.GCS != nil):
+		return "; correct the Secret of credentialsSecretRef, or allow the identity to read and list the objects"
 	case restore != nil && restore.Source.S3 != nil && restore.Source.S3.CredentialsSecretRef == nil:
 		return "; grant s3:GetObject and s3:ListBucket to the cloud identity of the ServiceAccount in serviceAccountName"
 	}
@@ -113,6 +115,7 @@ var fetchHints = map[task.Reason]string{
 	task.StoreMissing:     "; create the bucket, or create the cluster again with the right bucket",
 	task.SnapshotMissing:  "; put the snapshot at that location, or create the cluster again with the right location",
 	task.SnapshotDamaged:  "; no data was written: create the cluster again from another snapshot",
+	task.KeyMissing:       "; the source needs encryptionSecretRef, and keys.txt in that Secret needs the key",
 	task.ChecksumMissing:  "; add the checksum as docs/operations/backup.md describes, and the fetch is retried",
 	task.SnapshotTooNew:   "; set spec.version to the minor version of the snapshot or a newer one",
 	task.ScratchFull:      "; free space on the node for a copy of the snapshot",

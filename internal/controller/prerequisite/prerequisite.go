@@ -4,8 +4,6 @@
 package prerequisite
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -16,6 +14,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
+	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -33,43 +32,56 @@ func MissingFor(ctx context.Context, live client.Reader, namespace string, at v1
 }
 
 func findMissing(ctx context.Context, live client.Reader, namespace string, at v1alpha2.SnapshotLocation) (backup.Obstacle, error) {
+	secret := &corev1.Secret{}
+	for _, need := range task.NeedsOf(at) {
+		problem := "does not exist"
+		if secret.Name != need.Secret {
+			secret = &corev1.Secret{}
+			if _, err := Exists(ctx, live, secret, namespace, need.Secret); err != nil {
+				return backup.Obstacle{}, err
+			}
+		}
+		if secret.Name != "" {
+			problem = problemOf(need, secret)
+		}
+		if problem != "" {
+			message := fmt.Sprintf("Secret %s with %s %s", need.Secret, need.Content, problem)
+			return backup.Obstacle{Reason: v1alpha2.ReasonSecretMissing, Message: message}, nil
+		}
+	}
 	if at.PVC != nil {
 		return missingClaim(ctx, live, namespace, at.PVC.ClaimName)
 	}
-	if at.S3 == nil {
-		return backup.Obstacle{}, nil
-	}
-	for _, need := range []struct {
-		ref  *corev1.LocalObjectReference
-		what string
-		keys []string
-	}{
-		{at.S3.CredentialsSecretRef, "the credentials of the store", []string{task.S3AccessKey, task.S3SecretKey}},
-		{at.S3.CASecretRef, "the CAs of the store", []string{cmp.Or(at.S3.CAKey, task.TrustKey)}},
-	} {
-		if need.ref == nil {
-			continue
-		}
-		secret := &corev1.Secret{}
-		there, err := Exists(ctx, live, secret, namespace, need.ref.Name)
-		if err != nil {
-			return backup.Obstacle{}, err
-		}
-		if !there {
-			return backup.Obstacle{
-				Reason: v1alpha2.ReasonSecretMissing, Message: fmt.Sprintf("Secret %s with %s does not exist", need.ref.Name, need.what),
-			}, nil
-		}
-		for _, key := range need.keys {
-			if len(bytes.TrimSpace(secret.Data[key])) == 0 {
-				return backup.Obstacle{
-					Reason:  v1alpha2.ReasonSecretMissing,
-					Message: fmt.Sprintf("Secret %s with %s has no value for the key %s", need.ref.Name, need.what, key),
-				}, nil
-			}
-		}
-	}
 	return backup.Obstacle{}, nil
+}
+
+// problemOf returns why a Secret does not meet a need, or "".
+func problemOf(need task.Need, secret *corev1.Secret) string {
+	if key := need.Lacks(secret.Data); key != "" {
+		return "has no value for the key " + key
+	}
+	if slices.Contains(need.AnyOf, task.KeysFile) {
+		if _, err := encryption.ParseKeys(secret.Data[task.KeysFile]); err != nil {
+			return "has an " + err.Error()
+		}
+	}
+	return ""
+}
+
+// PublicKey returns the key for new data at a location. It is empty only without encryption.
+func PublicKey(ctx context.Context, from client.Reader, namespace string, at v1alpha2.SnapshotLocation) (encryption.PublicKey, error) {
+	if at.EncryptionSecretRef == nil {
+		return "", nil
+	}
+	secret := &corev1.Secret{}
+	if err := from.Get(ctx, types.NamespacedName{Namespace: namespace, Name: at.EncryptionSecretRef.Name}, secret); err != nil {
+		return "", fmt.Errorf("get the keys for encryption: %w", err)
+	}
+	keys, err := encryption.ParseKeys(secret.Data[task.KeysFile])
+	if err != nil {
+		return "", fmt.Errorf("read %s of Secret %s: %w", task.KeysFile, secret.Name, err)
+	}
+	return keys.Current(), nil
 }
 
 func missingClaim(ctx context.Context, live client.Reader, namespace, name string) (backup.Obstacle, error) {

@@ -52,12 +52,16 @@ func (r *Reconciler) readPrerequisites(ctx context.Context, from client.Reader, 
 			}
 		}
 	}
-	s.prerequisites.storeObstacle = prerequisite.MissingFor(ctx, r.Live, s.snapshot.Namespace, s.snapshot.Spec.Destination)
-	if at := task.Exact(s.snapshot).S3; at != nil && len(at.Key) > task.MaxS3Key {
+	at := task.Exact(s.snapshot)
+	if kind == task.Delete { // the key may be gone by now
+		at.EncryptionSecretRef = nil
+	}
+	s.prerequisites.storeObstacle = prerequisite.MissingFor(ctx, r.Live, s.snapshot.Namespace, at)
+	if task.InBucket(at) && len(task.KeyOf(at)) > task.MaxS3Key {
 		s.prerequisites.storeObstacle = backup.Obstacle{
 			Reason: string(task.BadTask), Final: true,
-			Message: fmt.Sprintf("the S3 key of the snapshot would have %d bytes, but S3 accepts only %d: create another EtcdSnapshot with a "+
-				"shorter name or destination.s3.key", len(at.Key), task.MaxS3Key),
+			Message: fmt.Sprintf("the key of the snapshot would have %d bytes, but the store accepts only %d: create another EtcdSnapshot with a "+
+				"shorter name or a shorter key in its destination", len(task.KeyOf(at)), task.MaxS3Key),
 		}
 	}
 	s.input.Cluster, s.input.Store = s.prerequisites.clusterObstacle, s.prerequisites.storeObstacle

@@ -63,7 +63,7 @@ code is 1.`,
 	c.AddFlags(cmd)
 	flags := cmd.Flags()
 	flags.StringVar(&c.name, "name", "", "Name of the EtcdSnapshot (default CLUSTER-<date>-<time>)")
-	flags.StringVar(&c.to, "to", "", "Where to store it: s3://bucket/prefix or pvc://claim/directory")
+	flags.StringVar(&c.to, "to", "", "Where to store it: s3://bucket/prefix, az://container/prefix, gs://bucket/prefix or pvc://claim/directory")
 	flags.StringVar(&c.like, "like", "", "EtcdSnapshotSchedule whose location and compression are used")
 	flags.BoolVar(&c.compress, "compress", false, "Compress the stored data (zstd)")
 	flags.BoolVar(&c.wait, "wait", false, "Wait until the snapshot is complete, or has failed")
@@ -125,6 +125,9 @@ func (c *createRequest) spec(ctx context.Context) (spec v1alpha2.EtcdSnapshotSpe
 	if c.to != "" {
 		spec.Destination, err = c.Parse(c.to, nil)
 		return spec, err
+	}
+	if c.encryption != "" { // a snapshot must never be stored in plain against this flag
+		return spec, c.CheckUnused()
 	}
 	if unused := c.CheckUnused(); unused != nil { // only a warning, for compatibility: the first release ignored these flags
 		fmt.Fprintln(c.ErrOut, "warning:", unused)

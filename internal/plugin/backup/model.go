@@ -85,9 +85,7 @@ func SnapshotOf(s *v1alpha2.EtcdSnapshot) Snapshot {
 	if due, err := time.Parse(time.RFC3339, s.Annotations[v1alpha2.AnnotationScheduledAt]); err == nil {
 		out.DueAt = new(metav1.NewTime(due))
 	}
-	if s3 := s.Spec.Destination.S3; s3 != nil {
-		out.Endpoint = s3.Endpoint
-	}
+	out.Endpoint = task.EndpointOf(s.Spec.Destination)
 	if out.Artifact != nil && out.Artifact.URI != "" {
 		out.URI = out.Artifact.URI
 	}

@@ -79,7 +79,7 @@ of the whole Kubernetes cluster, store them elsewhere, in S3.`,
 	flags.Int32Var(&r.keep, "keep", 0, "How many snapshots are kept (default: all)")
 	flags.DurationVar(&r.keepFor, "keep-for", 0, "How long snapshots are kept, for example 168h")
 	flags.DurationVar(&r.verifyEvery, "verify-every", 0, "How often the newest snapshot is restored into a temporary member, to verify it")
-	flags.StringVar(&r.to, "to", "", "Where to store the snapshots: s3://bucket/prefix or pvc://claim/directory")
+	flags.StringVar(&r.to, "to", "", "Where to store the snapshots: s3://bucket/prefix, az://container/prefix, gs://bucket/prefix or pvc://claim/directory")
 	cli.ExclusiveFlags(cmd, "every", "cron")
 	return cmd
 }
@@ -161,19 +161,12 @@ func (r *scheduleRequest) check(ctx context.Context, kube client.Client, schedul
 
 // warnOfMissingSecrets warns of Secrets that do not exist. They may be created after the schedule.
 func (r *scheduleRequest) warnOfMissingSecrets(ctx context.Context, kube client.Client, schedule *v1alpha2.EtcdSnapshotSchedule) error {
-	store := schedule.Spec.Destination.S3
-	if store == nil {
-		return nil
-	}
-	for _, ref := range []*corev1.LocalObjectReference{store.CredentialsSecretRef, store.CASecretRef} {
-		if ref == nil {
-			continue
-		}
-		err := kube.Get(ctx, types.NamespacedName{Namespace: schedule.Namespace, Name: ref.Name}, &corev1.Secret{})
+	for _, name := range task.SecretsOf(schedule.Spec.Destination) {
+		err := kube.Get(ctx, types.NamespacedName{Namespace: schedule.Namespace, Name: name}, &corev1.Secret{})
 		if !apierrors.IsNotFound(err) { // many users may not read Secrets
 			continue
 		}
-		if err := r.Say(r.ErrOut, "Warning: there is no Secret %s. Snapshots fail until you create it.\n", ref.Name); err != nil {
+		if err := r.Say(r.ErrOut, "Warning: there is no Secret %s. Snapshots fail until you create it.\n", name); err != nil {
 			return err
 		}
 	}
@@ -228,17 +221,16 @@ func (r *scheduleRequest) change(spec *v1alpha2.EtcdSnapshotScheduleSpec) error 
 	return r.changeDestination(spec)
 }
 
-// changeDestination applies --to and the flags for an S3 store. Fields without a flag keep their values.
+// changeDestination applies --to and the flags for a store. Fields without a flag keep their values.
 func (r *scheduleRequest) changeDestination(spec *v1alpha2.EtcdSnapshotScheduleSpec) (err error) {
-	to, store := r.to, spec.Destination.S3
-	if to == "" && store != nil {
-		return r.applyTo(store)
-	}
-	if to == "" {
+	switch {
+	case r.to != "":
+		spec.Destination, err = r.Parse(r.to, &spec.Destination)
+		return err
+	case spec.Destination == v1alpha2.SnapshotLocation{}:
 		return r.CheckUnused()
 	}
-	spec.Destination, err = r.Parse(to, store)
-	return err
+	return r.applyTo(&spec.Destination)
 }
 
 // changeRetention changes only the rules whose flags were given. The value 0 removes a rule.

@@ -150,7 +150,7 @@ func (r *restoreRequest) restoreSource(ctx context.Context) (*v1alpha2.RestoreSp
 // namedLocation returns the location that a URI names.
 func (r *restoreRequest) namedLocation() (*v1alpha2.RestoreSpec, error) {
 	at, err := r.Parse(r.from, nil)
-	if err == nil && (at.S3 != nil && at.S3.Key == "" || at.PVC != nil && at.PVC.SubPath == "") {
+	if err == nil && task.KeyOf(at) == "" {
 		err = fmt.Errorf("%s is not the exact location of a snapshot: add the name of the object or file", r.from)
 	}
 	return &v1alpha2.RestoreSpec{Source: &at}, err
@@ -189,10 +189,8 @@ func (r *restoreRequest) otherNamespaceLocation(namespace string) (*v1alpha2.Res
 			"store first",
 			r.snapshot.Name, at.PVC.ClaimName, namespace)
 	}
-	for _, ref := range []*corev1.LocalObjectReference{at.S3.CredentialsSecretRef, at.S3.CASecretRef} {
-		if ref != nil {
-			r.note("Secret %s must also exist in namespace %s, with the same content as in %s", ref.Name, r.cluster.Namespace, namespace)
-		}
+	for _, name := range task.SecretsOf(at) {
+		r.note("Secret %s must also exist in namespace %s, with the same content as in %s", name, r.cluster.Namespace, namespace)
 	}
 	return &v1alpha2.RestoreSpec{Source: &at}, nil
 }

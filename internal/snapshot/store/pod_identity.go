@@ -9,6 +9,9 @@ import (
 	"unicode"
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
 // identityTimeout limits a request to the cloud's identity service, because there may be none.
@@ -29,24 +32,41 @@ func newPodIdentity(region string) *podIdentity {
 	return &podIdentity{IAM: credentials.IAM{Client: &http.Client{Timeout: identityTimeout}, Region: region}}
 }
 
-// credentials returns the credentials from the environment if there are any, and otherwise those from the cloud.
-func (w *podIdentity) credentials() (*credentials.Credentials, error) {
-	if found, err := credentials.NewEnvAWS().GetWithContext(nil); err == nil && !found.SignerType.IsAnonymous() {
-		return trimmedCredentials(found)
-	}
-	return credentials.New(w), nil
-}
-
-// trimmedCredentials returns the credentials from the environment, without surrounding white space. They come from a
-// Secret, whose values often end in a line break by mistake.
-func trimmedCredentials(found credentials.Value) (*credentials.Credentials, error) {
-	id, secret, token := strings.TrimSpace(found.AccessKeyID), strings.TrimSpace(found.SecretAccessKey), strings.TrimSpace(found.SessionToken)
-	for key, value := range map[string]string{"AWS_ACCESS_KEY_ID": id, "AWS_SECRET_ACCESS_KEY": secret, "AWS_SESSION_TOKEN": token} {
-		if strings.ContainsFunc(value, unicode.IsControl) {
-			return nil, fmt.Errorf("%w: the value of %s has a line break or another control character in the middle", ErrDenied, key)
+// credentials returns the credentials of a location: from the Pod's variables, from the Secret, or from the cloud.
+func (w *podIdentity) credentials(l v1alpha2.S3Location, access Access) (*credentials.Credentials, error) {
+	if found, err := credentials.NewEnvAWS().GetWithContext(nil); access.InPod && err == nil && !found.SignerType.IsAnonymous() {
+		access.Secret = func(key string) string {
+			return map[string]string{
+				task.S3AccessKey: found.AccessKeyID, task.S3SecretKey: found.SecretAccessKey, task.S3SessionToken: found.SessionToken,
+			}[key]
 		}
 	}
-	return credentials.NewStaticV4(id, secret, token), nil
+	if access.InPod && l.CredentialsSecretRef == nil && access.value(task.S3AccessKey) == "" {
+		return credentials.New(w), nil
+	}
+	_, err := secretLogin{access}.Retrieve()
+	return credentials.New(secretLogin{access}), err
+}
+
+// secretLogin is a credentials.Provider that reads the Secret for each request, so that a Pod can outlive its first credentials.
+type secretLogin struct{ Access }
+
+func (secretLogin) IsExpired() bool { return true }
+
+func (s secretLogin) RetrieveWithCredContext(*credentials.CredContext) (credentials.Value, error) {
+	return s.Retrieve()
+}
+
+func (s secretLogin) Retrieve() (credentials.Value, error) {
+	login := credentials.Static{Value: credentials.Value{SignerType: credentials.SignatureV4}}
+	for key, value := range map[string]*string{
+		task.S3AccessKey: &login.AccessKeyID, task.S3SecretKey: &login.SecretAccessKey, task.S3SessionToken: &login.SessionToken,
+	} {
+		if *value = s.value(key); strings.ContainsFunc(*value, unicode.IsControl) {
+			return credentials.Value{}, fmt.Errorf("%w: the value of %s has a line break or another control character in the middle", ErrDenied, key)
+		}
+	}
+	return login.RetrieveWithCredContext(nil)
 }
 
 // RetrieveWithCredContext implements credentials.Provider. It is called long before the last credentials expire. So if

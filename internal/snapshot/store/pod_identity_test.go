@@ -98,7 +98,7 @@ func newIdentityStore(t *testing.T) *Bucket {
 	}))
 	t.Cleanup(store.Close)
 	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: store.Certificate().Raw})
-	b, err := Connect(v1alpha2.S3Location{Endpoint: store.URL, Bucket: "bucket", Key: "key", Region: "here"}, ca)
+	b, err := connect(v1alpha2.S3Location{Endpoint: store.URL, Bucket: "bucket", Key: "key", Region: "here"}, Access{InPod: true, CAs: ca})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,10 +20,11 @@ import (
 
 // Bucket is the place of an object in an S3-compatible store.
 type Bucket struct {
-	core        *minio.Core
-	identity    *podIdentity
-	bucket, key string
-	pauses      wait.Backoff // between retries while the store is overloaded or unreachable
+	core          *minio.Core
+	identity      *podIdentity
+	bucket, key   string
+	hiddenVersion string       // of a deleted object that is to be read
+	pauses        wait.Backoff // between retries while the store is overloaded or unreachable
 }
 
 var _ Place = (*Bucket)(nil)
@@ -162,14 +163,16 @@ func (b *Bucket) Write(ctx context.Context, mark Mark, over *Stored, data Data) 
 }
 
 func (b *Bucket) writeSmall(ctx context.Context, mark Mark, over *Stored, data []byte) error {
-	return b.conditionally(ctx, mark, over, func(options minio.PutObjectOptions) error {
-		return withCRC(func(crc bool) error {
-			if options.UserMetadata = metadata(mark); crc {
-				options.UserMetadata[minio.ChecksumCRC32C.Key()] = minio.ChecksumCRC32C.EncodeToString(data)
-			}
-			_, err := b.core.PutObject(ctx, b.bucket, b.key, bytes.NewReader(data), int64(len(data)), "", digest(data), options)
-			return err
-		})
+	return b.conditionally(ctx, mark, over, func(options minio.PutObjectOptions) error { return b.putObject(ctx, mark, data, options) })
+}
+
+func (b *Bucket) putObject(ctx context.Context, mark Mark, data []byte, options minio.PutObjectOptions) error {
+	return withCRC(func(crc bool) error {
+		if options.UserMetadata = metadata(mark); crc {
+			options.UserMetadata[minio.ChecksumCRC32C.Key()] = minio.ChecksumCRC32C.EncodeToString(data)
+		}
+		_, err := b.core.PutObject(ctx, b.bucket, b.key, bytes.NewReader(data), int64(len(data)), "", digest(data), options)
+		return err
 	})
 }
 

@@ -27,6 +27,8 @@ const (
 	answerTimeout = 2 * time.Minute
 	// attempts is the number of attempts for each request, with pauses of up to a second.
 	attempts = 5
+	// idleConnections is enough for the segments that a restore fetches at the same time.
+	idleConnections = 16
 )
 
 // ErrBadLocation: the location is invalid.
@@ -35,22 +37,21 @@ var ErrBadLocation = errors.New("invalid location of the snapshot")
 // region matches valid names of regions. The name becomes part of a host name, to which the identity of a ServiceAccount is sent.
 var region = regexp.MustCompile(`^[A-Za-z0-9._-]{0,63}$`)
 
-// Connect returns a place in an S3-compatible store. It sends nothing yet. cas are trusted CAs as PEM; if there are none, those of the
-// system are trusted.
-func Connect(l v1alpha2.S3Location, cas []byte) (*Bucket, error) {
+// connect returns a place in an S3-compatible store. It sends nothing yet.
+func connect(l v1alpha2.S3Location, access Access) (*Bucket, error) {
 	u, err := url.Parse(l.Endpoint)
-	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || l.Key == "" || l.Bucket == "" {
-		return nil, fmt.Errorf("%w: S3 needs an http:// or https:// endpoint, a bucket and a key, but got endpoint %q, bucket %q, key %q",
-			ErrBadLocation, l.Endpoint, l.Bucket, l.Key)
+	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || l.Bucket == "" {
+		return nil, fmt.Errorf("%w: S3 needs an http:// or https:// endpoint and a bucket, but got endpoint %q and bucket %q",
+			ErrBadLocation, l.Endpoint, l.Bucket)
 	}
 	if !region.MatchString(l.Region) {
 		return nil, fmt.Errorf("%w: invalid region %q", ErrBadLocation, l.Region)
 	}
-	transport, err := transport(cas)
+	transport, err := transport(access)
 	if err != nil {
 		return nil, err
 	}
-	b, err := newBucket(l, u, transport)
+	b, err := newBucket(l, u, transport, access)
 	if own, _ := net.InterfaceAddrs(); err == nil && hasOnlyIPv6(own) { // the other names of AWS have no IPv6 address
 		b.core.SetS3EnableDualstack(true)
 	}
@@ -71,9 +72,9 @@ func hasOnlyIPv6(own []net.Addr) (only bool) {
 }
 
 // newBucket returns the place for a valid location with the endpoint u.
-func newBucket(l v1alpha2.S3Location, u *url.URL, transport http.RoundTripper) (*Bucket, error) {
+func newBucket(l v1alpha2.S3Location, u *url.URL, transport http.RoundTripper, access Access) (*Bucket, error) {
 	pod := newPodIdentity(l.Region)
-	login, err := pod.credentials()
+	login, err := pod.credentials(l, access)
 	if err != nil {
 		return nil, err
 	}
@@ -97,25 +98,28 @@ func lookup(l v1alpha2.S3Location, u *url.URL) minio.BucketLookupType {
 	return minio.BucketLookupDNS
 }
 
-func transport(cas []byte) (http.RoundTripper, error) {
-	dialer := &net.Dialer{Timeout: connectTimeout}
+func transport(access Access) (http.RoundTripper, error) {
+	dial, proxy := (&net.Dialer{Timeout: connectTimeout}).DialContext, http.ProxyFromEnvironment
+	if access.Dial != nil {
+		dial, proxy = access.Dial, nil
+	}
 	t := &http.Transport{
-		Proxy: http.ProxyFromEnvironment,
+		Proxy: proxy,
 		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
-			conn, err := dialer.DialContext(ctx, network, address)
+			conn, err := dial(ctx, network, address)
 			if err != nil {
 				return nil, err
 			}
 			return &stallGuard{conn}, nil
 		},
-		MaxIdleConnsPerHost: max(uploads, downloads), IdleConnTimeout: stallTimeout, TLSHandshakeTimeout: connectTimeout,
+		MaxIdleConnsPerHost: idleConnections, IdleConnTimeout: stallTimeout, TLSHandshakeTimeout: connectTimeout,
 		ResponseHeaderTimeout: answerTimeout, DisableCompression: true,
 		TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12},
 		WriteBufferSize: 64 << 10, ReadBufferSize: 64 << 10,
 	}
-	if len(cas) > 0 {
+	if len(access.CAs) > 0 {
 		t.TLSClientConfig.RootCAs = x509.NewCertPool()
-		if !t.TLSClientConfig.RootCAs.AppendCertsFromPEM(cas) {
+		if !t.TLSClientConfig.RootCAs.AppendCertsFromPEM(access.CAs) {
 			return nil, fmt.Errorf("%w: ca.crt of the store contains no certificate", ErrBadLocation)
 		}
 	}

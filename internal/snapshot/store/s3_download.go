@@ -30,7 +30,7 @@ const reconnects = 5
 
 // connect requests the rest of the range.
 func (d *download) connect() error {
-	var options minio.GetObjectOptions
+	options := minio.GetObjectOptions{VersionID: d.from.hiddenVersion}
 	err := options.SetRange(d.offset, d.end-1)
 	if d.version != "" {
 		err = errors.Join(err, options.SetMatchETag(d.version))

@@ -141,7 +141,7 @@ func TestWhiteSpaceAroundCredentialsIsIgnored(t *testing.T) {
 		t.Setenv("AWS_ACCESS_KEY_ID", id)
 		t.Setenv("AWS_SECRET_ACCESS_KEY", secret)
 		t.Setenv("AWS_SESSION_TOKEN", " session\r\n")
-		b, err := Connect(v1alpha2.S3Location{Endpoint: endpoint, Bucket: "bucket", Key: "key", Region: "here"}, nil)
+		b, err := connect(v1alpha2.S3Location{Endpoint: endpoint, Bucket: "bucket", Key: "key", Region: "here"}, Access{InPod: true})
 		if err == nil {
 			_, err = b.Look(t.Context())
 		}
@@ -163,7 +163,7 @@ func TestABucketWithADotIsNamedInThePathOverTLS(t *testing.T) {
 	} {
 		t.Setenv("AWS_ACCESS_KEY_ID", "somebody")
 		t.Setenv("AWS_SECRET_ACCESS_KEY", "something")
-		b, err := Connect(v1alpha2.S3Location{Endpoint: endpoint, Bucket: "my.backups", Key: "key", Region: "here"}, nil)
+		b, err := connect(v1alpha2.S3Location{Endpoint: endpoint, Bucket: "my.backups", Key: "key", Region: "here"}, Access{InPod: true})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -21,7 +21,7 @@ func newTestStore(t *testing.T, handle http.HandlerFunc) *Bucket {
 	t.Cleanup(server.Close)
 	t.Setenv("AWS_ACCESS_KEY_ID", "somebody")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "something")
-	b, err := Connect(v1alpha2.S3Location{Endpoint: server.URL, Bucket: "bucket", Key: "key", Region: "here"}, nil)
+	b, err := connect(v1alpha2.S3Location{Endpoint: server.URL, Bucket: "bucket", Key: "key", Region: "here"}, Access{InPod: true})
 	if err != nil {
 		t.Fatal(err)
 	}

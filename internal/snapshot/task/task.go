@@ -178,6 +178,8 @@ const (
 	SnapshotMissing Reason = "SnapshotMissing"
 	// SnapshotDamaged: the stored snapshot is incomplete, or not the one that was saved.
 	SnapshotDamaged Reason = "SnapshotDamaged"
+	// KeyMissing: no private key opens the encrypted data, or the keys are invalid.
+	KeyMissing Reason = "KeyMissing"
 	// ChecksumMissing: the stored file is a plain copy of a database, not a snapshot.
 	ChecksumMissing Reason = "ChecksumMissing"
 	// SnapshotTooNew: the snapshot is from a newer minor version than the etcd that will use it.

@@ -27,7 +27,7 @@ var formats = []struct {
 }{
 	{"zstd", 0, "\x28\xb5\x2f\xfd"}, {"zstd", 1, "\x2a\x4d\x18"}, // the second is a skippable frame, with which pzstd begins
 	{"gzip", 0, "\x1f\x8b"}, {"bzip2", 0, "BZh"}, {"zip", 0, "PK\x03\x04"}, {"xz", 0, "\xfd7zXZ"}, {"lz4", 0, "\x04\x22\x4d\x18"},
-	{"database", 16, "\xed\xda\x0c\xed"}, {"tar", 257, "ustar"},
+	{"age", 0, "age-encryption.org/"}, {"database", 16, "\xed\xda\x0c\xed"}, {"tar", 257, "ustar"},
 }
 
 func formatOf(from *bufio.Reader) string {
@@ -40,7 +40,7 @@ func formatOf(from *bufio.Reader) string {
 	return ""
 }
 
-// IsPacked reports whether the data needs Unpack. It consumes nothing.
+// IsPacked reports whether the data is more than a plain snapshot. It consumes nothing.
 func IsPacked(from *bufio.Reader) bool {
 	format := formatOf(from)
 	return format != "" && format != "database"
@@ -72,6 +72,8 @@ func decompress(from *bufio.Reader) (io.ReadCloser, error) {
 		return gzip.NewReader(from)
 	case "bzip2":
 		return io.NopCloser(bzip2.NewReader(from)), nil
+	case "age":
+		return nil, fmt.Errorf(`the file is encrypted: open it with "age --decrypt" first, or %w`, ErrUnusable)
 	case "zip", "xz", "lz4":
 		return nil, fmt.Errorf("the format %s is not supported: %w", format, ErrUnusable)
 	}

@@ -1,0 +1,131 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"strings"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// objectStore is a bucket of any cloud. All names are whole keys.
+type objectStore interface {
+	// place returns an object, or a hidden version of it, which can only be read.
+	place(key, hiddenVersion string) Place
+	put(ctx context.Context, key string, data []byte) error
+	remove(ctx context.Context, key string) error
+	// scan calls found with each version of the objects until that returns false. It may ignore Listing.After.
+	scan(ctx context.Context, l Listing, found func(Object) bool) error
+}
+
+func open(at v1alpha2.SnapshotLocation, access Access) (objectStore, error) {
+	if at.S3 != nil {
+		return connect(*at.S3, access)
+	}
+	return nil, fmt.Errorf("%w: it names no bucket", ErrBadLocation)
+}
+
+// OpenPlace returns the place of the object that a location names. It sends nothing yet.
+func OpenPlace(at v1alpha2.SnapshotLocation, access Access) (Place, error) {
+	if task.KeyOf(at) == "" {
+		return nil, fmt.Errorf("%w: %s has no key", ErrBadLocation, task.URI(at))
+	}
+	bucket, err := open(at, access)
+	if err != nil {
+		return nil, err
+	}
+	return bucket.place(task.KeyOf(at), ""), nil
+}
+
+// OpenFolder returns the folder that holds the snapshots of a destination. It sends nothing yet.
+func OpenFolder(at v1alpha2.SnapshotLocation, access Access) (Folder, error) {
+	at = task.FolderOf(at)
+	bucket, err := open(at, access)
+	if err != nil {
+		return nil, err
+	}
+	return folder{bucket, task.KeyOf(at)}, nil
+}
+
+// value returns a value of the credentials without the line break that Secrets often have at its end.
+func (a Access) value(key string) string {
+	if a.Secret == nil {
+		return ""
+	}
+	return strings.Trim(a.Secret(key), " \t\r\n\ufeff")
+}
+
+// folder implements Folder.
+type folder struct {
+	bucket objectStore
+	prefix string // empty, or with a slash at its end
+}
+
+func (f folder) URI() string { return strings.TrimSuffix(f.bucket.place(f.prefix, "").URI(), "/") }
+
+func (f folder) Put(ctx context.Context, name string, data []byte) error {
+	return f.bucket.put(ctx, f.prefix+name, data)
+}
+
+func (f folder) Delete(ctx context.Context, name string) error {
+	if err := f.bucket.remove(ctx, f.prefix+name); !errors.Is(err, ErrNothing) {
+		return err
+	}
+	return nil
+}
+
+func (f folder) Get(ctx context.Context, o Object) (io.ReadCloser, error) {
+	body, failure := f.bucket.place(f.prefix+o.Name, o.HiddenVersion).Read(ctx)
+	if !errors.Is(failure, ErrNothing) || o.HiddenVersion != "" {
+		return body, failure
+	}
+	for listed, err := range f.List(ctx, Listing{Prefix: o.Name, Hidden: true}) {
+		if err != nil {
+			return nil, err
+		}
+		if listed.Name == o.Name && listed.HiddenVersion != "" {
+			return f.Get(ctx, listed)
+		}
+	}
+	return nil, failure
+}
+
+func (f folder) List(ctx context.Context, l Listing) iter.Seq2[Object, error] {
+	if l.Prefix = f.prefix + l.Prefix; l.After != "" {
+		l.After = f.prefix + l.After
+	}
+	return func(yield func(Object, error) bool) {
+		var best Object // of the versions of one key so far
+		more := true
+		pass := func() {
+			if more && best.Name > max(l.After, l.Prefix[:strings.LastIndex(l.Prefix, "/")+1]) { // consoles store a folder as an empty object
+				best.Name = strings.TrimPrefix(best.Name, f.prefix)
+				more = yield(best, nil)
+			}
+		}
+		err := f.bucket.scan(ctx, l, func(o Object) bool {
+			if o.Name != best.Name {
+				pass()
+				best = o
+			}
+			best = newerVersion(best, o)
+			return more
+		})
+		if err == nil {
+			pass()
+		} else if more {
+			yield(Object{}, err)
+		}
+	}
+}
+
+func newerVersion(a, b Object) Object {
+	if b.HiddenVersion == "" || a.HiddenVersion != "" && b.Modified.After(a.Modified) {
+		return b
+	}
+	return a
+}

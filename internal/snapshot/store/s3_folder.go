@@ -1,0 +1,69 @@
+package store
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/minio/minio-go/v7"
+)
+
+// at returns the place of another object in the same bucket.
+func (b *Bucket) at(key, hiddenVersion string) *Bucket {
+	other := *b
+	other.key, other.hiddenVersion = key, hiddenVersion
+	return &other
+}
+
+func (b *Bucket) place(key, hiddenVersion string) Place { return b.at(key, hiddenVersion) }
+
+func (b *Bucket) put(ctx context.Context, key string, data []byte) error {
+	b = b.at(key, "")
+	err := b.retryWhileOverloaded(ctx, func() error {
+		if err := b.putObject(ctx, Mark{}, data, b.matchCondition(nil)); !b.lacksConditions(ctx, nil, err) {
+			return err
+		}
+		return b.putObject(ctx, Mark{}, data, b.options())
+	})
+	if errorCode(err) == "PreconditionFailed" {
+		return fmt.Errorf("write %s: %w", b.URI(), ErrExists)
+	}
+	return b.storeError(ctx, "write", err)
+}
+
+func (b *Bucket) remove(ctx context.Context, key string) error {
+	err := b.retryWhileOverloaded(ctx, func() error { return b.core.RemoveObject(ctx, b.bucket, key, minio.RemoveObjectOptions{}) })
+	return b.at(key, "").storeError(ctx, "delete", err)
+}
+
+func (b *Bucket) scan(ctx context.Context, l Listing, found func(Object) bool) error {
+	began := false
+	err := b.scanOnce(ctx, l, func(o Object) bool {
+		began = true
+		return found(o)
+	})
+	// Stores without versions refuse in many ways. A fault that passes is not one of them: it would make an archive look shorter.
+	if l.Hidden && err != nil && !began && !isOverloaded(err) && !isAway(err) {
+		l.Hidden = false
+		err = b.scanOnce(ctx, l, found)
+	}
+	return b.at(l.Prefix, "").storeError(ctx, "list", err)
+}
+
+func (b *Bucket) scanOnce(ctx context.Context, l Listing, found func(Object) bool) error {
+	options := minio.ListObjectsOptions{Prefix: l.Prefix, Recursive: !l.Shallow, WithVersions: l.Hidden}
+	if !l.Hidden && !l.Shallow { // in other listings, stores differ in what follows a key that does not exist
+		options.StartAfter = l.After
+	}
+	for info := range b.core.ListObjectsIter(ctx, b.bucket, options) {
+		o := Object{Name: info.Key, Bytes: info.Size, Modified: info.LastModified}
+		if l.Hidden && !info.IsLatest && !strings.HasSuffix(o.Name, "/") {
+			o.HiddenVersion = cmp.Or(info.VersionID, "null")
+		}
+		if info.Err != nil || !info.IsDeleteMarker && !found(o) {
+			return info.Err
+		}
+	}
+	return ctx.Err() // the library ends a canceled listing as if it were complete
+}
