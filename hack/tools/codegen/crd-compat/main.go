@@ -4,7 +4,9 @@ package main
 
 import (
 	"fmt"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 
 	"sigs.k8s.io/yaml"
@@ -38,6 +40,11 @@ func rewrite(file string) error {
 		addSecretKeys(at(version, "schema", "openAPIV3Schema"))
 		dropRules(at(fields, "status"))
 		switch at(crd, "spec", "names")["kind"] {
+		case "EtcdCluster":
+			recovery := at(fields, "status", "properties", "recovery", "properties")
+			for _, copied := range []node{at(fields, "status", "properties", "observed"), at(recovery, "request"), at(recovery, "restore")} {
+				dropDescriptions(copied)
+			}
 		case "EtcdMember":
 			dropRules(at(fields, "spec", "properties", "options"))
 		case "EtcdDefragPolicy":
@@ -115,5 +122,15 @@ func addSecretKeys(schema node) {
 	}
 	if items := at(schema, "items"); items != nil {
 		addSecretKeys(items)
+	}
+}
+
+// dropDescriptions removes the descriptions inside a copy of a spec. "kubectl apply" accepts no definition of more than 256 KiB.
+func dropDescriptions(schema node) {
+	for _, inner := range append(slices.Collect(maps.Values(at(schema, "properties"))), schema["items"]) {
+		if field := at(inner); field != nil {
+			delete(field, "description")
+			dropDescriptions(field)
+		}
 	}
 }
