@@ -127,7 +127,7 @@ type EtcdSnapshotStatus struct {
 	Phase SnapshotPhase `json:"phase,omitempty"`
 
 	// AcceptedAt is when the operator first saw the EtcdSnapshot, by the operator's own clock. activeDeadlineSeconds
-	// counts from it. After a wait for its turn, it is the end of that wait.
+	// counts from it. A wait for its turn moves it by the length of that wait.
 	// +optional
 	AcceptedAt *metav1.Time `json:"acceptedAt,omitempty"`
 
