@@ -60,6 +60,9 @@ type JoinStatus struct {
 	// ComparedAt is when the voters of both sides were found to have the same data.
 	// +optional
 	ComparedAt *metav1.Time `json:"comparedAt,omitempty"`
+	// Revision is one that the cluster has reached. A lower one reveals members that have started again without data.
+	// +optional
+	Revision int64 `json:"revision,omitempty"`
 	// Members are the members that the cluster had before the join.
 	//
 	// +listType=atomic

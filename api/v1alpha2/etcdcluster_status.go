@@ -318,37 +318,6 @@ type ReplacementRecord struct {
 	GivenUp string `json:"givenUp,omitempty"`
 }
 
-// ConsistencyVerdict is the result of comparing the members' data.
-type ConsistencyVerdict string
-
-const (
-	// ConsistencyAgreed: all voters that answered have the same data, and they are a majority.
-	ConsistencyAgreed ConsistencyVerdict = "Agreed"
-	// ConsistencyDiverged: a majority has the same data, and the members in Diverged have other data.
-	ConsistencyDiverged ConsistencyVerdict = "Diverged"
-	// ConsistencyUnclear: no majority has the same data, or too few members answered.
-	ConsistencyUnclear ConsistencyVerdict = "Unclear"
-)
-
-// ConsistencyCheck is a comparison of the members' data at one revision, with etcd's HashKV.
-type ConsistencyCheck struct {
-	// CheckedAt is when the comparison began.
-	CheckedAt metav1.Time `json:"checkedAt"`
-	// Revision at which the data was compared.
-	Revision int64 `json:"revision"`
-	// Verdict is Agreed, Diverged or Unclear.
-	Verdict ConsistencyVerdict `json:"verdict"`
-	// Compared are the member IDs of the voters that answered, in hexadecimal, sorted.
-	// +optional
-	Compared []string `json:"compared,omitempty"`
-	// Diverged are the member IDs of the voters whose data differs from that of a majority.
-	// +optional
-	Diverged []string `json:"diverged,omitempty"`
-	// Message describes the result.
-	// +optional
-	Message string `json:"message,omitempty"`
-}
-
 // MemberRole is the role of a member in etcd's member list.
 type MemberRole string
 
