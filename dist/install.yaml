@@ -1284,9 +1284,194 @@ spec:
                             && self == oldSelf.value()
                       source:
                         description: |-
-                          Source is the exact location of a snapshot: s3.key or pvc.subPath are required. A snapshot whose name ends in .zst
+                          Source is the exact location of a snapshot: key or pvc.subPath is required. A snapshot whose name ends in .zst
                           is decompressed.
                         properties:
+                          azure:
+                            description: Azure is a location in Azure Blob Storage.
+                            properties:
+                              container:
+                                description: Container is the name of an existing
+                                  container.
+                                maxLength: 63
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'container must be a name such as etcd:
+                                    folders belong in key'
+                                  optionalOldSelf: true
+                                  rule: (self.matches('^[a-z0-9][-a-z0-9]+[a-z0-9]$'))
+                                    || oldSelf.hasValue() && self == oldSelf.value()
+                              credentialsSecretRef:
+                                description: CredentialsSecretRef names a Secret with
+                                  AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN.
+                                properties:
+                                  name:
+                                    default: ""
+                                    description: |-
+                                      Name of the referent.
+                                      This field is effectively required, but due to backwards compatibility is
+                                      allowed to be empty. Instances of this type with an empty value here are
+                                      almost certainly wrong.
+                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                    type: string
+                                type: object
+                                x-kubernetes-map-type: atomic
+                              endpoint:
+                                description: Endpoint is the URL of the storage account,
+                                  for example https://myaccount.blob.core.windows.net.
+                                maxLength: 512
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'endpoint must be the URL of the storage
+                                    account, for example https://myaccount.blob.core.windows.net:
+                                    a SAS token belongs in the Secret'
+                                  optionalOldSelf: true
+                                  rule: (self.matches('^https?://[^/?#@]+(/[a-z0-9]+)?/?$'))
+                                    || oldSelf.hasValue() && self == oldSelf.value()
+                              key:
+                                description: Key is a prefix for new snapshots. For
+                                  a restore, it is the exact name of the blob.
+                                maxLength: 800
+                                type: string
+                                x-kubernetes-validations:
+                                - message: key must not start with /
+                                  optionalOldSelf: true
+                                  rule: (!self.startsWith('/')) || oldSelf.hasValue()
+                                    && self == oldSelf.value()
+                              workloadIdentity:
+                                description: WorkloadIdentity logs in with a token
+                                  of a ServiceAccount.
+                                properties:
+                                  clientID:
+                                    description: ClientID is the ID of the managed
+                                      identity or application.
+                                    format: uuid
+                                    type: string
+                                  serviceAccountName:
+                                    description: ServiceAccountName is the ServiceAccount
+                                      of the Pods that access the store.
+                                    minLength: 1
+                                    type: string
+                                  tenantID:
+                                    description: TenantID is the ID of the directory.
+                                    format: uuid
+                                    type: string
+                                required:
+                                - clientID
+                                - serviceAccountName
+                                - tenantID
+                                type: object
+                            required:
+                            - container
+                            - endpoint
+                            type: object
+                            x-kubernetes-validations:
+                            - message: azure needs exactly one of credentialsSecretRef
+                                and workloadIdentity
+                              optionalOldSelf: true
+                              rule: (has(self.credentialsSecretRef) != has(self.workloadIdentity))
+                                || oldSelf.hasValue() && self == oldSelf.value()
+                          encryptionSecretRef:
+                            description: |-
+                              EncryptionSecretRef names a Secret with private keys of age in keys.txt. New data is encrypted for the first key before it
+                              leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
+                            properties:
+                              name:
+                                default: ""
+                                description: |-
+                                  Name of the referent.
+                                  This field is effectively required, but due to backwards compatibility is
+                                  allowed to be empty. Instances of this type with an empty value here are
+                                  almost certainly wrong.
+                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                type: string
+                            type: object
+                            x-kubernetes-map-type: atomic
+                            x-kubernetes-validations:
+                            - message: encryptionSecretRef.name must name a Secret
+                              optionalOldSelf: true
+                              rule: (has(self.name) && self.name.size() > 0) || oldSelf.hasValue()
+                                && self == oldSelf.value()
+                          gcs:
+                            description: GCS is a location in Google Cloud Storage.
+                            properties:
+                              bucket:
+                                description: Bucket is the name of an existing bucket.
+                                maxLength: 222
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'bucket must be a name such as etcd, without
+                                    gs://: folders belong in key'
+                                  optionalOldSelf: true
+                                  rule: (self.matches('^[a-z0-9][-_.a-z0-9]+[a-z0-9]$'))
+                                    || oldSelf.hasValue() && self == oldSelf.value()
+                              credentialsSecretRef:
+                                description: CredentialsSecretRef names a Secret with
+                                  the key of a service account in key.json.
+                                properties:
+                                  name:
+                                    default: ""
+                                    description: |-
+                                      Name of the referent.
+                                      This field is effectively required, but due to backwards compatibility is
+                                      allowed to be empty. Instances of this type with an empty value here are
+                                      almost certainly wrong.
+                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                    type: string
+                                type: object
+                                x-kubernetes-map-type: atomic
+                              endpoint:
+                                description: Endpoint is the URL of the service. Default
+                                  https://storage.googleapis.com.
+                                maxLength: 512
+                                type: string
+                                x-kubernetes-validations:
+                                - message: endpoint must be a URL of scheme http or
+                                    https without a path
+                                  optionalOldSelf: true
+                                  rule: (self.matches('^https?://[^/?#@]+/?$')) ||
+                                    oldSelf.hasValue() && self == oldSelf.value()
+                              key:
+                                description: Key is a prefix for new snapshots. For
+                                  a restore, it is the exact name of the object.
+                                maxLength: 800
+                                type: string
+                                x-kubernetes-validations:
+                                - message: key must not start with /
+                                  optionalOldSelf: true
+                                  rule: (!self.startsWith('/')) || oldSelf.hasValue()
+                                    && self == oldSelf.value()
+                              workloadIdentity:
+                                description: WorkloadIdentity logs in with a token
+                                  of a ServiceAccount.
+                                properties:
+                                  provider:
+                                    description: Provider is projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME.
+                                    maxLength: 256
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: provider must be projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME
+                                      optionalOldSelf: true
+                                      rule: (self.matches('^projects/[0-9]+/locations/global/workloadIdentityPools/[^/]+/providers/[^/]+$'))
+                                        || oldSelf.hasValue() && self == oldSelf.value()
+                                  serviceAccountName:
+                                    description: ServiceAccountName is the ServiceAccount
+                                      of the Pods that access the store.
+                                    minLength: 1
+                                    type: string
+                                required:
+                                - provider
+                                - serviceAccountName
+                                type: object
+                            required:
+                            - bucket
+                            type: object
+                            x-kubernetes-validations:
+                            - message: gcs needs exactly one of credentialsSecretRef
+                                and workloadIdentity
+                              optionalOldSelf: true
+                              rule: (has(self.credentialsSecretRef) != has(self.workloadIdentity))
+                                || oldSelf.hasValue() && self == oldSelf.value()
                           pvc:
                             description: PVC is a location on a PersistentVolumeClaim.
                             properties:
@@ -1408,18 +1593,47 @@ spec:
                             type: object
                         type: object
                         x-kubernetes-validations:
-                        - message: source.s3.key must be the exact key of the snapshot
-                          optionalOldSelf: true
-                          rule: (!has(self.s3) || has(self.s3.key) && self.s3.key.size()
-                            > 0) || oldSelf.hasValue() && self == oldSelf.value()
                         - message: source.pvc.subPath must be the exact file of the
                             snapshot
                           optionalOldSelf: true
                           rule: (!has(self.pvc) || has(self.pvc.subPath) && self.pvc.subPath.size()
                             > 0) || oldSelf.hasValue() && self == oldSelf.value()
-                        - message: name exactly one of s3 and pvc
+                        - message: name exactly one of s3, azure, gcs and pvc
                           optionalOldSelf: true
-                          rule: (has(self.s3) != has(self.pvc)) || oldSelf.hasValue()
+                          rule: ([has(self.s3), has(self.azure), has(self.gcs), has(self.pvc)].filter(x,
+                            x).size() == 1) || oldSelf.hasValue() && self == oldSelf.value()
+                      until:
+                        description: Until restores a point from the archive of a
+                          continuous backup. Source is then the destination of its
+                          schedule. {} is the end.
+                        properties:
+                          revision:
+                            description: Revision is the last revision to restore.
+                            format: int64
+                            minimum: 1
+                            type: integer
+                          time:
+                            description: Time selects the last revision that the archiver
+                              had seen at that time, for example 2026-12-27T09:41:07Z.
+                            format: date-time
+                            type: string
+                          timeline:
+                            description: Timeline is the cluster ID of the history
+                              to use. It is needed only if several fit. "kubectl etcd
+                              archive" lists them.
+                            maxLength: 16
+                            type: string
+                            x-kubernetes-validations:
+                            - message: timeline must be a cluster ID in hexadecimal,
+                                such as 5e73a2b78ca5c273
+                              optionalOldSelf: true
+                              rule: (self.matches('^[0-9a-f]+$')) || oldSelf.hasValue()
+                                && self == oldSelf.value()
+                        type: object
+                        x-kubernetes-validations:
+                        - message: until needs at most one of time and revision
+                          optionalOldSelf: true
+                          rule: (!has(self.time) || !has(self.revision)) || oldSelf.hasValue()
                             && self == oldSelf.value()
                       upload:
                         description: |-
@@ -1454,6 +1668,25 @@ spec:
                       optionalOldSelf: true
                       rule: ([has(self.source), has(self.snapshotRef), has(self.upload)].filter(x,
                         x).size() == 1) || oldSelf.hasValue() && self == oldSelf.value()
+                    - message: until needs the bucket with the archive in source
+                      optionalOldSelf: true
+                      rule: (!has(self.until) || has(self.source) && !has(self.source.pvc))
+                        || oldSelf.hasValue() && self == oldSelf.value()
+                    - message: source.s3.key must be the exact key of the snapshot
+                      optionalOldSelf: true
+                      rule: (has(self.until) || !has(self.source) || !has(self.source.s3)
+                        || has(self.source.s3.key) && self.source.s3.key.size() >
+                        0) || oldSelf.hasValue() && self == oldSelf.value()
+                    - message: source.azure.key must be the exact key of the snapshot
+                      optionalOldSelf: true
+                      rule: (has(self.until) || !has(self.source) || !has(self.source.azure)
+                        || has(self.source.azure.key) && self.source.azure.key.size()
+                        > 0) || oldSelf.hasValue() && self == oldSelf.value()
+                    - message: source.gcs.key must be the exact key of the snapshot
+                      optionalOldSelf: true
+                      rule: (has(self.until) || !has(self.source) || !has(self.source.gcs)
+                        || has(self.source.gcs.key) && self.source.gcs.key.size()
+                        > 0) || oldSelf.hasValue() && self == oldSelf.value()
                 type: object
               clientService:
                 description: ClientService configures the Service <cluster>-client,
@@ -1683,6 +1916,52 @@ spec:
                   optionalOldSelf: true
                   rule: (self.matches('^-[A-Za-z0-9_.-]+$')) || oldSelf.hasValue()
                     && self == oldSelf.value()
+              join:
+                description: Join adds the members to a running etcd cluster, to take
+                  it over. "etcd-migrate join" writes this field.
+                properties:
+                  clusterID:
+                    description: ClusterID is its ID in hexadecimal.
+                    maxLength: 16
+                    pattern: ^0*[1-9a-f][0-9a-f]*$
+                    type: string
+                  endpoints:
+                    description: Endpoints are client URLs of its members. To those
+                      with http://, root's password travels unencrypted.
+                    items:
+                      maxLength: 270
+                      type: string
+                      x-kubernetes-validations:
+                      - message: an endpoint must be http://HOST:PORT or https://HOST:PORT
+                        rule: self.matches('^https?://([-.A-Za-z0-9]+|[[][0-9A-Fa-f:.]+[]]):[0-9]{1,5}$')
+                    maxItems: 9
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  peerAutoTLS:
+                    description: PeerAutoTLS says that its members run with --peer-auto-tls.
+                    type: boolean
+                  stage:
+                    default: Learn
+                    description: Stage is Learn (one learner), Vote (all members vote),
+                      Own (outside members are removed once they stop), or Leave.
+                    enum:
+                    - Learn
+                    - Vote
+                    - Own
+                    - Leave
+                    type: string
+                required:
+                - clusterID
+                - endpoints
+                type: object
+                x-kubernetes-validations:
+                - message: only join.stage can be changed
+                  rule: self.clusterID == oldSelf.clusterID && self.endpoints == oldSelf.endpoints
+                    && self.?peerAutoTLS.orValue(false) == oldSelf.?peerAutoTLS.orValue(false)
+                - message: 'join.stage cannot return to Learn, because a voter cannot
+                    become a learner: use Leave'
+                  rule: self.stage != 'Learn' || oldSelf.stage == 'Learn'
               memberReplacement:
                 default: {}
                 description: |-
@@ -2251,6 +2530,190 @@ spec:
                     description: Source is the exact location of a snapshot with the
                       data.
                     properties:
+                      azure:
+                        description: Azure is a location in Azure Blob Storage.
+                        properties:
+                          container:
+                            description: Container is the name of an existing container.
+                            maxLength: 63
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'container must be a name such as etcd: folders
+                                belong in key'
+                              optionalOldSelf: true
+                              rule: (self.matches('^[a-z0-9][-a-z0-9]+[a-z0-9]$'))
+                                || oldSelf.hasValue() && self == oldSelf.value()
+                          credentialsSecretRef:
+                            description: CredentialsSecretRef names a Secret with
+                              AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN.
+                            properties:
+                              name:
+                                default: ""
+                                description: |-
+                                  Name of the referent.
+                                  This field is effectively required, but due to backwards compatibility is
+                                  allowed to be empty. Instances of this type with an empty value here are
+                                  almost certainly wrong.
+                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                type: string
+                            type: object
+                            x-kubernetes-map-type: atomic
+                          endpoint:
+                            description: Endpoint is the URL of the storage account,
+                              for example https://myaccount.blob.core.windows.net.
+                            maxLength: 512
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'endpoint must be the URL of the storage account,
+                                for example https://myaccount.blob.core.windows.net:
+                                a SAS token belongs in the Secret'
+                              optionalOldSelf: true
+                              rule: (self.matches('^https?://[^/?#@]+(/[a-z0-9]+)?/?$'))
+                                || oldSelf.hasValue() && self == oldSelf.value()
+                          key:
+                            description: Key is a prefix for new snapshots. For a
+                              restore, it is the exact name of the blob.
+                            maxLength: 800
+                            type: string
+                            x-kubernetes-validations:
+                            - message: key must not start with /
+                              optionalOldSelf: true
+                              rule: (!self.startsWith('/')) || oldSelf.hasValue()
+                                && self == oldSelf.value()
+                          workloadIdentity:
+                            description: WorkloadIdentity logs in with a token of
+                              a ServiceAccount.
+                            properties:
+                              clientID:
+                                description: ClientID is the ID of the managed identity
+                                  or application.
+                                format: uuid
+                                type: string
+                              serviceAccountName:
+                                description: ServiceAccountName is the ServiceAccount
+                                  of the Pods that access the store.
+                                minLength: 1
+                                type: string
+                              tenantID:
+                                description: TenantID is the ID of the directory.
+                                format: uuid
+                                type: string
+                            required:
+                            - clientID
+                            - serviceAccountName
+                            - tenantID
+                            type: object
+                        required:
+                        - container
+                        - endpoint
+                        type: object
+                        x-kubernetes-validations:
+                        - message: azure needs exactly one of credentialsSecretRef
+                            and workloadIdentity
+                          optionalOldSelf: true
+                          rule: (has(self.credentialsSecretRef) != has(self.workloadIdentity))
+                            || oldSelf.hasValue() && self == oldSelf.value()
+                      encryptionSecretRef:
+                        description: |-
+                          EncryptionSecretRef names a Secret with private keys of age in keys.txt. New data is encrypted for the first key before it
+                          leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
+                        properties:
+                          name:
+                            default: ""
+                            description: |-
+                              Name of the referent.
+                              This field is effectively required, but due to backwards compatibility is
+                              allowed to be empty. Instances of this type with an empty value here are
+                              almost certainly wrong.
+                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            type: string
+                        type: object
+                        x-kubernetes-map-type: atomic
+                        x-kubernetes-validations:
+                        - message: encryptionSecretRef.name must name a Secret
+                          optionalOldSelf: true
+                          rule: (has(self.name) && self.name.size() > 0) || oldSelf.hasValue()
+                            && self == oldSelf.value()
+                      gcs:
+                        description: GCS is a location in Google Cloud Storage.
+                        properties:
+                          bucket:
+                            description: Bucket is the name of an existing bucket.
+                            maxLength: 222
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'bucket must be a name such as etcd, without
+                                gs://: folders belong in key'
+                              optionalOldSelf: true
+                              rule: (self.matches('^[a-z0-9][-_.a-z0-9]+[a-z0-9]$'))
+                                || oldSelf.hasValue() && self == oldSelf.value()
+                          credentialsSecretRef:
+                            description: CredentialsSecretRef names a Secret with
+                              the key of a service account in key.json.
+                            properties:
+                              name:
+                                default: ""
+                                description: |-
+                                  Name of the referent.
+                                  This field is effectively required, but due to backwards compatibility is
+                                  allowed to be empty. Instances of this type with an empty value here are
+                                  almost certainly wrong.
+                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                type: string
+                            type: object
+                            x-kubernetes-map-type: atomic
+                          endpoint:
+                            description: Endpoint is the URL of the service. Default
+                              https://storage.googleapis.com.
+                            maxLength: 512
+                            type: string
+                            x-kubernetes-validations:
+                            - message: endpoint must be a URL of scheme http or https
+                                without a path
+                              optionalOldSelf: true
+                              rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
+                                && self == oldSelf.value()
+                          key:
+                            description: Key is a prefix for new snapshots. For a
+                              restore, it is the exact name of the object.
+                            maxLength: 800
+                            type: string
+                            x-kubernetes-validations:
+                            - message: key must not start with /
+                              optionalOldSelf: true
+                              rule: (!self.startsWith('/')) || oldSelf.hasValue()
+                                && self == oldSelf.value()
+                          workloadIdentity:
+                            description: WorkloadIdentity logs in with a token of
+                              a ServiceAccount.
+                            properties:
+                              provider:
+                                description: Provider is projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME.
+                                maxLength: 256
+                                type: string
+                                x-kubernetes-validations:
+                                - message: provider must be projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME
+                                  optionalOldSelf: true
+                                  rule: (self.matches('^projects/[0-9]+/locations/global/workloadIdentityPools/[^/]+/providers/[^/]+$'))
+                                    || oldSelf.hasValue() && self == oldSelf.value()
+                              serviceAccountName:
+                                description: ServiceAccountName is the ServiceAccount
+                                  of the Pods that access the store.
+                                minLength: 1
+                                type: string
+                            required:
+                            - provider
+                            - serviceAccountName
+                            type: object
+                        required:
+                        - bucket
+                        type: object
+                        x-kubernetes-validations:
+                        - message: gcs needs exactly one of credentialsSecretRef and
+                            workloadIdentity
+                          optionalOldSelf: true
+                          rule: (has(self.credentialsSecretRef) != has(self.workloadIdentity))
+                            || oldSelf.hasValue() && self == oldSelf.value()
                       pvc:
                         description: PVC is a location on a PersistentVolumeClaim.
                         properties:
@@ -2372,10 +2835,10 @@ spec:
                         type: object
                     type: object
                     x-kubernetes-validations:
-                    - message: name exactly one of s3 and pvc
+                    - message: name exactly one of s3, azure, gcs and pvc
                       optionalOldSelf: true
-                      rule: (has(self.s3) != has(self.pvc)) || oldSelf.hasValue()
-                        && self == oldSelf.value()
+                      rule: ([has(self.s3), has(self.azure), has(self.gcs), has(self.pvc)].filter(x,
+                        x).size() == 1) || oldSelf.hasValue() && self == oldSelf.value()
                   timeoutSeconds:
                     description: TimeoutSeconds is how long the request is valid until
                       the members begin to stop. If unset, it is 1800.
@@ -2397,6 +2860,39 @@ spec:
                       optionalOldSelf: true
                       rule: (self.matches('^(quorum|restore)-[0-9a-zA-Z-]+-[0-9]{1,18}$'))
                         || oldSelf.hasValue() && self == oldSelf.value()
+                  until:
+                    description: Until restores a point from the archive of a continuous
+                      backup. Source is then the destination of its schedule. {} is
+                      the end.
+                    properties:
+                      revision:
+                        description: Revision is the last revision to restore.
+                        format: int64
+                        minimum: 1
+                        type: integer
+                      time:
+                        description: Time selects the last revision that the archiver
+                          had seen at that time, for example 2026-12-27T09:41:07Z.
+                        format: date-time
+                        type: string
+                      timeline:
+                        description: Timeline is the cluster ID of the history to
+                          use. It is needed only if several fit. "kubectl etcd archive"
+                          lists them.
+                        maxLength: 16
+                        type: string
+                        x-kubernetes-validations:
+                        - message: timeline must be a cluster ID in hexadecimal, such
+                            as 5e73a2b78ca5c273
+                          optionalOldSelf: true
+                          rule: (self.matches('^[0-9a-f]+$')) || oldSelf.hasValue()
+                            && self == oldSelf.value()
+                    type: object
+                    x-kubernetes-validations:
+                    - message: until needs at most one of time and revision
+                      optionalOldSelf: true
+                      rule: (!has(self.time) || !has(self.revision)) || oldSelf.hasValue()
+                        && self == oldSelf.value()
                   volumes:
                     description: |-
                       Volumes are PersistentVolumeClaims of present or earlier members of this cluster. The one with the newest data is used. If
@@ -2422,6 +2918,10 @@ spec:
                   rule: (!self.token.startsWith('restore-') || has(self.snapshotRef)
                     || has(self.source) || has(self.volumes)) || oldSelf.hasValue()
                     && self == oldSelf.value()
+                - message: until needs the bucket with the archive in source
+                  optionalOldSelf: true
+                  rule: (!has(self.until) || has(self.source) && !has(self.source.pvc))
+                    || oldSelf.hasValue() && self == oldSelf.value()
               replicas:
                 default: 3
                 description: |-
@@ -2505,6 +3005,10 @@ spec:
                   optionalOldSelf: true
                   rule: (self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')) || oldSelf.hasValue()
                     && self == oldSelf.value()
+              standby:
+                description: Standby makes a new cluster follow the archive in bootstrap.restore
+                  instead of serving. False promotes it, which is final.
+                type: boolean
               storage:
                 default:
                   size: 1Gi
@@ -3350,6 +3854,15 @@ spec:
                 || self.tls.client.?certManager.?operatorClientIssuerRef.hasValue()
                 || has(self.tls.client.auto) && self.tls.client.auto.?clientAuthentication.orValue('Required')
                 != 'None')) || oldSelf.hasValue() && self == oldSelf.value()
+            - message: standby needs bootstrap.restore.until, without time and revision
+              optionalOldSelf: true
+              rule: (!has(self.standby) || !self.standby || has(self.bootstrap) &&
+                has(self.bootstrap.restore) && has(self.bootstrap.restore.until) &&
+                !has(self.bootstrap.restore.until.time) && !has(self.bootstrap.restore.until.revision))
+                || oldSelf.hasValue() && self == oldSelf.value()
+            - message: 'standby cannot be turned on: create another EtcdCluster instead'
+              rule: '!has(self.standby) || !self.standby || has(oldSelf.standby) &&
+                oldSelf.standby'
           status:
             default:
               observedGeneration: -1
@@ -3676,6 +4189,73 @@ spec:
                 items:
                   type: string
                 type: array
+              join:
+                description: Join is the progress of spec.join.
+                properties:
+                  comparedAt:
+                    description: ComparedAt is when the voters of both sides were
+                      found to have the same data.
+                    format: date-time
+                    type: string
+                  members:
+                    description: Members are the members that the cluster had before
+                      the join.
+                    items:
+                      description: OutsideMember is a member of etcd that the operator
+                        does not run.
+                      properties:
+                        clientURL:
+                          description: ClientURL is where it last answered.
+                          type: string
+                        healthy:
+                          description: Healthy is true if it has just answered a linearizable
+                            read.
+                          type: boolean
+                        mayStop:
+                          description: MayStop is true if it may be the next to stop.
+                            Stop one, and wait until it is unlisted.
+                          type: boolean
+                        memberID:
+                          description: MemberID in hexadecimal.
+                          type: string
+                        name:
+                          description: Name in etcd.
+                          type: string
+                        peerURL:
+                          description: PeerURL identifies it, even if it returns with
+                            another ID.
+                          type: string
+                        role:
+                          description: Role is voter, learner, or unlisted after its
+                            removal.
+                          type: string
+                      required:
+                      - healthy
+                      - name
+                      - peerURL
+                      - role
+                      type: object
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  obstacle:
+                    description: Obstacle is what a person has to mend before the
+                      join goes on.
+                    type: string
+                  reached:
+                    description: 'Reached is spec.join.stage while all its work is
+                      done. Own is final: no outside member is left.'
+                    enum:
+                    - Learn
+                    - Vote
+                    - Own
+                    - Leave
+                    type: string
+                  revision:
+                    description: Revision is one that the cluster has reached. A lower
+                      one reveals members that have started again without data.
+                    format: int64
+                    type: integer
+                type: object
               lastOrdinal:
                 description: LastOrdinal is the highest member number that was assigned.
                   Numbers are never reused.
@@ -3842,7 +4422,7 @@ spec:
                           be missing.
                         type: boolean
                       kind:
-                        description: Kind is Volume, Snapshot or Member.
+                        description: Kind is Volume, Snapshot, Archive or Member.
                         type: string
                       name:
                         description: Name of the PersistentVolumeClaim or the member,
@@ -3907,7 +4487,7 @@ spec:
                             may be missing.
                           type: boolean
                         kind:
-                          description: Kind is Volume, Snapshot or Member.
+                          description: Kind is Volume, Snapshot, Archive or Member.
                           type: string
                         name:
                           description: Name of the PersistentVolumeClaim or the member,
@@ -3968,7 +4548,7 @@ spec:
                           be missing.
                         type: boolean
                       kind:
-                        description: Kind is Volume, Snapshot or Member.
+                        description: Kind is Volume, Snapshot, Archive or Member.
                         type: string
                       name:
                         description: Name of the PersistentVolumeClaim or the member,
@@ -4026,7 +4606,7 @@ spec:
                           be missing.
                         type: boolean
                       kind:
-                        description: Kind is Volume, Snapshot or Member.
+                        description: Kind is Volume, Snapshot, Archive or Member.
                         type: string
                       name:
                         description: Name of the PersistentVolumeClaim or the member,
@@ -4068,131 +4648,150 @@ spec:
                       carries out.
                     properties:
                       cancel:
-                        description: Cancel withdraws the request with this token,
-                          like its removal.
                         type: boolean
                       force:
-                        description: |-
-                          Force recovers a cluster even if enough members could still come back. Data that only they have is then lost.
-                          It also stops the members early if no node has room for one more, and ends members in memory whose data cannot be saved.
                         type: boolean
                       nodesOff:
-                        description: |-
-                          NodesOff are nodes that you know to be switched off, although Kubernetes only sees that they do not respond. The
-                          recovery does not wait for members on them to stop. Be sure: a member that still ran there would serve old data.
                         items:
                           type: string
                         maxItems: 64
                         type: array
                         x-kubernetes-list-type: set
                       snapshotRef:
-                        description: SnapshotRef names the EtcdSnapshot with the data,
-                          in the same namespace.
                         properties:
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
                       source:
-                        description: Source is the exact location of a snapshot with
-                          the data.
                         properties:
+                          azure:
+                            properties:
+                              container:
+                                maxLength: 63
+                                type: string
+                              credentialsSecretRef:
+                                properties:
+                                  name:
+                                    default: ""
+                                    type: string
+                                type: object
+                                x-kubernetes-map-type: atomic
+                              endpoint:
+                                maxLength: 512
+                                type: string
+                              key:
+                                maxLength: 800
+                                type: string
+                              workloadIdentity:
+                                properties:
+                                  clientID:
+                                    format: uuid
+                                    type: string
+                                  serviceAccountName:
+                                    minLength: 1
+                                    type: string
+                                  tenantID:
+                                    format: uuid
+                                    type: string
+                                required:
+                                - clientID
+                                - serviceAccountName
+                                - tenantID
+                                type: object
+                            required:
+                            - container
+                            - endpoint
+                            type: object
+                          encryptionSecretRef:
+                            properties:
+                              name:
+                                default: ""
+                                type: string
+                            type: object
+                            x-kubernetes-map-type: atomic
+                          gcs:
+                            properties:
+                              bucket:
+                                maxLength: 222
+                                type: string
+                              credentialsSecretRef:
+                                properties:
+                                  name:
+                                    default: ""
+                                    type: string
+                                type: object
+                                x-kubernetes-map-type: atomic
+                              endpoint:
+                                maxLength: 512
+                                type: string
+                              key:
+                                maxLength: 800
+                                type: string
+                              workloadIdentity:
+                                properties:
+                                  provider:
+                                    maxLength: 256
+                                    type: string
+                                  serviceAccountName:
+                                    minLength: 1
+                                    type: string
+                                required:
+                                - provider
+                                - serviceAccountName
+                                type: object
+                            required:
+                            - bucket
+                            type: object
                           pvc:
-                            description: PVC is a location on a PersistentVolumeClaim.
                             properties:
                               claimName:
-                                description: ClaimName is the name of the PersistentVolumeClaim.
                                 minLength: 1
                                 type: string
                               subPath:
-                                description: SubPath is a directory for new snapshots.
-                                  For a restore, it is the exact file of the snapshot.
                                 maxLength: 800
                                 type: string
                             required:
                             - claimName
                             type: object
                           s3:
-                            description: S3 is a location in an S3-compatible store.
                             properties:
                               bucket:
-                                description: Bucket is the name of an existing bucket.
-                                  In s3://etcd/prod or etcd/prod, the part after the
-                                  name goes before Key.
                                 maxLength: 63
                                 minLength: 3
                                 type: string
                               caSecretRef:
-                                description: CASecretRef names a Secret with the CAs
-                                  (PEM) to trust instead of the system's, by default
-                                  under the key ca.crt.
                                 properties:
                                   key:
-                                    description: Key in the Secret. Default ca.crt.
                                     maxLength: 253
                                     pattern: ^[-._a-zA-Z0-9]+$
                                     type: string
                                   name:
                                     default: ""
-                                    description: |-
-                                      Name of the referent.
-                                      This field is effectively required, but due to backwards compatibility is
-                                      allowed to be empty. Instances of this type with an empty value here are
-                                      almost certainly wrong.
-                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
                                     type: string
                                 type: object
                                 x-kubernetes-map-type: atomic
                               credentialsSecretRef:
-                                description: |-
-                                  CredentialsSecretRef names a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and also AWS_SESSION_TOKEN if
-                                  the credentials are temporary. Unset means the identity that the cloud gives to the Pod: the web identity of
-                                  serviceAccountName, or the identity of the node.
                                 properties:
                                   name:
                                     default: ""
-                                    description: |-
-                                      Name of the referent.
-                                      This field is effectively required, but due to backwards compatibility is
-                                      allowed to be empty. Instances of this type with an empty value here are
-                                      almost certainly wrong.
-                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
                                     type: string
                                 type: object
                                 x-kubernetes-map-type: atomic
                               endpoint:
-                                description: Endpoint is the URL of the store, for
-                                  example https://s3.example.com:9000.
                                 maxLength: 512
                                 type: string
                               forcePathStyle:
-                                description: |-
-                                  ForcePathStyle puts the name of the bucket into the path of the URL instead of the host name. Most stores other than
-                                  Amazon's need it.
                                 type: boolean
                               key:
-                                description: Key is a prefix for new snapshots, for
-                                  example prod/demo. For a restore, it is the exact
-                                  key of the snapshot.
                                 maxLength: 800
                                 type: string
                               region:
-                                description: Region of the bucket. Unset means that
-                                  the store is queried for it.
                                 maxLength: 63
                                 pattern: ^[A-Za-z0-9._-]*$
                                 type: string
                               serviceAccountName:
-                                description: |-
-                                  ServiceAccountName is the ServiceAccount of the Pods that access the store. Only its identity in the cloud is used.
-                                  Default: the default ServiceAccount of the namespace.
                                 type: string
                             required:
                             - bucket
@@ -4200,25 +4799,27 @@ spec:
                             type: object
                         type: object
                       timeoutSeconds:
-                        description: TimeoutSeconds is how long the request is valid
-                          until the members begin to stop. If unset, it is 1800.
                         format: int32
                         maximum: 86400
                         minimum: 1
                         type: integer
                       token:
-                        description: |-
-                          Token permits one recovery of one cluster, so that an old manifest never starts another one.
-
-                          After a loss of quorum, it is status.quorumLoss.token. To replace the data of a cluster at any other time, it is
-                          restore-<UID of the EtcdCluster>-<number>, with a higher number than the last token, such as the seconds since 1970.
                         maxLength: 128
                         type: string
+                      until:
+                        properties:
+                          revision:
+                            format: int64
+                            minimum: 1
+                            type: integer
+                          time:
+                            format: date-time
+                            type: string
+                          timeline:
+                            maxLength: 16
+                            type: string
+                        type: object
                       volumes:
-                        description: |-
-                          Volumes are PersistentVolumeClaims of present or earlier members of this cluster. The one with the newest data is used. If
-                          snapshotRef, source and volumes are unset, the operator uses the data in status.quorumLoss, or newer data.
-                          <claim>/<directory> names data that was set aside on a volume that a later member uses.
                         items:
                           type: string
                         maxItems: 16
@@ -4232,67 +4833,42 @@ spec:
                     description: Restore is how the first member gets this data.
                     properties:
                       access:
-                        description: Access says who may use the restored data. Unset
-                          means the users and passwords in the data.
                         enum:
                         - Root
                         - Everyone
                         type: string
                       artifact:
-                        description: Artifact describes the snapshot as recorded in
-                          that EtcdSnapshot. The downloaded file must match it.
                         properties:
                           checksum:
-                            description: 'Checksum of the stored object: "sha256:"
-                              and the hexadecimal digest.'
                             type: string
                           clusterID:
-                            description: ClusterID is etcd's cluster ID in hexadecimal.
                             type: string
                           compactRevision:
-                            description: CompactRevision is the revision of the last
-                              compaction that the snapshot contains.
                             format: int64
                             type: integer
                           duration:
-                            description: Duration of the successful attempt, including
-                              reading the snapshot back.
+                            type: string
+                          encryptedFor:
                             type: string
                           etcdVersion:
-                            description: EtcdVersion is the version of the member
-                              that the snapshot was taken from.
                             type: string
                           hashKV:
-                            description: HashKV is etcd's hash of the data at this
-                              revision, in hexadecimal. It is empty if a compaction
-                              was running.
                             type: string
                           member:
-                            description: Member is the name of the member that the
-                              snapshot was taken from.
                             type: string
                           revision:
-                            description: Revision of etcd that the snapshot contains.
                             format: int64
                             type: integer
                           sizeBytes:
-                            description: SizeBytes is the size of etcd's snapshot
-                              before compression, including the SHA-256 checksum at
-                              its end.
                             format: int64
                             type: integer
                           storedBytes:
-                            description: StoredBytes is the size of the stored object.
                             format: int64
                             type: integer
                           totalKeys:
-                            description: |-
-                              TotalKeys is the number of keys at this revision, as counted by the member. It is unset if the member had already
-                              compacted the revision.
                             format: int64
                             type: integer
                           uri:
-                            description: URI is s3://<bucket>/<key> or pvc://<claim>/<path>.
                             type: string
                         required:
                         - checksum
@@ -4300,130 +4876,167 @@ spec:
                         - uri
                         type: object
                       memberData:
-                        description: MemberData is true if source is the data directory
-                          of an earlier member, not a snapshot.
                         type: boolean
                       minRevision:
-                        description: MinRevision is the lowest revision at which the
-                          restored cluster begins.
                         format: int64
                         type: integer
                       prepared:
-                        description: Prepared is true if a recovery has restored the
-                          data before the member was created.
                         type: boolean
                       revisionBump:
-                        description: |-
-                          RevisionBump is added to the revision of the snapshot, and all earlier revisions are marked as compacted. 0 keeps
-                          the revisions.
                         format: int64
                         type: integer
                       snapshot:
-                        description: Snapshot is the name of the EtcdSnapshot, if
-                          the cluster was restored from one.
                         type: string
                       source:
-                        description: Source is the exact location of the snapshot.
-                          It is unset for an upload.
                         properties:
+                          azure:
+                            properties:
+                              container:
+                                maxLength: 63
+                                type: string
+                              credentialsSecretRef:
+                                properties:
+                                  name:
+                                    default: ""
+                                    type: string
+                                type: object
+                                x-kubernetes-map-type: atomic
+                              endpoint:
+                                maxLength: 512
+                                type: string
+                              key:
+                                maxLength: 800
+                                type: string
+                              workloadIdentity:
+                                properties:
+                                  clientID:
+                                    format: uuid
+                                    type: string
+                                  serviceAccountName:
+                                    minLength: 1
+                                    type: string
+                                  tenantID:
+                                    format: uuid
+                                    type: string
+                                required:
+                                - clientID
+                                - serviceAccountName
+                                - tenantID
+                                type: object
+                            required:
+                            - container
+                            - endpoint
+                            type: object
+                          encryptionSecretRef:
+                            properties:
+                              name:
+                                default: ""
+                                type: string
+                            type: object
+                            x-kubernetes-map-type: atomic
+                          gcs:
+                            properties:
+                              bucket:
+                                maxLength: 222
+                                type: string
+                              credentialsSecretRef:
+                                properties:
+                                  name:
+                                    default: ""
+                                    type: string
+                                type: object
+                                x-kubernetes-map-type: atomic
+                              endpoint:
+                                maxLength: 512
+                                type: string
+                              key:
+                                maxLength: 800
+                                type: string
+                              workloadIdentity:
+                                properties:
+                                  provider:
+                                    maxLength: 256
+                                    type: string
+                                  serviceAccountName:
+                                    minLength: 1
+                                    type: string
+                                required:
+                                - provider
+                                - serviceAccountName
+                                type: object
+                            required:
+                            - bucket
+                            type: object
                           pvc:
-                            description: PVC is a location on a PersistentVolumeClaim.
                             properties:
                               claimName:
-                                description: ClaimName is the name of the PersistentVolumeClaim.
                                 minLength: 1
                                 type: string
                               subPath:
-                                description: SubPath is a directory for new snapshots.
-                                  For a restore, it is the exact file of the snapshot.
                                 maxLength: 800
                                 type: string
                             required:
                             - claimName
                             type: object
                           s3:
-                            description: S3 is a location in an S3-compatible store.
                             properties:
                               bucket:
-                                description: Bucket is the name of an existing bucket.
-                                  In s3://etcd/prod or etcd/prod, the part after the
-                                  name goes before Key.
                                 maxLength: 63
                                 minLength: 3
                                 type: string
                               caSecretRef:
-                                description: CASecretRef names a Secret with the CAs
-                                  (PEM) to trust instead of the system's, by default
-                                  under the key ca.crt.
                                 properties:
                                   key:
-                                    description: Key in the Secret. Default ca.crt.
                                     maxLength: 253
                                     pattern: ^[-._a-zA-Z0-9]+$
                                     type: string
                                   name:
                                     default: ""
-                                    description: |-
-                                      Name of the referent.
-                                      This field is effectively required, but due to backwards compatibility is
-                                      allowed to be empty. Instances of this type with an empty value here are
-                                      almost certainly wrong.
-                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
                                     type: string
                                 type: object
                                 x-kubernetes-map-type: atomic
                               credentialsSecretRef:
-                                description: |-
-                                  CredentialsSecretRef names a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and also AWS_SESSION_TOKEN if
-                                  the credentials are temporary. Unset means the identity that the cloud gives to the Pod: the web identity of
-                                  serviceAccountName, or the identity of the node.
                                 properties:
                                   name:
                                     default: ""
-                                    description: |-
-                                      Name of the referent.
-                                      This field is effectively required, but due to backwards compatibility is
-                                      allowed to be empty. Instances of this type with an empty value here are
-                                      almost certainly wrong.
-                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
                                     type: string
                                 type: object
                                 x-kubernetes-map-type: atomic
                               endpoint:
-                                description: Endpoint is the URL of the store, for
-                                  example https://s3.example.com:9000.
                                 maxLength: 512
                                 type: string
                               forcePathStyle:
-                                description: |-
-                                  ForcePathStyle puts the name of the bucket into the path of the URL instead of the host name. Most stores other than
-                                  Amazon's need it.
                                 type: boolean
                               key:
-                                description: Key is a prefix for new snapshots, for
-                                  example prod/demo. For a restore, it is the exact
-                                  key of the snapshot.
                                 maxLength: 800
                                 type: string
                               region:
-                                description: Region of the bucket. Unset means that
-                                  the store is queried for it.
                                 maxLength: 63
                                 pattern: ^[A-Za-z0-9._-]*$
                                 type: string
                               serviceAccountName:
-                                description: |-
-                                  ServiceAccountName is the ServiceAccount of the Pods that access the store. Only its identity in the cloud is used.
-                                  Default: the default ServiceAccount of the namespace.
                                 type: string
                             required:
                             - bucket
                             - endpoint
                             type: object
                         type: object
+                      standby:
+                        type: boolean
+                      until:
+                        properties:
+                          revision:
+                            format: int64
+                            minimum: 1
+                            type: integer
+                          time:
+                            format: date-time
+                            type: string
+                          timeline:
+                            maxLength: 16
+                            type: string
+                        type: object
                       upload:
-                        description: Upload is the name of the file that a person
-                          sends.
                         type: string
                     type: object
                   reusesVolumes:
@@ -4518,6 +5131,25 @@ spec:
                   - time
                   type: object
                 type: array
+              restoredFrom:
+                description: RestoredFrom is the point of an archive from which the
+                  present cluster ID began.
+                properties:
+                  revision:
+                    description: Revision is the last revision that the point contains.
+                    format: int64
+                    type: integer
+                  time:
+                    description: Time is a time at which the cluster had this revision.
+                    format: date-time
+                    type: string
+                  timeline:
+                    description: Timeline is the cluster ID of the history.
+                    type: string
+                required:
+                - revision
+                - timeline
+                type: object
               rollout:
                 description: Rollout is the progress of rolling out the spec to the
                   members.
@@ -4623,6 +5255,19 @@ spec:
                 description: Selector matches exactly the Pods of the members. The
                   scale subresource uses it.
                 type: string
+              shard:
+                description: Shard is absent while the default installation has the
+                  cluster.
+                properties:
+                  claimant:
+                    description: Claimant is about to take over from an owner that
+                      has stopped.
+                    type: string
+                  owner:
+                    description: Owner is that shard. It is empty while none selects
+                      the cluster.
+                    type: string
+                type: object
               spare:
                 description: Spare is the learner of memberReplacement.spare. Its
                   unhealthySince also counts a lag.
@@ -4696,6 +5341,46 @@ spec:
                 required:
                 - healthy
                 - name
+                type: object
+              standby:
+                description: Standby says how far a standby has followed its archive.
+                properties:
+                  behindSince:
+                    description: BehindSince is set while the standby cannot follow.
+                    format: date-time
+                    type: string
+                  ended:
+                    description: Ended is true if the primary has recorded that it
+                      stopped at that point.
+                    type: boolean
+                  lagSeconds:
+                    description: LagSeconds is how far the standby is behind. It is
+                      0 while the primary is idle.
+                    format: int64
+                    type: integer
+                  message:
+                    description: Message says why it cannot.
+                    type: string
+                  reached:
+                    description: Reached is the newest point that the standby has.
+                    properties:
+                      revision:
+                        description: Revision is the last revision that the point
+                          contains.
+                        format: int64
+                        type: integer
+                      time:
+                        description: Time is a time at which the cluster had this
+                          revision.
+                        format: date-time
+                        type: string
+                      timeline:
+                        description: Timeline is the cluster ID of the history.
+                        type: string
+                    required:
+                    - revision
+                    - timeline
+                    type: object
                 type: object
               takeOver:
                 description: |-
@@ -6795,6 +7480,18 @@ spec:
             && (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ?
             oldSelf.status.version.startsWith(''3.7.'') : has(oldSelf.spec.version)
             && oldSelf.spec.version.startsWith(''3.7.''))))'
+        - fieldPath: .spec.join
+          message: join can be set only at creation, and removed only once status.join.reached
+            is Own. To give up, set join.stage to Leave
+          rule: has(self.spec.join) == has(oldSelf.spec.join) || !has(self.spec.join)
+            && (oldSelf.?status.?join.?reached.orValue('-') == 'Own' || oldSelf.?status.?quorumLoss.hasValue())
+        - fieldPath: .spec.join
+          message: until it is complete, a join needs version and at least 3 replicas,
+            and excludes bootstrap and recovery; peerAutoTLS excludes tls.peer
+          rule: '!has(self.spec.join) || self.?status.?join.?reached.orValue(''-'')
+            == ''Own'' || has(self.spec.version) && self.spec.replicas >= 3 && !has(self.spec.bootstrap)
+            && !has(self.spec.recovery) && !(self.spec.join.?peerAutoTLS.orValue(false)
+            && self.spec.?tls.?peer.hasValue())'
     served: true
     storage: true
     subresources:
@@ -9024,6 +9721,10 @@ spec:
                         description: Duration of the successful attempt, including
                           reading the snapshot back.
                         type: string
+                      encryptedFor:
+                        description: EncryptedFor is the public key of age whose private
+                          key opens the stored object. It is empty without encryption.
+                        type: string
                       etcdVersion:
                         description: EtcdVersion is the version of the member that
                           the snapshot was taken from.
@@ -9056,7 +9757,8 @@ spec:
                         format: int64
                         type: integer
                       uri:
-                        description: URI is s3://<bucket>/<key> or pvc://<claim>/<path>.
+                        description: URI is s3://<bucket>/<key>, az://<container>/<key>,
+                          gs://<bucket>/<key> or pvc://<claim>/<path>.
                         type: string
                     required:
                     - checksum
@@ -9090,6 +9792,190 @@ spec:
                     description: Source is the exact location of the snapshot. It
                       is unset for an upload.
                     properties:
+                      azure:
+                        description: Azure is a location in Azure Blob Storage.
+                        properties:
+                          container:
+                            description: Container is the name of an existing container.
+                            maxLength: 63
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'container must be a name such as etcd: folders
+                                belong in key'
+                              optionalOldSelf: true
+                              rule: (self.matches('^[a-z0-9][-a-z0-9]+[a-z0-9]$'))
+                                || oldSelf.hasValue() && self == oldSelf.value()
+                          credentialsSecretRef:
+                            description: CredentialsSecretRef names a Secret with
+                              AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN.
+                            properties:
+                              name:
+                                default: ""
+                                description: |-
+                                  Name of the referent.
+                                  This field is effectively required, but due to backwards compatibility is
+                                  allowed to be empty. Instances of this type with an empty value here are
+                                  almost certainly wrong.
+                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                type: string
+                            type: object
+                            x-kubernetes-map-type: atomic
+                          endpoint:
+                            description: Endpoint is the URL of the storage account,
+                              for example https://myaccount.blob.core.windows.net.
+                            maxLength: 512
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'endpoint must be the URL of the storage account,
+                                for example https://myaccount.blob.core.windows.net:
+                                a SAS token belongs in the Secret'
+                              optionalOldSelf: true
+                              rule: (self.matches('^https?://[^/?#@]+(/[a-z0-9]+)?/?$'))
+                                || oldSelf.hasValue() && self == oldSelf.value()
+                          key:
+                            description: Key is a prefix for new snapshots. For a
+                              restore, it is the exact name of the blob.
+                            maxLength: 800
+                            type: string
+                            x-kubernetes-validations:
+                            - message: key must not start with /
+                              optionalOldSelf: true
+                              rule: (!self.startsWith('/')) || oldSelf.hasValue()
+                                && self == oldSelf.value()
+                          workloadIdentity:
+                            description: WorkloadIdentity logs in with a token of
+                              a ServiceAccount.
+                            properties:
+                              clientID:
+                                description: ClientID is the ID of the managed identity
+                                  or application.
+                                format: uuid
+                                type: string
+                              serviceAccountName:
+                                description: ServiceAccountName is the ServiceAccount
+                                  of the Pods that access the store.
+                                minLength: 1
+                                type: string
+                              tenantID:
+                                description: TenantID is the ID of the directory.
+                                format: uuid
+                                type: string
+                            required:
+                            - clientID
+                            - serviceAccountName
+                            - tenantID
+                            type: object
+                        required:
+                        - container
+                        - endpoint
+                        type: object
+                        x-kubernetes-validations:
+                        - message: azure needs exactly one of credentialsSecretRef
+                            and workloadIdentity
+                          optionalOldSelf: true
+                          rule: (has(self.credentialsSecretRef) != has(self.workloadIdentity))
+                            || oldSelf.hasValue() && self == oldSelf.value()
+                      encryptionSecretRef:
+                        description: |-
+                          EncryptionSecretRef names a Secret with private keys of age in keys.txt. New data is encrypted for the first key before it
+                          leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
+                        properties:
+                          name:
+                            default: ""
+                            description: |-
+                              Name of the referent.
+                              This field is effectively required, but due to backwards compatibility is
+                              allowed to be empty. Instances of this type with an empty value here are
+                              almost certainly wrong.
+                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            type: string
+                        type: object
+                        x-kubernetes-map-type: atomic
+                        x-kubernetes-validations:
+                        - message: encryptionSecretRef.name must name a Secret
+                          optionalOldSelf: true
+                          rule: (has(self.name) && self.name.size() > 0) || oldSelf.hasValue()
+                            && self == oldSelf.value()
+                      gcs:
+                        description: GCS is a location in Google Cloud Storage.
+                        properties:
+                          bucket:
+                            description: Bucket is the name of an existing bucket.
+                            maxLength: 222
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'bucket must be a name such as etcd, without
+                                gs://: folders belong in key'
+                              optionalOldSelf: true
+                              rule: (self.matches('^[a-z0-9][-_.a-z0-9]+[a-z0-9]$'))
+                                || oldSelf.hasValue() && self == oldSelf.value()
+                          credentialsSecretRef:
+                            description: CredentialsSecretRef names a Secret with
+                              the key of a service account in key.json.
+                            properties:
+                              name:
+                                default: ""
+                                description: |-
+                                  Name of the referent.
+                                  This field is effectively required, but due to backwards compatibility is
+                                  allowed to be empty. Instances of this type with an empty value here are
+                                  almost certainly wrong.
+                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                type: string
+                            type: object
+                            x-kubernetes-map-type: atomic
+                          endpoint:
+                            description: Endpoint is the URL of the service. Default
+                              https://storage.googleapis.com.
+                            maxLength: 512
+                            type: string
+                            x-kubernetes-validations:
+                            - message: endpoint must be a URL of scheme http or https
+                                without a path
+                              optionalOldSelf: true
+                              rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
+                                && self == oldSelf.value()
+                          key:
+                            description: Key is a prefix for new snapshots. For a
+                              restore, it is the exact name of the object.
+                            maxLength: 800
+                            type: string
+                            x-kubernetes-validations:
+                            - message: key must not start with /
+                              optionalOldSelf: true
+                              rule: (!self.startsWith('/')) || oldSelf.hasValue()
+                                && self == oldSelf.value()
+                          workloadIdentity:
+                            description: WorkloadIdentity logs in with a token of
+                              a ServiceAccount.
+                            properties:
+                              provider:
+                                description: Provider is projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME.
+                                maxLength: 256
+                                type: string
+                                x-kubernetes-validations:
+                                - message: provider must be projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME
+                                  optionalOldSelf: true
+                                  rule: (self.matches('^projects/[0-9]+/locations/global/workloadIdentityPools/[^/]+/providers/[^/]+$'))
+                                    || oldSelf.hasValue() && self == oldSelf.value()
+                              serviceAccountName:
+                                description: ServiceAccountName is the ServiceAccount
+                                  of the Pods that access the store.
+                                minLength: 1
+                                type: string
+                            required:
+                            - provider
+                            - serviceAccountName
+                            type: object
+                        required:
+                        - bucket
+                        type: object
+                        x-kubernetes-validations:
+                        - message: gcs needs exactly one of credentialsSecretRef and
+                            workloadIdentity
+                          optionalOldSelf: true
+                          rule: (has(self.credentialsSecretRef) != has(self.workloadIdentity))
+                            || oldSelf.hasValue() && self == oldSelf.value()
                       pvc:
                         description: PVC is a location on a PersistentVolumeClaim.
                         properties:
@@ -9211,9 +10097,44 @@ spec:
                         type: object
                     type: object
                     x-kubernetes-validations:
-                    - message: name exactly one of s3 and pvc
+                    - message: name exactly one of s3, azure, gcs and pvc
                       optionalOldSelf: true
-                      rule: (has(self.s3) != has(self.pvc)) || oldSelf.hasValue()
+                      rule: ([has(self.s3), has(self.azure), has(self.gcs), has(self.pvc)].filter(x,
+                        x).size() == 1) || oldSelf.hasValue() && self == oldSelf.value()
+                  standby:
+                    description: Standby is true if the member follows the archive
+                      until the cluster is promoted.
+                    type: boolean
+                  until:
+                    description: Until is the point to restore if source has an archive.
+                    properties:
+                      revision:
+                        description: Revision is the last revision to restore.
+                        format: int64
+                        minimum: 1
+                        type: integer
+                      time:
+                        description: Time selects the last revision that the archiver
+                          had seen at that time, for example 2026-12-27T09:41:07Z.
+                        format: date-time
+                        type: string
+                      timeline:
+                        description: Timeline is the cluster ID of the history to
+                          use. It is needed only if several fit. "kubectl etcd archive"
+                          lists them.
+                        maxLength: 16
+                        type: string
+                        x-kubernetes-validations:
+                        - message: timeline must be a cluster ID in hexadecimal, such
+                            as 5e73a2b78ca5c273
+                          optionalOldSelf: true
+                          rule: (self.matches('^[0-9a-f]+$')) || oldSelf.hasValue()
+                            && self == oldSelf.value()
+                    type: object
+                    x-kubernetes-validations:
+                    - message: until needs at most one of time and revision
+                      optionalOldSelf: true
+                      rule: (!has(self.time) || !has(self.revision)) || oldSelf.hasValue()
                         && self == oldSelf.value()
                   upload:
                     description: Upload is the name of the file that a person sends.
@@ -10104,6 +11025,186 @@ spec:
                   Destination is where the snapshot is stored, as <prefix>/<name>.db; a compressed snapshot also ends in .zst. An
                   existing object that does not belong to this EtcdSnapshot is never overwritten.
                 properties:
+                  azure:
+                    description: Azure is a location in Azure Blob Storage.
+                    properties:
+                      container:
+                        description: Container is the name of an existing container.
+                        maxLength: 63
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'container must be a name such as etcd: folders
+                            belong in key'
+                          optionalOldSelf: true
+                          rule: (self.matches('^[a-z0-9][-a-z0-9]+[a-z0-9]$')) ||
+                            oldSelf.hasValue() && self == oldSelf.value()
+                      credentialsSecretRef:
+                        description: CredentialsSecretRef names a Secret with AZURE_STORAGE_KEY
+                          or AZURE_STORAGE_SAS_TOKEN.
+                        properties:
+                          name:
+                            default: ""
+                            description: |-
+                              Name of the referent.
+                              This field is effectively required, but due to backwards compatibility is
+                              allowed to be empty. Instances of this type with an empty value here are
+                              almost certainly wrong.
+                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            type: string
+                        type: object
+                        x-kubernetes-map-type: atomic
+                      endpoint:
+                        description: Endpoint is the URL of the storage account, for
+                          example https://myaccount.blob.core.windows.net.
+                        maxLength: 512
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'endpoint must be the URL of the storage account,
+                            for example https://myaccount.blob.core.windows.net: a
+                            SAS token belongs in the Secret'
+                          optionalOldSelf: true
+                          rule: (self.matches('^https?://[^/?#@]+(/[a-z0-9]+)?/?$'))
+                            || oldSelf.hasValue() && self == oldSelf.value()
+                      key:
+                        description: Key is a prefix for new snapshots. For a restore,
+                          it is the exact name of the blob.
+                        maxLength: 800
+                        type: string
+                        x-kubernetes-validations:
+                        - message: key must not start with /
+                          optionalOldSelf: true
+                          rule: (!self.startsWith('/')) || oldSelf.hasValue() && self
+                            == oldSelf.value()
+                      workloadIdentity:
+                        description: WorkloadIdentity logs in with a token of a ServiceAccount.
+                        properties:
+                          clientID:
+                            description: ClientID is the ID of the managed identity
+                              or application.
+                            format: uuid
+                            type: string
+                          serviceAccountName:
+                            description: ServiceAccountName is the ServiceAccount
+                              of the Pods that access the store.
+                            minLength: 1
+                            type: string
+                          tenantID:
+                            description: TenantID is the ID of the directory.
+                            format: uuid
+                            type: string
+                        required:
+                        - clientID
+                        - serviceAccountName
+                        - tenantID
+                        type: object
+                    required:
+                    - container
+                    - endpoint
+                    type: object
+                    x-kubernetes-validations:
+                    - message: azure needs exactly one of credentialsSecretRef and
+                        workloadIdentity
+                      optionalOldSelf: true
+                      rule: (has(self.credentialsSecretRef) != has(self.workloadIdentity))
+                        || oldSelf.hasValue() && self == oldSelf.value()
+                  encryptionSecretRef:
+                    description: |-
+                      EncryptionSecretRef names a Secret with private keys of age in keys.txt. New data is encrypted for the first key before it
+                      leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
+                    properties:
+                      name:
+                        default: ""
+                        description: |-
+                          Name of the referent.
+                          This field is effectively required, but due to backwards compatibility is
+                          allowed to be empty. Instances of this type with an empty value here are
+                          almost certainly wrong.
+                          More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                        type: string
+                    type: object
+                    x-kubernetes-map-type: atomic
+                    x-kubernetes-validations:
+                    - message: encryptionSecretRef.name must name a Secret
+                      optionalOldSelf: true
+                      rule: (has(self.name) && self.name.size() > 0) || oldSelf.hasValue()
+                        && self == oldSelf.value()
+                  gcs:
+                    description: GCS is a location in Google Cloud Storage.
+                    properties:
+                      bucket:
+                        description: Bucket is the name of an existing bucket.
+                        maxLength: 222
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'bucket must be a name such as etcd, without gs://:
+                            folders belong in key'
+                          optionalOldSelf: true
+                          rule: (self.matches('^[a-z0-9][-_.a-z0-9]+[a-z0-9]$')) ||
+                            oldSelf.hasValue() && self == oldSelf.value()
+                      credentialsSecretRef:
+                        description: CredentialsSecretRef names a Secret with the
+                          key of a service account in key.json.
+                        properties:
+                          name:
+                            default: ""
+                            description: |-
+                              Name of the referent.
+                              This field is effectively required, but due to backwards compatibility is
+                              allowed to be empty. Instances of this type with an empty value here are
+                              almost certainly wrong.
+                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            type: string
+                        type: object
+                        x-kubernetes-map-type: atomic
+                      endpoint:
+                        description: Endpoint is the URL of the service. Default https://storage.googleapis.com.
+                        maxLength: 512
+                        type: string
+                        x-kubernetes-validations:
+                        - message: endpoint must be a URL of scheme http or https
+                            without a path
+                          optionalOldSelf: true
+                          rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
+                            && self == oldSelf.value()
+                      key:
+                        description: Key is a prefix for new snapshots. For a restore,
+                          it is the exact name of the object.
+                        maxLength: 800
+                        type: string
+                        x-kubernetes-validations:
+                        - message: key must not start with /
+                          optionalOldSelf: true
+                          rule: (!self.startsWith('/')) || oldSelf.hasValue() && self
+                            == oldSelf.value()
+                      workloadIdentity:
+                        description: WorkloadIdentity logs in with a token of a ServiceAccount.
+                        properties:
+                          provider:
+                            description: Provider is projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME.
+                            maxLength: 256
+                            type: string
+                            x-kubernetes-validations:
+                            - message: provider must be projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME
+                              optionalOldSelf: true
+                              rule: (self.matches('^projects/[0-9]+/locations/global/workloadIdentityPools/[^/]+/providers/[^/]+$'))
+                                || oldSelf.hasValue() && self == oldSelf.value()
+                          serviceAccountName:
+                            description: ServiceAccountName is the ServiceAccount
+                              of the Pods that access the store.
+                            minLength: 1
+                            type: string
+                        required:
+                        - provider
+                        - serviceAccountName
+                        type: object
+                    required:
+                    - bucket
+                    type: object
+                    x-kubernetes-validations:
+                    - message: gcs needs exactly one of credentialsSecretRef and workloadIdentity
+                      optionalOldSelf: true
+                      rule: (has(self.credentialsSecretRef) != has(self.workloadIdentity))
+                        || oldSelf.hasValue() && self == oldSelf.value()
                   pvc:
                     description: PVC is a location on a PersistentVolumeClaim.
                     properties:
@@ -10223,10 +11324,10 @@ spec:
                     type: object
                 type: object
                 x-kubernetes-validations:
-                - message: name exactly one of s3 and pvc
+                - message: name exactly one of s3, azure, gcs and pvc
                   optionalOldSelf: true
-                  rule: (has(self.s3) != has(self.pvc)) || oldSelf.hasValue() && self
-                    == oldSelf.value()
+                  rule: ([has(self.s3), has(self.azure), has(self.gcs), has(self.pvc)].filter(x,
+                    x).size() == 1) || oldSelf.hasValue() && self == oldSelf.value()
               resources:
                 description: |-
                   Resources are the requests and limits of the Pods that save, verify and delete the snapshot. Default: small requests,
@@ -10304,7 +11405,7 @@ spec:
               acceptedAt:
                 description: |-
                   AcceptedAt is when the operator first saw the EtcdSnapshot, by the operator's own clock. activeDeadlineSeconds
-                  counts from it.
+                  counts from it. A wait for its turn moves it by the length of that wait.
                 format: date-time
                 type: string
               artifact:
@@ -10326,6 +11427,10 @@ spec:
                   duration:
                     description: Duration of the successful attempt, including reading
                       the snapshot back.
+                    type: string
+                  encryptedFor:
+                    description: EncryptedFor is the public key of age whose private
+                      key opens the stored object. It is empty without encryption.
                     type: string
                   etcdVersion:
                     description: EtcdVersion is the version of the member that the
@@ -10359,7 +11464,8 @@ spec:
                     format: int64
                     type: integer
                   uri:
-                    description: URI is s3://<bucket>/<key> or pvc://<claim>/<path>.
+                    description: URI is s3://<bucket>/<key>, az://<container>/<key>,
+                      gs://<bucket>/<key> or pvc://<claim>/<path>.
                     type: string
                 required:
                 - checksum
@@ -10524,6 +11630,28 @@ spec:
                     - Failed
                     - Inconclusive
                     type: string
+                  proof:
+                    description: Proof compares the archive of a continuous backup
+                      with this snapshot. It does not change the outcome.
+                    properties:
+                      message:
+                        description: Message describes the result.
+                        type: string
+                      outcome:
+                        description: Outcome is Verified (the data is equal), Failed
+                          (it differs, or the archive is damaged) or Inconclusive.
+                        enum:
+                        - Verified
+                        - Failed
+                        - Inconclusive
+                        type: string
+                      time:
+                        description: Time is when the comparison ended.
+                        format: date-time
+                        type: string
+                    required:
+                    - outcome
+                    type: object
                   request:
                     description: Request is the value of the annotation that requested
                       the verification.
@@ -10665,6 +11793,21 @@ spec:
                 - Allow
                 - Replace
                 type: string
+              continuous:
+                description: |-
+                  Continuous also archives every change under <prefix>/archive/, so that any second between the snapshots can be restored.
+                  {} is enough.
+                properties:
+                  period:
+                    description: 'Period is how long the archiver collects changes
+                      before it stores them: from 1s to 5m. Default 2s.'
+                    type: string
+                    x-kubernetes-validations:
+                    - message: continuous.period must be between 1s and 5m
+                      optionalOldSelf: true
+                      rule: (duration(self) >= duration('1s') && duration(self) <=
+                        duration('5m')) || oldSelf.hasValue() && self == oldSelf.value()
+                type: object
               deletionPolicy:
                 default: Retain
                 description: |-
@@ -10682,6 +11825,186 @@ spec:
                   that retention keeps, and enlarges it if the database grows and the StorageClass allows that. It stays when the
                   schedule or the cluster is deleted.
                 properties:
+                  azure:
+                    description: Azure is a location in Azure Blob Storage.
+                    properties:
+                      container:
+                        description: Container is the name of an existing container.
+                        maxLength: 63
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'container must be a name such as etcd: folders
+                            belong in key'
+                          optionalOldSelf: true
+                          rule: (self.matches('^[a-z0-9][-a-z0-9]+[a-z0-9]$')) ||
+                            oldSelf.hasValue() && self == oldSelf.value()
+                      credentialsSecretRef:
+                        description: CredentialsSecretRef names a Secret with AZURE_STORAGE_KEY
+                          or AZURE_STORAGE_SAS_TOKEN.
+                        properties:
+                          name:
+                            default: ""
+                            description: |-
+                              Name of the referent.
+                              This field is effectively required, but due to backwards compatibility is
+                              allowed to be empty. Instances of this type with an empty value here are
+                              almost certainly wrong.
+                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            type: string
+                        type: object
+                        x-kubernetes-map-type: atomic
+                      endpoint:
+                        description: Endpoint is the URL of the storage account, for
+                          example https://myaccount.blob.core.windows.net.
+                        maxLength: 512
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'endpoint must be the URL of the storage account,
+                            for example https://myaccount.blob.core.windows.net: a
+                            SAS token belongs in the Secret'
+                          optionalOldSelf: true
+                          rule: (self.matches('^https?://[^/?#@]+(/[a-z0-9]+)?/?$'))
+                            || oldSelf.hasValue() && self == oldSelf.value()
+                      key:
+                        description: Key is a prefix for new snapshots. For a restore,
+                          it is the exact name of the blob.
+                        maxLength: 800
+                        type: string
+                        x-kubernetes-validations:
+                        - message: key must not start with /
+                          optionalOldSelf: true
+                          rule: (!self.startsWith('/')) || oldSelf.hasValue() && self
+                            == oldSelf.value()
+                      workloadIdentity:
+                        description: WorkloadIdentity logs in with a token of a ServiceAccount.
+                        properties:
+                          clientID:
+                            description: ClientID is the ID of the managed identity
+                              or application.
+                            format: uuid
+                            type: string
+                          serviceAccountName:
+                            description: ServiceAccountName is the ServiceAccount
+                              of the Pods that access the store.
+                            minLength: 1
+                            type: string
+                          tenantID:
+                            description: TenantID is the ID of the directory.
+                            format: uuid
+                            type: string
+                        required:
+                        - clientID
+                        - serviceAccountName
+                        - tenantID
+                        type: object
+                    required:
+                    - container
+                    - endpoint
+                    type: object
+                    x-kubernetes-validations:
+                    - message: azure needs exactly one of credentialsSecretRef and
+                        workloadIdentity
+                      optionalOldSelf: true
+                      rule: (has(self.credentialsSecretRef) != has(self.workloadIdentity))
+                        || oldSelf.hasValue() && self == oldSelf.value()
+                  encryptionSecretRef:
+                    description: |-
+                      EncryptionSecretRef names a Secret with private keys of age in keys.txt. New data is encrypted for the first key before it
+                      leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
+                    properties:
+                      name:
+                        default: ""
+                        description: |-
+                          Name of the referent.
+                          This field is effectively required, but due to backwards compatibility is
+                          allowed to be empty. Instances of this type with an empty value here are
+                          almost certainly wrong.
+                          More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                        type: string
+                    type: object
+                    x-kubernetes-map-type: atomic
+                    x-kubernetes-validations:
+                    - message: encryptionSecretRef.name must name a Secret
+                      optionalOldSelf: true
+                      rule: (has(self.name) && self.name.size() > 0) || oldSelf.hasValue()
+                        && self == oldSelf.value()
+                  gcs:
+                    description: GCS is a location in Google Cloud Storage.
+                    properties:
+                      bucket:
+                        description: Bucket is the name of an existing bucket.
+                        maxLength: 222
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'bucket must be a name such as etcd, without gs://:
+                            folders belong in key'
+                          optionalOldSelf: true
+                          rule: (self.matches('^[a-z0-9][-_.a-z0-9]+[a-z0-9]$')) ||
+                            oldSelf.hasValue() && self == oldSelf.value()
+                      credentialsSecretRef:
+                        description: CredentialsSecretRef names a Secret with the
+                          key of a service account in key.json.
+                        properties:
+                          name:
+                            default: ""
+                            description: |-
+                              Name of the referent.
+                              This field is effectively required, but due to backwards compatibility is
+                              allowed to be empty. Instances of this type with an empty value here are
+                              almost certainly wrong.
+                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            type: string
+                        type: object
+                        x-kubernetes-map-type: atomic
+                      endpoint:
+                        description: Endpoint is the URL of the service. Default https://storage.googleapis.com.
+                        maxLength: 512
+                        type: string
+                        x-kubernetes-validations:
+                        - message: endpoint must be a URL of scheme http or https
+                            without a path
+                          optionalOldSelf: true
+                          rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
+                            && self == oldSelf.value()
+                      key:
+                        description: Key is a prefix for new snapshots. For a restore,
+                          it is the exact name of the object.
+                        maxLength: 800
+                        type: string
+                        x-kubernetes-validations:
+                        - message: key must not start with /
+                          optionalOldSelf: true
+                          rule: (!self.startsWith('/')) || oldSelf.hasValue() && self
+                            == oldSelf.value()
+                      workloadIdentity:
+                        description: WorkloadIdentity logs in with a token of a ServiceAccount.
+                        properties:
+                          provider:
+                            description: Provider is projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME.
+                            maxLength: 256
+                            type: string
+                            x-kubernetes-validations:
+                            - message: provider must be projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME
+                              optionalOldSelf: true
+                              rule: (self.matches('^projects/[0-9]+/locations/global/workloadIdentityPools/[^/]+/providers/[^/]+$'))
+                                || oldSelf.hasValue() && self == oldSelf.value()
+                          serviceAccountName:
+                            description: ServiceAccountName is the ServiceAccount
+                              of the Pods that access the store.
+                            minLength: 1
+                            type: string
+                        required:
+                        - provider
+                        - serviceAccountName
+                        type: object
+                    required:
+                    - bucket
+                    type: object
+                    x-kubernetes-validations:
+                    - message: gcs needs exactly one of credentialsSecretRef and workloadIdentity
+                      optionalOldSelf: true
+                      rule: (has(self.credentialsSecretRef) != has(self.workloadIdentity))
+                        || oldSelf.hasValue() && self == oldSelf.value()
                   pvc:
                     description: PVC is a location on a PersistentVolumeClaim.
                     properties:
@@ -10801,10 +12124,10 @@ spec:
                     type: object
                 type: object
                 x-kubernetes-validations:
-                - message: name exactly one of s3 and pvc
+                - message: name exactly one of s3, azure, gcs and pvc
                   optionalOldSelf: true
-                  rule: (has(self.s3) != has(self.pvc)) || oldSelf.hasValue() && self
-                    == oldSelf.value()
+                  rule: ([has(self.s3), has(self.azure), has(self.gcs), has(self.pvc)].filter(x,
+                    x).size() == 1) || oldSelf.hasValue() && self == oldSelf.value()
               resources:
                 description: |-
                   Resources are the requests and limits of the Pods that save, verify and delete new snapshots. Default: small
@@ -10912,7 +12235,7 @@ spec:
                 type: integer
               suspend:
                 description: |-
-                  Suspend stops new snapshots. Old ones are still deleted and verified. After the suspension, the last missed snapshot
+                  Suspend stops new snapshots and archiving. Old ones are still deleted and verified. After the suspension, the last missed snapshot
                   is taken.
                 type: boolean
               timeZone:
@@ -10924,8 +12247,9 @@ spec:
                   changed clock.
                 type: string
               verify:
-                description: Verify regularly restores the newest snapshot into a
-                  temporary member, to verify it.
+                description: |-
+                  Verify regularly restores the newest snapshot into a temporary member, to verify it. With continuous, it also proves the
+                  archive, and the default period is 24h.
                 properties:
                   period:
                     description: Period is the time from one verification to the next,
@@ -10944,6 +12268,11 @@ spec:
             - clusterRef
             - schedule
             type: object
+            x-kubernetes-validations:
+            - message: 'continuous needs a bucket as destination: s3, azure or gcs'
+              optionalOldSelf: true
+              rule: (!has(self.continuous) || has(self.destination) && !has(self.destination.pvc))
+                || oldSelf.hasValue() && self == oldSelf.value()
           status:
             default:
               observedGeneration: -1
@@ -10959,7 +12288,8 @@ spec:
               conditions:
                 description: |-
                   Conditions are Ready, Reconciling and Stalled, which follow kstatus. Ready is True if the last snapshot succeeded,
-                  or none has ended yet, and if nothing prevents the next snapshot, verification or deletion.
+                  or none has ended yet, and if nothing prevents the next snapshot, verification or deletion. With spec.continuous, Archiving is
+                  True while the newest changes can be restored.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -11023,6 +12353,137 @@ spec:
                   failed since the last success.
                 format: int32
                 type: integer
+              continuous:
+                description: Continuous describes the archive.
+                properties:
+                  end:
+                    description: |-
+                      End is the newest point that is known to be restorable. It is set only while the archive does not follow the cluster, for
+                      example after a loss of quorum or during a pause.
+                    properties:
+                      revision:
+                        description: Revision is the last revision that the point
+                          contains.
+                        format: int64
+                        type: integer
+                      time:
+                        description: Time is a time at which the cluster had this
+                          revision.
+                        format: date-time
+                        type: string
+                      timeline:
+                        description: Timeline is the cluster ID of the history.
+                        type: string
+                    required:
+                    - revision
+                    - timeline
+                    type: object
+                  gaps:
+                    description: Gaps are the newest periods that cannot be restored.
+                    items:
+                      description: ArchiveGap is a range of revisions that the archiver
+                        has missed.
+                      properties:
+                        after:
+                          description: After is the last point before the gap.
+                          properties:
+                            revision:
+                              description: Revision is the last revision that the
+                                point contains.
+                              format: int64
+                              type: integer
+                            time:
+                              description: Time is a time at which the cluster had
+                                this revision.
+                              format: date-time
+                              type: string
+                            timeline:
+                              description: Timeline is the cluster ID of the history.
+                              type: string
+                          required:
+                          - revision
+                          - timeline
+                          type: object
+                        closedAt:
+                          description: ClosedAt is the time of that snapshot. It is
+                            unset while the gap is open.
+                          format: date-time
+                          type: string
+                        resumedAt:
+                          description: ResumedAt is the revision from which changes
+                            are archived again. A snapshot of this revision or a later
+                            one closes the gap.
+                          format: int64
+                          type: integer
+                      required:
+                      - after
+                      - resumedAt
+                      type: object
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  keys:
+                    description: Keys are the keys that the archive is encrypted for.
+                    items:
+                      description: ArchiveKey is a key that changes of a timeline
+                        are encrypted for.
+                      properties:
+                        publicKey:
+                          description: PublicKey is the public key of age.
+                          type: string
+                        timeline:
+                          description: Timeline is the cluster ID of the changes.
+                          type: string
+                        usedUntil:
+                          description: UsedUntil is when the last archiver with this
+                            key had stopped. It is unset while one runs.
+                          format: date-time
+                          type: string
+                      required:
+                      - publicKey
+                      - timeline
+                      type: object
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  proof:
+                    description: Proof is the last conclusive comparison of the archive
+                      with a snapshot.
+                    properties:
+                      message:
+                        description: Message describes the result.
+                        type: string
+                      outcome:
+                        description: Outcome is Verified (the data is equal), Failed
+                          (it differs, or the archive is damaged) or Inconclusive.
+                        enum:
+                        - Verified
+                        - Failed
+                        - Inconclusive
+                        type: string
+                      time:
+                        description: Time is when the comparison ended.
+                        format: date-time
+                        type: string
+                    required:
+                    - outcome
+                    type: object
+                  prunedFor:
+                    description: PrunedFor is a digest of the oldest snapshots at
+                      the time when older changes were last deleted.
+                    type: string
+                  restorableSince:
+                    description: RestorableSince is the earliest time of this timeline
+                      that can be restored. It is unset until a snapshot is complete.
+                    format: date-time
+                    type: string
+                  sealed:
+                    description: Sealed is true if the cluster is paused, and the
+                      archive records that it has all changes.
+                    type: boolean
+                  timeline:
+                    description: Timeline is the cluster ID under which changes are
+                      archived now.
+                    type: string
+                type: object
               expectedSince:
                 description: |-
                   ExpectedSince is the time since which snapshots have been expected without interruption. It is unset while the
@@ -11059,6 +12520,13 @@ spec:
                   the schedule was created.
                 format: int64
                 type: integer
+              neededKeys:
+                description: NeededKeys are the public keys of age whose private keys
+                  the stored data still needs.
+                items:
+                  type: string
+                type: array
+                x-kubernetes-list-type: set
               nextScheduleTime:
                 description: NextScheduleTime is when the next snapshot is due.
                 format: date-time

@@ -1583,6 +1583,10 @@ spec:
                         description: Duration of the successful attempt, including
                           reading the snapshot back.
                         type: string
+                      encryptedFor:
+                        description: EncryptedFor is the public key of age whose private
+                          key opens the stored object. It is empty without encryption.
+                        type: string
                       etcdVersion:
                         description: EtcdVersion is the version of the member that
                           the snapshot was taken from.
@@ -1615,7 +1619,8 @@ spec:
                         format: int64
                         type: integer
                       uri:
-                        description: URI is s3://<bucket>/<key> or pvc://<claim>/<path>.
+                        description: URI is s3://<bucket>/<key>, az://<container>/<key>,
+                          gs://<bucket>/<key> or pvc://<claim>/<path>.
                         type: string
                     required:
                     - checksum
@@ -1649,6 +1654,190 @@ spec:
                     description: Source is the exact location of the snapshot. It
                       is unset for an upload.
                     properties:
+                      azure:
+                        description: Azure is a location in Azure Blob Storage.
+                        properties:
+                          container:
+                            description: Container is the name of an existing container.
+                            maxLength: 63
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'container must be a name such as etcd: folders
+                                belong in key'
+                              optionalOldSelf: true
+                              rule: (self.matches('^[a-z0-9][-a-z0-9]+[a-z0-9]$'))
+                                || oldSelf.hasValue() && self == oldSelf.value()
+                          credentialsSecretRef:
+                            description: CredentialsSecretRef names a Secret with
+                              AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN.
+                            properties:
+                              name:
+                                default: ""
+                                description: |-
+                                  Name of the referent.
+                                  This field is effectively required, but due to backwards compatibility is
+                                  allowed to be empty. Instances of this type with an empty value here are
+                                  almost certainly wrong.
+                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                type: string
+                            type: object
+                            x-kubernetes-map-type: atomic
+                          endpoint:
+                            description: Endpoint is the URL of the storage account,
+                              for example https://myaccount.blob.core.windows.net.
+                            maxLength: 512
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'endpoint must be the URL of the storage account,
+                                for example https://myaccount.blob.core.windows.net:
+                                a SAS token belongs in the Secret'
+                              optionalOldSelf: true
+                              rule: (self.matches('^https?://[^/?#@]+(/[a-z0-9]+)?/?$'))
+                                || oldSelf.hasValue() && self == oldSelf.value()
+                          key:
+                            description: Key is a prefix for new snapshots. For a
+                              restore, it is the exact name of the blob.
+                            maxLength: 800
+                            type: string
+                            x-kubernetes-validations:
+                            - message: key must not start with /
+                              optionalOldSelf: true
+                              rule: (!self.startsWith('/')) || oldSelf.hasValue()
+                                && self == oldSelf.value()
+                          workloadIdentity:
+                            description: WorkloadIdentity logs in with a token of
+                              a ServiceAccount.
+                            properties:
+                              clientID:
+                                description: ClientID is the ID of the managed identity
+                                  or application.
+                                format: uuid
+                                type: string
+                              serviceAccountName:
+                                description: ServiceAccountName is the ServiceAccount
+                                  of the Pods that access the store.
+                                minLength: 1
+                                type: string
+                              tenantID:
+                                description: TenantID is the ID of the directory.
+                                format: uuid
+                                type: string
+                            required:
+                            - clientID
+                            - serviceAccountName
+                            - tenantID
+                            type: object
+                        required:
+                        - container
+                        - endpoint
+                        type: object
+                        x-kubernetes-validations:
+                        - message: azure needs exactly one of credentialsSecretRef
+                            and workloadIdentity
+                          optionalOldSelf: true
+                          rule: (has(self.credentialsSecretRef) != has(self.workloadIdentity))
+                            || oldSelf.hasValue() && self == oldSelf.value()
+                      encryptionSecretRef:
+                        description: |-
+                          EncryptionSecretRef names a Secret with private keys of age in keys.txt. New data is encrypted for the first key before it
+                          leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
+                        properties:
+                          name:
+                            default: ""
+                            description: |-
+                              Name of the referent.
+                              This field is effectively required, but due to backwards compatibility is
+                              allowed to be empty. Instances of this type with an empty value here are
+                              almost certainly wrong.
+                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            type: string
+                        type: object
+                        x-kubernetes-map-type: atomic
+                        x-kubernetes-validations:
+                        - message: encryptionSecretRef.name must name a Secret
+                          optionalOldSelf: true
+                          rule: (has(self.name) && self.name.size() > 0) || oldSelf.hasValue()
+                            && self == oldSelf.value()
+                      gcs:
+                        description: GCS is a location in Google Cloud Storage.
+                        properties:
+                          bucket:
+                            description: Bucket is the name of an existing bucket.
+                            maxLength: 222
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'bucket must be a name such as etcd, without
+                                gs://: folders belong in key'
+                              optionalOldSelf: true
+                              rule: (self.matches('^[a-z0-9][-_.a-z0-9]+[a-z0-9]$'))
+                                || oldSelf.hasValue() && self == oldSelf.value()
+                          credentialsSecretRef:
+                            description: CredentialsSecretRef names a Secret with
+                              the key of a service account in key.json.
+                            properties:
+                              name:
+                                default: ""
+                                description: |-
+                                  Name of the referent.
+                                  This field is effectively required, but due to backwards compatibility is
+                                  allowed to be empty. Instances of this type with an empty value here are
+                                  almost certainly wrong.
+                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                type: string
+                            type: object
+                            x-kubernetes-map-type: atomic
+                          endpoint:
+                            description: Endpoint is the URL of the service. Default
+                              https://storage.googleapis.com.
+                            maxLength: 512
+                            type: string
+                            x-kubernetes-validations:
+                            - message: endpoint must be a URL of scheme http or https
+                                without a path
+                              optionalOldSelf: true
+                              rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
+                                && self == oldSelf.value()
+                          key:
+                            description: Key is a prefix for new snapshots. For a
+                              restore, it is the exact name of the object.
+                            maxLength: 800
+                            type: string
+                            x-kubernetes-validations:
+                            - message: key must not start with /
+                              optionalOldSelf: true
+                              rule: (!self.startsWith('/')) || oldSelf.hasValue()
+                                && self == oldSelf.value()
+                          workloadIdentity:
+                            description: WorkloadIdentity logs in with a token of
+                              a ServiceAccount.
+                            properties:
+                              provider:
+                                description: Provider is projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME.
+                                maxLength: 256
+                                type: string
+                                x-kubernetes-validations:
+                                - message: provider must be projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME
+                                  optionalOldSelf: true
+                                  rule: (self.matches('^projects/[0-9]+/locations/global/workloadIdentityPools/[^/]+/providers/[^/]+$'))
+                                    || oldSelf.hasValue() && self == oldSelf.value()
+                              serviceAccountName:
+                                description: ServiceAccountName is the ServiceAccount
+                                  of the Pods that access the store.
+                                minLength: 1
+                                type: string
+                            required:
+                            - provider
+                            - serviceAccountName
+                            type: object
+                        required:
+                        - bucket
+                        type: object
+                        x-kubernetes-validations:
+                        - message: gcs needs exactly one of credentialsSecretRef and
+                            workloadIdentity
+                          optionalOldSelf: true
+                          rule: (has(self.credentialsSecretRef) != has(self.workloadIdentity))
+                            || oldSelf.hasValue() && self == oldSelf.value()
                       pvc:
                         description: PVC is a location on a PersistentVolumeClaim.
                         properties:
@@ -1770,9 +1959,44 @@ spec:
                         type: object
                     type: object
                     x-kubernetes-validations:
-                    - message: name exactly one of s3 and pvc
+                    - message: name exactly one of s3, azure, gcs and pvc
                       optionalOldSelf: true
-                      rule: (has(self.s3) != has(self.pvc)) || oldSelf.hasValue()
+                      rule: ([has(self.s3), has(self.azure), has(self.gcs), has(self.pvc)].filter(x,
+                        x).size() == 1) || oldSelf.hasValue() && self == oldSelf.value()
+                  standby:
+                    description: Standby is true if the member follows the archive
+                      until the cluster is promoted.
+                    type: boolean
+                  until:
+                    description: Until is the point to restore if source has an archive.
+                    properties:
+                      revision:
+                        description: Revision is the last revision to restore.
+                        format: int64
+                        minimum: 1
+                        type: integer
+                      time:
+                        description: Time selects the last revision that the archiver
+                          had seen at that time, for example 2026-12-27T09:41:07Z.
+                        format: date-time
+                        type: string
+                      timeline:
+                        description: Timeline is the cluster ID of the history to
+                          use. It is needed only if several fit. "kubectl etcd archive"
+                          lists them.
+                        maxLength: 16
+                        type: string
+                        x-kubernetes-validations:
+                        - message: timeline must be a cluster ID in hexadecimal, such
+                            as 5e73a2b78ca5c273
+                          optionalOldSelf: true
+                          rule: (self.matches('^[0-9a-f]+$')) || oldSelf.hasValue()
+                            && self == oldSelf.value()
+                    type: object
+                    x-kubernetes-validations:
+                    - message: until needs at most one of time and revision
+                      optionalOldSelf: true
+                      rule: (!has(self.time) || !has(self.revision)) || oldSelf.hasValue()
                         && self == oldSelf.value()
                   upload:
                     description: Upload is the name of the file that a person sends.

@@ -125,6 +125,186 @@ spec:
                   Destination is where the snapshot is stored, as <prefix>/<name>.db; a compressed snapshot also ends in .zst. An
                   existing object that does not belong to this EtcdSnapshot is never overwritten.
                 properties:
+                  azure:
+                    description: Azure is a location in Azure Blob Storage.
+                    properties:
+                      container:
+                        description: Container is the name of an existing container.
+                        maxLength: 63
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'container must be a name such as etcd: folders
+                            belong in key'
+                          optionalOldSelf: true
+                          rule: (self.matches('^[a-z0-9][-a-z0-9]+[a-z0-9]$')) ||
+                            oldSelf.hasValue() && self == oldSelf.value()
+                      credentialsSecretRef:
+                        description: CredentialsSecretRef names a Secret with AZURE_STORAGE_KEY
+                          or AZURE_STORAGE_SAS_TOKEN.
+                        properties:
+                          name:
+                            default: ""
+                            description: |-
+                              Name of the referent.
+                              This field is effectively required, but due to backwards compatibility is
+                              allowed to be empty. Instances of this type with an empty value here are
+                              almost certainly wrong.
+                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            type: string
+                        type: object
+                        x-kubernetes-map-type: atomic
+                      endpoint:
+                        description: Endpoint is the URL of the storage account, for
+                          example https://myaccount.blob.core.windows.net.
+                        maxLength: 512
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'endpoint must be the URL of the storage account,
+                            for example https://myaccount.blob.core.windows.net: a
+                            SAS token belongs in the Secret'
+                          optionalOldSelf: true
+                          rule: (self.matches('^https?://[^/?#@]+(/[a-z0-9]+)?/?$'))
+                            || oldSelf.hasValue() && self == oldSelf.value()
+                      key:
+                        description: Key is a prefix for new snapshots. For a restore,
+                          it is the exact name of the blob.
+                        maxLength: 800
+                        type: string
+                        x-kubernetes-validations:
+                        - message: key must not start with /
+                          optionalOldSelf: true
+                          rule: (!self.startsWith('/')) || oldSelf.hasValue() && self
+                            == oldSelf.value()
+                      workloadIdentity:
+                        description: WorkloadIdentity logs in with a token of a ServiceAccount.
+                        properties:
+                          clientID:
+                            description: ClientID is the ID of the managed identity
+                              or application.
+                            format: uuid
+                            type: string
+                          serviceAccountName:
+                            description: ServiceAccountName is the ServiceAccount
+                              of the Pods that access the store.
+                            minLength: 1
+                            type: string
+                          tenantID:
+                            description: TenantID is the ID of the directory.
+                            format: uuid
+                            type: string
+                        required:
+                        - clientID
+                        - serviceAccountName
+                        - tenantID
+                        type: object
+                    required:
+                    - container
+                    - endpoint
+                    type: object
+                    x-kubernetes-validations:
+                    - message: azure needs exactly one of credentialsSecretRef and
+                        workloadIdentity
+                      optionalOldSelf: true
+                      rule: (has(self.credentialsSecretRef) != has(self.workloadIdentity))
+                        || oldSelf.hasValue() && self == oldSelf.value()
+                  encryptionSecretRef:
+                    description: |-
+                      EncryptionSecretRef names a Secret with private keys of age in keys.txt. New data is encrypted for the first key before it
+                      leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
+                    properties:
+                      name:
+                        default: ""
+                        description: |-
+                          Name of the referent.
+                          This field is effectively required, but due to backwards compatibility is
+                          allowed to be empty. Instances of this type with an empty value here are
+                          almost certainly wrong.
+                          More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                        type: string
+                    type: object
+                    x-kubernetes-map-type: atomic
+                    x-kubernetes-validations:
+                    - message: encryptionSecretRef.name must name a Secret
+                      optionalOldSelf: true
+                      rule: (has(self.name) && self.name.size() > 0) || oldSelf.hasValue()
+                        && self == oldSelf.value()
+                  gcs:
+                    description: GCS is a location in Google Cloud Storage.
+                    properties:
+                      bucket:
+                        description: Bucket is the name of an existing bucket.
+                        maxLength: 222
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'bucket must be a name such as etcd, without gs://:
+                            folders belong in key'
+                          optionalOldSelf: true
+                          rule: (self.matches('^[a-z0-9][-_.a-z0-9]+[a-z0-9]$')) ||
+                            oldSelf.hasValue() && self == oldSelf.value()
+                      credentialsSecretRef:
+                        description: CredentialsSecretRef names a Secret with the
+                          key of a service account in key.json.
+                        properties:
+                          name:
+                            default: ""
+                            description: |-
+                              Name of the referent.
+                              This field is effectively required, but due to backwards compatibility is
+                              allowed to be empty. Instances of this type with an empty value here are
+                              almost certainly wrong.
+                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            type: string
+                        type: object
+                        x-kubernetes-map-type: atomic
+                      endpoint:
+                        description: Endpoint is the URL of the service. Default https://storage.googleapis.com.
+                        maxLength: 512
+                        type: string
+                        x-kubernetes-validations:
+                        - message: endpoint must be a URL of scheme http or https
+                            without a path
+                          optionalOldSelf: true
+                          rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
+                            && self == oldSelf.value()
+                      key:
+                        description: Key is a prefix for new snapshots. For a restore,
+                          it is the exact name of the object.
+                        maxLength: 800
+                        type: string
+                        x-kubernetes-validations:
+                        - message: key must not start with /
+                          optionalOldSelf: true
+                          rule: (!self.startsWith('/')) || oldSelf.hasValue() && self
+                            == oldSelf.value()
+                      workloadIdentity:
+                        description: WorkloadIdentity logs in with a token of a ServiceAccount.
+                        properties:
+                          provider:
+                            description: Provider is projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME.
+                            maxLength: 256
+                            type: string
+                            x-kubernetes-validations:
+                            - message: provider must be projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME
+                              optionalOldSelf: true
+                              rule: (self.matches('^projects/[0-9]+/locations/global/workloadIdentityPools/[^/]+/providers/[^/]+$'))
+                                || oldSelf.hasValue() && self == oldSelf.value()
+                          serviceAccountName:
+                            description: ServiceAccountName is the ServiceAccount
+                              of the Pods that access the store.
+                            minLength: 1
+                            type: string
+                        required:
+                        - provider
+                        - serviceAccountName
+                        type: object
+                    required:
+                    - bucket
+                    type: object
+                    x-kubernetes-validations:
+                    - message: gcs needs exactly one of credentialsSecretRef and workloadIdentity
+                      optionalOldSelf: true
+                      rule: (has(self.credentialsSecretRef) != has(self.workloadIdentity))
+                        || oldSelf.hasValue() && self == oldSelf.value()
                   pvc:
                     description: PVC is a location on a PersistentVolumeClaim.
                     properties:
@@ -244,10 +424,10 @@ spec:
                     type: object
                 type: object
                 x-kubernetes-validations:
-                - message: name exactly one of s3 and pvc
+                - message: name exactly one of s3, azure, gcs and pvc
                   optionalOldSelf: true
-                  rule: (has(self.s3) != has(self.pvc)) || oldSelf.hasValue() && self
-                    == oldSelf.value()
+                  rule: ([has(self.s3), has(self.azure), has(self.gcs), has(self.pvc)].filter(x,
+                    x).size() == 1) || oldSelf.hasValue() && self == oldSelf.value()
               resources:
                 description: |-
                   Resources are the requests and limits of the Pods that save, verify and delete the snapshot. Default: small requests,
@@ -325,7 +505,7 @@ spec:
               acceptedAt:
                 description: |-
                   AcceptedAt is when the operator first saw the EtcdSnapshot, by the operator's own clock. activeDeadlineSeconds
-                  counts from it.
+                  counts from it. A wait for its turn moves it by the length of that wait.
                 format: date-time
                 type: string
               artifact:
@@ -347,6 +527,10 @@ spec:
                   duration:
                     description: Duration of the successful attempt, including reading
                       the snapshot back.
+                    type: string
+                  encryptedFor:
+                    description: EncryptedFor is the public key of age whose private
+                      key opens the stored object. It is empty without encryption.
                     type: string
                   etcdVersion:
                     description: EtcdVersion is the version of the member that the
@@ -380,7 +564,8 @@ spec:
                     format: int64
                     type: integer
                   uri:
-                    description: URI is s3://<bucket>/<key> or pvc://<claim>/<path>.
+                    description: URI is s3://<bucket>/<key>, az://<container>/<key>,
+                      gs://<bucket>/<key> or pvc://<claim>/<path>.
                     type: string
                 required:
                 - checksum
@@ -545,6 +730,28 @@ spec:
                     - Failed
                     - Inconclusive
                     type: string
+                  proof:
+                    description: Proof compares the archive of a continuous backup
+                      with this snapshot. It does not change the outcome.
+                    properties:
+                      message:
+                        description: Message describes the result.
+                        type: string
+                      outcome:
+                        description: Outcome is Verified (the data is equal), Failed
+                          (it differs, or the archive is damaged) or Inconclusive.
+                        enum:
+                        - Verified
+                        - Failed
+                        - Inconclusive
+                        type: string
+                      time:
+                        description: Time is when the comparison ended.
+                        format: date-time
+                        type: string
+                    required:
+                    - outcome
+                    type: object
                   request:
                     description: Request is the value of the annotation that requested
                       the verification.

@@ -122,6 +122,21 @@ spec:
                 - Allow
                 - Replace
                 type: string
+              continuous:
+                description: |-
+                  Continuous also archives every change under <prefix>/archive/, so that any second between the snapshots can be restored.
+                  {} is enough.
+                properties:
+                  period:
+                    description: 'Period is how long the archiver collects changes
+                      before it stores them: from 1s to 5m. Default 2s.'
+                    type: string
+                    x-kubernetes-validations:
+                    - message: continuous.period must be between 1s and 5m
+                      optionalOldSelf: true
+                      rule: (duration(self) >= duration('1s') && duration(self) <=
+                        duration('5m')) || oldSelf.hasValue() && self == oldSelf.value()
+                type: object
               deletionPolicy:
                 default: Retain
                 description: |-
@@ -139,6 +154,186 @@ spec:
                   that retention keeps, and enlarges it if the database grows and the StorageClass allows that. It stays when the
                   schedule or the cluster is deleted.
                 properties:
+                  azure:
+                    description: Azure is a location in Azure Blob Storage.
+                    properties:
+                      container:
+                        description: Container is the name of an existing container.
+                        maxLength: 63
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'container must be a name such as etcd: folders
+                            belong in key'
+                          optionalOldSelf: true
+                          rule: (self.matches('^[a-z0-9][-a-z0-9]+[a-z0-9]$')) ||
+                            oldSelf.hasValue() && self == oldSelf.value()
+                      credentialsSecretRef:
+                        description: CredentialsSecretRef names a Secret with AZURE_STORAGE_KEY
+                          or AZURE_STORAGE_SAS_TOKEN.
+                        properties:
+                          name:
+                            default: ""
+                            description: |-
+                              Name of the referent.
+                              This field is effectively required, but due to backwards compatibility is
+                              allowed to be empty. Instances of this type with an empty value here are
+                              almost certainly wrong.
+                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            type: string
+                        type: object
+                        x-kubernetes-map-type: atomic
+                      endpoint:
+                        description: Endpoint is the URL of the storage account, for
+                          example https://myaccount.blob.core.windows.net.
+                        maxLength: 512
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'endpoint must be the URL of the storage account,
+                            for example https://myaccount.blob.core.windows.net: a
+                            SAS token belongs in the Secret'
+                          optionalOldSelf: true
+                          rule: (self.matches('^https?://[^/?#@]+(/[a-z0-9]+)?/?$'))
+                            || oldSelf.hasValue() && self == oldSelf.value()
+                      key:
+                        description: Key is a prefix for new snapshots. For a restore,
+                          it is the exact name of the blob.
+                        maxLength: 800
+                        type: string
+                        x-kubernetes-validations:
+                        - message: key must not start with /
+                          optionalOldSelf: true
+                          rule: (!self.startsWith('/')) || oldSelf.hasValue() && self
+                            == oldSelf.value()
+                      workloadIdentity:
+                        description: WorkloadIdentity logs in with a token of a ServiceAccount.
+                        properties:
+                          clientID:
+                            description: ClientID is the ID of the managed identity
+                              or application.
+                            format: uuid
+                            type: string
+                          serviceAccountName:
+                            description: ServiceAccountName is the ServiceAccount
+                              of the Pods that access the store.
+                            minLength: 1
+                            type: string
+                          tenantID:
+                            description: TenantID is the ID of the directory.
+                            format: uuid
+                            type: string
+                        required:
+                        - clientID
+                        - serviceAccountName
+                        - tenantID
+                        type: object
+                    required:
+                    - container
+                    - endpoint
+                    type: object
+                    x-kubernetes-validations:
+                    - message: azure needs exactly one of credentialsSecretRef and
+                        workloadIdentity
+                      optionalOldSelf: true
+                      rule: (has(self.credentialsSecretRef) != has(self.workloadIdentity))
+                        || oldSelf.hasValue() && self == oldSelf.value()
+                  encryptionSecretRef:
+                    description: |-
+                      EncryptionSecretRef names a Secret with private keys of age in keys.txt. New data is encrypted for the first key before it
+                      leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
+                    properties:
+                      name:
+                        default: ""
+                        description: |-
+                          Name of the referent.
+                          This field is effectively required, but due to backwards compatibility is
+                          allowed to be empty. Instances of this type with an empty value here are
+                          almost certainly wrong.
+                          More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                        type: string
+                    type: object
+                    x-kubernetes-map-type: atomic
+                    x-kubernetes-validations:
+                    - message: encryptionSecretRef.name must name a Secret
+                      optionalOldSelf: true
+                      rule: (has(self.name) && self.name.size() > 0) || oldSelf.hasValue()
+                        && self == oldSelf.value()
+                  gcs:
+                    description: GCS is a location in Google Cloud Storage.
+                    properties:
+                      bucket:
+                        description: Bucket is the name of an existing bucket.
+                        maxLength: 222
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'bucket must be a name such as etcd, without gs://:
+                            folders belong in key'
+                          optionalOldSelf: true
+                          rule: (self.matches('^[a-z0-9][-_.a-z0-9]+[a-z0-9]$')) ||
+                            oldSelf.hasValue() && self == oldSelf.value()
+                      credentialsSecretRef:
+                        description: CredentialsSecretRef names a Secret with the
+                          key of a service account in key.json.
+                        properties:
+                          name:
+                            default: ""
+                            description: |-
+                              Name of the referent.
+                              This field is effectively required, but due to backwards compatibility is
+                              allowed to be empty. Instances of this type with an empty value here are
+                              almost certainly wrong.
+                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            type: string
+                        type: object
+                        x-kubernetes-map-type: atomic
+                      endpoint:
+                        description: Endpoint is the URL of the service. Default https://storage.googleapis.com.
+                        maxLength: 512
+                        type: string
+                        x-kubernetes-validations:
+                        - message: endpoint must be a URL of scheme http or https
+                            without a path
+                          optionalOldSelf: true
+                          rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
+                            && self == oldSelf.value()
+                      key:
+                        description: Key is a prefix for new snapshots. For a restore,
+                          it is the exact name of the object.
+                        maxLength: 800
+                        type: string
+                        x-kubernetes-validations:
+                        - message: key must not start with /
+                          optionalOldSelf: true
+                          rule: (!self.startsWith('/')) || oldSelf.hasValue() && self
+                            == oldSelf.value()
+                      workloadIdentity:
+                        description: WorkloadIdentity logs in with a token of a ServiceAccount.
+                        properties:
+                          provider:
+                            description: Provider is projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME.
+                            maxLength: 256
+                            type: string
+                            x-kubernetes-validations:
+                            - message: provider must be projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME
+                              optionalOldSelf: true
+                              rule: (self.matches('^projects/[0-9]+/locations/global/workloadIdentityPools/[^/]+/providers/[^/]+$'))
+                                || oldSelf.hasValue() && self == oldSelf.value()
+                          serviceAccountName:
+                            description: ServiceAccountName is the ServiceAccount
+                              of the Pods that access the store.
+                            minLength: 1
+                            type: string
+                        required:
+                        - provider
+                        - serviceAccountName
+                        type: object
+                    required:
+                    - bucket
+                    type: object
+                    x-kubernetes-validations:
+                    - message: gcs needs exactly one of credentialsSecretRef and workloadIdentity
+                      optionalOldSelf: true
+                      rule: (has(self.credentialsSecretRef) != has(self.workloadIdentity))
+                        || oldSelf.hasValue() && self == oldSelf.value()
                   pvc:
                     description: PVC is a location on a PersistentVolumeClaim.
                     properties:
@@ -258,10 +453,10 @@ spec:
                     type: object
                 type: object
                 x-kubernetes-validations:
-                - message: name exactly one of s3 and pvc
+                - message: name exactly one of s3, azure, gcs and pvc
                   optionalOldSelf: true
-                  rule: (has(self.s3) != has(self.pvc)) || oldSelf.hasValue() && self
-                    == oldSelf.value()
+                  rule: ([has(self.s3), has(self.azure), has(self.gcs), has(self.pvc)].filter(x,
+                    x).size() == 1) || oldSelf.hasValue() && self == oldSelf.value()
               resources:
                 description: |-
                   Resources are the requests and limits of the Pods that save, verify and delete new snapshots. Default: small
@@ -369,7 +564,7 @@ spec:
                 type: integer
               suspend:
                 description: |-
-                  Suspend stops new snapshots. Old ones are still deleted and verified. After the suspension, the last missed snapshot
+                  Suspend stops new snapshots and archiving. Old ones are still deleted and verified. After the suspension, the last missed snapshot
                   is taken.
                 type: boolean
               timeZone:
@@ -381,8 +576,9 @@ spec:
                   changed clock.
                 type: string
               verify:
-                description: Verify regularly restores the newest snapshot into a
-                  temporary member, to verify it.
+                description: |-
+                  Verify regularly restores the newest snapshot into a temporary member, to verify it. With continuous, it also proves the
+                  archive, and the default period is 24h.
                 properties:
                   period:
                     description: Period is the time from one verification to the next,
@@ -401,6 +597,11 @@ spec:
             - clusterRef
             - schedule
             type: object
+            x-kubernetes-validations:
+            - message: 'continuous needs a bucket as destination: s3, azure or gcs'
+              optionalOldSelf: true
+              rule: (!has(self.continuous) || has(self.destination) && !has(self.destination.pvc))
+                || oldSelf.hasValue() && self == oldSelf.value()
           status:
             default:
               observedGeneration: -1
@@ -416,7 +617,8 @@ spec:
               conditions:
                 description: |-
                   Conditions are Ready, Reconciling and Stalled, which follow kstatus. Ready is True if the last snapshot succeeded,
-                  or none has ended yet, and if nothing prevents the next snapshot, verification or deletion.
+                  or none has ended yet, and if nothing prevents the next snapshot, verification or deletion. With spec.continuous, Archiving is
+                  True while the newest changes can be restored.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -480,6 +682,137 @@ spec:
                   failed since the last success.
                 format: int32
                 type: integer
+              continuous:
+                description: Continuous describes the archive.
+                properties:
+                  end:
+                    description: |-
+                      End is the newest point that is known to be restorable. It is set only while the archive does not follow the cluster, for
+                      example after a loss of quorum or during a pause.
+                    properties:
+                      revision:
+                        description: Revision is the last revision that the point
+                          contains.
+                        format: int64
+                        type: integer
+                      time:
+                        description: Time is a time at which the cluster had this
+                          revision.
+                        format: date-time
+                        type: string
+                      timeline:
+                        description: Timeline is the cluster ID of the history.
+                        type: string
+                    required:
+                    - revision
+                    - timeline
+                    type: object
+                  gaps:
+                    description: Gaps are the newest periods that cannot be restored.
+                    items:
+                      description: ArchiveGap is a range of revisions that the archiver
+                        has missed.
+                      properties:
+                        after:
+                          description: After is the last point before the gap.
+                          properties:
+                            revision:
+                              description: Revision is the last revision that the
+                                point contains.
+                              format: int64
+                              type: integer
+                            time:
+                              description: Time is a time at which the cluster had
+                                this revision.
+                              format: date-time
+                              type: string
+                            timeline:
+                              description: Timeline is the cluster ID of the history.
+                              type: string
+                          required:
+                          - revision
+                          - timeline
+                          type: object
+                        closedAt:
+                          description: ClosedAt is the time of that snapshot. It is
+                            unset while the gap is open.
+                          format: date-time
+                          type: string
+                        resumedAt:
+                          description: ResumedAt is the revision from which changes
+                            are archived again. A snapshot of this revision or a later
+                            one closes the gap.
+                          format: int64
+                          type: integer
+                      required:
+                      - after
+                      - resumedAt
+                      type: object
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  keys:
+                    description: Keys are the keys that the archive is encrypted for.
+                    items:
+                      description: ArchiveKey is a key that changes of a timeline
+                        are encrypted for.
+                      properties:
+                        publicKey:
+                          description: PublicKey is the public key of age.
+                          type: string
+                        timeline:
+                          description: Timeline is the cluster ID of the changes.
+                          type: string
+                        usedUntil:
+                          description: UsedUntil is when the last archiver with this
+                            key had stopped. It is unset while one runs.
+                          format: date-time
+                          type: string
+                      required:
+                      - publicKey
+                      - timeline
+                      type: object
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  proof:
+                    description: Proof is the last conclusive comparison of the archive
+                      with a snapshot.
+                    properties:
+                      message:
+                        description: Message describes the result.
+                        type: string
+                      outcome:
+                        description: Outcome is Verified (the data is equal), Failed
+                          (it differs, or the archive is damaged) or Inconclusive.
+                        enum:
+                        - Verified
+                        - Failed
+                        - Inconclusive
+                        type: string
+                      time:
+                        description: Time is when the comparison ended.
+                        format: date-time
+                        type: string
+                    required:
+                    - outcome
+                    type: object
+                  prunedFor:
+                    description: PrunedFor is a digest of the oldest snapshots at
+                      the time when older changes were last deleted.
+                    type: string
+                  restorableSince:
+                    description: RestorableSince is the earliest time of this timeline
+                      that can be restored. It is unset until a snapshot is complete.
+                    format: date-time
+                    type: string
+                  sealed:
+                    description: Sealed is true if the cluster is paused, and the
+                      archive records that it has all changes.
+                    type: boolean
+                  timeline:
+                    description: Timeline is the cluster ID under which changes are
+                      archived now.
+                    type: string
+                type: object
               expectedSince:
                 description: |-
                   ExpectedSince is the time since which snapshots have been expected without interruption. It is unset while the
@@ -516,6 +849,13 @@ spec:
                   the schedule was created.
                 format: int64
                 type: integer
+              neededKeys:
+                description: NeededKeys are the public keys of age whose private keys
+                  the stored data still needs.
+                items:
+                  type: string
+                type: array
+                x-kubernetes-list-type: set
               nextScheduleTime:
                 description: NextScheduleTime is when the next snapshot is due.
                 format: date-time
