@@ -1,0 +1,117 @@
+// Package archive writes and reads the archive of a continuous backup: snapshots as bases, and segments with all changes between them.
+// It needs neither etcd nor Kubernetes. docs/reference/archive.md describes the format.
+//
+// Objects never change and may overlap, so there is no lock and no index. Their names tell which points can be restored. Resolve
+// turns a Target into a Plan, and Merge turns the Plan into an ordinary snapshot.
+package archive
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
+	"github.com/cozystack/etcd-operator/internal/snapshot/store"
+)
+
+// Format is the version of records and segments.
+const Format = 1
+
+// Archive is the archive in the folder that has the snapshots of a schedule.
+type Archive struct {
+	Folder store.Folder
+	// Keys are needed only to read encrypted segments and snapshots.
+	Keys encryption.Keys
+	// Progress may be nil. It gets bytes, in the goroutine of the caller. total is 0 if it is unknown.
+	Progress func(step Step, done, total int64)
+}
+
+// Step is a part of long work.
+type Step string
+
+// The steps.
+const (
+	StepDownload Step = "downloading the snapshot"
+	StepSegments Step = "reading the changes"
+	StepBase     Step = "reading the snapshot"
+	StepWrite    Step = "writing the database"
+)
+
+func (a Archive) report(step Step, done, total int64) {
+	if a.Progress != nil {
+		a.Progress(step, done, total)
+	}
+}
+
+// Point is a revision of a timeline, with a time at which it was the newest known one.
+type Point struct {
+	Timeline string    `json:"timeline"`
+	Revision int64     `json:"revision"`
+	Time     time.Time `json:"time,omitzero"`
+}
+
+// String returns the point for messages.
+func (p Point) String() string {
+	if p.Time.IsZero() {
+		return fmt.Sprintf("revision %d of timeline %s", p.Revision, p.Timeline)
+	}
+	return fmt.Sprintf("revision %d of timeline %s (%s)", p.Revision, p.Timeline, formatTime(p.Time))
+}
+
+// API returns the point for a status.
+func (p Point) API() v1alpha2.ArchivePoint {
+	return v1alpha2.ArchivePoint{Timeline: p.Timeline, Revision: p.Revision, Time: metav1.NewTime(p.Time.Truncate(time.Second))}
+}
+
+func comparePoints(a, b Point) int {
+	return cmp.Or(cmp.Compare(a.Revision, b.Revision), a.Time.Compare(b.Time))
+}
+
+func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+
+// The causes of a TargetError. encryption.ErrNoKey is one too.
+var (
+	ErrEmpty       = errors.New("there is no archive")
+	ErrNoTimeline  = errors.New("the archive has no such timeline")
+	ErrAmbiguous   = errors.New("the timeline is ambiguous")
+	ErrBeforeStart = errors.New("no snapshot is old enough")
+	ErrAfterEnd    = errors.New("the archive ends earlier")
+	ErrGap         = errors.New("the archive has a gap")
+	ErrMissing     = errors.New("a segment is missing")
+	ErrDamaged     = errors.New("the archive is damaged")
+	ErrDiverged    = errors.New("two archivers have stored different data")
+	ErrNewerFormat = errors.New("a newer version of the operator has written the archive")
+)
+
+// TargetError says why the archive cannot give a point. Unlike after an error of the store, another attempt will not help.
+type TargetError struct {
+	Cause  error
+	Detail string
+	// Nearest are points to use instead.
+	Nearest []Point
+}
+
+// Error implements error.
+func (e *TargetError) Error() string {
+	text := e.Cause.Error() + ": " + e.Detail
+	if len(e.Nearest) == 0 {
+		return text
+	}
+	points := make([]string, len(e.Nearest))
+	for i, p := range e.Nearest {
+		points[i] = p.String()
+	}
+	return text + "; you can restore " + strings.Join(points, " or ")
+}
+
+// Unwrap returns the cause.
+func (e *TargetError) Unwrap() error { return e.Cause }
+
+func refusal(cause error, format string, args ...any) *TargetError {
+	return &TargetError{Cause: cause, Detail: fmt.Sprintf(format, args...)}
+}

@@ -1,0 +1,247 @@
+// Package archivetest writes archives for tests and benchmarks, from a model of etcd.
+package archivetest
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+	"github.com/cozystack/etcd-operator/internal/snapshot/database"
+	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
+	"github.com/cozystack/etcd-operator/internal/snapshot/store"
+)
+
+// Source is a cluster with its archiver. It fails the test on any error.
+type Source struct {
+	// Now is the time of the last change. Each change first adds Tick, which is a second unless it is changed.
+	Now  time.Time
+	Tick time.Duration
+	// Key encrypts new objects, and Spec goes into the records of new snapshots.
+	Key      encryption.PublicKey
+	Spec     *v1alpha2.EtcdClusterSpec
+	Revision int64
+	Writer   *archive.Writer
+	// Late marks new changes as found in a catch-up.
+	Late bool
+
+	t         testing.TB
+	archive   archive.Archive
+	stored    archive.Point
+	keys      map[string]storedKey
+	history   []database.Row // since the last compaction
+	compacted int64
+	buckets   map[string][]database.Entry
+	snapshots int
+}
+
+type storedKey struct {
+	archive.KeyValue
+	row database.Row
+}
+
+// Op writes or deletes one key.
+type Op struct {
+	Key, Value string
+	Lease      int64
+	Delete     bool
+}
+
+// New records a timeline, and returns its cluster, which is empty and at revision 1. Without a start, it begins on 2026-12-27 at 09:00.
+func New(t testing.TB, folder store.Folder, timeline archive.Timeline) *Source {
+	t.Helper()
+	if timeline.Start.IsZero() {
+		timeline.Start = time.Date(2026, 12, 27, 9, 0, 0, 0, time.UTC)
+	}
+	s := &Source{
+		Now: timeline.Start, Tick: time.Second, t: t, archive: archive.Archive{Folder: folder}, stored: archive.Point{Timeline: timeline.ID},
+		keys: map[string]storedKey{}, buckets: map[string][]database.Entry{"meta": nil},
+	}
+	s.check(s.archive.PutTimeline(t.Context(), timeline))
+	s.StartAt(1)
+	return s
+}
+
+func (s *Source) check(err error) {
+	if err != nil {
+		s.t.Helper()
+		s.t.Fatal(err)
+	}
+}
+
+// StartAt sets the first revision, as a restore does. It must come before the first change.
+func (s *Source) StartAt(revision int64) {
+	s.Revision, s.stored.Revision = revision, revision
+	s.Writer = archive.NewWriter(s.stored, "a")
+	if revision > 1 {
+		s.Compact()
+	}
+}
+
+// Txn makes one revision, and returns it. A full segment is stored.
+func (s *Source) Txn(ops ...Op) archive.Change {
+	s.Revision, s.Now = s.Revision+1, s.Now.Add(s.Tick)
+	c := archive.Change{Revision: s.Revision, Time: s.Now, Late: s.Late}
+	for i, op := range ops {
+		old := s.keys[op.Key]
+		row := archive.Delete([]byte(op.Key))
+		if !op.Delete {
+			row = archive.Put(archive.KeyValue{
+				Key: []byte(op.Key), Value: []byte(op.Value), Lease: op.Lease,
+				CreateRevision: cmp.Or(old.CreateRevision, s.Revision), ModRevision: s.Revision, Version: old.Version + 1,
+			})
+		}
+		kv, err := row.Decode()
+		s.check(err)
+		key := storedKey{kv, database.Row{Revision: s.Revision, Index: int64(i), Deleted: row.Deleted, Data: row.Data}}
+		c.Rows, s.history = append(c.Rows, row), append(s.history, key.row)
+		if s.keys[op.Key] = key; op.Delete {
+			delete(s.keys, op.Key)
+		}
+	}
+	if s.check(s.Writer.Add(c)); s.Writer.IsFull() {
+		s.Flush()
+	}
+	return c
+}
+
+// Put writes a key.
+func (s *Source) Put(key, value string) archive.Change { return s.Txn(Op{Key: key, Value: value}) }
+
+// Delete deletes the keys with a prefix in one revision. There must be one.
+func (s *Source) Delete(prefix string) archive.Change {
+	var ops []Op
+	for _, kv := range s.Keys() {
+		if strings.HasPrefix(string(kv.Key), prefix) {
+			ops = append(ops, Op{Key: string(kv.Key), Delete: true})
+		}
+	}
+	return s.Txn(ops...)
+}
+
+// Generate writes random keys out of a number of them, and stores a segment for each 200 events. Half of each value can be compressed.
+func (s *Source) Generate(events, keys, valueBytes int) {
+	random, value := rand.NewChaCha8([32]byte{}), make([]byte, valueBytes)
+	for i := 1; i <= events; i++ {
+		_, _ = random.Read(value[:valueBytes/2])
+		s.Put(fmt.Sprintf("/generated/%08d", random.Uint64()%uint64(keys)), string(value))
+		if i%200 == 0 || i == events {
+			s.Flush()
+		}
+		if len(s.history) > 2*len(s.keys)+100_000 {
+			s.Compact()
+		}
+	}
+}
+
+// Keys returns the present keys, sorted.
+func (s *Source) Keys() (all []archive.KeyValue) {
+	for _, name := range slices.Sorted(maps.Keys(s.keys)) {
+		all = append(all, s.keys[name].KeyValue)
+	}
+	return all
+}
+
+// Compact drops the history from later snapshots.
+func (s *Source) Compact() {
+	s.compacted, s.history = s.Revision, nil
+	for _, key := range s.keys {
+		s.history = append(s.history, key.row)
+	}
+	slices.SortFunc(s.history, func(a, b database.Row) int {
+		return cmp.Or(cmp.Compare(a.Revision, b.Revision), cmp.Compare(a.Index, b.Index))
+	})
+}
+
+// Grant creates a lease.
+func (s *Source) Grant(l archive.Lease) {
+	s.buckets["lease"] = append(s.buckets["lease"], l.Entry())
+	s.check(s.Writer.AddLease(s.Now, l))
+}
+
+// SetAuth replaces the users, at a revision of their own.
+func (s *Source) SetAuth(revision uint64, enabled bool, users ...string) archive.Auth {
+	flag := []byte{0}
+	if enabled {
+		flag[0] = 1
+	}
+	auth := archive.Auth{"authUsers": nil, "authRoles": nil, "auth": {
+		{Key: []byte("authEnabled"), Value: flag}, {Key: []byte("authRevision"), Value: binary.BigEndian.AppendUint64(nil, revision)},
+	}}
+	for _, name := range users {
+		// The name is the first field of a user, as it is of a key.
+		auth["authUsers"] = append(auth["authUsers"], database.Entry{Key: []byte(name), Value: archive.Delete([]byte(name)).Data})
+	}
+	maps.Copy(s.buckets, auth)
+	s.Now = s.Now.Add(s.Tick)
+	s.check(s.Writer.AddAuth(s.Now, auth))
+	return auth
+}
+
+// Flush stores a segment.
+func (s *Source) Flush() archive.Segment {
+	segment, data, err := s.Writer.Seal(s.Now, s.Key)
+	s.check(err)
+	s.check(s.archive.Folder.Put(s.t.Context(), segment.Name, data))
+	s.stored = segment.Point()
+	return segment
+}
+
+// Lose drops the changes since the last segment. The next segment records the gap.
+func (s *Source) Lose() {
+	s.Writer = archive.NewWriter(s.stored, "a")
+	s.check(s.Writer.SkipTo(s.Revision))
+}
+
+// File writes a snapshot to a file, and stores nothing.
+func (s *Source) File() string {
+	file := filepath.Join(s.t.TempDir(), "snapshot.db")
+	_, err := database.WriteSnapshot(file, database.Content{
+		OtherBuckets: s.buckets, Compacted: s.compacted, Rows: func(yield func([]database.Row, error) bool) { yield(s.history, nil) },
+	})
+	s.check(err)
+	return file
+}
+
+// Snapshot stores a snapshot as TIMELINE-N.db, with its record, and returns its plain file. N counts from 1.
+func (s *Source) Snapshot() (file string) {
+	file = s.File()
+	plain, err := os.ReadFile(file)
+	s.check(err)
+	var stored bytes.Buffer
+	encrypted, err := s.Key.Encrypt(&stored)
+	s.check(err)
+	_, err = encrypted.Write(plain)
+	s.check(errors.Join(err, encrypted.Close()))
+	s.snapshots++
+	record := archive.BaseRecord{Snapshot: fmt.Sprintf("%s-%d.db", s.stored.Timeline, s.snapshots), Time: s.Now}
+	if s.Key != "" {
+		record.Snapshot += encryption.Suffix
+	}
+	record.Artifact = v1alpha2.SnapshotArtifact{
+		URI: s.archive.Folder.URI() + "/" + record.Snapshot, SizeBytes: int64(len(plain)), StoredBytes: int64(stored.Len()),
+		Checksum: fmt.Sprintf("sha256:%x", sha256.Sum256(stored.Bytes())), EncryptedFor: string(s.Key),
+		Revision: s.Revision, ClusterID: s.stored.Timeline,
+	}
+	if s.Spec != nil {
+		record.Artifact.EtcdVersion = s.Spec.Version
+		record.Spec, err = json.Marshal(s.Spec)
+		s.check(err)
+	}
+	s.check(s.archive.Folder.Put(s.t.Context(), record.Snapshot, stored.Bytes()))
+	s.check(s.archive.PutBase(s.t.Context(), record))
+	return file
+}

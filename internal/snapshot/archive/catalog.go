@@ -1,0 +1,207 @@
+package archive
+
+import (
+	"context"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/cozystack/etcd-operator/internal/snapshot/store"
+)
+
+// list returns the objects that parse accepts. Hidden ones count: under Object Lock, they are what an intruder leaves.
+func list[T any](ctx context.Context, in store.Folder, l store.Listing, parse func(store.Object) (T, bool)) (all []T, err error) {
+	l.Hidden = true
+	for o, err := range in.List(ctx, l) {
+		if err != nil {
+			return nil, err
+		}
+		if item, valid := parse(o); valid {
+			all = append(all, item)
+		}
+	}
+	return all, nil
+}
+
+// inParallel calls request for each item, and returns the results in their order.
+func inParallel[T, R any](ctx context.Context, items []T, request func(context.Context, T) (R, error)) ([]R, error) {
+	results := make([]R, len(items))
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(parallelRequests)
+	for i, item := range items {
+		group.Go(func() (err error) {
+			if err = ctx.Err(); err == nil {
+				results[i], err = request(ctx, item)
+			}
+			return err
+		})
+	}
+	return results, group.Wait()
+}
+
+func (a Archive) timelineIDs(ctx context.Context) ([]string, error) {
+	return list(ctx, a.Folder, store.Listing{Prefix: rootFolder, Shallow: true}, func(o store.Object) (string, bool) {
+		id := path.Base(o.Name)
+		return id, strings.HasSuffix(o.Name, "/") && isTimelineID(id)
+	})
+}
+
+// hours returns the hours for which a timeline has a folder, oldest first.
+func (a Archive) hours(ctx context.Context, timeline string) ([]time.Time, error) {
+	all, err := list(ctx, a.Folder, store.Listing{Prefix: logFolder(timeline), Shallow: true}, func(o store.Object) (time.Time, bool) {
+		hour, err := time.Parse(hourLayout, path.Base(o.Name))
+		return hour, err == nil
+	})
+	slices.SortFunc(all, time.Time.Compare)
+	return all, err
+}
+
+// Segments returns the segments of a timeline from a time on, in the order of their last revisions.
+func (a Archive) Segments(ctx context.Context, timeline string, since time.Time) ([]Segment, error) {
+	return a.segmentsBetween(ctx, timeline, since, time.Time{})
+}
+
+// segmentsBetween stops after the hour of until, unless that is zero.
+func (a Archive) segmentsBetween(ctx context.Context, timeline string, since, until time.Time) ([]Segment, error) {
+	hours, err := a.hours(ctx, timeline)
+	if err != nil {
+		return nil, err
+	}
+	hours = slices.DeleteFunc(hours, func(hour time.Time) bool {
+		return hour.Before(since.Truncate(time.Hour)) || !until.IsZero() && hour.After(until)
+	})
+	byHour, err := inParallel(ctx, hours, func(ctx context.Context, hour time.Time) ([]Segment, error) {
+		l := store.Listing{Prefix: hourFolder(timeline, hour)}
+		if since.After(hour) {
+			l.After = timePrefix(timeline, since)
+		}
+		return list(ctx, a.Folder, l, ParseSegment)
+	})
+	if err != nil {
+		return nil, err
+	}
+	all := slices.DeleteFunc(slices.Concat(byHour...), func(s Segment) bool { return s.Time.Before(since) })
+	slices.SortStableFunc(all, compareSegments)
+	return all, nil
+}
+
+// LastSegment returns the segment at the end of a timeline. It lists only the last two hours that have segments: two, because a
+// slower archiver may have begun the last one.
+func (a Archive) LastSegment(ctx context.Context, timeline string) (s Segment, found bool, err error) {
+	hours, err := a.hours(ctx, timeline)
+	if err != nil {
+		return Segment{}, false, err
+	}
+	for i, listed := len(hours)-1, 0; i >= 0 && listed < 2; i-- {
+		segments, err := list(ctx, a.Folder, store.Listing{Prefix: hourFolder(timeline, hours[i])}, ParseSegment)
+		if err != nil {
+			return Segment{}, false, err
+		}
+		if len(segments) > 0 {
+			s, found = slices.MaxFunc(append(segments, s), compareSegments), true
+			listed++
+		}
+	}
+	return s, found, nil
+}
+
+// Bases returns the bases of a timeline whose snapshots exist, oldest first.
+func (a Archive) Bases(ctx context.Context, timeline string) ([]Base, error) {
+	_, existing, err := a.listBases(ctx, timeline)
+	return existing, err
+}
+
+func (a Archive) listBases(ctx context.Context, timeline string) (recorded, existing []Base, err error) {
+	// Records are listed first: they are written last, so a record without a snapshot is never a new one.
+	recorded, err = list(ctx, a.Folder, store.Listing{Prefix: baseFolder(timeline)}, parseBase)
+	if err != nil || len(recorded) == 0 {
+		return nil, nil, err
+	}
+	slices.SortFunc(recorded, func(x, y Base) int { return comparePoints(x.Point, y.Point) })
+	snapshots := map[string]store.Object{}
+	for o, err := range a.Folder.List(ctx, store.Listing{Shallow: true, Hidden: true}) {
+		if err != nil {
+			return nil, nil, err
+		}
+		snapshots[o.Name] = o
+	}
+	for _, b := range slices.Backward(recorded) {
+		if snapshot, exists := snapshots[b.Snapshot.Name]; exists {
+			existing = append(existing, Base{b.Point, snapshot})
+			delete(snapshots, snapshot.Name) // an older record of this name describes a snapshot that was replaced
+		}
+	}
+	slices.Reverse(existing)
+	return recorded, existing, nil
+}
+
+// Outline is what a few requests tell about a timeline.
+type Outline struct {
+	Timeline
+	Bases []Base
+	// End is the last recorded point. A gap may keep it from being restored.
+	End Point
+	// Ended means that the cluster has stopped at End.
+	Ended bool
+}
+
+// Outlines returns all timelines, oldest first.
+func (a Archive) Outlines(ctx context.Context) ([]Outline, error) {
+	ids, err := a.timelineIDs(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all, err := inParallel(ctx, ids, a.outline)
+	if err != nil {
+		return nil, err
+	}
+	all = slices.DeleteFunc(all, func(o Outline) bool { return o.Start.IsZero() }) // some stores keep empty folders
+	slices.SortStableFunc(all, func(x, y Outline) int { return x.Start.Compare(y.Start) })
+	return all, nil
+}
+
+func (a Archive) outline(ctx context.Context, id string) (Outline, error) {
+	timeline, err := a.readTimeline(ctx, id)
+	if err != nil {
+		return Outline{}, err
+	}
+	recorded, existing, err := a.listBases(ctx, id)
+	if err != nil {
+		return Outline{}, err
+	}
+	last, found, err := a.LastSegment(ctx, id)
+	if err != nil {
+		return Outline{}, err
+	}
+	o := Outline{Timeline: timeline, Bases: existing, End: Point{Timeline: id}}
+	for _, b := range recorded {
+		o.include(b.Point)
+	}
+	if found {
+		o.include(last.Point())
+	}
+	o.Ended = last.End && last.Last == o.End.Revision
+	return o, nil
+}
+
+func (o *Outline) include(p Point) {
+	if o.Start.IsZero() || p.Time.Before(o.Start) {
+		o.Start = p.Time
+	}
+	if comparePoints(p, o.End) > 0 {
+		o.End = p
+	}
+}
+
+// HighestRevision returns the highest revision of all timelines, or 0. A restored cluster must begin above it, or its clients would
+// take new revisions for those that they have seen.
+func (a Archive) HighestRevision(ctx context.Context) (highest int64, err error) {
+	outlines, err := a.Outlines(ctx)
+	for _, o := range outlines {
+		highest = max(highest, o.End.Revision, o.ParentRevision)
+	}
+	return highest, err
+}

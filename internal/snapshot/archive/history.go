@@ -1,0 +1,172 @@
+package archive
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
+	"github.com/cozystack/etcd-operator/internal/snapshot/store"
+)
+
+// Window is a period in which each revision can be restored.
+type Window struct {
+	From Point `json:"from"`
+	To   Point `json:"to"`
+}
+
+// Gap is a range of revisions that no segment has: those after After, up to ResumedAt.
+type Gap struct {
+	After     Point `json:"after"`
+	ResumedAt int64 `json:"resumedAt"`
+	// Recorded means that the archiver has missed the revisions. Otherwise their segments were lost.
+	Recorded bool `json:"recorded"`
+	// ClosedBy is the first base after the gap, or nil.
+	ClosedBy *Point `json:"closedBy,omitempty"`
+}
+
+// History is what the names of all objects tell about a timeline.
+type History struct {
+	Windows  []Window `json:"windows"`
+	Gaps     []Gap    `json:"gaps,omitempty"`
+	Segments int      `json:"segments"`
+	// Hidden counts the segments that were deleted, but still have a version.
+	Hidden int `json:"hiddenSegments,omitempty"`
+	// Bytes and Keys are the size of the segments, and the keys that they are encrypted for.
+	Bytes int64                  `json:"segmentBytes"`
+	Keys  []encryption.PublicKey `json:"keys,omitempty"`
+}
+
+// History lists a whole timeline.
+func (a Archive) History(ctx context.Context, timeline string) (History, error) {
+	bases, err := a.Bases(ctx, timeline)
+	if err != nil {
+		return History{}, err
+	}
+	return a.historyWith(ctx, timeline, bases)
+}
+
+// historyWith keeps only a summary of each hour in memory.
+func (a Archive) historyWith(ctx context.Context, timeline string, bases []Base) (History, error) {
+	hours, err := a.hours(ctx, timeline)
+	if err != nil {
+		return History{}, err
+	}
+	var h History
+	var all []run
+	var mu sync.Mutex
+	_, err = inParallel(ctx, hours, func(ctx context.Context, hour time.Time) (struct{}, error) {
+		segments, err := list(ctx, a.Folder, store.Listing{Prefix: hourFolder(timeline, hour)}, ParseSegment)
+		mu.Lock()
+		defer mu.Unlock()
+		all = append(all, runsOf(segments)...)
+		for _, s := range segments {
+			h.Segments, h.Bytes, h.Keys = h.Segments+1, h.Bytes+s.Bytes, addKey(h.Keys, s.Key)
+			if s.HiddenVersion != "" {
+				h.Hidden++
+			}
+		}
+		return struct{}{}, err
+	})
+	if err != nil {
+		return History{}, err
+	}
+	all = joinRuns(all)
+	h.Windows, h.Gaps = windowsOf(all, bases), gapsOf(all, bases)
+	return h, nil
+}
+
+func addKey(sorted []encryption.PublicKey, key encryption.PublicKey) []encryption.PublicKey {
+	if at, found := slices.BinarySearch(sorted, key); !found && key != "" {
+		return slices.Insert(sorted, at, key)
+	}
+	return sorted
+}
+
+// run is a range of revisions without a gap.
+type run struct {
+	after    int64
+	end      Point
+	afterGap bool
+}
+
+func runsOf(segments []Segment) []run {
+	all := make([]run, len(segments))
+	for i, s := range segments {
+		all[i] = run{s.After, s.Point(), s.AfterGap}
+	}
+	return joinRuns(all)
+}
+
+func joinRuns(parts []run) (joined []run) {
+	slices.SortFunc(parts, func(x, y run) int { return cmp.Compare(x.after, y.after) })
+	for _, part := range parts {
+		if len(joined) == 0 || part.after > joined[len(joined)-1].end.Revision {
+			joined = append(joined, part)
+		}
+		last := &joined[len(joined)-1]
+		last.afterGap = last.afterGap || part.afterGap && part.after == last.after
+		if comparePoints(part.end, last.end) > 0 {
+			last.end = part.end
+		}
+	}
+	return joined
+}
+
+// reach returns the last point to which the runs lead from a point.
+func reach(runs []run, from Point) Point {
+	for _, r := range runs {
+		if r.after <= from.Revision && comparePoints(r.end, from) > 0 {
+			return r.end
+		}
+	}
+	return from
+}
+
+func windowsOf(runs []run, bases []Base) (all []Window) {
+	for _, b := range bases {
+		if len(all) == 0 || b.Revision > all[len(all)-1].To.Revision {
+			all = append(all, Window{From: b.Point})
+		}
+		all[len(all)-1].To = reach(runs, b.Point)
+	}
+	return all
+}
+
+// Gaps returns the gaps between segments, oldest first. What one archiver has missed and another has stored is no gap.
+func Gaps(segments []Segment, bases []Base) []Gap { return gapsOf(runsOf(segments), bases) }
+
+func gapsOf(runs []run, bases []Base) (all []Gap) {
+	for i := 1; i < len(runs); i++ {
+		gap := Gap{After: runs[i-1].end, ResumedAt: runs[i].after, Recorded: runs[i].afterGap}
+		if b, found := baseFrom(bases, gap.ResumedAt); found {
+			gap.ClosedBy = &b.Point
+		}
+		all = append(all, gap)
+	}
+	return all
+}
+
+// baseFrom returns the oldest base that has a revision.
+func baseFrom(bases []Base, revision int64) (Base, bool) {
+	if i := slices.IndexFunc(bases, func(b Base) bool { return b.Revision >= revision }); i >= 0 {
+		return bases[i], true
+	}
+	return Base{}, false
+}
+
+// newestBase returns the last base that fits.
+func newestBase(bases []Base, fits func(Base) bool) (Base, bool) {
+	for _, b := range slices.Backward(bases) {
+		if fits(b) {
+			return b, true
+		}
+	}
+	return Base{}, false
+}
+
+func without(bases []Base, snapshots []string) []Base {
+	return slices.DeleteFunc(slices.Clone(bases), func(b Base) bool { return slices.Contains(snapshots, b.Snapshot.Name) })
+}

@@ -1,0 +1,131 @@
+package archive
+
+import (
+	"cmp"
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/cozystack/etcd-operator/internal/snapshot/database"
+)
+
+// Lease is a lease with the seconds that it was granted for. TTL is not positive if the lease had expired before the archiver asked.
+type Lease struct{ ID, TTL int64 }
+
+const leaseBucket = "lease"
+
+// The numbers of the fields in etcd's encoding of a lease.
+const (
+	leaseID protowire.Number = iota + 1
+	leaseTTL
+)
+
+func (l Lease) encode() []byte {
+	return appendNumber(appendNumber(nil, leaseID, l.ID), leaseTTL, max(l.TTL, 0))
+}
+
+// Entry returns the lease as etcd stores it. etcd raises a missing TTL to its smallest one.
+func (l Lease) Entry() database.Entry {
+	return database.Entry{Key: binary.BigEndian.AppendUint64(nil, uint64(l.ID)), Value: l.encode()}
+}
+
+func decodeLease(data []byte) (l Lease, err error) {
+	m := message{rest: data}
+	for m.scan() {
+		switch m.field {
+		case leaseID:
+			l.ID = m.number
+		case leaseTTL:
+			l.TTL = m.number
+		default: // the remaining time: a restored lease starts anew
+		}
+	}
+	return l, m.err
+}
+
+// ReadLeases reads the leases of a snapshot file.
+func ReadLeases(file string) (all []Lease, err error) {
+	err = database.Read(file, func(db *database.Reader) (err error) {
+		all, err = leasesOf(db)
+		return err
+	})
+	return all, err
+}
+
+func leasesOf(db *database.Reader) (all []Lease, err error) {
+	for _, entry := range db.Entries(leaseBucket) {
+		l, err := decodeLease(entry.Value)
+		if err != nil {
+			return nil, fmt.Errorf("%w: decode a lease: %w", database.ErrDamaged, err)
+		}
+		all = append(all, l)
+	}
+	return all, nil
+}
+
+// maxSpareLeases limits how many ended leases a merge remembers in case that an older event needs them.
+const maxSpareLeases = 100_000
+
+// leaseBook finds the leases at a target, from samples that come newest first.
+type leaseBook struct {
+	used    map[int64]bool     // by the keys at the target
+	sampled map[int64]sighting // between the base and the target
+	outside map[int64]int64    // TTLs from before the base and after the target
+	listed  time.Time          // time of the newest list: leases that were last seen before it have ended
+}
+
+type sighting struct {
+	ttl int64
+	at  time.Time
+}
+
+func newLeaseBook() *leaseBook {
+	return &leaseBook{used: map[int64]bool{}, sampled: map[int64]sighting{}, outside: map[int64]int64{}}
+}
+
+func (b *leaseBook) add(s sample) {
+	if s.isList && s.time.After(b.listed) {
+		b.listed = s.time
+	}
+	hasEnded := s.time.Before(b.listed)
+	for _, l := range s.leases {
+		matters := !hasEnded || b.used[l.ID] || len(b.sampled) < maxSpareLeases
+		if matters && l.TTL > 0 && s.time.After(b.sampled[l.ID].at) {
+			b.sampled[l.ID] = sighting{l.TTL, s.time}
+		}
+	}
+}
+
+func (b *leaseBook) addOutside(s sample) {
+	for _, l := range s.leases {
+		if l.TTL > 0 {
+			b.outside[l.ID] = l.TTL
+		}
+	}
+}
+
+// result returns the leases in the order of etcd's bucket. Each lease of a key is among them, or the key would never expire.
+func (b *leaseBook) result(ofBase []Lease) (all []Lease) {
+	ttls := map[int64]int64{}
+	for _, l := range ofBase {
+		if b.listed.IsZero() || b.used[l.ID] {
+			ttls[l.ID] = l.TTL
+		}
+	}
+	for id, seen := range b.sampled {
+		if !seen.at.Before(b.listed) || b.used[id] {
+			ttls[id] = seen.ttl
+		}
+	}
+	for id := range b.used {
+		ttls[id] = cmp.Or(ttls[id], b.outside[id])
+	}
+	for id, ttl := range ttls {
+		all = append(all, Lease{id, ttl})
+	}
+	slices.SortFunc(all, func(x, y Lease) int { return cmp.Compare(uint64(x.ID), uint64(y.ID)) })
+	return all
+}

@@ -1,0 +1,96 @@
+package archive
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/cozystack/etcd-operator/internal/snapshot/database"
+)
+
+var (
+	// ErrNothingToProve: the snapshot is the first of its timeline, or the first after a gap.
+	ErrNothingToProve = errors.New("no earlier snapshot leads to this one")
+	// ErrMismatch: the archive would restore other data than the cluster had.
+	ErrMismatch = errors.New("the archive differs from the snapshot")
+)
+
+// PlanProof returns the plan that leads to the revision of a snapshot from the snapshot before it. It returns ErrAfterEnd while
+// the archiver has not stored this revision.
+func (a Archive) PlanProof(ctx context.Context, timeline string, revision int64) (Plan, error) {
+	bases, err := a.Bases(ctx, timeline)
+	if err != nil {
+		return Plan{}, err
+	}
+	last, _, err := a.LastSegment(ctx, timeline)
+	if err != nil {
+		return Plan{}, err
+	}
+	earlier := slices.DeleteFunc(bases, func(b Base) bool { return b.Revision >= revision })
+	if len(earlier) == 0 {
+		return Plan{}, ErrNothingToProve
+	}
+	if last.Last < revision {
+		return Plan{}, refusal(ErrAfterEnd, "the segments reach revision %d, and the snapshot has %d", last.Last, revision)
+	}
+	p, err := a.resolveIn(ctx, Outline{Timeline: Timeline{ID: timeline}, Bases: earlier, End: last.Point()}, Target{Revision: revision})
+	if errors.Is(err, ErrGap) {
+		return Plan{}, fmt.Errorf("%w: a gap lies between them", ErrNothingToProve)
+	}
+	return p, err
+}
+
+// Prove checks that the file base and the segments of a plan give exactly the keys in the file next, with their values, revisions,
+// versions and lease IDs. Its errors name revisions but no keys, because they appear in a status.
+func (a Archive) Prove(ctx context.Context, p Plan, base, next string) error {
+	return database.Read(next, func(wanted *database.Reader) error {
+		if wanted.Revision != p.Revision {
+			return fmt.Errorf("%w: the snapshot has revision %d instead of %d", ErrMismatch, wanted.Revision, p.Revision)
+		}
+		keys := keyScanner{wanted.NewestFirst(), newSieve(p.Revision)}
+		err := database.Read(base, func(db *database.Reader) error {
+			_, err := a.readState(ctx, p, db, func(row database.Row, kv KeyValue) error {
+				if !isKey(row, kv) {
+					return nil
+				}
+				return keys.expect(row)
+			})
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		return keys.expect(database.Row{})
+	})
+}
+
+// keyScanner returns the rows of the keys in a snapshot, newest first, and then empty rows.
+type keyScanner struct {
+	rows  *database.Scanner
+	sieve *sieve
+}
+
+func (k keyScanner) next() (database.Row, error) {
+	for k.rows.Scan() {
+		if kv, keep, err := k.sieve.sift(k.rows.Row); err != nil || keep && isKey(k.rows.Row, kv) {
+			return k.rows.Row, err
+		}
+	}
+	return database.Row{}, k.rows.Err
+}
+
+func (k keyScanner) expect(merged database.Row) error {
+	switch saved, err := k.next(); {
+	case err != nil:
+		return err
+	case saved.Revision > merged.Revision:
+		return fmt.Errorf("%w: only the snapshot has a key that was written at revision %d", ErrMismatch, saved.Revision)
+	case saved.Revision < merged.Revision:
+		return fmt.Errorf("%w: only the archive has a key that was written at revision %d", ErrMismatch, merged.Revision)
+	case saved.Index != merged.Index || !bytes.Equal(saved.Data, merged.Data):
+		return fmt.Errorf("%w in a key that was written at revision %d", ErrMismatch, saved.Revision)
+	}
+	return nil
+}

@@ -1,0 +1,137 @@
+package archive
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
+	"github.com/cozystack/etcd-operator/internal/snapshot/store"
+)
+
+// Pruned describes what Prune has deleted.
+type Pruned struct {
+	Segments int
+	Bytes    int64
+	// NeededKeys are the keys of the segments that a restore can still use.
+	NeededKeys []encryption.PublicKey
+}
+
+// Prune deletes the segments that no point from a time on needs, oldest first, and the records of snapshots that are gone. With a
+// zero time, all points since the oldest snapshot stay. It does not rely on the snapshots in avoid, and deletes no snapshot.
+//
+// Each timeline keeps its last segment and record, because they tell the highest revision.
+func (a Archive) Prune(ctx context.Context, before time.Time, avoid []string) (Pruned, error) {
+	outlines, err := a.Outlines(ctx)
+	if err != nil {
+		return Pruned{}, err
+	}
+	var p Pruned
+	for i, o := range outlines {
+		r := retention{Outline: o, before: before}
+		r.anchor, r.hasAnchor = anchorOf(o.Bases, before, avoid)
+		if before.IsZero() && !r.hasAnchor {
+			r.before = oldestBaseTime(outlines[i+1:])
+		}
+		if err := a.pruneSegments(ctx, r, &p); err != nil {
+			return p, err
+		}
+		if err := a.pruneRecords(ctx, r); err != nil {
+			return p, err
+		}
+	}
+	return p, nil
+}
+
+// anchorOf returns the base from which all segments stay: the newest good one before the window, or else the oldest.
+func anchorOf(bases []Base, before time.Time, avoid []string) (Base, bool) {
+	// The store may drop a hidden version at any time.
+	good := slices.DeleteFunc(without(bases, avoid), func(b Base) bool { return b.Snapshot.HiddenVersion != "" })
+	if before.IsZero() && len(good) > 0 {
+		return good[0], true
+	}
+	if b, found := newestBase(good, func(b Base) bool { return !b.Time.After(before) }); found {
+		return b, true
+	}
+	return baseFrom(bases, 0)
+}
+
+func oldestBaseTime(outlines []Outline) time.Time {
+	for _, o := range outlines {
+		if len(o.Bases) > 0 {
+			return o.Bases[0].Time
+		}
+	}
+	return time.Time{}
+}
+
+// retention decides what a timeline keeps.
+type retention struct {
+	Outline
+	before    time.Time
+	anchor    Base
+	hasAnchor bool
+}
+
+// hasExpired reports whether an object that ends at a point is of no more use.
+func (r retention) hasExpired(p Point) bool {
+	if !r.hasAnchor {
+		return p.Time.Before(r.before)
+	}
+	// A segment of the anchor's revision may have users that changed while the snapshot was taken.
+	isInAnchor := comparePoints(p, Point{Revision: r.anchor.Revision, Time: r.anchor.Time.Add(-margin)}) < 0
+	return isInAnchor && (r.before.IsZero() || p.Time.Before(r.before))
+}
+
+func (a Archive) pruneSegments(ctx context.Context, r retention, p *Pruned) error {
+	last, _, err := a.LastSegment(ctx, r.ID)
+	if err != nil {
+		return err
+	}
+	hours, err := a.hours(ctx, r.ID)
+	if err != nil {
+		return err
+	}
+	for _, hour := range hours {
+		segments, err := list(ctx, a.Folder, store.Listing{Prefix: hourFolder(r.ID, hour)}, ParseSegment)
+		if err != nil {
+			return err
+		}
+		var expired []string
+		var bytes int64
+		for _, s := range segments {
+			if !r.hasExpired(s.Point()) {
+				p.NeededKeys = addKey(p.NeededKeys, s.Key)
+			} else if s.HiddenVersion == "" && compareSegments(s, last) < 0 {
+				expired, bytes = append(expired, s.Name), bytes+s.Bytes
+			}
+		}
+		if err := a.deleteAll(ctx, expired); err != nil {
+			return err
+		}
+		p.Segments, p.Bytes = p.Segments+len(expired), p.Bytes+bytes
+	}
+	return nil
+}
+
+func (a Archive) pruneRecords(ctx context.Context, r retention) error {
+	visible := map[string]bool{}
+	for _, b := range r.Bases {
+		visible[b.name()] = b.Snapshot.HiddenVersion == ""
+	}
+	expired, err := list(ctx, a.Folder, store.Listing{Prefix: baseFolder(r.ID)}, func(o store.Object) (string, bool) {
+		b, valid := parseBase(o)
+		return o.Name, valid && o.HiddenVersion == "" && !visible[o.Name] && r.hasExpired(b.Point) && comparePoints(b.Point, r.End) < 0
+	})
+	if err != nil {
+		return err
+	}
+	return a.deleteAll(ctx, expired)
+}
+
+func (a Archive) deleteAll(ctx context.Context, names []string) error {
+	_, err := inParallel(ctx, names, func(ctx context.Context, name string) (struct{}, error) {
+		return struct{}{}, a.Folder.Delete(ctx, name)
+	})
+	return err
+}

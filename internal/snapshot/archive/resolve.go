@@ -1,0 +1,283 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
+)
+
+// margin is how far a first listing reaches beyond the times of a plan. It covers slow snapshots and clocks that differ. If
+// revisions are missing then, the whole timeline is listed.
+const margin = time.Hour
+
+// Plan names the objects that give a point.
+type Plan struct {
+	Point
+	Base     Base
+	Record   BaseRecord
+	Segments []Segment
+	// Ended means that the cluster has stopped at this point.
+	Ended bool
+	// UncertainUntil is set if no archiver was watching at the wanted time. The changes that one found at this later time are left out,
+	// although some may be older than the wanted time.
+	UncertainUntil time.Time
+	// SampledUntil leaves out later leases and users, unless it is zero.
+	SampledUntil time.Time
+}
+
+// errNoWindow is replaced by an explanation before it leaves the package.
+var errNoWindow = errors.New("no window has the target")
+
+// Resolve finds the point that a target means. It reads at most a few segments, so only Check and Merge find all damage.
+func (a Archive) Resolve(ctx context.Context, t Target) (Plan, error) {
+	all, err := a.Outlines(ctx)
+	if err != nil {
+		return Plan{}, err
+	}
+	if len(all) == 0 {
+		return Plan{}, refusal(ErrEmpty, "%s/%s has no timeline; use the destination of a continuous schedule", a.Folder.URI(), rootFolder)
+	}
+	fitting := t.candidates(all)
+	switch {
+	case len(fitting) > 1:
+		return Plan{}, chooseAmong(ErrAmbiguous, fitting)
+	case len(fitting) == 0 && t.Timeline != "":
+		return Plan{}, chooseAmong(ErrNoTimeline, all)
+	case len(fitting) == 0:
+		return Plan{}, a.explain(ctx, t, all)
+	case len(fitting[0].Bases) == 0:
+		return Plan{}, a.explainNoBase(ctx, fitting[0], all)
+	}
+	return a.resolveIn(ctx, fitting[0], t)
+}
+
+// explainNoBase offers the ends of the other timelines.
+func (a Archive) explainNoBase(ctx context.Context, wanted Outline, all []Outline) error {
+	e := refusal(ErrBeforeStart, "timeline %s has no snapshot", wanted.ID)
+	for _, o := range all {
+		h, err := a.historyWith(ctx, o.ID, o.Bases)
+		if err != nil {
+			return err
+		}
+		if len(h.Windows) > 0 {
+			e.Nearest = append(e.Nearest, h.Windows[len(h.Windows)-1].To)
+		}
+	}
+	return e
+}
+
+func (a Archive) resolveIn(ctx context.Context, o Outline, t Target) (Plan, error) {
+	a.Progress = nil
+	o.Bases = without(o.Bases, t.Avoid)
+	wantsEnd := t.isEnd()
+	if wantsEnd {
+		t.Revision = o.End.Revision
+	}
+	p, err := a.plan(ctx, &o, t)
+	switch {
+	case errors.Is(err, errNoWindow):
+		return Plan{}, a.explain(ctx, t, []Outline{o})
+	case err != nil:
+		return Plan{}, err
+	case wantsEnd:
+		p.Time = o.End.Time
+	}
+	p.Ended = o.Ended && p.Revision == o.End.Revision
+	return p, nil
+}
+
+func (a Archive) plan(ctx context.Context, o *Outline, t Target) (Plan, error) {
+	p := Plan{SampledUntil: t.Time}
+	var err error
+	if p.Base, p.Record, err = a.chooseBase(ctx, o, t); err != nil {
+		return Plan{}, err
+	}
+	segments, err := a.segmentsFor(ctx, *o, p.Base, t)
+	if err != nil {
+		return Plan{}, err
+	}
+	if t.Revision == 0 {
+		err = a.findRevision(ctx, &p, segments, t.Time)
+	} else {
+		err = a.findTime(ctx, &p, segments, t.Revision)
+	}
+	p.selectSegments(segments)
+	return p, err
+}
+
+// chooseBase returns the newest base before a target. It removes those with a damaged record from the outline.
+func (a Archive) chooseBase(ctx context.Context, o *Outline, t Target) (Base, BaseRecord, error) {
+	for failure := errNoWindow; ; {
+		// Several bases can have one revision, but different users.
+		b, found := newestBase(o.Bases, func(b Base) bool { return t.distance(b.Point) >= 0 && !b.Time.After(t.Time) })
+		if !found {
+			b, found = newestBase(o.Bases, func(b Base) bool { return t.distance(b.Point) >= 0 })
+		}
+		if !found {
+			return Base{}, BaseRecord{}, failure
+		}
+		record, err := a.ReadBase(ctx, b)
+		if !errors.Is(err, ErrDamaged) {
+			return b, record, err
+		}
+		failure, o.Bases = err, without(o.Bases, []string{b.Snapshot.Name})
+	}
+}
+
+// segmentsFor lists enough segments to lead from a base to a target.
+func (a Archive) segmentsFor(ctx context.Context, o Outline, from Base, t Target) ([]Segment, error) {
+	var until time.Time
+	if t.Revision == 0 {
+		until = t.Time.Add(margin)
+	} else if next, found := baseFrom(o.Bases, t.Revision+1); found {
+		until = next.Time.Add(margin)
+	}
+	for _, period := range [][2]time.Time{{from.Time.Add(-margin), until}, {}} {
+		segments, err := a.segmentsBetween(ctx, o.ID, period[0], period[1])
+		if err != nil {
+			return nil, err
+		}
+		if t.isIn(windowsOf(runsOf(segments), o.Bases[slices.Index(o.Bases, from):])[0]) {
+			return segments, nil
+		}
+	}
+	return nil, errNoWindow
+}
+
+func segmentsWith(all []Segment, revision int64) (found []Segment) {
+	for _, s := range all {
+		if s.has(revision) {
+			found = append(found, s)
+		}
+	}
+	return found
+}
+
+// findTime sets the point of a plan to a revision. Without the keys, its time is that of the segment.
+func (a Archive) findTime(ctx context.Context, p *Plan, segments []Segment, revision int64) error {
+	if p.Point = p.Base.Point; revision == p.Revision {
+		return nil
+	}
+	var times []time.Time
+	for l, err := range a.load(ctx, segmentsWith(segments, revision)) {
+		if err != nil {
+			return err
+		}
+		if times = append(times, l.Time); l.unusable == nil {
+			times = append(times, l.changes[revision-l.After-1].Time)
+		}
+	}
+	p.Revision, p.Time = revision, slices.MinFunc(times, time.Time.Compare)
+	return nil
+}
+
+// findRevision sets the point of a plan to the last revision that any archiver had seen at a time.
+func (a Archive) findRevision(ctx context.Context, p *Plan, segments []Segment, at time.Time) error {
+	p.Point = p.Base.Point
+	for _, s := range segments {
+		if !s.Time.After(at) && comparePoints(s.Point(), p.Point) > 0 {
+			p.Point = s.Point()
+		}
+	}
+	next, err := a.advance(ctx, &p.Point, segments, at)
+	isConfirmed := slices.ContainsFunc(segments, func(s Segment) bool { return s.Last == p.Revision && !s.Time.Before(at) })
+	switch {
+	case err != nil:
+		return err
+	case isConfirmed || next.wasWatched:
+	case next.foundAt.IsZero() && next.unusable != nil:
+		return a.addNearest(ctx, next.unusable, p.Point, next.unusableUntil)
+	default:
+		p.UncertainUntil = next.foundAt
+	}
+	p.Time = at.UTC()
+	return nil
+}
+
+// nextChange is what the segments tell about the first change after a time.
+type nextChange struct {
+	foundAt       time.Time
+	wasWatched    bool // an archiver saw it when it happened
+	unusable      *TargetError
+	unusableUntil int64
+}
+
+// advance moves a point over the changes that were seen by a time.
+func (a Archive) advance(ctx context.Context, p *Point, segments []Segment, at time.Time) (next nextChange, err error) {
+	from := p.Revision
+	for l, err := range a.load(ctx, segmentsWith(segments, from+1)) {
+		if err != nil {
+			return next, err
+		}
+		if l.unusable != nil {
+			next.unusable, next.unusableUntil = l.unusable, l.Last
+			continue
+		}
+		first := l.changes[from-l.After]
+		next.foundAt, next.wasWatched = first.Time, next.wasWatched || !first.Late
+		for _, c := range l.changes {
+			if c.Revision > p.Revision && !c.Time.After(at) {
+				p.Revision, p.Time = c.Revision, c.Time
+			}
+		}
+	}
+	if p.Revision > from {
+		return a.advance(ctx, p, segments, at)
+	}
+	return next, nil
+}
+
+// addNearest names the last point before unusable revisions, and the first base that does not need them.
+func (a Archive) addNearest(ctx context.Context, e *TargetError, good Point, lastUnusable int64) error {
+	if errors.Is(e, encryption.ErrNoKey) || errors.Is(e, ErrNewerFormat) {
+		return e // the points nearby have the same obstacle
+	}
+	e.Nearest = []Point{good}
+	bases, _ := a.Bases(ctx, good.Timeline) // the refusal matters more than a failure of this listing
+	if b, found := baseFrom(bases, lastUnusable); found {
+		e.Nearest = append(e.Nearest, b.WholeSecond())
+	}
+	return e
+}
+
+// selectSegments takes the segments from the base to the point, and the next one of each writer, which may have leases of the last keys.
+func (p *Plan) selectSegments(sorted []Segment) {
+	wantsNext := map[string]bool{}
+	for _, s := range sorted {
+		isInBase := s.Last < p.Base.Revision || s.Last == p.Base.Revision && !s.Time.After(p.Base.Time) && !s.HasAuth
+		isNeeded := !isInBase && s.After <= p.Revision
+		if isNeeded || !isInBase && wantsNext[s.Writer] {
+			p.Segments = append(p.Segments, s)
+		}
+		wantsNext[s.Writer] = isNeeded && s.has(p.Revision)
+	}
+}
+
+// Continue returns the plan from a merged file to the end of its timeline. It has no segments if nothing is new. It takes few
+// requests, so that a standby can repeat it.
+func (a Archive) Continue(ctx context.Context, from Point) (Plan, error) {
+	var failure *TargetError
+	for _, since := range []time.Time{from.Time.Add(-handover), from.Time.Add(-margin), {}} {
+		segments, err := a.Segments(ctx, from.Timeline, since)
+		if err != nil {
+			return Plan{}, err
+		}
+		runs := joinRuns(append(runsOf(segments), run{after: from.Revision, end: from}))
+		p := Plan{Point: reach(runs, from), Base: Base{Point: from}}
+		if end := runs[len(runs)-1].end; end.Revision > p.Revision {
+			failure = Target{Revision: end.Revision}.refuseAfter(p.Point, gapsOf(runs, nil))
+			failure.Nearest = []Point{p.Point}
+			continue
+		}
+		for _, s := range segments {
+			if p.Ended = s.End && s.Last == p.Revision; comparePoints(s.Point(), from) > 0 {
+				p.Segments = append(p.Segments, s)
+			}
+		}
+		return p, nil
+	}
+	return Plan{}, failure
+}

@@ -1,0 +1,145 @@
+package archive
+
+import (
+	"cmp"
+	"context"
+	"iter"
+	"math"
+	"slices"
+)
+
+// rewind goes back through the segments of a plan, and passes on each revision once. After a fault it only looks for older faults,
+// so that the point that its error offers can really be restored.
+type rewind struct {
+	base     Point
+	target   int64
+	onChange func(Change) error
+	onSample func(sample)
+
+	next     int64        // the highest revision that is still to come
+	passed   []Change     // newest first, as far as another segment may have them too
+	unusable []loaded     // no fault yet, because another archiver may have stored the same revisions
+	fault    *TargetError // the oldest so far
+	good     Point        // the last point before it
+	lastBad  int64
+}
+
+func newestFirst(segments []Segment) []Segment {
+	return slices.SortedStableFunc(slices.Values(segments), func(x, y Segment) int { return compareSegments(y, x) })
+}
+
+func (r *rewind) run(ctx context.Context, a Archive, segments []Segment) error {
+	r.next = r.target
+	for l, err := range a.load(ctx, newestFirst(segments)) {
+		switch {
+		case err != nil:
+			return err
+		case l.unusable != nil:
+			r.setAside(l)
+		default:
+			if err := r.take(l); err != nil {
+				return err
+			}
+		}
+	}
+	if r.skipTo(r.base.Revision); r.fault == nil {
+		return nil
+	}
+	if r.good.Revision <= r.base.Revision {
+		r.good = r.base.WholeSecond()
+	}
+	return a.addNearest(ctx, r.fault, r.good, r.lastBad)
+}
+
+func (r *rewind) setAside(l loaded) {
+	r.unusable = append(r.unusable, l)
+	// Without this segment, a removed user could come back.
+	if l.HasAuth && l.After < r.target && comparePoints(l.Point(), r.base) > 0 {
+		r.fail(l.unusable, l.After, l.Last+1)
+	}
+}
+
+func (r *rewind) fail(fault *TargetError, good, lastBad int64) {
+	if r.fault == nil || good < r.good.Revision {
+		r.fault, r.good = fault, Point{Timeline: r.base.Timeline, Revision: good}
+	}
+	r.lastBad = max(r.lastBad, lastBad)
+}
+
+// skipTo records a fault if later revisions are still to come: no remaining segment has them.
+func (r *rewind) skipTo(revision int64) {
+	if revision >= r.next {
+		return
+	}
+	fault, lastBad := refusal(ErrMissing, "no object has %s", revisions(revision, r.next)), r.next
+	for _, l := range r.unusable {
+		if l.After < r.next && l.Last > revision {
+			fault, lastBad = l.unusable, max(lastBad, l.Last)
+		}
+	}
+	r.fail(fault, revision, lastBad)
+	r.next = revision
+}
+
+func (r *rewind) take(l loaded) error {
+	r.skipTo(max(l.Last, r.base.Revision))
+	r.passed = slices.DeleteFunc(r.passed, func(c Change) bool { return c.Revision > l.Last })
+	for _, c := range slices.Backward(l.changes) {
+		if c.Revision <= r.base.Revision || c.Revision > r.target {
+			continue
+		}
+		if c.Revision == r.good.Revision {
+			r.good.Time = c.Time
+		}
+		if err := r.takeChange(c, l.Name); err != nil {
+			return err
+		}
+	}
+	for _, s := range slices.Backward(l.samples) {
+		r.onSample(s)
+	}
+	return nil
+}
+
+func (r *rewind) takeChange(c Change, segment string) error {
+	if c.Revision > r.next {
+		if first := r.passed[r.passed[0].Revision-c.Revision]; !c.hasRowsOf(first) {
+			r.fail(refusal(ErrDiverged, "revision %d in %s differs from its other copy, so the members disagree", c.Revision, segment),
+				c.Revision-1, c.Revision)
+		}
+		return nil
+	}
+	r.next, r.passed = r.next-1, append(r.passed, c)
+	if r.fault != nil {
+		return nil
+	}
+	return r.onChange(c)
+}
+
+// Check reads all segments of a plan, and returns the error that Merge would find in them.
+func (a Archive) Check(ctx context.Context, p Plan) error {
+	r := rewind{base: p.Base.Point, target: p.Revision, onChange: func(Change) error { return nil }, onSample: func(sample) {}}
+	return r.run(ctx, a, p.Segments)
+}
+
+// Changes returns each change in the segments once, newest first. After a TargetError, it can go on with the next segment.
+func (a Archive) Changes(ctx context.Context, segments []Segment) iter.Seq2[Change, error] {
+	segments = slices.DeleteFunc(newestFirst(segments), func(s Segment) bool { return s.After == s.Last })
+	return func(yield func(Change, error) bool) {
+		oldest := int64(math.MaxInt64)
+		for l, err := range a.load(ctx, segments) {
+			if l.unusable != nil {
+				err = cmp.Or[error](err, l.unusable)
+			}
+			if err != nil && !yield(Change{}, err) {
+				return
+			}
+			for _, c := range slices.Backward(l.changes) {
+				if c.Revision < oldest && !yield(c, nil) {
+					return
+				}
+				oldest = min(oldest, c.Revision)
+			}
+		}
+	}
+}

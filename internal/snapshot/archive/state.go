@@ -1,0 +1,159 @@
+package archive
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"hash/maphash"
+	"slices"
+
+	"github.com/cozystack/etcd-operator/internal/snapshot/database"
+)
+
+// sieve gets rows newest first, and keeps those that a compaction at the target would keep.
+type sieve struct {
+	target int64
+	seeds  [2]maphash.Seed
+	seen   map[[2]uint64]struct{} // 128 bits of each key, so two keys are never mixed up
+}
+
+func newSieve(target int64) *sieve {
+	return &sieve{target: target, seeds: [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, seen: map[[2]uint64]struct{}{}}
+}
+
+func (s *sieve) sift(row database.Row) (kv KeyValue, keep bool, err error) {
+	if kv, err = (Row{Data: row.Data}).Decode(); err != nil {
+		return kv, false, fmt.Errorf("%w: decode an event of revision %d: %w", database.ErrDamaged, row.Revision, err)
+	}
+	hash := [2]uint64{maphash.Bytes(s.seeds[0], kv.Key), maphash.Bytes(s.seeds[1], kv.Key)}
+	_, isReplaced := s.seen[hash]
+	switch {
+	case kv.Version == 1 && row.Revision != s.target:
+		// The key is created here, so its previous row can only be a deletion. The sieve thus holds only keys that existed together.
+		delete(s.seen, hash)
+	case !isReplaced:
+		s.seen[hash] = struct{}{}
+	}
+	// Deletions at the target stay, because etcdutl takes the revision from the last row.
+	return kv, !isReplaced && (!row.Deleted || row.Revision == s.target), nil
+}
+
+// isKey reports whether clients see a kept row. etcdutl raises the revision with a row that has no key.
+func isKey(row database.Row, kv KeyValue) bool { return !row.Deleted && len(kv.Key) > 0 }
+
+// state is what a cluster had at a point, besides its rows.
+type state struct {
+	leases       []Lease
+	auth         Auth
+	keys, events int64
+	skipped      []string
+}
+
+// stateReader works out a state.
+type stateReader struct {
+	state
+	plan  Plan
+	base  Point
+	sieve *sieve
+	book  *leaseBook
+	visit func(database.Row, KeyValue) error
+}
+
+// readState visits the rows at the point of a plan, newest first. It takes the revision of the base from the file, not from its name.
+func (a Archive) readState(ctx context.Context, p Plan, db *database.Reader, visit func(database.Row, KeyValue) error) (state, error) {
+	if db.Revision > p.Revision {
+		return state{}, refusal(ErrBeforeStart, "the snapshot has revision %d, which is after the target %d", db.Revision, p.Revision)
+	}
+	s := stateReader{
+		state: state{auth: authOf(db)}, plan: p, base: Point{p.Timeline, db.Revision, p.Base.Time},
+		sieve: newSieve(p.Revision), book: newLeaseBook(), visit: visit,
+	}
+	r := rewind{base: s.base, target: p.Revision, onChange: s.addChange, onSample: s.addSample}
+	if err := r.run(ctx, a, p.Segments); err != nil {
+		return state{}, err
+	}
+	for _, l := range r.unusable {
+		s.skipped = append(s.skipped, l.Name)
+	}
+	if err := s.addBase(ctx, a, db); err != nil {
+		return state{}, err
+	}
+	ofBase, err := leasesOf(db)
+	s.leases = s.book.result(ofBase)
+	return s.state, err
+}
+
+func (s *stateReader) addChange(c Change) error {
+	s.events += int64(len(c.Rows))
+	for i, row := range slices.Backward(c.Rows) {
+		if err := s.addRow(database.Row{Revision: c.Revision, Index: int64(i), Deleted: row.Deleted, Data: row.Data}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *stateReader) addBase(ctx context.Context, a Archive, db *database.Reader) error {
+	var done, nextReport int64
+	rows := db.NewestFirst()
+	for rows.Scan() {
+		if done += int64(len(rows.Row.Data)); done >= nextReport {
+			nextReport = done + batchBytes
+			a.report(StepBase, done, 0)
+			if err := ctx.Err(); err != nil {
+				return err
+			}
+		}
+		if err := s.addRow(rows.Row); err != nil {
+			return err
+		}
+	}
+	return rows.Err
+}
+
+func (s *stateReader) addRow(row database.Row) error {
+	kv, keep, err := s.sieve.sift(row)
+	if !keep {
+		return err
+	}
+	if isKey(row, kv) {
+		s.keys++
+	}
+	if kv.Lease != 0 {
+		s.book.used[kv.Lease] = true
+	}
+	return s.visit(row, kv)
+}
+
+func (s *stateReader) addSample(found sample) {
+	until := s.plan.SampledUntil
+	isTooNew := found.revision > s.plan.Revision || !until.IsZero() && found.time.After(until)
+	if !isTooNew && found.auth.isNewerThan(s.auth) {
+		s.auth = found.auth
+	}
+	if isTooNew || comparePoints(Point{Revision: found.revision, Time: found.time}, s.base) < 0 {
+		s.book.addOutside(found)
+	} else {
+		s.book.add(found)
+	}
+}
+
+// ReadPrefix returns the keys with a prefix at the point of a plan, sorted, and all leases. base is the file of the plan's snapshot.
+func (a Archive) ReadPrefix(ctx context.Context, p Plan, base string, prefix []byte) (keys []KeyValue, leases []Lease, err error) {
+	err = database.Read(base, func(db *database.Reader) error {
+		s, err := a.readState(ctx, p, db, func(row database.Row, kv KeyValue) error {
+			if isKey(row, kv) && bytes.HasPrefix(kv.Key, prefix) {
+				kv.Key, kv.Value = bytes.Clone(kv.Key), bytes.Clone(kv.Value)
+				keys = append(keys, kv)
+			}
+			return nil
+		})
+		leases = s.leases
+		return err
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	slices.SortFunc(keys, func(x, y KeyValue) int { return bytes.Compare(x.Key, y.Key) })
+	return keys, leases, nil
+}

@@ -1,0 +1,156 @@
+package archive
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+)
+
+// Target selects a point. Without Time and Revision, it is the end of the archive.
+type Target struct {
+	// Time selects the last revision that an archiver had seen by then. With Revision, it only leaves out later leases and users.
+	Time     time.Time
+	Revision int64
+	// Timeline is needed if several fit.
+	Timeline string
+	// Avoid names damaged snapshots. An older one and more segments take their place.
+	Avoid []string
+}
+
+// TargetOf converts the target in a spec.
+func TargetOf(until v1alpha2.ArchiveTarget) Target {
+	t := Target{Revision: until.Revision, Timeline: until.Timeline}
+	if until.Time != nil {
+		t.Time = until.Time.Time
+	}
+	return t
+}
+
+// String returns the target for messages.
+func (t Target) String() string {
+	switch {
+	case t.isEnd():
+		return "the end"
+	case t.Revision != 0:
+		return fmt.Sprintf("revision %d", t.Revision)
+	}
+	return formatTime(t.Time)
+}
+
+func (t Target) isEnd() bool { return t.Revision == 0 && t.Time.IsZero() }
+
+// distance is positive if the target comes after a point, and negative if it comes before.
+func (t Target) distance(p Point) int64 {
+	if t.Revision != 0 {
+		return t.Revision - p.Revision
+	}
+	return int64(t.Time.Sub(p.Time))
+}
+
+func (t Target) isIn(w Window) bool { return t.distance(w.From) >= 0 && t.distance(w.To) <= 0 }
+
+// handover is how long a timeline may seem to go on after the start of the next one, because clocks differ.
+const handover = time.Minute
+
+// candidates returns the timelines that a target may mean. It needs at least one outline.
+func (t Target) candidates(all []Outline) []Outline {
+	newest := all[len(all)-1]
+	fitting := slices.DeleteFunc(slices.Clone(all), func(o Outline) bool { return !t.fits(o, newest) })
+	if t.Timeline != "" || t.Revision != 0 || len(fitting) != 1 || fitting[0].ID != newest.ID || newest.Parent != "" {
+		return fitting
+	}
+	// The newest cluster began empty. After a disaster, a tool that applies manifests creates such a cluster by accident.
+	return slices.DeleteFunc(slices.Clone(all), func(o Outline) bool { return o.ID != newest.ID && len(o.Bases) == 0 })
+}
+
+func (t Target) fits(o, newest Outline) bool {
+	switch {
+	case t.Timeline != "":
+		return strings.TrimLeft(o.ID, "0") == strings.TrimLeft(t.Timeline, "0")
+	case t.isEnd():
+		return o.ID == newest.ID || o.End.Time.After(newest.Start.Add(handover))
+	case t.Revision != 0:
+		return len(o.Bases) > 0 && t.isIn(Window{o.Bases[0].Point, o.End})
+	}
+	return t.isIn(Window{Point{Time: o.Start}, o.End})
+}
+
+// chooseAmong asks the user for a timeline.
+func chooseAmong(cause error, outlines []Outline) error {
+	var texts []string
+	for _, o := range outlines {
+		origin := "not restored from another"
+		if o.Parent != "" {
+			origin = "restored from " + o.Parent
+		}
+		texts = append(texts, fmt.Sprintf("%s (%s, from %s to revision %d at %s)", o.ID, origin, formatTime(o.Start), o.End.Revision,
+			formatTime(later(o.End.Time, o.Start))))
+	}
+	return refusal(cause, "name the timeline %s", strings.Join(texts, " or "))
+}
+
+// explain says why a target is in no window of these timelines, and names the nearest points that are.
+func (a Archive) explain(ctx context.Context, t Target, outlines []Outline) error {
+	var before, after []Point
+	var gaps []Gap
+	for _, o := range outlines {
+		h, err := a.historyWith(ctx, o.ID, o.Bases)
+		if err != nil {
+			return err
+		}
+		gaps = append(gaps, h.Gaps...)
+		for _, w := range h.Windows {
+			if t.distance(w.From) >= 0 {
+				before = append(before, w.To)
+			} else {
+				after = append(after, w.From)
+			}
+		}
+	}
+	byDistance := func(x, y Point) int { return cmp.Compare(t.distance(x), t.distance(y)) }
+	e := refusal(ErrBeforeStart, "%s cannot be restored", t)
+	if len(before) > 0 {
+		last := slices.MinFunc(before, byDistance)
+		e = t.refuseAfter(last, gaps)
+		e.Nearest = []Point{last}
+		if !slices.ContainsFunc(outlines, func(o Outline) bool { return t.distance(o.End) <= 0 }) {
+			e.Cause = ErrAfterEnd
+		}
+	}
+	if len(after) > 0 {
+		e.Nearest = append(e.Nearest, slices.MaxFunc(after, byDistance).WholeSecond())
+	}
+	return e
+}
+
+// refuseAfter describes what follows the end of a window.
+func (t Target) refuseAfter(last Point, gaps []Gap) *TargetError {
+	i := slices.IndexFunc(gaps, func(g Gap) bool {
+		return g.After.Timeline == last.Timeline && g.After.Revision <= last.Revision && last.Revision < g.ResumedAt
+	})
+	switch {
+	case i < 0:
+		return refusal(ErrGap, "%s cannot be restored", t)
+	case gaps[i].Recorded:
+		return refusal(ErrGap, "%s cannot be restored, because the archiver has missed %s", t, revisions(last.Revision, gaps[i].ResumedAt))
+	}
+	return refusal(ErrMissing, "%s cannot be restored without %s", t, revisions(last.Revision, gaps[i].ResumedAt))
+}
+
+func revisions(after, last int64) string {
+	if last == after+1 {
+		return fmt.Sprintf("revision %d", last)
+	}
+	return fmt.Sprintf("revisions %d to %d", after+1, last)
+}
+
+// WholeSecond rounds the time up. It is for the start of a window, so that the printed time lies in the window.
+func (p Point) WholeSecond() Point {
+	p.Time = roundUp(p.Time, time.Second)
+	return p
+}

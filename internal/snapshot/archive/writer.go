@@ -1,0 +1,183 @@
+package archive
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/klauspost/compress/zstd"
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
+)
+
+var (
+	// ErrOutOfOrder: a watch has lost or repeated a revision.
+	ErrOutOfOrder = errors.New("revisions must rise by exactly one")
+	// ErrTooLarge: no reader would accept the segment. The Writer is unchanged.
+	ErrTooLarge = errors.New("the data is too large for a segment")
+)
+
+// Writer makes the segments of one archiver, one after the other. Their times never go back. It is not safe for concurrent use.
+type Writer struct {
+	open    Segment   // its Time is that of the last change or segment
+	sealed  time.Time // of the previous segment
+	records []byte
+	items   int
+	encoder *zstd.Encoder
+}
+
+// NewWriter returns a Writer that continues after a point. Its name has letters and digits, and differs from that of other writers.
+func NewWriter(from Point, name string) *Writer {
+	return &Writer{open: Segment{Timeline: from.Timeline, After: from.Revision, Last: from.Revision, Time: from.Time, Writer: name},
+		sealed: from.Time}
+}
+
+// Last returns the last revision.
+func (w *Writer) Last() int64 { return w.open.Last }
+
+// IsEmpty reports whether nothing was added since the last segment.
+func (w *Writer) IsEmpty() bool { return len(w.records) == 0 }
+
+// IsFull reports whether the segment should be sealed now.
+func (w *Writer) IsFull() bool { return len(w.records) >= fullBytes }
+
+// MarkEnd makes the next segment say that the cluster has stopped. Any later segment withdraws that.
+func (w *Writer) MarkEnd() { w.open.End = true }
+
+// SkipTo records that the revisions up to this one were missed. The Writer must be empty.
+func (w *Writer) SkipTo(revision int64) error {
+	switch {
+	case !w.IsEmpty():
+		return fmt.Errorf("skip to revision %d: the segment before the gap is not sealed", revision)
+	case revision < w.open.Last:
+		return fmt.Errorf("skip from revision %d to %d: %w", w.open.Last, revision, ErrOutOfOrder)
+	case revision > w.open.Last:
+		w.open.After, w.open.Last, w.open.AfterGap = revision, revision, true
+	}
+	return nil
+}
+
+// Add copies the next revision into the segment.
+func (w *Writer) Add(c Change) error {
+	switch err := c.check(); {
+	case c.Revision != w.open.Last+1:
+		return fmt.Errorf("add revision %d after %d: %w", c.Revision, w.open.Last, ErrOutOfOrder)
+	case c.Time.IsZero():
+		return fmt.Errorf("add revision %d: its time is missing", c.Revision)
+	case err != nil:
+		return err
+	}
+	at, kind := later(c.Time, w.open.Time), recordChange
+	if c.Late {
+		kind = recordLateChange
+	}
+	record := newRecord(at)
+	for _, row := range c.Rows {
+		if row.Deleted {
+			record = appendText(record, partDelete, row.Data)
+		} else {
+			record = appendText(record, partPut, row.Data)
+		}
+	}
+	if err := w.addRecord(kind, record, len(c.Rows)); err != nil {
+		return fmt.Errorf("add revision %d: %w", c.Revision, err)
+	}
+	w.open.Last, w.open.Time = c.Revision, at
+	return nil
+}
+
+// AddLease adds a new lease. It belongs into the segment with its first key, or into the next one.
+func (w *Writer) AddLease(at time.Time, l Lease) error {
+	return w.addRecord(recordLease, appendText(newRecord(at), partLease, l.encode()), 1)
+}
+
+// AddLeaseList adds all living leases. The others count as ended.
+func (w *Writer) AddLeaseList(at time.Time, all []Lease) error {
+	record := newRecord(at)
+	for _, l := range all {
+		record = appendText(record, partLease, l.encode())
+	}
+	return w.addRecord(recordLeaseList, record, len(all))
+}
+
+// AddAuth adds all users and roles.
+func (w *Writer) AddAuth(at time.Time, a Auth) error {
+	entries := 0
+	for _, bucket := range a {
+		entries += len(bucket)
+	}
+	if err := w.addRecord(recordAuth, a.appendTo(newRecord(at)), entries); err != nil {
+		return err
+	}
+	w.open.HasAuth = true
+	return nil
+}
+
+func newRecord(at time.Time) []byte { return appendNumber(nil, partTime, at.UnixNano()) }
+
+func (w *Writer) addRecord(kind protowire.Number, record []byte, parts int) error {
+	const frameBytes = 1024 // more than the header and the checksum need
+	if len(w.records)+len(record) > maxPlainBytes-frameBytes || w.items+1+parts > maxItems {
+		return fmt.Errorf("%w: %d entries with %d bytes", ErrTooLarge, parts, len(record))
+	}
+	w.records, w.items = appendText(w.records, kind, record), w.items+1+parts
+	return nil
+}
+
+// Seal returns the segment and the data to store under its name, and begins the next one. at is the last time at which Last was
+// the newest revision. A segment without changes only records that.
+func (w *Writer) Seal(at time.Time, key encryption.PublicKey) (Segment, []byte, error) {
+	s := w.open
+	s.Key, s.Time = key, roundUp(later(later(at, s.Time), w.sealed.Add(1)), time.Millisecond)
+	s.Name = s.name()
+	if parsed, valid := ParseSegment(s.Object); !valid || parsed.Writer != s.Writer {
+		return Segment{}, nil, fmt.Errorf("seal %s: the cluster ID or the name of the writer is invalid", s.Name)
+	}
+	data, err := w.pack(s)
+	if err != nil {
+		return Segment{}, nil, fmt.Errorf("seal %s: %w", s.Name, err)
+	}
+	s.Bytes = int64(len(data))
+	next := NewWriter(s.Point(), s.Writer)
+	next.encoder = w.encoder
+	*w = *next
+	return s, data, nil
+}
+
+func (w *Writer) pack(s Segment) (data []byte, err error) {
+	if w.encoder == nil {
+		w.encoder, err = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(1<<20), zstd.WithLowerEncoderMem(true),
+			zstd.WithEncoderLevel(zstd.SpeedFastest))
+		if err != nil {
+			return nil, err
+		}
+	}
+	var stored bytes.Buffer
+	encrypted, err := s.Key.Encrypt(&stored)
+	if err != nil {
+		return nil, err
+	}
+	header, sum := []byte(headerOf(s)), sha256.New()
+	_, _ = sum.Write(header)
+	_, _ = sum.Write(w.records)
+	w.encoder.ResetContentSize(encrypted, int64(len(header)+len(w.records)+sha256.Size))
+	defer w.encoder.Reset(nil) // so that it does not keep the data
+	for _, part := range [][]byte{header, w.records, sum.Sum(nil)} {
+		if _, err := w.encoder.Write(part); err != nil {
+			return nil, err
+		}
+	}
+	err = errors.Join(w.encoder.Close(), encrypted.Close())
+	return stored.Bytes(), err
+}
+
+// later compares wall clocks, because only those are stored.
+func later(a, b time.Time) time.Time {
+	if a.Round(0).Before(b.Round(0)) {
+		return b
+	}
+	return a
+}
