@@ -30,15 +30,20 @@ type ArchiveSettings struct {
 	Period time.Duration `json:"period,omitempty"`
 	// KeepSince is the start of the window that stays restorable (Prune). Without it, the window begins at the oldest snapshot.
 	KeepSince time.Time `json:"keepSince,omitzero"`
+	// Avoid names stored snapshots that have failed their verification, so the window cannot begin with them (Prune).
+	Avoid []string `json:"avoid,omitempty"`
+	// Erase makes Prune delete all timelines of the cluster with this Namespace and name instead. Snapshots stay.
+	Erase bool `json:"erase,omitempty"`
 }
 
 // The files, paths and limits in the Pod of an archiver. It also uses ScratchRoot and EtcdTLSRoot.
 const (
 	// OrdersPath is a file with Orders as JSON, from an annotation of the Pod.
 	OrdersPath = "/run/archiver/orders"
-	// EtcdLoginRoot contains PasswordFile, with the password of the user in EnvEtcdUser. The file may be missing.
-	EtcdLoginRoot = "/etcd-login"
-	PasswordFile  = "password"
+	// EtcdLoginRoot contains the password of the user in EnvEtcdUser, and during a change the next one. Both files may be missing.
+	EtcdLoginRoot    = "/etcd-login"
+	PasswordFile     = "password"
+	NextPasswordFile = "next-password"
 	// StatePath is the only path on the archiver's ProgressPort: GET returns an ArchiverState as JSON.
 	StatePath = "/state"
 	// SpoolBytes limits the segments that wait in ScratchRoot for the store. One snapshot may lie there too.
