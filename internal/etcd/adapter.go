@@ -13,6 +13,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/connectivity"
+
+	"github.com/cozystack/etcd-operator/internal/hang"
 )
 
 const (
@@ -32,6 +34,10 @@ const (
 	idleTimeout = 5 * time.Minute
 	// maxAnswerBytes limits an answer, so that a fake member cannot fill the operator's memory. etcd's own answers are far smaller.
 	maxAnswerBytes = 16 << 20
+	// smallBuffer replaces the 32 KiB that gRPC keeps for each connection with TLS.
+	smallBuffer = 1 << 10
+	// fixedWindow keeps gRPC from sending a ping after each answer, with which it would measure the bandwidth.
+	fixedWindow = 1 << 20
 )
 
 // Adapter connects to real members. Each connection has a single endpoint, so that every answer comes from a known member.
@@ -42,8 +48,11 @@ type Adapter struct {
 
 var _ Dialer = Adapter{}
 
-// Dial implements Dialer.
-func (a Adapter) Dial(t Target) (Client, error) { return a.dial(t) }
+// Dial implements Dialer. The connection is made for small answers, because the operator keeps thousands of them open.
+func (a Adapter) Dial(t Target) (Client, error) {
+	return a.dial(t, grpc.WithReadBufferSize(smallBuffer), grpc.WithStaticStreamWindowSize(fixedWindow),
+		grpc.WithStaticConnWindowSize(fixedWindow))
+}
 
 func (a Adapter) dial(t Target, more ...grpc.DialOption) (*client, error) {
 	u, err := url.Parse(t.Endpoint)
@@ -156,6 +165,7 @@ func (c *client) Close() error {
 
 // read runs a call that changes nothing, and translates its error.
 func (c *client) read(ctx context.Context, call func(context.Context, *clientv3.Client) error) error {
+	defer hang.Watch(ctx)()
 	ctx, state := trackCall(ctx)
 	etcd, err := c.open(ctx)
 	if err == nil {
@@ -166,6 +176,7 @@ func (c *client) read(ctx context.Context, call func(context.Context, *clientv3.
 
 // change runs a call that changes the cluster, and translates its error.
 func (c *client) change(ctx context.Context, call func(context.Context, *clientv3.Client) error) error {
+	defer hang.Watch(ctx)()
 	ctx, state := trackCall(ctx)
 	etcd, err := c.open(ctx)
 	if err == nil {

@@ -11,6 +11,8 @@ import (
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/cozystack/etcd-operator/internal/hang"
 )
 
 // notDecided is the version that etcd reports for a cluster whose members have not agreed on one yet.
@@ -18,6 +20,7 @@ const notDecided = "not_decided"
 
 // ClusterVersion implements Reader. gRPC does not offer the cluster version, so it is read over HTTP on the client port, without a login.
 func (c *client) ClusterVersion(ctx context.Context) (string, error) {
+	defer hang.Watch(ctx)()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.session.target.Endpoint+"/version", http.NoBody)
 	if err != nil {
 		return "", fmt.Errorf("read the cluster version: %w", err)

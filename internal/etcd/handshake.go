@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+
+	"github.com/cozystack/etcd-operator/internal/hang"
 )
 
 // ErrHandshake: the server does not speak TLS, its certificate is not trusted, or it does not trust the client's certificate.
@@ -24,6 +26,7 @@ var _ CertificateReader = Adapter{}
 
 // Certificate implements CertificateReader.
 func (a Adapter) Certificate(ctx context.Context, endpoint string, config *tls.Config) (*x509.Certificate, error) {
+	defer hang.Watch(ctx)()
 	u, err := url.Parse(endpoint)
 	if err != nil {
 		return nil, fmt.Errorf("parse endpoint: %w", err)

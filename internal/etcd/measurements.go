@@ -10,6 +10,8 @@ import (
 	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
+
+	"github.com/cozystack/etcd-operator/internal/hang"
 )
 
 // The metrics that Measure reads.
@@ -61,6 +63,7 @@ func (m *Metrics) ReadText(ctx context.Context, metricsURL string) (text []byte,
 
 // read requests the metrics of a member.
 func (m *Metrics) read(ctx context.Context, metricsURL string, parse func(*http.Response) error) error {
+	defer hang.Watch(ctx)()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, metricsURL+"/metrics", http.NoBody)
 	if err != nil {
 		return fmt.Errorf("read metrics: %w", err)

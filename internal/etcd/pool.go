@@ -25,11 +25,12 @@ type Pool struct {
 
 	mu    sync.Mutex
 	conns map[string][]*pooled // by endpoint of the target
+	swept time.Time            // when closeIdle last went through them
 }
 
 var _ Dialer = (*Pool)(nil)
 
-// NewPool returns a Pool that connects with dialer. Connections that were unused for the idle time are closed by the next call of Dial.
+// NewPool returns a Pool that connects with dialer. Connections that were unused for the idle time are closed by a later call of Dial.
 func NewPool(dialer Dialer, clock clock.PassiveClock, idle time.Duration) *Pool {
 	return &Pool{dialer: dialer, clock: clock, idle: idle, key: []byte(rand.Text()), conns: map[string][]*pooled{}}
 }
@@ -45,10 +46,10 @@ type pooled struct {
 
 // Dial implements Dialer.
 func (p *Pool) Dial(t Target) (Client, error) {
+	fingerprint := p.fingerprint(t)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.closeIdle()
-	fingerprint := p.fingerprint(t)
 	at := slices.IndexFunc(p.conns[t.Endpoint], func(c *pooled) bool { return c.fingerprint == fingerprint && sameTLS(c.tls, t.TLS) })
 	if at < 0 {
 		c, err := p.dialer.Dial(t)
@@ -70,7 +71,12 @@ func (p *Pool) giveBack(conn *pooled) {
 	conn.lastUsed = p.clock.Now()
 }
 
+// closeIdle goes through all connections, so it does that only ten times within the idle time.
 func (p *Pool) closeIdle() {
+	if p.clock.Since(p.swept) < p.idle/10 {
+		return
+	}
+	p.swept = p.clock.Now()
 	for endpoint, conns := range p.conns {
 		conns = slices.DeleteFunc(conns, func(c *pooled) bool {
 			if c.users > 0 || p.clock.Since(c.lastUsed) < p.idle {

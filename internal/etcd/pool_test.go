@@ -134,6 +134,11 @@ func TestPoolClosesConnectionsAfterTheIdleTime(t *testing.T) {
 	}
 	clock.SetTime(clock.Now().Add(1))
 	dial(t, pool, other)
+	if dialer.conns[0].closed.Load() {
+		t.Fatal("the pool goes through all connections at each Dial")
+	}
+	clock.SetTime(clock.Now().Add(idle / 10))
+	dial(t, pool, other)
 	if !dialer.conns[0].closed.Load() {
 		t.Fatal("not closed after the idle time")
 	}

@@ -33,7 +33,7 @@ func cacheOptions(namespaces []string) (cache.Options, error) {
 	ofClusters, err := labelSelector(v1alpha2.LabelCluster)
 	ofSnapshots, errJobs := labelSelector(v1alpha2.LabelSnapshot)
 	o := cache.Options{
-		DefaultTransform: cache.TransformStripManagedFields(),
+		DefaultTransform: new(sharer).transform,
 		ByObject: map[client.Object]cache.ByObject{
 			&corev1.Pod{}:                   {Label: ofClusters},
 			&corev1.PersistentVolumeClaim{}: {Label: ofClusters},
@@ -93,7 +93,7 @@ func namespaceConfigs(namespaces []string) map[string]cache.Config {
 // addSecretNameCache adds a cache of the names of all Secrets, so that the operator notices changes of Secrets that a
 // spec refers to. The cache does not contain their data: the operator reads that only when it needs it.
 func addSecretNameCache(mgr ctrl.Manager, namespaces []string) (cache.Cache, error) {
-	names, err := cache.New(mgr.GetConfig(), cache.Options{
+	names, err := newIndexedCache(mgr.GetConfig(), cache.Options{
 		HTTPClient: mgr.GetHTTPClient(), Scheme: mgr.GetScheme(), Mapper: mgr.GetRESTMapper(), DefaultNamespaces: namespaceConfigs(namespaces),
 		DefaultTransform: func(in any) (any, error) {
 			o, ok := in.(*metav1.PartialObjectMetadata)

@@ -13,6 +13,7 @@ import (
 	cmv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	utilcache "k8s.io/apimachinery/pkg/util/cache"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/events"
@@ -96,6 +97,8 @@ func build(ctx context.Context, cfg *rest.Config, o Options) (ctrl.Manager, erro
 		Scheme:                              scheme,
 		Client:                              clientOptions(o),
 		Cache:                               caches,
+		NewCache:                            newIndexedCache,
+		PprofBindAddress:                    o.ProfilingAddress,
 		Metrics:                             metricsOptions(o.MetricsAddress),
 		HealthProbeBindAddress:              o.ProbeAddress,
 		LeaderElection:                      o.LeaderElect,
@@ -159,6 +162,7 @@ func newObserver(mgr ctrl.Manager, o Options, members *podDialer, now clock.Cloc
 		Cached:    mgr.GetClient(),
 		Live:      mgr.GetAPIReader(),
 		Dialer:    etcd.NewPool(etcd.Adapter{Connect: members.connect}, now, idleConnectionTimeout),
+		Recent:    utilcache.NewExpiring(),
 		Peers:     etcd.NewMetrics(members.connect),
 		ClientURL: observe.ClientURL,
 		Now:       now.Now,

@@ -39,6 +39,8 @@ type Options struct {
 	MetricsAddress string
 	// ProbeAddress is where /healthz and /readyz are served over HTTP; "0" disables them.
 	ProbeAddress string
+	// ProfilingAddress is where /debug/pprof is served over HTTP, without authentication; empty disables it.
+	ProfilingAddress string
 	// LeaderElect enables leader election. It is required if there is more than one replica.
 	LeaderElect bool
 	// LeaderElectionNamespace is the namespace of the Lease; empty means the namespace of the Pod.
@@ -78,6 +80,8 @@ func (o *Options) AddFlags(fs *pflag.FlagSet, getenv func(string) string) {
 	fs.StringVar(&o.MetricsAddress, "metrics-bind-address", ":8443",
 		"address for metrics, served over HTTPS with authentication and authorization; 0 disables them")
 	fs.StringVar(&o.ProbeAddress, "health-probe-bind-address", ":8081", "address for the probes /healthz and /readyz; 0 disables them")
+	fs.StringVar(&o.ProfilingAddress, "pprof-bind-address", "",
+		"address for Go's profiles at /debug/pprof, such as 127.0.0.1:6060, served without authentication; empty disables them")
 	fs.BoolVar(&o.LeaderElect, "leader-elect", false,
 		"elect a leader among the operator's replicas; required with more than one replica")
 	fs.StringVar(&o.LeaderElectionNamespace, "leader-election-namespace", "",

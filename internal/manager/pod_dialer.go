@@ -30,7 +30,7 @@ func (d *podDialer) connect(ctx context.Context, address string) (net.Conn, erro
 	}
 	if name, ok := resource.PodOfHost(host); ok {
 		pod := &corev1.Pod{}
-		if err := d.pods.Get(ctx, name, pod); err != nil {
+		if err := d.pods.Get(ctx, name, pod, client.UnsafeDisableDeepCopy); err != nil {
 			return nil, fmt.Errorf("read the address of Pod %s: %w", name, err)
 		}
 		if pod.Status.PodIP == "" {

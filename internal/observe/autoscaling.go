@@ -6,6 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/autoscaler"
@@ -16,14 +17,14 @@ import (
 const autoscalerTimeout = 2 * time.Second
 
 // readAutoscaler never fails an observation: members keep their resources without it.
-func (o *Observer) readAutoscaler(ctx context.Context, s *State) {
+func (o *Observer) readAutoscaler(ctx context.Context, from client.Reader, s *State) {
 	if !s.Cluster.Spec.VerticalAutoscaling {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, max(o.Timeout, autoscalerTimeout))
 	defer cancel()
 	var err error
-	if s.Autoscaler, err = autoscaler.Find(ctx, o.Live, s.Cluster, o.Now()); err != nil {
+	if s.Autoscaler, err = autoscaler.Find(ctx, from, s.Cluster, o.Now()); err != nil {
 		s.Autoscaler.Obstacle = OneLine("cannot " + err.Error())
 	}
 }

@@ -238,7 +238,8 @@ func (s *State) readObjects(ctx context.Context, from, live client.Reader) error
 	} {
 		key := types.NamespacedName{Namespace: s.Cluster.Namespace, Name: o.name}
 		err := from.Get(ctx, key, o.empty)
-		if apierrors.IsNotFound(err) {
+		// The name of the client Service was free when the cluster began to form, and matters again once it has formed.
+		if apierrors.IsNotFound(err) && (o.kind != plan.ClientService || !resource.IsFormingFirst(s.Cluster)) {
 			err = live.Get(ctx, key, o.empty)
 		}
 		switch {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -20,6 +21,8 @@ type Observer struct {
 	Dialer       etcd.Dialer
 	// Global reads Nodes, and the clusters of all namespaces. It is nil if the operator may not do that.
 	Global client.Reader
+	// Recent keeps answers about kinds that Cached does not have. If it is nil, each observation asks again.
+	Recent *cache.Expiring
 	// Peers reads from which peers a member receives raft messages. It is nil if the members' metrics cannot be read.
 	Peers etcd.PeerReader
 	// ClientURL returns the URL where a member is reached.
@@ -35,12 +38,17 @@ type Observer struct {
 // Observe reads the cluster through the cache. If the cluster does not exist, apierrors.IsNotFound recognizes the
 // error.
 func (o *Observer) Observe(ctx context.Context, key types.NamespacedName) (*State, plan.Cluster, error) {
-	return o.observe(ctx, o.Cached, key)
+	return o.observe(ctx, o.Cached, o.unwatched(false), key)
 }
 
 // ObserveLive reads the cluster without the cache, which is necessary before a write.
 func (o *Observer) ObserveLive(ctx context.Context, key types.NamespacedName) (*State, plan.Cluster, error) {
-	return o.observe(ctx, o.Live, key)
+	return o.ObserveFrom(ctx, o.Live, key)
+}
+
+// ObserveFrom is ObserveLive for a caller that chooses which kinds may come from the cache.
+func (o *Observer) ObserveFrom(ctx context.Context, from client.Reader, key types.NamespacedName) (*State, plan.Cluster, error) {
+	return o.observe(ctx, from, o.unwatched(true), key)
 }
 
 // ObserveCluster reads the cluster without the cache, for callers that need no connections to its members.
@@ -53,7 +61,7 @@ func (o *Observer) ObserveCluster(ctx context.Context, key types.NamespacedName)
 	return seen, nil
 }
 
-func (o *Observer) observe(ctx context.Context, from client.Reader, key types.NamespacedName) (*State, plan.Cluster, error) {
+func (o *Observer) observe(ctx context.Context, from, unwatched client.Reader, key types.NamespacedName) (*State, plan.Cluster, error) {
 	s, err := readCluster(ctx, from, o.Live, key)
 	if err != nil {
 		return nil, plan.Cluster{}, err
@@ -63,14 +71,15 @@ func (o *Observer) observe(ctx context.Context, from client.Reader, key types.Na
 	if err := o.findSnapshot(ctx, from, s); err != nil {
 		return nil, plan.Cluster{}, err
 	}
-	o.readClasses(ctx, s)
+	s.readClasses(ctx, unwatched)
 	o.readPlaces(ctx, s)
-	o.readAutoscaler(ctx, s)
+	o.readAutoscaler(ctx, unwatched, s)
 	o.readTLS(ctx, from, s)
 	o.findMissingCertificates(ctx, s)
 	o.readCredentials(ctx, from, s)
 	o.queryMembers(ctx, s)
 	if err := o.readRecovery(ctx, from, s); err != nil {
+		s.Close()
 		return nil, plan.Cluster{}, err
 	}
 	return s, BuildCluster(s, o.Now()), nil

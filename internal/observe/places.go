@@ -35,8 +35,9 @@ func (o *Observer) readPlaces(ctx context.Context, s *State) {
 	}
 	var nodes corev1.NodeList
 	var clusters v1alpha2.EtcdClusterList
+	replacing := kube.Where("replacing", func(c *v1alpha2.EtcdCluster) bool { return len(c.Status.Replacements) > 0 })
 	noCopy := client.UnsafeDisableDeepCopy // the objects are only read
-	if o.Global.List(ctx, &nodes, noCopy) != nil || o.Global.List(ctx, &clusters, noCopy) != nil {
+	if o.Global.List(ctx, &nodes, noCopy) != nil || o.Global.List(ctx, &clusters, replacing, noCopy) != nil {
 		return
 	}
 	s.freePlaces = s.findFreePlaces(nodes.Items)

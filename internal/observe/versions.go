@@ -14,6 +14,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -232,7 +233,7 @@ func (s *State) readSnapshotsIfNeeded(ctx context.Context, from client.Reader) e
 
 func (s *State) listSnapshots(ctx context.Context, from client.Reader) error {
 	var snapshots v1alpha2.EtcdSnapshotList
-	if err := from.List(ctx, &snapshots, client.InNamespace(s.Cluster.Namespace)); err != nil {
+	if err := from.List(ctx, &snapshots, client.InNamespace(s.Cluster.Namespace), kube.OfCluster(s.Cluster.Name)); err != nil {
 		return listError(&snapshots, err)
 	}
 	s.snapshots, s.snapshotsRead = nil, true
@@ -254,7 +255,7 @@ func (s *State) ReadSnapshots(ctx context.Context, from client.Reader) error {
 	}
 	s.schedules = nil
 	var schedules v1alpha2.EtcdSnapshotScheduleList
-	if err := from.List(ctx, &schedules, client.InNamespace(s.Cluster.Namespace)); err != nil {
+	if err := from.List(ctx, &schedules, client.InNamespace(s.Cluster.Namespace), kube.OfCluster(s.Cluster.Name)); err != nil {
 		return listError(&schedules, err)
 	}
 	for i := range schedules.Items {

@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -44,7 +45,7 @@ const shrinkUnsupported = "can not be less than previous value"
 const nodeExpansionTimeout = time.Minute
 
 // readClasses reads the StorageClasses of volumes that have to grow, or may. If there are none, it reads nothing.
-func (o *Observer) readClasses(ctx context.Context, s *State) {
+func (s *State) readClasses(ctx context.Context, from client.Reader) {
 	wanted := ptr.Deref(s.Cluster.Spec.Storage.MaxSize, s.Cluster.Spec.Storage.Size)
 	for _, m := range s.Members {
 		if !resource.SizeOf(m.Claim, wanted).Short() {
@@ -57,13 +58,13 @@ func (o *Observer) readClasses(ctx context.Context, s *State) {
 		if s.classes == nil {
 			s.classes = map[string]class{}
 		}
-		s.classes[name] = o.readClass(ctx, name)
+		s.classes[name] = readClass(ctx, from, name)
 	}
 }
 
-func (o *Observer) readClass(ctx context.Context, name string) class {
+func readClass(ctx context.Context, from client.Reader, name string) class {
 	var c storagev1.StorageClass
-	err := o.Live.Get(ctx, types.NamespacedName{Name: name}, &c)
+	err := from.Get(ctx, types.NamespacedName{Name: name}, &c)
 	switch {
 	case apierrors.IsNotFound(err):
 		return classGone

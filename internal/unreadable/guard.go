@@ -26,7 +26,7 @@ type guardedClient struct {
 
 // Get fails for a marked object. The error is not NotFound, because controllers clean up after objects that are gone.
 func (c guardedClient) Get(ctx context.Context, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
-	if err := c.from.Get(ctx, key, o, opts...); err != nil || !isMarked(o) {
+	if err := c.from.Get(context.WithValue(ctx, attemptKey{}, &attempt{}), key, o, opts...); err != nil || !isMarked(o) {
 		return err
 	}
 	return c.refuse(o)
@@ -34,7 +34,12 @@ func (c guardedClient) Get(ctx context.Context, key client.ObjectKey, o client.O
 
 // List treats marked objects by their kind. Clusters and schedules stay in the list, so that they still protect their snapshots.
 func (c guardedClient) List(ctx context.Context, list client.ObjectList, opts ...client.ListOption) error {
-	if err := c.from.List(ctx, list, opts...); err != nil {
+	first := &attempt{}
+	err := c.from.List(context.WithValue(ctx, attemptKey{}, first), list, opts...)
+	if err != nil && first.answered {
+		err = c.from.List(ctx, list, opts...)
+	}
+	if err != nil {
 		return err
 	}
 	switch list := list.(type) {

@@ -34,6 +34,11 @@ func Config(cfg *rest.Config, scheme *runtime.Scheme) *rest.Config {
 	return cfg
 }
 
+// attempt in the context of a request lets its answer pass unchecked. The check decodes each object once more, and is rarely needed.
+type attempt struct{ answered bool }
+
+type attemptKey struct{}
+
 type transport struct {
 	next   http.RoundTripper
 	scheme *runtime.Scheme
@@ -48,6 +53,10 @@ func (t transport) RoundTrip(request *http.Request) (*http.Response, error) {
 	if err == nil && request.Method == http.MethodGet && response.StatusCode == http.StatusOK &&
 		strings.Contains(request.URL.Path, "/apis/"+v1alpha2.GroupVersion.String()+"/") &&
 		strings.HasPrefix(response.Header.Get("Content-Type"), runtime.ContentTypeJSON) {
+		if first, is := request.Context().Value(attemptKey{}).(*attempt); is {
+			first.answered = true
+			return response, nil
+		}
 		response.Body = &body{Closer: response.Body, from: json.NewDecoder(response.Body), scheme: t.scheme}
 		response.ContentLength = -1
 	}

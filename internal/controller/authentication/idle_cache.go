@@ -12,9 +12,11 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
 )
 
 // idleCache remembers the inputs of each cluster's last pass, and when the next pass is due. Until then, etcd is queried only if the
@@ -27,26 +29,56 @@ type idleCache struct {
 type idleEntry struct {
 	inputs string
 	until  time.Time
+	check  *quickCheck // nil if the next pass has to observe everything
 }
 
-// timeLeft returns how much longer etcd need not be queried for a cluster. It is not positive if the entry has expired, or if the inputs
-// have changed since the entry was stored.
-func (c *idleCache) timeLeft(key types.NamespacedName, inputs string, now time.Time) time.Duration {
+// quickCheck repeats the requests to etcd of a pass that has found nothing to do. It needs no observation and no request to Kubernetes.
+type quickCheck struct {
+	isUnchanged func(context.Context) bool
+	expires     time.Time
+}
+
+// quickCheckLifetime is the least time between two whole passes of a cluster at rest. A random part of it is added, to spread them.
+const quickCheckLifetime = 30 * time.Minute
+
+// restFor returns how much longer a cluster needs no whole pass. If a recheck is due, it tries the quick one.
+func (c *idleCache) restFor(ctx context.Context, key types.NamespacedName, inputs string, now time.Time) time.Duration {
 	c.mu.Lock()
-	defer c.mu.Unlock()
-	if was := c.all[key]; was.inputs == inputs {
-		return was.until.Sub(now)
+	was := c.all[key]
+	c.mu.Unlock()
+	if was.inputs != inputs {
+		return 0
 	}
-	return 0
+	if left := was.until.Sub(now); left > 0 {
+		return left
+	}
+	ctx, cancel := context.WithTimeout(ctx, etcdTimeout)
+	defer cancel()
+	if was.check == nil || now.After(was.check.expires) || !was.check.isUnchanged(ctx) {
+		return 0
+	}
+	c.remember(key, inputs, now.Add(pass.IdleDelay))
+	return pass.IdleDelay
+}
+
+// allowQuickCheck gives the next entry of a cluster a quick check.
+func (c *idleCache) allowQuickCheck(key types.NamespacedName, now time.Time, isUnchanged func(context.Context) bool) {
+	c.change(key, func(e *idleEntry) { e.check = &quickCheck{isUnchanged, now.Add(wait.Jitter(quickCheckLifetime, 1))} })
 }
 
 func (c *idleCache) remember(key types.NamespacedName, inputs string, until time.Time) {
+	c.change(key, func(e *idleEntry) { e.inputs, e.until = inputs, until })
+}
+
+func (c *idleCache) change(key types.NamespacedName, change func(*idleEntry)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.all == nil {
 		c.all = map[types.NamespacedName]idleEntry{}
 	}
-	c.all[key] = idleEntry{inputs, until}
+	entry := c.all[key]
+	change(&entry)
+	c.all[key] = entry
 }
 
 func (c *idleCache) forget(key types.NamespacedName) {
@@ -71,21 +103,28 @@ func (r *Reconciler) readInputs(ctx context.Context, c *v1alpha2.EtcdCluster) (s
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %s %d %t %s %d/%d",
 		c.UID, c.Status.ClusterID, c.Generation, c.Status.AuthEnabled, record, healthy, len(c.Status.Members))
+	fmt.Fprint(&b, " ", meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionAuthReady))
 	if ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady); c.Status.ClusterID == "" && ready != nil {
 		b.WriteString(" " + ready.Reason) // a cluster that starts from a snapshot may require a login before it has formed
 	}
-	for _, name := range append(referencedSecrets(c), resource.OperatorRootName(c.Name)) {
-		secret, err := r.readSecret(ctx, c.Namespace, name)
+	for _, name := range inputSecrets(c) {
+		version, err := r.secretVersion(ctx, types.NamespacedName{Namespace: c.Namespace, Name: name})
 		if err != nil {
-			return "", err
+			return "", fmt.Errorf("get Secret %s: %w", name, err)
 		}
-		if secret != nil {
-			fmt.Fprintf(&b, " %s/%s", secret.UID, secret.ResourceVersion)
-		} else {
-			b.WriteString(" -")
-		}
+		b.WriteString(" " + version)
 	}
 	return b.String(), nil
+}
+
+// secretVersion returns a text that changes whenever a Secret is created, changed or deleted.
+func (r *Reconciler) secretVersion(ctx context.Context, key types.NamespacedName) (string, error) {
+	from, secret := r.Live, client.Object(&corev1.Secret{})
+	if r.secretNames != nil {
+		from, secret = r.secretNames, secretMetadata()
+	}
+	err := from.Get(ctx, key, secret)
+	return string(secret.GetUID()) + "/" + secret.GetResourceVersion(), client.IgnoreNotFound(err)
 }
 
 // readSecret reads a Secret past the cache, nil if it does not exist.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"reflect"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -38,7 +39,8 @@ type Reconciler struct {
 	Now      func() time.Time
 	Random   io.Reader
 
-	idle idleCache
+	secretNames client.Reader // has the metadata of all Secrets; nil without a manager
+	idle        idleCache
 }
 
 // +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdclusters,verbs=get;list;watch
@@ -66,9 +68,10 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if err != nil {
 		return reconcile.Result{}, err
 	}
-	if left := r.idle.timeLeft(req.NamespacedName, known, r.Now()); left > 0 {
+	if left := r.idle.restFor(ctx, req.NamespacedName, known, r.Now()); left > 0 {
 		return reconcile.Result{RequeueAfter: left}, nil
 	}
+	r.idle.forget(req.NamespacedName)
 	next, err := r.reconcileLive(ctx, req.NamespacedName)
 	if err != nil {
 		return reconcile.Result{}, client.IgnoreNotFound(err)
@@ -209,6 +212,9 @@ func (r *Reconciler) applyStep(ctx context.Context, s *authState, client etcd.Cl
 		if d.Status == pass.Ready && s.canForget() {
 			return 0, r.deleteRecord(ctx, s)
 		}
+		if d.Status == pass.Ready {
+			r.allowQuickCheck(s)
+		}
 		return r.finishPass(ctx, s, d, false)
 	}
 	record, changesRecord := s.auth.Record.With(d.Step)
@@ -226,6 +232,15 @@ func (r *Reconciler) applyStep(ctx context.Context, s *authState, client etcd.Cl
 		}
 	}
 	return r.finishPass(ctx, s, d, true)
+}
+
+// allowQuickCheck lets later passes only compare etcd's users and roles with those of this one.
+func (r *Reconciler) allowQuickCheck(s *authState) {
+	connection, before := s.connection, s.auth
+	r.idle.allowQuickCheck(client.ObjectKeyFromObject(s.cluster), r.Now(), func(ctx context.Context) bool {
+		observed, voter, err := connection.Observe(ctx, before)
+		return err == nil && voter.Close() == nil && reflect.DeepEqual(observed, before.Observed)
+	})
 }
 
 func (r *Reconciler) takeStep(ctx context.Context, s *authState, client etcd.Client, d auth.Decision) error {

@@ -17,28 +17,37 @@ import (
 	"github.com/cozystack/etcd-operator/internal/controller/requeue"
 	"github.com/cozystack/etcd-operator/internal/controller/takeover"
 	"github.com/cozystack/etcd-operator/internal/controller/watch"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // SetupWithManager watches EtcdClusters, whose status says when members are healthy, and the operator's own Secrets. The Secrets that specs
 // name belong to users, so only their metadata is cached and watched.
 func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int, metadata cache.Cache) error {
-	secrets := &metav1.PartialObjectMetadata{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"}}
-	err := ctrl.NewControllerManagedBy(mgr).
+	r.secretNames = metadata
+	b := ctrl.NewControllerManagedBy(mgr).
 		Named("authentication").
 		For(&v1alpha2.EtcdCluster{}).
 		Watches(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelCluster))).
-		WatchesRawSource(source.Kind(metadata, secrets, handler.TypedEnqueueRequestsFromMapFunc(r.clustersReferencing))).
-		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()}).
-		Complete(requeue.Wrap(takeover.Await(r.Client, takeover.Settling, r)))
-	if err != nil {
+		WatchesRawSource(source.Kind(metadata, secretMetadata(), handler.TypedEnqueueRequestsFromMapFunc(r.clustersReferencing))).
+		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
+	if err := requeue.Complete(mgr, b, takeover.Await(r.Client, takeover.Settling, r)); err != nil {
 		return fmt.Errorf("set up authentication controller: %w", err)
 	}
 	return nil
 }
 
-// clustersReferencing returns the clusters whose spec names a Secret.
+func secretMetadata() *metav1.PartialObjectMetadata {
+	return &metav1.PartialObjectMetadata{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"}}
+}
+
+// clustersReferencing returns the clusters for which a Secret is an input.
 func (r *Reconciler) clustersReferencing(ctx context.Context, secret *metav1.PartialObjectMetadata) (requests []reconcile.Request) {
-	return watch.ByReference(ctx, r.Client, secret, referencedSecrets)
+	return watch.ByReference(ctx, r.Client, secret, "passwords", inputSecrets)
+}
+
+// inputSecrets returns the names of all Secrets that the next step depends on.
+func inputSecrets(c *v1alpha2.EtcdCluster) []string {
+	return append(referencedSecrets(c), resource.OperatorRootName(c.Name))
 }
 
 // referencedSecrets returns the names of all Secrets with passwords that a spec names.

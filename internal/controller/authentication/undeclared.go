@@ -24,9 +24,10 @@ func mayBeOnUnnoticed(c *v1alpha2.EtcdCluster) bool {
 // login without a name, because a request for the state of authentication would add an entry to etcd's raft log.
 func (r *Reconciler) noticeAuthentication(ctx context.Context, c *v1alpha2.EtcdCluster) (reconcile.Result, error) {
 	key := client.ObjectKeyFromObject(c)
-	if left := r.idle.timeLeft(key, c.Status.ClusterID, r.Now()); left > 0 {
+	if left := r.idle.restFor(ctx, key, c.Status.ClusterID, r.Now()); left > 0 {
 		return reconcile.Result{RequeueAfter: left}, nil
 	}
+	r.idle.forget(key)
 	observed, _, err := r.Observer.Observe(ctx, key)
 	if err != nil {
 		return reconcile.Result{}, client.IgnoreNotFound(fmt.Errorf("read the state of the cluster: %w", err))
@@ -39,6 +40,18 @@ func (r *Reconciler) noticeAuthentication(ctx context.Context, c *v1alpha2.EtcdC
 		after.Status.AuthEnabled = true
 		return reconcile.Result{}, kube.PatchStatus(ctx, r.Client, c, after)
 	}
+	if voters := r.Observer.VoterTargets(observed); len(voters) > 0 {
+		r.idle.allowQuickCheck(key, r.Now(), func(ctx context.Context) bool { return r.isAuthOff(ctx, voters[0]) })
+	}
 	r.idle.remember(key, c.Status.ClusterID, r.Now().Add(pass.IdleDelay))
 	return reconcile.Result{RequeueAfter: pass.IdleDelay}, nil
+}
+
+func (r *Reconciler) isAuthOff(ctx context.Context, at etcd.Target) bool {
+	voter, err := r.Dialer.Dial(at)
+	if err != nil {
+		return false
+	}
+	defer voter.Close()
+	return errors.Is(voter.LogIn(ctx), etcd.ErrAuthOff)
 }

@@ -32,7 +32,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int, allSecrets 
 	for _, o := range []client.Object{&v1alpha2.EtcdMember{}, &corev1.Pod{}, &corev1.Secret{}, &corev1.ConfigMap{}} {
 		b = b.Watches(o, handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelCluster)))
 	}
-	if err := b.Complete(requeue.Wrap(takeover.Await(r.Client, takeover.Securing, r))); err != nil {
+	if err := requeue.Complete(mgr, b, takeover.Await(r.Client, takeover.Securing, r)); err != nil {
 		return fmt.Errorf("set up certificate controller: %w", err)
 	}
 	return nil
@@ -48,5 +48,5 @@ func (r *Reconciler) clustersReferencing(ctx context.Context, secret *metav1.Par
 	if name := secret.Labels[v1alpha2.LabelClientCertificateOf]; name != "" {
 		requests = append(requests, reconcile.Request{NamespacedName: types.NamespacedName{Namespace: secret.Namespace, Name: name}})
 	}
-	return append(requests, watch.ByReference(ctx, r.Client, secret, referencedSecrets)...)
+	return append(requests, watch.ByReference(ctx, r.Client, secret, "certificates", referencedSecrets)...)
 }

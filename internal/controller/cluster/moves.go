@@ -45,7 +45,7 @@ func (m *moves) mayBegin(step plan.Step, now time.Time) bool {
 // clustersOnNode returns the clusters that have a member on the node.
 func (r *Reconciler) clustersOnNode(ctx context.Context, node client.Object) (requests []reconcile.Request) {
 	var pods corev1.PodList
-	if r.Client.List(ctx, &pods, client.UnsafeDisableDeepCopy) != nil {
+	if r.Client.List(ctx, &pods, kube.OnNode(node.GetName()), client.UnsafeDisableDeepCopy) != nil {
 		return nil // the cache is not ready; once it is, it enqueues every cluster
 	}
 	for i := range pods.Items {

@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/controller/requeue"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -92,7 +93,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 
 // confirmStep observes the cluster again, past the cache, and takes the step only if it is still the next one.
 func (r *Reconciler) confirmStep(ctx context.Context, req reconcile.Request, next plan.Decision) (reconcile.Result, error) {
-	state, observed, err := r.Observer.ObserveLive(ctx, req.NamespacedName)
+	state, observed, err := r.Observer.ObserveFrom(ctx, r.confirmingReader(next.Step), req.NamespacedName)
 	if apierrors.IsNotFound(err) {
 		return reconcile.Result{}, nil
 	}
@@ -154,7 +155,11 @@ func (r *Reconciler) finishPass(
 	if err := errors.Join(stepErr, statusErr); err != nil {
 		return reconcile.Result{}, err
 	}
-	return reconcile.Result{RequeueAfter: max(next.Recheck, pass.CacheDelay)}, nil
+	result := reconcile.Result{RequeueAfter: max(next.Recheck, pass.CacheDelay)}
+	if next.Advances() && isDamaged(state.Cluster) {
+		result.Priority = new(requeue.Healing)
+	}
+	return result, nil
 }
 
 // updateMetrics sets the gauges of the cluster. A cluster that version 0.5 of the operator created has no gauges until this operator has

@@ -11,6 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/condition"
 	"github.com/cozystack/etcd-operator/internal/doctor"
+	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
@@ -20,7 +21,7 @@ import (
 func (r *Reconciler) setRisks(ctx context.Context, s *observe.State, observed plan.Cluster) {
 	subject := &doctor.Subject{Now: r.Now(), Cluster: s.Cluster, State: s, Planned: observed}
 	var schedules v1alpha2.EtcdSnapshotScheduleList
-	subject.SchedulesKnown = r.Client.List(ctx, &schedules, client.InNamespace(s.Cluster.Namespace)) == nil
+	subject.SchedulesKnown = r.Client.List(ctx, &schedules, client.InNamespace(s.Cluster.Namespace), kube.OfCluster(s.Cluster.Name)) == nil
 	for i := range schedules.Items {
 		if schedules.Items[i].Spec.ClusterRef.Name == s.Cluster.Name {
 			subject.Schedules = append(subject.Schedules, schedules.Items[i])

@@ -5,6 +5,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -17,11 +18,13 @@ import (
 )
 
 // SetupWithManager watches EtcdClusters and all objects that carry their label or belong to them. It reconciles up to workers clusters
-// at the same time, so that a cluster that hangs does not delay the others.
+// at the same time, damaged ones first.
 func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
 	b := ctrl.NewControllerManagedBy(mgr).
 		Named("cluster").
 		For(&v1alpha2.EtcdCluster{}).
+		Watches(&v1alpha2.EtcdCluster{}, requeue.OnDamage(isDamaged, watch.Itself)).
+		Watches(&v1alpha2.EtcdMember{}, requeue.OnDamage(isDamaged, watch.ByCluster)).
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
 	for _, o := range []client.Object{
 		&v1alpha2.EtcdMember{}, &corev1.Pod{}, &corev1.PersistentVolumeClaim{}, &corev1.Service{}, &policyv1.PodDisruptionBudget{},
@@ -31,8 +34,19 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
 	if r.Observer.Global != nil { // the operator may read Nodes
 		b = b.Watches(&corev1.Node{}, handler.EnqueueRequestsFromMapFunc(r.clustersOnNode), builder.WithPredicates(cordonChanged()))
 	}
-	if err := b.Complete(requeue.Wrap(r)); err != nil {
+	if err := requeue.Complete(mgr, b, r); err != nil {
 		return fmt.Errorf("set up cluster controller: %w", err)
 	}
 	return nil
+}
+
+// isDamaged reports whether the status shows a failure of a member, or that a formed cluster is not known to have all its voters.
+func isDamaged(o client.Object) bool {
+	switch o := o.(type) {
+	case *v1alpha2.EtcdMember:
+		return o.Status.Failure != nil
+	case *v1alpha2.EtcdCluster:
+		return o.Status.ClusterID != "" && !meta.IsStatusConditionFalse(o.Status.Conditions, v1alpha2.ConditionDegraded)
+	}
+	return false
 }

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/hang"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
@@ -97,7 +98,7 @@ func (r *Reconciler) runComparison(ctx context.Context, key types.NamespacedName
 		return reconcile.Result{RequeueAfter: plan.CompareRetry}, nil
 	}
 	begun := r.Now()
-	outcome := state.CompareData(ctx, observed)
+	outcome := state.CompareData(hang.Ignore(ctx), observed) // the workers limit how many databases are read at once
 	if ctx.Err() != nil {
 		return reconcile.Result{}, fmt.Errorf("compare the data of the members: %w", ctx.Err())
 	}

@@ -20,15 +20,14 @@ const comparisonTimeout = 10 * time.Minute
 // SetupWithManager watches the objects whose changes can make a comparison due. It compares up to workers clusters at
 // the same time.
 func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
-	err := ctrl.NewControllerManagedBy(mgr).
+	b := ctrl.NewControllerManagedBy(mgr).
 		Named("consistency").
 		For(&v1alpha2.EtcdCluster{}).
 		Watches(&v1alpha2.EtcdMember{}, handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelCluster))).
 		WithOptions(controller.Options{
 			MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter(), ReconciliationTimeout: comparisonTimeout,
-		}).
-		Complete(requeue.Wrap(takeover.Await(r.Client, takeover.Never, r)))
-	if err != nil {
+		})
+	if err := requeue.Complete(mgr, b, takeover.Await(r.Client, takeover.Never, r)); err != nil {
 		return fmt.Errorf("set up consistency controller: %w", err)
 	}
 	return nil

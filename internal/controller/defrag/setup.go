@@ -35,21 +35,18 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, r *Reconciler, work
 	}
 	options := controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()}
 	policies := &PolicyReconciler{Client: r.Client, ObserveCluster: r.ObserveCluster, Now: r.Now}
-	err := errors.Join(
-		ctrl.NewControllerManagedBy(mgr).
-			Named("defrag").
-			For(&v1alpha2.EtcdDefrag{}).
-			Watches(&v1alpha2.EtcdDefrag{}, handler.EnqueueRequestsFromMapFunc(r.unfinishedDefrags)).
-			Watches(&v1alpha2.EtcdMember{}, handler.EnqueueRequestsFromMapFunc(r.unfinishedDefrags)).
-			WithOptions(options).
-			Complete(requeue.Wrap(r)),
-		ctrl.NewControllerManagedBy(mgr).
-			Named("defrag-policy").
-			For(&v1alpha2.EtcdDefragPolicy{}).
-			Owns(&v1alpha2.EtcdDefrag{}).
-			WithOptions(options).
-			Complete(requeue.Wrap(policies)),
-	)
+	ofDefrags := ctrl.NewControllerManagedBy(mgr).
+		Named("defrag").
+		For(&v1alpha2.EtcdDefrag{}).
+		Watches(&v1alpha2.EtcdDefrag{}, handler.EnqueueRequestsFromMapFunc(r.unfinishedDefrags)).
+		Watches(&v1alpha2.EtcdMember{}, handler.EnqueueRequestsFromMapFunc(r.unfinishedDefrags)).
+		WithOptions(options)
+	ofPolicies := ctrl.NewControllerManagedBy(mgr).
+		Named("defrag-policy").
+		For(&v1alpha2.EtcdDefragPolicy{}).
+		Owns(&v1alpha2.EtcdDefrag{}).
+		WithOptions(options)
+	err := errors.Join(requeue.Complete(mgr, ofDefrags, r), requeue.Complete(mgr, ofPolicies, policies))
 	if err != nil {
 		return fmt.Errorf("set up the controllers of defragmentations: %w", err)
 	}

@@ -106,6 +106,14 @@ func (r *Reconciler) takeStep(ctx context.Context, s *memberState, next provisio
 	if kept := next.IfReplaceable && s.nextPodRefused; !kept && !s.recordRefusedLabels(next.Step, err) {
 		return next, err
 	}
+	if s.isPartlyCached { // the step that follows may depend on anything
+		live, _, err := r.decide(ctx, r.Live, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(s.member)})
+		if err != nil {
+			return next, err
+		}
+		live.labelsRefused = s.labelsRefused
+		*s = *live
+	}
 	return r.takeStep(ctx, s, provision.Next(s.planObjects()))
 }
 
@@ -116,8 +124,15 @@ func (r *Reconciler) decideConfirmed(ctx context.Context, req reconcile.Request)
 	if err != nil || resource.IsInherited(s.member) {
 		return s, next, err
 	}
-	if next.Step == provision.Nothing && next.Failure == "" && !s.placement.needsAttention() && !s.hasFailure() {
+	if next.Step == provision.Nothing && !s.isTroubled(next) {
 		return s, next, err
+	}
+	if from := r.lightReader(next.Step); from != nil && !s.isTroubled(next) {
+		s, confirmed, err := r.decide(ctx, from, req)
+		if err == nil && !s.isTroubled(confirmed) && (confirmed.Step == next.Step || confirmed.Step == provision.Nothing) {
+			s.isPartlyCached = true
+			return s, confirmed, nil
+		}
 	}
 	return r.decide(ctx, r.Live, req)
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/requeue"
 	"github.com/cozystack/etcd-operator/internal/controller/watch"
+	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -32,6 +33,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
 		Named("member").
 		For(&v1alpha2.EtcdMember{}).
 		Watches(&corev1.Pod{}, r.podHandler()).
+		Watches(&corev1.Pod{}, requeue.OnDamage(hasFailed, r.memberOfPod)).
 		Watches(&corev1.PersistentVolumeClaim{}, handler.EnqueueRequestsFromMapFunc(memberByLabel)).
 		Watches(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(memberByLabel)).
 		Watches(&v1alpha2.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(r.membersOf),
@@ -40,10 +42,15 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
 	if r.WatchNodes {
 		b = b.Watches(&corev1.Node{}, handler.EnqueueRequestsFromMapFunc(r.membersOnNode), builder.WithPredicates(nodeChanged()))
 	}
-	if err := b.Complete(requeue.Wrap(r)); err != nil {
+	if err := requeue.Complete(mgr, b, r); err != nil {
 		return fmt.Errorf("set up member controller: %w", err)
 	}
 	return nil
+}
+
+func hasFailed(o client.Object) bool {
+	pod, ok := o.(*corev1.Pod)
+	return ok && (resource.HasEnded(pod) || podFailure(pod) != nil)
 }
 
 // memberByLabel returns the member that the label of an object names.
@@ -70,8 +77,9 @@ func (r *Reconciler) membersWith(ctx context.Context, namespace, clusterUID stri
 func (r *Reconciler) membersOnNode(ctx context.Context, node client.Object) []reconcile.Request {
 	var pods corev1.PodList
 	var members v1alpha2.EtcdMemberList
+	failed := kube.Where("failed", func(m *v1alpha2.EtcdMember) bool { return m.Status.Failure != nil })
 	noCopy := client.UnsafeDisableDeepCopy // the objects are only read
-	if errors.Join(r.Client.List(ctx, &pods, noCopy), r.Client.List(ctx, &members, noCopy)) != nil {
+	if errors.Join(r.Client.List(ctx, &pods, kube.OnNode(node.GetName()), noCopy), r.Client.List(ctx, &members, failed, noCopy)) != nil {
 		return nil // the cache is not ready; once it is, it enqueues every member
 	}
 	var requests []reconcile.Request
@@ -100,14 +108,19 @@ func nodeChanged() predicate.Predicate {
 	}}
 }
 
-// podHandler enqueues the member of a Pod. Before that, it records the Pod if etcd never started in it. If the Pod's IP address changes, it
-// enqueues all members of the cluster, because their Pods list the addresses of their peers.
+// memberOfPod returns the member of a Pod. Before that, it records the Pod if etcd never started in it.
+func (r *Reconciler) memberOfPod(ctx context.Context, o client.Object) []reconcile.Request {
+	if pod, ok := o.(*corev1.Pod); ok {
+		r.neverStarted.record(pod)
+	}
+	return memberByLabel(ctx, o)
+}
+
+// podHandler enqueues the member of a Pod. If the Pod's IP address changes, it enqueues all members of the cluster, because their Pods
+// list the addresses of their peers.
 func (r *Reconciler) podHandler() handler.EventHandler {
 	enqueue := func(ctx context.Context, o client.Object, q workqueue.TypedRateLimitingInterface[reconcile.Request]) {
-		if pod, ok := o.(*corev1.Pod); ok {
-			r.neverStarted.record(pod)
-		}
-		for _, request := range memberByLabel(ctx, o) {
+		for _, request := range r.memberOfPod(ctx, o) {
 			q.Add(request)
 		}
 	}

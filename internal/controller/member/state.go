@@ -40,6 +40,7 @@ type memberState struct {
 	// labelsRefused says why Kubernetes refused to correct the labels of the Pod or the volume, by step.
 	labelsRefused map[provision.Step]string
 
+	isPartlyCached bool // it was read only to confirm one step
 	nextPodRefused bool // a Pod that does not work stays, because Kubernetes would reject the next one
 	neverStarted   bool // the Pod that was allowed to start on an empty volume (the grant) ended before etcd started
 

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -147,4 +148,9 @@ func restoreOf(c *v1alpha2.EtcdCluster) *v1alpha2.RestoreSpec {
 		return nil
 	}
 	return c.Spec.Bootstrap.Restore
+}
+
+// MayRestore looks up the clusters for which RestoresFrom can be true.
+func MayRestore() kube.Lookup {
+	return kube.Where("mayRestore", func(c *v1alpha2.EtcdCluster) bool { return c.Spec.Bootstrap != nil || c.Status.Recovery != nil })
 }

@@ -143,7 +143,7 @@ func TestEveryControllerUsesThisPackage(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, use := range []string{"RateLimiter: requeue.RateLimiter()", "requeue.Wrap("} {
-			if !strings.Contains(string(text), use) {
+			if !strings.Contains(strings.ReplaceAll(string(text), "requeue.Complete(", "requeue.Wrap("), use) {
 				t.Errorf("%s does not contain %s", name, use)
 			}
 		}

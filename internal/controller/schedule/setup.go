@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/requeue"
 	"github.com/cozystack/etcd-operator/internal/controller/watch"
+	"github.com/cozystack/etcd-operator/internal/kube"
 )
 
 // SetupWithManager watches schedules, their snapshots, and the specs of their clusters.
@@ -36,7 +37,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
 // schedulesOf returns the schedules of a cluster.
 func (r *Reconciler) schedulesOf(ctx context.Context, cluster client.Object) (requests []reconcile.Request) {
 	var schedules v1alpha2.EtcdSnapshotScheduleList
-	if r.Client.List(ctx, &schedules, client.InNamespace(cluster.GetNamespace()), client.UnsafeDisableDeepCopy) != nil {
+	if r.Client.List(ctx, &schedules, client.InNamespace(cluster.GetNamespace()), kube.OfCluster(cluster.GetName())) != nil {
 		return nil // the cache has not started yet; when it does, it reports every schedule anyway
 	}
 	for i := range schedules.Items {

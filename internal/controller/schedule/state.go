@@ -109,7 +109,7 @@ func (s *scheduleState) readSnapshots(ctx context.Context, from client.Reader) e
 		return fmt.Errorf("list EtcdSnapshots: %w", err)
 	}
 	var clusters v1alpha2.EtcdClusterList
-	if err := from.List(ctx, &clusters, within); err != nil {
+	if err := from.List(ctx, &clusters, within, prerequisite.MayRestore()); err != nil {
 		return fmt.Errorf("list EtcdClusters: %w", err)
 	}
 	for i := range snapshots.Items {

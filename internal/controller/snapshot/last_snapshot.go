@@ -34,7 +34,7 @@ func (r *LastSnapshotReconciler) Reconcile(ctx context.Context, req reconcile.Re
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
 	var all v1alpha2.EtcdSnapshotList
-	if err := r.Client.List(ctx, &all, client.InNamespace(req.Namespace)); err != nil {
+	if err := r.Client.List(ctx, &all, client.InNamespace(req.Namespace), kube.OfCluster(req.Name)); err != nil {
 		return reconcile.Result{}, fmt.Errorf("list EtcdSnapshots: %w", err)
 	}
 	last, verified := newestSnapshots(cluster, all.Items)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/hang"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -21,6 +22,7 @@ const (
 
 // ReadAgentProgress queries an agent, the process that saves or fetches a snapshot, for its progress. ip is the address of its Pod.
 func ReadAgentProgress(ctx context.Context, ip string) (*v1alpha2.SnapshotProgress, error) {
+	defer hang.Watch(ctx)()
 	ctx, cancel := context.WithTimeout(ctx, progressTimeout)
 	defer cancel()
 	url := "http://" + net.JoinHostPort(ip, strconv.Itoa(task.ProgressPort)) + "/progress"

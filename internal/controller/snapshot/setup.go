@@ -18,13 +18,12 @@ import (
 
 // SetupWithManager watches EtcdSnapshots and their Jobs.
 func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
-	err := ctrl.NewControllerManagedBy(mgr).
+	b := ctrl.NewControllerManagedBy(mgr).
 		Named("snapshot").
 		For(&v1alpha2.EtcdSnapshot{}).
 		Owns(&batchv1.Job{}).
-		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()}).
-		Complete(requeue.Wrap(r))
-	if err != nil {
+		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
+	if err := requeue.Complete(mgr, b, r); err != nil {
 		return fmt.Errorf("set up snapshot controller: %w", err)
 	}
 	return nil

@@ -100,7 +100,7 @@ func (r *Reconciler) readNextAttempt(
 // readRestoringCluster finds a cluster that is being restored from the stored data, in all namespaces of the operator.
 func (r *Reconciler) readRestoringCluster(ctx context.Context, s *snapshotState) error {
 	var clusters v1alpha2.EtcdClusterList
-	if err := r.Client.List(ctx, &clusters); err != nil {
+	if err := r.Client.List(ctx, &clusters, prerequisite.MayRestore()); err != nil {
 		return fmt.Errorf("list EtcdClusters: %w", err)
 	}
 	for i := range clusters.Items {

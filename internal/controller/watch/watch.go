@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/kube"
 )
 
 // ByLabel enqueues the object that a label of the changed object names, in the same namespace.
@@ -37,13 +38,14 @@ func ByCluster(ctx context.Context, o client.Object) []reconcile.Request {
 }
 
 // ByReference enqueues the EtcdClusters that refer to the changed object and are in the same namespace. names returns
-// the names that a cluster refers to. Until the cache of clusters is ready, ByReference enqueues nothing; the cache
-// then enqueues every cluster.
+// the names that a cluster refers to, and index identifies that function. Until the cache of clusters is ready, ByReference enqueues
+// nothing; the cache then enqueues every cluster.
 func ByReference(
-	ctx context.Context, c client.Reader, o client.Object, names func(*v1alpha2.EtcdCluster) []string,
+	ctx context.Context, c client.Reader, o client.Object, index string, names func(*v1alpha2.EtcdCluster) []string,
 ) (requests []reconcile.Request) {
 	var clusters v1alpha2.EtcdClusterList
-	if c.List(ctx, &clusters, client.InNamespace(o.GetNamespace()), client.UnsafeDisableDeepCopy) != nil {
+	referring := kube.Lookup{Index: index, Key: o.GetName(), Keys: func(o client.Object) []string { return names(o.(*v1alpha2.EtcdCluster)) }}
+	if c.List(ctx, &clusters, client.InNamespace(o.GetNamespace()), referring, client.UnsafeDisableDeepCopy) != nil {
 		return nil
 	}
 	for i := range clusters.Items {
@@ -52,4 +54,9 @@ func ByReference(
 		}
 	}
 	return requests
+}
+
+// Itself enqueues the changed object.
+func Itself(_ context.Context, o client.Object) []reconcile.Request {
+	return []reconcile.Request{{NamespacedName: client.ObjectKeyFromObject(o)}}
 }

@@ -52,7 +52,7 @@ func TestByReferenceEnqueuesOnlyReferringClustersOfTheNamespace(t *testing.T) {
 	}
 	c := kubetest.NewClient(referring("ns", "a", "users"), referring("ns", "b", "other"), referring("elsewhere", "c", "users"))
 	changed := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "users"}}
-	got := watch.ByReference(t.Context(), c, changed, func(c *v1alpha2.EtcdCluster) []string { return []string{"x", c.Spec.Version} })
+	got := watch.ByReference(t.Context(), c, changed, "test", func(c *v1alpha2.EtcdCluster) []string { return []string{"x", c.Spec.Version} })
 	if !slices.Equal([]string{"ns/a"}, func() (s []string) {
 		for _, r := range got {
 			s = append(s, r.String())

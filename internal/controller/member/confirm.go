@@ -1,0 +1,28 @@
+package member
+
+import (
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/plan/provision"
+)
+
+// lightReader returns a reader that takes from the cache what a step does not depend on. It returns nil if the step needs everything
+// from the API server.
+func (r *Reconciler) lightReader(step provision.Step) client.Reader {
+	switch step {
+	case provision.LabelPod, provision.LabelVolume: // labels follow from the EtcdMember, and the write fails if its object has changed
+		return kube.Mix(r.Client, r.Live, &v1alpha2.EtcdMember{})
+	case provision.CreateVolume, provision.UseGrant, provision.ReleasePod: // only a new Pod needs peers and certificates
+		return kube.Mix(r.Live, r.Client, &corev1.PodList{}, &corev1.Secret{}, &corev1.ConfigMap{})
+	default:
+		return nil
+	}
+}
+
+// isTroubled reports whether a failure may begin or end in this pass.
+func (s *memberState) isTroubled(next provision.Decision) bool {
+	return next.Failure != "" || s.placement.needsAttention() || s.hasFailure()
+}

@@ -1,0 +1,176 @@
+package requeue
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"sync"
+	"time"
+
+	"k8s.io/client-go/util/workqueue"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+	"sigs.k8s.io/controller-runtime/pkg/manager"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+	"sigs.k8s.io/controller-runtime/pkg/source"
+
+	"github.com/cozystack/etcd-operator/internal/hang"
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
+)
+
+const (
+	// firstPatience is how long a worker waits for a member. If it were shorter, an operator that is short of CPU would begin ever more
+	// passes, until healthy members miss their time limits.
+	firstPatience = 300 * time.Millisecond
+	// nextPatience applies if a member has hung in the object's previous pass too.
+	nextPatience = 20 * time.Millisecond
+	// maxBackground limits the passes of one controller that have no worker, and so their memory.
+	maxBackground = 512
+)
+
+var errPanic = errors.New("panic")
+
+type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
+
+// Complete builds a controller that calls members. Beyond what Wrap does, a pass whose member hangs continues in the background, and its
+// worker takes the next object. An object still has one pass at a time, and the manager keeps its Lease until all have ended.
+func Complete(mgr manager.Manager, b *builder.Builder, r reconcile.Reconciler) error {
+	passes := newBackground(Wrap(r))
+	return errors.Join(mgr.Add(passes), b.WatchesRawSource(source.Func(passes.useQueue)).Complete(passes))
+}
+
+// background runs the passes of one controller.
+type background struct {
+	inner   reconcile.Reconciler
+	queue   queue
+	hanging sync.Map // requests whose last pass went into the background
+	ended   sync.WaitGroup
+
+	mu      sync.Mutex
+	passes  map[reconcile.Request]*runningPass // those without a worker
+	stopped bool
+}
+
+type runningPass struct {
+	cancel      context.CancelFunc
+	hangs, done chan struct{}
+	result      reconcile.Result // valid once done is closed, like err
+	err         error
+	outdated    bool // the object was due again meanwhile; guarded by background.mu
+}
+
+func newBackground(r reconcile.Reconciler) *background {
+	return &background{inner: r, passes: map[reconcile.Request]*runningPass{}}
+}
+
+func (b *background) useQueue(_ context.Context, q queue) error {
+	b.queue = q
+	return nil
+}
+
+// Start implements manager.Runnable. When ctx ends, it cancels the passes in the background and waits for them.
+func (b *background) Start(ctx context.Context) error {
+	<-ctx.Done()
+	b.mu.Lock()
+	b.stopped = true
+	for _, p := range b.passes {
+		p.cancel()
+	}
+	b.mu.Unlock()
+	b.ended.Wait()
+	return nil
+}
+
+// Reconcile implements reconcile.Reconciler.
+func (b *background) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+	if b.postpone(req) {
+		return reconcile.Result{}, nil
+	}
+	p := b.begin(ctx, req)
+	defer context.AfterFunc(ctx, p.cancel)()
+	select {
+	case <-p.done:
+	case <-p.hangs:
+		if b.adopt(ctx, req, p) {
+			return reconcile.Result{}, nil
+		}
+		<-p.done
+	}
+	if errors.Is(p.err, errPanic) {
+		panic(p.err) // the controller counts it and recovers
+	}
+	return p.result, p.err
+}
+
+// postpone reports whether the object has a pass in the background. Another one then follows it.
+func (b *background) postpone(req reconcile.Request) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	p, runs := b.passes[req]
+	if runs {
+		p.outdated = true
+	}
+	return runs
+}
+
+func (b *background) begin(ctx context.Context, req reconcile.Request) *runningPass {
+	p := &runningPass{hangs: make(chan struct{}), done: make(chan struct{})}
+	patience := firstPatience
+	if _, hung := b.hanging.LoadAndDelete(req); hung {
+		patience = nextPatience
+	}
+	ctx, p.cancel = outlive(hang.Notify(ctx, patience, sync.OnceFunc(func() { close(p.hangs) })))
+	go func() {
+		defer func() {
+			if cause := recover(); cause != nil {
+				p.err = fmt.Errorf("%w: %v\n%s", errPanic, cause, debug.Stack())
+			}
+			p.cancel()
+			close(p.done)
+		}()
+		p.result, p.err = b.inner.Reconcile(ctx, req)
+	}()
+	return p
+}
+
+// outlive returns a context with the values and the deadline of ctx, which does not end when ctx is canceled.
+func outlive(ctx context.Context) (context.Context, context.CancelFunc) {
+	if deadline, has := ctx.Deadline(); has {
+		return context.WithDeadline(context.WithoutCancel(ctx), deadline)
+	}
+	return context.WithCancel(context.WithoutCancel(ctx))
+}
+
+// adopt takes a pass over from its worker, and reports whether it could.
+func (b *background) adopt(ctx context.Context, req reconcile.Request, p *runningPass) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.stopped || len(b.passes) >= maxBackground {
+		return false
+	}
+	b.passes[req] = p
+	b.hanging.Store(req, nil)
+	b.ended.Go(func() { b.finish(ctx, req, p) })
+	return true
+}
+
+// finish waits for a pass, and does with its result what the worker would have done.
+func (b *background) finish(ctx context.Context, req reconcile.Request, p *runningPass) {
+	<-p.done
+	b.mu.Lock()
+	delete(b.passes, req)
+	b.mu.Unlock()
+	after, priority := p.result.RequeueAfter, ptr.Deref(p.result.Priority, 0)
+	if p.err != nil {
+		log.FromContext(ctx).Error(p.err, "Reconciler error")
+		after = pass.RetryDelay
+	}
+	if p.outdated {
+		after, priority = pass.CacheDelay, max(priority, 0)
+	}
+	if after > 0 {
+		enqueue(b.queue, req, after, priority)
+	}
+}

@@ -1,0 +1,46 @@
+package requeue
+
+import (
+	"context"
+	"time"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+)
+
+// Healing is the priority of a pass that may repair something. It goes before events and regular checks, which have priority 0. An object
+// that only waits must not keep it, or many that cannot be repaired would keep the others from being checked.
+const Healing = 100
+
+// OnDamage enqueues with the priority Healing when an object is deleted, becomes damaged, or is damaged when the operator starts.
+func OnDamage(isDamaged func(client.Object) bool, affected handler.MapFunc) handler.EventHandler {
+	heal := func(ctx context.Context, o client.Object, q queue) {
+		for _, req := range affected(ctx, o) {
+			enqueue(q, req, 0, Healing)
+		}
+	}
+	return handler.Funcs{
+		CreateFunc: func(ctx context.Context, e event.CreateEvent, q queue) {
+			if e.IsInInitialList && isDamaged(e.Object) {
+				heal(ctx, e.Object, q)
+			}
+		},
+		UpdateFunc: func(ctx context.Context, e event.UpdateEvent, q queue) {
+			if isDamaged(e.ObjectNew) && !isDamaged(e.ObjectOld) {
+				heal(ctx, e.ObjectNew, q)
+			}
+		},
+		DeleteFunc: func(ctx context.Context, e event.DeleteEvent, q queue) { heal(ctx, e.Object, q) },
+	}
+}
+
+func enqueue(q queue, req reconcile.Request, after time.Duration, priority int) {
+	if ordered, ok := q.(priorityqueue.PriorityQueue[reconcile.Request]); ok {
+		ordered.AddWithOpts(priorityqueue.AddOpts{After: after, Priority: &priority}, req)
+		return
+	}
+	q.AddAfter(req, after)
+}

@@ -1,0 +1,33 @@
+package observe
+
+import (
+	"testing"
+	"time"
+
+	storagev1 "k8s.io/api/storage/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/cache"
+	testingclock "k8s.io/utils/clock/testing"
+
+	"github.com/cozystack/etcd-operator/internal/kubetest"
+)
+
+func TestAnAnswerIsUsedAgainUntilItIsOldOrALiveObservationReplacesIt(t *testing.T) {
+	api, clock := kubetest.NewClient(), testingclock.NewFakeClock(time.Time{})
+	o := &Observer{Live: api, Recent: cache.NewExpiringWithClock(clock)}
+	expect := func(live bool, want class) {
+		t.Helper()
+		if got := readClass(t.Context(), o.unwatched(live), "fast"); got != want {
+			t.Errorf("got %v, want %v", got, want)
+		}
+	}
+	fast := &storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: "fast"}, AllowVolumeExpansion: new(true)}
+	expect(false, classGone)
+	kubetest.Must(t, api.Create(t.Context(), fast))
+	expect(false, classGone)
+	expect(true, classExpands)
+	kubetest.Must(t, api.Delete(t.Context(), fast))
+	expect(false, classExpands)
+	clock.Step(recentLifetime)
+	expect(false, classGone)
+}
