@@ -12985,7 +12985,7 @@ spec:
             - name: GOGC
               value: "50"
             - name: GOMEMLIMIT
-              value: "200MiB"
+              value: "450MiB"
           ports:
             - name: health
               containerPort: 8081
@@ -13015,7 +13015,7 @@ spec:
             timeoutSeconds: 10
           resources:
             limits:
-              memory: 256Mi
+              memory: 512Mi
             requests:
               cpu: 100m
               memory: 64Mi

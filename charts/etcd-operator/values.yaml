@@ -92,6 +92,10 @@ metrics:
   # HTTPS port of the metrics. Clients need the right "get" on the path /metrics: see the ClusterRole <release>-metrics-reader.
   port: 8443
 
+profiling:
+  # Serves Go's profiles at 127.0.0.1:6060 in the operator's Pods, for "kubectl port-forward". See docs/operations/performance.md.
+  enabled: false
+
 podMonitor:
   # Creates a PodMonitor, so that Prometheus reads the metrics. It needs the CustomResourceDefinitions of the Prometheus operator.
   enabled: false
@@ -152,9 +156,9 @@ resources:
     cpu: 100m
     memory: 64Mi
   limits:
-    memory: 256Mi
+    memory: 512Mi
 # Soft memory limit of the Go runtime (GOMEMLIMIT). If it is above 90 % of the memory limit, the chart lowers it. Empty means no limit.
-goMemLimit: 200MiB
+goMemLimit: 450MiB
 # By how many percent the heap can grow before a garbage collection (GOGC). A low value saves memory, and costs some CPU time.
 goGC: 50
 

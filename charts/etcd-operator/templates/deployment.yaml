@@ -83,6 +83,9 @@ spec:
             {{- with .Values.maxConcurrentReconciles }}
             - --max-concurrent-reconciles={{ . }}
             {{- end }}
+            {{- if (.Values.profiling).enabled }}
+            - --pprof-bind-address=127.0.0.1:6060
+            {{- end }}
             {{- if .Values.allowCustomization }}
             - --allow-customization
             {{- end }}
