@@ -18,13 +18,7 @@ settings=(--set createNamespace=true)
 tree=.
 if [ -n "${RELEASE:-}" ]; then
 	RELEASE=$(git rev-parse --verify "$RELEASE^{commit}")
-	tree=.testbed/releases/$RELEASE
-	if [ ! -d "$tree" ]; then
-		rm -rf "$tree.new"
-		mkdir -p "$tree.new"
-		git archive "$RELEASE" | tar -x -C "$tree.new"
-		mv "$tree.new" "$tree"
-	fi
+	tree=$(hack/unpack-release.sh "$RELEASE")
 fi
 
 kubectl=.testbed/bin/kubectl
