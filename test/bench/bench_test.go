@@ -31,10 +31,10 @@ var goals = []struct {
 	of   operation
 	goal string
 }{
-	{create, "1.5 x floor and under 8 s"},
+	{create, "1.3 x floor"},
 	{restart, ""},
-	{grow, "under 15 s"},
-	{shrink, ""},
+	{grow, "under 11 s"},
+	{shrink, "under 4 s"},
 	{pause, "under 5 s beyond the floor"},
 	{resume, "1.5 x floor"},
 }
@@ -86,6 +86,9 @@ func report(floor, operator timings, rounds int) {
 	w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "OPERATION\tFLOOR\tOPERATOR\tRATIO\tGOAL")
 	for _, g := range goals {
+		if len(operator.took[g.of]) == 0 {
+			continue
+		}
 		is := median(operator.took[g.of])
 		least, ratio := "-", "-"
 		if f := floor.took[g.of]; len(f) > 0 {
@@ -118,4 +121,18 @@ func (all timings) measure(t *testing.T, what operation, do func() error, done f
 	took := time.Since(began).Seconds()
 	fmt.Printf("  %-9s %-22s %5.1f s\n", all.side, what, took)
 	all.took[what] = append(all.took[what], took)
+}
+
+// trace is like measure, and also prints the timeline. BENCH_QUICK skips what waits for DNS in the floor. A cluster rests before it is
+// scaled, because etcd refuses that until the members have been connected for 5 s.
+func (all timings) trace(t *testing.T, line *timeline, what operation, do func() error, done func() bool) {
+	t.Helper()
+	if os.Getenv("BENCH_QUICK") != "" && (what == restart || what == resume) {
+		return
+	}
+	if what == grow || what == shrink {
+		time.Sleep(5 * time.Second)
+	}
+	defer line.show(time.Now())
+	all.measure(t, what, do, done)
 }

@@ -37,7 +37,8 @@ func measureFloor(t *testing.T, b *bed.Bed, all timings) {
 			return b.Patch(ctx, set, client.RawPatch("application/merge-patch+json", fmt.Appendf(nil, `{"spec":{"replicas":%d}}`, n)))
 		}
 	}
-	all.measure(t, create, func() error {
+	line := watchTimeline(t, b, ns)
+	all.trace(t, line, create, func() error {
 		if err := b.Create(ctx, service); err != nil {
 			return err
 		}
@@ -48,9 +49,9 @@ func measureFloor(t *testing.T, b *bed.Bed, all timings) {
 	if err := b.Get(ctx, client.ObjectKey{Namespace: ns, Name: "bench-0"}, pod); err != nil {
 		t.Fatal(err)
 	}
-	all.measure(t, restart, func() error { return b.Delete(ctx, pod) }, func() bool { return isNew(ctx, b, pod) && ready(3)() })
-	all.measure(t, pause, scale(0), ready(0))
-	all.measure(t, resume, scale(3), ready(3))
+	all.trace(t, line, restart, func() error { return b.Delete(ctx, pod) }, func() bool { return isNew(ctx, b, pod) && ready(3)() })
+	all.trace(t, line, pause, scale(0), ready(0))
+	all.trace(t, line, resume, scale(3), ready(3))
 }
 
 // isNew reports whether old was replaced by another Pod that is ready.

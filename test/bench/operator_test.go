@@ -40,7 +40,8 @@ func measureOperator(t *testing.T, b *bed.Bed, all timings) {
 			return b.Patch(ctx, c, client.RawPatch("application/merge-patch+json", fmt.Appendf(nil, `{"spec":{"replicas":%d}}`, n)))
 		}
 	}
-	all.measure(t, create, func() error { return b.Create(ctx, c) }, ready(3))
+	line := watchTimeline(t, b, c.Namespace)
+	all.trace(t, line, create, func() error { return b.Create(ctx, c) }, ready(3))
 
 	var pods corev1.PodList
 	if err := b.List(ctx, &pods, client.InNamespace(c.Namespace)); err != nil {
@@ -50,9 +51,9 @@ func measureOperator(t *testing.T, b *bed.Bed, all timings) {
 	if pod.Name == c.Status.Leader { // deleting the leader would add an election to the measured time
 		pod = &pods.Items[1]
 	}
-	all.measure(t, restart, func() error { return b.Delete(ctx, pod) }, func() bool { return isNew(ctx, b, pod) && ready(3)() })
-	all.measure(t, grow, scale(5), ready(5))
-	all.measure(t, shrink, scale(3), ready(3))
-	all.measure(t, pause, scale(0), ready(0))
-	all.measure(t, resume, scale(3), ready(3))
+	all.trace(t, line, restart, func() error { return b.Delete(ctx, pod) }, func() bool { return isNew(ctx, b, pod) && ready(3)() })
+	all.trace(t, line, grow, scale(5), ready(5))
+	all.trace(t, line, shrink, scale(3), ready(3))
+	all.trace(t, line, pause, scale(0), ready(0))
+	all.trace(t, line, resume, scale(3), ready(3))
 }
