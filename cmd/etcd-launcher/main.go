@@ -239,14 +239,15 @@ func restoreData(o options, from launcher.Snapshot) (bool, error) {
 	return err == nil, err
 }
 
-// awaitNames waits until the member's DNS name resolves. An initial member of a new cluster also waits for the addresses of the other
-// members. awaitNames reports whether to proceed.
+// awaitNames waits until the member's DNS name resolves. The initial members of a new cluster wait for each other's addresses instead,
+// and then need no DNS. awaitNames reports whether to proceed.
 func awaitNames(o options) bool {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
-	launcher.AwaitHost(ctx, net.DefaultResolver, o.awaitedHost)
 	if o.peers != "" && o.joining == "" {
 		o.hosts.AwaitPeers(ctx, o.command)
+	} else {
+		launcher.AwaitHost(ctx, net.DefaultResolver, o.awaitedHost)
 	}
 	return ctx.Err() == nil
 }

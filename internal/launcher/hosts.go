@@ -15,6 +15,8 @@ const (
 	denialLifetime = 45 * time.Second
 	// followInterval is how often Follow reads the file with the addresses of the other members.
 	followInterval = 500 * time.Millisecond
+	// startInterval replaces it while etcd may still wait for these addresses.
+	startInterval = 25 * time.Millisecond
 	// peersDelay is how much later the Pods of the other initial members may get their addresses: usually a second.
 	peersDelay = 3 * time.Second
 )
@@ -32,7 +34,7 @@ type Hosts struct {
 // exist. So the operator publishes the new address to every member in peers. Follow removes the addresses again after denialLifetime: DNS
 // has them by then, and an old line would hide the Pod's next address if no operator is running to update it.
 func (h Hosts) Follow(ctx context.Context, peers, known string) {
-	look := time.NewTicker(followInterval)
+	look, started := time.NewTicker(startInterval), time.After(peersDelay)
 	defer look.Stop()
 	var forget <-chan time.Time
 	for {
@@ -43,6 +45,8 @@ func (h Hosts) Follow(ctx context.Context, peers, known string) {
 		select {
 		case <-ctx.Done():
 			return
+		case <-started:
+			look.Reset(followInterval)
 		case <-forget:
 			h.logError(h.Write(""))
 		case <-look.C:
@@ -56,7 +60,7 @@ func (h Hosts) Follow(ctx context.Context, peers, known string) {
 func (h Hosts) AwaitPeers(ctx context.Context, command []string) {
 	ctx, cancel := context.WithTimeout(ctx, peersDelay)
 	defer cancel()
-	look := time.NewTicker(followInterval / 5)
+	look := time.NewTicker(startInterval)
 	defer look.Stop()
 	for !h.hasAll(initialHosts(command)) {
 		select {

@@ -32,20 +32,8 @@ var errNotRunning = errors.New("etcd is not running")
 // member list and the versions.
 func (o *Observer) queryMembers(ctx context.Context, s *State) {
 	s.QueriedAt = o.Now()
-	var wg sync.WaitGroup
-	for _, m := range s.Members {
-		if !isRunning(m.Pod) || isRemoved(m.Object) {
-			m.Answer.Err = errNotRunning
-			continue
-		}
-		wg.Go(func() {
-			m.Answer = s.dropForeignAnswer(m, o.queryMember(ctx, s, m))
-			if m.Answer.Err != nil && m.Answer.Status == nil && o.rejectsOperatorCertificate(ctx, s, m) {
-				m.Answer.Err = fmt.Errorf("%w: %w", errOperatorDistrusted, m.Answer.Err)
-			}
-		})
-	}
-	wg.Wait()
+	o.queryEach(ctx, s, slices.DeleteFunc(slices.Clone(s.Members), isLeaving))
+	o.queryEach(ctx, s, s.listedLeavers(ctx))
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
 	voter := s.VoterClient()
@@ -60,6 +48,23 @@ func (o *Observer) queryMembers(ctx context.Context, s *State) {
 		o.queryLeader(ctx, s)
 		o.queryVersions(ctx, s, voter)
 	}
+}
+
+func (o *Observer) queryEach(ctx context.Context, s *State, members []*Member) {
+	var wg sync.WaitGroup
+	for _, m := range members {
+		if !isRunning(m.Pod) || isRemoved(m.Object) {
+			m.Answer.Err = errNotRunning
+			continue
+		}
+		wg.Go(func() {
+			m.Answer = s.dropForeignAnswer(m, o.queryMember(ctx, s, m))
+			if m.Answer.Err != nil && m.Answer.Status == nil && o.rejectsOperatorCertificate(ctx, s, m) {
+				m.Answer.Err = fmt.Errorf("%w: %w", errOperatorDistrusted, m.Answer.Err)
+			}
+		})
+	}
+	wg.Wait()
 }
 
 // errForeignEtcd means that another etcd answers at the address of a member.
@@ -194,6 +199,8 @@ func (o *Observer) answerTimeout(s *State, m *Member, target etcd.Target) time.D
 	switch last := s.summaryOf(m); {
 	case o.Timeout > 0:
 		return o.Timeout
+	case s.isQuorumPaused():
+		return leaderlessTimeout
 	case m.Object.Spec.Spare && last.Healthy:
 		return readyTimeout
 	case last.MissedSince != nil && s.Cluster.Status.Leader != "": // the Pod on a dead node stays ready, and would delay each step

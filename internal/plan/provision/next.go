@@ -53,9 +53,9 @@ type Decision struct {
 	IfReplaceable bool
 }
 
-// recoveryGrace is the grace period when all members stop for a recovery. The last etcd would wait seven seconds or more for requests that
-// can get no quorum. Killing it loses nothing: every acknowledged write is in the logs.
-const recoveryGrace = 2 * time.Second
+// shortGrace is the grace period when all members stop, and for a member that etcd has removed. etcd would wait seven seconds or more for
+// requests that can get no quorum, and for a new leader. Killing it loses nothing: every acknowledged write is in the logs.
+const shortGrace = 2 * time.Second
 
 // Next decides the next step to create, maintain or delete the objects of one member. It does not decide about the membership.
 //
@@ -72,8 +72,8 @@ func Next(p Objects) Decision {
 	if r.Step == Nothing && p.Restoring && p.Wanted && !p.Disabled { // no watch reports changes of the Secrets that a snapshot needs
 		r.Recheck = pass.RepairDelay
 	}
-	if r.Step == DeletePod && p.StopsForRecovery {
-		r.StopWithin = recoveryGrace
+	if r.Step == DeletePod && (p.StopsForRecovery || p.ShouldPause || p.RemovalConfirmed) {
+		r.StopWithin = shortGrace
 	}
 	return r
 }

@@ -2,12 +2,13 @@ package provision
 
 import "testing"
 
-func TestOnlyARecoveryShortensTheGracePeriod(t *testing.T) {
-	for _, recovers := range []bool{false, true} {
-		p := Objects{Wanted: true, ShouldPause: true, StopsForRecovery: recovers}
-		p.Pod.Exists, p.Pod.Ours = true, true
-		if d := Next(p); d.Step != DeletePod || (d.StopWithin > 0) != recovers {
-			t.Errorf("in a recovery: %t; got %+v", recovers, d)
+func TestOnlyAMemberOutsideAQuorumGetsAShortGracePeriod(t *testing.T) {
+	for name, p := range map[string]Objects{
+		"recovery": {StopsForRecovery: true}, "pause": {ShouldPause: true}, "removal": {RemovalConfirmed: true}, "other": {},
+	} {
+		p.Wanted, p.Pod.Exists, p.Pod.Ours, p.Pod.Ended = true, true, true, true
+		if d := Next(p); d.Step != DeletePod || (d.StopWithin > 0) != (name != "other") {
+			t.Errorf("%s: got %+v", name, d)
 		}
 	}
 }

@@ -1,0 +1,51 @@
+package observe
+
+import (
+	"context"
+	"slices"
+
+	"github.com/cozystack/etcd-operator/internal/etcd"
+)
+
+// isLeaving reports whether m still runs, although etcd may have removed it.
+func isLeaving(m *Member) bool {
+	return m.Object.Spec.Removal != nil && !isRemoved(m.Object) && isRunning(m.Pod)
+}
+
+// listedLeavers returns the leaving members, except those that etcd has certainly removed. Such a member hears from no leader, and would
+// hold back a read until the time limit. The other members must have been queried.
+func (s *State) listedLeavers(ctx context.Context) []*Member {
+	leavers := slices.DeleteFunc(slices.Clone(s.Members), func(m *Member) bool { return !isLeaving(m) })
+	voter := s.VoterClient()
+	if len(leavers) == 0 || voter == nil {
+		return leavers
+	}
+	ctx, cancel := context.WithTimeout(ctx, startingTimeout)
+	defer cancel()
+	list, err := voter.Members(ctx)
+	if err != nil || !s.isThisCluster(list.ClusterID) {
+		return leavers
+	}
+	return slices.DeleteFunc(leavers, func(m *Member) bool {
+		id := recordedID(m.Object)
+		if id == 0 || slices.ContainsFunc(list.Members, func(entry etcd.Member) bool { return entry.ID == id }) {
+			return false
+		}
+		m.Answer.Err = errNotRunning
+		return true
+	})
+}
+
+// isQuorumPaused reports whether a pause has stopped so many voters that the others cannot answer a read.
+func (s *State) isQuorumPaused() bool {
+	voters, stopped := 0, 0
+	for _, m := range s.Members {
+		if m.Object.Status.IsVoter && m.Object.Spec.Removal == nil {
+			voters++
+			if m.Object.Spec.Dormant && (m.Pod == nil || m.Pod.DeletionTimestamp != nil) {
+				stopped++
+			}
+		}
+	}
+	return s.wantedMembers() == 0 && stopped > voters/2
+}
