@@ -210,7 +210,7 @@ func mayStartReplacement(c Cluster, m Member) Refusal {
 	if refusal := MayRemove(c, m); m.Role != Unlisted && !lastOne && !refusal.Allowed() {
 		return refusal
 	}
-	return mayStartAnother(c, m)
+	return cmp.Or(mayStartAnother(c, m), turnHasCome(c, m))
 }
 
 // awaitReplacement reports why a lost member is not replaced yet. It comes after all steps that are possible anyway.
@@ -232,6 +232,8 @@ func awaitReplacement(c Cluster) (Decision, bool) {
 		d, ok := stall("ReplacementManual", message)
 		d.Refusal = refusal
 		return d, ok
+	case fleetLimit:
+		return waitForInvariant(pass.AwaitingTurn, message, refusal, pass.RetryDelay)
 	case "ReplacementBudget":
 		return waitForInvariant("ReplacementBudgetSpent", message, refusal, pass.RepairDelay)
 	}

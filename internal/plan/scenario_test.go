@@ -143,6 +143,8 @@ func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.Cmd
 func parseHealing(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.CmdArg) bool {
 	t.Helper()
 	switch a.Key {
+	case "no-turn":
+		c.NoTurn = "others come first"
 	case "manual":
 		c.ManualReplacement = true
 	case "replacements":

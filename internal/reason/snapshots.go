@@ -8,6 +8,8 @@ var snapshots = []Reason{
 		"The end of the message says why the last attempt failed, or why none began."},
 	{"ClusterMissing", "The EtcdCluster does not exist, or is being deleted.", "Correct `spec.clusterRef`."},
 	{"ClusterNotReady", "No snapshot can be taken now: the cluster has not formed, is paused, or does not serve.", "See the EtcdCluster."},
+	{"AwaitingTurn", "The operator is at its limit of snapshots. The wait does not count towards the deadline.",
+		"Wait, or raise `limits.snapshots` in the operator's chart."},
 	{"JobRefused", "Kubernetes refuses the Job or its Pod, for example because of a quota or a policy.",
 		"Correct the cause that the message quotes."},
 	{"NameTaken", "The name of the Job is already used by a Job that does not belong to the snapshot.",

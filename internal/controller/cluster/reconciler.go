@@ -16,6 +16,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/requeue"
+	"github.com/cozystack/etcd-operator/internal/controller/turn"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -51,6 +52,8 @@ type Reconciler struct {
 	PlatformUserIDs               bool            // Pods get no user and group IDs, so that the platform assigns them
 	Proxy                         []corev1.EnvVar // variables that name the proxy to the store of snapshots
 
+	Replacements *turn.Line // limits how many clusters replace a member at once
+
 	moves     moves
 	sightings sightings
 }
@@ -83,7 +86,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if !state.Cluster.DeletionTimestamp.IsZero() {
 		return reconcile.Result{}, nil // Kubernetes deletes all owned objects
 	}
-	next := plan.Next(observed)
+	next := r.decide(ctx, state.Cluster, observed)
 	if isNothing(next.Step) {
 		r.identify(ctx, state.Cluster, observed)
 		return r.finishPass(ctx, state, observed, next, nil)
@@ -101,7 +104,7 @@ func (r *Reconciler) confirmStep(ctx context.Context, req reconcile.Request, nex
 		return reconcile.Result{}, fmt.Errorf("read the state of the cluster again: %w", err)
 	}
 	defer state.Close()
-	if confirmed := plan.Next(observed); confirmed.Step != next.Step || !state.Cluster.DeletionTimestamp.IsZero() {
+	if confirmed := r.decide(ctx, state.Cluster, observed); confirmed.Step != next.Step || !state.Cluster.DeletionTimestamp.IsZero() {
 		log.FromContext(ctx).V(1).Info("the cache is outdated, so the step is not taken", "cached", next.Step, "live", confirmed.Step)
 		return reconcile.Result{RequeueAfter: pass.CacheDelay}, nil
 	}
@@ -126,11 +129,14 @@ func (r *Reconciler) takeStep(
 	if err == nil || kube.IsConflict(err) {
 		return r.finishPass(ctx, state, observed, next, err)
 	}
+	if plan.NeedsTurn(observed, next) {
+		r.Replacements.GiveBack(client.ObjectKeyFromObject(state.Cluster))
+	}
 	remaining, ok := plan.WithoutStep(observed, next, err.Error())
 	if !ok {
 		return r.finishPass(ctx, state, observed, next, err)
 	}
-	next = plan.Next(remaining)
+	next = r.decide(ctx, state.Cluster, remaining)
 	if isNothing(next.Step) {
 		return r.finishPass(ctx, state, remaining, next, nil)
 	}

@@ -36,7 +36,7 @@ func (r *Reconciler) recordEvents(before, after *v1alpha2.EtcdSnapshot, d backup
 	case over && d.Basis != nil:
 		r.Meter.CountAttempt(clusterKey(after), string(v1alpha2.SnapshotComplete))
 		kind = corev1.EventTypeNormal
-	case began:
+	case began, d.Reason == pass.AwaitingTurn:
 		kind = corev1.EventTypeNormal
 	}
 	if reason != "" {

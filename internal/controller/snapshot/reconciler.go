@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/controller/turn"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 )
 
@@ -45,6 +46,8 @@ type Reconciler struct {
 	PlatformUserIDs               bool // leaves the user and group IDs of Pods to the platform
 	// Proxy holds the environment variables, such as HTTPS_PROXY, with which agents reach the store.
 	Proxy []corev1.EnvVar
+	// Agents limits how many snapshots are saved or verified at once.
+	Agents *turn.Line
 }
 
 // +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdsnapshots,verbs=get;list;watch;patch
@@ -74,7 +77,7 @@ func (r *Reconciler) reconcileOnce(ctx context.Context, key types.NamespacedName
 	if err != nil {
 		return 0, err
 	}
-	d := backup.NextSnapshot(s.input)
+	d := r.decide(ctx, s)
 	s.progress = r.readProgress(ctx, s)
 	if _, noStep := d.Step.(backup.Nothing); noStep && s.alreadyRecorded(d) {
 		return d.Recheck, errors.Join(r.recordOrigin(ctx, s), r.updateStatus(ctx, s, d))
@@ -84,7 +87,7 @@ func (r *Reconciler) reconcileOnce(ctx context.Context, key types.NamespacedName
 		return 0, err
 	}
 	s.progress = progress
-	d, err = r.applyStep(ctx, s, backup.NextSnapshot(s.input))
+	d, err = r.applyStep(ctx, s, r.decide(ctx, s))
 	if err != nil || s.isReleased(d) {
 		return d.Recheck, err
 	}
@@ -128,6 +131,9 @@ func (r *Reconciler) applyStep(ctx context.Context, s *snapshotState, d backup.S
 		err = r.deleteJob(ctx, s, step.Job)
 	case backup.RunAgent:
 		d, err = r.runAgent(ctx, s, d, step)
+		if _, runs := d.Step.(backup.RunAgent); !runs || err != nil {
+			r.Agents.GiveBack(client.ObjectKeyFromObject(s.snapshot))
+		}
 	}
 	log.FromContext(ctx).Info(describeStep(d), "rule", d.Rule, "error", err)
 	return d, err

@@ -129,6 +129,7 @@ func planInput(s *v1alpha2.EtcdSnapshot, now time.Time) backup.Snapshot {
 	case st.ObservedGeneration == 0: // this is the first pass
 		k.Created = now
 	}
+	k.Created = k.Created.Add(queuedFor(st, now))
 	if at, err := time.Parse(time.RFC3339, s.Annotations[v1alpha2.AnnotationCondemnedAt]); err == nil {
 		k.MarkedForDeletion = at
 	}

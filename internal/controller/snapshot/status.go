@@ -59,6 +59,7 @@ func (r *Reconciler) buildStatus(s *snapshotState, d backup.SnapshotDecision) v1
 		setVerified(conditions, s, d)
 	}
 	setVerifying(conditions, d.Verifying)
+	s.setQueued(&st, conditions, d)
 	if d.Reason != "" {
 		setConditions(conditions, s, d)
 	}

@@ -1,0 +1,106 @@
+package snapshot
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/controller/condition"
+	"github.com/cozystack/etcd-operator/internal/controller/turn"
+	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/plan/backup"
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// conditionQueued is present while an attempt to save waits for its turn. Its time is when the clock of the deadline stopped.
+const conditionQueued = "Queued"
+
+// decide returns the next step, or the decision to wait for a turn. Only the snapshots of schedules wait: a person, an upgrade or a
+// recovery waits for each of the others.
+func (r *Reconciler) decide(ctx context.Context, s *snapshotState) backup.SnapshotDecision {
+	d := backup.NextSnapshot(s.input)
+	step, runs := d.Step.(backup.RunAgent)
+	if !runs || step.Kind == backup.DeleteAgent || s.snapshot.Labels[v1alpha2.LabelSchedule] == "" {
+		r.Agents.Leave(client.ObjectKeyFromObject(s.snapshot))
+		return d
+	}
+	delay := r.Agents.Ask(ctx, s.ticket(step))
+	if delay == 0 {
+		return d
+	}
+	message := fmt.Sprintf("other snapshots come first, and at most %d are saved or verified at once", r.Agents.Places)
+	waiting := s.waitInstead(pass.AwaitingTurn, message)
+	waiting.Problem, waiting.Recheck = d.Problem, delay
+	waiting.Verifying.Waits = false // nothing is missing, so nobody is warned
+	return waiting
+}
+
+// ticket puts a degraded cluster first, and then the one with the oldest snapshot. Further attempts and verifications queue as of their
+// own time, so that broken stores cannot fill all places.
+func (s *snapshotState) ticket(step backup.RunAgent) turn.Ticket {
+	t := turn.Ticket{Key: client.ObjectKeyFromObject(s.snapshot), Since: s.snapshot.CreationTimestamp.Time}
+	switch c := s.prerequisites.cluster; {
+	case c == nil || step.Kind == backup.VerifyAgent:
+	case step.Number > 1:
+		t.Since = s.input.Record.Ended
+	case meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionDegraded):
+		t.Rank = -1
+	case c.Status.LastSnapshot != nil:
+		t.Since = c.Status.LastSnapshot.CompletedAt.Time
+	default:
+		t.Since = time.Time{}
+	}
+	return t
+}
+
+// queuedFor returns how long the snapshot has been waiting for its turn.
+func queuedFor(st *v1alpha2.EtcdSnapshotStatus, now time.Time) time.Duration {
+	if queued := meta.FindStatusCondition(st.Conditions, conditionQueued); queued != nil {
+		return max(now.Sub(queued.LastTransitionTime.Time), 0)
+	}
+	return 0
+}
+
+// setQueued records the beginning of a wait. At its end, it moves the deadline.
+func (s *snapshotState) setQueued(st *v1alpha2.EtcdSnapshotStatus, conditions condition.Writer, d backup.SnapshotDecision) {
+	waits := d.Reason == pass.AwaitingTurn
+	if !waits && queuedFor(st, s.input.Now) > 0 {
+		st.AcceptedAt = &metav1.Time{Time: s.input.Created.Truncate(time.Second)}
+	}
+	conditions.SetWhile(conditionQueued, waits, d.Reason, d.Message)
+}
+
+// RunningAgents returns the snapshots of a shard that a Job saves or verifies.
+func RunningAgents(ctx context.Context, cached client.Reader, shard string) (turn.Work, error) {
+	var jobs batchv1.JobList
+	if err := cached.List(ctx, &jobs, client.UnsafeDisableDeepCopy); err != nil {
+		return nil, fmt.Errorf("list Jobs: %w", err)
+	}
+	work := turn.Work{}
+	for i := range jobs.Items {
+		job := &jobs.Items[i]
+		owner, began := metav1.GetControllerOfNoCopy(job), job.CreationTimestamp.Time
+		deletes := task.Kind(job.Labels[v1alpha2.LabelSnapshotTask]) == task.Delete
+		if owner == nil || deletes || attemptOf(job, began).State != backup.AttemptRunning {
+			continue
+		}
+		key := types.NamespacedName{Namespace: job.Namespace, Name: owner.Name}
+		if began.After(work[key]) && isOfShard(ctx, cached, key, shard) {
+			work[key] = began
+		}
+	}
+	return work, nil
+}
+
+func isOfShard(ctx context.Context, cached client.Reader, key types.NamespacedName, shard string) bool {
+	s, c := &v1alpha2.EtcdSnapshot{}, &v1alpha2.EtcdCluster{}
+	return cached.Get(ctx, key, s) == nil && client.IgnoreNotFound(cached.Get(ctx, clusterKey(s), c)) == nil && kube.OwnerOf(c) == shard
+}

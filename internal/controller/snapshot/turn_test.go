@@ -1,0 +1,85 @@
+package snapshot
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/controller/turn"
+	"github.com/cozystack/etcd-operator/internal/kubetest"
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
+)
+
+func scheduled(s *v1alpha2.EtcdSnapshot) {
+	s.Labels = map[string]string{v1alpha2.LabelSchedule: "nightly"}
+}
+
+// limit gives the operator a new line with one place, as after a restart.
+func (w *world) limit(taken bool) {
+	w.Agents = &turn.Line{Places: 1, MaxTurn: time.Minute, Now: w.clock.Now, Running: func(context.Context) (turn.Work, error) {
+		if taken {
+			return turn.Work{{Name: "other"}: w.clock.Now()}, nil
+		}
+		return nil, nil
+	}}
+}
+
+func (w *world) expectRunning(shard string, want int) {
+	w.t.Helper()
+	if work, err := RunningAgents(w.t.Context(), w.store, shard); err != nil || len(work) != want {
+		w.t.Fatalf("shard %s has %v at work (%v), want %d", shard, work, err, want)
+	}
+}
+
+func TestWaitingForATurnUsesNothingOfTheDeadline(t *testing.T) {
+	w := newWorld(t, scheduled)
+	w.limit(true)
+	w.settle()
+	w.advance(5 * time.Hour)
+	w.expectStatus(v1alpha2.SnapshotPending, pass.AwaitingTurn, "at most 1")
+	w.expectJobs()
+
+	w.limit(false)
+	w.settle()
+	w.expectRunning(v1alpha2.DefaultShard, 1)
+	w.expectRunning("b", 0)
+	w.limit(true)
+	w.endAgent("now-1", nil)
+	w.settle()
+	w.expectRunning(v1alpha2.DefaultShard, 0)
+	w.advance(time.Minute)
+	w.advance(5 * time.Hour)
+	w.expectStatus(v1alpha2.SnapshotStarted, pass.AwaitingTurn)
+
+	w.limit(false)
+	w.settle()
+	if left := *w.job("now-2").Spec.ActiveDeadlineSeconds; left != 59*60 {
+		t.Errorf("the second attempt has %d seconds", left)
+	}
+	w.endAgent("now-2", successReport())
+	w.settle()
+	w.expectStatus(v1alpha2.SnapshotComplete, v1alpha2.ReasonSnapshotComplete)
+}
+
+func TestSnapshotWithoutAScheduleNeverWaits(t *testing.T) {
+	w := newWorld(t, nil)
+	w.limit(true)
+	w.settle()
+	w.expectJobs("now-1")
+}
+
+func TestSnapshotWithoutAJobKeepsNoPlace(t *testing.T) {
+	w := newWorld(t, scheduled)
+	kubetest.Must(t, w.store.Create(t.Context(), &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "now-1"}}))
+	w.limit(false)
+	_, err := w.reconcileOnce(t.Context(), snapshotKey)
+	kubetest.Must(t, err)
+	w.expectStatus(v1alpha2.SnapshotPending, v1alpha2.ReasonNameTaken)
+	if w.Agents.Ask(t.Context(), turn.Ticket{}) > 0 {
+		t.Error("another snapshot has to wait")
+	}
+}

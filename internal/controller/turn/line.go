@@ -1,0 +1,126 @@
+// Package turn limits how many clusters do the same heavy work at once.
+//
+// It stores nothing: the objects in Kubernetes show who is at work, so a limit also holds after a restart of the operator.
+package turn
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"sync"
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
+)
+
+const (
+	// cacheLag is how long a turn counts before the cache has to show its work.
+	cacheLag = 10 * time.Second
+	// patience is how long a place stays free for a ticket that does not come back when it should.
+	patience = 30 * time.Second
+)
+
+// Ticket asks for a turn. A lower Rank comes first, then an earlier Since.
+type Ticket struct {
+	Key   types.NamespacedName
+	Rank  int
+	Since time.Time
+}
+
+func (t Ticket) isBefore(o Ticket) bool {
+	return cmp.Or(cmp.Compare(t.Rank, o.Rank), t.Since.Compare(o.Since),
+		cmp.Compare(t.Key.Namespace, o.Key.Namespace), cmp.Compare(t.Key.Name, o.Key.Name)) < 0
+}
+
+// Work has the time at which each object began the work that it has not finished.
+type Work map[types.NamespacedName]time.Time
+
+// Line gives turns. It is safe for concurrent use, and a nil Line has no limit.
+type Line struct {
+	Places  int           // 0 means no limit
+	MaxTurn time.Duration // work that takes longer goes on, but no longer has a place
+	Running func(context.Context) (Work, error)
+	Now     func() time.Time
+
+	mu               sync.Mutex
+	running, granted Work
+	readAt           time.Time
+	waiting          map[types.NamespacedName]waiter
+}
+
+type waiter struct {
+	Ticket
+	expires time.Time
+}
+
+// Ask returns 0 if the work may begin now, and otherwise when to ask again.
+func (l *Line) Ask(ctx context.Context, t Ticket) time.Duration {
+	if l == nil || l.Places == 0 {
+		return 0
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	now := l.Now()
+	if err := l.refresh(ctx, now); err != nil {
+		log.FromContext(ctx).Error(err, "cannot count the running work")
+		return pass.RetryDelay
+	}
+	delete(l.waiting, t.Key)
+	if !l.running[t.Key].IsZero() || !l.granted[t.Key].IsZero() {
+		return 0
+	}
+	ahead := 0
+	for _, w := range l.waiting {
+		if w.isBefore(t) {
+			ahead++
+		}
+	}
+	if len(l.running)+len(l.granted)+ahead < l.Places {
+		l.granted[t.Key] = now
+		return 0
+	}
+	delay := min(time.Duration(1+ahead/l.Places)*pass.RetryDelay, pass.IdleDelay) // the end of a long line asks seldom
+	l.waiting[t.Key] = waiter{t, now.Add(delay + patience)}
+	return delay
+}
+
+func (l *Line) refresh(ctx context.Context, now time.Time) error {
+	if l.waiting == nil {
+		l.waiting, l.granted = map[types.NamespacedName]waiter{}, Work{}
+	}
+	if now.Sub(l.readAt).Abs() < pass.RetryDelay {
+		return nil
+	}
+	running, err := l.Running(ctx)
+	if err != nil {
+		return err
+	}
+	maps.DeleteFunc(running, func(_ types.NamespacedName, began time.Time) bool { return now.Sub(began).Abs() >= l.MaxTurn })
+	maps.DeleteFunc(l.granted, func(key types.NamespacedName, at time.Time) bool {
+		return !running[key].IsZero() || now.Sub(at) >= cacheLag
+	})
+	maps.DeleteFunc(l.waiting, func(_ types.NamespacedName, w waiter) bool { return now.After(w.expires) })
+	l.running, l.readAt = running, now
+	return nil
+}
+
+// Leave takes an object out of the line, because it needs no turn.
+func (l *Line) Leave(key types.NamespacedName) {
+	if l != nil {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		delete(l.waiting, key)
+	}
+}
+
+// GiveBack ends a turn whose work could not begin.
+func (l *Line) GiveBack(key types.NamespacedName) {
+	if l != nil {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		delete(l.granted, key)
+	}
+}
