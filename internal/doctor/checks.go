@@ -11,6 +11,7 @@ var Checks = []Check{
 	{"AlarmRaised", Problem, "For NOSPACE, delete keys or raise `options.quotaBackendBytes`. For CORRUPT, wait for the operator.",
 		alarmRaised},
 	{"OperatorAbsent", Problem, "Start the operator. Until then, nothing heals the cluster.", operatorAbsent},
+	{"NotSelected", Problem, "Correct its labels, or start the shard that selects them. Until then, nothing heals the cluster.", notSelected},
 	{"SpecNotMet", Problem, "See `kubectl etcd explain CLUSTER`", specNotMet},
 	{"CertificatesNotReady", Problem, "See the condition `TLSReady`.", certificatesNotReady},
 	{"BackupFailing", Problem, "See `kubectl describe etcdsnapshotschedule`", backupFailing},

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -59,10 +60,13 @@ type Check struct {
 }
 
 // Examine runs all checks. Findings are in the order of Checks, which begins with problems.
-func Examine(s *Subject) []Finding {
+func Examine(s *Subject) []Finding { return examine(s, nil) }
+
+// examine takes the evidence of a check that finds nothing from recorded, by the name of the check.
+func examine(s *Subject, recorded map[string]string) []Finding {
 	findings, names := []Finding{}, remedyNames(s)
 	for _, check := range Checks {
-		if evidence := check.evidence(s); evidence != "" {
+		if evidence := cmp.Or(check.evidence(s), recorded[check.Name]); evidence != "" {
 			findings = append(findings, Finding{check.Name, check.Severity, evidence, names.Replace(check.Remedy)})
 		}
 	}

@@ -242,3 +242,10 @@ func advisedPatch(s *Subject) (faulty, better string) {
 	}
 	return "", ""
 }
+
+func notSelected(s *Subject) string {
+	if shard := s.Cluster.Status.Shard; shard != nil && shard.Owner == "" {
+		return "no running installation of the operator selects this cluster"
+	}
+	return ""
+}

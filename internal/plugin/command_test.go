@@ -97,6 +97,7 @@ type testEnv struct {
 	inspect        func(client.Client)  // called at the end
 	patchError     error                // error for each patch
 	readError      func() error         // error for each get and list
+	getError       func(string) error   // error for a get of this name
 	onConnect      func()               // called for each connection to Kubernetes
 	stream         cli.Streamer         // replaces the stream of a member's data
 	in             io.Reader            // standard input
@@ -137,6 +138,9 @@ func (st testEnv) run(t *testing.T, args ...string) (stdout string, err error) {
 			err = requestError(string(r.Verb), r.Object)
 		case kubetest.Patch:
 			err = st.patchError
+		}
+		if r.Verb == kubetest.Get && st.getError != nil {
+			err = st.getError(r.Name)
 		}
 		if err != nil {
 			return err

@@ -50,7 +50,7 @@ func (obs *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Ob
 		return nil, err
 	}
 	o.Cluster.Spec.Version = resource.WantedVersion(o.Cluster)
-	o.OperatorAbsentFor = operatorAbsence(ctx, obs.Reader, o.At)
+	o.OperatorAbsentFor = OperatorAbsence(ctx, obs.Reader, c, o.At)
 	lenient := &lenientReader{Reader: obs.Reader}
 	observer := &observe.Observer{
 		Cached: lenient, Live: lenient, Dialer: dialer, ClientURL: observe.ClientURL, Now: obs.Now, Timeout: obs.extraTimeout(ctx, key),
@@ -72,6 +72,7 @@ func (obs *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Ob
 	obs.last = state
 	o.Unreadable = lenient.unreadable
 	o.AssumeCorrect(&seen)
+	seen.NoTurn = awaitedTurn(c)
 	if o.State = state; obs.checkUser(o) != nil {
 		return nil, obs.checkUser(o)
 	}

@@ -7,22 +7,29 @@ import (
 
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
 )
 
 // leaseTimeout is the age at which the operator's Lease counts as abandoned. Operators renew it every two seconds.
 const leaseTimeout = time.Minute
 
-const operatorLease = "etcd-operator.cozystack.io"
-
 // NotInstalled is the value of OperatorAbsentFor if there is neither a Lease nor a Pod of an operator.
 const NotInstalled = time.Duration(math.MaxInt64)
 
-// operatorAbsence returns the time since an operator last renewed its Lease, or 0 if one is running. Without this
+// OperatorAbsence returns the time since the shard of a cluster last renewed its Lease, or 0 if it is running. Without this
 // check, a missing operator would be easy to overlook: members keep serving, and the last status still looks fine.
-func operatorAbsence(ctx context.Context, reader client.Reader, now time.Time) time.Duration {
+func OperatorAbsence(ctx context.Context, reader client.Reader, c *v1alpha2.EtcdCluster, now time.Time) time.Duration {
+	shard := kube.OwnerOf(c)
+	if shard == "" {
+		return 0 // no operator is expected
+	}
 	var leases coordinationv1.LeaseList
-	if reader.List(ctx, &leases, client.MatchingFields{"metadata.name": operatorLease}) != nil {
+	if reader.List(ctx, &leases, client.MatchingFields{"metadata.name": kube.LeaseOf(shard)}) != nil {
 		return 0 // unknown: many users may not list Leases
 	}
 	var last time.Time
@@ -34,10 +41,21 @@ func operatorAbsence(ctx context.Context, reader client.Reader, now time.Time) t
 	if ago := now.Sub(last); !last.IsZero() && ago > leaseTimeout {
 		return ago
 	}
-	var pods corev1.PodList // a single replica needs no Lease
-	operators := client.MatchingLabels{"app.kubernetes.io/name": "etcd-operator"}
-	if last.IsZero() && reader.List(ctx, &pods, operators) == nil && len(pods.Items) == 0 {
+	if last.IsZero() && (shard != v1alpha2.DefaultShard || lacksOperatorPods(ctx, reader)) { // a single replica needs no Lease
 		return NotInstalled
 	}
 	return 0
+}
+
+func lacksOperatorPods(ctx context.Context, reader client.Reader) bool {
+	var pods corev1.PodList
+	return reader.List(ctx, &pods, client.MatchingLabels{"app.kubernetes.io/name": "etcd-operator"}) == nil && len(pods.Items) == 0
+}
+
+// awaitedTurn reads from the status whether a replacement waits for other clusters, because only the operator knows its limit.
+func awaitedTurn(c *v1alpha2.EtcdCluster) string {
+	if ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady); ready != nil && ready.Reason == pass.AwaitingTurn {
+		return "other clusters come first"
+	}
+	return ""
 }

@@ -2,9 +2,7 @@ package cluster
 
 import (
 	"context"
-	"fmt"
 	"slices"
-	"strings"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -44,6 +42,5 @@ func (r *Reconciler) setRisks(ctx context.Context, s *observe.State, observed pl
 	_, limit := subject.WriteSizeLimit()
 	conditions.SetWhile(v1alpha2.ConditionWriteSizeLimited, limit != "", v1alpha2.ReasonNoRoomForLog,
 		limit+"; for larger writes, raise resources.limits.memory or lower options.snapshotCatchUpEntries")
-	conditions.SetWhile(v1alpha2.ConditionAtRisk, len(risks) > 0, v1alpha2.ReasonRisksFound,
-		fmt.Sprintf("these checks found risks: %s; \"kubectl etcd doctor %s\" explains them", strings.Join(risks, ", "), s.Cluster.Name))
+	conditions.SetWhile(v1alpha2.ConditionAtRisk, len(risks) > 0, v1alpha2.ReasonRisksFound, doctor.RisksMessage(s.Cluster.Name, risks))
 }

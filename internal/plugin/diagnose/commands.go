@@ -19,17 +19,18 @@ func Commands(s *cli.Session) []*cobra.Command {
 
 func doctorCommand(s *cli.Session) *cobra.Command {
 	var output string
-	var all bool
+	var all, live bool
 	cmd := &cobra.Command{
 		Use:   "doctor [CLUSTER]",
 		Short: "Find what may go wrong with a cluster",
 		Long: fmt.Sprintf(`Find what may go wrong with a cluster: %d checks of its members, nodes, disks, network, certificates, versions and
-backups. Without a name, check all clusters of the namespace.
+backups. Without a name, check all clusters of the namespace, and show the worst first. For more than %d clusters, use
+what the operator has recorded instead of asking their members.
 
 Exit codes:
   0  no problem and no warning
   1  error, or the members of a cluster could not be reached
-  2  at least one problem or warning`, len(doctor.Checks)),
+  2  at least one problem or warning`, len(doctor.Checks), maxLive),
 		Example: `  kubectl etcd doctor demo
   kubectl etcd doctor -A
   kubectl etcd doctor demo -o json | jq '.items[].findings[].check'`,
@@ -37,7 +38,7 @@ Exit codes:
 			"some checks are left out: `list` on `etcdsnapshotschedules`, core `resourcequotas` and core `nodes`"),
 		Args: cobra.MaximumNArgs(1), ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			list, err := examineAll(cmd.Context(), s, args, all)
+			list, err := examineAll(cmd.Context(), s, args, all, live)
 			if err != nil {
 				return err
 			}
@@ -49,6 +50,7 @@ Exit codes:
 	}
 	cli.OutputFlag(cmd, &output, "text", "json", "yaml")
 	cmd.Flags().BoolVarP(&all, "all-namespaces", "A", false, "Check the clusters of all namespaces")
+	cmd.Flags().BoolVar(&live, "live", false, "Ask the members of every cluster, however many clusters there are")
 	return cmd
 }
 

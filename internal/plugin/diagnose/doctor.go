@@ -2,7 +2,6 @@ package diagnose
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -37,6 +36,8 @@ type Report struct {
 type ReportList struct {
 	metav1.TypeMeta `json:",inline"`
 	Items           []Report `json:"items"`
+	// Note says what was left out for all clusters.
+	Note string `json:"note,omitempty"`
 
 	allNamespaces bool
 }
@@ -51,55 +52,6 @@ func (l ReportList) exit() error {
 		return cli.Exit(cli.ExitError)
 	}
 	return nil
-}
-
-func examineAll(ctx context.Context, s *cli.Session, args []string, all bool) (ReportList, error) {
-	list := ReportList{TypeMeta: metav1.TypeMeta{APIVersion: cli.Schema, Kind: "DiagnosisList"}, Items: []Report{}, allNamespaces: all}
-	obs, err := s.NewObserver()
-	if err != nil {
-		return list, err
-	}
-	keys, err := chosenClusters(ctx, s, obs.Reader, args, all)
-	if err != nil {
-		return list, err
-	}
-	for _, key := range keys {
-		d, err := examine(ctx, s, obs, key)
-		if err != nil && (len(args) > 0 || ctx.Err() != nil) {
-			return list, err
-		}
-		if err != nil { // one cluster must not hide the others
-			d.noteError("check this cluster", err)
-			d.Findings, d.unreachable = []doctor.Finding{}, true
-		}
-		list.Items = append(list.Items, d)
-	}
-	return list, nil
-}
-
-// chosenClusters returns the cluster that an argument names, or all of the namespace or of all namespaces.
-func chosenClusters(
-	ctx context.Context, s *cli.Session, reader client.Reader, args []string, all bool,
-) (keys []types.NamespacedName, err error) {
-	if len(args) > 0 && all {
-		return nil, errors.New("--all-namespaces checks all clusters: remove the name, or use -n")
-	}
-	if len(args) > 0 {
-		key, err := s.ClusterKey(args[0])
-		return []types.NamespacedName{key}, err
-	}
-	namespace, err := s.Namespace()
-	if err != nil {
-		return nil, err
-	}
-	if all {
-		namespace = ""
-	}
-	found, err := remote.ListClusters(ctx, reader, namespace)
-	for i := range found {
-		keys = append(keys, client.ObjectKeyFromObject(&found[i]))
-	}
-	return keys, err
 }
 
 func examine(ctx context.Context, s *cli.Session, obs *remote.Observer, key types.NamespacedName) (Report, error) {
@@ -121,6 +73,7 @@ func examine(ctx context.Context, s *cli.Session, obs *remote.Observer, key type
 		d.noteError("read the metrics of the members", err)
 	}
 	d.readSurroundings(ctx, obs.Reader, subject)
+	d.readZones(ctx, obs.Reader, subject)
 	d.Findings = doctor.Examine(subject)
 	return d, nil
 }
@@ -131,12 +84,11 @@ func (d *Report) noteError(doing string, err error) {
 	}
 }
 
-// readSurroundings reads the snapshot schedules, the ResourceQuotas and the zones of the nodes. Many users lack the rights for some of
+// readSurroundings reads the snapshot schedules, the ResourceQuotas and the autoscaler. Many users lack the rights for some of
 // these, so an error only becomes a note.
 func (d *Report) readSurroundings(ctx context.Context, reader client.Reader, subject *doctor.Subject) {
 	var schedules v1alpha2.EtcdSnapshotScheduleList
 	var quotas corev1.ResourceQuotaList
-	var nodes corev1.NodeList
 	err := reader.List(ctx, &schedules, client.InNamespace(d.Namespace))
 	d.noteError("read the schedules of snapshots", err)
 	subject.SchedulesKnown = err == nil
@@ -151,6 +103,10 @@ func (d *Report) readSurroundings(ctx context.Context, reader client.Reader, sub
 	if subject.Autoscaler, err = autoscaler.Find(ctx, reader, subject.Cluster, subject.Now); !apierrors.IsForbidden(err) {
 		d.noteError("look for an autoscaler", err)
 	}
+}
+
+func (d *Report) readZones(ctx context.Context, reader client.Reader, subject *doctor.Subject) {
+	var nodes corev1.NodeList
 	d.noteError("read the zones of the nodes", reader.List(ctx, &nodes))
 	subject.Zones = map[string]string{}
 	for i := range nodes.Items {
@@ -178,7 +134,7 @@ func (l ReportList) Text(p ui.Page) string {
 			b.WriteString(p.Field("", strings.ReplaceAll(f.Remedy, "`", ""), ui.Plain))
 		}
 		switch {
-		case len(d.Findings) == 0 && len(d.Notes) == 0:
+		case len(d.Findings)+len(d.Notes)+len(l.Note) == 0:
 			fmt.Fprintf(&b, "%d checks have found nothing.\n", len(doctor.Checks))
 		case len(d.Findings) == 0:
 			b.WriteString("Some checks were not possible. The others have found nothing.\n")
@@ -189,6 +145,9 @@ func (l ReportList) Text(p ui.Page) string {
 	}
 	if len(l.Items) == 0 {
 		return "There is no EtcdCluster here; use -A for all namespaces.\n"
+	}
+	if l.Note != "" {
+		b.WriteString("\n" + p.Field("Note", l.Note, ui.Dim))
 	}
 	return b.String()
 }

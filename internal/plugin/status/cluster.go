@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
@@ -147,6 +148,9 @@ func statusAgeSeconds(c *v1alpha2.EtcdCluster, now time.Time) *int64 {
 func PublishedAnswer(c *v1alpha2.EtcdCluster) Operator {
 	if err := unreadable.Error(c); err != nil {
 		return Operator{Behind: "cannot " + err.Error()}
+	}
+	if kube.OwnerOf(c) == "" {
+		return Operator{Behind: "no running installation of the operator selects this cluster"}
 	}
 	ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady)
 	if ready == nil || c.Status.ObservedGeneration == 0 {

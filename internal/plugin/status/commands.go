@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -35,7 +36,7 @@ func statusCommand(s *cli.Session) *cobra.Command {
 		Use:   "status [CLUSTER]",
 		Short: "Show the state of a cluster, or a line for each cluster",
 		Long: `Show the state of a cluster: its members, as they answer now, and what the operator does and why. Without a name, show
-a line for each cluster, from the status that the operator has written.
+a line for each cluster, the worst first, from the status that the operator has written.
 
 LAG is how many entries of the leader's log a member has not applied yet. The line "Expected" appears if the operator
 should have reported something else by now, according to its own rules. "kubectl etcd explain" shows the details.
@@ -151,6 +152,7 @@ func listView(s *cli.Session, obs *remote.Observer, namespace string, all bool) 
 				worst = h
 			}
 		}
+		slices.SortStableFunc(list.Items, worstFirst)
 		text := func(p ui.Page) string { return list.Text(p, all) }
 		if len(found) == 0 {
 			text = func(ui.Page) string { return noClustersMessage(namespace) }

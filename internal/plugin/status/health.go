@@ -1,10 +1,13 @@
 package status
 
 import (
+	"slices"
+
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
@@ -22,6 +25,15 @@ func (h Health) ExitCode() int {
 	default:
 		return cli.ExitUnavailable
 	}
+}
+
+// worstFirst orders clusters by their health, and degraded ones by the further failures that they tolerate.
+func worstFirst(a, b Cluster) int {
+	if a.Health == Degraded && b.Health == Degraded {
+		return a.Quorum.MayFail - b.Quorum.MayFail
+	}
+	order := []Health{Unavailable, Unknown, Degraded, Stalled, Starting, Forming, Healthy, Paused}
+	return slices.Index(order, a.Health) - slices.Index(order, b.Health)
 }
 
 // healthInputs are the facts that determine the health of a cluster. They come from a live observation or from the
@@ -65,7 +77,7 @@ func healthWithoutQuorum(v healthInputs) Health {
 // recordedHealth returns the health according to the conditions that the operator has written. alarmed is true if etcd has an alarm.
 func recordedHealth(c *v1alpha2.EtcdCluster, alarmed bool, published Answer) Health {
 	available := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionAvailable)
-	if available == nil || available.Status == metav1.ConditionUnknown || unreadable.Error(c) != nil {
+	if available == nil || available.Status == metav1.ConditionUnknown || unreadable.Error(c) != nil || kube.OwnerOf(c) == "" {
 		return Unknown
 	}
 	v := healthInputs{

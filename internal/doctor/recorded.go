@@ -1,0 +1,60 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+)
+
+const risksPrefix = "these checks found risks: "
+
+// RisksMessage returns the message of the condition AtRisk, from which ExamineRecorded reads the names again.
+func RisksMessage(cluster string, checks []string) string {
+	return fmt.Sprintf("%s%s; \"kubectl etcd doctor %s\" explains them", risksPrefix, strings.Join(checks, ", "), cluster)
+}
+
+// ExamineRecorded is like Examine for a Subject without a State. Checks that need the members report what the operator has recorded.
+func ExamineRecorded(s *Subject) []Finding {
+	st, recorded := &s.Cluster.Status, map[string]string{}
+	if risks := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionAtRisk); risks != nil {
+		names, _, _ := strings.Cut(strings.TrimPrefix(risks.Message, risksPrefix), ";")
+		for name := range strings.SplitSeq(names, ", ") {
+			recorded[name] = "the operator has found this risk"
+		}
+	}
+	if s.Planned.Want == 0 {
+		return examine(s, recorded)
+	}
+	switch available := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionAvailable); {
+	case available == nil:
+		recorded["AvailabilityUnknown"] = "the operator has not seen this cluster yet"
+	case available.Status == metav1.ConditionUnknown, available.Reason == v1alpha2.ReasonAuthRequired, available.Reason == "CertificateRefused":
+		recorded["AvailabilityUnknown"] = available.Message
+	case available.Status == metav1.ConditionFalse:
+		recorded["Unavailable"] = available.Message
+	}
+	if degraded := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionDegraded); degraded != nil &&
+		degraded.Status == metav1.ConditionTrue {
+		recorded["MemberDown"] = degraded.Message
+	}
+	var alarms []string
+	for i := range st.Members {
+		alarms = append(alarms, st.Members[i].Alarms...)
+	}
+	slices.Sort(alarms)
+	recorded["AlarmRaised"] = strings.Join(slices.Compact(alarms), ", ")
+	return examine(s, recorded)
+}
+
+// Rank orders clusters by their first finding. The worst one has the lowest rank.
+func Rank(findings []Finding) int {
+	if len(findings) == 0 {
+		return len(Checks)
+	}
+	return slices.IndexFunc(Checks, func(c Check) bool { return c.Name == findings[0].Check })
+}

@@ -1,0 +1,84 @@
+package plugin
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/doctor"
+)
+
+// fleetOf returns demo and n clusters in namespaces of their own. The last four are at risk, not selected, degraded and unavailable.
+func fleetOf(n int) testEnv {
+	env := testEnv{state: demoState(3)}
+	publishStatus(env.state, time.Minute)
+	for i := range n {
+		c := env.state.Cluster.DeepCopy()
+		c.Namespace, c.ManagedFields = fmt.Sprintf("tenant-%04d", i), nil
+		set := func(name, kind string, status metav1.ConditionStatus, message string) {
+			c.Name = name
+			meta.SetStatusCondition(&c.Status.Conditions, metav1.Condition{Type: kind, Status: status, Message: message})
+		}
+		switch n - i {
+		case 4:
+			set("crowded", v1alpha2.ConditionAtRisk, metav1.ConditionTrue, doctor.RisksMessage("crowded", []string{"SharedNode"}))
+		case 3:
+			c.Name, c.Status.Shard = "forgotten", &v1alpha2.ShardStatus{}
+		case 2:
+			set("degraded", v1alpha2.ConditionDegraded, metav1.ConditionTrue, "2 of 3 voters are healthy")
+		case 1:
+			set("down", v1alpha2.ConditionAvailable, metav1.ConditionFalse, "no member answers")
+		}
+		env.objects = append(env.objects, c)
+	}
+	return env
+}
+
+func TestThousandClustersTakeFewRequestsAndTheWorstComeFirst(t *testing.T) {
+	for command, want := range map[string]struct {
+		requests int
+		order    string
+	}{"status": {1, "down forgotten degraded demo"}, "doctor": {6, "down degraded forgotten crowded"}} {
+		env, requests := fleetOf(999), 0
+		env.readError = func() error { requests++; return nil }
+		schedule := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: "tenant-0007", Name: "nightly"}}
+		schedule.Spec.ClusterRef.Name = "demo"
+		env.objects = append(env.objects, schedule)
+		out, _ := env.run(t, command, "-A", "-o", "json")
+		var list struct{ Items []struct{ Name string } }
+		if err := json.Unmarshal([]byte(out), &list); err != nil || len(list.Items) != 1000 {
+			t.Fatalf("%s shows %d clusters: %v", command, len(list.Items), err)
+		}
+		order := strings.Join([]string{list.Items[0].Name, list.Items[1].Name, list.Items[2].Name, list.Items[3].Name}, " ")
+		if requests != want.requests || order != want.order {
+			t.Errorf("%s takes %d requests and begins with %s, want %v", command, requests, order, want)
+		}
+		if n := strings.Count(out, `"NoBackup"`); command == "doctor" && n != 999 {
+			t.Errorf("one cluster has a schedule, and %d have no backup", n)
+		}
+	}
+}
+
+func TestDoctorLeavesOutAClusterThatVanishes(t *testing.T) {
+	env, requests := fleetOf(1), 0
+	env.objects[0].SetNamespace("a") // it is checked first
+	gone := apierrors.NewNotFound(schema.GroupResource{}, "down")
+	env.getError = func(name string) error {
+		if name != "down" {
+			return nil
+		}
+		requests++
+		return gone
+	}
+	if out, _ := env.run(t, "doctor", "-A"); requests == 0 || strings.Contains(out, "down (") || !strings.Contains(out, "SlowDisk") {
+		t.Errorf("got %s", out)
+	}
+}
