@@ -7,6 +7,7 @@ import (
 	"go/parser"
 	"go/token"
 	"io/fs"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -92,8 +93,26 @@ func TestDependencyRule(t *testing.T) {
 // TestControllersDoNotImportEachOther takes every folder of internal/controller for a controller, unless it is listed as shared. So the
 // rule also holds for a new one.
 func TestControllersDoNotImportEachOther(t *testing.T) {
-	shared := []string{"condition", "prerequisite", "requeue", "takeover", "watch"}
+	shared := []string{"condition", "prerequisite", "requeue", "shard", "takeover", "turn", "watch"}
 	checkApart(t, "internal/controller", shared)
+}
+
+// TestEveryControllerStaysInItsShard exempts only the two controllers that do not work for a single cluster's owner.
+func TestEveryControllerStaysInItsShard(t *testing.T) {
+	exempt := []string{"internal/controller/definition", "internal/controller/shard"}
+	eachFile(t, func(path string) {
+		if !isBelow(path, "internal") || filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go") {
+			return
+		}
+		text, err := os.ReadFile(filepath.Join("..", path))
+		if err != nil {
+			t.Fatal(err)
+		}
+		built, guarded := strings.Count(string(text), "ControllerManagedBy("), strings.Count(string(text), "shard.Complete(")
+		if built != guarded && !slices.Contains(exempt, filepath.Dir(path)) {
+			t.Errorf("%s builds %d controllers, and %d of them with shard.Complete", path, built, guarded)
+		}
+	})
 }
 
 // TestPlannersDoNotImportEachOther keeps the topics apart, because hack/suites.txt selects the tests of a change by its folder.

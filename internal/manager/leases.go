@@ -18,6 +18,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/leaderelection"
 	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/kube"
 )
 
 // formerLeaseName is the Lease that version 0.5 of this operator uses for leader election. The Role in the Helm chart contains the name
@@ -32,6 +35,7 @@ const formerLeaseName = "aa20b3a9.etcd-operator.cozystack.io"
 //   - All replicas take the Leases in the same order, so two of them never wait for each other.
 type bothLeases struct {
 	own, former *optionalLease
+	namespace   string
 	// findOldPod returns the name of a Pod in which version 0.5 runs without leader election, or "". No Lease shows such an operator.
 	findOldPod func(context.Context) (string, error)
 	// leads is true from the time when this process has both Leases until it gives them back.
@@ -46,9 +50,9 @@ type bothLeases struct {
 }
 
 // connect completes the lock after the manager was created. The two need each other, so the manager first gets an empty lock.
-func (b *bothLeases) connect(mgr ctrl.Manager, namespace string) error {
+func (b *bothLeases) connect(mgr ctrl.Manager, namespace, shard string) error {
 	lock, err := leaderelection.NewResourceLock(rest.CopyConfig(mgr.GetConfig()), mgr, leaderelection.Options{
-		LeaderElection: true, LeaderElectionID: leaseName, LeaderElectionNamespace: namespace, RenewDeadline: renewDeadline,
+		LeaderElection: true, LeaderElectionID: kube.LeaseOf(shard), LeaderElectionNamespace: namespace, RenewDeadline: renewDeadline,
 	})
 	if err != nil {
 		return fmt.Errorf("set up leader election: %w", err)
@@ -60,6 +64,9 @@ func (b *bothLeases) connect(mgr ctrl.Manager, namespace string) error {
 	former := *own
 	former.LeaseMeta.Name = formerLeaseName
 	b.own, b.former, b.lost = &optionalLease{Interface: own}, &optionalLease{Interface: &former}, make(chan string, 1)
+	if b.namespace = own.LeaseMeta.Namespace; shard != v1alpha2.DefaultShard {
+		b.former.Interface = unusedLease{own}
+	}
 	b.findOldPod = func(ctx context.Context) (string, error) {
 		var pods corev1.PodList
 		err := mgr.GetAPIReader().List(ctx, &pods, client.InNamespace(own.LeaseMeta.Namespace))

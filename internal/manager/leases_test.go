@@ -146,7 +146,7 @@ type process struct {
 }
 
 // start starts an operator of one of three versions: "ours" holds both Leases, "0.5" only formerLeaseName, and
-// "released", an earlier release of this operator, only leaseName.
+// "released", an earlier release of this operator, only its own.
 func (w *world) start(t *testing.T, version, identity string) *process {
 	t.Helper()
 	p := &process{}

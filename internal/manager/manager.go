@@ -37,9 +37,11 @@ import (
 	"github.com/cozystack/etcd-operator/internal/controller/defrag"
 	"github.com/cozystack/etcd-operator/internal/controller/member"
 	"github.com/cozystack/etcd-operator/internal/controller/schedule"
+	"github.com/cozystack/etcd-operator/internal/controller/shard"
 	"github.com/cozystack/etcd-operator/internal/controller/snapshot"
 	"github.com/cozystack/etcd-operator/internal/controller/tokenkey"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/metrics"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/unreadable"
@@ -47,8 +49,6 @@ import (
 )
 
 const (
-	// leaseName is the name of the leader's Lease. The Role in the Helm chart contains it too.
-	leaseName = "etcd-operator.cozystack.io"
 	// A leader that exits normally releases the Lease at once. After a crash, another replica waits for leaseDuration. A leader stops
 	// renewDeadline after its last successful renewal began. Two renewals, of two requests each, must fit into that time with
 	// retryPeriod between them: each request may take almost 12 s.
@@ -93,7 +93,7 @@ func build(ctx context.Context, cfg *rest.Config, o Options) (ctrl.Manager, erro
 		return nil, err
 	}
 	leases := &bothLeases{}
-	mgr, err := ctrl.NewManager(unreadable.Config(cfg, scheme), ctrl.Options{
+	mgr, err := ctrl.NewManager(unreadable.Config(shard.Config(cfg), scheme), ctrl.Options{
 		Scheme:                              scheme,
 		Client:                              clientOptions(o),
 		Cache:                               caches,
@@ -102,7 +102,7 @@ func build(ctx context.Context, cfg *rest.Config, o Options) (ctrl.Manager, erro
 		Metrics:                             metricsOptions(o.MetricsAddress),
 		HealthProbeBindAddress:              o.ProbeAddress,
 		LeaderElection:                      o.LeaderElect,
-		LeaderElectionID:                    leaseName, // only names the election in metrics, because the next field provides the lock
+		LeaderElectionID:                    kube.LeaseOf(o.Shard.name()), // only for metrics: the next field provides the lock
 		LeaderElectionResourceLockInterface: leases,
 		LeaderElectionReleaseOnCancel:       true, // safe, because the process ends when Run returns
 		LeaseDuration:                       ptr.To(leaseDuration),
@@ -117,11 +117,13 @@ func build(ctx context.Context, cfg *rest.Config, o Options) (ctrl.Manager, erro
 	if err != nil {
 		return nil, fmt.Errorf("set up the manager: %w", err)
 	}
-	mgr = guardedManager{mgr, shortNotes{mgr.GetEventRecorder("etcd-operator")}}
 	if o.LeaderElect {
-		if err := leases.connect(mgr, o.LeaderElectionNamespace); err != nil {
+		if err := leases.connect(mgr, o.LeaderElectionNamespace, o.Shard.name()); err != nil {
 			return nil, err
 		}
+	}
+	if mgr, err = guardManager(mgr, o, leases.namespace); err != nil {
+		return nil, err
 	}
 	if o.PlatformUserIDs, err = resolveUserIDs(mgr.GetRESTMapper(), o.PlatformUserIDs); err != nil {
 		return nil, err
@@ -184,6 +186,7 @@ func addControllers(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	clusters := &cluster.Reconciler{
 		Client: mgr.GetClient(), Observer: observer, Recorder: recorder, Meter: meter, Now: now.Now,
 		OperatorImage: o.OperatorImage, EtcdRepository: o.EtcdImageRepository, PlatformUserIDs: o.usesPlatformIDs(), Proxy: o.Proxy,
+		Replacements: newLine(mgr, o, o.Limits.Replacements, cluster.RunningReplacements),
 	}
 	comparisons := &consistency.Reconciler{
 		Client: mgr.GetClient(), Observer: observer, Recorder: recorder, Meter: meter, Now: now.Now, Period: o.ConsistencyInterval,
@@ -254,6 +257,7 @@ func addSnapshots(mgr ctrl.Manager, o Options, meter *metrics.Meter, recorder ev
 		EtcdRepository:  o.EtcdImageRepository,
 		PlatformUserIDs: o.usesPlatformIDs(),
 		Proxy:           o.Proxy,
+		Agents:          newLine(mgr, o, o.Limits.Snapshots, snapshot.RunningAgents),
 	}
 	last := &snapshot.LastSnapshotReconciler{Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Meter: meter}
 	return errors.Join(snapshots.SetupWithManager(mgr, o.Workers), last.SetupWithManager(mgr, o.Workers))

@@ -71,6 +71,10 @@ type Options struct {
 	ProtectDefinitions bool
 	// NetworkPolicyOperator selects the operator's Pods in the NetworkPolicies of clusters; empty forbids such policies.
 	NetworkPolicyOperator string
+	// Shard selects the clusters of this installation.
+	Shard Shard
+	// Limits are for all of these clusters together.
+	Limits Limits
 	// Log configures logging.
 	Log zap.Options
 }
@@ -111,6 +115,8 @@ func (o *Options) AddFlags(fs *pflag.FlagSet, getenv func(string) string) {
 	protect := slices.Contains([]string{"true", "1", "yes", "on"}, strings.ToLower(getenv("PROTECT_DEFINITIONS")))
 	fs.BoolVar(&o.ProtectDefinitions, "protect-definitions", protect,
 		"prevent the deletion of the CustomResourceDefinitions while there are clusters, which would be deleted too (PROTECT_DEFINITIONS)")
+	o.Shard.addFlags(fs)
+	o.Limits.addFlags(fs)
 	o.PodName, o.PodNamespace = getenv("POD_NAME"), getenv("POD_NAMESPACE")
 	o.Proxy = resource.ProxyVariables(getenv)
 
@@ -157,7 +163,7 @@ func (o *Options) Validate() error {
 		}
 	}
 	_, err := operatorPeer(o.NetworkPolicyOperator)
-	return errors.Join(append(errs, err)...)
+	return errors.Join(append(errs, err, o.Shard.validate(o.LeaderElect), o.Limits.validate())...)
 }
 
 func splitList(list string) []string {

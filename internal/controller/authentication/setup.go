@@ -15,6 +15,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/requeue"
+	"github.com/cozystack/etcd-operator/internal/controller/shard"
 	"github.com/cozystack/etcd-operator/internal/controller/takeover"
 	"github.com/cozystack/etcd-operator/internal/controller/watch"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -30,7 +31,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int, metadata ca
 		Watches(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelCluster))).
 		WatchesRawSource(source.Kind(metadata, secretMetadata(), handler.TypedEnqueueRequestsFromMapFunc(r.clustersReferencing))).
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
-	if err := requeue.Complete(mgr, b, takeover.Await(r.Client, takeover.Settling, r)); err != nil {
+	if err := shard.Complete(mgr, b, &v1alpha2.EtcdCluster{}, takeover.Await(r.Client, takeover.Settling, r)); err != nil {
 		return fmt.Errorf("set up authentication controller: %w", err)
 	}
 	return nil

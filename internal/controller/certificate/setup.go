@@ -17,6 +17,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/requeue"
+	"github.com/cozystack/etcd-operator/internal/controller/shard"
 	"github.com/cozystack/etcd-operator/internal/controller/takeover"
 	"github.com/cozystack/etcd-operator/internal/controller/watch"
 )
@@ -32,7 +33,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int, allSecrets 
 	for _, o := range []client.Object{&v1alpha2.EtcdMember{}, &corev1.Pod{}, &corev1.Secret{}, &corev1.ConfigMap{}} {
 		b = b.Watches(o, handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelCluster)))
 	}
-	if err := requeue.Complete(mgr, b, takeover.Await(r.Client, takeover.Securing, r)); err != nil {
+	if err := shard.Complete(mgr, b, &v1alpha2.EtcdCluster{}, takeover.Await(r.Client, takeover.Securing, r)); err != nil {
 		return fmt.Errorf("set up certificate controller: %w", err)
 	}
 	return nil

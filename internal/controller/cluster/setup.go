@@ -14,6 +14,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/requeue"
+	"github.com/cozystack/etcd-operator/internal/controller/shard"
 	"github.com/cozystack/etcd-operator/internal/controller/watch"
 )
 
@@ -34,7 +35,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
 	if r.Observer.Global != nil { // the operator may read Nodes
 		b = b.Watches(&corev1.Node{}, handler.EnqueueRequestsFromMapFunc(r.clustersOnNode), builder.WithPredicates(cordonChanged()))
 	}
-	if err := requeue.Complete(mgr, b, r); err != nil {
+	if err := shard.Complete(mgr, b, &v1alpha2.EtcdCluster{}, r); err != nil {
 		return fmt.Errorf("set up cluster controller: %w", err)
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/requeue"
+	"github.com/cozystack/etcd-operator/internal/controller/shard"
 	"github.com/cozystack/etcd-operator/internal/controller/takeover"
 	"github.com/cozystack/etcd-operator/internal/controller/watch"
 )
@@ -17,14 +18,13 @@ import (
 // SetupWithManager watches the ConfigMap <cluster>-connection, and the EtcdClusters and EtcdMembers that its content depends on. Clusters
 // that version 0.5 of the operator created are left alone until they have been taken over completely.
 func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
-	err := ctrl.NewControllerManagedBy(mgr).
+	b := ctrl.NewControllerManagedBy(mgr).
 		Named("connection").
 		For(&v1alpha2.EtcdCluster{}).
 		Watches(&v1alpha2.EtcdMember{}, handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelCluster))).
 		Watches(&corev1.ConfigMap{}, handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelCluster))).
-		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()}).
-		Complete(requeue.Wrap(takeover.Await(r.Client, takeover.Never, r)))
-	if err != nil {
+		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
+	if err := shard.Complete(mgr, b, &v1alpha2.EtcdCluster{}, takeover.Await(r.Client, takeover.Never, r)); err != nil {
 		return fmt.Errorf("set up connection controller: %w", err)
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/requeue"
+	"github.com/cozystack/etcd-operator/internal/controller/shard"
 	"github.com/cozystack/etcd-operator/internal/controller/takeover"
 	"github.com/cozystack/etcd-operator/internal/controller/watch"
 )
@@ -27,7 +28,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
 		WithOptions(controller.Options{
 			MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter(), ReconciliationTimeout: comparisonTimeout,
 		})
-	if err := requeue.Complete(mgr, b, takeover.Await(r.Client, takeover.Never, r)); err != nil {
+	if err := shard.Complete(mgr, b, &v1alpha2.EtcdCluster{}, takeover.Await(r.Client, takeover.Never, r)); err != nil {
 		return fmt.Errorf("set up consistency controller: %w", err)
 	}
 	return nil

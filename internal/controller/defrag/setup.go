@@ -15,6 +15,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/requeue"
+	"github.com/cozystack/etcd-operator/internal/controller/shard"
 )
 
 // SetupWithManager starts the controllers of EtcdDefrags and EtcdDefragPolicies. Users may upgrade the operator before its
@@ -46,7 +47,10 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, r *Reconciler, work
 		For(&v1alpha2.EtcdDefragPolicy{}).
 		Owns(&v1alpha2.EtcdDefrag{}).
 		WithOptions(options)
-	err := errors.Join(requeue.Complete(mgr, ofDefrags, r), requeue.Complete(mgr, ofPolicies, policies))
+	err := errors.Join(
+		shard.Complete(mgr, ofDefrags, &v1alpha2.EtcdDefrag{}, r),
+		shard.Complete(mgr, ofPolicies, &v1alpha2.EtcdDefragPolicy{}, policies),
+	)
 	if err != nil {
 		return fmt.Errorf("set up the controllers of defragmentations: %w", err)
 	}

@@ -21,6 +21,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/requeue"
+	"github.com/cozystack/etcd-operator/internal/controller/shard"
 	"github.com/cozystack/etcd-operator/internal/controller/watch"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -42,7 +43,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
 	if r.WatchNodes {
 		b = b.Watches(&corev1.Node{}, handler.EnqueueRequestsFromMapFunc(r.membersOnNode), builder.WithPredicates(nodeChanged()))
 	}
-	if err := requeue.Complete(mgr, b, r); err != nil {
+	if err := shard.Complete(mgr, b, &v1alpha2.EtcdMember{}, r); err != nil {
 		return fmt.Errorf("set up member controller: %w", err)
 	}
 	return nil

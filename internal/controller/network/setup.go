@@ -11,6 +11,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/requeue"
+	"github.com/cozystack/etcd-operator/internal/controller/shard"
 	"github.com/cozystack/etcd-operator/internal/controller/watch"
 )
 
@@ -25,7 +26,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int, policies ca
 		toCluster := handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelCluster))
 		b = b.WatchesRawSource(&source.Informer{Informer: policies, Handler: toCluster})
 	}
-	if err := b.Complete(requeue.Wrap(r)); err != nil {
+	if err := shard.Complete(mgr, b, &v1alpha2.EtcdCluster{}, r); err != nil {
 		return fmt.Errorf("set up network controller: %w", err)
 	}
 	return nil

@@ -142,8 +142,8 @@ func TestEveryControllerUsesThisPackage(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, use := range []string{"RateLimiter: requeue.RateLimiter()", "requeue.Wrap("} {
-			if !strings.Contains(strings.ReplaceAll(string(text), "requeue.Complete(", "requeue.Wrap("), use) {
+		for _, use := range []string{"RateLimiter: requeue.RateLimiter()", "shard.Complete("} {
+			if !strings.Contains(string(text), use) {
 				t.Errorf("%s does not contain %s", name, use)
 			}
 		}

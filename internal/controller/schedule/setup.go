@@ -14,21 +14,21 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/requeue"
+	"github.com/cozystack/etcd-operator/internal/controller/shard"
 	"github.com/cozystack/etcd-operator/internal/controller/watch"
 	"github.com/cozystack/etcd-operator/internal/kube"
 )
 
 // SetupWithManager watches schedules, their snapshots, and the specs of their clusters.
 func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
-	err := ctrl.NewControllerManagedBy(mgr).
+	b := ctrl.NewControllerManagedBy(mgr).
 		Named("schedule").
 		For(&v1alpha2.EtcdSnapshotSchedule{}).
 		Watches(&v1alpha2.EtcdSnapshot{}, handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelSchedule))).
 		Watches(&v1alpha2.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(r.schedulesOf),
 			builder.WithPredicates(predicate.GenerationChangedPredicate{})).
-		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()}).
-		Complete(requeue.Wrap(r))
-	if err != nil {
+		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
+	if err := shard.Complete(mgr, b, &v1alpha2.EtcdSnapshotSchedule{}, r); err != nil {
 		return fmt.Errorf("set up schedule controller: %w", err)
 	}
 	return nil

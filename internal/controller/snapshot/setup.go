@@ -14,6 +14,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/requeue"
+	"github.com/cozystack/etcd-operator/internal/controller/shard"
 )
 
 // SetupWithManager watches EtcdSnapshots and their Jobs.
@@ -23,7 +24,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
 		For(&v1alpha2.EtcdSnapshot{}).
 		Owns(&batchv1.Job{}).
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
-	if err := requeue.Complete(mgr, b, r); err != nil {
+	if err := shard.Complete(mgr, b, &v1alpha2.EtcdSnapshot{}, r); err != nil {
 		return fmt.Errorf("set up snapshot controller: %w", err)
 	}
 	return nil
@@ -31,13 +32,12 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
 
 // SetupWithManager watches EtcdClusters and their EtcdSnapshots.
 func (r *LastSnapshotReconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
-	err := ctrl.NewControllerManagedBy(mgr).
+	b := ctrl.NewControllerManagedBy(mgr).
 		Named("last-snapshot").
 		For(&v1alpha2.EtcdCluster{}).
 		Watches(&v1alpha2.EtcdSnapshot{}, handler.EnqueueRequestsFromMapFunc(clusterRequest)).
-		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()}).
-		Complete(requeue.Wrap(r))
-	if err != nil {
+		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
+	if err := shard.Complete(mgr, b, &v1alpha2.EtcdCluster{}, r); err != nil {
 		return fmt.Errorf("set up last-snapshot controller: %w", err)
 	}
 	return nil

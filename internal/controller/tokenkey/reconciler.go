@@ -19,6 +19,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/requeue"
+	"github.com/cozystack/etcd-operator/internal/controller/shard"
 	"github.com/cozystack/etcd-operator/internal/controller/watch"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
@@ -45,7 +46,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
 	for _, o := range []client.Object{&v1alpha2.EtcdMember{}, &corev1.Pod{}, &corev1.Secret{}} {
 		b = b.Watches(o, handler.EnqueueRequestsFromMapFunc(watch.ByCluster))
 	}
-	if err := b.Complete(requeue.Wrap(r)); err != nil {
+	if err := shard.Complete(mgr, b, &v1alpha2.EtcdCluster{}, r); err != nil {
 		return fmt.Errorf("set up token key controller: %w", err)
 	}
 	return nil

@@ -1,0 +1,251 @@
+package shard
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/client-go/tools/events"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+	"sigs.k8s.io/controller-runtime/pkg/source"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/controller/requeue"
+	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/plan/ownership"
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/unreadable"
+)
+
+const (
+	// drainTimeout is how long passes may go on after their gate has closed. Only a comparison of data takes longer.
+	drainTimeout = 30 * time.Second
+	// overlapAfter is longer than any hand-over, even from a shard that has crashed.
+	overlapAfter = 2 * time.Minute
+)
+
+// Keeper takes and releases clusters for one shard, and keeps their gates.
+type Keeper struct {
+	Name     string
+	Selector labels.Selector
+	// LeaseNamespace has the Leases of all shards. It is empty without leader election.
+	LeaseNamespace string
+	// LeaseDuration is how long a shard may still act after its Lease was deleted.
+	LeaseDuration time.Duration
+	// StartRate is how many clusters at rest get their first pass in a second; 0 means all.
+	StartRate int
+
+	// Client and Live also return objects that cannot be decoded, so that the other controllers get to report them.
+	Client   client.Client
+	Live     client.Reader
+	Recorder events.EventRecorder
+	Now      func() time.Time
+
+	gates  gates
+	leases leaseWatch
+	ramp   ramp
+	waits  sync.Map // a *wait, by cluster
+}
+
+// wait is what the keeper remembers of a cluster between two passes.
+type wait struct {
+	step    ownership.Step
+	since   time.Time // when step became the next one
+	warned  bool
+	turn    time.Time // when the gate opens if the cluster stays at rest
+	foreign types.UID // of the cluster of this name that another shard had last
+}
+
+// +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdclusters,verbs=get;list;watch
+// +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdclusters/status,verbs=get;patch
+
+// SetupWithManager watches EtcdClusters. It returns the manager for all other controllers.
+func (k *Keeper) SetupWithManager(mgr ctrl.Manager, workers int) (ctrl.Manager, error) {
+	err := ctrl.NewControllerManagedBy(mgr).
+		Named("shard").
+		For(&v1alpha2.EtcdCluster{}).
+		WatchesRawSource(source.Func(k.gates.connect)).
+		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()}).
+		Complete(requeue.Wrap(k))
+	if err != nil {
+		return nil, fmt.Errorf("set up shard controller: %w", err)
+	}
+	return shardManager{mgr, k}, nil
+}
+
+// Reconcile takes one step for a cluster, or for the name of one that does not exist.
+func (k *Keeper) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+	key := req.NamespacedName
+	c, step, err := k.decide(ctx, k.Client, key, pass.RetryDelay)
+	if err != nil {
+		return reconcile.Result{}, err
+	}
+	if c.UID == "" && k.gates.dropUnused(key) {
+		k.waits.Delete(key)
+		return reconcile.Result{}, nil
+	}
+	delay, err := k.takeStep(ctx, key, c, k.remember(key, c, step))
+	if err != nil {
+		return reconcile.Result{}, err
+	}
+	return reconcile.Result{RequeueAfter: delay}, nil
+}
+
+// decide returns the cluster, which is empty if it does not exist, and the next step. It reads the owner's Lease after the cluster.
+func (k *Keeper) decide(
+	ctx context.Context, from client.Reader, key types.NamespacedName, leaseAge time.Duration,
+) (c *v1alpha2.EtcdCluster, step ownership.Step, err error) {
+	c = &v1alpha2.EtcdCluster{}
+	if len(validation.IsDNS1123Subdomain(key.Name)) == 0 { // a clusterRef may hold any text
+		if err := from.Get(ctx, key, c, client.UnsafeDisableDeepCopy); client.IgnoreNotFound(err) != nil {
+			return nil, step, fmt.Errorf("get EtcdCluster: %w", err)
+		}
+	}
+	f := ownership.Facts{Selected: k.Selector.Matches(labels.Set(c.Labels)), Claimed: c.Status.Shard != nil && c.Status.Shard.Claimant != ""}
+	if c.UID == "" {
+		f.Selected = k.Name == v1alpha2.DefaultShard
+	}
+	k.gates.with(key, func(g *gate) { f.Open, f.Replaced, f.Busy = g.open, g.uid != c.UID, len(g.passes) > 0 })
+	switch kube.OwnerOf(c) {
+	case "":
+		f.Owner = ownership.Nobody
+	case k.Name:
+		f.Owner = ownership.ThisShard
+	default:
+		f.Owner = ownership.RunningShard
+	}
+	if ownership.Next(f) == ownership.AwaitOwner {
+		lease, err := k.readLease(ctx, kube.OwnerOf(c), leaseAge)
+		if err != nil {
+			return nil, step, err
+		}
+		if lease.hasRunOut() {
+			f.Owner = ownership.StoppedShard
+		}
+	}
+	return c, ownership.Next(f), nil
+}
+
+func (k *Keeper) remember(key types.NamespacedName, c *v1alpha2.EtcdCluster, step ownership.Step) *wait {
+	stored, _ := k.waits.LoadOrStore(key, &wait{})
+	w := stored.(*wait)
+	if w.step != step {
+		*w = wait{step: step, since: k.Now(), foreign: w.foreign}
+	}
+	switch owner := kube.OwnerOf(c); {
+	case owner != k.Name && c.Status.Shard != nil && owner != "":
+		w.foreign = c.UID
+	case w.foreign == c.UID:
+		w.foreign = ""
+	}
+	return w
+}
+
+// takeStep returns the time until the next pass, or 0 if an event will start it.
+func (k *Keeper) takeStep(ctx context.Context, key types.NamespacedName, c *v1alpha2.EtcdCluster, w *wait) (time.Duration, error) {
+	waited := k.Now().Sub(w.since)
+	switch w.step {
+	case ownership.Nothing:
+		return 0, nil
+	case ownership.Close:
+		k.gates.with(key, func(g *gate) { g.open = false; g.wakeVisitors(0) })
+		return pass.CacheDelay, nil
+	case ownership.Drain:
+		k.gates.with(key, func(g *gate) {
+			if g.uid != c.UID || kube.OwnerOf(c) != k.Name || waited >= drainTimeout {
+				g.cancelPasses()
+			}
+		})
+		return pass.RetryDelay, nil
+	case ownership.AwaitOwner:
+		if waited >= overlapAfter && !w.warned {
+			w.warned = true
+			k.Recorder.Eventf(c, nil, corev1.EventTypeWarning, "ShardsOverlap", "Take",
+				"shard %s selects this cluster, but shard %s keeps it", k.Name, kube.OwnerOf(c))
+		}
+		return pass.RetryDelay, nil
+	case ownership.Open:
+		return k.openGate(ctx, key, c, w)
+	default:
+		return pass.CacheDelay, k.recordOwner(ctx, key, w.step)
+	}
+}
+
+// confirm decides again without caches. It returns no cluster if the step is another one now.
+func (k *Keeper) confirm(ctx context.Context, key types.NamespacedName, step ownership.Step) (*v1alpha2.EtcdCluster, error) {
+	if err := k.checkNamespace(ctx); err != nil {
+		return nil, err
+	}
+	c, confirmed, err := k.decide(ctx, k.Live, key, 0)
+	if confirmed != step {
+		c = nil
+	}
+	return c, err
+}
+
+func (k *Keeper) openGate(ctx context.Context, key types.NamespacedName, cached *v1alpha2.EtcdCluster, w *wait) (time.Duration, error) {
+	// A deleted cluster cannot be released, and its snapshots remain. Its owner gets time to notice.
+	if left := drainTimeout - k.Now().Sub(w.since); w.foreign != "" && left > 0 {
+		return left, nil
+	}
+	priority := 0
+	if k.isAtRest(ctx, cached) {
+		if priority = handler.LowPriority; w.turn.IsZero() {
+			w.turn = k.ramp.reserve(k.Now(), k.StartRate)
+		}
+		if left := w.turn.Sub(k.Now()); left > 0 {
+			return left, nil
+		}
+	} else if meta.IsStatusConditionTrue(cached.Status.Conditions, v1alpha2.ConditionDegraded) {
+		priority = requeue.Healing
+	}
+	if c, err := k.confirm(ctx, key, ownership.Open); c == nil || c.UID != cached.UID {
+		return pass.CacheDelay, err
+	}
+	w.foreign = ""
+	k.gates.with(key, func(g *gate) { g.open, g.uid = true, cached.UID; g.wakeVisitors(priority) })
+	return 0, nil
+}
+
+// recordOwner takes the steps Release, Claim and Take.
+func (k *Keeper) recordOwner(ctx context.Context, key types.NamespacedName, step ownership.Step) error {
+	before, err := k.confirm(ctx, key, step)
+	if before == nil {
+		return err
+	}
+	if err := unreadable.Error(before); err != nil {
+		return err
+	}
+	c := before.DeepCopy()
+	switch {
+	case step == ownership.Release:
+		c.Status.Shard = &v1alpha2.ShardStatus{}
+	case step == ownership.Claim:
+		c.Status.Shard = &v1alpha2.ShardStatus{Owner: kube.OwnerOf(c), Claimant: k.Name}
+	case k.Name == v1alpha2.DefaultShard:
+		c.Status.Shard = nil
+	default:
+		c.Status.Shard = &v1alpha2.ShardStatus{Owner: k.Name}
+	}
+	if err := kube.PatchStatus(ctx, k.Client, before, c); err != nil {
+		return client.IgnoreNotFound(err)
+	}
+	if c.ResourceVersion == before.ResourceVersion {
+		return errors.New("record the shard of the cluster: Kubernetes drops status.shard: upgrade the CustomResourceDefinitions")
+	}
+	if step == ownership.Take {
+		k.Recorder.Eventf(c, nil, corev1.EventTypeNormal, "ShardChanged", "Take", "shard %s manages this cluster now", k.Name)
+	}
+	return nil
+}

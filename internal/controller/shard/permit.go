@@ -1,0 +1,95 @@
+package shard
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"reflect"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/rest"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/kube"
+)
+
+// permit says what a pass was admitted for. It travels in the context, so that the clients can hold the pass to it.
+type permit struct {
+	ended           bool // the object is gone, or belongs to another shard
+	shard           string
+	kind            reflect.Type
+	object, cluster types.NamespacedName
+	uid             types.UID
+}
+
+type permitKey struct{}
+
+var errNotOwned = errors.New("this installation of the operator may no longer own the object")
+
+// covers reports whether the permit still holds after o was read.
+func (p permit) covers(key client.ObjectKey, o client.Object, exists bool) bool {
+	if c, isCluster := o.(*v1alpha2.EtcdCluster); isCluster && key == p.cluster {
+		if !exists {
+			return p.shard == v1alpha2.DefaultShard
+		}
+		return c.UID == p.uid && kube.OwnerOf(c) == p.shard
+	}
+	cluster, _ := clusterOf(o)
+	return !exists || key != p.object || reflect.TypeOf(o) != p.kind || cluster == p.cluster
+}
+
+// get ends a pass with a conflict as soon as it reads something that contradicts its permit.
+func get(ctx context.Context, from client.Reader, key client.ObjectKey, o client.Object, opts []client.GetOption) error {
+	p, guarded := ctx.Value(permitKey{}).(permit)
+	if p.ended {
+		return apierrors.NewNotFound(schema.GroupResource{}, key.Name)
+	}
+	err := from.Get(ctx, key, o, opts...)
+	if guarded && client.IgnoreNotFound(err) == nil && !p.covers(key, o, err == nil) {
+		return apierrors.NewConflict(schema.GroupResource{Resource: "object"}, key.Name, errNotOwned)
+	}
+	return err
+}
+
+type shardManager struct {
+	ctrl.Manager
+	keeper *Keeper
+}
+
+func (m shardManager) GetClient() client.Client    { return shardClient{m.Manager.GetClient()} }
+func (m shardManager) GetAPIReader() client.Reader { return shardReader{m.Manager.GetAPIReader()} }
+
+type shardClient struct{ client.Client }
+
+func (c shardClient) Get(ctx context.Context, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
+	return get(ctx, c.Client, key, o, opts)
+}
+
+type shardReader struct{ client.Reader }
+
+func (r shardReader) Get(ctx context.Context, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
+	return get(ctx, r.Reader, key, o, opts)
+}
+
+// Config returns a copy of cfg that refuses writes in the last pass of an object. The object may only seem to be gone.
+func Config(cfg *rest.Config) *rest.Config {
+	cfg = rest.CopyConfig(cfg)
+	cfg.Wrap(func(next http.RoundTripper) http.RoundTripper { return transport{next} })
+	return cfg
+}
+
+type transport struct{ next http.RoundTripper }
+
+func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
+	if p, _ := r.Context().Value(permitKey{}).(permit); p.ended && r.Method != http.MethodGet {
+		return nil, errNotOwned
+	}
+	return t.next.RoundTrip(r)
+}
+
+// WrappedRoundTripper lets client-go reach the connections.
+func (t transport) WrappedRoundTripper() http.RoundTripper { return t.next }

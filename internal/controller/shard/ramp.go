@@ -1,0 +1,56 @@
+package shard
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+)
+
+// ramp spreads out the first passes after a start, each of which connects to all members of a cluster.
+type ramp struct {
+	mu   sync.Mutex
+	next time.Time
+}
+
+// reserve returns the next free time at this rate per second.
+func (r *ramp) reserve(now time.Time, rate int) time.Time {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if rate == 0 {
+		return now
+	}
+	if r.next.After(now) {
+		now = r.next
+	}
+	r.next = now.Add(time.Second / time.Duration(rate))
+	return now
+}
+
+// isAtRest reports whether a cluster can wait. The Pods count too, because no operator may have updated the status for a long time.
+func (k *Keeper) isAtRest(ctx context.Context, c *v1alpha2.EtcdCluster) bool {
+	st := &c.Status
+	if st.ObservedGeneration != c.Generation || !meta.IsStatusConditionTrue(st.Conditions, v1alpha2.ConditionReady) {
+		return false
+	}
+	for i := range st.Members {
+		var pod corev1.Pod
+		err := k.Client.Get(ctx, types.NamespacedName{Namespace: c.Namespace, Name: st.Members[i].Name}, &pod, client.UnsafeDisableDeepCopy)
+		served := st.Members[i].Healthy && st.Members[i].Role == v1alpha2.MemberRoleVoter
+		if served && (err != nil || pod.DeletionTimestamp != nil || !slices.ContainsFunc(pod.Status.Conditions, isReady)) {
+			return false
+		}
+	}
+	return true
+}
+
+func isReady(c corev1.PodCondition) bool {
+	return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
+}
