@@ -12872,7 +12872,8 @@ metadata:
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
-    verbs: [create]
+    # The Lease of another shard shows whether it has stopped.
+    verbs: [create, get]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     # The leader also holds the Lease of version 0.5, so that the two versions never work at the same time.
@@ -13111,6 +13112,7 @@ spec:
       expression: >-
         request.resource.resource == "etcdclusters" &&
         request.userInfo.username == "system:serviceaccount:kube-system:generic-garbage-collector" ||
+        !request.userInfo.username.startsWith("system:serviceaccount:etcd-operator-system:etcd-operator-shard-") &&
         !(request.userInfo.username in [
         "system:serviceaccount:etcd-operator-system:etcd-operator",
         "system:serviceaccount:kube-system:generic-garbage-collector",

@@ -51,6 +51,22 @@ clusterDomain: ""
 # Maximum number of clusters and members that the operator works on at the same time. 0 means the operator's default.
 maxConcurrentReconciles: 0
 
+shard:
+  # Name of a further release that shares the clusters with the first one, in the same namespace. See docs/operations/fleets.md.
+  name: ""
+  # Label selector of the EtcdClusters that this release manages, for example "shard=b" or "!shard". Default: all.
+  selector: ""
+
+limits:
+  # Healthy clusters that the operator takes up per second after its start. Default: 50. 0 means no limit.
+  startRate: null
+  # Clusters that replace a member at the same time. Default: 20. 0 means no limit.
+  replacements: null
+  # Snapshots that are saved or verified at the same time. Default: 20. 0 means no limit.
+  snapshots: null
+  # Time after which a replacement or a snapshot no longer counts towards its limit. Default: 10m.
+  maxTurn: null
+
 # How often the operator compares the data of all members of a cluster, for example 6h. Default: 1h. With "0", and for databases of more than
 # 2 GiB, it compares them only if etcd reports damage.
 consistencyCheckInterval: ""

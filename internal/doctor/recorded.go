@@ -33,7 +33,8 @@ func ExamineRecorded(s *Subject) []Finding {
 	switch available := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionAvailable); {
 	case available == nil:
 		recorded["AvailabilityUnknown"] = "the operator has not seen this cluster yet"
-	case available.Status == metav1.ConditionUnknown, available.Reason == v1alpha2.ReasonAuthRequired, available.Reason == "CertificateRefused":
+	case available.Status == metav1.ConditionUnknown, available.Reason == v1alpha2.ReasonAuthRequired,
+		available.Reason == "CertificateRefused":
 		recorded["AvailabilityUnknown"] = available.Message
 	case available.Status == metav1.ConditionFalse:
 		recorded["Unavailable"] = available.Message

@@ -26,6 +26,7 @@ var suites = map[string][]string{
 		"TestLargeValuesDoNotFillTheDefaultVolume",
 		"TestNewClusterUsesNothingOfAPreviousOneWithItsName",
 		"TestOperatorCanBeKilledAtAnyTime",
+		"TestShardScalesAClusterAndHandsItBackUnderLoad",
 		"TestUnschedulableMemberDoesNotBlockOthers",
 	},
 	"heal": {

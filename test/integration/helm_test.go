@@ -253,6 +253,10 @@ func TestSecondOperatorForAllClustersIsRefused(t *testing.T) {
 	first.run("", "install", "one", chart, "--take-ownership", "--set", apart+"one")
 	defer first.run("", "uninstall", "one")
 	second.run("already manages clusters", "install", "two", chart, "--set", "crds.enabled=false,"+apart+"two")
+	const shard = "crds.enabled=false,shard.name=2,shard.selector=shard=2," + apart + "shard"
+	second.run("into the same namespace", "install", "shard", chart, "--set", shard)
+	first.run("", "install", "shard", chart, "--set", shard)
+	defer first.run("", "uninstall", "shard")
 	second.run("", "install", "two", chart, "--set", "crds.enabled=false,watchNamespaces={"+second.namespace+"},"+apart+"two")
 }
 

@@ -58,7 +58,7 @@ var certManager = &metav1.APIResourceList{GroupVersion: "cert-manager.io/v1", AP
 
 // ownNamespacePermissions are the additional permissions in the operator's own namespace.
 const ownNamespacePermissions = `
-coordination.k8s.io/leases: create
+coordination.k8s.io/leases: get create
 events: list create patch
 `
 

@@ -12,9 +12,18 @@
 {{- end -}}
 {{- end -}}
 
+{{- /* The name of a further shard as text, because it may be a number. Empty for the default one. */ -}}
+{{- define "etcd-operator.shard" -}}
+{{- if not (kindIs "invalid" (.Values.shard).name) -}}
+{{- include "etcd-operator.text" .Values.shard.name -}}
+{{- end -}}
+{{- end -}}
+
 {{- define "etcd-operator.serviceAccount" -}}
 {{- if .Values.serviceAccount.name -}}
 {{- .Values.serviceAccount.name -}}
+{{- else if include "etcd-operator.shard" . -}}
+etcd-operator-shard-{{ include "etcd-operator.shard" . }}
 {{- else if .Values.serviceAccount.create -}}
 {{- include "etcd-operator.name" . -}}
 {{- else -}}

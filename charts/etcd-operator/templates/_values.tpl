@@ -26,6 +26,10 @@ Two keys are checked, because Helm removes one that is set to null. */ -}}
 {{- if ($v.metrics.serviceMonitor).enabled -}}
 {{- $_ := set $v.podMonitor "enabled" true -}}
 {{- end -}}
+{{- /* The default shard protects the clusters of all. */ -}}
+{{- if include "etcd-operator.shard" . -}}
+{{- $_ := set $v.protection "enabled" false -}}
+{{- end -}}
 {{- if ($v.namespace).create -}}
 {{- $_ := set $v "createNamespace" true -}}
 {{- end -}}

@@ -86,6 +86,19 @@ spec:
             {{- if (.Values.profiling).enabled }}
             - --pprof-bind-address=127.0.0.1:6060
             {{- end }}
+            {{- with include "etcd-operator.shard" . }}
+            - --shard={{ . }}
+            {{- end }}
+            {{- with (.Values.shard).selector }}
+            - {{ printf "--cluster-selector=%s" . | quote }}
+            {{- end }}
+            {{- $flags := dict "startRate" "start-rate" "maxTurn" "max-turn"
+              "replacements" "max-concurrent-replacements" "snapshots" "max-concurrent-snapshots" }}
+            {{- range $name, $value := .Values.limits }}
+            {{- if not (kindIs "invalid" $value) }}
+            - --{{ get $flags $name }}={{ include "etcd-operator.text" $value }}
+            {{- end }}
+            {{- end }}
             {{- if .Values.allowCustomization }}
             - --allow-customization
             {{- end }}

@@ -22,8 +22,14 @@ look up only objects that this release creates too, because some users have no r
 {{- if eq (dig "annotations" "meta.helm.sh/release-name" "" .metadata) (get $annotations "meta.helm.sh/release-name") }}
 {{- if $.Values.crds.enabled }}
 {{- fail (printf "%s already has the CustomResourceDefinitions: set crds.enabled=false, and different watchNamespaces for the two releases" $owner) }}
+{{- else if include "etcd-operator.shard" $ }}
+{{- if ne .metadata.namespace $.Release.Namespace }}
+{{- fail (printf "%s manages the clusters: install a shard into the same namespace" $owner) }}
+{{- else if toJson .spec | contains "--leader-elect=false" }}
+{{- fail (printf "%s needs leaderElection: true before a shard joins it" $owner) }}
+{{- end }}
 {{- else if and .spec.replicas (toJson . | contains "OPERATOR_IMAGE") }}
-{{- fail (printf "%s already manages clusters: set different watchNamespaces for the two releases" $owner) }}
+{{- fail (printf "%s already manages clusters: set shard.name and shard.selector, or different watchNamespaces for the two releases" $owner) }}
 {{- end }}
 {{- end }}
 {{- end }}

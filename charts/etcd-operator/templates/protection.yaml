@@ -48,6 +48,7 @@ spec:
       expression: >-
         request.resource.resource == "etcdclusters" &&
         request.userInfo.username == "system:serviceaccount:kube-system:generic-garbage-collector" ||
+        !request.userInfo.username.startsWith("system:serviceaccount:{{ .Release.Namespace }}:etcd-operator-shard-") &&
         !(request.userInfo.username in [
         {{ $operator | quote }},
         "system:serviceaccount:kube-system:generic-garbage-collector",

@@ -11,11 +11,16 @@ metadata:
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
-    verbs: [create]
+    # The Lease of another shard shows whether it has stopped.
+    verbs: [create, get]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
+    {{- with include "etcd-operator.shard" . }}
+    resourceNames: [{{ . }}.etcd-operator.cozystack.io]
+    {{- else }}
     # The leader also holds the Lease of version 0.5, so that the two versions never work at the same time.
     resourceNames: [etcd-operator.cozystack.io, aa20b3a9.etcd-operator.cozystack.io]
+    {{- end }}
     verbs: [get, update]
   - apiGroups: [""]
     resources: [pods]

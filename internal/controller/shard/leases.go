@@ -20,7 +20,7 @@ import (
 // minSilence is how long even a released Lease must stay unchanged, so that another replica of its shard can take it first.
 const minSilence = 10 * time.Second
 
-// leaseWatch remembers the Leases of other shards. Like leader election, it compares no clocks: it measures how long a Lease stays the same.
+// leaseWatch remembers the Leases of other shards. Like leader election, it compares no clocks: it measures how long a Lease rests.
 type leaseWatch struct {
 	mu       sync.Mutex
 	byShard  map[string]sighting
