@@ -1,0 +1,165 @@
+package etcd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+)
+
+var (
+	// ErrOtherCluster: an etcd with another cluster ID answers at the member's address.
+	ErrOtherCluster = errors.New("the answer is from another cluster")
+	// ErrTooLarge: a message of a watch is larger than the caller accepts.
+	ErrTooLarge = errors.New("the changes do not fit into one message")
+)
+
+// Feed is a connection to a member whose changes are archived. Its own calls check the cluster ID of each answer.
+type Feed interface {
+	Saver
+	// Revision reads the revision linearizably, so no write that was acknowledged before the call has a later one.
+	Revision(ctx context.Context) (int64, error)
+	// Watch calls visit for each revision, beginning with from, until an error occurs. The first revision is incomplete if etcd has
+	// compacted at it. Watch never reconnects, and never logs in: call Revision first. maxBytes limits a message of etcd.
+	Watch(ctx context.Context, from int64, maxBytes int, visit func([]Event) error) error
+	// Leases lists the IDs of the leases that the member knows.
+	Leases(ctx context.Context) ([]int64, error)
+	// GrantedTTL returns the seconds for which a lease was granted, or 0 if it has ended.
+	GrantedTTL(ctx context.Context, lease int64) (int64, error)
+	// AuthVersion writes an entry to etcd's log, so do not use it for polling.
+	AuthVersion(ctx context.Context) (AuthVersion, error)
+}
+
+// Event is the change of one key. A deletion has only Key and ModRevision.
+type Event struct {
+	Deleted                                     bool
+	Key, Value                                  []byte
+	CreateRevision, ModRevision, Version, Lease int64
+}
+
+// AuthVersion changes with users, roles and authentication. Turning authentication on does not change Revision.
+type AuthVersion struct {
+	Revision uint64
+	Enabled  bool
+}
+
+type feed struct {
+	*client
+	clusterID uint64
+}
+
+// DialFeed connects to a member of the cluster with this ID. The fixed window also spares the member gRPC's ping after each message.
+func (a Adapter) DialFeed(t Target, clusterID uint64) (Feed, error) {
+	c, err := a.dial(t, grpc.WithInitialWindowSize(streamWindow), grpc.WithInitialConnWindowSize(streamWindow))
+	if err != nil {
+		return nil, err
+	}
+	return feed{c, clusterID}, nil
+}
+
+// checkAnswer returns the error of a call, or ErrOtherCluster.
+func (f feed) checkAnswer(header *etcdserverpb.ResponseHeader, err error) error {
+	if err == nil && header.GetClusterId() != f.clusterID {
+		return fmt.Errorf("%w: its ID is %x instead of %x", ErrOtherCluster, header.GetClusterId(), f.clusterID)
+	}
+	return err
+}
+
+// Revision implements Feed.
+func (f feed) Revision(ctx context.Context) (revision int64, err error) {
+	err = f.read(clientv3.WithRequireLeader(ctx), func(ctx context.Context, etcd *clientv3.Client) error {
+		answer, err := clientv3.RetryKVClient(etcd).Range(ctx, &etcdserverpb.RangeRequest{Key: []byte(ProbeKey), CountOnly: true})
+		revision = answer.GetHeader().GetRevision()
+		return f.checkAnswer(answer.GetHeader(), err)
+	})
+	return revision, err
+}
+
+// Leases implements Feed.
+func (f feed) Leases(ctx context.Context) (ids []int64, err error) {
+	err = f.read(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+		answer, err := clientv3.RetryLeaseClient(etcd).LeaseLeases(ctx, &etcdserverpb.LeaseLeasesRequest{},
+			grpc.MaxCallRecvMsgSize(maxAnswerBytes))
+		for _, l := range answer.GetLeases() {
+			ids = append(ids, l.GetID())
+		}
+		return f.checkAnswer(answer.GetHeader(), err)
+	})
+	return ids, err
+}
+
+// GrantedTTL implements Feed.
+func (f feed) GrantedTTL(ctx context.Context, id int64) (seconds int64, err error) {
+	err = f.read(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+		answer, err := clientv3.RetryLeaseClient(etcd).LeaseTimeToLive(ctx, &etcdserverpb.LeaseTimeToLiveRequest{ID: id})
+		seconds = answer.GetGrantedTTL()
+		return f.checkAnswer(answer.GetHeader(), err)
+	})
+	return seconds, err
+}
+
+// AuthVersion implements Feed.
+func (f feed) AuthVersion(ctx context.Context) (version AuthVersion, err error) {
+	err = f.read(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+		answer, err := clientv3.RetryAuthClient(etcd).AuthStatus(ctx, &etcdserverpb.AuthStatusRequest{})
+		version = AuthVersion{Revision: answer.GetAuthRevision(), Enabled: answer.GetEnabled()}
+		return f.checkAnswer(answer.GetHeader(), err)
+	})
+	return version, err
+}
+
+// Watch implements Feed. It avoids clientv3's watcher, which reconnects silently, even to a cluster that was restored meanwhile.
+func (f feed) Watch(ctx context.Context, from int64, maxBytes int, visit func([]Event) error) error {
+	ctx, end := context.WithCancel(withToken(clientv3.WithRequireLeader(ctx), f.session.token()))
+	defer end()
+	return f.read(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+		stream, err := etcdserverpb.NewWatchClient(etcd.ActiveConnection()).Watch(ctx, grpc.MaxCallRecvMsgSize(maxBytes))
+		if err != nil {
+			return err
+		}
+		// No fragments: etcd would measure the message again for each event that it adds, which takes minutes for a large delete.
+		all := &etcdserverpb.WatchCreateRequest{Key: []byte{0}, RangeEnd: []byte{0}, StartRevision: from}
+		request := &etcdserverpb.WatchRequest{RequestUnion: &etcdserverpb.WatchRequest_CreateRequest{CreateRequest: all}}
+		_ = stream.Send(request) // if this fails, Recv has the reason
+		for err == nil {
+			err = f.receive(stream, visit)
+		}
+		return err
+	})
+}
+
+// receive passes the next message on. Without fragments, a message has only whole revisions.
+func (f feed) receive(stream etcdserverpb.Watch_WatchClient, visit func([]Event) error) error {
+	answer, err := stream.Recv()
+	switch err = f.checkAnswer(answer.GetHeader(), err); {
+	case codeOf(err) == codes.ResourceExhausted:
+		return fmt.Errorf("%w: %w", ErrTooLarge, err)
+	case err != nil:
+		return err
+	case answer.CompactRevision != 0:
+		return fmt.Errorf("%w: the history begins at %d", ErrCompacted, answer.CompactRevision)
+	case answer.Canceled:
+		return fmt.Errorf("the member has canceled the watch: %s", answer.CancelReason)
+	}
+	var events []Event
+	for i, e := range answer.Events {
+		kv := e.GetKv()
+		events = append(events, Event{
+			Deleted: e.GetType() == mvccpb.Event_DELETE, Key: kv.GetKey(), Value: kv.GetValue(),
+			CreateRevision: kv.GetCreateRevision(), ModRevision: kv.GetModRevision(), Version: kv.GetVersion(), Lease: kv.GetLease(),
+		})
+		if i+1 < len(answer.Events) && answer.Events[i+1].GetKv().GetModRevision() == kv.GetModRevision() {
+			continue
+		}
+		if err := visit(events); err != nil {
+			return err
+		}
+		events = nil
+	}
+	return nil
+}
