@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
 	"os"
 	"path"
 	"time"
@@ -29,6 +30,10 @@ type Agent struct {
 	Uploads  *Uploads
 	// Patience is how long the agent keeps asking while it reaches no member.
 	Patience time.Duration
+	// Listener is where an archiver offers its state, or nil.
+	Listener net.Listener
+
+	checkedKey string // the last valid public key in an archiver's orders
 }
 
 // admissionDelay is how long a network plugin may take to apply NetworkPolicies to a new Pod. The agent has to wait for that itself,
@@ -38,8 +43,8 @@ const admissionDelay = 30 * time.Second
 // Roots are the directories that the agent uses: the mounts of its Pod, and the directory with etcd's programs.
 type Roots struct {
 	Volume, Scratch, EtcdTLS, StoreCA, TransferTLS, Programs string
-	StoreLogin, Keys                                         string
-	Sender                                                   string // a file
+	StoreLogin, Keys, EtcdLogin                              string
+	Sender, Orders                                           string // files
 }
 
 // programs is the directory with etcd's programs in the images of etcd.
@@ -50,6 +55,7 @@ func PodRoots() Roots {
 	return Roots{
 		Volume: task.VolumeRoot, Scratch: task.ScratchRoot, EtcdTLS: task.EtcdTLSRoot, StoreCA: task.StoreCARoot, Programs: programs,
 		TransferTLS: task.TransferTLSRoot, Sender: task.SenderPath, StoreLogin: task.StoreLoginRoot, Keys: task.KeysRoot,
+		EtcdLogin: task.EtcdLoginRoot, Orders: task.OrdersPath,
 	}
 }
 
@@ -58,8 +64,17 @@ var errTask = errors.New("the snapshot command got invalid settings")
 
 // Run executes the task and returns its report.
 func (a *Agent) Run(ctx context.Context, kind task.Kind, t task.Task) task.Report {
-	report := task.Report{Succeeded: true}
-	var err error
+	report, err := a.execute(ctx, kind, t)
+	if err != nil {
+		reason := reasonOf(ctx, err)
+		a.Log.Error(err, "the task failed", "task", kind, "reason", reason)
+		return task.Report{Reason: reason, Message: errorMessage(kind, t.Location, reason, err), EndedAt: a.Now()}
+	}
+	report.Succeeded, report.EndedAt = true, a.Now()
+	return report
+}
+
+func (a *Agent) execute(ctx context.Context, kind task.Kind, t task.Task) (report task.Report, err error) {
 	switch {
 	case kind == task.Save && t.Adopt:
 		report.Artifact, report.StoredAt, err = a.adopt(ctx, t)
@@ -73,16 +88,14 @@ func (a *Agent) Run(ctx context.Context, kind task.Kind, t task.Task) task.Repor
 		err = a.reach(ctx, t)
 	case kind == task.Sweep:
 		err = a.sweep(t)
+	case kind == task.Archive:
+		err = a.archiveChanges(ctx, t)
+	case kind == task.Prune:
+		err = a.prune(ctx, t)
 	default:
-		report.Artifact, err = a.runInStore(ctx, kind, t)
+		return a.runInStore(ctx, kind, t)
 	}
-	if err != nil {
-		reason := reasonOf(ctx, err)
-		a.Log.Error(err, "the task failed", "task", kind, "reason", reason)
-		return task.Report{Reason: reason, Message: errorMessage(kind, t.Location, reason, err), EndedAt: a.Now()}
-	}
-	report.EndedAt = a.Now()
-	return report
+	return report, err
 }
 
 // fetchAny fetches the data from wherever the task says.
@@ -101,22 +114,24 @@ func (a *Agent) fetchAny(ctx context.Context, t task.Task) error {
 	return err
 }
 
-func (a *Agent) runInStore(ctx context.Context, kind task.Kind, t task.Task) (*v1alpha2.SnapshotArtifact, error) {
+func (a *Agent) runInStore(ctx context.Context, kind task.Kind, t task.Task) (report task.Report, err error) {
 	place, err := a.place(kind, t)
 	if err != nil {
-		return nil, err
+		return report, err
 	}
-	switch kind { //nolint:exhaustive // the other kinds need no store
+	switch kind {
 	case task.Save:
-		return a.save(ctx, t, place)
+		report.Artifact, err = a.save(ctx, t, place)
 	case task.Delete:
-		return nil, a.deleteStored(ctx, t, place)
+		err = a.deleteStored(ctx, t, place)
 	case task.Fetch:
-		return nil, a.fetch(ctx, t, place)
+		err = a.fetch(ctx, t, place)
 	case task.Verify:
-		return nil, a.verifyRestore(ctx, t, place)
+		report.Proof, err = a.verifyRestore(ctx, t, place)
+	default:
+		err = withReason(task.BadTask, fmt.Errorf("%w: unknown kind %q", errTask, kind))
 	}
-	return nil, withReason(task.BadTask, fmt.Errorf("%w: unknown kind %q", errTask, kind))
+	return report, err
 }
 
 // place returns the place in the store that the task names.

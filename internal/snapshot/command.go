@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"strconv"
 
@@ -30,6 +31,8 @@ func Command(getenv func(string) string) *cobra.Command {
 		task.Inspect: "Report the IDs and the last write in the data directory of a member, and change nothing",
 		task.Send:    "Offer a snapshot or the data directory of a member to the first new member of a recovery",
 		task.Reach:   "Wait until the Pod that offers the data answers",
+		task.Archive: "Store every change of a cluster in an archive, until the process is stopped",
+		task.Prune:   "Delete the parts of an archive that have expired",
 		task.Sweep:   "Delete a data directory that no member uses",
 		task.Verify:  "Restore a stored snapshot into a temporary member, and compare the data",
 	} {
@@ -50,13 +53,23 @@ const (
 	gcPercent = 30
 )
 
+// tuneRuntime sets no memory limit for an archiver, because one message of etcd can exceed it. An archiver mostly waits, and with a
+// second processor Go would wake another thread for each event.
+func tuneRuntime(kind task.Kind) {
+	if kind == task.Archive {
+		runtime.GOMAXPROCS(1)
+		return
+	}
+	debug.SetMemoryLimit(memoryTarget)
+	debug.SetGCPercent(gcPercent)
+}
+
 func taskCommand(kind task.Kind, short string, getenv func(string) string) *cobra.Command {
 	var text string
 	cmd := &cobra.Command{
 		Use: string(kind), Short: short, Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			debug.SetMemoryLimit(memoryTarget)
-			debug.SetGCPercent(gcPercent)
+			tuneRuntime(kind)
 			agent := &Agent{
 				Roots: PodRoots(), Getenv: getenv, Dial: etcd.Adapter{}.DialSaver, Now: clock.RealClock{}.Now,
 				Progress: &Progress{}, Uploads: NewUploads(clock.RealClock{}.Now),
@@ -77,7 +90,9 @@ func (a *Agent) runText(cmd *cobra.Command, kind task.Kind, text string) task.Re
 		return task.Report{Reason: task.BadTask, Message: fmt.Sprintf("parse --task: %v", err), EndedAt: a.Now()}
 	}
 	// The progress is only for information, so the agent continues without the port.
-	if listener, err := net.Listen("tcp", ":"+strconv.Itoa(task.ProgressPort)); err == nil {
+	if listener, err := net.Listen("tcp", ":"+strconv.Itoa(task.ProgressPort)); kind == task.Archive {
+		a.Listener = listener
+	} else if err == nil {
 		go func() { _ = a.Progress.Serve(cmd.Context(), listener, a.Uploads) }()
 	}
 	return a.Run(cmd.Context(), kind, t)

@@ -7,6 +7,7 @@ import (
 	"syscall"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/snapshot/archiver"
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
@@ -44,6 +45,7 @@ var errorReasons = []struct {
 	{store.ErrNothing, task.SnapshotMissing},
 	{store.ErrBadLocation, task.BadTask},
 	{encryption.ErrNoKey, task.KeyMissing},
+	{archiver.ErrSpoolFull, task.ScratchFull},
 	{errTrailer, task.StreamBroken},
 	{database.ErrDamaged, task.SnapshotDamaged},
 	{etcd.ErrLoginUnanswered, task.NoHealthyMember},

@@ -21,6 +21,9 @@ var hints = map[task.Reason]string{
 	task.SnapshotDamaged:    "do not rely on this snapshot: take another one",
 	task.KeyMissing:         "put the private key into keys.txt of the Secret in encryptionSecretRef",
 	task.SnapshotTooNew:     "use etcd of the same minor version or a newer one",
+	task.EtcdTooOld:         "set spec.version of the EtcdCluster to a newer patch",
+	task.HistoryDiffers:     "find out what has reset the members' data, and give the schedule a new prefix",
+	task.EndNotReached:      "resume the cluster, stop its clients, and pause it again",
 	task.ScratchFull:        "free space on the node, which needs room for a copy of the database, or repair its disk",
 	task.VerificationFailed: "do not rely on this snapshot: take another one",
 }

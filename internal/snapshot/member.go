@@ -22,6 +22,8 @@ type memberSource struct {
 	task.Endpoint
 	status etcd.Status
 	saver  etcd.Saver
+	// streamedAt is when the first part of its snapshot arrived, if it has sent one.
+	streamedAt time.Time
 }
 
 const (

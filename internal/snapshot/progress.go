@@ -71,7 +71,11 @@ func (p *Progress) Serve(ctx context.Context, listener net.Listener, uploads *Up
 		w.Header().Set("Content-Type", "application/json")
 		_ = json.NewEncoder(w).Encode(p.Now())
 	})
-	server := &http.Server{Handler: mux, ReadHeaderTimeout: headerTimeout}
+	return serve(ctx, listener, mux)
+}
+
+func serve(ctx context.Context, listener net.Listener, handler http.Handler) error {
+	server := &http.Server{Handler: handler, ReadHeaderTimeout: headerTimeout}
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
 	if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
 		return err

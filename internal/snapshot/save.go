@@ -39,7 +39,7 @@ func (a *Agent) save(ctx context.Context, t task.Task, place store.Place) (*v1al
 	a.removePartial(ctx, t, place)
 	artifact.TotalKeys = a.countKeys(ctx, sources, artifact.Revision)
 	artifact.Duration = &metav1.Duration{Duration: a.Now().Sub(began).Round(time.Millisecond)}
-	return artifact, nil
+	return artifact, a.recordBase(ctx, t, *artifact, takenAt(sources, stored))
 }
 
 // foreignError explains the usual cause of a name that is taken: the manifest of a deleted EtcdSnapshot was applied again.
@@ -90,6 +90,7 @@ func (a *Agent) saveFromFirst(
 			continue
 		}
 		sources[0], sources[i] = sources[i], sources[0] // countKeys begins with the member that provided the snapshot
+		sources[0].streamedAt = a.Now()
 		mark := store.Mark{
 			UID: t.UID, Snapshot: t.Snapshot, Member: from.Member, EtcdVersion: from.status.Version,
 			ClusterID: strconv.FormatUint(from.status.ClusterID, 16),

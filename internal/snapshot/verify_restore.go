@@ -36,20 +36,26 @@ var (
 )
 
 // verifyRestore restores a stored snapshot into a temporary member that listens only on loopback, and compares its data with the saved
-// facts.
-func (a *Agent) verifyRestore(ctx context.Context, t task.Task, place store.Place) error {
+// facts. It also proves the archive, if the task has one.
+func (a *Agent) verifyRestore(ctx context.Context, t task.Task, place store.Place) (*task.ArchiveProof, error) {
 	if t.Expect.Revision == 0 {
-		return withReason(task.BadTask, fmt.Errorf("%w: the revision of the saved snapshot is missing, so the data cannot be compared", errTask))
+		return nil, withReason(task.BadTask,
+			fmt.Errorf("%w: the revision of the saved snapshot is missing, so the data cannot be compared", errTask))
 	}
 	dir := filepath.Join(a.Roots.Scratch, temporaryName)
 	if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o700)); err != nil {
-		return scratchError(fmt.Errorf("prepare the scratch directory: %w", err))
+		return nil, scratchError(fmt.Errorf("prepare the scratch directory: %w", err))
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	file := filepath.Join(dir, "snapshot.db")
 	if _, err := a.downloadVerified(ctx, t, place, file); err != nil {
-		return err
+		return nil, err
 	}
+	proof := a.proveArchive(ctx, t, file)
+	return proof, a.restoreAndCompare(ctx, t, dir, file)
+}
+
+func (a *Agent) restoreAndCompare(ctx context.Context, t task.Task, dir, file string) error {
 	d, err := a.newTemporaryMember(dir)
 	if err != nil {
 		return err

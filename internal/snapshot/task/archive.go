@@ -32,7 +32,7 @@ type ArchiveSettings struct {
 	KeepSince time.Time `json:"keepSince,omitzero"`
 	// Avoid names stored snapshots that have failed their verification, so the window cannot begin with them (Prune).
 	Avoid []string `json:"avoid,omitempty"`
-	// Erase makes Prune delete all timelines of the cluster with this Namespace and name instead. Snapshots stay.
+	// Erase makes Prune delete all timelines of the cluster with this Namespace and name that have no snapshot any more.
 	Erase bool `json:"erase,omitempty"`
 }
 
@@ -83,7 +83,7 @@ type ArchiverState struct {
 	SpooledBytes int64 `json:"spooledBytes,omitempty"`
 	// NeedsSnapshot is set while the newest changes lack a base: the archive needs a snapshot of this revision or a later one.
 	NeedsSnapshot int64 `json:"needsSnapshot,omitempty"`
-	// Gaps are the newest gaps, oldest first. Those that were closed before the archiver started may be missing.
+	// Gaps are the newest gaps, oldest first. Those before the oldest snapshot are left out.
 	Gaps []v1alpha2.ArchiveGap `json:"gaps,omitempty"`
 	// Synced is the last Orders.Sync that is done.
 	Synced string `json:"synced,omitempty"`

@@ -1,0 +1,42 @@
+package archive
+
+import (
+	"context"
+
+	"github.com/cozystack/etcd-operator/internal/snapshot/store"
+)
+
+// Erase deletes all segments and records of the chosen timelines, but no snapshot.
+func (a Archive) Erase(ctx context.Context, isChosen func(Outline) bool) error {
+	outlines, err := a.Outlines(ctx)
+	for i := 0; i < len(outlines) && err == nil; i++ {
+		if isChosen(outlines[i]) {
+			err = a.erase(ctx, outlines[i].ID)
+		}
+	}
+	return err
+}
+
+// erase deletes the timeline's record last, so that a second attempt still knows its cluster.
+func (a Archive) erase(ctx context.Context, id string) error {
+	hours, err := a.hours(ctx, id)
+	if err != nil {
+		return err
+	}
+	folders := []string{baseFolder(id)}
+	for _, hour := range hours {
+		folders = append(folders, hourFolder(id, hour))
+	}
+	for _, folder := range folders {
+		names, err := list(ctx, a.Folder, store.Listing{Prefix: folder}, func(o store.Object) (string, bool) {
+			return o.Name, o.HiddenVersion == ""
+		})
+		if err == nil {
+			err = a.deleteAll(ctx, names)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return a.Folder.Delete(ctx, timelineName(id))
+}

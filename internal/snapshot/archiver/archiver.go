@@ -1,0 +1,249 @@
+// Package archiver follows a cluster of etcd, and stores each change in an archive.
+//
+//	member ─► session ─► recorder ─► spool ─► store
+//
+// A session watches one member. The recorder cuts what sessions find into segments. The spool keeps these on the node until the store has
+// them, so the store never holds up a watch. docs/design/archive.md gives the reasons.
+package archiver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/go-logr/logr"
+
+	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+	"github.com/cozystack/etcd-operator/internal/snapshot/store"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// Archiver archives one timeline. Set all exported fields, and call Run once.
+type Archiver struct {
+	Timeline archive.Timeline
+	Limits   Limits
+	// Scratch is a directory for waiting segments and one snapshot.
+	Scratch string
+	// Open returns the archive. It is called for each piece of work.
+	Open func() (archive.Archive, error)
+	// ReadOrders returns the present orders.
+	ReadOrders func() (task.Orders, error)
+	// Connect connects to a voter that answers a linearizable read, with the present credentials.
+	Connect func(context.Context, task.Endpoint) (Member, error)
+	// Download writes a member's snapshot to a file, and checks it.
+	Download func(ctx context.Context, from Member, file string) error
+	// Explain gives the reason of an error, and a message for users.
+	Explain func(error) (task.Reason, string)
+	Now     func() time.Time
+	Log     logr.Logger
+
+	board    board
+	spool    *spool
+	recorder *recorder
+}
+
+// Member is a connection to a member, with its status at the time.
+type Member struct {
+	task.Endpoint
+	Feed   etcd.Feed
+	Status etcd.Status
+}
+
+// Limits are the intervals and sizes of an archiver.
+type Limits struct {
+	Period        time.Duration // between two segments with changes
+	Heartbeat     time.Duration // between two segments without any
+	Probe         time.Duration // between two linearizable reads, and two attempts at anything
+	Sample        time.Duration // between two looks at leases and users
+	SnapshotPause time.Duration // between two snapshots for the same purpose
+	Answer        time.Duration // for a linearizable read
+	Silence       time.Duration // for any other answer, and for the next revision of a watch that is behind
+	Flush         time.Duration // for the last segments
+	Backlog       int64         // revisions that a watch may have to catch up
+	MessageBytes  int           // of a watch
+	SpoolBytes    int64
+}
+
+// DefaultLimits returns the limits in a Pod.
+func DefaultLimits() Limits {
+	return Limits{
+		Period: task.DefaultPeriod, Heartbeat: 30 * time.Second, Probe: time.Second, Sample: 10 * time.Second, SnapshotPause: time.Minute,
+		Answer: 2 * time.Second, Silence: 10 * time.Second, Flush: task.FlushTimeout,
+		Backlog: 20_000, MessageBytes: 64 << 20, SpoolBytes: task.SpoolBytes,
+	}
+}
+
+// The obstacles that Explain gets, besides errors of the store and of the Archiver's functions.
+var (
+	ErrMember    = errors.New("cannot follow etcd")
+	ErrTooOld    = errors.New("watches of this patch can lose or repeat changes")
+	ErrRewound   = errors.New("the cluster's history differs from the archive")
+	ErrEndMissed = errors.New("the archive gets no end record")
+	ErrSpoolFull = errors.New("no more segments fit on the node")
+)
+
+const (
+	// storeTimeout limits any work in the store. It is enough to list the segments of months.
+	storeTimeout = 10 * time.Minute
+	// A segment is sent again after putTimeout, and a further second for each slowestUpload bytes.
+	putTimeout    = 20 * time.Second
+	slowestUpload = 32 << 10
+)
+
+// Run archives until ctx ends, and then stores what it still has. It outlasts all failures of etcd and the store; State names them.
+func (a *Archiver) Run(ctx context.Context) (err error) {
+	a.board.change(func(f *facts) { f.safeUntil = a.Now() })
+	if a.spool, err = openSpool(filepath.Join(a.Scratch, "segments"), a.Limits.SpoolBytes); err != nil {
+		return err
+	}
+	if !a.retry(ctx, ofOrders, a.loadOrders) || !a.retry(ctx, ofStore, func() error { return a.inStore(ctx, a.findPosition) }) {
+		return nil
+	}
+	// Uploads go on for a while after ctx has ended.
+	uploading, stopUploads := context.WithCancel(context.WithoutCancel(ctx))
+	defer stopUploads()
+	var uploader, others sync.WaitGroup
+	uploader.Go(func() { a.upload(uploading) })
+	others.Go(func() { newFollower(a).run(ctx) })
+	others.Go(func() { (&surveyor{Archiver: a}).run(ctx) })
+	a.keepTime(ctx)
+
+	defer time.AfterFunc(a.Limits.Flush, stopUploads).Stop()
+	others.Wait()
+	err = a.recorder.flush()
+	a.spool.close()
+	uploader.Wait()
+	if left := a.spool.bytes(); left > 0 {
+		return fmt.Errorf("store the last segments: %d bytes are left: %w", left, context.DeadlineExceeded)
+	}
+	return err
+}
+
+func (a *Archiver) loadOrders() error {
+	orders, err := a.ReadOrders()
+	if err == nil {
+		a.board.change(func(f *facts) {
+			f.endRefuted = f.endRefuted && f.orders.EndAt == orders.EndAt
+			f.orders = orders
+		})
+	}
+	return err
+}
+
+// findPosition lets the recorder continue after the last segment, which may still be in the spool of an earlier container.
+func (a *Archiver) findPosition(ctx context.Context, in archive.Archive) error {
+	if err := in.PutTimeline(ctx, a.Timeline); err != nil {
+		return err
+	}
+	last, found, err := in.LastSegment(ctx, a.Timeline.ID)
+	if err != nil {
+		return err
+	}
+	if found {
+		a.board.change(func(f *facts) { f.Stored, f.safeUntil, f.endStored = last.Last, last.Time, last.End })
+	}
+	a.recorder = &recorder{Archiver: a, ended: last.End}
+	if waiting, exists := a.spool.newest(); exists && waiting.Last > last.Last {
+		last, found = waiting, true
+	}
+	if found {
+		a.recorder.beginAt(last.Point())
+	}
+	return nil
+}
+
+// keepTime closes segments and follows the orders until ctx ends.
+func (a *Archiver) keepTime(ctx context.Context) {
+	period, probe := time.NewTicker(a.Limits.Period), time.NewTicker(a.Limits.Probe)
+	defer period.Stop()
+	defer probe.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-period.C:
+			a.report(ofSegment, a.recorder.closePeriod())
+		case <-probe.C:
+			a.report(ofOrders, a.loadOrders())
+			a.report(ofEnd, a.recorder.settleEnd())
+		}
+	}
+}
+
+// upload stores the segments in their order, so that the loss of the archiver leaves no hole. It ends with the spool.
+func (a *Archiver) upload(ctx context.Context) {
+	for {
+		next, exists := a.spool.awaitOldest(ctx)
+		if !exists || !a.retry(ctx, ofStore, func() error { return a.put(ctx, next) }) {
+			return
+		}
+		a.spool.dropOldest()
+		a.board.change(func(f *facts) { f.SpooledBytes = a.spool.bytes() })
+	}
+}
+
+func (a *Archiver) put(ctx context.Context, next entry) error {
+	if next.End && !a.board.read().isStopped() {
+		return nil // the cluster has resumed while the store was down
+	}
+	data, err := next.read()
+	if errors.Is(err, errSpoiled) {
+		a.Log.Error(err, "a segment is lost", "segment", next.Name)
+		return nil // the next one shows the gap
+	}
+	if err != nil {
+		return err
+	}
+	ctx, end := context.WithTimeout(ctx, putTimeout+time.Duration(len(data)/slowestUpload)*time.Second)
+	defer end()
+	err = a.inStore(ctx, func(ctx context.Context, in archive.Archive) error { return in.Folder.Put(ctx, next.Name, data) })
+	if err != nil && !errors.Is(err, store.ErrExists) {
+		return err
+	}
+	a.board.change(func(f *facts) { f.noteStored(next) })
+	return nil
+}
+
+func (a *Archiver) inStore(ctx context.Context, work func(context.Context, archive.Archive) error) error {
+	in, err := a.Open()
+	if err != nil {
+		return err
+	}
+	ctx, end := context.WithTimeout(ctx, storeTimeout)
+	defer end()
+	return work(ctx, in)
+}
+
+// retry repeats try until it succeeds, with growing pauses. It returns false if ctx ends first.
+func (a *Archiver) retry(ctx context.Context, of topic, try func() error) bool {
+	for pause := a.Limits.Probe / 4; ; pause = min(2*pause, 4*a.Limits.Probe) {
+		err := try()
+		if a.report(of, err); err == nil {
+			return true
+		}
+		if !wait(ctx, pause) {
+			return false
+		}
+	}
+}
+
+// wait returns false if ctx ends before the pause.
+func wait(ctx context.Context, pause time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(pause):
+		return true
+	}
+}
+
+// within limits the duration of a call.
+func within[T any](ctx context.Context, limit time.Duration, call func(context.Context) (T, error)) (T, error) {
+	ctx, end := context.WithTimeout(ctx, limit)
+	defer end()
+	return call(ctx)
+}

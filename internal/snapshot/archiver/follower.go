@@ -1,0 +1,227 @@
+package archiver
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// follower runs one session after the other, and keeps what outlasts them.
+type follower struct {
+	*Archiver
+	leases     leases
+	users      users
+	previous   string    // the member of the last session
+	synced     string    // the last order to sync that the recorder has got
+	wasRewound bool      // a member was behind the archive, so the next revisions may be of another history
+	caughtUpAt time.Time // when the last snapshot for a backlog began
+}
+
+func newFollower(a *Archiver) *follower {
+	return &follower{Archiver: a, leases: leases{known: map[int64]int64{}}, users: users{archived: untouchedAuth}}
+}
+
+func (f *follower) run(ctx context.Context) {
+	for f.awaitRoom(ctx) {
+		began := f.Now()
+		err := f.followOne(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		f.report(ofMember, fmt.Errorf("%w: %w", ErrMember, err))
+		wait(ctx, min(f.Limits.Probe, f.Limits.Probe-f.Now().Sub(began)))
+	}
+}
+
+// awaitRoom lets a full spool run empty, because each new watch has a backlog that costs the member time. It returns false if ctx ends.
+func (f *follower) awaitRoom(ctx context.Context) bool {
+	for waits := f.spool.isFull(); waits; {
+		waits = wait(ctx, f.Limits.Probe) && f.spool.bytes() > 0
+	}
+	return ctx.Err() == nil
+}
+
+// followOne follows one member until that fails.
+func (f *follower) followOne(ctx context.Context) error {
+	s, err := f.choose(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.feed.Close()
+	f.previous = s.member.Member
+	f.board.change(func(f *facts) { f.Member, f.endRefuted = s.member.Member, true })
+	defer f.board.change(func(f *facts) { f.Member = "" })
+	f.Log.Info("following a member", "member", f.previous, "afterRevision", f.recorder.last())
+	for again := true; again; {
+		err = s.follow(ctx)
+		again = err == nil && wait(ctx, f.Limits.Probe/4)
+	}
+	return fmt.Errorf("%s: %w", f.previous, cmp.Or(err, ctx.Err()))
+}
+
+// choose connects to a follower, or else to the leader. The member of the last session comes after both.
+func (f *follower) choose(ctx context.Context) (leader *session, err error) {
+	all := f.board.read().orders.Endpoints
+	next := slices.IndexFunc(all, func(e task.Endpoint) bool { return e.Member == f.previous }) + 1
+	refusals := errors.New("no member is available")
+	for _, at := range slices.Concat(all[next:], all[:next]) {
+		if leader != nil && at.Member == f.previous {
+			break
+		}
+		s, err := f.connect(ctx, at)
+		if err != nil {
+			refusals = fmt.Errorf("%w; %s: %w", refusals, at.Member, err)
+			continue
+		}
+		if leader != nil {
+			_ = leader.feed.Close()
+		}
+		if s.member.Status.Leader != s.member.Status.MemberID {
+			return s, nil
+		}
+		leader = s
+	}
+	if leader == nil {
+		return nil, refusals
+	}
+	return leader, nil
+}
+
+func (f *follower) connect(ctx context.Context, at task.Endpoint) (*session, error) {
+	m, err := f.Connect(ctx, at)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkPatch(m.Status.Version); err != nil {
+		_ = m.Feed.Close()
+		return nil, err
+	}
+	return &session{follower: f, member: m, feed: m.Feed}, nil
+}
+
+// checkPatch refuses the versions of etcd that lack a fix for lost or repeated events.
+func checkPatch(version string) error {
+	firstGood := map[int]int{5: 22, 6: 2}
+	var minor, patch int
+	if n, _ := fmt.Sscanf(version, "3.%d.%d", &minor, &patch); n == 2 && patch < firstGood[minor] {
+		return fmt.Errorf("etcd %s: %w; 3.%d.%d has the fixes", version, ErrTooOld, minor, firstGood[minor])
+	}
+	return nil
+}
+
+// follow watches the member, and takes another way where a watch cannot go on. It returns nil if the next watch can begin.
+func (s *session) follow(ctx context.Context) error {
+	now, err := s.readNow(ctx, s.Limits.Silence) // this read may have to log in
+	if err != nil {
+		return err
+	}
+	switch last := s.recorder.last(); {
+	case last == 0:
+		s.recorder.beginAt(archive.Point{Timeline: now.Timeline, Revision: now.Revision, Time: s.Now()})
+	case now.Revision < last:
+		s.wasRewound = true
+		return fmt.Errorf("%w: it has revision %d, but the archive reaches %d", ErrRewound, now.Revision, last)
+	case s.wasRewound:
+		return s.leaveGap(ctx, ErrRewound)
+	case now.Revision-last > s.Limits.Backlog && !s.isAfterSnapshot:
+		return s.catchUp(ctx, errBacklog)
+	}
+	s.isAfterSnapshot = false
+	switch err = s.watch(ctx, now.Revision); {
+	case isAny(err, errBacklog, etcd.ErrTooLarge, archive.ErrOutOfOrder):
+		return s.catchUp(ctx, err)
+	case isAny(err, etcd.ErrCompacted, archive.ErrTooLarge):
+		return s.leaveGap(ctx, err)
+	}
+	return err
+}
+
+func isAny(err error, kinds ...error) bool {
+	return slices.ContainsFunc(kinds, func(kind error) bool { return errors.Is(err, kind) })
+}
+
+// catchUp takes the missing revisions from a snapshot. For a watch, etcd would read the whole backlog again for each 1,000 revisions,
+// and hold up writes meanwhile.
+func (s *session) catchUp(ctx context.Context, why error) error {
+	if s.joinOther(ctx) {
+		return nil
+	}
+	if !wait(ctx, s.caughtUpAt.Add(s.Limits.SnapshotPause).Sub(s.Now())) {
+		return ctx.Err()
+	}
+	s.Log.Info("catching up from a snapshot", "afterRevision", s.recorder.last(), "cause", why.Error())
+	s.caughtUpAt = s.Now()
+	err := s.withSnapshot(ctx, func(file string) error {
+		if err := s.addLeasesOf(file); err != nil {
+			return err
+		}
+		_, err := archive.ReadChanges(file, s.recorder.last(), func(c archive.Change) error {
+			if !s.awaitRoom(ctx) {
+				return ctx.Err()
+			}
+			return s.recorder.add(c)
+		})
+		if err != nil {
+			return err
+		}
+		return s.addUsersOf(file, s.caughtUpAt)
+	})
+	if isAny(err, archive.ErrCompacted, archive.ErrTooLarge, archive.ErrOutOfOrder) {
+		return s.leaveGap(ctx, err)
+	}
+	s.isAfterSnapshot = err == nil
+	return err
+}
+
+// withSnapshot downloads the member's database for as long as read needs it.
+func (s *session) withSnapshot(ctx context.Context, read func(file string) error) error {
+	file := filepath.Join(s.Scratch, "snapshot.db")
+	defer func() { _ = os.Remove(file) }()
+	if err := s.Download(ctx, s.member, file); err != nil {
+		return err
+	}
+	if _, err := s.readNow(ctx, s.Limits.Silence); err != nil { // a snapshot does not name its cluster
+		return err
+	}
+	return read(file)
+}
+
+// leaveGap gives up on the missing revisions, and continues at the present one.
+func (s *session) leaveGap(ctx context.Context, why error) error {
+	if !s.wasRewound && s.joinOther(ctx) {
+		return nil
+	}
+	now, err := s.readNow(ctx, s.Limits.Silence)
+	if err != nil || now.Revision <= s.recorder.last() {
+		return cmp.Or(err, why)
+	}
+	s.Log.Info("recording a gap", "afterRevision", s.recorder.last(), "resumedAt", now.Revision, "cause", why.Error())
+	err = s.recorder.skipTo(now)
+	s.wasRewound = s.wasRewound && err != nil
+	return err
+}
+
+// joinOther continues at the end of the archive, if another archiver has come further.
+func (f *follower) joinOther(ctx context.Context) bool {
+	ctx, end := context.WithTimeout(ctx, f.Limits.Silence)
+	defer end()
+	in, err := f.Open()
+	if err != nil {
+		return false
+	}
+	last, found, err := in.LastSegment(ctx, f.Timeline.ID)
+	if err != nil || !found || last.Last <= f.recorder.last() || f.recorder.flush() != nil {
+		return false
+	}
+	f.recorder.beginAt(last.Point())
+	return true
+}

@@ -1,0 +1,127 @@
+package archiver
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+)
+
+const (
+	// maxLookups limits the open requests for TTLs, and so how far leases fall behind their keys.
+	maxLookups = 32
+	// claimed stands for the TTL of a lease while it is being looked up.
+	claimed = -1
+)
+
+// leases are those that the archive has. A restored key whose lease is missing would never expire.
+type leases struct {
+	mu       sync.Mutex
+	known    map[int64]int64 // the TTL of each ID; 0 if the lease had ended
+	isListed bool            // the last archived list is still true
+}
+
+// claim reports whether the lease is new. The caller then has to look it up.
+func (l *leases) claim(id int64) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	_, isKnown := l.known[id]
+	if !isKnown {
+		l.known[id] = claimed
+	}
+	return !isKnown
+}
+
+func (l *leases) forget(id int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.known, id)
+	l.isListed = false
+}
+
+// living returns the leases with a TTL. It forgets the ended ones, because a client may use an ID again.
+func (l *leases) living() map[int64]int64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	maps.DeleteFunc(l.known, func(_, ttl int64) bool { return ttl == 0 })
+	all := maps.Clone(l.known)
+	maps.DeleteFunc(all, func(_, ttl int64) bool { return ttl == claimed })
+	return all
+}
+
+func (s *session) lookUp(ctx context.Context, id int64) error {
+	ctx, end := context.WithTimeout(ctx, s.Limits.Silence)
+	defer end()
+	ttl, err := s.feed.GrantedTTL(ctx, id)
+	if err != nil {
+		s.leases.forget(id)
+		return fmt.Errorf("read the TTL of lease %x: %w", id, err)
+	}
+	return s.addLease(archive.Lease{ID: id, TTL: ttl})
+}
+
+func (f *follower) addLease(l archive.Lease) error {
+	f.leases.mu.Lock()
+	defer f.leases.mu.Unlock()
+	f.leases.known[l.ID], f.leases.isListed = l.TTL, false
+	return f.recorder.addSample(func(w *archive.Writer) error { return w.AddLease(f.Now(), l) })
+}
+
+func (f *follower) addLeasesOf(file string) error {
+	all, err := archive.ReadLeases(file)
+	for i := 0; i < len(all) && err == nil; i++ {
+		err = f.addLease(all[i])
+	}
+	return err
+}
+
+// sampleLeases finds the leases without keys, and those that have ended. Afterwards the recorder has all earlier writes too.
+func (s *session) sampleLeases(ctx context.Context) error {
+	gone := s.leases.living()
+	if _, err := s.readNow(ctx, s.Limits.Answer); err != nil { // a member lists only what it has applied
+		return err
+	}
+	ids, err := within(ctx, s.Limits.Silence, s.feed.Leases)
+	if err != nil {
+		return err
+	}
+	lookups, looking := errgroup.WithContext(ctx)
+	lookups.SetLimit(maxLookups)
+	for _, id := range ids {
+		delete(gone, id)
+		if s.leases.claim(id) {
+			lookups.Go(func() error { return s.lookUp(looking, id) })
+		}
+	}
+	if err := lookups.Wait(); err != nil {
+		return err
+	}
+	if err := s.confirm(ctx); err != nil { // the list must follow the deletion of the keys whose leases it lacks
+		return err
+	}
+	for id := range gone {
+		s.leases.forget(id)
+	}
+	return s.addLeaseList()
+}
+
+func (f *follower) addLeaseList() error {
+	f.leases.mu.Lock()
+	defer f.leases.mu.Unlock()
+	if f.leases.isListed {
+		return nil
+	}
+	var all []archive.Lease
+	for id, ttl := range f.leases.known {
+		if ttl > 0 {
+			all = append(all, archive.Lease{ID: id, TTL: ttl})
+		}
+	}
+	err := f.recorder.addSample(func(w *archive.Writer) error { return w.AddLeaseList(f.Now(), all) })
+	f.leases.isListed = err == nil
+	return err
+}

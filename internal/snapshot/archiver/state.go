@@ -1,0 +1,122 @@
+package archiver
+
+import (
+	"cmp"
+	"encoding/json"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// topic is a part of the work that can fail by itself. State names the obstacle of the first one that has any.
+type topic int
+
+const (
+	ofOrders topic = iota
+	ofStore
+	ofSegment
+	ofEnd
+	ofMember
+	ofBases
+	ofLeases
+	ofUsers
+	topics
+)
+
+// facts are what the parts of an archiver know of each other.
+type facts struct {
+	task.ArchiverState
+	orders      task.Orders
+	obstacles   [topics]error
+	safeUntil   time.Time // the store has all writes that were acknowledged before
+	lastBreak   int64     // the revision from which this archiver's segments follow each other, unless they also follow earlier ones
+	isSurveyed  bool      // Gaps and NeedsSnapshot consider lastBreak
+	wasSurveyed bool
+	endRefuted  bool // the cluster has served since orders.EndAt was given
+	endPending  bool // an end record is in the spool, or has an unknown fate
+	endStored   bool
+}
+
+// isStopped reports whether the orders say that all members have stopped, and nothing speaks against that.
+func (f facts) isStopped() bool { return f.orders.EndAt != 0 && !f.endRefuted && f.Member == "" }
+
+func (f *facts) noteStored(e entry) {
+	if e.After > f.Stored {
+		f.lastBreak, f.isSurveyed = e.After, false
+	}
+	f.Stored, f.Synced = max(f.Stored, e.Last), cmp.Or(e.sync, f.Synced)
+	f.endStored, f.endPending = e.End, false
+	f.CaughtUp = f.CaughtUp || !e.confirmed.IsZero()
+	f.safeUntil = later(f.safeUntil, e.confirmed)
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
+
+// board guards the facts.
+type board struct {
+	mu    sync.Mutex
+	facts facts
+}
+
+func (b *board) read() facts {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.facts
+}
+
+func (b *board) change(change func(*facts)) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	change(&b.facts)
+}
+
+// report records the obstacle of a topic, or with nil that it has none. It logs each new one.
+func (a *Archiver) report(of topic, err error) {
+	var before error
+	a.board.change(func(f *facts) { before, f.obstacles[of] = f.obstacles[of], err })
+	if err != nil && (before == nil || before.Error() != err.Error()) {
+		a.Log.Info("archiving has an obstacle", "error", err.Error())
+	}
+}
+
+// State returns what the operator needs to know. It may be called at any time.
+func (a *Archiver) State() task.ArchiverState {
+	f := a.board.read()
+	state := f.ArchiverState
+	state.Timeline, state.Ended = a.Timeline.ID, f.endStored || f.endPending
+	if f.endStored && f.isStopped() && f.Stored >= f.orders.EndAt {
+		state.CaughtUp = true
+		return state
+	}
+	state.CaughtUp = f.CaughtUp && f.wasSurveyed
+	if !f.safeUntil.IsZero() {
+		state.Lag = max(0, a.Now().Sub(f.safeUntil))
+	}
+	for _, err := range f.obstacles {
+		if err != nil {
+			state.Reason, state.Message = a.Explain(err)
+			return state
+		}
+	}
+	if state.Ended {
+		state.Reason, state.Message = task.Interrupted, "the end record is being written or withdrawn"
+	}
+	return state
+}
+
+// Handler answers requests for the state, and no others.
+func (a *Archiver) Handler() http.Handler {
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET "+task.StatePath, func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		_ = json.NewEncoder(w).Encode(a.State())
+	})
+	return mux
+}
