@@ -44,6 +44,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/metrics"
 	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/unreadable"
 	"github.com/cozystack/etcd-operator/internal/version"
 )
@@ -236,8 +237,17 @@ func addControllers(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	return errors.Join(err, clusters.SetupWithManager(mgr, o.Workers), members.SetupWithManager(mgr, o.Workers),
 		comparisons.SetupWithManager(mgr, o.Workers), connections.SetupWithManager(mgr, o.Workers),
 		certificates.SetupWithManager(mgr, o.Workers, secretNames), authentications.SetupWithManager(mgr, o.Workers, secretNames),
-		schedules.SetupWithManager(mgr, o.Workers), defrag.SetupWithManager(ctx, mgr, defrags, o.Workers, o.WatchNamespaces),
+		addSchedules(mgr, o, schedules, secretNames), defrag.SetupWithManager(ctx, mgr, defrags, o.Workers, o.WatchNamespaces),
 		addTokenKeys(mgr, o, recorder), addSnapshots(mgr, o, meter, recorder), addNetworkPolicies(ctx, mgr, o, recorder))
+}
+
+func addSchedules(mgr ctrl.Manager, o Options, schedules *schedule.Reconciler, secretNames client.Reader) error {
+	archives := &schedule.ArchiveReconciler{
+		Reconciler: schedules, Names: secretNames,
+		Agent: resource.AgentIntent{OperatorImage: o.OperatorImage, PlatformUserIDs: o.usesPlatformIDs(), Proxy: o.Proxy},
+	}
+	monitor := &schedule.Monitor{Clock: clock.RealClock{}, Ask: schedule.AskArchiver}
+	return errors.Join(schedules.SetupWithManager(mgr, o.Workers), archives.SetupWithManager(mgr, o.Workers, monitor))
 }
 
 func addTokenKeys(mgr ctrl.Manager, o Options, recorder events.EventRecorder) error {

@@ -24,6 +24,7 @@ type Meter struct {
 	agreement *prometheus.GaugeVec
 	expires   *prometheus.GaugeVec
 	schedules schedules
+	archives  archives
 	snapshots snapshots
 }
 
@@ -42,6 +43,7 @@ func valuesOf(cluster types.NamespacedName, more ...string) []string {
 func New(r prometheus.Registerer) *Meter {
 	m := &Meter{
 		schedules: newSchedules(),
+		archives:  newArchives(r),
 		members: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "etcd_operator_cluster_members",
 			Help: "Number of a cluster's members by state: wanted (by the spec), healthy (voters), " +

@@ -41,6 +41,7 @@ func BuildCluster(s *State, now time.Time) plan.Cluster {
 		AuthPending: s.authPending(),
 
 		Activities:  s.buildActivities(),
+		Archiving:   s.buildArchiving(now),
 		Autoscaling: s.buildAutoscaling(now),
 
 		OrdinalsRecorded: s.Cluster.Status.LastOrdinal >= s.LastOrdinal,

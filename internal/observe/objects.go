@@ -33,6 +33,7 @@ func readCluster(ctx context.Context, from, live client.Reader, key types.Namesp
 	for _, read := range []func() error{
 		func() error { return s.readMembers(ctx, from) },
 		func() error { return s.readPods(ctx, from) },
+		func() error { return s.readArchivePods(ctx, from) },
 		func() error { return s.readClaims(ctx, from) },
 		func() error { return s.readObjects(ctx, from, live) },
 		func() error { return s.readDefragRequests(ctx, live) },

@@ -36,6 +36,8 @@ type State struct {
 	Orphans, SetAside []*corev1.PersistentVolumeClaim
 	// StartupCheck is the Pod of the startup check, nil if there is none.
 	StartupCheck *corev1.Pod
+	// archivePods are read only around a pause, a recovery or a compaction.
+	archivePods []corev1.Pod
 	// Autoscaler is read only with spec.verticalAutoscaling.
 	Autoscaler autoscaler.Found
 	// classes are the StorageClasses of volumes that have to grow, by name. Volumes without a class are left out.

@@ -60,6 +60,7 @@ type Cluster struct {
 	Space        Space
 	VolumeGrowth VolumeGrowth
 	History      History
+	Archiving    Archiving
 	Activities   Activities
 	Autoscaling  *Autoscaling // nil if it is off
 

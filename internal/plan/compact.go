@@ -54,7 +54,7 @@ func compactHistory(c Cluster) (Decision, bool) {
 			fmt.Sprintf("the database is full; in %s, the operator compacts it, which drops the earlier values of keys", keptHistory))
 	case h.Dropped:
 		return countFreeSpace(c, full)
-	case h.Since < keptHistory:
+	case h.Since < c.compactionDelay():
 		return noDecision()
 	}
 	return takeStep(Compact{h.Planned}, "DroppingHistory",

@@ -51,6 +51,9 @@ func pauseMembers(c Cluster) (Decision, bool) {
 
 // stopMembers pauses the next member, or waits for the Pods of paused ones. It has no decision once no member runs any more.
 func stopMembers(c Cluster) (Decision, bool) {
+	if d, ok := awaitSync(c); ok {
+		return d, ok
+	}
 	if m, ok := c.firstMember(func(m Member) bool { return isNotPaused(m) && !m.Leader() }); ok {
 		return takeStep(PauseMember{m.Name}, "Pausing", fmt.Sprintf("pausing %s", m.Name))
 	}
@@ -96,6 +99,9 @@ func resumeMembers(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(func(m Member) bool { return m.ShouldPause && !m.RemovalConfirmed() })
 	if !ok {
 		return noDecision()
+	}
+	if d, ok := awaitUnsealing(c); ok {
+		return d, ok
 	}
 	return takeStep(ResumeMember{m.Name}, "Resuming", fmt.Sprintf("resuming %s", m.Name))
 }

@@ -145,6 +145,9 @@ func parseHealing(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven
 	switch a.Key {
 	case "no-turn":
 		c.NoTurn = "others come first"
+	case "archive": // unsynced or sealed, and how long the operator has waited
+		c.Archiving = Archiving{Unsynced: a.Vals[0] == "unsynced", Sealed: a.Vals[0] == "sealed"}
+		c.Archiving.Waited, _ = time.ParseDuration(a.Vals[1])
 	case "manual":
 		c.ManualReplacement = true
 	case "replacements":

@@ -33,6 +33,7 @@ var Topics = []Topic{
 	{"Network policies", "The condition `NetworkPolicyReady` of an EtcdCluster.", networkPolicies},
 	{"Snapshots", "Conditions of an EtcdSnapshot, and its Events.", snapshots},
 	{"Schedules", "Conditions of an EtcdSnapshotSchedule, and its Events.", schedules},
+	{"Archives", "The condition `Archiving` of an EtcdSnapshotSchedule. It also uses the reasons of snapshots for the store.", archives},
 	{"Defragmentations", "Conditions of EtcdDefrags and EtcdDefragPolicies, and `status.members` of an EtcdDefrag.", defragmentations},
 }
 

@@ -82,6 +82,7 @@ var schedules = []Reason{
 	{"NoSnapshotYet", "No snapshot has been due yet.", ""},
 	{"Suspended", "`spec.suspend` is true.", ""},
 	{"ClusterPaused", "The cluster is paused, so no snapshots are taken.", ""},
+	{"ClusterStandby", "The cluster is a standby. Snapshots begin when it is promoted.", ""},
 	{"ClusterMissing", "The EtcdCluster does not exist.", "Create it. To save another cluster, create another EtcdSnapshotSchedule."},
 	{"InvalidSchedule", "`spec.schedule` or `spec.timeZone` is invalid.", "Correct it as the message says."},
 	{"NeverDue", "`spec.schedule` names a time that never comes, such as 31 February.", "Correct it."},

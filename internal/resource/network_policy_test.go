@@ -23,6 +23,7 @@ var ownFlows = []string{
 	"operator member 2379", "operator member 2380", "operator member 2381", "operator member 8080", "operator inherited 2379",
 	"save member 2379", "save inherited 2379", "save store 53", "save store 443", "verify store 9000", "delete store 443",
 	"operator save 8080", "successor reader 2380", "successor member 2379", "successor store 443",
+	"archiver member 2379", "archiver store 443", "operator archiver 8080", "pruner store 443",
 }
 
 // networkOf returns the policies of c, a Pod of each kind that the operator builds, and some neighbours.
@@ -55,6 +56,10 @@ func networkOf(t *testing.T, c *v1alpha2.EtcdCluster, spec v1alpha2.NetworkPolic
 		}
 		add("prod", name, job.Spec.Template.Labels)
 	}
+	schedule := &v1alpha2.EtcdSnapshotSchedule{}
+	schedule.Spec.ClusterRef, schedule.Spec.Destination = s.Spec.ClusterRef, s.Spec.Destination
+	add("prod", "archiver", resource.Archiver(schedule, c, resource.AgentIntent{}).Labels)
+	add("prod", "pruner", resource.Pruner(schedule, c, task.ArchiveSettings{}, resource.AgentIntent{}).Labels)
 	c, data := c.DeepCopy(), resource.RestoreMemberData("claim", "data")
 	add("prod", "reader", resource.Reader(c, "reader", data, resource.AgentIntent{}).Labels)
 	c.Status.Recovery = &v1alpha2.RecoveryStatus{Successor: &v1alpha2.RecoverySuccessor{Ordinal: 4}}

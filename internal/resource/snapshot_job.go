@@ -40,6 +40,8 @@ type AgentIntent struct {
 	Proxy []corev1.EnvVar
 	// Adopt means that a Save only reads the snapshot that is stored already.
 	Adopt bool
+	// Archive is set if the snapshot belongs to the archive of a continuous backup.
+	Archive *task.ArchiveSettings
 	// Source is the etcd that a Save streams from.
 	Source AgentSource
 	// EtcdVersion is the version of etcd that a verification runs.
@@ -157,6 +159,7 @@ func AgentJob(s *v1alpha2.EtcdSnapshot, in AgentIntent) (*batchv1.Job, error) {
 
 func agentTask(s *v1alpha2.EtcdSnapshot, in AgentIntent) task.Task {
 	t := task.Task{Snapshot: s.Name, UID: string(storedOwner(s)), Location: s.Spec.Destination, Compression: s.Spec.Compression}
+	t.Archive = in.Archive
 	if in.Kind == task.Save {
 		origin, _ := OriginOf(s)
 		t.Adopt, t.OriginalUID, t.Expect = in.Adopt, string(origin.UID), origin.Artifact

@@ -30,6 +30,8 @@ func agentScratchBytes(s *v1alpha2.EtcdSnapshot, in AgentIntent) int64 {
 	switch {
 	case in.Kind == task.Save:
 		return in.Source.DatabaseBytes
+	case in.Kind == task.Verify && s.Status.Artifact != nil && in.Archive != nil:
+		return 4 * s.Status.Artifact.SizeBytes // also the previous snapshot, which may be larger
 	case in.Kind == task.Verify && s.Status.Artifact != nil:
 		return 2 * s.Status.Artifact.SizeBytes // the snapshot, and the database that is restored from it
 	}

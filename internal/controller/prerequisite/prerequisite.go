@@ -120,6 +120,8 @@ func RestoresFrom(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) bool {
 	switch {
 	case spec == nil || !c.DeletionTimestamp.IsZero():
 		return false
+	case readsArchiveOf(c, spec, s):
+		return true
 	case spec.SnapshotRef != nil:
 		return c.Namespace == s.Namespace && spec.SnapshotRef.Name == s.Name
 	case spec.Source == nil || s.Status.Artifact == nil:

@@ -44,12 +44,16 @@ func (r *Reconciler) createSnapshot(
 func buildSnapshot(schedule *v1alpha2.EtcdSnapshotSchedule, due time.Time) *v1alpha2.EtcdSnapshot {
 	spec := schedule.Spec.DeepCopy()
 	destination, _ := task.DestinationOf(schedule)
+	annotations := map[string]string{v1alpha2.AnnotationScheduledAt: due.UTC().Format(time.RFC3339)}
+	if spec.Continuous != nil {
+		annotations[v1alpha2.AnnotationArchiveBase] = "true"
+	}
 	return &v1alpha2.EtcdSnapshot{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace:   schedule.Namespace,
 			Name:        schedule.Name + "-" + due.UTC().Format("20060102-150405"),
 			Labels:      map[string]string{v1alpha2.LabelSchedule: schedule.Name},
-			Annotations: map[string]string{v1alpha2.AnnotationScheduledAt: due.UTC().Format(time.RFC3339)},
+			Annotations: annotations,
 		},
 		Spec: v1alpha2.EtcdSnapshotSpec{
 			ClusterRef:            spec.ClusterRef,

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	corev1 "k8s.io/api/core/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -30,6 +31,25 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
 	if err := shard.Complete(mgr, b, &v1alpha2.EtcdSnapshotSchedule{}, r); err != nil {
 		return fmt.Errorf("set up schedule controller: %w", err)
+	}
+	return nil
+}
+
+// SetupWithManager watches schedules, their snapshots, Pods and clusters, and the answers of their archivers.
+func (r *ArchiveReconciler) SetupWithManager(mgr ctrl.Manager, workers int, monitor *Monitor) error {
+	r.Hear = monitor.Hear
+	bySchedule := handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelSchedule))
+	err := ctrl.NewControllerManagedBy(mgr).
+		Named("archive").
+		For(&v1alpha2.EtcdSnapshotSchedule{}).
+		Watches(&v1alpha2.EtcdSnapshot{}, bySchedule).
+		Watches(&corev1.Pod{}, bySchedule).
+		Watches(&v1alpha2.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(r.schedulesOf)).
+		WatchesRawSource(monitor).
+		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()}).
+		Complete(requeue.Wrap(r))
+	if err != nil {
+		return fmt.Errorf("set up archive controller: %w", err)
 	}
 	return nil
 }

@@ -31,20 +31,26 @@ type scheduleState struct {
 }
 
 func (r *Reconciler) readState(ctx context.Context, from client.Reader, key types.NamespacedName, now time.Time) (*scheduleState, error) {
-	s := &scheduleState{schedule: &v1alpha2.EtcdSnapshotSchedule{}, snapshots: map[string]*v1alpha2.EtcdSnapshot{}}
-	if err := from.Get(ctx, key, s.schedule); err != nil {
+	schedule := &v1alpha2.EtcdSnapshotSchedule{}
+	if err := from.Get(ctx, key, schedule); err != nil {
 		return nil, err
 	}
-	s.plan = specSchedule(s.schedule)
-	s.plan.Now = now
-	if err := s.readCluster(ctx, from); err != nil {
-		return nil, err
-	}
-	if err := s.readSnapshots(ctx, from); err != nil {
+	s, err := readRelated(ctx, from, schedule, now)
+	if err != nil {
 		return nil, err
 	}
 	r.checkStore(ctx, s)
 	return s, nil
+}
+
+// readRelated reads the cluster and the snapshots of a schedule.
+func readRelated(ctx context.Context, from client.Reader, schedule *v1alpha2.EtcdSnapshotSchedule, now time.Time) (*scheduleState, error) {
+	s := &scheduleState{schedule: schedule, snapshots: map[string]*v1alpha2.EtcdSnapshot{}, plan: specSchedule(schedule)}
+	s.plan.Now = now
+	if err := s.readCluster(ctx, from); err != nil {
+		return nil, err
+	}
+	return s, s.readSnapshots(ctx, from)
 }
 
 // specSchedule converts an EtcdSnapshotSchedule into the input of the planner, still without its cluster and its snapshots.
@@ -59,6 +65,8 @@ func specSchedule(schedule *v1alpha2.EtcdSnapshotSchedule) backup.Schedule {
 		Deleting:        !schedule.DeletionTimestamp.IsZero(),
 		HasFinalizer:    controllerutil.ContainsFinalizer(schedule, v1alpha2.FinalizerSchedule),
 		Cascades:        spec.DeletionPolicy == v1alpha2.SnapshotDelete,
+		Continuous:      spec.Continuous != nil,
+		HasArchive:      schedule.Status.Continuous != nil,
 	}
 	next, err := timetable.Parse(spec.Schedule, spec.TimeZone, p.Created)
 	if p.Next = next; err != nil {
@@ -78,9 +86,7 @@ func specSchedule(schedule *v1alpha2.EtcdSnapshotSchedule) backup.Schedule {
 			p.Retention.KeepFor = keep.KeepFor.Duration
 		}
 	}
-	if spec.Verify != nil {
-		p.VerificationPeriod = spec.Verify.Period.Duration
-	}
+	p.VerificationPeriod = task.VerificationPeriod(schedule)
 	return p
 }
 
@@ -94,6 +100,7 @@ func (s *scheduleState) readCluster(ctx context.Context, from client.Reader) err
 	s.plan.ClusterMissing = apierrors.IsNotFound(err) || !cluster.DeletionTimestamp.IsZero()
 	s.plan.ClusterPaused = !s.plan.ClusterMissing && cluster.Spec.Replicas != nil && *cluster.Spec.Replicas == 0
 	s.plan.ClusterID = cluster.Status.ClusterID
+	s.plan.ClusterStandby = !s.plan.ClusterMissing && cluster.Spec.Standby
 	if !s.plan.ClusterMissing {
 		s.cluster = cluster
 	}
@@ -119,6 +126,7 @@ func (s *scheduleState) readSnapshots(ctx context.Context, from client.Reader) e
 		}
 		s.snapshots[snapshot.Name] = snapshot
 		planned := planSnapshot(snapshot)
+		planned.Base = prerequisite.IsBaseAt(snapshot, s.schedule.Spec.Destination)
 		planned.Needed = slices.ContainsFunc(clusters.Items, func(c v1alpha2.EtcdCluster) bool { return prerequisite.RestoresFrom(&c, snapshot) })
 		s.plan.Snapshots = append(s.plan.Snapshots, planned)
 	}
@@ -187,6 +195,7 @@ func planSnapshot(snapshot *v1alpha2.EtcdSnapshot) backup.ScheduledSnapshot {
 		planned.Verification = backup.Verification{
 			StartedAt: timeOf(last.StartedAt), Outcome: backup.VerificationOutcome(last.Outcome), Message: last.Message,
 		}
+		planned.Proof = readProof(last.Proof)
 		planned.Verification.Pending = last.Outcome == "" || request != "" && request != last.Request
 	} else {
 		planned.Verification.Pending = request != ""

@@ -71,6 +71,7 @@ func (s *snapshotState) readOutcome(t *backup.Attempt, job *batchv1.Job, pod *co
 	}
 	if t.State == backup.AttemptSucceeded {
 		s.artifact, s.storedAt = report.Artifact, report.StoredAt
+		s.proofs[job.Name] = report.Proof
 		t.Message = report.Message
 		return
 	}

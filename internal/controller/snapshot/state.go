@@ -39,14 +39,16 @@ type snapshotState struct {
 	prerequisites prerequisites
 	agentAddress  string // IP address of the Pod that saves the snapshot, empty if none runs
 	progress      *v1alpha2.SnapshotProgress
-	artifact      *v1alpha2.SnapshotArtifact // the result of a successful attempt
-	storedAt      time.Time                  // when the snapshot was stored, if that attempt has adopted it
+	artifact      *v1alpha2.SnapshotArtifact    // the result of a successful attempt
+	storedAt      time.Time                     // when the snapshot was stored, if that attempt has adopted it
+	proofs        map[string]*task.ArchiveProof // of an archive, by the Job of a verification
 }
 
 // readState reads the EtcdSnapshot and its Jobs, from the cache or the API server. Each Job is one attempt, in which a process, the
 // agent, saves, verifies or deletes the snapshot. readState looks for missing prerequisites only if another attempt may be needed.
 func (r *Reconciler) readState(ctx context.Context, from client.Reader, key types.NamespacedName) (*snapshotState, error) {
 	s := &snapshotState{snapshot: &v1alpha2.EtcdSnapshot{}, jobs: map[string]*batchv1.Job{}}
+	s.proofs = map[string]*task.ArchiveProof{}
 	if err := from.Get(ctx, key, s.snapshot); err != nil {
 		return nil, err
 	}

@@ -125,7 +125,7 @@ const restoredMessage = "the snapshot was restored into a temporary etcd member,
 func (s *snapshotState) buildVerification(d backup.SnapshotDecision, now *metav1.Time) *v1alpha2.SnapshotVerification {
 	v := &v1alpha2.SnapshotVerification{
 		Request: d.Record.AnsweredRequest, StartedAt: now, CompletedAt: now,
-		Outcome: v1alpha2.VerificationOutcome(d.Outcome), Message: d.Basis.Message,
+		Outcome: v1alpha2.VerificationOutcome(d.Outcome), Message: d.Basis.Message, Proof: proofStatus(s.proofs[d.Basis.Job], *now),
 	}
 	if job := s.jobs[d.Basis.Job]; job != nil {
 		v.StartedAt = job.CreationTimestamp.DeepCopy()

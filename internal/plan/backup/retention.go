@@ -91,6 +91,7 @@ func (s Schedule) Expired() (expired []ScheduledSnapshot) {
 	}
 	complete := s.Completed()
 	always, kept := alwaysKept(complete), 0
+	always[s.windowBase(complete)] = true
 	for _, snapshot := range slices.Backward(complete) {
 		switch {
 		case always[snapshot.Name], kept < s.Retention.KeepLast, s.isYoung(snapshot):
@@ -103,6 +104,16 @@ func (s Schedule) Expired() (expired []ScheduledSnapshot) {
 	}
 	slices.Reverse(expired)
 	return expired
+}
+
+// windowBase returns the name of the newest good snapshot before the window of keepFor. The archive needs it for the window's beginning.
+func (s Schedule) windowBase(complete []ScheduledSnapshot) string {
+	for _, snapshot := range slices.Backward(complete) {
+		if s.Continuous && s.Retention.KeepFor > 0 && snapshot.isGoodBase() && !s.isYoung(snapshot) {
+			return snapshot.Name
+		}
+	}
+	return ""
 }
 
 // alwaysKept returns the names of snapshots that are kept regardless of the rules: the newest one, the newest verified one, and for each

@@ -31,6 +31,7 @@ type Schedule struct {
 	Overlap        Overlap
 	ClusterMissing bool // the cluster does not exist or is being deleted
 	ClusterPaused  bool // the cluster is paused
+	ClusterStandby bool // the cluster only follows an archive
 	ClusterID      string
 	Obstacle       Obstacle // something that people have to provide before a snapshot can be stored
 	// LacksClaim means that the operator has to provide a PersistentVolumeClaim for the snapshots, and it does not exist yet.
@@ -43,6 +44,9 @@ type Schedule struct {
 	Retention          Retention
 	VerificationPeriod time.Duration // time between verifications; 0 means none
 	Snapshots          []ScheduledSnapshot
+
+	Continuous bool // the spec asks for an archive of all changes
+	HasArchive bool // the status describes one
 
 	Deleting     bool // the schedule is being deleted
 	HasFinalizer bool // the deletion of the schedule waits for its snapshots
@@ -62,6 +66,8 @@ type ScheduledSnapshot struct {
 	ClusterID string
 	Revision  int64
 	Store     string // the destination with its credentials: if one store refuses a deletion, another may not
+	Base      bool   // it belongs to the archive at the present destination
+	Proof     Proof  // of the archive, by its last verification
 
 	DeletesData   bool      // deleting it also deletes its data
 	DeletingSince time.Time // since when it is being deleted, zero if it is not
@@ -186,7 +192,7 @@ func deleteScheduleSnapshots(s Schedule) (ScheduleDecision, bool) {
 				return deleteWithData(snapshot, "the EtcdSnapshotSchedule is being deleted, and its deletionPolicy is Delete"), true
 			}
 		}
-		if len(s.Snapshots) > 0 {
+		if len(s.Snapshots) > 0 || s.HasArchive {
 			return rest, true
 		}
 	}
@@ -222,7 +228,7 @@ func provideClaim(s Schedule) (ScheduleDecision, bool) {
 
 // runSchedule takes a snapshot for the latest run that is due, and skips the runs before it.
 func runSchedule(s Schedule) (ScheduleDecision, bool) {
-	if s.Next == nil || s.Suspended || s.Refused != "" {
+	if !s.takesRuns() || s.Refused != "" {
 		return ScheduleDecision{}, false
 	}
 	from, known := s.runsSince()
@@ -248,6 +254,8 @@ func runSchedule(s Schedule) (ScheduleDecision, bool) {
 	return ScheduleDecision{Step: TakeSnapshot{due}, Reason: "SnapshotCreated", Missed: missed,
 		Message: withMissed("taking the snapshot that is due at "+due.Format(time.RFC3339), missed)}, true
 }
+
+func (s Schedule) takesRuns() bool { return s.Next != nil && !s.Suspended && !s.ClusterStandby }
 
 // runObstacle returns why no snapshot is taken for a run, empty if one is.
 func (s Schedule) runObstacle(due time.Time) string {
@@ -317,7 +325,7 @@ func (s Schedule) activeSnapshots() (active []ScheduledSnapshot) {
 
 // NextRun returns when the next snapshot is due, zero if none is.
 func (s Schedule) NextRun() time.Time {
-	if s.Next == nil || s.Suspended || s.Deleting {
+	if !s.takesRuns() || s.Deleting {
 		return time.Time{}
 	}
 	next := s.Next(s.Now)

@@ -48,7 +48,7 @@ func (s Schedule) Record(before ScheduleRecord) ScheduleRecord {
 // resumed.
 func (s Schedule) expectedSince(before time.Time) time.Time {
 	switch {
-	case s.Suspended, s.ClusterPaused:
+	case s.Suspended, s.ClusterPaused, s.ClusterStandby:
 		return time.Time{}
 	case before.IsZero(), s.isFuture(before):
 		return s.Now

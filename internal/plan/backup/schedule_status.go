@@ -20,6 +20,8 @@ func (s Schedule) Standing(record ScheduleRecord) pass.Standing {
 		return pass.Ready.Because("Suspended", "no snapshots are taken: spec.suspend is true")
 	case s.ClusterPaused:
 		return pass.Ready.Because("ClusterPaused", "no snapshots are taken while the cluster is paused")
+	case s.ClusterStandby:
+		return pass.Ready.Because("ClusterStandby", "no snapshots are taken until the standby is promoted")
 	case record.Success.Snapshot == "":
 		return pass.Ready.Because("NoSnapshotYet", "no snapshot is complete yet")
 	}
@@ -54,6 +56,10 @@ func (s Schedule) deletionStanding() (pass.Standing, bool) {
 			return standing, true
 		}
 	}
+	if len(s.Snapshots) == 0 && s.HasArchive {
+		return pass.Progressing.Because("Deleting", "the archive is being deleted: see the condition Archiving; "+
+			"to keep the archive, set deletionPolicy to Retain"), s.Deleting
+	}
 	return pass.Progressing.Because("Deleting", fmt.Sprintf("the schedule is being deleted; snapshots to delete first: %d",
 		len(s.Snapshots))), s.Deleting
 }
@@ -63,7 +69,7 @@ func (s Schedule) obstacleStanding() (pass.Standing, bool) {
 	switch {
 	case s.Problem != "":
 		return pass.Stalled.Because("InvalidSchedule", s.Problem), true
-	case !s.Suspended && s.NextRun().IsZero():
+	case s.takesRuns() && s.NextRun().IsZero():
 		return pass.Stalled.Because("NeverDue", "spec.schedule names a date that never comes"), true
 	case s.ClusterMissing:
 		return pass.Waiting.Because("ClusterMissing", "no snapshots are taken: the EtcdCluster does not exist or is being deleted"), true

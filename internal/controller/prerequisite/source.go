@@ -1,0 +1,151 @@
+package prerequisite
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan/backup"
+	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// access is how an agent reaches the members of a cluster, or why it cannot.
+type access struct {
+	cluster  *v1alpha2.EtcdCluster
+	source   resource.AgentSource
+	obstacle backup.Obstacle
+}
+
+// FindSource finds the members that an agent can read from, and the credentials that they require. failed counts its earlier attempts.
+func FindSource(
+	ctx context.Context, from client.Reader, c *v1alpha2.EtcdCluster, failed int,
+) (resource.AgentSource, backup.Obstacle, error) {
+	a := &access{cluster: c}
+	err := readAccess(ctx, from, a, failed)
+	return a.source, a.obstacle, err
+}
+
+func readAccess(ctx context.Context, from client.Reader, a *access, failed int) error {
+	voters, err := findVoters(ctx, from, a)
+	if err != nil || len(voters) == 0 {
+		return err
+	}
+	secured := func(m *v1alpha2.EtcdMember) bool {
+		_, secured := resource.MemberTrust(m, resource.ClientPlane)
+		return secured
+	}
+	a.source.ClusterID, a.source.UID = a.cluster.Status.ClusterID, a.cluster.UID
+	a.source.DatabaseBytes = databaseBytes(a.cluster)
+	// In the first attempt, the agent chooses the member. That member may only look healthy, so later attempts prefer the voters in turn.
+	for i, m := range voters {
+		a.source.Endpoints = append(a.source.Endpoints, task.Endpoint{
+			Member: m.Name, URL: resource.ClientURLOf(m, secured(m)), MinPingInterval: resource.MinPingInterval(m.Spec.Options),
+			Preferred: failed > 0 && (i+failed)%len(voters) == 0,
+		})
+	}
+	if slices.ContainsFunc(voters, secured) {
+		if err := readTrust(ctx, from, a, voters); err != nil {
+			return err
+		}
+	}
+	if slices.ContainsFunc(voters, func(m *v1alpha2.EtcdMember) bool { return !secured(m) }) {
+		return nil // no password is sent in plain text
+	}
+	return readPasswords(ctx, from, a, failed)
+}
+
+func databaseBytes(c *v1alpha2.EtcdCluster) int64 {
+	if c.Status.DBSize == nil {
+		return 0
+	}
+	return c.Status.DBSize.Value()
+}
+
+// findVoters returns the voters of the cluster, sorted by name. If there are none to save from, it sets a.obstacle.
+func findVoters(ctx context.Context, from client.Reader, a *access) (voters []*v1alpha2.EtcdMember, err error) {
+	c := a.cluster
+	var members v1alpha2.EtcdMemberList
+	if err := from.List(ctx, &members, client.InNamespace(c.Namespace), client.MatchingLabels{v1alpha2.LabelCluster: c.Name}); err != nil {
+		return nil, fmt.Errorf("list EtcdMembers: %w", err)
+	}
+	a.obstacle.Reason = v1alpha2.ReasonClusterNotReady
+	if resource.IsTakeOverOpen(c, members.Items) {
+		a.obstacle.Message = "the operator is taking over EtcdCluster " + c.Name + " from version 0.5: the snapshot is taken afterwards"
+		return nil, nil
+	}
+	for i := range members.Items {
+		m := &members.Items[i]
+		if m.Labels[v1alpha2.LabelClusterUID] == string(c.UID) && m.Status.IsVoter && m.Spec.Removal == nil {
+			voters = append(voters, m)
+		}
+	}
+	if len(voters) == 0 {
+		a.obstacle.Message = "EtcdCluster " + c.Name + " has no voter to take the snapshot from"
+		return nil, nil
+	}
+	a.obstacle = backup.Obstacle{}
+	slices.SortFunc(voters, func(a, b *v1alpha2.EtcdMember) int { return cmp.Compare(a.Name, b.Name) })
+	return voters, nil
+}
+
+// readTrust finds the CA bundle for connections to members, and the client certificate if a member requires one.
+func readTrust(ctx context.Context, from client.Reader, a *access, voters []*v1alpha2.EtcdMember) error {
+	c := a.cluster
+	pending := func(what string) {
+		a.obstacle = backup.Obstacle{
+			Reason: v1alpha2.ReasonClusterNotReady, Message: what + " of EtcdCluster " + c.Name + " does not exist yet",
+		}
+	}
+	bundle := resource.BundleOf(c, resource.ClientPlane)
+	trust := resource.TrustName(c.Name, resource.ClientPlane, bundle)
+	there, err := Exists(ctx, from, &corev1.ConfigMap{}, c.Namespace, trust)
+	if err != nil {
+		return err
+	}
+	if bundle == "" || !there {
+		pending("the CA bundle")
+		return nil
+	}
+	a.source.Trust, a.source.HasClientCAs = trust, len(resource.ClientsOnlyCAs(c, resource.ClientPlane)) > 0
+	asks := func(m *v1alpha2.EtcdMember) bool { return m.Spec.TLS != nil && m.Spec.TLS.ClientMTLS }
+	if resource.StageOf(c, resource.ClientPlane) != v1alpha2.TLSMutual && !slices.ContainsFunc(voters, asks) {
+		return nil
+	}
+	a.source.Client = resource.OperatorClientName(c.Name)
+	if there, err = Exists(ctx, from, &corev1.Secret{}, c.Namespace, a.source.Client); err == nil && !there {
+		pending("the operator's client certificate")
+	}
+	return err
+}
+
+// readPasswords finds root's password if authentication is on.
+func readPasswords(ctx context.Context, from client.Reader, a *access, attempts int) error {
+	c := a.cluster
+	if c.Spec.Auth == nil && c.Status.Auth == nil && !c.Status.AuthEnabled {
+		return nil
+	}
+	secret := &corev1.Secret{}
+	err := from.Get(ctx, types.NamespacedName{Namespace: c.Namespace, Name: resource.OperatorRootName(c.Name)}, secret)
+	switch {
+	case apierrors.IsNotFound(err):
+		return nil
+	case err != nil:
+		return fmt.Errorf("get Secret %s with the password of etcd's user root: %w", resource.OperatorRootName(c.Name), err)
+	}
+	if secret.Labels[v1alpha2.LabelClusterUID] != string(c.UID) {
+		return nil
+	}
+	if keys := resource.PasswordKeys(secret); len(keys) > 0 {
+		// While the password changes, etcd accepts one of two. If an attempt fails with one, the next attempt uses the other.
+		a.source.Root, a.source.PasswordKey = secret.Name, keys[attempts%len(keys)]
+	}
+	return nil
+}

@@ -1,0 +1,148 @@
+package schedule
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path"
+	"regexp"
+	"sync"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/plan/backup"
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// ArchiveReconciler runs the continuous backup of schedules, one write per pass. It writes status.continuous and the condition Archiving.
+type ArchiveReconciler struct {
+	*Reconciler
+	// Names is a cache with the metadata of all Secrets.
+	Names client.Reader
+	// Hear is Monitor.Hear.
+	Hear func(types.NamespacedName, []Target) map[string]Heard
+	// Agent has the image, the proxy and the choice of user IDs for all Pods.
+	Agent resource.AgentIntent
+
+	stores sync.Map // a checkedStore for each schedule
+}
+
+// +kubebuilder:rbac:groups="",resources=pods,verbs=get;list;watch;create;patch;delete
+
+// Reconcile takes the next step, which it plans again with the state from the API server. Without a step, it updates the status.
+func (r *ArchiveReconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+	s, err := r.readArchive(ctx, r.Client, req.NamespacedName)
+	if s != nil && backup.NextArchive(s.archive).Step != backup.ArchiveStep(backup.Nothing{}) {
+		s, err = r.readArchive(ctx, r.Live, req.NamespacedName)
+	}
+	if err != nil {
+		return reconcile.Result{}, err
+	}
+	if s == nil {
+		r.forget(req.NamespacedName)
+		return reconcile.Result{}, nil
+	}
+	d, err := r.advance(ctx, s)
+	if err == nil && d.Step == backup.ArchiveStep(backup.Nothing{}) {
+		err = r.publish(ctx, s)
+	}
+	return reconcile.Result{RequeueAfter: max(d.Recheck, pass.CacheDelay)}, client.IgnoreNotFound(err)
+}
+
+func (r *ArchiveReconciler) forget(key types.NamespacedName) {
+	r.Hear(key, nil)
+	if _, known := r.stores.LoadAndDelete(key); known {
+		r.Meter.ForgetArchive(key)
+	}
+}
+
+// advance takes the first step that Kubernetes accepts.
+func (r *ArchiveReconciler) advance(ctx context.Context, s *archiveState) (backup.ArchiveDecision, error) {
+	d := backup.NextArchive(s.archive)
+	if !s.archive.HasArchive && s.archive.Continuous { // record, then act: the status is how later passes know that there may be Pods
+		return backup.ArchiveDecision{Step: backup.Nothing{}}, nil
+	}
+	switch err := r.write(ctx, s, d.Step); {
+	case kube.IsBlocked(err), kube.IsNamespaceEnding(err), apierrors.IsAlreadyExists(err):
+		s.archive.RefusedSteps[d.Step] = generatedName.ReplaceAllString(kube.Message(err), "-archiver")
+		s.archive.NamespaceEnding = s.archive.NamespaceEnding || kube.IsNamespaceEnding(err)
+		return r.advance(ctx, s)
+	case err != nil:
+		return d, fmt.Errorf("%s: %w", d.Message, err)
+	}
+	if d.Message != "" {
+		log.FromContext(ctx).Info(d.Message)
+	}
+	if d.Reason != "" {
+		r.Recorder.Eventf(s.schedule, nil, corev1.EventTypeNormal, d.Reason, "Archive", "%s", d.Message)
+	}
+	return d, nil
+}
+
+// generatedName matches the part of a refusal that differs each time, and would change the status.
+var generatedName = regexp.MustCompile(`-archiver-[a-z0-9]{5}\b`)
+
+func (r *ArchiveReconciler) write(ctx context.Context, s *archiveState, step backup.ArchiveStep) error {
+	switch step := step.(type) {
+	case backup.Nothing:
+	case backup.StartArchiver:
+		pod := s.wanted.DeepCopy()
+		s.instruct(pod, step.Orders)
+		return r.Client.Create(ctx, pod)
+	case backup.GiveOrders:
+		pod := s.pods[step.Pod]
+		return r.patch(ctx, pod, func() { s.instruct(pod, step.Orders) })
+	case backup.DeletePod:
+		pod := s.pods[step.Pod]
+		return r.Client.Delete(ctx, pod, client.Preconditions{UID: &pod.UID})
+	case backup.TakeBase:
+		return r.Client.Create(ctx, buildSnapshot(s.schedule, s.plan.Now))
+	case backup.ReadVolume:
+		return r.Client.Create(ctx, resource.EndReader(s.schedule, s.cluster, s.members[step.Member], r.Agent))
+	case backup.StartPruner:
+		settings := task.ArchiveSettings{KeepSince: step.KeepSince, Erase: step.Erase, Avoid: s.damagedObjects()}
+		pod := resource.Pruner(s.schedule, s.cluster, settings, r.Agent)
+		resource.SetNotes(pod, resource.ArchiveNotes{Digest: step.For})
+		return r.Client.Create(ctx, pod)
+	}
+	return nil
+}
+
+// damagedObjects returns the names of the stored snapshots that have failed their verification.
+func (s *archiveState) damagedObjects() (names []string) {
+	for _, o := range s.plan.Snapshots {
+		if o.Finding == backup.VerificationFailed {
+			names = append(names, path.Base(task.KeyOf(task.Exact(s.snapshots[o.Name]))))
+		}
+	}
+	return names
+}
+
+// instruct writes orders and notes into the annotations of an archiver.
+func (s *archiveState) instruct(pod *corev1.Pod, given backup.Orders) {
+	orders, notes := s.informed(pod), resource.NotesOf(pod)
+	if orders.EndAt != 0 && given.EndAt == 0 {
+		notes.WithdrawnAt = s.plan.Now
+	}
+	orders.Sync, orders.EndAt, notes.Synced, notes.Sealed = given.Sync, given.EndAt, given.Synced, given.Sealed
+	resource.SetOrders(pod, orders)
+	resource.SetNotes(pod, notes)
+}
+
+// informed returns the orders of an archiver with the present members and key. An outdated one keeps its own: it might send its
+// password to members without TLS.
+func (s *archiveState) informed(pod *corev1.Pod) task.Orders {
+	orders := resource.OrdersOf(pod)
+	if s.wanted != nil && !s.isOutdated(pod) {
+		orders.Endpoints, orders.PublicKey = s.endpoints, cmp.Or(s.publicKey, orders.PublicKey)
+	}
+	return orders
+}

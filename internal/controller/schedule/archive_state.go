@@ -1,0 +1,238 @@
+package schedule
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"reflect"
+	"slices"
+	"strconv"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/controller/prerequisite"
+	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/plan/backup"
+	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// archiveState is what one pass has read about a continuous backup. archive is the same as input of the planner.
+type archiveState struct {
+	*scheduleState
+	archive   backup.Archive
+	pods      map[string]*corev1.Pod
+	members   map[string]*v1alpha2.EtcdMember // read only while the cluster is paused
+	wanted    *corev1.Pod                     // a new archiver, nil if its settings are unknown
+	endpoints []task.Endpoint
+	publicKey string
+}
+
+// readArchive returns nil if the schedule is gone or has no archive.
+func (r *ArchiveReconciler) readArchive(ctx context.Context, from client.Reader, key types.NamespacedName) (*archiveState, error) {
+	schedule := &v1alpha2.EtcdSnapshotSchedule{}
+	if err := from.Get(ctx, key, schedule); err != nil {
+		return nil, client.IgnoreNotFound(err)
+	}
+	if schedule.Status.Continuous == nil && (schedule.Spec.Continuous == nil || schedule.DeletionTimestamp != nil) {
+		return nil, nil
+	}
+	base, err := readRelated(ctx, from, schedule, r.Now())
+	if err != nil {
+		return nil, err
+	}
+	s := &archiveState{scheduleState: base, pods: map[string]*corev1.Pod{}, members: map[string]*v1alpha2.EtcdMember{}}
+	s.archive = backup.Archive{
+		Schedule: s.plan, Period: resource.ArchivePeriod(schedule), Recorded: readArchiveRecord(schedule.Status.Continuous),
+		RefusedSteps: map[backup.ArchiveStep]string{},
+	}
+	store := r.checkSecrets(ctx, schedule)
+	s.archive.Obstacle, s.publicKey = store.obstacle, store.publicKey
+	if err := errors.Join(r.readSource(ctx, from, s), s.readVolumes(ctx, from)); err != nil {
+		return nil, err
+	}
+	if err := r.readPods(ctx, from, s); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// checkedStore is what the Secrets of a destination contained at certain versions.
+type checkedStore struct {
+	versions, publicKey string
+	obstacle            backup.Obstacle
+}
+
+// checkSecrets reads the Secrets of the destination, but only if they or the schedule have changed.
+func (r *ArchiveReconciler) checkSecrets(ctx context.Context, schedule *v1alpha2.EtcdSnapshotSchedule) checkedStore {
+	key, at := client.ObjectKeyFromObject(schedule), schedule.Spec.Destination
+	store := checkedStore{versions: fmt.Sprintln(schedule.UID, schedule.Generation)}
+	for _, name := range task.SecretsOf(at) {
+		secret := &metav1.PartialObjectMetadata{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"}}
+		err := r.Names.Get(ctx, types.NamespacedName{Namespace: key.Namespace, Name: name}, secret)
+		store.versions += fmt.Sprintln(secret.ResourceVersion, err)
+	}
+	stored, _ := r.stores.Load(key)
+	if known, _ := stored.(checkedStore); known.versions == store.versions && known.obstacle.Reason != v1alpha2.ReasonStoreUnreadable {
+		return known
+	}
+	if store.obstacle = prerequisite.MissingFor(ctx, r.Live, key.Namespace, at); store.obstacle.Reason == "" {
+		public, err := prerequisite.PublicKey(ctx, r.Live, key.Namespace, at)
+		if store.publicKey = string(public); err != nil {
+			store.obstacle = backup.Obstacle{Reason: v1alpha2.ReasonStoreUnreadable, Message: err.Error()}
+		}
+	}
+	r.stores.Store(key, store)
+	return store
+}
+
+// readSource reads the state of the cluster, and how an archiver connects to it.
+func (r *ArchiveReconciler) readSource(ctx context.Context, from client.Reader, s *archiveState) (err error) {
+	c, a := s.cluster, &s.archive
+	if c == nil || a.ClusterID == "" || !a.Continuous {
+		return nil
+	}
+	a.Sync = resource.SyncRequest(c)
+	if available := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionAvailable); available != nil {
+		a.Serves = available.Status == metav1.ConditionTrue || available.Reason == v1alpha2.ReasonNoSpaceAlarm
+		a.Stopped = a.ClusterPaused && available.Reason == v1alpha2.ReasonPaused && available.ObservedGeneration == c.Generation
+	}
+	in := r.Agent
+	if in.Source, a.Access, err = prerequisite.FindSource(ctx, from, c, 0); err == nil && a.Access.Reason == "" {
+		s.wanted, s.endpoints = resource.Archiver(s.schedule, c, in), in.Source.Endpoints
+	}
+	return err
+}
+
+// readVolumes lists the members of a paused cluster. It only counts as stopped if none of them can start.
+func (s *archiveState) readVolumes(ctx context.Context, from client.Reader) error {
+	a := &s.archive
+	if !a.Stopped {
+		return nil
+	}
+	var members v1alpha2.EtcdMemberList
+	of := client.MatchingLabels{v1alpha2.LabelCluster: s.cluster.Name, v1alpha2.LabelClusterUID: string(s.cluster.UID)}
+	if err := from.List(ctx, &members, client.InNamespace(s.cluster.Namespace), of); err != nil {
+		return fmt.Errorf("list EtcdMembers: %w", err)
+	}
+	for i := range members.Items {
+		switch m := &members.Items[i]; {
+		case resource.IsSpare(m), m.Spec.Removal != nil && m.Spec.Removal.Confirmed:
+		case !m.Spec.Dormant:
+			a.Stopped, a.Volumes = false, nil
+			return nil
+		default:
+			s.members[m.Name] = m
+			a.Volumes = append(a.Volumes, backup.Volume{Member: m.Name, Voter: m.Status.IsVoter && m.Spec.Removal == nil})
+		}
+	}
+	slices.SortFunc(a.Volumes, func(v, o backup.Volume) int { return cmp.Compare(v.Member, o.Member) })
+	return nil
+}
+
+func (r *ArchiveReconciler) readPods(ctx context.Context, from client.Reader, s *archiveState) error {
+	var list corev1.PodList
+	of := client.MatchingLabels{v1alpha2.LabelSchedule: s.schedule.Name}
+	if err := from.List(ctx, &list, client.InNamespace(s.schedule.Namespace), of); err != nil {
+		return fmt.Errorf("list the Pods of the archive: %w", err)
+	}
+	slices.SortFunc(list.Items, func(p, o corev1.Pod) int {
+		return cmp.Or(p.CreationTimestamp.Compare(o.CreationTimestamp.Time), cmp.Compare(p.Name, o.Name))
+	})
+	var targets []Target
+	for i := range list.Items {
+		if pod := &list.Items[i]; resource.IsArchiver(pod) && isRunning(pod) {
+			targets = append(targets, Target{pod.Name, net.JoinHostPort(pod.Status.PodIP, strconv.Itoa(task.ProgressPort))})
+		}
+	}
+	answers := r.Hear(client.ObjectKeyFromObject(s.schedule), targets)
+	for i := range list.Items {
+		pod := &list.Items[i]
+		switch s.pods[pod.Name] = pod; {
+		case resource.IsArchiver(pod):
+			s.archive.Archivers = append(s.archive.Archivers, s.planArchiver(pod, answers[pod.Name]))
+		case resource.IsPruner(pod):
+			s.archive.Pruner = &backup.Pruner{
+				Name: pod.Name, For: resource.NotesOf(pod).Digest, Age: s.plan.Now.Sub(pod.CreationTimestamp.Time).Abs(),
+				Done: agentResult(pod).Succeeded(), Running: isRunning(pod), Deleting: pod.DeletionTimestamp != nil, Problem: podProblem(pod),
+			}
+		case resource.IsEndReader(pod) && pod.DeletionTimestamp == nil:
+			s.addReader(pod)
+		}
+	}
+	return nil
+}
+
+func (s *archiveState) isOutdated(pod *corev1.Pod) bool {
+	return !resource.ControlledBy(pod, s.schedule.UID) || s.wanted != nil && resource.NotesOf(pod).Digest != resource.NotesOf(s.wanted).Digest
+}
+
+func (s *archiveState) planArchiver(pod *corev1.Pod, heard Heard) backup.Archiver {
+	notes, orders := resource.NotesOf(pod), resource.OrdersOf(pod)
+	p := backup.Archiver{
+		Name: pod.Name, Timeline: notes.Timeline, Key: orders.PublicKey, Age: s.plan.Now.Sub(pod.CreationTimestamp.Time).Abs(),
+		Outdated: s.isOutdated(pod), Running: isRunning(pod), Failed: resource.HasEnded(pod), Deleting: pod.DeletionTimestamp != nil,
+		Problem: podProblem(pod), Uninformed: !reflect.DeepEqual(orders, s.informed(pod)),
+		Orders: backup.Orders{Sync: orders.Sync, EndAt: orders.EndAt, Synced: notes.Synced, Sealed: notes.Sealed},
+	}
+	p.TooEarly = heard.At.Before(notes.WithdrawnAt.Add(time.Second))
+	if heard.Silent {
+		p.SilentFor = s.plan.Now.Sub(heard.At)
+	}
+	if state := heard.State; state != nil && state.Timeline == notes.Timeline { // another Pod may have got its address
+		p.Answered, p.Answer = true, backup.Answer{
+			Stored: state.Stored, Lag: state.Lag + p.SilentFor, CaughtUp: state.CaughtUp, Spooling: state.SpooledBytes > 0,
+			NeedsSnapshot: state.NeedsSnapshot, Gaps: readGaps(state.Gaps), Synced: state.Synced, Ended: state.Ended,
+			Obstacle: backup.Obstacle{Reason: string(state.Reason), Message: state.Message},
+		}
+	}
+	return p
+}
+
+// addReader takes the result of a Pod that reads a volume for the present pause. Any other one is a leftover.
+func (s *archiveState) addReader(pod *corev1.Pod) {
+	a := &s.archive
+	i := slices.IndexFunc(a.Volumes, func(v backup.Volume) bool { return resource.EndReaderName(s.schedule, s.cluster, v.Member) == pod.Name })
+	if i < 0 {
+		a.Leftovers = append(a.Leftovers, pod.Name)
+		return
+	}
+	v, result := &a.Volumes[i], agentResult(pod)
+	v.Reader, v.Read, v.Problem = pod.Name, result.IsOver(), podProblem(pod)
+	switch data := task.ParseReport(result.Exit.Message).Member; {
+	case !result.Succeeded():
+	case data == nil || data.ClusterID != a.ClusterID || data.Revision == 0:
+		v.Problem = "it shows no revision of this cluster"
+	default:
+		v.Revision = data.Revision
+	}
+}
+
+func agentResult(pod *corev1.Pod) kube.Result { return kube.ResultOf(pod, resource.AgentContainer) }
+
+func isRunning(pod *corev1.Pod) bool {
+	return agentResult(pod).State == kube.Running && pod.Status.PodIP != ""
+}
+
+// podProblem returns why the agent in a Pod has failed or does not start, or an empty string.
+func podProblem(pod *corev1.Pod) string {
+	switch result := agentResult(pod); {
+	case result.Succeeded():
+		return ""
+	case result.IsOver() && result.Exit.Message != "":
+		return task.ParseReport(result.Exit.Message).Message
+	case result.IsOver():
+		return "it has ended: " + cmp.Or(pod.Status.Message, pod.Status.Reason, result.Exit.Reason, "see its log")
+	case result.IsStuck():
+		return result.Delayed.State.Waiting.Reason + ": " + result.Delayed.State.Waiting.Message
+	}
+	return kube.Unscheduled(pod)
+}

@@ -1,0 +1,159 @@
+package schedule
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"sync"
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/workqueue"
+	"k8s.io/utils/clock"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+const (
+	askInterval = 3 * time.Second
+	askTimeout  = 2 * time.Second
+	// forgetAfter ends the questions for a schedule that this process does not reconcile any more.
+	forgetAfter   = 5 * time.Minute
+	maxStateBytes = 16 << 10
+)
+
+// Heard is the last answer of an archiver.
+type Heard struct {
+	State  *task.ArchiverState // nil until it has answered
+	At     time.Time           // of that answer, or of the first question
+	Silent bool                // the last question got no answer
+}
+
+// Target is an archiver that can be asked.
+type Target struct{ Pod, Address string }
+
+// Monitor asks archivers for their state in the background, so that no pass waits for one. It causes a pass only if an answer has news.
+type Monitor struct {
+	Clock clock.Clock
+	Ask   func(ctx context.Context, address string) (*task.ArchiverState, error)
+
+	mu        sync.Mutex
+	begin     func(types.NamespacedName, Target, *listener) context.CancelFunc
+	listeners map[types.NamespacedName]map[Target]*listener
+}
+
+type listener struct {
+	heard    Heard
+	wantedAt time.Time
+	askNow   chan struct{}
+	stop     context.CancelFunc
+}
+
+// Start makes the monitor a source of a controller. It does not block, and all questions end with ctx.
+func (m *Monitor) Start(ctx context.Context, queue workqueue.TypedRateLimitingInterface[reconcile.Request]) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.listeners = map[types.NamespacedName]map[Target]*listener{}
+	m.begin = func(key types.NamespacedName, target Target, l *listener) context.CancelFunc {
+		ctx, stop := context.WithCancel(ctx)
+		go m.listen(ctx, key, target, l, func() { queue.Add(reconcile.Request{NamespacedName: key}) })
+		return stop
+	}
+	return nil
+}
+
+// String names the source in the log.
+func (*Monitor) String() string { return "answers of archivers" }
+
+// Hear returns the last answers of these archivers of a schedule by Pod, and asks them again. It forgets the schedule's other archivers.
+func (m *Monitor) Hear(key types.NamespacedName, targets []Target) map[string]Heard {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	answers, kept := map[string]Heard{}, map[Target]*listener{}
+	for _, target := range targets {
+		l := m.listeners[key][target]
+		if l == nil {
+			l = &listener{heard: Heard{At: m.Clock.Now()}, askNow: make(chan struct{}, 1)}
+			l.stop = m.begin(key, target, l)
+		}
+		if m.Clock.Since(l.wantedAt) >= time.Second/2 && len(l.askNow) == 0 { // not at every pass, because an answer can cause the next
+			l.askNow <- struct{}{}
+		}
+		l.wantedAt, kept[target], answers[target.Pod] = m.Clock.Now(), l, l.heard
+	}
+	for target, l := range m.listeners[key] {
+		if kept[target] == nil {
+			l.stop()
+		}
+	}
+	if m.listeners[key] = kept; len(kept) == 0 {
+		delete(m.listeners, key)
+	}
+	return answers
+}
+
+func (m *Monitor) listen(ctx context.Context, key types.NamespacedName, target Target, l *listener, wake func()) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-l.askNow:
+		case <-m.Clock.After(askInterval):
+		}
+		state, err := m.Ask(ctx, target.Address)
+		m.mu.Lock()
+		before := l.heard
+		if l.heard.Silent = true; err == nil {
+			l.heard = Heard{State: state, At: m.Clock.Now()}
+		}
+		hasNews, isForgotten := summarize(before) != summarize(l.heard), m.Clock.Since(l.wantedAt) > forgetAfter
+		m.mu.Unlock()
+		if isForgotten {
+			m.Hear(key, nil)
+		} else if hasNews {
+			wake()
+		}
+	}
+}
+
+// summarize leaves out what changes with every write to etcd.
+func summarize(h Heard) string {
+	if s := h.State; s != nil {
+		return fmt.Sprintln(h.Silent, s.CaughtUp, s.NeedsSnapshot, len(s.Gaps), s.Synced, s.Ended, s.Reason)
+	}
+	return fmt.Sprint(h.Silent)
+}
+
+// AskArchiver reads the state of the archiver at a host and port.
+func AskArchiver(ctx context.Context, address string) (*task.ArchiverState, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+task.StatePath, http.NoBody)
+	if err != nil {
+		return nil, fmt.Errorf("ask the archiver: %w", err)
+	}
+	response, err := archiverClient.Do(request)
+	if err != nil {
+		return nil, fmt.Errorf("ask the archiver: %w", err)
+	}
+	defer func() { _ = response.Body.Close() }()
+	if response.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("ask the archiver: %s", response.Status)
+	}
+	state := &task.ArchiverState{}
+	if err := json.NewDecoder(io.LimitReader(response.Body, maxStateBytes)).Decode(state); err != nil {
+		return nil, fmt.Errorf("read the state of the archiver: %w", err)
+	}
+	return state, nil
+}
+
+// archiverClient keeps one small connection to each archiver. It follows no redirects, so that a Pod cannot send the operator elsewhere.
+var archiverClient = &http.Client{
+	Timeout: askTimeout,
+	Transport: &http.Transport{
+		MaxIdleConnsPerHost: 1, IdleConnTimeout: 3 * askInterval, ReadBufferSize: 1 << 10, WriteBufferSize: 1 << 9,
+		MaxResponseHeaderBytes: maxStateBytes,
+	},
+	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+}

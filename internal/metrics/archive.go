@@ -1,0 +1,69 @@
+package metrics
+
+import (
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"k8s.io/apimachinery/pkg/types"
+)
+
+// Archive is the state of the continuous backup of a schedule.
+type Archive struct {
+	Cluster       string
+	Expected      bool // changes have to be archived now; otherwise there is no lag
+	Lag, Period   time.Duration
+	Since         time.Time // the earliest time that can be restored, zero if there is none
+	Gaps          int
+	LacksSnapshot bool
+	ProofFailed   bool
+}
+
+// archives are the gauges of continuous backups.
+type archives struct {
+	lag, period, since, gaps, lacksSnapshot, proofFailed *prometheus.GaugeVec
+}
+
+func newArchives(r prometheus.Registerer) archives {
+	gauge := func(name, help string) *prometheus.GaugeVec {
+		g := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "etcd_operator_archive_" + name, Help: help},
+			[]string{"namespace", "schedule", "cluster", "etcd_cluster"})
+		r.MustRegister(g)
+		return g
+	}
+	return archives{
+		lag: gauge("lag_seconds",
+			"Age of the oldest write that the archive may lack. Absent while the schedule is suspended or the cluster is paused."),
+		period:        gauge("period_seconds", "How long the archiver collects changes before it stores them."),
+		since:         gauge("restorable_since_timestamp_seconds", "The earliest time that can be restored, in seconds since 1970."),
+		gaps:          gauge("gaps", "Periods since then that cannot be restored, up to 10."),
+		lacksSnapshot: gauge("snapshot_needed", "1 while the newest changes cannot be restored until a snapshot is complete, else 0."),
+		proofFailed:   gauge("proof_failed", "1 if the last proof found that the archive does not lead from one snapshot to the next, else 0."),
+	}
+}
+
+// SetArchive sets the gauges of the continuous backup of a schedule.
+func (m *Meter) SetArchive(key types.NamespacedName, a Archive) {
+	labels := []string{key.Namespace, key.Name, a.Cluster, a.Cluster}
+	set := func(gauge *prometheus.GaugeVec, exists bool, value float64) {
+		if !exists {
+			gauge.DeleteLabelValues(labels...)
+			return
+		}
+		gauge.WithLabelValues(labels...).Set(value)
+	}
+	one := map[bool]float64{true: 1}
+	set(m.archives.lag, a.Expected, a.Lag.Seconds())
+	set(m.archives.period, true, a.Period.Seconds())
+	set(m.archives.since, !a.Since.IsZero(), float64(a.Since.Unix()))
+	set(m.archives.gaps, true, float64(a.Gaps))
+	set(m.archives.lacksSnapshot, true, one[a.LacksSnapshot])
+	set(m.archives.proofFailed, true, one[a.ProofFailed])
+}
+
+// ForgetArchive removes these gauges.
+func (m *Meter) ForgetArchive(key types.NamespacedName) {
+	a := m.archives
+	for _, gauge := range []*prometheus.GaugeVec{a.lag, a.period, a.since, a.gaps, a.lacksSnapshot, a.proofFailed} {
+		gauge.DeletePartialMatch(prometheus.Labels{"namespace": key.Namespace, "schedule": key.Name})
+	}
+}

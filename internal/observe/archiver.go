@@ -1,0 +1,43 @@
+package observe
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// readArchivePods reads the Pods of continuous backups, but only while a step may have to wait for them.
+func (s *State) readArchivePods(ctx context.Context, from client.Reader) error {
+	if resource.SyncRequest(s.Cluster) == "" && !slices.ContainsFunc(s.Members, func(m *Member) bool { return m.Object.Spec.Dormant }) {
+		return nil
+	}
+	var list corev1.PodList
+	err := from.List(ctx, &list, client.InNamespace(s.Cluster.Namespace), client.MatchingLabels(resource.ArchivePodLabels(s.Cluster)))
+	s.archivePods = list.Items
+	return listError(&list, err)
+}
+
+// buildArchiving reads what the archive controller has noted on the Pods of archivers.
+func (s *State) buildArchiving(now time.Time) (a plan.Archiving) {
+	request := resource.SyncRequest(s.Cluster)
+	for i := range s.archivePods {
+		switch pod := &s.archivePods[i]; {
+		case resource.IsEndReader(pod):
+			a.Sealed = a.Sealed || !resource.HasEnded(pod)
+		case resource.IsArchiver(pod) && pod.DeletionTimestamp == nil && pod.Status.Phase == corev1.PodRunning:
+			notes := resource.NotesOf(pod)
+			a.Sealed = a.Sealed || notes.Sealed
+			a.Unsynced = a.Unsynced || request != "" && notes.Synced != request
+		}
+	}
+	if (a.Sealed || a.Unsynced) && s.Cluster.Status.ObservedGeneration == s.Cluster.Generation {
+		a.Waited = timeSince(lastStepTime(s.Cluster), now)
+	}
+	return a
+}

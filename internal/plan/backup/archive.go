@@ -1,0 +1,318 @@
+package backup
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
+)
+
+const (
+	// silenceLimit is how long an archiver may give no answer before a second one starts.
+	silenceLimit = 10 * time.Second
+	// lagAllowance is the lag beyond the period that is no problem. It covers an election and the restart of a member.
+	lagAllowance = 20 * time.Second
+	// baseInterval is the least time between two snapshots for the archive, so that recurring gaps or failures do not load etcd.
+	baseInterval = time.Minute
+	// baseRepeat applies instead while a fitting snapshot exists, but the archiver does not find it.
+	baseRepeat = 15 * time.Minute
+	// maxArchivers limits the Pods that pile up if settings change often while the store is down.
+	maxArchivers = 4
+)
+
+// Archive is the state of the continuous backup of a schedule in one pass. A timeline is the history of one cluster ID, and a base is a
+// snapshot with which a restore from the archive can begin.
+type Archive struct {
+	Schedule
+	Period  time.Duration
+	Serves  bool     // the cluster has a quorum
+	Stopped bool     // the cluster is paused, and no member runs
+	Sync    string   // the occasion for which archivers have to store the present data, empty if there is none
+	Access  Obstacle // why a new archiver could not connect to the members
+
+	Archivers []Archiver // the oldest first
+	Volumes   []Volume   // of the members; set only while Stopped
+	Leftovers []string   // Pods that read volumes for an earlier pause
+	Pruner    *Pruner    // nil if there is none
+	Recorded  ArchiveRecord
+	// RefusedSteps are the steps that Kubernetes has rejected in this pass, with its words.
+	RefusedSteps map[ArchiveStep]string
+	// NamespaceEnding means that no Pod can be created any more.
+	NamespaceEnding bool
+}
+
+// Archiver is a Pod that stores changes.
+type Archiver struct {
+	Name, Timeline string
+	Key            string // the public key that it encrypts for
+	Age            time.Duration
+	Outdated       bool // a new Pod would have other settings
+	Running        bool
+	Failed         bool // the Pod has ended, for example by an eviction
+	Deleting       bool
+	Problem        string // why it does not run
+	Orders         Orders
+	Uninformed     bool // it lacks the present members or the present key
+
+	SilentFor time.Duration // since its last answer, if a later question got none
+	Answered  bool          // the following fields have its last answer
+	TooEarly  bool          // it gave that answer before it could know of the last order for an end record
+	Answer
+}
+
+// Answer is what an archiver reports about itself.
+type Answer struct {
+	Stored        int64
+	Lag           time.Duration // as of now
+	CaughtUp      bool
+	Spooling      bool // it holds changes that the store does not have yet
+	NeedsSnapshot int64
+	Gaps          []Gap
+	Synced        string
+	Ended         bool
+	Obstacle      Obstacle
+}
+
+// Orders are what the operator asks of an archiver, and what it notes on the Pod for the cluster's controller.
+type Orders struct {
+	Sync   string
+	EndAt  int64  // the last revision of the paused cluster, once its volumes have proven it
+	Synced string // the archiver has met this Sync
+	Sealed bool   // the archive may have an end record
+}
+
+func (p Archiver) isSilent() bool { return p.SilentFor >= silenceLimit }
+func (p Archiver) answers() bool  { return p.Answered && !p.isSilent() }
+func (p Archiver) isSealed() bool { return p.answers() && p.Ended && p.Obstacle.Reason == "" }
+
+// isUnknown reports whether the first answer of a running archiver is still to come, as after a restart of the operator.
+func (p Archiver) isUnknown() bool { return p.Running && !p.Answered && !p.isSilent() }
+
+// mayHoldChanges reports whether changes could be lost with the Pod.
+func (p Archiver) mayHoldChanges() bool { return p.isUnknown() || p.answers() && p.Spooling }
+
+// follows reports whether an archiver keeps the archive up to date.
+func (a Archive) follows(p Archiver) bool {
+	return p.isSealed() || p.answers() && p.CaughtUp && p.Lag <= a.Period+lagAllowance
+}
+
+// isOn reports whether the schedule asks for an archiver.
+func (a Archive) isOn() bool { return a.Continuous && !a.Suspended && !a.Deleting }
+
+// hasTimeline reports whether there is a cluster to archive.
+func (a Archive) hasTimeline() bool { return !a.ClusterMissing && a.ClusterID != "" }
+
+// onDuty returns the archivers of the present timeline that are not being deleted.
+func (a Archive) onDuty() []Archiver {
+	return slices.DeleteFunc(slices.Clone(a.Archivers), func(p Archiver) bool {
+		return p.Deleting || p.Timeline != a.ClusterID || !a.hasTimeline() || !a.isOn()
+	})
+}
+
+// best returns the archiver that says the most about the archive. Its name is empty if there is none.
+func (a Archive) best() Archiver {
+	all := a.onDuty()
+	for _, is := range []func(Archiver) bool{
+		func(p Archiver) bool { return a.follows(p) && !p.Outdated }, a.follows, Archiver.isUnknown,
+		func(p Archiver) bool { return p.answers() && p.CaughtUp }, Archiver.answers, func(Archiver) bool { return true },
+	} {
+		if i := slices.IndexFunc(all, is); i >= 0 {
+			return all[i]
+		}
+	}
+	return Archiver{}
+}
+
+// ArchiveStep is one write for an archive. Steps are comparable.
+//
+//sumtype:decl
+type ArchiveStep interface{ archiveStep() }
+
+type (
+	// StartArchiver creates the Pod of an archiver.
+	StartArchiver struct{ Orders Orders }
+	// GiveOrders changes the orders of an archiver, and names the present members and key to it.
+	GiveOrders struct {
+		Pod    string
+		Orders Orders
+	}
+	// DeletePod deletes a Pod of the archive.
+	DeletePod struct{ Pod string }
+	// TakeBase creates an EtcdSnapshot outside the times of the schedule.
+	TakeBase struct{}
+	// ReadVolume creates the Pod that finds the last revision on the volume of a paused member.
+	ReadVolume struct{ Member string }
+	// StartPruner creates the Pod that deletes the changes before a time. With Erase, it deletes all that no snapshot is left for.
+	StartPruner struct {
+		For       string
+		KeepSince time.Time
+		Erase     bool
+	}
+)
+
+func (Nothing) archiveStep()       {}
+func (StartArchiver) archiveStep() {}
+func (GiveOrders) archiveStep()    {}
+func (DeletePod) archiveStep()     {}
+func (TakeBase) archiveStep()      {}
+func (ReadVolume) archiveStep()    {}
+func (StartPruner) archiveStep()   {}
+
+// ArchiveDecision is the next step and the reason for it. Without a step, a rule has no decision.
+type ArchiveDecision struct {
+	Step    ArchiveStep
+	Reason  string // of the Event, empty for none
+	Message string
+	Recheck time.Duration
+}
+
+// NextArchive returns the first step that Kubernetes has not refused. What the cluster may be waiting for comes first.
+func NextArchive(a Archive) ArchiveDecision {
+	for _, rule := range []func(Archive) ArchiveDecision{
+		giveOrders, deleteReaders, startArchiver, stopArchiver, takeBase, readVolumes, pruneArchive,
+	} {
+		if d := rule(a); d.Step != nil && a.RefusedSteps[d.Step] == "" {
+			return d
+		}
+	}
+	return ArchiveDecision{Step: Nothing{}, Recheck: a.nextLook()}
+}
+
+// nextLook returns the time until the next pass. A changed answer of an archiver causes one too.
+func (a Archive) nextLook() time.Duration {
+	isAwaited := func(p Archiver) bool {
+		return !p.isSilent() && p.SilentFor > 0 || p.answers() && (a.Serves && p.Orders.Synced != a.Sync || p.Orders.Sealed && !a.Stopped)
+	}
+	switch all, best := a.onDuty(), a.best(); {
+	case slices.ContainsFunc(all, isAwaited):
+		return pass.RetryDelay
+	case a.isOn() && a.Serves && (len(a.Archivers) != 1 || !a.follows(best) || best.NeedsSnapshot != 0):
+		return silenceLimit
+	}
+	return pass.IdleDelay
+}
+
+func (a Archive) ordersFor(p Archiver) Orders {
+	orders := Orders{Sync: a.Sync, EndAt: a.endRevision()}
+	if p.Synced == a.Sync || p.Orders.Synced == a.Sync {
+		orders.Synced = a.Sync
+	}
+	orders.Sealed = orders.EndAt != 0 || p.Orders.EndAt != 0 || p.Ended || p.Orders.Sealed && (!p.answers() || p.TooEarly)
+	return orders
+}
+
+func giveOrders(a Archive) ArchiveDecision {
+	for _, p := range a.onDuty() {
+		if orders := a.ordersFor(p); !p.Failed && (orders != p.Orders || p.Uninformed) {
+			return ArchiveDecision{Step: GiveOrders{p.Name, orders}, Message: "giving new orders to " + p.Name}
+		}
+	}
+	return ArchiveDecision{}
+}
+
+func startArchiver(a Archive) ArchiveDecision {
+	if !a.isOn() || !a.hasTimeline() || a.Obstacle.Reason != "" || a.Access.Reason != "" {
+		return ArchiveDecision{}
+	}
+	d := ArchiveDecision{Step: StartArchiver{a.ordersFor(Archiver{})}, Reason: "ArchiverStarted"}
+	switch current := slices.DeleteFunc(a.onDuty(), func(p Archiver) bool { return p.Outdated }); {
+	case len(a.onDuty()) == 0:
+		d.Message = "starting an archiver for the timeline " + a.ClusterID
+	case len(current) == 0:
+		d.Message = "starting an archiver with new settings"
+	case len(current) == 1 && current[0].isSilent():
+		d.Message = fmt.Sprintf("starting a second archiver: %s has not answered for %s", current[0].Name, silenceLimit)
+	default:
+		return ArchiveDecision{}
+	}
+	return d
+}
+
+func stopArchiver(a Archive) ArchiveDecision {
+	for _, p := range slices.Backward(a.Archivers) { // the oldest holds the most
+		if why := a.whyStop(p); why != "" && !p.Deleting {
+			return ArchiveDecision{Step: DeletePod{p.Name}, Reason: "ArchiverStopped", Message: fmt.Sprintf("stopping %s: %s", p.Name, why)}
+		}
+	}
+	return ArchiveDecision{}
+}
+
+// whyStop returns why an archiver is not needed, or an empty string.
+func (a Archive) whyStop(p Archiver) string {
+	switch {
+	case !a.isOn():
+		return "the schedule does not ask for continuous backup now"
+	case p.Failed && p.Age >= silenceLimit: // a node may reject each new Pod at once
+		return cmp.Or(p.Problem, "it has ended")
+	case a.hasTimeline() && p.Timeline == a.ClusterID:
+		return a.whyReplaced(p)
+	case p.mayHoldChanges(): // nobody else has them
+		return ""
+	}
+	return "its timeline has ended"
+}
+
+func (a Archive) whyReplaced(p Archiver) string {
+	switch best := a.best(); {
+	case best.Name != p.Name && !best.Outdated && a.follows(best):
+		return best.Name + " has caught up"
+	case !p.Outdated:
+		return ""
+	case len(a.onDuty()) > maxArchivers:
+		return "too many archivers have earlier settings"
+	case a.follows(p), p.mayHoldChanges():
+		return ""
+	case p.isSilent() && !a.hasSuccessor(): // perhaps only the operator cannot reach it
+		return ""
+	}
+	return "it has earlier settings, and does not follow the cluster"
+}
+
+func (a Archive) hasSuccessor() bool {
+	return slices.ContainsFunc(a.onDuty(), func(p Archiver) bool { return !p.Outdated && p.Running })
+}
+
+// takeBase takes a snapshot when the newest changes have none to build on. One from before the archiver's start would not do.
+func takeBase(a Archive) ArchiveDecision {
+	needed := a.neededBase()
+	if needed == 0 || !a.Serves || a.ClusterPaused || len(a.activeSnapshots()) > 0 {
+		return ArchiveDecision{}
+	}
+	interval := baseInterval
+	if _, exists := a.firstBase(needed); exists {
+		interval = baseRepeat
+	}
+	if slices.ContainsFunc(a.Snapshots, func(o ScheduledSnapshot) bool {
+		return o.Base && (o.Failed || o.ClusterID == a.ClusterID) && a.Now.Sub(o.EndedAt).Abs() < interval
+	}) {
+		return ArchiveDecision{}
+	}
+	return ArchiveDecision{Step: TakeBase{}, Reason: "SnapshotCreated",
+		Message: "taking a snapshot: the newest changes in the archive cannot be restored without one"}
+}
+
+// neededBase returns the least revision of a snapshot that the archive lacks, or 0.
+func (a Archive) neededBase() int64 {
+	best := a.best()
+	if !best.answers() {
+		return 0
+	}
+	if _, exists := a.firstBase(0); !exists && best.CaughtUp { // all were deleted, or have failed their verification
+		return max(best.NeedsSnapshot, 1)
+	}
+	return best.NeedsSnapshot
+}
+
+// firstBase returns the oldest good base of the present timeline that has at least this revision.
+func (a Archive) firstBase(revision int64) (ScheduledSnapshot, bool) {
+	for _, o := range a.Completed() {
+		if o.isGoodBase() && o.ClusterID == a.ClusterID && o.Revision >= revision {
+			return o, true
+		}
+	}
+	return ScheduledSnapshot{}, false
+}
+
+func (s ScheduledSnapshot) isGoodBase() bool { return s.Base && s.Finding != VerificationFailed }

@@ -1,0 +1,108 @@
+package backup
+
+import (
+	"slices"
+
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/quorum"
+)
+
+// This file seals the archive of a paused cluster with an end record, which promises a standby every acknowledged write. No answer of
+// etcd can prove that, because a client may write after it. The volumes of the stopped members can.
+
+// Volume is the volume of a paused member.
+type Volume struct {
+	Member   string
+	Voter    bool   // the member certainly votes
+	Reader   string // the Pod that reads it, empty if there is none
+	Read     bool   // that Pod has ended
+	Revision int64  // the volume has no later revision; 0 if that is unknown
+	Problem  string
+}
+
+// orderedEnd returns the end that an archiver was given for the present pause, or 0.
+func (a Archive) orderedEnd() int64 {
+	for _, p := range a.Archivers {
+		if p.Timeline == a.ClusterID && p.Orders.Sync == a.Sync && p.Orders.EndAt != 0 {
+			return p.Orders.EndAt
+		}
+	}
+	return 0
+}
+
+// endRevision returns a revision after which the paused cluster has acknowledged no write, or 0 if none is proven.
+func (a Archive) endRevision() int64 {
+	if !a.Stopped {
+		return 0
+	}
+	if ordered := a.orderedEnd(); ordered != 0 {
+		return ordered
+	}
+	end := provenEnd(a.Volumes)
+	if end > a.best().Stored && slices.ContainsFunc(a.Volumes, func(v Volume) bool { return !v.Read }) {
+		return 0 // another volume may show that the last entries were never acknowledged
+	}
+	return end
+}
+
+// provenEnd leaves out as many volumes as the voters tolerate, the unknown and the newest ones. Each acknowledged write is on more.
+func provenEnd(volumes []Volume) int64 {
+	var known []int64
+	voters := 0
+	for _, v := range volumes {
+		if v.Voter {
+			voters++
+		}
+		if v.Revision != 0 {
+			known = append(known, v.Revision)
+		}
+	}
+	needed := len(volumes) - quorum.Tolerance(voters)
+	if voters == 0 || len(known) < needed {
+		return 0
+	}
+	slices.Sort(known)
+	return known[needed-1]
+}
+
+func readVolumes(a Archive) ArchiveDecision {
+	i := slices.IndexFunc(a.Volumes, func(v Volume) bool { return v.Reader == "" })
+	if i < 0 || len(a.onDuty()) == 0 || a.endRevision() != 0 {
+		return ArchiveDecision{}
+	}
+	return ArchiveDecision{Step: ReadVolume{a.Volumes[i].Member}, Message: "reading the last revision of " + a.Volumes[i].Member}
+}
+
+// deleteReaders frees the volumes. If the end is not proven, the Pods stay as the record of that until the pause ends.
+func deleteReaders(a Archive) ArchiveDecision {
+	pods := slices.Clone(a.Leftovers)
+	for _, v := range a.Volumes {
+		if v.Reader != "" && (a.orderedEnd() != 0 || !a.isOn()) {
+			pods = append(pods, v.Reader)
+		}
+	}
+	if len(pods) == 0 {
+		return ArchiveDecision{}
+	}
+	return ArchiveDecision{Step: DeletePod{pods[0]}, Message: "deleting " + pods[0] + ", whose result is not needed any more"}
+}
+
+// isSealed reports whether the archive has the end record of the present pause.
+func (a Archive) isSealed() bool { return a.Stopped && a.orderedEnd() != 0 && a.best().isSealed() }
+
+// endStanding describes the archive of a paused cluster.
+func (a Archive) endStanding() pass.Standing {
+	const unsealed = "the cluster is paused, and the archive has no end record"
+	switch obstacle := a.best().Obstacle; {
+	case a.isSealed():
+		return pass.Ready.Because("Sealed", "the cluster is paused, and the archive has all its changes")
+	case a.orderedEnd() != 0 && obstacle.Reason != "" && obstacle.Reason != "NoHealthyMember":
+		return pass.Waiting.Because(obstacle.Reason, unsealed+": "+obstacle.Message)
+	}
+	for _, v := range a.Volumes {
+		if why := v.Problem + a.RefusedSteps[ReadVolume{v.Member}]; why != "" {
+			return pass.Waiting.Because("EndUnknown", unsealed+": the volume of "+v.Member+" cannot be read: "+why)
+		}
+	}
+	return pass.Progressing.Because("Sealing", unsealed+" yet")
+}

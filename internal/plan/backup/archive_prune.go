@@ -1,0 +1,96 @@
+package backup
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+const (
+	// pruneRetry is the time between two attempts to prune. The failed Pod stays meanwhile, with its log.
+	pruneRetry = 5 * time.Minute
+	// erased is the work of the pruner that deletes what is left after the last snapshot of an archive.
+	erased = "all"
+)
+
+// Pruner is the Pod that deletes old changes.
+type Pruner struct {
+	Name, For               string
+	Age                     time.Duration
+	Done, Running, Deleting bool
+	Problem                 string // why it has failed or does not start
+}
+
+// isEnding reports whether the archive goes with its last snapshot.
+func (a Archive) isEnding() bool {
+	if a.Deleting {
+		return a.Cascades
+	}
+	return !a.Continuous
+}
+
+// IsOver reports whether there is nothing more to do or to say about the archive.
+func (a Archive) IsOver() bool {
+	return a.isEnding() && (a.NamespaceEnding || a.Pruner == nil && len(a.Archivers) == 0 && (!a.HasArchive || a.Recorded.PrunedFor == erased))
+}
+
+// pruning returns the work of the next pruner, or nothing. That work changes only when a base is gone, and not with each new one.
+func (a Archive) pruning() StartPruner {
+	hasBase := slices.ContainsFunc(a.Snapshots, func(o ScheduledSnapshot) bool { return o.Base && !o.Failed })
+	if a.isEnding() && a.HasArchive && !hasBase && len(a.Archivers) == 0 {
+		return StartPruner{For: erased, Erase: true}
+	}
+	if a.Deleting || a.Retention == (Retention{}) {
+		return StartPruner{}
+	}
+	return a.window()
+}
+
+// window returns the pruning that keeps the whole window restorable, and all since the oldest base of the newest timeline.
+func (a Archive) window() StartPruner {
+	bases := slices.DeleteFunc(a.Completed(), func(o ScheduledSnapshot) bool { return !o.isGoodBase() })
+	if len(bases) == 0 || len(bases) < a.Retention.KeepLast {
+		return StartPruner{}
+	}
+	first := slices.IndexFunc(bases, func(o ScheduledSnapshot) bool { return o.ClusterID == bases[len(bases)-1].ClusterID })
+	since := bases[min(first, len(bases)-a.Retention.KeepLast)].EndedAt.Add(time.Second) // status has whole seconds
+	if start := a.Now.Add(-a.Retention.KeepFor); start.Before(since) {
+		since = start
+	}
+	return StartPruner{For: fmt.Sprintf("%s+%d", bases[first].Name, first), KeepSince: since}
+}
+
+func pruneArchive(a Archive) ArchiveDecision {
+	if a.Pruner != nil {
+		return a.deletePruner(*a.Pruner)
+	}
+	step := a.pruning()
+	isBusy := func(o ScheduledSnapshot) bool {
+		return o.Needed || o.Complete && o.isDeleting() && !a.isDeletionOverdue(o)
+	}
+	if step.For == "" || step.For == a.Recorded.PrunedFor || slices.ContainsFunc(a.Snapshots, isBusy) {
+		return ArchiveDecision{}
+	}
+	return ArchiveDecision{Step: step, Message: "deleting the changes that no kept snapshot needs"}
+}
+
+func (a Archive) deletePruner(p Pruner) ArchiveDecision {
+	switch {
+	case p.Deleting:
+	case p.Done && p.For == a.Recorded.PrunedFor:
+		return ArchiveDecision{Step: DeletePod{p.Name}, Message: "the archive is pruned"}
+	case p.For == erased && !a.isEnding():
+		return ArchiveDecision{Step: DeletePod{p.Name}, Message: "the archive is wanted again"}
+	case !p.Done && !p.Running && p.Age >= pruneRetry:
+		return ArchiveDecision{Step: DeletePod{p.Name}, Message: "pruning the archive again"}
+	}
+	return ArchiveDecision{}
+}
+
+// pruneProblem returns why old changes are not deleted, or an empty string.
+func (a Archive) pruneProblem() string {
+	if a.Pruner != nil {
+		return a.Pruner.Problem
+	}
+	return a.RefusedSteps[a.pruning()]
+}

@@ -1,0 +1,288 @@
+package backup
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
+)
+
+const (
+	// maxGaps is how many gaps the status lists.
+	maxGaps = 10
+	// keyDelay is how long an archiver may still use a key after it was given another one.
+	keyDelay = 2 * time.Minute
+)
+
+// ArchiveRecord is what status remembers of an archive. Nothing in it changes while the archive follows the cluster.
+type ArchiveRecord struct {
+	Timeline  string
+	Since     time.Time // the earliest time that can be restored
+	Gaps      []Gap
+	End       Point // set only while the archive does not follow the cluster
+	Sealed    bool
+	Keys      []KeyUse
+	PrunedFor string
+	Proof     Proof
+}
+
+// Point is a revision, and a time at which the cluster had it.
+type Point struct {
+	Revision int64
+	At       time.Time
+}
+
+// Gap is a range of revisions that the archive lacks.
+type Gap struct {
+	After     Point
+	ResumedAt int64
+	ClosedAt  time.Time // zero until there is a base after the gap
+}
+
+// KeyUse says that changes of a timeline are encrypted for a key.
+type KeyUse struct {
+	Key, Timeline string
+	Until         time.Time // zero while an archiver has the key
+}
+
+// Proof is the comparison of the archive with a snapshot.
+type Proof struct {
+	Outcome VerificationOutcome
+	At      time.Time
+	Message string
+}
+
+// OpenGap returns the oldest gap that no snapshot has closed.
+func (r ArchiveRecord) OpenGap() (Gap, bool) {
+	if i := slices.IndexFunc(r.Gaps, func(g Gap) bool { return g.ClosedAt.IsZero() }); i >= 0 {
+		return r.Gaps[i], true
+	}
+	return Gap{}, false
+}
+
+// NextRecord returns the record that follows from the previous one.
+func (a Archive) NextRecord() ArchiveRecord {
+	r := a.Recorded
+	r.Keys, r.Proof, r.PrunedFor = a.usedKeys(), a.lastProof(), a.prunedFor()
+	if !a.hasTimeline() {
+		return r // a recovery may need the end of the previous timeline
+	}
+	if r.Timeline != a.ClusterID {
+		r.Timeline, r.Gaps, r.End = a.ClusterID, nil, Point{}
+	}
+	oldest, _ := a.firstBase(0)
+	r.Since, r.Gaps = oldest.EndedAt, a.mergeGaps(r.Gaps, oldest.Revision)
+	r.Sealed = a.isSealed() || r.Sealed && a.Stopped && !a.best().answers()
+	r.End = a.restorableEnd(r)
+	return r
+}
+
+func (a Archive) prunedFor() string {
+	done := a.Recorded.PrunedFor
+	if a.Pruner != nil && a.Pruner.Done {
+		done = a.Pruner.For
+	}
+	if done == erased && !a.isEnding() {
+		return ""
+	}
+	return done
+}
+
+// mergeGaps adds the gaps that the archiver reports to the recorded ones, and leaves out those before the revision of the oldest base.
+func (a Archive) mergeGaps(recorded []Gap, oldest int64) (gaps []Gap) {
+	best := a.best()
+	isWhole := a.follows(best) && best.NeedsSnapshot == 0
+	for _, g := range slices.Concat(recorded, best.Gaps) {
+		if base, exists := a.firstBase(g.ResumedAt); exists && g.ClosedAt.IsZero() {
+			g.ClosedAt = base.EndedAt
+		}
+		isSame := func(o Gap) bool { return o.ResumedAt == g.ResumedAt }
+		isFilled := g.ClosedAt.IsZero() && isWhole && !slices.ContainsFunc(best.Gaps, isSame) // another archiver had these changes
+		if g.ResumedAt > oldest && !isFilled && !slices.ContainsFunc(gaps, isSame) {
+			gaps = append(gaps, g)
+		}
+	}
+	slices.SortFunc(gaps, func(g, o Gap) int { return cmp.Compare(g.ResumedAt, o.ResumedAt) })
+	return gaps[max(len(gaps)-maxGaps, 0):]
+}
+
+// restorableEnd returns the newest point that is known to be restorable, or nothing while that point moves with the cluster.
+func (a Archive) restorableEnd(r ArchiveRecord) Point {
+	best := a.best()
+	switch gap, isOpen := r.OpenGap(); {
+	case r.Since.IsZero():
+		return Point{}
+	case isOpen:
+		return gap.After
+	case best.NeedsSnapshot != 0:
+		return r.End
+	case a.Serves && a.follows(best):
+		return Point{}
+	case best.Stored > r.End.Revision:
+		return Point{best.Stored, a.Now.Add(-best.Lag)}
+	}
+	return r.End
+}
+
+// usedKeys keeps a key while an archiver has it, and then while a base from before that time is kept.
+func (a Archive) usedKeys() (keys []KeyUse) {
+	for _, p := range a.Archivers {
+		if use := (KeyUse{Key: p.Key, Timeline: p.Timeline}); p.Key != "" && !slices.Contains(keys, use) {
+			keys = append(keys, use)
+		}
+	}
+	for _, use := range a.Recorded.Keys {
+		if slices.Contains(keys, KeyUse{Key: use.Key, Timeline: use.Timeline}) {
+			continue
+		}
+		use.Until = cmp.Or(use.Until, a.Now)
+		if a.needsKey(use) {
+			keys = append(keys, use)
+		}
+	}
+	slices.SortFunc(keys, func(k, o KeyUse) int { return cmp.Or(cmp.Compare(k.Timeline, o.Timeline), cmp.Compare(k.Key, o.Key)) })
+	return keys
+}
+
+func (a Archive) needsKey(use KeyUse) bool {
+	until := use.Until.Add(keyDelay + a.Period)
+	return a.Now.Before(until) || slices.ContainsFunc(a.Snapshots, func(o ScheduledSnapshot) bool {
+		return (o.isActive() || o.ClusterID == use.Timeline) && o.Created.Before(until)
+	})
+}
+
+// lastProof returns the newest conclusive proof. It outlasts its snapshot.
+func (a Archive) lastProof() Proof {
+	last := a.Recorded.Proof
+	for _, o := range a.Completed() {
+		isConclusive := o.Proof.Outcome == VerificationPassed || o.Proof.Outcome == VerificationFailed
+		if isConclusive && !a.isFuture(o.Proof.At) && (o.Proof.At.After(last.At) || a.isFuture(last.At)) {
+			last = o.Proof
+			last.Message = o.Name + ": " + last.Message
+		}
+	}
+	return last
+}
+
+// Lag returns the age of the oldest write that the store may lack, and false if no archiving is expected. failingSince is when the
+// condition Archiving became False, or zero.
+func (a Archive) Lag(failingSince time.Time) (time.Duration, bool) {
+	if !a.isOn() || !a.hasTimeline() || a.isAtRest() {
+		return 0, false
+	}
+	best := a.best()
+	if best.CaughtUp || failingSince.IsZero() {
+		return best.Lag, true
+	}
+	return max(best.Lag, a.Now.Sub(failingSince)), true // an archiver that restarts again and again knows only its own age
+}
+
+// isAtRest reports whether the cluster is paused, and no changes wait for the store.
+func (a Archive) isAtRest() bool { return a.Stopped && !a.best().Spooling }
+
+// Archiving returns whether the newest changes can be restored, and otherwise the most important problem. The reason is empty while that
+// is unknown. Messages contain nothing that changes by itself.
+func (a Archive) Archiving(r ArchiveRecord) pass.Standing {
+	switch best := a.best(); {
+	case !a.isOn() || !a.hasTimeline():
+		return a.offStanding()
+	case best.isUnknown():
+		return pass.Standing{}
+	case !best.answers():
+		return a.absentStanding(best)
+	case a.Stopped:
+		return cmp.Or(a.damage(r), a.endStanding())
+	case !a.follows(best):
+		return a.behindStanding(best)
+	}
+	return cmp.Or(a.damage(r), a.followingStanding())
+}
+
+func (a Archive) offStanding() pass.Standing {
+	switch why := a.pruneProblem(); {
+	case why != "":
+		return pass.Waiting.Because("PruningFailed", "old changes cannot be deleted: "+why)
+	case a.Deleting:
+		return pass.Progressing.Because("Deleting", "the schedule is being deleted")
+	case !a.Continuous:
+		return pass.Progressing.Because("TurnedOff", "spec.continuous is unset: the archive expires with its snapshots")
+	case a.Suspended:
+		return pass.Progressing.Because("Suspended", "no changes are archived: spec.suspend is true")
+	case a.ClusterMissing:
+		return pass.Progressing.Because("ClusterMissing", "the EtcdCluster does not exist or is being deleted")
+	}
+	return pass.Progressing.Because("ClusterNotReady", "archiving begins when the cluster has formed")
+}
+
+// startObstacle returns why no new archiver starts, or nothing.
+func (a Archive) startObstacle() Obstacle {
+	if why := a.RefusedSteps[StartArchiver{a.ordersFor(Archiver{})}]; why != "" {
+		return Obstacle{Reason: "ArchiverRefused", Message: "the Pod of an archiver cannot be created: " + why}
+	}
+	return cmp.Or(a.Obstacle, a.Access)
+}
+
+func (a Archive) absentStanding(p Archiver) pass.Standing {
+	switch obstacle := a.startObstacle(); {
+	case obstacle.Reason != "":
+		return pass.Waiting.Because(obstacle.Reason, obstacle.Message)
+	case p.isSilent():
+		return pass.Waiting.Because("ArchiverSilent", p.Name+" does not answer the operator on port 8080")
+	case p.Problem != "":
+		return pass.Waiting.Because("ArchiverFailing", p.Name+" does not run: "+p.Problem)
+	}
+	return pass.Progressing.Because("ArchiverStarting", "the archiver is starting")
+}
+
+func (a Archive) behindStanding(p Archiver) pass.Standing {
+	switch limit := a.Period + lagAllowance; {
+	case p.Obstacle.Reason != "":
+		return pass.Waiting.Because(p.Obstacle.Reason, "changes are not archived: "+p.Obstacle.Message)
+	case p.CaughtUp:
+		return pass.Waiting.Because("ArchiveBehind", fmt.Sprintf("the archive is more than %s behind the cluster", limit))
+	}
+	return pass.Progressing.Because("ArchiverStarting", "the archiver is catching up")
+}
+
+// damage returns why stored changes cannot be restored, or nothing.
+func (a Archive) damage(r ArchiveRecord) pass.Standing {
+	until := "until a snapshot is complete"
+	if why := a.RefusedSteps[TakeBase{}]; why != "" {
+		until += ", but none can be created: " + why
+	}
+	switch gap, isOpen := r.OpenGap(); {
+	case isOpen && !r.Since.IsZero():
+		return pass.Waiting.Because("GapOpen", fmt.Sprintf("the archive lacks changes between the revisions %d and %d: later ones cannot be "+
+			"restored %s", gap.After.Revision, gap.ResumedAt, until))
+	case a.LacksBase():
+		return pass.Progressing.Because("SnapshotNeeded", "changes are archived, but cannot be restored "+until)
+	case r.Proof.Outcome == VerificationFailed:
+		return pass.Waiting.Because("ProofFailed", "the archive does not lead to the snapshot "+r.Proof.Message)
+	}
+	return pass.Standing{}
+}
+
+// LacksBase reports whether the newest changes have no snapshot to build on, after a gap or in a new timeline.
+func (a Archive) LacksBase() bool { return a.neededBase() != 0 }
+
+// followingStanding also names problems that do not keep changes from being restored yet.
+func (a Archive) followingStanding() pass.Standing {
+	const following = "every change is archived"
+	if obstacle := a.startObstacle(); obstacle.Reason != "" {
+		return pass.Ready.Because(obstacle.Reason, following+", but no new archiver could start: "+obstacle.Message)
+	}
+	for _, p := range a.onDuty() {
+		if why := cmp.Or(p.Problem, p.Obstacle.Message); why != "" && !p.Outdated && a.best().Outdated {
+			return pass.Ready.Because("ArchiverFailing", following+" with the earlier settings, because "+p.Name+" fails: "+why)
+		}
+	}
+	if why := a.pruneProblem(); why != "" {
+		return pass.Ready.Because("PruningFailed", following+", but old ones cannot be deleted: "+why)
+	}
+	return pass.Ready.Because(Following, following)
+}
+
+// Following is the reason of the condition Archiving while nothing is wrong.
+const Following = "Following"

@@ -1,0 +1,113 @@
+package backup
+
+import (
+	"fmt"
+	"testing"
+	"time"
+)
+
+// The volumes have the revision 1 or 2, or are unreadable. Revision 2 may have been acknowledged if a majority of the voters may have it.
+func TestProvenEndIsNeverBeforeAnAcknowledgedWrite(t *testing.T) {
+	var try func(volumes []Volume)
+	try = func(volumes []Volume) {
+		for _, promoted := range []bool{false, true} { // whether members that are not recorded as voters do vote
+			voters, mayHave := 0, 0
+			for _, v := range volumes {
+				if v.Voter || promoted {
+					voters++
+					if v.Revision != 1 {
+						mayHave++
+					}
+				}
+			}
+			if provenEnd(volumes) == 1 && 2*mayHave > voters {
+				t.Fatalf("the end is 1 with %+v", volumes)
+			}
+		}
+		for i := 0; i < 6 && len(volumes) < 5; i++ {
+			try(append(volumes, Volume{Voter: i < 3, Revision: int64(i % 3)}))
+		}
+	}
+	try(nil)
+	if got := provenEnd([]Volume{{Voter: true, Revision: 7}, {Voter: true}, {Voter: true, Revision: 6}}); got != 7 {
+		t.Errorf("two of three volumes prove %d", got)
+	}
+}
+
+// archiveWithBases returns an archive at minute 100 with a window of 30 minutes, and bases from these minutes.
+func archiveWithBases(minutes ...float64) Archive {
+	a := Archive{Schedule: scheduleAt(100, nil), Serves: true}
+	a.Continuous, a.HasArchive, a.ClusterID, a.Retention.KeepFor = true, true, "c1", 30*time.Minute
+	for _, m := range minutes {
+		a.Snapshots = append(a.Snapshots, ScheduledSnapshot{
+			Name: fmt.Sprint(m), Complete: true, Base: true, ClusterID: "c1", Revision: int64(m), Created: at(m), EndedAt: at(m),
+		})
+	}
+	return a
+}
+
+func TestRetentionKeepsTheNewestGoodSnapshotBeforeTheWindow(t *testing.T) {
+	a := archiveWithBases(20, 40, 60, 80, 100)
+	expect := func(want string) {
+		t.Helper()
+		var names []string
+		for _, o := range a.Expired() {
+			names = append(names, o.Name)
+		}
+		if got := fmt.Sprint(names); got != want {
+			t.Errorf("expired are %s, want %s", got, want)
+		}
+	}
+	expect("[20 40]")
+	a.Snapshots[2].Finding = VerificationFailed
+	expect("[20 60]")
+	a.Continuous = false
+	expect("[20 40 60]")
+}
+
+func TestPruningKeepsWhatCanStillBeRestored(t *testing.T) {
+	for name, tc := range map[string]struct {
+		change func(*Archive)
+		want   time.Time // zero if nothing is pruned
+	}{
+		"all since the oldest base":         {func(*Archive) {}, at(60).Add(time.Second)},
+		"the window in an earlier timeline": {func(a *Archive) { a.Snapshots[0].ClusterID = "c0" }, at(70)},
+		"keepLast in an earlier timeline": {func(a *Archive) {
+			a.Snapshots[0].ClusterID, a.Retention = "c0", Retention{KeepLast: 3}
+		}, at(60).Add(time.Second)},
+		"all without retention":                      {func(a *Archive) { a.Retention = Retention{} }, time.Time{}},
+		"all during a restore":                       {func(a *Archive) { a.Snapshots[1].Needed = true }, time.Time{}},
+		"all while a snapshot is being deleted":      {func(a *Archive) { a.Snapshots[0].DeletingSince = a.Now }, time.Time{}},
+		"all when a schedule with Retain is deleted": {func(a *Archive) { a.Snapshots, a.Deleting = nil, true }, time.Time{}},
+	} {
+		a := archiveWithBases(60, 80, 100)
+		tc.change(&a)
+		if step, prunes := pruneArchive(a).Step.(StartPruner); prunes == tc.want.IsZero() || !step.KeepSince.Equal(tc.want) {
+			t.Errorf("%s: got %+v", name, step)
+		}
+	}
+}
+
+func TestFailedProofOutlastsItsSnapshotUntilAnotherOnePasses(t *testing.T) {
+	a := archiveWithBases(60, 80, 100)
+	a.Archivers = []Archiver{{Name: "a", Timeline: "c1", Answered: true, Answer: Answer{CaughtUp: true}}}
+	for _, tc := range []struct {
+		outcome VerificationOutcome
+		want    string
+	}{{VerificationFailed, "ProofFailed"}, {VerificationInconclusive, "ProofFailed"}, {VerificationPassed, Following}} {
+		a.Snapshots[0].Proof = Proof{Outcome: tc.outcome, At: a.Snapshots[0].EndedAt}
+		a.Recorded = a.NextRecord()
+		if got := a.Archiving(a.Recorded); got.Reason != tc.want {
+			t.Errorf("after %s: %+v", tc.outcome, got)
+		}
+		a.Snapshots = a.Snapshots[1:]
+	}
+}
+
+func TestScheduleOfAStandbyWaitsQuietly(t *testing.T) {
+	s := scheduleAt(500, func(s *Schedule) { s.ClusterStandby = true })
+	record := s.Record(ScheduleRecord{})
+	if due, _ := s.Due(record); NextSchedule(s).Step != (Nothing{}) || !due.IsZero() || s.Standing(record).Reason != "ClusterStandby" {
+		t.Errorf("%+v, due at %v, %+v", NextSchedule(s), due, s.Standing(record))
+	}
+}

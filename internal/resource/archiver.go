@@ -1,0 +1,234 @@
+package resource
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"path"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// This file has the Pods of a continuous backup. An archiver stores changes, a pruner deletes old ones, and an end reader finds the last
+// revision on the volume of a paused member. The schedule owns them, and the cluster's NetworkPolicy for snapshots covers them.
+
+const (
+	componentArchiver  = "archiver"
+	componentPruner    = "archive-pruner"
+	componentEndReader = "end-reader"
+
+	annotationOrders = "etcd-operator.cozystack.io/archiver-orders"
+	annotationNotes  = "etcd-operator.cozystack.io/archive-notes"
+
+	volumeOrders = "orders"
+	volumeLogin  = "etcd-login"
+
+	pruneTimeout = time.Hour
+	// maxRecordedSpec keeps the task of an agent below the 128 KiB that Linux allows for one argument.
+	maxRecordedSpec = 64 << 10
+)
+
+// archiverMemory is the least limit for an archiver, because one answer of etcd may have 64 MiB.
+var archiverMemory = resource.MustParse("384Mi")
+
+// ArchiveNotes are what the operator records on a Pod of an archive.
+type ArchiveNotes struct {
+	// Digest identifies the settings of an archiver, or the work of a pruner.
+	Digest   string `json:"digest,omitempty"`
+	Timeline string `json:"timeline,omitempty"`
+	// Synced is the last SyncRequest that an archiver has met.
+	Synced string `json:"synced,omitempty"`
+	// Sealed is true from the order for an end record until the archiver has withdrawn the record.
+	Sealed bool `json:"sealed,omitempty"`
+	// WithdrawnAt is when that order was taken back.
+	WithdrawnAt time.Time `json:"withdrawnAt,omitzero"`
+}
+
+// IsArchiver reports whether a Pod stores the changes of a cluster.
+func IsArchiver(pod *corev1.Pod) bool { return pod.Labels[labelComponent] == componentArchiver }
+
+// IsPruner reports whether a Pod deletes old changes from an archive.
+func IsPruner(pod *corev1.Pod) bool { return pod.Labels[labelComponent] == componentPruner }
+
+// IsEndReader reports whether a Pod reads the volume of a paused member for an archive.
+func IsEndReader(pod *corev1.Pod) bool { return pod.Labels[labelComponent] == componentEndReader }
+
+// ArchivePodLabels select the Pods of all archives of c. The cache needs the label, and no cluster can have its value as a name. With the
+// empty value of short-lived helpers, each cluster would read the archivers of all its neighbors in every pass.
+func ArchivePodLabels(c *v1alpha2.EtcdCluster) map[string]string {
+	return map[string]string{v1alpha2.LabelCluster: "archive_" + digest(string(c.UID), 16)}
+}
+
+// NotesOf returns the notes on a Pod. They are empty if they are unreadable, so the Pod counts as outdated.
+func NotesOf(pod *corev1.Pod) (notes ArchiveNotes) {
+	_ = json.Unmarshal([]byte(pod.Annotations[annotationNotes]), &notes)
+	return notes
+}
+
+// SetNotes records notes on a Pod.
+func SetNotes(pod *corev1.Pod, notes ArchiveNotes) {
+	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, annotationNotes, encodeJSON(notes))
+}
+
+// OrdersOf returns the orders of an archiver. They are empty if they are unreadable, so they are given again.
+func OrdersOf(pod *corev1.Pod) (orders task.Orders) {
+	_ = json.Unmarshal([]byte(pod.Annotations[annotationOrders]), &orders)
+	return orders
+}
+
+// SetOrders gives orders to an archiver.
+func SetOrders(pod *corev1.Pod, orders task.Orders) {
+	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, annotationOrders, encodeJSON(orders))
+}
+
+// SyncRequest names the occasion for which archivers have to store the present data of c now. It is empty if there is none.
+func SyncRequest(c *v1alpha2.EtcdCluster) string {
+	switch planned := c.Status.Compaction; {
+	case ptr.Deref(c.Spec.Replicas, 1) == 0:
+		return fmt.Sprintf("pause-%d", c.Generation)
+	case IsStoppingMembers(c):
+		return c.Status.Recovery.Request.Token
+	case planned != nil && !planned.Done:
+		return fmt.Sprintf("compact-%d", planned.Revision)
+	}
+	return ""
+}
+
+// timelineSettings describes the present timeline of a cluster.
+func timelineSettings(c *v1alpha2.EtcdCluster) *task.ArchiveSettings {
+	settings := &task.ArchiveSettings{Namespace: c.Namespace, Cluster: c.Name, ClusterUID: string(c.UID), Parent: c.Status.RestoredFrom}
+	if origin := DataOrigin(c); settings.Parent == nil && origin != nil {
+		timeline := cmp.Or(origin.ClusterID, c.Status.Recovery.PreviousClusterID)
+		if timeline != "" && timeline != c.Status.ClusterID {
+			settings.Parent = &v1alpha2.ArchivePoint{Timeline: timeline, Revision: origin.Revision}
+		}
+	}
+	return settings
+}
+
+// BaseSettings returns what an agent needs to enter a snapshot of c into an archive. The spec lacks the requests that were made once.
+func BaseSettings(c *v1alpha2.EtcdCluster) *task.ArchiveSettings {
+	settings, spec := timelineSettings(c), c.Spec
+	spec.Bootstrap, spec.Recovery, spec.Version = nil, nil, WantedVersion(c)
+	if text := encodeJSON(spec); len(text) <= maxRecordedSpec {
+		settings.Spec = json.RawMessage(text)
+	}
+	return settings
+}
+
+// Archiver returns the Pod that archives the present timeline of c, still without orders. Kubernetes chooses its name.
+func Archiver(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, in AgentIntent) *corev1.Pod {
+	t := task.Task{Location: s.Spec.Destination, ClusterID: c.Status.ClusterID, Archive: timelineSettings(c)}
+	t.Archive.Period = ArchivePeriod(s)
+	in.Kind = task.Archive
+	pod := archivePod(s, c, componentArchiver, t, in)
+	pod.GenerateName = s.Name + "-archiver-"
+	pod.Spec.RestartPolicy = corev1.RestartPolicyAlways
+	pod.Spec.TerminationGracePeriodSeconds = new(int64((task.FlushTimeout + 5*time.Second).Seconds()))
+	standApart(&pod.Spec, c)
+	mountFiles(&pod.Spec, volumeOrders, path.Dir(task.OrdersPath), []corev1.VolumeProjection{{DownwardAPI: &corev1.DownwardAPIProjection{
+		Items: []corev1.DownwardAPIVolumeFile{{Path: path.Base(task.OrdersPath), FieldRef: &corev1.ObjectFieldSelector{
+			APIVersion: "v1", FieldPath: "metadata.annotations['" + annotationOrders + "']",
+		}}},
+	}}})
+	addLastingEtcdAccess(&pod.Spec, in)
+	addLastingStoreAccess(&pod.Spec, s.Spec.Destination)
+	if key := "cluster-autoscaler.kubernetes.io/safe-to-evict"; !metav1.HasAnnotation(pod.ObjectMeta, key) {
+		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, key, "true") // its emptyDir would keep the node forever
+	}
+	SetNotes(pod, ArchiveNotes{Digest: digest(encodeJSON(pod), 16), Timeline: c.Status.ClusterID})
+	return pod
+}
+
+// ArchivePeriod returns how long the archiver of a schedule collects changes.
+func ArchivePeriod(s *v1alpha2.EtcdSnapshotSchedule) time.Duration {
+	if s.Spec.Continuous == nil || s.Spec.Continuous.Period == nil {
+		return task.DefaultPeriod
+	}
+	return s.Spec.Continuous.Period.Duration
+}
+
+// addLastingEtcdAccess is like addEtcdAccess, but mounts the password, because a variable would not follow its Secret.
+func addLastingEtcdAccess(pod *corev1.PodSpec, in AgentIntent) {
+	if in.Source.Root != "" {
+		pod.Containers[0].Env = append(pod.Containers[0].Env, corev1.EnvVar{Name: task.EnvEtcdUser, Value: RootUser})
+		mountFiles(pod, volumeLogin, task.EtcdLoginRoot, []corev1.VolumeProjection{{Secret: &corev1.SecretProjection{
+			LocalObjectReference: corev1.LocalObjectReference{Name: in.Source.Root}, Optional: new(true),
+			Items: []corev1.KeyToPath{{Key: rootPassword, Path: task.PasswordFile}, {Key: rootNextPassword, Path: task.NextPasswordFile}},
+		}}})
+	}
+	in.Source.Root = ""
+	addEtcdAccess(pod, in)
+}
+
+// standApart prefers a node without another archiver of c, which may be the node that has failed, and then one without a member.
+func standApart(pod *corev1.PodSpec, c *v1alpha2.EtcdCluster) {
+	avoid := func(component string, weight int32) corev1.WeightedPodAffinityTerm {
+		pods := map[string]string{labelComponent: component, v1alpha2.LabelClusterUID: string(c.UID)}
+		return corev1.WeightedPodAffinityTerm{Weight: weight, PodAffinityTerm: corev1.PodAffinityTerm{
+			TopologyKey: corev1.LabelHostname, LabelSelector: &metav1.LabelSelector{MatchLabels: pods},
+		}}
+	}
+	pod.Affinity = cmp.Or(pod.Affinity, &corev1.Affinity{})
+	// The scheduler also applies these weights to new members, whose own preferences have to count for more.
+	pod.Affinity.PodAntiAffinity = &corev1.PodAntiAffinity{PreferredDuringSchedulingIgnoredDuringExecution: []corev1.WeightedPodAffinityTerm{
+		avoid(componentArchiver, largestWeight), avoid(componentMember, 1),
+	}}
+}
+
+// Pruner returns the Pod that deletes changes from the archive of a schedule. c is nil if the cluster is gone.
+func Pruner(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, settings task.ArchiveSettings, in AgentIntent) *corev1.Pod {
+	c = cmp.Or(c, &v1alpha2.EtcdCluster{})
+	in.Kind, settings.Namespace, settings.Cluster = task.Prune, s.Namespace, s.Spec.ClusterRef.Name
+	pod := archivePod(s, c, componentPruner, task.Task{Location: s.Spec.Destination, Archive: &settings}, in)
+	pod.Name, pod.Spec.ActiveDeadlineSeconds = s.Name+"-archive-pruner", new(int64(pruneTimeout.Seconds()))
+	addLastingStoreAccess(&pod.Spec, s.Spec.Destination)
+	return pod
+}
+
+// EndReaderName returns the name of the Pod that reads the volume of a member during the present pause of c.
+func EndReaderName(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, member string) string {
+	return s.Name + "-end-" + digest(fmt.Sprintln(c.UID, SyncRequest(c), member), 10)
+}
+
+// EndReader returns that Pod. It changes nothing on the volume.
+func EndReader(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, in AgentIntent) *corev1.Pod {
+	directory := path.Join(m.Spec.Subdirectory, cmp.Or(m.Spec.DataDirectory, path.Base(DataDir)))
+	t := task.Task{Location: RestoreMemberData(ClaimNameOf(m), directory).Source, Exact: true, MemberData: true, EtcdVersion: m.Spec.Version}
+	in.Kind = task.Inspect
+	pod := volumePod(c, EndReaderName(s, c, m.Name), componentEndReader, t, in)
+	giveToSchedule(pod, s, c)
+	return pod
+}
+
+func archivePod(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, component string, t task.Task, in AgentIntent) *corev1.Pod {
+	resources := s.Spec.Resources
+	if len(resources.Limits) == 0 {
+		resources = agentResources(c.Spec.Resources, in.Kind)
+		if limit, limited := resources.Limits[corev1.ResourceMemory]; limited && limit.Cmp(archiverMemory) < 0 {
+			resources.Limits[corev1.ResourceMemory] = archiverMemory
+		}
+	}
+	agent := agentContainer(in, encodeTask(t))
+	agent.Resources, agent.VolumeMounts = smallRequests(resources), []corev1.VolumeMount{{Name: volumeScratch, MountPath: task.ScratchRoot}}
+	pod := helperPod(clusterHelperMeta(c, "", component), helperIntent{members: &c.Spec, platformUserIDs: in.PlatformUserIDs}, agent)
+	pod.Spec.Volumes = []corev1.Volume{emptyDir(volumeScratch)}
+	giveToSchedule(pod, s, c)
+	return pod
+}
+
+func giveToSchedule(pod *corev1.Pod, s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster) {
+	owner := metav1.NewControllerRef(s, v1alpha2.GroupVersion.WithKind("EtcdSnapshotSchedule"))
+	owner.BlockOwnerDeletion = new(false)
+	pod.Namespace, pod.OwnerReferences = s.Namespace, []metav1.OwnerReference{*owner}
+	pod.Labels[v1alpha2.LabelSchedule], pod.Labels[v1alpha2.LabelSnapshotOf] = s.Name, SnapshotLabel(s.Spec.ClusterRef.Name)
+	maps.Copy(pod.Labels, ArchivePodLabels(c))
+}
