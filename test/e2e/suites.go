@@ -167,6 +167,9 @@ var suites = map[string][]string{
 		"TestSnapshotsWorkInTheNamespaceOfATenant",
 		"TestTheDeadlineOfASnapshotNamesTheQuota",
 	},
+	"archive": {
+		"TestArchiveOutlastsItsArchiverAGapAndAPause",
+	},
 	"takeover": {
 		"TestClustersOfVersion05GoOnWithoutARestart", "TestDamagedClustersOfVersion05AreRepaired",
 		"TestMigrationIsRepeatedOrUndoneAfterEachWrite",

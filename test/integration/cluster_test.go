@@ -112,7 +112,7 @@ auth: {users: [{name: u, passwordSecretRef: {name: s}}, {name: u, passwordSecret
 version: 3.6.16
 bootstrap: {restore: {snapshotRef: {name: s}, source: {pvc: {claimName: c, subPath: p}}}}`,
 			"restore needs exactly one of source, snapshotRef"},
-		{"an empty source", `{version: 3.6.16, bootstrap: {restore: {source: {}}}}`, "name exactly one of s3 and pvc"},
+		{"an empty source", `{version: 3.6.16, bootstrap: {restore: {source: {}}}}`, "name exactly one of s3, azure, gcs and pvc"},
 		{"a snapshot without a name", `{version: 3.6.16, bootstrap: {restore: {snapshotRef: {name: ""}}}}`,
 			"snapshotRef.name must name an EtcdSnapshot"},
 		{"a claim without a file", `{version: 3.6.16, bootstrap: {restore: {source: {pvc: {claimName: c}}}}}`,

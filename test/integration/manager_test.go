@@ -86,6 +86,7 @@ func TestOperatorWorksWithItsOwnPermissions(t *testing.T) {
 
 	checkSnapshots(t, g)
 	checkSchedules(t, g)
+	checkArchiver(t, g)
 	t.Run("the CustomResourceDefinitions stay while there are clusters", checkDefinitionProtection)
 	t.Run("unreadable objects are reported", func(t *testing.T) { checkUnreadable(t, withUnreadable) })
 	t.Run("a missing permission for NetworkPolicies is reported", checkMissingPolicyPermission)

@@ -31,7 +31,7 @@ func TestOnlyValidSchedulesAreAccepted(t *testing.T) {
 		{"time-zone-in-the-schedule", of("CRON_TZ=UTC 0 2 * * *", ""), "name the time zone in timeZone"},
 		{"no-cluster", `{clusterRef: {}, destination: {pvc: {claimName: backup}}, schedule: "@daily"}`,
 			"clusterRef.name must name an EtcdCluster"},
-		{"no-destination", `{clusterRef: {name: demo}, destination: {}, schedule: "@daily"}`, "name exactly one of s3 and pvc"},
+		{"no-destination", `{clusterRef: {name: demo}, destination: {}, schedule: "@daily"}`, "name exactly one of s3, azure, gcs and pvc"},
 		{"empty-retention", of("@daily", ", retention: {}"), "retention needs keepLast, keepFor or both"},
 		{"keeps-none", of("@daily", ", retention: {keepLast: 0}"), "greater than or equal to 1"},
 		{"keeps-for-no-time", of("@daily", ", retention: {keepFor: 0s}"), "keepFor must be greater than zero"},

@@ -29,8 +29,8 @@ func TestOnlyValidSnapshotsAreAccepted(t *testing.T) {
 	for _, tc := range []struct{ name, spec, want string }{
 		{"onto-a-volume", of(claim(", subPath: a/b"), ""), ""},
 		{"into-a-bucket", of(bucket(endpoint, ""), ", compression: Zstd, deletionPolicy: Delete, activeDeadlineSeconds: 30"), ""},
-		{"no-destination", of("{}", ""), "name exactly one of s3 and pvc"},
-		{"into-both", of(`{pvc: {claimName: a}, s3: {endpoint: "`+endpoint+`", bucket: backup}}`, ""), "name exactly one of s3 and pvc"},
+		{"no-destination", of("{}", ""), "name exactly one of s3, azure, gcs and pvc"},
+		{"into-both", of(`{pvc: {claimName: a}, s3: {endpoint: "`+endpoint+`", bucket: backup}}`, ""), "name exactly one of s3, azure, gcs and pvc"},
 		{"no-cluster", "{clusterRef: {}, destination: {pvc: {claimName: backup}}}", "clusterRef.name must name an EtcdCluster"},
 		{"endpoint-with-a-path", of(bucket(endpoint+"/backup", ""), ""), "endpoint must be a URL of scheme http or https without a path"},
 		{"endpoint-with-credentials", of(bucket("https://me:secret@s3.example.org", ""), ""), "endpoint must be a URL"},
