@@ -25,6 +25,7 @@ rootPassword: ""
 
 # Scheduled snapshots by name. Each has the fields of an EtcdSnapshotSchedule, except clusterRef. Without a destination, snapshots are stored
 # on a volume that the operator creates. Example: {nightly: {schedule: "0 2 * * *", retention: {keepLast: 7}}}
+# With a bucket (s3, azure or gcs) as destination, continuous: {} also archives every change, and destination.encryptionSecretRef encrypts.
 schedules: {}
 
 alerts:

@@ -15,6 +15,7 @@ var Checks = []Check{
 	{"SpecNotMet", Problem, "See `kubectl etcd explain CLUSTER`", specNotMet},
 	{"CertificatesNotReady", Problem, "See the condition `TLSReady`.", certificatesNotReady},
 	{"BackupFailing", Problem, "See `kubectl describe etcdsnapshotschedule`", backupFailing},
+	{"ArchiveFailing", Problem, "See the condition `Archiving`: `kubectl describe etcdsnapshotschedule`", archiveFailing},
 	{"Recovering", Problem, "The operator replaces the members. Follow it: `kubectl etcd status CLUSTER -w`",
 		requestIs(observe.RequestRunning)},
 
@@ -32,6 +33,7 @@ var Checks = []Check{
 	{"InMemory", Warning, "Use volumes, unless you can afford to lose the data. It is gone when a majority restarts together.", inMemory},
 	{"NoBackup", Warning, "Take snapshots regularly: `kubectl etcd schedule set CLUSTER --every 30m --keep 3`", noBackup},
 	{"BackupOld", Warning, "Look at the schedule, if there is one. Take a snapshot: `kubectl etcd snapshot create CLUSTER`", backupOld},
+	{"ArchiveGaps", Warning, "Let etcd keep its history longer. See what can be restored: `kubectl etcd archive CLUSTER`", archiveGaps},
 	{"OperatorDisabled", Warning, "Remove the annotation `etcd-operator.cozystack.io/reconcile`.", operatorDisabled},
 	{"ManualReplacement", Warning, "Set `memberReplacement.mode` to `Automatic`, or watch the condition `Stalled`.", manualReplacement},
 	{"NoRoomToHeal", Warning, "Raise the ResourceQuota. The operator needs one more Pod and volume to replace a member.", noRoomToHeal},
@@ -63,6 +65,7 @@ var Checks = []Check{
 	{"NoReadySpare", Advice, "A spare needs a node without a voter. Until it is ready, a lost node costs minutes.", noReadySpare},
 	{"EvenSize", Advice, "Set `replicas` to an odd number. A cluster with one member less tolerates as many failures.", evenSize},
 	{"BackupNotVerified", Advice, "Set `verify` in the schedule, or verify now: `kubectl etcd snapshot verify SNAPSHOT`", backupNotVerified},
+	{"ArchiveGrows", Advice, "Set a window: `kubectl etcd schedule set CLUSTER --keep-for 168h`. Let the credentials delete.", archiveGrows},
 	{"WriteSizeLimited", Advice, "For larger writes, raise the limit or lower `options.snapshotCatchUpEntries`.", writeSizeLimited},
 	{"Fragmented", Advice, "Return the free space to the volumes: `kubectl etcd defrag CLUSTER`", fragmented},
 	{"AutoscalerWithoutEffect", Advice, "Set `verticalAutoscaling: true`, or give the autoscaler the `updateMode` Off.",

@@ -11,6 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
 const (
@@ -51,8 +52,8 @@ func backupOld(s *Subject) string {
 // backupNotVerified leaves out clusters whose schedule verifies in time, because it takes other snapshots between two verifications.
 func backupNotVerified(s *Subject) string {
 	for i := range s.Schedules {
-		verify, at := s.Schedules[i].Spec.Verify, s.Schedules[i].Status.LastVerifiedTime
-		if verify != nil && at != nil && s.Now.Sub(at.Time)/2 < verify.Period.Duration {
+		period, at := task.VerificationPeriod(&s.Schedules[i]), s.Schedules[i].Status.LastVerifiedTime
+		if period > 0 && at != nil && s.Now.Sub(at.Time)/2 < period {
 			return ""
 		}
 	}

@@ -18,6 +18,15 @@ import (
 
 var now = time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 
+// addArchive gives the schedule a continuous backup without a risk.
+func addArchive(s *Subject) *v1alpha2.EtcdSnapshotSchedule {
+	schedule := &s.Schedules[0]
+	schedule.Spec.Continuous, schedule.Spec.Retention = &v1alpha2.ContinuousBackup{}, &v1alpha2.SnapshotRetention{KeepLast: new(int32(3))}
+	schedule.Status.Continuous = &v1alpha2.ContinuousStatus{}
+	schedule.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionArchiving, Status: metav1.ConditionTrue}}
+	return schedule
+}
+
 // healthy returns a cluster of the members a, b and c in which no check finds a risk.
 func healthy() *Subject {
 	later := metav1.NewTime(now.Add(300 * day))
@@ -115,7 +124,10 @@ var risks = map[string]func(*Subject){
 	"RecoveryFailed": func(s *Subject) {
 		s.condition(v1alpha2.ConditionRecovering, metav1.ConditionFalse, v1alpha2.ReasonRecoveryFailed)
 	},
-	"BackupFailing": func(s *Subject) { s.Schedules[0].Status.ConsecutiveFailures = 2 },
+	"BackupFailing":  func(s *Subject) { s.Schedules[0].Status.ConsecutiveFailures = 2 },
+	"ArchiveFailing": func(s *Subject) { addArchive(s).Status.Conditions[0].Status = metav1.ConditionFalse },
+	"ArchiveGaps":    func(s *Subject) { addArchive(s).Status.Continuous.Gaps = []v1alpha2.ArchiveGap{{ResumedAt: 9}} },
+	"ArchiveGrows":   func(s *Subject) { addArchive(s).Spec.Retention = nil },
 	"CertificateEnds": func(s *Subject) {
 		s.Cluster.Status.TLS.Peer.NotAfter = &metav1.Time{Time: now.Add(3 * day)}
 	},

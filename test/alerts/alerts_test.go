@@ -80,6 +80,17 @@ func TestAlertsFireForTheirReason(t *testing.T) {
 			etcd_operator_snapshot_schedule_success_due_timestamp_seconds{$cluster, schedule="daily"} -9999x60
 			etcd_operator_snapshot_schedule_verified_due_timestamp_seconds{$cluster, schedule="daily"} -99999x60`,
 			"EtcdSnapshotNotVerified EtcdSnapshotOverdue EtcdSnapshotsFailing"},
+		{"an archive with a long period is on time", `
+			etcd_operator_archive_lag_seconds{$cluster, schedule="daily"} 290x60
+			etcd_operator_archive_period_seconds{$cluster, schedule="daily"} 300x60
+			etcd_operator_archive_snapshot_needed{$cluster, schedule="daily"} 0x60
+			etcd_operator_archive_proof_failed{$cluster, schedule="daily"} 0x60`, ""},
+		{"an archive fails", `
+			etcd_operator_archive_lag_seconds{$cluster, schedule="daily"} 290x60
+			etcd_operator_archive_period_seconds{$cluster, schedule="daily"} 2x60
+			etcd_operator_archive_snapshot_needed{$cluster, schedule="daily"} 1x60
+			etcd_operator_archive_proof_failed{$cluster, schedule="daily"} 1x60`,
+			"EtcdArchiveBehind EtcdArchiveGap EtcdArchiveProofFailed"},
 		{"a database is nearly full and half empty", `
 			etcd_mvcc_db_total_size_in_bytes{$member} 1900000000x60`,
 			"EtcdDatabaseFragmented EtcdDatabaseNearlyFull"},

@@ -5,6 +5,9 @@
 {{- if gt (len $cluster | add (len $name)) 46 }}
 {{- fail (printf "schedules.%s: the name %s-%s is longer than 47 characters" $name $cluster $name) }}
 {{- end }}
+{{- if and (kindIs "map" $schedule.continuous) (or (not $schedule.destination) ($schedule.destination).pvc) }}
+{{- fail (printf "schedules.%s: continuous needs a bucket as destination: s3, azure or gcs" $name) }}
+{{- end }}
 ---
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdSnapshotSchedule

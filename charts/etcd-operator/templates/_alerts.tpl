@@ -127,6 +127,31 @@
         description: >-
           This is more than alerts.verifiedWithinHours ({{ .Values.alerts.verifiedWithinHours }}). See the EtcdSnapshots: the
           condition Verified has the result of their verifications, and Drilling the progress of a running one.
+    - alert: EtcdArchiveBehind
+      expr: |-
+        max by (namespace, schedule, etcd_cluster) (etcd_operator_archive_lag_seconds)
+          > 60 + max by (namespace, schedule, etcd_cluster) (etcd_operator_archive_period_seconds)
+      for: 5m
+      labels: {severity: critical}
+      annotations:
+        runbook_url: {{ printf "%s/continuous-backup.md#when-archiving-fails" $manual | quote }}
+        summary: "The archive of {{ $which }} is {{ $duration }} behind"
+        description: "These writes would be lost with the volumes. The condition Archiving of the EtcdSnapshotSchedule has the reason."
+    - alert: EtcdArchiveGap
+      expr: max by (namespace, schedule, etcd_cluster) (etcd_operator_archive_snapshot_needed) == 1
+      for: 10m
+      labels: {severity: critical}
+      annotations:
+        runbook_url: {{ printf "%s/continuous-backup.md#when-archiving-fails" $manual | quote }}
+        summary: "The newest changes in the archive of {{ $which }} cannot be restored"
+        description: "After a gap, and in a new timeline, the archive needs a snapshot. None has completed: see the newest EtcdSnapshot."
+    - alert: EtcdArchiveProofFailed
+      expr: max by (namespace, schedule, etcd_cluster) (etcd_operator_archive_proof_failed) == 1
+      labels: {severity: warning}
+      annotations:
+        runbook_url: {{ printf "%s/continuous-backup.md#when-archiving-fails" $manual | quote }}
+        summary: "The archive of {{ $which }} does not lead from one snapshot to the next"
+        description: "Points between the two cannot be relied on. status.continuous.proof of the EtcdSnapshotSchedule has the details."
 {{- if .Values.podMonitor.members }}
 # These use metrics of etcd. The label etcd_cluster leaves out the etcd of the Kubernetes cluster.
 - name: etcd

@@ -67,6 +67,7 @@ type Schedule struct {
 	LastVerifiedAt      *metav1.Time `json:"lastVerifiedAt,omitempty"`
 	ConsecutiveFailures int32        `json:"consecutiveFailures,omitempty"`
 	Keeps               string       `json:"keeps"`
+	Archive             *Archive     `json:"archive,omitempty"`
 	Ready               bool         `json:"ready"`
 	Reason              string       `json:"reason,omitempty"`
 	Message             string       `json:"message,omitempty"`
@@ -121,6 +122,7 @@ func scheduleOf(s *v1alpha2.EtcdSnapshotSchedule) Schedule {
 		Name: s.Name, Namespace: s.Namespace, Cluster: s.Spec.ClusterRef.Name, Schedule: s.Spec.Schedule, TimeZone: s.Spec.TimeZone,
 		Suspended: s.Spec.Suspend, NextAt: s.Status.NextScheduleTime, LastSuccessAt: s.Status.LastSuccessfulTime,
 		LastVerifiedAt: s.Status.LastVerifiedTime, ConsecutiveFailures: s.Status.ConsecutiveFailures, Keeps: retentionText(s.Spec.Retention),
+		Archive: ArchiveOf(s),
 	}
 	if ready := meta.FindStatusCondition(s.Status.Conditions, v1alpha2.ConditionReady); ready != nil {
 		out.Ready, out.Reason, out.Message = ready.Status == metav1.ConditionTrue, ready.Reason, ready.Message

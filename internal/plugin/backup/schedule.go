@@ -46,6 +46,7 @@ type scheduleRequest struct {
 	every, keepFor       time.Duration
 	verifyEvery          time.Duration
 	keep                 int32
+	continuous           bool
 }
 
 func setScheduleCommand(s *cli.Session) *cobra.Command {
@@ -60,6 +61,7 @@ the snapshots that are kept. That claim stays when the etcd cluster is deleted. 
 of the whole Kubernetes cluster, store them elsewhere, in S3.`,
 		Example: `  kubectl etcd schedule set demo --every 30m --keep 3
   kubectl etcd schedule set demo --cron "0 2 * * *" --time-zone Europe/Berlin --keep-for 168h --verify-every 24h
+  kubectl etcd schedule set demo --every 6h --keep-for 168h --continuous
   kubectl etcd schedule set demo --every 1h --to s3://backup/demo --endpoint https://s3.example.com:9000 --credentials s3`,
 		Annotations: cli.RequiresRights("`get` on `etcdclusters`, `list`, `create` and `patch` on `etcdsnapshotschedules`"),
 		Args:        cobra.ExactArgs(1), ValidArgsFunction: s.CompleteCluster,
@@ -79,6 +81,7 @@ of the whole Kubernetes cluster, store them elsewhere, in S3.`,
 	flags.Int32Var(&r.keep, "keep", 0, "How many snapshots are kept (default: all)")
 	flags.DurationVar(&r.keepFor, "keep-for", 0, "How long snapshots are kept, for example 168h")
 	flags.DurationVar(&r.verifyEvery, "verify-every", 0, "How often the newest snapshot is restored into a temporary member, to verify it")
+	flags.BoolVar(&r.continuous, "continuous", false, "Also archive every change, so that any second can be restored; =false turns it off")
 	flags.StringVar(&r.to, "to", "", "Where to store the snapshots: s3://bucket/prefix, az://container/prefix, gs://bucket/prefix or pvc://claim/directory")
 	cli.ExclusiveFlags(cmd, "every", "cron")
 	return cmd
@@ -114,10 +117,18 @@ func (r *scheduleRequest) run(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("write EtcdSnapshotSchedule %s: %w", schedule.Name, err)
 	}
+	return r.report(schedule)
+}
+
+// report says what the schedule does from now on.
+func (r *scheduleRequest) report(schedule *v1alpha2.EtcdSnapshotSchedule) error {
 	at, _ := task.DestinationOf(schedule)
 	next := "The schedule is suspended"
 	if due := NextRun(schedule, r.Clock.Now()); !due.IsZero() {
 		next = "The next snapshot is due in " + ui.Between(r.Clock.Now(), due)
+	}
+	if schedule.Spec.Continuous != nil && !schedule.Spec.Suspend {
+		next = "It also archives every change. See what can be restored with: kubectl etcd archive " + r.cluster.Name + "\n" + next
 	}
 	return r.Say(r.Out, `Schedule %[1]s takes snapshots of %[2]s: %[3]s, stored at %[4]s
 %[5]s. Take a snapshot now with: kubectl etcd snapshot create %[2]s --like %[1]s
@@ -218,7 +229,24 @@ func (r *scheduleRequest) change(spec *v1alpha2.EtcdSnapshotScheduleSpec) error 
 			spec.Verify = &v1alpha2.SnapshotDrill{Period: metav1.Duration{Duration: r.verifyEvery}}
 		}
 	}
-	return r.changeDestination(spec)
+	if err := r.changeDestination(spec); err != nil {
+		return err
+	}
+	return r.changeContinuous(spec)
+}
+
+// changeContinuous applies --continuous. A period that is set stays.
+func (r *scheduleRequest) changeContinuous(spec *v1alpha2.EtcdSnapshotScheduleSpec) error {
+	switch {
+	case r.continuous && spec.Continuous == nil:
+		spec.Continuous = &v1alpha2.ContinuousBackup{}
+	case r.given("continuous") && !r.continuous:
+		spec.Continuous = nil
+	}
+	if spec.Continuous != nil && !task.InBucket(spec.Destination) {
+		return errors.New("continuous backup needs a bucket: add --to s3://bucket/prefix, or --continuous=false")
+	}
+	return nil
 }
 
 // changeDestination applies --to and the flags for a store. Fields without a flag keep their values.

@@ -66,6 +66,8 @@ func schedulesText(schedules []Schedule, p ui.Page, now time.Time, all bool) str
 			status, painted = s.Reason+": "+s.Message, ui.Red
 		case s.Suspended:
 			status, painted = "suspended", ui.Yellow
+		case s.Archive != nil:
+			status, painted = s.Archive.Sentence()
 		case s.Reason != "SnapshotComplete":
 			status, painted = s.Message, ui.Plain
 		}

@@ -66,7 +66,7 @@ func (b *bundle) collect(ctx context.Context) error {
 		return err
 	}
 	state, explanation := status.Of(o), status.Explain(o)
-	state.FindFirstSnapshot(ctx, obs.Reader, o.At)
+	state.ReadSchedules(ctx, obs.Reader, o.At)
 	b.add("status.txt", "the state of the cluster, as kubectl etcd status shows it", []byte(state.Text(ui.Page{Wide: true})))
 	b.add("explain.txt", "the decision of the operator with its reason, and the changes that it refuses",
 		[]byte(explanation.Text(ui.Page{})))

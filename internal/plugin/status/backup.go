@@ -6,20 +6,44 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plugin/backup"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
 )
 
-// FindFirstSnapshot sets s.firstSnapshot for a cluster that has no snapshot yet: which schedule takes the first one, and when. It reads
-// the schedules itself, because the status of the cluster may still report a missing backup just after a schedule was created.
-func (s *Cluster) FindFirstSnapshot(ctx context.Context, from client.Reader, now time.Time) {
-	if s.LastSnapshot != nil || s.ClusterID == "" {
+// ReadSchedules adds what only the schedules of the cluster show.
+func (s *Cluster) ReadSchedules(ctx context.Context, from client.Reader, now time.Time) {
+	if s.ClusterID == "" {
 		return
 	}
 	schedules, err := backup.SchedulesOf(ctx, from, s.Namespace, s.Name)
 	if err != nil {
 		return // many users may not list schedules
 	}
+	for i := range schedules {
+		if archive := backup.ArchiveOf(&schedules[i]); archive != nil {
+			s.Archives = append(s.Archives, *archive)
+		}
+	}
+	if s.LastSnapshot == nil {
+		s.findFirstSnapshot(schedules, now)
+	}
+}
+
+func (s Cluster) archivesText(p ui.Page) (text string) {
+	for _, archive := range s.Archives {
+		sentence, paint := archive.Sentence()
+		if len(s.Archives) > 1 {
+			sentence = archive.Schedule + ": " + sentence
+		}
+		text += p.Field("Archive", sentence, paint)
+	}
+	return text
+}
+
+// findFirstSnapshot sets s.firstSnapshot: which schedule takes the first snapshot, and when. The status of the cluster may still report a
+// missing backup just after a schedule was created.
+func (s *Cluster) findFirstSnapshot(schedules []v1alpha2.EtcdSnapshotSchedule, now time.Time) {
 	var first time.Time
 	for i := range schedules {
 		schedule := &schedules[i]

@@ -28,6 +28,7 @@ func (s Cluster) Text(p ui.Page) string {
 	case s.ClusterID != "":
 		out.WriteString(p.Field("Backup", fmt.Sprintf("none; take snapshots with: "+backup.ScheduleHint, s.Name), ui.Yellow))
 	}
+	out.WriteString(s.archivesText(p))
 	alarms, with := "none", ui.Plain
 	if len(s.Alarms) > 0 {
 		alarms, with = strings.Join(s.Alarms, ", "), ui.Red

@@ -127,7 +127,7 @@ func clusterView(obs *remote.Observer, key types.NamespacedName) cli.View {
 			return cli.Result{}, err
 		}
 		c := Of(o)
-		c.FindFirstSnapshot(ctx, obs.Reader, o.At)
+		c.ReadSchedules(ctx, obs.Reader, o.At)
 		return cli.Result{Text: c.Text, Object: c, Code: c.Health.ExitCode()}, nil
 	}
 }

@@ -4,6 +4,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/plugin/backup"
 )
 
 // Health is the health of a cluster, in one word.
@@ -64,6 +65,8 @@ type Cluster struct {
 	LastSnapshot *LastSnapshot `json:"lastSnapshot,omitempty"`
 	// BackupMissing is true if there is neither a snapshot nor an active schedule.
 	BackupMissing bool `json:"backupMissing,omitempty"`
+	// Archives are the continuous backups of the cluster.
+	Archives []backup.Archive `json:"archives,omitempty"`
 	// Alarms that members have raised, for example "NOSPACE on demo-abc12".
 	Alarms   []string `json:"alarms,omitempty"`
 	Operator Operator `json:"operator"`

@@ -1,0 +1,59 @@
+package doctor
+
+import (
+	"fmt"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+)
+
+// archiveGrace covers the start of an archiver and its first snapshot.
+const archiveGrace = 2 * time.Minute
+
+// checkArchives returns the first finding about a continuous backup that the operator has reported on.
+func checkArchives(s *Subject, check func(*v1alpha2.EtcdSnapshotSchedule, *metav1.Condition) string) string {
+	for i := range s.Schedules {
+		schedule := &s.Schedules[i]
+		archiving := meta.FindStatusCondition(schedule.Status.Conditions, v1alpha2.ConditionArchiving)
+		if schedule.Spec.Continuous == nil || schedule.Spec.Suspend || archiving == nil || s.Cluster.Spec.Standby {
+			continue
+		}
+		if finding := check(schedule, archiving); finding != "" {
+			return "the archive of the schedule " + schedule.Name + " " + finding
+		}
+	}
+	return ""
+}
+
+func archiveFailing(s *Subject) string {
+	return checkArchives(s, func(_ *v1alpha2.EtcdSnapshotSchedule, archiving *metav1.Condition) string {
+		if archiving.Status == metav1.ConditionFalse && s.Now.Sub(archiving.LastTransitionTime.Time) > archiveGrace {
+			return "cannot be relied on: " + archiving.Message
+		}
+		return ""
+	})
+}
+
+func archiveGaps(s *Subject) string {
+	return checkArchives(s, func(schedule *v1alpha2.EtcdSnapshotSchedule, _ *metav1.Condition) string {
+		if status := schedule.Status.Continuous; status != nil && len(status.Gaps) > 0 {
+			return fmt.Sprintf("has gaps (%d); the last one follows revision %d", len(status.Gaps), status.Gaps[len(status.Gaps)-1].After.Revision)
+		}
+		return ""
+	})
+}
+
+func archiveGrows(s *Subject) string {
+	return checkArchives(s, func(schedule *v1alpha2.EtcdSnapshotSchedule, archiving *metav1.Condition) string {
+		switch {
+		case schedule.Spec.Retention == nil:
+			return "keeps every change forever"
+		case archiving.Reason == "PruningFailed":
+			return "only grows: " + archiving.Message
+		}
+		return ""
+	})
+}
