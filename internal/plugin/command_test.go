@@ -33,6 +33,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
+	stores "github.com/cozystack/etcd-operator/internal/snapshot/store"
 )
 
 // stateDialer connects to fake members of etcd. Each one gives the answers that its entry in the observe.State has.
@@ -104,6 +105,7 @@ type testEnv struct {
 	ctx            context.Context      // replaces the context of the test
 	memberLog      string               // replaces the log of each member
 	onGet          func(client.Object)  // changes each object that was read
+	folder         stores.Folder        // the content of every bucket; without it, stores cannot be reached
 	attach         func(*corev1.Pod, *corev1.PodExecOptions) (remotecommand.Executor, error)
 }
 
@@ -160,6 +162,12 @@ func (st testEnv) run(t *testing.T, args ...string) (stdout string, err error) {
 		Clock:     clocktesting.NewFakeClock(now), Getenv: func(string) string { return "" },
 	})
 	s.Stream, s.Attach = st.stream, st.attach
+	s.OpenFolder = func(v1alpha2.SnapshotLocation, stores.Access) (stores.Folder, error) {
+		if st.folder == nil {
+			return nil, stores.ErrUnreachable
+		}
+		return st.folder, nil
+	}
 	s.Measure = func(context.Context, string) (etcd.Measurements, error) {
 		return etcd.Measurements{LogSync: 64 * time.Millisecond}, nil
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cozystack/etcd-operator/internal/plugin/access"
+	"github.com/cozystack/etcd-operator/internal/plugin/archive"
 	"github.com/cozystack/etcd-operator/internal/plugin/backup"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/diagnose"
@@ -46,6 +47,7 @@ PersistentVolumeClaims, Services and PodDisruptionBudgets. If you may not read t
 	root.AddCommand(diagnose.Commands(s)...)
 	root.AddCommand(upgrade.Commands(s)...)
 	root.AddCommand(backup.Commands(s)...)
+	root.AddCommand(archive.Commands(s)...)
 	root.AddCommand(restore.Commands(s)...)
 	root.AddCommand(access.Commands(s)...)
 	root.AddCommand(maintain.Commands(s)...)

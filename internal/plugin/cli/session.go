@@ -14,7 +14,9 @@ import (
 	"k8s.io/utils/clock"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 )
 
 // Environment is what the plugin gets from its process: input and output, the clock and the environment variables.
@@ -31,7 +33,7 @@ type Session struct {
 	colour string
 	// credentials is the name of the Secret with a user of etcd. If it is empty, the plugin logs in like the operator.
 	credentials string
-	// These functions connect to Kubernetes and to members, and read from them. Tests replace them.
+	// These functions connect to Kubernetes, members and stores, and read from them. Tests replace them.
 	Stream       Streamer
 	Measure      func(ctx context.Context, metricsURL string) (etcd.Measurements, error)
 	ReadMetrics  func(ctx context.Context, metricsURL string) ([]byte, error)
@@ -39,11 +41,12 @@ type Session struct {
 	ReadCounters func(ctx context.Context, metricsURL string) (etcd.Counters, error)
 	Attach       func(pod *corev1.Pod, command *corev1.PodExecOptions) (remotecommand.Executor, error)
 	Connect      func() (client.Client, etcd.Dialer, func(pod string) error, error)
+	OpenFolder   func(v1alpha2.SnapshotLocation, store.Access) (store.Folder, error)
 }
 
 // NewSession returns a Session that connects to the Kubernetes cluster of the kubeconfig.
 func NewSession(env Environment) *Session {
-	s := &Session{Environment: env, flags: genericclioptions.NewConfigFlags(true), Stream: streamSnapshot}
+	s := &Session{Environment: env, flags: genericclioptions.NewConfigFlags(true), Stream: streamSnapshot, OpenFolder: store.OpenFolder}
 	s.Connect, s.ReadLog, s.Attach = s.connectLive, s.readPodLog, s.attachLive
 	return s
 }

@@ -59,6 +59,15 @@ func Duration(d time.Duration) string {
 // Time formats a time in UTC, to the second.
 func Time(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") }
 
+// Key formats a key of etcd, or other bytes from outside. It quotes all that a terminal or a reader could misread.
+func Key[T string | []byte](key T) string {
+	text, quoted := string(key), strconv.Quote(string(key))
+	if text == "" || strings.Contains(text, " ") || quoted != `"`+text+`"` {
+		return quoted
+	}
+	return text
+}
+
 // OrDash returns the text, or "-" if it is empty.
 func OrDash(text string) string {
 	if text == "" {

@@ -27,6 +27,24 @@ type Gap struct {
 	ClosedBy *Point `json:"closedBy,omitempty"`
 }
 
+// String returns the cause of the gap.
+func (g Gap) String() string {
+	if g.Recorded {
+		return "the archiver has missed " + revisions(g.After.Revision, g.ResumedAt)
+	}
+	return "no object has " + revisions(g.After.Revision, g.ResumedAt)
+}
+
+// GapAfter returns the gap that has the revision after a point.
+func GapAfter(gaps []Gap, p Point) (Gap, bool) {
+	for _, g := range gaps {
+		if g.After.Timeline == p.Timeline && g.After.Revision <= p.Revision && p.Revision < g.ResumedAt {
+			return g, true
+		}
+	}
+	return Gap{}, false
+}
+
 // History is what the names of all objects tell about a timeline.
 type History struct {
 	Windows  []Window `json:"windows"`

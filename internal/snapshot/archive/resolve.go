@@ -33,19 +33,14 @@ var errNoWindow = errors.New("no window has the target")
 
 // Resolve finds the point that a target means. It reads at most a few segments, so only Check and Merge find all damage.
 func (a Archive) Resolve(ctx context.Context, t Target) (Plan, error) {
-	all, err := a.Outlines(ctx)
+	all, err := a.Select(ctx, t.Timeline)
 	if err != nil {
 		return Plan{}, err
-	}
-	if len(all) == 0 {
-		return Plan{}, refusal(ErrEmpty, "%s/%s has no timeline; use the destination of a continuous schedule", a.Folder.URI(), rootFolder)
 	}
 	fitting := t.candidates(all)
 	switch {
 	case len(fitting) > 1:
 		return Plan{}, chooseAmong(ErrAmbiguous, fitting)
-	case len(fitting) == 0 && t.Timeline != "":
-		return Plan{}, chooseAmong(ErrNoTimeline, all)
 	case len(fitting) == 0:
 		return Plan{}, a.explain(ctx, t, all)
 	case len(fitting[0].Bases) == 0:

@@ -54,6 +54,25 @@ func (t Target) distance(p Point) int64 {
 
 func (t Target) isIn(w Window) bool { return t.distance(w.From) >= 0 && t.distance(w.To) <= 0 }
 
+// Select returns the outline of a timeline, or all outlines for "". Unlike Outlines, it returns an error if there is none.
+func (a Archive) Select(ctx context.Context, timeline string) ([]Outline, error) {
+	all, err := a.Outlines(ctx)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(all) == 0:
+		return nil, refusal(ErrEmpty, "%s/%s has no timeline; use the destination of a continuous schedule", a.Folder.URI(), rootFolder)
+	case timeline == "":
+		return all, nil
+	}
+	for _, o := range all {
+		if strings.TrimLeft(o.ID, "0") == strings.TrimLeft(timeline, "0") {
+			return []Outline{o}, nil
+		}
+	}
+	return nil, chooseAmong(ErrNoTimeline, all)
+}
+
 // handover is how long a timeline may seem to go on after the start of the next one, because clocks differ.
 const handover = time.Minute
 
@@ -61,7 +80,7 @@ const handover = time.Minute
 func (t Target) candidates(all []Outline) []Outline {
 	newest := all[len(all)-1]
 	fitting := slices.DeleteFunc(slices.Clone(all), func(o Outline) bool { return !t.fits(o, newest) })
-	if t.Timeline != "" || t.Revision != 0 || len(fitting) != 1 || fitting[0].ID != newest.ID || newest.Parent != "" {
+	if t.Revision != 0 || len(fitting) != 1 || fitting[0].ID != newest.ID || newest.Parent != "" {
 		return fitting
 	}
 	// The newest cluster began empty. After a disaster, a tool that applies manifests creates such a cluster by accident.
@@ -70,8 +89,6 @@ func (t Target) candidates(all []Outline) []Outline {
 
 func (t Target) fits(o, newest Outline) bool {
 	switch {
-	case t.Timeline != "":
-		return strings.TrimLeft(o.ID, "0") == strings.TrimLeft(t.Timeline, "0")
 	case t.isEnd():
 		return o.ID == newest.ID || o.End.Time.After(newest.Start.Add(handover))
 	case t.Revision != 0:
@@ -85,7 +102,7 @@ func chooseAmong(cause error, outlines []Outline) error {
 	var texts []string
 	for _, o := range outlines {
 		origin := "not restored from another"
-		if o.Parent != "" {
+		if isTimelineID(o.Parent) {
 			origin = "restored from " + o.Parent
 		}
 		texts = append(texts, fmt.Sprintf("%s (%s, from %s to revision %d at %s)", o.ID, origin, formatTime(o.Start), o.End.Revision,
@@ -130,16 +147,14 @@ func (a Archive) explain(ctx context.Context, t Target, outlines []Outline) erro
 
 // refuseAfter describes what follows the end of a window.
 func (t Target) refuseAfter(last Point, gaps []Gap) *TargetError {
-	i := slices.IndexFunc(gaps, func(g Gap) bool {
-		return g.After.Timeline == last.Timeline && g.After.Revision <= last.Revision && last.Revision < g.ResumedAt
-	})
-	switch {
-	case i < 0:
+	switch gap, found := GapAfter(gaps, last); {
+	case !found:
 		return refusal(ErrGap, "%s cannot be restored", t)
-	case gaps[i].Recorded:
-		return refusal(ErrGap, "%s cannot be restored, because the archiver has missed %s", t, revisions(last.Revision, gaps[i].ResumedAt))
+	case gap.Recorded:
+		return refusal(ErrGap, "%s cannot be restored, because %s", t, gap)
+	default:
+		return refusal(ErrMissing, "%s cannot be restored, because %s", t, gap)
 	}
-	return refusal(ErrMissing, "%s cannot be restored without %s", t, revisions(last.Revision, gaps[i].ResumedAt))
 }
 
 func revisions(after, last int64) string {

@@ -1,0 +1,92 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/etcd"
+)
+
+const (
+	// A batch stays within etcd's default limits, and delays other clients only briefly.
+	batchKeys    = 128
+	batchBytes   = 512 << 10
+	writeTimeout = 30 * time.Second
+)
+
+// keyWriter makes edits in a running cluster.
+type keyWriter struct {
+	editor     etcd.KeyEditor
+	living     map[int64]bool
+	ttls       map[int64]int64
+	onProgress func(done int)
+
+	written int
+	refused groups
+}
+
+func (w *keyWriter) writeAll(ctx context.Context, edits []etcd.Edit) error {
+	for done := 0; done < len(edits); {
+		batch := firstBatch(edits[done:])
+		if err := w.write(ctx, batch); err != nil {
+			return err
+		}
+		done += len(batch)
+		w.onProgress(done)
+	}
+	return nil
+}
+
+func firstBatch(edits []etcd.Edit) []etcd.Edit {
+	size := 0
+	for i, e := range edits {
+		if size += 2*len(e.Key) + len(e.Value); i == batchKeys || i > 0 && size > batchBytes {
+			return edits[:i]
+		}
+	}
+	return edits
+}
+
+// write halves a refused batch until it fits the limits of the cluster, or the key at fault is found.
+func (w *keyWriter) write(ctx context.Context, batch []etcd.Edit) error {
+	var f fate
+	switch err := w.send(ctx, batch); {
+	case err == nil:
+		w.written += len(batch)
+		return nil
+	case errors.Is(err, etcd.ErrKeyChanged):
+		f = changedSince
+	case errors.Is(err, etcd.ErrLeaseEnded):
+		f = leaseEnded
+	case errors.Is(err, etcd.ErrEditTooLarge):
+		f = tooLarge
+	default:
+		return err
+	}
+	if len(batch) == 1 {
+		w.refused[f] = append(w.refused[f], batch[0])
+		return nil
+	}
+	if err := w.write(ctx, batch[:len(batch)/2]); err != nil {
+		return err
+	}
+	return w.write(ctx, batch[len(batch)/2:])
+}
+
+// send renews leases under their old IDs, so that a repeated command finds their keys unchanged.
+func (w *keyWriter) send(ctx context.Context, batch []etcd.Edit) error {
+	ctx, stop := context.WithTimeout(ctx, writeTimeout)
+	defer stop()
+	for _, e := range batch {
+		if e.Lease == 0 || w.living[e.Lease] {
+			continue
+		}
+		if err := w.editor.EnsureLease(ctx, e.Lease, w.ttls[e.Lease]); err != nil {
+			return fmt.Errorf("grant lease %x: %w", e.Lease, err)
+		}
+		w.living[e.Lease] = true
+	}
+	return w.editor.EditKeys(ctx, batch)
+}
