@@ -29,6 +29,11 @@ etcdImageRepository: ""
 # Lets clusters set imageRepository, imageTagSuffix, extraArgs and env. Everyone who may edit an EtcdCluster can then run any image.
 allowCustomization: false
 
+join:
+  # Where clusters may join a running etcd outside their own namespace, as NAMESPACE=NAMESPACE or NAMESPACE=CIDR. The first
+  # namespace is that of the EtcdCluster, or * for all. Its users can then take over any etcd there that lets them in.
+  allow: []
+
 # Leaves the user and group IDs of the operator and of the Pods that it creates to the platform: true, false, or auto, which means on
 # OpenShift.
 platformUserIDs: auto

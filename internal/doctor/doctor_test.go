@@ -180,6 +180,10 @@ var risks = map[string]func(*Subject){
 	"NoAuthentication": func(s *Subject) {
 		s.Cluster.Spec.TLS.Client.Auto.ClientAuthentication = v1alpha2.ClientAuthenticationNone
 	},
+	"OutsideMemberDown": func(s *Subject) {
+		s.Cluster.Status.Join = &v1alpha2.JoinStatus{Members: []v1alpha2.OutsideMember{{Name: "etcd-0", Role: v1alpha2.MemberRoleVoter}}}
+	},
+	"JoinOpen":     func(s *Subject) { s.Cluster.Spec.Join = &v1alpha2.JoinSpec{Stage: v1alpha2.JoinVote} },
 	"NoReadySpare": func(s *Subject) { s.Planned.Spare.Wanted = true },
 	"EvenSize":     func(s *Subject) { s.Planned.Want = 4 },
 }

@@ -95,7 +95,7 @@ func specNotMet(s *Subject) string {
 }
 
 func oneMember(s *Subject) string {
-	if s.Planned.Want == 1 {
+	if s.Planned.Want == 1 && s.Planned.Join == nil {
 		return "the cluster has one member"
 	}
 	return ""

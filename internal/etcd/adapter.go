@@ -62,6 +62,9 @@ func (a Adapter) dial(t Target, more ...grpc.DialOption) (*client, error) {
 	if u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
 		return nil, fmt.Errorf("parse endpoint: %q is not an http or https URL", t.Endpoint)
 	}
+	if connect := a.connect; t.Address != "" {
+		a.Connect = func(ctx context.Context, _ string) (net.Conn, error) { return connect(ctx, t.Address) }
+	}
 	login := &session{adapter: a, target: t}
 	config := clientConfig(t, login.intercept)
 	config.DialOptions = append(config.DialOptions, more...)

@@ -107,7 +107,7 @@ func (l *lease) Close() error {
 // to guess a password, because the key is secret and different in each pool.
 func (p *Pool) fingerprint(t Target) [sha256.Size]byte {
 	hash := hmac.New(sha256.New, p.key)
-	for _, part := range append([]string{t.Endpoint, t.Username, t.Password.Reveal(), t.MinPingInterval.String()}, t.LoginAt...) {
+	for _, part := range append([]string{t.Endpoint, t.Address, t.Username, t.Password.Reveal(), t.MinPingInterval.String()}, t.LoginAt...) {
 		_, _ = fmt.Fprintf(hash, "%d:%s", len(part), part)
 	}
 	return [sha256.Size]byte(hash.Sum(nil))

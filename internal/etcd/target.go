@@ -9,6 +9,7 @@ import (
 // Target is a member to connect to, with the credentials to use. Printing it shows neither the password nor a key.
 type Target struct {
 	Endpoint string // URL of the client port
+	Address  string // host and port to connect to instead of those of Endpoint, whose name TLS still verifies
 	TLS      *tls.Config
 	Username string // empty: no user, or the one that the client certificate names
 	Password Secret

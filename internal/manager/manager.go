@@ -170,6 +170,8 @@ func newObserver(mgr ctrl.Manager, o Options, members *podDialer, now clock.Cloc
 		ClientURL: observe.ClientURL,
 		Now:       now.Now,
 
+		Locate:             newGate(mgr.GetAPIReader(), o).Locate,
+		Certificates:       etcd.Adapter{},
 		AllowCustomization: o.AllowCustomization,
 	}
 	if canWatchNodes(o) {

@@ -58,6 +58,8 @@ type Options struct {
 	EtcdImageRepository string
 	// AllowCustomization lets clusters have own images, flags and variables.
 	AllowCustomization bool
+	// JoinAllow says where clusters may join a running etcd outside their own namespace; see consent.Parse.
+	JoinAllow []string
 	// PlatformUserIDs says whether the platform chooses the user and group IDs of Pods: true, false, or auto, which means
 	// on OpenShift.
 	PlatformUserIDs string
@@ -98,6 +100,8 @@ func (o *Options) AddFlags(fs *pflag.FlagSet, getenv func(string) string) {
 		"etcd image without its tag; the tag comes from spec.version, for example v3.6.16 (ETCD_IMAGE_REPOSITORY)")
 	fs.BoolVar(&o.AllowCustomization, "allow-customization", false,
 		"let clusters set imageRepository, imageTagSuffix, extraArgs and env; their authors can then run any image")
+	fs.StringSliceVar(&o.JoinAllow, "join-allow", nil,
+		"where clusters may join an etcd outside their namespace, as NAMESPACE=NAMESPACE or NAMESPACE=CIDR; the first namespace may be *")
 	fs.StringVar(&o.PlatformUserIDs, "platform-user-ids", cmp.Or(getenv("PLATFORM_USER_IDS"), platformIDsAuto),
 		"leave the user and group IDs of Pods to the platform: true, false, or auto, which means on OpenShift (PLATFORM_USER_IDS)")
 	fs.StringSliceVar(&o.WatchNamespaces, "watch-namespace", splitList(getenv("WATCH_NAMESPACE")),
@@ -134,7 +138,7 @@ func (o *Options) AddFlags(fs *pflag.FlagSet, getenv func(string) string) {
 func (o *Options) Validate() error {
 	var errs []error
 	if o.OperatorImage == "" {
-		errs = append(errs, errors.New(
+		errs = append(errs, checkJoinRules(o.JoinAllow), errors.New(
 			"set --operator-image or OPERATOR_IMAGE to the operator's own image: the Pods of members copy a program from it that starts etcd"))
 	}
 	if o.EtcdImageRepository == "" {

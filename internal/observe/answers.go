@@ -33,6 +33,7 @@ var errNotRunning = errors.New("etcd is not running")
 func (o *Observer) queryMembers(ctx context.Context, s *State) {
 	s.QueriedAt = o.Now()
 	o.queryEach(ctx, s, slices.DeleteFunc(slices.Clone(s.Members), isLeaving))
+	o.queryOutside(ctx, s)
 	o.queryEach(ctx, s, s.listedLeavers(ctx))
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()

@@ -39,16 +39,16 @@ func BuildCluster(s *State, now time.Time) plan.Cluster {
 
 		TLSProblem:  s.tlsProblem(),
 		AuthPending: s.authPending(),
-
 		Activities:  s.buildActivities(),
 		Archiving:   s.buildArchiving(now),
+		Copies:      s.remainingCopies(),
 		Autoscaling: s.buildAutoscaling(now),
 
 		OrdinalsRecorded: s.Cluster.Status.LastOrdinal >= s.LastOrdinal,
 		SinceLastStep:    timeSince(lastStepTime(s.Cluster), now),
 		ProgressDeadline: progressDeadline(s.Cluster),
 	}
-	c.Copies = s.remainingCopies()
+	s.setJoin(&c)
 	s.setReplacementPolicy(&c, now)
 	s.setVolumes(&c, now)
 	s.setAlarms(&c)
@@ -151,7 +151,7 @@ func progressDeadline(c *v1alpha2.EtcdCluster) time.Duration {
 func (s *State) InitialCluster() string {
 	var peers []resource.Peer
 	for _, e := range s.MemberList.Members {
-		name := e.Name
+		name := s.peerName(e)
 		for _, m := range s.membersAndSpares() {
 			if m.Entry != nil && m.Entry.ID == e.ID {
 				name = m.Object.Name
@@ -180,7 +180,7 @@ func (s *State) unknownMembers() (out []plan.UnknownMember) {
 	}
 	for i := range s.MemberList.Members {
 		e := &s.MemberList.Members[i]
-		if slices.ContainsFunc(s.membersAndSpares(), func(m *Member) bool { return m.Entry == e }) {
+		if s.join.has(e) || slices.ContainsFunc(s.membersAndSpares(), func(m *Member) bool { return m.Entry == e }) {
 			continue
 		}
 		url := strings.Join(e.PeerURLs, ",")

@@ -38,6 +38,9 @@ func (o *Observer) readCredentials(ctx context.Context, from client.Reader, s *S
 			s.rootVersion = secret.ResourceVersion
 		}
 	}
+	if len(s.passwords) == 0 && s.usesDeclaredPassword() {
+		s.passwords, s.loginError = o.readDeclaredPassword(ctx, s.Cluster)
+	}
 }
 
 // readDeclaredPassword reads root's password from the user's Secret, as version 0.5 of the operator does.

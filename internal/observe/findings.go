@@ -229,12 +229,12 @@ func (s *State) isMemberName(name string, claim *corev1.PersistentVolumeClaim) b
 // setAlarms sets the alarms that any answering member reports, and whether the members' data agrees.
 func (s *State) setAlarms(c *plan.Cluster) {
 	c.DataAgrees = s.dataAgrees()
-	for _, m := range s.Members {
-		if m.Answer.Status == nil {
+	for answer := range s.answers {
+		if answer.Status == nil {
 			continue
 		}
-		c.DBSize = max(c.DBSize, m.Answer.Status.DBSize)
-		for _, a := range m.Answer.Status.Alarms {
+		c.DBSize = max(c.DBSize, answer.Status.DBSize)
+		for _, a := range answer.Status.Alarms {
 			alarm := plan.Alarm{ID: a.MemberID, Corrupt: a.Type == etcd.AlarmCorrupt}
 			if !slices.Contains(c.Alarms, alarm) {
 				c.Alarms = append(c.Alarms, alarm)

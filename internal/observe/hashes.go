@@ -37,6 +37,9 @@ func listVoters(s *State, observed plan.Cluster) []voter {
 			continue
 		}
 		v := voter{id: entry.ID, problem: "it has no EtcdMember"}
+		if c := s.join.contactOf(entry.ID); c != nil && s.join.has(entry) {
+			v.client = c.Client
+		}
 		for j, m := range s.Members {
 			if m.Entry != entry {
 				continue

@@ -140,8 +140,8 @@ func (s *State) setHealth(m *Member, p *plan.Member) {
 		p.Health = plan.Serves
 	}
 	p.DBSize, p.DBInUse, p.Quota = st.DBSize, st.DBSizeInUse, quotaOf(m)
-	if l := s.Leader(); l != nil && st.Learner {
-		p.CaughtUp = plan.IsCaughtUp(st.RaftAppliedIndex, l.Answer.Status.RaftIndex)
+	if l := s.leaderAnswer().Status; l != nil && st.Learner {
+		p.CaughtUp = plan.IsCaughtUp(st.RaftAppliedIndex, l.RaftIndex)
 	}
 }
 

@@ -31,6 +31,10 @@ type Observer struct {
 	// Timeout limits how long a member may take to answer. Zero selects the operator's own limits, which are short because
 	// it runs close to the members.
 	Timeout time.Duration
+	// Locate returns the address at which a cluster in a namespace may reach a URL of the etcd that it joins, and Certificates reads
+	// what such a peer presents. Without Locate, the health of outside members comes from the status.
+	Locate       func(ctx context.Context, namespace, url string) (string, error)
+	Certificates etcd.CertificateReader
 	// AllowCustomization lets clusters have own images, flags and variables.
 	AllowCustomization bool
 }
@@ -78,6 +82,7 @@ func (o *Observer) observe(ctx context.Context, from, unwatched client.Reader, k
 	o.findMissingCertificates(ctx, s)
 	o.readCredentials(ctx, from, s)
 	o.queryMembers(ctx, s)
+	o.matchOutside(ctx, s)
 	if err := o.readRecovery(ctx, from, s); err != nil {
 		s.Close()
 		return nil, plan.Cluster{}, err

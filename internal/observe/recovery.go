@@ -150,7 +150,7 @@ func (s *State) possibleVoters() int {
 	if s.MemberList != nil {
 		return s.countVoters()
 	}
-	n := len(s.Orphans)
+	n := len(s.Orphans) + len(resource.ListedOutside(s.Cluster))
 	for _, m := range s.Members {
 		if !isRemoved(m.Object) && (wasVoter(m) || m.Object.Status.Incarnation != nil) {
 			n++

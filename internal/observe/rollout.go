@@ -142,8 +142,8 @@ func (s *State) setTimes(m *Member, p *plan.Member, now time.Time) {
 	if etcd := runningEtcdOf(m.Pod); etcd != nil {
 		p.UpFor = runningFor(m.Pod, etcd, now)
 	}
-	if l, st := s.Leader(), m.Answer.Status; l != nil && st != nil && st.RaftAppliedIndex < l.Answer.Status.RaftIndex {
-		p.Lag = l.Answer.Status.RaftIndex - st.RaftAppliedIndex
+	if l, st := s.leaderAnswer().Status, m.Answer.Status; l != nil && st != nil && st.RaftAppliedIndex < l.RaftIndex {
+		p.Lag = l.RaftIndex - st.RaftAppliedIndex
 	}
 	if m.Pod != nil && !isPodReady(m.Pod) {
 		p.UnreadyFor = timeSince(unreadySince(m.Pod, now), now)

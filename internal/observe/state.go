@@ -98,6 +98,7 @@ type State struct {
 
 	QueriedAt  time.Time        // just before the members were queried
 	MemberList *etcd.MemberList // nil if no voter could be queried
+	join       joinState
 }
 
 // Member is one member with its Kubernetes objects, its answer and its entry in etcd's member list.
@@ -138,6 +139,7 @@ func (m *Member) VolumeUID() string {
 
 // Close closes the connections to the members.
 func (s *State) Close() {
+	s.join.close()
 	for _, m := range s.membersAndSpares() {
 		if m.Answer.Client != nil {
 			_ = m.Answer.Client.Close()
@@ -185,8 +187,8 @@ func (s *State) Leader() *Member {
 // leaderID returns the leader in the newest term that a healthy member reports.
 func (s *State) leaderID() (id uint64) {
 	var term uint64
-	for _, m := range s.Members {
-		if st := m.Answer.Status; st != nil && m.Answer.Healthy && st.RaftTerm >= term && st.Leader != 0 {
+	for a := range s.answers {
+		if st := a.Status; st != nil && a.Healthy && st.RaftTerm >= term && st.Leader != 0 {
 			id, term = st.Leader, st.RaftTerm
 		}
 	}
@@ -195,12 +197,12 @@ func (s *State) leaderID() (id uint64) {
 
 // VoterClient returns a connection to the leader, otherwise to any healthy voter. It returns nil if there is none.
 func (s *State) VoterClient() etcd.Client {
-	if l := s.Leader(); l != nil && l.Answer.Healthy {
-		return l.Answer.Client
+	if l := s.leaderAnswer(); l.Healthy {
+		return l.Client
 	}
-	for _, m := range s.Members {
-		if m.Answer.Healthy && !m.Answer.Status.Learner {
-			return m.Answer.Client
+	for a := range s.answers {
+		if a.Healthy && !a.Status.Learner {
+			return a.Client
 		}
 	}
 	return nil
@@ -229,6 +231,9 @@ func (s *State) Desired(kind plan.ObjectKind) client.Object {
 	case plan.ClientService:
 		return resource.ClientService(s.Cluster)
 	default:
+		if resource.IsJoining(s.Cluster) {
+			return resource.JoinBudget(s.Cluster, int32(max(s.wantedMembers(), len(s.Members))))
+		}
 		voters, idle := s.countVoters()+s.countPromotable(), s.countReadyLearners()
 		if s.expectsSilence {
 			idle++

@@ -28,7 +28,9 @@ func (o *Observer) readTLS(ctx context.Context, from client.Reader, s *State) {
 	if bundle == "" {
 		return
 	}
-	s.ClientTLS, s.tlsError = o.clientTLS(ctx, from, s, bundle, slices.ContainsFunc(s.Members, requiresClientCertificates))
+	mutual := slices.ContainsFunc(s.Members, requiresClientCertificates) ||
+		resource.IsJoining(s.Cluster) && resource.StageOf(s.Cluster, resource.ClientPlane) == v1alpha2.TLSMutual
+	s.ClientTLS, s.tlsError = o.clientTLS(ctx, from, s, bundle, mutual)
 }
 
 // findMissingCertificates finds members whose next Pod needs a certificate that was deleted. It checks only during a change of
@@ -68,8 +70,12 @@ func (o *Observer) rejectsOperatorCertificate(ctx context.Context, s *State, m *
 
 // readTrust reads the CA bundle with this hash, which members trust on their client ports.
 func readTrust(ctx context.Context, from client.Reader, c *v1alpha2.EtcdCluster, hash string) (pki.Bundle, error) {
+	return readPlaneTrust(ctx, from, c, resource.ClientPlane, hash)
+}
+
+func readPlaneTrust(ctx context.Context, from client.Reader, c *v1alpha2.EtcdCluster, p resource.Plane, hash string) (pki.Bundle, error) {
 	var config corev1.ConfigMap
-	name := resource.TrustName(c.Name, resource.ClientPlane, hash)
+	name := resource.TrustName(c.Name, p, hash)
 	if err := from.Get(ctx, types.NamespacedName{Namespace: c.Namespace, Name: name}, &config); err != nil {
 		return pki.Bundle{}, fmt.Errorf("get the members' CA bundle: %w", err)
 	}

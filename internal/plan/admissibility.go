@@ -68,10 +68,11 @@ var RemovalInvariants = []Invariant{
 		"If three or more voters remain after the removal of a healthy one, the cluster tolerates one more failure.",
 		surviveOneMoreAfterRemoval,
 	},
+	ofJoin("OutsideCanServe", "in the stage Leave, a healthy voter goes only if the outside voters have a quorum alone.", outsideCanServe),
 }
 
 // AdditionInvariants have to hold before a member is added as a learner.
-var AdditionInvariants = []Invariant{
+var AdditionInvariants = append([]Invariant{
 	{"MemberListKnown", "etcd's member list was read linearizably in this pass.", memberListKnown},
 	{"QuorumToAgree", "A majority of the voters is healthy, so that etcd can agree to the change.", quorumToAgree},
 	{
@@ -86,7 +87,7 @@ var AdditionInvariants = []Invariant{
 			"3.6.11, etcd adds a member only if all voters are healthy.",
 		quorumWithOneMore,
 	},
-}
+}, fitInvariants...)
 
 // PromotionInvariants have to hold before a learner becomes a voter.
 var PromotionInvariants = []Invariant{
@@ -115,6 +116,7 @@ var PromotionInvariants = []Invariant{
 			"that has just died.",
 		quorumWithoutLearner,
 	},
+	ofJoin("StageAllows", "the stage is Vote or Own.", stageIsOneOf(JoinVote, JoinOwn)),
 }
 
 // ReplacementInvariants have to hold before the replacement of a member begins.
@@ -302,5 +304,9 @@ func withinPace(c Cluster, m Member) string {
 // could be mistaken for a new member, which may start on an empty volume.
 func MayServeClients(c Cluster) bool {
 	onRecord := c.count(func(m Member) bool { return isVoter(m) && m.Recorded && m.RecordedVoter && m.VolumeMarked })
-	return c.isFormed() && c.Listed && onRecord >= quorum.Size(c.Voters())
+	voters := c.Voters()
+	if c.Join != nil {
+		voters = c.Want // the Service leads to no outside member
+	}
+	return c.isFormed() && c.Listed && onRecord >= quorum.Size(voters)
 }

@@ -23,6 +23,7 @@ type Cluster struct {
 	Members        []Member        // members with an EtcdMember, ordered by ordinal
 	UnknownMembers []UnknownMember // entries of etcd's member list without an EtcdMember
 	Spare          Spare
+	Join           *Join // nil unless the members join a running cluster
 
 	Restore  Restore // the snapshot that the cluster starts from
 	Recovery Recovery
@@ -120,7 +121,7 @@ func (c Cluster) membersThat(is func(Member) bool) (ms []Member) {
 
 // Voters counts all voters, including those without an EtcdMember.
 func (c Cluster) Voters() int {
-	n := c.count(isVoter)
+	n := c.count(isVoter) + c.countOutside(isVoter)
 	for _, s := range c.UnknownMembers {
 		if !s.Learner {
 			n++
@@ -130,7 +131,7 @@ func (c Cluster) Voters() int {
 }
 
 func (c Cluster) countLearners() int {
-	n := c.count(isLearner)
+	n := c.count(isLearner) + c.countOutside(isLearner)
 	for _, s := range c.UnknownMembers {
 		if s.Learner {
 			n++
@@ -140,12 +141,12 @@ func (c Cluster) countLearners() int {
 }
 
 // HealthyVoters counts the voters that answered a linearizable read and whose Pods are not being deleted.
-func (c Cluster) HealthyVoters() int { return c.count(isHealthyVoter) }
+func (c Cluster) HealthyVoters() int { return c.count(isHealthyVoter) + c.countOutside(isHealthyVoter) }
 
 // IsWhole reports whether the cluster consists of exactly the wanted members, and all of them are healthy voters.
 func (c Cluster) IsWhole() bool {
 	return c.isFormed() && c.Listed && c.Want > 0 && c.countPresent() == c.Want && c.Voters() == c.Want && c.HealthyVoters() == c.Want &&
-		c.count(isStaying) == c.Want
+		c.count(isStaying) == c.Want && c.Join == nil
 }
 
 // countPresent counts the members, except removed ones whose Pods do not stop.

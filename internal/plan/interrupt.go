@@ -42,6 +42,8 @@ var interruptionInvariants = []struct {
 		quorumWithout}},
 	{Restart, Invariant{"VersionAdmits",
 		"The restart does not bring an older minor version than the cluster version of etcd.", versionAllows}},
+	{anyDefrag, ofJoin("NoJoin", "no member is defragmented, because others may stop an outside member at any time.",
+		func(Cluster, Member) string { return "the members are joining a running cluster" })},
 	{anyDefrag, Invariant{"AllVotersHealthy",
 		"Every voter is healthy, and none of their Pods is being deleted.", allVotersHealthy}},
 	{anyDefrag | Comparison, Invariant{"MemberListKnown",
@@ -115,7 +117,7 @@ func returningVoter(c Cluster, except string) (Member, bool) {
 // quorumWithout returns a message if too few voters would serve while m restarts, and otherwise an empty string. Clusters of one or two
 // voters are exempt: they need all voters for a majority, so a restart always interrupts them.
 func quorumWithout(c Cluster, m Member) string {
-	n, left := c.Voters(), c.count(isServing)
+	n, left := c.Voters(), c.count(isServing)+c.countOutside(isServing)
 	if isServing(m) {
 		left--
 	}

@@ -34,9 +34,11 @@ func forgetRemoved(c Cluster) (Decision, bool) {
 // RemovedFromEtcd is the reason for the removal of a member that was removed from etcd without the operator.
 const RemovedFromEtcd = "RemovedFromEtcd"
 
+func isExpelled(m Member) bool { return m.Admitted && m.Role == Unlisted && !m.Leaving() }
+
 // replaceExpelled marks a member as leaving that was removed from etcd without the operator. Other rules then clean up and add a new one.
 func replaceExpelled(c Cluster) (Decision, bool) {
-	m, ok := c.firstMember(func(m Member) bool { return m.Admitted && m.Role == Unlisted && !m.Leaving() })
+	m, ok := c.firstMember(isExpelled)
 	if !ok {
 		return noDecision()
 	}

@@ -77,6 +77,7 @@ var formingRules = []rule{
 		"volumes that the status does not record.",
 		createInitialMembers},
 	{"secure", "No member is created or changed until the CAs that it has to trust are known.", awaitTrustedCAs},
+	{"enter", "With spec.join, no cluster is formed. The running one is checked, and recorded with its members.", enterCluster},
 	{"protect", "A new cluster with authentication gets no member until the operator has root's credentials.", awaitRoot},
 	{"form", "All initial members start at once. One that cannot start gets corrected settings. The cluster ID is recorded once.",
 		awaitFormation},
@@ -107,7 +108,7 @@ var urgentRules = []rule{
 	{"rehearse", "Settings that etcd may refuse get a startup check first: etcd starts once with them, without data. Other steps go on.",
 		runStartupCheck},
 	{"refit", "A member that does not serve gets its new settings at once, unless it may still recover with the current ones.",
-		correctTemplates},
+		ifSpecFits(correctTemplates)},
 	{"drop-spare", "A spare is removed if it is in the way or has failed, or if it no longer matches the voters.", dropSpare},
 	{"pause", "With replicas 0, all members stop and keep their volumes, the leader last. If that would delete data, none stops.",
 		pauseMembers},
@@ -118,6 +119,7 @@ var urgentRules = []rule{
 		restartDeniedMembers},
 	{"read-remains", "After a permanent loss of quorum, the remaining volumes are read, to show what a recovery can save.", readRemains},
 	{"barred", "If no majority can be queried because members reject the operator's credentials, nothing is changed.", reportAccessDenied},
+	{"reach-outside", "A join waits for etcd's member list. It is complete when that has no outside member in the stage Own.", reachOutside},
 	{"no-member-list", "Without a linearizable read of etcd's member list, the membership is not changed.", reportNoMemberList},
 }
 
@@ -126,13 +128,17 @@ var repairRules = []rule{
 	{"stranger", "If etcd lists a member without an EtcdMember, no later rule applies until it is removed. The operator removes it only " +
 		"if it once added it, its volume is gone, and so is the Pod of a voter.",
 		removeUnknownMember},
+	{"lost-place", "If others remove members during a join, no new one is added until a person asks for it.", reportLostPlace},
 	{"expelled", "A member that was removed from etcd without the operator is cleaned up.", replaceExpelled},
 	{"cancel-downgrade", "A downgrade is cancelled before a member is replaced or added, or when the spec asks for another version. A " +
 		"downgrade that the operator did not begin is cancelled only for a new member.", cancelDowngrade},
+	{"give-back", "Before the members leave a cluster that they have joined, an outside member gets the lead.", giveLeadBack},
 	{"remove-leaving", "A leaving member hands over leadership and is then removed from etcd.", removeLeaving},
+	{"withdraw", "In the stage Leave of a join, one member after the other is marked as leaving.", withdrawMembers},
 	{"end-move", "A move to another node is given up if its reason is gone, or if the new member cannot start.", endMove},
 	{"replace-lost", "The replacement of a lost member is recorded, then the member is marked as leaving: one at a time, within a budget.",
 		replaceLost},
+	{"retire", "In the stage Own of a join, a member takes the lead, and outside members are removed after they have stopped.", retireOutside},
 	{"disarm", "CORRUPT is disarmed when its member is gone and all voters hold the same data, NOSPACE when every member has room.",
 		disarmAlarms},
 	{"compact", "If a database is full, its history is dropped, whatever the options say about compaction. Until then, " +
@@ -143,6 +149,7 @@ var repairRules = []rule{
 	{"reuse-volumes", "If new members get no volumes after a recovery, they take over those of the previous members.", reuseVolumes},
 	{"make-room", "If a quota refuses the volume of a new member, an empty volume that was set aside is deleted. Before that, all " +
 		"voters must be healthy, and a comparison must have shown that their data is equal.", makeRoom},
+	{"follow", "During a join, new members have to fit the running cluster. A learner is removed before it outgrows its quota.", keepLearner},
 	{"join", "A new member is added to etcd as a learner, started, and promoted when it has caught up.", bringUpJoining},
 	{"await-removal", "While the removal of a member is refused, nothing new begins, except that the last voter gets a replacement.",
 		awaitRemoval},
@@ -165,6 +172,7 @@ var waitingRules = []rule{
 	{"await-recovery", "While a recovery is prepared, no member restarts or moves without need, and no volume expires.", awaitRecovery},
 	{"await-objects", "Objects that Kubernetes refuses are reported, and so are objects of others that have a needed name. Members are " +
 		"still replaced without them.", awaitObjects},
+	{"await-stage", "A join waits for a comparison of the data, for its next stage, or for the stop of an outside member.", awaitStage},
 	{"corrupt", "A CORRUPT alarm waits for a comparison of the members' data. If that shows no cause, a person has to decide.",
 		reportCorrupt},
 	{"confirm-version", "After a change of the minor version, etcd has to agree on it, and etcd converts the data of every member.",
@@ -235,7 +243,11 @@ func Next(c Cluster) Decision {
 }
 
 func firstDecision(c Cluster) Decision {
-	for _, r := range rules {
+	active := ordinaryRules
+	if c.Join != nil {
+		active = rulesDuringJoin
+	}
+	for _, r := range active {
 		if d, ok := r.decide(c); ok && !c.wasRefused(d.Step) {
 			d.Rule = r.name
 			return d

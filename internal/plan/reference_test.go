@@ -54,6 +54,8 @@ observes the cluster again. ` + "`kubectl etcd explain CLUSTER`" + ` shows which
 		}
 	}
 	fmt.Fprintf(&b, "| %d | `steady` | %s |\n", len(rules)+1, steadyDoc)
+	fmt.Fprintf(&b, "\n## During a join\n\nOnly then do these rules apply: `%s`.\n\nOf the others, only these stay on: `%s`.\n",
+		strings.Join(joinRules, "`, `"), strings.Join(sharedRules, "`, `"))
 	return b.String()
 }
 
@@ -62,6 +64,8 @@ var invariantLists = map[string][]Invariant{
 	"To promote a learner to a voter": PromotionInvariants,
 	"To remove a member":              RemovalInvariants,
 	"To replace a member":             ReplacementInvariants,
+	"To let an outside member stop":   stopInvariants,
+	"To remove an outside member":     retirementInvariants,
 }
 
 func invariantsPage() string {

@@ -27,7 +27,7 @@ func TestScenarios(t *testing.T) {
 			c := parseCluster(t, d)
 			got := Next(c)
 			return fmt.Sprintf("%s %s: %s\n%s\n", got.Rule, got.Status, describe(got.Step), got.Reason+": "+got.Message) +
-				describeRecovering(c, got) + describeGrowth(c)
+				describeRecovering(c, got) + describeGrowth(c) + describeJoin(c)
 		})
 	})
 }
@@ -49,6 +49,8 @@ func parseCluster(t *testing.T, d *datadriven.TestData) Cluster {
 		case len(f) == 0:
 		case f[0] == spareName:
 			c.Spare.Members = append(c.Spare.Members, parseMember(t, d, i, line))
+		case strings.HasPrefix(f[0], outsidePrefix):
+			c.addOutside(parseMember(t, d, i, line))
 		case f[0] == "unknown":
 			c.UnknownMembers = append(c.UnknownMembers, parseUnknownMember(f))
 		default:
@@ -62,7 +64,7 @@ func parseCluster(t *testing.T, d *datadriven.TestData) Cluster {
 func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.CmdArg) {
 	t.Helper()
 	if parseRecovery(t, d, c, a) || parseHealing(t, d, c, a) || parseStartupCheck(t, d, c, a) ||
-		c.parseVersions(a) || c.parseMoves(a) || c.parseOrigin(a) || c.parseAutoscaling(a) || c.parseGrowth(a) {
+		c.parseVersions(a) || c.parseMoves(a) || c.parseOrigin(a) || c.parseAutoscaling(a) || c.parseGrowth(a) || c.parseJoin(a) {
 		return
 	}
 	switch a.Key {

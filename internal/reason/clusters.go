@@ -88,8 +88,8 @@ var clusters = []Reason{
 	{"JoinRefused", "etcd cannot add a learner safely now.", seeObstacle},
 	{"AdmittingMember", "The operator permits a new member to start.", ""},
 	{"LearnerStarting", "The operator waits for the learner to start.", ""},
-	{"AwaitingComparison", "A ResourceQuota leaves no room for the volume of a new member. An empty volume is deleted once a comparison " +
-		"shows that all voters have the same data.", ""},
+	{"AwaitingComparison", "A comparison has to show that all voters have the same data: before a join goes on, or before an empty " +
+		"volume is deleted because a ResourceQuota leaves no room for a new one.", ""},
 	{"LearnerCatchingUp", "The learner copies the data of the leader.", ""},
 	{"LearnerStuck", "A learner did not start or catch up in the time that a database of this size needs. A new learner replaces it.", ""},
 	{"PromotingLearner", "The learner has all data and becomes a voter.", ""},

@@ -27,6 +27,7 @@ type Topic struct {
 // Topics contains all reasons, in the order of the reference page.
 var Topics = []Topic{
 	{"Clusters", "Conditions `Ready`, `Progressing`, `Available`, `Degraded` and `UpgradeReady` of an EtcdCluster, and its Events.", clusters},
+	{"Joins", "The condition `Ready` of an EtcdCluster that [joins a running etcd](../operations/joining.md), and its Events.", joins},
 	{"Members", "`status.failure` and the conditions of an EtcdMember, and its Events.", members},
 	{"Certificates", "The condition `TLSReady` of an EtcdCluster, and Events about certificates.", certificates},
 	{"Authentication", "The condition `AuthReady` of an EtcdCluster.", authentication},

@@ -2,6 +2,7 @@ package remote
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -85,6 +86,9 @@ func (obs *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Ob
 // unreachableReason returns why no member could be reached, although some are running. It returns nil if at least one
 // was reached, whatever etcd answered.
 func (obs *Observer) unreachableReason(o *Observation) error {
+	if o.Planned.Join != nil && !o.Planned.Listed {
+		return errors.New("the cluster joins a running etcd, and none of its own members serves")
+	}
 	blocked := o.State.TLSError()
 	if apierrors.IsForbidden(blocked) {
 		blocked = fmt.Errorf("the members use TLS, and you may not read the certificates: %w", blocked)

@@ -17,6 +17,7 @@ const apart = `{"podAntiAffinity":{"preferredDuringSchedulingIgnoredDuringExecut
 // fieldTests says for every mutable field of the spec how it is tested on a running cluster. An entry names another test, or has a new
 // value and a check for TestEveryFieldOfTheSpecIsChangedOnARunningCluster.
 var fieldTests = map[string]fieldTest{
+	"join.stage":                              {test: "TestRunningEtcdIsJoined"},
 	"recovery.token":                          {test: "TestClusterRecoversFromOneOfThreeVolumes"},
 	"recovery.snapshotRef":                    {test: "TestRestoreInPlaceShowsNoOldObjects"},
 	"recovery.volumes":                        {test: "TestRestoreInPlaceShowsNoOldObjects"},

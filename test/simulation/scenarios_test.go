@@ -65,6 +65,11 @@ var scenarios = []scenario{
 	{name: "lose the only volume, in use", setup: running(1, ""), begin: deleteUsedClaim, done: isOnlyMemberReplaced, after: (*world).verify},
 	{name: "lose the data of a volume", setup: running(3, ""), begin: wipeVolume, done: isOneReplaced, after: (*world).verifyVolumes},
 	spareScenario,
+	joinScenario(3, v1alpha2.JoinLearn, v1alpha2.JoinLearn, 3, 0, 1),
+	joinScenario(1, v1alpha2.JoinLearn, v1alpha2.JoinVote, 1, 3, 0),
+	joinScenario(3, v1alpha2.JoinVote, v1alpha2.JoinOwn, 0, 3, 0),
+	joinScenario(3, v1alpha2.JoinLearn, v1alpha2.JoinLeave, 3, 0, 0),
+	joinScenario(1, v1alpha2.JoinVote, v1alpha2.JoinLeave, 1, 0, 0),
 	{name: "reinstall a node", setup: runningRecorded, begin: reinstallNode, done: isOneReplaced, after: (*world).verifyVolumes},
 	{
 		name: "cordon the node of the only member", setup: runningOnThreeNodes(1),

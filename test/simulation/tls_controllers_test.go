@@ -106,7 +106,8 @@ type tlsDialer struct {
 }
 
 func (g tlsDialer) Dial(t etcd.Target) (etcd.Client, error) {
-	if t.Username != "" && (t.TLS == nil || !resource.IsSecure(t.Endpoint)) {
+	isPlainJoin := t.Address != "" && g.tls.w.outside.clientScheme == ""
+	if t.Username != "" && !isPlainJoin && (t.TLS == nil || !resource.IsSecure(t.Endpoint)) {
 		g.tls.w.t.Errorf("a password is sent to %s without TLS", t.Endpoint)
 	}
 	if !g.handshakeSucceeds(t) {

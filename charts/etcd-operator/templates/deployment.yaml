@@ -102,6 +102,9 @@ spec:
             {{- if .Values.allowCustomization }}
             - --allow-customization
             {{- end }}
+            {{- with (.Values.join).allow }}
+            - {{ join "," . | printf "--join-allow=%s" | quote }}
+            {{- end }}
             {{- with .Values.extraArgs }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

@@ -89,9 +89,9 @@ func isIdle(c *v1alpha2.EtcdCluster) bool {
 	return unformed || isStopped(c) || isUndeclared(c) && equality.Semantic.DeepEqual(c.Status.Auth, recordWithoutSpec(c))
 }
 
-// isStopped reports whether the cluster is being deleted or is paused, or the operator is switched off for it.
+// isStopped reports whether the cluster is being deleted, is paused or joins a running one, or the operator is switched off for it.
 func isStopped(c *v1alpha2.EtcdCluster) bool {
-	return !c.DeletionTimestamp.IsZero() || c.Spec.Replicas != nil && *c.Spec.Replicas == 0 ||
+	return !c.DeletionTimestamp.IsZero() || c.Spec.Replicas != nil && *c.Spec.Replicas == 0 || resource.IsJoining(c) ||
 		c.Annotations[v1alpha2.AnnotationReconcile] == v1alpha2.ReconcileDisabled
 }
 
@@ -100,10 +100,10 @@ func isUndeclared(c *v1alpha2.EtcdCluster) bool { return c.Spec.Auth == nil && !
 
 // recordWithoutSpec returns the value of status.auth for a cluster without spec.auth: usually nil. Only right after a restore from a
 // snapshot may the operator begin to manage users and roles that already exist in etcd. So a restored cluster keeps Adopted, which says
-// that this moment has passed.
+// that this moment has passed. The same holds after a join.
 func recordWithoutSpec(c *v1alpha2.EtcdCluster) *v1alpha2.AuthStatus {
 	adopted := c.Status.Auth != nil && c.Status.Auth.Adopted // spec.bootstrap may have been removed since
-	if resource.RestoreOf(c) == nil && !adopted || c.Status.ClusterID == "" {
+	if resource.RestoreOf(c) == nil && !resource.HasJoined(c) && !adopted || c.Status.ClusterID == "" {
 		return nil
 	}
 	return &v1alpha2.AuthStatus{Adopted: true}

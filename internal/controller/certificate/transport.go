@@ -26,7 +26,7 @@ func (p *plane) transportState() trust.Transport {
 		t.Now = trust.StagePlain // an earlier release recorded a stage without giving certificates to the members
 	}
 	for _, m := range p.members {
-		t.Forming = t.Forming || p.cluster.Status.ClusterID == "" && m.object != nil
+		t.Forming = t.Forming || (p.cluster.Status.ClusterID == "" || resource.IsJoining(p.cluster)) && m.object != nil
 		t.Members = append(t.Members, trust.TransportMember{
 			HasCertificate: p.certificates[m.name].usable, Prepared: p.isPrepared(m), Secured: m.listensSecured(),
 		})

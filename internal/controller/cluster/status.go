@@ -144,6 +144,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 	}
 	setConditions(&st, observed, d, conditions)
 	setSpare(s, observed, &st, now)
+	setJoin(s, observed, d, &st, metav1.NewTime(now.Truncate(time.Second)))
 	setRecovery(s, observed, d, &st, metav1.NewTime(now.Truncate(time.Second)))
 	correctFutureTimes(&st, metav1.NewTime(now))
 	return st

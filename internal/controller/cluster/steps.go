@@ -45,6 +45,10 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 		return r.nameInitialMembers(ctx, s, step.Count)
 	case plan.RecordCluster:
 		return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.ClusterID = observe.FormatID(step.ClusterID) })
+	case plan.BeginJoin:
+		return r.beginJoin(ctx, s)
+	case plan.FinishJoin:
+		return r.finishJoin(ctx, s)
 	case plan.RecordReplacement:
 		return r.recordReplacement(ctx, s, step)
 	case plan.GiveUpMove:

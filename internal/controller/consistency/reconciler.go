@@ -20,6 +20,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/hang"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // Meter receives the result of the last comparison of each cluster. A zero time means that there is no result. All methods are safe for
@@ -115,7 +116,7 @@ func (r *Reconciler) runComparison(ctx context.Context, key types.NamespacedName
 func (r *Reconciler) knownComparisons(c *v1alpha2.EtcdCluster, members []v1alpha2.EtcdMember) plan.Comparisons {
 	known := plan.Comparisons{
 		Off: c.Status.ClusterID == "" || ptr.Deref(c.Spec.Replicas, 1) == 0 && c.Status.ReadyMembers == 0 || !c.DeletionTimestamp.IsZero() ||
-			c.Annotations[v1alpha2.AnnotationReconcile] == v1alpha2.ReconcileDisabled,
+			c.Annotations[v1alpha2.AnnotationReconcile] == v1alpha2.ReconcileDisabled || resource.IsLearning(c),
 		Period: r.comparisonPeriod(c),
 		Now:    r.Now(),
 		Last:   c.CreationTimestamp.Time,

@@ -77,6 +77,8 @@ func clusterObstacle(name string, c *v1alpha2.EtcdCluster) backup.Obstacle {
 		return backup.Obstacle{Reason: v1alpha2.ReasonClusterMissing, Message: "EtcdCluster " + name + " is being deleted"}
 	case c.Status.ClusterID == "":
 		return notReady(" has not formed yet")
+	case resource.IsJoining(c):
+		return notReady(" joins a running cluster: a snapshot can be taken once that is complete")
 	case c.Spec.Replicas != nil && *c.Spec.Replicas == 0:
 		return notReady(" is paused: a snapshot can be taken once its replicas are above 0")
 	}

@@ -32,6 +32,16 @@ func (c *client) AddLearner(ctx context.Context, peerURL string) (etcd.Member, e
 	return added, nil
 }
 
+// AddVoter adds a voter through this member, as "etcdctl member add" does. The operator never does that.
+func (p *Process) AddVoter(peerURL string) (err error) {
+	w := p.world
+	w.change(func() {
+		added := etcd.Member{ID: addedID(peerURL, w.clock.Now()), PeerURLs: []string{peerURL}}
+		err = (&client{world: w}).apply(p, func(s *state) (*state, error) { return s.add(added) })
+	})
+	return err
+}
+
 // Remove implements etcd.Changer (etcd: server.go, mayRemoveMember).
 func (c *client) Remove(ctx context.Context, id uint64) error {
 	return c.call(ctx, "Remove", true, refusedByLearner(c.asRoot(func(p *Process) error {

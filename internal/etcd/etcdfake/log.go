@@ -120,7 +120,7 @@ func (s *state) add(m etcd.Member) (*state, error) {
 			learners++
 		}
 	}
-	if learners > 0 { // etcd: api/membership.ValidateMaxLearnerConfig
+	if m.Learner && learners > 0 { // etcd: api/membership.ValidateMaxLearnerConfig
 		return nil, etcd.ErrTooManyLearners
 	}
 	return s.with(append(slices.Clone(s.members), m)), nil

@@ -29,7 +29,7 @@ type Transport struct {
 	// LacksPassword means that authentication is on, and the operator logs in only with its certificate: members keep asking for one.
 	LacksPassword bool
 
-	Forming          bool  // initial members exist, but the cluster has not formed
+	Forming          bool  // members exist, but the cluster has not formed, or they join a running one
 	TrustPublished   bool  // the trusted CAs are published
 	OperatorAccepted bool  // members will accept the operator's client certificate
 	Now              Stage // the current stage

@@ -69,7 +69,7 @@ func Of(o *remote.Observation) Cluster {
 func Recorded(c *v1alpha2.EtcdCluster, now time.Time) Cluster {
 	st := &c.Status
 	secured := resource.StageOf(c, resource.ClientPlane) != v1alpha2.TLSPlain
-	if len(st.InitialMembers) == 0 { // no member exists yet, and the first ones start as the spec says
+	if len(st.InitialMembers) == 0 && st.ClusterID == "" { // no member exists yet, and the first ones start as the spec says
 		secured, _ = resource.WantsTLS(c, resource.ClientPlane)
 	}
 	s := Cluster{
@@ -114,6 +114,7 @@ func Recorded(c *v1alpha2.EtcdCluster, now time.Time) Cluster {
 	s.Quorum = quorumOf(voters, healthy)
 	s.Rollout = recordedRollout(c, s.Operator)
 	s.Health = stalledIfSecretMissing(recordedHealth(c, len(s.Alarms) > 0, s.Operator.Answer), c)
+	s.setJoin(c)
 	return s
 }
 

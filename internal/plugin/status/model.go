@@ -79,6 +79,8 @@ type Cluster struct {
 	FromHere *Answer  `json:"fromHere,omitempty"`
 	Members  []Member `json:"members"`
 	Spare    Spare    `json:"spare,omitzero"`
+	// Join is absent unless the cluster joins a running etcd.
+	Join *Join `json:"join,omitempty"`
 	// Notes say which information is missing, and why.
 	Notes []string `json:"notes,omitempty"`
 

@@ -50,6 +50,8 @@ var All = []Setting{
 	{"headlessService", Never, "The members know each other by names in this Service."},
 	{"recovery", Live, "Without a valid token, a change has no effect. With one, all members are replaced: " +
 		"[recovery](../operations/recovery.md)."},
+	{"join.stage", Live, "Most other changes wait until the [join](../operations/joining.md) is complete."},
+	{"join", Never, "It names the running cluster that the members join. Remove it once `status.join.reached` is `Own`."},
 	{"bootstrap", Never, "It describes the first data of a new cluster. Create another EtcdCluster instead. You can remove it " +
 		"once the cluster has formed, and [should](../operations/backup.md#restore). You can change it while the cluster " +
 		"[waits for a decision](../operations/gitops.md#restore-a-namespace)."},

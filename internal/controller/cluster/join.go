@@ -1,0 +1,80 @@
+package cluster
+
+import (
+	"context"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// beginJoin records the running cluster. With its ID in the status, no Pod may ever form a cluster. The token only marks the volumes.
+func (r *Reconciler) beginJoin(ctx context.Context, s *observe.State) error {
+	c := s.Cluster
+	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
+		st.ClusterID, st.ClusterToken = observe.FormatID(s.MemberList.ClusterID), resource.ClusterToken(c.Namespace, c.Name, c.UID)
+		st.Join = &v1alpha2.JoinStatus{Members: s.OutsideStatus(), Revision: s.CommonRevision()}
+		if c.Spec.Join.PeerAutoTLS {
+			st.TLS = new(ptr.Deref(st.TLS, v1alpha2.TLSStatus{}))
+			st.TLS.Peer = &v1alpha2.PlaneTLSStatus{Stage: v1alpha2.TLSSelfSigned}
+		}
+	})
+}
+
+func (r *Reconciler) finishJoin(ctx context.Context, s *observe.State) error {
+	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
+		st.Join = &v1alpha2.JoinStatus{Reached: v1alpha2.JoinOwn, Members: s.OutsideStatus()}
+	})
+}
+
+// setJoin sets status.join. If people have removed spec.join after a loss of quorum, the outside members stay on record until it is over,
+// because a recovery has to count their votes.
+func setJoin(s *observe.State, observed plan.Cluster, d plan.Decision, st *v1alpha2.EtcdClusterStatus, now metav1.Time) {
+	switch c := s.Cluster; {
+	case resource.IsJoining(c):
+		before := ptr.Deref(st.Join, v1alpha2.JoinStatus{})
+		if st.Join = joinProgress(s, observed, d, before, now); st.Join.Reached != before.Reached {
+			st.LastProgressTime = &now
+		}
+	case c.Spec.Join == nil && st.Join != nil && (observed.Listed || st.ClusterID == ""):
+		st.Join = &v1alpha2.JoinStatus{Reached: v1alpha2.JoinOwn}
+	}
+}
+
+func joinProgress(
+	s *observe.State, observed plan.Cluster, d plan.Decision, before v1alpha2.JoinStatus, now metav1.Time,
+) *v1alpha2.JoinStatus {
+	st := &v1alpha2.JoinStatus{Revision: before.Revision}
+	switch {
+	case plan.HasReachedStage(observed) && (d.Status != pass.Stalled || observed.Join.Stage == plan.JoinLeave):
+		st.Reached = s.Cluster.Spec.Join.Stage
+	case d.Status == pass.Stalled:
+		st.Obstacle = d.Message
+	}
+	if s.Cluster.Status.ClusterID == "" {
+		return st
+	}
+	if d.Advances() { // not in every pass, which would write the status after each write to etcd
+		st.Revision = max(st.Revision, s.CommonRevision())
+	}
+	if plan.SidesAgree(observed) {
+		st.ComparedAt = new(ptr.Deref(before.ComparedAt, now))
+	}
+	st.Members = s.OutsideStatus()
+	for i, m := range st.Members {
+		st.Members[i].MayStop = !d.Advances() && mayStop(observed, m)
+	}
+	return st
+}
+
+func mayStop(observed plan.Cluster, m v1alpha2.OutsideMember) bool {
+	return !observed.Disabled && slices.ContainsFunc(observed.Join.Outside, func(p plan.Member) bool {
+		return p.ListedPeerURL == m.PeerURL && plan.MayStop(observed, p).Allowed()
+	})
+}

@@ -1,0 +1,188 @@
+package observe
+
+import (
+	"cmp"
+	"errors"
+	"regexp"
+	"slices"
+	"strings"
+
+	"k8s.io/utils/ptr"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/consent"
+	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+func (s *State) joinRecord() v1alpha2.JoinStatus {
+	return ptr.Deref(s.Cluster.Status.Join, v1alpha2.JoinStatus{})
+}
+
+// recordOf returns what the status says about an outside member. It is empty for a new one.
+func (s *State) recordOf(e *etcd.Member) v1alpha2.OutsideMember {
+	for _, m := range s.joinRecord().Members {
+		if m.PeerURL == peerURLOf(e) {
+			return m
+		}
+	}
+	return v1alpha2.OutsideMember{}
+}
+
+// setJoin describes the running cluster that the members join.
+func (s *State) setJoin(c *plan.Cluster) {
+	if !resource.IsJoining(s.Cluster) {
+		return
+	}
+	spec, record := s.Cluster.Spec.Join, s.joinRecord()
+	c.Join = &plan.Join{
+		Stage: plan.JoinStage(spec.Stage), Outside: s.buildOutside(),
+		Version:     s.Cluster.Spec.Version,
+		Quota:       resource.Quota(resource.OptionsOf(s.Cluster), resource.NewVolumeSize(s.Cluster)),
+		SecurePeers: spec.PeerAutoTLS || resource.IsSecure(resource.WantedPeerURL(s.Cluster, "")),
+		Barred:      s.join.barred, Mismatch: s.join.mismatch, Compared: record.ComparedAt != nil,
+	}
+	if c.Want = c.Join.Stage.Want(c.Want); record.Reached != "" {
+		c.SinceLastStep = 0 // a stage may last for days, and timeouts must not count them
+	}
+	for _, answer := range s.join.contacts {
+		if answer.Healthy {
+			c.Join.Versions = append(c.Join.Versions, answer.Status.Version)
+		} else if c.Join.Contact.Message == "" || !c.Join.Contact.Holds && s.problemAt(answer).Holds {
+			c.Join.Contact = s.problemAt(answer)
+		}
+	}
+	if slices.ContainsFunc(c.Join.Outside, func(m plan.Member) bool { return s.hasDiverged(m.ID) }) {
+		c.Join.Diverged = s.Cluster.Status.Consistency.Message
+	}
+}
+
+// buildOutside returns the outside members in etcd's member list, or the recorded ones while that cannot be read.
+func (s *State) buildOutside() (all []plan.Member) {
+	members := s.join.members
+	if s.MemberList == nil {
+		for _, m := range resource.ListedOutside(s.Cluster) {
+			members = append(members, outsideMember{entry: &etcd.Member{
+				ID: ParseID(m.MemberID), Name: m.Name, PeerURLs: []string{m.PeerURL}, Learner: m.Role == v1alpha2.MemberRoleLearner,
+			}})
+		}
+	}
+	for _, m := range members {
+		all = append(all, s.buildOutsideMember(m))
+	}
+	return all
+}
+
+func (s *State) buildOutsideMember(m outsideMember) plan.Member {
+	e, record := m.entry, s.recordOf(m.entry)
+	p := plan.Member{Name: cmp.Or(e.Name, record.Name, FormatID(e.ID)), ID: e.ID, Role: plan.Voter}
+	if p.ListedPeerURL = peerURLOf(e); e.Learner {
+		p.Role = plan.Learner
+	}
+	switch answer := s.join.contactOf(e.ID); {
+	case answer != nil && answer.Status.Learner && !e.Learner:
+		p.Health = plan.Answers
+	case answer != nil:
+		p.Health, p.Quota = plan.Serves, answer.Status.DBSizeQuota
+	case !s.join.queried && record.Healthy:
+		p.Health = plan.Serves
+	default:
+		p.Down, p.Problem = m.unheard, s.problemOf(e)
+	}
+	if p.Healthy() && s.leaderID() == e.ID {
+		p.Health = plan.Leads
+	}
+	return p
+}
+
+func (s *State) problemOf(e *etcd.Member) string {
+	for _, endpoint := range s.clientURLsOf(e) {
+		if c := s.join.contactAt(endpoint); c != nil && !c.Healthy {
+			return s.problemAt(c).Message
+		}
+	}
+	return "does not answer"
+}
+
+// handshakeError finds the cause of a failed handshake. The rest of such an error has ports and times that change with each attempt.
+var handshakeError = regexp.MustCompile(`(x509|remote error: tls): [^":\\]+`)
+
+// problemAt says why a client URL gave no healthy answer. The verdict holds if a person has to act.
+func (s *State) problemAt(c *contact) plan.Verdict {
+	rejected := func(message string) plan.Verdict {
+		return plan.Verdict{Holds: true, Reason: "JoinRejected", Message: c.url + ": " + message}
+	}
+	hasTLS, _ := resource.WantsTLS(s.Cluster, resource.ClientPlane)
+	switch {
+	case errors.Is(c.Err, consent.ErrNotAllowed):
+		return plan.Verdict{Holds: true, Reason: "JoinNotAllowed", Message: c.Err.Error()}
+	case errors.Is(c.Err, errForeignEtcd), errors.Is(c.Err, errTwin):
+		return rejected(c.Err.Error())
+	case errors.Is(c.Err, errNoCertificates) && !hasTLS:
+		return rejected("set spec.tls.client, with the CA of the outside members")
+	case c.Client == nil:
+		return plan.Verdict{Message: c.Err.Error()}
+	case c.access() == plan.LoginRejected && s.loginError != nil:
+		return rejected(s.loginError.Error())
+	case c.access() == plan.LoginRejected:
+		return rejected("it rejects the operator: name a Secret with root's present password in spec.auth.rootCredentialsSecretRef")
+	case handshakeError.MatchString(c.Err.Error()):
+		return rejected(handshakeError.FindString(c.Err.Error()) + ": give spec.tls.client the CA of the outside members")
+	}
+	return plan.Verdict{Message: c.url + " does not answer a read"}
+}
+
+// OutsideStatus returns the outside members for the status. Removed ones stay, because they may add themselves again.
+func (s *State) OutsideStatus() []v1alpha2.OutsideMember {
+	all := slices.Clone(s.joinRecord().Members)
+	for _, m := range s.join.members {
+		if m.located && s.recordOf(m.entry).PeerURL == "" {
+			all = append(all, v1alpha2.OutsideMember{PeerURL: peerURLOf(m.entry)})
+		}
+	}
+	listed := s.buildOutside()
+	for i := range all {
+		m := &all[i]
+		m.Role, m.Healthy, m.MayStop = v1alpha2.MemberRoleUnlisted, false, false
+		at := slices.IndexFunc(listed, func(p plan.Member) bool { return p.ListedPeerURL == m.PeerURL })
+		if at < 0 {
+			continue
+		}
+		p := listed[at]
+		m.Name, m.MemberID, m.Role, m.Healthy = p.Name, FormatID(p.ID), v1alpha2.MemberRoleVoter, p.Healthy()
+		if p.Role == plan.Learner {
+			m.Role = v1alpha2.MemberRoleLearner
+		}
+		if c := s.join.contactOf(p.ID); c != nil {
+			m.ClientURL = c.url
+		}
+	}
+	return all
+}
+
+// CommonRevision returns a revision that all healthy voters of both sides have reached, or 0 if none answers.
+func (s *State) CommonRevision() (lowest int64) {
+	for a := range s.answers {
+		if a.Healthy && !a.Status.Learner && (lowest == 0 || a.Status.Revision < lowest) {
+			lowest = a.Status.Revision
+		}
+	}
+	return lowest
+}
+
+// peerName returns the name of an entry for --initial-cluster. etcd matches the entries by their URLs, but needs distinct names. Those
+// of outside members may be empty, equal, or any text.
+func (s *State) peerName(e etcd.Member) string {
+	isShared := slices.ContainsFunc(s.MemberList.Members, func(o etcd.Member) bool { return o.Name == e.Name && o.ID != e.ID })
+	if resource.IsJoining(s.Cluster) && (e.Name == "" || isShared || strings.ContainsAny(e.Name, ",=$")) {
+		return FormatID(e.ID)
+	}
+	return e.Name
+}
+
+// usesDeclaredPassword reports whether root's password comes from the user's Secret: the operator records its own only after a join.
+func (s *State) usesDeclaredPassword() bool {
+	c := s.Cluster
+	return resource.IsJoining(c) || resource.HasJoined(c) && (c.Status.Auth == nil || !c.Status.Auth.Adopted)
+}

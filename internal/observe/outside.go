@@ -1,0 +1,311 @@
+package observe
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/consent"
+	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// maxOutside limits the client URLs and the members that one observation checks. The member list comes from others.
+const maxOutside = 32
+
+var errTwin = errors.New("it has the ID of this cluster, but not its history, as after a start on an empty volume: keep clients away from it")
+
+// joinState is what one observation has read about the outside members.
+type joinState struct {
+	queried  bool
+	contacts []*contact
+	members  []outsideMember // in etcd's member list
+	barred   string
+	mismatch string
+}
+
+// contact is the answer at a client URL. That may be a Service, so only the answer shows which member it is.
+type contact struct {
+	Answer
+	url  string
+	list etcd.MemberList // of a healthy voter
+}
+
+type outsideMember struct {
+	entry   *etcd.Member
+	located bool // the cluster may use its peer URLs
+	unheard bool // by the leader
+}
+
+// queryOutside queries the known client URLs of the running cluster that the members join.
+func (o *Observer) queryOutside(ctx context.Context, s *State) {
+	c := s.Cluster
+	if o.Locate == nil || !resource.IsJoining(c) || c.Status.ClusterID == "" && !resource.CanSecure(c) {
+		return
+	}
+	urls := slices.Clone(c.Spec.Join.Endpoints)
+	for _, m := range s.joinRecord().Members {
+		if m.Role == v1alpha2.MemberRoleUnlisted { // it would use up the time for an answer
+			urls = slices.DeleteFunc(urls, func(u string) bool { return u == m.ClientURL })
+		}
+	}
+	for _, m := range resource.ListedOutside(c) {
+		urls = append(urls, m.ClientURL)
+	}
+	s.join.queried = true
+	o.queryURLs(ctx, s, urls)
+}
+
+// queryURLs queries those URLs in parallel that this observation has not tried. It uses only the schemes of the endpoints, because an
+// endpoint without TLS is the consent to send the password unencrypted.
+func (o *Observer) queryURLs(ctx context.Context, s *State, urls []string) {
+	var wg sync.WaitGroup
+	for _, u := range urls {
+		hasScheme := func(endpoint string) bool { return resource.IsSecure(endpoint) == resource.IsSecure(u) }
+		if u == "" || s.join.contactAt(u) != nil || len(s.join.contacts) >= maxOutside ||
+			!slices.ContainsFunc(s.Cluster.Spec.Join.Endpoints, hasScheme) {
+			continue
+		}
+		c := &contact{url: u}
+		s.join.contacts = append(s.join.contacts, c)
+		wg.Go(func() {
+			if c.Err = o.queryContact(ctx, s, c); c.Err != nil {
+				c.Status = nil
+			}
+			c.Healthy = c.Err == nil
+		})
+	}
+	wg.Wait()
+}
+
+func (o *Observer) queryContact(ctx context.Context, s *State, c *contact) error {
+	target, err := o.outsideTarget(ctx, s, c.url)
+	if err != nil {
+		return err
+	}
+	client, err := o.Dialer.Dial(target)
+	if err != nil {
+		return err
+	}
+	c.Client = client
+	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
+	defer cancel()
+	status, err := client.Status(ctx)
+	if err != nil {
+		return err
+	}
+	if status.ClusterID != ParseID(s.Cluster.Spec.Join.ClusterID) {
+		return fmt.Errorf("%w: cluster %x", errForeignEtcd, status.ClusterID)
+	}
+	if c.Status = &status; status.Learner {
+		return nil
+	}
+	if err := client.Read(ctx); err != nil && !errors.Is(err, etcd.ErrAuthChanged) {
+		return err
+	}
+	if c.list, err = client.Members(ctx); err == nil && s.isTwin(c) {
+		return errTwin
+	}
+	return err
+}
+
+func (o *Observer) outsideTarget(ctx context.Context, s *State, endpoint string) (t etcd.Target, err error) {
+	if t.Address, err = o.locate(ctx, s, endpoint); err != nil {
+		return t, err
+	}
+	if t.Endpoint = endpoint; resource.IsSecure(endpoint) {
+		if t.TLS = s.ClientTLS; t.TLS == nil {
+			return t, cmp.Or(s.tlsError, errNoCertificates)
+		}
+	}
+	if len(s.passwords) > 0 {
+		t.Username, t.Password = etcd.Root, etcd.NewSecret(s.passwords[0])
+	}
+	return t, nil
+}
+
+func (o *Observer) locate(ctx context.Context, s *State, endpoint string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
+	defer cancel()
+	return o.Locate(ctx, s.Cluster.Namespace, endpoint)
+}
+
+// isTwin recognizes outside members that have formed a cluster again with their first flags. Its cluster ID and member IDs are the same.
+// But it lists none of the operator's members, and its revisions begin anew.
+func (s *State) isTwin(c *contact) bool {
+	for _, m := range s.Members {
+		if slices.ContainsFunc(c.list.Members, func(e etcd.Member) bool { return peerURLOf(&e) == resource.PeerURLOf(m.Object) }) {
+			return false
+		}
+	}
+	serves := func(m *Member) bool { return m.Answer.Healthy && !m.Answer.Status.Learner }
+	return slices.ContainsFunc(s.Members, serves) || c.Status.Revision < max(s.joinRecord().Revision, s.Revision())
+}
+
+func peerURLOf(e *etcd.Member) string { return strings.Join(e.PeerURLs, ",") }
+
+// matchOutside finds the outside members in etcd's member list, and completes what is known about them.
+func (o *Observer) matchOutside(ctx context.Context, s *State) {
+	if !resource.IsJoining(s.Cluster) || s.MemberList == nil {
+		return
+	}
+	var untried []string
+	for i := range s.MemberList.Members {
+		if e := &s.MemberList.Members[i]; s.isOutside(e) && len(s.join.members) < maxOutside {
+			s.join.members = append(s.join.members, outsideMember{entry: e})
+			if s.join.contactOf(e.ID) == nil {
+				untried = append(untried, s.clientURLsOf(e)...)
+			}
+		}
+	}
+	if !s.join.queried {
+		return
+	}
+	slices.SortFunc(s.join.members, func(a, b outsideMember) int { return cmp.Compare(peerURLOf(a.entry), peerURLOf(b.entry)) })
+	o.queryURLs(ctx, s, untried)
+	o.checkPeers(ctx, s)
+	o.findStopped(ctx, s)
+	s.checkAuth(ctx)
+}
+
+// isOutside reports whether others run a member. In the stages Vote and Own, only recorded ones count: the operator must not remove a
+// member that people did not know of when they went on.
+func (s *State) isOutside(e *etcd.Member) bool {
+	if s.memberWithPeerURL(peerURLOf(e)) != "" || slices.ContainsFunc(s.Members, func(m *Member) bool { return m.Entry == e }) {
+		return false
+	}
+	stage := s.Cluster.Spec.Join.Stage
+	return s.recordOf(e).PeerURL != "" || s.Cluster.Status.ClusterID == "" || stage == v1alpha2.JoinLearn || stage == v1alpha2.JoinLeave
+}
+
+func (s *State) clientURLsOf(e *etcd.Member) []string {
+	return append([]string{s.recordOf(e).ClientURL}, e.ClientURLs...)
+}
+
+// checkPeers checks the peer URLs to which a new member would connect. That of a recorded member may have no address while it is stopped.
+func (o *Observer) checkPeers(ctx context.Context, s *State) {
+	for i := range s.join.members {
+		m := &s.join.members[i]
+		for _, peer := range m.entry.PeerURLs {
+			address, err := o.locate(ctx, s, peer)
+			if err != nil && (!errors.Is(err, consent.ErrNoAddress) || s.recordOf(m.entry).PeerURL == "") {
+				s.join.barred = "the peer URL " + err.Error()
+				return
+			}
+			if err == nil && s.Cluster.Status.ClusterID == "" && s.join.mismatch == "" {
+				s.join.mismatch = o.peerMismatch(ctx, s.Cluster, peer, address)
+			}
+		}
+		m.located = true
+	}
+}
+
+// peerMismatch compares the certificate at a peer URL with the spec. The port may be closed to the operator: a mismatch then shows as a
+// learner that does not start.
+func (o *Observer) peerMismatch(ctx context.Context, c *v1alpha2.EtcdCluster, peer, address string) string {
+	u, err := url.Parse(peer)
+	if err != nil || !resource.IsSecure(peer) {
+		return ""
+	}
+	trusted, unread := readPlaneTrust(ctx, o.Live, c, resource.PeerPlane, resource.BundleOf(c, resource.PeerPlane))
+	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
+	defer cancel()
+	config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: trusted.Pool(), ServerName: u.Hostname()}
+	switch shown, err := o.Certificates.Certificate(ctx, "https://"+address, config); {
+	case shown == nil:
+	case c.Spec.Join.PeerAutoTLS && !bytes.Equal(shown.RawIssuer, shown.RawSubject):
+		return peer + " has a certificate of a CA: create the EtcdCluster with that CA in tls.peer, instead of join.peerAutoTLS"
+	case unread == nil && (errors.As(err, &x509.UnknownAuthorityError{}) || errors.As(err, &x509.HostnameError{})):
+		return "the CA of tls.peer has not issued a certificate for " + peer + ": use the CA of the outside members or, if they use " +
+			"--peer-auto-tls, create the EtcdCluster with join.peerAutoTLS"
+	}
+	return ""
+}
+
+// findStopped asks the leader which outside members it hears. It also asks while all answer, because the result needs an earlier sample.
+func (o *Observer) findStopped(ctx context.Context, s *State) {
+	leader := s.Leader()
+	if o.Peers == nil || leader == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
+	defer cancel()
+	heard, err := o.Peers.ConnectedPeers(ctx, MetricsURL(leader.Object))
+	for i, m := range s.join.members {
+		s.join.members[i].unheard = err == nil && !slices.Contains(heard, m.entry.ID)
+	}
+}
+
+// checkAuth finds, before the first change, a spec that would lock the clients out at the end of the join.
+func (s *State) checkAuth(ctx context.Context) {
+	if s.Cluster.Status.ClusterID != "" || resource.RootLoginOf(s.Cluster) == "" {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
+	defer cancel()
+	if status, err := s.VoterClient().AuthStatus(ctx); err == nil && !status.Enabled {
+		s.join.mismatch = "the running cluster has no authentication: set auth.enabled to false, and turn it on after the join"
+	}
+}
+
+func (j *joinState) findContact(is func(*contact) bool) *contact {
+	if i := slices.IndexFunc(j.contacts, is); i >= 0 {
+		return j.contacts[i]
+	}
+	return nil
+}
+
+func (j *joinState) contactAt(endpoint string) *contact {
+	return j.findContact(func(c *contact) bool { return c.url == endpoint })
+}
+
+// contactOf returns the healthy answer of a member, or nil.
+func (j *joinState) contactOf(id uint64) *contact {
+	return j.findContact(func(c *contact) bool { return c.Healthy && c.Status.MemberID == id })
+}
+
+func (j *joinState) has(e *etcd.Member) bool {
+	return slices.ContainsFunc(j.members, func(m outsideMember) bool { return m.entry == e })
+}
+
+func (j *joinState) close() {
+	for _, c := range j.contacts {
+		if c.Client != nil {
+			_ = c.Client.Close()
+		}
+	}
+}
+
+// answers yields the answers of the members, and then those from outside.
+func (s *State) answers(yield func(Answer) bool) {
+	for _, m := range s.Members {
+		if !yield(m.Answer) {
+			return
+		}
+	}
+	for _, c := range s.join.contacts {
+		if !yield(c.Answer) {
+			return
+		}
+	}
+}
+
+// leaderAnswer returns the answer of the leader, even if that is an outside member. Its Status is nil if the leader is unknown.
+func (s *State) leaderAnswer() Answer {
+	id := s.leaderID()
+	for a := range s.answers {
+		if id != 0 && a.Status != nil && a.Status.MemberID == id {
+			return a
+		}
+	}
+	return Answer{}
+}

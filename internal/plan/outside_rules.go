@@ -1,0 +1,238 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
+)
+
+type (
+	// BeginJoin records the ID of the running cluster and its members in status.
+	BeginJoin struct{}
+	// FinishJoin records in status that no outside member is left. From then on the cluster is an ordinary one.
+	FinishJoin struct{}
+)
+
+func (BeginJoin) step()  {}
+func (FinishJoin) step() {}
+
+// joinRules apply only during a join, and sharedRules also then. All others are off, including any that is added later: most of them
+// assume that the operator runs every member.
+var (
+	joinRules   = []string{"enter", "reach-outside", "lost-place", "give-back", "withdraw", "retire", "follow", "await-stage"}
+	sharedRules = []string{
+		"disabled", "names-taken", "copies", "namesake", "objects", "secure",
+		"adopt", "recall", "record", "finish-departure", "forget-removed", "retain-volumes", "expand", "refit",
+		"readdress", "stranger", "expelled", "remove-leaving", "replace-lost", "shrink", "join", "await-removal", "grow",
+		"await-replacement", "await-departure", "await-restart", "await-health", "await-objects",
+	}
+
+	ordinaryRules   = slices.DeleteFunc(slices.Clone(rules), func(r rule) bool { return slices.Contains(joinRules, r.name) })
+	rulesDuringJoin = slices.DeleteFunc(slices.Clone(rules), func(r rule) bool {
+		return !slices.Contains(joinRules, r.name) && !slices.Contains(sharedRules, r.name)
+	})
+)
+
+// ifSpecFits holds a rule back during a join while the settings of the spec may harm the running cluster.
+func ifSpecFits(decide func(Cluster) (Decision, bool)) func(Cluster) (Decision, bool) {
+	return func(c Cluster) (Decision, bool) {
+		if c.Join != nil && (len(c.Join.Versions) == 0 || !checkFit(c).Allowed()) {
+			return noDecision()
+		}
+		return decide(c)
+	}
+}
+
+// enterCluster checks the running cluster before the first change, and records it.
+func enterCluster(c Cluster) (Decision, bool) {
+	switch {
+	case c.isInStage(JoinLeave) && HasReachedStage(c):
+		return waitFor("Left", "etcd lists none of the operator's members: delete this EtcdCluster", pass.IdleDelay)
+	case c.isFormed():
+		return noDecision()
+	case !c.Listed:
+		return reportNoContact(c)
+	case len(c.Members)+len(c.Orphans) > 0:
+		return takeStep(BeginJoin{}, "Recording", "recording the joined cluster again: the status has lost it")
+	}
+	switch refusal := checkFit(c); {
+	case !refusal.Allowed():
+		return stallForFit(refusal)
+	case c.Join.Mismatch != "":
+		return stall("JoinUnsafe", "no member joins: "+c.Join.Mismatch)
+	case c.countOutside(isLearner) > 0:
+		return stall("JoinUnsafe", "no member joins: "+c.outside().blame("is a learner, and etcd accepts only one: remove it", isLearner))
+	case c.countOutside(isNotHealthy) > 0:
+		return awaitOutside(c)
+	}
+	return takeStep(BeginJoin{}, "Joining", "recording the running cluster and its members: "+memberNames(c.Join.Outside))
+}
+
+func stallForFit(refusal Refusal) (Decision, bool) {
+	d, ok := stall("JoinUnsafe", "no member joins: "+refusal.String())
+	if d.Refusal = refusal; refusal.Invariant == invariantAddresses {
+		d.Reason = "JoinNotAllowed"
+	}
+	return d, ok
+}
+
+func reportNoContact(c Cluster) (Decision, bool) {
+	contact := c.Join.Contact
+	message := "cannot read the member list of the running cluster: " + cmp.Or(contact.Message, "no member has returned it in time")
+	if contact.Holds {
+		return stall(contact.Reason, message)
+	}
+	return waitFor("OutsideUnreachable", message, pass.RetryDelay)
+}
+
+func awaitOutside(c Cluster) (Decision, bool) {
+	down := c.outside().membersThat(isNotHealthy)
+	return waitFor("OutsideMemberDown", fmt.Sprintf("waiting until these outside members are healthy, or removed from etcd: %s%s",
+		memberNames(down), memberProblems(down)), pass.RetryDelay)
+}
+
+// reachOutside holds the later rules back without a member list, and ends the join when that list has no outside member.
+func reachOutside(c Cluster) (Decision, bool) {
+	switch {
+	case c.Listed && len(c.Join.Outside) == 0 && c.isInStage(JoinOwn):
+		return takeStep(FinishJoin{}, "Joined", "no outside member is left: the join is complete, and spec.join can be removed")
+	case c.Listed:
+		return noDecision()
+	case c.count(isVoter) == 0 || c.count(func(m Member) bool { return m.Ready }) > 0:
+		return reportNoContact(c)
+	}
+	return waitFor("QuorumLost", fmt.Sprintf("%d of %d voters are healthy: start the others again, with their data%s",
+		c.HealthyVoters(), c.Voters(), memberProblems(slices.Concat(c.Join.Outside, c.Members))), pass.RetryDelay)
+}
+
+// reportLostPlace stalls if others have removed the operator's members. They would remove new ones too.
+func reportLostPlace(c Cluster) (Decision, bool) {
+	removed := c.membersThat(func(m Member) bool { return isExpelled(m) && !m.ReplacementRequested })
+	if len(removed) == 0 || c.isInStage(JoinLeave) {
+		return noDecision()
+	}
+	return stall("JoinExpelled", fmt.Sprintf("others have removed %s from etcd, as the pre-upgrade Job of the Bitnami chart does at each helm "+
+		"upgrade: turn that off (preUpgradeJob.enabled=false), then annotate these EtcdMembers with etcd-operator.cozystack.io/replace=true, "+
+		"or set spec.join.stage to Leave", memberNames(removed)))
+}
+
+// giveLeadBack moves leadership to an outside member if none of the operator's members can keep it.
+func giveLeadBack(c Cluster) (Decision, bool) {
+	m, leads := c.firstMember(isLeader)
+	_, hasSuccessor := NextLeader(c, m)
+	outside := c.outside()
+	outside.SinceLastStep = c.SinceLastStep
+	to, ok := NextLeader(outside, Member{})
+	if !leads || !ok || !c.isInStage(JoinLeave) && (isStaying(m) || hasSuccessor) {
+		return noDecision()
+	}
+	return askEtcd(MoveLeader{m.Ref(), to.Ref()}, "MovingLeader",
+		fmt.Sprintf("moving leadership from %s back to the outside member %s", m.Name, to.Name))
+}
+
+// withdrawMembers marks one member after the other as leaving. In the stage Leave, it always decides.
+func withdrawMembers(c Cluster) (Decision, bool) {
+	if !c.isInStage(JoinLeave) {
+		return noDecision()
+	}
+	if c.countOutside(isVoter) == 0 {
+		return stallWithoutOutside()
+	}
+	left := c.membersThat(func(m Member) bool { return isStaying(m) || isListedAsLeaving(m) })
+	if len(left) == 0 {
+		return waitFor("CleaningUp", "waiting until the Pods and volumes of the removed members are gone", pass.RetryDelay)
+	}
+	m := leastNeeded(left)
+	if refusal := MayRemove(c, m); m.Role != Unlisted && !refusal.Allowed() {
+		return waitForInvariant("RemovalRefused", fmt.Sprintf("cannot remove %s yet: %s%s", m.Name, refusal, memberProblems(c.Join.Outside)),
+			refusal, pass.RetryDelay)
+	}
+	return takeStep(MarkLeaving{m.Name, "Left", isVoter(m)}, "Leaving", "the stage is Leave: removing "+m.Name)
+}
+
+func stallWithoutOutside() (Decision, bool) {
+	return stall("NoOutsideMember", "no outside voter is left, so only the operator's members have the data: set spec.join.stage to Own")
+}
+
+// retireOutside takes the lead, and removes the outside members that have stopped.
+func retireOutside(c Cluster) (Decision, bool) {
+	if m, ok := c.outside().firstMember(func(m Member) bool { return mayRetire(c, m).Allowed() }); ok {
+		return askEtcd(Remove{m.Ref()}, "RetiringMember", fmt.Sprintf("removing the outside member %s from etcd: it has stopped", m.Name))
+	}
+	from, leads := c.outside().firstMember(isLeader)
+	to, ok := healthyVoterExcept(c, Member{}, func(m Member) bool { return isProvenVoter(m) && !isSettling(m) })
+	if !leads || !ok || !checkInvariants(ownInvariants, c, from).Allowed() {
+		return noDecision()
+	}
+	return askEtcd(MoveLeader{from.Ref(), to.Ref()}, "MovingLeader",
+		fmt.Sprintf("moving leadership from the outside member %s to %s", from.Name, to.Name))
+}
+
+// keepLearner keeps new members harmless, also while the spec or the running cluster changes.
+func keepLearner(c Cluster) (Decision, bool) {
+	refusal := checkFit(c)
+	if d, ok := correctLearner(c, refusal.Allowed()); ok {
+		return d, ok
+	}
+	switch {
+	case c.isInStage(JoinLearn) && HasReachedStage(c):
+		return waitFor("Learning", "a learner follows the running cluster: to go on, set spec.join.stage to Vote", pass.RepairDelay)
+	case refusal.Allowed() || c.count(isJoiner) == 0 && c.count(isStaying) >= c.Want:
+		return noDecision()
+	case refusal.Invariant == invariantAddresses: // DNS may still have the address of a Pod that has just restarted
+		return waitForInvariant("JoinNotAllowed", "no member joins: "+refusal.String(), refusal, pass.RetryDelay)
+	}
+	return stallForFit(refusal)
+}
+
+// correctLearner removes a learner before it can raise NOSPACE, and gives it the settings of the spec if those fit.
+func correctLearner(c Cluster, fits bool) (Decision, bool) {
+	m, ok := c.firstMember(func(m Member) bool { return isLearner(m) && isStaying(m) })
+	switch {
+	case !ok:
+	case m.Quota > 0 && !FitsQuota(c.DBSize, m.Quota):
+		return takeStep(MarkLeaving{Name: m.Name, Reason: "QuotaBelowDatabase"}, "Leaving",
+			fmt.Sprintf("removing the learner %s: the database nears its quota, at which all writes would stop", m.Name))
+	case fits && needsReplacement(m):
+		return takeStep(MarkLeaving{Name: m.Name, Reason: "Renewed"}, "Leaving",
+			fmt.Sprintf("removing the learner %s: only a new one can have the new %s", m.Name, m.NeedsReplacement))
+	case fits && needsRestart(m):
+		return takeStep(UpdateMember{Name: m.Name}, "UpdatingMember",
+			fmt.Sprintf("restarting the learner %s to update its %s", m.Name, m.NeedsRestart))
+	}
+	return noDecision()
+}
+
+// awaitStage says what the join waits for once all of the operator's members vote. It always decides.
+func awaitStage(c Cluster) (Decision, bool) {
+	switch {
+	case len(c.Join.Outside) == 0:
+		return stallWithoutOutside()
+	case len(c.Alarms) > 0:
+		return stall("JoinUnsafe", "no outside member may stop: "+noAlarm(c, Member{}))
+	case c.Join.Compared && c.isInStage(JoinOwn):
+		return awaitStops(c)
+	case othersAreHealthy(c, Member{}) != "":
+		return awaitOutside(c)
+	case c.Join.Compared:
+		return waitFor("Voting", fmt.Sprintf("%d members vote beside %d outside members: move the clients, and set spec.join.stage to Own",
+			c.Want, len(c.Join.Outside)), pass.RepairDelay)
+	case c.Join.Diverged != "":
+		return stall("JoinUnsafe", "an outside member has other data than the majority: "+c.Join.Diverged+
+			"; remove it from etcd, or set spec.join.stage to Leave")
+	}
+	return waitFor(AwaitingComparison, "waiting until a comparison finds the same data on both sides; see status.consistency", pass.RetryDelay)
+}
+
+func awaitStops(c Cluster) (Decision, bool) {
+	if silent := c.outside().membersThat(isNotHealthy); len(silent) > 0 {
+		return waitFor("RetiringMember", "these outside members are removed once the leader no longer hears from them: "+memberNames(silent)+
+			memberProblems(silent), pass.RetryDelay)
+	}
+	if refusal := MayStop(c, c.Join.Outside[0]); !refusal.Allowed() {
+		return waitForInvariant("Joining", "no outside member may stop yet: "+refusal.String(), refusal, pass.RetryDelay)
+	}
+	return waitFor("AwaitingStop", "stop one of these outside members, and keep its data: "+memberNames(c.Join.Outside), pass.RetryDelay)
+}

@@ -1,0 +1,63 @@
+package status
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// Join is the progress of joining a running etcd, as the operator last saw it.
+type Join struct {
+	// Stage is spec.join.stage.
+	Stage string `json:"stage"`
+	// Reached is true if all work of that stage is done.
+	Reached bool `json:"reached"`
+	// Outside are the members of etcd that the operator does not run.
+	Outside []v1alpha2.OutsideMember `json:"outside,omitempty"`
+}
+
+// setJoin adds an open join to the recorded status, and its voters to the quorum.
+func (s *Cluster) setJoin(c *v1alpha2.EtcdCluster) {
+	if !resource.IsJoining(c) {
+		return
+	}
+	stage := c.Spec.Join.Stage
+	s.Join = &Join{Stage: string(stage), Reached: c.Status.Join != nil && c.Status.Join.Reached == stage, Outside: resource.ListedOutside(c)}
+	voters, healthy := s.Quorum.Voters, s.Quorum.Healthy
+	for _, m := range s.Join.Outside {
+		if m.Role != v1alpha2.MemberRoleVoter {
+			continue
+		}
+		if voters++; m.Healthy {
+			healthy++
+		}
+	}
+	if s.Quorum = quorumOf(voters, healthy); s.Health == Unavailable && healthy >= s.Quorum.MustAgree && s.MembersReady == 0 {
+		s.Health = Forming // etcd serves, but not through this cluster yet
+	}
+}
+
+func (j *Join) text(p ui.Page) string {
+	if j == nil {
+		return ""
+	}
+	progress := "on the way to the stage "
+	if j.Reached {
+		progress = "in the stage "
+	}
+	text := p.Field("Join", progress+j.Stage, ui.Yellow)
+	for _, m := range j.Outside {
+		state, paint := "healthy", ui.Plain
+		switch {
+		case !m.Healthy:
+			state, paint = "not healthy", ui.Red
+		case m.MayStop:
+			state = "may be the next to stop"
+		}
+		text += p.Field("Outside", fmt.Sprintf("%s (%s) at %s: %s", m.Name, m.Role, cmp.Or(m.ClientURL, m.PeerURL), state), paint)
+	}
+	return text
+}

@@ -1,0 +1,35 @@
+package status
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/doctor"
+	"github.com/cozystack/etcd-operator/internal/plugin/ui"
+)
+
+func TestStatusAndDoctorShowAJoin(t *testing.T) {
+	c := &v1alpha2.EtcdCluster{Spec: v1alpha2.EtcdClusterSpec{Join: &v1alpha2.JoinSpec{Stage: v1alpha2.JoinLearn}}}
+	c.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionAvailable, Status: metav1.ConditionFalse}}
+	c.Status.Join = &v1alpha2.JoinStatus{Reached: v1alpha2.JoinLearn, Members: []v1alpha2.OutsideMember{
+		{Name: "a", Role: v1alpha2.MemberRoleVoter, Healthy: true}, {Name: "b", Role: v1alpha2.MemberRoleVoter, Healthy: true},
+		{Name: "c", Role: v1alpha2.MemberRoleVoter, ClientURL: "http://c:2379"}, {Name: "d", Role: v1alpha2.MemberRoleUnlisted},
+	}}
+	text := Recorded(c, time.Time{}).Text(ui.Page{})
+	for _, want := range []string{"FORMING", "quorum 2 of 3, 0 may fail", "in the stage Learn", "c (voter) at http://c:2379: not healthy"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("%q is missing in:\n%s", want, text)
+		}
+	}
+	findings := doctor.Examine(&doctor.Subject{Cluster: c})
+	for _, want := range []string{"in the stage Learn", "are not healthy: c"} {
+		if !slices.ContainsFunc(findings, func(f doctor.Finding) bool { return strings.HasSuffix(f.Evidence, want) }) {
+			t.Errorf("%q is missing in %v", want, findings)
+		}
+	}
+}

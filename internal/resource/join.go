@@ -1,0 +1,80 @@
+package resource
+
+import (
+	"net/netip"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	policyv1 "k8s.io/api/policy/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+)
+
+// IsJoining reports whether c joins a running cluster, and does not own it yet.
+func IsJoining(c *v1alpha2.EtcdCluster) bool { return c.Spec.Join != nil && !HasJoined(c) }
+
+// IsLearning reports whether c only follows a running cluster with a learner.
+func IsLearning(c *v1alpha2.EtcdCluster) bool {
+	return IsJoining(c) && c.Spec.Join.Stage == v1alpha2.JoinLearn
+}
+
+// HasJoined reports whether c got its data by a join that is complete.
+func HasJoined(c *v1alpha2.EtcdCluster) bool {
+	return c.Status.Join != nil && c.Status.Join.Reached == v1alpha2.JoinOwn
+}
+
+// ListedOutside returns the outside members that etcd listed when the status was written.
+func ListedOutside(c *v1alpha2.EtcdCluster) []v1alpha2.OutsideMember {
+	if c.Status.Join == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(c.Status.Join.Members), func(m v1alpha2.OutsideMember) bool {
+		return m.Role == v1alpha2.MemberRoleUnlisted
+	})
+}
+
+// JoinBudget returns the PodDisruptionBudget of a cluster with this many members during a join. No voter may be evicted, because the
+// budget of the outside members allows evictions of its own.
+func JoinBudget(c *v1alpha2.EtcdCluster, members int32) *policyv1.PodDisruptionBudget {
+	b := DisruptionBudget(c, 0, 0, 0)
+	if IsLearning(c) {
+		members, b.Spec.UnhealthyPodEvictionPolicy = 0, new(policyv1.AlwaysAllow)
+	}
+	b.Spec.MinAvailable = new(intstr.FromInt32(members))
+	return b
+}
+
+// allowOutside connects the members with the outside members. The status has only those whose addresses the cluster may use.
+func (p policyBuilder) allowOutside(c *v1alpha2.EtcdCluster) {
+	if !IsJoining(c) || c.Status.Join == nil {
+		return
+	}
+	for _, m := range c.Status.Join.Members {
+		for text := range strings.SplitSeq(m.PeerURL, ",") {
+			u, err := url.Parse(text)
+			if err != nil {
+				continue
+			}
+			if port, err := strconv.ParseUint(u.Port(), 10, 16); err == nil {
+				peers := peersAt(u.Hostname(), c.Namespace)
+				p.allowFrom(tcpPorts(PeerPort), peers...)
+				p.allowTo(tcpPorts(int32(port)), peers...)
+			}
+		}
+	}
+}
+
+// peersAt describes a host for a policy, which cannot use DNS names. Some network plugins do not match Pods by their addresses.
+func peersAt(host, namespace string) []v1alpha2.NetworkPeer {
+	if address, err := netip.ParseAddr(host); err == nil {
+		return []v1alpha2.NetworkPeer{{CIDR: netip.PrefixFrom(address, address.BitLen()).String()}, {Namespace: namespace}}
+	}
+	parts := strings.Split(host, ".")
+	if i := slices.Index(parts, "svc"); i >= 2 {
+		namespace = parts[i-1]
+	}
+	return []v1alpha2.NetworkPeer{{Namespace: namespace}}
+}
