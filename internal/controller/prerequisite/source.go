@@ -78,7 +78,7 @@ func findVoters(ctx context.Context, from client.Reader, a *access) (voters []*v
 	}
 	a.obstacle.Reason = v1alpha2.ReasonClusterNotReady
 	if resource.IsTakeOverOpen(c, members.Items) {
-		a.obstacle.Message = "the operator is taking over EtcdCluster " + c.Name + " from version 0.5: the snapshot is taken afterwards"
+		a.obstacle.Message = "the operator is taking over EtcdCluster " + c.Name + " from version 0.5: its data is saved afterwards"
 		return nil, nil
 	}
 	for i := range members.Items {

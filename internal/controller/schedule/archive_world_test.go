@@ -86,7 +86,7 @@ func (w *archiveWorld) rotateKey() {
 func (w *archiveWorld) addVoter(name string) {
 	labels := map[string]string{v1alpha2.LabelCluster: "demo", v1alpha2.LabelClusterUID: ""}
 	m := &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: name, Labels: labels}}
-	m.Spec.ClusterName, m.Status.IsVoter = "demo", true
+	m.Spec.ClusterName, m.Spec.PeerURL, m.Status.IsVoter = "demo", resource.PeerURL(name, "demo", "ns", false), true
 	w.create(m)
 }
 

@@ -18,10 +18,8 @@ import (
 )
 
 const (
-	askInterval = 3 * time.Second
-	askTimeout  = 2 * time.Second
-	// forgetAfter ends the questions for a schedule that this process does not reconcile any more.
-	forgetAfter   = 5 * time.Minute
+	askInterval   = 3 * time.Second
+	askTimeout    = 2 * time.Second
 	maxStateBytes = 16 << 10
 )
 
@@ -59,7 +57,7 @@ func (m *Monitor) Start(ctx context.Context, queue workqueue.TypedRateLimitingIn
 	m.listeners = map[types.NamespacedName]map[Target]*listener{}
 	m.begin = func(key types.NamespacedName, target Target, l *listener) context.CancelFunc {
 		ctx, stop := context.WithCancel(ctx)
-		go m.listen(ctx, key, target, l, func() { queue.Add(reconcile.Request{NamespacedName: key}) })
+		go m.listen(ctx, target, l, func() { queue.Add(reconcile.Request{NamespacedName: key}) })
 		return stop
 	}
 	return nil
@@ -95,7 +93,7 @@ func (m *Monitor) Hear(key types.NamespacedName, targets []Target) map[string]He
 	return answers
 }
 
-func (m *Monitor) listen(ctx context.Context, key types.NamespacedName, target Target, l *listener, wake func()) {
+func (m *Monitor) listen(ctx context.Context, target Target, l *listener, wake func()) {
 	for {
 		select {
 		case <-ctx.Done():
@@ -109,11 +107,9 @@ func (m *Monitor) listen(ctx context.Context, key types.NamespacedName, target T
 		if l.heard.Silent = true; err == nil {
 			l.heard = Heard{State: state, At: m.Clock.Now()}
 		}
-		hasNews, isForgotten := summarize(before) != summarize(l.heard), m.Clock.Since(l.wantedAt) > forgetAfter
+		hasNews := summarize(before) != summarize(l.heard)
 		m.mu.Unlock()
-		if isForgotten {
-			m.Hear(key, nil)
-		} else if hasNews {
+		if hasNews {
 			wake()
 		}
 	}

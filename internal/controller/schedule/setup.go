@@ -39,16 +39,15 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
 func (r *ArchiveReconciler) SetupWithManager(mgr ctrl.Manager, workers int, monitor *Monitor) error {
 	r.Hear = monitor.Hear
 	bySchedule := handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelSchedule))
-	err := ctrl.NewControllerManagedBy(mgr).
+	b := ctrl.NewControllerManagedBy(mgr).
 		Named("archive").
 		For(&v1alpha2.EtcdSnapshotSchedule{}).
 		Watches(&v1alpha2.EtcdSnapshot{}, bySchedule).
 		Watches(&corev1.Pod{}, bySchedule).
 		Watches(&v1alpha2.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(r.schedulesOf)).
 		WatchesRawSource(monitor).
-		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()}).
-		Complete(requeue.Wrap(r))
-	if err != nil {
+		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
+	if err := shard.Complete(mgr, b, &v1alpha2.EtcdSnapshotSchedule{}, r); err != nil {
 		return fmt.Errorf("set up archive controller: %w", err)
 	}
 	return nil

@@ -168,7 +168,7 @@ type ArchiveDecision struct {
 	Recheck time.Duration
 }
 
-// NextArchive returns the first step that Kubernetes has not refused. What the cluster may be waiting for comes first.
+// NextArchive returns the first step that Kubernetes has not refused. Steps that the cluster may be waiting for come first.
 func NextArchive(a Archive) ArchiveDecision {
 	for _, rule := range []func(Archive) ArchiveDecision{
 		giveOrders, deleteReaders, startArchiver, stopArchiver, takeBase, readVolumes, pruneArchive,
@@ -248,7 +248,7 @@ func (a Archive) whyStop(p Archiver) string {
 		return cmp.Or(p.Problem, "it has ended")
 	case a.hasTimeline() && p.Timeline == a.ClusterID:
 		return a.whyReplaced(p)
-	case p.mayHoldChanges(): // nobody else has them
+	case p.mayHoldChanges(): // it has the only copy
 		return ""
 	}
 	return "its timeline has ended"

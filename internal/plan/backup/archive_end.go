@@ -96,7 +96,7 @@ func (a Archive) endStanding() pass.Standing {
 	switch obstacle := a.best().Obstacle; {
 	case a.isSealed():
 		return pass.Ready.Because("Sealed", "the cluster is paused, and the archive has all its changes")
-	case a.orderedEnd() != 0 && obstacle.Reason != "" && obstacle.Reason != "NoHealthyMember":
+	case a.orderedEnd() != 0 && !slices.Contains([]string{"", "NoHealthyMember", "Interrupted"}, obstacle.Reason): // these are expected
 		return pass.Waiting.Because(obstacle.Reason, unsealed+": "+obstacle.Message)
 	}
 	for _, v := range a.Volumes {
