@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
+	"runtime/metrics"
 	"sync"
 	"time"
 
@@ -21,13 +22,14 @@ import (
 )
 
 const (
-	// firstPatience is how long a worker waits for a member. If it were shorter, an operator that is short of CPU would begin ever more
-	// passes, until healthy members miss their time limits.
+	// firstPatience is how long a worker waits for a member.
 	firstPatience = 300 * time.Millisecond
 	// nextPatience applies if a member has hung in the object's previous pass too.
 	nextPatience = 20 * time.Millisecond
 	// maxBackground limits the passes of one controller that have no worker, and so their memory.
 	maxBackground = 512
+	// idleProbe is the time between two looks at the load of the process.
+	idleProbe = 5 * time.Millisecond
 )
 
 var errPanic = errors.New("panic")
@@ -47,6 +49,8 @@ type background struct {
 	queue   queue
 	hanging sync.Map // requests whose last pass went into the background
 	ended   sync.WaitGroup
+	isBusy  func() bool
+	probing chan struct{} // held by one worker at a time, so that an idle moment frees only one
 
 	mu      sync.Mutex
 	passes  map[reconcile.Request]*runningPass // those without a worker
@@ -62,7 +66,7 @@ type runningPass struct {
 }
 
 func newBackground(r reconcile.Reconciler) *background {
-	return &background{inner: r, passes: map[reconcile.Request]*runningPass{}}
+	return &background{inner: r, isBusy: isShortOfCPU, probing: make(chan struct{}, 1), passes: map[reconcile.Request]*runningPass{}}
 }
 
 func (b *background) useQueue(_ context.Context, q queue) error {
@@ -93,7 +97,7 @@ func (b *background) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	select {
 	case <-p.done:
 	case <-p.hangs:
-		if b.adopt(ctx, req, p) {
+		if b.awaitIdle(p.done) && b.adopt(ctx, req, p) {
 			return reconcile.Result{}, nil
 		}
 		<-p.done
@@ -141,6 +145,35 @@ func outlive(ctx context.Context) (context.Context, context.CancelFunc) {
 		return context.WithDeadline(context.WithoutCancel(ctx), deadline)
 	}
 	return context.WithCancel(context.WithoutCancel(ctx))
+}
+
+// awaitIdle waits until the process has had CPU to spare twice in a row, or returns false when done is closed. Without CPU, all members
+// seem to hang. Freed workers would then begin ever more TLS handshakes, until healthy members miss their time limits.
+func (b *background) awaitIdle(done <-chan struct{}) bool {
+	select {
+	case b.probing <- struct{}{}:
+		defer func() { <-b.probing }()
+	case <-done:
+		return false
+	}
+	for idle := 0; idle < 2; {
+		select {
+		case <-done:
+			return false
+		case <-time.After(idleProbe):
+		}
+		if idle++; b.isBusy() {
+			idle = 0
+		}
+	}
+	return true
+}
+
+// isShortOfCPU reports whether any goroutine waits for a CPU.
+func isShortOfCPU() bool {
+	waiting := []metrics.Sample{{Name: "/sched/goroutines/runnable:goroutines"}}
+	metrics.Read(waiting)
+	return waiting[0].Value.Uint64() > 0
 }
 
 // adopt takes a pass over from its worker, and reports whether it could.

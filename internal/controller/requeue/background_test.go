@@ -3,6 +3,7 @@ package requeue
 import (
 	"context"
 	"errors"
+	"runtime"
 	"slices"
 	"strconv"
 	"sync"
@@ -30,7 +31,12 @@ func request(name string) reconcile.Request {
 
 // startWorker runs a controller with one worker, on the clock of synctest. When stop returns, a manager would release its Lease.
 func startWorker(t *testing.T, r reconcile.Func) (q queue, stop func()) {
+	return startBusyWorker(t, r, func() bool { return false })
+}
+
+func startBusyWorker(t *testing.T, r reconcile.Func, isBusy func() bool) (q queue, stop func()) {
 	b := newBackground(Wrap(r))
+	b.isBusy = isBusy
 	c, err := controller.NewTypedUnmanaged("test", controller.Options{
 		Reconciler: b, SkipNameValidation: new(true), ReconciliationTimeout: time.Hour,
 	})
@@ -157,4 +163,40 @@ func TestNewDamageGoesBeforeRoutineWork(t *testing.T) {
 			t.Errorf("got %v, want %v", order, want)
 		}
 	})
+}
+
+func TestAProcessThatIsShortOfCPUBeginsNoFurtherPass(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var passes atomic.Int64
+		calm := time.Now().Add(2 * time.Second)
+		q, stop := startBusyWorker(t, func(ctx context.Context, _ reconcile.Request) (reconcile.Result, error) {
+			passes.Add(1)
+			return reconcile.Result{}, callMember(ctx, time.Hour)
+		}, func() bool { return time.Now().Before(calm) })
+		defer stop()
+		q.Add(request("a"))
+		q.Add(request("b"))
+		for _, want := range []int64{1, 2} {
+			if time.Sleep(1500 * time.Millisecond); passes.Load() != want {
+				t.Errorf("%d passes, want %d", passes.Load(), want)
+			}
+		}
+	})
+}
+
+func TestGoroutinesThatWaitForACPUAreNoticed(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
+	defer cancel()
+	for range runtime.GOMAXPROCS(0) + 1 {
+		go func() {
+			for ctx.Err() == nil {
+				runtime.Gosched()
+			}
+		}()
+	}
+	for !isShortOfCPU() {
+		if ctx.Err() != nil {
+			t.Fatal("the process never counts as busy")
+		}
+	}
 }
