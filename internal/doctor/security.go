@@ -12,6 +12,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/pki"
+	"github.com/cozystack/etcd-operator/internal/plan/trust"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -19,6 +20,9 @@ import (
 // returns a description of what it has found, or "".
 func certificatesNotReady(s *Subject) string {
 	c := meta.FindStatusCondition(s.Cluster.Status.Conditions, v1alpha2.ConditionTLSReady)
+	if c != nil && strings.Contains(c.Message, trust.UnfitForNewMembers) {
+		return "a lost member may get no replacement: " + c.Message
+	}
 	if c == nil || c.Status == metav1.ConditionTrue {
 		return ""
 	}

@@ -5,8 +5,10 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan/trust"
 )
 
 // runWith sets the flags of etcd in member b.
@@ -42,5 +44,15 @@ func TestProtectionsAreJudgedByWhatEtcdRunsWith(t *testing.T) {
 		if pending != tc.pending || open != tc.open {
 			t.Errorf("%s: pending is %q and open %t, want %q and %t", name, pending, open, tc.pending, tc.open)
 		}
+	}
+}
+
+func TestCertificateForOnlyThePresentMembersIsAProblem(t *testing.T) {
+	s := healthy()
+	s.Cluster.Status.Conditions = []metav1.Condition{{
+		Type: v1alpha2.ConditionTLSReady, Status: metav1.ConditionTrue, Message: "Secret peer: " + trust.UnfitForNewMembers,
+	}}
+	if got := certificatesNotReady(s); !strings.Contains(got, "no replacement: Secret peer") {
+		t.Errorf("got %q", got)
 	}
 }

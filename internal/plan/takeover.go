@@ -57,7 +57,7 @@ func takeOver(c Cluster) (Decision, bool) {
 	case t.Unstarted:
 		return startAgain(c)
 	case t.Conflict != "":
-		return stall("MadeByEarlierOperator", "version 0.5 of the operator created this cluster, and this version cannot take it over: "+
+		return stall("MadeByEarlierOperator", "an earlier operator created this cluster, and this one cannot take it over: "+
 			t.Conflict+"; until that is repaired, the operator changes nothing")
 	case t.Phase == "" || t.Phase == TakeOverComplete: // an earlier operator may have created members after an earlier take-over
 		return beginTakeOver(c)
@@ -90,7 +90,7 @@ func beginTakeOver(c Cluster) (Decision, bool) {
 	if c.count(isInherited) == 0 && c.count(lacksLabels) == 0 {
 		return takeStep(RecordTakeOver{TakeOverSettling}, reasonTakingOver, allLabelled)
 	}
-	return takeStep(RecordTakeOver{TakeOverPreparing}, reasonTakingOver, "taking over a cluster of version 0.5 of the operator: its Pods, "+
+	return takeStep(RecordTakeOver{TakeOverPreparing}, reasonTakingOver, "taking over a cluster of an earlier operator: its Pods, "+
 		"volumes and settings stay as they are")
 }
 
@@ -171,5 +171,5 @@ func finishTakeOver(c Cluster) (Decision, bool) {
 	case t.PhaseFor < settlingTime:
 		return waitFor(reasonTakingOver, "waiting until the Services' endpoints reflect the new labels of the Pods", settlingTime-t.PhaseFor)
 	}
-	return takeStep(RecordTakeOver{TakeOverComplete}, reasonTakingOver, "the cluster of version 0.5 of the operator is taken over")
+	return takeStep(RecordTakeOver{TakeOverComplete}, reasonTakingOver, "the cluster of an earlier operator is taken over")
 }

@@ -1,5 +1,13 @@
 package reason
 
+import ()
+
+import ()
+
+import ()
+
+import ()
+
 // seeObstacle is the advice for changes that would be unsafe now.
 const seeObstacle = "The message says what the operator waits for. If that is a member that does not recover, repair it."
 
@@ -35,7 +43,7 @@ var clusters = []Reason{
 	},
 	{"TakingOver", "Version 0.5 of cozystack/etcd-operator created this cluster. The operator records what it needs to manage it. Members " +
 		"keep running meanwhile.", ""},
-	{"MadeByEarlierOperator", "Version 0.5 of cozystack/etcd-operator created this cluster, and this version cannot take it over, for " +
+	{"MadeByEarlierOperator", "An earlier operator created this cluster, and this one cannot take it over, for " +
 		"example because it is unknown which members form it. The operator changes nothing.",
 		"Repair what the message names. [Taking over clusters](../operations/migrating.md#clusters-of-version-05) has examples."},
 	{"NameTaken", "The cluster needs an object whose name is already used by an object that does not belong to it.",

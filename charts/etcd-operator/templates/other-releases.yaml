@@ -7,7 +7,7 @@ look up only objects that this release creates too, because some users have no r
 {{- if $created }}
 {{- $role := lookup "rbac.authorization.k8s.io/v1" "ClusterRole" "" (printf "%s-%s" $name $suffix) }}
 {{- with include "etcd-operator.otherRelease" (dict "object" $role "Release" $.Release) }}
-{{- $advice := "set fullnameOverride to another name, crds.enabled=false, and different watchNamespaces for the two releases" }}
+{{- $advice := "set fullnameOverride to another name; if that release is this operator, too, also set crds.enabled=false, and different watchNamespaces for the two releases" }}
 {{- fail (printf "%s already uses the name %s: %s" . $name $advice) }}
 {{- end }}
 {{- end }}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/pki"
+	"github.com/cozystack/etcd-operator/internal/plan/trust"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -127,7 +128,7 @@ func (p *plane) checkSecret(n secretReference, need pki.Need) (pki.Material, *pr
 	case err == nil:
 		return m, p.checkGatewayName(n, m, need)
 	case p.suffices(secret, need):
-		p.warnings = append(p.warnings, fmt.Sprintf("%v: the existing members work with this certificate, but new members may not", err))
+		p.warnings = append(p.warnings, fmt.Sprintf("%v: %s", err, trust.UnfitForNewMembers))
 		return m, nil
 	}
 	return m, &problem{v1alpha2.ReasonCertificateInvalid, err.Error()}

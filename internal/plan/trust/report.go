@@ -267,3 +267,6 @@ func (a TrustedCAs) Short() string {
 }
 
 func shortID(id string) string { return id[:min(len(id), 8)] }
+
+// UnfitForNewMembers ends the warning about a certificate that names only the present members.
+const UnfitForNewMembers = "the existing members work with this certificate, but new members may not"
