@@ -1,16 +1,23 @@
 package migrate
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"net"
+	"net/url"
 	"os"
+	"regexp"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/pflag"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // etcdAccess has the flags for access to an etcd, with the names that etcdctl uses.
@@ -67,4 +74,97 @@ func (a *etcdAccess) target() (etcd.Target, error) {
 		target.Username, target.Password = a.user, etcd.NewSecret(strings.TrimRight(string(text), "\r\n"))
 	}
 	return target, nil
+}
+
+// urls returns endpoints as URLs. Like etcdctl, it accepts lists with commas, and addresses without a scheme.
+func (a *etcdAccess) urls(endpoints []string) (all []string) {
+	for endpoint := range strings.FieldsSeq(strings.ReplaceAll(strings.Join(endpoints, " "), ",", " ")) {
+		if !strings.Contains(endpoint, "://") {
+			endpoint = a.scheme() + endpoint
+		}
+		all = append(all, strings.TrimSuffix(endpoint, "/"))
+	}
+	return all
+}
+
+// explainFailure tells a refused login from a member that is out of reach.
+func explainFailure(err error) error {
+	switch {
+	case err == nil:
+		return errors.New("name at least one endpoint")
+	case errors.Is(err, etcd.ErrAuthFailed):
+		return fmt.Errorf("etcd rejects the user or the password: give the right ones with --user and --password-file (%w)", err)
+	case errors.Is(err, etcd.ErrPermission), errors.Is(err, etcd.ErrAuthRequired) && !errors.Is(err, etcd.ErrLoginUnanswered):
+		return fmt.Errorf("etcd needs a login with the role root: add --user root --password-file FILE (%w)", err)
+	}
+	return fmt.Errorf("no answer from etcd: %w", err)
+}
+
+// splitURL returns the host and the port of a URL, or empty values.
+func splitURL(text string) (host string, port int32) {
+	u, err := url.Parse(text)
+	if err != nil {
+		return "", 0
+	}
+	number, _ := strconv.ParseInt(u.Port(), 10, 32)
+	return u.Hostname(), int32(number)
+}
+
+// podOfHost returns the Pod of the name POD.SERVICE.NAMESPACE.svc, which the domain of the Kubernetes cluster may follow.
+func podOfHost(host string) (types.NamespacedName, bool) {
+	parts := strings.Split(host, ".")
+	return resource.PodOfHost(strings.Join(parts[:min(len(parts), 4)], "."))
+}
+
+// reach connects to Pods through the API server, and to everything else directly.
+func (c *command) reach(ctx context.Context, address string) (net.Conn, error) {
+	host, port, _ := net.SplitHostPort(address) // the dialer reports a bad address
+	if pod, isPod := podOfHost(host); isPod {
+		return c.reachPod(ctx, pod, port)
+	}
+	return (&net.Dialer{}).DialContext(ctx, "tcp", address)
+}
+
+func (c *command) reachPod(ctx context.Context, pod types.NamespacedName, port string) (net.Conn, error) {
+	return c.forwarder.Connect(ctx, net.JoinHostPort(resource.Host(pod.Name, "any", pod.Namespace), port))
+}
+
+// call makes requests to one member, within answerTimeout.
+func (r reader) call(ctx context.Context, target etcd.Target, requests func(context.Context, etcd.Client) error) error {
+	ctx, end := context.WithTimeout(ctx, answerTimeout)
+	defer end()
+	member, err := r.dialer.Dial(target)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = member.Close() }()
+	return requests(ctx, member)
+}
+
+var quotaMetric = regexp.MustCompile(`(?m)^etcd_server_quota_backend_bytes (\S+)$`)
+
+// quotaOf returns the quota of a member, or 0 if it is unknown. Before 3.6, etcd reports it only in the metrics on its client port.
+func (r reader) quotaOf(ctx context.Context, target etcd.Target, status etcd.Status) int64 {
+	adapter, isReal := r.dialer.(etcd.Adapter)
+	if status.DBSizeQuota != 0 || !isReal {
+		return max(status.DBSizeQuota, 0)
+	}
+	ctx, end := context.WithTimeout(ctx, answerTimeout)
+	defer end()
+	metrics := etcd.NewMetrics(func(ctx context.Context, address string) (net.Conn, error) {
+		conn, err := adapter.Connect(ctx, address)
+		if err != nil || !resource.IsSecure(target.Endpoint) {
+			return conn, err
+		}
+		config := target.TLS.Clone()
+		config.ServerName, _ = splitURL(target.Endpoint)
+		return tls.Client(conn, config), nil
+	})
+	text, _ := metrics.ReadText(ctx, strings.Replace(target.Endpoint, "https:", "http:", 1)) // the connection has TLS already
+	found := quotaMetric.FindSubmatch(text)
+	if found == nil {
+		return 0
+	}
+	quota, _ := strconv.ParseFloat(string(found[1]), 64)
+	return max(int64(quota), 0)
 }

@@ -130,3 +130,8 @@ func saveSnapshot(ctx context.Context, dialer etcd.Dialer, target etcd.Target, f
 	}
 	return nil
 }
+
+// snapshotPath returns the name of a new file for the data that a cluster is about to get.
+func (c *command) snapshotPath(directory string, of *v1alpha2.EtcdCluster) string {
+	return filepath.Join(directory, fmt.Sprintf("%s-%s-%s.db", of.Namespace, of.Name, c.now().UTC().Format("20060102-150405")))
+}

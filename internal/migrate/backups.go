@@ -81,6 +81,9 @@ func (t *Target) translateBackups(s *Source) {
 	}
 }
 
+// earlierMount is where the Jobs of the earlier operator had the volume for backups.
+const earlierMount = "file:///backup/data/"
+
 var errIncomplete = errors.New("the backup is not complete")
 
 // translateBackup returns an EtcdSnapshot for the file that an EtcdBackup has stored. An EtcdSnapshot keeps its data in
@@ -96,6 +99,12 @@ func translateBackup(s *Source, o *unstructured.Unstructured) (*v1alpha2.EtcdSna
 	}
 	file := before.Status.Snapshot
 	at := before.Spec.Destination
+	if file.URI == "" {
+		return nil, fmt.Errorf("the earlier operator did not record its file; to restore the backup, look for the file in %s", task.URI(at))
+	}
+	if onVolume, found := strings.CutPrefix(file.URI, earlierMount); found && at.PVC != nil {
+		file.URI = task.URI(v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: at.PVC.ClaimName, SubPath: onVolume}})
+	}
 	_, location, _ := strings.Cut(file.URI, "://")
 	_, stored, _ := strings.Cut(location, "/")
 	switch {
@@ -170,23 +179,28 @@ func (m *migration) returnSchedules(ctx context.Context) error {
 	}
 	for _, schedule := range m.target.Schedules {
 		now := schedule.DeepCopy()
-		if err := m.deleteOwn(ctx, now, &now.Spec.ClusterRef); err != nil {
+		if err := m.deleteOwn(ctx, now, &now.Spec.ClusterRef, &now.Spec.DeletionPolicy); err != nil {
 			return fmt.Errorf("delete EtcdSnapshotSchedule %s: %w", schedule.Name, err)
 		}
 	}
 	for _, snapshot := range m.target.Snapshots {
 		now := snapshot.DeepCopy()
-		if err := m.deleteOwn(ctx, now, &now.Spec.ClusterRef); err != nil {
+		if err := m.deleteOwn(ctx, now, &now.Spec.ClusterRef, &now.Spec.DeletionPolicy); err != nil {
 			return fmt.Errorf("delete EtcdSnapshot %s: %w", snapshot.Name, err)
 		}
 	}
 	return nil
 }
 
-// deleteOwn deletes o only if it still refers to the migrated cluster; another cluster may use its name by now. clusterRef must
-// point into o, so that reading o updates it.
-func (m *migration) deleteOwn(ctx context.Context, o client.Object, clusterRef *corev1.LocalObjectReference) error {
+// deleteOwn deletes o, but none of its stored files. It leaves an object that refers to another cluster, which may use the name by now.
+// clusterRef and policy must point into o.
+func (m *migration) deleteOwn(
+	ctx context.Context, o client.Object, clusterRef *corev1.LocalObjectReference, policy *v1alpha2.SnapshotDeletionPolicy,
+) error {
 	if err := m.Get(ctx, client.ObjectKeyFromObject(o), o); err != nil || clusterRef.Name != m.source.name() {
+		return client.IgnoreNotFound(err)
+	}
+	if err := change(ctx, m, o, func(client.Object) { *policy = v1alpha2.SnapshotRetain }); err != nil {
 		return client.IgnoreNotFound(err)
 	}
 	return client.IgnoreNotFound(m.Delete(ctx, o))

@@ -169,9 +169,7 @@ func checkListed(s *Source, m etcd.Member) string {
 // empty if it does not answer.
 func checkPod(s *Source, pod *corev1.Pod, running string) (reasons []string) {
 	refuse := func(format string, args ...any) { reasons = append(reasons, pod.Name+" "+fmt.Sprintf(format, args...)) }
-	if !slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
-		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
-	}) {
+	if !isReady(pod) {
 		refuse("is not ready: repair it first")
 	}
 	startsEtcd := resource.IsInheritedPod(pod)
@@ -193,13 +191,24 @@ func checkPod(s *Source, pod *corev1.Pod, running string) (reasons []string) {
 	return reasons
 }
 
+func isReady(pod *corev1.Pod) bool {
+	return pod.DeletionTimestamp == nil && slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
+		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
+	})
+}
+
 // managedBy returns the tool that would create the EtcdCluster again, or an empty string.
 func managedBy(o client.Object) string {
+	if _, found := o.GetAnnotations()[helmReleaseName]; found {
+		return "a Helm release"
+	}
+	return gitOpsTool(o)
+}
+
+// gitOpsTool returns the tool that reverses changes of o, or an empty string.
+func gitOpsTool(o client.Object) string {
 	for key := range o.GetAnnotations() {
-		switch {
-		case key == "meta.helm.sh/release-name":
-			return "a Helm release"
-		case strings.HasPrefix(key, "argocd.argoproj.io/"):
+		if strings.HasPrefix(key, "argocd.argoproj.io/") {
 			return "Argo CD"
 		}
 	}

@@ -17,6 +17,8 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -47,6 +49,7 @@ type command struct {
 
 	reader    reader
 	forwarder *remote.Forwarder
+	activity  string // the progress message that was printed last
 }
 
 // Command returns the command etcd-migrate.
@@ -60,7 +63,7 @@ func Command(streams genericiooptions.IOStreams, now func() time.Time) *cobra.Co
 Without --apply, the command only shows what it would do. It works on all clusters of these operators, on those of one
 namespace, or on the given ones. If it is interrupted, run it again.
 
-"etcd-migrate from" copies the data of any other etcd into a new cluster.`,
+"etcd-migrate join" moves any other etcd from 3.5 on while it serves. "etcd-migrate from" copies the data of any etcd.`,
 		Example: `  etcd-migrate                              # shows the plan for all clusters
   etcd-migrate shop/etcd --apply            # migrates one cluster
   etcd-migrate shop/etcd --apply --undo     # returns it to the earlier operator`,
@@ -72,7 +75,7 @@ namespace, or on the given ones. If it is interrupted, run it again.
 	shared.StringVarP(c.flags.KubeConfig, "kubeconfig", "k", "", "Path to the kubeconfig file")
 	shared.StringVar(c.flags.Context, "context", "", "Context of the kubeconfig file")
 	c.addFlags(root.Flags())
-	root.AddCommand(fromCommand(c), versionCommand(streams.Out))
+	root.AddCommand(fromCommand(c), joinCommand(c), versionCommand(streams.Out))
 	return root
 }
 
@@ -112,7 +115,7 @@ func (c *command) connect() error {
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
 		corev1.AddToScheme, appsv1.AddToScheme, batchv1.AddToScheme, policyv1.AddToScheme, coordinationv1.AddToScheme,
-		admissionv1.AddToScheme, v1alpha2.AddToScheme,
+		admissionv1.AddToScheme, discoveryv1.AddToScheme, networkingv1.AddToScheme, v1alpha2.AddToScheme,
 	} {
 		if err := add(scheme); err != nil {
 			return fmt.Errorf("register types: %w", err)
@@ -279,7 +282,7 @@ func (c *command) explainMissing(ctx context.Context, key types.NamespacedName, 
 	if err := c.reader.Get(ctx, key, &v1alpha2.EtcdCluster{}); err == nil {
 		return "the cluster already belongs to the new operator, so there is nothing to migrate"
 	}
-	return "an object is missing: " + missing.Error()
+	return "an object is missing: " + missing.Error() + `; if the cluster has no StatefulSet, use "etcd-migrate join"`
 }
 
 // loadBegun returns the objects that a migration stored in its Secret when it began, or nil if no migration has begun.
@@ -328,9 +331,9 @@ func (c *command) change(ctx context.Context, planned []*migration) error {
 	if len(planned) == 0 {
 		return nil
 	}
-	if err := c.mayWrite(ctx); err != nil || !c.apply {
+	if err := c.awaitEarlierStopped(ctx); err != nil || !c.apply {
 		if err == nil {
-			_, err = fmt.Fprintln(c.Out, "Nothing was changed. Add --apply to make the changes.")
+			err = printUnchanged(c.Out)
 		}
 		return err
 	}

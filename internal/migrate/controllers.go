@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -39,6 +40,9 @@ func (c *command) mayWrite(ctx context.Context) error {
 		return err
 	}
 	if earlier != nil && earlier.Status.Replicas > 0 {
+		if ptr.Deref(earlier.Spec.Replicas, 1) == 0 {
+			return fmt.Errorf("a Pod of Deployment %s %w: wait until it has ended", earlier.Name, errLeaseHeld)
+		}
 		return fmt.Errorf("the earlier operator runs, and would undo every change: stop it with "+
 			"\"kubectl scale deployment %s -n %s --replicas=0\"", earlier.Name, earlier.Namespace)
 	}
@@ -48,13 +52,30 @@ func (c *command) mayWrite(ctx context.Context) error {
 			return fmt.Errorf("list the Leases of the earlier operator: %w", err)
 		}
 		for _, lease := range leases.Items {
-			if renewed := lease.Spec.RenewTime; renewed != nil && c.now().Sub(renewed.Time) < 30*time.Second {
-				return fmt.Errorf("an earlier operator in namespace %s runs and has just renewed its Lease: stop it, and try again after 30 seconds",
-					lease.Namespace)
+			if renewed := lease.Spec.RenewTime; renewed != nil && c.now().Sub(renewed.Time) < leaseLife {
+				return fmt.Errorf("an earlier operator in namespace %s %w: stop it", lease.Namespace, errLeaseHeld)
 			}
 		}
 	}
 	return nil
+}
+
+// leaseLife is the age from which the Lease of an earlier operator counts as given up.
+const leaseLife = 30 * time.Second
+
+var errLeaseHeld = errors.New("still holds its Lease")
+
+// awaitEarlierStopped is like mayWrite, but gives an operator that was just stopped the time to lose its Lease.
+func (c *command) awaitEarlierStopped(ctx context.Context) error {
+	end := c.now().Add(2 * leaseLife)
+	return everySecond.Await(ctx, func() (bool, error) {
+		err := c.mayWrite(ctx)
+		if errors.Is(err, errLeaseHeld) && c.now().Before(end) {
+			c.report("waiting until the Lease of the earlier operator expires")
+			return false, nil
+		}
+		return true, err
+	})
 }
 
 // isOperatorStopped reports whether the new operator (--new-controller) is installed, but scaled to 0.

@@ -1,15 +1,11 @@
 package migrate
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
-	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -20,11 +16,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/remote"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -41,8 +37,7 @@ type copying struct {
 	source         etcd.Target // the first endpoint that answers
 	authentication bool        // clients have to log in
 	status         etcd.Status
-	cluster        *v1alpha2.EtcdCluster
-	activity       string // the progress message that was printed last
+	draft
 }
 
 func fromCommand(c *command) *cobra.Command {
@@ -56,7 +51,7 @@ first. The command says whether clients can switch to the new cluster. It change
 
 An endpoint is a URL that this machine can reach, or that of a Pod: http://POD.SERVICE.NAMESPACE.svc:2379.
 
-Without --apply, the command only shows what it would do.`,
+Without --apply, the command only shows what it would do. If it is interrupted, run it again.`,
 		Example: `  etcd-migrate from https://10.0.0.5:2379 --cacert ca.crt --cert client.crt --key client.key --to shop/etcd --apply
   etcd-migrate from http://etcd-0.etcd-headless.legacy.svc:2379 --to shop/etcd --file new-cluster.yaml --apply`,
 		Args: cobra.MinimumNArgs(1),
@@ -64,7 +59,7 @@ Without --apply, the command only shows what it would do.`,
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&f.to, "to", "", "The new cluster, as NAMESPACE/CLUSTER")
-	flags.StringVarP(&f.manifest, "file", "f", "", "Manifest whose spec the new cluster gets (default: three members with enough storage)")
+	flags.StringVarP(&f.manifest, "file", "f", "", fileUsage)
 	flags.StringVar(&f.version, "version", "", "Version of etcd in the new cluster (default: from --file, or the nearest to the old etcd's)")
 	flags.StringVar(&f.directory, "backup-dir", ".", "Directory on this machine for the snapshot")
 	flags.BoolVar(&f.apply, "apply", false, "Create the cluster")
@@ -74,40 +69,34 @@ Without --apply, the command only shows what it would do.`,
 }
 
 func (f *copying) run(ctx context.Context, endpoints []string) error {
-	namespace, name, found := strings.Cut(f.to, "/")
-	if !found || namespace == "" || name == "" {
-		return fmt.Errorf("--to %q is not a cluster: use NAMESPACE/CLUSTER", f.to)
-	}
-	if err := checkVersion(f.version); err != nil {
+	key, err := parseTarget(f.to)
+	if err := errors.Join(err, checkVersion(f.version)); err != nil {
 		return err
 	}
 	if err := f.connect(); err != nil {
 		return err
 	}
+	f.reader.dialer = etcd.Adapter{Connect: f.reach}
+	return f.execute(ctx, key, endpoints)
+}
+
+func (f *copying) execute(ctx context.Context, key types.NamespacedName, endpoints []string) error {
 	if err := f.findSource(ctx, endpoints); err != nil {
 		return err
 	}
-	if err := f.describeCluster(types.NamespacedName{Namespace: namespace, Name: name}); err != nil {
-		return err
+	existing := &v1alpha2.EtcdCluster{}
+	if err := f.reader.Get(ctx, key, existing); err == nil {
+		return f.resume(ctx, existing)
+	} else if !apierrors.IsNotFound(err) {
+		return fmt.Errorf("get EtcdCluster %s: %w", key, err)
 	}
-	if err := f.checkCluster(ctx); err != nil {
+	if err := f.describeCluster(ctx, key); err != nil {
 		return err
 	}
 	if err := f.printPlan(); err != nil || !f.apply {
 		return err
 	}
 	return f.copy(ctx)
-}
-
-// dialer connects to Pods through the API server, and to everything else directly.
-func (f *copying) dialer() etcd.Adapter {
-	return etcd.Adapter{Connect: func(ctx context.Context, address string) (net.Conn, error) {
-		host, _, err := net.SplitHostPort(address)
-		if _, isPod := resource.PodOfHost(host); err == nil && isPod {
-			return f.forwarder.Connect(ctx, address)
-		}
-		return (&net.Dialer{}).DialContext(ctx, "tcp", address)
-	}}
 }
 
 // findSource chooses the first endpoint that answers, and checks whether a snapshot of it would be usable.
@@ -117,10 +106,7 @@ func (f *copying) findSource(ctx context.Context, endpoints []string) error {
 		return err
 	}
 	var failures []error
-	for _, endpoint := range strings.Split(strings.Join(endpoints, ","), ",") {
-		if !strings.Contains(endpoint, "://") { // as etcdctl accepts it
-			endpoint = f.access.scheme() + endpoint
-		}
+	for _, endpoint := range f.access.urls(endpoints) {
 		if target.Endpoint = endpoint; target.TLS == nil && resource.IsSecure(endpoint) {
 			target.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
 		}
@@ -133,7 +119,7 @@ func (f *copying) findSource(ctx context.Context, endpoints []string) error {
 	version, known := plan.ParseVersion(f.status.Version)
 	switch {
 	case f.source.Endpoint == "":
-		return fmt.Errorf("no endpoint answers: %w", errors.Join(failures...))
+		return explainFailure(errors.Join(failures...))
 	case !known || version.LessMinor(plan.Version{Major: 3, Minor: 2}):
 		return fmt.Errorf("%s runs etcd %q, but only the data of 3.2 and later can be copied", f.source.Endpoint, f.status.Version)
 	case f.status.Learner || f.status.Leader == 0:
@@ -145,18 +131,22 @@ func (f *copying) findSource(ctx context.Context, endpoints []string) error {
 // answerTimeout is how long to wait for the first answer of an endpoint.
 const answerTimeout = 10 * time.Second
 
-func (f *copying) ask(ctx context.Context, target etcd.Target) (etcd.Status, error) {
-	ctx, end := context.WithTimeout(ctx, answerTimeout)
-	defer end()
-	member, err := f.dialer().Dial(target)
-	if err != nil {
-		return etcd.Status{}, err
+func (f *copying) ask(ctx context.Context, target etcd.Target) (status etcd.Status, err error) {
+	err = f.reader.call(ctx, target, func(ctx context.Context, member etcd.Client) (err error) {
+		if f.authentication, err = checkAccess(ctx, member); err == nil {
+			status, err = member.Status(ctx)
+		}
+		return err
+	})
+	return status, err
+}
+
+// checkAccess reports whether authentication is on. It then fails unless the client has the role root, which a snapshot needs.
+func checkAccess(ctx context.Context, member etcd.Client) (authentication bool, err error) {
+	if authentication, err = requiresLogin(ctx, member); authentication {
+		_, err = member.Users(ctx)
 	}
-	defer func() { _ = member.Close() }()
-	if f.authentication, err = requiresLogin(ctx, member); err != nil {
-		return etcd.Status{}, err
-	}
-	return member.Status(ctx)
+	return authentication, err
 }
 
 // requiresLogin reports whether authentication is on. etcd before 3.5 has no request for that. There a login is tried instead:
@@ -179,67 +169,11 @@ func requiresLogin(ctx context.Context, member etcd.Client) (bool, error) {
 	}
 }
 
-// describeCluster builds the new EtcdCluster from the manifest or, without one, from the size and version of the old etcd.
-func (f *copying) describeCluster(key types.NamespacedName) error {
-	f.cluster = &v1alpha2.EtcdCluster{}
-	if f.manifest != "" {
-		text, err := os.ReadFile(f.manifest)
-		if err != nil {
-			return fmt.Errorf("read the manifest: %w", err)
-		}
-		if err := yaml.UnmarshalStrict(text, f.cluster); err != nil {
-			return fmt.Errorf("read %s: %w", f.manifest, err)
-		}
-		if f.cluster.Kind != "EtcdCluster" {
-			return fmt.Errorf("%s contains the kind %q instead of an EtcdCluster", f.manifest, f.cluster.Kind)
-		}
-	} else {
-		upload.MakeRoom(&f.cluster.Spec, f.status.DBSize)
-	}
-	f.cluster.TypeMeta = metav1.TypeMeta{APIVersion: v1alpha2.GroupVersion.String(), Kind: "EtcdCluster"}
-	f.cluster.Namespace, f.cluster.Name = key.Namespace, key.Name
-	f.cluster.Spec.Version = cmp.Or(f.version, f.cluster.Spec.Version, upload.VersionFor(f.status.Version))
-	if f.authentication && (f.cluster.Spec.Auth == nil || !f.cluster.Spec.Auth.Enabled) {
-		return errors.New("the old etcd has authentication on, so the operator must log in to the copy: add --file with a manifest that has " +
-			"spec.tls.client, and spec.auth with the same password for root")
-	}
-	return nil
-}
-
-// checkCluster checks the version of the new cluster, and creates the cluster as a dry run, before any snapshot is saved.
-func (f *copying) checkCluster(ctx context.Context) error {
-	wanted, known := plan.ParseVersion(f.cluster.Spec.Version)
-	if old, _ := plan.ParseVersion(f.status.Version); known && wanted.LessMinor(old) {
-		return fmt.Errorf("etcd %s cannot read the data of %s: use a version of at least %s", wanted, old, old.MinorString())
-	}
-	err := f.reader.Create(ctx, f.cluster.DeepCopy(), client.DryRunAll)
-	switch {
-	case apierrors.IsAlreadyExists(err):
-		return fmt.Errorf("EtcdCluster %s exists: use another name, or delete it first", f.to)
-	case err != nil:
-		return fmt.Errorf("the API server would refuse the new EtcdCluster %s: %w", f.to, err)
-	}
-	return nil
-}
-
-func (f *copying) printPlan() error {
-	fmt.Fprintf(f.Out, "%s  etcd %s, revision %d, %.1f MiB\n", f.source.Endpoint, f.status.Version, f.status.Revision,
-		float64(f.status.DBSize)/(1<<20))
-	fmt.Fprintf(f.Out, "  1. save a snapshot\n  2. create EtcdCluster %s with etcd %s from it\n  3. compare all keys without a lease\n",
-		f.to, f.cluster.Spec.Version)
-	if f.apply {
-		return nil
-	}
-	_, err := fmt.Fprintln(f.Out, "Nothing was changed. Add --apply to copy the data. Stop the writers first: later keys are not copied.")
-	return err
-}
-
 // copy saves a snapshot of the old etcd, creates the new cluster from it, and compares the keys of both. It fails if the old etcd got
 // writes after the snapshot.
 func (f *copying) copy(ctx context.Context) error {
-	key := client.ObjectKeyFromObject(f.cluster)
-	path := filepath.Join(f.directory, fmt.Sprintf("%s-%s-%s.db", key.Namespace, key.Name, f.now().UTC().Format("20060102-150405")))
-	if err := saveSnapshot(ctx, f.dialer(), f.source, path); err != nil {
+	path := f.snapshotPath(f.directory, f.cluster)
+	if err := saveSnapshot(ctx, f.reader.dialer, f.source, path); err != nil {
 		return err
 	}
 	file, err := upload.Describe(path)
@@ -247,7 +181,52 @@ func (f *copying) copy(ctx context.Context) error {
 		return err
 	}
 	fmt.Fprintf(f.Out, "saved a snapshot of revision %d to %s\n", file.Revision, path)
-	original, err := f.dialer().Dial(f.source)
+	return f.restore(ctx, file)
+}
+
+// annotationCopying on an EtcdCluster is the ID of the etcd whose data it gets, until the command has compared both.
+const annotationCopying = "etcd-operator.cozystack.io/copying-from"
+
+// resume continues a copy that was interrupted after it had created the EtcdCluster.
+func (f *copying) resume(ctx context.Context, c *v1alpha2.EtcdCluster) error {
+	from := ptr.Deref(ptr.Deref(c.Spec.Bootstrap, v1alpha2.BootstrapSpec{}).Restore, v1alpha2.RestoreSpec{}).Upload
+	if from == nil || c.Annotations[annotationCopying] != observe.FormatID(f.status.ClusterID) {
+		return fmt.Errorf("EtcdCluster %s exists: use another name, or delete it first", f.to)
+	}
+	file, err := upload.Describe(filepath.Join(f.directory, filepath.Base(from.File)))
+	if err == nil && file.Checksum != from.Checksum {
+		err = fmt.Errorf("%s has changed", file.Path)
+	}
+	if err != nil {
+		return fmt.Errorf("continue the interrupted copy: %w; name its directory with --backup-dir, or delete EtcdCluster %s", err, f.to)
+	}
+	fmt.Fprintf(f.Out, "The copy to %s was interrupted, and continues with %s.\n", f.to, file.Path)
+	if f.cluster = c; !f.apply {
+		return printUnchanged(f.Out)
+	}
+	return f.restore(ctx, file)
+}
+
+// create creates the Secrets and the EtcdCluster, unless an earlier run has done so.
+func (f *copying) create(ctx context.Context, file upload.File) error {
+	if f.cluster.Annotations[annotationCopying] != "" {
+		return nil
+	}
+	if err := f.createSecrets(ctx, f.reader); err != nil {
+		return err
+	}
+	metav1.SetMetaDataAnnotation(&f.cluster.ObjectMeta, annotationCopying, observe.FormatID(f.status.ClusterID))
+	f.cluster.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Upload: &file.SnapshotUpload}}
+	if err := f.reader.Create(ctx, f.cluster); err != nil {
+		return fmt.Errorf("create EtcdCluster %s: %w", f.to, err)
+	}
+	return nil
+}
+
+// restore starts the new cluster from the snapshot, and compares it with the old etcd.
+func (f *copying) restore(ctx context.Context, file upload.File) error {
+	key := client.ObjectKeyFromObject(f.cluster)
+	original, err := f.reader.dialer.Dial(f.source)
 	if err != nil {
 		return fmt.Errorf("connect to %s: %w", f.source.Endpoint, err)
 	}
@@ -256,11 +235,10 @@ func (f *copying) copy(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("read the keys of the old etcd at revision %d: %w", file.Revision, err)
 	}
-	f.cluster.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Upload: &file.SnapshotUpload}}
-	if err := f.reader.Create(ctx, f.cluster.DeepCopy()); err != nil {
-		return fmt.Errorf("create EtcdCluster %s: %w", f.to, err)
+	if err := f.create(ctx, file); err != nil {
+		return err
 	}
-	sender := upload.Sender{Kube: f.reader, Connect: f.forwarder.Connect, Report: f.report}
+	sender := upload.Sender{Kube: f.reader, Connect: f.forwarder.Connect, Report: func(activity string, _, _ int64) { f.report(activity) }}
 	if err := sender.Send(ctx, key, file); err != nil {
 		return err
 	}
@@ -278,15 +256,10 @@ func (f *copying) copy(ctx context.Context) error {
 		return fmt.Errorf("the old etcd got writes after the snapshot, and the new cluster lacks these writes: stop the writers, delete "+
 			"EtcdCluster %s, and run this command again", f.to)
 	}
-	return f.printAddresses(ctx, key)
-}
-
-// report prints what the command does or waits for, if that has changed.
-func (f *copying) report(activity string, _, _ int64) {
-	if activity != f.activity {
-		fmt.Fprintln(f.ErrOut, activity)
+	if err := change(ctx, f.reader, f.cluster, func(c *v1alpha2.EtcdCluster) { delete(c.Annotations, annotationCopying) }); err != nil {
+		return err
 	}
-	f.activity = activity
+	return f.printAddresses(ctx, key)
 }
 
 // awaitCluster waits until all members of the new cluster serve. That may take long: they join one after the other, and copy all data.
@@ -295,7 +268,7 @@ func (f *copying) awaitCluster(ctx context.Context, key types.NamespacedName) er
 	err := everySecond.Await(ctx, func() (bool, error) {
 		if err := f.reader.Get(ctx, key, c); err != nil {
 			if kube.IsOutage(err) {
-				f.report("waiting for the API server: "+err.Error(), 0, 0)
+				f.report("waiting for the API server: " + err.Error())
 			}
 			return false, err
 		}
@@ -304,7 +277,7 @@ func (f *copying) awaitCluster(ctx context.Context, key types.NamespacedName) er
 			return true, nil
 		}
 		if ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady); ready != nil {
-			f.report("waiting until all members serve: "+ready.Message, 0, 0)
+			f.report("waiting until all members serve: " + ready.Message)
 		}
 		return false, nil
 	})

@@ -6,6 +6,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/yaml"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
 // printReasons says why nothing happens to a cluster.
@@ -36,18 +38,42 @@ func (m *migration) printPlan(state string) error {
 		fmt.Fprintln(out, "  Its migration was interrupted, and continues. Steps that were taken do nothing the second time.")
 	}
 	printSteps(out, m.steps())
-	for _, note := range t.Notes {
+	printNotes(out, t.Notes...)
+	printNotes(out, fmt.Sprintf("a member that is replaced gets another name: let clients use a Service, not names of Pods such as %s.%s",
+		s.Pods[0].Name, s.StatefulSet.Spec.ServiceName))
+	return printManifest(out, t.Cluster)
+}
+
+func printNotes(out io.Writer, notes ...string) {
+	for _, note := range notes {
 		fmt.Fprintf(out, "  Note: %s\n", note)
 	}
-	text, err := yaml.Marshal(struct {
-		APIVersion string `json:"apiVersion"`
-		Kind       string `json:"kind"`
-		Metadata   any    `json:"metadata"`
-		Spec       any    `json:"spec"`
-	}{t.Cluster.APIVersion, t.Cluster.Kind, map[string]string{"name": s.name(), "namespace": s.namespace()}, t.Cluster.Spec})
+}
+
+// printManifest prints an EtcdCluster as users would write it.
+func printManifest(out io.Writer, c *v1alpha2.EtcdCluster) error {
+	text, err := yaml.Marshal(map[string]any{
+		"apiVersion": v1alpha2.GroupVersion.String(), "kind": "EtcdCluster",
+		"metadata": map[string]string{"name": c.Name, "namespace": c.Namespace}, "spec": c.Spec,
+	})
 	if err != nil {
 		return fmt.Errorf("print the EtcdCluster: %w", err)
 	}
 	_, err = fmt.Fprintf(out, "\n%s\n", text)
+	return err
+}
+
+func mebibytes(bytes int64) string { return fmt.Sprintf("%.1f MiB", float64(bytes)/(1<<20)) }
+
+// report prints what the command does or waits for, if that has changed.
+func (c *command) report(activity string) {
+	if activity != c.activity {
+		fmt.Fprintln(c.ErrOut, activity)
+	}
+	c.activity = activity
+}
+
+func printUnchanged(out io.Writer) error {
+	_, err := fmt.Fprintln(out, "Nothing was changed. Add --apply to make the changes.")
 	return err
 }

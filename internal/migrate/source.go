@@ -1,7 +1,6 @@
 package migrate
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/tls"
@@ -45,7 +44,10 @@ type Source struct {
 	RootSecret     string `json:"rootSecret,omitempty"`     // Secret with the password that root gets
 	Version        string `json:"version,omitempty"`        // version of etcd from --version, or empty
 	Running        string `json:"running,omitempty"`        // version of etcd in the first Pod, as etcd reports it
+	// ClientCA is the Secret with the CA of the clients, if the Secret of the server certificate lacks that CA.
+	ClientCA string `json:"clientCA,omitempty"`
 
+	warnings      []string // notes for the plan that were found while reading
 	databaseBytes int64    // size of the largest database; 0 if it is unknown
 	conflicts     []string // reasons not to migrate that were found while reading, for check to report
 	manager       string   // tool that would create the EtcdCluster again, or an empty string
@@ -179,7 +181,7 @@ func (r reader) readPods(ctx context.Context, s *Source) error {
 	return nil
 }
 
-// findConflicts looks for an EtcdCluster with the same name, and for CAs that members would no longer trust after a restart.
+// findConflicts looks for an EtcdCluster with the same name, and checks the certificates.
 func (r reader) findConflicts(ctx context.Context, s *Source) error {
 	err := r.Get(ctx, client.ObjectKeyFromObject(s.Cluster), &v1alpha2.EtcdCluster{})
 	if client.IgnoreNotFound(err) != nil {
@@ -189,24 +191,7 @@ func (r reader) findConflicts(ctx context.Context, s *Source) error {
 		s.conflicts = append(s.conflicts, fmt.Sprintf("an EtcdCluster of %s with this name exists: delete it first, with %s",
 			v1alpha2.GroupVersion.Group, deletionOf(v1alpha2.GroupVersion.Group, client.ObjectKeyFromObject(s.Cluster))))
 	}
-	for _, pair := range [][2]string{
-		{"serverSecret", "clientTrustedCASecret"}, {"serverSecret", "serverTrustedCASecret"}, {"peerSecret", "peerTrustedCASecret"},
-	} {
-		certificate, authority := pair[0], pair[1]
-		if s.secretName(certificate) == "" || s.secretName(authority) == "" {
-			continue
-		}
-		var used, trusted corev1.Secret
-		if err := errors.Join(r.get(ctx, s.namespace(), s.secretName(certificate), &used),
-			r.get(ctx, s.namespace(), s.secretName(authority), &trusted)); err != nil {
-			return err
-		}
-		if !bytes.Contains(used.Data["ca.crt"], bytes.TrimSpace(trusted.Data["ca.crt"])) {
-			s.conflicts = append(s.conflicts, fmt.Sprintf("members trust the CA in Secret %s, but the operator uses only ca.crt in Secret %s: "+
-				"append the CA to that ca.crt", trusted.Name, used.Name))
-		}
-	}
-	return nil
+	return errors.Join(r.checkAuthorities(ctx, s), r.checkCoverage(ctx, s))
 }
 
 // clientTLS returns how to connect to the members, or nil if they use no TLS.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -79,6 +80,7 @@ func translate(s *Source) *Target {
 		c.Spec.Auth = &v1alpha2.AuthSpec{Enabled: true, RootCredentialsSecretRef: &corev1.LocalObjectReference{Name: s.rootSecret()}}
 	}
 	c.Spec.Version = cmp.Or(s.Version, c.Spec.Version) // members get it after the migration, like any other change
+	t.Notes = slices.Concat(t.Notes, s.warnings, changedLabels(template.Labels, c.Name), spaceWarnings(resource.QuotaOfPod(pod), &c.Spec))
 	t.translateBackups(s)
 	return t
 }
@@ -208,6 +210,9 @@ func transport(s *Source) *v1alpha2.EtcdClusterTLS {
 		if s.secretName("clientTrustedCASecret") != "" {
 			tls.Client.OperatorClientSecretRef = secret("clientSecret")
 		}
+		if s.ClientCA != "" && tls.Client.OperatorClientSecretRef != nil {
+			tls.Client.AdditionalCASecretRef = &v1alpha2.CASecretReference{Name: s.ClientCA}
+		}
 	}
 	if peer := secret("peerSecret"); peer != nil {
 		tls.Peer = &v1alpha2.PeerTLS{SecretRef: peer}
@@ -244,7 +249,7 @@ func lostSettings(s *Source) (lost []string) {
 func addedMetadata(template *corev1.PodTemplateSpec) *v1alpha2.AdditionalMetadata {
 	added := v1alpha2.AdditionalMetadata{Annotations: template.Annotations}
 	for key, value := range template.Labels {
-		if !strings.HasPrefix(key, "app.kubernetes.io/") {
+		if _, isOwn := memberLabels("", "")[key]; !isOwn {
 			if added.Labels == nil {
 				added.Labels = map[string]string{}
 			}
@@ -255,4 +260,26 @@ func addedMetadata(template *corev1.PodTemplateSpec) *v1alpha2.AdditionalMetadat
 		return nil
 	}
 	return &added
+}
+
+// changedLabels returns a note for each label of the Pods to which the operator gives another value.
+func changedLabels(before map[string]string, cluster string) (notes []string) {
+	after := merged(memberLabels(cluster, ""), resource.MemberPodLabels(""))
+	for _, key := range slices.Sorted(maps.Keys(before)) {
+		if value, isOwn := after[key]; isOwn && value != before[key] {
+			notes = append(notes, fmt.Sprintf("the label %s of the Pods changes from %q to %q: correct what selects by it", key, before[key], value))
+		}
+	}
+	return notes
+}
+
+// spaceWarnings returns what the operator will report about this quota on the volumes of spec.
+func spaceWarnings(quota int64, spec *v1alpha2.EtcdClusterSpec) []string {
+	space := plan.Space{Quota: quota, Volume: spec.Storage.Size.Value()}
+	for _, verdict := range []plan.Verdict{plan.QuotaNearVolumeSize(space), plan.SmallVolume(space)} {
+		if verdict.Holds {
+			return []string{verdict.Message}
+		}
+	}
+	return nil
 }

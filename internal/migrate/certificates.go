@@ -1,0 +1,59 @@
+package migrate
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/etcd-operator/internal/pki"
+)
+
+// checkAuthorities looks for CAs that members trust now, and that the Secret of their own certificate lacks.
+func (r reader) checkAuthorities(ctx context.Context, s *Source) error {
+	const ofClients = "clientTrustedCASecret"
+	for _, pair := range [][2]string{
+		{"serverSecret", ofClients}, {"serverSecret", "serverTrustedCASecret"}, {"peerSecret", "peerTrustedCASecret"},
+	} {
+		certificate, authority := pair[0], pair[1]
+		if s.secretName(certificate) == "" || s.secretName(authority) == "" {
+			continue
+		}
+		var used, trusted corev1.Secret
+		if err := errors.Join(r.get(ctx, s.namespace(), s.secretName(certificate), &used),
+			r.get(ctx, s.namespace(), s.secretName(authority), &trusted)); err != nil {
+			return err
+		}
+		switch {
+		case bytes.Contains(used.Data[pki.BundleEntry], bytes.TrimSpace(trusted.Data[pki.BundleEntry])):
+		case authority == ofClients:
+			s.ClientCA = trusted.Name
+		default:
+			s.conflicts = append(s.conflicts, fmt.Sprintf("members trust the CA in Secret %s, but the operator uses only ca.crt in Secret %s: "+
+				"append the CA to that ca.crt, or let the issuer of that Secret publish it", trusted.Name, used.Name))
+		}
+	}
+	return nil
+}
+
+// checkCoverage warns of certificates that name each Pod, because new members get other names.
+func (r reader) checkCoverage(ctx context.Context, s *Source) error {
+	service := s.StatefulSet.Spec.ServiceName + "." + s.namespace() + ".svc"
+	for _, name := range slices.Compact([]string{s.secretName("serverSecret"), s.secretName("peerSecret")}) {
+		if name == "" {
+			continue
+		}
+		var secret corev1.Secret
+		if err := r.get(ctx, s.namespace(), name, &secret); err != nil {
+			return err
+		}
+		if m, _ := pki.Parse(secret.Data); len(m.Chain) > 0 && m.Leaf().VerifyHostname("new-member."+service) != nil {
+			s.warnings = append(s.warnings, fmt.Sprintf("the operator CANNOT REPLACE A LOST MEMBER until the certificate in Secret %s "+
+				"covers %s and *.%[2]s: issue it again with these names", name, service))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,99 @@
+package migrate
+
+import (
+	"crypto/tls"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/kubetest"
+	"github.com/cozystack/etcd-operator/internal/pki"
+)
+
+// planCopy returns what "etcd-migrate from" prints for the etcd of a scene.
+func planCopy(t *testing.T, changes ...func(*scene)) (string, error) {
+	t.Helper()
+	login := func(s *scene) {
+		s.flags.access = etcdAccess{user: "root", passwordFile: s.writeFile(s.password + "\r\n")}
+	}
+	w := newJoinWorld(t, append([]func(*scene){login}, changes...)...)
+	w.writesLeft = 0
+	f := &copying{command: w.newCommand(), to: w.to, manifest: w.flags.manifest, access: w.flags.access}
+	err := f.execute(t.Context(), w.key, []string{"etcd-0.etcd-headless.shop.svc.cluster.local:2379"})
+	return w.out.String(), err
+}
+
+func TestCopyKeepsQuotaCompactionAndPasswords(t *testing.T) {
+	out, err := planCopy(t)
+	kubetest.Must(t, err)
+	expectText(t, out, "900.0 MiB", "quota of 2048.0 MiB", "compaction: 1h", "acceptPlaintext: true", "clientAuthentication: None",
+		"New Secrets: main-root-credentials")
+}
+
+func TestManifestMayHaveSecretsAsEditorsSaveThem(t *testing.T) {
+	out, err := planCopy(t, func(s *scene) {
+		s.flags.manifest = s.writeFile("\ufeff# mine\r\n---\r\nkind: Secret\r\nmetadata: {name: mine}\r\nstringData: {password: pa$$ word}\r\n" +
+			"---\r\nkind: EtcdCluster\r\nspec: {storage: {size: 3Gi}, auth: {enabled: true, rootCredentialsSecretRef: {name: mine}}}\r\n---\r\n")
+	})
+	kubetest.Must(t, err)
+	expectText(t, out, "New Secrets: mine.", "the quota shrinks from 2048.0 MiB to 1536.0 MiB")
+}
+
+func TestCopyThatCannotEndIsRefused(t *testing.T) {
+	root := func(name string) func(*scene) {
+		return withSpec("{auth: {enabled: true, rootCredentialsSecretRef: {name: " + name + "}}}")
+	}
+	for want, change := range map[string]func(*scene){
+		"Service etcd, which exists":    func(s *scene) { s.to = "shop/etcd" },
+		`one of ["etcd-root-password"]`: root("etcd"),
+		"needs Secret missing":          root("missing"),
+		"the present password of root":  func(s *scene) { s.addSecret("a", map[string][]byte{"password": []byte("b")}); root("a")(s) },
+		"does not fit the quota":        withSpec("{storage: {size: 1Gi}}"),
+		"cannot read the data":          withSpec("{version: 3.5.35}"),
+		`unknown field "replica"`:       withSpec("{replica: 3}"),
+		"rejects the user or":           func(s *scene) { s.password = "changed" },
+		"add --user root":               func(s *scene) { s.flags.access = etcdAccess{} },
+	} {
+		out, err := planCopy(t, change)
+		if err == nil {
+			t.Errorf("%s: the plan has no obstacle", want)
+		}
+		expectText(t, fmt.Sprint(out, err), want)
+	}
+}
+
+func TestQuotaOfAnOlderEtcdComesFromItsMetrics(t *testing.T) {
+	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, "# TYPE etcd_server_quota_backend_bytes gauge\netcd_server_quota_backend_bytes 8.589934592e+09\n")
+	}))
+	defer server.Close()
+	target := etcd.Target{Endpoint: server.URL, TLS: &tls.Config{RootCAs: pki.NewBundle(server.Certificate()).Pool()}}
+	r := reader{dialer: etcd.Adapter{Connect: (&command{}).reach}}
+	expectEqual(t, "quota", r.quotaOf(t.Context(), target, etcd.Status{}), 8<<30)
+}
+
+// Each run ends when it looks for the Pod that receives the snapshot.
+func TestInterruptedCopyGoesOnWithItsSnapshot(t *testing.T) {
+	data, w := emptyDatabase(t), newWorld(t, nil)
+	api := kubetest.Refuse[*corev1.PodList](w.Client, kubetest.List, errKilled)
+	f := &copying{
+		command: &command{reader: reader{api, etcd.Adapter{}}, now: time.Now}, apply: true, directory: t.TempDir(),
+		source: (&follower{old: data, current: data}).serve(t), status: etcd.Status{ClusterID: 1}, draft: newDraft(shop),
+	}
+	f.Out, f.ErrOut = io.Discard, io.Discard
+	expectText(t, f.copy(t.Context()), errKilled.Error())
+	existing := &v1alpha2.EtcdCluster{}
+	kubetest.Must(t, w.Get(t.Context(), shop, existing))
+	expectText(t, f.resume(t.Context(), existing), errKilled.Error())
+	f.directory = t.TempDir()
+	expectText(t, f.resume(t.Context(), existing), "--backup-dir")
+	f.status.ClusterID = 2
+	expectText(t, f.resume(t.Context(), existing), "use another name")
+}

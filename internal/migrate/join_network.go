@@ -1,0 +1,250 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/intstr"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// party is a group of Pods, as NetworkPolicies see it.
+type party struct {
+	name, namespace string
+	labels          map[string]string // all that the Pods have
+	selector        map[string]string // those that a new policy uses
+	ports           []corev1.ContainerPort
+
+	namespaceLabels map[string]string
+	policies        []networkingv1.NetworkPolicy // that select it
+}
+
+// checkNetwork checks that the operator may connect to the old members, and that no NetworkPolicy separates the two sides.
+func (j *joining) checkNetwork(ctx context.Context) error {
+	operator := j.findOperator(ctx)
+	host, _ := splitURL(j.old.target.Endpoint)
+	_, domain, _ := strings.Cut(host, ".svc.")
+	j.record.Domain = cmp.Or(j.domain, domain, operatorFlag(operator, "cluster-domain"), "cluster.local")
+	j.checkConsent(operator)
+	if len(j.old.pods) == 0 {
+		return nil
+	}
+	s := j.old.first()
+	old := &party{name: "old", namespace: s.pod.Namespace, labels: s.pod.Labels, selector: commonLabels(j.old.pods), ports: s.container.Ports}
+	fresh := &party{
+		name: "new", namespace: j.cluster.Namespace, labels: j.newLabels(), selector: map[string]string{v1alpha2.LabelCluster: j.cluster.Name},
+		ports: []corev1.ContainerPort{{Name: "peer", ContainerPort: resource.PeerPort}},
+	}
+	if err := errors.Join(old.read(ctx, j.reader), fresh.read(ctx, j.reader)); err != nil {
+		return err
+	}
+	if j.cluster.Spec.NetworkPolicy != nil {
+		fresh.policies = nil // the policy of the operator admits the old members
+	}
+	oldPort := s.port("listen-peer-urls", resource.PeerPort)
+	missing := old.admit(networkingv1.PolicyTypeIngress, fresh, oldPort) + fresh.admit(networkingv1.PolicyTypeEgress, old, oldPort) +
+		fresh.admit(networkingv1.PolicyTypeIngress, old, resource.PeerPort) + old.admit(networkingv1.PolicyTypeEgress, fresh, resource.PeerPort)
+	if operator != nil {
+		from := &party{name: "operator", namespace: operator.Namespace, labels: operator.Labels, selector: operatorLabels}
+		from.readNamespace(ctx, j.reader)
+		missing += old.admit(networkingv1.PolicyTypeIngress, from, s.port("listen-client-urls", resource.ClientPort))
+	}
+	if missing != "" {
+		j.refuse("NetworkPolicies separate the two sides: apply these with kubectl, and delete them after the move\n%s", missing)
+	}
+	if len(old.policies)+len(fresh.policies) > 0 {
+		j.note("NetworkPolicies for the old Pods do not cover the new ones: before --finish, check who can reach Pods with the label %s",
+			labels.Set(fresh.selector))
+	}
+	return nil
+}
+
+var operatorLabels = map[string]string{"app.kubernetes.io/name": "etcd-operator"}
+
+// findOperator returns a Pod of this operator. It returns nil if the user sees none, or several installations.
+func (j *joining) findOperator(ctx context.Context) *corev1.Pod {
+	var pods corev1.PodList
+	_ = j.reader.List(ctx, &pods, client.MatchingLabels(operatorLabels)) // tenants may not
+	own := slices.DeleteFunc(pods.Items, func(pod corev1.Pod) bool {
+		isOwn := func(v corev1.EnvVar) bool { return v.Name == "OPERATOR_IMAGE" } // other operators have the same label
+		return !isReady(&pod) || !slices.ContainsFunc(pod.Spec.Containers[0].Env, isOwn)
+	})
+	if len(own) == 0 || slices.ContainsFunc(own, func(pod corev1.Pod) bool { return pod.GenerateName != own[0].GenerateName }) {
+		return nil
+	}
+	return &own[0]
+}
+
+// operatorFlag returns the values of a flag, with commas between them.
+func operatorFlag(operator *corev1.Pod, name string) string {
+	if operator == nil {
+		return ""
+	}
+	var values []string
+	for _, arg := range operator.Spec.Containers[0].Args {
+		if value, found := strings.CutPrefix(arg, "--"+name+"="); found {
+			values = append(values, value)
+		}
+	}
+	return strings.Join(values, ",")
+}
+
+// checkConsent tells early what the operator will refuse: old members outside the namespace, without an administrator's consent.
+func (j *joining) checkConsent(operator *corev1.Pod) {
+	for i, endpoint := range j.old.endpoints {
+		host, _ := splitURL(endpoint)
+		pod, _ := podOfHost(host)
+		namespace := pod.Namespace
+		if len(j.old.pods) > 0 {
+			if host, namespace = j.old.pods[i].Status.PodIP, j.record.Source.Namespace; j.old.pods[i].Spec.HostNetwork {
+				namespace = ""
+			}
+		}
+		const advice = "the operator needs an administrator's consent to reach the old members: the chart value join.allow has to list %s=%s"
+		switch {
+		case isLocal(host):
+			j.refuse("the operator cannot reach %s: name the address of the machine", endpoint)
+		case namespace == j.cluster.Namespace, j.hasConsent(operatorFlag(operator, "join-allow"), namespace, host):
+		case operator == nil:
+			j.note(advice, j.cluster.Namespace, cmp.Or(namespace, "CIDR"))
+		default:
+			j.refuse(advice, j.cluster.Namespace, cmp.Or(namespace, "CIDR"))
+		}
+	}
+}
+
+// hasConsent lets any range count for a DNS name, which may have another address for the operator than on this machine.
+func (j *joining) hasConsent(entries, namespace, host string) bool {
+	address, notIP := netip.ParseAddr(host)
+	return slices.ContainsFunc(strings.Split(entries, ","), func(entry string) bool {
+		who, target, _ := strings.Cut(strings.TrimSpace(entry), "=")
+		addresses, notRange := netip.ParsePrefix(target)
+		return (who == "*" || who == j.cluster.Namespace) &&
+			(target == namespace || notRange == nil && (notIP != nil || addresses.Contains(address)))
+	})
+}
+
+// commonLabels returns the labels that all Pods have, also after a restart.
+func commonLabels(pods []corev1.Pod) map[string]string {
+	common := maps.Clone(pods[0].Labels)
+	maps.DeleteFunc(common, func(key, value string) bool {
+		return key == appsv1.ControllerRevisionHashLabelKey ||
+			slices.ContainsFunc(pods, func(pod corev1.Pod) bool { return pod.Labels[key] != value })
+	})
+	return common
+}
+
+func (p *party) readNamespace(ctx context.Context, r reader) {
+	var namespace corev1.Namespace
+	_ = r.get(ctx, "", p.namespace, &namespace) // without the right to read it, only its name is known
+	p.namespaceLabels = merged(namespace.Labels, map[string]string{corev1.LabelMetadataName: p.namespace})
+}
+
+func (p *party) read(ctx context.Context, r reader) error {
+	p.readNamespace(ctx, r)
+	var all networkingv1.NetworkPolicyList
+	if err := r.List(ctx, &all, client.InNamespace(p.namespace)); err != nil {
+		return fmt.Errorf("list NetworkPolicies: %w", err)
+	}
+	p.policies = slices.DeleteFunc(all.Items, func(o networkingv1.NetworkPolicy) bool { return !matches(&o.Spec.PodSelector, p.labels) })
+	return nil
+}
+
+func matches(selector *metav1.LabelSelector, set labels.Set) bool {
+	parsed, err := metav1.LabelSelectorAsSelector(cmp.Or(selector, &metav1.LabelSelector{}))
+	return err == nil && parsed.Matches(set)
+}
+
+// admit returns the manifest of the policy that p lacks for connections from or to other, or an empty string.
+func (p *party) admit(direction networkingv1.PolicyType, other *party, port int32) string {
+	isolated := false
+	field := map[networkingv1.PolicyType]string{networkingv1.PolicyTypeIngress: "from", networkingv1.PolicyTypeEgress: "to"}
+	for _, policy := range p.policies {
+		if slices.Contains(policy.Spec.PolicyTypes, direction) {
+			if isolated = true; p.allows(policy.Spec, direction, other, port) {
+				return ""
+			}
+		}
+	}
+	if !isolated {
+		return ""
+	}
+	own, others := flowMap(p.selector), flowMap(other.selector)
+	return fmt.Sprintf(`---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: etcd-join-%[1]s-%[2]s-%[3]s-%.3[11]x, namespace: %[4]q}
+spec:
+  podSelector: {matchLabels: %[5]s}
+  policyTypes: [%[6]s]
+  %[7]s:
+  - ports: [{port: %[8]d}]
+    %[2]s:
+    - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: %[9]q}}
+      podSelector: {matchLabels: %[10]s}
+`, p.name, field[direction], other.name, p.namespace, own, direction, strings.ToLower(string(direction)), port, other.namespace, others,
+		sha256.Sum256([]byte(own+others)))
+}
+
+func flowMap(set map[string]string) string {
+	var entries []string
+	for _, key := range slices.Sorted(maps.Keys(set)) {
+		entries = append(entries, fmt.Sprintf("%q: %q", key, set[key]))
+	}
+	return "{" + strings.Join(entries, ", ") + "}"
+}
+
+func (p *party) allows(policy networkingv1.NetworkPolicySpec, direction networkingv1.PolicyType, other *party, port int32) bool {
+	if direction == networkingv1.PolicyTypeIngress {
+		return slices.ContainsFunc(policy.Ingress, func(rule networkingv1.NetworkPolicyIngressRule) bool {
+			return other.isAmong(rule.From, p.namespace) && p.hasPort(rule.Ports, port)
+		})
+	}
+	return slices.ContainsFunc(policy.Egress, func(rule networkingv1.NetworkPolicyEgressRule) bool {
+		return other.isAmong(rule.To, p.namespace) && other.hasPort(rule.Ports, port)
+	})
+}
+
+// isAmong reports whether a rule of a policy in this namespace names p. Ranges do not count, because not all networks apply them to Pods.
+func (p *party) isAmong(peers []networkingv1.NetworkPolicyPeer, namespace string) bool {
+	return len(peers) == 0 || slices.ContainsFunc(peers, func(peer networkingv1.NetworkPolicyPeer) bool {
+		return peer.IPBlock == nil && (peer.NamespaceSelector != nil || namespace == p.namespace) &&
+			matches(peer.NamespaceSelector, p.namespaceLabels) && matches(peer.PodSelector, p.labels)
+	})
+}
+
+func (p *party) hasPort(ports []networkingv1.NetworkPolicyPort, port int32) bool {
+	return len(ports) == 0 || slices.ContainsFunc(ports, func(one networkingv1.NetworkPolicyPort) bool {
+		first := portNumber(ptr.Deref(one.Port, intstr.FromInt32(port)), p.ports)
+		return ptr.Deref(one.Protocol, corev1.ProtocolTCP) == corev1.ProtocolTCP && first <= port && port <= ptr.Deref(one.EndPort, first)
+	})
+}
+
+// clientsIn returns spec.networkPolicy.clients for a cluster that leaves this namespace, while its clients stay there.
+func clientsIn(namespace string, clients []v1alpha2.NetworkPeer) []v1alpha2.NetworkPeer {
+	if clients == nil {
+		return []v1alpha2.NetworkPeer{{Namespace: namespace}}
+	}
+	for i, peer := range clients {
+		if peer.Namespace+peer.CIDR == "" && peer.NamespaceLabels == nil {
+			clients[i].Namespace = namespace
+		}
+	}
+	return clients
+}

@@ -1,0 +1,362 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/intstr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// oldService is a Service of the old members, as it was before the join.
+type oldService struct {
+	Name       string               `json:"name"`
+	ClusterIPs []string             `json:"clusterIPs"`
+	Selector   map[string]string    `json:"selector"`
+	Ports      []corev1.ServicePort `json:"ports,omitempty"`
+	Unready    bool                 `json:"unready,omitempty"`  // publishNotReadyAddresses
+	NewPorts   []corev1.ServicePort `json:"newPorts,omitempty"` // the same ports, leading to new members
+}
+
+func (s oldService) isHeadless() bool { return slices.Contains(s.ClusterIPs, corev1.ClusterIPNone) }
+
+// labelMovedTo is a label that no Pod has. A Service that selects it gets no endpoints from Kubernetes. One without a selector would keep
+// its last ones.
+const labelMovedTo = "etcd-operator.cozystack.io/moved-to"
+
+// findServices records the Services through which clients reach the old members.
+func (j *joining) findServices(ctx context.Context) error {
+	if len(j.old.pods) == 0 {
+		return nil
+	}
+	var services corev1.ServiceList
+	var pods corev1.PodList
+	in := client.InNamespace(j.record.Source.Namespace)
+	if err := errors.Join(j.reader.List(ctx, &services, in), j.reader.List(ctx, &pods, in)); err != nil {
+		return fmt.Errorf("list Services and Pods: %w", err)
+	}
+	for _, o := range services.Items {
+		service := oldService{
+			Name: o.Name, ClusterIPs: o.Spec.ClusterIPs, Selector: o.Spec.Selector, Ports: o.Spec.Ports, Unready: o.Spec.PublishNotReadyAddresses,
+			NewPorts: j.old.first().newPorts(o.Spec.Ports),
+		}
+		switch {
+		case !slices.ContainsFunc(j.old.pods, func(pod corev1.Pod) bool { return service.selects(pod.Labels) }):
+		case o.Name != j.old.pods[0].Spec.Subdomain && !slices.ContainsFunc(service.NewPorts, leadsToClientPort):
+			j.note("Service %s has no port for clients, and does not move", o.Name)
+		default:
+			j.record.Services = append(j.record.Services, service)
+			j.checkSelector(service, pods.Items)
+			j.checkService(service, o.Spec.Type)
+		}
+	}
+	return nil
+}
+
+func (s oldService) selects(pod labels.Set) bool {
+	return len(s.Selector) > 0 && labels.SelectorFromSet(s.Selector).Matches(pod)
+}
+
+func leadsToClientPort(p corev1.ServicePort) bool { return p.TargetPort.IntVal == resource.ClientPort }
+
+// newPorts returns the ports of a Service with the targets that new members have.
+func (s *settings) newPorts(ports []corev1.ServicePort) []corev1.ServicePort {
+	ports = slices.Clone(ports)
+	for i, p := range ports {
+		switch portNumber(p.TargetPort, s.container.Ports) {
+		case s.port("listen-client-urls", resource.ClientPort):
+			ports[i].TargetPort = intstr.FromInt32(resource.ClientPort)
+		case s.port("listen-metrics-urls", resource.MetricsPort):
+			ports[i].TargetPort = intstr.FromInt32(resource.MetricsPort)
+		}
+	}
+	return ports
+}
+
+func portNumber(port intstr.IntOrString, declared []corev1.ContainerPort) int32 {
+	for _, p := range declared {
+		if port.Type == intstr.String && p.Name == port.StrVal {
+			return p.ContainerPort
+		}
+	}
+	return port.IntVal
+}
+
+// newLabels returns the labels that the Pods of the new members will have.
+func (j *joining) newLabels() map[string]string {
+	added := cmp.Or(j.cluster.Spec.AdditionalMetadata, &v1alpha2.AdditionalMetadata{})
+	return merged(added.Labels, resource.Labels(j.cluster.Name, j.cluster.UID, "member"))
+}
+
+func (j *joining) checkSelector(s oldService, all []corev1.Pod) {
+	if !j.changesNamespace() && s.selects(j.newLabels()) {
+		j.refuse("Service %s would select old and new members at once: add a label of the old Pods to its selector", s.Name)
+	}
+	for _, pod := range all {
+		isOld := slices.ContainsFunc(j.old.pods, func(old corev1.Pod) bool { return old.Name == pod.Name })
+		if !isOld && !hasEnded(&pod) && pod.Labels[batchv1.JobNameLabel] == "" && s.selects(pod.Labels) {
+			j.refuse("Service %s also selects Pod %s, which is no member: add a label of the old Pods to its selector", s.Name, pod.Name)
+		}
+	}
+}
+
+func (j *joining) checkService(s oldService, kind corev1.ServiceType) {
+	if s.isHeadless() {
+		j.note("the names under Service %s will lead to Service %s; a client that knows only one of them pauses as in a restart of that Pod",
+			s.Name, resource.ClientServiceName(j.cluster.Name))
+		return
+	}
+	for _, m := range j.old.list.Members {
+		host, _ := splitURL(m.PeerURLs[0])
+		if strings.HasPrefix(s.Name+"."+j.record.Source.Namespace+".svc.", host+".") || slices.Contains(s.ClusterIPs, host) ||
+			strings.HasPrefix(host, s.Name+"."+j.record.Source.Namespace+".svc.") {
+			j.refuse("members reach each other through Service %s, so it cannot move: name endpoints as the source", s.Name)
+		}
+	}
+	if !j.changesNamespace() {
+		return
+	}
+	port := resource.ClientService(j.cluster).Spec.Ports[0].Port
+	if kind != corev1.ServiceTypeClusterIP ||
+		slices.ContainsFunc(s.NewPorts, func(p corev1.ServicePort) bool { return leadsToClientPort(p) && p.Port != port }) {
+		j.refuse("Service %s can lead to another namespace only with the type ClusterIP and the port %d: change it, or stay in namespace %s",
+			s.Name, port, j.record.Source.Namespace)
+	}
+	j.note("Service %s becomes an ExternalName in the DNS domain %s (--cluster-domain), and its IP address moves to namespace %s",
+		s.Name, j.record.Domain, j.cluster.Namespace)
+}
+
+// changeService edits an old Service, unless it was deleted.
+func (j *joining) changeService(ctx context.Context, s oldService, edit func(*corev1.Service)) error {
+	return client.IgnoreNotFound(change(ctx, j.reader, &corev1.Service{ObjectMeta: named(j.record.Source.Namespace, s.Name)}, edit))
+}
+
+// moveServices leads new connections to the new members. Headless Services stay, because the old members need them.
+func (j *joining) moveServices(ctx context.Context) error {
+	voters := resource.ClientService(j.cluster).Spec.Selector
+	for i, s := range j.record.Services {
+		var err error
+		switch {
+		case s.isHeadless():
+		case j.changesNamespace():
+			err = j.moveAcross(ctx, s, j.addressHolder(i))
+		default:
+			err = j.changeService(ctx, s, func(o *corev1.Service) {
+				o.Spec.Selector, o.Spec.Ports, o.Spec.PublishNotReadyAddresses = voters, s.NewPorts, false
+			})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addressHolder returns the Service that takes the IP address of an old one into the new namespace. Clients may have it in a cache.
+func (j *joining) addressHolder(index int) *corev1.Service {
+	s := j.record.Services[index]
+	o := &corev1.Service{
+		ObjectMeta: named(j.cluster.Namespace, fmt.Sprintf("%s-old-%d", j.cluster.Name, index)),
+		Spec:       corev1.ServiceSpec{Selector: resource.ClientService(j.cluster).Spec.Selector, Ports: s.NewPorts},
+	}
+	j.own(o)
+	return o
+}
+
+// own lets Kubernetes delete an object together with the new EtcdCluster.
+func (j *joining) own(o client.Object) {
+	resource.AddOwner(o, v1alpha2.GroupVersion.WithKind("EtcdCluster"), j.cluster)
+}
+
+// moveAcross moves a Service to another namespace, where its selector cannot reach.
+func (j *joining) moveAcross(ctx context.Context, s oldService, holder *corev1.Service) error {
+	err := j.changeService(ctx, s, func(o *corev1.Service) {
+		name := fmt.Sprintf("%s.%s.svc.%s", resource.ClientServiceName(j.cluster.Name), j.cluster.Namespace, j.record.Domain)
+		o.Spec.Type, o.Spec.ExternalName = corev1.ServiceTypeExternalName, name
+		setAddresses(o, nil)
+	})
+	if err != nil {
+		return err
+	}
+	if err := j.reader.Get(ctx, client.ObjectKeyFromObject(holder), &corev1.Service{}); !apierrors.IsNotFound(err) {
+		return err
+	}
+	return j.withAddresses(ctx, s, func(addresses []string) error {
+		setAddresses(holder, addresses)
+		return j.reader.Create(ctx, holder)
+	})
+}
+
+func setAddresses(o *corev1.Service, addresses []string) {
+	o.Spec.ClusterIP, o.Spec.ClusterIPs, o.Spec.IPFamilies, o.Spec.IPFamilyPolicy = cmp.Or(addresses...), addresses, nil, nil
+	if len(addresses) > 1 {
+		o.Spec.IPFamilyPolicy = new(corev1.IPFamilyPolicyRequireDualStack)
+	}
+}
+
+// withAddresses writes a Service with the IP addresses that another one has just given up. If a third has taken them, any address does.
+func (j *joining) withAddresses(ctx context.Context, s oldService, write func(addresses []string) error) error {
+	end := j.now().Add(answerTimeout)
+	return everySecond.Await(ctx, func() (bool, error) {
+		if err := write(s.ClusterIPs); !apierrors.IsInvalid(err) {
+			return true, err
+		}
+		if j.now().Before(end) {
+			return false, nil
+		}
+		printNotes(j.Out, "the IP address of Service "+s.Name+" is taken, so only its name still works")
+		return true, write(nil)
+	})
+}
+
+// returnServices reverses moveServices and moveNames.
+func (j *joining) returnServices(ctx context.Context) error {
+	for i, s := range j.record.Services {
+		var err error
+		if s.isHeadless() {
+			err = client.IgnoreNotFound(j.reader.Delete(ctx, j.nameSlice(s)))
+		} else {
+			err = j.returnService(ctx, s, j.addressHolder(i))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (j *joining) returnService(ctx context.Context, s oldService, holder *corev1.Service) error {
+	existing := &corev1.Service{}
+	err := j.reader.Get(ctx, client.ObjectKeyFromObject(holder), existing)
+	if err == nil && resource.HasOwner(existing, j.cluster.UID) {
+		err = j.reader.Delete(ctx, existing)
+	}
+	if client.IgnoreNotFound(err) != nil {
+		return err
+	}
+	return j.withAddresses(ctx, s, func(addresses []string) error {
+		return j.changeService(ctx, s, func(o *corev1.Service) {
+			if o.Spec.Type == corev1.ServiceTypeExternalName {
+				o.Spec.Type, o.Spec.ExternalName = corev1.ServiceTypeClusterIP, ""
+				setAddresses(o, addresses)
+			} else if maps.Equal(o.Spec.Selector, holder.Spec.Selector) {
+				o.Spec.Selector, o.Spec.Ports, o.Spec.PublishNotReadyAddresses = s.Selector, s.Ports, s.Unready
+			}
+		})
+	})
+}
+
+func (j *joining) nameSlice(s oldService) *discoveryv1.EndpointSlice {
+	return &discoveryv1.EndpointSlice{ObjectMeta: named(j.record.Source.Namespace, s.Name+"-moved")}
+}
+
+// moveNames lets the DNS names of members that have left lead to the new client Service, whose address outlasts every Pod.
+func (j *joining) moveNames(ctx context.Context, left []retiree) error {
+	clients := &corev1.Service{}
+	if err := j.reader.get(ctx, j.cluster.Namespace, resource.ClientServiceName(j.cluster.Name), clients); err != nil {
+		return err
+	}
+	var endpoints []discoveryv1.Endpoint
+	for _, m := range left {
+		e := discoveryv1.Endpoint{Addresses: []string{clients.Spec.ClusterIP}, Conditions: discoveryv1.EndpointConditions{Ready: new(true)}}
+		if m.Hostname != "" {
+			e.Hostname = &m.Hostname
+		}
+		endpoints = append(endpoints, e)
+	}
+	for _, s := range j.record.Services {
+		if !s.isHeadless() {
+			continue
+		}
+		if err := j.writeNames(ctx, s, endpoints); client.IgnoreNotFound(err) != nil {
+			return fmt.Errorf("move the names under Service %s: %w", s.Name, err)
+		}
+	}
+	return nil
+}
+
+func (j *joining) writeNames(ctx context.Context, s oldService, endpoints []discoveryv1.Endpoint) error {
+	err := change(ctx, j.reader, j.nameSlice(s), func(o *discoveryv1.EndpointSlice) {
+		if len(endpoints) >= len(o.Endpoints) { // a repeated run begins with the first name again
+			o.Endpoints = endpoints
+		}
+	})
+	if !apierrors.IsNotFound(err) {
+		return err
+	}
+	service, slice := &corev1.Service{}, j.nameSlice(s)
+	if err := j.reader.get(ctx, slice.Namespace, s.Name, service); err != nil {
+		return err
+	}
+	resource.AddOwner(slice, corev1.SchemeGroupVersion.WithKind("Service"), service)
+	slice.Labels = map[string]string{discoveryv1.LabelServiceName: s.Name, discoveryv1.LabelManagedBy: "etcd-migrate"}
+	slice.AddressType, slice.Endpoints = discoveryv1.AddressTypeIPv4, endpoints
+	if strings.Contains(endpoints[0].Addresses[0], ":") {
+		slice.AddressType = discoveryv1.AddressTypeIPv6
+	}
+	if i := slices.IndexFunc(s.NewPorts, leadsToClientPort); i >= 0 {
+		slice.Ports = []discoveryv1.EndpointPort{{Name: &s.NewPorts[i].Name, Port: &resource.ClientService(j.cluster).Spec.Ports[0].Port}}
+	}
+	return j.reader.Create(ctx, slice)
+}
+
+// checkNameRight refuses a user who may not create EndpointSlices. The roles edit and admin lack that right.
+func (j *joining) checkNameRight(ctx context.Context) {
+	if i := slices.IndexFunc(j.record.Services, oldService.isHeadless); i >= 0 {
+		slice := j.nameSlice(j.record.Services[i])
+		slice.AddressType = discoveryv1.AddressTypeIPv4
+		if err := j.reader.Create(ctx, slice, client.DryRunAll); client.IgnoreAlreadyExists(err) != nil {
+			j.refuse("the old names of the Pods need an EndpointSlice: ask for the right to manage these (%v)", err)
+		}
+	}
+}
+
+// keepServices takes the old Services away from their owners, so that they outlast the rest of the old etcd.
+func (j *joining) keepServices(ctx context.Context) error {
+	kept := map[string][]string{"Secret": j.record.OldSecrets}
+	for _, s := range j.record.Services {
+		kept["Service"] = append(kept["Service"], s.Name)
+		err := j.changeService(ctx, s, func(o *corev1.Service) {
+			if s.isHeadless() { // old members that return on empty volumes must not get their names back
+				o.Spec.Selector = map[string]string{labelMovedTo: j.cluster.Name}
+			}
+			disown(o)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	if j.record.Release.Name == "" {
+		return nil
+	}
+	return j.reader.takeOutOfRelease(ctx, j.record.Release, func(d document) bool {
+		return slices.Contains(kept[d.Kind], d.Name) || d.Kind == "DataStore" // Kamaji's tenants depend on it
+	})
+}
+
+// disown removes the marks of owners. Helm then refuses an upgrade that would bring the old etcd back, before any hook runs.
+func disown(o *corev1.Service) {
+	o.OwnerReferences = nil
+	o.Annotations = merged(o.Annotations, map[string]string{
+		"helm.sh/resource-policy": "keep", "kustomize.toolkit.fluxcd.io/prune": "disabled",
+		"argocd.argoproj.io/sync-options": "Prune=false,Delete=false",
+	})
+	delete(o.Annotations, helmReleaseName)
+	delete(o.Annotations, helmReleaseNamespace)
+	for _, key := range []string{"app.kubernetes.io/managed-by", v1alpha2.LabelCluster, v1alpha2.LabelClusterUID} {
+		delete(o.Labels, key)
+	}
+}

@@ -1,0 +1,298 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// begin checks the old etcd and adds one learner. The EtcdCluster may exist from an interrupted run.
+func (j *joining) begin(ctx context.Context) error {
+	existing := j.cluster
+	j.draft, j.record = newDraft(client.ObjectKeyFromObject(existing)), joinRecord{Source: j.record.Source}
+	if err := j.inspect(ctx); err != nil {
+		return err
+	}
+	var steps []step
+	if existing.Spec.Join == nil {
+		j.checkOwnSource(ctx)
+		j.checkCreation(ctx, j.reader)
+		if !j.backup.skip {
+			steps = append(steps, step{"save a snapshot", j.saveSnapshot})
+		}
+		steps = append(steps, step{"create the EtcdCluster, which the operator leaves alone for now", j.createCluster})
+	} else {
+		j.cluster = existing
+		j.checkSecrets(ctx, j.reader)
+	}
+	if err := j.printObstacles(j.Out); err != nil {
+		return err
+	}
+	status := j.old.answers[0]
+	fmt.Fprintf(j.Out, "%d members, etcd %s, cluster ID %x, %s\n", len(j.record.Members), status.Version, status.ClusterID,
+		mebibytes(status.DBSize))
+	if err := j.printDraft(j.Out); err != nil {
+		return err
+	}
+	steps = append(steps, j.holdSource("let the operator ignore the old EtcdCluster", true)...)
+	steps = append(steps, step{"create its Secrets, and give the new EtcdCluster to the operator", j.release}, j.learnStep())
+	return j.perform(ctx, steps, j.afterLearning())
+}
+
+func (j *joining) saveSnapshot(ctx context.Context) error {
+	file := j.snapshotPath(j.backup.directory, j.cluster)
+	if err := saveSnapshot(ctx, j.reader.dialer, j.old.target, file); err != nil {
+		return err
+	}
+	_, err := fmt.Fprintf(j.Out, "     saved %s\n", file)
+	return err
+}
+
+// createCluster holds the operator back, which would otherwise create a CA of its own.
+func (j *joining) createCluster(ctx context.Context) error {
+	text, err := json.Marshal(j.record)
+	if err != nil {
+		return err
+	}
+	j.cluster.Annotations = merged(j.cluster.Annotations, map[string]string{
+		annotationJoin: string(text), v1alpha2.AnnotationReconcile: v1alpha2.ReconcileDisabled,
+	})
+	return j.reader.Create(ctx, j.cluster)
+}
+
+func (j *joining) release(ctx context.Context) error {
+	for _, secret := range j.secrets {
+		j.own(secret) // until the end of the move, so that --undo leaves none behind
+	}
+	if err := j.addAuthorities(); err != nil {
+		return err
+	}
+	if err := j.createSecrets(ctx, j.reader); err != nil {
+		return err
+	}
+	return j.setHeld(ctx, j.cluster, false)
+}
+
+func (j *joining) learnStep() step {
+	return step{"wait until one learner has all data", func(ctx context.Context) error { return j.reachStage(ctx, v1alpha2.JoinLearn) }}
+}
+
+func (j *joining) afterLearning() string {
+	return fmt.Sprintf("Clients and the quorum are unchanged.\nContinue with %s, or go back with --undo.", j.commandWith("--finish"))
+}
+
+// complete is --finish.
+func (j *joining) complete(ctx context.Context) error {
+	if err := j.recheckGuards(ctx); err != nil {
+		return err
+	}
+	if err := j.printObstacles(j.Out); err != nil {
+		return err
+	}
+	steps := []step{{"let all new members vote, and compare their data with that of the old ones", j.vote}}
+	if j.record.Source.Kind == kindMachines {
+		steps = append(steps, step{"wait while you move the clients, and stop one old member after the other", j.awaitMachines})
+	} else {
+		steps = append(steps,
+			step{"lead the old Services to the new members", j.moveServices},
+			step{"stop and remove one old member after the other; after the last one, there is no way back", j.retire},
+			step{"take the old Services out of their release, and away from their owners", j.keepServices})
+	}
+	return j.perform(ctx, append(steps, step{"remove spec.join", j.conclude}), "The operator runs the cluster.\n"+j.removalAdvice())
+}
+
+func (j *joining) vote(ctx context.Context) error {
+	if j.cluster.Spec.Join.Stage == v1alpha2.JoinOwn {
+		return nil
+	}
+	if err := j.updateRecord(ctx); err != nil {
+		return err
+	}
+	if err := j.reachStage(ctx, v1alpha2.JoinVote); err != nil {
+		return err
+	}
+	return j.await(ctx, func() (bool, error) { return j.areNewPodsReady(ctx) })
+}
+
+// updateRecord stores the Services as they are before their move. They may have changed since the join began.
+func (j *joining) updateRecord(ctx context.Context) error {
+	text, err := json.Marshal(j.record)
+	if err != nil {
+		return err
+	}
+	return change(ctx, j.reader, j.cluster.DeepCopy(), func(o *v1alpha2.EtcdCluster) {
+		if o.Spec.Join != nil && o.Spec.Join.Stage == v1alpha2.JoinLearn {
+			metav1.SetMetaDataAnnotation(&o.ObjectMeta, annotationJoin, string(text))
+		}
+	})
+}
+
+// areNewPodsReady asks Kubernetes, because the status of the EtcdCluster gets old while no operator runs.
+func (j *joining) areNewPodsReady(ctx context.Context) (bool, error) {
+	var pods corev1.PodList
+	voters := client.MatchingLabels(resource.ClientService(j.cluster).Spec.Selector)
+	err := j.reader.List(ctx, &pods, client.InNamespace(j.cluster.Namespace), voters)
+	ready := slices.DeleteFunc(pods.Items, func(pod corev1.Pod) bool { return !isReady(&pod) })
+	return len(ready) >= int(ptr.Deref(j.cluster.Spec.Replicas, 3)), err
+}
+
+// retire stops each old member before the operator removes it. In the other order, a start script could add the member again.
+func (j *joining) retire(ctx context.Context) error {
+	if err := j.setStage(ctx, v1alpha2.JoinOwn); err != nil {
+		return err
+	}
+	var namesKnown time.Time // when all clients can reach the new members by one of the old names
+	for i, m := range j.record.Members {
+		err := j.await(ctx, func() (bool, error) {
+			isEarly := i == len(j.record.Members)-1 && j.now().Before(namesKnown)
+			return j.retireOne(ctx, i, isEarly)
+		})
+		if err != nil {
+			return fmt.Errorf("%s: %w", m.Name, err)
+		}
+		if err := j.moveNames(ctx, j.record.Members[:i+1]); err != nil {
+			return err
+		}
+		if i == 0 && j.dnsWait > 0 && len(j.record.Members) > 1 && slices.ContainsFunc(j.record.Services, oldService.isHeadless) {
+			namesKnown = j.now().Add(j.dnsWait)
+			fmt.Fprintf(j.Out, "     the last old member runs for at least %s more, until DNS has the new address of %s\n", j.dnsWait, m.Name)
+		}
+	}
+	return j.reachStage(ctx, v1alpha2.JoinOwn)
+}
+
+// retireOne stops an old member when it may, and reports whether it is gone.
+func (j *joining) retireOne(ctx context.Context, index int, isEarly bool) (bool, error) {
+	status := j.statusOf(j.record.Members[index])
+	isRemoved := status.Role == v1alpha2.MemberRoleUnlisted
+	switch stopped, err := j.isStopped(ctx, index); {
+	case err != nil:
+		return false, err
+	case stopped:
+		return isRemoved, nil
+	case isRemoved:
+		return false, j.stop(ctx, index)
+	case isEarly || !status.MayStop:
+		return false, nil
+	}
+	if ready, err := j.areNewPodsReady(ctx); err != nil || !ready {
+		return false, err
+	}
+	return false, j.stop(ctx, index)
+}
+
+func (j *joining) awaitMachines(ctx context.Context) error {
+	if err := j.setStage(ctx, v1alpha2.JoinOwn); err != nil {
+		return err
+	}
+	fmt.Fprintf(j.Out, "     first give the clients the addresses in ConfigMap %s\n", resource.ConnectionName(j.cluster.Name))
+	var asked retiree
+	return j.await(ctx, func() (bool, error) {
+		i := slices.IndexFunc(j.record.Members, func(m retiree) bool { return j.statusOf(m).Role != v1alpha2.MemberRoleUnlisted })
+		if i >= 0 && asked != j.record.Members[i] && j.statusOf(j.record.Members[i]).MayStop {
+			asked = j.record.Members[i]
+			fmt.Fprintf(j.Out, "     STOP NOW, and keep from starting again: %s (%s)\n", asked.Name, asked.PeerURL)
+		}
+		return j.progress().Reached == v1alpha2.JoinOwn, nil
+	})
+}
+
+func (j *joining) conclude(ctx context.Context) error {
+	for _, name := range j.record.NewSecrets { // a restore needs the passwords even after the cluster was deleted
+		err := change(ctx, j.reader, &corev1.Secret{ObjectMeta: named(j.cluster.Namespace, name)}, func(o *corev1.Secret) {
+			o.OwnerReferences = slices.DeleteFunc(o.OwnerReferences, func(r metav1.OwnerReference) bool { return r.UID == j.cluster.UID })
+		})
+		if client.IgnoreNotFound(err) != nil {
+			return err
+		}
+	}
+	return change(ctx, j.reader, j.cluster, func(o *v1alpha2.EtcdCluster) {
+		o.Spec.Join = nil
+		delete(o.Annotations, annotationJoin)
+	})
+}
+
+func (j *joining) progress() *v1alpha2.JoinStatus {
+	return cmp.Or(j.cluster.Status.Join, &v1alpha2.JoinStatus{})
+}
+
+// statusOf returns what the operator reports about an old member.
+func (j *joining) statusOf(m retiree) v1alpha2.OutsideMember {
+	if j.progress().Reached == v1alpha2.JoinOwn {
+		return v1alpha2.OutsideMember{Role: v1alpha2.MemberRoleUnlisted}
+	}
+	for _, status := range j.progress().Members {
+		if slices.Contains(strings.Split(status.PeerURL, ","), m.PeerURL) {
+			return status
+		}
+	}
+	return v1alpha2.OutsideMember{}
+}
+
+var errOtherRun = errors.New("something else has changed spec.join, such as another run of this command")
+
+// setStage changes the stage, unless it has changed since the command read it.
+func (j *joining) setStage(ctx context.Context, stage v1alpha2.JoinStage) error {
+	from := j.cluster.Spec.Join.Stage
+	err := change(ctx, j.reader, j.cluster, func(o *v1alpha2.EtcdCluster) {
+		if o.Spec.Join != nil && o.Spec.Join.Stage == from {
+			o.Spec.Join.Stage = stage
+		}
+	})
+	if err == nil && !j.isAt(stage) {
+		return errOtherRun
+	}
+	return err
+}
+
+func (j *joining) isAt(stage v1alpha2.JoinStage) bool {
+	return j.cluster.Spec.Join != nil && j.cluster.Spec.Join.Stage == stage
+}
+
+func (j *joining) reachStage(ctx context.Context, stage v1alpha2.JoinStage) error {
+	if err := j.setStage(ctx, stage); err != nil {
+		return err
+	}
+	return j.await(ctx, func() (bool, error) { return j.progress().Reached == stage, nil })
+}
+
+// obstaclePatience is how long the command waits with an obstacle. Some vanish by themselves, such as a name that DNS lacks.
+const obstaclePatience = time.Minute
+
+// await shows the operator's progress until isDone. It calls isDone only with a status for the present spec.
+func (j *joining) await(ctx context.Context, isDone func() (bool, error)) error {
+	stage, lastFree := j.cluster.Spec.Join.Stage, j.now()
+	return everySecond.Await(ctx, func() (bool, error) {
+		switch err := j.refresh(ctx); {
+		case err != nil:
+			return false, err
+		case !j.isAt(stage):
+			return false, errOtherRun
+		case j.cluster.Status.ObservedGeneration != j.cluster.Generation:
+			j.report("     waiting for the operator")
+			return false, nil
+		case j.progress().Obstacle == "":
+			lastFree = j.now()
+		case j.now().Sub(lastFree) > obstaclePatience:
+			return false, errors.New(j.progress().Obstacle)
+		}
+		if ready := meta.FindStatusCondition(j.cluster.Status.Conditions, v1alpha2.ConditionReady); ready != nil {
+			j.report("     " + ready.Message)
+		}
+		return isDone()
+	})
+}

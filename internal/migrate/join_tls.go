@@ -1,0 +1,280 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/pki"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// Both sides have to accept each other's certificates, and clients must not need new ones. So the new cluster gets the old CA with its
+// key, and the operator issues from it as from a CA of its own.
+
+// oldPlane has the certificates of the old members for clients, or for each other.
+type oldPlane struct {
+	chains    [][]*x509.Certificate // of the members, as far as they are known
+	trusted   pki.Bundle            // members accept certificates of these CAs
+	roots     pki.Bundle            // CAs of the members' own certificates
+	authority *pki.Authority        // one of roots; nil if no key was found
+	keyFrom   string                // where its key was found
+}
+
+func (o *oldEtcd) hasPeerTLS() bool { return resource.IsSecure(o.list.Members[0].PeerURLs[0]) }
+
+func (j *joining) hasSelfSignedPeers() bool {
+	s := j.old.first()
+	return j.old.hasPeerTLS() && (j.peerAutoTLS || s.isOn("peer-auto-tls") && s.flags["peer-cert-file"] == "")
+}
+
+func (j *joining) readCertificates(ctx context.Context) error {
+	clients, clientErr := j.readPlane(ctx, "", j.access.ca, j.caKey)
+	peers, peerErr := j.readPlane(ctx, "peer-", cmp.Or(j.peerCA, j.access.ca), cmp.Or(j.peerCAKey, j.caKey))
+	if err := cmp.Or(clientErr, peerErr); err != nil {
+		return fmt.Errorf("read the old certificates: %w", err)
+	}
+	j.old.planes = map[resource.Plane]*oldPlane{resource.ClientPlane: clients, resource.PeerPlane: peers}
+	return nil
+}
+
+// readPlane reads the certificates that the flags with this prefix name, and those in the user's files.
+func (j *joining) readPlane(ctx context.Context, prefix, caFile, keyFile string) (*oldPlane, error) {
+	p := &oldPlane{}
+	if caFile != "" {
+		text, err := os.ReadFile(caFile)
+		if err == nil {
+			p.roots, err = pki.ParseBundle(text)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", caFile, err)
+		}
+	}
+	for _, s := range j.old.settings {
+		if err := p.readMember(ctx, s, prefix); err != nil {
+			return nil, err
+		}
+	}
+	if len(p.chains) > 0 {
+		p.roots = p.roots.Only(pki.TrustedBy(p.chains[0], p.roots, nil, j.now()))
+	}
+	return p, j.findKey(ctx, p, keyFile)
+}
+
+func (p *oldPlane) readMember(ctx context.Context, s *settings, prefix string) error {
+	file := s.flags[prefix+"cert-file"]
+	chain, chainErr := s.readFile(ctx, file)
+	beside, besideErr := s.readFile(ctx, path.Join(path.Dir(file), pki.BundleEntry))
+	trusted, trustedErr := s.readFile(ctx, s.flags[prefix+"trusted-ca-file"])
+	// Each file may be missing. The checks then ask for the flag that replaces it.
+	issuers, _ := pki.ParseBundle(beside)
+	accepted, _ := pki.ParseBundle(trusted)
+	p.trusted, p.roots = p.trusted.With(accepted), p.roots.With(issuers).With(accepted)
+	if m, _ := pki.Parse(map[string][]byte{pki.ChainEntry: chain}); len(m.Chain) > 0 {
+		p.chains = append(p.chains, m.Chain)
+	}
+	return errors.Join(chainErr, besideErr, trustedErr)
+}
+
+// findKey looks for the key of the CA in a file, and then in the Secrets beside the old members.
+func (j *joining) findKey(ctx context.Context, p *oldPlane, file string) error {
+	if file != "" {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			return err
+		}
+		p.tryKey(text, file)
+	}
+	if p.authority != nil || p.roots.Len() == 0 || len(j.old.pods) == 0 {
+		return nil
+	}
+	var secrets corev1.SecretList
+	if err := j.reader.List(ctx, &secrets, client.InNamespace(j.record.Source.Namespace)); err != nil {
+		return fmt.Errorf("list Secrets: %w", err)
+	}
+	for _, secret := range secrets.Items {
+		for _, value := range secret.Data {
+			p.tryKey(value, "Secret "+secret.Name)
+		}
+	}
+	return nil
+}
+
+func (p *oldPlane) tryKey(key []byte, from string) {
+	for _, ca := range p.roots.Certificates() {
+		authority, err := pki.ParseAuthority(map[string][]byte{pki.ChainEntry: pki.NewBundle(ca).PEM(), pki.PrivateKeyEntry: key})
+		if err == nil && p.authority == nil {
+			p.authority, p.keyFrom = &authority, from
+		}
+	}
+}
+
+// secureAccess gives target the old CA and, if members ask for one, a short-lived certificate for root.
+func (j *joining) secureAccess(target *etcd.Target) error {
+	p, s := j.old.planes[resource.ClientPlane], j.old.first()
+	switch {
+	case s.isOn("auto-tls") && s.flags["cert-file"] == "":
+		return errors.New("the old members run with --auto-tls, so the operator cannot verify them: give them certificates of a CA first")
+	case p.roots.Len() == 0:
+		return errors.New("no known CA verifies the certificates of the old members: add --cacert, or renew them if they have expired")
+	}
+	target.TLS = cmp.Or(target.TLS, &tls.Config{MinVersion: tls.VersionTLS12})
+	target.TLS.RootCAs = p.roots.Pool()
+	if target.HasCertificate() || s.flags["trusted-ca-file"] == "" {
+		return nil
+	}
+	if p.authority == nil || !p.trustsAuthority() {
+		return errors.New("the old members ask for a client certificate: add --ca-key, or --cert and --key")
+	}
+	own, err := p.authority.Issue(pki.LeafRequest{
+		CommonName: etcd.Root, Usages: pki.ClientUsages(), Life: 24 * time.Hour, Now: j.now(), Random: rand.Reader,
+	})
+	if err == nil {
+		target.TLS.Certificates = []tls.Certificate{own.TLS()}
+	}
+	return err
+}
+
+// trustsAuthority reports whether the old members accept certificates of the CA that has issued their own.
+func (p *oldPlane) trustsAuthority() bool {
+	return p.trusted.Len() == 0 || slices.Contains(p.trusted.Fingerprints(), pki.Fingerprint(p.authority.Certificate()))
+}
+
+func (j *joining) draftTLS() {
+	old, spec := &j.old, &j.cluster.Spec
+	switch {
+	case resource.IsSecure(old.target.Endpoint):
+		j.draftClientTLS()
+	case old.authentication:
+		j.secureClients(old.target)
+		j.note("passwords still travel unencrypted. The new members also offer TLS, and advertise only that: turn off the discovery of " +
+			"endpoints in clients (auto-sync)")
+	}
+	switch {
+	case j.hasSelfSignedPeers():
+		j.note("members encrypt their connections, but do not verify each other; to change that, set spec.tls.peer later")
+	case old.hasPeerTLS():
+		spec.TLS = cmp.Or(spec.TLS, &v1alpha2.EtcdClusterTLS{})
+		spec.TLS.Peer = &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}}
+	}
+}
+
+func (j *joining) draftClientTLS() {
+	p, spec, flags := j.old.planes[resource.ClientPlane], &j.cluster.Spec, j.old.first().flags
+	clients := j.secureClients(j.old.target)
+	if flags["cert-file"] != "" && flags["trusted-ca-file"] == "" { // whether or not the user has a certificate
+		clients.Auto.ClientAuthentication = v1alpha2.ClientAuthenticationNone
+	}
+	clients.AcceptPlaintext = strings.Contains(flags["listen-client-urls"], "http://0.0.0.0:")
+	if others := p.trusted.Without(p.roots.Fingerprints()); others.Len() > 0 {
+		clients.AdditionalCASecretRef = &v1alpha2.CASecretReference{Name: j.cluster.Name + "-client-cas"}
+		j.addSecret(clients.AdditionalCASecretRef.Name, map[string][]byte{pki.BundleEntry: others.PEM()})
+	}
+	if hosts := j.old.certifiedHosts(); len(hosts) > 0 {
+		spec.ClientService = cmp.Or(spec.ClientService, &v1alpha2.ClientServiceSpec{})
+		spec.ClientService.Hosts = hosts
+	} else if len(j.old.pods) > 0 {
+		j.note("the names in the old certificates are unknown: list those that clients use in clientService.hosts of --file")
+	}
+}
+
+// certifiedHosts returns the names that clients can have verified so far. A wildcard stands for the names of the Pods.
+func (o *oldEtcd) certifiedHosts() (hosts []string) {
+	for _, chain := range o.planes[resource.ClientPlane].chains {
+		names := slices.Clone(chain[0].DNSNames)
+		for _, ip := range chain[0].IPAddresses {
+			names = append(names, ip.String())
+		}
+		for _, name := range names {
+			first, rest, _ := strings.Cut(name, ".")
+			if slices.ContainsFunc(o.pods, func(pod corev1.Pod) bool { return pod.Spec.Hostname == first }) {
+				name = "*." + rest
+			}
+			if name != "*." && !isLocal(name) {
+				hosts = withText(hosts, strings.ToLower(name))
+			}
+		}
+	}
+	return slices.Sorted(slices.Values(hosts))
+}
+
+// checkTLS refuses a new cluster that the old members or their clients would not accept.
+func (j *joining) checkTLS(ctx context.Context) {
+	planes := cmp.Or(j.cluster.Spec.TLS, &v1alpha2.EtcdClusterTLS{})
+	switch secured := resource.IsSecure(j.old.target.Endpoint); {
+	case planes.Client == nil:
+		if secured {
+			j.refuse("the clients use TLS: set tls.client in --file")
+		}
+	case secured:
+		j.checkIssuer(ctx, resource.ClientPlane, planes.Client.ServerSecretRef, j.old.certifiedHosts())
+	case !planes.Client.AcceptPlaintext:
+		j.refuse("the clients use no TLS: set tls.client.acceptPlaintext in --file")
+	}
+	if (planes.Peer != nil) != (j.old.hasPeerTLS() && !j.hasSelfSignedPeers()) {
+		j.refuse("old and new members need the same kind of TLS among each other: change tls.peer after the move")
+	} else if planes.Peer != nil {
+		j.checkIssuer(ctx, resource.PeerPlane, planes.Peer.SecretRef, nil)
+	}
+}
+
+// authorityMargin is how long before its replacement a CA is too old for a join. The old members would not trust the next one.
+const authorityMargin = 7 * 24 * time.Hour
+
+// checkIssuer checks that the new certificates of a plane come from the old CA. secret is nil unless the user provides them.
+func (j *joining) checkIssuer(ctx context.Context, plane resource.Plane, secret *corev1.LocalObjectReference, hosts []string) {
+	const otherwise = "name certificates or issuers of the old CAs in tls of --file"
+	p, flags := j.old.planes[plane], j.old.first().flags
+	switch {
+	case secret != nil:
+		need := pki.Need{
+			Names: append(hosts, resource.HostIn(j.cluster, "*")), Usages: pki.ServerUsages(plane == resource.PeerPlane),
+			Bundle: p.roots, Now: j.now(),
+		}
+		if _, err := pki.Check("Secret "+secret.Name, j.secretData(ctx, j.reader, secret.Name), need); err != nil {
+			j.refuse("%v: issue it again from the old CA", err)
+		}
+	case !slices.Contains(autoPlanes(j.cluster), plane):
+		j.note("the issuer for %s connections has to use the old CA, or the learner does not start", plane)
+	case p.authority == nil:
+		remedy := map[resource.Plane]string{resource.ClientPlane: "--ca-key", resource.PeerPlane: "--peer-cacert and --peer-ca-key"}
+		j.refuse("the key of the CA for %s connections is unknown: add %s, or %s", plane, remedy[plane], otherwise)
+	case !p.trustsAuthority(), flags[string(plane)+"-cert-allowed-cn"]+flags[string(plane)+"-cert-allowed-hostname"] != "":
+		j.refuse("the old members demand another CA or a certain name in %s certificates: %s", plane, otherwise)
+	case j.now().Add(authorityMargin).After(pki.RenewAt(p.authority.Certificate(), j.cluster.Name)):
+		j.refuse("the CA for %s connections is so old that the operator would replace it during the move: %s", plane, otherwise)
+	default:
+		j.note("Secret %s gets the old CA, with the key in %s; the operator replaces this CA on %s",
+			resource.AuthorityName(j.cluster.Name, plane), p.keyFrom, pki.RenewAt(p.authority.Certificate(), j.cluster.Name).Format(time.DateOnly))
+	}
+}
+
+// addAuthorities adds the Secrets with the old CAs to the draft. They need the UID of the EtcdCluster.
+func (j *joining) addAuthorities() (err error) {
+	for _, plane := range autoPlanes(j.cluster) {
+		p := j.old.planes[plane]
+		if p.authority == nil {
+			continue // the old members use no TLS there
+		}
+		secret := resource.CertificateSecret(j.cluster, resource.AuthorityName(j.cluster.Name, plane), "")
+		if secret.Data, err = p.authority.Data(pki.NewBundle(p.authority.Certificate())); err != nil {
+			return err
+		}
+		j.secrets[secret.Name] = secret
+	}
+	return nil
+}

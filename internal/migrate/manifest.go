@@ -1,0 +1,79 @@
+package migrate
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
+	"sigs.k8s.io/yaml"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+)
+
+// document is one object of a manifest.
+type document struct {
+	metav1.PartialObjectMetadata
+	text []byte
+}
+
+// splitDocuments returns the objects in a YAML text. It leaves out documents that have only comments.
+func splitDocuments(text []byte) (all []document, err error) {
+	stream := utilyaml.NewYAMLReader(bufio.NewReader(bytes.NewReader(bytes.TrimPrefix(text, []byte("\ufeff")))))
+	for {
+		one, err := stream.Read()
+		if errors.Is(err, io.EOF) {
+			return all, nil
+		}
+		var head *metav1.PartialObjectMetadata
+		if err := errors.Join(err, yaml.Unmarshal(one, &head)); err != nil {
+			return nil, err
+		}
+		if head != nil {
+			all = append(all, document{*head, one})
+		}
+	}
+}
+
+// readManifest reads a file with one EtcdCluster, and any number of Secrets.
+func readManifest(file string) (cluster *v1alpha2.EtcdCluster, secrets []*corev1.Secret, err error) {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return nil, nil, err
+	}
+	documents, err := splitDocuments(text)
+	for _, d := range documents {
+		switch {
+		case d.Kind == "EtcdCluster" && cluster == nil:
+			cluster = &v1alpha2.EtcdCluster{}
+			err = errors.Join(err, yaml.UnmarshalStrict(d.text, cluster))
+		case d.Kind == "Secret":
+			secret := &corev1.Secret{}
+			err = errors.Join(err, yaml.UnmarshalStrict(d.text, secret))
+			secrets = append(secrets, asStored(secret))
+		default:
+			err = errors.Join(err, fmt.Errorf("the file may have only one EtcdCluster, and Secrets: remove %q of the kind %q", d.Name, d.Kind))
+		}
+	}
+	if err == nil && cluster == nil {
+		err = errors.New("the file has no EtcdCluster")
+	}
+	return cluster, secrets, err
+}
+
+// asStored moves stringData into data, as the API server does.
+func asStored(secret *corev1.Secret) *corev1.Secret {
+	if clean(secret); secret.Data == nil {
+		secret.Data = map[string][]byte{}
+	}
+	for key, value := range secret.StringData {
+		secret.Data[key] = []byte(value)
+	}
+	secret.StringData = nil
+	return secret
+}
