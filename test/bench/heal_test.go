@@ -108,6 +108,7 @@ type benchCluster struct {
 	t *testing.T
 	*bed.Bed
 	cluster *v1alpha2.EtcdCluster
+	service string // the address that clients use instead of those of the Pods, if it is set
 }
 
 func newBenchCluster(t *testing.T, b *bed.Bed, medium v1alpha2.StorageMedium, megabytes int) *benchCluster {

@@ -11,6 +11,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -86,5 +87,5 @@ func (p *benchCluster) hasSettings(wanted *v1alpha2.EtcdCluster) bool {
 	t := p.cluster.Status.Template
 	return t != nil && p.cluster.Status.UpdatedMembers == 3 && t.Version == wanted.Spec.Version &&
 		t.RestartedAt == wanted.Annotations[v1alpha2.AnnotationRestartedAt] &&
-		(wanted.Spec.Options == nil || t.Options != nil && *t.Options.SnapshotCount == *wanted.Spec.Options.SnapshotCount)
+		(wanted.Spec.Options == nil || t.Options != nil && ptr.Equal(t.Options.SnapshotCount, wanted.Spec.Options.SnapshotCount))
 }

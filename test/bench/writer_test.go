@@ -122,6 +122,9 @@ func (p *benchCluster) followEndpoints(ctx context.Context, etcd *clientv3.Clien
 }
 
 func (p *benchCluster) endpoints(ctx context.Context) (all []string, err error) {
+	if p.service != "" {
+		return []string{p.service}, nil
+	}
 	var pods corev1.PodList
 	err = p.List(ctx, &pods, client.InNamespace(p.cluster.Namespace), client.HasLabels{v1alpha2.LabelMember})
 	for i := range pods.Items {

@@ -176,6 +176,7 @@ var suites = map[string][]string{
 		"TestOfficialClusterIsMigratedWithoutARestart", "TestStatefulSetClusterIsMigratedWithoutARestart",
 		"TestStatefulSetClusterKeepsItsAuthentication",
 	},
+	"join":    {"TestRunningEtcdIsJoined"},
 	"network": {"TestNetworkPolicyIsTurnedOnAndOffUnderLoad", "TestNetworkPolicyLetsAClusterLiveUnderDefaultDeny"},
 	"upgrade": {"TestOperatorUpgradeCompletesRecoveriesInEveryPhase", "TestOperatorUpgradeRestartsNoMember"},
 	"versions": {
