@@ -44,6 +44,7 @@ func TestMain(m *testing.M) {
 			panic(err)
 		}
 	}
+	tuneRuntime(o.Kind)
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
 	a := &Agent{

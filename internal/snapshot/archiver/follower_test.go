@@ -1,0 +1,41 @@
+package archiver
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+type unusedFeed struct{ etcd.Feed }
+
+func (unusedFeed) Close() error { return nil }
+
+func TestFollowersComeFirstAndTheFailedMemberLast(t *testing.T) {
+	for _, c := range []struct{ previous, down, want string }{
+		{want: "b"}, {previous: "b", want: "c"}, {previous: "c", want: "b"}, {previous: "gone", down: "b", want: "c"},
+		{previous: "b", down: "c", want: "leader"}, {previous: "b", down: "c leader", want: "b"},
+	} {
+		f := newFollower(&Archiver{Connect: func(_ context.Context, at task.Endpoint) (Member, error) {
+			if slices.Contains(strings.Fields(c.down), at.Member) {
+				return Member{}, etcd.ErrUnreachable
+			}
+			return Member{at, unusedFeed{}, etcd.Status{MemberID: uint64(at.Member[0]), Leader: 'l'}}, nil
+		}})
+		f.previous, f.board.facts.orders.Endpoints = c.previous, []task.Endpoint{{Member: "leader"}, {Member: "b"}, {Member: "c"}}
+		if s, err := f.choose(t.Context()); err != nil || s.member.Member != c.want {
+			t.Errorf("%+v: got %+v, %v", c, s, err)
+		}
+	}
+}
+
+func TestOnlyPatchesWithReliableWatchesAreFollowed(t *testing.T) {
+	for version, want := range map[string]bool{"3.5.21": false, "3.5.22": true, "3.6.0-rc.1": false, "3.6.2": true, "3.7.0": true} {
+		if err := checkPatch(version); (err == nil) != want {
+			t.Errorf("%s: %v", version, err)
+		}
+	}
+}
