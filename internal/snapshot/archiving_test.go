@@ -84,7 +84,9 @@ func TestArchiverKeepsLeases(t *testing.T) {
 		a.sync()
 		used := archive.Lease{ID: int64(b.grant(3000)), TTL: 3000}
 		b.write("k", "", clientv3.WithLease(clientv3.LeaseID(used.ID)))
-		a.await("store the lease of a key without a list", func(task.ArchiverState) bool { return slices.Contains(a.wantPresent(), used) })
+		if got := a.wantPresent(); !slices.Contains(got, used) {
+			b.Fatalf("the leases %v lack %v", got, used)
+		}
 
 		unused := archive.Lease{ID: int64(b.grant(4000)), TTL: 4000}
 		b.done(b.client.Revoke(b.Context(), revoked))

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// maxLookups limits the open requests for TTLs, and so how far leases fall behind their keys.
+	// maxLookups limits the open requests for TTLs, and the revisions that wait for them.
 	maxLookups = 32
 	// claimed stands for the TTL of a lease while it is being looked up.
 	claimed = -1
@@ -22,6 +22,7 @@ const (
 type leases struct {
 	mu       sync.Mutex
 	known    map[int64]int64 // the TTL of each ID; 0 if the lease had ended
+	failed   []int64         // the first IDs whose lookup has failed during the last watch
 	isListed bool            // the last archived list is still true
 }
 
@@ -43,6 +44,25 @@ func (l *leases) forget(id int64) {
 	l.isListed = false
 }
 
+func (l *leases) postpone(id int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if delete(l.known, id); len(l.failed) < 4*maxLookups { // the next list finds the others
+		l.failed = append(l.failed, id)
+	}
+}
+
+// repeatLookups runs between two watches, because a restore looks for the lease of a key only one segment ahead.
+func (s *session) repeatLookups(ctx context.Context) {
+	ctx, end := context.WithTimeout(ctx, s.Limits.Answer)
+	defer end()
+	failed := s.leases.failed
+	s.leases.failed = nil
+	for _, id := range failed {
+		_ = s.lookUp(ctx, id) // the next list tries again
+	}
+}
+
 // living returns the leases with a TTL. It forgets the ended ones, because a client may use an ID again.
 func (l *leases) living() map[int64]int64 {
 	l.mu.Lock()
@@ -58,7 +78,7 @@ func (s *session) lookUp(ctx context.Context, id int64) error {
 	defer end()
 	ttl, err := s.feed.GrantedTTL(ctx, id)
 	if err != nil {
-		s.leases.forget(id)
+		s.leases.postpone(id)
 		return fmt.Errorf("read the TTL of lease %x: %w", id, err)
 	}
 	return s.addLease(archive.Lease{ID: id, TTL: ttl})

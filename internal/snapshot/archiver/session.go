@@ -27,6 +27,7 @@ type session struct {
 
 // watch records changes, leases and users until something fails. The revisions up to present were written before it began.
 func (s *session) watch(ctx context.Context, present int64) error {
+	s.repeatLookups(ctx)
 	s.maxBacklog = s.Limits.Backlog + present - s.recorder.last()
 	// The watch outlives ctx, so that an archiver that is asked to stop still gets all acknowledged writes.
 	watching, end := context.WithCancelCause(context.WithoutCancel(ctx))
@@ -52,30 +53,50 @@ func (s *session) watch(ctx context.Context, present int64) error {
 func (s *session) receive(ctx context.Context, fail func(error), present int64) {
 	var lookups errgroup.Group
 	lookups.SetLimit(maxLookups)
-	from := s.recorder.last()
-	fail(s.feed.Watch(ctx, from, s.Limits.MessageBytes, func(events []etcd.Event) error {
-		revision := events[0].ModRevision
-		if revision == from {
-			return nil
-		}
-		if s.spool.isFull() {
-			return ErrSpoolFull
-		}
-		change := archive.Change{Revision: revision, Late: revision <= present, Rows: make([]archive.Row, len(events))}
-		for i, e := range events {
-			change.Rows[i] = rowOf(e)
-			if e.Lease != 0 && s.leases.claim(e.Lease) {
-				lookups.Go(func() error {
-					if err := s.lookUp(ctx, e.Lease); err != nil {
-						fail(err)
-					}
-					return nil
-				})
+	from, queue := s.recorder.last(), make(chan *arrival, maxLookups)
+	go func() {
+		defer close(queue)
+		fail(s.feed.Watch(ctx, from, s.Limits.MessageBytes, func(events []etcd.Event) error {
+			if s.spool.isFull() {
+				return ErrSpoolFull
 			}
+			if events[0].ModRevision != from {
+				queue <- s.prepare(ctx, fail, &lookups, events)
+			}
+			return nil
+		}))
+	}()
+	for next := range queue { // also after a failure: the cluster may be gone for good
+		next.leases.Wait()
+		next.Late = next.Revision <= present
+		if err := s.recorder.add(next.Change); err != nil {
+			fail(err)
 		}
-		return s.recorder.add(change)
-	}))
-	_ = lookups.Wait()
+	}
+}
+
+// arrival is a revision that waits for the TTLs of its new leases, so that no segment ends between a key and its lease.
+type arrival struct {
+	archive.Change
+	leases sync.WaitGroup
+}
+
+func (s *session) prepare(ctx context.Context, fail func(error), lookups *errgroup.Group, events []etcd.Event) *arrival {
+	a := &arrival{Change: archive.Change{Revision: events[0].ModRevision, Rows: make([]archive.Row, len(events))}}
+	for i, e := range events {
+		if a.Rows[i] = rowOf(e); e.Lease == 0 || !s.leases.claim(e.Lease) {
+			continue
+		}
+		a.leases.Add(1)
+		lookups.Go(func() error {
+			defer a.leases.Done()
+			if err := s.lookUp(ctx, e.Lease); err != nil {
+				fail(err)
+			}
+			return nil
+		})
+	}
+	return a
 }
 
 func rowOf(e etcd.Event) archive.Row {
