@@ -3,7 +3,7 @@
 version: "2"
 
 run:
-  build-tags: [grpcnotrace, kustomize_disable_go_plugin_support, e2e, bench, robustness, bugs]
+  build-tags: [grpcnotrace, kustomize_disable_go_plugin_support, disable_grpc_modules, e2e, bench, robustness, bugs]
   modules-download-mode: readonly
   allow-parallel-runners: true
 

@@ -12,7 +12,7 @@ COPY internal internal
 ARG TARGETOS TARGETARCH
 ARG VERSION=dev
 RUN CGO_ENABLED=0 GOOS=$TARGETOS GOARCH=$TARGETARCH go build -trimpath \
-    -tags grpcnotrace,kustomize_disable_go_plugin_support \
+    -tags grpcnotrace,kustomize_disable_go_plugin_support,disable_grpc_modules \
     -ldflags "-s -w -X github.com/cozystack/etcd-operator/internal/version.version=$VERSION" \
     -o /out/ ./cmd/etcd-operator ./cmd/etcd-launcher
 # Deployments of version 0.5 run the operator under this name.

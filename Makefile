@@ -6,7 +6,8 @@ SHELL := bash
 
 # Programs, tests and lint use the same build flags, because each difference makes Go compile the Kubernetes packages again, which takes
 # minutes. The testbed (a local Kubernetes for tests) uses the same tags, and "make align-modules" gives it the same module versions.
-TAGS := grpcnotrace,kustomize_disable_go_plugin_support
+# The last tag leaves the unused half of Google's storage library out.
+TAGS := grpcnotrace,kustomize_disable_go_plugin_support,disable_grpc_modules
 export CGO_ENABLED := 0
 export GOFLAGS := $(strip $(GOFLAGS) -trimpath -tags=$(TAGS))
 
@@ -173,6 +174,11 @@ test-oldest-kube: $(OLDEST_APISERVER) ## Run the API and RBAC tests against kube
 test-contract: $(GOTESTSUM) $(TESTBED) ## Run the tests that need real etcd: the behaviour that the operator relies on, the launcher, and snapshots in a real S3 server; CONTRACT_VERSIONS=3.5.35,3.7.4
 	$(TESTBED) build etcd-3.5.35 etcd-3.6.16 $(addprefix etcd-,$(subst $(comma), ,$(CONTRACT_VERSIONS))) s3
 	ETCD_CONTRACT_REAL=1 $(TEST) $(UNCACHED) -p 2 ./internal/etcd/etcdtest/ ./test/guard/ ./internal/snapshot/... $(ARGS)
+
+.PHONY: test-stores
+test-stores: $(GOTESTSUM) $(TESTBED) ## Run the same tests against an S3 server and the emulators of Azure and Google Cloud (needs npm)
+	$(TESTBED) build s3 azure gcs
+	ETCD_CONTRACT_REAL=1 CONTRACT_STORES=s3,azure,gcs $(TEST) -count=1 ./internal/snapshot/ -run TestEveryStore
 
 .PHONY: test-alerts
 test-alerts: $(TOOLS)/chart-render ## Evaluate the alerts of the chart with the engine of Prometheus

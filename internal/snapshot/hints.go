@@ -42,7 +42,7 @@ const nameTakenHint = "it stays unchanged, and may be a backup that you can rest
 
 // hintFor returns the hint for a reason. If access was denied, the hint depends on the kind of store and credentials.
 func hintFor(at v1alpha2.SnapshotLocation, reason task.Reason) string {
-	const permissions = "; s3:ListBucket is needed too (docs/operations/backup.md lists all permissions)"
+	const permissions = "; s3:ListBucket is needed too (docs/operations/stores.md lists all permissions)"
 	switch {
 	case (at.Azure != nil || at.GCS != nil) && cloudHints[reason] != "":
 		return cloudHints[reason]

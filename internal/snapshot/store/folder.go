@@ -43,6 +43,8 @@ type Listing struct {
 	Shallow bool
 	// Hidden also lists deleted objects that still have a version, if the store has versions and the credentials may list them.
 	Hidden bool
+	// PageSize limits the objects in each answer of the store. 0 leaves that to the store.
+	PageSize int
 }
 
 // Access is what a program needs besides the location to reach a store.

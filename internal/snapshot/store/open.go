@@ -23,8 +23,13 @@ type objectStore interface {
 }
 
 func open(at v1alpha2.SnapshotLocation, access Access) (objectStore, error) {
-	if at.S3 != nil {
+	switch {
+	case at.S3 != nil:
 		return connect(*at.S3, access)
+	case at.Azure != nil:
+		return &cloud{location: at, access: access, connect: connectAzure}, nil
+	case at.GCS != nil:
+		return &cloud{location: at, access: access, connect: connectGoogle}, nil
 	}
 	return nil, fmt.Errorf("%w: it names no bucket", ErrBadLocation)
 }

@@ -53,9 +53,9 @@ func metadata(m Mark) map[string]string {
 	return all
 }
 
-func markOf(info minio.ObjectInfo) Mark {
+func markOf(metadata map[string]string) Mark {
 	found := map[string]string{}
-	for name, value := range info.UserMetadata {
+	for name, value := range metadata {
 		found[strings.ToLower(name)] = value
 	}
 	return Mark{
@@ -71,7 +71,7 @@ func (b *Bucket) URI() string { return "s3://" + b.bucket + "/" + b.key }
 func (b *Bucket) Look(ctx context.Context) (*Stored, error) {
 	info, err := b.core.StatObject(ctx, b.bucket, b.key, minio.StatObjectOptions{})
 	if err == nil {
-		return &Stored{Mark: markOf(info), Bytes: info.Size, Modified: info.LastModified, version: info.ETag}, nil
+		return &Stored{Mark: markOf(info.UserMetadata), Bytes: info.Size, Modified: info.LastModified, version: info.ETag}, nil
 	}
 	failure := b.storeError(ctx, "read the metadata of", err)
 	switch {
@@ -205,7 +205,7 @@ func (b *Bucket) conditionally(ctx context.Context, mark Mark, over *Stored, wri
 		return err
 	}
 	if !sameContent(now, over) {
-		return b.conflict(now, mark)
+		return conflict(b, now, mark)
 	}
 	err = b.retryWhileAway(ctx, func() error { return write(b.matchCondition(over)) })
 	if b.lacksConditions(ctx, over, err) {
@@ -217,7 +217,7 @@ func (b *Bucket) conditionally(ctx context.Context, mark Mark, over *Stored, wri
 		if failed != nil {
 			return failed
 		}
-		return b.conflict(now, mark)
+		return conflict(b, now, mark)
 	}
 	return b.storeError(ctx, "write", err)
 }
@@ -240,7 +240,7 @@ const codeNoUpload = "NoSuchUpload"
 var errConcurrentWrite = errors.New("the object was written or deleted at the same time")
 
 // conflict returns the error for a write that found another object than expected.
-func (b *Bucket) conflict(now *Stored, mark Mark) error {
+func conflict(b Place, now *Stored, mark Mark) error {
 	if now != nil && now.UID != mark.UID {
 		return fmt.Errorf("write %s: %w", b.URI(), ErrForeign)
 	}

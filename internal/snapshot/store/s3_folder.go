@@ -52,7 +52,7 @@ func (b *Bucket) scan(ctx context.Context, l Listing, found func(Object) bool) e
 }
 
 func (b *Bucket) scanOnce(ctx context.Context, l Listing, found func(Object) bool) error {
-	options := minio.ListObjectsOptions{Prefix: l.Prefix, Recursive: !l.Shallow, WithVersions: l.Hidden}
+	options := minio.ListObjectsOptions{Prefix: l.Prefix, Recursive: !l.Shallow, WithVersions: l.Hidden, MaxKeys: l.PageSize}
 	if !l.Hidden && !l.Shallow { // in other listings, stores differ in what follows a key that does not exist
 		options.StartAfter = l.After
 	}

@@ -1,5 +1,5 @@
-// Package store stores snapshots in a bucket of an S3-compatible store, or on a volume. Stored data carries the UID of its EtcdSnapshot,
-// and is never overwritten or deleted for another one.
+// Package store stores snapshots in a bucket of S3, Azure or Google Cloud, or on a volume. Stored data carries the UID of its EtcdSnapshot,
+// and is never overwritten or deleted for another one. A Folder holds the many small objects of an archive.
 package store
 
 import (

@@ -1,4 +1,4 @@
-// Package storetest has a store in memory for tests.
+// Package storetest has a store in memory, and prepares the emulators of clouds.
 package storetest
 
 import (

@@ -168,7 +168,7 @@ func TestAnotherCloneGetsBuiltProgramsFromTheCache(t *testing.T) {
 }
 
 func TestAddOnsAreBuiltOnlyByName(t *testing.T) {
-	for _, name := range []string{"cert-manager", "s3", "vpa"} {
+	for _, name := range []string{"cert-manager", "s3", "azure", "gcs", "vpa"} {
 		if slices.Contains(Basic(), name) || !slices.Contains(Names(), name) {
 			t.Errorf("%s is built without being named", name)
 		}
@@ -185,7 +185,7 @@ func TestLookupKnowsEveryName(t *testing.T) {
 			t.Errorf("target %s has the name %s", name, target.Name)
 		}
 		root := filepath.Join("..", "..", target.Module)
-		if _, err := os.Stat(filepath.Join(root, "go.mod")); err != nil {
+		if _, err := os.Stat(filepath.Join(root, map[bool]string{false: "go.mod", true: "package-lock.json"}[target.NPM])); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -14,7 +14,9 @@ import (
 
 // buildFlags apply to every target. They produce static programs that do not contain paths of this machine. The Makefile compiles
 // the operator with the same tags, so that libraries which both use are compiled only once.
-var buildFlags = []string{"-trimpath", "-buildvcs=false", "-tags=grpcnotrace,kustomize_disable_go_plugin_support"}
+var buildFlags = []string{"-trimpath", "-buildvcs=false", tagsFlag}
+
+const tagsFlag = "-tags=grpcnotrace,kustomize_disable_go_plugin_support"
 
 // Builder compiles targets.
 type Builder struct {

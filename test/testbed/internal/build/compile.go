@@ -58,6 +58,9 @@ func (c *counter) readOutput(r io.Reader) {
 
 // compile runs go build for a target. If it fails, the error contains the end of the log.
 func (b Builder) compile(ctx context.Context, t Target, out string) error {
+	if t.NPM {
+		return b.installNPM(ctx, t, filepath.Join(out, t.Folder.To))
+	}
 	logFile := filepath.Join(b.Logs, "build-"+t.Name+".log")
 	log, err := os.Create(logFile)
 	if err != nil {
@@ -72,7 +75,7 @@ func (b Builder) compile(ctx context.Context, t Target, out string) error {
 	step := b.Out.Step("building "+t.Name+" ("+strings.Join(slices.Sorted(slices.Values(programs)), ", ")+")", c.status)
 	err = b.countPackages(ctx, t, c)
 	if err == nil {
-		args := append(append([]string{"build", "-v"}, buildFlags...), "-ldflags", t.LDFlags, "-o", out+string(filepath.Separator))
+		args := append(append([]string{"build", "-v"}, buildFlags...), tagsFlag+t.Tags, "-ldflags", t.LDFlags, "-o", out+"/")
 		err = b.runGo(ctx, t, c, io.Discard, append(args, t.Packages...)...)
 	}
 	if err == nil && t.Folder.To != "" {
@@ -81,6 +84,22 @@ func (b Builder) compile(ctx context.Context, t Target, out string) error {
 	step.Done(err)
 	if err != nil {
 		return fmt.Errorf("build %s: %w\n%s\n(the whole log is in %s)", t.Name, err, tail(logFile, 30), logFile)
+	}
+	return nil
+}
+
+// installNPM installs the locked packages of a target, and runs none of their scripts.
+func (b Builder) installNPM(ctx context.Context, t Target, to string) error {
+	if err := os.CopyFS(to, os.DirFS(filepath.Join(b.Source, t.Module))); err != nil {
+		return fmt.Errorf("copy the list of packages: %w", err)
+	}
+	step := b.Out.Step("installing "+t.Name, nil)
+	cmd := exec.CommandContext(ctx, "npm", "ci", "--ignore-scripts", "--no-bin-links", "--no-audit", "--no-fund", "--loglevel=error")
+	cmd.Dir = to
+	output, err := cmd.CombinedOutput()
+	step.Done(err)
+	if err != nil {
+		return fmt.Errorf("install %s, which needs npm and Node.js 20 or later: %w\n%s", t.Name, err, output)
 	}
 	return nil
 }

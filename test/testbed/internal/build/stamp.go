@@ -16,7 +16,7 @@ import (
 // is covered by go.sum.
 func (t Target) stamp(source, goVersion string) (string, error) {
 	h := sha256.New()
-	_, _ = fmt.Fprintln(h, goVersion, runtime.GOARCH, t.LDFlags, t.Packages, t.Programs, buildFlags)
+	_, _ = fmt.Fprintln(h, goVersion, runtime.GOARCH, t.LDFlags+t.Tags, t.Packages, t.Programs, buildFlags)
 	if t.Folder.To != "" {
 		_, _ = fmt.Fprintln(h, t.Folder)
 	}
@@ -69,7 +69,7 @@ func isInput(e fs.DirEntry, atRoot bool) bool {
 		return false
 	}
 	if atRoot {
-		return e.Name() == "go.mod" || e.Name() == "go.sum"
+		return e.Name() == "go.mod" || e.Name() == "go.sum" || e.Name() == "package-lock.json"
 	}
 	return strings.HasSuffix(e.Name(), ".go") && !strings.HasSuffix(e.Name(), "_test.go")
 }

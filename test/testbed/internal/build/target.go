@@ -52,6 +52,10 @@ type Target struct {
 	Links map[string]string
 	// LDFlags are flags for the linker.
 	LDFlags string
+	// Tags are further build tags, each after a comma.
+	Tags string
+	// NPM means that Module has packages of npm instead of Go. They are installed into Folder.To.
+	NPM bool
 	// Folder is an optional folder of a module that is copied to bin.
 	Folder ModuleFolder
 }
@@ -87,7 +91,7 @@ func Basic() []string {
 
 // Names returns the names of all targets. Those that Basic leaves out take minutes to build, so they are built only on request.
 func Names() []string {
-	return append(Basic(), "etcd-"+olderEtcd, "cert-manager", "s3", "registry", "vpa")
+	return append(Basic(), "etcd-"+olderEtcd, "cert-manager", "s3", "azure", "gcs", "registry", "vpa")
 }
 
 // Lookup returns the target with this name.
@@ -101,6 +105,10 @@ func Lookup(name string) (Target, error) {
 		return certManagerTarget(), nil
 	case name == "s3":
 		return s3Target(), nil
+	case name == "azure":
+		return Target{Name: name, Module: "modules/azure", NPM: true, Folder: ModuleFolder{To: "azurite"}}, nil
+	case name == "gcs":
+		return gcsTarget(), nil
 	case name == "registry":
 		return registryTarget(), nil
 	case name == "vpa":
@@ -178,6 +186,13 @@ func s3Target() Target {
 		Name: "s3", Module: "modules/s3", Packages: []string{"github.com/versity/versitygw/cmd/versitygw"},
 		Programs: map[string]string{"versitygw": "versitygw"},
 		LDFlags:  "-s -w -X main.Version=v" + S3Version,
+	}
+}
+
+func gcsTarget() Target {
+	return Target{
+		Name: "gcs", Module: "modules/gcs", Packages: []string{"github.com/fsouza/fake-gcs-server"},
+		Programs: map[string]string{"fake-gcs-server": "fake-gcs-server"}, LDFlags: "-s -w", Tags: ",disable_grpc_modules",
 	}
 }
 

@@ -48,6 +48,8 @@ func addOns(l layout.Layout) []AddOn {
 		},
 		{Name: registry, Programs: []string{registry}, Data: l.Run(registry), Ready: []string{registryURL + "/v2/"}},
 		{Name: "s3", Programs: []string{s3Plain, s3TLS}, Data: l.Buckets(), Ready: []string{S3URL, S3TLSURL}},
+		{Name: azure, Programs: []string{azure}, Ready: []string{azureURL}},
+		{Name: gcs, Programs: []string{gcs}, Ready: []string{gcsURL}},
 		vpaAddOn(l),
 	}
 }

@@ -3,6 +3,7 @@ package controlplane
 import (
 	"fmt"
 	"os"
+	"os/exec"
 
 	"github.com/cozystack/etcd-operator/test/testbed/internal/layout"
 	"github.com/cozystack/etcd-operator/test/testbed/internal/network"
@@ -30,7 +31,7 @@ func Program(l layout.Layout, name string, speed profile.Profile) (process.Progr
 		"etcd": etcdArgs, "kube-apiserver": apiserverArgs, "kube-controller-manager": managerArgs,
 		"kube-scheduler": schedulerArgs, "coredns": dnsArgs, "provisioner": provisionerArgs,
 		"cert-manager": certManagerArgs, s3Plain: s3Args, s3TLS: s3TLSArgs, registry: registryArgs,
-		metricsServer: metricsServerArgs, recommender: recommenderArgs,
+		metricsServer: metricsServerArgs, recommender: recommenderArgs, azure: azureArgs, gcs: gcsArgs,
 	}[name]
 	p := process.Program{Name: name, Path: l.Bin(name), Args: args(l), Log: l.Logs(name + ".log"), Owner: l.Root}
 	var err error
@@ -39,6 +40,11 @@ func Program(l layout.Layout, name string, speed profile.Profile) (process.Progr
 		if speed != profile.Production {
 			p.Args = append(p.Args, "--node-monitor-period=1s", "--node-monitor-grace-period=8s", "--kube-api-qps=100", "--kube-api-burst=200")
 		}
+	case azure:
+		p.Env = []string{azureAccount}
+		p.Path, err = exec.LookPath("node")
+	case gcs:
+		p.Path = l.Bin("fake-gcs-server")
 	case registry:
 		p.Path, err = l.Bin("crane"), os.MkdirAll(l.Run(registry), 0o755)
 	case s3Plain, s3TLS:

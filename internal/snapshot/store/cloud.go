@@ -1,0 +1,240 @@
+package store
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// cloudClient is the library of Azure or Google. Both repeat failed requests, and continue broken transfers.
+type cloudClient interface {
+	stat(ctx context.Context, key string) (*Stored, error)
+	write(ctx context.Context, o newObject) error
+	read(ctx context.Context, key, hiddenVersion string) (io.ReadCloser, error)
+	// remove deletes an object. If only is set, the object must still have that content.
+	remove(ctx context.Context, key string, only *Stored) error
+	scan(ctx context.Context, l Listing, found func(Object) bool) error
+	// answerOf returns the HTTP status and the code in an error, or 0 if the store has not answered.
+	answerOf(err error) (status int, code string)
+}
+
+// newObject replaces the object over, or none if that is nil.
+type newObject struct {
+	key       string
+	mark      Mark
+	over      *Stored
+	data      io.Reader
+	partBytes int
+}
+
+// cloudAttempts is the number of attempts for a request. The pauses between them add up to about a minute.
+const cloudAttempts = 7
+
+// cloud is an objectStore in Azure or Google Cloud.
+type cloud struct {
+	location v1alpha2.SnapshotLocation
+	access   Access
+	connect  func(ctx context.Context, at v1alpha2.SnapshotLocation, access Access, web *http.Client) (cloudClient, error)
+
+	mu     sync.Mutex
+	client cloudClient
+	login  string // the credentials of client
+}
+
+// currentClient returns a client with the present content of the Secret.
+func (c *cloud) currentClient(ctx context.Context) (cloudClient, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	login := c.access.value(task.AzureKey) + c.access.value(task.AzureSASToken) + c.access.value(task.GoogleKey)
+	if c.client != nil && login == c.login {
+		return c.client, nil
+	}
+	transport, err := transport(c.access)
+	if err != nil {
+		return nil, err
+	}
+	// A redirect would take the credentials to another host.
+	web := &http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	client, err := c.connect(context.WithoutCancel(ctx), c.location, c.access, web)
+	if err == nil {
+		c.client, c.login = client, login
+	}
+	return client, err
+}
+
+func (c *cloud) uri(key string) string { return task.URI(task.WithKey(c.location, key)) }
+
+// do sends a request, and describes its error.
+func (c *cloud) do(ctx context.Context, action, key string, request func(cloudClient) error) error {
+	client, err := c.currentClient(ctx)
+	if err == nil {
+		err = explain(client, request(client))
+	}
+	if err == nil {
+		return nil
+	}
+	return cmp.Or(ctx.Err(), fmt.Errorf("%s %s at %s: %w", action, c.uri(key), task.EndpointOf(c.location), err))
+}
+
+// explain converts an error of a library. It drops the URL, which may have a SAS token, and the text of the answer, which may come
+// from another server than a store.
+func explain(client cloudClient, err error) error {
+	if request := new(url.Error); errors.As(err, &request) {
+		err = request.Err
+	}
+	if err == nil || errors.Is(err, ErrDenied) {
+		return err
+	}
+	status, code := client.answerOf(err)
+	if status == 0 {
+		return fmt.Errorf("%w: %w", ErrUnreachable, err)
+	}
+	answer := fmt.Errorf("the store answers with %d %.64s", status, cmp.Or(code, http.StatusText(status)))
+	if kind := cmp.Or(cloudCodes[code], cloudStatuses[status]); kind != nil {
+		return fmt.Errorf("%w: %w", kind, answer)
+	}
+	return answer
+}
+
+var (
+	cloudCodes = map[string]error{
+		"ContainerNotFound": ErrMissing, "BucketNotFound": ErrMissing,
+		"BlobAlreadyExists": ErrExists, "ConditionNotMet": ErrExists, "BlobImmutableDueToPolicy": ErrDenied,
+	}
+	cloudStatuses = map[int]error{http.StatusUnauthorized: ErrDenied, http.StatusForbidden: ErrDenied, http.StatusNotFound: ErrNothing}
+)
+
+func (c *cloud) place(key, hiddenVersion string) Place { return cloudObject{c, key, hiddenVersion} }
+
+func (c *cloud) put(ctx context.Context, key string, data []byte) error {
+	o := newObject{key: key, data: bytes.NewReader(data), partBytes: min(len(data)+1, partBytes)}
+	err := c.do(ctx, "write", key, func(client cloudClient) error { return client.write(ctx, o) })
+	if !errors.Is(err, ErrExists) && !errors.Is(err, ErrNothing) {
+		return err
+	}
+	// Google refuses a write against a policy of the organization like one to a name that is taken.
+	stored, failure := c.place(key, "").Look(ctx)
+	if failure == nil && stored == nil {
+		return errors.New(err.Error() + "; but nothing is stored there: check the policies of the bucket")
+	}
+	return cmp.Or(failure, err)
+}
+
+func (c *cloud) remove(ctx context.Context, key string) error {
+	return c.do(ctx, "delete", key, func(client cloudClient) error { return client.remove(ctx, key, nil) })
+}
+
+func (c *cloud) scan(ctx context.Context, l Listing, found func(Object) bool) error {
+	return c.do(ctx, "list", l.Prefix, func(client cloudClient) error { return client.scan(ctx, l, found) })
+}
+
+// cloudObject implements Place.
+type cloudObject struct {
+	*cloud
+	key, hiddenVersion string
+}
+
+func (o cloudObject) URI() string { return o.uri(o.key) }
+
+func (o cloudObject) Look(ctx context.Context) (stored *Stored, err error) {
+	err = o.do(ctx, "read the metadata of", o.key, func(client cloudClient) (err error) {
+		stored, err = client.stat(ctx, o.key)
+		return err
+	})
+	if errors.Is(err, ErrNothing) {
+		return nil, o.confirmBucket(ctx)
+	}
+	return stored, err
+}
+
+// confirmBucket tells a missing object from a missing bucket, and from a server that answers every request with "not found".
+func (o cloudObject) confirmBucket(ctx context.Context) error {
+	return o.scan(ctx, Listing{Prefix: o.key, PageSize: 1}, func(Object) bool { return false })
+}
+
+func (o cloudObject) Write(ctx context.Context, mark Mark, over *Stored, data Data) error {
+	source := &dataReader{Reader: contextReader{ctx, data}}
+	object := newObject{key: o.key, mark: mark, over: over, data: source, partBytes: partSize(data)}
+	err := o.do(ctx, "write", o.key, func(client cloudClient) error { return client.write(ctx, object) })
+	if !errors.Is(err, ErrExists) {
+		return cmp.Or(source.err, err)
+	}
+	now, err := o.Look(ctx)
+	return cmp.Or(err, conflict(o, now, mark))
+}
+
+func (o cloudObject) Read(ctx context.Context) (io.ReadCloser, error) {
+	body := &cloudDownload{uri: o.URI()}
+	err := o.do(ctx, "read", o.key, func(client cloudClient) (err error) {
+		body.client = client
+		body.ReadCloser, err = client.read(ctx, o.key, o.hiddenVersion)
+		return err
+	})
+	switch {
+	case errors.Is(err, ErrNothing):
+		return nil, cmp.Or(o.confirmBucket(ctx), err)
+	case err != nil:
+		return nil, err
+	}
+	return body, nil
+}
+
+func (o cloudObject) Delete(ctx context.Context, stored *Stored) error {
+	now, err := o.Look(ctx)
+	if err != nil || now == nil {
+		return err
+	}
+	if now.UID == "" || now.UID != stored.UID {
+		return fmt.Errorf("%s: %w", o.URI(), ErrForeign)
+	}
+	err = o.do(ctx, "delete", o.key, func(client cloudClient) error { return client.remove(ctx, o.key, now) })
+	if errors.Is(err, ErrNothing) {
+		return nil
+	}
+	return err
+}
+
+// Clean has nothing to do: both clouds discard an incomplete upload after a week.
+func (cloudObject) Clean(context.Context, string) error { return nil }
+
+// cloudDownload explains the errors in the middle of a download.
+type cloudDownload struct {
+	io.ReadCloser
+	client cloudClient
+	uri    string
+}
+
+func (d *cloudDownload) Read(p []byte) (int, error) {
+	n, err := d.ReadCloser.Read(p)
+	if err == nil || err == io.EOF { //nolint:errorlint // a wrapped EOF is a broken connection
+		return n, err
+	}
+	return n, fmt.Errorf("read %s: %w: %w", d.uri, io.ErrUnexpectedEOF, explain(d.client, err))
+}
+
+// identityToken returns the token of the Pod's ServiceAccount.
+func (a Access) identityToken() (string, error) {
+	if token := a.value(task.IdentityToken); token != "" {
+		return token, nil
+	}
+	return "", fmt.Errorf("%w: a workload identity works only in a Pod of its ServiceAccount", ErrDenied)
+}
+
+// errForeignEndpoint keeps the author of a manifest from collecting the access token of an identity.
+var errForeignEndpoint = fmt.Errorf("%w: a workload identity needs an https:// endpoint of its own cloud", ErrBadLocation)
+
+// isBelow reports whether an endpoint uses TLS, and has a host in the domain.
+func isBelow(endpoint, domain string) bool {
+	u, err := url.Parse(endpoint)
+	return err == nil && u.Scheme == "https" && strings.HasSuffix(u.Hostname(), "."+domain)
+}
