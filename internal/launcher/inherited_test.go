@@ -125,7 +125,7 @@ func TestAFullVolumeIsAdoptedWithoutAMarker(t *testing.T) {
 	if err := os.Symlink("/dev/full", full+temporarySuffix); err != nil {
 		t.Fatal(err)
 	}
-	if err := writeFile(full, ownMarker); !errors.Is(err, syscall.ENOSPC) {
+	if err := WriteRecord(full, ownMarker); !errors.Is(err, syscall.ENOSPC) {
 		t.Skipf("no full device here: %v", err)
 	}
 	if err := (Volume{Marker: full}).adoptData(ownMarker); err != nil {

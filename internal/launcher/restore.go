@@ -144,15 +144,35 @@ func restoreArgs(s Snapshot, command []string) ([]string, error) {
 	return args, nil
 }
 
+// FloorSuffix follows Snapshot.File in the name of an optional file with another MinRevision. Only the program that fetches a point of an
+// archive knows the highest revision in it.
+const FloorSuffix = ".floor"
+
+func (s Snapshot) floor() (int64, error) {
+	text, err := os.ReadFile(s.File + FloorSuffix)
+	if errors.Is(err, fs.ErrNotExist) {
+		return s.MinRevision, nil
+	}
+	if err != nil {
+		return 0, err
+	}
+	floor, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64)
+	return max(floor, s.MinRevision), err
+}
+
 // bumpArgs returns the arguments with which etcdutl raises the revision of a database.
 func (s Snapshot) bumpArgs(database string) ([]string, error) {
+	floor, err := s.floor()
+	if err != nil {
+		return nil, refuseStart(RestoreFailed, "the lowest revision for the restore cannot be read: %v", err)
+	}
 	bump := s.Bump
-	if s.MinRevision > 0 {
+	if floor > 0 {
 		revision, err := lastRevision(database)
 		if err != nil {
 			return nil, refuseStart(RestoreFailed, "the revision of the snapshot cannot be read: %v", err)
 		}
-		bump = max(bump, s.MinRevision-revision)
+		bump = max(bump, floor-revision)
 	}
 	if bump <= 0 {
 		return nil, nil

@@ -67,3 +67,15 @@ func TestADatabaseWithoutAReadableRevisionIsNotRestored(t *testing.T) {
 		}
 	}
 }
+
+func TestARestoreBeginsAtTheFloorThatItsFetchHasFound(t *testing.T) {
+	for floor, want := range map[int64]string{9000: "8960", 0: "4960"} {
+		b := newRestoreTest(t, fakeRestore)
+		b.snapshot = Snapshot{File: writeRevisions(t, 40, 10, 4096), Bump: 1000, MinRevision: 5000}
+		b.must(WriteRecord(b.snapshot.File+FloorSuffix, floor))
+		b.must(b.startPod(GrantEmpty))
+		if got := b.etcdutlCalls()[0]; !strings.Contains(got, "--bump-revision="+want) {
+			t.Errorf("with the floor %d, etcdutl was called with %q", floor, got)
+		}
+	}
+}

@@ -174,7 +174,7 @@ func (v Volume) prepareEmpty(m Marker) error {
 // adoptData writes the marker for data that has none. If the volume is full, etcd starts without it: it may still be able to run, and
 // otherwise it reports the reason. The next start tries again.
 func (v Volume) adoptData(m Marker) error {
-	err := writeFile(v.Marker, m)
+	err := WriteRecord(v.Marker, m)
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
 		_ = os.Remove(v.Marker + temporarySuffix)
 		return nil
@@ -185,19 +185,19 @@ func (v Volume) adoptData(m Marker) error {
 	return nil
 }
 
-// writeDurably writes m to a file, like writeFile. It returns a refusal if that fails.
+// writeDurably writes m to a file, like WriteRecord. It returns a refusal if that fails.
 func writeDurably(path string, m Marker) error {
-	if err := writeFile(path, m); err != nil {
+	if err := WriteRecord(path, m); err != nil {
 		return refuseUnreadable(err)
 	}
 	return nil
 }
 
-// writeFile writes m to a file. The file is complete or does not exist, and it is on the disk when the function returns.
-func writeFile(path string, m Marker) error {
-	text, err := json.Marshal(m)
+// WriteRecord writes a value as JSON. The file is complete or does not exist, and it is on the disk when the function returns.
+func WriteRecord(path string, value any) error {
+	text, err := json.Marshal(value)
 	if err != nil {
-		return fmt.Errorf("encode the marker: %w", err)
+		return fmt.Errorf("encode %s: %w", path, err)
 	}
 	f, err := os.OpenFile(path+temporarySuffix, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {

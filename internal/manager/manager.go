@@ -167,6 +167,7 @@ func newObserver(mgr ctrl.Manager, o Options, members *podDialer, now clock.Cloc
 		Dialer:    etcd.NewPool(etcd.Adapter{Connect: members.connect}, now, idleConnectionTimeout),
 		Recent:    utilcache.NewExpiring(),
 		Peers:     etcd.NewMetrics(members.connect),
+		ReadFetch: snapshot.ReadFetchState,
 		ClientURL: observe.ClientURL,
 		Now:       now.Now,
 

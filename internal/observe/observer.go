@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
 // Observer reads the state of clusters.
@@ -25,6 +26,8 @@ type Observer struct {
 	Recent *cache.Expiring
 	// Peers reads from which peers a member receives raft messages. It is nil if the members' metrics cannot be read.
 	Peers etcd.PeerReader
+	// ReadFetch queries the container that fetches data, at the address of its Pod. It is nil if Pods cannot be reached.
+	ReadFetch func(ctx context.Context, ip string) (task.FetchState, error)
 	// ClientURL returns the URL where a member is reached.
 	ClientURL func(*v1alpha2.EtcdMember) string
 	Now       func() time.Time

@@ -192,7 +192,7 @@ func (s *State) RestoreSnapshot() *v1alpha2.EtcdSnapshot {
 	if spec, ok := s.usualSnapshotSpec(); ok {
 		return resource.RestoreSnapshot(s.Cluster, spec)
 	}
-	if len(s.RecoverySources) != 1 || s.RecoverySources[0].Kind != plan.InSnapshot || s.RecoverySources[0].Restore == nil {
+	if len(s.RecoverySources) != 1 || !s.RecoverySources[0].IsBackup() || s.RecoverySources[0].Restore == nil {
 		return nil
 	}
 	at := s.RecoverySources[0].Restore.Source

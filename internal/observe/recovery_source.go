@@ -61,6 +61,8 @@ func (s *State) addSources(ctx context.Context, from client.Reader, r *v1alpha2.
 		s.addChosenData(r)
 	case request.SnapshotRef != nil:
 		return s.addNamedSnapshot(ctx, from, request.SnapshotRef.Name)
+	case request.Source != nil && request.Until != nil:
+		s.addArchive(*request.Source, *request.Until)
 	case request.Source != nil:
 		s.addSource(task.URI(*request.Source), plan.InSnapshot, &v1alpha2.MemberRestore{Source: task.Source(*request.Source)})
 	case request.Volumes != nil:
@@ -71,6 +73,7 @@ func (s *State) addSources(ctx context.Context, from client.Reader, r *v1alpha2.
 	default:
 		s.addPresentData()
 		s.addSpareData()
+		s.addArchives()
 		s.addSnapshots()
 	}
 	return nil
@@ -95,6 +98,8 @@ func (s *State) addChosenData(r *v1alpha2.RecoveryStatus) {
 	switch at := r.Restore; {
 	case at.MemberData && at.Source.PVC != nil:
 		s.addVolume(r.Data.Name, at.Source.PVC.ClaimName, at.Source.PVC.SubPath)
+	case at.Until != nil:
+		s.addSource(r.Data.Name, plan.InArchive, at)
 	case r.Data.Kind != v1alpha2.DataInMember:
 		s.addSource(r.Data.Name, plan.InSnapshot, at)
 	}

@@ -26,6 +26,7 @@ import (
 type successorState struct {
 	missingMount string // a certificate that its Pod needs
 	isNodeDown   bool
+	progress     string // of its fetch
 }
 
 // SuccessorPod returns the Pod of the first new member of a recovery, while that is not a member's Pod yet. Otherwise it returns nil.
@@ -67,6 +68,7 @@ func (o *Observer) readSuccessor(ctx context.Context, from client.Reader, s *Sta
 	}
 	if pod := s.SuccessorPod(); pod != nil {
 		s.successor.isNodeDown = o.isNodeDown(ctx, pod.Spec.NodeName)
+		s.successor.progress = FetchProgress(o.askFetch(ctx, pod).SnapshotProgress)
 		return nil
 	}
 	for _, mount := range resource.Mounts(s.SuccessorMember()) {
@@ -103,6 +105,7 @@ func (s *State) buildSuccessor(now time.Time) plan.Successor {
 		n.Source, n.Outdated = s.judgePlan(pod, m)
 		if n.State = plan.SuccessorHasPod; record.Grant != nil {
 			setProgress(&n, pod)
+			n.Problem = cmp.Or(n.Problem, s.successor.progress)
 		}
 	case inMemory, s.hasSuccessorVolume(record):
 		n.State, n.Problem, n.Outdated = plan.SuccessorHasVolume, s.successor.missingMount, inMemory && n.Beside != ""

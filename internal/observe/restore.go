@@ -30,7 +30,9 @@ func (o *Observer) findSnapshot(ctx context.Context, from client.Reader, s *Stat
 	if spec == nil {
 		return nil
 	}
-	s.restoreSource.Wanted = true
+	if s.restoreSource.Wanted = true; spec.Until != nil {
+		s.restoreSource.Name = "the archive"
+	}
 	if s.Cluster.Status.ClusterID != "" || len(s.Members) > 0 {
 		return nil
 	}
@@ -47,7 +49,7 @@ func (o *Observer) findSnapshot(ctx context.Context, from client.Reader, s *Stat
 		return nil
 	}
 	if spec.Source != nil {
-		found.Source = task.Source(*spec.Source)
+		found.Source, found.Until = task.Source(*spec.Source), spec.Until
 		s.Restore = found
 		return nil
 	}

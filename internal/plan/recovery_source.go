@@ -14,6 +14,7 @@ type SourceKind string
 const (
 	OnVolume   SourceKind = "Volume"
 	InSnapshot SourceKind = "Snapshot"
+	InArchive  SourceKind = "Archive"
 	InMember   SourceKind = "Member" // a member that runs, and cannot pause
 )
 
@@ -78,6 +79,13 @@ func (s DataSource) describe() string {
 	return s.Name
 }
 
+// staleness orders the kinds of copies if their revisions do not. The data of members comes first, because its users and leases are exact.
+// An archive may reach further than is known.
+var staleness = map[SourceKind]int{InArchive: 1, InSnapshot: 2}
+
+// IsBackup reports whether s is a snapshot or an archive.
+func (s DataSource) IsBackup() bool { return staleness[s.Kind] > 0 }
+
 // isNewerThan compares two copies. Logs of the same cluster are compared as in a Raft election: by the term and index of the last entry.
 // Otherwise the revision decides, because a snapshot has no log, and terms begin again after a recovery. A snapshot can be newer than the
 // log of a member that was down for long.
@@ -87,8 +95,8 @@ func (s DataSource) isNewerThan(other DataSource) bool {
 		return s.Term > other.Term
 	case areLogs && s.Index != other.Index:
 		return s.Index > other.Index
-	case (s.Kind == InSnapshot) != (other.Kind == InSnapshot) && (min(s.Revision, other.Revision) == 0 || s.Revision == other.Revision):
-		return other.Kind == InSnapshot
+	case staleness[s.Kind] != staleness[other.Kind] && (min(s.Revision, other.Revision) == 0 || s.Revision == other.Revision):
+		return staleness[s.Kind] < staleness[other.Kind]
 	case s.Revision != other.Revision:
 		return s.Revision > other.Revision
 	}

@@ -124,8 +124,8 @@ func parseSuccessor(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriv
 	return true
 }
 
-// parseDataSource parses name/state/term/index/revision. "data-a" is the volume of a, "a" is that member itself, and any other name is a
-// snapshot in S3.
+// parseDataSource parses name/state/term/index/revision. "data-a" is the volume of a, "a" is that member itself, "archive" is the end of an
+// archive, and any other name is a snapshot in S3.
 func parseDataSource(t *testing.T, d *datadriven.TestData, text string) DataSource {
 	t.Helper()
 	f := strings.Split(text, "/")
@@ -134,6 +134,8 @@ func parseDataSource(t *testing.T, d *datadriven.TestData, text string) DataSour
 	switch member, isVolume := strings.CutPrefix(s.Name, "data-"); {
 	case isVolume:
 		s.Kind, s.Member, s.Voter = OnVolume, member, true
+	case s.Name == "archive":
+		s.Kind, s.Sender = InArchive, NeedsNoSender
 	case len(member) == 1:
 		s.Kind, s.Member, s.Voter, s.Sender = InMember, member, true, NeedsNoSender
 	default:

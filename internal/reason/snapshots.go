@@ -43,6 +43,8 @@ var snapshots = []Reason{
 	{"SnapshotDamaged", "The stored data is incomplete or damaged.", "Do not rely on this snapshot. Take another one."},
 	{"ChecksumMissing", "The stored file is a plain copy of a database, without the checksum that a snapshot ends with.",
 		"[Add its checksum](../operations/backup.md#restore-a-copy-of-a-database-file)."},
+	{"PointUnavailable", "The archive cannot give the time or revision of a restore: it lies outside, in a gap, or behind a damaged segment.",
+		"Restore one of the points that the message names."},
 	{"KeyMissing", "The stored data is encrypted, and no private key opens it.",
 		"Put the key into the Secret of [`encryptionSecretRef`](../operations/stores.md#encryption)."},
 	{"SnapshotTooNew", "The snapshot comes from a newer minor version of etcd.", "Use an etcd of that minor or a newer one."},

@@ -95,6 +95,7 @@ func NamesData(r v1alpha2.RecoverySpec) bool { return !NamesSameData(r, v1alpha2
 // NamesSameData reports whether two requests ask for the same data.
 func NamesSameData(a, b v1alpha2.RecoverySpec) bool {
 	return equality.Semantic.DeepEqual(a.SnapshotRef, b.SnapshotRef) && equality.Semantic.DeepEqual(a.Source, b.Source) &&
+		equality.Semantic.DeepEqual(a.Until, b.Until) &&
 		slices.Equal(slices.Sorted(slices.Values(a.Volumes)), slices.Sorted(slices.Values(b.Volumes)))
 }
 

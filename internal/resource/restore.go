@@ -204,6 +204,10 @@ func fetchTask(m *v1alpha2.EtcdMember) task.Task {
 	if from.Artifact != nil {
 		t.Expect = *from.Artifact
 	}
+	if from.Until != nil { // the size of a point is unknown until it is merged
+		t.Until = &task.Until{Target: *from.Until, RevisionBump: from.RevisionBump, ClockFloor: from.MinRevision > 0}
+		t.Quota = Quota(m.Spec.Options, UsableSize(m))
+	}
 	return t
 }
 

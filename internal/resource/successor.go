@@ -48,6 +48,7 @@ type SuccessorIntent struct {
 	PodIntent
 	Bytes     int64       // size of the database; 0 if it is unknown
 	CopyBytes int64       // size of all that is fetched to the node
+	Revision  int64       // that the source is known to reach
 	Survivor  AgentSource // the running member that has the data, if that is the source
 }
 
@@ -127,6 +128,9 @@ func successorFetch(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, in Successo
 	if len(in.Survivor.Endpoints) > 0 {
 		t.Endpoints, t.ClusterID = in.Survivor.Endpoints, in.Survivor.ClusterID
 		return t, func(pod *corev1.PodSpec) { addEtcdAccess(pod, AgentIntent{Source: in.Survivor}) }
+	}
+	if t.Until != nil {
+		t.Until.AtLeast = in.Revision
 	}
 	t.Quota, t.RemovedUsers = Quota(m.Spec.Options, UsableSize(m)), removedUsers(c)
 	if t.Access == "" && !t.MemberData && RootLoginOf(c) != "" && StageOf(c, ClientPlane) == v1alpha2.TLSMutual {

@@ -81,7 +81,7 @@ func (a *Agent) execute(ctx context.Context, kind task.Kind, t task.Task) (repor
 	case kind == task.Inspect:
 		report.Member, err = a.inspectMember(t)
 	case kind == task.Fetch:
-		err = a.fetchAny(ctx, t)
+		report.Point, err = a.fetchAny(ctx, t)
 	case kind == task.Send:
 		err = a.send(ctx, t)
 	case kind == task.Reach:
@@ -98,20 +98,22 @@ func (a *Agent) execute(ctx context.Context, kind task.Kind, t task.Task) (repor
 	return report, err
 }
 
-// fetchAny fetches the data from wherever the task says.
-func (a *Agent) fetchAny(ctx context.Context, t task.Task) error {
+// fetchAny fetches the data from wherever the task says. For an archive, it returns the point.
+func (a *Agent) fetchAny(ctx context.Context, t task.Task) (*v1alpha2.ArchivePoint, error) {
 	switch {
+	case t.Until != nil:
+		return a.fetchPoint(ctx, t)
 	case t.Upload != "":
-		return a.receive(ctx, t)
+		return nil, a.receive(ctx, t)
 	case t.MemberData:
-		return a.copyMember(ctx, t)
+		return nil, a.copyMember(ctx, t)
 	case t.FromSender:
-		return a.fetch(ctx, t, sender{a, task.URI(t.Location)})
+		return nil, a.fetch(ctx, t, sender{a, task.URI(t.Location)})
 	case t.Location == v1alpha2.SnapshotLocation{} && len(t.Endpoints) > 0:
-		return a.fetchFromSurvivor(ctx, t)
+		return nil, a.fetchFromSurvivor(ctx, t)
 	}
 	_, err := a.runInStore(ctx, task.Fetch, t)
-	return err
+	return nil, err
 }
 
 func (a *Agent) runInStore(ctx context.Context, kind task.Kind, t task.Task) (report task.Report, err error) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math"
 	"net"
 	"os"
 	"runtime"
@@ -88,6 +89,10 @@ func (a *Agent) runText(cmd *cobra.Command, kind task.Kind, text string) task.Re
 	var t task.Task
 	if err := json.Unmarshal([]byte(text), &t); err != nil {
 		return task.Report{Reason: task.BadTask, Message: fmt.Sprintf("parse --task: %v", err), EndedAt: a.Now()}
+	}
+	if t.Until != nil { // a merge remembers each key, and has the memory of the etcd that will hold them all
+		debug.SetMemoryLimit(math.MaxInt64)
+		debug.SetGCPercent(100)
 	}
 	// The progress is only for information, so the agent continues without the port.
 	if listener, err := net.Listen("tcp", ":"+strconv.Itoa(task.ProgressPort)); kind == task.Archive {

@@ -41,9 +41,8 @@ func (a *Agent) fetch(ctx context.Context, t task.Task, place source) error {
 	if err != nil {
 		return err
 	}
-	if info, err := os.Stat(temporary); err == nil && t.Quota > 0 && info.Size() >= t.Quota {
-		return withReason(task.BadTask, fmt.Errorf("%s has a database of %d MiB, and would take no writes with a quota of %d MiB: raise "+
-			"options.quotaBackendBytes", place.URI(), info.Size()>>20, t.Quota>>20))
+	if err := checkQuota(t, place.URI(), temporary); err != nil {
+		return err
 	}
 	if err := a.setSnapshotAccess(t, temporary); err != nil {
 		return err
@@ -53,6 +52,15 @@ func (a *Agent) fetch(ctx context.Context, t task.Task, place source) error {
 		return scratchError(fmt.Errorf("rename the downloaded snapshot: %w", err))
 	}
 	a.Log.Info("fetched", "uri", place.URI(), "file", t.File, "revision", facts.Revision, "clusterVersion", facts.ClusterVersion)
+	return nil
+}
+
+// checkQuota refuses a file with which etcd would be full. name says where it came from.
+func checkQuota(t task.Task, name, file string) error {
+	if info, err := os.Stat(file); err == nil && t.Quota > 0 && info.Size() >= t.Quota {
+		return withReason(task.BadTask, fmt.Errorf("%s has a database of %d MiB, and would take no writes with a quota of %d MiB: raise "+
+			"options.quotaBackendBytes", name, info.Size()>>20, t.Quota>>20))
+	}
 	return nil
 }
 

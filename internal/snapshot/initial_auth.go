@@ -9,16 +9,17 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// enableAuth turns authentication on in the database of a new cluster. If it is on already, root keeps its password.
-func enableAuth(db string, login v1alpha2.RootLogin, password string) error {
-	if login == v1alpha2.RootWithCertificate {
+// enableAuth turns authentication on in the database of a new cluster. If it is on already, root keeps its password, except in data
+// from an archive: nobody can be expected to know the password of any past second.
+func enableAuth(db string, t task.Task, password string) error {
+	if t.InitialAuth == v1alpha2.RootWithCertificate {
 		password = rand.Text() // it stays unknown, but unlike none it can be changed later
 	}
 	if password == "" {
 		return withReason(task.BadTask, fmt.Errorf("%w: the password of root is missing", errTask))
 	}
 	enabled, err := database.IsAuthEnabled(db)
-	if err == nil && !enabled {
+	if err == nil && (!enabled || t.Until != nil) {
 		err = database.SetRoot(db, password)
 	}
 	if err != nil {

@@ -117,7 +117,7 @@ func (a *Agent) setAccess(t task.Task, db string) error {
 	var err error
 	switch password := a.Getenv(task.EnvEtcdPassword); {
 	case t.InitialAuth != "":
-		return enableAuth(db, t.InitialAuth, password)
+		return enableAuth(db, t, password)
 	case t.Access == v1alpha2.AccessEveryone:
 		err = database.DisableAuth(db)
 	case t.Access == v1alpha2.AccessRoot && password == "":

@@ -7,10 +7,12 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -37,6 +39,17 @@ func (p *Progress) add(n int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.now.Bytes += int64(n)
+}
+
+// merge counts each step of a merge as a third of it.
+func (p *Progress) merge(step archive.Step, done, total int64) {
+	steps := []archive.Step{archive.StepSegments, archive.StepBase, archive.StepWrite}
+	total = max(total, done, 1)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.now = v1alpha2.SnapshotProgress{
+		Step: task.StepMerging, Bytes: int64(slices.Index(steps, step))*total + done, TotalBytes: int64(len(steps)) * total,
+	}
 }
 
 // Now returns a copy of the current progress.

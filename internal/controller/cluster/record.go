@@ -55,6 +55,13 @@ func (r *Reconciler) nameInitialMembers(ctx context.Context, s *observe.State, c
 	})
 }
 
+// recordCluster records the cluster ID together with the origin of its data, which its archive names as its parent.
+func (r *Reconciler) recordCluster(ctx context.Context, s *observe.State, step plan.RecordCluster) error {
+	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
+		st.ClusterID, st.RestoredFrom = observe.FormatID(step.ClusterID), s.RestoredFrom()
+	})
+}
+
 func (r *Reconciler) recordReplacement(ctx context.Context, s *observe.State, step plan.RecordReplacement) error {
 	record := v1alpha2.ReplacementRecord{Member: step.Name, Reason: step.Reason, Time: metav1.NewTime(r.Now())}
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.Replacements = append(st.Replacements, record) })

@@ -81,9 +81,24 @@ func (r *Reconciler) chooseData(ctx context.Context, s *observe.State, name stri
 	return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) {
 		recovery.Phase, recovery.Restore, recovery.ExpiresAt = v1alpha2.RecoveryReplacing, restore, nil
 		recovery.Data = observe.DescribeData(source.DataSource, observed.Recovery.PromiseOf(source.DataSource).Complete)
+		if point := observe.FetchedPoint(s.SuccessorPod()); point != nil && restore.Until != nil {
+			pinPoint(recovery, point)
+		}
 		// The recovery may still need these, and no longer needs the spec.
 		recovery.Request.NodesOff, recovery.Request.Force = resource.RecoveryConsent(s.Cluster)
 	})
+}
+
+// pinPoint records what the successor has found in an archive. If it is lost, the next one gets the same data.
+func pinPoint(r *v1alpha2.RecoveryStatus, point *v1alpha2.ArchivePoint) {
+	until := r.Restore.Until
+	if until.Timeline = point.Timeline; until.Time == nil { // a time is exact too, and also selects the users
+		until.Revision = point.Revision
+	}
+	r.Data.ClusterID, r.Data.Revision = point.Timeline, point.Revision
+	if point.Timeline == r.PreviousClusterID && (r.Data.WrittenAt == nil || r.Data.WrittenAt.Before(&point.Time)) {
+		r.Data.WrittenAt = &point.Time
+	}
 }
 
 // retireMember marks a member as removed, and lets the member controller set its volume aside.
@@ -101,6 +116,7 @@ func (r *Reconciler) formAgain(ctx context.Context, s *observe.State) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		st.ClusterID, st.ClusterToken, st.InitialMembers = "", given.Member.ClusterToken, []string{pod.Name}
 		st.HighestRevision = max(st.HighestRevision, given.Member.Restore.MinRevision)
+		st.RestoredFrom = observe.FetchedPoint(pod)
 		recovery := st.Recovery
 		recovery.Phase, recovery.ReusesVolumes = v1alpha2.RecoveryForming, recovery.Successor.Beside != ""
 		recovery.StoppedAt = &metav1.Time{Time: r.Now().Truncate(time.Second).Add(time.Second)} // the status has whole seconds

@@ -62,7 +62,7 @@ func (r *Reconciler) createSuccessorPod(ctx context.Context, s *observe.State, n
 	restore.MinRevision = max(s.Cluster.Status.HighestRevision+revisionGap, plan.RevisionFloor(r.Now()))
 	p := resource.SuccessorPlan{Member: m.Spec, Source: name}
 	restore.Access, p.Root = s.RestoredAccess(restore)
-	in := resource.SuccessorIntent{Bytes: source.Bytes, PodIntent: resource.PodIntent{
+	in := resource.SuccessorIntent{Bytes: source.Bytes, Revision: source.Revision, PodIntent: resource.PodIntent{
 		OperatorImage: r.OperatorImage, EtcdRepository: r.EtcdRepository, PlatformUserIDs: r.PlatformUserIDs, Proxy: r.Proxy,
 	}}
 	for _, other := range s.RecoverySources { // another volume may turn out to be the newest
@@ -78,7 +78,7 @@ func (r *Reconciler) createSuccessorPod(ctx context.Context, s *observe.State, n
 		p.Source = ""
 	case plan.InMember:
 		in.Survivor, in.Proxy = resource.SurvivorAccess(s.Cluster, s.Find(source.Member).Object), nil
-	case plan.InSnapshot:
+	case plan.InSnapshot, plan.InArchive:
 		if err := r.checkStoreAccess(ctx, m); err != nil {
 			return err
 		}

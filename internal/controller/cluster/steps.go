@@ -44,7 +44,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 	case plan.NameInitialMembers:
 		return r.nameInitialMembers(ctx, s, step.Count)
 	case plan.RecordCluster:
-		return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.ClusterID = observe.FormatID(step.ClusterID) })
+		return r.recordCluster(ctx, s, step)
 	case plan.BeginJoin:
 		return r.beginJoin(ctx, s)
 	case plan.FinishJoin:

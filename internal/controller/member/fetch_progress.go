@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -42,6 +43,8 @@ func (r *Reconciler) describeFetch(ctx context.Context, s *memberState) string {
 	case file != "" && (progress.Step == task.StepWaiting || progress.Step == ""):
 		return fmt.Sprintf("waiting for the snapshot: send it with \"kubectl etcd restore %s -n %s --from './%s' --apply\"",
 			s.member.Spec.ClusterName, s.member.Namespace, strings.ReplaceAll(file, "'", `'\''`))
+	case progress.Step == task.StepMerging:
+		return observe.FetchProgress(*progress)
 	case progress.Bytes == 0:
 		return text
 	}

@@ -22,24 +22,33 @@ const (
 
 // ReadAgentProgress queries an agent, the process that saves or fetches a snapshot, for its progress. ip is the address of its Pod.
 func ReadAgentProgress(ctx context.Context, ip string) (*v1alpha2.SnapshotProgress, error) {
+	state, err := ReadFetchState(ctx, ip)
+	if err != nil {
+		return nil, err
+	}
+	return &state.SnapshotProgress, nil
+}
+
+// ReadFetchState returns the whole answer to that query.
+func ReadFetchState(ctx context.Context, ip string) (task.FetchState, error) {
 	defer hang.Watch(ctx)()
 	ctx, cancel := context.WithTimeout(ctx, progressTimeout)
 	defer cancel()
 	url := "http://" + net.JoinHostPort(ip, strconv.Itoa(task.ProgressPort)) + "/progress"
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 	if err != nil {
-		return nil, fmt.Errorf("query the progress: %w", err)
+		return task.FetchState{}, fmt.Errorf("query the progress: %w", err)
 	}
 	response, err := agentClient.Do(request)
 	if err != nil {
-		return nil, fmt.Errorf("query the progress: %w", err)
+		return task.FetchState{}, fmt.Errorf("query the progress: %w", err)
 	}
 	defer func() { _ = response.Body.Close() }()
-	progress := &v1alpha2.SnapshotProgress{}
-	if err := json.NewDecoder(io.LimitReader(response.Body, maxProgressBytes)).Decode(progress); err != nil {
-		return nil, fmt.Errorf("read the progress of the snapshot: %w", err)
+	var state task.FetchState
+	if err := json.NewDecoder(io.LimitReader(response.Body, maxProgressBytes)).Decode(&state); err != nil {
+		return task.FetchState{}, fmt.Errorf("read the progress of the snapshot: %w", err)
 	}
-	return progress, nil
+	return state, nil
 }
 
 // agentClient keeps no connections, because agents are short-lived. It follows no redirects, so that an agent cannot send the

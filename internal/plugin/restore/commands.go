@@ -2,6 +2,7 @@
 package restore
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -21,7 +22,7 @@ func restoreCommand(s *cli.Session) *cobra.Command {
 	r := &restoreRequest{Session: s}
 	cmd := &cobra.Command{
 		Use:   "restore NEW --from SNAPSHOT",
-		Short: "Restore a snapshot into a new cluster, or with --in-place into an existing one",
+		Short: "Restore a snapshot or a point in time into a new cluster, or with --in-place into an existing one",
 		Long: `Restore a snapshot into a new cluster. The command prints the manifest of the new cluster; with --apply, it creates the
 cluster instead.
 
@@ -33,21 +34,16 @@ The new cluster gets the spec of the cluster that the snapshot was taken from, i
 --like. A cluster that waits for a decision about its data, for example after a backup tool has brought it back, keeps
 its spec and starts from the snapshot.
 
-` + inPlaceHelp,
-		Example: `  kubectl etcd restore demo-2 --from nightly-20261121-020000
-  kubectl etcd restore demo-2 --from nightly-20261121-020000 --apply
-  kubectl etcd restore demo -n elsewhere --from prod/nightly-20261121-020000 > demo.yaml
-  kubectl etcd restore demo --from ./old.db --apply
-  kubectl etcd restore demo --in-place --from nightly-20261121-020000 --apply
-  kubectl etcd restore demo --in-place --cancel
-  kubectl etcd restore demo --from s3://backup/demo/now.db --endpoint https://s3.example.com:9000 --credentials s3 --version 3.6.16`,
+` + archiveHelp + "\n\n" + inPlaceHelp,
+		Example: restoreExamples,
 		Annotations: cli.RequiresRights("`get` on `etcdsnapshots` and `etcdclusters`; with `--apply` also `create` on `etcdclusters`, " +
 			"or `patch` on `etcdclusters` for a cluster that waits; " +
 			"for a file also `list` on core `pods` and `create` on core `pods/portforward`; with `--in-place` `patch` on `etcdclusters`, " +
-			"`create` and `list` on `etcdsnapshots`, `list` on `etcdsnapshotschedules`, `etcdmembers` and core `persistentvolumeclaims`"),
+			"`create` and `list` on `etcdsnapshots`, `list` on `etcdsnapshotschedules`, `etcdmembers` and core `persistentvolumeclaims`; " +
+			"for an archive the rights of `archive`, and `create` on core `secrets` for passwords that are gone"),
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			if err := r.checkFlags(); err != nil {
+			if err := cmp.Or(r.point.check(cmd), r.checkFlags()); err != nil {
 				return err
 			}
 			key, err := s.ClusterKey(args[0])
@@ -73,9 +69,21 @@ its spec and starts from the snapshot.
 	flags.BoolVar(&r.apply, "apply", false, "Create the cluster instead of printing its manifest; with --in-place, replace the data")
 	cli.OutputFlag(cmd, &r.output, "yaml", "json")
 	r.consent.addFlags(cmd)
+	r.point.addFlags(cmd)
 	_ = cmd.RegisterFlagCompletionFunc("from", backup.CompleteSnapshot(s))
 	return cmd
 }
+
+const restoreExamples = `  kubectl etcd restore demo-2 --from nightly-20261121-020000
+  kubectl etcd restore demo-2 --from nightly-20261121-020000 --apply
+  kubectl etcd restore demo -n elsewhere --from prod/nightly-20261121-020000 > demo.yaml
+  kubectl etcd restore demo --from ./old.db --apply
+  kubectl etcd restore demo --in-place --from nightly-20261121-020000 --apply
+  kubectl etcd restore demo --in-place --cancel
+  kubectl etcd restore demo --from s3://backup/demo/now.db --endpoint https://s3.example.com:9000 --credentials s3 --version 3.6.16
+  kubectl etcd restore demo-old --like demo --until "10m ago" --apply
+  kubectl etcd restore demo --in-place --until-revision 48211 --apply
+  kubectl etcd restore demo --from s3://backup/demo/ --region eu-west-1 --credentials s3 --encryption backup-keys --apply`
 
 const inPlaceHelp = `With --in-place, the command shows a plan to replace the data of an existing cluster, and --apply carries it out. The
 cluster keeps its name, Services, certificates and users, and does not serve for some seconds. "--from previous" brings
@@ -136,7 +144,7 @@ the volumes of a majority, recovers it, compares its data, and deletes it. This 
 	flags := cmd.Flags()
 	flags.BoolVar(&drill, "drill", false, "Try a recovery on a copy of the cluster")
 	flags.BoolVarP(&r.yes, "yes", "y", false, "Recover the cluster")
-	flags.StringVar(&r.from, "from", "", "EtcdSnapshot, or volume that the plan lists, to use instead of the newest data")
+	flags.StringVar(&r.from, "from", "", "EtcdSnapshot, or volume or archive that the plan lists, to use instead of the newest data")
 	r.addFlags(cmd)
 	flags.DurationVar(&r.timeout, "timeout", 10*time.Minute,
 		"How long to wait until the cluster serves again; with --drill, the limit for each wait, 30m unless set")

@@ -37,7 +37,9 @@ func (r *restoreRequest) checkFlags() error {
 		return errors.New("--cancel, --expect, --force, --node-off and --valid-for are for an existing cluster: add --in-place")
 	case r.inPlace && r.likeCluster+r.version != "":
 		return errors.New("--like and --version are for new clusters: with --in-place, the cluster keeps its spec")
-	case r.from == "" && !r.consent.cancel:
+	case r.consent.cancel && r.point != pointFlags{}:
+		return errors.New("--cancel withdraws whichever request is open: remove --until, --until-revision and --timeline")
+	case r.from == "" && !r.consent.cancel && !r.usesArchive():
 		return errors.New(`required flag(s) "from" not set`)
 	}
 	return r.consent.check(r.from)
@@ -118,10 +120,12 @@ func (r *restoreRequest) planInPlace(ctx context.Context, c *v1alpha2.EtcdCluste
 		number++
 	}
 	plan = newPlan(c, r.consent.addTo(v1alpha2.RecoverySpec{Token: resource.RecoveryToken(resource.RestoreToken, c.UID, number)}))
-	switch r.from {
-	case previousData:
+	switch {
+	case r.usesArchive():
+		err = r.useArchive(ctx, plan)
+	case r.from == previousData:
 		err = r.usePreviousData(ctx, plan)
-	case presentData:
+	case r.from == presentData:
 		err = r.usePresentData(ctx, plan)
 	default:
 		err = r.useSnapshot(ctx, plan)
@@ -130,10 +134,13 @@ func (r *restoreRequest) planInPlace(ctx context.Context, c *v1alpha2.EtcdCluste
 		return nil, err
 	}
 	from := "--from " + ui.ShellWord(r.from)
-	if backup.IsLocation(r.from) {
+	switch {
+	case r.usesArchive():
+		from = sourceFlags(*plan.ask.Source, plan.ask.Until)
+	case backup.IsLocation(r.from):
 		from = backup.FlagsFor(*plan.ask.Source)
 		plan.notes = append(plan.notes, "this location was not read yet. The operator reads it before any member stops")
-	} else if r.from == previousData { // each restore changes what that word means
+	case r.from == previousData: // each restore changes what that word means
 		from += " --expect " + plan.ask.Volumes[0]
 	}
 	plan.next = fmt.Sprintf("kubectl etcd restore %s --in-place %s%s --apply", c.Name, from, r.consent.text())

@@ -37,12 +37,16 @@ type restoreRequest struct {
 	apply, inPlace    bool
 	output            string
 	consent           consentFlags
+	point             pointFlags
 
 	snapshot *v1alpha2.EtcdSnapshot // nil if --from is a location or a file
 	file     *upload.File           // nil unless --from is a file on this machine
 	cluster  *v1alpha2.EtcdCluster  // the new cluster
 	notes    []string
 	adjust   func(*v1alpha2.EtcdClusterSpec) // changes the copied spec; nil changes nothing
+
+	archived  *archivedPoint   // nil unless an archive was read
+	passwords []*corev1.Secret // to create with the cluster
 }
 
 func (r *restoreRequest) run(ctx context.Context) error {
@@ -83,7 +87,7 @@ func (r *restoreRequest) create(ctx context.Context) error {
 	case err != nil:
 		return fmt.Errorf("create EtcdCluster %s: %w", r.cluster.Name, err)
 	}
-	return nil
+	return r.createPasswords(ctx)
 }
 
 // adviseForExisting returns the advice for a user who has named a cluster that exists already.
@@ -93,7 +97,7 @@ func (r *restoreRequest) adviseForExisting() string {
 	}
 	from := "--from " + ui.ShellWord(r.from)
 	if backup.IsLocation(r.from) {
-		from = backup.FlagsFor(*r.cluster.Spec.Bootstrap.Restore.Source)
+		from = sourceFlags(*r.cluster.Spec.Bootstrap.Restore.Source, r.cluster.Spec.Bootstrap.Restore.Until)
 	}
 	return fmt.Sprintf("to replace its data, use: kubectl etcd restore %s --in-place %s; to keep it, restore into a cluster with "+
 		"another name", r.cluster.Name, from)
@@ -113,6 +117,9 @@ func (r *restoreRequest) finish(ctx context.Context) error {
 // restoreSource returns the snapshot to start from. An EtcdCluster cannot refer to an EtcdSnapshot in another
 // namespace, so for that it returns the location of the data.
 func (r *restoreRequest) restoreSource(ctx context.Context) (*v1alpha2.RestoreSpec, error) {
+	if r.usesArchive() {
+		return r.archiveSource(ctx)
+	}
 	if backup.IsLocation(r.from) {
 		return r.namedLocation()
 	}
@@ -213,6 +220,9 @@ func (r *restoreRequest) copySpec(ctx context.Context) error {
 	if r.likeCluster == "" && r.snapshot != nil {
 		key = types.NamespacedName{Namespace: r.snapshot.Namespace, Name: r.snapshot.Spec.ClusterRef.Name}
 	}
+	if key.Name == "" && r.archived != nil {
+		return r.useArchivedSpec(ctx)
+	}
 	if key.Name == "" {
 		return r.plainSpec()
 	}
@@ -228,6 +238,15 @@ func (r *restoreRequest) copySpec(ctx context.Context) error {
 	case err != nil:
 		return fmt.Errorf("get EtcdCluster: %w", err)
 	}
+	r.takeSpec(model)
+	r.note("the spec is copied from %s", key.Name)
+	r.noteSecrets(model)
+	return nil
+}
+
+// takeSpec copies a spec, without what belongs only to the model.
+func (r *restoreRequest) takeSpec(model *v1alpha2.EtcdCluster) {
+	key := client.ObjectKeyFromObject(model)
 	r.cluster.Spec = *model.Spec.DeepCopy()
 	r.cluster.Spec.Storage = resource.StorageLike(model)
 	r.cluster.Spec.Version, r.cluster.Spec.Recovery = resource.WantedVersion(model), nil
@@ -241,9 +260,6 @@ func (r *restoreRequest) copySpec(ctx context.Context) error {
 			service.NodePort = 0
 		}
 	}
-	r.note("the spec is copied from %s", key.Name)
-	r.noteSecrets(model)
-	return nil
 }
 
 // noteSecrets adds notes about Secrets in the copied spec that may not fit the new cluster: certificates for the DNS names of the old
@@ -261,7 +277,7 @@ func (r *restoreRequest) noteSecrets(model *v1alpha2.EtcdCluster) {
 			r.note("Secret %s must have a certificate that covers *.%s.%s.svc", secret, resource.HeadlessServiceOf(r.cluster), r.cluster.Namespace)
 		}
 	}
-	if model.Spec.Auth != nil && model.Spec.Auth.Enabled && model.Spec.Auth.RootCredentialsSecretRef != nil {
+	if model.Spec.Auth != nil && model.Spec.Auth.Enabled && model.Spec.Auth.RootCredentialsSecretRef != nil && !r.usesArchive() {
 		r.note("users and passwords come from the snapshot: Secret %s must have the password that root had then",
 			model.Spec.Auth.RootCredentialsSecretRef.Name)
 	}
@@ -293,6 +309,8 @@ func (r *restoreRequest) checkVersion() error {
 	switch {
 	case r.file != nil:
 		of = r.file.ClusterVersion
+	case r.archived != nil:
+		of = r.archived.Record.Artifact.EtcdVersion
 	case r.snapshot != nil && r.snapshot.Status.Artifact != nil:
 		of = r.snapshot.Status.Artifact.EtcdVersion
 	}

@@ -73,11 +73,23 @@ func (plan *recoveryPlan) newerDataWarning() string {
 	if data == nil || len(survivors) == 0 {
 		return ""
 	}
+	if data.Kind == v1alpha2.DataInArchive && !plan.surpasses(survivors) {
+		return fmt.Sprintf("%s may have newer data than the archive %s", strings.Join(survivors, " and "), data.Name)
+	}
 	ofMember := slices.ContainsFunc(survivors, func(name string) bool { return strings.HasSuffix(data.Name, name) })
 	if data.Kind == v1alpha2.DataInSnapshot || data.Kind == "" && !ofMember && len(plan.ask.Volumes) == 0 { // earlier operators set no kind
 		return fmt.Sprintf("%s may have newer data than the snapshot %s", strings.Join(survivors, " and "), data.Name)
 	}
 	return ""
+}
+
+// surpasses reports whether the data of each of these members is known, and older than the source.
+func (plan *recoveryPlan) surpasses(members []string) bool {
+	return !slices.ContainsFunc(members, func(member string) bool {
+		return !slices.ContainsFunc(plan.copies, func(d v1alpha2.RecoveryData) bool {
+			return strings.HasSuffix(d.Name, member) && d.Problem == "" && d.Revision > 0 && d.Revision < plan.data.Revision
+		})
+	})
 }
 
 // check returns an error if the source cannot be used, or is not the expected one.

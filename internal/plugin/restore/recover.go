@@ -113,6 +113,10 @@ func (r *recoverRequest) chooseSource(ctx context.Context, plan *recoveryPlan) e
 		plan.data, plan.ask.Volumes = listed, []string{r.from}
 	case listed.Kind != v1alpha2.DataInMember:
 		restore := &restoreRequest{Session: r.Session, kube: r.kube, from: r.from, cluster: plan.cluster}
+		if restore.usesArchive() {
+			restore.point.timeline = listed.ClusterID
+			return restore.useArchive(ctx, plan)
+		}
 		return restore.useSnapshot(ctx, plan)
 	case !plan.uses(r.from):
 		return fmt.Errorf("%s is a member in memory, and the operator chooses among those itself: remove --from", r.from)
@@ -139,7 +143,7 @@ func (r *recoverRequest) show(plan *recoveryPlan) error {
 func (r *recoverRequest) carryOut(ctx context.Context, plan *recoveryPlan) error {
 	if !plan.joins || r.force || len(r.nodesOff) > 0 {
 		if warning := plan.newerDataWarning(); warning != "" && r.expect+r.from+namedSource(&plan.ask) == "" {
-			return fmt.Errorf("%s, so nothing was changed. Repair the members, or agree to the snapshot with: %s", warning, plan.next)
+			return fmt.Errorf("%s, so nothing was changed. Repair the members, or agree to this source with: %s", warning, plan.next)
 		}
 		if err := r.request(ctx, plan.cluster, &plan.ask); err != nil {
 			return err

@@ -44,6 +44,8 @@ type Task struct {
 	Location v1alpha2.SnapshotLocation `json:"location"`
 	// MemberData means that Location is the data directory of a member on its volume. Fetch then copies the directory.
 	MemberData bool `json:"memberData,omitempty"`
+	// Until means that Location is the prefix of an archive, and says what Fetch takes from it.
+	Until *Until `json:"until,omitempty"`
 	// Access says how Fetch changes authentication in the data. For AccessRoot, the password is in EnvEtcdPassword.
 	Access v1alpha2.RestoredAccess `json:"access,omitempty"`
 	// InitialAuth makes Fetch turn authentication on in a snapshot that has it off. A password for root is in EnvEtcdPassword.
@@ -210,6 +212,7 @@ type Report struct {
 	Message   string                     `json:"message,omitempty"`
 	Artifact  *v1alpha2.SnapshotArtifact `json:"artifact,omitempty"`
 	Member    *MemberData                `json:"member,omitempty"`  // set if and only if data was inspected
+	Point     *v1alpha2.ArchivePoint     `json:"point,omitempty"`   // what was fetched from an archive
 	Proof     *ArchiveProof              `json:"proof,omitempty"`   // set by a Verify with ArchiveSettings
 	StoredAt  time.Time                  `json:"storedAt,omitzero"` // when an adopted snapshot was stored
 	EndedAt   time.Time                  `json:"endedAt,omitzero"`

@@ -1,0 +1,220 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	pluginarchive "github.com/cozystack/etcd-operator/internal/plugin/archive"
+	"github.com/cozystack/etcd-operator/internal/plugin/backup"
+	"github.com/cozystack/etcd-operator/internal/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+const archiveHelp = `With --until or --until-revision, the data comes from the archive of a continuous backup: that of the cluster, of the
+one in --like, or at the prefix in --from. A prefix alone, which ends in a slash, stands for the end of its archive.
+Without --like, a new cluster gets the spec that the archive has recorded, so the bucket and its keys are enough.`
+
+// pointFlags select a point of an archive.
+type pointFlags struct {
+	time, timeline string
+	revision       int64
+}
+
+func (f *pointFlags) addFlags(cmd *cobra.Command) {
+	flags := cmd.Flags()
+	flags.StringVar(&f.time, "until", "", `Time to restore from an archive, such as 2026-12-27T09:41:07Z or "10m ago"`)
+	flags.Int64Var(&f.revision, "until-revision", 0, "Last revision to restore from an archive")
+	flags.StringVar(&f.timeline, "timeline", "", `Timeline of the archive, if several fit; "kubectl etcd archive" lists them`)
+	cmd.MarkFlagsMutuallyExclusive("until", "until-revision")
+}
+
+// check refuses empty values. A script with an unset variable would otherwise restore the end of the archive.
+func (f *pointFlags) check(cmd *cobra.Command) error {
+	switch given := cmd.Flags().Changed; {
+	case given("until") && f.time == "":
+		return errors.New(`--until is empty: name a time, such as "10m ago"`)
+	case given("until-revision") && f.revision < 1:
+		return errors.New("--until-revision must be 1 or more")
+	}
+	return nil
+}
+
+func (f *pointFlags) target(now time.Time) (archive.Target, error) {
+	target := archive.Target{Revision: f.revision, Timeline: strings.ToLower(strings.TrimSpace(f.timeline))}
+	if f.time == "" {
+		return target, nil
+	}
+	var err error
+	target.Time, err = pluginarchive.ParseTime(f.time, now.Truncate(time.Second))
+	return target, err
+}
+
+func (r *restoreRequest) usesArchive() bool {
+	isPrefix := backup.IsLocation(r.from) && strings.HasSuffix(r.from, "/") && !strings.HasPrefix(r.from, "pvc:")
+	return isPrefix || r.point != pointFlags{}
+}
+
+// archiveSource returns the point to restore. If the bucket can be read from here, it also sets r.archived.
+func (r *restoreRequest) archiveSource(ctx context.Context) (*v1alpha2.RestoreSpec, error) {
+	target, err := r.point.target(r.Clock.Now())
+	if err != nil {
+		return nil, err
+	}
+	at, err := r.archiveLocation(ctx)
+	if err != nil {
+		return nil, err
+	}
+	r.from = task.URI(at)
+	until := &v1alpha2.ArchiveTarget{Revision: target.Revision, Timeline: target.Timeline}
+	if !target.Time.IsZero() {
+		until.Time = &metav1.Time{Time: target.Time.Truncate(time.Second)}
+	}
+	switch err := r.resolve(ctx, at, target); {
+	case errors.Is(err, pluginarchive.ErrNoAccess):
+		r.note("the operator looks for %s before it changes anything: %v", targetText(until), err)
+	case err != nil:
+		return nil, err
+	default:
+		r.notePoint(target)
+		if until.Timeline = r.archived.Timeline; target.Time.Nanosecond() != 0 { // the API has whole seconds
+			until.Time, until.Revision = nil, r.archived.Revision
+		}
+	}
+	return &v1alpha2.RestoreSpec{Source: &at, Until: until}, nil
+}
+
+// archivedPoint is what the plugin has read about a point.
+type archivedPoint struct {
+	archive.Plan
+	origin client.ObjectKey // the EtcdCluster of its timeline
+}
+
+func (r *restoreRequest) resolve(ctx context.Context, at v1alpha2.SnapshotLocation, target archive.Target) error {
+	from, release, err := pluginarchive.Open(ctx, r.Session, r.cluster.Namespace, at)
+	if err != nil {
+		return err
+	}
+	defer release()
+	found, err := from.Resolve(ctx, target)
+	if err != nil {
+		return fmt.Errorf("restore from %s: %w", r.from, err)
+	}
+	if key := found.Record.Artifact.EncryptedFor; key != "" && at.EncryptionSecretRef == nil {
+		return fmt.Errorf("%s is encrypted for %s: add --encryption with the Secret that has the private key", r.from, key)
+	}
+	r.archived = &archivedPoint{Plan: found}
+	timelines, err := from.Outlines(ctx)
+	for _, o := range timelines {
+		if o.ID == found.Timeline {
+			r.archived.origin = client.ObjectKey{Namespace: o.Namespace, Name: o.Name}
+		}
+	}
+	return err
+}
+
+func (r *restoreRequest) notePoint(target archive.Target) {
+	p := r.archived
+	r.note("the point is revision %s of timeline %s, which the cluster had at %s", ui.Number(p.Revision), p.Timeline, ui.Time(p.Time))
+	if !p.UncertainUntil.IsZero() {
+		r.note("the archiver was catching up until %s, so writes from before %s may be missing: --until-revision is exact",
+			ui.Time(p.UncertainUntil), ui.Time(target.Time))
+	}
+}
+
+// archiveLocation returns the prefix in --from, or else that of the cluster's continuous backup. A schedule with the same prefix saves
+// the flags of the store.
+func (r *restoreRequest) archiveLocation(ctx context.Context) (at v1alpha2.SnapshotLocation, err error) {
+	name := cmp.Or(r.likeCluster, r.cluster.Name)
+	known, err := r.archivesOf(ctx, name)
+	switch {
+	case r.from != "":
+		return r.namedArchive(known)
+	case err != nil:
+		return at, err
+	case len(known) == 0:
+		return at, fmt.Errorf("%s has no continuous backup: add --like CLUSTER, or --from with the prefix of an archive, such as "+
+			"s3://bucket/prefix/", name)
+	case len(known) > 1:
+		return at, fmt.Errorf("%s has several archives: choose one, as with --from %s or --from %s", name, task.URI(known[0]), task.URI(known[1]))
+	}
+	return known[0], r.CheckUnused()
+}
+
+func (r *restoreRequest) namedArchive(known []v1alpha2.SnapshotLocation) (at v1alpha2.SnapshotLocation, err error) {
+	isNamed := func(at v1alpha2.SnapshotLocation) bool { return task.URI(at) == strings.TrimSuffix(r.from, "/")+"/" }
+	if i := slices.IndexFunc(known, isNamed); i >= 0 && r.CheckUnused() == nil {
+		return known[i], nil
+	}
+	if backup.IsLocation(r.from) {
+		at, err = r.Parse(r.from, nil)
+	}
+	if err == nil && !task.InBucket(at) {
+		err = fmt.Errorf("%s is no archive: remove --from, or name the prefix of a continuous backup, such as s3://bucket/prefix/", r.from)
+	}
+	return task.FolderOf(at), err
+}
+
+func (r *restoreRequest) archivesOf(ctx context.Context, cluster string) (all []v1alpha2.SnapshotLocation, err error) {
+	var list v1alpha2.EtcdSnapshotScheduleList
+	if err := r.kube.List(ctx, &list, client.InNamespace(r.cluster.Namespace)); err != nil {
+		return nil, fmt.Errorf("list EtcdSnapshotSchedules: %w", err)
+	}
+	for i := range list.Items {
+		if s := &list.Items[i]; s.Spec.ClusterRef.Name == cluster && (s.Spec.Continuous != nil || s.Status.Continuous != nil) {
+			all = append(all, task.FolderOf(s.Spec.Destination))
+		}
+	}
+	return all, nil
+}
+
+// useArchive makes a point of an archive the source of the plan.
+func (r *restoreRequest) useArchive(ctx context.Context, plan *recoveryPlan) error {
+	from, err := r.archiveSource(ctx)
+	if err != nil {
+		return err
+	}
+	plan.ask.Source, plan.ask.Until, plan.notes = from.Source, from.Until, r.notes
+	plan.data = &v1alpha2.RecoveryData{Name: r.from, Kind: v1alpha2.DataInArchive}
+	if p := r.archived; p != nil {
+		if plan.data.ClusterID, plan.data.Revision = p.Timeline, p.Revision; p.Timeline == plan.cluster.Status.ClusterID {
+			plan.data.WrittenAt, plan.loss = &metav1.Time{Time: p.Time}, "all writes after "+ui.Time(p.Time)
+		}
+	}
+	return nil
+}
+
+func targetText(until *v1alpha2.ArchiveTarget) string {
+	switch {
+	case until.Time != nil:
+		return "the data of " + ui.Time(until.Time.Time)
+	case until.Revision > 0:
+		return "revision " + ui.Number(until.Revision)
+	}
+	return "the end of the archive"
+}
+
+// sourceFlags returns the flags that select the same data again, also after "10m ago" has come to mean another time. until may be nil.
+func sourceFlags(at v1alpha2.SnapshotLocation, until *v1alpha2.ArchiveTarget) string {
+	text, until := backup.FlagsFor(at), cmp.Or(until, &v1alpha2.ArchiveTarget{})
+	if until.Time != nil {
+		text += " --until " + until.Time.UTC().Format(time.RFC3339)
+	}
+	if until.Revision > 0 {
+		text += fmt.Sprint(" --until-revision ", until.Revision)
+	}
+	if until.Timeline != "" {
+		text += " --timeline " + ui.ShellWord(until.Timeline)
+	}
+	return text
+}

@@ -1,0 +1,205 @@
+package snapshot
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/launcher"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
+	"github.com/cozystack/etcd-operator/internal/snapshot/store"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// pointFetch turns a point of an archive into a snapshot file.
+type pointFetch struct {
+	*Agent
+	task   task.Task
+	bucket store.Folder
+}
+
+func (a *Agent) fetchPoint(ctx context.Context, t task.Task) (*v1alpha2.ArchivePoint, error) {
+	if t.File == "" || t.DataDir == "" {
+		return nil, withReason(task.BadTask, fmt.Errorf("%w: the file to fetch into, or the data directory, is not set", errTask))
+	}
+	f := pointFetch{Agent: a, task: t}
+	if hasData(t.DataDir) { // the Pod has restarted, and the store may be gone
+		point, _ := f.pinned() // it is only for information, and must not keep etcd from starting
+		return point, nil
+	}
+	var err error
+	if f.bucket, err = a.folder(task.FolderOf(t.Location)); err != nil {
+		return nil, err
+	}
+	return f.run(ctx)
+}
+
+func (f pointFetch) run(ctx context.Context) (*v1alpha2.ArchivePoint, error) {
+	defer func() { _ = os.Remove(f.temporary()) }()
+	point, timelines, err := f.fetchTarget(ctx)
+	if err == nil {
+		err = f.handOver(point, timelines)
+	}
+	if err != nil {
+		return nil, pointError(err)
+	}
+	f.Log.Info("fetched", "uri", f.bucket.URI(), "point", point.String())
+	return new(point.API()), nil
+}
+
+func (f pointFetch) temporary() string { return f.task.File + ".tmp" }
+
+// pinFile records the point on the member's volume, so that later attempts get the same data although the archive grows.
+func (f pointFetch) pinFile() string {
+	return filepath.Join(filepath.Dir(f.task.DataDir), "restored.json")
+}
+
+func (f pointFetch) pinned() (point *v1alpha2.ArchivePoint, err error) {
+	err = readRecord(f.pinFile(), &point)
+	return point, err
+}
+
+// readRecord reads what launcher.WriteRecord has written. It leaves into as it is if there is no such file.
+func readRecord(file string, into any) error {
+	text, err := readOptional(file)
+	if err != nil || text == nil {
+		return err
+	}
+	if err := json.Unmarshal(text, into); err != nil {
+		return fmt.Errorf("read %s: %w", file, err)
+	}
+	return nil
+}
+
+// open returns the archive in a folder, with the keys that are mounted now.
+func (f pointFetch) open(folder store.Folder) (archive.Archive, error) {
+	keys, err := f.keys()
+	return archive.Archive{Folder: folder, Keys: keys, Progress: f.Progress.merge}, err
+}
+
+// fetchTarget writes the data to the temporary file. It also returns all timelines of the archive.
+func (f pointFetch) fetchTarget(ctx context.Context) (archive.Point, []archive.Outline, error) {
+	from, err := f.open(f.bucket)
+	if err != nil {
+		return archive.Point{}, nil, err
+	}
+	target := archive.TargetOf(f.task.Until.Target)
+	switch pin, err := f.pinned(); {
+	case err != nil:
+		return archive.Point{}, nil, err
+	case pin != nil:
+		target.Timeline, target.Revision = pin.Timeline, pin.Revision
+	}
+	p, err := f.loadAtLeast(ctx, from, target, f.task.Until.AtLeast)
+	if err != nil {
+		return archive.Point{}, nil, err
+	}
+	timelines, err := from.Outlines(ctx)
+	return p.Point, timelines, err
+}
+
+// loadAtLeast is like load. If the target cannot be restored and least is not 0, any revision from that one on will do.
+func (f pointFetch) loadAtLeast(ctx context.Context, from archive.Archive, target archive.Target, least int64) (archive.Plan, error) {
+	p, err := f.load(ctx, from, target, least)
+	if nearest, ok := newestNearby(err, target.Timeline); ok && least > 0 && nearest.Revision >= least {
+		f.Log.Info("using an earlier point than the end of the archive", "point", nearest.String(), "cause", err.Error())
+		return f.load(ctx, from, archive.Target{Timeline: nearest.Timeline, Revision: nearest.Revision}, least)
+	}
+	return p, err
+}
+
+// newestNearby returns the newest point of a timeline among those that an error offers instead of its target.
+func newestNearby(err error, timeline string) (newest archive.Point, ok bool) {
+	if bad := (*archive.TargetError)(nil); errors.As(err, &bad) {
+		for _, p := range bad.Nearest {
+			if p.Timeline == timeline && p.Revision > newest.Revision {
+				newest, ok = p, true
+			}
+		}
+	}
+	return newest, ok
+}
+
+// load downloads a snapshot, and merges it with the changes up to the target. If that snapshot is damaged, an older one takes its place.
+func (f pointFetch) load(ctx context.Context, from archive.Archive, target archive.Target, least int64) (archive.Plan, error) {
+	var damage error
+	for {
+		p, err := from.Resolve(ctx, target)
+		if err != nil {
+			return p, errors.Join(err, damage)
+		}
+		if p.Revision < least {
+			return p, withReason(task.PointUnavailable, fmt.Errorf("the archive ends at %s, but revision %d is needed", p.Point, least))
+		}
+		expected := task.Task{Expect: p.Record.Artifact, EtcdVersion: f.task.EtcdVersion}
+		if _, err = f.downloadVerified(ctx, expected, inFolder{f.bucket, p.Base.Snapshot.Name}, f.temporary()); err == nil {
+			return p, f.merge(ctx, from, p, f.temporary())
+		}
+		if !reasonOf(ctx, err).ConcernsStored() {
+			return p, err
+		}
+		f.Log.Info("trying an older snapshot", "cause", err.Error())
+		damage, target.Avoid = err, append(target.Avoid, p.Base.Snapshot.Name)
+		target.Timeline, target.Revision = p.Timeline, p.Revision // an older snapshot must not lead to older data
+	}
+}
+
+func (f pointFetch) merge(ctx context.Context, from archive.Archive, p archive.Plan, base string) error {
+	got, err := from.Merge(ctx, p, base, f.temporary())
+	if err == nil {
+		f.Log.Info("merged", "point", p.Point.String(), "keys", got.Keys, "events", got.Events, "bytes", got.Bytes,
+			"leases", got.Leases, "expiredLeases", got.ExpiredLeases, "skipped", got.Skipped)
+	}
+	return err
+}
+
+// handOver gives the temporary file its final name, after all that the launcher and later attempts need is written.
+func (f pointFetch) handOver(point archive.Point, timelines []archive.Outline) error {
+	if err := checkQuota(f.task, point.String(), f.temporary()); err != nil {
+		return err
+	}
+	if err := f.setSnapshotAccess(f.task, f.temporary()); err != nil {
+		return err
+	}
+	floor := f.firstRevision(timelines)
+	err := errors.Join(launcher.WriteRecord(f.pinFile(), point.API()), launcher.WriteRecord(f.task.File+launcher.FloorSuffix, floor))
+	if err != nil {
+		return err
+	}
+	return os.Rename(f.temporary(), f.task.File)
+}
+
+// firstRevision returns a revision that no client has seen in any timeline. With the clock, two restores of one point differ too.
+func (f pointFetch) firstRevision(timelines []archive.Outline) (first int64) {
+	until := f.task.Until
+	if until.RevisionBump == 0 {
+		return 0
+	}
+	for _, o := range timelines {
+		bumped := max(o.End.Revision, o.ParentRevision) + until.RevisionBump
+		if first = max(first, bumped); until.ClockFloor && !o.Start.IsZero() {
+			first = max(first, plan.RevisionFloor(f.Now())+plan.RevisionLead(bumped, o.Start))
+		}
+	}
+	return first
+}
+
+// pointError adds the reasons that only archives have.
+func pointError(err error) error {
+	switch {
+	case errors.Is(err, encryption.ErrNoKey):
+		return withReason(task.KeyMissing, err)
+	case errors.As(err, new(*archive.TargetError)):
+		return withReason(task.PointUnavailable, err)
+	case errors.As(err, new(*fs.PathError)):
+		return scratchError(err)
+	}
+	return err
+}
