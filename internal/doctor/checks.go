@@ -17,6 +17,7 @@ var Checks = []Check{
 	{"CertificatesNotReady", Problem, "See the condition `TLSReady`.", certificatesNotReady},
 	{"BackupFailing", Problem, "See `kubectl describe etcdsnapshotschedule`", backupFailing},
 	{"ArchiveFailing", Problem, "See the condition `Archiving`: `kubectl describe etcdsnapshotschedule`", archiveFailing},
+	{"StandbyBehind", Problem, "Repair that, or a promotion loses the writes of this time.", standbyBehind},
 	{"Recovering", Problem, "The operator replaces the members. Follow it: `kubectl etcd status CLUSTER -w`",
 		requestIs(observe.RequestRunning)},
 

@@ -19,8 +19,17 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// isRunning reports whether the members were reached, and the cluster is not paused.
-func (s *Subject) isRunning() bool { return s.State != nil && s.Planned.Want > 0 }
+// isRunning reports whether the members were reached, and the cluster is neither paused nor a standby.
+func (s *Subject) isRunning() bool {
+	return s.State != nil && s.Planned.Want > 0 && !resource.IsStandby(s.Cluster)
+}
+
+func standbyBehind(s *Subject) string {
+	if st := s.Planned.Standby; st.IsBehind() {
+		return strings.TrimSuffix(fmt.Sprintf("the standby is %s behind: %s", st.Lag, st.Problem), ": ")
+	}
+	return ""
+}
 
 // unavailable finds a cluster that does not serve. Like each function in Checks, it returns a description of what it has found, or "".
 func unavailable(s *Subject) string {

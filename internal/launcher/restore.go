@@ -229,9 +229,13 @@ func (v Volume) removeNeverStartedFile() error {
 	return nil
 }
 
-// removeLeftovers removes etcdutl's output directory and the local copy of the snapshot.
+// StandbyDirectory is where a standby keeps its copy of the archive, beside the data directory.
+const StandbyDirectory = "standby"
+
+// removeLeftovers removes etcdutl's output directory and the local copies of the data.
 func (v Volume) removeLeftovers(s Snapshot) error {
-	if err := errors.Join(os.RemoveAll(v.restorePath()), os.RemoveAll(s.File)); err != nil {
+	standby := filepath.Join(v.root(), StandbyDirectory)
+	if err := errors.Join(os.RemoveAll(v.restorePath()), os.RemoveAll(s.File), os.RemoveAll(standby)); err != nil {
 		return refuseUnreadable(err)
 	}
 	return nil

@@ -15,6 +15,7 @@ type Meter struct {
 	members   *prometheus.GaugeVec
 	available *prometheus.GaugeVec
 	spare     *prometheus.GaugeVec
+	standby   *prometheus.GaugeVec
 	failed    *prometheus.GaugeVec
 	risks     *prometheus.GaugeVec
 	steps     *prometheus.CounterVec
@@ -57,6 +58,7 @@ func New(r prometheus.Registerer) *Meter {
 			Name: "etcd_operator_cluster_spare_ready",
 			Help: "1 if the spare of a cluster could take the place of a lost voter at once, else 0. Absent unless the spec asks for one.",
 		}, clusterLabels()),
+		standby: newStandbyLag(r),
 		failed: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "etcd_operator_cluster_rollout_failed",
 			Help: "1 if a member failed to start with the settings of the spec, else 0.",
@@ -117,6 +119,9 @@ func (m *Meter) CountRefusal(rule, invariant string) {
 
 // SetCluster sets the gauges for the numbers of a cluster's members and for its availability.
 func (m *Meter) SetCluster(key types.NamespacedName, c plan.Cluster) {
+	if m.setStandby(key, c.Standby); c.Standby.Wanted {
+		c.Want = 0 // as in a pause, so that alerts about missing members stay silent
+	}
 	ready, broken := 0, 0
 	for _, member := range c.Members {
 		if member.Ready && member.Role == plan.Voter {
@@ -197,6 +202,7 @@ func (m *Meter) Forget(key types.NamespacedName) {
 	m.members.DeletePartialMatch(of)
 	m.available.DeletePartialMatch(of)
 	m.spare.DeletePartialMatch(of)
+	m.standby.DeletePartialMatch(of)
 	m.failed.DeletePartialMatch(of)
 	m.risks.DeletePartialMatch(of)
 	m.SetComparison(key, "", time.Time{})

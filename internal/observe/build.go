@@ -35,6 +35,7 @@ func BuildCluster(s *State, now time.Time) plan.Cluster {
 		RootUnprepared:   s.isRootUnprepared(),
 		LacksMutualTrust: s.lacksMutualTrust(),
 		Restore:          s.restoreSource,
+		Standby:          s.buildStandby(),
 		Recovery:         s.buildRecovery(now),
 
 		TLSProblem:  s.tlsProblem(),

@@ -86,6 +86,7 @@ func (o *Observer) observe(ctx context.Context, from, unwatched client.Reader, k
 	o.readCredentials(ctx, from, s)
 	o.queryMembers(ctx, s)
 	o.matchOutside(ctx, s)
+	o.readStandby(ctx, s)
 	if err := o.readRecovery(ctx, from, s); err != nil {
 		s.Close()
 		return nil, plan.Cluster{}, err

@@ -80,6 +80,8 @@ func (s *State) tokenProblem(asked *v1alpha2.RecoverySpec, now time.Time) string
 	switch loss := s.Cluster.Status.QuorumLoss; {
 	case asked.Cancel:
 		return "it is cancelled"
+	case resource.IsStandby(s.Cluster):
+		return "the cluster is a standby: remove the request, or it takes effect after the promotion"
 	case !ok:
 		return "its token is for an EtcdCluster with another UID"
 	case kind == resource.QuorumToken && (loss == nil || loss.Token != asked.Token):

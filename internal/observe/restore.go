@@ -49,7 +49,7 @@ func (o *Observer) findSnapshot(ctx context.Context, from client.Reader, s *Stat
 		return nil
 	}
 	if spec.Source != nil {
-		found.Source, found.Until = task.Source(*spec.Source), spec.Until
+		found.Source, found.Until, found.Standby = task.Source(*spec.Source), spec.Until, s.Cluster.Spec.Standby
 		s.Restore = found
 		return nil
 	}

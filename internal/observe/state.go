@@ -67,6 +67,8 @@ type State struct {
 	// Restore is the snapshot that the first member starts from. It is nil if there is none, or if it cannot be used yet.
 	Restore       *v1alpha2.MemberRestore
 	restoreSource plan.Restore
+	// Standby is how far a standby has followed its archive. It is nil for other clusters.
+	Standby *v1alpha2.StandbyStatus
 
 	// RecoverySources are the copies of the data from which the cluster can form again, if it may have to. OtherSnapshots are used only if
 	// a person names them.

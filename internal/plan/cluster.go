@@ -26,6 +26,7 @@ type Cluster struct {
 	Join           *Join // nil unless the members join a running cluster
 
 	Restore  Restore // the snapshot that the cluster starts from
+	Standby  Standby
 	Recovery Recovery
 
 	Objects         []Object // Services and PodDisruptionBudget whose names are free, in the order in which they are created
@@ -80,7 +81,7 @@ type Cluster struct {
 
 func (c Cluster) isFormed() bool { return c.ClusterID != 0 }
 func (c Cluster) isOverdue() bool {
-	return c.ProgressDeadline > 0 && c.SinceLastStep >= c.ProgressDeadline
+	return c.ProgressDeadline > 0 && c.SinceLastStep >= c.ProgressDeadline && !c.Standby.Wanted && !c.Standby.Promoted
 }
 
 func (c Cluster) count(is func(Member) bool) (n int) {

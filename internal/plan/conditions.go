@@ -75,6 +75,9 @@ func noQuorumVerdict(c Cluster, counts string) Verdict {
 }
 
 func formingVerdict(c Cluster) Verdict {
+	if c.Standby.Wanted {
+		return Verdict{false, reasonStandby, "a standby serves no clients until it is promoted"}
+	}
 	if c.isOverdue() {
 		return Verdict{false, reasonBootstrapFailed, "the cluster has not formed in time" + memberProblems(c.Members)}
 	}

@@ -306,7 +306,7 @@ func AwaitRepair(d Decision, why string) Decision {
 func (d Decision) NeedsAttention() bool {
 	switch d.Reason {
 	case "QuorumLost", "ClusterUnreachable", "BootstrapFailed", "ReplacementRefused", "ReplacementBudgetSpent", "MemberFailing",
-		"AuthRequiredNotConfigured", reasonRestoreFailed:
+		"AuthRequiredNotConfigured", "StandbyBehind", reasonRestoreFailed:
 		return true
 	}
 	return false

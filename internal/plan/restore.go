@@ -103,6 +103,9 @@ func checkRestoreSource(c Cluster) (Decision, bool) {
 // awaitRestore waits for the member that starts from the snapshot. The operator never restarts the restore, because only the volume shows
 // how far it got.
 func awaitRestore(c Cluster) (Decision, bool) {
+	if c.Standby.Wanted {
+		return awaitPromotion(c)
+	}
 	message := fmt.Sprintf("waiting until %s has started from %s%s%s", memberNames(c.Members), cmp.Or(c.Restore.Name, "the snapshot"),
 		memberProblems(c.Members), c.frozenSettings())
 	is := func(reason string) bool { return c.count(func(m Member) bool { return m.LossReason == reason }) > 0 }

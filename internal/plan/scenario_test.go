@@ -116,6 +116,8 @@ func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.Cmd
 		for i := range c.Orphans {
 			c.Orphans[i].Voter = true
 		}
+	case "standby":
+		c.Restore.Wanted, c.Standby = true, standbyStates[a.Vals[0]]
 	case "restore":
 		c.Restore = Restore{Wanted: true}
 		if len(a.Vals) > 0 {

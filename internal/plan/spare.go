@@ -233,7 +233,7 @@ func spareObstacle(c Cluster) string {
 // SpareReady reports whether a spare could take the place of a lost voter at once. It has no reason if the cluster should have none.
 func SpareReady(c Cluster) Verdict {
 	switch m, exists := c.Spare.Current(); {
-	case !c.Spare.Wanted || c.Want == 0:
+	case !c.Spare.Wanted || c.Want == 0, c.Standby.Wanted:
 		return Verdict{}
 	case !c.WantsSpare():
 		return Verdict{false, "SpareMissing", "a spare needs three or more replicas: fewer cannot remove a lost voter"}

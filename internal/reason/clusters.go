@@ -74,6 +74,8 @@ var clusters = []Reason{
 	{"ApplyingObjects", "The operator creates or corrects a Service or the PodDisruptionBudget.", ""},
 	{"ClientServiceMissing", "The Service for clients is created once the status records a majority of the voters.", ""},
 	{"Restoring", "The first member is being created from the snapshot in `spec.bootstrap`.", ""},
+	{"Standby", "The cluster follows an archive, and serves no clients until it is [promoted](../operations/standby.md).", ""},
+	{"StandbyBehind", "A standby has not been able to follow for a minute.", "Repair what the message names, or promote it."},
 	{
 		"RestoreFailed", "The snapshot cannot be restored.",
 		"Correct the cause that the message names, such as a missing Secret, or delete the EtcdCluster and create it again with another " +

@@ -68,6 +68,8 @@ type PodIntent struct {
 	Certificates string
 	// MayFormCluster is true while no cluster ID is recorded. Only then may an initial member form the cluster.
 	MayFormCluster bool
+	// MayServe is false while the cluster is a standby.
+	MayServe bool
 	// Peers are the addresses of the other members, by their DNS names.
 	Peers map[string]string
 	// StoreAccess holds the resource versions of the Secrets that give access to the snapshot that the member starts from.
@@ -107,11 +109,12 @@ func Pod(m *v1alpha2.EtcdMember, in PodIntent) *corev1.Pod {
 		avoidPlaces(m.Spec.Avoid, pod)
 	}
 	if startsFromSnapshot(m, in) {
-		addSnapshotFetch(m, in, pod, fetchTask(m), func(fetch *corev1.PodSpec) { addStoreAccess(fetch, m.Spec.Restore.Source, true) })
+		addSnapshotFetch(m, in, pod, fetchTask(m), func(fetch *corev1.PodSpec) { addFetchAccess(fetch, m.Spec.Restore) })
 	}
 	mountTokenKey(m.Spec.SignedTokens, pod)
 	addFirstData(m, in, pod)
 	annotateStart(m, pod)
+	annotatePromotion(m, in, pod)
 	annotateCustomization(m, pod)
 	annotateLocalVolumes(m, pod)
 	annotateDefaultContainer(pod)

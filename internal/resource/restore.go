@@ -205,7 +205,7 @@ func fetchTask(m *v1alpha2.EtcdMember) task.Task {
 		t.Expect = *from.Artifact
 	}
 	if from.Until != nil { // the size of a point is unknown until it is merged
-		t.Until = &task.Until{Target: *from.Until, RevisionBump: from.RevisionBump, ClockFloor: from.MinRevision > 0}
+		t.Until = &task.Until{Target: *from.Until, RevisionBump: from.RevisionBump, ClockFloor: from.MinRevision > 0, Standby: from.Standby}
 		t.Quota = Quota(m.Spec.Options, UsableSize(m))
 	}
 	return t

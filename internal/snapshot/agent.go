@@ -44,7 +44,7 @@ const admissionDelay = 30 * time.Second
 type Roots struct {
 	Volume, Scratch, EtcdTLS, StoreCA, TransferTLS, Programs string
 	StoreLogin, Keys, EtcdLogin                              string
-	Sender, Orders                                           string // files
+	Sender, Orders, Promoted                                 string // files
 }
 
 // programs is the directory with etcd's programs in the images of etcd.
@@ -55,6 +55,7 @@ func PodRoots() Roots {
 	return Roots{
 		Volume: task.VolumeRoot, Scratch: task.ScratchRoot, EtcdTLS: task.EtcdTLSRoot, StoreCA: task.StoreCARoot, Programs: programs,
 		TransferTLS: task.TransferTLSRoot, Sender: task.SenderPath, StoreLogin: task.StoreLoginRoot, Keys: task.KeysRoot,
+		Promoted:  task.PromotedPath,
 		EtcdLogin: task.EtcdLoginRoot, Orders: task.OrdersPath,
 	}
 }

@@ -43,7 +43,11 @@ func (a *Agent) fetchPoint(ctx context.Context, t task.Task) (*v1alpha2.ArchiveP
 
 func (f pointFetch) run(ctx context.Context) (*v1alpha2.ArchivePoint, error) {
 	defer func() { _ = os.Remove(f.temporary()) }()
-	point, timelines, err := f.fetchTarget(ctx)
+	fetch := f.fetchTarget
+	if f.task.Until.Standby {
+		fetch = f.followArchive
+	}
+	point, timelines, err := fetch(ctx)
 	if err == nil {
 		err = f.handOver(point, timelines)
 	}
@@ -181,6 +185,9 @@ func (f pointFetch) firstRevision(timelines []archive.Outline) (first int64) {
 	until := f.task.Until
 	if until.RevisionBump == 0 {
 		return 0
+	}
+	if until.ClockFloor { // the operator's floor is as old as the member
+		first = plan.RevisionFloor(f.Now())
 	}
 	for _, o := range timelines {
 		bumped := max(o.End.Revision, o.ParentRevision) + until.RevisionBump

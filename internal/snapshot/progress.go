@@ -25,8 +25,9 @@ const (
 
 // Progress is the progress of an agent. The zero value is ready to use.
 type Progress struct {
-	mu  sync.Mutex
-	now v1alpha2.SnapshotProgress
+	mu      sync.Mutex
+	now     v1alpha2.SnapshotProgress
+	standby func() *task.StandbyState // nil unless the agent is one
 }
 
 func (p *Progress) begin(step, member string, total int64) {
@@ -59,6 +60,22 @@ func (p *Progress) Now() v1alpha2.SnapshotProgress {
 	return p.now
 }
 
+func (p *Progress) setStandby(state func() *task.StandbyState) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.now, p.standby = v1alpha2.SnapshotProgress{}, state
+}
+
+func (p *Progress) state() task.FetchState {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	state := task.FetchState{SnapshotProgress: p.now}
+	if p.standby != nil {
+		state.Standby = p.standby()
+	}
+	return state
+}
+
 // countReads returns a reader that adds the bytes that are read from it to the progress.
 func (p *Progress) countReads(from io.Reader) io.Reader { return counter{from, p} }
 
@@ -82,7 +99,7 @@ func (p *Progress) Serve(ctx context.Context, listener net.Listener, uploads *Up
 	mux.Handle("PUT "+task.UploadPath, uploads)
 	mux.HandleFunc("GET /progress", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(p.Now())
+		_ = json.NewEncoder(w).Encode(p.state())
 	})
 	return serve(ctx, listener, mux)
 }

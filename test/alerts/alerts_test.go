@@ -66,6 +66,8 @@ func TestAlertsFireForTheirReason(t *testing.T) {
 			etcd_operator_cluster_available{namespace="b", cluster="demo", etcd_cluster="demo"} 1x60
 			etcd_operator_cluster_members{namespace="b", cluster="demo", etcd_cluster="demo", state="wanted"} 3x60`, "EtcdClusterUnavailable"},
 		{"the spare finds no node", `etcd_operator_cluster_spare_ready{$cluster} 0x60`, "EtcdSpareNotReady"},
+		{"a standby follows", `etcd_operator_standby_lag_seconds{$cluster} 5x60`, ""},
+		{"a standby cannot follow", `etcd_operator_standby_lag_seconds{$cluster} 0+60x60`, "EtcdStandbyBehind"},
 		{"data differs", `etcd_operator_consistency_check_result{$cluster, verdict="Diverged"} 1x60`,
 			"EtcdDataDiverged"},
 		{"a certificate has expired", `

@@ -50,6 +50,14 @@
         runbook_url: {{ printf "%s/spare.md#when-the-spare-is-not-ready" $manual | quote }}
         summary: "{{ $cluster }} has had no ready spare for 30 minutes"
         description: "The replacement of a lost voter would take minutes. The condition SpareReady of the EtcdCluster names the cause."
+    - alert: EtcdStandbyBehind
+      expr: max by (namespace, etcd_cluster) (etcd_operator_standby_lag_seconds) >= 60
+      for: 5m
+      labels: {severity: warning}
+      annotations:
+        runbook_url: {{ printf "%s/standby.md#watch-it" $manual | quote }}
+        summary: "The standby {{ $cluster }} is {{ $duration }} behind"
+        description: "A promotion could lose the writes of that time. The condition Ready of the EtcdCluster names the cause."
     - alert: EtcdDataDiverged
       expr: max by (namespace, etcd_cluster) (etcd_operator_consistency_check_result{verdict="Diverged"}) == 1
       labels: {severity: critical}

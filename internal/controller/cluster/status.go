@@ -128,6 +128,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 	st.CorruptSince = corruptSince(s, observed, old.CorruptSince, now)
 	st.Compaction = currentCompaction(observed, old.Compaction)
 	st.GrownVolumeSize = s.GrownVolumeSize()
+	st.Standby = s.Standby
 	st.Leader, st.Version, st.DBSize, st.VolumeSize = "", "", nil, nil
 	if l := s.Leader(); l != nil {
 		st.Leader = l.Object.Name

@@ -21,6 +21,8 @@ func (s *memberState) isFetching() bool {
 // repeated passes.
 func (r *Reconciler) updateFetchProgress(ctx context.Context, s *memberState) {
 	switch {
+	case s.isFetching() && !s.mayServe():
+		s.fetchProgress = "following the archive until the standby is promoted"
 	case s.isFetching():
 		s.fetchProgress = r.describeFetch(ctx, s)
 	case s.isRestoring() && s.ownsPod() && resource.Restores(s.pod) && isEtcdRunning(s.pod):

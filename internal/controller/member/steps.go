@@ -92,6 +92,7 @@ func (r *Reconciler) podIntent(s *memberState, grant resource.Grant) resource.Po
 		Certificates:    strings.Join(s.serials, ","),
 		StoreAccess:     strings.Join(s.credentialVersions, ","),
 		MayFormCluster:  s.cluster.Status.ClusterID == "",
+		MayServe:        s.mayServe(),
 		Peers:           s.peers,
 	}
 }

@@ -58,6 +58,9 @@ func (m *Target) Find(ctx context.Context, args []string) (*remote.Observation, 
 	if remote.WantedMembers(o.Cluster) == 0 {
 		return nil, fmt.Errorf("%s is paused: set spec.replicas above 0 to resume it", key.Name)
 	}
+	if o.Planned.Standby.Wanted {
+		return nil, fmt.Errorf("%s is a standby, in which no etcd runs until it is promoted", key.Name)
+	}
 	if o.Unreachable != nil {
 		return nil, fmt.Errorf("reach the members: %w", o.Unreachable)
 	}

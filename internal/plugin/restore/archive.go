@@ -29,6 +29,7 @@ Without --like, a new cluster gets the spec that the archive has recorded, so th
 type pointFlags struct {
 	time, timeline string
 	revision       int64
+	standby        bool
 }
 
 func (f *pointFlags) addFlags(cmd *cobra.Command) {
@@ -36,7 +37,9 @@ func (f *pointFlags) addFlags(cmd *cobra.Command) {
 	flags.StringVar(&f.time, "until", "", `Time to restore from an archive, such as 2026-12-27T09:41:07Z or "10m ago"`)
 	flags.Int64Var(&f.revision, "until-revision", 0, "Last revision to restore from an archive")
 	flags.StringVar(&f.timeline, "timeline", "", `Timeline of the archive, if several fit; "kubectl etcd archive" lists them`)
-	cmd.MarkFlagsMutuallyExclusive("until", "until-revision")
+	flags.BoolVar(&f.standby, "standby", false, `Keep following the archive, and serve only after "kubectl etcd promote"`)
+	cmd.MarkFlagsMutuallyExclusive("until", "until-revision", "standby")
+	cmd.MarkFlagsMutuallyExclusive("in-place", "standby")
 }
 
 // check refuses empty values. A script with an unset variable would otherwise restore the end of the archive.

@@ -1,4 +1,4 @@
-// Package restore has the commands "restore" and "recover". They show a plan, request it from the operator, and follow it to its end.
+// Package restore has the commands "restore", "recover" and "promote". They show a plan, request it from the operator, and follow it.
 package restore
 
 import (
@@ -15,7 +15,7 @@ import (
 
 // Commands returns the commands of this package.
 func Commands(s *cli.Session) []*cobra.Command {
-	return []*cobra.Command{restoreCommand(s), recoverCommand(s)}
+	return []*cobra.Command{restoreCommand(s), recoverCommand(s), promoteCommand(s)}
 }
 
 func restoreCommand(s *cli.Session) *cobra.Command {

@@ -115,6 +115,9 @@ func (plan *recoveryPlan) noteOpenRequest() (replaces bool, err error) {
 }
 
 func (r *restoreRequest) planInPlace(ctx context.Context, c *v1alpha2.EtcdCluster) (plan *recoveryPlan, err error) {
+	if resource.IsStandby(c) {
+		return nil, fmt.Errorf("%s is a standby: promote it first, or restore into a new cluster", c.Name)
+	}
 	number := max(r.Clock.Now().Unix(), resource.LastRecoveryNumber(c)+1)
 	if isInSpec(c, resource.RecoveryToken(resource.RestoreToken, c.UID, number)) {
 		number++

@@ -61,6 +61,9 @@ func (r *restoreRequest) run(ctx context.Context) error {
 		return err
 	}
 	r.cluster.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: restore}
+	if r.cluster.Spec.Standby = r.point.standby; r.point.standby {
+		r.note("as a standby, it follows the archive, and serves no clients until it is promoted")
+	}
 	if r.adjust != nil {
 		r.adjust(&r.cluster.Spec)
 	}
@@ -92,6 +95,9 @@ func (r *restoreRequest) create(ctx context.Context) error {
 
 // adviseForExisting returns the advice for a user who has named a cluster that exists already.
 func (r *restoreRequest) adviseForExisting() string {
+	if r.point.standby {
+		return "a cluster cannot become a standby, so delete it first, or use another name"
+	}
 	if isFile(r.from) {
 		return "use another name, because a file can only be restored into a new cluster"
 	}

@@ -16,7 +16,7 @@ import (
 
 // dispatch chooses the kind of restore. A cluster that waits for its first data has none to replace, so --in-place makes no difference.
 func (r *restoreRequest) dispatch(ctx context.Context) error {
-	if waiting := r.waitingCluster(ctx); waiting != nil && !r.consent.cancel {
+	if waiting := r.waitingCluster(ctx); waiting != nil && !r.consent.cancel && !r.point.standby {
 		return r.startWaiting(ctx, waiting)
 	}
 	if r.inPlace {

@@ -80,8 +80,8 @@ func Recorded(c *v1alpha2.EtcdCluster, now time.Time) Cluster {
 		Version: st.Version, ClusterID: st.ClusterID, Leader: st.Leader,
 		Endpoint: resource.ServiceURL(c, secured),
 		Operator: PublishedAnswer(c),
-		Recovery: observe.SummarizeRequest(c),
-		Members:  []Member{}, Spare: recordedSpare(st),
+		Recovery: observe.SummarizeRequest(c), Standby: st.Standby,
+		Members: []Member{}, Spare: recordedSpare(st),
 	}
 	if s.Version == "" {
 		s.Version = resource.WantedVersion(c)

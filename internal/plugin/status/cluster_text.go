@@ -36,6 +36,7 @@ func (s Cluster) Text(p ui.Page) string {
 	out.WriteString(p.Field("Alarms", alarms, with))
 	out.WriteString(s.Spare.text(p))
 	out.WriteString(s.Join.text(p))
+	out.WriteString(standbyText(s.Standby, p))
 	out.WriteString(rolloutText(s.Rollout, s.Operator, p))
 	out.WriteString(RecoveryText(s.Recovery, s.Name, p))
 	operatorText(&out, s.Operator, s.FromHere, p)
@@ -61,6 +62,8 @@ func (l LastSnapshot) sentence() string {
 func headlineText(s Cluster, p ui.Page) string {
 	parts := []ui.Cell{{Text: strings.ToUpper(string(s.Health)), Paint: paintOf(s.Health)}, {Text: membersReady(s)}}
 	switch q := s.Quorum; {
+	case s.Standby != nil:
+		parts = parts[:1]
 	case q.Voters == 0 || s.Health == Paused:
 	case q.Healthy < q.MustAgree && s.Health == Unknown:
 		parts[1].Text = fmt.Sprintf("%d of %d voters answer a read", q.Healthy, q.Voters)

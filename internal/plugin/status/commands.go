@@ -23,7 +23,7 @@ func Commands(s *cli.Session) []*cobra.Command {
 }
 
 const exitCodes = `Exit codes:
-  0  healthy, or paused as requested
+  0  healthy, or paused or a standby as requested
   1  error
   2  degraded: it serves, but a member has failed, an alarm is raised, or the spec needs your attention
   3  unavailable: it does not serve linearizable reads and writes; or unknown: too few members can be asked

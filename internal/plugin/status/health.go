@@ -18,7 +18,7 @@ import (
 // ExitCode returns the exit code for h.
 func (h Health) ExitCode() int {
 	switch h {
-	case Healthy, Paused:
+	case Healthy, Paused, Standby:
 		return cli.ExitHealthy
 	case Degraded, Stalled:
 		return cli.ExitDegraded
@@ -66,6 +66,12 @@ func clusterHealth(v healthInputs) Health {
 // healthWithoutQuorum tells a cluster that does not serve from one that cannot be asked.
 func healthWithoutQuorum(v healthInputs) Health {
 	switch {
+	case v.reason == v1alpha2.ReasonStandby:
+		return Standby
+	case v.reason == v1alpha2.ReasonStandbyBehind:
+		return Degraded
+	case v.available.Reason == v1alpha2.ReasonStandby && v.status != pass.Stalled:
+		return Forming
 	case v.reason == "Starting", v.reason == "Resuming":
 		return Starting
 	case v.unknown, v.available.Reason == "CertificateRefused", v.available.Reason == v1alpha2.ReasonAuthRequired:

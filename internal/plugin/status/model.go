@@ -3,6 +3,7 @@ package status
 import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plugin/backup"
 )
@@ -14,6 +15,7 @@ type Health string
 const (
 	Healthy     Health = "Healthy"     // all voters answer
 	Paused      Health = "Paused"      // its members are stopped, because the spec has replicas 0
+	Standby     Health = "Standby"     // it follows an archive, and serves after its promotion
 	Degraded    Health = "Degraded"    // it serves, but a member has failed, or an alarm is raised
 	Stalled     Health = "Stalled"     // it serves, but the spec cannot be met without help
 	Forming     Health = "Forming"     // it has not formed yet
@@ -74,6 +76,8 @@ type Cluster struct {
 	Rollout *Rollout `json:"rollout,omitempty"`
 	// Recovery is the request for a recovery or a restore in place. It is absent if there is none, or if it has succeeded.
 	Recovery *observe.RequestSummary `json:"recovery,omitempty"`
+	// Standby says how far a standby has followed its archive.
+	Standby *v1alpha2.StandbyStatus `json:"standby,omitempty"`
 	// FromHere is the result of the operator's rules on what the plugin sees. It is absent if the operator has reported
 	// the same.
 	FromHere *Answer  `json:"fromHere,omitempty"`

@@ -1,6 +1,10 @@
 package task
 
-import "github.com/cozystack/etcd-operator/api/v1alpha2"
+import (
+	"time"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+)
 
 // Until makes a Fetch restore a point of the archive at its Location.
 type Until struct {
@@ -11,11 +15,22 @@ type Until struct {
 	RevisionBump int64 `json:"revisionBump,omitempty"`
 	// ClockFloor also applies the floor from the clock, at the time when the data is complete.
 	ClockFloor bool `json:"clockFloor,omitempty"`
+	// Standby follows the end of the archive until the file PromotedPath has content.
+	Standby bool `json:"standby,omitempty"`
 }
 
 // FetchState is an agent's answer to GET /progress.
 type FetchState struct {
 	v1alpha2.SnapshotProgress
+	Standby *StandbyState `json:"standby,omitempty"`
+}
+
+// StandbyState says how far a standby has followed its archive.
+type StandbyState struct {
+	Reached *v1alpha2.ArchivePoint `json:"reached,omitempty"` // it is on the volume
+	Ended   bool                   `json:"ended,omitempty"`   // the primary has stopped there
+	Lag     time.Duration          `json:"lag"`               // since the standby last had all of an archive that is alive
+	Problem string                 `json:"problem,omitempty"`
 }
 
 const (
@@ -23,4 +38,6 @@ const (
 	PointUnavailable Reason = "PointUnavailable"
 	// StepMerging is the step of a SnapshotProgress while Fetch applies the changes of an archive. Only the ratio of its numbers counts.
 	StepMerging = "Merging"
+	// PromotedPath is a file with the annotation that promotes a standby.
+	PromotedPath = "/run/standby/promoted"
 )

@@ -1,0 +1,176 @@
+package snapshot
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"filippo.io/age"
+
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
+	"github.com/cozystack/etcd-operator/internal/snapshot/store"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+type readOnlyFolder struct{ store.Folder }
+
+func (readOnlyFolder) Put(context.Context, string, []byte) error { panic("a standby writes") }
+func (readOnlyFolder) Delete(context.Context, string) error      { panic("a standby deletes") }
+
+// standbyTest has a standby at revision 5, with one segment beside its snapshot.
+type standbyTest struct {
+	*pointTest
+	standby *standby
+}
+
+func newStandbyTest(t *testing.T) *standbyTest {
+	s := &standbyTest{pointTest: newPointTest(t)}
+	s.bucket, s.task.Until.Standby, s.Roots.Promoted = readOnlyFolder{s.memory}, true, filepath.Join(t.TempDir(), "promoted")
+	var err error
+	s.standby, err = newStandby(s.pointFetch)
+	s.must(err)
+	s.reaches(4, "")
+	s.write("fifth")
+	s.reaches(5, "")
+	return s
+}
+
+// reaches lets a minute pass, and the standby follow.
+func (s *standbyTest) reaches(revision int64, problem string) *task.StandbyState {
+	s.t.Helper()
+	s.primary.Now = s.primary.Now.Add(time.Minute)
+	_ = s.standby.follow(s.t.Context())
+	got := s.Progress.state().Standby
+	if got.Reached == nil || got.Reached.Revision != revision || !strings.Contains(got.Problem, problem) || (got.Lag == 0) != (problem == "") {
+		s.t.Fatalf("got %+v at %+v, want revision %d with the problem %q", got, got.Reached, revision, problem)
+	}
+	return got
+}
+
+// serves promotes the standby in a new process.
+func (s *standbyTest) serves(revision int64, value string) {
+	s.t.Helper()
+	s.must(os.WriteFile(s.Roots.Promoted, []byte("true"), 0o600))
+	if floor := s.fetches(revision, value); floor < revision+1000 {
+		s.t.Errorf("the cluster begins at revision %d", floor)
+	}
+}
+
+func TestAStandbyCatchesUpBeforeItServes(t *testing.T) {
+	s := newStandbyTest(t)
+	s.write("sixth")
+	s.serves(6, "sixth")
+}
+
+func TestAStoppedStandbyDoesNotServe(t *testing.T) {
+	s := newStandbyTest(t)
+	ctx, stop := context.WithCancel(t.Context())
+	stop()
+	if _, err := s.run(ctx); err == nil {
+		t.Error("the fetch has succeeded, so etcd would start")
+	}
+}
+
+func TestAStandbyServesItsCopyWithoutTheBucket(t *testing.T) {
+	s := newStandbyTest(t)
+	s.memory.Fail(store.ErrUnreachable)
+	s.reaches(5, store.ErrUnreachable.Error())
+	s.serves(5, "fifth")
+}
+
+func TestAStandbyWithADamagedCopyServesFromTheBucket(t *testing.T) {
+	s := newStandbyTest(t)
+	kept := &s.standby.kept
+	s.must(os.Truncate(kept.path(kept.segments[0].Name), 10))
+	s.serves(5, "fifth")
+}
+
+func TestAStandbyGoesOnFromTheSnapshotAfterAGapOrDamage(t *testing.T) {
+	s := newStandbyTest(t)
+	s.write("sixth")
+	s.makeGap()
+	s.reaches(6, "gap")
+	s.primary.Snapshot()
+	s.reaches(8, "")
+	s.damage(s.write("ninth").Name)
+	s.reaches(8, "damaged")
+	s.primary.Snapshot()
+	s.write("tenth")
+	s.reaches(10, "")
+	s.serves(10, "tenth")
+}
+
+func TestAStandbyFollowsItsPrimaryIntoANewTimeline(t *testing.T) {
+	s := newStandbyTest(t)
+	s.primary.Writer.MarkEnd()
+	s.primary.Flush()
+	s.beginTimeline(archive.Timeline{ID: "b", Parent: "a", UID: "primary"}, 100)
+	if s.reaches(5, "no snapshot yet").Ended {
+		t.Error("the end of the old timeline counts as that of the primary")
+	}
+	s.primary.Snapshot()
+	s.reaches(101, "")
+	s.serves(101, "of b")
+}
+
+func TestAStandbyFollowsNoOtherCluster(t *testing.T) {
+	for _, parent := range []string{"", "a"} {
+		s := newStandbyTest(t)
+		s.primary.Flush()
+		s.beginTimeline(archive.Timeline{ID: "b", Parent: parent, UID: "other"}, 100)
+		s.primary.Snapshot()
+		s.serves(5, "fifth")
+	}
+}
+
+func TestAStandbyTellsAnIdlePrimaryFromALostOne(t *testing.T) {
+	s := newStandbyTest(t)
+	s.primary.Now = s.primary.Now.Add(3 * time.Minute)
+	s.reaches(5, "")
+	s.primary.Now = s.primary.Now.Add(time.Hour)
+	s.reaches(5, "the primary or its archiver is down")
+
+	s.primary.Writer.MarkEnd()
+	s.primary.Flush()
+	s.primary.Now = s.primary.Now.Add(time.Hour)
+	if !s.reaches(5, "").Ended || !s.reaches(5, "").Ended {
+		t.Error("the end record is not reported")
+	}
+	if s.primary.Flush(); s.reaches(5, "").Ended {
+		t.Error("the end record still counts after the primary has resumed")
+	}
+}
+
+func TestAStandbyReadsANewKey(t *testing.T) {
+	s := newStandbyTest(t)
+	key, err := age.GenerateX25519Identity()
+	s.must(err)
+	s.primary.Key = encryption.PublicKey(key.Recipient().String())
+	s.write("sixth")
+	s.reaches(5, string(s.primary.Key))
+	s.must(os.WriteFile(filepath.Join(s.Roots.Keys, task.KeysFile), []byte(key.String()), 0o600))
+	s.reaches(6, "")
+	s.serves(6, "sixth")
+}
+
+func TestAStandbyMergesItsSegments(t *testing.T) {
+	s := newStandbyTest(t)
+	s.standby.kept.segments[0].Bytes = maxKeptBytes
+	s.reaches(5, "")
+	if files, _ := os.ReadDir(s.standby.kept.dir); len(files) != 2 {
+		t.Errorf("got %v, want the record and one snapshot", files)
+	}
+	s.memory.Fail(store.ErrUnreachable)
+	s.serves(5, "fifth")
+}
+
+func TestAStandbyReportsWhatWouldFailItsPromotion(t *testing.T) {
+	s := newStandbyTest(t)
+	s.standby.task.Quota = 1
+	s.write("sixth")
+	s.reaches(6, "options.quotaBackendBytes")
+}
