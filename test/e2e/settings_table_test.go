@@ -36,6 +36,11 @@ var fieldTests = map[string]fieldTest{
 	"recovery.source.s3.forcePathStyle":       {test: "TestRestoreInPlaceFromAnS3Store"},
 	"recovery.source.pvc.claimName":           {test: "TestRestoreInPlaceShowsNoOldObjects"},
 	"recovery.source.pvc.subPath":             {test: "TestRestoreInPlaceShowsNoOldObjects"},
+	"recovery.until.time":                     {test: "TestDeletedObjectsAndADeletedNamespaceComeBackFromTheArchive"},
+	"recovery.until.timeline":                 {test: "TestDeletedObjectsAndADeletedNamespaceComeBackFromTheArchive"},
+	"recovery.until.revision":                 {test: "TestClusterWithoutVolumesRecoversFromTheArchive"},
+	"recovery.source.encryptionSecretRef":     {test: "TestDeletedObjectsAndADeletedNamespaceComeBackFromTheArchive"},
+	"standby":                                 {test: "TestStandbyTakesOverAsPlannedAndAfterALoss"},
 	"replicas":                                {test: "TestScaleAndPauseLoseNoWrite"},
 	"version":                                 {test: "TestUpgradeExerciseOfTheEtcdCourse"},
 

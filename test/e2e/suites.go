@@ -83,6 +83,9 @@ var suites = map[string][]string{
 		"TestVolumeOfANewerVersionIsRestoredOnlyWithThatVersion",
 		"TestWithdrawnRestoreKeepsMembersAndWrites",
 	},
+	"standby": {
+		"TestStandbyTakesOverAsPlannedAndAfterALoss",
+	},
 	"nodes": {
 		"TestClusterLivesInARestrictedNamespace",
 		"TestDrainMovesMembersOfSmallClusters",
@@ -169,6 +172,8 @@ var suites = map[string][]string{
 	},
 	"archive": {
 		"TestArchiveOutlastsItsArchiverAGapAndAPause",
+		"TestClusterWithoutVolumesRecoversFromTheArchive",
+		"TestDeletedObjectsAndADeletedNamespaceComeBackFromTheArchive",
 	},
 	"takeover": {
 		"TestClustersOfVersion05GoOnWithoutARestart", "TestDamagedClustersOfVersion05AreRepaired",

@@ -144,6 +144,7 @@ func (k *kubelet) fetch(pod *corev1.Pod, copies bool) *corev1.ContainerStateTerm
 		return k.inspect(data)
 	case copies:
 		k.w.etcd.Copy(data, scratchOf(pod))
+		return &corev1.ContainerStateTerminated{Message: k.reportFetch(pod)}
 	}
 	return &corev1.ContainerStateTerminated{}
 }

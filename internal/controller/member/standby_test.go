@@ -1,0 +1,25 @@
+package member
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+)
+
+func TestThePodOfAStandbyLearnsOfItsPromotionWithoutARestart(t *testing.T) {
+	w := newRestoringMember(t, nil)
+	edit(w, w.cluster(), func(c *v1alpha2.EtcdCluster) { c.Spec.Standby = true })
+	edit(w, w.member(), func(m *v1alpha2.EtcdMember) { m.Spec.Restore.Until, m.Spec.Restore.Standby = &v1alpha2.ArchiveTarget{}, true })
+	w.settle()
+	before := w.pod()
+	if args := strings.Join(before.Spec.InitContainers[0].Args, " "); before.Annotations[v1alpha2.AnnotationPromoted] != "" ||
+		!strings.Contains(args, `"standby":true`) {
+		t.Fatalf("the Pod would serve: %v, %s", before.Annotations, args)
+	}
+	edit(w, w.cluster(), func(c *v1alpha2.EtcdCluster) { c.Spec.Standby = false })
+	w.settle()
+	if after := w.pod(); after.UID != before.UID || after.Annotations[v1alpha2.AnnotationPromoted] == "" {
+		t.Errorf("after the promotion: %+v", after.ObjectMeta)
+	}
+}

@@ -1,0 +1,146 @@
+package plugin
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive/archivetest"
+	"github.com/cozystack/etcd-operator/internal/snapshot/store/storetest"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+const fromBucket = " --from s3://etcd/demo/ --endpoint https://s3.example.com --credentials s3"
+
+// withPoints adds a continuous backup of demo, with a write in each minute of the last hour. The Secrets in its spec do not exist.
+func withPoints(t *testing.T, st testEnv) testEnv {
+	st.folder = &storetest.Memory{}
+	source := archivetest.New(t, st.folder, archive.Timeline{
+		ID: st.state.Cluster.Status.ClusterID, Namespace: "prod", Name: "demo", Start: now.Add(-time.Hour),
+	})
+	source.Tick, source.Spec = time.Minute, &v1alpha2.EtcdClusterSpec{
+		Version: "3.6.16", TLS: &v1alpha2.EtcdClusterTLS{Client: &v1alpha2.ClientTLS{ServerSecretRef: &corev1.LocalObjectReference{Name: "tls"}}},
+		Auth: &v1alpha2.AuthSpec{
+			Enabled: true, RootCredentialsSecretRef: &corev1.LocalObjectReference{Name: "logins"},
+			Users: []v1alpha2.AuthUser{{Name: "app", PasswordSecretRef: corev1.LocalObjectReference{Name: "logins"}, PasswordKey: "app"}},
+		},
+	}
+	source.Snapshot()
+	source.Generate(59, 5, 10)
+	schedule := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "demo"}}
+	schedule.Spec.ClusterRef.Name, schedule.Spec.Continuous = "demo", &v1alpha2.ContinuousBackup{}
+	schedule.Spec.Destination.S3 = &v1alpha2.S3Location{
+		Endpoint: "https://s3.example.com", Bucket: "etcd", Key: "demo", ForcePathStyle: true,
+		CredentialsSecretRef: &corev1.LocalObjectReference{Name: "s3"},
+	}
+	st.objects = append(st.objects, schedule, &corev1.Secret{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "s3"}, Data: map[string][]byte{task.S3AccessKey: {1}, task.S3SecretKey: {1}},
+	})
+	return st
+}
+
+func TestPlansNameThePointOfAnArchive(t *testing.T) {
+	for name, args := range map[string][]string{
+		"restore-until-in-place": {"restore", "demo", "--in-place", "--until", "10m ago"},
+		"restore-until-like":     strings.Fields("restore old --like demo --until-revision 7"),
+		"restore-standby":        strings.Fields("restore other --standby" + fromBucket),
+	} {
+		out, err := withPoints(t, restoreEnv(nil)).run(t, args...)
+		if err != nil {
+			t.Fatal(name, err)
+		}
+		golden(t, name, out)
+	}
+}
+
+func TestBadPointsAreRefused(t *testing.T) {
+	for args, want := range map[string]string{
+		"demo --in-place --until-revision 99":                "you can restore revision 60",
+		"demo --in-place --until 2020-01-01T00:00:00Z":       "you can restore revision 1",
+		"demo --in-place --timeline abc":                     "no such timeline",
+		"demo --in-place --until=" + fromBucket:              "--until is empty",
+		"demo --in-place --until-revision 0" + fromBucket:    "must be 1 or more",
+		"demo --in-place --until-revision 7 --from previous": "previous is no archive",
+		"demo --in-place --standby":                          "none of the others",
+		"other --until-revision 7":                           "other has no continuous backup",
+		"demo --standby":                                     "cannot become a standby",
+	} {
+		_, err := withPoints(t, restoreEnv(nil)).run(t, strings.Fields("restore "+args+" --apply")...)
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", args, err, want)
+		}
+	}
+}
+
+func TestAPointIsLeftToTheOperatorIfTheBucketIsOutOfReach(t *testing.T) {
+	st := withPoints(t, restoreEnv(nil))
+	st.folder = nil
+	out, err := st.run(t, "restore", "demo", "--in-place", "--until", "10m ago")
+	if want := "--until " + now.Add(-10*time.Minute).UTC().Format(time.RFC3339); err != nil || !strings.Contains(out, want) {
+		t.Errorf("got %v and %s, want %q", err, out, want)
+	}
+}
+
+func TestAPointFromTheBucketAloneGetsNewPasswords(t *testing.T) {
+	st, created := withPoints(t, restoreEnv(nil)), &corev1.Secret{}
+	st.onCreateSecret = func(s *corev1.Secret) { created = s }
+	out, err := st.run(t, strings.Fields("restore other --apply"+fromBucket)...)
+	root, app := string(created.Data["password"]), string(created.Data["app"])
+	if err != nil || created.Name != "logins" || root == app || strings.Contains(out, root) || strings.Contains(out, app) {
+		t.Errorf("got %v, %s, and the Secret %+v", err, out, created)
+	}
+}
+
+func TestRecoverWarnsOfMembersThatMayBeBeyondThePoint(t *testing.T) {
+	for revision, warns := range map[int64]bool{59: false, 61: true, 0: true} {
+		out, err := withPoints(t, lossEnv(func(c *v1alpha2.EtcdCluster) {
+			loss := c.Status.QuorumLoss
+			loss.Members[2].State, loss.Data.Revision = v1alpha2.MemberLost, revision
+		})).run(t, "recover", "demo", "--from", "s3://etcd/demo/")
+		if err != nil || !strings.Contains(out, "archive s3://etcd/demo/, revision 60") || strings.Contains(out, "newer data") != warns {
+			t.Errorf("with a volume at revision %d: %v\n%s", revision, err, out)
+		}
+	}
+}
+
+func TestPromoteNeedsTheEndRecordOrForce(t *testing.T) {
+	point := &v1alpha2.ArchivePoint{Timeline: "a", Revision: 48211, Time: metav1.NewTime(now)}
+	for name, c := range map[string]struct {
+		status   v1alpha2.StandbyStatus
+		flags    string
+		promotes bool
+	}{
+		"promote-ended":   {v1alpha2.StandbyStatus{Reached: point, Ended: true}, "", true},
+		"promote-refused": {v1alpha2.StandbyStatus{Reached: point}, "", false},
+		"promote-forced":  {v1alpha2.StandbyStatus{Reached: point, Message: "the store does not answer"}, "--force", true},
+		"promote-empty":   {v1alpha2.StandbyStatus{Message: "downloading a snapshot"}, "--force", false},
+	} {
+		st := testEnv{state: demoState(1)}
+		o := st.state.Cluster
+		o.Spec.Standby, o.Status = true, v1alpha2.EtcdClusterStatus{Standby: &c.status}
+		st.onGet = func(read client.Object) {
+			if got, ok := read.(*v1alpha2.EtcdCluster); ok && !got.Spec.Standby {
+				got.Status.RestoredFrom = point
+				meta.SetStatusCondition(&got.Status.Conditions, metav1.Condition{Type: v1alpha2.ConditionAvailable, Status: metav1.ConditionTrue})
+			}
+		}
+		st.inspect = func(kube client.Client) {
+			got := &v1alpha2.EtcdCluster{}
+			if err := kube.Get(t.Context(), client.ObjectKeyFromObject(o), got); err != nil || got.Spec.Standby == c.promotes {
+				t.Errorf("%s: spec.standby is %t, %v", name, got.Spec.Standby, err)
+			}
+		}
+		out, err := st.run(t, strings.Fields("promote demo "+c.flags)...)
+		if err != nil {
+			out += "error: " + err.Error() + "\n"
+		}
+		golden(t, name, out)
+	}
+}
