@@ -171,7 +171,12 @@ func TestClusterWithoutVolumesRecoversFromTheArchive(t *testing.T) {
 	w.Expect(w.patchSpec(map[string]any{"recovery": nil})).To(gomega.Succeed())
 
 	archived := w.load.Journal.Acked()
-	w.awaitArchived("--until-revision", strconv.FormatInt(w.writeKeys(account{}), 10))
+	deleted := w.writeKeys(account{})
+	w.awaitArchived("--until-revision", strconv.FormatInt(deleted, 10))
+	w.Expect(w.runPlugin("archive", w.name, "--changes", "key-")).To(gomega.ContainSubstring("key-0"))
+	out := w.runPlugin("restore-keys", w.name, "--prefix", "key-", "--until-revision", strconv.FormatInt(deleted-1, 10), "--apply")
+	w.Expect(out).To(gomega.ContainSubstring("key-0"))
+
 	w.breakVolumes(map[string]func(string) error{members[0]: bed.Wipe, members[1]: bed.Wipe, members[2]: bed.Wipe})
 	w.awaitQuorumLoss()
 	w.awaitFor(archiveLimit, "the plan has the archive", func() {

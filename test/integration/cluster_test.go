@@ -107,6 +107,7 @@ auth: {users: [{name: u, passwordSecretRef: {name: s}}, {name: u, passwordSecret
 		{"a restore in place without data", `{version: 3.6.16, recovery: {token: restore-a-1}}`, "needs the data to restore"},
 		{"a recovery from two sources", `{version: 3.6.16, recovery: {token: quorum-a-1, volumes: [data-a], snapshotRef: {name: b}}}`,
 			"recovery needs at most one of snapshotRef, source and volumes"},
+		{"a standby without an archive", `{standby: true, bootstrap: {restore: {snapshotRef: {name: s}}}}`, "standby needs"},
 		{"a restore without a source", `{version: 3.6.16, bootstrap: {restore: {}}}`, "restore needs exactly one of source, snapshotRef"},
 		{"a restore with two sources", `
 version: 3.6.16
@@ -293,6 +294,10 @@ func TestOnlySupportedChangesOfAClusterAreAccepted(t *testing.T) {
 		{"no-headless-service", `{version: 3.6.16, headlessService: other}`, `headlessService: null`, "headlessService cannot be changed"},
 		{"other-duration", `{version: 3.6.16, tls: {peer: {auto: {}}}}`, `tls: {peer: {auto: {certificateDuration: 1h}}}`, ""},
 		{"other-secret", `{version: 3.6.16, tls: {peer: {secretRef: {name: s}}}}`, `tls: {peer: {secretRef: {name: t}}}`, ""},
+		{"promoted", `{standby: true, bootstrap: {restore: {until: {}, source: {s3: {endpoint: "https://s3", bucket: etcd}}}}}`,
+			`standby: null`, ""},
+		{"standby-later", `{bootstrap: {restore: {until: {}, source: {s3: {endpoint: "https://s3", bucket: etcd}}}}}`,
+			`standby: true`, "standby cannot be turned on"},
 		{"restore-later", `{version: 3.6.16}`, `bootstrap: {restore: {snapshotRef: {name: s}}}`, "bootstrap cannot be changed"},
 		{"restore-another", `{version: 3.6.16, bootstrap: {restore: {snapshotRef: {name: s}}}}`,
 			`bootstrap: {restore: {snapshotRef: {name: t}}}`, "bootstrap cannot be changed"},

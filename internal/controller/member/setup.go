@@ -38,7 +38,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
 		Watches(&corev1.PersistentVolumeClaim{}, handler.EnqueueRequestsFromMapFunc(memberByLabel)).
 		Watches(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(memberByLabel)).
 		Watches(&v1alpha2.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(r.membersOf),
-			builder.WithPredicates(predicate.AnnotationChangedPredicate{})).
+			builder.WithPredicates(predicate.Or[client.Object](predicate.AnnotationChangedPredicate{}, promoted()))).
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
 	if r.WatchNodes {
 		b = b.Watches(&corev1.Node{}, handler.EnqueueRequestsFromMapFunc(r.membersOnNode), builder.WithPredicates(nodeChanged()))
@@ -47,6 +47,15 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
 		return fmt.Errorf("set up member controller: %w", err)
 	}
 	return nil
+}
+
+// promoted selects the update that promotes a standby.
+func promoted() predicate.Predicate {
+	return predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
+		before, ok := e.ObjectOld.(*v1alpha2.EtcdCluster)
+		after, also := e.ObjectNew.(*v1alpha2.EtcdCluster)
+		return ok && also && before.Spec.Standby && !after.Spec.Standby
+	}}
 }
 
 func hasFailed(o client.Object) bool {

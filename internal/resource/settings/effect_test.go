@@ -99,6 +99,8 @@ func differentValue(v reflect.Value) reflect.Value {
 	switch to.Addr().Interface().(type) {
 	case *apiresource.Quantity:
 		return reflect.ValueOf(apiresource.MustParse("7Gi"))
+	case *metav1.Time:
+		return reflect.ValueOf(metav1.Unix(7, 0))
 	case *metav1.Duration:
 		return reflect.ValueOf(metav1.Duration{Duration: 7 * time.Second})
 	}
