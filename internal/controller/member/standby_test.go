@@ -9,15 +9,19 @@ import (
 
 func TestThePodOfAStandbyLearnsOfItsPromotionWithoutARestart(t *testing.T) {
 	w := newRestoringMember(t, nil)
-	edit(w, w.cluster(), func(c *v1alpha2.EtcdCluster) { c.Spec.Standby = true })
-	edit(w, w.member(), func(m *v1alpha2.EtcdMember) { m.Spec.Restore.Until, m.Spec.Restore.Standby = &v1alpha2.ArchiveTarget{}, true })
+	cluster := &v1alpha2.EtcdCluster{}
+	w.get(cluster, w.member().Spec.ClusterName)
+	edit(w, cluster, func(c *v1alpha2.EtcdCluster) { c.Spec.Standby = true })
+	edit(w, w.member(), func(m *v1alpha2.EtcdMember) {
+		m.Spec.Restore.Until, m.Spec.Restore.Standby = &v1alpha2.ArchiveTarget{}, true
+	})
 	w.settle()
 	before := w.pod()
 	if args := strings.Join(before.Spec.InitContainers[0].Args, " "); before.Annotations[v1alpha2.AnnotationPromoted] != "" ||
 		!strings.Contains(args, `"standby":true`) {
 		t.Fatalf("the Pod would serve: %v, %s", before.Annotations, args)
 	}
-	edit(w, w.cluster(), func(c *v1alpha2.EtcdCluster) { c.Spec.Standby = false })
+	edit(w, cluster, func(c *v1alpha2.EtcdCluster) { c.Spec.Standby = false })
 	w.settle()
 	if after := w.pod(); after.UID != before.UID || after.Annotations[v1alpha2.AnnotationPromoted] == "" {
 		t.Errorf("after the promotion: %+v", after.ObjectMeta)

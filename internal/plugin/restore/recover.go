@@ -143,7 +143,7 @@ func (r *recoverRequest) show(plan *recoveryPlan) error {
 func (r *recoverRequest) carryOut(ctx context.Context, plan *recoveryPlan) error {
 	if !plan.joins || r.force || len(r.nodesOff) > 0 {
 		if warning := plan.newerDataWarning(); warning != "" && r.expect+r.from+namedSource(&plan.ask) == "" {
-			return fmt.Errorf("%s, so nothing was changed. Repair the members, or agree to this source with: %s", warning, plan.next)
+			return fmt.Errorf("%s, so nothing was changed. Repair the members, or agree to the backup with: %s", warning, plan.next)
 		}
 		if err := r.request(ctx, plan.cluster, &plan.ask); err != nil {
 			return err
