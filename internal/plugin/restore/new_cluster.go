@@ -255,7 +255,7 @@ func (r *restoreRequest) takeSpec(model *v1alpha2.EtcdCluster) {
 	key := client.ObjectKeyFromObject(model)
 	r.cluster.Spec = *model.Spec.DeepCopy()
 	r.cluster.Spec.Storage = resource.StorageLike(model)
-	r.cluster.Spec.Version, r.cluster.Spec.Recovery = resource.WantedVersion(model), nil
+	r.cluster.Spec.Version, r.cluster.Spec.Recovery, r.cluster.Spec.Join = resource.WantedVersion(model), nil, nil
 	if n := r.cluster.Spec.Replicas; n != nil && *n == 0 {
 		r.cluster.Spec.Replicas = nil
 		r.note("%s is paused; the new cluster has the default number of members", key.Name)
