@@ -175,6 +175,7 @@ var suites = map[string][]string{
 		"TestClusterWithoutVolumesRecoversFromTheArchive",
 		"TestDeletedObjectsAndADeletedNamespaceComeBackFromTheArchive",
 	},
+	"clouds": {"TestEachStoreSavesVerifiesExpiresAndRestoresAPoint"},
 	"takeover": {
 		"TestClustersOfVersion05GoOnWithoutARestart", "TestDamagedClustersOfVersion05AreRepaired",
 		"TestMigrationIsRepeatedOrUndoneAfterEachWrite",
