@@ -13064,7 +13064,7 @@ spec:
           namespaces: ["etcd-operator-system"]
 ---
 # The operator removes a member from etcd before it deletes the member's data. This policy rejects deletions by hand, which skip that step,
-# unless an annotation allows them. It also rejects the deletion of EtcdClusters with spec.deletionProtection.
+# unless an annotation allows them. It also rejects the deletion of EtcdClusters with spec.deletionProtection, or in a join.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -13095,7 +13095,7 @@ spec:
     # Members of an earlier operator have no peerURL. This policy does not apply to them.
     - name: is-protected
       expression: >-
-        request.resource.resource == "etcdclusters" ? has(oldObject.spec.deletionProtection) && oldObject.spec.deletionProtection :
+        request.resource.resource == "etcdclusters" ? oldObject.spec.?deletionProtection.orValue(false) || has(oldObject.spec.join) :
         request.resource.resource == "etcdmembers" ? has(oldObject.spec.peerURL) :
         has(oldObject.metadata.labels) && "etcd-operator.cozystack.io/member" in oldObject.metadata.labels
     - name: is-not-set-aside
@@ -13125,7 +13125,17 @@ spec:
         " etcd-operator.cozystack.io/replace=true. To delete the whole cluster, delete the EtcdCluster." +
         " To delete this object anyway, annotate it with etcd-operator.cozystack.io/allow-deletion=true first."
   validations:
-    - expression: request.resource.resource != "etcdclusters"
+    # After the stage Learn, a learner may become a voter at any moment.
+    - expression: >-
+        request.resource.resource != "etcdclusters" || !has(oldObject.spec.join) || oldObject.?status.?join.?reached.orValue("") == "Own" ||
+        oldObject.metadata.?annotations[?"etcd-operator.cozystack.io/allow-deletion"].orValue("") == "true" ||
+        !oldObject.?status.?members.orValue([]).exists(m, m.role == "voter" || m.role == "learner" && oldObject.spec.join.stage != "Learn")
+      reason: Forbidden
+      messageExpression: >-
+        "the members of EtcdCluster " + oldObject.metadata.name + " have joined a running etcd, which could lose its quorum without them." +
+        " Run etcd-migrate join --undo, or set spec.join.stage to Leave and wait. To delete it anyway, annotate it with" +
+        " etcd-operator.cozystack.io/allow-deletion=true first."
+    - expression: request.resource.resource != "etcdclusters" || !oldObject.spec.?deletionProtection.orValue(false)
       reason: Forbidden
       messageExpression: >-
         "EtcdCluster " + oldObject.metadata.name + " has spec.deletionProtection. If a tool wants to replace it after a rejected change," +
