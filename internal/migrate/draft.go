@@ -33,7 +33,7 @@ type draft struct {
 	cluster   *v1alpha2.EtcdCluster
 	given     v1alpha2.EtcdClusterSpec  // the fields in --file
 	secrets   map[string]*corev1.Secret // to be created with the cluster, by name
-	notes     []string                  // what will differ
+	notes     []string                  // differences from the old etcd
 	obstacles []string                  // why the command must not begin, each with its remedy
 }
 

@@ -116,7 +116,7 @@ func (j *joining) isNewPod(pod *corev1.Pod) bool {
 	return j.cluster.UID != "" && pod.Labels[v1alpha2.LabelClusterUID] == string(j.cluster.UID)
 }
 
-// isStopped reports whether the old member with this index was told to stop. On a machine, that shows only when it has stopped.
+// isStopped reports whether the old member with this index is stopping or gone. For a machine, only its silence shows that.
 func (j *joining) isStopped(ctx context.Context, index int) (bool, error) {
 	source, m := j.record.Source, j.record.Members[index]
 	switch source.Kind {
@@ -135,7 +135,7 @@ func (j *joining) isStopped(ctx context.Context, index int) (bool, error) {
 
 func (j *joining) replicasWithout(index int) int32 { return int32(len(j.record.Members) - 1 - index) }
 
-// stop stops the old member with this index for good. Its volume stays.
+// stop stops the old member with this index permanently. Its volume stays.
 func (j *joining) stop(ctx context.Context, index int) error {
 	source, m := j.record.Source, j.record.Members[index]
 	fmt.Fprintf(j.Out, "     stopping %s\n", m.Pod)

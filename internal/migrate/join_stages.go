@@ -273,6 +273,9 @@ func (j *joining) reachStage(ctx context.Context, stage v1alpha2.JoinStage) erro
 // obstaclePatience is how long the command waits with an obstacle. Some vanish by themselves, such as a name that DNS lacks.
 const obstaclePatience = time.Minute
 
+// manualReasons have messages that ask a person for what this command does. Someone who followed them would stop a second member.
+var manualReasons = []string{"Learning", "Voting", "AwaitingStop", "Joined", "Left"}
+
 // await shows the operator's progress until isDone. It calls isDone only with a status for the present spec.
 func (j *joining) await(ctx context.Context, isDone func() (bool, error)) error {
 	stage, lastFree := j.cluster.Spec.Join.Stage, j.now()
@@ -290,7 +293,8 @@ func (j *joining) await(ctx context.Context, isDone func() (bool, error)) error 
 		case j.now().Sub(lastFree) > obstaclePatience:
 			return false, errors.New(j.progress().Obstacle)
 		}
-		if ready := meta.FindStatusCondition(j.cluster.Status.Conditions, v1alpha2.ConditionReady); ready != nil {
+		ready := meta.FindStatusCondition(j.cluster.Status.Conditions, v1alpha2.ConditionReady)
+		if ready != nil && !slices.Contains(manualReasons, ready.Reason) {
 			j.report("     " + ready.Message)
 		}
 		return isDone()
