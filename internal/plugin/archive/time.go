@@ -33,7 +33,7 @@ func ParseTime(text string, now time.Time) (time.Time, error) {
 	return at.UTC(), nil
 }
 
-var errNoTime = errors.New(`is not a time: use one such as "10m ago", 14:30, "yesterday 14:30", "2026-12-27 09:41" or 2026-12-27T09:41:07Z`)
+var errNoTime = errors.New(`is not a time: use one such as "10m ago", 14:30, "yesterday 14:30" or 2026-12-27T09:41:07Z`)
 
 var (
 	article  = regexp.MustCompile(`^an? `)
@@ -53,7 +53,7 @@ func parseAgo(words string) (time.Duration, bool) {
 }
 
 // dayAndClock matches a day, a time of the day, and a zone. Each may be missing.
-var dayAndClock = regexp.MustCompile(`^(\d{4}[-/]\d\d?[-/]\d\d?|TODAY|YESTERDAY)?(?:T|,? (?:AT )?)?` +
+var dayAndClock = regexp.MustCompile(`^(?:(\d{4}[-/]\d\d?[-/]\d\d?|TODAY|YESTERDAY)(?:T|,? (?:AT )?|$))?` +
 	`(\d\d?:\d\d(?::\d\d(?:[.,]\d+)?)?(?: ?[AP]M)?|\d\d? ?[AP]M)? ?([+-]\d\d(?::?\d\d)?(?: [A-Z]+)?|Z|[A-Z]{3,5})?$`)
 
 func parseAbsolute(text string, now time.Time) (time.Time, error) {

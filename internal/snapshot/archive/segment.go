@@ -120,7 +120,7 @@ func (d *recordDecoder) addRecord(kind protowire.Number, record []byte) error {
 	switch {
 	case err != nil:
 		return err
-	case s.time.IsZero():
+	case !s.time.After(time.Unix(0, 0)):
 		return errors.New("a record has no time")
 	case kind > recordAuth:
 		return fmt.Errorf("a record has the unknown kind %d", kind)

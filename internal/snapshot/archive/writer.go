@@ -116,7 +116,8 @@ func (w *Writer) AddAuth(at time.Time, a Auth) error {
 	return nil
 }
 
-func newRecord(at time.Time) []byte { return appendNumber(nil, partTime, at.UnixNano()) }
+// newRecord never writes a time that the reader refuses.
+func newRecord(at time.Time) []byte { return appendNumber(nil, partTime, max(at.UnixNano(), 1)) }
 
 func (w *Writer) addRecord(kind protowire.Number, record []byte, parts int) error {
 	const frameBytes = 1024 // more than the header and the checksum need
