@@ -14,8 +14,6 @@ import (
 	"strings"
 	"syscall"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/cozystack/etcd-operator/internal/permission"
 )
 
@@ -225,7 +223,7 @@ func (v Volume) Read(context.Context) (io.ReadCloser, error) {
 	if err != nil {
 		return nil, err
 	}
-	_ = unix.Fadvise(int(file.Fd()), 0, 0, unix.FADV_DONTNEED)
+	dropCache(file, 0, 0)
 	return file, nil
 }
 

@@ -5,8 +5,6 @@ import (
 	"io"
 	"os"
 	"syscall"
-
-	"golang.org/x/sys/unix"
 )
 
 const (
@@ -115,10 +113,10 @@ func (b *behindWriter) Write(p []byte) (int, error) {
 
 // startSpan begins to flush a span, and waits until the previous one is on the disk.
 func (b *behindWriter) startSpan() error {
-	err := b.sync(b.flushing, b.written, unix.SYNC_FILE_RANGE_WRITE)
+	err := b.sync(b.flushing, b.written, beginFlush)
 	if err == nil && b.flushing > b.flushed {
-		err = b.sync(b.flushed, b.flushing, unix.SYNC_FILE_RANGE_WAIT_BEFORE|unix.SYNC_FILE_RANGE_WRITE|unix.SYNC_FILE_RANGE_WAIT_AFTER)
-		_ = unix.Fadvise(int(b.file.Fd()), b.flushed, b.flushing-b.flushed, unix.FADV_DONTNEED)
+		err = b.sync(b.flushed, b.flushing, finishFlush)
+		dropCache(b.file, b.flushed, b.flushing-b.flushed)
 	}
 	b.flushed, b.flushing = b.flushing, b.written
 	return err
@@ -127,7 +125,7 @@ func (b *behindWriter) startSpan() error {
 // sync flushes a part of the file. It must return write errors, because Linux reports each of them only once. If the file system does not
 // support the call, it does nothing.
 func (b *behindWriter) sync(from, to int64, how int) error {
-	err := unix.SyncFileRange(int(b.file.Fd()), from, to-from, how)
+	err := flushRange(b.file, from, to-from, how)
 	for _, unknown := range []error{syscall.ENOSYS, syscall.EINVAL, syscall.ESPIPE, syscall.EOPNOTSUPP} {
 		if errors.Is(err, unknown) {
 			return nil
