@@ -85,7 +85,8 @@ func (k *editableKeys) has(t *testing.T, users int, want string) {
 	var others []string
 	for _, key := range slices.Sorted(maps.Keys(k.keys)) {
 		if kv := k.keys[key]; !strings.HasPrefix(key, "/app/users/") {
-			others = append(others, strings.TrimSuffix(fmt.Sprintf("%s=%s@%d", strings.TrimPrefix(key, "/app/"), kv.Value, k.leases[kv.Lease]), "@0"))
+			text := fmt.Sprintf("%s=%s@%d", strings.TrimPrefix(key, "/app/"), kv.Value, k.leases[kv.Lease])
+			others = append(others, strings.TrimSuffix(text, "@0"))
 		}
 	}
 	if got := strings.Join(others, " "); got != want || len(k.keys)-len(others) != users {
@@ -95,7 +96,8 @@ func (k *editableKeys) has(t *testing.T, users int, want string) {
 
 // archiveWithAccident writes two timelines. In the second, all is well 20 minutes ago, at revision 1012.
 func archiveWithAccident(t *testing.T, folder *storetest.Memory) *archivetest.Source {
-	old := archivetest.New(t, folder, archive.Timeline{ID: "7d1c0a55e2b94f03", Namespace: "default", Name: "demo", Start: now.Add(-30 * time.Hour)})
+	old := archivetest.New(t, folder, archive.Timeline{ID: "7d1c0a55e2b94f03", Namespace: "default", Name: "demo",
+		Start: now.Add(-30 * time.Hour)})
 	old.Tick = time.Hour
 	for range 4 {
 		old.Snapshot()

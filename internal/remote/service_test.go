@@ -22,7 +22,8 @@ func TestTheNameOfAServiceLeadsToAReadyPod(t *testing.T) {
 	}
 	kube := fake.NewClientBuilder().WithObjects(pod("a", corev1.ConditionFalse), pod("b", corev1.ConditionTrue), &corev1.Service{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "s3"},
-		Spec:       corev1.ServiceSpec{Selector: labels, Ports: []corev1.ServicePort{{Port: 80, TargetPort: intstr.FromString("api")}, {Port: 443}}},
+		Spec: corev1.ServiceSpec{Selector: labels,
+			Ports: []corev1.ServicePort{{Port: 80, TargetPort: intstr.FromString("api")}, {Port: 443}}},
 	}).Build()
 	for want, addresses := range map[string][]string{
 		"team/b 9000":         {"s3:80", "s3.team:80", "s3.team.svc:80", "S3.team.svc.cluster.local.:80", "s3.team.svc.corp.example:80"},
