@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -56,7 +57,10 @@ func check(t testing.TB, err error) {
 
 func equal(t testing.TB, got, want any) {
 	t.Helper()
-	if diff := gocmp.Diff(want, got, cmpopts.EquateEmpty(), gocmp.Comparer(bytes.Equal)); diff != "" {
+	if reflect.DeepEqual(got, want) { // much faster for large values
+		return
+	}
+	if diff := gocmp.Diff(want, got, cmpopts.EquateEmpty()); diff != "" {
 		t.Fatalf("(-want +got):\n%.3000s", diff)
 	}
 }
