@@ -117,7 +117,7 @@ func timelineSettings(c *v1alpha2.EtcdCluster) *task.ArchiveSettings {
 // BaseSettings returns what an agent needs to enter a snapshot of c into an archive. The spec lacks the requests that were made once.
 func BaseSettings(c *v1alpha2.EtcdCluster) *task.ArchiveSettings {
 	settings, spec := timelineSettings(c), c.Spec
-	spec.Bootstrap, spec.Recovery, spec.Version = nil, nil, WantedVersion(c)
+	spec.Bootstrap, spec.Recovery, spec.Join, spec.Version = nil, nil, nil, WantedVersion(c)
 	if text := encodeJSON(spec); len(text) <= maxRecordedSpec {
 		settings.Spec = json.RawMessage(text)
 	}
