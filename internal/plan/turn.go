@@ -16,10 +16,11 @@ func NeedsTurn(c Cluster, d Decision) bool {
 	return needsTurn(c, m)
 }
 
-// needsTurn exempts a learner, which is part of a change that has begun, and a cluster whose spare has the data already. A cluster in
-// memory cannot wait: the next restart of a Pod could end its quorum permanently.
+// needsTurn exempts a learner, which is part of a change that has begun, and a cluster whose spare has the data already. Others cannot
+// wait: an alarm stops writes, a lost member that answers may serve wrong data, and data in memory ends with the next restart.
 func needsTurn(c Cluster, m Member) bool {
-	return isVoter(m) && !isMoving(m) && !c.Spare.IsReady() && !c.InMemory
+	isUrgent := len(c.Alarms) > 0 || m.Lost && m.Answered() || c.InMemory
+	return isVoter(m) && !isMoving(m) && !c.Spare.IsReady() && !isUrgent
 }
 
 func turnHasCome(c Cluster, m Member) Refusal {
