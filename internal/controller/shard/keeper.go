@@ -106,11 +106,8 @@ func (k *Keeper) Reconcile(ctx context.Context, req reconcile.Request) (reconcil
 func (k *Keeper) decide(
 	ctx context.Context, from client.Reader, key types.NamespacedName, leaseAge time.Duration,
 ) (c *v1alpha2.EtcdCluster, step ownership.Step, err error) {
-	c = &v1alpha2.EtcdCluster{}
-	if len(validation.IsDNS1123Subdomain(key.Name)) == 0 { // a clusterRef may hold any text
-		if err := from.Get(ctx, key, c, client.UnsafeDisableDeepCopy); client.IgnoreNotFound(err) != nil {
-			return nil, step, fmt.Errorf("get EtcdCluster: %w", err)
-		}
+	if c, err = readCluster(ctx, from, key); err != nil {
+		return nil, step, err
 	}
 	f := ownership.Facts{Selected: k.Selector.Matches(labels.Set(c.Labels)), Claimed: c.Status.Shard != nil && c.Status.Shard.Claimant != ""}
 	if c.UID == "" {
@@ -135,6 +132,23 @@ func (k *Keeper) decide(
 		}
 	}
 	return c, ownership.Next(f), nil
+}
+
+func readCluster(ctx context.Context, from client.Reader, key types.NamespacedName) (*v1alpha2.EtcdCluster, error) {
+	c := &v1alpha2.EtcdCluster{}
+	if len(validation.IsDNS1123Subdomain(key.Name)) > 0 { // a clusterRef may hold any text
+		return c, nil
+	}
+	err := from.Get(ctx, key, c, client.UnsafeDisableDeepCopy)
+	if client.IgnoreNotFound(err) == nil {
+		return c, nil
+	}
+	var list v1alpha2.EtcdClusterList // only a list has an object that cannot be decoded
+	named := client.MatchingFields{"metadata.name": key.Name}
+	if !kube.IsOutage(err) && from.List(ctx, &list, client.InNamespace(key.Namespace), named) == nil && len(list.Items) == 1 {
+		return &list.Items[0], nil
+	}
+	return nil, fmt.Errorf("get EtcdCluster: %w", err)
 }
 
 func (k *Keeper) remember(key types.NamespacedName, c *v1alpha2.EtcdCluster, step ownership.Step) *wait {
