@@ -146,8 +146,12 @@ func (w *invariants) checkBudget(ctx context.Context, o *v1alpha2.EtcdCluster) {
 	}
 }
 
-// stillExists reports whether the same EtcdCluster exists and is not being deleted.
+// stillExists reports whether the same EtcdCluster exists and is not being deleted, alone or with its namespace.
 func (w *invariants) stillExists(ctx context.Context, o *v1alpha2.EtcdCluster) bool {
+	var namespace corev1.Namespace
+	if testbed.Get(ctx, client.ObjectKey{Name: o.Namespace}, &namespace) != nil || namespace.DeletionTimestamp != nil {
+		return false
+	}
 	var now v1alpha2.EtcdCluster
 	return testbed.Get(ctx, client.ObjectKeyFromObject(o), &now) == nil && now.UID == o.UID && now.DeletionTimestamp == nil
 }
