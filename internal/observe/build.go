@@ -71,6 +71,11 @@ func BuildCluster(s *State, now time.Time) plan.Cluster {
 	s.setVolumeGrowth(&c, now)
 	c.UnknownMembers = s.unknownMembers()
 	s.avoid, s.expectsSilence = plan.PlacesToAvoid(c), plan.ExpectsSilence(c)
+	s.setObjects(&c)
+	return c
+}
+
+func (s *State) setObjects(c *plan.Cluster) {
 	for _, kind := range []plan.ObjectKind{plan.HeadlessService, plan.DisruptionBudget, plan.ClientService} {
 		if taken := s.NameConflicts[kind]; taken != "" {
 			c.NameConflicts = append(c.NameConflicts, taken)
@@ -79,7 +84,6 @@ func BuildCluster(s *State, now time.Time) plan.Cluster {
 		o := s.Objects[kind]
 		c.Objects = append(c.Objects, plan.Object{Kind: kind, Exists: o != nil, Current: o != nil && resource.IsCurrent(s.Desired(kind), o)})
 	}
-	return c
 }
 
 // remainingCopies returns the Pods and EtcdMembers from a backup or an export that are not being deleted yet. It leaves out the others,

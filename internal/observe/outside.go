@@ -22,7 +22,7 @@ import (
 // maxOutside limits the client URLs and the members that one observation checks. The member list comes from others.
 const maxOutside = 32
 
-var errTwin = errors.New("it has the ID of this cluster, but not its history, as after a start on an empty volume: keep clients away from it")
+var errTwin = errors.New("it has the ID of this cluster, but not its history, as after a start on an empty volume: keep clients away")
 
 // joinState is what one observation has read about the outside members.
 type joinState struct {

@@ -113,9 +113,9 @@ func reportLostPlace(c Cluster) (Decision, bool) {
 	if len(removed) == 0 || c.isInStage(JoinLeave) {
 		return noDecision()
 	}
-	return stall("JoinExpelled", fmt.Sprintf("others have removed %s from etcd, as the pre-upgrade Job of the Bitnami chart does at each helm "+
-		"upgrade: turn that off (preUpgradeJob.enabled=false), then annotate these EtcdMembers with etcd-operator.cozystack.io/replace=true, "+
-		"or set spec.join.stage to Leave", memberNames(removed)))
+	return stall("JoinExpelled", fmt.Sprintf("others have removed %s from etcd, as the pre-upgrade Job of the Bitnami chart does at each "+
+		"helm upgrade: turn that off (preUpgradeJob.enabled=false), then annotate these EtcdMembers with "+
+		"etcd-operator.cozystack.io/replace=true, or set spec.join.stage to Leave", memberNames(removed)))
 }
 
 // giveLeadBack moves leadership to an outside member if none of the operator's members can keep it.
