@@ -153,7 +153,7 @@ func windowsOf(runs []run, bases []Base) (all []Window) {
 	return all
 }
 
-// Gaps returns the gaps between segments, oldest first. What one archiver has missed and another has stored is no gap.
+// Gaps returns the gaps between segments, oldest first. One archiver can fill the gap of another.
 func Gaps(segments []Segment, bases []Base) []Gap { return gapsOf(runsOf(segments), bases) }
 
 func gapsOf(runs []run, bases []Base) (all []Gap) {

@@ -40,7 +40,7 @@ func decodeLease(data []byte) (l Lease, err error) {
 			l.ID = m.number
 		case leaseTTL:
 			l.TTL = m.number
-		default: // the remaining time: a restored lease starts anew
+		default: // the remaining time: a restored lease starts again
 		}
 	}
 	return l, m.err
