@@ -171,6 +171,15 @@ func (a Authority) Issue(r LeafRequest) (Material, error) {
 // RenewAt returns when c has to be renewed. See RenewBefore.
 func RenewAt(c *x509.Certificate, member string) time.Time { return RenewBefore(c.NotAfter, c, member) }
 
+// AnnotationCopiedCA on the Secret of a CA has its fingerprint if it was copied from another etcd. The clients of that etcd would not learn
+// of a new CA, so this one stays until LastRenewal.
+const AnnotationCopiedCA = "etcd-operator.cozystack.io/copied-ca"
+
+// LastRenewal returns when a CA has to be replaced at the latest. Events and alerts about its end come before that.
+func LastRenewal(ca *x509.Certificate) time.Time {
+	return ca.NotAfter.Add(-min(3*24*time.Hour, ca.NotAfter.Sub(ca.NotBefore)/3))
+}
+
 // RenewBefore returns when c has to be renewed if it is usable until end: after two thirds of its lifetime, or up to 5 % of the lifetime
 // earlier. That offset comes from a hash of the member's name, so members renew at different times, and the result is repeatable.
 func RenewBefore(end time.Time, c *x509.Certificate, member string) time.Time {

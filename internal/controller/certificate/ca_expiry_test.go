@@ -144,3 +144,28 @@ func TestCACreatedWhileTheClockWasAheadIsReplaced(t *testing.T) {
 		w.expectCondition(v1alpha2.ReasonCertificatesValid)
 	}
 }
+
+func TestCopiedCAStaysUntilItsLastDays(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, autoTLS(90*day, 300*day))
+	w.settle()
+	w.startMembers()
+	w.runAll()
+	fingerprint := func(name string) string { return pki.Fingerprint(w.certificateIn(name).material.Leaf()) }
+	ofClients, ofPeers, secret := fingerprint("demo-ca"), fingerprint("demo-peer-ca"), w.secret("demo-ca")
+	secret.Annotations = map[string]string{pki.AnnotationCopiedCA: ofClients}
+	kubetest.Must(t, w.store.Update(t.Context(), secret))
+	w.change(func(c *v1alpha2.EtcdCluster) { c.Spec.Join = &v1alpha2.JoinSpec{} })
+	for _, d := range []int{70, 140, 210, 280, 296, 297, 298, 299, 301} {
+		w.clock.SetTime(noon.AddDate(0, 0, d))
+		w.runAll()
+		clients, peers := fingerprint("demo-ca") == ofClients, fingerprint("demo-peer-ca") == ofPeers
+		if clients != (d < 297) || peers != (d <= 210) {
+			t.Fatalf("day %d: clients have the old CA: %t; peers: %t", d, clients, peers)
+		}
+		if d == 210 {
+			w.change(func(c *v1alpha2.EtcdCluster) { c.Spec.Join = nil })
+		}
+	}
+	w.expectCondition(v1alpha2.ReasonCertificatesValid)
+}

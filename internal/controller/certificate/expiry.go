@@ -76,7 +76,7 @@ func (p *plane) dueTimes() (all []time.Time) {
 		}
 	}
 	for _, c := range p.source.wantedCAs.Certificates() {
-		all = append(all, pki.RenewAt(c, p.cluster.Name), c.NotAfter)
+		all = append(all, pki.RenewAt(c, p.cluster.Name), pki.LastRenewal(c), c.NotAfter)
 	}
 	for _, c := range p.publishedCAs().Certificates() {
 		all = append(all, c.NotAfter)

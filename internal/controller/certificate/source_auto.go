@@ -90,6 +90,9 @@ func parseAuthorities(secret *corev1.Secret) (all []pki.Authority) {
 func (a *authorities) isReplacementDue(p *plane) bool {
 	c := a.current.Certificate()
 	renew := pki.RenewAt(c, p.cluster.Name)
+	if resource.IsJoining(p.cluster) || a.secret.Annotations[pki.AnnotationCopiedCA] == pki.Fingerprint(c) {
+		renew = pki.LastRenewal(c) // outside members and their clients trust no other CA
+	}
 	urgent := renew.Add(c.NotAfter.Sub(renew) / 2)
 	return a.notYetValid || !p.now.Before(renew) && (a.former == nil || !p.now.Before(urgent))
 }
