@@ -98,7 +98,11 @@ func (s *State) buildOutsideMember(m outsideMember) plan.Member {
 
 func (s *State) problemOf(e *etcd.Member) string {
 	for _, endpoint := range s.clientURLsOf(e) {
-		if c := s.join.contactAt(endpoint); c != nil && !c.Healthy {
+		switch c := s.join.contactAt(endpoint); {
+		case c == nil || c.Healthy:
+		case errors.Is(c.Err, consent.ErrNotAllowed) && s.Cluster.Spec.Join.Stage == v1alpha2.JoinOwn:
+			return endpoint + " no longer leads to an allowed address, as is usual after a stop"
+		default:
 			return s.problemAt(c).Message
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/consent"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/pki"
@@ -68,5 +69,15 @@ func TestJoinGivesEtcdDistinctAndPlainNames(t *testing.T) {
 	}
 	if got, want := s.InitialCluster(), "etcd-0=url,1=url,2=url,3=url,4=url"; got != want {
 		t.Errorf("%s, want %s", got, want)
+	}
+}
+
+func TestJoinAsksNoConsentForAStoppedMember(t *testing.T) {
+	for stage, asks := range map[v1alpha2.JoinStage]bool{v1alpha2.JoinLearn: true, v1alpha2.JoinOwn: false} {
+		s := &State{Cluster: &v1alpha2.EtcdCluster{Spec: v1alpha2.EtcdClusterSpec{Join: &v1alpha2.JoinSpec{Stage: stage}}}}
+		s.join.contacts = []*contact{{url: "url", Answer: Answer{Err: consent.ErrNotAllowed}}}
+		if got := s.problemOf(&etcd.Member{ClientURLs: []string{"url"}}); (got == consent.ErrNotAllowed.Error()) != asks {
+			t.Errorf("%s: %s", stage, got)
+		}
 	}
 }
