@@ -260,6 +260,21 @@ func TestSecondOperatorForAllClustersIsRefused(t *testing.T) {
 	second.run("", "install", "two", chart, "--set", "crds.enabled=false,watchNamespaces={"+second.namespace+"},"+apart+"two")
 }
 
+// TestChartIsInstalledBesideAnotherOperator: the StatefulSet operator has a ClusterRole that a release of the same name needs, too.
+func TestChartIsInstalledBesideAnotherOperator(t *testing.T) {
+	h := newHelm(t)
+	if err := kube.Create(t.Context(), &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{
+		Name:        "taken-metrics-reader",
+		Annotations: map[string]string{"meta.helm.sh/release-name": "taken", "meta.helm.sh/release-namespace": "elsewhere"},
+	}}); err != nil {
+		t.Fatal(err)
+	}
+	chart := filepath.Join(repository, "charts/etcd-operator")
+	settings := "crds.enabled=false,protection.enabled=false,rbac.aggregate=false,watchNamespaces={" + h.namespace + "}"
+	h.run("set fullnameOverride to another name; if that release is this operator", "install", "taken", chart, "--set", settings)
+	h.run("", "install", "etcd-clusters", chart, "--set", settings)
+}
+
 // TestUpgradeNeverDeletesTheNamespace removes createNamespace from a release whose earlier version created the Namespace without the
 // annotation that keeps it. Helm would delete it, with all clusters in it.
 func TestUpgradeNeverDeletesTheNamespace(t *testing.T) {
