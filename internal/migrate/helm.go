@@ -45,8 +45,14 @@ var errNoRelease = errors.New("no Secret records the Helm release")
 
 // readRelease returns the last revision of a release, which is the one that Helm uninstalls.
 func (r reader) readRelease(ctx context.Context, key types.NamespacedName) (*helmRelease, error) {
+	return r.readRevision(ctx, key, nil)
+}
+
+// readRevision returns the last revision that has these labels.
+func (r reader) readRevision(ctx context.Context, key types.NamespacedName, with map[string]string) (*helmRelease, error) {
 	var all corev1.SecretList
-	if err := r.List(ctx, &all, client.InNamespace(key.Namespace), client.MatchingLabels{"owner": "helm", "name": key.Name}); err != nil {
+	with = merged(with, map[string]string{"owner": "helm", "name": key.Name})
+	if err := r.List(ctx, &all, client.InNamespace(key.Namespace), client.MatchingLabels(with)); err != nil {
 		return nil, fmt.Errorf("list the revisions of the Helm release %s: %w", key, err)
 	}
 	if len(all.Items) == 0 {
@@ -97,8 +103,16 @@ func (h *helmRelease) memberRemovingHook() (value string) {
 }
 
 // takeOutOfRelease makes Helm forget objects. An annotation on them is not enough: "helm uninstall" reads only the stored manifest.
+// If the last revision has failed, "helm upgrade" reads that of the deployed one.
 func (r reader) takeOutOfRelease(ctx context.Context, key types.NamespacedName, stays func(document) bool) error {
-	release, err := r.readRelease(ctx, key)
+	if err := r.takeOutOfRevision(ctx, key, nil, stays); err != nil {
+		return err
+	}
+	return r.takeOutOfRevision(ctx, key, map[string]string{"status": "deployed"}, stays)
+}
+
+func (r reader) takeOutOfRevision(ctx context.Context, key types.NamespacedName, with map[string]string, stays func(document) bool) error {
+	release, err := r.readRevision(ctx, key, with)
 	if errors.Is(err, errNoRelease) {
 		return nil
 	} else if err != nil {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -17,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // checkGuards refuses old members whose chart, operator or scripts would work against the move. It runs again before --finish, because
@@ -64,8 +66,8 @@ func (j *joining) checkStatefulSet(ctx context.Context, set *appsv1.StatefulSet)
 			`'{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Retain"}}}'`, set.Name, set.Namespace)
 	}
 	if known := max(len(j.old.list.Members), len(j.record.Members)); int(ptr.Deref(set.Spec.Replicas, 1)) > known {
-		j.refuse(`the StatefulSet has more replicas than etcd had members: run "kubectl scale statefulset %s -n %s --replicas=%d"`,
-			set.Name, set.Namespace, known)
+		j.refuse(`the StatefulSet has more replicas than etcd had members: only if "etcdctl member list" shows none of its last Pods, run `+
+			`"kubectl scale statefulset %s -n %s --replicas=%d"`, set.Name, set.Namespace, known)
 	}
 }
 
@@ -134,8 +136,23 @@ func (j *joining) checkOwnSource(ctx context.Context) {
 	}
 }
 
+// checkSameMembers fails if etcd has an old member that the record lacks. Nobody would stop it. And a member with a new peer URL would
+// seem removed, and be stopped without permission.
+func (j *joining) checkSameMembers() error {
+	for _, status := range resource.ListedOutside(j.cluster) {
+		if !slices.ContainsFunc(j.record.Members, func(m retiree) bool { return m.is(status) }) {
+			return fmt.Errorf("etcd had no member at %s when the join began: go back with %s, and begin again", status.PeerURL,
+				j.commandWith("--undo"))
+		}
+	}
+	return nil
+}
+
 // recheckGuards is checkGuards for a join that has begun. Some old members may be gone.
 func (j *joining) recheckGuards(ctx context.Context) (err error) {
+	if err := j.checkSameMembers(); err != nil {
+		return err
+	}
 	if j.old.workload, err = j.readWorkload(ctx); err != nil {
 		return client.IgnoreNotFound(err)
 	}

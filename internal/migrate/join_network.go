@@ -32,7 +32,7 @@ type party struct {
 	ports           []corev1.ContainerPort
 
 	namespaceLabels map[string]string
-	policies        []networkingv1.NetworkPolicy // that select it
+	policies        []networkingv1.NetworkPolicy // of its namespace
 }
 
 // checkNetwork checks that the operator may connect to the old members, and that no NetworkPolicy separates the two sides.
@@ -49,7 +49,7 @@ func (j *joining) checkNetwork(ctx context.Context) error {
 	old := &party{name: "old", namespace: s.pod.Namespace, labels: s.pod.Labels, selector: commonLabels(j.old.pods), ports: s.container.Ports}
 	fresh := &party{
 		name: "new", namespace: j.cluster.Namespace, labels: j.newLabels(), selector: map[string]string{v1alpha2.LabelCluster: j.cluster.Name},
-		ports: []corev1.ContainerPort{{Name: "peer", ContainerPort: resource.PeerPort}},
+		ports: []corev1.ContainerPort{{Name: "peer", ContainerPort: resource.PeerPort}, {Name: "client", ContainerPort: resource.ClientPort}},
 	}
 	if err := errors.Join(old.read(ctx, j.reader), fresh.read(ctx, j.reader)); err != nil {
 		return err
@@ -72,7 +72,36 @@ func (j *joining) checkNetwork(ctx context.Context) error {
 		j.note("NetworkPolicies for the old Pods do not cover the new ones: before --finish, check who can reach Pods with the label %s",
 			labels.Set(fresh.selector))
 	}
+	return j.checkClients(ctx, old, fresh)
+}
+
+// checkClients refuses policies that let a Pod beside the old members reach only them. Its open connections would hide that until the last
+// old member stops.
+func (j *joining) checkClients(ctx context.Context, old, fresh *party) error {
+	var pods corev1.PodList
+	if err := j.reader.List(ctx, &pods, client.InNamespace(old.namespace)); err != nil {
+		return fmt.Errorf("list Pods: %w", err)
+	}
+	oldPort := j.old.first().port("listen-client-urls", resource.ClientPort)
+	var shutOut []string
+	for _, pod := range pods.Items {
+		if hasEnded(&pod) || j.old.has(&pod) || pod.Labels[v1alpha2.LabelCluster] != "" {
+			continue
+		}
+		from := *old // of the same namespace
+		if from.labels = pod.Labels; from.reaches(old, oldPort) && !from.reaches(fresh, resource.ClientPort) {
+			shutOut = append(shutOut, pod.Name)
+		}
+	}
+	if len(shutOut) > 0 {
+		j.refuse("NetworkPolicies let these Pods reach only the old members: %s; also allow port %d of Pods with the label %s in namespace %s",
+			strings.Join(shutOut, ", "), resource.ClientPort, labels.Set(fresh.selector), fresh.namespace)
+	}
 	return nil
+}
+
+func (p *party) reaches(other *party, port int32) bool {
+	return p.admit(networkingv1.PolicyTypeEgress, other, port)+other.admit(networkingv1.PolicyTypeIngress, p, port) == ""
 }
 
 var operatorLabels = map[string]string{"app.kubernetes.io/name": "etcd-operator"}
@@ -162,7 +191,7 @@ func (p *party) read(ctx context.Context, r reader) error {
 	if err := r.List(ctx, &all, client.InNamespace(p.namespace)); err != nil {
 		return fmt.Errorf("list NetworkPolicies: %w", err)
 	}
-	p.policies = slices.DeleteFunc(all.Items, func(o networkingv1.NetworkPolicy) bool { return !matches(&o.Spec.PodSelector, p.labels) })
+	p.policies = all.Items
 	return nil
 }
 
@@ -176,7 +205,7 @@ func (p *party) admit(direction networkingv1.PolicyType, other *party, port int3
 	isolated := false
 	field := map[networkingv1.PolicyType]string{networkingv1.PolicyTypeIngress: "from", networkingv1.PolicyTypeEgress: "to"}
 	for _, policy := range p.policies {
-		if slices.Contains(policy.Spec.PolicyTypes, direction) {
+		if matches(&policy.Spec.PodSelector, p.labels) && slices.Contains(policy.Spec.PolicyTypes, direction) {
 			if isolated = true; p.allows(policy.Spec, direction, other, port) {
 				return ""
 			}

@@ -105,14 +105,12 @@ func (j *joining) readAccess(ctx context.Context) (err error) {
 	if *target, err = j.access.target(); err != nil {
 		return err
 	}
-	if target.Endpoint = j.old.endpoints[0]; target.Username == "" {
-		password, err := j.findPassword(ctx)
-		if err != nil {
-			return fmt.Errorf("read the password of root: %w", err)
-		}
-		if password != "" {
-			target.Username, target.Password = etcd.Root, etcd.NewSecret(password)
-		}
+	password, err := j.findPassword(ctx) // also with --user, so that its Secret outlasts the release
+	if err != nil {
+		return fmt.Errorf("read the password of root: %w", err)
+	}
+	if target.Endpoint = j.old.endpoints[0]; target.Username == "" && password != "" {
+		target.Username, target.Password = etcd.Root, etcd.NewSecret(password)
 	}
 	if !resource.IsSecure(target.Endpoint) {
 		target.TLS = nil

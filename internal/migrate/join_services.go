@@ -106,8 +106,7 @@ func (j *joining) checkSelector(s oldService, all []corev1.Pod) {
 		j.refuse("Service %s would select old and new members at once: add a label of the old Pods to its selector", s.Name)
 	}
 	for _, pod := range all {
-		isOld := slices.ContainsFunc(j.old.pods, func(old corev1.Pod) bool { return old.Name == pod.Name })
-		if !isOld && !hasEnded(&pod) && pod.Labels[batchv1.JobNameLabel] == "" && s.selects(pod.Labels) {
+		if !j.old.has(&pod) && !hasEnded(&pod) && pod.Labels[batchv1.JobNameLabel] == "" && s.selects(pod.Labels) {
 			j.refuse("Service %s also selects Pod %s, which is no member: add a label of the old Pods to its selector", s.Name, pod.Name)
 		}
 	}
@@ -263,7 +262,7 @@ func (j *joining) nameSlice(s oldService) *discoveryv1.EndpointSlice {
 	return &discoveryv1.EndpointSlice{ObjectMeta: named(j.record.Source.Namespace, s.Name+"-moved")}
 }
 
-// moveNames lets the DNS names of members that have left lead to the new client Service, whose address outlasts every Pod.
+// moveNames lets the DNS names of stopped members lead to the new client Service, whose address outlasts every Pod.
 func (j *joining) moveNames(ctx context.Context, left []retiree) error {
 	clients := &corev1.Service{}
 	if err := j.reader.get(ctx, j.cluster.Namespace, resource.ClientServiceName(j.cluster.Name), clients); err != nil {

@@ -55,6 +55,10 @@ type retiree struct {
 	Hostname string `json:"hostname,omitempty"`
 }
 
+func (m retiree) is(status v1alpha2.OutsideMember) bool {
+	return slices.Contains(strings.Split(status.PeerURL, ","), m.PeerURL)
+}
+
 func (j *joining) parseSource(args []string) (joinSource, error) {
 	const forms = "NAMESPACE/statefulset/NAME, NAMESPACE/pods/LABEL=VALUE, NAMESPACE/etcdcluster/NAME, or endpoints with their ports"
 	text := strings.Join(args, " ")
@@ -75,6 +79,10 @@ type workload struct {
 	set     *appsv1.StatefulSet   // for kindStatefulSet
 	cluster *v1alpha2.EtcdCluster // for kindCluster
 	pods    []corev1.Pod          // in the order in which they stop
+}
+
+func (w workload) has(pod *corev1.Pod) bool {
+	return slices.ContainsFunc(w.pods, func(old corev1.Pod) bool { return old.Name == pod.Name })
 }
 
 func (j *joining) readWorkload(ctx context.Context) (w workload, err error) {

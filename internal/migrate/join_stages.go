@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -125,6 +124,9 @@ func (j *joining) vote(ctx context.Context) error {
 	if err := j.reachStage(ctx, v1alpha2.JoinVote); err != nil {
 		return err
 	}
+	if err := j.checkSameMembers(); err != nil { // only now does the operator record no more of them
+		return err
+	}
 	return j.await(ctx, func() (bool, error) { return j.areNewPodsReady(ctx) })
 }
 
@@ -159,34 +161,43 @@ func (j *joining) retire(ctx context.Context) error {
 	for i, m := range j.record.Members {
 		err := j.await(ctx, func() (bool, error) {
 			isEarly := i == len(j.record.Members)-1 && j.now().Before(namesKnown)
-			return j.retireOne(ctx, i, isEarly)
+			return j.stopWhenAllowed(ctx, i, isEarly)
 		})
 		if err != nil {
 			return fmt.Errorf("%s: %w", m.Name, err)
 		}
-		if err := j.moveNames(ctx, j.record.Members[:i+1]); err != nil {
+		if err := j.moveNames(ctx, j.record.Members[:i+1]); err != nil { // at once: a client may know no other name
 			return err
 		}
-		if i == 0 && j.dnsWait > 0 && len(j.record.Members) > 1 && slices.ContainsFunc(j.record.Services, oldService.isHeadless) {
+		if i == 0 && j.waitsForDNS() {
 			namesKnown = j.now().Add(j.dnsWait)
 			fmt.Fprintf(j.Out, "     the last old member runs for at least %s more, until DNS has the new address of %s\n", j.dnsWait, m.Name)
+		}
+		if err := j.await(ctx, func() (bool, error) { return j.isRemoved(m), nil }); err != nil {
+			return fmt.Errorf("%s: %w", m.Name, err)
 		}
 	}
 	return j.reachStage(ctx, v1alpha2.JoinOwn)
 }
 
-// retireOne stops an old member when it may, and reports whether it is gone.
-func (j *joining) retireOne(ctx context.Context, index int, isEarly bool) (bool, error) {
-	status := j.statusOf(j.record.Members[index])
-	isRemoved := status.Role == v1alpha2.MemberRoleUnlisted
+func (j *joining) waitsForDNS() bool {
+	return j.dnsWait > 0 && len(j.record.Members) > 1 && slices.ContainsFunc(j.record.Services, oldService.isHeadless)
+}
+
+// isRemoved is false during an obstacle, because a member that has only changed its peer URL is unlisted, too.
+func (j *joining) isRemoved(m retiree) bool {
+	return j.statusOf(m).Role == v1alpha2.MemberRoleUnlisted && j.progress().Obstacle == ""
+}
+
+// stopWhenAllowed stops an old member if it may, and reports whether it is stopping or gone.
+func (j *joining) stopWhenAllowed(ctx context.Context, index int, isEarly bool) (bool, error) {
+	m := j.record.Members[index]
 	switch stopped, err := j.isStopped(ctx, index); {
-	case err != nil:
-		return false, err
-	case stopped:
-		return isRemoved, nil
-	case isRemoved:
+	case err != nil || stopped:
+		return stopped, err
+	case j.isRemoved(m):
 		return false, j.stop(ctx, index)
-	case isEarly || !status.MayStop:
+	case isEarly || !j.statusOf(m).MayStop:
 		return false, nil
 	}
 	if ready, err := j.areNewPodsReady(ctx); err != nil || !ready {
@@ -236,7 +247,7 @@ func (j *joining) statusOf(m retiree) v1alpha2.OutsideMember {
 		return v1alpha2.OutsideMember{Role: v1alpha2.MemberRoleUnlisted}
 	}
 	for _, status := range j.progress().Members {
-		if slices.Contains(strings.Split(status.PeerURL, ","), m.PeerURL) {
+		if m.is(status) {
 			return status
 		}
 	}

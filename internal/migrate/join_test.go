@@ -20,6 +20,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
+	"github.com/cozystack/etcd-operator/internal/pki"
 )
 
 var joinSources = map[string]func(*scene){
@@ -139,6 +140,9 @@ func TestNewClusterGetsTheOldCAAndTheOldNames(t *testing.T) {
 		for _, name := range []string{"main-ca", "main-peer-ca"} {
 			secret := stored(w, "shop", name, &corev1.Secret{})
 			expectEqual(t, name, secret.Data["tls.crt"], own)
+			ca, err := pki.ParseAuthority(secret.Data)
+			w.must(err)
+			expectEqual(t, "stays to its end", secret.Annotations[pki.AnnotationCopiedCA] == pki.Fingerprint(ca.Certificate()), name == "main-ca")
 			expectEqual(t, "label", secret.Labels[v1alpha2.LabelClusterUID], "new")
 		}
 		expectEqual(t, "further CAs", stored(w, "shop", "main-client-cas", &corev1.Secret{}).Data["ca.crt"], further)
@@ -162,6 +166,10 @@ func TestObstaclesOfAJoinAreNamedWithTheirRemedy(t *testing.T) {
 		"--set disasterRecovery.enabled=false": func(s *scene) {
 			s.pod.Spec.Containers[0].Env[3] = corev1.EnvVar{Name: "ETCD_DISASTER_RECOVERY", Value: "yes"}
 		},
+		"cert-manager renews the CA": func(s *scene) {
+			s.useCertificates(0).Annotations = map[string]string{"cert-manager.io/certificate-name": "ca"}
+		},
+		"is an intermediate one": useIntermediateCA,
 		`{"whenScaled":"Retain"}`: func(s *scene) {
 			s.set.Spec.PersistentVolumeClaimRetentionPolicy = &appsv1.StatefulSetPersistentVolumeClaimRetentionPolicy{WhenScaled: "Delete"}
 		},
@@ -195,7 +203,7 @@ func TestObstaclesOfAJoinAreNamedWithTheirRemedy(t *testing.T) {
 		"exists with other data":     func(s *scene) { s.addSecret("main-root-credentials", nil) },
 		"add --ca-key":               func(s *scene) { delete(s.useCertificates(0).Data, "ca.key") },
 		"--peer-ca-key":              func(s *scene) { s.peerURL = "https://etcd-%d.a.b:2380" },
-		"replace it during the move": func(s *scene) { s.useCertificates(8 * 365 * 24 * time.Hour) },
+		"replace it during the move": func(s *scene) { s.useCertificates(3645 * 24 * time.Hour) },
 		"a certain name in peer":     func(s *scene) { s.useCertificates(0); s.addArgs("--peer-cert-allowed-cn=etcd") },
 		"issue it again":             func(s *scene) { s.useCertificates(0); withSpec("{tls: {peer: {secretRef: {name: certs}}}}")(s) },
 		`{"paused":true}`:            func(s *scene) { s.useBarePods("etcd.database.coreos.com", false) },

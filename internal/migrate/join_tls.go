@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
@@ -33,6 +34,7 @@ type oldPlane struct {
 	roots     pki.Bundle            // CAs of the members' own certificates
 	authority *pki.Authority        // one of roots; nil if no key was found
 	keyFrom   string                // where its key was found
+	renewed   bool                  // cert-manager writes that Secret
 }
 
 func (o *oldEtcd) hasPeerTLS() bool { return resource.IsSecure(o.list.Members[0].PeerURLs[0]) }
@@ -109,6 +111,10 @@ func (j *joining) findKey(ctx context.Context, p *oldPlane, file string) error {
 	for _, secret := range secrets.Items {
 		for _, value := range secret.Data {
 			p.tryKey(value, "Secret "+secret.Name)
+		}
+		if p.authority != nil {
+			p.renewed = secret.Annotations["cert-manager.io/certificate-name"] != ""
+			break
 		}
 	}
 	return nil
@@ -235,9 +241,10 @@ func (j *joining) checkTLS(ctx context.Context) {
 // authorityMargin is how long before its replacement a CA is too old for a join. The old members would not trust the next one.
 const authorityMargin = 7 * 24 * time.Hour
 
+const otherIssuer = "name certificates or issuers of the old CAs in tls of --file"
+
 // checkIssuer checks that the new certificates of a plane come from the old CA. secret is nil unless the user provides them.
 func (j *joining) checkIssuer(ctx context.Context, plane resource.Plane, secret *corev1.LocalObjectReference, hosts []string) {
-	const otherwise = "name certificates or issuers of the old CAs in tls of --file"
 	p, flags := j.old.planes[plane], j.old.first().flags
 	switch {
 	case secret != nil:
@@ -252,14 +259,29 @@ func (j *joining) checkIssuer(ctx context.Context, plane resource.Plane, secret 
 		j.note("the issuer for %s connections has to use the old CA, or the learner does not start", plane)
 	case p.authority == nil:
 		remedy := map[resource.Plane]string{resource.ClientPlane: "--ca-key", resource.PeerPlane: "--peer-cacert and --peer-ca-key"}
-		j.refuse("the key of the CA for %s connections is unknown: add %s, or %s", plane, remedy[plane], otherwise)
+		j.refuse("the key of the CA for %s connections is unknown: add %s, or %s", plane, remedy[plane], otherIssuer)
 	case !p.trustsAuthority(), flags[string(plane)+"-cert-allowed-cn"]+flags[string(plane)+"-cert-allowed-hostname"] != "":
-		j.refuse("the old members demand another CA or a certain name in %s certificates: %s", plane, otherwise)
-	case j.now().Add(authorityMargin).After(pki.RenewAt(p.authority.Certificate(), j.cluster.Name)):
-		j.refuse("the CA for %s connections is so old that the operator would replace it during the move: %s", plane, otherwise)
+		j.refuse("the old members demand another CA or a certain name in %s certificates: %s", plane, otherIssuer)
 	default:
-		j.note("Secret %s gets the old CA, with the key in %s; the operator replaces this CA on %s",
-			resource.AuthorityName(j.cluster.Name, plane), p.keyFrom, pki.RenewAt(p.authority.Certificate(), j.cluster.Name).Format(time.DateOnly))
+		j.checkCopy(plane)
+	}
+}
+
+// checkCopy checks that a copy of the old CA serves as well as the original.
+func (j *joining) checkCopy(plane resource.Plane) {
+	p := j.old.planes[plane]
+	ca := p.authority.Certificate()
+	j.note("Secret %s gets the old CA, with the key in %s", resource.AuthorityName(j.cluster.Name, plane), p.keyFrom)
+	switch end := pki.LastRenewal(ca); {
+	case j.now().Add(authorityMargin).After(end):
+		j.refuse("the CA for %s connections is so old that the operator would replace it during the move: %s", plane, otherIssuer)
+	case plane == resource.PeerPlane:
+	case !bytes.Equal(ca.RawIssuer, ca.RawSubject):
+		j.refuse("the old CA is an intermediate one, and clients that know only its root would reject the new members: %s", otherIssuer)
+	case p.renewed:
+		j.refuse("cert-manager renews the CA in %s, and a copy would not follow: %s, or give the key with --ca-key", p.keyFrom, otherIssuer)
+	default:
+		j.note("clients need a new CA on %s, because the old one expires", end.Format(time.DateOnly))
 	}
 }
 
@@ -273,6 +295,9 @@ func (j *joining) addAuthorities() (err error) {
 		secret := resource.CertificateSecret(j.cluster, resource.AuthorityName(j.cluster.Name, plane), "")
 		if secret.Data, err = p.authority.Data(pki.NewBundle(p.authority.Certificate())); err != nil {
 			return err
+		}
+		if plane == resource.ClientPlane {
+			secret.Annotations = merged(secret.Annotations, map[string]string{pki.AnnotationCopiedCA: pki.Fingerprint(p.authority.Certificate())})
 		}
 		j.secrets[secret.Name] = secret
 	}

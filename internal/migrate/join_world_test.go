@@ -184,7 +184,7 @@ func (w *joinWorld) objects() map[string]string {
 				c.Status.Join = nil
 			}
 			if s, is := o.(*corev1.Secret); is && s.Data["tls.key"] != nil {
-				s.Data = nil // random
+				s.Data, s.Annotations = nil, nil // random
 			}
 			text, err := yaml.Marshal(o)
 			if !isGone || !resource.HasOwner(o, "new") {

@@ -3,6 +3,8 @@ package migrate
 import (
 	"context"
 	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"os"
@@ -124,6 +126,19 @@ func (s *scene) useCertificates(age time.Duration) *corev1.Secret {
 	s.addArgs("--listen-client-urls=https://0.0.0.0:2379", "--cert-file=/tls/tls.crt", "--trusted-ca-file=/tls/ca.crt",
 		"--peer-cert-file=/tls/tls.crt", "--peer-trusted-ca-file=/tls/ca.crt")
 	return s.addSecret("certs", newCertificate(s.t, age, "localhost", "etcd-0", "etcd.shop.svc", "etcd-0.etcd-headless.shop.svc"))
+}
+
+// useIntermediateCA lets another CA sign that of the members.
+func useIntermediateCA(s *scene) {
+	data, other := s.useCertificates(0).Data, newCertificate(s.t, 0, "other")
+	ca, caErr := tls.X509KeyPair(data["ca.crt"], data["ca.key"])
+	root, err := tls.X509KeyPair(other["ca.crt"], other["ca.key"])
+	kubetest.Must(s.t, errors.Join(caErr, err))
+	root.Leaf.RawSubject, root.Leaf.Subject.CommonName = nil, "root"
+	der, signErr := x509.CreateCertificate(rand.Reader, ca.Leaf, root.Leaf, ca.Leaf.PublicKey, root.PrivateKey)
+	signed, err := x509.ParseCertificate(der)
+	kubetest.Must(s.t, errors.Join(signErr, err))
+	data["ca.crt"] = pki.NewBundle(signed).PEM()
 }
 
 func (s *scene) useBarePods(group string, paused bool) {
