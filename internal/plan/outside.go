@@ -62,7 +62,7 @@ func (c Cluster) countOutside(is func(Member) bool) int {
 	return c.outside().count(is)
 }
 
-func isLeader(m Member) bool    { return m.Leader() }
+func isLeader(m Member) bool     { return m.Leader() }
 func isNotHealthy(m Member) bool { return !m.Healthy() }
 
 // isProvenVoter reports whether m serves, stays, and would return with its data after a restart.
