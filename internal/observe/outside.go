@@ -140,7 +140,7 @@ func (o *Observer) locate(ctx context.Context, s *State, endpoint string) (strin
 }
 
 // isTwin recognizes outside members that have formed a cluster again with their first flags. Its cluster ID and member IDs are the same.
-// But it lists none of the operator's members, and its revisions begin anew.
+// But it lists none of the operator's members, and its revisions begin again.
 func (s *State) isTwin(c *contact) bool {
 	for _, m := range s.Members {
 		if slices.ContainsFunc(c.list.Members, func(e etcd.Member) bool { return peerURLOf(&e) == resource.PeerURLOf(m.Object) }) {
