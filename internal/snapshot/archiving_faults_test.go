@@ -192,3 +192,19 @@ func (b *backedUp) moveLeader() {
 		return err
 	})
 }
+
+// A restored cluster begins at a compacted revision, whose only row has no key.
+func TestArchiverFollowsARestoredCluster(t *testing.T) {
+	onBackedUp(t, 1, func(b *backedUp) {
+		b.write("old", "timeline")
+		b.saveBase()
+		m := b.restore(archive.Target{})
+		b.task.Archive.Parent = new(archive.Point{Timeline: b.task.ClusterID, Revision: 2}.API())
+		b.client, b.task.ClusterID = m.client, fmt.Sprintf("%x", b.status(m).Header.ClusterId)
+		b.order(func(o *task.Orders) { o.Endpoints[0].URL = m.url })
+		a := b.protect()
+		b.write("new", "timeline")
+		a.wantPresent()
+		a.wantSnapshots(0)
+	})
+}
