@@ -130,8 +130,6 @@ func openFeed(ctx context.Context, target etcd.Target, clusterID uint64) (archiv
 	if err != nil {
 		return archiver.Member{}, err
 	}
-	ctx, end := context.WithTimeout(ctx, statusTimeout)
-	defer end()
 	status, err := feed.Status(ctx)
 	if err == nil {
 		err = checkSource(memberSource{status: status}, strconv.FormatUint(clusterID, 16))

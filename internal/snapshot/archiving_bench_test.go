@@ -101,6 +101,7 @@ func (b *backedUp) millicores(process *child, during func()) float64 {
 
 // largestHeap reads the log of the garbage collector, with its goals too: the heap grows to them.
 func largestHeap(log string) (megabytes int) {
+	megabytes = 4 // the goal before the first collection
 	for _, found := range regexp.MustCompile(`->(\d+)->\d+ MB, (\d+) MB goal`).FindAllStringSubmatch(log, -1) {
 		reached, _ := strconv.Atoi(found[1])
 		goal, _ := strconv.Atoi(found[2])

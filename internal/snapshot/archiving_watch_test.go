@@ -170,10 +170,10 @@ func TestArchiverRefusesAnOldPatch(t *testing.T) {
 // The deletion is larger than etcd's limit for requests, from which on it would send fragments, and larger than a segment.
 func TestArchiverKeepsALargeDeletionInOnePiece(t *testing.T) {
 	onBackedUp(t, 1, func(b *backedUp) {
-		for i := range 12 {
+		for i := range 60 {
 			var puts []clientv3.Op
-			for j := range 100 {
-				puts = append(puts, clientv3.OpPut(fmt.Sprintf("long/%010000d", 100*i+j), ""))
+			for j := range 20 {
+				puts = append(puts, clientv3.OpPut(fmt.Sprintf("long/%010000d", 20*i+j), ""))
 			}
 			b.done(b.client.Txn(b.Context()).Then(puts...).Commit())
 		}

@@ -15,15 +15,19 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
+// slowLoginTimeout is for members that lack CPU. They go on checking the password of an abandoned login, so quick retries never succeed.
+const slowLoginTimeout = time.Minute
+
 // follower runs one session after the other, and keeps what outlasts them.
 type follower struct {
 	*Archiver
-	leases     leases
-	users      users
-	previous   string    // the member of the last session
-	synced     string    // the last order to sync that the recorder has got
-	wasRewound bool      // a member was behind the archive, so the next revisions may be of another history
-	caughtUpAt time.Time // when the last snapshot for a backlog began
+	leases      leases
+	users       users
+	previous    string    // the member of the last session
+	synced      string    // the last order to sync that the recorder has got
+	wasRewound  bool      // a member was behind the archive, so the next revisions may be of another history
+	isLoginSlow bool      // the last attempt has failed because a login did not finish
+	caughtUpAt  time.Time // when the last snapshot for a backlog began
 }
 
 func newFollower(a *Archiver) *follower {
@@ -38,7 +42,12 @@ func (f *follower) run(ctx context.Context) {
 			return
 		}
 		f.report(ofMember, fmt.Errorf("%w: %w", ErrMember, err))
-		wait(ctx, min(f.Limits.Probe, f.Limits.Probe-f.Now().Sub(began)))
+		f.isLoginSlow = errors.Is(err, etcd.ErrLoginUnanswered)
+		pause := f.Limits.Probe - f.Now().Sub(began)
+		if errors.Is(err, etcd.ErrAuthFailed) { // each wrong password costs the member a slow hash
+			pause = 5 * f.Limits.Probe
+		}
+		wait(ctx, pause)
 	}
 }
 
@@ -97,6 +106,12 @@ func (f *follower) choose(ctx context.Context) (leader *session, err error) {
 }
 
 func (f *follower) connect(ctx context.Context, at task.Endpoint) (*session, error) {
+	limit := f.Limits.Silence / 2
+	if f.isLoginSlow {
+		limit = slowLoginTimeout
+	}
+	ctx, end := context.WithTimeout(ctx, limit)
+	defer end()
 	m, err := f.Connect(ctx, at)
 	if err != nil {
 		return nil, err

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -29,6 +30,22 @@ func TestFollowersComeFirstAndTheFailedMemberLast(t *testing.T) {
 		if s, err := f.choose(t.Context()); err != nil || s.member.Member != c.want {
 			t.Errorf("%+v: got %+v, %v", c, s, err)
 		}
+	}
+}
+
+func TestALoginThatDidNotFinishGetsMoreTime(t *testing.T) {
+	ctx, end := context.WithCancel(t.Context())
+	defer end()
+	var hadTime []bool
+	f := newFollower(&Archiver{Now: time.Now, spool: &spool{limit: 1}, Connect: func(ctx context.Context, _ task.Endpoint) (Member, error) {
+		if hadTime = append(hadTime, ctx.Err() == nil); len(hadTime) == 2 {
+			end()
+		}
+		return Member{}, etcd.ErrLoginUnanswered
+	}})
+	f.board.facts.orders.Endpoints = []task.Endpoint{{Member: "a"}}
+	if f.run(ctx); !slices.Equal(hadTime, []bool{false, true}) {
+		t.Errorf("with limits of 0, these attempts had time: %v", hadTime)
 	}
 }
 
