@@ -31,7 +31,8 @@ type logEnd struct {
 	clusterID, memberID, term, index uint64
 	writtenAt                        time.Time
 	bytes                            int64
-	files                            int // how many files of the log were read
+	files                            int      // how many files of the log were read
+	keyless                          []uint64 // the indexes of the entries that cannot change a key, in order
 }
 
 func logDir(dir string) string { return filepath.Join(dir, "member", "wal") }
@@ -121,13 +122,17 @@ func (e *logEnd) add(log wal.Decoder, record *walpb.Record) error {
 	case wal.EntryType:
 		entry := wal.MustUnmarshalEntry(record.Data)
 		e.term, e.index = entry.GetTerm(), entry.GetIndex()
+		kept, _ := slices.BinarySearch(e.keyless, e.index)
+		if e.keyless = e.keyless[:kept]; !mayChangeKeys(entry) {
+			e.keyless = append(e.keyless, e.index)
+		}
 	case wal.SnapshotType: // if the member received its data as a snapshot, the log continues there
 		var at walpb.Snapshot
 		if err := proto.Unmarshal(record.Data, &at); err != nil {
 			return fmt.Errorf("%w: read the write-ahead log: %w", ErrDamaged, err)
 		}
 		if at.GetIndex() > e.index {
-			e.term, e.index = at.GetTerm(), at.GetIndex()
+			e.term, e.index, e.keyless = at.GetTerm(), at.GetIndex(), nil
 		}
 	case wal.CrcType: // the first record of each file
 		e.files++
@@ -137,6 +142,19 @@ func (e *logEnd) add(log wal.Decoder, record *walpb.Record) error {
 		log.UpdateCRC(record.GetCrc())
 	}
 	return nil
+}
+
+// mayChangeKeys is false for entries such as a query for alarms. The database of a killed member does not record them as applied.
+func mayChangeKeys(entry *raftpb.Entry) bool {
+	var r etcdserverpb.InternalRaftRequest
+	return entry.GetType() == raftpb.EntryNormal &&
+		(proto.Unmarshal(entry.Data, &r) != nil || r.Put != nil || r.DeleteRange != nil || r.Txn != nil || r.LeaseRevoke != nil)
+}
+
+// revisionsAfter returns the most revisions that the entries after an index can add.
+func (e *logEnd) revisionsAfter(index uint64) int64 {
+	before, _ := slices.BinarySearch(e.keyless, index+1)
+	return int64(max(e.index, index)-index) - int64(len(e.keyless)-before)
 }
 
 // commitWholeLog marks all entries of a log as committed.

@@ -34,9 +34,6 @@ func Inspect(dir string) (task.MemberData, error) {
 	case err != nil:
 		return task.MemberData{}, fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
-	found.Revision = facts.Revision
-	if end.index > facts.AppliedIndex { // each entry that the database lacks adds at most one revision
-		found.Revision += int64(end.index - facts.AppliedIndex)
-	}
+	found.Revision = facts.Revision + end.revisionsAfter(facts.AppliedIndex)
 	return found, nil
 }
