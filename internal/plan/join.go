@@ -44,8 +44,8 @@ func bringUpMember(c Cluster, m Member) (Decision, bool) {
 			reason = "PromotionRefused"
 		}
 		message := fmt.Sprintf("cannot promote %s yet: %s", m.Name, refusal)
-		if refusal.Invariant == "QuorumWithoutLearner" { // this may last, and hides the later rules that would name the voter
-			down := c.membersThat(func(o Member) bool { return isVoter(o) && !isHealthyVoter(o) })
+		down := c.membersThat(func(o Member) bool { return isVoter(o) && !isHealthyVoter(o) })
+		if refusal.Invariant == "QuorumWithoutLearner" && len(down) > 0 { // this may last, and hides the later rules that would name the voter
 			return waitForInvariant(reason, fmt.Sprintf("%s; repair %s, or have it replaced with the annotation "+
 				"etcd-operator.cozystack.io/replace%s", message, memberNames(down), memberProblems(down)), refusal, pass.RetryDelay)
 		}

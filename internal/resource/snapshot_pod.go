@@ -25,7 +25,7 @@ const (
 const (
 	S3AccessKey    = task.S3AccessKey
 	S3SecretKey    = task.S3SecretKey
-	S3SessionToken = task.S3SessionToken
+	S3SessionToken = "AWS_SESSION_TOKEN" //nolint:gosec // the name of a key, not its value
 )
 
 // agentPod returns the Pod for the Job of an EtcdSnapshot. It runs the agent: the operator's binary, which saves, verifies or deletes

@@ -65,7 +65,7 @@ func (a *Agent) newArchiver(ctx context.Context, t task.Task) (*archiver.Archive
 	}, nil
 }
 
-// lastingArchive returns a function that opens the archive, and opens it anew once the trusted CAs have changed.
+// lastingArchive returns a function that opens the archive, and opens it again once the trusted CAs have changed.
 func (a *Agent) lastingArchive(at v1alpha2.SnapshotLocation) func() (archive.Archive, error) {
 	var mu sync.Mutex
 	var folder store.Folder

@@ -10,7 +10,7 @@ import (
 )
 
 // enableAuth turns authentication on in the database of a new cluster. If it is on already, root keeps its password, except in data
-// from an archive: nobody can be expected to know the password of any past second.
+// from an archive: users cannot be expected to know the password of any past second.
 func enableAuth(db string, t task.Task, password string) error {
 	if t.InitialAuth == v1alpha2.RootWithCertificate {
 		password = rand.Text() // it stays unknown, but unlike none it can be changed later

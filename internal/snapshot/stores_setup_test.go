@@ -117,7 +117,9 @@ func (s *testStore) startLockedS3(t *testing.T) {
 	s.logins = []map[string]string{{task.S3AccessKey: accessKey, task.S3SecretKey: secretKey}}
 	s.wrongLogins = []map[string]string{{task.S3AccessKey: accessKey, task.S3SecretKey: "wrong"}}
 	s.in = func(name string) v1alpha2.SnapshotLocation {
-		return v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{Endpoint: s.url, Bucket: name, Region: region, CredentialsSecretRef: storeSecret}}
+		return v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{
+			Endpoint: s.url, Bucket: name, Region: region, CredentialsSecretRef: storeSecret,
+		}}
 	}
 }
 
@@ -143,7 +145,8 @@ func (s *testStore) startAzure(t *testing.T) {
 
 func (s *testStore) startGoogle(t *testing.T) {
 	host, port, _ := net.SplitHostPort(s.direct)
-	run(t, nil, etcdtest.Program(t, "fake-gcs-server"), "-scheme=http", "-host="+host, "-port="+port, "-external-url="+s.url, "-backend=memory")
+	run(t, nil, etcdtest.Program(t, "fake-gcs-server"),
+		"-scheme=http", "-host="+host, "-port="+port, "-external-url="+s.url, "-backend=memory")
 	s.awaitServer(t)
 	storetest.CreateGoogleBucket(t, "http://"+s.direct, bucket)
 	key, public := storetest.GoogleKey(t)

@@ -19,6 +19,7 @@ import (
 	"github.com/onsi/gomega"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
+	apiresource "k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -181,6 +182,7 @@ func (m *move) createBarePods() client.Object {
 			Hostname: name, Subdomain: "etcd", RestartPolicy: corev1.RestartPolicyNever, Volumes: []corev1.Volume{{Name: "data"}},
 			Containers: []corev1.Container{{
 				Name: "etcd", Image: bed.EtcdImage("3.5.35"), VolumeMounts: []corev1.VolumeMount{{Name: "data", MountPath: "/var/etcd"}},
+				Resources: corev1.ResourceRequirements{Requests: corev1.ResourceList{"cpu": apiresource.MustParse("100m")}}, // or other tests starve it
 				Command: []string{
 					"/usr/local/bin/etcd", "--name=" + name, "--data-dir=/var/etcd/data", "--initial-cluster=" + strings.Join(peers, ","),
 					"--listen-peer-urls=https://0.0.0.0:2380", "--initial-advertise-peer-urls=https://" + name + suffix + ":2380", "--peer-auto-tls",

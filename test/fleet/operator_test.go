@@ -115,7 +115,7 @@ func (o *operator) megabytes(field string) float64 {
 	return kib * 1024 / 1e6
 }
 
-// awaitCalm waits until the operator has hardly anything to do. A few comparisons of data are always due in a large fleet.
+// awaitCalm waits until the operator has hardly anything to do. A few data comparisons are always due in a large fleet.
 func (o *operator) awaitCalm() usage {
 	last := o.usage()
 	o.await("the operator to come to rest", func() error {

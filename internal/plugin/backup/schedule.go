@@ -82,7 +82,7 @@ of the whole Kubernetes cluster, store them elsewhere, in S3.`,
 	flags.DurationVar(&r.keepFor, "keep-for", 0, "How long snapshots are kept, for example 168h")
 	flags.DurationVar(&r.verifyEvery, "verify-every", 0, "How often the newest snapshot is restored into a temporary member, to verify it")
 	flags.BoolVar(&r.continuous, "continuous", false, "Also archive every change, so that any second can be restored; =false turns it off")
-	flags.StringVar(&r.to, "to", "", "Where to store the snapshots: s3://bucket/prefix, az://container/prefix, gs://bucket/prefix or pvc://claim/directory")
+	flags.StringVar(&r.to, "to", "", "Where to store them: s3://bucket/prefix, az://container/prefix, gs://bucket/prefix or pvc://claim/directory")
 	cli.ExclusiveFlags(cmd, "every", "cron")
 	return cmd
 }

@@ -66,7 +66,7 @@ func (s *session) receive(ctx context.Context, fail func(error), present int64) 
 			return nil
 		}))
 	}()
-	for next := range queue { // also after a failure: the cluster may be gone for good
+	for next := range queue { // also after a failure: the cluster may be gone permanently
 		next.leases.Wait()
 		next.Late = next.Revision <= present
 		if err := s.recorder.add(next.Change); err != nil {

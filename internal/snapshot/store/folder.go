@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// ErrExists: an object with this name exists, and was left unchanged. It may be that of an earlier request whose answer was lost.
+// ErrExists: an object with this name exists, and was left unchanged. An earlier request without an answer may have stored it.
 var ErrExists = errors.New("an object with this name exists")
 
 // Folder holds the objects under a prefix in a bucket. Names are relative to the prefix, and may contain slashes.
