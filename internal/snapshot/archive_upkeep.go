@@ -63,26 +63,26 @@ func takenAt(sources []memberSource, earlier *store.Stored) time.Time {
 }
 
 func (a *Agent) prune(ctx context.Context, t task.Task) error {
-	if t.Archive == nil || t.Archive.Erase && (t.Archive.Namespace == "" || t.Archive.Cluster == "") {
-		return withReason(task.BadTask, fmt.Errorf("%w: pruning needs the settings of the archive, and erasing the cluster's name", errTask))
+	if t.Archive == nil || t.Archive.Namespace == "" || t.Archive.Cluster == "" {
+		return withReason(task.BadTask, fmt.Errorf("%w: pruning needs the settings of the archive, with the cluster's name", errTask))
 	}
 	folder, err := a.folder(t.Location)
 	if err != nil {
 		return err
 	}
 	in := archive.Archive{Folder: folder}
+	isOwn := func(o archive.Outline) bool { return o.Namespace == t.Archive.Namespace && o.Name == t.Archive.Cluster }
 	if t.Archive.Erase {
-		return in.Erase(ctx, func(o archive.Outline) bool { return isErased(o, *t.Archive) })
+		return in.Erase(ctx, func(o archive.Outline) bool { return isOwn(o) && !hasSnapshot(o) })
 	}
-	pruned, err := in.Prune(ctx, t.Archive.KeepSince, t.Archive.Avoid)
+	pruned, err := in.Prune(ctx, t.Archive.KeepSince, t.Archive.Avoid, isOwn)
 	a.Log.Info("pruned the archive", "uri", folder.URI(), "segments", pruned.Segments, "bytes", pruned.Bytes)
 	return err
 }
 
-// isErased spares a timeline that still has a snapshot: somebody has kept that backup.
-func isErased(o archive.Outline, of task.ArchiveSettings) bool {
-	hasSnapshot := slices.ContainsFunc(o.Bases, func(b archive.Base) bool { return b.Snapshot.HiddenVersion == "" })
-	return o.Namespace == of.Namespace && o.Name == of.Cluster && !hasSnapshot
+// hasSnapshot reports whether somebody has kept a backup of a timeline.
+func hasSnapshot(o archive.Outline) bool {
+	return slices.ContainsFunc(o.Bases, func(b archive.Base) bool { return b.Snapshot.HiddenVersion == "" })
 }
 
 // maxProofMessage leaves room in the report, even if JSON needs six bytes for each character.

@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"net/http"
 	"strings"
@@ -81,6 +82,7 @@ func TestArchiveIsPrunedAndErased(t *testing.T) {
 	onBackedUp(t, 1, func(b *backedUp) {
 		wantLeft := func(settings task.ArchiveSettings, want int) {
 			b.Helper()
+			settings.Namespace, settings.Cluster = cmp.Or(settings.Namespace, "prod"), cmp.Or(settings.Cluster, "demo")
 			b.jobs.succeeds(b.T, task.Prune, task.Task{Location: b.task.Location, Archive: &settings})
 			if left, err := b.archive.Segments(b.Context(), b.task.ClusterID, time.Time{}); len(left) != want || err != nil {
 				b.Fatalf("after %+v, %d segments are left, want %d: %v", settings, len(left), want, err)
@@ -93,6 +95,8 @@ func TestArchiveIsPrunedAndErased(t *testing.T) {
 		newer, soon := b.saveBase(), time.Now().Add(time.Minute)
 		wantLeft(task.ArchiveSettings{}, 3)
 		wantLeft(task.ArchiveSettings{KeepSince: soon, Avoid: []string{strings.TrimPrefix(task.KeyOf(newer.Location), "prod/demo/")}}, 3)
+		wantLeft(task.ArchiveSettings{KeepSince: soon, Cluster: "other"}, 3)
+		wantLeft(task.ArchiveSettings{KeepSince: soon, Namespace: "test"}, 3)
 		wantLeft(task.ArchiveSettings{KeepSince: soon}, 1)
 
 		erase := task.ArchiveSettings{Namespace: "prod", Cluster: "demo", Erase: true}

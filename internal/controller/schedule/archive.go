@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path"
 	"regexp"
+	"slices"
 	"sync"
 
 	corev1 "k8s.io/api/core/v1"
@@ -15,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
@@ -108,12 +110,29 @@ func (r *ArchiveReconciler) write(ctx context.Context, s *archiveState, step bac
 	case backup.ReadVolume:
 		return r.Client.Create(ctx, resource.EndReader(s.schedule, s.cluster, s.members[step.Member], r.Agent))
 	case backup.StartPruner:
-		settings := task.ArchiveSettings{KeepSince: step.KeepSince, Erase: step.Erase, Avoid: s.damagedObjects()}
-		pod := resource.Pruner(s.schedule, s.cluster, settings, r.Agent)
-		resource.SetNotes(pod, resource.ArchiveNotes{Digest: step.For})
-		return r.Client.Create(ctx, pod)
+		return r.startPruner(ctx, s, step)
 	}
 	return nil
+}
+
+// startPruner leaves the window to the oldest stored snapshot if another schedule shares the archive: its retention may be longer.
+func (r *ArchiveReconciler) startPruner(ctx context.Context, s *archiveState, step backup.StartPruner) error {
+	var all v1alpha2.EtcdSnapshotScheduleList
+	if err := r.Live.List(ctx, &all, client.InNamespace(s.schedule.Namespace)); err != nil {
+		return fmt.Errorf("list EtcdSnapshotSchedules: %w", err)
+	}
+	settings := task.ArchiveSettings{Erase: step.Erase}
+	if !slices.ContainsFunc(all.Items, s.sharesArchiveWith) {
+		settings.KeepSince, settings.Avoid = step.KeepSince, s.damagedObjects()
+	}
+	pod := resource.Pruner(s.schedule, s.cluster, settings, r.Agent)
+	resource.SetNotes(pod, resource.ArchiveNotes{Digest: step.For})
+	return r.Client.Create(ctx, pod)
+}
+
+func (s *archiveState) sharesArchiveWith(other v1alpha2.EtcdSnapshotSchedule) bool {
+	return other.Name != s.schedule.Name && other.Status.Continuous != nil && other.Spec.ClusterRef.Name == s.schedule.Spec.ClusterRef.Name &&
+		task.URI(task.FolderOf(other.Spec.Destination)) == task.URI(task.FolderOf(s.schedule.Spec.Destination))
 }
 
 // damagedObjects returns the names of the stored snapshots that have failed their verification.

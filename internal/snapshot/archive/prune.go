@@ -20,12 +20,13 @@ type Pruned struct {
 // Prune deletes the segments that no point from a time on needs, oldest first, and the records of snapshots that are gone. With a
 // zero time, all points since the oldest snapshot stay. It does not rely on the snapshots in avoid, and deletes no snapshot.
 //
-// Each timeline keeps its last segment and record, because they tell the highest revision.
-func (a Archive) Prune(ctx context.Context, before time.Time, avoid []string) (Pruned, error) {
+// It touches only the chosen timelines. Each keeps its last segment and record, because they tell the highest revision.
+func (a Archive) Prune(ctx context.Context, before time.Time, avoid []string, isChosen func(Outline) bool) (Pruned, error) {
 	outlines, err := a.Outlines(ctx)
 	if err != nil {
 		return Pruned{}, err
 	}
+	outlines = slices.DeleteFunc(outlines, func(o Outline) bool { return !isChosen(o) })
 	var p Pruned
 	for i, o := range outlines {
 		r := retention{Outline: o, before: before}

@@ -7,6 +7,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 )
 
+func anyTimeline(archive.Outline) bool { return true }
+
 func TestPruningKeepsTheWindow(t *testing.T) {
 	for name, c := range map[string]struct {
 		before      time.Time
@@ -33,8 +35,8 @@ func TestPruningKeepsTheWindow(t *testing.T) {
 			for _, name := range c.gone {
 				w.remove(name)
 			}
-			equal(t, must(w.a.Prune(t.Context(), c.before, c.avoid)).Segments, int(c.oldest/5-1))
-			equal(t, must(w.a.Prune(t.Context(), c.before, c.avoid)).Segments, 0)
+			equal(t, must(w.a.Prune(t.Context(), c.before, c.avoid, anyTimeline)).Segments, int(c.oldest/5-1))
+			equal(t, must(w.a.Prune(t.Context(), c.before, c.avoid, anyTimeline)).Segments, 0)
 			for at := max(10, int(c.oldest)); at <= 45; at++ {
 				check(t, w.a.Check(t.Context(), w.resolve(archive.Target{Time: second(at), Avoid: c.avoid})))
 			}
@@ -55,13 +57,13 @@ func TestAnEarlierTimelineKeepsItsEndAndThenItsHighestRevision(t *testing.T) {
 	withoutKeys := w.a
 	w.a.Keys = next
 
-	equal(t, len(must(withoutKeys.Prune(t.Context(), second(2), nil)).NeededKeys), 2)
-	equal(t, must(withoutKeys.Prune(t.Context(), second(500), nil)).NeededKeys, next.Public())
+	equal(t, len(must(withoutKeys.Prune(t.Context(), second(2), nil, anyTimeline)).NeededKeys), 2)
+	equal(t, must(withoutKeys.Prune(t.Context(), second(500), nil, anyTimeline)).NeededKeys, next.Public())
 	w.restores(archive.Target{Timeline: "a1"}, w.Keys())
 
 	w.remove("a1-1.db.age")
 	w.remove("a1-2.db.age")
-	equal(t, len(must(withoutKeys.Prune(t.Context(), time.Time{}, nil)).NeededKeys), 0)
+	equal(t, len(must(withoutKeys.Prune(t.Context(), time.Time{}, nil, anyTimeline)).NeededKeys), 0)
 	equal(t, len(w.names("archive/a1/")), 2)
 	equal(t, must(w.a.HighestRevision(t.Context())), int64(50))
 	equal(t, w.resolve(archive.Target{}).Timeline, "b2")
