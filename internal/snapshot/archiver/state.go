@@ -30,9 +30,10 @@ type facts struct {
 	task.ArchiverState
 	orders      task.Orders
 	obstacles   [topics]error
-	safeUntil   time.Time // the store has all writes that were acknowledged before
-	lastBreak   int64     // the revision from which this archiver's segments follow each other, unless they also follow earlier ones
-	isSurveyed  bool      // Gaps and NeedsSnapshot consider lastBreak
+	failedAt    [topics]time.Time // when each topic began to fail
+	safeUntil   time.Time         // the store has all writes that were acknowledged before
+	lastBreak   int64             // the revision from which this archiver's segments follow each other, unless they also follow earlier ones
+	isSurveyed  bool              // Gaps and NeedsSnapshot consider lastBreak
 	wasSurveyed bool
 	endRefuted  bool // the cluster has served since orders.EndAt was given
 	endPending  bool // an end record is in the spool, or has an unknown fate
@@ -50,6 +51,17 @@ func (f *facts) noteStored(e entry) {
 	f.endStored, f.endPending = e.End, false
 	f.CaughtUp = f.CaughtUp || !e.confirmed.IsZero()
 	f.safeUntil = later(f.safeUntil, e.confirmed)
+}
+
+// lag also counts the time in which leases and users cannot reach the store. They change without a new revision.
+func (f facts) lag(now time.Time) time.Duration {
+	lag := max(0, now.Sub(f.safeUntil))
+	for _, of := range []topic{ofStore, ofSegment, ofLeases, ofUsers} {
+		if f.obstacles[of] != nil {
+			lag = max(lag, now.Sub(f.failedAt[of]))
+		}
+	}
+	return lag
 }
 
 func later(a, b time.Time) time.Time {
@@ -80,7 +92,11 @@ func (b *board) change(change func(*facts)) {
 // report records the obstacle of a topic, or with nil that it has none. It logs each new one.
 func (a *Archiver) report(of topic, err error) {
 	var before error
-	a.board.change(func(f *facts) { before, f.obstacles[of] = f.obstacles[of], err })
+	a.board.change(func(f *facts) {
+		if before, f.obstacles[of] = f.obstacles[of], err; before == nil && err != nil {
+			f.failedAt[of] = a.Now()
+		}
+	})
 	if err != nil && (before == nil || before.Error() != err.Error()) {
 		a.Log.Info("archiving has an obstacle", "error", err.Error())
 	}
@@ -97,7 +113,7 @@ func (a *Archiver) State() task.ArchiverState {
 	}
 	state.CaughtUp = f.CaughtUp && f.wasSurveyed
 	if !f.safeUntil.IsZero() {
-		state.Lag = max(0, a.Now().Sub(f.safeUntil))
+		state.Lag = f.lag(a.Now())
 	}
 	for _, err := range f.obstacles {
 		if err != nil {
