@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive/archivetest"
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
+	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store/storetest"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -172,4 +173,58 @@ func TestRootGetsTheNewPasswordInDataFromAnArchive(t *testing.T) {
 	p.write("fifth")
 	p.task.InitialAuth, p.Getenv = v1alpha2.RootWithPassword, func(string) string { return "new" }
 	p.fetches(5, "$2a$") // begins a hash of bcrypt
+}
+
+func TestAPointThatOneClusterLacksIsNotTakenFromItsNeighbor(t *testing.T) {
+	p := newPointTest(t)
+	wanted := archivetest.New(t, p.memory, archive.Timeline{ID: "b", Namespace: "prod", Name: "idle", Start: p.primary.Now})
+	wanted.Snapshot()
+	p.write("of the neighbor")
+	for _, p.task.Until.Target = range []v1alpha2.ArchiveTarget{{Time: &metav1.Time{Time: p.primary.Now}}, {Revision: 5}} {
+		if point, err := p.run(t.Context()); err == nil || !strings.Contains(err.Error(), "prod/idle") {
+			t.Fatalf("got %+v and %v, want a choice of timelines", point, err)
+		}
+	}
+	p.task.Until.Target.Timeline = "a"
+	p.fetches(5, "of the neighbor")
+}
+
+func TestATimeWithoutAnArchiverReportsTheAgeOfItsData(t *testing.T) {
+	p := newPointTest(t)
+	lastSeen := p.primary.Now
+	p.primary.Late, p.primary.Tick = true, time.Hour
+	p.write("at an unknown time")
+	p.task.Until.Target.Time = &metav1.Time{Time: lastSeen.Add(50 * time.Minute)}
+	point, err := p.run(t.Context())
+	if p.must(err); point.Revision != 4 || !point.Time.Time.Equal(lastSeen) {
+		t.Errorf("reported %+v, want revision 4 at %s", point, lastSeen)
+	}
+}
+
+func TestAnArchiveIsFetchedAfterAllItsLockedObjectsWereDeleted(t *testing.T) {
+	t.Parallel()
+	eachStore(t, func(t *testing.T, s *testStore) {
+		if !s.keepsDeleted {
+			t.Skip("this emulator has no versions")
+		}
+		p := newPointTest(t)
+		var err error
+		access := store.Access{Secret: func(key string) string { return s.logins[0][key] }}
+		p.bucket, err = store.OpenFolder(task.WithKey(s.in(bucket), "prod/demo"), access)
+		p.must(err)
+		p.primary = archivetest.New(t, p.bucket, archive.Timeline{ID: "a"})
+		p.primary.Tick = time.Hour
+		p.write("second")
+		p.primary.Snapshot()
+		p.write("third")
+		p.write("fourth")
+		for o, err := range p.bucket.List(t.Context(), store.Listing{}) {
+			p.must(err)
+			p.must(p.bucket.Delete(t.Context(), o.Name))
+		}
+		for o, err := range p.bucket.List(t.Context(), store.Listing{}) {
+			t.Errorf("%s is left: %v", o.Name, err)
+		}
+		p.fetches(4, "fourth")
+	})
 }

@@ -49,7 +49,7 @@ func (r *keyRestore) planText(p ui.Page, d *difference, canUndo bool) string {
 
 func (r *keyRestore) warnings(d *difference, canUndo bool) (all []string) {
 	if until := r.past.UncertainUntil; !until.IsZero() {
-		all = append(all, fmt.Sprintf("no archiver was watching at that time, so writes from before it may be missing. "+
+		all = append(all, fmt.Sprintf("no archiver was watching at the wanted time, so writes from before it may be missing. "+
 			"The archive has them as of %s", ui.Time(archive.Point{Time: until}.WholeSecond().Time)))
 	}
 	if len(r.past.keys) == 0 {

@@ -185,8 +185,9 @@ func (a Archive) findRevision(ctx context.Context, p *Plan, segments []Segment, 
 	case isConfirmed || next.wasWatched:
 	case next.foundAt.IsZero() && next.unusable != nil:
 		return a.addNearest(ctx, next.unusable, p.Point, next.unusableUntil)
-	default:
+	case !next.foundAt.IsZero():
 		p.UncertainUntil = next.foundAt
+		return nil // the point keeps the last time at which it is known to have been the newest
 	}
 	p.Time = at.UTC()
 	return nil

@@ -80,11 +80,19 @@ const handover = time.Minute
 func (t Target) candidates(all []Outline) []Outline {
 	newest := all[len(all)-1]
 	fitting := slices.DeleteFunc(slices.Clone(all), func(o Outline) bool { return !t.fits(o, newest) })
+	if len(fitting) == 1 { // a point that one cluster lacks must not give the data of its neighbor
+		fitting = append(fitting, slices.DeleteFunc(slices.Clone(all), func(o Outline) bool { return !o.isNeighborOf(fitting[0]) })...)
+	}
 	if t.Revision != 0 || len(fitting) != 1 || fitting[0].ID != newest.ID || newest.Parent != "" {
 		return fitting
 	}
 	// The newest cluster began empty. After a disaster, a tool that applies manifests creates such a cluster by accident.
 	return slices.DeleteFunc(slices.Clone(all), func(o Outline) bool { return o.ID != newest.ID && len(o.Bases) == 0 })
+}
+
+// isNeighborOf reports whether two clusters have written to the prefix at the same time.
+func (o *Outline) isNeighborOf(other Outline) bool {
+	return (o.Namespace != other.Namespace || o.Name != other.Name) && o.Start.Before(other.End.Time) && other.Start.Before(o.End.Time)
 }
 
 func (t Target) fits(o, newest Outline) bool {
@@ -104,6 +112,9 @@ func chooseAmong(cause error, outlines []Outline) error {
 		origin := "not restored from another"
 		if isTimelineID(o.Parent) {
 			origin = "restored from " + o.Parent
+		}
+		if o.Name != "" {
+			origin = fmt.Sprintf("of %q, %s", o.Namespace+"/"+o.Name, origin)
 		}
 		texts = append(texts, fmt.Sprintf("%s (%s, from %s to revision %d at %s)", o.ID, origin, formatTime(o.Start), o.End.Revision,
 			formatTime(later(o.End.Time, o.Start))))
