@@ -51,8 +51,25 @@ var _ Dialer = Adapter{}
 // Dial implements Dialer. The connection is made for small answers, because the operator keeps thousands of them open.
 func (a Adapter) Dial(t Target) (Client, error) {
 	return a.dial(t, grpc.WithReadBufferSize(smallBuffer), grpc.WithStaticStreamWindowSize(fixedWindow),
-		grpc.WithStaticConnWindowSize(fixedWindow))
+		grpc.WithStaticConnWindowSize(fixedWindow), grpc.WithChainUnaryInterceptor(keepDeadlineLocal),
+		grpc.WithDisableServiceConfig()) // clientv3 asks for a load balancer, which one endpoint does not need
 }
+
+// keepDeadlineLocal does not tell the member the deadline of a regular check; gRPC still cancels the call then. The header differs each
+// time, and would fill the table that each connection has to compress headers.
+func keepDeadlineLocal(
+	ctx context.Context, method string, request, answer any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
+) error {
+	switch request.(type) {
+	case *etcdserverpb.StatusRequest, *etcdserverpb.RangeRequest, *etcdserverpb.MemberListRequest:
+		ctx = localDeadline{ctx}
+	}
+	return invoke(ctx, method, request, answer, conn, options...)
+}
+
+type localDeadline struct{ context.Context }
+
+func (localDeadline) Deadline() (time.Time, bool) { return time.Time{}, false }
 
 func (a Adapter) dial(t Target, more ...grpc.DialOption) (*client, error) {
 	u, err := url.Parse(t.Endpoint)
