@@ -1,13 +1,32 @@
 package member
 
 import (
+	"context"
+
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/provision"
 )
+
+// confirmLightly decides again with lightReader. It returns nil if that is not enough: for this step, or for what it finds instead.
+func (r *Reconciler) confirmLightly(
+	ctx context.Context, req reconcile.Request, cached *memberState, next provision.Decision,
+) (*memberState, provision.Decision) {
+	from := r.lightReader(next.Step)
+	if from == nil || cached.isTroubled(next) {
+		return nil, next
+	}
+	s, confirmed, err := r.decide(ctx, from, req)
+	if err != nil || s.isTroubled(confirmed) || confirmed.Step != next.Step && confirmed.Step != provision.Nothing {
+		return nil, next
+	}
+	s.isPartlyCached = true
+	return s, confirmed
+}
 
 // lightReader returns a reader that takes from the cache what a step does not depend on. It returns nil if the step needs everything
 // from the API server.

@@ -127,12 +127,8 @@ func (r *Reconciler) decideConfirmed(ctx context.Context, req reconcile.Request)
 	if next.Step == provision.Nothing && !s.isTroubled(next) {
 		return s, next, err
 	}
-	if from := r.lightReader(next.Step); from != nil && !s.isTroubled(next) {
-		s, confirmed, err := r.decide(ctx, from, req)
-		if err == nil && !s.isTroubled(confirmed) && (confirmed.Step == next.Step || confirmed.Step == provision.Nothing) {
-			s.isPartlyCached = true
-			return s, confirmed, nil
-		}
+	if light, confirmed := r.confirmLightly(ctx, req, s, next); light != nil {
+		return light, confirmed, nil
 	}
 	return r.decide(ctx, r.Live, req)
 }
