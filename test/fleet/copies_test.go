@@ -14,6 +14,7 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer/protobuf"
@@ -37,6 +38,7 @@ var (
 // original is the first cluster, as the API server stores it. Copies get names and IDs of the same lengths, which keeps protobuf valid.
 type original struct {
 	identity    []string
+	leader      string
 	uids        map[string]bool
 	stored      map[string]string // by key
 	authorities []tls.Certificate
@@ -45,7 +47,7 @@ type original struct {
 func (w *world) readOriginal() *original {
 	c := &v1alpha2.EtcdCluster{}
 	w.must(w.kube.Get(w.Context(), w.key(0), c))
-	o := &original{identity: w.identity(0, c.UID), uids: map[string]bool{}, stored: map[string]string{}}
+	o := &original{identity: w.identity(0, c.UID), leader: c.Status.Leader, uids: map[string]bool{}, stored: map[string]string{}}
 	all, err := w.storage.Get(w.Context(), "/registry/", clientv3.WithPrefix())
 	w.must(err)
 	for _, kv := range all.Kvs {
@@ -108,20 +110,41 @@ func (w *world) renamer(o *original, n int) *strings.Replacer {
 // grow adds copies until the fleet has this size. The operator must not run: it would see clusters that lack some of their objects.
 func (w *world) grow(o *original, size int) {
 	begun := time.Now()
+	var leaders []string
+	var puts errgroup.Group
+	puts.SetLimit(32)
 	for ; w.clusters < size; w.clusters++ {
 		rename := w.renamer(o, w.clusters)
-		for key, value := range o.stored {
-			value = w.editStored(key, rename.Replace(value), func(object runtime.Object) {
-				if secret, is := object.(*corev1.Secret); is {
-					w.signAgain(secret, o.authorities, rename)
-				}
+		leaders = append(leaders, rename.Replace(o.leader))
+		for key, value := range w.copyOf(o, rename) {
+			puts.Go(func() error { // no transaction: watches expect a revision for each object
+				_, err := w.storage.Put(w.Context(), key, value)
+				return err
 			})
-			_, err := w.storage.Put(w.Context(), rename.Replace(key), value) // one by one: watches expect a revision for each object
-			w.must(err)
 		}
 	}
+	w.must(puts.Wait())
 	w.await("the members", func() error { return wantCount(w.members.countSettled(), replicas*size) })
+	w.must(w.members.elect(leaders))
 	w.Logf("grew to %d clusters in %.0f s", size, time.Since(begun).Seconds())
+}
+
+// copyOf returns the stored objects of a copy.
+func (w *world) copyOf(o *original, rename *strings.Replacer) map[string]string {
+	stored := map[string]string{}
+	var fingerprints []string
+	for key, value := range o.stored {
+		stored[rename.Replace(key)] = w.editStored(key, rename.Replace(value), func(object runtime.Object) {
+			if secret, is := object.(*corev1.Secret); is {
+				fingerprints = append(fingerprints, w.signAgain(secret, o.authorities, rename)...)
+			}
+		})
+	}
+	rename = strings.NewReplacer(fingerprints...)
+	for key, value := range stored {
+		stored[key] = rename.Replace(value)
+	}
+	return stored
 }
 
 // editStored lets edit change a stored Secret or Service.
@@ -137,11 +160,11 @@ func (w *world) editStored(key, value string, edit func(runtime.Object)) string 
 	return string(edited)
 }
 
-// signAgain renames the certificate in a Secret. Keys and CAs stay those of the original.
-func (w *world) signAgain(secret *corev1.Secret, authorities []tls.Certificate, rename *strings.Replacer) {
+// signAgain renames the certificate in a Secret, and returns its old and new fingerprint. Keys and CAs stay those of the original.
+func (w *world) signAgain(secret *corev1.Secret, authorities []tls.Certificate, rename *strings.Replacer) []string {
 	pair, err := keyPair(secret)
 	if err != nil || pair.Leaf.IsCA {
-		return
+		return nil
 	}
 	leaf := pair.Leaf
 	leaf.RawSubject, leaf.Subject.CommonName = nil, rename.Replace(leaf.Subject.CommonName)
@@ -156,6 +179,9 @@ func (w *world) signAgain(secret *corev1.Secret, authorities []tls.Certificate, 
 		}
 	}
 	w.members.secrets.Store(secret.Name, secret.Data)
+	pair, err = keyPair(secret)
+	w.must(err)
+	return []string{pki.Fingerprint(leaf), pki.Fingerprint(pair.Leaf)}
 }
 
 func keyPair(secret *corev1.Secret) (tls.Certificate, error) {

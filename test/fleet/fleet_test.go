@@ -78,6 +78,7 @@ func TestFleet(t *testing.T) {
 	o.measureForming()
 	o.stop()
 	first := w.readOriginal()
+	middle := w.sizes[len(w.sizes)/2]
 	var costs []cost
 	for _, size := range w.sizes {
 		w.grow(first, size)
@@ -85,10 +86,10 @@ func TestFleet(t *testing.T) {
 		o.measureStart()
 		costs = append(costs, o.measureRest())
 		w.must(saveCosts(w.results, costs))
-		if w.has("plugin") {
+		if w.has("plugin") && size == middle {
 			w.measurePlugin()
 		}
-		if w.has("hanging") {
+		if w.has("hanging") && size == middle {
 			o.measureHanging()
 		}
 		o.stop()

@@ -191,3 +191,25 @@ func (all *members) countSettled() (n int) {
 	}
 	return n
 }
+
+// elect makes these members the leaders of their clusters, so that the copied status is true.
+func (all *members) elect(names []string) error {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	ctx, wanted := all.world.Context(), map[*cluster]uint64{}
+	for _, name := range names {
+		s, err := all.running[name].Status(ctx)
+		if err != nil {
+			return err
+		}
+		if s.Leader != s.MemberID {
+			wanted[all.running[name].cluster] = s.MemberID
+		}
+	}
+	for _, m := range all.running {
+		if id, moves := wanted[m.cluster]; moves && m.MoveLeader(ctx, id) == nil { // only the leader accepts it
+			delete(wanted, m.cluster)
+		}
+	}
+	return wantCount(len(names)-len(wanted), len(names))
+}

@@ -18,7 +18,6 @@ import (
 	"github.com/go-logr/logr"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
@@ -100,7 +99,7 @@ func (w *world) install() {
 // environment returns the variables that the chart gives the operator. Each can be overridden, for example with FLEET_GOMEMLIMIT.
 func (w *world) environment() []string {
 	env := []string{"KUBECONFIG=" + w.kubeconfig}
-	for _, v := range append(w.deployment.Spec.Template.Spec.Containers[0].Env, corev1.EnvVar{Name: "GODEBUG"}) {
+	for _, v := range w.deployment.Spec.Template.Spec.Containers[0].Env {
 		env = append(env, v.Name+"="+cmp.Or(os.Getenv("FLEET_"+v.Name), v.Value))
 	}
 	return env
