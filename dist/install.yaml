@@ -12986,7 +12986,7 @@ spec:
             - name: GOGC
               value: "50"
             - name: GOMEMLIMIT
-              value: "450MiB"
+              value: "900MiB"
           ports:
             - name: health
               containerPort: 8081
@@ -13016,7 +13016,7 @@ spec:
             timeoutSeconds: 10
           resources:
             limits:
-              memory: 512Mi
+              memory: 1Gi
             requests:
               cpu: 100m
               memory: 64Mi
