@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/client-go/util/workqueue"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
@@ -28,6 +29,8 @@ const (
 	nextPatience = 20 * time.Millisecond
 	// maxBackground limits the passes of one controller that have no worker, and so their memory.
 	maxBackground = 512
+	// stuckShare is what each stuck object adds to the time between the passes of all of them.
+	stuckShare = 200 * time.Millisecond
 	// idleProbe is the time between two looks at the load of the process.
 	idleProbe = 5 * time.Millisecond
 )
@@ -54,6 +57,7 @@ type background struct {
 
 	mu      sync.Mutex
 	passes  map[reconcile.Request]*runningPass // those without a worker
+	stuck   sets.Set[reconcile.Request]        // see slowDown
 	stopped bool
 }
 
@@ -66,7 +70,10 @@ type runningPass struct {
 }
 
 func newBackground(r reconcile.Reconciler) *background {
-	return &background{inner: r, isBusy: isShortOfCPU, probing: make(chan struct{}, 1), passes: map[reconcile.Request]*runningPass{}}
+	return &background{
+		inner: r, isBusy: isShortOfCPU, probing: make(chan struct{}, 1),
+		passes: map[reconcile.Request]*runningPass{}, stuck: sets.New[reconcile.Request](),
+	}
 }
 
 func (b *background) useQueue(_ context.Context, q queue) error {
@@ -135,8 +142,25 @@ func (b *background) begin(ctx context.Context, req reconcile.Request) *runningP
 			close(p.done)
 		}()
 		p.result, p.err = b.inner.Reconcile(ctx, req)
+		b.slowDown(req, p)
 	}()
 	return p
+}
+
+// slowDown delays the next pass of a stuck object: a member has made its pass slow, and it expects no progress within a second. Otherwise
+// a hundred of them would cost as much as a thousand healthy ones. An event still starts a pass at once.
+func (b *background) slowDown(req reconcile.Request, p *runningPass) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.stuck.Delete(req)
+	select {
+	case <-p.hangs:
+		if ptr.Deref(p.result.Priority, 0) < 0 && p.result.RequeueAfter >= pass.RetryDelay {
+			b.stuck.Insert(req)
+			p.result.RequeueAfter = max(p.result.RequeueAfter, min(time.Duration(b.stuck.Len())*stuckShare, pass.IdleDelay))
+		}
+	default:
+	}
 }
 
 // outlive returns a context with the values and the deadline of ctx, which does not end when ctx is canceled.

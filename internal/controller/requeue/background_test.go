@@ -200,3 +200,27 @@ func TestGoroutinesThatWaitForACPUAreNoticed(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyManyStuckObjectsAreCheckedLessOften(t *testing.T) {
+	for _, c := range []struct {
+		objects int64
+		again   time.Duration
+		slowed  bool
+	}{{3, time.Second, false}, {50, time.Second, true}, {50, 200 * time.Millisecond, false}} {
+		synctest.Test(t, func(t *testing.T) {
+			var passes atomic.Int64
+			q, stop := startWorker(t, func(ctx context.Context, _ reconcile.Request) (reconcile.Result, error) {
+				passes.Add(1)
+				return reconcile.Result{RequeueAfter: c.again}, callMember(ctx, 2*time.Second)
+			})
+			defer stop()
+			for n := range c.objects {
+				q.Add(request(strconv.FormatInt(n, 10)))
+			}
+			time.Sleep(2 * time.Minute)
+			if each := passes.Load() / c.objects; each < 5 || each < 20 != c.slowed {
+				t.Errorf("%+v: %d passes for each in two minutes", c, each)
+			}
+		})
+	}
+}
