@@ -5,13 +5,16 @@ package fleet
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
 	mathrand "math/rand/v2"
 	"os"
+	"os/signal"
 	"path/filepath"
+	"syscall"
 	"testing"
 	"time"
 
@@ -51,6 +54,9 @@ func newWorld(t *testing.T, s settings) *world {
 	log.SetLogger(logr.Discard())
 	w := &world{T: t, settings: s, token: rand.Text(), ip: fmt.Sprintf("127.62.%d.%d", mathrand.N(256), 1+mathrand.N(254))}
 	w.must(errors.Join(v1alpha2.AddToScheme(clientgoscheme.Scheme), os.MkdirAll(s.results, 0o755)))
+	interrupted, restore := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	keep := context.AfterFunc(interrupted, t.Fail) // the API server gets no signal from the terminal, so the cleanup has to run
+	t.Cleanup(func() { keep(); restore() })
 	server := &envtest.Environment{ControlPlaneStartTimeout: waitLimit, ControlPlaneStopTimeout: time.Minute, UseExistingCluster: new(false)}
 	server.ControlPlane.GetAPIServer().Configure().Set("advertise-address", w.ip).Set("endpoint-reconciler-type", "none").
 		Set("token-auth-file", w.tempFile([]byte(w.token+",metrics,1,system:masters\n")))
