@@ -79,7 +79,7 @@ func (g *Gate) Locate(ctx context.Context, namespace, url string) (string, error
 	}
 	switch allowed, err := g.allows(ctx, namespace, addresses); {
 	case err != nil:
-		return "", fmt.Errorf("find the Pod of %s: %w", url, err)
+		return "", fmt.Errorf("%s cannot be checked: %w", url, err)
 	case !allowed:
 		return "", fmt.Errorf("%[1]s %[2]w, because it is no Pod in namespace %[3]s: use the name of a Pod, or ask an administrator to add "+
 			"%[3]s=NAMESPACE or %[3]s=CIDR to the operator's chart value join.allow", url, ErrNotAllowed, namespace)

@@ -183,8 +183,8 @@ func (j *joining) loadRecord(args []string) error {
 	return err
 }
 
-// isUnstarted reports whether the operator has never worked on the new EtcdCluster.
-func (j *joining) isUnstarted() bool { return isHeld(j.cluster) && j.cluster.Status.Join == nil }
+// isUnstarted reports whether the operator has never worked on the new EtcdCluster. It records the ID before it adds a member.
+func (j *joining) isUnstarted() bool { return isHeld(j.cluster) && j.cluster.Status.ClusterID == "" }
 
 func isHeld(o client.Object) bool {
 	return o.GetAnnotations()[v1alpha2.AnnotationReconcile] == v1alpha2.ReconcileDisabled

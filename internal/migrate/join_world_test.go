@@ -107,15 +107,16 @@ func (w *joinWorld) run(mode string) error {
 func (w *joinWorld) operate() {
 	w.lastStep = time.Now()
 	c := &v1alpha2.EtcdCluster{}
-	if w.api.Get(context.Background(), w.key, c) != nil || c.Spec.Join == nil || isHeld(c) {
+	if w.api.Get(context.Background(), w.key, c) != nil || c.Spec.Join == nil {
 		return
 	}
 	status := cmp.Or(c.Status.Join, &v1alpha2.JoinStatus{})
 	if c.Status.Join, status.Obstacle = status, w.obstacle; c.Spec.Join.Stage == v1alpha2.JoinLeave {
 		status.Obstacle = ""
 	}
-	if status.Obstacle == "" {
+	if status.Obstacle == "" && !isHeld(c) { // a held cluster gets a status too
 		if status.Members == nil {
+			c.Status.ClusterID = c.Spec.Join.ClusterID
 			w.startMembers(c)
 		}
 		status.Reached = c.Spec.Join.Stage
