@@ -112,12 +112,14 @@ func TestRecoverWarnsOfMembersThatMayBeBeyondThePoint(t *testing.T) {
 
 func TestPromoteNeedsTheEndRecordOrForce(t *testing.T) {
 	point := &v1alpha2.ArchivePoint{Timeline: "a", Revision: 48211, Time: metav1.NewTime(now)}
+	old := &v1alpha2.ArchivePoint{Timeline: "a", Revision: 48211, Time: metav1.NewTime(now.AddDate(0, 0, -1))}
 	for name, c := range map[string]struct {
 		status   v1alpha2.StandbyStatus
 		flags    string
 		promotes bool
 	}{
 		"promote-ended":   {v1alpha2.StandbyStatus{Reached: point, Ended: true}, "", true},
+		"promote-stale":   {v1alpha2.StandbyStatus{Reached: old, Ended: true}, "", false},
 		"promote-refused": {v1alpha2.StandbyStatus{Reached: point}, "", false},
 		"promote-forced":  {v1alpha2.StandbyStatus{Reached: point, Message: "the store does not answer"}, "--force", true},
 		"promote-empty":   {v1alpha2.StandbyStatus{Message: "downloading a snapshot"}, "--force", false},

@@ -216,6 +216,18 @@ func TestArchiverWithdrawsItsEndRecordForAResume(t *testing.T) {
 	})
 }
 
+func TestArchiverRenewsItsEndRecord(t *testing.T) {
+	onBackedUp(t, 1, func(b *backedUp) {
+		a := b.protect(func(a *archiver.Archiver) { a.Limits.Heartbeat = a.Limits.Probe })
+		b.pause()
+		a.wantEnded(true)
+		first := b.lastSegment()
+		b.awaitSegment("a later end record", func(s archive.Segment) bool { return s.End && s.Time.After(first.Time) })
+		b.order(func(o *task.Orders) { o.EndAt = 0 })
+		a.wantEnded(false)
+	})
+}
+
 func TestArchiverWritesNoEndRecordIfAWriteCannotBeRestored(t *testing.T) {
 	onBackedUp(t, 1, func(b *backedUp) {
 		wantRefusal := func(a *liveArchiver, why string) {

@@ -95,12 +95,12 @@ func (s *standby) follow(ctx context.Context) error {
 		err = s.checkUsable(s.kept.snapshotOf(s.kept.Merged))
 	}
 	reached := s.kept.Reached
-	state := task.StandbyState{Ended: s.ended && err == nil}
+	state := task.StandbyState{Ended: s.ended && err == nil && began.Sub(reached.Time) <= archive.EndLifetime}
 	switch {
 	case err != nil:
 		s.Log.Info("cannot follow the archive", "cause", err.Error())
 		state.Problem = errorMessage(task.Fetch, s.task.Location, "", err)
-	case !s.ended && began.Sub(reached.Time) > silenceLimit:
+	case began.Sub(reached.Time) > silenceLimit:
 		s.currentAt, state.Problem = reached.Time, "nothing is archived any more: the primary or its archiver is down"
 	default:
 		s.currentAt = began

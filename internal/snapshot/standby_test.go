@@ -136,8 +136,7 @@ func TestAStandbyTellsAnIdlePrimaryFromALostOne(t *testing.T) {
 
 	s.primary.Writer.MarkEnd()
 	s.primary.Flush()
-	s.primary.Now = s.primary.Now.Add(time.Hour)
-	if !s.reaches(5, "").Ended || !s.reaches(5, "").Ended {
+	if !s.reaches(5, "").Ended {
 		t.Error("the end record is not reported")
 	}
 	if s.primary.Flush(); s.reaches(5, "").Ended {
@@ -173,4 +172,31 @@ func TestAStandbyReportsWhatWouldFailItsPromotion(t *testing.T) {
 	s.standby.task.Quota = 1
 	s.write("sixth")
 	s.reaches(6, "options.quotaBackendBytes")
+}
+
+// The primary may have resumed without its archiver.
+func TestAStandbyTrustsOnlyARecentEndRecord(t *testing.T) {
+	s := newStandbyTest(t)
+	for range 2 {
+		s.primary.Writer.MarkEnd()
+		if s.primary.Flush(); !s.reaches(5, "").Ended {
+			t.Error("a new end record is not reported")
+		}
+		if s.primary.Now = s.primary.Now.Add(archive.EndLifetime); s.reaches(5, "").Ended {
+			t.Error("an old end record still counts")
+		}
+		s.primary.Now = s.primary.Now.Add(silenceLimit)
+		s.reaches(5, "the primary or its archiver is down")
+	}
+}
+
+func TestAStandbyFollowsATakeoverWhileThePrimaryRenewsItsEndRecord(t *testing.T) {
+	s := newStandbyTest(t)
+	paused := s.primary
+	s.beginTimeline(archive.Timeline{ID: "b", Parent: "a", ParentRevision: 5, UID: "other"}, 100)
+	s.primary.Snapshot()
+	paused.Now = paused.Now.Add(time.Hour)
+	paused.Writer.MarkEnd()
+	paused.Flush()
+	s.serves(101, "of b")
 }

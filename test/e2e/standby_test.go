@@ -95,7 +95,7 @@ func TestStandbyTakesOverAsPlannedAndAfterALoss(t *testing.T) {
 	primary.Expect(load.Stop()).To(gomega.Succeed())
 	primary.Expect(testbed.Delete(primary.ctx, primary.get())).To(gomega.Succeed())
 	out, err := standby.tryPlugin("promote", standby.name)
-	standby.Expect(err).To(gomega.MatchError(gomega.ContainSubstring("no end record")), out)
+	standby.Expect(err).To(gomega.MatchError(gomega.ContainSubstring("no recent end record")), out)
 	announced := standby.get().Status.Standby.Reached.Time
 	t.Log(standby.runPlugin("promote", standby.name, "--force", "--timeout", archiveLimit.String()))
 	standby.awaitReady(1)

@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/remote"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 )
 
 // promoteRequest is a call of the command "promote".
@@ -67,11 +68,12 @@ func (r *promoteRequest) run(ctx context.Context) error {
 	case st.Reached == nil:
 		return fmt.Errorf("%s has no data yet: %s", c.Name, cmp.Or(st.Message, "the operator has not reported on it"))
 	}
+	st.Ended = st.Ended && r.Clock.Since(st.Reached.Time.Time) <= archive.EndLifetime // the status stands still without the operator
 	if err := r.Print(cli.Result{Text: func(p ui.Page) string { return promotionText(st, p) }}, "text"); err != nil {
 		return err
 	}
 	if !st.Ended && !r.force {
-		return fmt.Errorf("%[1]s has no end record of its primary, so nothing was changed. Pause the primary, and try again in a moment; "+
+		return fmt.Errorf("%[1]s has no recent end record of its primary, so nothing was changed. Pause the primary, and try again in a moment; "+
 			"if it is lost, use: kubectl etcd promote %[1]s --force", c.Name)
 	}
 	promoted := c.DeepCopy()
@@ -85,7 +87,7 @@ func (r *promoteRequest) run(ctx context.Context) error {
 func promotionText(st *v1alpha2.StandbyStatus, p ui.Page) string {
 	out := p.Field("Data", status.PointText(st.Reached), ui.Plain)
 	if st.Ended {
-		return out + p.Field("Loss", "none: the primary has stopped at this revision. Do not resume it", ui.Plain) + "\n"
+		return out + p.Field("Loss", "none, if the primary has stayed paused since then. Do not resume it", ui.Plain) + "\n"
 	}
 	out += p.Field("Loss", "writes since "+ui.Time(st.Reached.Time.Time)+" may be missing", ui.Yellow)
 	if st.Message != "" {

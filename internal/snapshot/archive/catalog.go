@@ -160,7 +160,19 @@ func (a Archive) Outlines(ctx context.Context) ([]Outline, error) {
 	}
 	all = slices.DeleteFunc(all, func(o Outline) bool { return o.Start.IsZero() }) // some stores keep empty folders
 	slices.SortStableFunc(all, func(x, y Outline) int { return x.Start.Compare(y.Start) })
+	for i := range all {
+		all[i].endAtTakeover(all[i+1:])
+	}
 	return all, nil
+}
+
+// endAtTakeover ignores the renewals of an end record after another cluster has gone on from there. The two did not run side by side.
+func (o *Outline) endAtTakeover(newer []Outline) {
+	for _, child := range newer {
+		if o.Ended && child.Parent == o.ID && child.ParentRevision == o.End.Revision && child.Start.Before(o.End.Time) {
+			o.End.Time = child.Start
+		}
+	}
 }
 
 func (a Archive) outline(ctx context.Context, id string) (Outline, error) {

@@ -44,7 +44,10 @@ func (w *Writer) IsEmpty() bool { return len(w.records) == 0 }
 // IsFull reports whether the segment should be sealed now.
 func (w *Writer) IsFull() bool { return len(w.records) >= fullBytes }
 
-// MarkEnd makes the next segment say that the cluster has stopped. Any later segment withdraws that.
+// EndLifetime is how long an end record proves that the cluster is still stopped. It spans a few heartbeats, and clocks that differ.
+const EndLifetime = 2 * time.Minute
+
+// MarkEnd makes the next segment say that the cluster has stopped. A later segment without the mark withdraws that.
 func (w *Writer) MarkEnd() { w.open.End = true }
 
 // SkipTo records that the revisions up to this one were missed. The Writer must be empty.

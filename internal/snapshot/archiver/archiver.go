@@ -146,7 +146,7 @@ func (a *Archiver) findPosition(ctx context.Context, in archive.Archive) error {
 	if found {
 		a.board.change(func(f *facts) { f.Stored, f.safeUntil, f.endStored = last.Last, last.Time, last.End })
 	}
-	a.recorder = &recorder{Archiver: a, ended: last.End}
+	a.recorder = &recorder{Archiver: a, ended: last.End, endedAt: a.Now()}
 	if waiting, exists := a.spool.newest(); exists && waiting.Last > last.Last {
 		last, found = waiting, true
 	}

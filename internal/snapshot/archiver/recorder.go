@@ -11,6 +11,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 )
 
+// renewalLimit is how long an archiver renews an end record. Nothing prunes the renewals during a pause, and a restore reads them all.
+const renewalLimit = 24 * time.Hour
+
 // recorder collects changes, and closes segments into the spool.
 type recorder struct {
 	*Archiver
@@ -21,6 +24,7 @@ type recorder struct {
 	sealed    time.Time       // the time of the last segment
 	sealedAt  time.Time       // when it was closed
 	ended     bool            // it is an end record
+	endedAt   time.Time       // since when this archiver has kept it
 	advanced  chan struct{}   // closed by the next revision; nil if nobody waits
 }
 
@@ -170,12 +174,22 @@ func (r *recorder) settleEnd() error {
 		return r.seal(r.confirmed, "")
 	case r.ended:
 		r.board.change(func(f *facts) { f.safeUntil = r.Now() }) // the pause does not count as lag afterwards
+		return r.renewEnd()
 	case isComplete:
+		r.endedAt = r.Now()
 		return r.writeEnd()
 	case f.isStopped():
 		return fmt.Errorf("%w: it ends at revision %d, but the members may have reached %d", ErrEndMissed, last, f.orders.EndAt)
 	}
 	return nil
+}
+
+// renewEnd repeats the end record as a heartbeat. A standby trusts only a recent one, because a cluster can resume without its archiver.
+func (r *recorder) renewEnd() error {
+	if now := r.Now(); now.Sub(r.sealedAt) < r.Limits.Heartbeat || now.Sub(r.endedAt) > renewalLimit {
+		return nil
+	}
+	return r.writeEnd()
 }
 
 // writeEnd first waits until all else is stored and can be restored. So the end record has no data, and can be dropped.
