@@ -23,6 +23,9 @@ import (
 // conditionQueued is present while an attempt to save waits for its turn. Its time is when the clock of the deadline stopped.
 const conditionQueued = "Queued"
 
+// overdueAfter ends the precedence of other snapshots. Clusters whose snapshots always fail would otherwise stay first for ever.
+const overdueAfter = 30 * time.Minute
+
 // decide returns the next step, or the decision to wait for a turn. Only the snapshots of schedules wait: a person, an upgrade or a
 // recovery waits for each of the others.
 func (r *Reconciler) decide(ctx context.Context, s *snapshotState) backup.SnapshotDecision {
@@ -47,10 +50,14 @@ func (r *Reconciler) decide(ctx context.Context, s *snapshotState) backup.Snapsh
 // own time, so that broken stores cannot fill all places.
 func (s *snapshotState) ticket(step backup.RunAgent) turn.Ticket {
 	t := turn.Ticket{Key: client.ObjectKeyFromObject(s.snapshot), Since: s.snapshot.CreationTimestamp.Time}
-	switch c := s.prerequisites.cluster; {
-	case c == nil || step.Kind == backup.VerifyAgent:
-	case step.Number > 1:
+	verifies := step.Kind == backup.VerifyAgent
+	if step.Number > 1 && !verifies {
 		t.Since = s.input.Record.Ended
+	}
+	switch c := s.prerequisites.cluster; {
+	case s.input.Now.Sub(t.Since) >= overdueAfter:
+		t.Rank = -2
+	case c == nil || verifies || step.Number > 1:
 	case meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionDegraded):
 		t.Rank = -1
 	case c.Status.LastSnapshot != nil:
@@ -78,13 +85,14 @@ func (s *snapshotState) setQueued(st *v1alpha2.EtcdSnapshotStatus, conditions co
 	conditions.SetWhile(conditionQueued, waits, d.Reason, d.Message)
 }
 
-// RunningAgents returns the snapshots of a shard that a Job saves or verifies.
+// RunningAgents returns the snapshots of a shard that a Job saves or verifies. Only the newest one of each cluster counts, so that one
+// cluster cannot take all places.
 func RunningAgents(ctx context.Context, cached client.Reader, shard string) (turn.Work, error) {
 	var jobs batchv1.JobList
 	if err := cached.List(ctx, &jobs, client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("list Jobs: %w", err)
 	}
-	work := turn.Work{}
+	work, newest := turn.Work{}, map[types.NamespacedName]types.NamespacedName{}
 	for i := range jobs.Items {
 		job := &jobs.Items[i]
 		owner, began := metav1.GetControllerOfNoCopy(job), job.CreationTimestamp.Time
@@ -93,14 +101,16 @@ func RunningAgents(ctx context.Context, cached client.Reader, shard string) (tur
 			continue
 		}
 		key := types.NamespacedName{Namespace: job.Namespace, Name: owner.Name}
-		if began.After(work[key]) && isOfShard(ctx, cached, key, shard) {
-			work[key] = began
+		if cluster, ours := clusterInShard(ctx, cached, key, shard); ours && began.After(work[newest[cluster]]) {
+			delete(work, newest[cluster])
+			work[key], newest[cluster] = began, key
 		}
 	}
 	return work, nil
 }
 
-func isOfShard(ctx context.Context, cached client.Reader, key types.NamespacedName, shard string) bool {
+func clusterInShard(ctx context.Context, cached client.Reader, key types.NamespacedName, shard string) (types.NamespacedName, bool) {
 	s, c := &v1alpha2.EtcdSnapshot{}, &v1alpha2.EtcdCluster{}
-	return cached.Get(ctx, key, s) == nil && client.IgnoreNotFound(cached.Get(ctx, clusterKey(s), c)) == nil && kube.OwnerOf(c) == shard
+	known := cached.Get(ctx, key, s) == nil && client.IgnoreNotFound(cached.Get(ctx, clusterKey(s), c)) == nil
+	return clusterKey(s), known && kube.OwnerOf(c) == shard
 }

@@ -65,6 +65,31 @@ func TestWaitingForATurnUsesNothingOfTheDeadline(t *testing.T) {
 	w.expectStatus(v1alpha2.SnapshotComplete, v1alpha2.ReasonSnapshotComplete)
 }
 
+func TestOneClusterTakesOnePlace(t *testing.T) {
+	w := newWorld(t, nil)
+	w.settle()
+	other, job := &v1alpha2.EtcdSnapshot{}, w.job("now-1").DeepCopy()
+	kubetest.Must(t, w.store.Get(t.Context(), snapshotKey, other))
+	other.ObjectMeta = metav1.ObjectMeta{Namespace: "ns", Name: "other"}
+	job.Name, job.ResourceVersion, job.OwnerReferences[0].Name = "other-1", "", "other"
+	kubetest.Must(t, w.store.Create(t.Context(), other))
+	kubetest.Must(t, w.store.Create(t.Context(), job))
+	w.expectRunning(v1alpha2.DefaultShard, 1)
+}
+
+func TestOnlyAnOverdueSnapshotGoesBeforeADegradedCluster(t *testing.T) {
+	for waited, jobs := range map[time.Duration][]string{time.Minute: nil, 31 * time.Minute: {"now-1"}} {
+		w := newWorld(t, scheduled)
+		w.limit(true)
+		w.settle()
+		w.advance(waited)
+		w.Agents.Ask(t.Context(), turn.Ticket{Rank: -1})
+		w.Agents.Places++
+		w.settle()
+		w.expectJobs(jobs...)
+	}
+}
+
 func TestSnapshotWithoutAScheduleNeverWaits(t *testing.T) {
 	w := newWorld(t, nil)
 	w.limit(true)
