@@ -103,7 +103,7 @@ func (s *standby) follow(ctx context.Context) error {
 	case began.Sub(reached.Time) > silenceLimit:
 		s.currentAt, state.Problem = reached.Time, "nothing is archived any more: the primary or its archiver is down"
 	default:
-		s.currentAt = began
+		s.currentAt = began.Add(-reached.Behind)
 	}
 	if s.kept.hasData() {
 		state.Reached = new(reached.API())

@@ -200,3 +200,20 @@ func TestAStandbyFollowsATakeoverWhileThePrimaryRenewsItsEndRecord(t *testing.T)
 	paused.Flush()
 	s.serves(101, "of b")
 }
+
+// If the primary is lost while its archiver catches up, the missing writes are older than the last segment.
+func TestAStandbyAnnouncesTheOutageThatItsArchiverStillMakesUpFor(t *testing.T) {
+	s := newStandbyTest(t)
+	outage := s.primary.Flush().Time
+	s.primary.Now, s.primary.Late = outage.Add(5*time.Minute), true
+	s.primary.Put("written during the outage", "")
+	segment, data, err := s.primary.Writer.Seal(time.Time{}, s.primary.Key)
+	s.must(err)
+	s.must(s.memory.Put(t.Context(), segment.Name, data))
+	s.must(s.standby.follow(t.Context()))
+	if got := s.Progress.state().Standby; got.Reached.Revision != 6 || got.Reached.Time.After(outage) || got.Lag < 5*time.Minute {
+		t.Errorf("got %+v at %+v, want revision 6 with the time %s", got, got.Reached, outage)
+	}
+	s.primary.Flush()
+	s.reaches(6, "")
+}

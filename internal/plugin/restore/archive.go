@@ -191,7 +191,7 @@ func (r *restoreRequest) useArchive(ctx context.Context, plan *recoveryPlan) err
 	plan.data = &v1alpha2.RecoveryData{Name: r.from, Kind: v1alpha2.DataInArchive}
 	if p := r.archived; p != nil {
 		if plan.data.ClusterID, plan.data.Revision = p.Timeline, p.Revision; p.Timeline == plan.cluster.Status.ClusterID {
-			plan.data.WrittenAt, plan.loss = &metav1.Time{Time: p.Time}, "all writes after "+ui.Time(p.Time)
+			plan.data.WrittenAt, plan.loss = &metav1.Time{Time: p.WholeAt()}, "all writes after "+ui.Time(p.WholeAt())
 		}
 	}
 	return nil

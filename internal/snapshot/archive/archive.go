@@ -53,6 +53,8 @@ type Point struct {
 	Timeline string    `json:"timeline"`
 	Revision int64     `json:"revision"`
 	Time     time.Time `json:"time,omitzero"`
+	// Behind is set while an archiver catches up: writes of so long before Time may still be missing.
+	Behind time.Duration `json:"behind,omitempty"`
 }
 
 // String returns the point for messages.
@@ -63,9 +65,12 @@ func (p Point) String() string {
 	return fmt.Sprintf("revision %d of timeline %s (%s)", p.Revision, p.Timeline, formatTime(p.Time))
 }
 
+// WholeAt returns the time before which the point has every write.
+func (p Point) WholeAt() time.Time { return p.Time.Add(-p.Behind) }
+
 // API returns the point for a status.
 func (p Point) API() v1alpha2.ArchivePoint {
-	return v1alpha2.ArchivePoint{Timeline: p.Timeline, Revision: p.Revision, Time: metav1.NewTime(p.Time.Truncate(time.Second))}
+	return v1alpha2.ArchivePoint{Timeline: p.Timeline, Revision: p.Revision, Time: metav1.NewTime(p.WholeAt().Truncate(time.Second))}
 }
 
 func comparePoints(a, b Point) int {

@@ -48,6 +48,7 @@ type Segment struct {
 	After, Last int64
 	// Time is the last time at which Last was the newest revision that the writer knew.
 	Time   time.Time
+	Behind time.Duration // as in Point, in whole seconds
 	Writer string
 	// AfterGap: the writer has missed the revisions up to After. HasAuth: it has users and roles. End: the cluster has stopped at Last.
 	AfterGap, HasAuth, End bool
@@ -56,7 +57,9 @@ type Segment struct {
 }
 
 // Point returns the end of the segment.
-func (s Segment) Point() Point { return Point{Timeline: s.Timeline, Revision: s.Last, Time: s.Time} }
+func (s Segment) Point() Point {
+	return Point{Timeline: s.Timeline, Revision: s.Last, Time: s.Time, Behind: s.Behind}
+}
 
 func (s Segment) has(revision int64) bool { return s.After < revision && revision <= s.Last }
 
@@ -72,6 +75,9 @@ func (s Segment) name() string {
 	}
 	if s.End {
 		name += "-end"
+	}
+	if s.Behind > 0 {
+		name += "-behind" + s.Behind.String()
 	}
 	if s.Key != "" {
 		return name + "-" + string(s.Key) + segmentSuffix + encryption.Suffix
@@ -94,6 +100,11 @@ func ParseSegment(o store.Object) (Segment, bool) {
 	s := Segment{
 		Object: o, Timeline: folders[1], After: after, Last: last, Time: at, Writer: fields[3],
 		AfterGap: slices.Contains(marks, "gap"), HasAuth: slices.Contains(marks, "auth"), End: slices.Contains(marks, "end"),
+	}
+	for _, mark := range marks {
+		if duration, found := strings.CutPrefix(mark, "behind"); found {
+			s.Behind, _ = time.ParseDuration(duration)
+		}
 	}
 	if len(marks) > 0 && strings.HasSuffix(o.Name, encryption.Suffix) {
 		s.Key = encryption.PublicKey(marks[len(marks)-1])
@@ -121,5 +132,6 @@ func parseBase(o store.Object) (Base, bool) {
 	}
 	revision, errRevision := strconv.ParseInt(fields[2], 10, 64)
 	at, errTime := time.Parse(timeLayout, fields[3])
-	return Base{Point{fields[1], revision, at}, store.Object{Name: fields[4]}}, errRevision == nil && errTime == nil
+	point := Point{Timeline: fields[1], Revision: revision, Time: at}
+	return Base{point, store.Object{Name: fields[4]}}, errRevision == nil && errTime == nil
 }

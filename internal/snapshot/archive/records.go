@@ -71,7 +71,8 @@ func (a Archive) PutTimeline(ctx context.Context, t Timeline) error {
 // PutBase records a stored snapshot as a base. It can be repeated.
 func (a Archive) PutBase(ctx context.Context, r BaseRecord) error {
 	r.Time = roundUp(r.Time, time.Millisecond)
-	name := Base{Point{r.Artifact.ClusterID, r.Artifact.Revision, r.Time}, store.Object{Name: r.Snapshot}}.name()
+	point := Point{Timeline: r.Artifact.ClusterID, Revision: r.Artifact.Revision, Time: r.Time}
+	name := Base{point, store.Object{Name: r.Snapshot}}.name()
 	if _, valid := parseBase(store.Object{Name: name}); !valid || r.Time.IsZero() {
 		return fmt.Errorf("record the snapshot as %s: its cluster ID, revision, time or name is missing or invalid", name)
 	}

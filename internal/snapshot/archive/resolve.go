@@ -78,7 +78,7 @@ func (a Archive) resolveIn(ctx context.Context, o Outline, t Target) (Plan, erro
 	case err != nil:
 		return Plan{}, err
 	case wantsEnd:
-		p.Time = o.End.Time
+		p.Time, p.Behind = o.End.Time, o.End.Behind
 	}
 	p.Ended = o.Ended && p.Revision == o.End.Revision
 	return p, nil
@@ -189,7 +189,7 @@ func (a Archive) findRevision(ctx context.Context, p *Plan, segments []Segment, 
 		p.UncertainUntil = next.foundAt
 		return nil // the point keeps the last time at which it is known to have been the newest
 	}
-	p.Time = at.UTC()
+	p.Time, p.Behind = at.UTC(), 0
 	return nil
 }
 

@@ -65,7 +65,7 @@ func (a Archive) readState(ctx context.Context, p Plan, db *database.Reader, vis
 		return state{}, refusal(ErrBeforeStart, "the snapshot has revision %d, which is after the target %d", db.Revision, p.Revision)
 	}
 	s := stateReader{
-		state: state{auth: authOf(db)}, plan: p, base: Point{p.Timeline, db.Revision, p.Base.Time},
+		state: state{auth: authOf(db)}, plan: p, base: Point{Timeline: p.Timeline, Revision: db.Revision, Time: p.Base.Time},
 		sieve: newSieve(p.Revision), book: newLeaseBook(), visit: visit,
 	}
 	r := rewind{base: s.base, target: p.Revision, onChange: s.addChange, onSample: s.addSample}

@@ -24,6 +24,7 @@ var (
 type Writer struct {
 	open    Segment   // its Time is that of the last change or segment
 	sealed  time.Time // of the previous segment
+	whole   time.Time // no write from before this time is missing
 	records []byte
 	items   int
 	encoder *zstd.Encoder
@@ -32,7 +33,7 @@ type Writer struct {
 // NewWriter returns a Writer that continues after a point. Its name has letters and digits, and differs from that of other writers.
 func NewWriter(from Point, name string) *Writer {
 	return &Writer{open: Segment{Timeline: from.Timeline, After: from.Revision, Last: from.Revision, Time: from.Time, Writer: name},
-		sealed: from.Time}
+		sealed: from.Time, whole: from.WholeAt()}
 }
 
 // Last returns the last revision.
@@ -88,7 +89,9 @@ func (w *Writer) Add(c Change) error {
 	if err := w.addRecord(kind, record, len(c.Rows)); err != nil {
 		return fmt.Errorf("add revision %d: %w", c.Revision, err)
 	}
-	w.open.Last, w.open.Time = c.Revision, at
+	if w.open.Last, w.open.Time = c.Revision, at; !c.Late {
+		w.whole = at
+	}
 	return nil
 }
 
@@ -136,6 +139,9 @@ func (w *Writer) addRecord(kind protowire.Number, record []byte, parts int) erro
 func (w *Writer) Seal(at time.Time, key encryption.PublicKey) (Segment, []byte, error) {
 	s := w.open
 	s.Key, s.Time = key, roundUp(later(later(at, s.Time), w.sealed.Add(1)), time.Millisecond)
+	if behind := s.Time.Sub(later(at, w.whole)); behind > time.Second {
+		s.Behind = behind.Truncate(time.Second) + time.Second
+	}
 	s.Name = s.name()
 	if parsed, valid := ParseSegment(s.Object); !valid || parsed.Writer != s.Writer {
 		return Segment{}, nil, fmt.Errorf("seal %s: the cluster ID or the name of the writer is invalid", s.Name)
