@@ -197,7 +197,7 @@ linters:
         snapshot-task:
           list-mode: strict
           files: ["**/internal/snapshot/task/*.go", "!$test"]
-          allow: [$gostd, github.com/cozystack/etcd-operator/api/]
+          allow: [$gostd, k8s.io/api/core/v1, github.com/cozystack/etcd-operator/api/]
 
   exclusions:
     generated: strict

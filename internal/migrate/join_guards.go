@@ -136,7 +136,7 @@ func (j *joining) checkOwnSource(ctx context.Context) {
 	}
 }
 
-// checkSameMembers fails if etcd has an old member that the record lacks. The command would not stop it. And a member with a new peer URL would
+// checkSameMembers fails if etcd has an old member that the record lacks. It would never stop. And a member with a new peer URL would
 // seem removed, and be stopped without permission.
 func (j *joining) checkSameMembers() error {
 	for _, status := range resource.ListedOutside(j.cluster) {

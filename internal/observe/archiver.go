@@ -30,7 +30,7 @@ func (s *State) buildArchiving(now time.Time) (a plan.Archiving) {
 		switch pod := &s.archivePods[i]; {
 		case resource.IsEndReader(pod):
 			a.Sealed = a.Sealed || !resource.HasEnded(pod)
-		case resource.IsArchiver(pod) && pod.DeletionTimestamp == nil && pod.Status.Phase == corev1.PodRunning:
+		case isRunningArchiver(pod):
 			notes := resource.NotesOf(pod)
 			a.Sealed = a.Sealed || notes.Sealed
 			a.Unsynced = a.Unsynced || request != "" && notes.Synced != request
@@ -40,4 +40,8 @@ func (s *State) buildArchiving(now time.Time) (a plan.Archiving) {
 		a.Waited = timeSince(lastStepTime(s.Cluster), now)
 	}
 	return a
+}
+
+func isRunningArchiver(pod *corev1.Pod) bool {
+	return resource.IsArchiver(pod) && pod.DeletionTimestamp == nil && pod.Status.Phase == corev1.PodRunning
 }

@@ -319,11 +319,11 @@ func TestDeleteNeedsConfirmation(t *testing.T) {
 // The values are parts of the expected errors, and "" means success. The cluster has no schedule or snapshot to take a location from.
 func TestCreateChecksTheFlagsForTheLocation(t *testing.T) {
 	for args, want := range map[string]string{
-		"--to nowhere":                       `"nowhere" is not a location: use s3://bucket/prefix or pvc://claim/directory`,
+		"--to nowhere":                       `"nowhere" is not a location: use s3://bucket/prefix, az://`,
 		"--to file:///tmp":                   `"file:///tmp" is not a location`,
 		"--to s3://":                         `"s3://" is not a location`,
 		"--to s3://b/k":                      "add --endpoint https://..., or --region for Amazon S3",
-		"--to pvc://c/d --endpoint http://x": "describe an S3 store",
+		"--to pvc://c/d --endpoint http://x": "describe a store",
 		"--credentials other":                "add --to s3://bucket/prefix or --to pvc://claim/directory, because demo has no",
 		"--like weekly":                      `no EtcdSnapshotSchedule "weekly" in namespace "default"`,
 		"":                                   "add --to s3://bucket/prefix or --to pvc://claim/directory, because demo has no",

@@ -40,10 +40,11 @@ func TestArchiverCosts(t *testing.T) {
 	var with, without, lost []time.Duration
 	var busy float64
 	var heap int
-	for round := range time.Duration(rounds) {
+	for round := range rounds {
 		acknowledged := map[int64]time.Time{}
 		// Each round kills the archiver at another point of its period.
-		busy += b.millicores(process, func() { with = append(with, b.writeSteadily(phase+round*task.DefaultPeriod/rounds, acknowledged)...) })
+		length := phase + time.Duration(round)*task.DefaultPeriod/rounds
+		busy += b.millicores(process, func() { with = append(with, b.writeSteadily(length, acknowledged)...) })
 		killed := time.Now()
 		process.kill(t)
 		lost = append(lost, 0)

@@ -61,7 +61,7 @@ func newBackedUp(t *testing.T, version string, size int) *backedUp {
 		Archive: &task.ArchiveSettings{Namespace: "prod", Cluster: "demo", Period: 100 * time.Millisecond},
 	}
 	b.ok(json.Unmarshal([]byte(`{"encryptionSecretRef":{"name":"keys"}}`), &b.task.Location))
-	key, err := age.GenerateX25519Identity()
+	key, err := age.GenerateHybridIdentity()
 	b.ok(err)
 	b.jobs.agent.Roots.Keys, b.jobs.agent.Roots.EtcdLogin = t.TempDir(), b.mounts
 	b.jobs.agent.Roots.Programs = filepath.Dir(etcdtest.Program(t, "etcd-v"+version+"/etcd"))

@@ -20,8 +20,8 @@ func TestAnEncryptedSnapshotNeedsItsKey(t *testing.T) {
 	t.Parallel()
 	m := startEtcd(t, etcdtest.Versions(t)[0])
 	m.put(t, 20, 10000)
-	first, _ := age.GenerateX25519Identity()
-	second, _ := age.GenerateX25519Identity()
+	first, _ := age.GenerateHybridIdentity()
+	second, _ := age.GenerateX25519Identity() //nolint:staticcheck // age-keygen before 1.4 makes these
 	for compression, name := range map[v1alpha2.SnapshotCompression]string{"None": "nightly.db.age", "Zstd": "nightly.db.zst.age"} {
 		g, w := NewWithT(t), newTestAgent(t)
 		w.agent.Roots.Keys = t.TempDir()
@@ -36,7 +36,7 @@ func TestAnEncryptedSnapshotNeedsItsKey(t *testing.T) {
 
 		mount(first.String())
 		artifact := w.succeeds(t, task.Save, save)
-		g.Expect(artifact.EncryptedFor).To(Equal(first.Recipient().String()))
+		g.Expect(artifact.EncryptedFor).To(Equal(first.Recipient().String()[:62]))
 		stored, err := os.ReadFile(file)
 		g.Expect(bytes.Contains(stored, []byte("key-0000")), err).To(BeFalse())
 		g.Expect(age.Decrypt(bytes.NewReader(stored), first)).NotTo(BeNil())
@@ -47,6 +47,9 @@ func TestAnEncryptedSnapshotNeedsItsKey(t *testing.T) {
 		w.fails(t, task.Save, save, task.KeyMissing) // a further attempt must not replace it as damaged
 		mount(second.String() + "\n" + first.String())
 		w.succeeds(t, task.Fetch, fetch)
+
+		save.Snapshot = "rotated"
+		g.Expect(w.succeeds(t, task.Save, save).EncryptedFor).To(Equal(second.Recipient().String()))
 
 		g.Expect(os.WriteFile(file, stored[:len(stored)-1], 0o600)).To(Succeed())
 		w.fails(t, task.Fetch, fetch, task.SnapshotDamaged)

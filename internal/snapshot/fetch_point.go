@@ -158,7 +158,7 @@ func (f pointFetch) load(ctx context.Context, from archive.Archive, target archi
 func (f pointFetch) merge(ctx context.Context, from archive.Archive, p archive.Plan, base string) error {
 	got, err := from.Merge(ctx, p, base, f.temporary())
 	if err == nil {
-		f.Log.Info("merged", "point", p.Point.String(), "keys", got.Keys, "events", got.Events, "bytes", got.Bytes,
+		f.Log.Info("merged", "point", p.String(), "keys", got.Keys, "events", got.Events, "bytes", got.Bytes,
 			"leases", got.Leases, "expiredLeases", got.ExpiredLeases, "skipped", got.Skipped)
 	}
 	return err

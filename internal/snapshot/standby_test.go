@@ -146,11 +146,11 @@ func TestAStandbyTellsAnIdlePrimaryFromALostOne(t *testing.T) {
 
 func TestAStandbyReadsANewKey(t *testing.T) {
 	s := newStandbyTest(t)
-	key, err := age.GenerateX25519Identity()
+	key, err := age.GenerateHybridIdentity()
 	s.must(err)
 	s.primary.Key = encryption.PublicKey(key.Recipient().String())
 	s.write("sixth")
-	s.reaches(5, string(s.primary.Key))
+	s.reaches(5, string(s.primary.Key.Name()))
 	s.must(os.WriteFile(filepath.Join(s.Roots.Keys, task.KeysFile), []byte(key.String()), 0o600))
 	s.reaches(6, "")
 	s.serves(6, "sixth")

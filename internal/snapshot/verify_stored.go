@@ -41,7 +41,7 @@ func (a *Agent) verifyStored(ctx context.Context, place store.Place, mark store.
 	artifact := &v1alpha2.SnapshotArtifact{
 		URI: place.URI(), SizeBytes: got.size, StoredBytes: got.stored, Checksum: checksumPrefix + got.checksum,
 		EtcdVersion: mark.EtcdVersion, Revision: facts.Revision, CompactRevision: facts.CompactRevision,
-		HashKV: formatHash(facts), ClusterID: mark.ClusterID, Member: mark.Member, EncryptedFor: string(got.key),
+		HashKV: formatHash(facts), ClusterID: mark.ClusterID, Member: mark.Member, EncryptedFor: string(got.key.Name()),
 	}
 	a.Log.Info("verified", "uri", place.URI(), "bytes", got.size, "revision", facts.Revision, "hashKV", artifact.HashKV)
 	return artifact, nil

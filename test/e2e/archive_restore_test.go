@@ -108,7 +108,7 @@ func TestDeletedObjectsAndADeletedNamespaceComeBackFromTheArchive(t *testing.T) 
 	d := &bucketCluster{cluster: c, bucket: c.newBucket()}
 	at := d.bucket.Location("main", true)
 	at.EncryptionSecretRef = &corev1.LocalObjectReference{Name: "keys"}
-	key, err := age.GenerateX25519Identity()
+	key, err := age.GenerateHybridIdentity()
 	c.Expect(err).NotTo(gomega.HaveOccurred())
 	giveAccess := func() {
 		c.writeStoreSecret(d.bucket, nil)

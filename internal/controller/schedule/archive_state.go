@@ -22,6 +22,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -178,7 +179,8 @@ func (s *archiveState) isOutdated(pod *corev1.Pod) bool {
 func (s *archiveState) planArchiver(pod *corev1.Pod, heard Heard) backup.Archiver {
 	notes, orders := resource.NotesOf(pod), resource.OrdersOf(pod)
 	p := backup.Archiver{
-		Name: pod.Name, Timeline: notes.Timeline, Key: orders.PublicKey, Age: s.plan.Now.Sub(pod.CreationTimestamp.Time).Abs(),
+		Name: pod.Name, Timeline: notes.Timeline, Age: s.plan.Now.Sub(pod.CreationTimestamp.Time).Abs(),
+		Key:      string(encryption.PublicKey(orders.PublicKey).Name()),
 		Outdated: s.isOutdated(pod), Running: isRunning(pod), Failed: resource.HasEnded(pod), Deleting: pod.DeletionTimestamp != nil,
 		Problem: podProblem(pod), Uninformed: !reflect.DeepEqual(orders, s.informed(pod)),
 		Orders: backup.Orders{Sync: orders.Sync, EndAt: orders.EndAt, Synced: notes.Synced, Sealed: notes.Sealed},

@@ -83,10 +83,10 @@ func TestRunningArchiverLearnsOfMembersAndKeys(t *testing.T) {
 	w.now = w.now.Add(25 * time.Hour)
 	w.run(10 * time.Second)
 	w.settle()
-	w.Expect(w.schedule().Status.NeededKeys).To(ConsistOf(first, w.key))
+	w.Expect(w.schedule().Status.NeededKeys).To(ConsistOf(first[:62], w.key[:62]))
 	w.Expect(w.store.Delete(t.Context(), &w.snapshots()[0])).To(Succeed())
 	w.settle()
-	w.Expect(w.schedule().Status.NeededKeys).To(ConsistOf(w.key))
+	w.Expect(w.schedule().Status.NeededKeys).To(ConsistOf(w.key[:62]))
 
 	w.Expect(w.store.Delete(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "keys"}})).To(Succeed())
 	w.expect(v1alpha2.ReasonSecretMissing, 1)

@@ -75,7 +75,7 @@ func (w *archiveWorld) begin() string {
 }
 
 func (w *archiveWorld) rotateKey() {
-	identity, err := age.GenerateX25519Identity()
+	identity, err := age.GenerateHybridIdentity()
 	kubetest.Must(w.t, err)
 	secret := &corev1.Secret{}
 	kubetest.Must(w.t, w.store.Get(w.t.Context(), client.ObjectKey{Namespace: "ns", Name: "keys"}, secret))

@@ -140,7 +140,7 @@ func TestClusterMovesOnlyAfterTheLastPass(t *testing.T) {
 	var read, write error
 	first.pass(func(ctx context.Context) {
 		read = get(ctx, w.store, demo.NamespacedName, &v1alpha2.EtcdSnapshot{}, nil)
-		_, write = transport{}.RoundTrip(httptest.NewRequestWithContext(ctx, http.MethodDelete, "/", http.NoBody))
+		_, write = transport{}.RoundTrip(httptest.NewRequestWithContext(ctx, http.MethodDelete, "/", http.NoBody)) //nolint:bodyclose // refused
 	})
 	if !apierrors.IsNotFound(read) || !errors.Is(write, errNotOwned) {
 		t.Errorf("in the last pass, a read gave %v and a write %v", read, write)

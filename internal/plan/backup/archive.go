@@ -182,16 +182,17 @@ func NextArchive(a Archive) ArchiveDecision {
 
 // nextLook returns the time until the next pass. A changed answer of an archiver causes one too.
 func (a Archive) nextLook() time.Duration {
-	isAwaited := func(p Archiver) bool {
-		return !p.isSilent() && p.SilentFor > 0 || p.answers() && (a.Serves && p.Orders.Synced != a.Sync || p.Orders.Sealed && !a.Stopped)
-	}
 	switch all, best := a.onDuty(), a.best(); {
-	case slices.ContainsFunc(all, isAwaited):
+	case slices.ContainsFunc(all, a.awaits):
 		return pass.RetryDelay
 	case a.isOn() && a.Serves && (len(a.Archivers) != 1 || !a.follows(best) || best.NeedsSnapshot != 0):
 		return silenceLimit
 	}
 	return pass.IdleDelay
+}
+
+func (a Archive) awaits(p Archiver) bool {
+	return !p.isSilent() && p.SilentFor > 0 || p.answers() && (a.Serves && p.Orders.Synced != a.Sync || p.Orders.Sealed && !a.Stopped)
 }
 
 func (a Archive) ordersFor(p Archiver) Orders {

@@ -24,7 +24,7 @@ func snapshotCommand(s *cli.Session) *cobra.Command {
 		Short:   "Take, list, verify and delete snapshots, or save one to this machine",
 		Long: `Take, list, verify and delete snapshots, or save one to this machine.
 
-The operator takes an EtcdSnapshot, and stores it in an S3 store or on a PersistentVolumeClaim. It is Complete only
+The operator takes an EtcdSnapshot, and stores it in a bucket or on a PersistentVolumeClaim. It is Complete only
 after the stored data was read back with the right checksum. "save" needs neither the operator nor a store: it copies
 the data from a member to a file. "snapshot FILE --pod MEMBER" does the same with a certain member.`,
 		Args: cobra.ArbitraryArgs,

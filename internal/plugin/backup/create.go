@@ -38,7 +38,7 @@ func createCommand(s *cli.Session) *cobra.Command {
 		Use:     "create CLUSTER",
 		Aliases: []string{"take"},
 		Short:   "Take a snapshot of a cluster",
-		Long: `Take a snapshot of a cluster. The operator stores it in an S3 store or on a PersistentVolumeClaim.
+		Long: `Take a snapshot of a cluster. The operator stores it in a bucket or on a PersistentVolumeClaim.
 
 Without --to, the location is that of the cluster's schedule, or else that of the cluster's last complete snapshot.
 With --wait, the command ends after the stored data was read back with the right checksum. If that fails, the exit
@@ -63,7 +63,8 @@ code is 1.`,
 	c.AddFlags(cmd)
 	flags := cmd.Flags()
 	flags.StringVar(&c.name, "name", "", "Name of the EtcdSnapshot (default CLUSTER-<date>-<time>)")
-	flags.StringVar(&c.to, "to", "", "Where to store it: s3://bucket/prefix, az://container/prefix, gs://bucket/prefix or pvc://claim/directory")
+	flags.StringVar(&c.to, "to", "",
+		"Where to store it: s3://bucket/prefix, az://container/prefix, gs://bucket/prefix or pvc://claim/directory")
 	flags.StringVar(&c.like, "like", "", "EtcdSnapshotSchedule whose location and compression are used")
 	flags.BoolVar(&c.compress, "compress", false, "Compress the stored data (zstd)")
 	flags.BoolVar(&c.wait, "wait", false, "Wait until the snapshot is complete, or has failed")

@@ -58,7 +58,7 @@ func setScheduleCommand(s *cli.Session) *cobra.Command {
 
 Without --to, a new schedule stores its snapshots on a PersistentVolumeClaim that the operator creates, with room for
 the snapshots that are kept. That claim stays when the etcd cluster is deleted. If the snapshots must survive the loss
-of the whole Kubernetes cluster, store them elsewhere, in S3.`,
+of the whole Kubernetes cluster, store them elsewhere, in a bucket.`,
 		Example: `  kubectl etcd schedule set demo --every 30m --keep 3
   kubectl etcd schedule set demo --cron "0 2 * * *" --time-zone Europe/Berlin --keep-for 168h --verify-every 24h
   kubectl etcd schedule set demo --every 6h --keep-for 168h --continuous
@@ -82,7 +82,8 @@ of the whole Kubernetes cluster, store them elsewhere, in S3.`,
 	flags.DurationVar(&r.keepFor, "keep-for", 0, "How long snapshots are kept, for example 168h")
 	flags.DurationVar(&r.verifyEvery, "verify-every", 0, "How often the newest snapshot is restored into a temporary member, to verify it")
 	flags.BoolVar(&r.continuous, "continuous", false, "Also archive every change, so that any second can be restored; =false turns it off")
-	flags.StringVar(&r.to, "to", "", "Where to store them: s3://bucket/prefix, az://container/prefix, gs://bucket/prefix or pvc://claim/directory")
+	flags.StringVar(&r.to, "to", "",
+		"Where to store them: s3://bucket/prefix, az://container/prefix, gs://bucket/prefix or pvc://claim/directory")
 	cli.ExclusiveFlags(cmd, "every", "cron")
 	return cmd
 }

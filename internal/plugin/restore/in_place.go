@@ -154,7 +154,7 @@ func (r *restoreRequest) planInPlace(ctx context.Context, c *v1alpha2.EtcdCluste
 // useSnapshot makes the snapshot in --from the source of the plan. One that the cluster cannot use becomes a source with a problem.
 func (r *restoreRequest) useSnapshot(ctx context.Context, plan *recoveryPlan) error {
 	if isFile(r.from) {
-		return errors.New("a file cannot be restored in place: restore it into a new cluster, or copy it to an S3 store or a " +
+		return errors.New("a file cannot be restored in place: restore it into a new cluster, or copy it to a bucket or a " +
 			"PersistentVolumeClaim, and name that location in --from")
 	}
 	from, err := r.restoreSource(ctx)

@@ -198,8 +198,8 @@ func (r *restoreRequest) refuseUnverified(ctx context.Context, finding string) e
 func (r *restoreRequest) otherNamespaceLocation(namespace string) (*v1alpha2.RestoreSpec, error) {
 	at := task.Exact(r.snapshot)
 	if at.PVC != nil {
-		return nil, fmt.Errorf("%s is on the claim %s in namespace %s, which Pods in other namespaces cannot mount: copy the file to an S3 "+
-			"store first",
+		return nil, fmt.Errorf("%s is on the claim %s in namespace %s, which Pods in other namespaces cannot mount: copy the file to a "+
+			"bucket first",
 			r.snapshot.Name, at.PVC.ClaimName, namespace)
 	}
 	for _, name := range task.SecretsOf(at) {

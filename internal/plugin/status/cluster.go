@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -77,14 +78,11 @@ func Recorded(c *v1alpha2.EtcdCluster, now time.Time) Cluster {
 		Name:     c.Name, Namespace: c.Namespace,
 		Source: FromStatus, StatusAgeSeconds: statusAgeSeconds(c, now),
 		MembersWanted: remote.WantedMembers(c), MembersReady: int(st.ReadyMembers),
-		Version: st.Version, ClusterID: st.ClusterID, Leader: st.Leader,
+		Version: cmp.Or(st.Version, resource.WantedVersion(c)), ClusterID: st.ClusterID, Leader: st.Leader,
 		Endpoint: resource.ServiceURL(c, secured),
 		Operator: PublishedAnswer(c),
 		Recovery: observe.SummarizeRequest(c), Standby: st.Standby,
 		Members: []Member{}, Spare: recordedSpare(st),
-	}
-	if s.Version == "" {
-		s.Version = resource.WantedVersion(c)
 	}
 	if last := st.LastSnapshot; last != nil {
 		s.LastSnapshot = &LastSnapshot{

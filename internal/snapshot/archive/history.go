@@ -53,8 +53,8 @@ type History struct {
 	// Hidden counts the segments that were deleted, but still have a version.
 	Hidden int `json:"hiddenSegments,omitempty"`
 	// Bytes and Keys are the size of the segments, and the keys that they are encrypted for.
-	Bytes int64                  `json:"segmentBytes"`
-	Keys  []encryption.PublicKey `json:"keys,omitempty"`
+	Bytes int64                `json:"segmentBytes"`
+	Keys  []encryption.KeyName `json:"keys,omitempty"`
 }
 
 // History lists a whole timeline.
@@ -96,7 +96,7 @@ func (a Archive) historyWith(ctx context.Context, timeline string, bases []Base)
 	return h, nil
 }
 
-func addKey(sorted []encryption.PublicKey, key encryption.PublicKey) []encryption.PublicKey {
+func addKey(sorted []encryption.KeyName, key encryption.KeyName) []encryption.KeyName {
 	if at, found := slices.BinarySearch(sorted, key); !found && key != "" {
 		return slices.Insert(sorted, at, key)
 	}

@@ -66,7 +66,7 @@ func (a Archive) fetch(ctx context.Context, s Segment) ([]byte, error) {
 		data, err = readAll(plain, int64(len(data)))
 	}
 	switch {
-	case errors.Is(err, encryption.ErrNoKey) && !slices.Contains(a.Keys.Public(), s.Key):
+	case errors.Is(err, encryption.ErrNoKey) && !a.Keys.Has(s.Key):
 		return nil, refusal(encryption.ErrNoKey, "the segment of %s is encrypted for %s", formatTime(s.Time), s.Key)
 	case err != nil:
 		return nil, refusal(ErrDamaged, "open %s: %v", s.Name, err)

@@ -53,7 +53,7 @@ type Segment struct {
 	// AfterGap: the writer has missed the revisions up to After. HasAuth: it has users and roles. End: the cluster has stopped at Last.
 	AfterGap, HasAuth, End bool
 	// Key is the key that the segment is encrypted for, or empty.
-	Key encryption.PublicKey
+	Key encryption.KeyName
 }
 
 // Point returns the end of the segment.
@@ -107,7 +107,7 @@ func ParseSegment(o store.Object) (Segment, bool) {
 		}
 	}
 	if len(marks) > 0 && strings.HasSuffix(o.Name, encryption.Suffix) {
-		s.Key = encryption.PublicKey(marks[len(marks)-1])
+		s.Key = encryption.KeyName(marks[len(marks)-1])
 	}
 	return s, errors.Join(errTime, errAfter, errLast) == nil && after <= last && isTimelineID(s.Timeline)
 }

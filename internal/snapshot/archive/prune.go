@@ -14,7 +14,7 @@ type Pruned struct {
 	Segments int
 	Bytes    int64
 	// NeededKeys are the keys of the segments that a restore can still use.
-	NeededKeys []encryption.PublicKey
+	NeededKeys []encryption.KeyName
 }
 
 // Prune deletes the segments that no point from a time on needs, oldest first, and the records of snapshots that are gone. With a

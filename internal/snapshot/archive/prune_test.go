@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 )
 
 func anyTimeline(archive.Outline) bool { return true }
@@ -58,7 +59,7 @@ func TestAnEarlierTimelineKeepsItsEndAndThenItsHighestRevision(t *testing.T) {
 	w.a.Keys = next
 
 	equal(t, len(must(withoutKeys.Prune(t.Context(), second(2), nil, anyTimeline)).NeededKeys), 2)
-	equal(t, must(withoutKeys.Prune(t.Context(), second(500), nil, anyTimeline)).NeededKeys, next.Public())
+	equal(t, must(withoutKeys.Prune(t.Context(), second(500), nil, anyTimeline)).NeededKeys, []encryption.KeyName{next.Current().Name()})
 	w.restores(archive.Target{Timeline: "a1"}, w.Keys())
 
 	w.remove("a1-1.db.age")

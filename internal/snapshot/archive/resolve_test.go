@@ -161,7 +161,7 @@ type countingFolder struct {
 }
 
 func (f *countingFolder) List(ctx context.Context, l store.Listing) iter.Seq2[store.Object, error] {
-	for o := range f.Folder.List(ctx, l) {
+	for o := range f.Folder.List(ctx, l) { //nolint:errcheck // in memory
 		if _, isSegment := archive.ParseSegment(o); isSegment {
 			f.listed.Add(1)
 		}

@@ -111,7 +111,7 @@ func (r *rewind) takeChange(c Change, segment string) error {
 	}
 	r.next, r.passed = r.next-1, append(r.passed, c)
 	if r.fault != nil {
-		return nil
+		return nil //nolint:nilerr // r.fault keeps it
 	}
 	return r.onChange(c)
 }

@@ -60,7 +60,7 @@ func TestTheFormatStaysTheSame(t *testing.T) {
 }
 
 func TestNoCutOrChangedSegmentGivesOtherData(t *testing.T) {
-	private, _ := age.GenerateX25519Identity()
+	private, _ := age.GenerateHybridIdentity()
 	keys, _ := encryption.ParseKeys([]byte(private.String()))
 	for _, key := range []encryption.PublicKey{"", keys.Current()} {
 		s, _, stored := exampleSegment(t, key)

@@ -116,7 +116,7 @@ func (w *world) read(name string) []byte {
 }
 
 func (w *world) names(prefix string) (all []string) {
-	for o := range w.folder.List(w.t.Context(), store.Listing{Prefix: prefix}) {
+	for o := range w.folder.List(w.t.Context(), store.Listing{Prefix: prefix}) { //nolint:errcheck // in memory
 		all = append(all, o.Name)
 	}
 	return all
@@ -188,6 +188,6 @@ func keysIn(t testing.TB, file string) (all []archive.KeyValue) {
 	return all
 }
 
-func newKey() string { return must(age.GenerateX25519Identity()).String() + "\n" }
+func newKey() string { return must(age.GenerateHybridIdentity()).String() + "\n" }
 
 func keysOf(text string) encryption.Keys { return must(encryption.ParseKeys([]byte(text))) }

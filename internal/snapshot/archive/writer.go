@@ -138,7 +138,7 @@ func (w *Writer) addRecord(kind protowire.Number, record []byte, parts int) erro
 // the newest revision. A segment without changes only records that.
 func (w *Writer) Seal(at time.Time, key encryption.PublicKey) (Segment, []byte, error) {
 	s := w.open
-	s.Key, s.Time = key, roundUp(later(later(at, s.Time), w.sealed.Add(1)), time.Millisecond)
+	s.Key, s.Time = key.Name(), roundUp(later(later(at, s.Time), w.sealed.Add(1)), time.Millisecond)
 	if behind := s.Time.Sub(later(at, w.whole)); behind > time.Second {
 		s.Behind = behind.Truncate(time.Second) + time.Second
 	}
@@ -146,7 +146,7 @@ func (w *Writer) Seal(at time.Time, key encryption.PublicKey) (Segment, []byte, 
 	if parsed, valid := ParseSegment(s.Object); !valid || parsed.Writer != s.Writer {
 		return Segment{}, nil, fmt.Errorf("seal %s: the cluster ID or the name of the writer is invalid", s.Name)
 	}
-	data, err := w.pack(s)
+	data, err := w.pack(s, key)
 	if err != nil {
 		return Segment{}, nil, fmt.Errorf("seal %s: %w", s.Name, err)
 	}
@@ -157,7 +157,7 @@ func (w *Writer) Seal(at time.Time, key encryption.PublicKey) (Segment, []byte, 
 	return s, data, nil
 }
 
-func (w *Writer) pack(s Segment) (data []byte, err error) {
+func (w *Writer) pack(s Segment, key encryption.PublicKey) (data []byte, err error) {
 	if w.encoder == nil {
 		w.encoder, err = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(1<<20), zstd.WithLowerEncoderMem(true),
 			zstd.WithEncoderLevel(zstd.SpeedFastest))
@@ -166,7 +166,7 @@ func (w *Writer) pack(s Segment) (data []byte, err error) {
 		}
 	}
 	var stored bytes.Buffer
-	encrypted, err := s.Key.Encrypt(&stored)
+	encrypted, err := key.Encrypt(&stored)
 	if err != nil {
 		return nil, err
 	}

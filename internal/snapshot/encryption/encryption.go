@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"filippo.io/age"
@@ -43,11 +44,11 @@ func ParseKeys(file []byte) (Keys, error) {
 		if line = strings.Trim(line, " \t\r\ufeff"); line == "" || strings.HasPrefix(line, "#") {
 			continue
 		}
-		key, err := age.ParseX25519Identity(line)
+		private, public, err := parseKey(line)
 		if err != nil {
 			return Keys{}, fmt.Errorf("%w: line %d %s", ErrBadKey, i+1, describeBadKey(line))
 		}
-		keys.private, keys.public = append(keys.private, key), append(keys.public, PublicKey(key.Recipient().String()))
+		keys.private, keys.public = append(keys.private, private), append(keys.public, public)
 	}
 	if len(keys.private) == 0 {
 		return Keys{}, fmt.Errorf("%w: no line begins with %s; age-keygen makes a key", ErrBadKey, privatePrefix)
@@ -55,7 +56,19 @@ func ParseKeys(file []byte) (Keys, error) {
 	return keys, nil
 }
 
-const privatePrefix = "AGE-SECRET-KEY-1"
+const privatePrefix = "AGE-SECRET-KEY-"
+
+// parseKey reads a post-quantum key, which age-keygen makes from version 1.4 on, or a classic one.
+func parseKey(line string) (age.Identity, PublicKey, error) {
+	if key, err := age.ParseHybridIdentity(line); err == nil {
+		return key, PublicKey(key.Recipient().String()), nil
+	}
+	key, err := age.ParseX25519Identity(line)
+	if err != nil {
+		return nil, "", err
+	}
+	return key, PublicKey(key.Recipient().String()), nil
+}
 
 func describeBadKey(line string) string {
 	switch {
@@ -64,7 +77,7 @@ func describeBadKey(line string) string {
 	case strings.HasPrefix(line, "age1"):
 		return "is a public key, but the private one is needed to read each snapshot back"
 	}
-	return "does not begin with " + privatePrefix + "; use the output of age-keygen without options"
+	return "does not begin with " + privatePrefix + "; use the output of age-keygen"
 }
 
 // Current returns the key for new data.
@@ -75,19 +88,30 @@ func (k Keys) Current() PublicKey {
 	return k.public[0]
 }
 
-// Public returns the public halves of all keys.
-func (k Keys) Public() []PublicKey { return k.public }
+// Has reports whether one of the keys has this name.
+func (k Keys) Has(name KeyName) bool {
+	return slices.ContainsFunc(k.public, func(p PublicKey) bool { return p.Name() == name })
+}
+
+// KeyName stands for a key in names of objects and in a status: a classic public key, or as much of a post-quantum one.
+type KeyName string
+
+// Name returns the name of the key. A whole post-quantum key has almost 2,000 characters.
+func (p PublicKey) Name() KeyName {
+	const classicLength = 62
+	return KeyName(p[:min(len(p), classicLength)])
+}
 
 // Encrypt returns a writer that encrypts into to. Its Close writes the end of the data, and leaves to open.
 func (p PublicKey) Encrypt(to io.Writer) (io.WriteCloser, error) {
 	if p == "" {
 		return plainWriter{to}, nil
 	}
-	recipient, err := age.ParseX25519Recipient(string(p))
+	recipients, err := age.ParseRecipients(strings.NewReader(string(p)))
 	if err != nil {
 		return nil, fmt.Errorf("%w: the public key is incomplete or mistyped", ErrBadKey)
 	}
-	return age.Encrypt(to, recipient)
+	return age.Encrypt(to, recipients...)
 }
 
 type plainWriter struct{ io.Writer }

@@ -11,8 +11,8 @@ import (
 )
 
 func TestKeysAreReadAsPeopleSaveThem(t *testing.T) {
-	key, _ := age.GenerateX25519Identity()
-	older, _ := age.GenerateX25519Identity()
+	key, _ := age.GenerateHybridIdentity()
+	older, _ := age.GenerateHybridIdentity()
 	file := "# created: today\n" + key.String() + "\n\n" + older.String() + "\n"
 	windows := strings.ReplaceAll(file, "\n", " \r\n")
 	powerShell, _ := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(windows)
@@ -24,7 +24,7 @@ func TestKeysAreReadAsPeopleSaveThem(t *testing.T) {
 }
 
 func TestBadKeysAreExplainedButNotShown(t *testing.T) {
-	key, _ := age.GenerateX25519Identity()
+	key, _ := age.GenerateHybridIdentity()
 	for text, want := range map[string]string{
 		"# only a comment": "age-keygen makes a key", key.Recipient().String(): "is a public key",
 		key.String()[:60]: "incomplete", key.String() + "\nmy-password": "line 2 does not begin",

@@ -216,7 +216,7 @@ type cloudDownload struct {
 
 func (d *cloudDownload) Read(p []byte) (int, error) {
 	n, err := d.ReadCloser.Read(p)
-	if err == nil || err == io.EOF { //nolint:errorlint // a wrapped EOF is a broken connection
+	if err == nil || err == io.EOF { // a wrapped EOF is a broken connection
 		return n, err
 	}
 	return n, fmt.Errorf("read %s: %w: %w", d.uri, io.ErrUnexpectedEOF, explain(d.client, err))

@@ -36,7 +36,8 @@ func serveClouds(w http.ResponseWriter, r *http.Request) {
 	case address == entra+"/v2.0/.well-known/openid-configuration":
 		fmt.Fprintf(w, `{"token_endpoint":"%[1]s/token","authorization_endpoint":"%[1]s/authorize","issuer":"%[1]s/v2.0"}`, "https://"+entra)
 	case address == entra+"/token" && r.FormValue("client_assertion") == "valid" && r.FormValue("client_id") == "client",
-		address == "sts.googleapis.com/v1/token" && r.FormValue("subject_token") == "valid" && strings.HasSuffix(r.FormValue("audience"), provider),
+		address == "sts.googleapis.com/v1/token" && r.FormValue("subject_token") == "valid" &&
+			strings.HasSuffix(r.FormValue("audience"), provider),
 		address == "oauth2.googleapis.com/token" && r.FormValue("assertion") != "":
 		fmt.Fprint(w, `{"access_token":"granted","token_type":"Bearer","expires_in":3600}`)
 	case r.Method == http.MethodDelete && r.Header.Get("Authorization") == "Bearer granted":

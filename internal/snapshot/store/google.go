@@ -51,7 +51,7 @@ func googleTokens(ctx context.Context, endpoint string, id *v1alpha2.GoogleIdent
 		return nil, errForeignEndpoint
 	}
 	if id != nil {
-		return externalaccount.NewTokenSource(ctx, externalaccount.Config{
+		return externalaccount.NewTokenSource(ctx, externalaccount.Config{ //nolint:gosec // the name of a kind of token
 			Audience: "//iam.googleapis.com/" + id.Provider, Scopes: []string{"https://www.googleapis.com/auth/cloud-platform"},
 			SubjectTokenType: "urn:ietf:params:oauth:token-type:jwt", SubjectTokenSupplier: podToken{access},
 		})

@@ -107,7 +107,7 @@ type Need struct {
 
 // NeedsOf returns the values that a location needs.
 func NeedsOf(at v1alpha2.SnapshotLocation) (needs []Need) {
-	const credentials = "the credentials of the store" //nolint:gosec // words of a message
+	const credentials = "the credentials of the store"
 	add := func(secret *corev1.LocalObjectReference, content string, anyOf ...string) {
 		if secret != nil {
 			needs = append(needs, Need{secret.Name, content, anyOf})

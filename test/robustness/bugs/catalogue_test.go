@@ -24,7 +24,8 @@ func processes(kind, seed, count string) []string {
 
 // testbed runs an end-to-end test against the deployed operator.
 func testbed(test string) []string {
-	return []string{"-tags=grpcnotrace,kustomize_disable_go_plugin_support,disable_grpc_modules,e2e", "-timeout=14m", "./test/e2e/", "-run=" + test + "$"}
+	return []string{"-tags=grpcnotrace,kustomize_disable_go_plugin_support,disable_grpc_modules,e2e",
+		"-timeout=14m", "./test/e2e/", "-run=" + test + "$"}
 }
 
 const (

@@ -233,7 +233,7 @@ func (s *Source) Snapshot() (file string) {
 	}
 	record.Artifact = v1alpha2.SnapshotArtifact{
 		URI: s.archive.Folder.URI() + "/" + record.Snapshot, SizeBytes: int64(len(plain)), StoredBytes: int64(stored.Len()),
-		Checksum: fmt.Sprintf("sha256:%x", sha256.Sum256(stored.Bytes())), EncryptedFor: string(s.Key),
+		Checksum: fmt.Sprintf("sha256:%x", sha256.Sum256(stored.Bytes())), EncryptedFor: string(s.Key.Name()),
 		Revision: s.Revision, ClusterID: s.stored.Timeline,
 	}
 	if s.Spec != nil {

@@ -15,7 +15,10 @@ import (
 )
 
 // AzureAccount and AzureKey are the storage account in the emulator of Azure.
-const AzureAccount, AzureKey = "testbed", "dGVzdGJlZA=="
+const (
+	AzureAccount = "testbed"
+	AzureKey     = "dGVzdGJlZA=="
+)
 
 // CreateContainer creates a container in the emulator of Azure.
 func CreateContainer(t testing.TB, endpoint, name string) *container.Client {
