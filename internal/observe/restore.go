@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/revision"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -41,7 +42,7 @@ func (o *Observer) findSnapshot(ctx context.Context, from client.Reader, s *Stat
 		found.RevisionBump = *spec.RevisionBump
 	}
 	if found.RevisionBump == defaultRevisionBump {
-		found.MinRevision = plan.RevisionFloor(o.Now())
+		found.MinRevision = revision.Floor(o.Now())
 	}
 	if up := spec.Upload; up != nil {
 		found.Upload, found.Artifact = up.File, &v1alpha2.SnapshotArtifact{Checksum: up.Checksum, StoredBytes: up.SizeBytes}
@@ -83,7 +84,7 @@ func (s *State) findUsableSnapshot(
 	if usable.Obstacle == "" {
 		found.Snapshot, found.Source, found.Artifact = name, task.Exact(&snapshot), snapshot.Status.Artifact.DeepCopy()
 		if taken := snapshot.CreationTimestamp; found.MinRevision > 0 && !taken.IsZero() {
-			found.MinRevision += plan.RevisionLead(found.Artifact.Revision+found.RevisionBump, taken.Time)
+			found.MinRevision += revision.Lead(found.Artifact.Revision+found.RevisionBump, taken.Time)
 		}
 	}
 	return usable, nil

@@ -11,8 +11,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/revision"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -180,9 +180,9 @@ func TestMemberRestartsToReleaseSnapshotVolume(t *testing.T) {
 }
 
 func TestOnlyTheDefaultBumpGetsAFloorFromTheClock(t *testing.T) {
-	floor, taken := plan.RevisionFloor(noon), noon.Add(-time.Minute)
+	floor, taken := revision.Floor(noon), noon.Add(-time.Minute)
 	recent := nightlySnapshot() // of a cluster that was just restored
-	recent.Name, recent.CreationTimestamp, recent.Status.Artifact.Revision = "recent", metav1.NewTime(taken), plan.RevisionFloor(taken)
+	recent.Name, recent.CreationTimestamp, recent.Status.Artifact.Revision = "recent", metav1.NewTime(taken), revision.Floor(taken)
 	nightly := &corev1.LocalObjectReference{Name: "nightly"}
 	for spec, want := range map[v1alpha2.RestoreSpec]int64{
 		{SnapshotRef: nightly}: floor,

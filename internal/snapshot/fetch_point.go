@@ -11,7 +11,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/launcher"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/revision"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
@@ -187,12 +187,12 @@ func (f pointFetch) firstRevision(timelines []archive.Outline) (first int64) {
 		return 0
 	}
 	if until.ClockFloor { // the operator's floor is as old as the member
-		first = plan.RevisionFloor(f.Now())
+		first = revision.Floor(f.Now())
 	}
 	for _, o := range timelines {
 		bumped := max(o.End.Revision, o.ParentRevision) + until.RevisionBump
 		if first = max(first, bumped); until.ClockFloor && !o.Start.IsZero() {
-			first = max(first, plan.RevisionFloor(f.Now())+plan.RevisionLead(bumped, o.Start))
+			first = max(first, revision.Floor(f.Now())+revision.Lead(bumped, o.Start))
 		}
 	}
 	return first

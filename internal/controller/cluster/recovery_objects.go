@@ -19,6 +19,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/revision"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -59,7 +60,7 @@ func (r *Reconciler) createSuccessorPod(ctx context.Context, s *observe.State, n
 	source, m := s.FindRecoverySource(name), s.SuccessorMember()
 	restore := source.Restore.DeepCopy()
 	m.Spec.Restore, restore.Prepared, restore.RevisionBump = restore, true, revisionGap
-	restore.MinRevision = max(s.Cluster.Status.HighestRevision+revisionGap, plan.RevisionFloor(r.Now()))
+	restore.MinRevision = max(s.Cluster.Status.HighestRevision+revisionGap, revision.Floor(r.Now()))
 	p := resource.SuccessorPlan{Member: m.Spec, Source: name}
 	restore.Access, p.Root = s.RestoredAccess(restore)
 	in := resource.SuccessorIntent{Bytes: source.Bytes, Revision: source.Revision, PodIntent: resource.PodIntent{

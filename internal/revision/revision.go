@@ -1,4 +1,5 @@
-package plan
+// Package revision calculates where the revisions of a restored cluster begin, for the operator and its agents.
+package revision
 
 import "time"
 
@@ -10,14 +11,14 @@ const (
 	revisionEpoch = 1_735_689_600
 )
 
-// RevisionFloor returns the lowest revision at which a cluster begins that is restored now. The floor rises faster than etcd writes, so no
+// Floor returns the lowest revision at which a cluster begins that is restored now. The floor rises faster than etcd writes, so no
 // cluster that began at an earlier floor has reached it. It stays below 2^50 with any clock, because a Duration ends at 292 years.
-func RevisionFloor(now time.Time) int64 {
+func Floor(now time.Time) int64 {
 	return max(0, int64(now.Sub(time.Unix(revisionEpoch, 0))/revisionInterval))
 }
 
-// RevisionLead returns how far the bumped revision of a snapshot was above the floor when it was taken. That happens in a cluster that was
+// Lead returns how far the bumped revision of a snapshot was above the floor when it was taken. That happens in a cluster that was
 // itself just restored. Restores add the lead to the floor, or else they would all begin at the bumped revision.
-func RevisionLead(bumped int64, taken time.Time) int64 {
-	return max(0, bumped-RevisionFloor(taken))
+func Lead(bumped int64, taken time.Time) int64 {
+	return max(0, bumped-Floor(taken))
 }
