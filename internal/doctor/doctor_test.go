@@ -104,6 +104,7 @@ var risks = map[string]func(*Subject){
 	"MemberDown":     func(s *Subject) { s.Planned.Members[1].Health = plan.Answers },
 	"AlarmRaised":    func(s *Subject) { s.Planned.Alarms = []plan.Alarm{{ID: 1}} },
 	"OperatorAbsent": func(s *Subject) { s.OperatorAbsentFor = time.Hour },
+	"StandbyBehind":  func(s *Subject) { s.Planned.Standby = plan.Standby{Wanted: true, Lag: time.Hour} },
 	"NotSelected":    func(s *Subject) { s.Cluster.Status.Shard = &v1alpha2.ShardStatus{} },
 	"SpecNotMet":     func(s *Subject) { s.condition(v1alpha2.ConditionStalled, metav1.ConditionTrue, "VersionRefused") },
 	"CertificatesNotReady": func(s *Subject) {
