@@ -45,6 +45,7 @@ func rewrite(file string) error {
 			for _, copied := range []node{at(fields, "status", "properties", "observed"), at(recovery, "request"), at(recovery, "restore")} {
 				dropDescriptions(copied)
 			}
+			dropDescriptions(at(fields, "spec", "properties", "affinity")) // "kubectl explain pod.spec.affinity" has them
 		case "EtcdMember":
 			dropRules(at(fields, "spec", "properties", "options"))
 		case "EtcdDefragPolicy":
@@ -125,7 +126,7 @@ func addSecretKeys(schema node) {
 	}
 }
 
-// dropDescriptions removes the descriptions inside a copy of a spec. "kubectl apply" accepts no definition of more than 256 KiB.
+// dropDescriptions removes the descriptions inside a copy of a type. "kubectl apply" accepts no definition of more than 256 KiB.
 func dropDescriptions(schema node) {
 	for _, inner := range append(slices.Collect(maps.Values(at(schema, "properties"))), schema["items"]) {
 		if field := at(inner); field != nil {
