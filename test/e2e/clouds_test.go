@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store/storetest"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -76,14 +77,42 @@ func TestEachStoreSavesVerifiesExpiresAndRestoresAPoint(t *testing.T) {
 			d.awaitArchived("--until-revision", beforeDeletion)
 			restored := &cluster{Gomega: d.Gomega, t: t, ctx: d.ctx, namespace: d.namespace, name: "restored"}
 			restored.restoreFromBucket(at, "--until-revision", beforeDeletion)
-			restored.awaitReady(1)
-			d.Expect(restored.doAs(account{}, func(ctx context.Context, etcd *clientv3.Client) error {
-				keys, err := etcd.Get(ctx, "key-", clientv3.WithPrefix())
-				if err == nil {
-					d.Expect(keys.Kvs).To(gomega.HaveLen(20), "no snapshot has the key that writeKeys deletes")
-				}
-				return err
-			})).To(gomega.Succeed())
+			if at.S3 == nil {
+				d.expectIdentityRefused(*at.DeepCopy())
+			}
+			d.runPlugin("restore", d.name, "--in-place", "--until-revision", beforeDeletion, "--apply")
+			for _, c := range []*cluster{restored, d.cluster} {
+				c.awaitReady(1)
+				c.Expect(c.doAs(account{}, func(ctx context.Context, etcd *clientv3.Client) error {
+					keys, err := etcd.Get(ctx, "key-", clientv3.WithPrefix())
+					if err == nil {
+						c.Expect(keys.Kvs).To(gomega.HaveLen(20), "no snapshot has the key that writeKeys deletes")
+					}
+					return err
+				})).To(gomega.Succeed())
+			}
 		})
 	}
+}
+
+// expectIdentityRefused shows that a Pod starts with the token of a workload identity, and does not use it at an emulator.
+func (c *cluster) expectIdentityRefused(at v1alpha2.SnapshotLocation) {
+	c.t.Helper()
+	const id, provider = "11111111-1111-1111-1111-111111111111", "projects/1/locations/global/workloadIdentityPools/p/providers/k"
+	if azure := at.Azure; azure != nil {
+		azure.CredentialsSecretRef = nil
+		azure.WorkloadIdentity = &v1alpha2.AzureIdentity{ServiceAccountName: "default", TenantID: id, ClientID: id}
+	} else {
+		at.GCS.CredentialsSecretRef = nil
+		at.GCS.WorkloadIdentity = &v1alpha2.GoogleIdentity{ServiceAccountName: "default", Provider: provider}
+	}
+	c.change(func(o *v1alpha2.EtcdCluster) {
+		token := resource.RecoveryToken(resource.RestoreToken, o.UID, 1)
+		o.Spec.Recovery = &v1alpha2.RecoverySpec{Token: token, Source: &at, Until: &v1alpha2.ArchiveTarget{}}
+	})
+	c.awaitFor(archiveLimit, "the restore fails", func() {
+		c.Expect(c.get().Status.Recovery).To(gomega.And(gomega.Not(gomega.BeNil()), gomega.HaveField("Phase", v1alpha2.RecoveryFailed)))
+	})
+	c.Expect(c.get().Status.Recovery.Message).To(gomega.ContainSubstring("endpoint of its own cloud"))
+	c.change(func(o *v1alpha2.EtcdCluster) { o.Spec.Recovery = nil })
 }
