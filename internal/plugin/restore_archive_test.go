@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"filippo.io/age"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -13,6 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive/archivetest"
+	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store/storetest"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -79,6 +81,25 @@ func TestBadPointsAreRefused(t *testing.T) {
 	}
 }
 
+func TestAPointWithoutItsKeyIsRefused(t *testing.T) {
+	right, _ := age.GenerateHybridIdentity()
+	wrong, _ := age.GenerateHybridIdentity()
+	for key, isRefused := range map[string]bool{right.String(): false, wrong.String(): true} {
+		st := withPoints(t, restoreEnv(nil))
+		source := archivetest.New(t, st.folder, archive.Timeline{ID: "b", Start: now.Add(-time.Minute)})
+		source.Snapshot()
+		source.Key = encryption.PublicKey(right.Recipient().String())
+		source.Generate(2, 5, 10)
+		st.objects = append(st.objects, &corev1.Secret{
+			ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "keys"}, Data: map[string][]byte{task.KeysFile: []byte(key)},
+		})
+		_, err := st.run(t, strings.Fields("restore other --like demo --timeline b --encryption keys"+fromBucket)...)
+		if (err != nil) != isRefused || isRefused && !strings.Contains(err.Error(), string(source.Key.Name())) {
+			t.Errorf("got %v, want a refusal: %t", err, isRefused)
+		}
+	}
+}
+
 func TestAPointIsLeftToTheOperatorIfTheBucketIsOutOfReach(t *testing.T) {
 	st := withPoints(t, restoreEnv(nil))
 	st.folder = nil
@@ -122,6 +143,7 @@ func TestPromoteNeedsTheEndRecordOrForce(t *testing.T) {
 		"promote-stale":   {v1alpha2.StandbyStatus{Reached: old, Ended: true}, "", false},
 		"promote-refused": {v1alpha2.StandbyStatus{Reached: point}, "", false},
 		"promote-forced":  {v1alpha2.StandbyStatus{Reached: point, Message: "the store does not answer"}, "--force", true},
+		"promote-problem": {v1alpha2.StandbyStatus{Reached: point, Message: "a private key is missing"}, "", false},
 		"promote-empty":   {v1alpha2.StandbyStatus{Message: "downloading a snapshot"}, "--force", false},
 	} {
 		st := testEnv{state: demoState(1)}

@@ -18,6 +18,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plugin/backup"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -113,8 +114,14 @@ func (r *restoreRequest) resolve(ctx context.Context, at v1alpha2.SnapshotLocati
 	if err != nil {
 		return fmt.Errorf("restore from %s: %w", r.from, err)
 	}
-	if key := found.Record.Artifact.EncryptedFor; key != "" && at.EncryptionSecretRef == nil {
-		return fmt.Errorf("%s is encrypted for %s: add --encryption with the Secret that has the private key", r.from, key)
+	needed := []encryption.KeyName{encryption.KeyName(found.Record.Artifact.EncryptedFor)}
+	for _, s := range found.Segments {
+		if s.After < found.Revision {
+			needed = append(needed, s.Key)
+		}
+	}
+	if i := slices.IndexFunc(needed, func(key encryption.KeyName) bool { return key != "" && !from.Keys.Has(key) }); i >= 0 {
+		return fmt.Errorf("%s is encrypted for %s: --encryption must name a Secret that has its private key", r.from, needed[i])
 	}
 	r.archived = &archivedPoint{Plan: found}
 	timelines, err := from.Outlines(ctx)

@@ -298,7 +298,7 @@ func (r *restoreRequest) plainSpec() error {
 	if r.snapshot == nil || r.snapshot.Status.Artifact == nil {
 		if r.version == "" {
 			return errors.New("the version of etcd in this snapshot is unknown: add --version VERSION, or --like CLUSTER " +
-				"to copy the spec of a cluster")
+				"to copy the spec of a cluster; the prefix of an archive needs a slash at its end")
 		}
 		r.note("the size of the snapshot is unknown: set storage.size as in the old cluster; the default is 1Gi")
 		return nil

@@ -73,8 +73,12 @@ func (r *promoteRequest) run(ctx context.Context) error {
 		return err
 	}
 	if !st.Ended && !r.force {
-		return fmt.Errorf("%[1]s has no recent end record of its primary, so nothing was changed. Pause the primary, and try again in a moment; "+
-			"if it is lost, use: kubectl etcd promote %[1]s --force", c.Name)
+		advice := "Pause the primary, and try again in a moment; if it is lost"
+		if st.Message != "" {
+			advice = "Repair the problem first, because the archive may have more than the standby; if that is impossible"
+		}
+		return fmt.Errorf("%[1]s has no recent end record of its primary, so nothing was changed. %[2]s, use: kubectl etcd promote %[1]s --force",
+			c.Name, advice)
 	}
 	promoted := c.DeepCopy()
 	promoted.Spec.Standby = false

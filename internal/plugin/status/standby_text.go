@@ -2,6 +2,7 @@ package status
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
@@ -22,7 +23,8 @@ func standbyText(st *v1alpha2.StandbyStatus, p ui.Page) string {
 	case st.Ended:
 		return p.Field("Standby", PointText(st.Reached)+"; the primary has stopped there", ui.Plain)
 	case st.LagSeconds > 0:
-		return p.Field("Standby", PointText(st.Reached)+"; "+ui.Seconds(st.LagSeconds)+" behind", ui.Yellow)
+		return p.Field("Standby", PointText(st.Reached)+"; "+ui.Seconds(st.LagSeconds)+strings.TrimSuffix(" behind: "+st.Message, ": "),
+			ui.Yellow)
 	}
 	return p.Field("Standby", PointText(st.Reached), ui.Plain)
 }
