@@ -1,13 +1,5 @@
 package reason
 
-import ()
-
-import ()
-
-import ()
-
-import ()
-
 // seeObstacle is the advice for changes that would be unsafe now.
 const seeObstacle = "The message says what the operator waits for. If that is a member that does not recover, repair it."
 

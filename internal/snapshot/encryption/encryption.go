@@ -107,7 +107,7 @@ func (p PublicKey) Encrypt(to io.Writer) (io.WriteCloser, error) {
 	if p == "" {
 		return plainWriter{to}, nil
 	}
-	recipients, err := age.ParseRecipients(strings.NewReader(string(p)))
+	recipients, err := age.ParseRecipients(strings.NewReader(string(p))) //nolint:staticcheck // many users have classic keys
 	if err != nil {
 		return nil, fmt.Errorf("%w: the public key is incomplete or mistyped", ErrBadKey)
 	}
