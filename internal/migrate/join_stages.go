@@ -102,7 +102,7 @@ func (j *joining) complete(ctx context.Context) error {
 	if err := j.printObstacles(j.Out); err != nil {
 		return err
 	}
-	steps := []step{{"let all new members vote, and compare their data with that of the old ones", j.vote}}
+	steps := []step{{"let all new members vote, and compare a small database with that of the old ones", j.vote}}
 	if j.record.Source.Kind == kindMachines {
 		steps = append(steps, step{"wait while you move the clients, and stop one old member after the other", j.awaitMachines})
 	} else {

@@ -229,12 +229,19 @@ func outsideCanServe(c Cluster, m Member) string {
 	return fmt.Sprintf("%d of %d outside voters are healthy; alone they need %d", healthy, n, quorum.Size(n))
 }
 
-// SidesAgree reports whether the data of both sides counts as compared. As before an upgrade, a very large database is left to etcd.
+// maxComparedInJoin is small, because an outside member keeps its clients waiting while it reads its whole database. Without that in
+// the page cache, 1 GB takes half a minute, and leases expire.
+const maxComparedInJoin = 64 << 20
+
+// PostponesComparison reports whether the data is compared only after the join.
+func (c Cluster) PostponesComparison() bool { return c.Join != nil && c.DBSize > maxComparedInJoin }
+
+// SidesAgree reports whether the data of both sides counts as compared. A large database is exempt.
 func SidesAgree(c Cluster) bool {
 	if !c.Listed {
 		return c.Join.Compared
 	}
-	return c.Join.Compared && c.count(isVoter) > 0 || oursAreWhole(c, Member{}) == "" && (c.DataAgrees || !Comparable(c.DBSize))
+	return c.Join.Compared && c.count(isVoter) > 0 || oursAreWhole(c, Member{}) == "" && (c.DataAgrees || c.PostponesComparison())
 }
 
 // HasReachedStage reports whether all work of the stage is done. The stage Own ends with the step FinishJoin instead.

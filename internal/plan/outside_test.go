@@ -56,6 +56,20 @@ func describeJoin(c Cluster) string {
 	return fmt.Sprintf("reached: %t, may stop: [%s]\n", HasReachedStage(c), memberNames(stoppable))
 }
 
+func TestAJoinAwaitsTheComparisonOnlyOfASmallDatabase(t *testing.T) {
+	for size, awaits := range map[int64]bool{64 << 20: true, 1 << 30: false} {
+		c := Cluster{ClusterID: 1, Listed: true, Want: 3, DBSize: size, Join: newJoin(JoinVote)}
+		for _, c.Members = range groupsOf(1, "well") {
+			if len(c.Members) == c.Want {
+				break
+			}
+		}
+		if SidesAgree(c) == awaits || c.PostponesComparison() == awaits {
+			t.Errorf("with %d bytes, the join awaits a comparison: want %t; %s", size, awaits, oursAreWhole(c, Member{}))
+		}
+	}
+}
+
 func TestRulesOfAJoinExist(t *testing.T) {
 	if len(rulesDuringJoin) != len(joinRules)+len(sharedRules) {
 		t.Error("joinRules or sharedRules names a rule that does not exist")
