@@ -34,42 +34,20 @@ const (
 	idleTimeout = 5 * time.Minute
 	// maxAnswerBytes limits an answer, so that a fake member cannot fill the operator's memory. etcd's own answers are far smaller.
 	maxAnswerBytes = 16 << 20
-	// smallBuffer replaces the 32 KiB that gRPC keeps for each connection with TLS.
-	smallBuffer = 1 << 10
-	// fixedWindow keeps gRPC from sending a ping after each answer, with which it would measure the bandwidth.
-	fixedWindow = 1 << 20
 )
 
 // Adapter connects to real members. Each connection has a single endpoint, so that every answer comes from a known member.
 type Adapter struct {
 	// Connect opens a connection to a member's address (host and port); nil means TCP. TLS still verifies the name of the endpoint.
 	Connect func(ctx context.Context, address string) (net.Conn, error)
+	// Lean suits a program that keeps thousands of connections open: see package lean. It is only for the calls of Client and Saver.
+	Lean bool
 }
 
 var _ Dialer = Adapter{}
 
-// Dial implements Dialer. The connection is made for small answers, because the operator keeps thousands of them open.
-func (a Adapter) Dial(t Target) (Client, error) {
-	return a.dial(t, grpc.WithReadBufferSize(smallBuffer), grpc.WithStaticStreamWindowSize(fixedWindow),
-		grpc.WithStaticConnWindowSize(fixedWindow), grpc.WithChainUnaryInterceptor(keepDeadlineLocal),
-		grpc.WithDisableServiceConfig()) // clientv3 asks for a load balancer, which one endpoint does not need
-}
-
-// keepDeadlineLocal does not tell the member the deadline of a regular check; gRPC still cancels the call then. The header differs each
-// time, and would fill the table that each connection has to compress headers.
-func keepDeadlineLocal(
-	ctx context.Context, method string, request, answer any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
-) error {
-	switch request.(type) {
-	case *etcdserverpb.StatusRequest, *etcdserverpb.RangeRequest, *etcdserverpb.MemberListRequest:
-		ctx = localDeadline{ctx}
-	}
-	return invoke(ctx, method, request, answer, conn, options...)
-}
-
-type localDeadline struct{ context.Context }
-
-func (localDeadline) Deadline() (time.Time, bool) { return time.Time{}, false }
+// Dial implements Dialer.
+func (a Adapter) Dial(t Target) (Client, error) { return a.dial(t) }
 
 func (a Adapter) dial(t Target, more ...grpc.DialOption) (*client, error) {
 	u, err := url.Parse(t.Endpoint)
@@ -82,13 +60,11 @@ func (a Adapter) dial(t Target, more ...grpc.DialOption) (*client, error) {
 	if connect := a.connect; t.Address != "" {
 		a.Connect = func(ctx context.Context, _ string) (net.Conn, error) { return connect(ctx, t.Address) }
 	}
-	login := &session{adapter: a, target: t}
-	config := clientConfig(t, login.intercept)
-	config.DialOptions = append(config.DialOptions, more...)
-	if a.Connect != nil {
-		config.DialOptions = append(config.DialOptions, grpc.WithContextDialer(a.Connect))
+	c := &client{options: more, session: &session{adapter: a, target: t}, connecting: make(chan struct{}, 1)}
+	if a.Lean {
+		c.lean = newLeanConn(u, c.session)
 	}
-	return &client{config: config, session: login, connecting: make(chan struct{}, 1)}, nil
+	return c, nil
 }
 
 func clientConfig(t Target, login grpc.UnaryClientInterceptor) clientv3.Config {
@@ -123,14 +99,31 @@ func failFast(
 
 // client is a connection to one member. It connects on its first call.
 type client struct {
-	config     clientv3.Config
+	options    []grpc.DialOption
+	lean       *leanConn // nil unless Adapter.Lean is set
 	session    *session
 	connecting chan struct{} // lock for the fields "etcd" and "closed"; a channel, so that a caller stops waiting when its context ends
 	etcd       *clientv3.Client
 	closed     bool
 }
 
-// open returns the connection and makes it if necessary. If an earlier attempt to connect failed, open retries without a pause.
+// services returns a client for unary calls.
+func (c *client) services(ctx context.Context) (*clientv3.Client, error) {
+	if c.lean != nil {
+		return &c.lean.etcd, nil
+	}
+	return c.open(ctx)
+}
+
+// connOf returns the connection under the result of services.
+func (c *client) connOf(etcd *clientv3.Client) grpc.ClientConnInterface {
+	if c.lean != nil {
+		return c.lean
+	}
+	return etcd.ActiveConnection()
+}
+
+// open returns clientv3's own connection and makes it if necessary. After a failed attempt, it retries without a pause.
 func (c *client) open(ctx context.Context) (*clientv3.Client, error) {
 	select {
 	case c.connecting <- struct{}{}:
@@ -157,7 +150,11 @@ func (c *client) open(ctx context.Context) (*clientv3.Client, error) {
 func (c *client) connect(ctx context.Context) error {
 	life, end := context.WithCancel(context.Background()) //nolint:forbidigo // the connection outlives this call
 	unbind := context.AfterFunc(ctx, end)
-	config := c.config
+	config := clientConfig(c.session.target, c.session.intercept)
+	config.DialOptions = append(config.DialOptions, c.options...)
+	if connect := c.session.adapter.Connect; connect != nil {
+		config.DialOptions = append(config.DialOptions, grpc.WithContextDialer(connect))
+	}
 	config.Context = life
 	etcd, err := clientv3.New(config)
 	if !unbind() && err == nil {
@@ -177,6 +174,9 @@ func (c *client) Close() error {
 	c.connecting <- struct{}{}
 	defer func() { <-c.connecting }()
 	c.closed = true
+	if c.lean != nil {
+		c.lean.Close()
+	}
 	if c.etcd == nil {
 		return nil
 	}
@@ -187,7 +187,8 @@ func (c *client) Close() error {
 func (c *client) read(ctx context.Context, call func(context.Context, *clientv3.Client) error) error {
 	defer hang.Watch(ctx)()
 	ctx, state := trackCall(ctx)
-	etcd, err := c.open(ctx)
+	state.repeatable = true
+	etcd, err := c.services(ctx)
 	if err == nil {
 		err = call(ctx, etcd)
 	}
@@ -198,7 +199,7 @@ func (c *client) read(ctx context.Context, call func(context.Context, *clientv3.
 func (c *client) change(ctx context.Context, call func(context.Context, *clientv3.Client) error) error {
 	defer hang.Watch(ctx)()
 	ctx, state := trackCall(ctx)
-	etcd, err := c.open(ctx)
+	etcd, err := c.services(ctx)
 	if err == nil {
 		err = call(ctx, etcd)
 	}
@@ -206,6 +207,9 @@ func (c *client) change(ctx context.Context, call func(context.Context, *clientv
 }
 
 // maintenance returns a maintenance client on the open connection. clientv3's own Status would dial again for each call.
-func maintenance(etcd *clientv3.Client) etcdserverpb.MaintenanceClient {
+func (c *client) maintenance(etcd *clientv3.Client) etcdserverpb.MaintenanceClient {
+	if c.lean != nil {
+		return etcdserverpb.NewMaintenanceClient(c.lean)
+	}
 	return clientv3.RetryMaintenanceClient(etcd, etcd.ActiveConnection())
 }

@@ -15,7 +15,7 @@ import (
 func (c *client) Status(ctx context.Context) (Status, error) {
 	var status Status
 	err := c.read(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
-		answer, err := maintenance(etcd).Status(ctx, &etcdserverpb.StatusRequest{})
+		answer, err := c.maintenance(etcd).Status(ctx, &etcdserverpb.StatusRequest{})
 		if err == nil {
 			status = toStatus(answer)
 		}
@@ -182,7 +182,7 @@ func (c *client) Compact(ctx context.Context, revision int64) error {
 // Defragment implements Changer.
 func (c *client) Defragment(ctx context.Context) error {
 	return c.change(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
-		_, err := maintenance(etcd).Defragment(ctx, &etcdserverpb.DefragmentRequest{})
+		_, err := c.maintenance(etcd).Defragment(ctx, &etcdserverpb.DefragmentRequest{})
 		return err
 	})
 }
@@ -191,7 +191,7 @@ func (c *client) Defragment(ctx context.Context) error {
 func (c *client) HashKV(ctx context.Context, revision int64) (HashKV, error) {
 	var hash HashKV
 	err := c.read(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
-		answer, err := maintenance(etcd).HashKV(ctx, &etcdserverpb.HashKVRequest{Revision: revision})
+		answer, err := c.maintenance(etcd).HashKV(ctx, &etcdserverpb.HashKVRequest{Revision: revision})
 		if err == nil {
 			hash = HashKV{Hash: answer.Hash, Revision: cmp.Or(answer.HashRevision, revision), CompactRevision: answer.CompactRevision}
 			hash.Revision = cmp.Or(hash.Revision, answer.Header.GetRevision()) // 3.5 reports only its current revision

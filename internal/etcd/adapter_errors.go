@@ -135,9 +135,10 @@ type callKey struct{}
 
 // callState collects what happens during a call.
 type callState struct {
-	sent     atomic.Bool // a request was sent to the member
-	loggedIn bool        // the client logged in during this call
-	login    error       // why logging in failed; the member changed nothing then
+	repeatable bool        // the call changes nothing
+	sent       atomic.Bool // a request was sent to the member
+	loggedIn   bool        // the client logged in during this call
+	login      error       // why logging in failed; the member changed nothing then
 }
 
 // trackCall returns a context that carries a new callState.

@@ -106,7 +106,7 @@ func serverWith(err error) *fakeServer {
 
 func connect(t *testing.T, target etcd.Target) etcd.Client {
 	t.Helper()
-	c, err := etcd.Adapter{}.Dial(target)
+	c, err := etcd.Adapter{Lean: isLean(t)}.Dial(target)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -272,7 +272,7 @@ func TestAnUnansweredReadReturnsDeadlineExceeded(t *testing.T) {
 func TestAdapterReachesAMemberAsSoonAsItIsUp(t *testing.T) {
 	var attempts atomic.Int32
 	address := etcdtest.FreeAddress(t)
-	client, err := etcd.Adapter{Connect: func(ctx context.Context, member string) (net.Conn, error) {
+	client, err := etcd.Adapter{Lean: isLean(t), Connect: func(ctx context.Context, member string) (net.Conn, error) {
 		attempts.Add(1)
 		return new(net.Dialer).DialContext(ctx, "tcp", member)
 	}}.Dial(etcd.Target{Endpoint: "http://" + address})
@@ -342,7 +342,7 @@ func TestAdapterSpeaksTLS(t *testing.T) {
 func TestAdapterConnectsThroughTheGivenFunction(t *testing.T) {
 	address := serverWith(nil).serve(t, "127.0.0.1:0")
 	var dialed string
-	through := etcd.Adapter{Connect: func(ctx context.Context, member string) (net.Conn, error) {
+	through := etcd.Adapter{Lean: isLean(t), Connect: func(ctx context.Context, member string) (net.Conn, error) {
 		dialed = member
 		return new(net.Dialer).DialContext(ctx, "tcp", address)
 	}}

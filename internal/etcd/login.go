@@ -39,16 +39,20 @@ func (s *session) storeToken(token string) {
 	s.current = token
 }
 
-// intercept makes a call with the current token. If the member rejects the token, intercept logs in and repeats the call once.
 func (s *session) intercept(
 	ctx context.Context, method string, request, answer any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
 ) error {
+	return s.call(ctx, method, conn, func(ctx context.Context) error { return invoke(ctx, method, request, answer, conn, options...) })
+}
+
+// call sends a request with the current token. If the member rejects the token, call logs in and sends the request once more.
+func (s *session) call(ctx context.Context, method string, conn grpc.ClientConnInterface, send func(context.Context) error) error {
 	token, state := s.token(), callOf(ctx)
-	err := invoke(withToken(ctx, token), method, request, answer, conn, options...)
+	err := send(withToken(ctx, token))
 	if token != "" && s.target.HasCertificate() && errorText(err) == rpctypes.ErrorDesc(rpctypes.ErrGRPCInvalidAuthToken) {
 		token = "" // any token makes etcd ignore the certificate, which works without a quorum
 		s.storeToken(token)
-		err = invoke(ctx, method, request, answer, conn, options...)
+		err = send(ctx)
 	}
 	if s.target.Username == "" || method == etcdserverpb.Auth_Authenticate_FullMethodName || state.loggedIn || !needsLogin(err, token) {
 		return err
@@ -63,13 +67,13 @@ func (s *session) intercept(
 	}
 	s.storeToken(token)
 	state.loggedIn = true
-	return invoke(withToken(ctx, token), method, request, answer, conn, options...)
+	return send(withToken(ctx, token))
 }
 
 // LogIn implements Authority.
 func (c *client) LogIn(ctx context.Context) error {
 	return c.read(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
-		token, err := c.session.login(ctx, etcd.ActiveConnection())
+		token, err := c.session.login(ctx, c.connOf(etcd))
 		if err == nil {
 			c.session.storeToken(token)
 		}
@@ -99,7 +103,7 @@ func needsLogin(err error, token string) bool {
 
 // login gets a token from the member. If the member is a learner, login tries the voters in turn. If the connection to the member uses TLS,
 // the password is never sent to a voter without TLS.
-func (s *session) login(ctx context.Context, conn *grpc.ClientConn) (token string, err error) {
+func (s *session) login(ctx context.Context, conn grpc.ClientConnInterface) (token string, err error) {
 	ctx = context.WithValue(ctx, callKey{}, new(callState)) // so that sending the login does not mark the caller's request as sent
 	token, err = s.requestToken(ctx, conn)
 	if refusedErrors[errorText(err)] != ErrLearnerRefuses { //nolint:errorlint // this very value
@@ -126,14 +130,14 @@ func (s *session) loginAt(ctx context.Context, endpoint string) (token string, e
 	if !ours {
 		return "", fmt.Errorf("log in at %s: unexpected type of connection", endpoint)
 	}
-	etcd, err := c.open(ctx)
+	etcd, err := c.services(ctx)
 	if err != nil {
 		return "", err
 	}
-	return s.requestToken(ctx, etcd.ActiveConnection())
+	return s.requestToken(ctx, c.connOf(etcd))
 }
 
-func (s *session) requestToken(ctx context.Context, conn *grpc.ClientConn) (token string, err error) {
+func (s *session) requestToken(ctx context.Context, conn grpc.ClientConnInterface) (token string, err error) {
 	request := &etcdserverpb.AuthenticateRequest{Name: s.target.Username, Password: s.target.Password.Reveal()}
 	answer, err := etcdserverpb.NewAuthClient(conn).Authenticate(ctx, request)
 	if err != nil {

@@ -81,7 +81,7 @@ func (c *client) Snapshot(ctx context.Context) (*Snapshot, error) {
 }
 
 // stream opens a snapshot stream. If the member answers that it requires a login instead of sending the first message, stream logs in
-// and tries once more, as intercept does for unary calls.
+// and tries once more, as call does for unary calls.
 func (s *session) stream(ctx context.Context, conn *grpc.ClientConn) (*Snapshot, error) {
 	token, state := s.token(), callOf(ctx)
 	snapshot, err := openStream(withToken(ctx, token), conn)

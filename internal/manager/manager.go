@@ -164,7 +164,7 @@ func newObserver(mgr ctrl.Manager, o Options, members *podDialer, now clock.Cloc
 	observer := &observe.Observer{
 		Cached:    mgr.GetClient(),
 		Live:      mgr.GetAPIReader(),
-		Dialer:    etcd.NewPool(etcd.Adapter{Connect: members.connect}, now, idleConnectionTimeout),
+		Dialer:    etcd.NewPool(etcd.Adapter{Connect: members.connect, Lean: true}, now, idleConnectionTimeout),
 		Recent:    utilcache.NewExpiring(),
 		Peers:     etcd.NewMetrics(members.connect),
 		ReadFetch: snapshot.ReadFetchState,
