@@ -103,11 +103,12 @@ func fragmented(s *Subject) string {
 }
 
 func noMemoryRequest(s *Subject) string {
-	if set := resource.ResourcesOf(s.Cluster); !set.Requests.Memory().IsZero() || !set.Limits.Memory().IsZero() {
+	set := resource.ResourcesOf(s.Cluster)
+	if !set.Requests.Memory().IsZero() || !set.Limits.Memory().IsZero() {
 		return ""
 	}
-	pod := resource.Pod(resource.Member(s.Cluster, resource.MemberIntent{}), resource.PodIntent{})
-	if request := pod.Spec.Containers[0].Resources.Requests.Memory(); !request.IsZero() {
+	set = resource.WithDefaultRequests(set)
+	if request := set.Requests.Memory(); !request.IsZero() {
 		return fmt.Sprintf("the members request only the default of %s of memory", request)
 	}
 	return "the members request no memory"

@@ -32,14 +32,16 @@ func labelSelector(label string) (labels.Selector, error) {
 func cacheOptions(namespaces []string) (cache.Options, error) {
 	ofClusters, err := labelSelector(v1alpha2.LabelCluster)
 	ofSnapshots, errJobs := labelSelector(v1alpha2.LabelSnapshot)
+	share := new(sharer).transform
+	shareSmall := func(in any) (any, error) { return share(dropLargeData(in)) }
 	o := cache.Options{
-		DefaultTransform: new(sharer).transform,
+		DefaultTransform: share,
 		ByObject: map[client.Object]cache.ByObject{
 			&corev1.Pod{}:                   {Label: ofClusters},
 			&corev1.PersistentVolumeClaim{}: {Label: ofClusters},
 			&corev1.Service{}:               {Label: ofClusters},
-			&corev1.Secret{}:                {Label: ofClusters, Transform: dropLargeData},
-			&corev1.ConfigMap{}:             {Label: ofClusters, Transform: dropLargeData},
+			&corev1.Secret{}:                {Label: ofClusters, Transform: shareSmall},
+			&corev1.ConfigMap{}:             {Label: ofClusters, Transform: shareSmall},
 			&policyv1.PodDisruptionBudget{}: {Label: ofClusters},
 			&batchv1.Job{}:                  {Label: ofSnapshots},
 			&corev1.Node{}:                  {Transform: trimNode},
@@ -55,7 +57,7 @@ const maxCachedData = 256 << 10 // bytes
 
 // dropLargeData removes the content of large objects from the cache, so that the operator sees them as empty.
 // Otherwise objects to which users add the operator's labels could exhaust its memory.
-func dropLargeData(in any) (any, error) {
+func dropLargeData(in any) any {
 	size := 0
 	switch o := in.(type) {
 	case *corev1.Secret:
@@ -76,7 +78,7 @@ func dropLargeData(in any) (any, error) {
 			o.Data, o.BinaryData = nil, nil
 		}
 	}
-	return cache.TransformStripManagedFields()(in)
+	return in
 }
 
 func namespaceConfigs(namespaces []string) map[string]cache.Config {

@@ -12,11 +12,8 @@ func TestLargeObjectsAreNotKeptInMemory(t *testing.T) {
 		configMap := &corev1.ConfigMap{
 			Data: map[string]string{"a": string(make([]byte, size/2))}, BinaryData: map[string][]byte{"b": make([]byte, size/2+1)},
 		}
-		for _, o := range []any{secret, configMap} {
-			if _, err := dropLargeData(o); err != nil {
-				t.Fatal(err)
-			}
-		}
+		dropLargeData(secret)
+		dropLargeData(configMap)
 		if (secret.Data != nil) != kept || (configMap.Data != nil || configMap.BinaryData != nil) != kept {
 			t.Errorf("%d bytes: the Secret has %d values, the ConfigMap %d", size, len(secret.Data), len(configMap.Data)+len(configMap.BinaryData))
 		}

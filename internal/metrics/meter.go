@@ -171,9 +171,9 @@ func (m *Meter) SetRisk(key types.NamespacedName, check string, warns bool) {
 // SetComparison sets the result and the time of the last comparison of data. A zero time removes the gauges.
 func (m *Meter) SetComparison(key types.NamespacedName, agreement plan.Agreement, at time.Time) {
 	if at.IsZero() {
-		of := prometheus.Labels{"namespace": key.Namespace, "cluster": key.Name}
-		m.compared.DeletePartialMatch(of)
-		m.agreement.DeletePartialMatch(of)
+		if m.compared.DeleteLabelValues(valuesOf(key)...) { // a partial match goes through the series of all clusters
+			m.agreement.DeletePartialMatch(prometheus.Labels{"namespace": key.Namespace, "cluster": key.Name})
+		}
 		return
 	}
 	m.compared.WithLabelValues(valuesOf(key)...).Set(float64(at.Unix()))

@@ -61,10 +61,9 @@ func (m *Meter) SetLastVerified(cluster types.NamespacedName, at time.Time) {
 
 // ForgetSnapshots removes the gauges of a cluster without snapshots.
 func (m *Meter) ForgetSnapshots(cluster types.NamespacedName) {
-	of := prometheus.Labels{"namespace": cluster.Namespace, "cluster": cluster.Name}
 	for _, gauge := range []*prometheus.GaugeVec{
 		m.snapshots.saved, m.snapshots.verified, m.snapshots.bytes, m.snapshots.revision, m.snapshots.seconds,
 	} {
-		gauge.DeletePartialMatch(of)
+		gauge.DeleteLabelValues(valuesOf(cluster)...)
 	}
 }

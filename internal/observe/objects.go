@@ -64,9 +64,9 @@ func (s *State) list(ctx context.Context, from client.Reader, into client.Object
 }
 
 // listWithHelpers is like list, and adds the objects that the operator creates beside the members of any cluster.
-func (s *State) listWithHelpers(ctx context.Context, from client.Reader, into client.ObjectList) error {
+func (s *State) listWithHelpers(ctx context.Context, from client.Reader, into client.ObjectList, more ...client.ListOption) error {
 	ours := client.MatchingLabelsSelector{Selector: resource.PodSelector(s.Cluster)}
-	return listError(into, from.List(ctx, into, client.InNamespace(s.Cluster.Namespace), ours))
+	return listError(into, from.List(ctx, into, append(more, client.InNamespace(s.Cluster.Namespace), ours)...))
 }
 
 // ofCluster returns those of all objects that have the cluster's UID in their labels. A clone has it too, but no controller.
@@ -144,7 +144,7 @@ func (s *State) readMembers(ctx context.Context, from client.Reader) error {
 
 func (s *State) readPods(ctx context.Context, from client.Reader) error {
 	var list corev1.PodList
-	if err := s.listWithHelpers(ctx, from, &list); err != nil {
+	if err := s.listWithHelpers(ctx, from, &list, client.UnsafeDisableDeepCopy); err != nil { // copies would be a sixth of a pass
 		return err
 	}
 	for i := range list.Items {

@@ -26,28 +26,23 @@ func (s *State) hasTemplateFailed() bool {
 
 // rolloutTarget holds the template that members should have now, and the templates that it is compared with.
 type rolloutTarget struct {
-	target    *v1alpha2.EtcdCluster    // the cluster with the template that members should have now
-	wanted    v1alpha2.MemberTemplate  // the template of target
-	requested v1alpha2.MemberTemplate  // the template of the spec
-	recorded  *v1alpha2.MemberTemplate // the last template that all members ran well with, nil if there is none
+	target   *v1alpha2.EtcdCluster    // the cluster with the template that members should have now
+	wanted   v1alpha2.MemberTemplate  // the template of target
+	heldBack bool                     // wanted is not the template of the spec
+	recorded *v1alpha2.MemberTemplate // the last template that all members ran well with, nil if there is none
 }
 
 func (s *State) newRolloutTarget() rolloutTarget {
 	target := s.Target()
-	return rolloutTarget{
-		target: target, wanted: resource.Template(target), requested: resource.Template(s.Cluster), recorded: s.Cluster.Status.Template,
-	}
-}
-
-// isNew reports whether the wanted template differs from the recorded one. hash selects what is compared.
-func (a rolloutTarget) isNew(hash func(v1alpha2.MemberTemplate) string) bool {
-	return a.recorded != nil && hash(a.wanted) != hash(*a.recorded)
+	a := rolloutTarget{target: target, wanted: resource.Template(target), recorded: s.Cluster.Status.Template}
+	a.heldBack = target != s.Cluster && resource.TemplateHash(a.wanted) != resource.TemplateHash(resource.Template(s.Cluster))
+	return a
 }
 
 func (s *State) buildRollout(a rolloutTarget, now time.Time) plan.Rollout {
 	r := plan.Rollout{
 		HasRecord:        a.recorded != nil,
-		IsNew:            a.isNew(resource.StartHash),
+		IsNew:            a.recorded != nil && resource.StartHash(a.wanted) != resource.StartHash(*a.recorded),
 		ChangesPlacement: a.recorded != nil && resource.ChangesPlacement(a.wanted, *a.recorded),
 		OnDelete:         s.Cluster.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete,
 	}
@@ -127,14 +122,14 @@ func (a rolloutTarget) setChanges(o *v1alpha2.EtcdMember, d resource.Changes, p 
 	p.DowngradesTo = downgradesTo(a.target, o)
 	p.NeedsLiveUpdate = strings.Join(d.Live, ", ")
 	p.HasRequested = p.NeedsReplacement+p.NeedsRestart+p.NeedsLiveUpdate == "" && p.NextPeerURL == p.WantedPeerURL &&
-		!p.Resize.IsActive() && resource.TemplateHash(a.wanted) == resource.TemplateHash(a.requested)
+		!p.Resize.IsActive() && !a.heldBack
 	hash := resource.StartHash
 	if !o.Status.IsVoter { // its volume was created with this size, which may be why it fails
 		hash = resource.TemplateHash
 	}
 	given := hash(resource.TemplateOf(o))
 	p.HasRecordedTemplate = a.recorded != nil && given == hash(*a.recorded)
-	p.HasNewTemplate = a.isNew(hash) && given == hash(a.wanted)
+	p.HasNewTemplate = a.recorded != nil && !p.HasRecordedTemplate && given == hash(a.wanted)
 }
 
 // setTimes sets how long m has been running or unready, how far it is behind the leader, and whether its failure is from an earlier Pod.

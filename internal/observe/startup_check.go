@@ -22,12 +22,13 @@ import (
 // member already has them, that member shows whether they work.
 func (s *State) needsStartupCheck() bool {
 	asked := s.Requested()
-	return s.Cluster.Status.Template != nil && resource.NeedsStartupCheck(resource.Target(s.Cluster, false), asked) &&
-		!slices.ContainsFunc(s.Members, func(m *Member) bool {
-			return m.Object.Spec.Version == asked.Spec.Version &&
-				resource.CheckedExtras(resource.TemplateOf(m.Object)) == resource.CheckedExtras(resource.Template(asked)) &&
-				equality.Semantic.DeepEqual(m.Object.Spec.Options, asked.Spec.Options)
-		})
+	isGiven := func(m *Member) bool {
+		return m.Object.Spec.Version == asked.Spec.Version &&
+			resource.CheckedExtras(resource.TemplateOf(m.Object)) == resource.CheckedExtras(resource.Template(asked)) &&
+			equality.Semantic.DeepEqual(m.Object.Spec.Options, asked.Spec.Options)
+	}
+	return s.Cluster.Status.Template != nil && !slices.ContainsFunc(s.Members, isGiven) &&
+		resource.NeedsStartupCheck(resource.Target(s.Cluster, false), asked)
 }
 
 // passedStartupCheck reports whether the settings of the spec (its "template") have passed the startup check, or need none.

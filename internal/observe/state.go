@@ -106,7 +106,7 @@ type State struct {
 // Member is one member with its Kubernetes objects, its answer and its entry in etcd's member list.
 type Member struct {
 	Object *v1alpha2.EtcdMember
-	Pod    *corev1.Pod
+	Pod    *corev1.Pod // shared with the cache: copy it before a change
 	Claim  *corev1.PersistentVolumeClaim
 	Node   *corev1.Node // of the Pod; nil if it is unknown or does not exist
 	Answer Answer

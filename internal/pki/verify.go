@@ -3,6 +3,7 @@ package pki
 import (
 	"crypto/sha256"
 	"crypto/x509"
+	"slices"
 	"sync"
 	"time"
 )
@@ -13,7 +14,7 @@ import (
 // So verify remembers each success, together with the period in which all certificates up to the CA are valid.
 func verify(chain []*x509.Certificate, trust Bundle, usage x509.ExtKeyUsage, at time.Time) error {
 	intermediates := NewBundle(chain[1:]...)
-	in := verifyInput{checksum(digest(chain[0])), checksum(intermediates.digest()), checksum(trust.digest()), usage}
+	in := sha256.Sum256(slices.Concat(digest(chain[0]), intermediates.digest(), trust.digest(), []byte{byte(usage)}))
 	if successes.covers(in, at) {
 		return nil
 	}
@@ -26,13 +27,8 @@ func verify(chain []*x509.Certificate, trust Bundle, usage x509.ExtKeyUsage, at 
 	return err
 }
 
-type checksum = [sha256.Size]byte
-
-// verifyInput has all inputs of verify except the time.
-type verifyInput struct {
-	leaf, intermediates, trust checksum
-	usage                      x509.ExtKeyUsage
-}
+// verifyInput is a hash of all inputs of verify except the time.
+type verifyInput = [sha256.Size]byte
 
 type period struct{ from, until time.Time }
 

@@ -11,16 +11,18 @@ type Version struct{ Major, Minor, Patch int }
 
 // ParseVersion reads MAJOR.MINOR.PATCH or MAJOR.MINOR.
 func ParseVersion(s string) (Version, bool) {
-	parts := strings.Split(s, ".")
-	if len(parts) != 2 && len(parts) != 3 {
+	parts := strings.Count(s, ".") + 1
+	if parts != 2 && parts != 3 {
 		return Version{}, false
 	}
 	var n [3]int
-	for i, part := range parts {
-		var err error
-		if n[i], err = strconv.Atoi(part); err != nil || n[i] < 0 {
+	for i := range parts {
+		part, rest, _ := strings.Cut(s, ".")
+		number, err := strconv.Atoi(part)
+		if err != nil || number < 0 {
 			return Version{}, false
 		}
+		n[i], s = number, rest
 	}
 	return Version{n[0], n[1], n[2]}, true
 }

@@ -91,8 +91,11 @@ func minorOf(version string) string {
 // isOlder35 reports whether version is etcd 3.5.x with x below patch.
 func isOlder35(version string, patch int) bool {
 	text, is35 := strings.CutPrefix(version, "3.5.")
+	if !is35 {
+		return false
+	}
 	n, err := strconv.Atoi(text)
-	return is35 && err == nil && n < patch
+	return err == nil && n < patch
 }
 
 func schemeOf(url string) string {

@@ -30,7 +30,11 @@ func (w Writer) Put(c metav1.Condition) {
 }
 
 // Remove removes a condition, if it exists.
-func (w Writer) Remove(kind string) { meta.RemoveStatusCondition(w.conditions, kind) }
+func (w Writer) Remove(kind string) {
+	if meta.FindStatusCondition(*w.conditions, kind) != nil { // the removal copies the list in any case
+		meta.RemoveStatusCondition(w.conditions, kind)
+	}
+}
 
 // Set sets a condition to True or False.
 func (w Writer) Set(kind string, holds bool, reason, message string) {
