@@ -213,11 +213,13 @@ func loginsOfACluster(t *testing.T, c *cluster) {
 		_, err = alone.Status(within(t, patience))
 		wantErr(t, "read status", err, etcd.ErrAuthRequired)
 		wantErr(t, "log in", alone.LogIn(within(t, patience)), etcd.ErrLearnerRefuses)
-		wantOK(t, "log in at a voter", c.dial(t, "d").LogIn(within(t, patience)))
-		if s := c.status(t, "d"); !s.Learner {
-			t.Errorf("it says %+v", s)
+		learner := c.dial(t, "d")
+		wantOK(t, "log in at a voter", learner.LogIn(within(t, patience)))
+		// A token names the raft entry before its login. The learner waits only for that one, so it may not know a new token yet.
+		c.eventually(t, "read locally", func() error { return learner.ReadLocal(within(t, patience)) })
+		if s, err := learner.Status(within(t, patience)); err != nil || !s.Learner {
+			t.Errorf("it says %+v, %v", s, err)
 		}
-		wantOK(t, "read locally", c.dial(t, "d").ReadLocal(within(t, patience)))
 		c.promote(t, via, added.ID)
 		c.waitServing(t, "d")
 		wantOK(t, "read", c.dial(t, "d").Read(within(t, patience)))
