@@ -284,7 +284,7 @@ bench: $(TESTBED) ## Measure the operator on the testbed, and compare it with a 
 	go test -tags=$(TAGS),bench -count=1 -timeout 60m -v ./test/bench/ $(ARGS)
 
 .PHONY: bench-fleet
-bench-fleet: $(TESTBED) ## Measure the operator with many simulated clusters; CLUSTERS=200,1000,2000 WITH=tls,auth,schedules,one-namespace,hanging,plugin,profiles RELEASE=commit
+bench-fleet: $(TESTBED) ## Measure the operator with many simulated clusters; CLUSTERS=200,1000,2000 WITH=tls,auth,schedules,one-namespace,hanging,plugin,profiles,only-forming RELEASE=commit
 	$(TESTBED) build kube etcd-3.6.16
 	KUBEBUILDER_ASSETS=$(CURDIR)/.testbed/bin hack/bench-fleet.sh -tags=$(TAGS),bench $(ARGS)
 

@@ -35,7 +35,7 @@ const (
 // The words of WITH: those that change the fleet, and those that measure more.
 var (
 	variants = []string{"tls", "auth", "schedules", "one-namespace"}
-	extras   = []string{"hanging", "plugin", "profiles"}
+	extras   = []string{"hanging", "plugin", "profiles", "only-forming"}
 )
 
 type settings struct {
@@ -77,6 +77,9 @@ func TestFleet(t *testing.T) {
 	o := w.startOperator("forming")
 	o.measureForming()
 	o.stop()
+	if w.has("only-forming") {
+		return
+	}
 	first := w.readOriginal()
 	middle := w.sizes[len(w.sizes)/2]
 	var costs []cost
@@ -157,6 +160,9 @@ func (o *operator) measureForming() {
 	after := o.awaitCalm()
 	o.Logf("forming a cluster: %.0f reads, %.0f writes, %.2f CPU s",
 		(after.reads-before.reads)/(formed-1), (after.writes-before.writes)/(formed-1), (after.cpu-before.cpu)/(formed-1))
+	if o.has("only-forming") {
+		o.listRequests(before.at, formed-1)
+	}
 }
 
 func (o *operator) measureStart() {

@@ -60,6 +60,9 @@ func newWorld(t *testing.T, s settings) *world {
 	server := &envtest.Environment{ControlPlaneStartTimeout: waitLimit, ControlPlaneStopTimeout: time.Minute, UseExistingCluster: new(false)}
 	server.ControlPlane.GetAPIServer().Configure().Set("advertise-address", w.ip).Set("endpoint-reconciler-type", "none").
 		Set("token-auth-file", w.tempFile([]byte(w.token+",metrics,1,system:masters\n")))
+	if s.has("only-forming") {
+		w.recordRequests(server.ControlPlane.GetAPIServer())
+	}
 	config, err := server.Start()
 	w.must(err)
 	t.Cleanup(func() { _ = server.Stop() })
