@@ -15,7 +15,7 @@ type guardedManager struct {
 }
 
 func (m guardedManager) GetClient() client.Client {
-	return unreadable.Guard(m.Manager.GetClient(), m.Manager.GetClient(), m.recorder)
+	return unreadable.Guard(waitingClient{m.Manager.GetClient(), ownWriteTimeout}, m.Manager.GetClient(), m.recorder)
 }
 
 func (m guardedManager) GetAPIReader() client.Reader {
