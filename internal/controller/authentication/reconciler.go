@@ -8,6 +8,8 @@ import (
 	"reflect"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
@@ -111,7 +113,9 @@ func recordWithoutSpec(c *v1alpha2.EtcdCluster) *v1alpha2.AuthStatus {
 
 // reconcileLive reads past the cache, takes at most one step, and reports it. It returns the time until the next pass.
 func (r *Reconciler) reconcileLive(ctx context.Context, key types.NamespacedName) (time.Duration, error) {
-	observed, seen, err := r.Observer.ObserveLive(ctx, key)
+	// No step depends on Services or the budget, and the name of a CA bundle has the hash of its content.
+	from := kube.Mix(r.Observer.Live, r.Observer.Cached, &corev1.Service{}, &policyv1.PodDisruptionBudget{}, &corev1.ConfigMap{})
+	observed, seen, err := r.Observer.ObserveFrom(ctx, from, key)
 	if err != nil {
 		return 0, fmt.Errorf("read the state of the cluster: %w", err)
 	}

@@ -11,15 +11,15 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-func TestOnlyRecordsAreConfirmedWithCachedServices(t *testing.T) {
+func TestOnlyHarmlessStepsAreConfirmedWithCachedServices(t *testing.T) {
 	for step, want := range map[plan.Step]int{
 		plan.RecordMember{}: 2, plan.GrantEmptyStart{}: 2, plan.CreateInitialMember{}: 2,
-		plan.NameInitialMembers{}: 0, plan.CreateMember{}: 0, plan.MarkLeaving{}: 0, plan.DeleteMember{}: 0, plan.UpdateMember{}: 0,
-		plan.Apply{Object: plan.DisruptionBudget}: 0, plan.Apply{Object: plan.ClientService}: 0,
+		plan.NameInitialMembers{}: 2, plan.CreateMember{}: 0, plan.MarkLeaving{}: 0, plan.DeleteMember{}: 0, plan.UpdateMember{}: 0,
+		plan.Apply{Object: plan.DisruptionBudget}: 2, plan.Apply{Object: plan.ClientService}: 2,
 	} {
 		b, cached, ctx := newTestReconciler(t, nil, nil), 0, t.Context()
 		b.Observer.Cached = kubetest.Intercept(b.cached, func(kubetest.Request, func() error) error { cached++; return nil })
-		from := b.confirmingReader(step)
+		from := b.confirmingReader(etcdCluster(func(c *v1alpha2.EtcdCluster) { c.Status.ClusterID = "1" }), step)
 		_, _ = from.Get(ctx, demo, &v1alpha2.EtcdCluster{}), from.List(ctx, &v1alpha2.EtcdMemberList{})
 		_, _ = from.List(ctx, &corev1.PodList{}), from.List(ctx, &corev1.PersistentVolumeClaimList{})
 		if cached > 0 {
@@ -28,6 +28,19 @@ func TestOnlyRecordsAreConfirmedWithCachedServices(t *testing.T) {
 		_, _ = from.Get(ctx, demo, &corev1.Service{}), from.Get(ctx, demo, &policyv1.PodDisruptionBudget{})
 		if cached != want {
 			t.Errorf("%#v: %d reads from the cache, want %d", step, cached, want)
+		}
+	}
+}
+
+func TestANewClusterReadsVolumesAgainBeforeAnEmptyStart(t *testing.T) {
+	c := etcdCluster(func(c *v1alpha2.EtcdCluster) { c.Status.InitialMembers, c.Status.LastOrdinal = []string{"a"}, 1 })
+	for step, want := range map[plan.Step]int{plan.CreateInitialMember{}: 1, plan.GrantEmptyStart{}: 3, plan.RecordCluster{}: 3} {
+		b, live, ctx := newTestReconciler(t, nil, nil), 0, t.Context()
+		b.Observer.Live = kubetest.Intercept(b.live, func(kubetest.Request, func() error) error { live++; return nil })
+		from := b.confirmingReader(c, step)
+		_, _ = from.List(ctx, &corev1.PodList{}), from.List(ctx, &corev1.PersistentVolumeClaimList{})
+		if _ = from.List(ctx, &v1alpha2.EtcdMemberList{}); live != want {
+			t.Errorf("%#v: %d lists from the API server, want %d", step, live, want)
 		}
 	}
 }

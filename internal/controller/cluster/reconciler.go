@@ -91,12 +91,14 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		r.identify(ctx, state.Cluster, observed)
 		return r.finishPass(ctx, state, observed, next, nil)
 	}
-	return r.confirmStep(ctx, req, next)
+	return r.confirmStep(ctx, r.confirmingReader(state.Cluster, next.Step), req, next)
 }
 
 // confirmStep observes the cluster again, past the cache, and takes the step only if it is still the next one.
-func (r *Reconciler) confirmStep(ctx context.Context, req reconcile.Request, next plan.Decision) (reconcile.Result, error) {
-	state, observed, err := r.Observer.ObserveFrom(ctx, r.confirmingReader(next.Step), req.NamespacedName)
+func (r *Reconciler) confirmStep(
+	ctx context.Context, from client.Reader, req reconcile.Request, next plan.Decision,
+) (reconcile.Result, error) {
+	state, observed, err := r.Observer.ObserveFrom(ctx, from, req.NamespacedName)
 	if apierrors.IsNotFound(err) {
 		return reconcile.Result{}, nil
 	}

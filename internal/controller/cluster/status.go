@@ -26,6 +26,9 @@ import (
 // updateStatus writes the status of the cluster if it has changed, and records Events for steps and for important
 // changes.
 func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, observed plan.Cluster, d plan.Decision, stepErr error) error {
+	if stepErr == nil && isQuiet(s.Cluster, observed, d.Step) {
+		return nil
+	}
 	if d.Advances() && stepErr == nil && !d.CausesOutage {
 		r.recordStepEvent(s.Cluster, d)
 	}

@@ -1,0 +1,27 @@
+package cluster
+
+import (
+	"time"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan"
+)
+
+// quietPeriod is how far the status may lag behind the routine steps of a new cluster.
+const quietPeriod = 3 * time.Second
+
+// isRoutine reports whether every new cluster takes this step. A cluster is new until its settings are first recorded.
+func isRoutine(c *v1alpha2.EtcdCluster, step plan.Step) bool {
+	switch step.(type) {
+	case plan.Apply, plan.CreateInitialMember, plan.GrantEmptyStart, plan.RecordMember:
+		return c.Status.Template == nil && c.Status.Recovery == nil && c.Spec.Join == nil
+	default:
+		return false
+	}
+}
+
+// isQuiet reports whether a step that has succeeded needs neither an Event nor a new status. The next pass follows at once.
+func isQuiet(c *v1alpha2.EtcdCluster, observed plan.Cluster, step plan.Step) bool {
+	isRecent := c.Status.ObservedGeneration == c.Generation && observed.SinceLastStep < quietPeriod
+	return isRecent && isRoutine(c, step)
+}
