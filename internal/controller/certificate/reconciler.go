@@ -10,6 +10,7 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -103,7 +104,11 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 
 // confirmStep decides again from a live read, because the cache may be stale, and takes the step only if it is still the next one.
 func (r *Reconciler) confirmStep(ctx context.Context, req reconcile.Request, before *clusterState, step *step) (reconcile.Result, error) {
-	s, err := r.readState(ctx, r.Live, r.Live, req.NamespacedName)
+	from, names := r.Live, r.Live
+	if step.onlyRecords {
+		from, names = kube.Mix(r.Client, r.Live, &v1alpha2.EtcdCluster{}), r.Names
+	}
+	s, err := r.readState(ctx, from, names, req.NamespacedName)
 	if apierrors.IsNotFound(err) {
 		return reconcile.Result{}, nil
 	}
@@ -122,7 +127,17 @@ func (r *Reconciler) confirmStep(ctx context.Context, req reconcile.Request, bef
 		return reconcile.Result{RequeueAfter: pass.CacheDelay}, nil
 	}
 	taken, err := r.takeStep(ctx, s, planes, confirmed)
+	if err == nil && s.isQuiet(taken) {
+		return reconcile.Result{RequeueAfter: pass.CacheDelay}, nil
+	}
 	return r.finishPass(ctx, s, planes, taken, err)
+}
+
+// isQuiet reports whether the status can wait for a later pass: a new cluster already shows that its certificates are not ready.
+func (s *clusterState) isQuiet(taken *step) bool {
+	st := &s.cluster.Status
+	return taken != nil && !taken.updatesStatus && st.ClusterID == "" && len(s.pods) == 0 &&
+		meta.IsStatusConditionFalse(st.Conditions, v1alpha2.ConditionTLSReady)
 }
 
 // takeStep runs a step and returns it. If the step cannot write the Secret of an application, takeStep runs and returns the next step

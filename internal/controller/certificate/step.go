@@ -25,6 +25,7 @@ type step struct {
 	description   string
 	run           func(ctx context.Context, r *Reconciler) error
 	updatesStatus bool         // the step publishes the decided CAs in status.tls; updateStatus writes them, not run
+	onlyRecords   bool         // the step notes the result of a handshake, and fails if its Secret has changed
 	application   *application // the application whose Secret is written; nil for all other objects
 }
 
@@ -95,6 +96,7 @@ func (p *plane) recordShownCertificates() *step {
 		secret := stored.recordShown(stored.shownChain(shown))
 		return &step{
 			description: fmt.Sprintf("record that member %s presents certificate %s on %s connections", m.name, certificateID(shown), p.kind),
+			onlyRecords: true,
 			run:         func(ctx context.Context, r *Reconciler) error { return r.update(ctx, secret) },
 		}
 	}
