@@ -5,10 +5,12 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 func TestOnlyHarmlessStepsAreConfirmedWithCachedServices(t *testing.T) {
@@ -41,6 +43,25 @@ func TestANewClusterReadsVolumesAgainBeforeAnEmptyStart(t *testing.T) {
 		_, _ = from.List(ctx, &corev1.PodList{}), from.List(ctx, &corev1.PersistentVolumeClaimList{})
 		if _ = from.List(ctx, &v1alpha2.EtcdMemberList{}); live != want {
 			t.Errorf("%#v: %d lists from the API server, want %d", step, live, want)
+		}
+	}
+}
+
+// The cache lacks the Pod of a removed member. Its EtcdMember may be deleted only if the API server has no Pod either.
+func TestTheStepAfterARefusedServiceIsConfirmedWithoutTheCache(t *testing.T) {
+	for _, hasPod := range []bool{false, true} {
+		c := etcdCluster(func(c *v1alpha2.EtcdCluster) { c.Status.ClusterID, c.Status.LastOrdinal = "1", 1 })
+		m := resource.Member(c, resource.MemberIntent{Ordinal: 1})
+		m.Spec.Removal = &v1alpha2.MemberRemoval{Reason: "ScaledDown", Confirmed: true}
+		live := []client.Object{c.DeepCopy(), m.DeepCopy()}
+		if hasPod {
+			live = append(live, resource.Pod(m, resource.PodIntent{}))
+		}
+		b := newTestReconciler(t, []client.Object{c, m}, live)
+		b.Client = kubetest.Refuse[any](b.live, kubetest.Create, kubetest.Forbidden("services", "exceeded quota"))
+		b.reconcileOnce(t)
+		if err := b.live.Get(t.Context(), client.ObjectKeyFromObject(m), m); (err == nil) != hasPod {
+			t.Errorf("the Pod exists: %t; reading the EtcdMember returns %v", hasPod, err)
 		}
 	}
 }

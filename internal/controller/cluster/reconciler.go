@@ -91,14 +91,14 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		r.identify(ctx, state.Cluster, observed)
 		return r.finishPass(ctx, state, observed, next, nil)
 	}
-	return r.confirmStep(ctx, r.confirmingReader(state.Cluster, next.Step), req, next)
+	return r.confirmStep(ctx, r.confirmingReader(state.Cluster, next.Step), req.NamespacedName, next, nil)
 }
 
 // confirmStep observes the cluster again, past the cache, and takes the step only if it is still the next one.
 func (r *Reconciler) confirmStep(
-	ctx context.Context, from client.Reader, req reconcile.Request, next plan.Decision,
+	ctx context.Context, from client.Reader, key types.NamespacedName, next plan.Decision, refused []plan.RefusedStep,
 ) (reconcile.Result, error) {
-	state, observed, err := r.Observer.ObserveFrom(ctx, from, req.NamespacedName)
+	state, observed, err := r.Observer.ObserveFrom(ctx, from, key)
 	if apierrors.IsNotFound(err) {
 		return reconcile.Result{}, nil
 	}
@@ -106,6 +106,7 @@ func (r *Reconciler) confirmStep(
 		return reconcile.Result{}, fmt.Errorf("read the state of the cluster again: %w", err)
 	}
 	defer state.Close()
+	observed.RefusedSteps = refused
 	if confirmed := r.decide(ctx, state.Cluster, observed); confirmed.Step != next.Step || !state.Cluster.DeletionTimestamp.IsZero() {
 		log.FromContext(ctx).V(1).Info("the cache is outdated, so the step is not taken", "cached", next.Step, "live", confirmed.Step)
 		return reconcile.Result{RequeueAfter: pass.CacheDelay}, nil
@@ -138,9 +139,13 @@ func (r *Reconciler) takeStep(
 	if !ok {
 		return r.finishPass(ctx, state, observed, next, err)
 	}
+	_, isPartlyCached := next.Step.(plan.Apply) // the only optional step in confirmingReader
 	next = r.decide(ctx, state.Cluster, remaining)
 	if isNothing(next.Step) {
 		return r.finishPass(ctx, state, remaining, next, nil)
+	}
+	if isPartlyCached { // the step that follows may depend on anything
+		return r.confirmStep(ctx, r.Observer.Live, client.ObjectKeyFromObject(state.Cluster), next, remaining.RefusedSteps)
 	}
 	return r.takeStep(ctx, state, remaining, next)
 }
