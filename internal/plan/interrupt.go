@@ -66,6 +66,8 @@ var interruptionInvariants = []struct {
 		"No member has to restart with new settings.", noRollout}},
 	{Comparison, Invariant{"NoRunningDefragmentation",
 		"No member is being defragmented for an EtcdDefrag. This wait ends after 10 minutes.", noRunningDefragmentation}},
+	{Comparison, ofJoin("SmallDatabase", "the database has at most 64 MiB, because an outside member keeps its clients waiting meanwhile.",
+		smallDatabase)},
 }
 
 // MayInterrupt decides whether m may be interrupted now, for the operator and for the plugin. A Comparison concerns all voters, and

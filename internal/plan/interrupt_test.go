@@ -27,6 +27,9 @@ func TestWhatHoldsBackWhichInterruption(t *testing.T) {
 		"an EtcdDefrag":     {"well defrag-requested", nil, ManualDefrag},
 		"a defragmentation": {"voter running-1h defragmenting", nil, Restart | anyDefrag | Comparison},
 		"a full database":   {"well database-fragmented", noSpace, ManualDefrag},
+		"a large database":  {"well", func(c *Cluster) { c.DBSize = 1 << 30 }, 0},
+		"a small join":      {"well", func(c *Cluster) { c.Join, c.DBSize = &Join{}, 64<<20 }, anyDefrag},
+		"a large join":      {"well", func(c *Cluster) { c.Join, c.DBSize = &Join{}, 65<<20 }, anyDefrag | Comparison},
 
 		"a database that is too full for the operator": {"well database-full", noSpace, 0},
 		"a full database without the operator":         {"well database-fragmented", func(c *Cluster) { noSpace(c); c.Disabled = true }, 0},

@@ -233,15 +233,19 @@ func outsideCanServe(c Cluster, m Member) string {
 // the page cache, 1 GB takes half a minute, and leases expire.
 const maxComparedInJoin = 64 << 20
 
-// PostponesComparison reports whether the data is compared only after the join.
-func (c Cluster) PostponesComparison() bool { return c.Join != nil && c.DBSize > maxComparedInJoin }
+func smallDatabase(c Cluster, _ Member) string {
+	if c.DBSize <= maxComparedInJoin {
+		return ""
+	}
+	return fmt.Sprintf("the database has more than %d MiB, so it is compared after the join", maxComparedInJoin>>20)
+}
 
 // SidesAgree reports whether the data of both sides counts as compared. A large database is exempt.
 func SidesAgree(c Cluster) bool {
 	if !c.Listed {
 		return c.Join.Compared
 	}
-	return c.Join.Compared && c.count(isVoter) > 0 || oursAreWhole(c, Member{}) == "" && (c.DataAgrees || c.PostponesComparison())
+	return c.Join.Compared && c.count(isVoter) > 0 || oursAreWhole(c, Member{}) == "" && (c.DataAgrees || smallDatabase(c, Member{}) != "")
 }
 
 // HasReachedStage reports whether all work of the stage is done. The stage Own ends with the step FinishJoin instead.

@@ -64,7 +64,7 @@ func TestAJoinAwaitsTheComparisonOnlyOfASmallDatabase(t *testing.T) {
 				break
 			}
 		}
-		if SidesAgree(c) == awaits || c.PostponesComparison() == awaits {
+		if SidesAgree(c) == awaits || MayInterrupt(c, Member{}, Comparison).Allowed() != awaits {
 			t.Errorf("with %d bytes, the join awaits a comparison: want %t; %s", size, awaits, oursAreWhole(c, Member{}))
 		}
 	}

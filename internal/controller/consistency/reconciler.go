@@ -95,7 +95,7 @@ func (r *Reconciler) runComparison(ctx context.Context, key types.NamespacedName
 		return reconcile.Result{}, fmt.Errorf("read the state of the cluster: %w", err)
 	}
 	defer state.Close()
-	if observed.PostponesComparison() || !plan.MayInterrupt(observed, plan.Member{}, plan.Comparison).Allowed() {
+	if !plan.MayInterrupt(observed, plan.Member{}, plan.Comparison).Allowed() {
 		return reconcile.Result{RequeueAfter: plan.CompareRetry}, nil
 	}
 	begun := r.Now()
