@@ -42,8 +42,7 @@ func (j *joining) begin(ctx context.Context) error {
 		return err
 	}
 	status := j.old.answers[0]
-	fmt.Fprintf(j.Out, "%d members, etcd %s, cluster ID %x, %s\n", len(j.record.Members), status.Version, status.ClusterID,
-		mebibytes(status.DBSize))
+	fmt.Fprintf(j.Out, "%s, %s\n", headline(len(j.record.Members), status.Version, status.ClusterID), mebibytes(status.DBSize))
 	if err := j.printDraft(j.Out); err != nil {
 		return err
 	}

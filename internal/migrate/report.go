@@ -26,10 +26,18 @@ func printSteps(out io.Writer, steps []step) {
 	}
 }
 
+func headline(members int, version string, clusterID uint64) string {
+	noun := "members"
+	if members == 1 {
+		noun = "member"
+	}
+	return fmt.Sprintf("%d %s, etcd %s, cluster ID %x", members, noun, version, clusterID)
+}
+
 // printPlan describes how the cluster will be migrated. state says how far an earlier run got.
 func (m *migration) printPlan(state string) error {
 	s, t, out := m.source, m.target, m.out
-	fmt.Fprintf(out, "%s/%s  %d members, etcd %s, cluster ID %x\n", s.namespace(), s.name(), len(s.Pods), s.runningVersion(), s.Etcd.ClusterID)
+	fmt.Fprintf(out, "%s/%s  %s\n", s.namespace(), s.name(), headline(len(s.Pods), s.runningVersion(), s.Etcd.ClusterID))
 	switch state {
 	case stateComplete:
 		_, err := fmt.Fprintln(out, "  It has been migrated. To return it to the earlier operator, add --undo.")

@@ -47,3 +47,9 @@ func TestPrintedPlanMatchesTheStateOfTheMigration(t *testing.T) {
 	kubetest.Must(t, m.undo(t.Context()))
 	expect("an object is missing", printed(types.NamespacedName{Namespace: "shop", Name: "nope"}, migrate))
 }
+
+func TestPlanNamesOneMemberInTheSingular(t *testing.T) {
+	if got := headline(1, "3.6.16", 0xc1); got != "1 member, etcd 3.6.16, cluster ID c1" {
+		t.Errorf("the plan begins with %q", got)
+	}
+}
