@@ -209,7 +209,7 @@ func (k *Keeper) confirm(ctx context.Context, key types.NamespacedName, step own
 }
 
 func (k *Keeper) openGate(ctx context.Context, key types.NamespacedName, cached *v1alpha2.EtcdCluster, w *wait) (time.Duration, error) {
-	// A deleted cluster cannot be released, and its snapshots remain. Its owner gets time to notice.
+	// A deleted cluster cannot be released, and its snapshots remain. Its owner begins no more writes, but one may be on its way.
 	if left := drainTimeout - k.Now().Sub(w.since); w.foreign != "" && left > 0 {
 		return left, nil
 	}

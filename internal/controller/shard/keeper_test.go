@@ -15,6 +15,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
+	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
+	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/client-go/util/workqueue"
 	testingclock "k8s.io/utils/clock/testing"
@@ -213,6 +215,38 @@ func TestSnapshotsOfADeletedClusterGoToTheDefaultShard(t *testing.T) {
 	first.expectActs(false)
 	if w.run(1, first); len(first.gates.byCluster) > 0 {
 		t.Error("the gate outlives all objects")
+	}
+}
+
+// write sends a request from a pass, to a server that accepts all.
+func (i installation) write() error {
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	defer server.Close()
+	api, err := corev1client.NewForConfig(Config(&rest.Config{Host: server.URL}))
+	kubetest.Must(i.t, err)
+	err = errors.New("the gate is closed")
+	i.pass(func(ctx context.Context) { err = api.Pods("ns").Delete(ctx, "agent", metav1.DeleteOptions{}) })
+	return err
+}
+
+func TestShardThatMissesTheDeletionOfItsClusterWritesNothing(t *testing.T) {
+	for _, createdAgain := range []bool{false, true} {
+		w := newWorld(t)
+		first, second := w.install("default", "!shard"), w.install("b", "shard=b")
+		w.label("b")
+		w.run(5, first, second)
+		first.expectActs(false)
+		kubetest.Must(t, second.write())
+
+		kubetest.Must(t, w.store.Delete(t.Context(), w.cluster()))
+		if c := (&v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo", UID: "u2"}}); createdAgain {
+			kubetest.Must(t, w.store.Create(t.Context(), c))
+		}
+		w.run(40, first)
+		kubetest.Must(t, first.write())
+		if err := second.write(); !kube.IsConflict(err) {
+			t.Errorf("created again: %t: the write of the former owner gave %v", createdAgain, err)
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package shard
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -24,6 +25,7 @@ type permit struct {
 	kind            reflect.Type
 	object, cluster types.NamespacedName
 	uid             types.UID
+	live            client.Reader
 }
 
 type permitKey struct{}
@@ -40,6 +42,21 @@ func (p permit) covers(key client.ObjectKey, o client.Object, exists bool) bool 
 	}
 	cluster, _ := clusterOf(o)
 	return !exists || key != p.object || reflect.TypeOf(o) != p.kind || cluster == p.cluster
+}
+
+// checkWrite returns an error if the pass may not write. The deletion of a cluster gives its name and its snapshots to the default shard
+// without a release. So every other shard reads the cluster before each write: its cache may be behind for any length of time.
+func (p permit) checkWrite(ctx context.Context) error {
+	switch {
+	case p.ended:
+		return errNotOwned
+	case p.shard == v1alpha2.DefaultShard:
+		return nil
+	}
+	if c, err := readCluster(ctx, p.live, p.cluster); err != nil || !p.covers(p.cluster, c, c.UID != "") {
+		return apierrors.NewConflict(schema.GroupResource{Resource: "object"}, p.object.Name, cmp.Or(err, errNotOwned))
+	}
+	return nil
 }
 
 // get ends a pass with a conflict as soon as it reads something that contradicts its permit.
@@ -75,7 +92,7 @@ func (r shardReader) Get(ctx context.Context, key client.ObjectKey, o client.Obj
 	return get(ctx, r.Reader, key, o, opts)
 }
 
-// Config returns a copy of cfg that refuses writes in the last pass of an object. The object may only seem to be gone.
+// Config returns a copy of cfg that refuses the writes of a pass whose object is gone or may belong to another shard.
 func Config(cfg *rest.Config) *rest.Config {
 	cfg = rest.CopyConfig(cfg)
 	cfg.Wrap(func(next http.RoundTripper) http.RoundTripper { return transport{next} })
@@ -85,8 +102,10 @@ func Config(cfg *rest.Config) *rest.Config {
 type transport struct{ next http.RoundTripper }
 
 func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
-	if p, _ := r.Context().Value(permitKey{}).(permit); p.ended && r.Method != http.MethodGet {
-		return nil, errNotOwned
+	if p, guarded := r.Context().Value(permitKey{}).(permit); guarded && r.Method != http.MethodGet {
+		if err := p.checkWrite(r.Context()); err != nil {
+			return nil, err
+		}
 	}
 	return t.next.RoundTrip(r)
 }
