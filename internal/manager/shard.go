@@ -12,9 +12,11 @@ import (
 	"k8s.io/client-go/tools/leaderelection/resourcelock"
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
+	ctrlmetrics "sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/shard"
+	"github.com/cozystack/etcd-operator/internal/metrics"
 )
 
 // Shard says which clusters this installation manages. The zero value means all.
@@ -65,6 +67,7 @@ func guardManager(mgr ctrl.Manager, o Options, leaseNamespace string) (ctrl.Mana
 		Name: o.Shard.name(), Selector: selector, LeaseNamespace: leaseNamespace, LeaseDuration: leaseDuration, StartRate: o.Limits.StartRate,
 		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Recorder: recorder, Now: clock.RealClock{}.Now,
 	}
+	metrics.AddShards(ctrlmetrics.Registry, func() map[string]bool { return keeper.Census(mgr.Elected()) })
 	return keeper.SetupWithManager(guardedManager{mgr, recorder}, o.Workers)
 }
 

@@ -47,6 +47,7 @@ func TestManualDescribesAllMetricsAndAlerts(t *testing.T) {
 	r := &nameRecorder{Registry: prometheus.NewRegistry()}
 	metrics.New(r)
 	metrics.AddBuildInfo(r, version.Build{})
+	metrics.AddShards(r, nil)
 	names := r.names
 	for _, match := range regexp.MustCompile(`- alert: (\w+)`).FindAllStringSubmatch(string(alerts), -1) {
 		names = append(names, match[1])
@@ -64,6 +65,7 @@ func TestManualDescribesAllMetricsAndAlerts(t *testing.T) {
 func TestDashboardsAndAlertsUseExistingMetrics(t *testing.T) {
 	r := &nameRecorder{Registry: prometheus.NewRegistry()}
 	metrics.New(r)
+	metrics.AddShards(r, nil)
 	files, err := filepath.Glob("../../charts/etcd-operator/dashboards/*.json")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("found %v: %v", files, err)

@@ -53,6 +53,15 @@ func TestAlertsFireForTheirReason(t *testing.T) {
 		{"all is well", "", ""},
 		{"no operator leads", `controller_runtime_max_concurrent_reconciles{namespace="etcd-operator-system", controller="cluster"} _x60`,
 			"EtcdOperatorAway"},
+		{"two shards lead", `
+			etcd_operator_shard_leader{namespace="etcd-operator-system", pod="first", shard="default"} 1x60
+			etcd_operator_shard_leader{namespace="etcd-operator-system", pod="first", shard="b"} 0x60
+			etcd_operator_shard_leader{namespace="etcd-operator-system", pod="second", shard="default"} 0x60
+			etcd_operator_shard_leader{namespace="etcd-operator-system", pod="second", shard="b"} 1x60`, ""},
+		{"one of two shards has stopped", `
+			etcd_operator_shard_leader{namespace="etcd-operator-system", pod="first", shard="default"} 1x60
+			etcd_operator_shard_leader{namespace="etcd-operator-system", pod="first", shard="b"} 0x60
+			etcd_operator_shard_leader{namespace="etcd-operator-system", pod="second", shard="b"} 1x30`, "EtcdOperatorAway"},
 		{"a cluster is paused", `
 			etcd_operator_cluster_available{$cluster} 0x60
 			etcd_operator_cluster_members{$cluster, state="wanted"} 0x60

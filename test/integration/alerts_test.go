@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/testutil"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
@@ -129,6 +130,7 @@ func alerts(t *testing.T, settings ...string) map[string]string {
 func TestAlertsUseExistingMetrics(t *testing.T) {
 	known := &metricRecorder{}
 	metrics.New(known)
+	metrics.AddShards(known, nil)
 	exists := map[string]func(string) bool{
 		"etcd_operator_": known.has,
 		// controller-runtime exports this metric. TestOperatorWorksWithItsOwnPermissions checks that it exists.
@@ -220,4 +222,8 @@ func TestPrometheusReadsMetricsOfMembers(t *testing.T) {
 	if err != nil || len(selected) == 0 || !labels.SelectorFromSet(selected).Matches(labels.Set(pod.Labels)) {
 		t.Errorf("the PodMonitor selects %v, and the Pod of a member has %v", selected, pod.Labels)
 	}
+}
+
+func countShardMetric() (int, error) {
+	return testutil.GatherAndCount(ctrlmetrics.Registry, "etcd_operator_shard_leader")
 }

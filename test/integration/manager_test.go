@@ -94,6 +94,7 @@ func TestOperatorWorksWithItsOwnPermissions(t *testing.T) {
 	t.Run("a cluster of version 0.5 is taken over", func(t *testing.T) { checkTakeOver(t, inherited) })
 
 	g.Expect(countLeaderMetric(t)).To(Equal(1), "without this metric, the alert EtcdOperatorAway fires")
+	g.Expect(countShardMetric()).To(Equal(1), "without this metric, the alert misses a shard")
 	url := "https://" + metrics + "/metrics"
 	grantMetrics(t, "scraper")
 	g.Eventually(httpStatus(t, url, token(t, "scraper"))).Should(Equal(http.StatusOK)) // after the API server has seen the new binding

@@ -9,14 +9,18 @@
 {{- $percentage := "{{ $value | humanizePercentage }}" }}
 - name: etcd-operator.clusters
   rules:
-    # Only the leading operator Pod has this metric, whether or not there are clusters.
+    # Only the leading operator Pod has these metrics, whether or not there are clusters. Each shard reports 0 for the others.
     - alert: EtcdOperatorAway
-      expr: absent(controller_runtime_max_concurrent_reconciles{namespace={{ .Release.Namespace | quote }}, controller="cluster"})
+      expr: |-
+        max by (namespace, shard) (etcd_operator_shard_leader{namespace={{ .Release.Namespace | quote }}}) == 0
+          or absent(controller_runtime_max_concurrent_reconciles{namespace={{ .Release.Namespace | quote }}, controller="cluster"})
       for: 10m
       labels: {severity: critical}
       annotations:
         runbook_url: {{ printf "%s/monitoring.md#alerts" $manual | quote }}
-        summary: "No etcd operator works in namespace {{ .Release.Namespace }}, or Prometheus cannot read its metrics"
+        summary: >-
+          No etcd operator works in namespace {{ .Release.Namespace }}{{ "{{ with $labels.shard }} for the shard {{ . }}{{ end }}" }}, or
+          Prometheus cannot read its metrics
         description: >-
           Clusters keep running, but failed members are not replaced, certificates are not renewed and no snapshots are taken. Without
           the metrics of the operator, no other alert about clusters and snapshots can fire.

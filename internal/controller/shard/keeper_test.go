@@ -272,3 +272,23 @@ func TestOnlyClustersAtRestWaitAfterAStart(t *testing.T) {
 		only.expectActs(true)
 	}
 }
+
+func TestLeaderNamesTheShardsThatShouldRun(t *testing.T) {
+	w, elected := newWorld(t), make(chan struct{})
+	first, second := w.install("default", "!shard"), w.install("b", "shard=b")
+	expect := func(i installation, want map[string]bool) {
+		t.Helper()
+		if got := i.Census(elected); !reflect.DeepEqual(got, want) {
+			t.Errorf("shard %s names %v, want %v", i.Name, got, want)
+		}
+	}
+	expect(first, nil)
+	close(elected)
+	w.label("b")
+	w.run(5, first, second)
+	expect(first, map[string]bool{"default": true, "b": false})
+	expect(second, map[string]bool{"default": false, "b": true})
+	w.label("typo")
+	w.run(5, first, second)
+	expect(first, map[string]bool{"default": true})
+}
