@@ -2,6 +2,8 @@ package snapshot
 
 import (
 	"context"
+	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -106,5 +108,42 @@ func TestSnapshotWithoutAJobKeepsNoPlace(t *testing.T) {
 	w.expectStatus(v1alpha2.SnapshotPending, v1alpha2.ReasonNameTaken)
 	if w.Agents.Ask(t.Context(), turn.Ticket{}) > 0 {
 		t.Error("another snapshot has to wait")
+	}
+}
+
+// dueSnapshots returns the states of n snapshots that need a Job. The later its cluster, the older is the last snapshot of that.
+func (w *world) dueSnapshots(n int) (due []*snapshotState) {
+	w.limit(true)
+	w.settle()
+	model, err := w.readState(w.t.Context(), w.store, snapshotKey)
+	kubetest.Must(w.t, err)
+	for i := range n {
+		s := *model
+		s.snapshot, s.prerequisites.cluster = model.snapshot.DeepCopy(), model.prerequisites.cluster.DeepCopy()
+		s.snapshot.Name = fmt.Sprintf("s%04d", i)
+		s.prerequisites.cluster.Status.LastSnapshot = &v1alpha2.LastSnapshot{CompletedAt: metav1.NewTime(noon.AddDate(0, 0, -i))}
+		due = append(due, &s)
+	}
+	return due
+}
+
+func TestThousandScheduledSnapshotsTakeTurnsWithTheEndangeredFirst(t *testing.T) {
+	w := newWorld(t, scheduled)
+	due := w.dueSnapshots(1000)
+	for _, s := range due[20:40] {
+		s.prerequisites.cluster.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionDegraded, Status: metav1.ConditionTrue}}
+	}
+	w.limit(false)
+	w.Agents.Places = 20
+	for round := range 50 {
+		want := slices.Clone(due[:len(due)-20])
+		if round < 2 { // the first ones find no line, and the degraded ones follow
+			want = slices.Clone(due[20:])
+		}
+		due = slices.DeleteFunc(due, func(s *snapshotState) bool { return w.decide(t.Context(), s).Reason != pass.AwaitingTurn })
+		if !slices.Equal(due, want) {
+			t.Fatalf("round %d: the wrong snapshots began: %d wait, want %d", round, len(due), len(want))
+		}
+		w.clock.Step(15 * time.Second)
 	}
 }
