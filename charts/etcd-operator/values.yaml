@@ -67,9 +67,11 @@ limits:
   startRate: null
   # Clusters that replace a member at the same time. Default: 20. 0 means no limit.
   replacements: null
+  # Clusters that roll out new settings at the same time. Default: 20. 0 means no limit.
+  rollouts: null
   # Snapshots that are saved or verified at the same time. Default: 20. 0 means no limit.
   snapshots: null
-  # Time after which a replacement or a snapshot no longer counts towards its limit. Default: 10m.
+  # Time after which a replacement, a rollout or a snapshot no longer counts towards its limit. Default: 10m.
   maxTurn: null
 
 # How often the operator compares the data of all members of a cluster, for example 6h. Default: 1h. With "0", and for databases of more than

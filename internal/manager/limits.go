@@ -20,22 +20,26 @@ type Limits struct {
 	StartRate int
 	// Replacements is how many clusters replace a member at once, and Snapshots how many snapshots are saved or verified.
 	Replacements, Snapshots int
-	// MaxTurn is how long one replacement or snapshot counts towards its limit.
+	// Rollouts is how many clusters roll out settings at once.
+	Rollouts int
+	// MaxTurn is how long one replacement, rollout or snapshot counts towards its limit.
 	MaxTurn time.Duration
 }
 
 func (l *Limits) addFlags(fs *pflag.FlagSet) {
 	fs.IntVar(&l.StartRate, "start-rate", 50, "number of healthy clusters to take up per second after a start; 0 means no limit")
 	fs.IntVar(&l.Replacements, "max-concurrent-replacements", 20, "number of clusters that replace a member at once; 0 means no limit")
+	fs.IntVar(&l.Rollouts, "max-concurrent-rollouts", 20, "number of clusters that roll out settings at once; 0 means no limit")
 	fs.IntVar(&l.Snapshots, "max-concurrent-snapshots", 20, "number of snapshots to save or verify at once; 0 means no limit")
-	fs.DurationVar(&l.MaxTurn, "max-turn", 10*time.Minute, "time after which a replacement or snapshot no longer counts towards its limit")
+	fs.DurationVar(&l.MaxTurn, "max-turn", 10*time.Minute, "how long a replacement, rollout or snapshot counts towards its limit")
 }
 
 func (l *Limits) validate() error {
 	switch {
-	case min(l.StartRate, l.Replacements, l.Snapshots) < 0:
-		return errors.New("--start-rate, --max-concurrent-replacements and --max-concurrent-snapshots must not be negative: 0 means no limit")
-	case l.MaxTurn <= 0 && l.Replacements+l.Snapshots > 0:
+	case min(l.StartRate, l.Replacements, l.Rollouts, l.Snapshots) < 0:
+		return errors.New("--start-rate, --max-concurrent-replacements, --max-concurrent-rollouts and --max-concurrent-snapshots " +
+			"must not be negative: 0 means no limit")
+	case l.MaxTurn <= 0 && l.Replacements+l.Rollouts+l.Snapshots > 0:
 		return fmt.Errorf("--max-turn must be above 0, not %s", l.MaxTurn)
 	}
 	return nil

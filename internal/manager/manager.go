@@ -191,6 +191,7 @@ func addControllers(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		Client: mgr.GetClient(), Observer: observer, Recorder: recorder, Meter: meter, Now: now.Now,
 		OperatorImage: o.OperatorImage, EtcdRepository: o.EtcdImageRepository, PlatformUserIDs: o.usesPlatformIDs(), Proxy: o.Proxy,
 		Replacements: newLine(mgr, o, o.Limits.Replacements, cluster.RunningReplacements),
+		Rollouts:     newLine(mgr, o, o.Limits.Rollouts, cluster.RunningRollouts),
 	}
 	comparisons := &consistency.Reconciler{
 		Client: mgr.GetClient(), Observer: observer, Recorder: recorder, Meter: meter, Now: now.Now, Period: o.ConsistencyInterval,

@@ -48,7 +48,7 @@ type Cluster struct {
 	MaxReplacementsPerHour int                 // how many replacements may begin within an hour
 	RecentReplacements     []RecentReplacement // replacements that were recorded within the last hour, and moves that were given up
 	MovesElsewhere         int                 // other clusters that are moving a member to another node
-	NoTurn                 string              // why the replacements of other clusters keep one from beginning; empty if they do not
+	NoTurn                 string              // why other clusters keep a replacement or rollout from beginning; empty if they do not
 	FreePlaces             []Place             // nodes that could take a new member; only known if a member may have to move
 	DBSize                 int64               // size of the largest database, in bytes
 

@@ -135,7 +135,7 @@ func Progressing(c Cluster, d Decision) Verdict {
 		return Verdict{false, "Reconciled", d.Message}
 	case d.Status == pass.Stalled:
 		return Verdict{false, d.Reason, d.Message}
-	case d.Status == pass.Waiting && c.isOverdue():
+	case d.Status == pass.Waiting && c.isOverdue() && d.Reason != pass.AwaitingTurn:
 		return Verdict{false, "DeadlineExceeded", fmt.Sprintf("no progress for %s: %s", c.ProgressDeadline, d.Message)}
 	}
 	return Verdict{true, d.Reason, d.Message}

@@ -52,7 +52,7 @@ var stages = []stage{
 	{"Wait until all is well", waitingRules,
 		"Later stages need a cluster in which every member is healthy and no repair is open."},
 	{"Change and maintain", changeRules,
-		"Members get new settings, versions and nodes, and are defragmented, one at a time."},
+		"Members get new settings, versions and nodes, and are defragmented, one at a time. A rollout may first wait for other clusters."},
 	{"Report what is left", reportRules,
 		"No step is left. The message names what still differs from the spec."},
 }
@@ -235,7 +235,7 @@ func Next(c Cluster) Decision {
 	if c.Spare.IsReady() {
 		c.Members = withVanishedLost(c.Members)
 	}
-	d := firstDecision(c)
+	d := inTurn(c, firstDecision(c))
 	if spare, ok := c.Spare.Current(); ok && !spare.Down {
 		d.Recheck = min(d.Recheck, spareRecheck)
 	}

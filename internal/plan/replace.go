@@ -233,7 +233,7 @@ func awaitReplacement(c Cluster) (Decision, bool) {
 		d.Refusal = refusal
 		return d, ok
 	case fleetLimit:
-		return waitForInvariant(pass.AwaitingTurn, message, refusal, pass.RetryDelay)
+		return waitForInvariant(pass.AwaitingTurn, message, refusal, pass.IdleDelay)
 	case "ReplacementBudget":
 		return waitForInvariant("ReplacementBudgetSpent", message, refusal, pass.RepairDelay)
 	}

@@ -157,7 +157,7 @@ func spareMismatch(c Cluster, m Member) string {
 	nodes := countPlaces(c, nodeOf)
 	switch {
 	case !c.IsWhole():
-	case lacksSettings(m) || m.Disk.TooSmall:
+	case lacksSettings(m) && !awaitsRolloutTurn(c), m.Disk.TooSmall:
 		return "the members get other settings"
 	case m.Answered() && m.UpFor >= spareMinAge && (isFull(m) || m.DBSize > c.DBSize+c.DBSize/4+spareSlack):
 		return "its database is nearly full or larger than those of the voters, and a learner cannot be defragmented"

@@ -1,6 +1,9 @@
 package plan
 
 import (
+	"slices"
+
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
@@ -32,3 +35,73 @@ func turnHasCome(c Cluster, m Member) Refusal {
 
 // Margin returns how many more voters may fail before the cluster loses its quorum.
 func (c Cluster) Margin() int { return c.HealthyVoters() - quorum.Size(c.Voters()) }
+
+// rolloutRules are the rules that can begin a rollout. They include "preflight", because its snapshot would expire during a wait.
+var rolloutRules = []string{"resize-pods", "roll", "renew", "preflight"}
+
+// NeedsRolloutTurn reports whether d begins a rollout that has to stay within the limit for all clusters. A spare goes first.
+func NeedsRolloutTurn(c Cluster, d Decision) bool {
+	return (slices.Contains(rolloutRules, d.Rule) || d.Rule == "drop-spare") && canRolloutWait(c)
+}
+
+func canRolloutWait(c Cluster) bool {
+	return hasLimitedRollout(c) && !hasRolloutBegun(c) && !isRolloutUrgent(c)
+}
+
+func awaitsRolloutTurn(c Cluster) bool { return c.NoTurn != "" && canRolloutWait(c) }
+
+// inTurn returns d, or the decision to wait if other rollouts come first.
+func inTurn(c Cluster, d Decision) Decision {
+	if !awaitsRolloutTurn(c) || !slices.Contains(rolloutRules, d.Rule) {
+		return d
+	}
+	refusal := Refusal{fleetLimit, c.NoTurn}
+	wait, _ := waitForInvariant(pass.AwaitingTurn, "members get new settings, but not yet: "+refusal.String(), refusal, pass.IdleDelay)
+	wait.Rule = d.Rule
+	return wait
+}
+
+// hasLimitedRollout reports whether the operator has a new template or minor version of the spec to roll out. Restarts for certificates
+// and volumes change no template, so they have no limit.
+func hasLimitedRollout(c Cluster) bool {
+	if c.Rollout.OnDelete || c.Rollout.Failed != "" || c.Autoscaling != nil && c.Autoscaling.Untried {
+		return false
+	}
+	return c.Rollout.IsNew || c.Versions.Downgrade.Target != "" || isChangingMinor(c)
+}
+
+func isChangingMinor(c Cluster) bool {
+	r := ChooseRoute(c)
+	return r.Kind != SameMinor && r.Refusal == "" && !needsPeople(Preflight(c))
+}
+
+func hasRolloutBegun(c Cluster) bool {
+	return c.Versions.Downgrade.Target != "" || c.count(func(m Member) bool { return isStaying(m) && !m.HasRecordedTemplate }) > 0
+}
+
+// isRolloutUrgent reports whether a repair needs the same restarts, or comes after them like the move for a drain.
+func isRolloutUrgent(c Cluster) bool {
+	_, why, moves := nextMove(c)
+	grows := slices.ContainsFunc(c.VolumeGrowth.Volumes, func(v GrowingVolume) bool { return v.NeedsRestart })
+	return len(c.Alarms) > 0 || grows || moves && why == reasonNodeCordoned || c.count(needsRepair) > 0
+}
+
+func needsRepair(m Member) bool {
+	return isStaying(m) && (m.Urgent || m.NextPeerURL != m.WantedPeerURL || m.LossReason != "" || m.Disk.TooSmall || isFull(m))
+}
+
+// IsRollingOut reports whether the cluster counts towards the limit of rollouts after d. was is the result of the previous pass.
+func IsRollingOut(c Cluster, d Decision, was bool) bool {
+	if d.Status == pass.Ready || d.Status == pass.Stalled || !hasLimitedRollout(c) {
+		return false
+	}
+	return was || hasRolloutBegun(c) || slices.Contains(rolloutRules, d.Rule) && d.Reason != pass.AwaitingTurn
+}
+
+// RolloutRank is 0 for a cluster that a wait endangers, and otherwise 1. A new spare and an EtcdDefrag come only after the rollout.
+func (c Cluster) RolloutRank() int {
+	if c.WantsSpare() && !c.Spare.IsReady() || c.count(func(m Member) bool { return m.DBSize > m.Quota/2 }) > 0 {
+		return 0
+	}
+	return 1
+}

@@ -52,7 +52,7 @@ func lacksOperatorPods(ctx context.Context, reader client.Reader) bool {
 	return reader.List(ctx, &pods, client.MatchingLabels{"app.kubernetes.io/name": "etcd-operator"}) == nil && len(pods.Items) == 0
 }
 
-// awaitedTurn reads from the status whether a replacement waits for other clusters, because only the operator knows its limit.
+// awaitedTurn reads from the status whether a step waits for other clusters, because only the operator knows its limits.
 func awaitedTurn(c *v1alpha2.EtcdCluster) string {
 	if ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady); ready != nil && ready.Reason == pass.AwaitingTurn {
 		return "other clusters come first"

@@ -153,7 +153,7 @@ func (w *shardWorld) awaitWork(shard string) {
 func TestOnlyTheOwnerAmongTwoOperatorsWrites(t *testing.T) {
 	w := &shardWorld{WithT: NewWithT(t), t: t, cluster: client.ObjectKey{Namespace: newNamespace(t), Name: "demo"}, system: newNamespace(t)}
 	w.start("default", `shard.selector=shard notin (b\,typo),limits.snapshots=0,limits.maxTurn=1h`)
-	stop := w.start("b", `shard.name=b,shard.selector=shard in (b\,both),limits.startRate=5,limits.replacements=1`)
+	stop := w.start("b", `shard.name=b,shard.selector=shard in (b\,both),limits.startRate=5,limits.replacements=1,limits.rollouts=1`)
 	create(t, object(t, "EtcdCluster", w.cluster.Namespace, "demo", "{version: 3.6.16}"))
 	w.addWork("first")
 	for range 3 { // while the cluster is being formed

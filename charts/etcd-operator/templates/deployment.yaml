@@ -92,7 +92,7 @@ spec:
             {{- with (.Values.shard).selector }}
             - {{ printf "--cluster-selector=%s" . | quote }}
             {{- end }}
-            {{- $flags := dict "startRate" "start-rate" "maxTurn" "max-turn"
+            {{- $flags := dict "startRate" "start-rate" "maxTurn" "max-turn" "rollouts" "max-concurrent-rollouts"
               "replacements" "max-concurrent-replacements" "snapshots" "max-concurrent-snapshots" }}
             {{- range $name, $value := .Values.limits }}
             {{- if not (kindIs "invalid" $value) }}

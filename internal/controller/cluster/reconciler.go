@@ -53,6 +53,7 @@ type Reconciler struct {
 	Proxy                         []corev1.EnvVar // variables that name the proxy to the store of snapshots
 
 	Replacements *turn.Line // limits how many clusters replace a member at once
+	Rollouts     *turn.Line // limits how many clusters roll out settings at once
 
 	moves     moves
 	sightings sightings

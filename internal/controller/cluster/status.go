@@ -146,6 +146,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 	if d.Advances() || old.ObservedGeneration != st.ObservedGeneration {
 		st.LastProgressTime = &metav1.Time{Time: now.Truncate(time.Second)}
 	}
+	setRollingOut(&st, &observed, d, conditions, now)
 	setConditions(&st, observed, d, conditions)
 	setSpare(s, observed, &st, now)
 	setJoin(s, observed, d, &st, metav1.NewTime(now.Truncate(time.Second)))

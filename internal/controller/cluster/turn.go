@@ -3,42 +3,101 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"slices"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/controller/condition"
 	"github.com/cozystack/etcd-operator/internal/controller/turn"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 )
 
-// decide returns the next step. A cluster that has to wait for its turn to replace a member still takes its other steps.
+// conditionRollingOut is present while a rollout has its turn. Its time is when that began.
+const conditionRollingOut = "RollingOut"
+
+// decide returns the next step, or the decision to wait for a turn.
 func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster, observed plan.Cluster) plan.Decision {
 	next, key := plan.Next(observed), client.ObjectKeyFromObject(c)
 	if !plan.NeedsTurn(observed, next) {
 		r.Replacements.Leave(key)
-		return next
+	} else if delay := r.Replacements.Ask(ctx, r.ticket(c, observed.Margin())); delay > 0 {
+		next = withoutTurn(observed, fmt.Sprintf("at most %d replace a member", r.Replacements.Places), delay)
 	}
-	ticket := turn.Ticket{Key: key, Rank: observed.Margin(), Since: r.Now()}
-	if ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady); ready != nil && ready.Status != metav1.ConditionTrue {
-		ticket.Since = ready.LastTransitionTime.Time
-	}
-	delay := r.Replacements.Ask(ctx, ticket)
-	if delay == 0 {
-		return next
-	}
-	observed.NoTurn = fmt.Sprintf("other clusters come first, and at most %d replace a member at once", r.Replacements.Places)
-	if next = plan.Next(observed); next.Reason == pass.AwaitingTurn {
-		next.Recheck = delay
+	if !plan.NeedsRolloutTurn(observed, next) || meta.IsStatusConditionTrue(c.Status.Conditions, conditionRollingOut) {
+		r.Rollouts.Leave(key)
+	} else if delay := r.Rollouts.Ask(ctx, r.ticket(c, observed.RolloutRank())); delay > 0 {
+		next = withoutTurn(observed, fmt.Sprintf("at most %d roll out settings", r.Rollouts.Places), delay)
 	}
 	return next
 }
 
+// ticket counts the wait from when the cluster was last ready.
+func (r *Reconciler) ticket(c *v1alpha2.EtcdCluster, rank int) turn.Ticket {
+	t := turn.Ticket{Key: client.ObjectKeyFromObject(c), Rank: rank, Since: r.Now()}
+	if ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady); ready != nil && ready.Status != metav1.ConditionTrue {
+		t.Since = ready.LastTransitionTime.Time
+	}
+	return t
+}
+
+// withoutTurn decides again, because a cluster that waits may have other steps to take.
+func withoutTurn(observed plan.Cluster, limit string, delay time.Duration) plan.Decision {
+	observed.NoTurn = "other clusters come first, and " + limit + " at once"
+	next := plan.Next(observed)
+	next.Recheck = min(next.Recheck, delay)
+	return next
+}
+
+// setRollingOut records whether a rollout has its turn. The end of a wait is progress, so the deadline begins again.
+func setRollingOut(st *v1alpha2.EtcdClusterStatus, observed *plan.Cluster, d plan.Decision, conditions condition.Writer, now time.Time) {
+	was := meta.IsStatusConditionTrue(st.Conditions, conditionRollingOut)
+	is := plan.IsRollingOut(*observed, d, was)
+	conditions.SetWhile(conditionRollingOut, is, "RolloutBegun", "members get new settings")
+	last := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionProgressing)
+	if is && !was && last != nil && last.Reason == pass.AwaitingTurn {
+		st.LastProgressTime, observed.SinceLastStep = &metav1.Time{Time: now.Truncate(time.Second)}, 0
+	}
+}
+
+// RunningRollouts returns the clusters of a shard that are rolling out settings.
+func RunningRollouts(ctx context.Context, cached client.Reader, shard string) (turn.Work, error) {
+	return runningWork(ctx, cached, shard, func(st *v1alpha2.EtcdClusterStatus) time.Time {
+		if rolling := meta.FindStatusCondition(st.Conditions, conditionRollingOut); rolling != nil {
+			return rolling.LastTransitionTime.Time
+		}
+		return time.Time{}
+	})
+}
+
 // RunningReplacements returns the clusters of a shard that are replacing a member.
 func RunningReplacements(ctx context.Context, cached client.Reader, shard string) (turn.Work, error) {
+	return runningWork(ctx, cached, shard, replacingSince)
+}
+
+func replacingSince(st *v1alpha2.EtcdClusterStatus) time.Time {
+	ready := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionReady)
+	if ready == nil || ready.Status == metav1.ConditionTrue || ready.Reason == pass.AwaitingTurn {
+		return time.Time{}
+	}
+	for _, r := range slices.Backward(st.Replacements) {
+		// A replacement is over if the cluster has been ready since. The condition is written a moment after the record.
+		if !plan.IsMove(r.Reason) && ready.LastTransitionTime.Sub(r.Time.Time) < pass.IdleDelay {
+			return r.Time.Time
+		}
+	}
+	return time.Time{}
+}
+
+// runningWork returns the clusters of a shard for which since is not zero.
+func runningWork(
+	ctx context.Context, cached client.Reader, shard string, since func(*v1alpha2.EtcdClusterStatus) time.Time,
+) (turn.Work, error) {
 	var clusters v1alpha2.EtcdClusterList
 	if err := cached.List(ctx, &clusters, client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("list EtcdClusters: %w", err)
@@ -46,15 +105,8 @@ func RunningReplacements(ctx context.Context, cached client.Reader, shard string
 	work := turn.Work{}
 	for i := range clusters.Items {
 		c := &clusters.Items[i]
-		ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady)
-		if kube.OwnerOf(c) != shard || ready == nil || ready.Status == metav1.ConditionTrue {
-			continue
-		}
-		for _, r := range c.Status.Replacements {
-			// A replacement is over if the cluster has been ready since. The condition is written a moment after the record.
-			if !plan.IsMove(r.Reason) && ready.LastTransitionTime.Sub(r.Time.Time) < pass.IdleDelay {
-				work[client.ObjectKeyFromObject(c)] = r.Time.Time
-			}
+		if began := since(&c.Status); !began.IsZero() && kube.OwnerOf(c) == shard {
+			work[client.ObjectKeyFromObject(c)] = began
 		}
 	}
 	return work, nil

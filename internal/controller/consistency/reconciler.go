@@ -20,6 +20,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/hang"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -165,6 +166,9 @@ func isAwaited(c *v1alpha2.EtcdCluster) bool {
 	ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady)
 	if ready != nil && ready.Reason == plan.AwaitingComparison {
 		return true
+	}
+	if ready != nil && ready.Reason == pass.AwaitingTurn {
+		return false // the result would expire during the wait
 	}
 	fails := func(name string) bool {
 		return c.Status.Rollout != nil && slices.ContainsFunc(c.Status.Rollout.Checks, func(check v1alpha2.RolloutCheck) bool {

@@ -332,6 +332,16 @@ func TestAComparisonIsMadeWhenTheDeletionOfAnEmptyVolumeWaitsForIt(t *testing.T)
 	}
 }
 
+func TestUpgradeAwaitsAComparisonOnlyInItsTurn(t *testing.T) {
+	c := &v1alpha2.EtcdCluster{}
+	c.Status.Rollout = &v1alpha2.RolloutStatus{Checks: []v1alpha2.RolloutCheck{{Name: plan.DataAgree}}}
+	for reason, want := range map[string]bool{"PreflightFailed": true, "AwaitingTurn": false} {
+		if c.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionReady, Reason: reason}}; isAwaited(c) != want {
+			t.Errorf("%s: a comparison is awaited: want %t", reason, want)
+		}
+	}
+}
+
 func TestStatusWrittenByOthersIsPreserved(t *testing.T) {
 	w := newWorld(t, "a", "b", "c")
 	w.conflicts = 2 // another writer increments LastOrdinal just before each of the next two patches

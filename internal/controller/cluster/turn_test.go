@@ -1,0 +1,144 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	testingclock "k8s.io/utils/clock/testing"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/controller/turn"
+	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/plan"
+)
+
+// fleet has many clusters, of which only decisions and statuses are real. It is their cache too.
+type fleet struct {
+	client.Reader
+	Reconciler
+	t        *testing.T
+	clock    *testingclock.FakeClock
+	clusters []v1alpha2.EtcdCluster
+}
+
+func newFleet(t *testing.T, size, places int) *fleet {
+	f := &fleet{t: t, clock: testingclock.NewFakeClock(noon)}
+	for i := range size {
+		f.clusters = append(f.clusters, *etcdCluster(func(c *v1alpha2.EtcdCluster) { c.Name = fmt.Sprintf("c%04d", i) }))
+	}
+	line := func(of func(context.Context, client.Reader, string) (turn.Work, error)) *turn.Line {
+		running := func(ctx context.Context) (turn.Work, error) { return of(ctx, f, v1alpha2.DefaultShard) }
+		return &turn.Line{Places: places, MaxTurn: 10 * time.Minute, Now: f.clock.Now, Running: running}
+	}
+	f.Now, f.Replacements, f.Rollouts = f.clock.Now, line(RunningReplacements), line(RunningRollouts)
+	return f
+}
+
+func (f *fleet) List(_ context.Context, list client.ObjectList, _ ...client.ListOption) error {
+	list.(*v1alpha2.EtcdClusterList).Items = f.clusters
+	return nil
+}
+
+// pass decides for cluster i, writes its status, and reports whether it takes a step.
+func (f *fleet) pass(i int, observed plan.Cluster) bool {
+	c := &f.clusters[i]
+	d := f.decide(f.t.Context(), c, observed)
+	if step, ok := d.Step.(plan.RecordReplacement); ok {
+		f.record(i, step.Reason)
+	}
+	c.Status = buildStatus(&observe.State{Cluster: c}, observed, d, f.Now())
+	return d.Advances()
+}
+
+func (f *fleet) record(i int, reason string) {
+	st := &f.clusters[i].Status
+	st.Replacements = append(st.Replacements, v1alpha2.ReplacementRecord{Reason: reason, Time: metav1.NewTime(f.Now())})
+}
+
+func healthyVoters(n int) plan.Cluster {
+	c := plan.Cluster{Want: n, ClusterID: 1, Listed: true, OrdinalsRecorded: true, MaxReplacementsPerHour: 5}
+	for i := range n {
+		m := plan.Member{Name: fmt.Sprint("m", i), ID: uint64(i + 1), Role: plan.Voter, Health: plan.Serves, Ready: true}
+		m.Records = plan.Records{Admitted: true, Recorded: true, RecordedVoter: true, VolumeMarked: true}
+		m.UpFor, m.Quota, m.HasRecordedTemplate = time.Hour, 1000, true
+		c.Members = append(c.Members, m)
+	}
+	c.Members[0].Health = plan.Leads
+	return c
+}
+
+func afterNodeLoss(voters int) plan.Cluster {
+	c := healthyVoters(voters)
+	m := &c.Members[1]
+	m.Health, m.Ready, m.Lost, m.LossReason = plan.Silent, false, true, "NodeLost"
+	return c
+}
+
+func beforeRollout(database int64) plan.Cluster {
+	c := healthyVoters(3)
+	c.Rollout = plan.Rollout{HasRecord: true, IsNew: true}
+	for i := range c.Members {
+		c.Members[i].NeedsRestart, c.Members[i].DBSize = "options", database
+	}
+	return c
+}
+
+func TestHundredsOfClustersTakeTurnsWithTheEndangeredFirst(t *testing.T) {
+	for name, states := range map[string][2]plan.Cluster{ // odd clusters are the endangered ones
+		"a lost node":   {afterNodeLoss(5), afterNodeLoss(3)},
+		"changed specs": {beforeRollout(100), beforeRollout(700)},
+	} {
+		f := newFleet(t, 300, 20)
+		var order []int
+		for done := 0; done < 300; done += 20 {
+			for range 2 { // the second time, only the statuses show who is at work
+				f.clock.Step(15 * time.Second)
+				for i := range f.clusters {
+					if !slices.Contains(order, i) && f.pass(i, states[i%2]) {
+						order = append(order, i)
+					}
+				}
+			}
+			if len(order) != done+20 {
+				t.Fatalf("%s: after %d clusters, %d are at work", name, done, len(order)-done)
+			}
+			for _, i := range order[done:] {
+				f.pass(i, healthyVoters(3))
+			}
+		}
+		if !slices.IsSortedFunc(order[20:], func(a, b int) int { return b%2 - a%2 }) { // the first ones found no line
+			t.Errorf("%s: the order is %v", name, order)
+		}
+	}
+}
+
+func TestRolloutThatHangsOrFailsGivesUpItsPlace(t *testing.T) {
+	hangs, fails := beforeRollout(0), healthyVoters(3)
+	hangs.Members[1].Lag, fails.Rollout.Failed = 1e6, "m1: Crashing"
+	for after, first := range map[int]plan.Cluster{10: hangs, 1: fails} {
+		f := newFleet(t, 2, 1)
+		f.pass(0, beforeRollout(0))
+		for minute := range after + 1 {
+			f.pass(0, first)
+			if begins := f.pass(1, beforeRollout(0)); begins != (minute == after) {
+				t.Fatalf("minute %d of %d: the next rollout begins: %t", minute, after, begins)
+			}
+			f.clock.Step(time.Minute)
+		}
+	}
+}
+
+func TestClusterThatAwaitsARolloutKeepsNoPlaceOfAReplacement(t *testing.T) {
+	f := newFleet(t, 3, 1)
+	f.pass(0, beforeRollout(0))
+	f.pass(1, afterNodeLoss(3))
+	f.clock.Step(time.Minute)
+	if f.pass(1, beforeRollout(0)) || !f.pass(2, afterNodeLoss(3)) {
+		t.Error("the rollout has to wait, and the next replacement has to begin")
+	}
+}
