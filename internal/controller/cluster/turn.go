@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -20,6 +19,9 @@ import (
 
 // conditionRollingOut is present while a rollout has its turn. Its time is when that began.
 const conditionRollingOut = "RollingOut"
+
+// overdueAfter is the wait after which a cluster ranks with the most endangered ones. New ones could otherwise overtake it for ever.
+const overdueAfter = 30 * time.Minute
 
 // decide returns the next step, or the decision to wait for a turn.
 func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster, observed plan.Cluster) plan.Decision {
@@ -42,6 +44,9 @@ func (r *Reconciler) ticket(c *v1alpha2.EtcdCluster, rank int) turn.Ticket {
 	t := turn.Ticket{Key: client.ObjectKeyFromObject(c), Rank: rank, Since: r.Now()}
 	if ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady); ready != nil && ready.Status != metav1.ConditionTrue {
 		t.Since = ready.LastTransitionTime.Time
+	}
+	if r.Now().Sub(t.Since) >= overdueAfter {
+		t.Rank = min(rank, 0)
 	}
 	return t
 }
@@ -80,12 +85,13 @@ func RunningReplacements(ctx context.Context, cached client.Reader, shard string
 	return runningWork(ctx, cached, shard, replacingSince)
 }
 
+// replacingSince returns the time of the first open replacement. Learners that fail in a row would otherwise renew the turn for ever.
 func replacingSince(st *v1alpha2.EtcdClusterStatus) time.Time {
 	ready := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionReady)
 	if ready == nil || ready.Status == metav1.ConditionTrue || ready.Reason == pass.AwaitingTurn {
 		return time.Time{}
 	}
-	for _, r := range slices.Backward(st.Replacements) {
+	for _, r := range st.Replacements {
 		// A replacement is over if the cluster has been ready since. The condition is written a moment after the record.
 		if !plan.IsMove(r.Reason) && ready.LastTransitionTime.Sub(r.Time.Time) < pass.IdleDelay {
 			return r.Time.Time

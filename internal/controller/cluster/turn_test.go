@@ -142,3 +142,31 @@ func TestClusterThatAwaitsARolloutKeepsNoPlaceOfAReplacement(t *testing.T) {
 		t.Error("the rollout has to wait, and the next replacement has to begin")
 	}
 }
+
+func TestLearnersThatFailInARowShareOneTurn(t *testing.T) {
+	f := newFleet(t, 2, 1)
+	f.pass(0, afterNodeLoss(3))
+	f.clock.Step(9 * time.Minute)
+	f.record(0, "LearnerStuck")
+	f.clock.Step(time.Minute)
+	if !f.pass(1, afterNodeLoss(3)) {
+		t.Error("the first cluster still has the place")
+	}
+}
+
+func TestReplacementIsOvertakenForHalfAnHourAtMost(t *testing.T) {
+	f := newFleet(t, 3, 1)
+	f.pass(0, afterNodeLoss(3))
+	for i := 0; !f.pass(2, afterNodeLoss(5)); i = 1 - i { // two clusters of three lose members in turns
+		if f.pass(1-i, afterNodeLoss(3)); f.clock.Since(noon) > 31*time.Minute {
+			t.Fatal("the cluster of five still waits")
+		}
+		f.pass(i, healthyVoters(3))
+		f.clusters[i].Status.Replacements = nil
+		f.clock.Step(20 * time.Second)
+		f.pass(1-i, afterNodeLoss(3))
+	}
+	if waited := f.clock.Since(noon); waited < 30*time.Minute {
+		t.Errorf("the cluster of five comes first after %s", waited)
+	}
+}
