@@ -6,6 +6,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
@@ -62,6 +63,38 @@ func TestTheStepAfterARefusedServiceIsConfirmedWithoutTheCache(t *testing.T) {
 		b.reconcileOnce(t)
 		if err := b.live.Get(t.Context(), client.ObjectKeyFromObject(m), m); (err == nil) != hasPod {
 			t.Errorf("the Pod exists: %t; reading the EtcdMember returns %v", hasPod, err)
+		}
+	}
+}
+
+// A webhook may take half a minute to refuse a step. Meanwhile, a user stops the operator for this cluster.
+func TestTheStepAfterAnyRefusalIsConfirmedAgain(t *testing.T) {
+	for annotation, want := range map[string]int{"": 2, "disabled": 1} {
+		c := etcdCluster(func(c *v1alpha2.EtcdCluster) { c.Status.ClusterID, c.Status.LastOrdinal = "1", 2 })
+		objects := []client.Object{c}
+		for _, in := range []resource.MemberIntent{{Ordinal: 1}, {Ordinal: 2}} {
+			m := resource.Member(c, in)
+			m.Spec.Removal = &v1alpha2.MemberRemoval{Reason: "ScaledDown", Confirmed: true}
+			objects = append(objects, m)
+		}
+		b, deletions := newTestReconciler(t, objects, objects), 0
+		b.Client = kubetest.Intercept(b.live, func(r kubetest.Request, send func() error) error {
+			if r.Verb == kubetest.PatchStatus {
+				return send()
+			}
+			if r.Verb == kubetest.Delete {
+				deletions++
+				changed := c.DeepCopy()
+				changed.Annotations = map[string]string{v1alpha2.AnnotationReconcile: annotation}
+				if err := b.live.Patch(t.Context(), changed, client.MergeFrom(c)); err != nil {
+					t.Fatal(err)
+				}
+			}
+			return kubetest.Forbidden("objects", "denied by a webhook")
+		})
+		_, _ = b.Reconcile(t.Context(), reconcile.Request{NamespacedName: demo}) // the write of the status may conflict
+		if deletions != want {
+			t.Errorf("with reconcile=%q, %d deletions were tried, want %d", annotation, deletions, want)
 		}
 	}
 }

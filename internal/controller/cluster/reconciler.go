@@ -140,15 +140,12 @@ func (r *Reconciler) takeStep(
 	if !ok {
 		return r.finishPass(ctx, state, observed, next, err)
 	}
-	_, isPartlyCached := next.Step.(plan.Apply) // the only optional step in confirmingReader
 	next = r.decide(ctx, state.Cluster, remaining)
 	if isNothing(next.Step) {
 		return r.finishPass(ctx, state, remaining, next, nil)
 	}
-	if isPartlyCached { // the step that follows may depend on anything
-		return r.confirmStep(ctx, r.Observer.Live, client.ObjectKeyFromObject(state.Cluster), next, remaining.RefusedSteps)
-	}
-	return r.takeStep(ctx, state, remaining, next)
+	// The refusal may have taken long, and parts of state may come from the cache.
+	return r.confirmStep(ctx, r.Observer.Live, client.ObjectKeyFromObject(state.Cluster), next, remaining.RefusedSteps)
 }
 
 // finishPass updates status, Events and metrics, and returns when to reconcile again. A step that failed is no progress:
