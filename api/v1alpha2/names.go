@@ -108,6 +108,8 @@ const (
 	// ConditionDegraded is True when a member is broken, or when the cluster tolerates fewer failures than its size
 	// allows.
 	ConditionDegraded = "Degraded"
+	// ConditionRollingOut is present while a rollout has its turn. Its time is when that began.
+	ConditionRollingOut = "RollingOut"
 	// ConditionSpareReady is True when the spare could take the place of a lost voter at once. It needs memberReplacement.spare.
 	ConditionSpareReady = "SpareReady"
 	// ConditionEvenSize is True when spec.replicas is even and above 0. Such a cluster tolerates no more failures than one

@@ -17,9 +17,6 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 )
 
-// conditionRollingOut is present while a rollout has its turn. Its time is when that began.
-const conditionRollingOut = "RollingOut"
-
 // overdueAfter is the wait after which a cluster ranks with the most endangered ones. New ones could otherwise overtake it for ever.
 const overdueAfter = 30 * time.Minute
 
@@ -31,7 +28,7 @@ func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster, observ
 	} else if delay := r.Replacements.Ask(ctx, r.ticket(c, observed.Margin())); delay > 0 {
 		next = withoutTurn(observed, fmt.Sprintf("at most %d replace a member", r.Replacements.Places), delay)
 	}
-	if !plan.NeedsRolloutTurn(observed, next) || meta.IsStatusConditionTrue(c.Status.Conditions, conditionRollingOut) {
+	if !plan.NeedsRolloutTurn(observed, next) || meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionRollingOut) {
 		r.Rollouts.Leave(key)
 	} else if delay := r.Rollouts.Ask(ctx, r.ticket(c, observed.RolloutRank())); delay > 0 {
 		next = withoutTurn(observed, fmt.Sprintf("at most %d roll out settings", r.Rollouts.Places), delay)
@@ -61,9 +58,9 @@ func withoutTurn(observed plan.Cluster, limit string, delay time.Duration) plan.
 
 // setRollingOut records whether a rollout has its turn. The end of a wait is progress, so the deadline begins again.
 func setRollingOut(st *v1alpha2.EtcdClusterStatus, observed *plan.Cluster, d plan.Decision, conditions condition.Writer, now time.Time) {
-	was := meta.IsStatusConditionTrue(st.Conditions, conditionRollingOut)
+	was := meta.IsStatusConditionTrue(st.Conditions, v1alpha2.ConditionRollingOut)
 	is := plan.IsRollingOut(*observed, d, was)
-	conditions.SetWhile(conditionRollingOut, is, "RolloutBegun", "members get new settings")
+	conditions.SetWhile(v1alpha2.ConditionRollingOut, is, "RolloutBegun", "members get new settings")
 	last := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionProgressing)
 	if is && !was && last != nil && last.Reason == pass.AwaitingTurn {
 		st.LastProgressTime, observed.SinceLastStep = &metav1.Time{Time: now.Truncate(time.Second)}, 0
@@ -73,7 +70,7 @@ func setRollingOut(st *v1alpha2.EtcdClusterStatus, observed *plan.Cluster, d pla
 // RunningRollouts returns the clusters of a shard that are rolling out settings.
 func RunningRollouts(ctx context.Context, cached client.Reader, shard string) (turn.Work, error) {
 	return runningWork(ctx, cached, shard, func(st *v1alpha2.EtcdClusterStatus) time.Time {
-		if rolling := meta.FindStatusCondition(st.Conditions, conditionRollingOut); rolling != nil {
+		if rolling := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionRollingOut); rolling != nil {
 			return rolling.LastTransitionTime.Time
 		}
 		return time.Time{}
