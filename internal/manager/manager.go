@@ -234,9 +234,7 @@ func addControllers(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		Now:      now.Now,
 		Random:   rand.Reader,
 	}
-	schedules := &schedule.Reconciler{
-		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Recorder: recorder, Meter: meter, Now: now.Now,
-	}
+	schedules := &schedule.Reconciler{Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Recorder: recorder, Meter: meter, Now: now.Now}
 	defrags := &defrag.Reconciler{Client: mgr.GetClient(), ObserveCluster: observer.ObserveCluster, Recorder: recorder, Now: now.Now}
 	return errors.Join(err, clusters.SetupWithManager(mgr, o.Workers), members.SetupWithManager(mgr, o.Workers),
 		comparisons.SetupWithManager(mgr, o.Workers), connections.SetupWithManager(mgr, o.Workers),

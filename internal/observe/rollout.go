@@ -39,10 +39,15 @@ func (s *State) newRolloutTarget() rolloutTarget {
 	return a
 }
 
+// isNew reports whether the wanted template differs from the recorded one.
+func (a rolloutTarget) isNew() bool {
+	return a.recorded != nil && resource.StartHash(a.wanted) != resource.StartHash(*a.recorded)
+}
+
 func (s *State) buildRollout(a rolloutTarget, now time.Time) plan.Rollout {
 	r := plan.Rollout{
 		HasRecord:        a.recorded != nil,
-		IsNew:            a.recorded != nil && resource.StartHash(a.wanted) != resource.StartHash(*a.recorded),
+		IsNew:            a.isNew(),
 		ChangesPlacement: a.recorded != nil && resource.ChangesPlacement(a.wanted, *a.recorded),
 		OnDelete:         s.Cluster.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete,
 	}
@@ -128,8 +133,10 @@ func (a rolloutTarget) setChanges(o *v1alpha2.EtcdMember, d resource.Changes, p 
 		hash = resource.TemplateHash
 	}
 	given := hash(resource.TemplateOf(o))
-	p.HasRecordedTemplate = a.recorded != nil && given == hash(*a.recorded)
-	p.HasNewTemplate = a.recorded != nil && !p.HasRecordedTemplate && given == hash(a.wanted)
+	if a.recorded != nil {
+		p.HasRecordedTemplate = given == hash(*a.recorded)
+		p.HasNewTemplate = !p.HasRecordedTemplate && given == hash(a.wanted)
+	}
 }
 
 // setTimes sets how long m has been running or unready, how far it is behind the leader, and whether its failure is from an earlier Pod.

@@ -16,7 +16,7 @@ func ParseVersion(s string) (Version, bool) {
 		return Version{}, false
 	}
 	var n [3]int
-	for i := range parts {
+	for i := range n[:parts] {
 		part, rest, _ := strings.Cut(s, ".")
 		number, err := strconv.Atoi(part)
 		if err != nil || number < 0 {

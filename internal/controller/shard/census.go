@@ -19,7 +19,7 @@ func (k *Keeper) Census(elected <-chan struct{}) map[string]bool {
 	default:
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), pass.RetryDelay) // the cache may still be filling
+	ctx, cancel := context.WithTimeout(context.Background(), pass.RetryDelay) //nolint:forbidigo // a scrape brings no context
 	defer cancel()
 	var clusters v1alpha2.EtcdClusterList
 	if err := k.Client.List(ctx, &clusters, client.UnsafeDisableDeepCopy); err != nil {
