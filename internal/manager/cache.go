@@ -114,7 +114,7 @@ func addSecretNameCache(mgr ctrl.Manager, namespaces []string) (cache.Cache, err
 	if err != nil {
 		return nil, fmt.Errorf("set up the cache of Secret names: %w", err)
 	}
-	return names, mgr.Add(names)
+	return names, mgr.Add(everyReplica(names.Start)) // the controllers of a standby replica wait for it too
 }
 
 // trimNode keeps only the fields of a Node that show whether it is up, which Pods it takes, and which volumes it can reach.

@@ -51,6 +51,7 @@ type shardWorld struct {
 	cluster client.ObjectKey
 	system  string
 	writes  sync.Map // such as "b etcdsnapshots"
+	names   sync.Map // operators that have asked for the names of all Secrets
 }
 
 func (w *shardWorld) owner() string {
@@ -72,6 +73,9 @@ func (w *shardWorld) serve(shard string, next http.Handler) http.HandlerFunc {
 				w.t.Errorf("shard %s sends %s %s while the owner is %q", shard, r.Method, path, owner)
 			}
 			w.writes.Store(shard+" "+kind, true)
+		}
+		if kind == "secrets" && strings.Contains(r.Header.Get("Accept"), "PartialObjectMetadata") {
+			w.names.Store(shard, true)
 		}
 		next.ServeHTTP(out, r)
 	}
@@ -189,4 +193,13 @@ func TestProtectionAdmitsOnlyShardsBesideTheOperator(t *testing.T) {
 		g.Eventually(deleteAs, patience).WithArguments(other).Should(MatchError(ContainSubstring("deletionProtection")))
 	}
 	g.Expect(deleteAs(operatorNamespace + ":etcd-operator-shard-b")).To(Succeed())
+}
+
+// A replica that does not lead waits for all caches too, and exits if one is still empty after ten minutes.
+func TestBothReplicasFillTheCacheOfSecretNames(t *testing.T) {
+	w := &shardWorld{WithT: NewWithT(t), t: t, cluster: client.ObjectKey{Namespace: newNamespace(t)}, system: newNamespace(t)}
+	for _, replica := range []string{"first", "second"} {
+		w.start(replica, "shard.name=twice,shard.selector=twice")
+		w.Eventually(func() bool { _, asked := w.names.Load(replica); return asked }, patience).Should(BeTrue(), replica)
+	}
 }
