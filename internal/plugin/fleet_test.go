@@ -3,6 +3,7 @@ package plugin
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -46,7 +47,7 @@ func TestThousandClustersTakeFewRequestsAndTheWorstComeFirst(t *testing.T) {
 	for command, want := range map[string]struct {
 		requests int
 		order    string
-	}{"status": {1, "down forgotten degraded demo"}, "doctor": {6, "down degraded forgotten crowded"}} {
+	}{"status": {3, "down forgotten degraded demo"}, "doctor": {6, "down degraded forgotten crowded"}} {
 		env, requests := fleetOf(999), 0
 		env.readError = func() error { requests++; return nil }
 		schedule := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: "tenant-0007", Name: "nightly"}}
@@ -80,5 +81,19 @@ func TestDoctorLeavesOutAClusterThatVanishes(t *testing.T) {
 	}
 	if out, _ := env.run(t, "doctor", "-A"); requests == 0 || strings.Contains(out, "down (") || !strings.Contains(out, "SlowDisk") {
 		t.Errorf("got %s", out)
+	}
+}
+
+func TestListPutsAClusterWithoutItsShardBeforeHealthyOnesAndStandbys(t *testing.T) {
+	env := fleetOf(0)
+	orphan, standby := env.state.Cluster.DeepCopy(), env.state.Cluster.DeepCopy()
+	orphan.Name, orphan.ManagedFields, orphan.Status.Shard = "orphan", nil, &v1alpha2.ShardStatus{Owner: "gone"}
+	standby.Name, standby.ManagedFields = "copy", nil
+	meta.FindStatusCondition(standby.Status.Conditions, v1alpha2.ConditionAvailable).Status = metav1.ConditionFalse
+	meta.FindStatusCondition(standby.Status.Conditions, v1alpha2.ConditionReady).Reason = v1alpha2.ReasonStandby
+	env.objects = append(env.objects, orphan, standby)
+	out, _ := env.run(t, "status", "-A")
+	if !regexp.MustCompile(`(?s)orphan.*not running.*demo +Healthy.*copy +Standby`).MatchString(out) {
+		t.Error(out)
 	}
 }

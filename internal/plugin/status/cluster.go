@@ -280,11 +280,15 @@ func operatorAbsentNote(o *remote.Observation) []string {
 	if o.OperatorAbsentFor == 0 {
 		return nil
 	}
+	return []string{absenceText(o.OperatorAbsentFor) + ". Members keep serving, but are not repaired or changed"}
+}
+
+func absenceText(absence time.Duration) string {
 	since := "no operator was found"
-	if o.OperatorAbsentFor != remote.NotInstalled {
-		since = "it was last active " + ui.Seconds(int64(o.OperatorAbsentFor.Seconds())) + " ago"
+	if absence != remote.NotInstalled {
+		since = "it was last active " + ui.Seconds(int64(absence.Seconds())) + " ago"
 	}
-	return []string{"the operator is not running: " + since + ". Members keep serving, but are not repaired or changed"}
+	return "the operator is not running: " + since
 }
 
 func statusAge(seconds *int64) string {

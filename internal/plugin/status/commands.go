@@ -7,11 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/remote"
@@ -145,9 +147,16 @@ func listView(s *cli.Session, obs *remote.Observer, namespace string, all bool) 
 			TypeMeta: metav1.TypeMeta{APIVersion: cli.Schema, Kind: "ClusterStatusList"},
 			Items:    make([]Cluster, len(found)),
 		}
-		worst := Healthy
+		worst, absences := Healthy, map[string]time.Duration{}
 		for i := range found {
 			list.Items[i] = Recorded(&found[i], s.Clock.Now())
+			shard := kube.OwnerOf(&found[i])
+			if _, known := absences[shard]; !known {
+				absences[shard] = remote.OperatorAbsence(ctx, obs.Reader, &found[i], s.Clock.Now())
+			}
+			if absences[shard] > 0 {
+				list.Items[i].Operator.Behind = absenceText(absences[shard])
+			}
 			if h := list.Items[i].Health; h.ExitCode() > worst.ExitCode() {
 				worst = h
 			}

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -32,8 +33,9 @@ func worstFirst(a, b Cluster) int {
 	if a.Health == Degraded && b.Health == Degraded {
 		return a.Quorum.MayFail - b.Quorum.MayFail
 	}
-	order := []Health{Unavailable, Unknown, Degraded, Stalled, Starting, Forming, Healthy, Paused}
-	return slices.Index(order, a.Health) - slices.Index(order, b.Health)
+	order := []Health{Unavailable, Unknown, Degraded, Stalled, Starting, Forming, Healthy, Standby, Paused}
+	unattendedFirst := min(len(b.Operator.Behind), 1) - min(len(a.Operator.Behind), 1)
+	return cmp.Or(slices.Index(order, a.Health)-slices.Index(order, b.Health), unattendedFirst)
 }
 
 // healthInputs are the facts that determine the health of a cluster. They come from a live observation or from the
