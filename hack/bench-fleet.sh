@@ -11,5 +11,5 @@ programs=(./cmd/etcd-operator)
 [[ ${WITH:-} != *plugin* ]] || programs+=(./cmd/kubectl-etcd)
 [[ ${WITH:-} != *only-forming* ]] || set -- "$@" -run TestFleet # there is nothing to plot
 go build -C "$tree" -ldflags "-s -w" -o bin/ "${programs[@]}"
-FLEET_TREE=$tree go test "$@" -count=1 -timeout 2h -v ./test/fleet/
-echo "Logs, profiles and the plot are in .testbed/fleet"
+FLEET_TREE=$tree go test "$@" -count=1 -failfast -timeout 2h -v ./test/fleet/
+echo "Logs and results are in .testbed/fleet"

@@ -3,7 +3,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-commit=$(git rev-parse --verify "$1^{commit}")
+commit=$(git rev-parse --quiet --verify "$1^{commit}") || { echo "this checkout has no commit $1" >&2; exit 1; }
 tree=.testbed/releases/$commit
 if [ ! -d "$tree" ]; then
 	rm -rf "$tree.new"

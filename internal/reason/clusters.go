@@ -127,6 +127,8 @@ var clusters = []Reason{
 		"Wait, or raise `limits.replacements` or `limits.rollouts` in the operator's chart."},
 	{"RolloutBegun", "Members get new settings. The cluster counts towards the operator's limit of rollouts.", ""},
 	{"ShardChanged", "Another installation of the operator manages the cluster now.", ""},
+	{"ShardReleased", "An installation of the operator does not select the cluster, and leaves it to another one.",
+		"If `ShardChanged` does not follow, correct the labels of the cluster, or start its shard."},
 	{"ShardsOverlap", "Two installations of the operator select the cluster. The one that has it keeps it.",
 		"Correct `shard.selector` in their charts, or the labels of the cluster."},
 	{"ReplacementBudgetSpent", "The operator has replaced `spec.memberReplacement.maxPerHour` members within the last hour, and waits.",

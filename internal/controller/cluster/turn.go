@@ -26,12 +26,12 @@ func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster, observ
 	if !plan.NeedsTurn(observed, next) {
 		r.Replacements.Leave(key)
 	} else if delay := r.Replacements.Ask(ctx, r.ticket(c, observed.Margin())); delay > 0 {
-		next = withoutTurn(observed, fmt.Sprintf("at most %d replace a member", r.Replacements.Places), delay)
+		next = withoutTurn(observed, fmt.Sprintf("limits.replacements allows %d", r.Replacements.Places), delay)
 	}
 	if !plan.NeedsRolloutTurn(observed, next) || meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionRollingOut) {
 		r.Rollouts.Leave(key)
 	} else if delay := r.Rollouts.Ask(ctx, r.ticket(c, observed.RolloutRank())); delay > 0 {
-		next = withoutTurn(observed, fmt.Sprintf("at most %d roll out settings", r.Rollouts.Places), delay)
+		next = withoutTurn(observed, fmt.Sprintf("limits.rollouts allows %d", r.Rollouts.Places), delay)
 	}
 	return next
 }
@@ -50,7 +50,7 @@ func (r *Reconciler) ticket(c *v1alpha2.EtcdCluster, rank int) turn.Ticket {
 
 // withoutTurn decides again, because a cluster that waits may have other steps to take.
 func withoutTurn(observed plan.Cluster, limit string, delay time.Duration) plan.Decision {
-	observed.NoTurn = "other clusters come first, and " + limit + " at once"
+	observed.NoTurn = "other clusters come first, and " + limit + " at a time"
 	next := plan.Next(observed)
 	next.Recheck = min(next.Recheck, delay)
 	return next

@@ -258,6 +258,10 @@ func (k *Keeper) recordOwner(ctx context.Context, key types.NamespacedName, step
 	if c.ResourceVersion == before.ResourceVersion {
 		return errors.New("record the shard of the cluster: Kubernetes drops status.shard: upgrade the CustomResourceDefinitions")
 	}
+	if step == ownership.Release {
+		k.Recorder.Eventf(c, nil, corev1.EventTypeNormal, "ShardReleased", "Release",
+			"shard %s does not select this cluster; its status is not updated until another shard takes it", k.Name)
+	}
 	if step == ownership.Take {
 		k.Recorder.Eventf(c, nil, corev1.EventTypeNormal, "ShardChanged", "Take", "shard %s manages this cluster now", k.Name)
 	}

@@ -139,6 +139,9 @@ func TestClusterMovesOnlyAfterTheLastPass(t *testing.T) {
 	})
 	w.run(5, first, second)
 	second.expectActs(true)
+	if n := len(first.Recorder.(*events.FakeRecorder).Events); n != 1 {
+		t.Errorf("the release has %d Events", n)
+	}
 	var read, write error
 	first.pass(func(ctx context.Context) {
 		read = get(ctx, w.store, demo.NamespacedName, &v1alpha2.EtcdSnapshot{}, nil)

@@ -39,7 +39,7 @@ func (r *Reconciler) decide(ctx context.Context, s *snapshotState) backup.Snapsh
 	if delay == 0 {
 		return d
 	}
-	message := fmt.Sprintf("other snapshots come first, and at most %d are saved or verified at once", r.Agents.Places)
+	message := fmt.Sprintf("other snapshots come first, and limits.snapshots allows %d at a time", r.Agents.Places)
 	waiting := s.waitInstead(pass.AwaitingTurn, message)
 	waiting.Problem, waiting.Recheck = d.Problem, delay
 	waiting.Verifying.Waits = false // nothing is missing, so nobody is warned

@@ -42,7 +42,7 @@ func TestWaitingForATurnUsesNothingOfTheDeadline(t *testing.T) {
 	w.limit(true)
 	w.settle()
 	w.advance(5 * time.Hour)
-	w.expectStatus(v1alpha2.SnapshotPending, pass.AwaitingTurn, "at most 1")
+	w.expectStatus(v1alpha2.SnapshotPending, pass.AwaitingTurn, "limits.snapshots allows 1")
 	w.expectJobs()
 
 	w.limit(false)

@@ -60,7 +60,7 @@ func impactText(r Proposal, p ui.Page) string {
 	if r.Outage != "" {
 		impact = p.Field("Outage", r.Outage, ui.Yellow)
 	}
-	return impact + p.Field("Estimate", fmt.Sprintf("about %s, or more if volumes or images arrive late",
+	return impact + p.Field("Estimate", fmt.Sprintf("about %s, plus any wait for volumes, images or the rollouts of other clusters",
 		ui.Seconds(r.EstimateSeconds)), ui.Plain)
 }
 
