@@ -20,6 +20,7 @@ func TestLeanConnectionsBehaveLikeTheOthers(t *testing.T) {
 		"ambiguous changes": TestAdapterCallsAChangeAmbiguousOnlyIfItWasSent,
 		"repetitions":       TestAdapterRepeatsOnlyReads,
 		"deadline":          TestAnUnansweredReadReturnsDeadlineExceeded,
+		"attempts":          TestAdapterTriesToConnectForEachRead,
 		"reconnecting":      TestAdapterReachesAMemberAsSoonAsItIsUp,
 		"one connection":    TestAdapterUsesOneConnectionForAllCalls,
 		"TLS":               TestAdapterSpeaksTLS,

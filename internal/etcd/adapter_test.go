@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -269,25 +270,33 @@ func TestAnUnansweredReadReturnsDeadlineExceeded(t *testing.T) {
 }
 
 // When a member starts after a long outage, clients reach it immediately and not after a backoff: each read tries to connect.
+// An attempt runs beside its read, so only a fake clock makes sure that it begins in time.
+func TestAdapterTriesToConnectForEachRead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var attempts atomic.Int32
+		client := dial(t, etcd.Adapter{Lean: isLean(t), Connect: func(context.Context, string) (net.Conn, error) {
+			attempts.Add(1)
+			return nil, errors.New("connection refused")
+		}}, etcd.Target{Endpoint: "http://a.cluster.test:2379"})
+		defer client.Close()
+		for range 10 { // enough failures for gRPC's backoff to outlast all retries of one read
+			before := attempts.Load()
+			if err := client.Read(within(t, patience)); !errors.Is(err, etcd.ErrUnreachable) || errors.Is(err, context.DeadlineExceeded) {
+				t.Fatalf("got %v, want %v before the deadline", err, etcd.ErrUnreachable)
+			}
+			if attempts.Load() == before {
+				t.Fatal("a read ended without an attempt to connect")
+			}
+		}
+	})
+}
+
 func TestAdapterReachesAMemberAsSoonAsItIsUp(t *testing.T) {
-	var attempts atomic.Int32
 	address := etcdtest.FreeAddress(t)
-	client, err := etcd.Adapter{Lean: isLean(t), Connect: func(ctx context.Context, member string) (net.Conn, error) {
-		attempts.Add(1)
-		return new(net.Dialer).DialContext(ctx, "tcp", member)
-	}}.Dial(etcd.Target{Endpoint: "http://" + address})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = client.Close() })
-	for range 10 { // enough failures for gRPC's backoff to outlast all retries of one read
-		before := attempts.Load()
-		if err := client.Read(within(t, patience)); !errors.Is(err, etcd.ErrUnreachable) || errors.Is(err, context.DeadlineExceeded) {
-			t.Fatalf("got %v, want %v before the deadline", err, etcd.ErrUnreachable)
-		}
-		if attempts.Load() == before {
-			t.Fatal("a read ended without an attempt to connect")
-		}
+	client := connect(t, etcd.Target{Endpoint: "http://" + address})
+	err := client.Read(within(t, patience))
+	if !errors.Is(err, etcd.ErrUnreachable) {
+		t.Fatalf("got %v, want %v", err, etcd.ErrUnreachable)
 	}
 	serverWith(nil).serve(t, address)
 	up := within(t, patience)
