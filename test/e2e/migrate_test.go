@@ -128,14 +128,6 @@ func newStatefulSetCluster(t *testing.T, group string, prepare ...func(*earlierC
 	}
 	e.startLoad()
 	e.awaitStatefulSet()
-	e.do("all members serve clients", func(ctx context.Context, etcd *clientv3.Client) error { // a Pod can be ready seconds earlier
-		for _, endpoint := range etcd.Endpoints() {
-			if _, err := etcd.Status(ctx, endpoint); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
 	e.readIdentity()
 	e.starts = e.podUIDs()
 	return e
