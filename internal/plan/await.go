@@ -8,7 +8,7 @@ import (
 )
 
 // awaitHealth waits until all members are healthy and ready. Like all rules in this file, it takes no step and only reports what the
-// cluster waits for. A rule that waits keeps the later rules in next.go from running.
+// cluster waits for.
 func awaitHealth(c Cluster) (Decision, bool) {
 	if failing := c.membersThat(func(m Member) bool { return m.AwaitsFirst != "" }); len(failing) > 0 {
 		return waitFor("MemberFailing", fmt.Sprintf("%d of %d members have failed%s; %s %s", len(failing), len(c.Members),

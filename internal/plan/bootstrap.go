@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
-// reportDisabled keeps all other rules from running while an annotation disables the operator. This file has the first rules of next.go:
+// reportDisabled keeps all other rules from running while an annotation disables the operator. This file has the first rules of rules.go:
 // those that create the Services of a cluster and form it from its initial members.
 func reportDisabled(c Cluster) (Decision, bool) {
 	if !c.Disabled {
@@ -56,8 +56,8 @@ func awaitObjects(c Cluster) (Decision, bool) {
 	switch {
 	case len(c.NameConflicts) > 0:
 		return stallForNames(c)
-	case len(c.RefusedSteps) > 0:
-		return waitFor("ObjectRefused", "Kubernetes refuses a step: "+c.RefusedSteps[0].Why, pass.RepairDelay)
+	case c.firstRefusal(false) != "":
+		return waitFor("ObjectRefused", "Kubernetes refuses a step: "+c.firstRefusal(false), pass.RepairDelay)
 	case c.Lacks(ClientService):
 		return waitFor("RecordingMember",
 			"the client Service is created once the member IDs and volumes of a majority of the voters are recorded", etcdDelay)

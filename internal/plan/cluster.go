@@ -48,7 +48,7 @@ type Cluster struct {
 	MaxReplacementsPerHour int                 // how many replacements may begin within an hour
 	RecentReplacements     []RecentReplacement // replacements that were recorded within the last hour, and moves that were given up
 	MovesElsewhere         int                 // other clusters that are moving a member to another node
-	NoTurn                 string              // why other clusters keep a replacement or rollout from beginning; empty if they do not
+	NoTurn                 map[Turn]string     // the lines in which other clusters come first, and why
 	FreePlaces             []Place             // nodes that could take a new member; only known if a member may have to move
 	DBSize                 int64               // size of the largest database, in bytes
 
@@ -246,8 +246,17 @@ type Object struct {
 
 // RefusedStep is a step that Kubernetes refused.
 type RefusedStep struct {
-	Step Step
-	Why  string // for messages
+	Step     Step
+	Why      string // for messages
+	ForSpare bool   // only the condition SpareReady reports it
+}
+
+// firstRefusal returns why a step was refused: one for a new spare, or any other. It is empty if none was.
+func (c Cluster) firstRefusal(forSpare bool) string {
+	if i := slices.IndexFunc(c.RefusedSteps, func(s RefusedStep) bool { return s.ForSpare == forSpare }); i >= 0 {
+		return c.RefusedSteps[i].Why
+	}
+	return ""
 }
 
 func (c Cluster) wasRefused(s Step) bool {

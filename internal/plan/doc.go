@@ -2,7 +2,7 @@
 // certificates (trust), authentication (auth) and snapshots (backup). Reading and writing belongs in the controllers.
 //
 // The package is pure: it uses no clock, no I/O, no Kubernetes client and no etcd client. For a cluster, the observed
-// state goes in as a Cluster, and a Decision comes out. The rules are in next.go, in seven stages that apply in order. If
+// state goes in as a Cluster, and a Decision comes out. The rules are in rules.go, in seven stages that apply in order. If
 // the state of a member is unknown, it counts as unhealthy.
 //
 //   - May a member be added, promoted, removed or replaced? admissibility.go

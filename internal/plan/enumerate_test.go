@@ -237,7 +237,7 @@ func TestNoStepIsUnsafe(t *testing.T) {
 var unreachedRules = map[string][]string{
 	"annotations and objects of others": {"disabled", "names-taken", "copies", "namesake", "first-data"},
 	"take-overs and snapshots":          {"take-over", "restore"},
-	"outside members":                   joinRules, // TestNoStepOfAJoinIsUnsafe enumerates those
+	"outside members":                   joinRules(), // TestNoStepOfAJoinIsUnsafe enumerates those
 	"recoveries":                        {"recover", "read-remains", "reuse-volumes", "await-recovery"},
 	"certificates and authentication":   {"secure", "reconnect", "readmit", "barred", "readdress", "await-certificates", "await-auth"},
 	"versions":                          {"cancel-downgrade", "confirm-version", "downgrade", "preflight", "refused-version"},

@@ -18,23 +18,6 @@ type (
 func (BeginJoin) step()  {}
 func (FinishJoin) step() {}
 
-// joinRules apply only during a join, and sharedRules also then. All others are off, including any that is added later: most of them
-// assume that the operator runs every member.
-var (
-	joinRules   = []string{"enter", "reach-outside", "lost-place", "give-back", "withdraw", "retire", "follow", "await-stage"}
-	sharedRules = []string{
-		"disabled", "names-taken", "copies", "namesake", "objects", "secure",
-		"adopt", "recall", "record", "finish-departure", "forget-removed", "retain-volumes", "expand", "refit",
-		"readdress", "stranger", "expelled", "remove-leaving", "replace-lost", "shrink", "join", "await-removal", "grow",
-		"await-replacement", "await-departure", "await-restart", "await-health", "await-objects",
-	}
-
-	ordinaryRules   = slices.DeleteFunc(slices.Clone(rules), func(r rule) bool { return slices.Contains(joinRules, r.name) })
-	rulesDuringJoin = slices.DeleteFunc(slices.Clone(rules), func(r rule) bool {
-		return !slices.Contains(joinRules, r.name) && !slices.Contains(sharedRules, r.name)
-	})
-)
-
 // ifSpecFits holds a rule back during a join while the settings of the spec may harm the running cluster.
 func ifSpecFits(decide func(Cluster) (Decision, bool)) func(Cluster) (Decision, bool) {
 	return func(c Cluster) (Decision, bool) {

@@ -70,12 +70,6 @@ func TestAJoinAwaitsTheComparisonOnlyOfASmallDatabase(t *testing.T) {
 	}
 }
 
-func TestRulesOfAJoinExist(t *testing.T) {
-	if len(rulesDuringJoin) != len(joinRules)+len(sharedRules) {
-		t.Error("joinRules or sharedRules names a rule that does not exist")
-	}
-}
-
 // groupsOf returns all groups of up to three members in the given states, in which order does not matter.
 func groupsOf(firstID uint64, states ...string) [][]Member {
 	var groups [][]Member

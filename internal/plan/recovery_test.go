@@ -117,7 +117,7 @@ func parseSuccessor(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriv
 	case "beside":
 		n.Beside = a.Vals[0]
 	case "quota-refuses":
-		c.RefusedSteps = append(c.RefusedSteps, RefusedStep{lookUp(t, d, successorSteps, a.Vals[0]), "exceeded quota"})
+		c.RefusedSteps = append(c.RefusedSteps, RefusedStep{Step: lookUp(t, d, successorSteps, a.Vals[0]), Why: "exceeded quota"})
 	default:
 		return false
 	}

@@ -42,21 +42,65 @@ func rulesPage() string {
 	b.WriteString(generated)
 	b.WriteString(`# Rules
 
-The operator tries these rules in order, and the first one that applies decides what it does next. It takes at most one step, and then
-observes the cluster again. ` + "`kubectl etcd explain CLUSTER`" + ` shows which rule decides now.
+The operator tries these rules in order, takes at most one step, and then observes the cluster again. A rule that waits holds back only
+the kinds of later steps that its row names. If no step is left, the status reports the first wait. ` + "`kubectl etcd explain CLUSTER`" + `
+shows which rule decides now.
+
+| Kind of step | Meaning |
+|---|---|
+`)
+	for _, kind := range workKinds {
+		fmt.Fprintf(&b, "| %s | %s |\n", kind.name, kind.doc)
+	}
+	b.WriteString(`
+A rule that *interrupts* a member has to meet the [invariants](invariants.md#to-interrupt-a-member). One that *needs a turn* waits
+for [other clusters](../operations/fleets.md). If a rule *may fail*, others go on when its step is refused. During a join, only the rules
+run whose rows say so.
 `)
 	number := 0
 	for _, s := range stages {
-		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n| | Rule | Meaning |\n|---|---|---|\n", s.name, s.doc)
+		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n| | Rule | Meaning | Steps | Holds back | Notes |\n|---|---|---|---|---|---|\n", s.name, s.doc)
 		for _, r := range s.rules {
 			number++
-			fmt.Fprintf(&b, "| %d | `%s` | %s |\n", number, r.name, r.doc)
+			fmt.Fprintf(&b, "| %d | `%s` | %s | %s | %s | %s |\n", number, r.name, r.doc, workText(r.does), workText(r.holds), notesOf(r))
 		}
 	}
-	fmt.Fprintf(&b, "| %d | `steady` | %s |\n", len(rules)+1, steadyDoc)
-	fmt.Fprintf(&b, "\n## During a join\n\nOnly then do these rules apply: `%s`.\n\nOf the others, only these stay on: `%s`.\n",
-		strings.Join(joinRules, "`, `"), strings.Join(sharedRules, "`, `"))
+	fmt.Fprintf(&b, "| %d | `steady` | %s | | | |\n", len(rules)+1, steadyDoc)
 	return b.String()
+}
+
+var workKinds = []struct {
+	work
+	name, doc string
+}{
+	{records, "records", "Statuses, owners, labels and annotations"},
+	{room, "room", "More memory and larger volumes"},
+	{repairs, "repairs", "All that gives the cluster its wanted members, and makes them serve"},
+	{rollouts, "rollouts", "New settings and versions for members that serve"},
+	{upkeep, "upkeep", "Moves, requested defragmentations, and the deletion of old volumes"},
+	{spares, "spares", "A new spare"},
+}
+
+func workText(w work) string {
+	if w == allWork {
+		return "all"
+	}
+	var names []string
+	for _, kind := range workKinds {
+		if w&kind.work != 0 {
+			names = append(names, kind.name)
+		}
+	}
+	return strings.Join(names, ", ")
+}
+
+func notesOf(r rule) string {
+	notes := map[string]bool{
+		"interrupts": r.interrupts != 0, "needs a turn": r.turn != 0, "may fail": r.mayFail,
+		"also in a join": r.join == alsoInJoin, "only in a join": r.join == onlyInJoin,
+	}
+	maps.DeleteFunc(notes, func(_ string, applies bool) bool { return !applies })
+	return strings.Join(slices.Sorted(maps.Keys(notes)), ", ")
 }
 
 var invariantLists = map[string][]Invariant{

@@ -61,8 +61,7 @@ func correctTemplates(c Cluster) (Decision, bool) {
 
 // mayRestartUnhealthy reports whether the restart of a member that does not serve interrupts nothing.
 func mayRestartUnhealthy(c Cluster, m Member) bool {
-	idle := c.LacksMutualTrust || m.Down || !c.isFormed()
-	return idle && versionAllows(c, m) == "" || MayInterrupt(c, m, Restart).Allowed()
+	return isFreeToRestart(c, m) || MayInterrupt(c, m, Restart).Allowed()
 }
 
 // correctSidecar restarts a healthy member whose Pod is not ready because a container fails that the operator did not add. The new settings

@@ -16,6 +16,8 @@ func violation(w *world, d Decision) string {
 	switch {
 	case d.Rule == "" || d.Reason == "" || d.Message == "" || strings.Contains(d.Reason, " "):
 		return "the decision lacks a rule, a reason or a message"
+	case undeclared(d) != "":
+		return undeclared(d)
 	case d.Step == Step(Nothing{}) && d.Recheck <= 0:
 		return "a decision without a step has no recheck"
 	case d.Step == Step(Nothing{}):

@@ -26,6 +26,9 @@ func TestScenarios(t *testing.T) {
 			}
 			c := parseCluster(t, d)
 			got := Next(c)
+			if why := undeclared(got); why != "" {
+				d.Fatalf(t, "%s", why)
+			}
 			return fmt.Sprintf("%s %s: %s\n%s\n", got.Rule, got.Status, describe(got.Step), got.Reason+": "+got.Message) +
 				describeRecovering(c, got) + describeGrowth(c) + describeJoin(c)
 		})
@@ -133,10 +136,11 @@ func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.Cmd
 		}
 	case "refused-step":
 		c.Objects = append(c.Objects, Object{Kind: ClientService})
-		c.RefusedSteps = append(c.RefusedSteps, RefusedStep{Apply{ClientService}, "creating the client Service: exceeded quota"})
+		c.RefusedSteps = append(c.RefusedSteps, RefusedStep{Step: Apply{ClientService}, Why: "creating the client Service: exceeded quota"})
 	case "refused-deletion":
 		for _, v := range a.Vals {
-			c.RefusedSteps = append(c.RefusedSteps, RefusedStep{DeleteMember{v}, "deleting the EtcdMember of " + v + ": denied by a webhook"})
+			c.RefusedSteps = append(c.RefusedSteps,
+				RefusedStep{Step: DeleteMember{v}, Why: "deleting the EtcdMember of " + v + ": denied by a webhook"})
 		}
 	default:
 		d.Fatalf(t, "unknown argument %q", a.Key)
@@ -148,7 +152,7 @@ func parseHealing(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven
 	t.Helper()
 	switch a.Key {
 	case "no-turn":
-		c.NoTurn = "others come first"
+		c.NoTurn = map[Turn]string{ReplacementTurn: "others come first", RolloutTurn: "others come first"}
 	case "archive": // unsynced or sealed, and how long the operator has waited
 		c.Archiving = Archiving{Unsynced: a.Vals[0] == "unsynced", Sealed: a.Vals[0] == "sealed"}
 		c.Archiving.Waited, _ = time.ParseDuration(a.Vals[1])
@@ -295,6 +299,7 @@ var words = map[string]func(*Member){
 	"leader":                lead,
 	"caughtup":              func(m *Member) { m.CaughtUp = true },
 	"dormant":               func(m *Member) { m.ShouldPause = true },
+	"evicted":               func(m *Member) { m.Presence = PodEvicted },
 	"stopping":              func(m *Member) { m.Presence = PodStopping },
 	"down":                  func(m *Member) { m.Down = true },
 	"stopped":               func(m *Member) { m.Presence, m.Down = PodStopped, true },

@@ -237,6 +237,8 @@ func SpareReady(c Cluster) Verdict {
 		return Verdict{}
 	case !c.WantsSpare():
 		return Verdict{false, "SpareMissing", "a spare needs three or more replicas: fewer cannot remove a lost voter"}
+	case c.firstRefusal(true) != "":
+		return Verdict{false, "SpareMissing", c.firstRefusal(true)}
 	case !exists:
 		return Verdict{false, "SpareMissing", "there is no spare: " + cmp.Or(spareObstacle(c), "other work comes first")}
 	case c.Spare.IsReady():

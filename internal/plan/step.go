@@ -291,10 +291,13 @@ type Decision struct {
 	Reason       string  // one CamelCase word
 	Message      string  // the step, or the condition that is waited for, with numbers; it only changes with the situation
 	Refusal      Refusal // the invariant that forbids the step of the rule, if it waits because of that
+	Turn         Turn    // the line in which the cluster needs a turn for this; none if it needs none
 	CausesOutage bool    // the step interrupts the service of the cluster, so its Event is recorded before it
 	// Recheck is how long to wait before the next pass even if nothing changes. Zero means no wait.
 	Recheck time.Duration
 }
+
+func (d Decision) isStep() bool { return d.Step != nil && d.Step != Step(Nothing{}) }
 
 // Advances reports whether the step brings the cluster closer to its spec.
 func (d Decision) Advances() bool {

@@ -9,14 +9,40 @@ import (
 
 const fleetLimit = "FleetLimit"
 
-// NeedsTurn reports whether d begins a replacement that has to stay within the limit for all clusters.
-func NeedsTurn(c Cluster, d Decision) bool {
-	step, ok := d.Step.(RecordReplacement)
-	if !ok || IsMove(step.Reason) {
-		return false
+// Turn names a line in which clusters wait, so that only some do the same work at once. The zero value means none.
+type Turn uint8
+
+// The lines.
+const (
+	ReplacementTurn Turn = iota + 1
+	RolloutTurn
+	MoveTurn
+)
+
+// isNeeded reports whether d, the decision of a rule with this turn, begins work that has to stay within the limit for all clusters. A
+// rollout begins with "preflight", because its snapshot would expire during a wait.
+func (t Turn) isNeeded(c Cluster, d Decision) bool {
+	switch t {
+	case ReplacementTurn:
+		step, begins := d.Step.(RecordReplacement)
+		m, _ := c.findMember(step.Name)
+		return begins && needsTurn(c, m)
+	case RolloutTurn:
+		return canRolloutWait(c)
+	default:
+		return t == MoveTurn
 	}
-	m, _ := c.findMember(step.Name)
-	return needsTurn(c, m)
+}
+
+// awaitTurn returns the decision to wait instead of d, and what it holds back. Later rules report a replacement or a move that waits.
+func awaitTurn(d Decision, why string) (Decision, work) {
+	if d.Turn != RolloutTurn {
+		return Decision{}, 0
+	}
+	refusal := Refusal{fleetLimit, why}
+	wait, _ := waitForInvariant(pass.AwaitingTurn, "members get new settings, but not yet: "+refusal.String(), refusal, pass.IdleDelay)
+	wait.Rule = d.Rule
+	return wait, rollouts
 }
 
 // needsTurn exempts a learner, which is part of a change that has begun, and a cluster whose spare has the data already. Others cannot
@@ -27,39 +53,20 @@ func needsTurn(c Cluster, m Member) bool {
 }
 
 func turnHasCome(c Cluster, m Member) Refusal {
-	if c.NoTurn == "" || !needsTurn(c, m) {
+	if c.NoTurn[ReplacementTurn] == "" || !needsTurn(c, m) {
 		return Refusal{}
 	}
-	return Refusal{fleetLimit, c.NoTurn}
+	return Refusal{fleetLimit, c.NoTurn[ReplacementTurn]}
 }
 
 // Margin returns how many more voters may fail before the cluster loses its quorum.
 func (c Cluster) Margin() int { return c.HealthyVoters() - quorum.Size(c.Voters()) }
 
-// rolloutRules are the rules that can begin a rollout. They include "preflight", because its snapshot would expire during a wait.
-var rolloutRules = []string{"resize-pods", "roll", "renew", "preflight"}
-
-// NeedsRolloutTurn reports whether d begins a rollout that has to stay within the limit for all clusters. A spare goes first.
-func NeedsRolloutTurn(c Cluster, d Decision) bool {
-	return (slices.Contains(rolloutRules, d.Rule) || d.Rule == "drop-spare") && canRolloutWait(c)
-}
-
 func canRolloutWait(c Cluster) bool {
 	return hasLimitedRollout(c) && !hasRolloutBegun(c) && !isRolloutUrgent(c)
 }
 
-func awaitsRolloutTurn(c Cluster) bool { return c.NoTurn != "" && canRolloutWait(c) }
-
-// inTurn returns d, or the decision to wait if other rollouts come first.
-func inTurn(c Cluster, d Decision) Decision {
-	if !awaitsRolloutTurn(c) || !slices.Contains(rolloutRules, d.Rule) {
-		return d
-	}
-	refusal := Refusal{fleetLimit, c.NoTurn}
-	wait, _ := waitForInvariant(pass.AwaitingTurn, "members get new settings, but not yet: "+refusal.String(), refusal, pass.IdleDelay)
-	wait.Rule = d.Rule
-	return wait
-}
+func awaitsRolloutTurn(c Cluster) bool { return c.NoTurn[RolloutTurn] != "" && canRolloutWait(c) }
 
 // hasLimitedRollout reports whether the operator has a new template or minor version of the spec to roll out. Restarts for certificates
 // and volumes change no template, so they have no limit.
@@ -95,7 +102,7 @@ func IsRollingOut(c Cluster, d Decision, was bool) bool {
 	if d.Status == pass.Ready || d.Status == pass.Stalled || !hasLimitedRollout(c) {
 		return false
 	}
-	return was || hasRolloutBegun(c) || slices.Contains(rolloutRules, d.Rule) && d.Reason != pass.AwaitingTurn
+	return was || hasRolloutBegun(c) || (ruleNamed(d.Rule).turn == RolloutTurn && d.Reason != pass.AwaitingTurn)
 }
 
 // RolloutRank is 0 for a cluster that a wait endangers, and otherwise 1. A new spare and an EtcdDefrag come only after the rollout.

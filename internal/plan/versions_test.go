@@ -14,6 +14,8 @@ func (c *Cluster) parseVersions(a datadriven.CmdArg) bool {
 	switch a.Key {
 	case "versions":
 		c.Versions = Versions{Wanted: a.Vals[0], LastCommon: a.Vals[1], Cluster: a.Vals[2], Enabled: No, Compared: Verdict{Holds: true}}
+	case "snapshot-failed":
+		c.Versions.UpgradeSnapshot = UpgradeSnapshot{Wanted: true, Failed: "the store is down"}
 	case "downgrade":
 		wanted, _ := ParseVersion(c.Versions.Wanted)
 		c.Versions.Downgrade = Downgrade{wanted.MinorString(), DowngradePhase(a.Vals[0])}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 )
 
@@ -53,9 +54,10 @@ func lacksOperatorPods(ctx context.Context, reader client.Reader) bool {
 }
 
 // awaitedTurn reads from the status whether a step waits for other clusters, because only the operator knows its limits.
-func awaitedTurn(c *v1alpha2.EtcdCluster) string {
+func awaitedTurn(c *v1alpha2.EtcdCluster) map[plan.Turn]string {
 	if ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady); ready != nil && ready.Reason == pass.AwaitingTurn {
-		return "other clusters come first"
+		const why = "other clusters come first"
+		return map[plan.Turn]string{plan.ReplacementTurn: why, plan.RolloutTurn: why}
 	}
-	return ""
+	return nil
 }

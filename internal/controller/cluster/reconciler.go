@@ -133,7 +133,7 @@ func (r *Reconciler) takeStep(
 	if err == nil || kube.IsConflict(err) {
 		return r.finishPass(ctx, state, observed, next, err)
 	}
-	if plan.NeedsTurn(observed, next) {
+	if next.Turn == plan.ReplacementTurn {
 		r.Replacements.GiveBack(client.ObjectKeyFromObject(state.Cluster))
 	}
 	remaining, ok := plan.WithoutStep(observed, next, err.Error())

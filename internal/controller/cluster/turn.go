@@ -23,15 +23,15 @@ const overdueAfter = 30 * time.Minute
 // decide returns the next step, or the decision to wait for a turn.
 func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster, observed plan.Cluster) plan.Decision {
 	next, key := plan.Next(observed), client.ObjectKeyFromObject(c)
-	if !plan.NeedsTurn(observed, next) {
+	if next.Turn != plan.ReplacementTurn {
 		r.Replacements.Leave(key)
 	} else if delay := r.Replacements.Ask(ctx, r.ticket(c, observed.Margin())); delay > 0 {
-		next = withoutTurn(observed, fmt.Sprintf("limits.replacements allows %d", r.Replacements.Places), delay)
+		next = withoutTurn(observed, next.Turn, fmt.Sprintf("limits.replacements allows %d", r.Replacements.Places), delay)
 	}
-	if !plan.NeedsRolloutTurn(observed, next) || meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionRollingOut) {
+	if next.Turn != plan.RolloutTurn || meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionRollingOut) {
 		r.Rollouts.Leave(key)
 	} else if delay := r.Rollouts.Ask(ctx, r.ticket(c, observed.RolloutRank())); delay > 0 {
-		next = withoutTurn(observed, fmt.Sprintf("limits.rollouts allows %d", r.Rollouts.Places), delay)
+		next = withoutTurn(observed, next.Turn, fmt.Sprintf("limits.rollouts allows %d", r.Rollouts.Places), delay)
 	}
 	return next
 }
@@ -49,8 +49,8 @@ func (r *Reconciler) ticket(c *v1alpha2.EtcdCluster, rank int) turn.Ticket {
 }
 
 // withoutTurn decides again, because a cluster that waits may have other steps to take.
-func withoutTurn(observed plan.Cluster, limit string, delay time.Duration) plan.Decision {
-	observed.NoTurn = "other clusters come first, and " + limit + " at a time"
+func withoutTurn(observed plan.Cluster, line plan.Turn, limit string, delay time.Duration) plan.Decision {
+	observed.NoTurn = map[plan.Turn]string{line: "other clusters come first, and " + limit + " at a time"}
 	next := plan.Next(observed)
 	next.Recheck = min(next.Recheck, delay)
 	return next

@@ -1,0 +1,96 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
+)
+
+// rule is a row of the table in rules.go. Next enforces what the row declares, whatever decide returns.
+type rule struct {
+	name, doc string
+	decide    func(Cluster) (Decision, bool)
+
+	does       work         // the kind of its steps; none if it only waits
+	holds      work         // the kinds of later steps that its wait holds back
+	interrupts Interruption // how its steps keep a member from serving; none forbids such steps
+	turn       Turn         // the line in which it waits for other clusters
+	mayFail    bool         // the pass goes on if its step is refused: a quota for Services must not delay a replacement
+	join       joinMode
+
+	ahead work // the kinds of the steps of all later rules
+}
+
+// work is a set of kinds of steps.
+type work uint8
+
+const (
+	records  work = 1 << iota // statuses, owners, labels and annotations
+	room                      // more memory and larger volumes
+	repairs                   // all that gives the cluster its wanted members, and makes them serve
+	rollouts                  // new settings and versions for members that serve
+	upkeep                    // moves, requested defragmentations, and the deletion of old volumes
+	spares                    // a new spare
+
+	plannedWork = rollouts | upkeep | spares
+	memberWork  = repairs | plannedWork
+	allWork     = records | room | memberWork
+)
+
+// joinMode says whether a rule runs during a join. By default it does not: most rules assume that the operator runs every member.
+type joinMode uint8
+
+const (
+	notInJoin joinMode = iota
+	alsoInJoin
+	onlyInJoin
+)
+
+var (
+	ordinaryRules   = rulesExcept(rules, onlyInJoin)
+	rulesDuringJoin = rulesExcept(rules, notInJoin)
+)
+
+func rulesExcept(all []rule, mode joinMode) []rule {
+	active := slices.DeleteFunc(slices.Clone(all), func(r rule) bool { return r.join == mode })
+	for i := len(active) - 1; i > 0; i-- {
+		active[i-1].ahead = active[i].ahead | active[i].does
+	}
+	return active
+}
+
+func activeRules(c Cluster) []rule {
+	if c.Join != nil {
+		return rulesDuringJoin
+	}
+	return ordinaryRules
+}
+
+// ruleNamed returns the rule "steady" for an unknown name: a decision has that name if no rule applies.
+func ruleNamed(name string) rule {
+	if i := slices.IndexFunc(rules, func(r rule) bool { return r.name == name }); i >= 0 {
+		return rules[i]
+	}
+	return rule{name: "steady", doc: "No step is needed: the cluster matches its spec."}
+}
+
+// mattersDespite reports whether r can still change the decision after a wait: with a step, or by holding back a later one.
+func (r *rule) mattersDespite(held work) bool { return (r.does|(r.holds&r.ahead))&^held != 0 }
+
+// enforce returns d, or a wait if d lacks its turn or must not interrupt its member. It also returns what a wait holds back. The zero
+// Decision leaves the report to later rules.
+func (r *rule) enforce(c Cluster, d Decision) (Decision, work) {
+	d.Rule = r.name
+	if r.turn.isNeeded(c, d) {
+		d.Turn = r.turn
+		if why := c.NoTurn[r.turn]; why != "" {
+			return awaitTurn(d, why)
+		}
+	}
+	if refusal := mayTake(c, d.Step, r.interrupts); !refusal.Allowed() {
+		d, _ = waitForInvariant("RestartRefused", fmt.Sprintf("%s, but not yet: %s", d.Message, refusal), refusal, pass.RetryDelay)
+		d.Rule = r.name
+	}
+	return d, r.holds
+}

@@ -1,0 +1,96 @@
+package plan
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
+)
+
+func joinRules() (names []string) {
+	for _, r := range rules {
+		if r.join == onlyInJoin {
+			names = append(names, r.name)
+		}
+	}
+	return names
+}
+
+var rowOf = func() map[string]*rule {
+	rows := map[string]*rule{"steady": {}}
+	for _, active := range [][]rule{rulesDuringJoin, ordinaryRules} {
+		for i := range active {
+			rows[active[i].name] = &active[i]
+		}
+	}
+	return rows
+}()
+
+// undeclared returns what a decision does although the row of its rule does not say so. Scenarios and the enumeration ask it.
+func undeclared(d Decision) string {
+	r := rowOf[d.Rule]
+	switch {
+	case d.isStep() && r.does == 0:
+		return "the row of " + d.Rule + " names no kind of step"
+	case !d.isStep() && r.holds == 0 && r.ahead != 0:
+		return "the row of " + d.Rule + " does not say what its wait holds back"
+	case d.Refusal.Invariant == "DeclaredByRule":
+		return "the row of " + d.Rule + " names no interruption"
+	}
+	return ""
+}
+
+func clusterOf(t *testing.T, members ...string) Cluster {
+	t.Helper()
+	c := Cluster{Want: 3, ClusterID: 1, Listed: true, OrdinalsRecorded: true}
+	for i, line := range members {
+		c.Members = append(c.Members, parseMember(t, nil, i, line))
+	}
+	return c
+}
+
+// The rules of this test check nothing themselves.
+func TestNextEnforcesWhatARowDeclares(t *testing.T) {
+	takes := func(s Step) func(Cluster) (Decision, bool) {
+		return func(Cluster) (Decision, bool) { return takeStep(s, "Test", "test") }
+	}
+	waits := func(holds work) rule {
+		return rule{name: "wait", holds: holds, decide: func(Cluster) (Decision, bool) { return waitFor("Test", "test", pass.IdleDelay) }}
+	}
+	restart := func(member string, by Interruption) rule {
+		return rule{name: "restart", decide: takes(UpdateMember{Name: member}), does: rollouts, holds: spares, interrupts: by}
+	}
+	spare := rule{name: "spare", decide: takes(CreateSpare{}), does: spares}
+	move := rule{name: "move", decide: takes(RecordReplacement{}), does: upkeep, turn: MoveTurn}
+	for name, tc := range map[string]struct {
+		rules []rule
+		want  string
+	}{
+		"a harmless restart":          {[]rule{restart("c", Restart)}, "restart Update"},
+		"an undeclared restart":       {[]rule{restart("c", 0)}, "restart Nothing"},
+		"a restart without a quorum":  {[]rule{restart("b", Restart), spare}, "restart Nothing"},
+		"a step without its turn":     {[]rule{move}, "steady Nothing"},
+		"a wait for other work":       {[]rule{waits(rollouts), spare}, "spare CreateSpare"},
+		"a second wait":               {[]rule{waits(rollouts), waits(spares), spare}, "wait Nothing"},
+		"a held step that goes first": {[]rule{waits(rollouts), restart("c", Restart), spare}, "wait Nothing"},
+	} {
+		c := clusterOf(t, "a well leader", "b well", "c voter down")
+		c.NoTurn = map[Turn]string{MoveTurn: "others come first"}
+		d := firstDecision(c, rulesExcept(tc.rules, onlyInJoin))
+		if got := d.Rule + " " + StepName(d.Step); got != tc.want {
+			t.Errorf("%s: got %s, want %s", name, got, tc.want)
+		}
+	}
+}
+
+func TestNothingWaitsForASpareThatKubernetesRefuses(t *testing.T) {
+	c := clusterOf(t, "a well leader", "b well", "c well")
+	c.Spare.Wanted = true
+	c, goesOn := WithoutStep(c, Next(c), "exceeded quota")
+	if d := Next(c); !goesOn || d.Status != pass.Ready || d.Recheck > pass.RepairDelay {
+		t.Errorf("the pass goes on: %t, with %+v", goesOn, d)
+	}
+	if got := SpareReady(c).Message; !strings.Contains(got, "exceeded quota") {
+		t.Errorf("the condition says %q", got)
+	}
+}
