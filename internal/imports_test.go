@@ -53,6 +53,7 @@ func TestDependencyRule(t *testing.T) {
 		{claim: "the snapshot controller does not call etcd", from: "internal/controller/snapshot", never: etcd},
 		{claim: "observe does not use controllers", from: "internal/observe", never: []string{module + "internal/controller"}},
 		{claim: "controllers do not use the manager", from: "internal/controller", never: []string{module + "internal/manager"}},
+		{claim: "the controllers are wired without the manager", from: "internal/operator", never: []string{module + "internal/manager"}},
 		{claim: "tasks of snapshot agents use only the API types", from: "internal/snapshot/task", never: slices.Concat(etcd,
 			[]string{"k8s.io/client-go/", "sigs.k8s.io/controller-runtime/pkg/client", module + "internal/plan"})},
 		{claim: "the API contains only types", from: "api", never: slices.Concat(etcd, []string{"k8s.io/client-go/", module + "internal"})},

@@ -9,13 +9,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/validation"
-	"k8s.io/client-go/tools/events"
-	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/controller/network"
 )
 
 // operatorPeer reads Options.NetworkPolicyOperator. It returns nil for an empty text.
@@ -29,23 +26,6 @@ func operatorPeer(text string) (*v1alpha2.NetworkPeer, error) {
 		return nil, fmt.Errorf("--network-policy-operator must have the form NAMESPACE:LABEL=VALUE,LABEL=VALUE, not %q", text)
 	}
 	return &v1alpha2.NetworkPeer{Namespace: namespace, PodLabels: pods}, nil
-}
-
-func addNetworkPolicies(ctx context.Context, mgr ctrl.Manager, o Options, recorder events.EventRecorder) error {
-	operator, err := operatorPeer(o.NetworkPolicyOperator)
-	if err != nil {
-		return err
-	}
-	var policies cache.Informer
-	if operator != nil {
-		if policies, err = watchNetworkPolicies(ctx, mgr, o.WatchNamespaces); err != nil {
-			return fmt.Errorf("watch NetworkPolicies: %w", err)
-		}
-	}
-	r := &network.Reconciler{
-		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Recorder: recorder, Now: clock.RealClock{}.Now, Operator: operator,
-	}
-	return r.SetupWithManager(mgr, o.Workers, policies)
 }
 
 // watchNetworkPolicies uses a cache for which nothing waits, so that the operator also starts without the permission to fill it.

@@ -12,20 +12,14 @@ import (
 
 	"github.com/spf13/pflag"
 	"go.uber.org/zap/zapcore"
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"sigs.k8s.io/controller-runtime/pkg/log/zap"
 
+	"github.com/cozystack/etcd-operator/internal/operator"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 const (
-	// defaultEtcdImageRepository is where the etcd project publishes its images. Users rely on this default, and it is defined only
-	// here.
-	defaultEtcdImageRepository = "quay.io/coreos/etcd"
-	// defaultWorkers is how many clusters, and how many members, are reconciled at the same time. A worker mostly waits
-	// for responses.
-	defaultWorkers = 16
 	// platformIDsAuto leaves user and group IDs to the platform if it is OpenShift.
 	platformIDsAuto = "auto"
 	// minConsistencyInterval is the shortest time between comparisons of the members' data. Each one reads every database.
@@ -34,6 +28,7 @@ const (
 
 // Options are the flags of the manager. Some have defaults from environment variables.
 type Options struct {
+	operator.Settings
 	// MetricsAddress is where metrics are served over HTTPS, to clients that are authorized for /metrics; "0" disables
 	// them.
 	MetricsAddress string
@@ -48,41 +43,22 @@ type Options struct {
 	// PodName and PodNamespace identify the operator's own Pod, which has a label while it leads; empty disables the
 	// label.
 	PodName, PodNamespace string
-	// ClusterDomain is the DNS domain of the Kubernetes cluster.
-	ClusterDomain string
-	// OperatorImage is the operator's image. The Pods of members copy the launcher from it, the program that starts etcd.
-	OperatorImage string
-	// Proxy holds the proxy variables of the operator's own environment. The Pods that save and fetch snapshots get them too.
-	Proxy []corev1.EnvVar
-	// EtcdImageRepository is the etcd image without its tag. The tag comes from a cluster's version, for example v3.6.16.
-	EtcdImageRepository string
-	// AllowCustomization lets clusters have own images, flags and variables.
-	AllowCustomization bool
 	// JoinAllow says where clusters may join a running etcd outside their own namespace; see consent.Parse.
 	JoinAllow []string
 	// PlatformUserIDs says whether the platform chooses the user and group IDs of Pods: true, false, or auto, which means
 	// on OpenShift.
 	PlatformUserIDs string
-	// WatchNamespaces are the namespaces that the operator manages; empty means all.
-	WatchNamespaces []string
-	// Workers is how many clusters, and how many members, are reconciled at the same time.
-	Workers int
-	// ConsistencyInterval is the time between regular comparisons of the members' data; 0 disables them.
-	ConsistencyInterval time.Duration
-	// ProtectDefinitions prevents the deletion of the CustomResourceDefinitions while there are clusters.
-	ProtectDefinitions bool
 	// NetworkPolicyOperator selects the operator's Pods in the NetworkPolicies of clusters; empty forbids such policies.
 	NetworkPolicyOperator string
 	// Shard selects the clusters of this installation.
 	Shard Shard
-	// Limits are for all of these clusters together.
-	Limits Limits
 	// Log configures logging.
 	Log zap.Options
 }
 
 // AddFlags adds the flags to fs. Environment variables only set defaults, so an explicit flag wins.
 func (o *Options) AddFlags(fs *pflag.FlagSet, getenv func(string) string) {
+	o.Settings = operator.Defaults()
 	fs.StringVar(&o.MetricsAddress, "metrics-bind-address", ":8443",
 		"address for metrics, served over HTTPS with authentication and authorization; 0 disables them")
 	fs.StringVar(&o.ProbeAddress, "health-probe-bind-address", ":8081", "address for the probes /healthz and /readyz; 0 disables them")
@@ -92,11 +68,11 @@ func (o *Options) AddFlags(fs *pflag.FlagSet, getenv func(string) string) {
 		"elect a leader among the operator's replicas; required with more than one replica")
 	fs.StringVar(&o.LeaderElectionNamespace, "leader-election-namespace", "",
 		"namespace of the Lease for leader election; empty means the namespace of the operator's Pod")
-	fs.StringVar(&o.ClusterDomain, "cluster-domain", "cluster.local",
+	fs.StringVar(&o.ClusterDomain, "cluster-domain", o.ClusterDomain,
 		"DNS domain of the Kubernetes cluster, for the full names in certificates; members are addressed by names that end in .svc")
 	fs.StringVar(&o.OperatorImage, "operator-image", getenv("OPERATOR_IMAGE"),
 		"image of the operator; the Pods of members copy the launcher, which starts etcd, from it (OPERATOR_IMAGE)")
-	fs.StringVar(&o.EtcdImageRepository, "etcd-image-repository", cmp.Or(getenv("ETCD_IMAGE_REPOSITORY"), defaultEtcdImageRepository),
+	fs.StringVar(&o.EtcdImageRepository, "etcd-image-repository", cmp.Or(getenv("ETCD_IMAGE_REPOSITORY"), o.EtcdImageRepository),
 		"etcd image without its tag; the tag comes from spec.version, for example v3.6.16 (ETCD_IMAGE_REPOSITORY)")
 	fs.BoolVar(&o.AllowCustomization, "allow-customization", false,
 		"let clusters set imageRepository, imageTagSuffix, extraArgs and env; their authors can then run any image")
@@ -106,9 +82,9 @@ func (o *Options) AddFlags(fs *pflag.FlagSet, getenv func(string) string) {
 		"leave the user and group IDs of Pods to the platform: true, false, or auto, which means on OpenShift (PLATFORM_USER_IDS)")
 	fs.StringSliceVar(&o.WatchNamespaces, "watch-namespace", splitList(getenv("WATCH_NAMESPACE")),
 		"namespaces to manage, separated by commas; empty means all (WATCH_NAMESPACE)")
-	fs.IntVar(&o.Workers, "max-concurrent-reconciles", defaultWorkers, "number of clusters, and of members, to reconcile at the same time")
+	fs.IntVar(&o.Workers, "max-concurrent-reconciles", o.Workers, "number of clusters, and of members, to reconcile at the same time")
 
-	fs.DurationVar(&o.ConsistencyInterval, "consistency-check-interval", time.Hour,
+	fs.DurationVar(&o.ConsistencyInterval, "consistency-check-interval", o.ConsistencyInterval,
 		"time between comparisons of the data of a cluster's members; databases larger than 256 MiB are compared less often; "+
 			"0 compares the data only when etcd reports an inconsistency")
 
@@ -120,7 +96,7 @@ func (o *Options) AddFlags(fs *pflag.FlagSet, getenv func(string) string) {
 	fs.BoolVar(&o.ProtectDefinitions, "protect-definitions", protect,
 		"prevent the deletion of the CustomResourceDefinitions while there are clusters, which would be deleted too (PROTECT_DEFINITIONS)")
 	o.Shard.addFlags(fs)
-	o.Limits.addFlags(fs)
+	addLimitFlags(fs, &o.Limits)
 	o.PodName, o.PodNamespace = getenv("POD_NAME"), getenv("POD_NAMESPACE")
 	o.Proxy = resource.ProxyVariables(getenv)
 
@@ -138,7 +114,7 @@ func (o *Options) AddFlags(fs *pflag.FlagSet, getenv func(string) string) {
 func (o *Options) Validate() error {
 	var errs []error
 	if o.OperatorImage == "" {
-		errs = append(errs, checkJoinRules(o.JoinAllow), errors.New(
+		errs = append(errs, errors.New(
 			"set --operator-image or OPERATOR_IMAGE to the operator's own image: the Pods of members copy a program from it that starts etcd"))
 	}
 	if o.EtcdImageRepository == "" {
@@ -166,8 +142,9 @@ func (o *Options) Validate() error {
 			errs = append(errs, fmt.Errorf("--watch-namespace: %q is not a valid namespace: %s", ns, strings.Join(problems, ", ")))
 		}
 	}
-	_, err := operatorPeer(o.NetworkPolicyOperator)
-	return errors.Join(append(errs, err, o.Shard.validate(o.LeaderElect), o.Limits.validate())...)
+	_, errJoin := joinRules(o.JoinAllow)
+	_, errPeer := operatorPeer(o.NetworkPolicyOperator)
+	return errors.Join(append(errs, errJoin, errPeer, o.Shard.validate(o.LeaderElect), validateLimits(o.Limits))...)
 }
 
 func splitList(list string) []string {

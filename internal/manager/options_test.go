@@ -6,6 +6,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/spf13/pflag"
+
+	"github.com/cozystack/etcd-operator/internal/operator"
 )
 
 func parse(t *testing.T, env map[string]string, args ...string) Options {
@@ -29,7 +31,7 @@ func TestEnvironmentGivesDefaultsAndFlagsWin(t *testing.T) {
 		args                       []string
 		operator, etcd, namespaces string // the expected operator image, etcd repository and watched namespaces
 	}{
-		{claim: "without environment and flags", etcd: defaultEtcdImageRepository},
+		{claim: "without environment and flags", etcd: operator.Defaults().EtcdImageRepository},
 		{claim: "with an environment", env: env, operator: "registry.example/operator:1", etcd: "registry.example/etcd", namespaces: "a b"},
 		{claim: "a flag wins over the environment", env: env,
 			args:     []string{"--operator-image=o:2", "--etcd-image-repository=e", "--watch-namespace=c", "--watch-namespace=d"},
@@ -69,6 +71,7 @@ func TestInvalidOptionsAreReportedByName(t *testing.T) {
 		{"cluster-selector", "shard in b", "must be a label selector"},
 		{"cluster-selector", "shard=b", "needs --leader-elect"},
 		{"max-concurrent-snapshots", "-1", "must not be negative"},
+		{"join-allow", "anywhere", "--join-allow"},
 		{"max-turn", "0", "above 0"},
 		{"platform-user-ids", "yes", "must be true, false or auto"},
 		{"max-concurrent-reconciles", "0", "at least 1"},

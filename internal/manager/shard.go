@@ -17,6 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/shard"
 	"github.com/cozystack/etcd-operator/internal/metrics"
+	"github.com/cozystack/etcd-operator/internal/operator"
 )
 
 // Shard says which clusters this installation manages. The zero value means all.
@@ -62,7 +63,7 @@ func guardManager(mgr ctrl.Manager, o Options, leaseNamespace string) (ctrl.Mana
 	if err != nil {
 		return nil, err
 	}
-	recorder := shortNotes{mgr.GetEventRecorder("etcd-operator")}
+	recorder := operator.NewRecorder(mgr)
 	keeper := &shard.Keeper{
 		Name: o.Shard.name(), Selector: selector, LeaseNamespace: leaseNamespace, LeaseDuration: leaseDuration, StartRate: o.Limits.StartRate,
 		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Recorder: recorder, Now: clock.RealClock{}.Now,

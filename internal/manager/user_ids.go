@@ -24,6 +24,3 @@ func resolveUserIDs(kinds meta.RESTMapper, option string) (string, error) {
 	}
 	return "true", nil
 }
-
-// usesPlatformIDs reports whether the platform chooses the user and group IDs of Pods.
-func (o Options) usesPlatformIDs() bool { return o.PlatformUserIDs == "true" }

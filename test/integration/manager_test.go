@@ -25,6 +25,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdtest"
 	"github.com/cozystack/etcd-operator/internal/manager"
+	"github.com/cozystack/etcd-operator/internal/operator"
 )
 
 // operatorLog has everything that the operator has logged.
@@ -57,8 +58,10 @@ func TestOperatorWorksWithItsOwnPermissions(t *testing.T) {
 	before := startFormerOperator(t, "before")
 	g.Eventually(before.leads.Load).Should(BeTrue())
 	stop := startManager(t, manager.Options{
-		MetricsAddress: metrics, ProbeAddress: probes, LeaderElect: true, LeaderElectionNamespace: operatorNamespace, ProtectDefinitions: true,
-		OperatorImage: "localhost/etcd-operator:dev", EtcdImageRepository: "localhost/etcd", Workers: 2,
+		MetricsAddress: metrics, ProbeAddress: probes, LeaderElect: true, LeaderElectionNamespace: operatorNamespace,
+		Settings: operator.Settings{
+			OperatorImage: "localhost/etcd-operator:dev", EtcdImageRepository: "localhost/etcd", Workers: 2, ProtectDefinitions: true,
+		},
 		NetworkPolicyOperator: operatorNamespace + ":app=operator",
 	})
 	g.Eventually(httpStatus(t, "http://"+probes+"/readyz", "")).Should(Equal(http.StatusOK))

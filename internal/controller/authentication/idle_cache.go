@@ -120,8 +120,8 @@ func (r *Reconciler) readInputs(ctx context.Context, c *v1alpha2.EtcdCluster) (s
 // secretVersion returns a text that changes whenever a Secret is created, changed or deleted.
 func (r *Reconciler) secretVersion(ctx context.Context, key types.NamespacedName) (string, error) {
 	from, secret := r.Live, client.Object(&corev1.Secret{})
-	if r.secretNames != nil {
-		from, secret = r.secretNames, secretMetadata()
+	if r.Names != nil {
+		from, secret = r.Names, secretMetadata()
 	}
 	err := from.Get(ctx, key, secret)
 	return string(secret.GetUID()) + "/" + secret.GetResourceVersion(), client.IgnoreNotFound(err)

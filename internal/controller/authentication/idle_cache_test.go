@@ -8,7 +8,7 @@ import (
 
 func TestARecheckAsksKubernetesOnlyIfEtcdHasChangedOrAfterAnHour(t *testing.T) {
 	w, requests := settledWorld(t), 0
-	w.secretNames = w.store
+	w.Names = w.store
 	w.advance()
 	w.Live = kubetest.Intercept(w.store, func(_ kubetest.Request, send func() error) error {
 		if w.inPass {

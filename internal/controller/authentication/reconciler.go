@@ -34,15 +34,16 @@ const etcdTimeout = 5 * time.Second
 type Reconciler struct {
 	Client client.Client
 	// Live reads past the cache. It also reads the Secrets that specs name, which the cache does not hold.
-	Live     client.Reader
+	Live client.Reader
+	// Names has the metadata of all Secrets. If it is nil, Live reads them.
+	Names    client.Reader
 	Observer *observe.Observer
 	Dialer   etcd.Dialer
 	Recorder events.EventRecorder
 	Now      func() time.Time
 	Random   io.Reader
 
-	secretNames client.Reader // has the metadata of all Secrets; nil without a manager
-	idle        idleCache
+	idle idleCache
 }
 
 // +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdclusters,verbs=get;list;watch

@@ -24,14 +24,13 @@ import (
 // SetupWithManager watches EtcdClusters, whose status says when members are healthy, and the operator's own Secrets. The Secrets that specs
 // name belong to users, so only their metadata is cached and watched.
 func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int, metadata cache.Cache) error {
-	r.secretNames = metadata
 	b := ctrl.NewControllerManagedBy(mgr).
 		Named("authentication").
 		For(&v1alpha2.EtcdCluster{}).
 		Watches(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelCluster))).
 		WatchesRawSource(source.Kind(metadata, secretMetadata(), handler.TypedEnqueueRequestsFromMapFunc(r.clustersReferencing))).
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
-	if err := shard.Complete(mgr, b, &v1alpha2.EtcdCluster{}, takeover.Await(r.Client, takeover.Settling, r)); err != nil {
+	if err := shard.Complete(mgr, b, &v1alpha2.EtcdCluster{}, r.AwaitingTakeOver()); err != nil {
 		return fmt.Errorf("set up authentication controller: %w", err)
 	}
 	return nil
@@ -65,4 +64,9 @@ func referencedSecrets(c *v1alpha2.EtcdCluster) (names []string) {
 		}
 	}
 	return names
+}
+
+// AwaitingTakeOver returns the reconciler as it runs: it skips a cluster whose take-over has not come far enough.
+func (r *Reconciler) AwaitingTakeOver() reconcile.Reconciler {
+	return takeover.Await(r.Client, takeover.Settling, r)
 }

@@ -33,7 +33,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int, allSecrets 
 	for _, o := range []client.Object{&v1alpha2.EtcdMember{}, &corev1.Pod{}, &corev1.Secret{}, &corev1.ConfigMap{}} {
 		b = b.Watches(o, handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelCluster)))
 	}
-	if err := shard.Complete(mgr, b, &v1alpha2.EtcdCluster{}, takeover.Await(r.Client, takeover.Securing, r)); err != nil {
+	if err := shard.Complete(mgr, b, &v1alpha2.EtcdCluster{}, r.AwaitingTakeOver()); err != nil {
 		return fmt.Errorf("set up certificate controller: %w", err)
 	}
 	return nil
@@ -50,4 +50,9 @@ func (r *Reconciler) clustersReferencing(ctx context.Context, secret *metav1.Par
 		requests = append(requests, reconcile.Request{NamespacedName: types.NamespacedName{Namespace: secret.Namespace, Name: name}})
 	}
 	return append(requests, watch.ByReference(ctx, r.Client, secret, "certificates", referencedSecrets)...)
+}
+
+// AwaitingTakeOver returns the reconciler as it runs: it skips a cluster whose take-over has not come far enough.
+func (r *Reconciler) AwaitingTakeOver() reconcile.Reconciler {
+	return takeover.Await(r.Client, takeover.Securing, r)
 }

@@ -2,7 +2,6 @@ package defrag
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -18,41 +17,47 @@ import (
 	"github.com/cozystack/etcd-operator/internal/controller/shard"
 )
 
-// SetupWithManager starts the controllers of EtcdDefrags and EtcdDefragPolicies. Users may upgrade the operator before its
-// CustomResourceDefinitions or its ClusterRole. These two controllers then stay off until both are upgraded and the operator restarts;
-// everything else works.
-func SetupWithManager(ctx context.Context, mgr ctrl.Manager, r *Reconciler, workers int, namespaces []string) error {
+// IsInstalled reports whether the controllers of this package can run. Users may upgrade the operator before its
+// CustomResourceDefinitions or its ClusterRole. These two controllers then stay off until both are upgraded and the operator restarts.
+func IsInstalled(ctx context.Context, mgr ctrl.Manager, namespaces []string) (bool, error) {
 	for _, list := range []client.ObjectList{&v1alpha2.EtcdDefragList{}, &v1alpha2.EtcdDefragPolicyList{}} {
 		err := mgr.GetAPIReader().List(ctx, list, client.InNamespace(append(namespaces, "")[0]), client.Limit(1))
 		if meta.IsNoMatchError(err) || apierrors.IsNotFound(err) || apierrors.IsForbidden(err) {
 			mgr.GetLogger().Info(
 				"defragmentations are disabled: upgrade the CustomResourceDefinitions and the ClusterRole, then restart the operator",
 				"error", err.Error())
-			return nil
+			return false, nil
 		}
 		if err != nil {
-			return fmt.Errorf("list EtcdDefrags and EtcdDefragPolicies: %w", err)
+			return false, fmt.Errorf("list EtcdDefrags and EtcdDefragPolicies: %w", err)
 		}
 	}
-	options := controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()}
-	policies := &PolicyReconciler{Client: r.Client, ObserveCluster: r.ObserveCluster, Now: r.Now}
-	ofDefrags := ctrl.NewControllerManagedBy(mgr).
+	return true, nil
+}
+
+// SetupWithManager watches EtcdDefrags and the members that they wait for.
+func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
+	b := ctrl.NewControllerManagedBy(mgr).
 		Named("defrag").
 		For(&v1alpha2.EtcdDefrag{}).
 		Watches(&v1alpha2.EtcdDefrag{}, handler.EnqueueRequestsFromMapFunc(r.unfinishedDefrags)).
 		Watches(&v1alpha2.EtcdMember{}, handler.EnqueueRequestsFromMapFunc(r.unfinishedDefrags)).
-		WithOptions(options)
-	ofPolicies := ctrl.NewControllerManagedBy(mgr).
+		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
+	if err := shard.Complete(mgr, b, &v1alpha2.EtcdDefrag{}, r); err != nil {
+		return fmt.Errorf("set up defrag controller: %w", err)
+	}
+	return nil
+}
+
+// SetupWithManager watches EtcdDefragPolicies and their EtcdDefrags.
+func (r *PolicyReconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
+	b := ctrl.NewControllerManagedBy(mgr).
 		Named("defrag-policy").
 		For(&v1alpha2.EtcdDefragPolicy{}).
 		Owns(&v1alpha2.EtcdDefrag{}).
-		WithOptions(options)
-	err := errors.Join(
-		shard.Complete(mgr, ofDefrags, &v1alpha2.EtcdDefrag{}, r),
-		shard.Complete(mgr, ofPolicies, &v1alpha2.EtcdDefragPolicy{}, policies),
-	)
-	if err != nil {
-		return fmt.Errorf("set up the controllers of defragmentations: %w", err)
+		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
+	if err := shard.Complete(mgr, b, &v1alpha2.EtcdDefragPolicy{}, r); err != nil {
+		return fmt.Errorf("set up defrag-policy controller: %w", err)
 	}
 	return nil
 }

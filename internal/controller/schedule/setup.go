@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/requeue"
@@ -36,8 +37,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
 }
 
 // SetupWithManager watches schedules, their snapshots, Pods and clusters, and the answers of their archivers.
-func (r *ArchiveReconciler) SetupWithManager(mgr ctrl.Manager, workers int, monitor *Monitor) error {
-	r.Hear = monitor.Hear
+func (r *ArchiveReconciler) SetupWithManager(mgr ctrl.Manager, workers int, monitor source.Source) error {
 	bySchedule := handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelSchedule))
 	b := ctrl.NewControllerManagedBy(mgr).
 		Named("archive").

@@ -1,4 +1,4 @@
-package manager
+package operator
 
 import (
 	"fmt"
@@ -7,10 +7,16 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/tools/events"
+	ctrl "sigs.k8s.io/controller-runtime"
 )
 
 // maxNoteBytes is the longest note that the API server accepts for an Event.
 const maxNoteBytes = 1024
+
+// NewRecorder returns the recorder of the operator's Events.
+func NewRecorder(mgr ctrl.Manager) events.EventRecorder {
+	return shortNotes{mgr.GetEventRecorder("etcd-operator")}
+}
 
 // shortNotes cuts notes that are too long. The API server would reject the whole Event.
 type shortNotes struct{ events.EventRecorder }

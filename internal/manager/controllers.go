@@ -1,0 +1,54 @@
+package manager
+
+import (
+	"context"
+	"fmt"
+
+	ctrl "sigs.k8s.io/controller-runtime"
+	ctrlmetrics "sigs.k8s.io/controller-runtime/pkg/metrics"
+
+	"github.com/cozystack/etcd-operator/internal/consent"
+	"github.com/cozystack/etcd-operator/internal/metrics"
+	"github.com/cozystack/etcd-operator/internal/operator"
+)
+
+func addControllers(ctx context.Context, mgr ctrl.Manager, o Options) error {
+	settings, err := o.resolve(mgr)
+	if err != nil {
+		return err
+	}
+	process := operator.Process{Manager: mgr, Meter: metrics.New(ctrlmetrics.Registry)}
+	if process.JoinRules, err = joinRules(o.JoinAllow); err != nil {
+		return err
+	}
+	if process.SecretNames, err = addSecretNameCache(mgr, o.WatchNamespaces); err != nil {
+		return err
+	}
+	if settings.OperatorPods != nil {
+		if process.Policies, err = watchNetworkPolicies(ctx, mgr, o.WatchNamespaces); err != nil {
+			return fmt.Errorf("watch NetworkPolicies: %w", err)
+		}
+	}
+	return operator.New(settings, process.Surroundings()).Register(ctx)
+}
+
+// resolve returns the settings, with those that no flag sets directly.
+func (o *Options) resolve(mgr ctrl.Manager) (operator.Settings, error) {
+	s := o.Settings
+	s.ShardName = o.Shard.name()
+	platformIDs, err := resolveUserIDs(mgr.GetRESTMapper(), o.PlatformUserIDs)
+	if err != nil {
+		return s, err
+	}
+	s.PlatformChoosesIDs = platformIDs == "true"
+	s.OperatorPods, err = operatorPeer(o.NetworkPolicyOperator)
+	return s, err
+}
+
+func joinRules(texts []string) ([]consent.Rule, error) {
+	rules, err := consent.Parse(texts)
+	if err != nil {
+		return nil, fmt.Errorf("--join-allow: %w", err)
+	}
+	return rules, nil
+}

@@ -1,0 +1,130 @@
+// Package operator wires the controllers. The manager, the simulation and the robustness suite all call New, so tests run the
+// operator that ships. Only the choice of a shard's clusters is left to the manager, because it depends on the Lease.
+package operator
+
+import (
+	"context"
+	"strings"
+
+	utilcache "k8s.io/apimachinery/pkg/util/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/internal/controller/authentication"
+	"github.com/cozystack/etcd-operator/internal/controller/certificate"
+	"github.com/cozystack/etcd-operator/internal/controller/cluster"
+	"github.com/cozystack/etcd-operator/internal/controller/connection"
+	"github.com/cozystack/etcd-operator/internal/controller/consistency"
+	"github.com/cozystack/etcd-operator/internal/controller/definition"
+	"github.com/cozystack/etcd-operator/internal/controller/defrag"
+	"github.com/cozystack/etcd-operator/internal/controller/member"
+	"github.com/cozystack/etcd-operator/internal/controller/network"
+	"github.com/cozystack/etcd-operator/internal/controller/schedule"
+	"github.com/cozystack/etcd-operator/internal/controller/snapshot"
+	"github.com/cozystack/etcd-operator/internal/controller/tokenkey"
+	"github.com/cozystack/etcd-operator/internal/controller/turn"
+	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// Operator has the reconcilers of one process. To run them, use Register or Controllers.
+type Operator struct {
+	Observer *observe.Observer
+
+	Cluster      *cluster.Reconciler
+	Member       *member.Reconciler
+	Consistency  *consistency.Reconciler
+	Defrag       *defrag.Reconciler
+	DefragPolicy *defrag.PolicyReconciler
+	Definition   *definition.Reconciler
+
+	Certificate    *certificate.Reconciler
+	Authentication *authentication.Reconciler
+	TokenKey       *tokenkey.Reconciler
+	Connection     *connection.Reconciler
+	Network        *network.Reconciler
+
+	Snapshot     *snapshot.Reconciler
+	LastSnapshot *snapshot.LastSnapshotReconciler
+	Schedule     *schedule.Reconciler
+	Archive      *schedule.ArchiveReconciler
+
+	settings Settings
+	around   Surroundings
+}
+
+// New returns an operator that remembers nothing. It makes no call and starts no goroutine.
+func New(s Settings, a Surroundings) *Operator {
+	o := &Operator{Observer: newObserver(s, a), settings: s, around: a}
+	o.wireMembers(s, a)
+	o.wireAccess(s, a)
+	o.wireBackups(s, a)
+	return o
+}
+
+func newObserver(s Settings, a Surroundings) *observe.Observer {
+	observer := &observe.Observer{
+		Cached: a.Client, Live: a.Live, Recent: utilcache.NewExpiringWithClock(a.Clock), Now: a.Clock.Now,
+		Dialer: a.Dialer, Peers: a.Peers, Certificates: a.Certificates, Locate: a.Locate, ReadFetch: a.ReadFetch,
+		ClientURL: observe.ClientURL, AllowCustomization: s.AllowCustomization,
+	}
+	if s.CanWatchNodes() {
+		observer.Global = a.Client
+	}
+	return observer
+}
+
+func (o *Operator) wireMembers(s Settings, a Surroundings) {
+	o.Cluster = &cluster.Reconciler{
+		Client: a.Client, Observer: o.Observer, Recorder: a.Recorder, Meter: a.Meter, Now: a.Clock.Now,
+		OperatorImage: s.OperatorImage, EtcdRepository: s.EtcdImageRepository, PlatformUserIDs: s.PlatformChoosesIDs, Proxy: s.Proxy,
+		Replacements: o.newLine(s.Limits.Replacements, cluster.RunningReplacements),
+		Rollouts:     o.newLine(s.Limits.Rollouts, cluster.RunningRollouts),
+	}
+	o.Member = &member.Reconciler{
+		Client: a.Client, Live: a.Live, ObserveCluster: o.Observer.ObserveCluster, Recorder: a.Recorder, Now: a.Clock.Now,
+		OperatorImage: s.OperatorImage, EtcdRepository: s.EtcdImageRepository, PlatformUserIDs: s.PlatformChoosesIDs, Proxy: s.Proxy,
+		WatchNodes: s.CanWatchNodes(), AllowCustomization: s.AllowCustomization, FetchProgress: a.ReadProgress,
+	}
+	o.Consistency = &consistency.Reconciler{
+		Client: a.Client, Observer: o.Observer, Recorder: a.Recorder, Meter: a.Meter, Now: a.Clock.Now, Period: s.ConsistencyInterval,
+	}
+	o.Defrag = &defrag.Reconciler{Client: a.Client, ObserveCluster: o.Observer.ObserveCluster, Recorder: a.Recorder, Now: a.Clock.Now}
+	o.DefragPolicy = &defrag.PolicyReconciler{Client: a.Client, ObserveCluster: o.Observer.ObserveCluster, Now: a.Clock.Now}
+	o.Definition = &definition.Reconciler{Client: a.Client}
+}
+
+func (o *Operator) wireAccess(s Settings, a Surroundings) {
+	o.Certificate = &certificate.Reconciler{
+		Client: a.Client, Live: a.Live, Names: a.SecretNames, Certificates: a.Certificates,
+		Recorder: a.Recorder, Meter: a.Meter, Now: a.Clock.Now, Random: a.Random,
+		ClientURL: observe.ClientURL, ClusterDomain: strings.Trim(s.ClusterDomain, "."), Grace: certificate.DefaultGrace,
+	}
+	o.Authentication = &authentication.Reconciler{
+		Client: a.Client, Live: a.Live, Names: a.SecretNames, Observer: o.Observer, Dialer: a.Dialer,
+		Recorder: a.Recorder, Now: a.Clock.Now, Random: a.Random,
+	}
+	o.TokenKey = &tokenkey.Reconciler{Client: a.Client, Live: a.Live, Recorder: a.Recorder}
+	o.Connection = &connection.Reconciler{Client: a.Client, Live: a.Live, Recorder: a.Recorder}
+	o.Network = &network.Reconciler{Client: a.Client, Live: a.Live, Recorder: a.Recorder, Now: a.Clock.Now, Operator: s.OperatorPods}
+}
+
+func (o *Operator) wireBackups(s Settings, a Surroundings) {
+	o.Snapshot = &snapshot.Reconciler{
+		Client: a.Client, Live: a.Live, Recorder: a.Recorder, Meter: a.Meter, Now: a.Clock.Now, Progress: a.ReadProgress,
+		OperatorImage: s.OperatorImage, EtcdRepository: s.EtcdImageRepository, PlatformUserIDs: s.PlatformChoosesIDs, Proxy: s.Proxy,
+		Agents: o.newLine(s.Limits.Snapshots, snapshot.RunningAgents),
+	}
+	o.LastSnapshot = &snapshot.LastSnapshotReconciler{Client: a.Client, Live: a.Live, Meter: a.Meter}
+	o.Schedule = &schedule.Reconciler{Client: a.Client, Live: a.Live, Recorder: a.Recorder, Meter: a.Meter, Now: a.Clock.Now}
+	o.Archive = &schedule.ArchiveReconciler{
+		Reconciler: o.Schedule, Names: a.SecretNames, Hear: a.HearArchivers,
+		Agent: resource.AgentIntent{OperatorImage: s.OperatorImage, PlatformUserIDs: s.PlatformChoosesIDs, Proxy: s.Proxy},
+	}
+}
+
+func (o *Operator) newLine(places int, running func(context.Context, client.Reader, string) (turn.Work, error)) *turn.Line {
+	return &turn.Line{
+		Places: places, MaxTurn: o.settings.Limits.MaxTurn, Now: o.around.Clock.Now,
+		Running: func(ctx context.Context) (turn.Work, error) { return running(ctx, o.around.Cache, o.settings.ShardName) },
+	}
+}

@@ -1,0 +1,98 @@
+package operator
+
+import (
+	"context"
+	"crypto/rand"
+	"io"
+	"net"
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/tools/events"
+	"k8s.io/utils/clock"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/source"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/consent"
+	"github.com/cozystack/etcd-operator/internal/controller/schedule"
+	"github.com/cozystack/etcd-operator/internal/controller/snapshot"
+	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/metrics"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+const (
+	// idleConnectionTimeout is how long an unused connection to a member stays open. It is longer than the time between
+	// two passes of an idle cluster.
+	idleConnectionTimeout = 2 * time.Minute
+	// dialTimeout limits one attempt to connect to a member.
+	dialTimeout = 2 * time.Second
+)
+
+// Surroundings are all the ways in which the controllers reach the world.
+type Surroundings struct {
+	Client      client.Client // reads from the cache, and writes to the API server
+	Cache       client.Reader // the bare cache, which also returns objects that cannot be decoded
+	Live        client.Reader // reads from the API server
+	SecretNames client.Reader // gets and lists all Secrets as PartialObjectMetadata
+
+	Clock    clock.Clock
+	Random   io.Reader
+	Recorder events.EventRecorder
+	Meter    *metrics.Meter
+
+	Dialer       etcd.Dialer
+	Peers        etcd.PeerReader
+	Certificates etcd.CertificateReader
+	// Locate returns the address at which a cluster in a namespace may reach a URL of the etcd that it joins.
+	Locate func(ctx context.Context, namespace, url string) (string, error)
+
+	// ReadProgress and ReadFetch ask the agent in a Pod. If they are nil, nobody asks.
+	ReadProgress func(ctx context.Context, ip string) (*v1alpha2.SnapshotProgress, error)
+	ReadFetch    func(ctx context.Context, ip string) (task.FetchState, error)
+	// HearArchivers returns the last answers of the archivers of a schedule, by Pod.
+	HearArchivers func(types.NamespacedName, []schedule.Target) map[string]schedule.Heard
+
+	process   Process       // only for Register
+	archivers source.Source // only for Register
+}
+
+// Process is what a running program gives the controllers.
+type Process struct {
+	Manager     ctrl.Manager
+	SecretNames cache.Cache    // has the metadata of all Secrets
+	Policies    cache.Informer // reports changes of NetworkPolicies; may be nil
+	Meter       *metrics.Meter
+	JoinRules   []consent.Rule
+}
+
+// Surroundings returns the real ones: Kubernetes through the manager, and members and agents through the network.
+func (p Process) Surroundings() Surroundings {
+	now := clock.RealClock{}
+	pods := &podDialer{pods: p.Manager.GetClient(), tcp: net.Dialer{Timeout: dialTimeout}}
+	members := etcd.Adapter{Connect: pods.connect, Lean: true}
+	gate := &consent.Gate{Rules: p.JoinRules, Pods: p.Manager.GetAPIReader(), Resolver: net.DefaultResolver}
+	archivers := &schedule.Monitor{Clock: now, Ask: schedule.AskArchiver}
+	return Surroundings{
+		Client:        p.Manager.GetClient(),
+		Cache:         p.Manager.GetCache(),
+		Live:          p.Manager.GetAPIReader(),
+		SecretNames:   p.SecretNames,
+		Clock:         now,
+		Random:        rand.Reader,
+		Recorder:      NewRecorder(p.Manager),
+		Meter:         p.Meter,
+		Dialer:        etcd.NewPool(members, now, idleConnectionTimeout),
+		Peers:         etcd.NewMetrics(pods.connect),
+		Certificates:  members,
+		Locate:        gate.Locate,
+		ReadProgress:  snapshot.ReadAgentProgress,
+		ReadFetch:     snapshot.ReadFetchState,
+		HearArchivers: archivers.Hear,
+		process:       p,
+		archivers:     archivers,
+	}
+}
