@@ -4171,6 +4171,10 @@ spec:
                     description: PreviousClusterID is etcd's cluster ID before the
                       recovery.
                     type: string
+                  provenSettings:
+                    description: ProvenSettings is true while that member gets the
+                      settings in status.template, and not those of the spec.
+                    type: boolean
                   request:
                     description: Request is the part of the spec that the operator
                       carries out.
@@ -12105,6 +12109,7 @@ rules:
   - ""
   resources:
   - events
+  - limitranges
   verbs:
   - list
 - apiGroups:

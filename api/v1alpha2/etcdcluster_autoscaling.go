@@ -6,6 +6,8 @@ import (
 )
 
 const (
+	// AnnotationKeepMemory on an EtcdMember records that it got more memory after a kill, so that no rollback lowers it.
+	AnnotationKeepMemory = "etcd-operator.cozystack.io/keep-memory"
 	// AnnotationResize on an EtcdMember records that its running Pod has yet to get the member's CPU and memory.
 	AnnotationResize = "etcd-operator.cozystack.io/resize"
 	// AnnotationResizedTemplate on a Pod is the hash of its settings after a resize. AnnotationTemplate keeps those of its creation.

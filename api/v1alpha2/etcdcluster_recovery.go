@@ -211,6 +211,9 @@ type RecoveryStatus struct {
 	// Successor is the first new member.
 	// +optional
 	Successor *RecoverySuccessor `json:"successor,omitempty"`
+	// ProvenSettings is true while that member gets the settings in status.template, and not those of the spec.
+	// +optional
+	ProvenSettings bool `json:"provenSettings,omitempty"`
 	// Origin is the copy that an earlier recovery has used. The cluster keeps that data if this recovery fails.
 	// +optional
 	Origin *RecoveryData `json:"origin,omitempty"`

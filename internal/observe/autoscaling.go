@@ -24,7 +24,12 @@ func (o *Observer) readAutoscaler(ctx context.Context, from client.Reader, s *St
 	ctx, cancel := context.WithTimeout(ctx, max(o.Timeout, autoscalerTimeout))
 	defer cancel()
 	var err error
-	if s.Autoscaler, err = autoscaler.Find(ctx, from, s.Cluster, o.Now()); err != nil {
+	s.Autoscaler, err = autoscaler.Find(ctx, from, s.Cluster, o.Now())
+	if s.Autoscaler.Method != "" {
+		err = s.Autoscaler.ReadLimitRanges(ctx, from, s.Cluster)
+	}
+	if err != nil {
+		s.Autoscaler.Method = ""
 		s.Autoscaler.Obstacle = OneLine("cannot " + err.Error())
 	}
 }
@@ -45,11 +50,32 @@ func (s *State) buildAutoscaling(now time.Time) *plan.Autoscaling {
 		a.Taken, a.SinceChange = amountsOf(st.Current.Requests), timeSince(st.Time.Time, now)
 		a.NewPolicy = st.PolicyHash != s.Autoscaler.PolicyHash
 		a.Untried = !resource.HasProvenResources(c) && !equality.Semantic.DeepEqual(st.Current, st.Previous)
+		if f := resource.FailedRollout(c); f != nil {
+			a.AfterFailure = !f.Time.After(st.Time.Time)
+		}
 		if st.Failure != "" {
 			a.Failures = int(st.Failures)
 		}
 	}
 	return a
+}
+
+// extraMemory compares the memory of m with what the cluster asks for. A withdrawn recommendation is no wish for less.
+func (s *State) extraMemory(m *Member) plan.ExtraMemory {
+	has := m.Object.Spec.Resources
+	e := plan.ExtraMemory{Marked: resource.KeepsMemory(m.Object)}
+	if !e.Marked && m.Object.Status.Failure == nil {
+		return e
+	}
+	st := &s.Cluster.Status
+	asked := resource.ResourcesOf(s.Cluster)
+	isWithdrawn := st.Autoscaling != nil && st.Autoscaling.Failure != ""
+	isRecorded := st.Template != nil && !resource.HasMoreMemory(has, st.Template.Resources)
+	resize, isOpen := resource.ResizeOf(m.Object, m.Pod)
+	e.Offered = resource.HasMoreMemory(asked, has)
+	e.Outdated = isRecorded || (resource.HasMoreMemory(has, asked) && !isWithdrawn)
+	e.Unasked = isOpen && resize.Asked.IsZero()
+	return e
 }
 
 func amountsOf(list corev1.ResourceList) (a plan.Amounts) {

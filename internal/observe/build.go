@@ -56,8 +56,8 @@ func BuildCluster(s *State, now time.Time) plan.Cluster {
 	s.setMoves(&c)
 	c.Versions, c.Space, c.History = s.buildVersions(now), s.buildSpace(), s.buildHistory(now)
 	s.chooseRoute(&c, now)
-	a := s.newRolloutTarget()
-	c.Rollout, c.Spare = s.buildRollout(a, now), s.buildSpare(a, now)
+	a := s.newRolloutTarget(s.Target())
+	c.Rollout = s.buildRollout(a, now)
 	for _, m := range s.Members {
 		c.InMemory = c.InMemory || m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
 		c.Members = append(c.Members, s.buildMember(a, m, now))
@@ -67,6 +67,7 @@ func BuildCluster(s *State, now time.Time) plan.Cluster {
 			c.ObservedID = m.Answer.Status.ClusterID
 		}
 	}
+	c.Spare = s.buildSpare(s.spareTarget(a, c), now)
 	s.setLogs(&c)
 	s.setVolumeGrowth(&c, now)
 	c.UnknownMembers = s.unknownMembers()

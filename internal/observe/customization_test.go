@@ -40,7 +40,7 @@ func TestAForbiddenImageInAllMembersIsNotRecorded(t *testing.T) {
 		s := stateWithNewVersion()
 		s.Members[0].Object.Spec.ImageRepository = "own"
 		s.limitCustomization(allowed)
-		if got := s.buildRollout(s.newRolloutTarget(), noon).Unrecorded; got != allowed {
+		if got := s.buildRollout(s.newRolloutTarget(s.Target()), noon).Unrecorded; got != allowed {
 			t.Errorf("allowed: %t, would be recorded: %t", allowed, got)
 		}
 	}

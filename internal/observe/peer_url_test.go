@@ -35,7 +35,7 @@ func TestNextPeerURLFollowsMemberList(t *testing.T) {
 			if got := s.NextPeerURL(m); got != tc.want {
 				t.Errorf("got %s, want %s", got, tc.want)
 			}
-			p := s.buildMember(s.newRolloutTarget(), m, noon)
+			p := s.buildMember(s.newRolloutTarget(s.Target()), m, noon)
 			if p.NextPeerURL != plain || p.WantedPeerURL != secured || p.Role == plan.Voter && p.ListedPeerURL != tc.listed {
 				t.Errorf("the planner gets %q, %q, %q", p.NextPeerURL, p.ListedPeerURL, p.WantedPeerURL)
 			}

@@ -94,6 +94,8 @@ func (s *State) buildSuccessor(now time.Time) plan.Successor {
 	}
 	m, pod := s.SuccessorMember(), s.SuccessorPod()
 	n := plan.Successor{State: plan.SuccessorNamed, Name: m.Name, Age: timeSince(record.Since.Time, now), Beside: record.Beside}
+	n.GetsProven = s.Cluster.Status.Recovery.ProvenSettings
+	n.HasAlternative = s.hasUnprovenSettings()
 	inMemory := m.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
 	if !inMemory {
 		n.Hosts = s.hosts(record)
@@ -111,6 +113,11 @@ func (s *State) buildSuccessor(now time.Time) plan.Successor {
 		n.State, n.Problem, n.Outdated = plan.SuccessorHasVolume, s.successor.missingMount, inMemory && n.Beside != ""
 	}
 	return n
+}
+
+func (s *State) hasUnprovenSettings() bool {
+	recorded := s.Cluster.Status.Template
+	return recorded != nil && resource.TemplateHash(*recorded) != resource.TemplateHash(resource.Template(resource.RecoveryTarget(s.Cluster)))
 }
 
 func (s *State) hasSuccessorVolume(record *v1alpha2.RecoverySuccessor) bool {

@@ -30,12 +30,23 @@ type rolloutTarget struct {
 	wanted   v1alpha2.MemberTemplate  // the template of target
 	heldBack bool                     // wanted is not the template of the spec
 	recorded *v1alpha2.MemberTemplate // the last template that all members ran well with, nil if there is none
+
+	onlyKeepsMemory bool // wanted is the recorded template with the memory that one member keeps
 }
 
-func (s *State) newRolloutTarget() rolloutTarget {
-	target := s.Target()
+func (s *State) newRolloutTarget(target *v1alpha2.EtcdCluster) rolloutTarget {
 	a := rolloutTarget{target: target, wanted: resource.Template(target), recorded: s.Cluster.Status.Template}
 	a.heldBack = target != s.Cluster && resource.TemplateHash(a.wanted) != resource.TemplateHash(resource.Template(s.Cluster))
+	return a
+}
+
+// forMember returns a with the memory that o keeps.
+func (a rolloutTarget) forMember(o *v1alpha2.EtcdMember) rolloutTarget {
+	if target := resource.TargetFor(a.target, o); target != a.target {
+		a.onlyKeepsMemory = !a.isNew()
+		a.target = target
+		a.wanted = resource.Template(target)
+	}
 	return a
 }
 
@@ -49,6 +60,7 @@ func (s *State) buildRollout(a rolloutTarget, now time.Time) plan.Rollout {
 		HasRecord:        a.recorded != nil,
 		IsNew:            a.isNew(),
 		ChangesPlacement: a.recorded != nil && resource.ChangesPlacement(a.wanted, *a.recorded),
+		MayExhaustMemory: a.recorded != nil && resource.MayExhaustMemory(*a.recorded, a.wanted),
 		OnDelete:         s.Cluster.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete,
 	}
 	if f := resource.FailedRollout(s.Cluster); f != nil && s.hasTemplateFailed() {
@@ -78,6 +90,8 @@ func (s *State) buildRollout(a rolloutTarget, now time.Time) plan.Rollout {
 // ones, such as certificates and the peer URL, are applied even if updateStrategy is OnDelete.
 func (s *State) setDifferences(a rolloutTarget, m *Member, p *plan.Member, now time.Time) {
 	o := m.Object
+	a = a.forMember(o)
+	p.Memory = s.extraMemory(m)
 	p.NextPeerURL, p.WantedPeerURL = o.Spec.PeerURL, resource.WantedPeerURLOf(s.Cluster, o)
 	p.OldPeerURL = m.Pod != nil && resource.HasOldPeerURL(m.Pod, o)
 	d := resource.Differences(a.target, o, s.canExpand(a.target, m))
@@ -128,15 +142,29 @@ func (a rolloutTarget) setChanges(o *v1alpha2.EtcdMember, d resource.Changes, p 
 	p.NeedsLiveUpdate = strings.Join(d.Live, ", ")
 	p.HasRequested = p.NeedsReplacement+p.NeedsRestart+p.NeedsLiveUpdate == "" && p.NextPeerURL == p.WantedPeerURL &&
 		!p.Resize.IsActive() && !a.heldBack
+	if a.recorded != nil {
+		p.HasRecordedTemplate, p.HasNewTemplate = a.templateOf(o)
+	}
+}
+
+// templateOf reports whether o has the recorded or the wanted template. Memory and volume size may go ahead of the other new settings.
+func (a rolloutTarget) templateOf(o *v1alpha2.EtcdMember) (isRecorded, isNew bool) {
 	hash := resource.StartHash
 	if !o.Status.IsVoter { // its volume was created with this size, which may be why it fails
 		hash = resource.TemplateHash
 	}
 	given := hash(resource.TemplateOf(o))
-	if a.recorded != nil {
-		p.HasRecordedTemplate = given == hash(*a.recorded)
-		p.HasNewTemplate = !p.HasRecordedTemplate && given == hash(a.wanted)
+	ahead := *a.recorded
+	switch {
+	case given == hash(ahead):
+		return true, false
+	case given == hash(a.wanted):
+		return a.onlyKeepsMemory, !a.onlyKeepsMemory
+	case resource.KeepsMemory(o):
+		ahead.Resources = resource.RaiseMemory(ahead.Resources, o.Spec.Resources)
 	}
+	ahead.Storage.Size = a.wanted.Storage.Size
+	return given == hash(ahead), false
 }
 
 // setTimes sets how long m has been running or unready, how far it is behind the leader, and whether its failure is from an earlier Pod.

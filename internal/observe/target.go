@@ -3,6 +3,7 @@ package observe
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"k8s.io/utils/ptr"
 
@@ -29,6 +30,34 @@ func (s *State) Target() *v1alpha2.EtcdCluster {
 		return s.withoutCheckedSettings()
 	}
 	return s.withRequestedSize(s.withFormerTemplate())
+}
+
+// NewMember returns the EtcdMember for a new member or spare, with the settings that the planner chooses. It gets the memory that a voter
+// has needed.
+func (s *State) NewMember(intent resource.MemberIntent, now time.Time) *v1alpha2.EtcdMember {
+	if intent.InitialMember || intent.Volume != nil {
+		return resource.Member(s.Target(), intent)
+	}
+	c := BuildCluster(s, now)
+	target := s.Target()
+	if plan.GetsFormerSettings(c) || (intent.Spare && !plan.IsTargetProven(c)) {
+		target = s.withRequestedSize(s.withFormerTemplate())
+	}
+	m := resource.Member(target, intent)
+	for _, other := range s.Members {
+		if resource.KeepsMemory(other.Object) && other.Answer.Healthy {
+			resource.GiveMemory(m, other.Object.Spec.Resources)
+		}
+	}
+	return m
+}
+
+// spareTarget returns the settings that a new spare would get.
+func (s *State) spareTarget(a rolloutTarget, c plan.Cluster) rolloutTarget {
+	if len(s.Spares) == 0 || plan.IsTargetProven(c) {
+		return a
+	}
+	return s.newRolloutTarget(s.withRequestedSize(s.withFormerTemplate()))
 }
 
 // withoutCheckedSettings returns the requested cluster, but with the former values of all settings that the startup check covers.

@@ -41,6 +41,8 @@ type Autoscaler struct {
 	ScalesLimits bool
 	Requirements []ChangeRequirement // all must be met before a running Pod changes
 	Age          time.Duration
+
+	LeastAdmitted, MostAdmitted Amounts // the requests that LimitRanges allow
 }
 
 // ChangeRequirement is met if one of the resources changes in its direction.
@@ -57,10 +59,11 @@ type Autoscaling struct {
 	Limits     Amounts // of the spec
 	DataMemory int64   // size of a volume in memory
 
-	SinceChange time.Duration // since a recommendation was taken or withdrawn; the age of the autoscaler if none was
-	NewPolicy   bool          // the spec of the autoscaler has changed since, or none was
-	Untried     bool          // not all members have run with the last recommendation yet
-	Failures    int           // recommendations that were withdrawn in a row, if the last one was
+	SinceChange  time.Duration // since a recommendation was taken or withdrawn; the age of the autoscaler if none was
+	NewPolicy    bool          // the spec of the autoscaler has changed since, or none was
+	Untried      bool          // not all members have run with the last recommendation yet
+	AfterFailure bool          // the settings of the spec had failed before it was taken
+	Failures     int           // recommendations that were withdrawn in a row, if the last one was
 }
 
 const (
@@ -69,6 +72,8 @@ const (
 	slowLowerInterval = 12 * time.Hour
 	lowerInterval     = time.Hour
 	raiseInterval     = 10 * time.Minute
+	// memoryRetry is how long a member without memory waits after a withdrawal.
+	memoryRetry = time.Minute
 	// baseMemory is for etcd without data. The database counts twice, because a defragmentation and a received snapshot are second copies.
 	baseMemory = 128 << 20
 )
@@ -89,7 +94,10 @@ func withdrawRecommendation(c Cluster) (Decision, bool) {
 	if c.Autoscaling == nil || !c.Autoscaling.Untried {
 		return noDecision()
 	}
-	why := c.Rollout.Failed
+	var why string
+	if !c.Autoscaling.AfterFailure {
+		why = c.Rollout.Failed
+	}
 	if m, ok := c.firstMember(func(m Member) bool { return m.Resize.Phase == ResizeHeld && m.Resize.Why != "" }); ok {
 		why = fmt.Sprintf("%s would have to restart: %s", m.Name, m.Resize.Why)
 	}
@@ -99,7 +107,7 @@ func withdrawRecommendation(c Cluster) (Decision, bool) {
 	return takeStep(WithdrawRecommendation{why}, "RecommendationWithdrawn", "members keep their previous resources: "+why)
 }
 
-// takeRecommendation follows the autoscaler while nothing else changes. More memory does not wait for the health of a member that lacks it.
+// takeRecommendation follows the autoscaler while nothing else changes. More memory for a member that lacks it waits for nothing.
 func takeRecommendation(c Cluster) (Decision, bool) {
 	a := c.Autoscaling
 	if a == nil || a.Method == "" || !isFreeToAutoscale(c) {
@@ -118,13 +126,13 @@ func takeRecommendation(c Cluster) (Decision, bool) {
 		a.Name, after[CPU], after[Memory]>>20))
 }
 
-func isOutOfMemory(m Member) bool { return m.LossReason == "OutOfMemory" }
-
 func isFreeToAutoscale(c Cluster) bool {
-	_, recovers := awaitRecovery(c)
+	if c.count(isOutOfMemory) > 0 {
+		return true
+	}
 	changing := c.count(func(m Member) bool { return !m.HasRequested || m.PodOutdated }) > 0
 	held := c.count(func(m Member) bool { return m.Resize.Phase == ResizeHeld }) > 0
-	return !recovers && !changing && c.Rollout.HasRecord && (!c.Rollout.IsNew || held) && (c.IsWhole() || c.count(isOutOfMemory) > 0)
+	return c.IsWhole() && !c.Recovery.isActive() && !changing && c.Rollout.HasRecord && (!c.Rollout.IsNew || held)
 }
 
 func (c Cluster) neededMemory() int64 { return baseMemory + 2*c.DBSize + c.Autoscaling.DataMemory }
@@ -145,6 +153,11 @@ func (a *Autoscaling) bounded(i int, amount int64) int64 {
 	return a.withinLimit(i, min(max(amount, a.Min[i]), cmp.Or(a.Max[i], math.MaxInt64)))
 }
 
+// admitted applies the LimitRanges. They outrank all other bounds, because Kubernetes would refuse the Pod.
+func (a *Autoscaling) admitted(i int, amount int64) int64 {
+	return min(max(amount, a.LeastAdmitted[i]), cmp.Or(a.MostAdmitted[i], math.MaxInt64))
+}
+
 func (a *Autoscaling) withinLimit(i int, amount int64) int64 {
 	if a.ScalesLimits || a.Limits[i] == 0 {
 		return amount
@@ -158,9 +171,9 @@ func (c Cluster) recommended(i int) int64 {
 	case a.Target[i] == 0:
 		return a.Requests[i]
 	case i == Memory:
-		return max(a.bounded(i, wholeMiB(max(a.Target[i], c.neededMemory()))), c.leastMemory())
+		return a.admitted(i, max(a.bounded(i, wholeMiB(max(a.Target[i], c.neededMemory()))), c.leastMemory()))
 	default:
-		return a.bounded(i, a.Target[i])
+		return a.admitted(i, a.bounded(i, a.Target[i]))
 	}
 }
 
@@ -176,10 +189,10 @@ func (a *Autoscaling) hasWaited(interval time.Duration) bool {
 func (c Cluster) isChangeDue(i int, to int64) bool {
 	a := c.Autoscaling
 	switch from := a.Requests[i]; {
+	case c.count(isOutOfMemory) > 0:
+		return i == Memory && to > from && (a.Failures == 0 || a.SinceChange >= memoryRetry)
 	case to == from, max(to-from, from-to)*100 < from*minChangePercent && a.bounded(i, from) == from:
 		return false
-	case c.count(isOutOfMemory) > 0:
-		return i == Memory && to > from && a.hasWaited(0)
 	case to > from:
 		return a.hasWaited(raiseInterval)
 	default:

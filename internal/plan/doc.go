@@ -10,6 +10,7 @@
 //   - Is a member lost, and when is it replaced? evidence.go and replace.go
 //   - On which node does a member run, and when does it move? place.go and move.go
 //   - How do members get new settings, and which ones after a failure? roll.go, renew.go and rollout.go
+//   - Which settings does a new member get, or one that ran out of memory? proven.go and memory.go
 //   - Which version do members get? version.go, versions.go, preflight.go and downgrade.go
 //   - What happens when a volume or a database is full? disk.go, compact.go and defragment.go
 //   - When does an EtcdDefrag begin and end, and for which members? defrag_policy.go, defrag_run.go and defrag.go

@@ -243,11 +243,11 @@ var unreachedRules = map[string][]string{
 	"versions":                          {"cancel-downgrade", "confirm-version", "downgrade", "preflight", "refused-version"},
 	"startup checks":                    {"rehearse", "await-verdict", "await-rehearsal"},
 	"sizes of volumes":                  {"expand", "await-larger-volume", "await-expansion", "await-volumes", "grow-volumes"},
-	"CPU and memory":                    {"resize-pods", "autoscale", "withdraw-recommendation"},
+	"CPU and memory":                    {"resize-pods", "autoscale", "withdraw-recommendation", "add-memory", "unmark-memory"},
 	"first logins and customization":    {"protect", "ignored-settings"},
 	"kept volumes":                      {"retain-volumes", "make-room", "expire-volumes"},
 	"history and corrupt data":          {"compact", "corrupt"},
-	"failed rollouts":                   {"go-back", "try-again", "await-trial", "rollout-failed"},
+	"failed rollouts":                   {"go-back", "change-learner", "try-again", "await-trial", "rollout-failed"},
 	"other ways to change settings":     {"record-template", "adapt", "renew", "await-node", "await-deletion"},
 	"late starts, ends and pauses":      {"grant-late", "await-end", "await-pause"},
 }

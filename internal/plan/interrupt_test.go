@@ -31,6 +31,8 @@ func TestWhatHoldsBackWhichInterruption(t *testing.T) {
 		"a small join":      {"well", func(c *Cluster) { c.Join, c.DBSize = &Join{}, 64<<20 }, anyDefrag},
 		"a large join":      {"well", func(c *Cluster) { c.Join, c.DBSize = &Join{}, 65<<20 }, anyDefrag | Comparison},
 
+		"an evicted learner":                           {"learner evicted", nil, optional},
+		"an old Pod of a removed member":               {"removed-pod-stays pod-outdated", nil, 0},
 		"a database that is too full for the operator": {"well database-full", noSpace, 0},
 		"a full database without the operator":         {"well database-fragmented", func(c *Cluster) { noSpace(c); c.Disabled = true }, 0},
 		"a defragmentation that does not end": {
@@ -48,6 +50,29 @@ func TestWhatHoldsBackWhichInterruption(t *testing.T) {
 			if got := MayInterrupt(c, c.Members[1], by); got.Allowed() != (tc.refused&by == 0) {
 				t.Errorf("%s: the refusal of interruption %05b is %q", name, by, got)
 			}
+		}
+	}
+}
+
+// Each case asks about b, in a cluster that wants three members.
+func TestWhenAPlannedRestartMayStillHappen(t *testing.T) {
+	for name, tc := range map[string]struct {
+		members  []string
+		unformed bool
+		want     bool
+	}{
+		"another voter is down":      {members: []string{"a well", "b well", "c voter down"}},
+		"the cluster has not formed": {members: []string{"a voter", "b voter", "c voter"}, unformed: true, want: true},
+		"it is a learner":            {members: []string{"a well", "b up-to-date", "c well"}, want: true},
+		"a third voter is coming":    {members: []string{"a well", "b well", "c learner"}},
+	} {
+		c := clusterOf(t, tc.members...)
+		c.Members[1].OldPeerURL = true
+		if tc.unformed {
+			c.ClusterID = 0
+		}
+		if got := MayStillRestart(c, "b"); got.Allowed() != tc.want {
+			t.Errorf("%s: the refusal is %q", name, got)
 		}
 	}
 }

@@ -92,6 +92,7 @@ type Settings struct {
 
 	ResizeOpen bool // its EtcdMember has CPU and memory that its Pod may still lack
 	Resize     Resize
+	Memory     ExtraMemory
 }
 
 // PeerURLs are the addresses of a member. They differ while TLS among the members is turned on or off.

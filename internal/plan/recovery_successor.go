@@ -18,6 +18,9 @@ type Successor struct {
 	Outdated bool          // it would get other settings, certificates or passwords now
 	Lacks    Shortage
 	Problem  string // why it has failed, or what it waits for
+
+	GetsProven     bool // it gets the recorded settings, and not those of the spec
+	HasAlternative bool // the two differ
 }
 
 // SuccessorState is how far a successor is.
@@ -84,7 +87,7 @@ func (n Successor) After(s Setback) Successor {
 // proven, or it lacks only the data of a volume that is still in use.
 func prepareSuccessor(c Cluster) (DataSource, Decision, bool) {
 	source, d, ok := chooseSource(c)
-	for _, next := range []func(Cluster, DataSource) (Decision, bool){renewSuccessor, createSuccessor, feedSuccessor} {
+	for _, next := range []func(Cluster, DataSource) (Decision, bool){orOtherSettings(renewSuccessor), createSuccessor, feedSuccessor} {
 		if !ok {
 			d, ok = next(c, source)
 		}

@@ -114,6 +114,9 @@ func parseSuccessor(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriv
 		n.Name, n.Source = "n", source
 	case "successor-age":
 		n.Age, _ = time.ParseDuration(a.Vals[0])
+	case "settings": // proven or spec, if the two differ
+		n.HasAlternative = true
+		n.GetsProven = a.Vals[0] == "proven"
 	case "beside":
 		n.Beside = a.Vals[0]
 	case "quota-refuses":

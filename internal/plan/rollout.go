@@ -15,6 +15,7 @@ type Rollout struct {
 	HasRecord        bool   // status records a template
 	IsNew            bool   // the target is not the recorded template
 	ChangesPlacement bool   // the target changes on which nodes members can run
+	MayExhaustMemory bool   // the target has less memory, or may need more
 	Unrecorded       bool   // all members have the same template, and it is not recorded yet
 	OnDelete         bool   // updateStrategy: members get new settings when a person deletes their Pods
 	Failed           string // the member that failed with the template of the spec, and how; empty if none has
@@ -96,6 +97,9 @@ func excusedByOthers(c Cluster, m Member) bool {
 // failedWithNewTemplate finds a member that fails to start with a new template, or whose next Pod Kubernetes refuses.
 func failedWithNewTemplate(c Cluster) (Member, bool) {
 	return c.firstMember(func(m Member) bool {
+		if isOutOfMemory(m) && !c.Rollout.MayExhaustMemory {
+			return false
+		}
 		return m.HasNewTemplate && (m.PodRefusedFor >= lastingFailureTimeout || hasFailedToStart(c, m) && !excusedByOthers(c, m) ||
 			isLearnerStuck(c, m) && !isNotTemplateFault(c, m))
 	})

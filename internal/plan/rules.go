@@ -76,12 +76,16 @@ var recordRules = []rule{
 }
 
 var urgentRules = []rule{
+	{name: "add-memory", decide: addMemory, does: room, interrupts: Restart, mayFail: true, join: alsoInJoin,
+		doc: "A member that ran out of memory gets what the spec or an autoscaler asks for, and no other setting. No rollback takes it away."},
+	{name: "unmark-memory", decide: alsoForSpares(unmarkMemory), does: records, mayFail: true, join: alsoInJoin,
+		doc: "That protection ends when all members have as much, when less is asked for, or when the member gets no Pod with it."},
 	{name: "go-back", decide: rollBack, does: repairs,
 		doc: "If a member fails to start with new settings, they are recorded as failed and rolled back on all members."},
 	{name: "withdraw-recommendation", decide: withdrawRecommendation, does: repairs,
 		doc: "An autoscaler's recommendation is withdrawn if it fails, or if it needs a restart that is not allowed."},
-	{name: "autoscale", decide: takeRecommendation, does: room,
-		doc: "An autoscaler's recommendation is recorded while nothing else changes, and all members are healthy or one lacks memory."},
+	{name: "autoscale", decide: takeRecommendation, does: room, join: alsoInJoin,
+		doc: "An autoscaler's recommendation is recorded while all members are healthy and nothing else changes, or if one lacks memory."},
 	{name: "try-again", decide: retryTemplate, does: repairs,
 		doc: "Settings that Kubernetes refused are retried after a while, or as soon as it refuses the previous settings too."},
 	{name: "retain-volumes", decide: updateRetention, does: records, mayFail: true, join: alsoInJoin,
@@ -136,6 +140,8 @@ var repairRules = []rule{
 		doc: "In the stage Leave of a join, one member after the other is marked as leaving."},
 	{name: "end-move", decide: endMove, does: repairs,
 		doc: "A move to another node is given up if its reason is gone, or if the new member cannot start."},
+	{name: "change-learner", decide: changeLearner, does: repairs,
+		doc: "While a voter is missing, a learner that does not start is replaced if the next one would get other settings."},
 	{name: "replace-lost", decide: replaceLost, does: repairs, turn: ReplacementTurn, join: alsoInJoin,
 		doc: "The replacement of a lost member is recorded, then the member is marked as leaving: one at a time, within a budget."},
 	{name: "retire", decide: retireOutside, does: repairs, join: onlyInJoin,
@@ -163,7 +169,7 @@ var repairRules = []rule{
 	{name: "enlist-spare", decide: enlistSpare, does: repairs, holds: memberWork,
 		doc: "If a member is missing, the spare becomes an ordinary learner, which is promoted next."},
 	{name: "grow", decide: addMembers, does: repairs, holds: memberWork, join: alsoInJoin,
-		doc: "If there are fewer members than wanted, one more is created."},
+		doc: "If there are fewer members than wanted, one more is created, with settings that a voter has run with."},
 }
 
 var waitingRules = []rule{

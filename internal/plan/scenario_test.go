@@ -30,12 +30,19 @@ func TestScenarios(t *testing.T) {
 				d.Fatalf(t, "%s", why)
 			}
 			return fmt.Sprintf("%s %s: %s\n%s\n", got.Rule, got.Status, describe(got.Step), got.Reason+": "+got.Message) +
-				describeRecovering(c, got) + describeGrowth(c) + describeJoin(c)
+				describeRecovering(c, got) + describeNewMember(c, got) + describeGrowth(c) + describeJoin(c)
 		})
 	})
 }
 
 func describe(s Step) string { return strings.TrimPrefix(fmt.Sprintf("%T%v", s, s), "plan.") }
+
+func describeNewMember(c Cluster, d Decision) string {
+	if d.Step == Step(CreateMember{}) && GetsFormerSettings(c) {
+		return "with the former settings\n"
+	}
+	return ""
+}
 
 func parseCluster(t *testing.T, d *datadriven.TestData) Cluster {
 	t.Helper()
@@ -162,6 +169,10 @@ func parseHealing(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven
 		c.RecentReplacements = append(c.RecentReplacements, parseReplacements(t, d, a, "DataDiverged")...)
 	case "requested-replacements":
 		c.RecentReplacements = append(c.RecentReplacements, parseReplacements(t, d, a, reasonRequested)...)
+	case "last-replaced":
+		c.RecentReplacements = append(c.RecentReplacements, RecentReplacement{Reason: a.Vals[0], Ago: 3 * time.Minute})
+	case "may-exhaust-memory":
+		c.Rollout.MayExhaustMemory = true
 	case "idle":
 		c.SinceLastStep, _ = time.ParseDuration(a.Vals[0])
 	case "db":
@@ -351,6 +362,10 @@ var words = map[string]func(*Member){
 	"broken":               func(m *Member) { m.Damage = DataUnusable },
 	"as-requested":         func(m *Member) { m.HasRequested = true },
 	"lacks-memory":         func(m *Member) { m.LossReason, m.RecoversItself = "OutOfMemory", true },
+	"memory-offered":       func(m *Member) { m.Memory.Offered = true },
+	"memory-marked":        func(m *Member) { m.Memory.Marked = true },
+	"mark-outdated":        func(m *Member) { m.Memory.Outdated = true },
+	"resize-unasked":       func(m *Member) { m.Memory.Unasked = true },
 	"resize-wanted":        func(m *Member) { m.Resize.Phase = ResizeWanted },
 	"resize-begun":         resizing(ResizeBegun, ""),
 	"resize-deferred":      resizing(ResizeAsked, "Deferred"),

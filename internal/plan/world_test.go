@@ -235,7 +235,7 @@ func (w *world) act(s Step) error {
 	case RecordCluster:
 		w.formed = true
 	case CreateMember:
-		return w.create(realMember{ready: true})
+		return w.createJoiner()
 	case RecordMember:
 		m := w.memberAt(s.Member)
 		m.recorded, m.recordedVoter, m.volumeRecordsVote = true, s.Voter, s.Voter && !w.memory
@@ -329,6 +329,17 @@ func (w *world) create(m realMember) error {
 	w.members[w.n].template, w.members[w.n].podTemplate = w.target(), w.target()
 	w.n++
 	return nil
+}
+
+func (w *world) createJoiner() error {
+	var c Cluster
+	w.observe(&c)
+	err := w.create(realMember{ready: true})
+	if err == nil && GetsFormerSettings(c) {
+		w.members[w.n-1].template = w.recordedTemplate
+		w.members[w.n-1].podTemplate = w.recordedTemplate
+	}
+	return err
 }
 
 func (w *world) drop(i int) {

@@ -94,6 +94,7 @@ var clusters = []Reason{
 		"volume is deleted because a ResourceQuota leaves no room for a new one.", ""},
 	{"LearnerCatchingUp", "The learner copies the data of the leader.", ""},
 	{"LearnerStuck", "A learner did not start or catch up in the time that a database of this size needs. A new learner replaces it.", ""},
+	{"FormerSettingsFail", "A learner did not start with the settings of the voters. The next one gets those of the spec.", ""},
 	{"PromotingLearner", "The learner has all data and becomes a voter.", ""},
 	{"PromotionRefused", "The learner cannot become a voter safely now.", seeObstacle},
 	{"Shrinking", "The cluster has more members than `spec.replicas`, and one of them is being removed.", ""},

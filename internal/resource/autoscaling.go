@@ -95,3 +95,12 @@ func IsAutoscaled(c *v1alpha2.EtcdCluster) bool {
 func HasProvenResources(c *v1alpha2.EtcdCluster) bool {
 	return c.Status.Template != nil && ResourcesHash(c.Status.Template.Resources) == ResourcesHash(ResourcesOf(c))
 }
+
+// withoutUntriedRecommendation is ResourcesOf with the last recommendation that members have run with.
+func withoutUntriedRecommendation(c *v1alpha2.EtcdCluster) corev1.ResourceRequirements {
+	c = c.DeepCopy()
+	if a := c.Status.Autoscaling; a != nil {
+		a.Current = a.Previous
+	}
+	return ResourcesOf(c)
+}

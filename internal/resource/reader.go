@@ -85,7 +85,7 @@ func Sweeper(c *v1alpha2.EtcdCluster, claim, directory string, in AgentIntent) *
 func volumePod(c *v1alpha2.EtcdCluster, name, component string, t task.Task, in AgentIntent) *corev1.Pod {
 	c = RecoveryTarget(c)
 	agent := agentContainer(in, encodeTask(t))
-	agent.Resources, agent.Ports = smallRequests(ResourcesOf(c)), nil
+	agent.Resources, agent.Ports = smallRequests(withoutUntriedRecommendation(c)), nil
 	helper := helperIntent{members: &c.Spec, platformUserIDs: in.PlatformUserIDs, mountsClaim: t.Location.PVC != nil}
 	pod := helperPod(clusterHelperMeta(c, name, component), helper, agent)
 	pod.Spec.Tolerations = append(pod.Spec.Tolerations, tolerateCordon)

@@ -172,7 +172,7 @@ func SnapshotData(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) v1alpha2.Re
 	return data
 }
 
-// RecoveryTarget returns c with the settings that a recovery gives to the first new member: those of the spec, unless they have failed.
+// RecoveryTarget returns c with the newest settings that a recovery may use: those of the spec, unless they have failed.
 func RecoveryTarget(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster {
 	r := c.Status.Rollout
 	if r == nil {

@@ -50,9 +50,13 @@ func RecordResize(m *v1alpha2.EtcdMember, r Resize) {
 
 // BeginResize gives m the resources of c, without a request for a restart.
 func BeginResize(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, pod *corev1.Pod) {
+	openResize(m, pod)
+	m.Spec.Resources = ResourcesOf(c)
+}
+
+func openResize(m *v1alpha2.EtcdMember, pod *corev1.Pod) {
 	r, _ := ResizeOf(m, pod)
 	RecordResize(m, Resize{Pod: pod.UID, Fields: r.fieldsWith(m)})
-	m.Spec.Resources = ResourcesOf(c)
 }
 
 // reopenResize forgets the answer of Kubernetes before m gets other resources. A rollback may keep the Pod, which is then resized back.

@@ -72,11 +72,18 @@ func SuccessorPlanOf(pod *corev1.Pod) (p SuccessorPlan, ok bool) {
 // SuccessorMember returns the EtcdMember that the successor would get now. shared is the volume that it takes over, or nil.
 func SuccessorMember(c *v1alpha2.EtcdCluster, shared *corev1.PersistentVolumeClaim) *v1alpha2.EtcdMember {
 	ordinal := c.Status.Recovery.Successor.Ordinal
-	m := Member(RecoveryTarget(c), MemberIntent{Ordinal: ordinal, InitialMember: true, Bequest: shared})
+	m := Member(successorTarget(c), MemberIntent{Ordinal: ordinal, InitialMember: true, Bequest: shared})
 	m.Spec.InitialCluster = InitialCluster(Peer{Name: m.Name, URL: m.Spec.PeerURL})
 	m.Spec.ClusterToken = fmt.Sprintf("%s-%d", ClusterToken(c.Namespace, c.Name, c.UID), ordinal)
-	m.Spec.SignedTokens = memberTokens(RecoveryTarget(c), m.Spec.ClusterToken)
+	m.Spec.SignedTokens = memberTokens(successorTarget(c), m.Spec.ClusterToken)
 	return m
+}
+
+func successorTarget(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster {
+	if c.Status.Recovery.ProvenSettings {
+		return Target(c, false)
+	}
+	return RecoveryTarget(c)
 }
 
 // SuccessorClaim returns the claim of a successor that has its own volume.
@@ -90,7 +97,7 @@ func SuccessorClaim(c *v1alpha2.EtcdCluster) *corev1.PersistentVolumeClaim {
 func SuccessorPod(c *v1alpha2.EtcdCluster, p SuccessorPlan, in SuccessorIntent) *corev1.Pod {
 	m := SuccessorMember(c, nil)
 	m.Spec, in.Grant = p.Member, GrantEmpty
-	pod, meta := Pod(m, in.PodIntent), clusterHelperMeta(RecoveryTarget(c), m.Name, componentSuccessor)
+	pod, meta := Pod(m, in.PodIntent), clusterHelperMeta(successorTarget(c), m.Name, componentSuccessor)
 	pod.Labels, pod.OwnerReferences, pod.Spec.SchedulingGates = meta.Labels, meta.OwnerReferences, nil
 	pod.Annotations[v1alpha2.AnnotationSuccessor] = encodeJSON(p)
 	pod.Spec.Affinity = ignoreMembers(c, pod.Spec.Affinity)

@@ -53,15 +53,20 @@ func UpdateForRestart(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, peerURL s
 	before := StartHash(TemplateOf(m))
 	reopenResize(c, m)
 	applyFields(c, m, Restart)
-	m.Spec.UpdateStrategy = nil
-	delete(m.Annotations, v1alpha2.AnnotationTemplate)
+	m.Spec.PeerURL = peerURL
+	requestRestart(m, before)
 	if byHand {
 		m.Spec.UpdateStrategy = &v1alpha2.UpdateStrategy{Type: v1alpha2.UpdateOnDelete}
 	}
+}
+
+// requestRestart lets the operator replace the Pod of m. before is the hash of its settings until now.
+func requestRestart(m *v1alpha2.EtcdMember, before string) {
+	m.Spec.UpdateStrategy = nil
+	delete(m.Annotations, v1alpha2.AnnotationTemplate)
 	if after := StartHash(TemplateOf(m)); after != before { // otherwise only the restart itself is requested
 		metav1.SetMetaDataAnnotation(&m.ObjectMeta, v1alpha2.AnnotationTemplate, after)
 	}
-	m.Spec.PeerURL = peerURL
 	m.Spec.Start++
 }
 

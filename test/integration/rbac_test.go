@@ -39,6 +39,7 @@ etcd-operator.cozystack.io/etcdsnapshotschedules/status: get patch
 etcd-operator.cozystack.io/etcdsnapshotschedules: get list watch patch
 events.k8s.io/events: create patch
 events: list
+limitranges: list
 nodes: get list watch
 persistentvolumeclaims: get list watch create patch delete
 persistentvolumes: get

@@ -52,7 +52,7 @@ func (r *Reconciler) createInitialMember(ctx context.Context, s *observe.State, 
 }
 
 func (r *Reconciler) createMember(ctx context.Context, s *observe.State, intent resource.MemberIntent) error {
-	m := resource.Member(s.Target(), intent)
+	m := s.NewMember(intent, r.Now())
 	err := r.Client.Create(ctx, m)
 	if apierrors.IsAlreadyExists(err) {
 		return r.restoreLabels(ctx, m)

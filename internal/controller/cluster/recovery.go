@@ -26,6 +26,7 @@ func (r *Reconciler) beginRecovery(ctx context.Context, s *observe.State, phase 
 	recovery := &v1alpha2.RecoveryStatus{
 		Request: *c.Spec.Recovery.DeepCopy(), Phase: v1alpha2.RecoveryPhase(phase), StartedAt: metav1.NewTime(r.Now()),
 		FollowsSpec: followsSpec, PreviousClusterID: c.Status.ClusterID, Origin: resource.DataOrigin(c),
+		ProvenSettings: plan.MayRecoverWithProven(observe.BuildCluster(s, r.Now())),
 	}
 	if phase == plan.RecoveryChecking {
 		recovery.ExpiresAt = &metav1.Time{Time: askedAt.Add(consentTimeout(recovery))}

@@ -62,14 +62,32 @@ func (r *Reconciler) takeRecommendation(ctx context.Context, s *observe.State, s
 	}
 	a.Method, a.Time, a.Failure = string(step.Method), &metav1.Time{Time: r.Now()}, ""
 	a.PolicyHash, a.ResourcesHash = s.Autoscaler.PolicyHash, resource.ResourcesHash(s.Cluster.Spec.Resources)
-	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.Autoscaling = a })
+	after := s.Cluster.DeepCopy()
+	after.Status.Autoscaling = a
+	if f := resource.FailedRollout(after); f != nil && f.Template == resource.TemplateHash(resource.Template(s.Cluster)) {
+		f.Template = resource.TemplateHash(resource.Template(after)) // more memory is no reason to try failed settings again
+	}
+	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { *st = after.Status })
 }
 
 func (r *Reconciler) withdrawRecommendation(ctx context.Context, s *observe.State, why string) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		a := st.Autoscaling
+		keepProvenMemory(a, st.Template)
 		a.Current, a.Time, a.Failure, a.Failures = *a.Previous.DeepCopy(), &metav1.Time{Time: r.Now()}, why, a.Failures+1
 	})
+}
+
+// keepProvenMemory exempts the recommended memory from a withdrawal if all members have run with it, because they got it ahead.
+func keepProvenMemory(a *v1alpha2.AutoscalingStatus, recorded *v1alpha2.MemberTemplate) {
+	memory, recommended := a.Current.Requests[corev1.ResourceMemory]
+	if !recommended || recorded == nil || !recorded.Resources.Requests.Memory().Equal(memory) {
+		return
+	}
+	if a.Previous.Requests == nil {
+		a.Previous = v1alpha2.Recommendation{Requests: corev1.ResourceList{}, ScalesLimits: a.Current.ScalesLimits}
+	}
+	a.Previous.Requests[corev1.ResourceMemory] = memory
 }
 
 // autoscalingStatus returns status.autoscaling. A recommendation that all members have run with becomes the one to return to.

@@ -79,6 +79,11 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 		return r.deleteLeftover(ctx, s.FindLeftover(plan.Leftover(step)))
 	case plan.NameSuccessor:
 		return r.nameSuccessor(ctx, s, step.Beside)
+	case plan.SwitchSettings:
+		return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) {
+			recovery.ProvenSettings = step.ToProven
+			recovery.Successor = nil
+		})
 	case plan.CreateSuccessorVolume:
 		return r.createSuccessorVolume(ctx, s)
 	case plan.CreateSuccessorPod:
@@ -140,11 +145,16 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 	case plan.UpdateMember:
 		m := s.Find(step.Name)
 		return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) {
-			resource.UpdateForRestart(s.Target(), o, s.NextPeerURL(m), step.ByHand)
+			resource.UpdateForRestart(resource.TargetFor(s.Target(), o), o, s.NextPeerURL(m), step.ByHand)
 		})
 	case plan.BeginResize:
 		m := s.Find(step.Name)
-		return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) { resource.BeginResize(s.Target(), o, m.Pod) })
+		return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) { resource.BeginResize(resource.TargetFor(s.Target(), o), o, m.Pod) })
+	case plan.AddMemory:
+		m := s.Find(step.Name)
+		return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) { resource.AddMemory(s.Cluster, o, m.Pod) })
+	case plan.UnmarkMemory:
+		return r.patchMember(ctx, s.Find(step.Name).Object, func(o *v1alpha2.EtcdMember) { delete(o.Annotations, v1alpha2.AnnotationKeepMemory) })
 	case plan.ResizePod:
 		return r.resizePod(ctx, s.Find(step.Name))
 	case plan.FinishResize:

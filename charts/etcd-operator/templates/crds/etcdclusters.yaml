@@ -4126,6 +4126,10 @@ spec:
                     description: PreviousClusterID is etcd's cluster ID before the
                       recovery.
                     type: string
+                  provenSettings:
+                    description: ProvenSettings is true while that member gets the
+                      settings in status.template, and not those of the spec.
+                    type: boolean
                   request:
                     description: Request is the part of the spec that the operator
                       carries out.

@@ -1,0 +1,57 @@
+package plan
+
+import "fmt"
+
+// A member that ran out of memory gets more outside any rollout, because rollouts wait for its health. For example, an upgrade waits for
+// its snapshot while a, b and c are killed at 512 MiB:
+//
+//	autoscale        records the recommendation of 1 GiB. Or a person raises spec.resources.
+//	add-memory       gives a, b and c that memory and nothing else, and marks them. No rollback lowers the memory of a marked member.
+//	record-template  records their settings as the ones to roll back to.
+//	unmark-memory    removes the marks.
+type (
+	// AddMemory gives an EtcdMember the memory that the cluster asks for, and marks it. It gets a new Pod unless its data is in memory.
+	AddMemory struct{ Name string }
+	// UnmarkMemory removes that mark.
+	UnmarkMemory struct{ Name string }
+)
+
+func (AddMemory) step()    {}
+func (UnmarkMemory) step() {}
+
+// ExtraMemory compares the memory of a member with what the spec and the autoscaler ask for, even if other settings are held back.
+type ExtraMemory struct {
+	Offered  bool // they ask for more than it has
+	Marked   bool // it got more after it had run out
+	Outdated bool // a rollback would not lower its memory, or they ask for less on purpose
+	Unasked  bool // Kubernetes was not asked yet to resize its Pod
+}
+
+func isOutOfMemory(m Member) bool { return m.LossReason == "OutOfMemory" && !m.RemovalConfirmed() }
+
+// addMemory leaves a member that was killed once to its kubelet, which restarts it faster than a new Pod would start.
+func addMemory(c Cluster) (Decision, bool) {
+	for _, m := range c.membersThat(isOutOfMemory) {
+		restartsAnyway := needsRestart(m) && !mayComeBack(c, m)
+		switch {
+		case !mayRestartUnhealthy(c, m):
+		case m.Memory.Offered && (m.UnreadyFor >= lastingFailureTimeout || restartsAnyway):
+			return takeStep(AddMemory{m.Name}, "UpdatingMember", fmt.Sprintf("%s has run out of memory: giving it more", m.Name))
+		case m.CannotRestart && m.Memory.Unasked:
+			return takeStep(ResizePod{m.Name}, reasonResizing, "asking Kubernetes to resize the Pod of "+m.Name)
+		}
+	}
+	return noDecision()
+}
+
+// unmarkMemory also lets a member return to less memory if it gets no Pod with more.
+func unmarkMemory(c Cluster) (Decision, bool) {
+	for _, m := range c.membersThat(func(m Member) bool { return m.Memory.Marked }) {
+		lacksNode := m.LacksRoom && m.UnreadyFor >= roomTimeout && !isMerelySlow(m)
+		if m.Memory.Outdated || lacksNode || m.PodRefusedFor >= lastingFailureTimeout {
+			return takeStep(UnmarkMemory{m.Name}, "RecordingMember",
+				fmt.Sprintf("%s gets the same memory as the other members from now on%s", m.Name, memberProblems([]Member{m})))
+		}
+	}
+	return noDecision()
+}

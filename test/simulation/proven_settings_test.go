@@ -1,0 +1,228 @@
+package simulation
+
+import (
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apiresource "k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/kubetest"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+func (x *mixed) expectWithin(limit time.Duration, what string, done func() bool) {
+	x.t.Helper()
+	if _, ok := x.within(limit, done); !ok {
+		x.t.Fatalf("%s: not within %s: %s", what, limit, x.summary())
+	}
+}
+
+// runOutOfMemory kills the first members at their limit of 512Mi.
+func (x *mixed) runOutOfMemory(members int) {
+	x.needMemory("700Mi", x.stayingVoters()[:members]...)
+	x.runTurns(20)
+}
+
+func TestMemoryThatIsStillTooLittleIsNotRolledBack(t *testing.T) {
+	t.Parallel()
+	x := newSequence(t, networkDisks)
+	x.startThree(autoscaled)
+	x.runOutOfMemory(3)
+	x.sizes.recommend("InPlaceOrRecreate", "615Mi")
+	x.within(4*time.Minute, never)
+	if x.sizes.countWith("615Mi") != 3 {
+		t.Fatal(x.summary())
+	}
+	x.sizes.recommend("InPlaceOrRecreate", "768Mi")
+	x.expectWithin(3*time.Minute, "the cluster is ready", x.ready)
+}
+
+func TestMembersGetMemoryWhateverElseIsOpen(t *testing.T) {
+	t.Parallel()
+	for name, open := range map[string]func(*mixed){
+		"a rollout without a turn": func(x *mixed) { x.fleetBusy = true; x.setPullSecret("new") },
+		"an upgrade without its snapshot": func(x *mixed) {
+			x.canSave = never
+			changeVersionWithSchedule("3.7.3")(x.world)
+		},
+		"a rollback": func(x *mixed) {
+			x.kubelet.crashingVersion = "3.6.17"
+			x.setVersion("3.6.17")
+			x.expectWithin(10*time.Minute, "the version is rolled back", func() bool { return x.reason() == "RolloutFailed" })
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			x := newSequence(t, networkDisks)
+			x.startThree(autoscaled)
+			open(x)
+			x.runTurns(60)
+			hadFailed := resource.FailedRollout(x.cluster()) != nil
+			x.runOutOfMemory(3)
+			x.sizes.recommend("InPlaceOrRecreate", "1Gi")
+			x.expectWithin(3*time.Minute, "all members serve", x.threeServe)
+			if hasFailed := resource.FailedRollout(x.cluster()) != nil; hasFailed != hadFailed {
+				t.Errorf("the other change counts as failed: %t: %s", hasFailed, x.summary())
+			}
+		})
+	}
+}
+
+func TestChangeOfTheCAGoesOnAfterALackOfMemory(t *testing.T) {
+	t.Parallel()
+	x := newSequence(t, networkDisks)
+	x.allowTLS()
+	x.startThree(autoscaled, autoTLS)
+	x.user.deleteSecret(resource.AuthorityName(demo.Name, resource.PeerPlane))
+	x.runTurns(15)
+	x.runOutOfMemory(1)
+	x.sizes.recommend("InPlaceOrRecreate", "1Gi")
+	x.expectWithin(5*time.Minute, "all members serve", x.threeServe)
+}
+
+func TestRollbackOfAVersionLeavesTheMemoryThatCameWithIt(t *testing.T) {
+	t.Parallel()
+	x := newSequence(t, networkDisks)
+	x.startThree(autoscaled, func(s *clusterSpec) { s.VerticalAutoscaling = false })
+	x.runOutOfMemory(1)
+	x.kubelet.crashingVersion = "3.6.17"
+	x.sizes.setMemory("1Gi", "1Gi")
+	x.setVersion("3.6.17")
+	x.expectWithin(10*time.Minute, "the version is rolled back", func() bool { return x.reason() == "RolloutFailed" && x.threeServe() })
+}
+
+func TestMembersGetTheMostMemoryThatALimitRangeAllows(t *testing.T) {
+	t.Parallel()
+	x := newSequence(t, networkDisks)
+	most := corev1.ResourceList{corev1.ResourceMemory: apiresource.MustParse("1Gi")}
+	x.must(x.store.Create(t.Context(), &corev1.LimitRange{
+		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "most"},
+		Spec:       corev1.LimitRangeSpec{Limits: []corev1.LimitRangeItem{{Type: corev1.LimitTypeContainer, Max: most}}},
+	}))
+	x.validate = limitMemory("1Gi")
+	x.startThree(autoscaled)
+	x.runOutOfMemory(3)
+	x.sizes.recommend("InPlaceOrRecreate", "4Gi")
+	x.expectWithin(3*time.Minute, "all members serve", x.threeServe)
+}
+
+func TestMemberReturnsToLessMemoryIfAQuotaRefusesMore(t *testing.T) {
+	t.Parallel()
+	x := newSequence(t, networkDisks)
+	x.validate = limitMemory("1Gi")
+	x.startThree(autoscaled)
+	x.runOutOfMemory(1)
+	x.sizes.recommend("InPlaceOrRecreate", "4Gi")
+	x.expectWithin(3*time.Minute, "it gets more", func() bool { return x.countAsking("4Gi") > 0 })
+	x.needMemory("1Mi")
+	x.expectWithin(3*time.Minute, "the cluster is ready", x.ready)
+}
+
+func (x *mixed) countAsking(memory string) (n int) {
+	for _, m := range x.members() {
+		if m.Spec.Resources.Requests.Memory().String() == memory {
+			n++
+		}
+	}
+	return n
+}
+
+func TestMembersInMemoryGetMoreInTheirPods(t *testing.T) {
+	t.Parallel()
+	x := newSequence(t, networkDisks)
+	x.startThree(autoscaled, func(s *clusterSpec) {
+		s.Storage = v1alpha2.StorageSpec{Medium: v1alpha2.StorageMediumMemory, Size: apiresource.MustParse("256Mi")}
+	})
+	x.runOutOfMemory(3)
+	x.sizes.recommend("InPlaceOrRecreate", "1Gi")
+	x.expectWithin(5*time.Minute, "the cluster is ready", func() bool { return x.threeServe() && x.ready() })
+	x.verify()
+}
+
+func TestSuccessorGetsTheSettingsThatLetItStart(t *testing.T) {
+	t.Parallel()
+	for name, prepare := range map[string]func(*mixed){
+		"a quota refuses an untried recommendation": func(x *mixed) {
+			x.validate = limitMemory("2Gi")
+			x.sizes.recommend("Initial", "4Gi")
+			x.expectWithin(3*time.Minute, "it is taken", func() bool { return x.countAsking("4Gi") == 3 })
+		},
+		"a quota refuses the former settings": func(x *mixed) {
+			x.validate = limitMemory("256Mi")
+			x.sizes.setMemory("256Mi", "256Mi")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			x := newSequence(t, networkDisks)
+			x.startThree(autoscaled)
+			x.fleetBusy = true
+			prepare(x)
+			for _, m := range x.stayingVoters()[:2] {
+				x.loseVolumeOf(m)
+			}
+			x.waitFor("a recovery is offered", x.acceptLoss)
+			x.expectWithin(6*time.Minute, "all members serve", x.threeServe)
+		})
+	}
+}
+
+func TestRepairBeginsNoRollout(t *testing.T) {
+	t.Parallel()
+	x := newSequence(t, zonalFirstConsumer)
+	x.startThree()
+	x.limitRollouts(true)
+	x.setPullSecret("new")
+	x.runTurns(60)
+	x.loseVolumeOf(x.follower())
+	x.runTurns(20)
+	x.expectWithin(5*time.Minute, "the rollout waits again", func() bool { return x.threeServe() && x.reason() == "AwaitingTurn" })
+}
+
+func TestRepairEndsDespiteAMistypedStorageClass(t *testing.T) {
+	t.Parallel()
+	for name, waits := range map[string]bool{"before the rollout": true, "during the rollout": false} {
+		t.Run(name, func(t *testing.T) {
+			x := newSequence(t, zonalFirstConsumer)
+			x.startThree()
+			x.limitRollouts(waits)
+			x.change(func(s *clusterSpec) { s.Storage.StorageClassName = new("mistyped") })
+			x.runTurns(60)
+			x.loseVolumeOf(x.follower())
+			x.runTurns(20)
+			x.expectWithin(5*time.Minute, "all members serve", x.threeServe)
+		})
+	}
+}
+
+func TestRepairUsesNewSettingsIfTheFormerOnesFail(t *testing.T) {
+	t.Parallel()
+	x := newSequence(t, zonalFirstConsumer)
+	x.startThree()
+	x.limitRollouts(true)
+	x.validate = func(o client.Object) error {
+		if _, isClaim := o.(*corev1.PersistentVolumeClaim); isClaim {
+			return kubetest.Forbidden("persistentvolumeclaims", "no more disks")
+		}
+		return nil
+	}
+	x.change(func(s *clusterSpec) { s.Storage.Medium = v1alpha2.StorageMediumMemory })
+	x.loseVolumeOf(x.follower())
+	x.runTurns(20)
+	x.expectWithin(5*time.Minute, "all members serve", x.threeServe)
+}
+
+func TestUsedSpareIsRenewedWhileAnUpgradeWaits(t *testing.T) {
+	t.Parallel()
+	x := newSequence(t, zonalFirstConsumer)
+	x.startThree()
+	x.addSpare()
+	x.canSave = never
+	changeVersionWithSchedule("3.7.3")(x.world)
+	x.runTurns(100)
+	x.loseVolumeOf(x.follower())
+	x.waitFor("the spare is used", func() bool { return !x.hasSpareCondition() })
+	x.expectWithin(10*time.Minute, "there is a new spare", x.hasSpareCondition)
+}
