@@ -62,6 +62,7 @@ var suites = map[string][]string{
 		"TestVolumeOfAReplacedMemberStaysUntilTheReplacementVotes",
 	},
 	"resources": {
+		"TestKilledMemberGetsMemoryWhileAnotherChangeIsStalled",
 		"TestOneMemberGetsMoreMemoryWhileItRuns",
 		"TestRecommenderChangesTheRequestsOfALoadedCluster",
 		"TestRefusedResizeBecomesARollout",
