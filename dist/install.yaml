@@ -12519,7 +12519,7 @@ spec:
             - name: GOGC
               value: "50"
             - name: GOMEMLIMIT
-              value: "900MiB"
+              value: "1800MiB"
           ports:
             - name: health
               containerPort: 8081
@@ -12549,7 +12549,7 @@ spec:
             timeoutSeconds: 10
           resources:
             limits:
-              memory: 1Gi
+              memory: 2Gi
             requests:
               cpu: 100m
               memory: 64Mi

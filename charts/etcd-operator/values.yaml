@@ -179,9 +179,9 @@ resources:
     cpu: 100m
     memory: 64Mi
   limits:
-    memory: 1Gi
+    memory: 2Gi
 # Soft memory limit of the Go runtime (GOMEMLIMIT). If it is above 90 % of the memory limit, the chart lowers it. Empty means no limit.
-goMemLimit: 900MiB
+goMemLimit: 1800MiB
 # By how many percent the heap can grow before a garbage collection (GOGC). A low value saves memory, and costs some CPU time.
 goGC: 50
 

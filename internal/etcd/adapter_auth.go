@@ -21,7 +21,7 @@ var permissionTypes = map[Access]authpb.Permission_Type{
 // AuthStatus implements Authority.
 func (c *client) AuthStatus(ctx context.Context) (AuthStatus, error) {
 	var status AuthStatus
-	err := c.read(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	err := c.read(ctx, func(ctx context.Context, etcd *services) error {
 		answer, err := etcd.AuthStatus(ctx)
 		if err == nil {
 			status = AuthStatus{Enabled: answer.Enabled}
@@ -33,7 +33,7 @@ func (c *client) AuthStatus(ctx context.Context) (AuthStatus, error) {
 
 // EnableAuth implements Authority.
 func (c *client) EnableAuth(ctx context.Context) error {
-	return c.change(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	return c.change(ctx, func(ctx context.Context, etcd *services) error {
 		_, err := etcd.AuthEnable(ctx)
 		return err
 	})
@@ -41,7 +41,7 @@ func (c *client) EnableAuth(ctx context.Context) error {
 
 // DisableAuth implements Authority.
 func (c *client) DisableAuth(ctx context.Context) error {
-	return c.change(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	return c.change(ctx, func(ctx context.Context, etcd *services) error {
 		_, err := etcd.AuthDisable(ctx)
 		return err
 	})
@@ -50,7 +50,7 @@ func (c *client) DisableAuth(ctx context.Context) error {
 // Users implements Authority.
 func (c *client) Users(ctx context.Context) ([]string, error) {
 	var names []string
-	err := c.read(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	err := c.read(ctx, func(ctx context.Context, etcd *services) error {
 		answer, err := etcd.UserList(ctx)
 		if err == nil {
 			names = slices.Sorted(slices.Values(answer.Users))
@@ -63,7 +63,7 @@ func (c *client) Users(ctx context.Context) ([]string, error) {
 // User implements Authority.
 func (c *client) User(ctx context.Context, name string) (User, error) {
 	user := User{Name: name}
-	err := c.read(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	err := c.read(ctx, func(ctx context.Context, etcd *services) error {
 		answer, err := etcd.UserGet(ctx, name)
 		if err == nil {
 			user.Roles = slices.Sorted(slices.Values(answer.Roles))
@@ -81,7 +81,7 @@ func (c *client) AddUser(ctx context.Context, name string, password Secret) erro
 	if name == "" { // etcd would answer that authentication is required
 		return errors.New("add user: the name is empty")
 	}
-	return c.change(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	return c.change(ctx, func(ctx context.Context, etcd *services) error {
 		_, err := etcd.UserAdd(ctx, name, password.Reveal())
 		return err
 	})
@@ -111,7 +111,7 @@ func (c *client) ChangePassword(ctx context.Context, name string, password Secre
 	if err := CheckPassword(password); err != nil {
 		return fmt.Errorf("change password: %w", err)
 	}
-	return c.change(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	return c.change(ctx, func(ctx context.Context, etcd *services) error {
 		_, err := etcd.UserChangePassword(ctx, name, password.Reveal())
 		return err
 	})
@@ -119,7 +119,7 @@ func (c *client) ChangePassword(ctx context.Context, name string, password Secre
 
 // DeleteUser implements Authority.
 func (c *client) DeleteUser(ctx context.Context, name string) error {
-	return c.change(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	return c.change(ctx, func(ctx context.Context, etcd *services) error {
 		_, err := etcd.UserDelete(ctx, name)
 		return err
 	})
@@ -127,7 +127,7 @@ func (c *client) DeleteUser(ctx context.Context, name string) error {
 
 // GrantRole implements Authority.
 func (c *client) GrantRole(ctx context.Context, user, role string) error {
-	return c.change(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	return c.change(ctx, func(ctx context.Context, etcd *services) error {
 		_, err := etcd.UserGrantRole(ctx, user, role)
 		return err
 	})
@@ -135,7 +135,7 @@ func (c *client) GrantRole(ctx context.Context, user, role string) error {
 
 // RevokeRole implements Authority.
 func (c *client) RevokeRole(ctx context.Context, user, role string) error {
-	return c.change(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	return c.change(ctx, func(ctx context.Context, etcd *services) error {
 		_, err := etcd.UserRevokeRole(ctx, user, role)
 		return err
 	})
@@ -144,7 +144,7 @@ func (c *client) RevokeRole(ctx context.Context, user, role string) error {
 // Roles implements Authority.
 func (c *client) Roles(ctx context.Context) ([]string, error) {
 	var names []string
-	err := c.read(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	err := c.read(ctx, func(ctx context.Context, etcd *services) error {
 		answer, err := etcd.RoleList(ctx)
 		if err == nil {
 			names = slices.Sorted(slices.Values(answer.Roles))
@@ -157,7 +157,7 @@ func (c *client) Roles(ctx context.Context) ([]string, error) {
 // Role implements Authority.
 func (c *client) Role(ctx context.Context, name string) (Role, error) {
 	var role Role
-	err := c.read(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	err := c.read(ctx, func(ctx context.Context, etcd *services) error {
 		answer, err := etcd.RoleGet(ctx, name)
 		if err == nil {
 			role = toRole(name, answer.Perm)
@@ -182,7 +182,7 @@ func toRole(name string, permissions []*authpb.Permission) Role {
 
 // AddRole implements Authority.
 func (c *client) AddRole(ctx context.Context, name string) error {
-	return c.change(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	return c.change(ctx, func(ctx context.Context, etcd *services) error {
 		_, err := etcd.RoleAdd(ctx, name)
 		return err
 	})
@@ -190,7 +190,7 @@ func (c *client) AddRole(ctx context.Context, name string) error {
 
 // DeleteRole implements Authority.
 func (c *client) DeleteRole(ctx context.Context, name string) error {
-	return c.change(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	return c.change(ctx, func(ctx context.Context, etcd *services) error {
 		_, err := etcd.RoleDelete(ctx, name)
 		return err
 	})
@@ -201,7 +201,7 @@ func (c *client) GrantPermission(ctx context.Context, role string, p Permission)
 	if err := p.Check(); err != nil {
 		return fmt.Errorf("grant permission: %w", err)
 	}
-	return c.change(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	return c.change(ctx, func(ctx context.Context, etcd *services) error {
 		_, err := etcd.RoleGrantPermission(ctx, role, p.Key, p.RangeEnd, clientv3.PermissionType(permissionTypes[p.Access]))
 		return err
 	})
@@ -209,7 +209,7 @@ func (c *client) GrantPermission(ctx context.Context, role string, p Permission)
 
 // RevokePermission implements Authority.
 func (c *client) RevokePermission(ctx context.Context, role string, p Permission) error {
-	return c.change(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	return c.change(ctx, func(ctx context.Context, etcd *services) error {
 		_, err := etcd.RoleRevokePermission(ctx, role, p.Key, p.RangeEnd)
 		return err
 	})

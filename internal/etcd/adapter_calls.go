@@ -14,8 +14,8 @@ import (
 // Status implements Reader.
 func (c *client) Status(ctx context.Context) (Status, error) {
 	var status Status
-	err := c.read(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
-		answer, err := c.maintenance(etcd).Status(ctx, &etcdserverpb.StatusRequest{})
+	err := c.read(ctx, func(ctx context.Context, _ *services) error {
+		answer, err := etcdserverpb.NewMaintenanceClient(c.conn).Status(ctx, &etcdserverpb.StatusRequest{})
 		if err == nil {
 			status = toStatus(answer)
 		}
@@ -63,7 +63,7 @@ func parseAlarms(errors []string) []Alarm {
 
 // Read implements Reader.
 func (c *client) Read(ctx context.Context) error {
-	return c.read(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	return c.read(ctx, func(ctx context.Context, etcd *services) error {
 		_, err := etcd.Get(ctx, ProbeKey, clientv3.WithCountOnly()) // without the value, which may be large
 		return err
 	})
@@ -71,7 +71,7 @@ func (c *client) Read(ctx context.Context) error {
 
 // ReadLocal implements Reader.
 func (c *client) ReadLocal(ctx context.Context) error {
-	return c.read(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	return c.read(ctx, func(ctx context.Context, etcd *services) error {
 		_, err := etcd.Get(ctx, ProbeKey, clientv3.WithCountOnly(), clientv3.WithSerializable())
 		return err
 	})
@@ -80,7 +80,7 @@ func (c *client) ReadLocal(ctx context.Context) error {
 // Members implements Reader.
 func (c *client) Members(ctx context.Context) (MemberList, error) {
 	var list MemberList
-	err := c.read(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	err := c.read(ctx, func(ctx context.Context, etcd *services) error {
 		answer, err := etcd.MemberList(ctx)
 		if err != nil {
 			return err
@@ -101,7 +101,7 @@ func toMember(m *etcdserverpb.Member) Member {
 // Alarms implements Reader.
 func (c *client) Alarms(ctx context.Context) ([]Alarm, error) {
 	var alarms []Alarm
-	err := c.read(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	err := c.read(ctx, func(ctx context.Context, etcd *services) error {
 		answer, err := etcd.AlarmList(ctx)
 		if err != nil {
 			return err
@@ -117,7 +117,7 @@ func (c *client) Alarms(ctx context.Context) ([]Alarm, error) {
 // AddLearner implements Changer.
 func (c *client) AddLearner(ctx context.Context, peerURL string) (Member, error) {
 	var added Member
-	err := c.change(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	err := c.change(ctx, func(ctx context.Context, etcd *services) error {
 		answer, err := etcd.MemberAddAsLearner(ctx, []string{peerURL})
 		if err == nil {
 			added = toMember(answer.Member)
@@ -129,7 +129,7 @@ func (c *client) AddLearner(ctx context.Context, peerURL string) (Member, error)
 
 // Promote implements Changer.
 func (c *client) Promote(ctx context.Context, id uint64) error {
-	return c.change(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	return c.change(ctx, func(ctx context.Context, etcd *services) error {
 		_, err := etcd.MemberPromote(ctx, id)
 		return err
 	})
@@ -137,7 +137,7 @@ func (c *client) Promote(ctx context.Context, id uint64) error {
 
 // Remove implements Changer.
 func (c *client) Remove(ctx context.Context, id uint64) error {
-	return c.change(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	return c.change(ctx, func(ctx context.Context, etcd *services) error {
 		_, err := etcd.MemberRemove(ctx, id)
 		return err
 	})
@@ -145,7 +145,7 @@ func (c *client) Remove(ctx context.Context, id uint64) error {
 
 // UpdatePeerURL implements Changer.
 func (c *client) UpdatePeerURL(ctx context.Context, id uint64, peerURL string) error {
-	return c.change(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	return c.change(ctx, func(ctx context.Context, etcd *services) error {
 		_, err := etcd.MemberUpdate(ctx, id, []string{peerURL})
 		return err
 	})
@@ -153,7 +153,7 @@ func (c *client) UpdatePeerURL(ctx context.Context, id uint64, peerURL string) e
 
 // MoveLeader implements Changer.
 func (c *client) MoveLeader(ctx context.Context, to uint64) error {
-	return c.change(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	return c.change(ctx, func(ctx context.Context, etcd *services) error {
 		_, err := etcd.MoveLeader(ctx, to)
 		return err
 	})
@@ -165,7 +165,7 @@ func (c *client) Disarm(ctx context.Context, alarm Alarm) error {
 	if !known || kind == int32(etcdserverpb.AlarmType_NONE) { // clientv3 would disarm all alarms for NONE of member 0
 		return fmt.Errorf("disarm: unknown alarm %q", alarm.Type)
 	}
-	return c.change(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	return c.change(ctx, func(ctx context.Context, etcd *services) error {
 		_, err := etcd.AlarmDisarm(ctx, &clientv3.AlarmMember{MemberID: alarm.MemberID, Alarm: etcdserverpb.AlarmType(kind)})
 		return err
 	})
@@ -173,7 +173,7 @@ func (c *client) Disarm(ctx context.Context, alarm Alarm) error {
 
 // Compact implements Changer. It waits until the member has deleted the old revisions, so that their space can be used again.
 func (c *client) Compact(ctx context.Context, revision int64) error {
-	return c.change(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	return c.change(ctx, func(ctx context.Context, etcd *services) error {
 		_, err := etcd.Compact(ctx, revision, clientv3.WithCompactPhysical())
 		return err
 	})
@@ -181,8 +181,8 @@ func (c *client) Compact(ctx context.Context, revision int64) error {
 
 // Defragment implements Changer.
 func (c *client) Defragment(ctx context.Context) error {
-	return c.change(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
-		_, err := c.maintenance(etcd).Defragment(ctx, &etcdserverpb.DefragmentRequest{})
+	return c.change(ctx, func(ctx context.Context, _ *services) error {
+		_, err := etcdserverpb.NewMaintenanceClient(c.conn).Defragment(ctx, &etcdserverpb.DefragmentRequest{})
 		return err
 	})
 }
@@ -190,8 +190,8 @@ func (c *client) Defragment(ctx context.Context) error {
 // HashKV implements Reader.
 func (c *client) HashKV(ctx context.Context, revision int64) (HashKV, error) {
 	var hash HashKV
-	err := c.read(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
-		answer, err := c.maintenance(etcd).HashKV(ctx, &etcdserverpb.HashKVRequest{Revision: revision})
+	err := c.read(ctx, func(ctx context.Context, _ *services) error {
+		answer, err := etcdserverpb.NewMaintenanceClient(c.conn).HashKV(ctx, &etcdserverpb.HashKVRequest{Revision: revision})
 		if err == nil {
 			hash = HashKV{Hash: answer.Hash, Revision: cmp.Or(answer.HashRevision, revision), CompactRevision: answer.CompactRevision}
 			hash.Revision = cmp.Or(hash.Revision, answer.Header.GetRevision()) // 3.5 reports only its current revision

@@ -107,7 +107,7 @@ func serverWith(err error) *fakeServer {
 
 func connect(t *testing.T, target etcd.Target) etcd.Client {
 	t.Helper()
-	c, err := etcd.Adapter{Lean: isLean(t)}.Dial(target)
+	c, err := etcd.Adapter{}.Dial(target)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -274,7 +274,7 @@ func TestAnUnansweredReadReturnsDeadlineExceeded(t *testing.T) {
 func TestAdapterTriesToConnectForEachRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var attempts atomic.Int32
-		client := dial(t, etcd.Adapter{Lean: isLean(t), Connect: func(context.Context, string) (net.Conn, error) {
+		client := dial(t, etcd.Adapter{Connect: func(context.Context, string) (net.Conn, error) {
 			attempts.Add(1)
 			return nil, errors.New("connection refused")
 		}}, etcd.Target{Endpoint: "http://a.cluster.test:2379"})
@@ -351,7 +351,7 @@ func TestAdapterSpeaksTLS(t *testing.T) {
 func TestAdapterConnectsThroughTheGivenFunction(t *testing.T) {
 	address := serverWith(nil).serve(t, "127.0.0.1:0")
 	var dialed string
-	through := etcd.Adapter{Lean: isLean(t), Connect: func(ctx context.Context, member string) (net.Conn, error) {
+	through := etcd.Adapter{Connect: func(ctx context.Context, member string) (net.Conn, error) {
 		dialed = member
 		return new(net.Dialer).DialContext(ctx, "tcp", address)
 	}}

@@ -87,8 +87,8 @@ func (c *client) CancelDowngrade(ctx context.Context) error {
 	return err
 }
 
-func downgradeCall(action clientv3.DowngradeAction, version string) func(context.Context, *clientv3.Client) error {
-	return func(ctx context.Context, etcd *clientv3.Client) error {
+func downgradeCall(action clientv3.DowngradeAction, version string) func(context.Context, *services) error {
+	return func(ctx context.Context, etcd *services) error {
 		_, err := etcd.Downgrade(ctx, action, version)
 		return err
 	}

@@ -54,7 +54,7 @@ func KeyEditorOf(c Client) (KeyEditor, bool) {
 // ReadPresent implements KeyEditor.
 func (c *client) ReadPresent(ctx context.Context, prefix string, visit func(KeyValue)) (revision int64, err error) {
 	first := cmp.Or(prefix, "\x00")
-	err = c.read(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	err = c.read(ctx, func(ctx context.Context, etcd *services) error {
 		answer, err := etcd.Get(ctx, first, clientv3.WithCountOnly())
 		if err == nil {
 			revision = answer.Header.Revision
@@ -78,8 +78,8 @@ func (c *client) EditKeys(ctx context.Context, edits []Edit) error {
 		})
 	}
 	var refused error
-	err := c.change(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
-		answer, err := clientv3.RetryKVClient(etcd).Txn(ctx, request)
+	err := c.change(ctx, func(ctx context.Context, _ *services) error {
+		answer, err := etcdserverpb.NewKVClient(c.conn).Txn(ctx, request)
 		if refused = editRefusal(err); err == nil && !answer.Succeeded {
 			refused = ErrKeyChanged
 		}
@@ -111,13 +111,13 @@ func editRefusal(err error) error {
 // LivingLeases implements KeyEditor.
 func (c *client) LivingLeases(ctx context.Context) (map[int64]bool, error) {
 	living := map[int64]bool{}
-	return living, c.read(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
-		answer, err := etcd.Leases(ctx)
+	return living, c.read(ctx, func(ctx context.Context, _ *services) error {
+		answer, err := etcdserverpb.NewLeaseClient(c.conn).LeaseLeases(ctx, &etcdserverpb.LeaseLeasesRequest{})
 		if err != nil {
 			return err
 		}
 		for _, l := range answer.Leases {
-			living[int64(l.ID)] = true
+			living[l.ID] = true
 		}
 		return nil
 	})
@@ -125,8 +125,8 @@ func (c *client) LivingLeases(ctx context.Context) (map[int64]bool, error) {
 
 // EnsureLease implements KeyEditor.
 func (c *client) EnsureLease(ctx context.Context, id, seconds int64) error {
-	return c.change(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
-		_, err := clientv3.RetryLeaseClient(etcd).LeaseGrant(ctx, &etcdserverpb.LeaseGrantRequest{ID: id, TTL: seconds})
+	return c.change(ctx, func(ctx context.Context, _ *services) error {
+		_, err := etcdserverpb.NewLeaseClient(c.conn).LeaseGrant(ctx, &etcdserverpb.LeaseGrantRequest{ID: id, TTL: seconds})
 		if errorText(err) == errorText(rpctypes.ErrGRPCLeaseExist) {
 			return nil
 		}

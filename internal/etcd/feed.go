@@ -53,9 +53,9 @@ type feed struct {
 	clusterID uint64
 }
 
-// DialFeed connects to a member of the cluster with this ID. The fixed window also spares the member gRPC's ping after each message.
+// DialFeed connects to a member of the cluster with this ID.
 func (a Adapter) DialFeed(t Target, clusterID uint64) (Feed, error) {
-	c, err := a.dial(t, grpc.WithInitialWindowSize(streamWindow), grpc.WithInitialConnWindowSize(streamWindow))
+	c, err := a.dial(t)
 	if err != nil {
 		return nil, err
 	}
@@ -72,8 +72,8 @@ func (f feed) checkAnswer(header *etcdserverpb.ResponseHeader, err error) error 
 
 // Revision implements Feed.
 func (f feed) Revision(ctx context.Context) (revision int64, err error) {
-	err = f.read(clientv3.WithRequireLeader(ctx), func(ctx context.Context, etcd *clientv3.Client) error {
-		answer, err := clientv3.RetryKVClient(etcd).Range(ctx, &etcdserverpb.RangeRequest{Key: []byte(ProbeKey), CountOnly: true})
+	err = f.read(clientv3.WithRequireLeader(ctx), func(ctx context.Context, _ *services) error {
+		answer, err := etcdserverpb.NewKVClient(f.conn).Range(ctx, &etcdserverpb.RangeRequest{Key: []byte(ProbeKey), CountOnly: true})
 		revision = answer.GetHeader().GetRevision()
 		return f.checkAnswer(answer.GetHeader(), err)
 	})
@@ -82,9 +82,8 @@ func (f feed) Revision(ctx context.Context) (revision int64, err error) {
 
 // Leases implements Feed.
 func (f feed) Leases(ctx context.Context) (ids []int64, err error) {
-	err = f.read(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
-		answer, err := clientv3.RetryLeaseClient(etcd).LeaseLeases(ctx, &etcdserverpb.LeaseLeasesRequest{},
-			grpc.MaxCallRecvMsgSize(maxAnswerBytes))
+	err = f.read(ctx, func(ctx context.Context, _ *services) error {
+		answer, err := etcdserverpb.NewLeaseClient(f.conn).LeaseLeases(ctx, &etcdserverpb.LeaseLeasesRequest{})
 		for _, l := range answer.GetLeases() {
 			ids = append(ids, l.GetID())
 		}
@@ -95,8 +94,8 @@ func (f feed) Leases(ctx context.Context) (ids []int64, err error) {
 
 // GrantedTTL implements Feed.
 func (f feed) GrantedTTL(ctx context.Context, id int64) (seconds int64, err error) {
-	err = f.read(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
-		answer, err := clientv3.RetryLeaseClient(etcd).LeaseTimeToLive(ctx, &etcdserverpb.LeaseTimeToLiveRequest{ID: id})
+	err = f.read(ctx, func(ctx context.Context, _ *services) error {
+		answer, err := etcdserverpb.NewLeaseClient(f.conn).LeaseTimeToLive(ctx, &etcdserverpb.LeaseTimeToLiveRequest{ID: id})
 		seconds = answer.GetGrantedTTL()
 		return f.checkAnswer(answer.GetHeader(), err)
 	})
@@ -105,8 +104,8 @@ func (f feed) GrantedTTL(ctx context.Context, id int64) (seconds int64, err erro
 
 // AuthVersion implements Feed.
 func (f feed) AuthVersion(ctx context.Context) (version AuthVersion, err error) {
-	err = f.read(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
-		answer, err := clientv3.RetryAuthClient(etcd).AuthStatus(ctx, &etcdserverpb.AuthStatusRequest{})
+	err = f.read(ctx, func(ctx context.Context, _ *services) error {
+		answer, err := etcdserverpb.NewAuthClient(f.conn).AuthStatus(ctx, &etcdserverpb.AuthStatusRequest{})
 		version = AuthVersion{Revision: answer.GetAuthRevision(), Enabled: answer.GetEnabled()}
 		return f.checkAnswer(answer.GetHeader(), err)
 	})
@@ -117,8 +116,8 @@ func (f feed) AuthVersion(ctx context.Context) (version AuthVersion, err error) 
 func (f feed) Watch(ctx context.Context, from int64, maxBytes int, visit func([]Event) error) error {
 	ctx, end := context.WithCancel(withToken(clientv3.WithRequireLeader(ctx), f.session.token()))
 	defer end()
-	return f.read(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
-		stream, err := etcdserverpb.NewWatchClient(etcd.ActiveConnection()).Watch(ctx, grpc.MaxCallRecvMsgSize(maxBytes))
+	return f.read(ctx, func(ctx context.Context, _ *services) error {
+		stream, err := etcdserverpb.NewWatchClient(f.conn).Watch(ctx, grpc.MaxCallRecvMsgSize(maxBytes))
 		if err != nil {
 			return err
 		}

@@ -54,7 +54,7 @@ func (c *client) ReadPrefix(ctx context.Context, prefix string, visit func(KeyVa
 // WriteKey implements KeyCopier.
 func (c *client) WriteKey(ctx context.Context, kv KeyValue, overwrite bool) (written bool, err error) {
 	key := string(kv.Key)
-	err = c.change(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	err = c.change(ctx, func(ctx context.Context, etcd *services) error {
 		write := etcd.Txn(ctx)
 		if !overwrite {
 			write = write.If(clientv3.Compare(clientv3.CreateRevision(key), "=", 0))
@@ -73,7 +73,7 @@ func (c *client) readRange(ctx context.Context, next, end string, revision int64
 	limit := int64(keysPerPage)
 	for {
 		var page *clientv3.GetResponse
-		err := c.read(ctx, func(ctx context.Context, etcd *clientv3.Client) (err error) {
+		err := c.read(ctx, func(ctx context.Context, etcd *services) (err error) {
 			page, err = etcd.Get(ctx, next, clientv3.WithRange(end), clientv3.WithRev(revision), clientv3.WithLimit(limit))
 			return err
 		})

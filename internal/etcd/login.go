@@ -39,14 +39,13 @@ func (s *session) storeToken(token string) {
 	s.current = token
 }
 
+// intercept sends a request with the current token. If the member rejects the token, it logs in and sends the request once more.
 func (s *session) intercept(
 	ctx context.Context, method string, request, answer any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
 ) error {
-	return s.call(ctx, method, conn, func(ctx context.Context) error { return invoke(ctx, method, request, answer, conn, options...) })
-}
-
-// call sends a request with the current token. If the member rejects the token, call logs in and sends the request once more.
-func (s *session) call(ctx context.Context, method string, conn grpc.ClientConnInterface, send func(context.Context) error) error {
+	send := func(ctx context.Context) error {
+		return normalizeError(invoke(ctx, method, request, answer, conn, options...))
+	}
 	token, state := s.token(), callOf(ctx)
 	err := send(withToken(ctx, token))
 	if token != "" && s.target.HasCertificate() && errorText(err) == rpctypes.ErrorDesc(rpctypes.ErrGRPCInvalidAuthToken) {
@@ -72,8 +71,8 @@ func (s *session) call(ctx context.Context, method string, conn grpc.ClientConnI
 
 // LogIn implements Authority.
 func (c *client) LogIn(ctx context.Context) error {
-	return c.read(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
-		token, err := c.session.login(ctx, c.connOf(etcd))
+	return c.read(ctx, func(ctx context.Context, _ *services) error {
+		token, err := c.session.login(ctx, c.conn)
 		if err == nil {
 			c.session.storeToken(token)
 		}
@@ -121,20 +120,12 @@ func (s *session) login(ctx context.Context, conn grpc.ClientConnInterface) (tok
 }
 
 func (s *session) loginAt(ctx context.Context, endpoint string) (token string, err error) {
-	voter, err := s.adapter.Dial(Target{Endpoint: endpoint, TLS: s.target.TLS, MinPingInterval: s.target.MinPingInterval})
+	voter, err := s.adapter.dial(Target{Endpoint: endpoint, TLS: s.target.TLS, MinPingInterval: s.target.MinPingInterval})
 	if err != nil {
 		return "", err
 	}
 	defer voter.Close()
-	c, ours := voter.(*client)
-	if !ours {
-		return "", fmt.Errorf("log in at %s: unexpected type of connection", endpoint)
-	}
-	etcd, err := c.services(ctx)
-	if err != nil {
-		return "", err
-	}
-	return s.requestToken(ctx, c.connOf(etcd))
+	return s.requestToken(ctx, voter.conn)
 }
 
 func (s *session) requestToken(ctx context.Context, conn grpc.ClientConnInterface) (token string, err error) {

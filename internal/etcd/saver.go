@@ -10,7 +10,6 @@ import (
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/connectivity"
 )
 
 // Saver is a connection to a member from which snapshots can be downloaded.
@@ -41,8 +40,6 @@ type Snapshot struct {
 const checksumBytes = 32
 
 const (
-	// streamWindow is gRPC's flow-control window for a snapshot. By default the window starts too small, and grows to four times this size.
-	streamWindow = 4 << 20
 	// readBuffer is how much is read from the connection at a time. gRPC's default is two of its frames.
 	readBuffer = 256 << 10
 	// messageTimeout is how long a member may take to send the next message. It runs only while a message is awaited, because storing the
@@ -50,10 +47,9 @@ const (
 	messageTimeout = time.Minute
 )
 
-// DialSaver connects to a member as Dial does, with buffers that suit snapshots.
+// DialSaver connects to a member as Dial does, with a buffer that suits snapshots.
 func (a Adapter) DialSaver(t Target) (Saver, error) {
-	return a.dial(t, grpc.WithInitialWindowSize(streamWindow), grpc.WithInitialConnWindowSize(streamWindow),
-		grpc.WithReadBufferSize(readBuffer))
+	return a.dial(t, grpc.WithReadBufferSize(readBuffer))
 }
 
 // SaverOf returns c as a Saver, also if c comes from a Pool. It returns false if c cannot download snapshots.
@@ -67,12 +63,8 @@ func SaverOf(c Client) (Saver, bool) {
 
 // Snapshot implements Saver.
 func (c *client) Snapshot(ctx context.Context) (*Snapshot, error) {
-	var s *Snapshot
-	ctx, state := trackCall(ctx)
-	etcd, err := c.open(ctx)
-	if err == nil {
-		s, err = c.session.stream(ctx, etcd.ActiveConnection())
-	}
+	ctx, state := c.begin(ctx)
+	s, err := c.session.stream(ctx, c.conn)
 	if err != nil {
 		return nil, readError(err, state)
 	}
@@ -81,7 +73,7 @@ func (c *client) Snapshot(ctx context.Context) (*Snapshot, error) {
 }
 
 // stream opens a snapshot stream. If the member answers that it requires a login instead of sending the first message, stream logs in
-// and tries once more, as call does for unary calls.
+// and tries once more, as intercept does for unary calls.
 func (s *session) stream(ctx context.Context, conn *grpc.ClientConn) (*Snapshot, error) {
 	token, state := s.token(), callOf(ctx)
 	snapshot, err := openStream(withToken(ctx, token), conn)
@@ -99,11 +91,8 @@ func (s *session) stream(ctx context.Context, conn *grpc.ClientConn) (*Snapshot,
 
 // openStream opens a stream and waits for its first message.
 func openStream(ctx context.Context, conn *grpc.ClientConn) (*Snapshot, error) {
-	if state := conn.GetState(); state == connectivity.Idle {
-		conn.Connect()
-	}
 	ctx, stop := context.WithCancel(ctx)
-	stream, err := etcdserverpb.NewMaintenanceClient(conn).Snapshot(ctx, &etcdserverpb.SnapshotRequest{}, grpc.WaitForReady(false))
+	stream, err := etcdserverpb.NewMaintenanceClient(conn).Snapshot(ctx, &etcdserverpb.SnapshotRequest{})
 	if err != nil {
 		stop()
 		return nil, normalizeError(err)
@@ -161,7 +150,7 @@ func (s *Snapshot) nextMessage() error {
 // CountKeys implements Saver.
 func (c *client) CountKeys(ctx context.Context, revision int64) (int64, error) {
 	var count int64
-	err := c.read(ctx, func(ctx context.Context, etcd *clientv3.Client) error {
+	err := c.read(ctx, func(ctx context.Context, etcd *services) error {
 		answer, err := etcd.Get(ctx, "\x00", clientv3.WithFromKey(), clientv3.WithCountOnly(), clientv3.WithSerializable(),
 			clientv3.WithRev(revision))
 		if err == nil {

@@ -85,14 +85,14 @@ func environment(d appsv1.Deployment) map[string]string {
 // TestGoStaysBelowTheMemoryLimit requires that Go collects garbage before the kernel ends the operator.
 func TestGoStaysBelowTheMemoryLimit(t *testing.T) {
 	for settings, want := range map[string]string{
-		"":                                          "900MiB",
-		"resources.limits.memory=2Gi":               "900MiB",
-		"resources.limits.memory=null":              "900MiB",
-		"resources.limits=null":                     "900MiB",
+		"":                                          "1800MiB",
+		"resources.limits.memory=4Gi":               "1800MiB",
+		"resources.limits.memory=null":              "1800MiB",
+		"resources.limits=null":                     "1800MiB",
 		"resources.limits.memory=128Mi":             "115MiB",
 		"resources.limits.memory=0.2G":              "171MiB",
 		"resources.limits.memory=134217728":         "115MiB",
-		"goMemLimit=1GiB":                           "921MiB",
+		"goMemLimit=2GiB":                           "1843MiB",
 		"goMemLimit=,resources.limits.memory=128Mi": "",
 		// values of version 0.5, in which the user has changed only the CPU limit
 		"manager.resources.limits.memory=128Mi,manager.resources.limits.cpu=1": "115MiB",

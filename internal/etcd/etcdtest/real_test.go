@@ -20,8 +20,6 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdtest"
 )
 
-var operatorAdapter = etcd.Adapter{Lean: true}
-
 // TestMain sets the number of parallel tests. It may exceed the number of processors, because the scenarios often wait for etcd's
 // HealthInterval of 5 s. But it must not be so high that members have to wait for a processor.
 func TestMain(m *testing.M) {
@@ -87,7 +85,7 @@ type process struct {
 
 func (r *processes) Version() string        { return r.version }
 func (r *processes) Before() string         { return before(r.version) }
-func (r *processes) Dialer() etcd.Dialer    { return operatorAdapter }
+func (r *processes) Dialer() etcd.Dialer    { return etcd.Adapter{} }
 func (r *processes) Peers() etcd.PeerReader { return r.metrics }
 func (r *processes) Pass(d time.Duration)   { time.Sleep(d) }
 

@@ -158,7 +158,7 @@ func TestRealMembersAnswerOnlyTrustedClients(t *testing.T) {
 	onEachVersion(t, func(t *testing.T, version string) {
 		s := newTLSMember(t, version, net.IPv4(127, 0, 0, 1))
 		mine, foreign := s.clientNamed(t, "anybody"), newAuthority(t)
-		if err := s.dial(t, operatorAdapter, etcd.Target{TLS: mine}).Read(within(t, patience)); err != nil {
+		if err := s.dial(t, etcd.Adapter{}, etcd.Target{TLS: mine}).Read(within(t, patience)); err != nil {
 			t.Errorf("with a certificate of its CA: %v", err)
 		}
 		for name, target := range map[string]etcd.Target{
@@ -168,13 +168,13 @@ func TestRealMembersAnswerOnlyTrustedClients(t *testing.T) {
 			"with a server certificate":        {TLS: s.ca.client(s.ca.issue(t, "root", nil, x509.ExtKeyUsageServerAuth))},
 			"trusting only another CA":         {TLS: foreign.client(mine.Certificates...)},
 		} {
-			_, err := s.dial(t, operatorAdapter, target).Status(within(t, patience))
+			_, err := s.dial(t, etcd.Adapter{}, target).Status(within(t, patience))
 			if !errors.Is(err, etcd.ErrUnreachable) {
 				t.Errorf("%s: got %v, want %v", name, err, etcd.ErrUnreachable)
 			}
 		}
 		elsewhere := newTLSMember(t, version, net.IPv4(127, 0, 0, 9))
-		_, err := elsewhere.dial(t, operatorAdapter, etcd.Target{TLS: elsewhere.clientNamed(t, "anybody")}).Status(within(t, patience))
+		_, err := elsewhere.dial(t, etcd.Adapter{}, etcd.Target{TLS: elsewhere.clientNamed(t, "anybody")}).Status(within(t, patience))
 		if !errors.Is(err, etcd.ErrUnreachable) {
 			t.Errorf("with a member whose certificate is for another host: got %v, want %v", err, etcd.ErrUnreachable)
 		}
@@ -187,7 +187,7 @@ func TestRealMembersRenewTheirCertificateWithoutARestart(t *testing.T) {
 		host := net.IPv4(127, 0, 0, 1)
 		s, ctx := newTLSMember(t, version, host), within(t, patience)
 		mine := s.clientNamed(t, "anybody")
-		before := s.dial(t, operatorAdapter, etcd.Target{TLS: mine})
+		before := s.dial(t, etcd.Adapter{}, etcd.Target{TLS: mine})
 		must(t, before.Read(ctx))
 		old, err := etcd.Adapter{}.Certificate(ctx, s.endpoint, s.ca.client())
 		must(t, err)
@@ -200,7 +200,7 @@ func TestRealMembersRenewTheirCertificateWithoutARestart(t *testing.T) {
 		if err := before.Read(ctx); err != nil {
 			t.Errorf("read over the old connection: %v", err)
 		}
-		if err := s.dial(t, operatorAdapter, etcd.Target{TLS: mine}).Read(ctx); err != nil {
+		if err := s.dial(t, etcd.Adapter{}, etcd.Target{TLS: mine}).Read(ctx); err != nil {
 			t.Errorf("read over a new connection: %v", err)
 		}
 	})
@@ -209,7 +209,7 @@ func TestRealMembersRenewTheirCertificateWithoutARestart(t *testing.T) {
 func TestRealMembersUseTheNameInACertificateAsUser(t *testing.T) {
 	onEachVersion(t, func(t *testing.T, version string) {
 		s, password := newTLSMember(t, version, net.IPv4(127, 0, 0, 1)), etcd.NewSecret("root's own")
-		pool := etcd.NewPool(operatorAdapter, clock.RealClock{}, time.Minute)
+		pool := etcd.NewPool(etcd.Adapter{}, clock.RealClock{}, time.Minute)
 		root := s.dial(t, pool, etcd.Target{TLS: s.clientNamed(t, "root")})
 		ctx := within(t, patience)
 		must(t, root.AddUser(ctx, etcd.Root, password))
@@ -244,7 +244,7 @@ func TestRealMembersUseTheNameInACertificateAsUser(t *testing.T) {
 func TestRealMembersGiveSnapshotsOnlyToRoot(t *testing.T) {
 	onEachVersion(t, func(t *testing.T, version string) {
 		s, ctx := newTLSMember(t, version, net.IPv4(127, 0, 0, 1)), within(t, patience)
-		root := s.dial(t, operatorAdapter, etcd.Target{TLS: s.clientNamed(t, "root")})
+		root := s.dial(t, etcd.Adapter{}, etcd.Target{TLS: s.clientNamed(t, "root")})
 		must(t, root.AddUser(ctx, etcd.Root, etcd.NewSecret("root's own")))
 		must(t, root.GrantRole(ctx, etcd.Root, etcd.Root))
 		must(t, root.AddUser(ctx, "app", etcd.NewSecret("app's own")))

@@ -215,7 +215,7 @@ func TestRealOperatorSeesRootsNewPasswordDespiteASignedToken(t *testing.T) {
 		login, ctx := c.logIn(), within(t, patience)
 		_, url := c.Address("a")
 		connection := etcdauth.Connection{
-			Dialer:    etcd.NewPool(operatorAdapter, clock.RealClock{}, time.Hour),
+			Dialer:    etcd.NewPool(etcd.Adapter{}, clock.RealClock{}, time.Hour),
 			Target:    etcd.Target{Endpoint: url, TLS: &tls.Config{MinVersion: tls.VersionTLS12}}, // unused, but needed for passwords
 			Passwords: etcdauth.Passwords{"old": etcd.NewSecret("secret"), "new": etcd.NewSecret("changed")},
 		}
