@@ -29,6 +29,8 @@ func NetworkPolicies(c *v1alpha2.EtcdCluster, operator v1alpha2.NetworkPeer) []*
 	members := v1alpha2.NetworkPeer{PodLabels: map[string]string{v1alpha2.LabelCluster: c.Name}}
 	helpers := v1alpha2.NetworkPeer{PodLabels: map[string]string{v1alpha2.LabelCluster: "", v1alpha2.LabelClusterUID: string(c.UID)}}
 	agents := v1alpha2.NetworkPeer{PodLabels: map[string]string{v1alpha2.LabelSnapshotOf: SnapshotLabel(c.Name)}}
+	// The cluster may move to a shard that cannot change the policies. The Pods of an inherited Deployment may lack this label.
+	shards := v1alpha2.NetworkPeer{Namespace: operator.Namespace, PodLabels: map[string]string{labelName: "etcd-operator"}}
 	clients := spec.Clients
 	if clients == nil {
 		clients = []v1alpha2.NetworkPeer{{Namespace: c.Namespace}}
@@ -39,7 +41,7 @@ func NetworkPolicies(c *v1alpha2.EtcdCluster, operator v1alpha2.NetworkPeer) []*
 		{Key: batchv1.JobNameLabel, Operator: metav1.LabelSelectorOpDoesNotExist},
 	}
 	m.allowFrom(tcpPorts(ClientPort, PeerPort), members)
-	m.allowFrom(tcpPorts(ClientPort, PeerPort, MetricsPort, task.ProgressPort), operator)
+	m.allowFrom(tcpPorts(ClientPort, PeerPort, MetricsPort, task.ProgressPort), operator, shards)
 	m.allowFrom(tcpPorts(ClientPort), helpers, agents)
 	m.allowFrom(tcpPorts(ClientPort), clients...)
 	m.allowFrom(tcpPorts(MetricsPort), spec.Metrics...)
@@ -54,7 +56,7 @@ func NetworkPolicies(c *v1alpha2.EtcdCluster, operator v1alpha2.NetworkPeer) []*
 	h.allowTo(tcpPorts(PeerPort), helpers)
 	a := newPolicy(c, "snapshots", agents.PodLabels)
 	for _, p := range []policyBuilder{h, a} {
-		p.allowFrom(tcpPorts(task.ProgressPort), operator)
+		p.allowFrom(tcpPorts(task.ProgressPort), operator, shards)
 		p.allowTo(tcpPorts(ClientPort), members)
 		p.allowStores(spec.Stores)
 	}

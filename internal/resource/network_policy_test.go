@@ -41,6 +41,9 @@ func networkOf(t *testing.T, c *v1alpha2.EtcdCluster, spec v1alpha2.NetworkPolic
 	add("outside", "store", nil)
 	add("system", "operator", labels.Set{"app": "operator"})
 	add("system", "stranger", labels.Set{"app": "shop"})
+	shard := labels.Set{"app.kubernetes.io/name": "etcd-operator", "app.kubernetes.io/instance": "etcd-operator-b"}
+	add("system", "shard", shard)
+	add("elsewhere", "namesake", shard)
 	add("prod", "shop", labels.Set{"app": "shop"})
 	add("prod", "neighbour", resource.Labels("other", "other", "member"))
 	add("prod", "member", resource.Pod(member(c), resource.PodIntent{}).Labels)
@@ -139,4 +142,12 @@ func TestNetworkPoliciesLetMembersFetchOnlyUntilTheClusterHasFormed(t *testing.T
 	expectFlows(t, networkOf(t, c, v1alpha2.NetworkPolicySpec{}), true, "member store 443")
 	c.Status.ClusterID = "1"
 	expectFlows(t, networkOf(t, c, v1alpha2.NetworkPolicySpec{}), false, "member store 443")
+}
+
+func TestNetworkPoliciesAdmitEveryShardInTheOperatorsNamespace(t *testing.T) {
+	n := networkOf(t, plainCluster(), v1alpha2.NetworkPolicySpec{})
+	for _, to := range []string{"member 2379", "member 2380", "member 2381", "member 8080", "successor 8080", "save 8080", "archiver 8080"} {
+		expectFlows(t, n, true, "operator "+to, "shard "+to)
+		expectFlows(t, n, false, "stranger "+to, "namesake "+to)
+	}
 }

@@ -79,7 +79,8 @@ func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster) (decis
 		return decision{}, nil
 	case r.Operator == nil:
 		return stall(v1alpha2.ReasonPoliciesNotAllowed,
-			"spec.networkPolicy has no effect: an administrator has to set networkPolicy.forClusters in the operator's chart"), nil
+			"this operator writes no NetworkPolicies, and existing ones stay in force: "+
+				"an administrator has to set networkPolicy.forClusters in the operator's chart"), nil
 	case !isRecorded(c):
 		return decision{Standing: pass.Progressing.Because(v1alpha2.ReasonPoliciesPending, "creating the NetworkPolicies")}, nil
 	}
