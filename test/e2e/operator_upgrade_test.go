@@ -6,7 +6,6 @@ import (
 	"context"
 	"os/exec"
 	"testing"
-	"time"
 
 	"github.com/onsi/gomega"
 
@@ -18,6 +17,7 @@ import (
 const (
 	firstReleased          = "29af9e0"
 	releasedWithRecoveries = "c1fecffa"
+	releasedWithArchives   = "24e735b6"
 )
 
 // deploy installs the operator of this tree, or that of a commit if settings contain RELEASE.
@@ -31,20 +31,20 @@ func deploy(t *testing.T, settings ...string) {
 }
 
 // deployRelease installs the operator of a commit, which the test then has to upgrade.
-func deployRelease(t *testing.T, commit string) {
+func deployRelease(t *testing.T, commit string, settings ...string) {
 	t.Helper()
 	t.Cleanup(func() {
 		if t.Failed() {
 			deploy(t) // other tests need the operator of this tree
 		}
 	})
-	deploy(t, "RELEASE="+commit)
+	deploy(t, append(settings, "RELEASE="+commit)...)
 }
 
 // TestOperatorUpgradeRestartsNoMember creates clusters with each released operator and upgrades the operator. Members
 // must not restart, and everything that clusters need from the operator must continue to work.
 func TestOperatorUpgradeRestartsNoMember(t *testing.T) {
-	for _, commit := range []string{firstReleased, releasedWithRecoveries} {
+	for _, commit := range []string{firstReleased, releasedWithRecoveries, releasedWithArchives} {
 		t.Run(commit, func(t *testing.T) {
 			deployRelease(t, commit)
 			upgradeUnderClusters(t)
@@ -75,13 +75,7 @@ func upgradeUnderClusters(t *testing.T) {
 	for _, c := range running {
 		before, starts = append(before, c.identity()), append(starts, c.restartCounts())
 	}
-	deploy(t)
-	for range 6 {
-		for i, c := range running {
-			c.Expect(c.restartCounts()).To(gomega.Equal(starts[i]), "a member of %s was restarted", c.namespace)
-		}
-		time.Sleep(10 * time.Second)
-	}
+	upgradeWithoutRestarts(t, running...)
 	for i, c := range running {
 		c.awaitReady(*c.get().Spec.Replicas)
 		c.Expect(c.identity()).To(gomega.Equal(before[i]))

@@ -41,6 +41,22 @@ func (d *bucketCluster) awaitFollowing(primary *bucketCluster) {
 	d.Expect(d.runPlugin("status", d.name)).To(gomega.ContainSubstring("STANDBY"))
 }
 
+// takeOverAsPlanned stops the load and the primary, promotes the standby, and requires that it has every write.
+func (d *bucketCluster) takeOverAsPlanned(primary *bucketCluster, load *traffic.Load) {
+	d.t.Helper()
+	primary.awaitAcks(load, 20)
+	primary.Expect(load.Stop()).To(gomega.Succeed())
+	primary.scale(0)
+	primary.awaitArchiveReason("Sealed", 0)
+	d.awaitFor(archiveLimit, "the standby has the end record", func() {
+		d.Expect(d.get().Status.Standby).To(gomega.HaveField("Ended", true))
+	})
+	d.t.Log(d.runPlugin("promote", d.name, "--timeout", archiveLimit.String()))
+	primary.Expect(testbed.Delete(primary.ctx, primary.get())).To(gomega.Succeed())
+	d.awaitReady(1)
+	d.verify(load)
+}
+
 func TestStandbyTakesOverAsPlannedAndAfterALoss(t *testing.T) {
 	parallel(t, 3)
 	primary := newBucketCluster(t, replicas(1))
@@ -72,18 +88,8 @@ func TestStandbyTakesOverAsPlannedAndAfterALoss(t *testing.T) {
 
 	for _, way := range []string{"there", "back"} {
 		t.Log("a planned switch " + way)
-		primary.awaitAcks(load, 20)
-		primary.Expect(load.Stop()).To(gomega.Succeed())
-		primary.scale(0)
-		primary.awaitArchiveReason("Sealed", 0)
-		standby.awaitFor(archiveLimit, "the standby has the end record", func() {
-			standby.Expect(standby.get().Status.Standby).To(gomega.HaveField("Ended", true))
-		})
-		t.Log(standby.runPlugin("promote", standby.name, "--timeout", archiveLimit.String()))
-		primary.Expect(testbed.Delete(primary.ctx, primary.get())).To(gomega.Succeed())
+		standby.takeOverAsPlanned(primary, load)
 		primary = standby
-		primary.awaitReady(1)
-		primary.verify(load)
 		serving.Store(primary.cluster)
 		load = load.Moved(t.Context(), traffic.Dial)
 		standby = primary.newStandby()

@@ -185,7 +185,11 @@ var suites = map[string][]string{
 	},
 	"join":    {"TestRunningEtcdIsJoined"},
 	"network": {"TestNetworkPolicyIsTurnedOnAndOffUnderLoad", "TestNetworkPolicyLetsAClusterLiveUnderDefaultDeny"},
-	"upgrade": {"TestOperatorUpgradeCompletesRecoveriesInEveryPhase", "TestOperatorUpgradeRestartsNoMember"},
+	"upgrade": {
+		"TestOperatorUpgradeCompletesRecoveriesInEveryPhase",
+		"TestOperatorUpgradeKeepsArchiveStandbyJoinAndSpare",
+		"TestOperatorUpgradeRestartsNoMember",
+	},
 	"versions": {
 		"TestMinorVersionIsUpgradedInMemory",
 		"TestUnavailableVersionReachesNoMember",
