@@ -15,25 +15,31 @@ import (
 // dialer connects the operator to members. Its connections inject the operator's faults: crashes, errors and unreachable members.
 type dialer struct {
 	*interference
-	etcd.Adapter
+	etcd.Dialer
 	observer *observer
 }
 
 // Dial implements etcd.Dialer.
 func (d dialer) Dial(t etcd.Target) (etcd.Client, error) {
-	c, err := d.Adapter.Dial(t)
+	c, err := d.Dialer.Dial(t)
 	if err != nil {
 		return nil, err
 	}
 	return &memberClient{interference: d.interference, Client: c, host: hostOf(t.Endpoint), observer: d.observer}, nil
 }
 
+// handshakes lets the operator read the certificates of members.
+type handshakes struct {
+	*interference
+	etcd.CertificateReader
+}
+
 // Certificate implements etcd.CertificateReader.
-func (d dialer) Certificate(ctx context.Context, endpoint string, settings *tls.Config) (*x509.Certificate, error) {
-	if err := d.checkReachable(ctx, hostOf(endpoint)); err != nil {
+func (h handshakes) Certificate(ctx context.Context, endpoint string, settings *tls.Config) (*x509.Certificate, error) {
+	if err := h.checkReachable(ctx, hostOf(endpoint)); err != nil {
 		return nil, err
 	}
-	return d.Adapter.Certificate(ctx, endpoint, settings)
+	return h.CertificateReader.Certificate(ctx, endpoint, settings)
 }
 
 // peers connects the operator to the metrics ports of members.

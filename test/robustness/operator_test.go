@@ -4,45 +4,37 @@ package robustness
 
 import (
 	"context"
-	"crypto/rand"
-	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"k8s.io/client-go/rest"
-	"k8s.io/utils/clock"
 	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	ctrlconfig "sigs.k8s.io/controller-runtime/pkg/config"
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
-	"github.com/cozystack/etcd-operator/internal/controller/authentication"
-	"github.com/cozystack/etcd-operator/internal/controller/certificate"
-	"github.com/cozystack/etcd-operator/internal/controller/cluster"
-	"github.com/cozystack/etcd-operator/internal/controller/connection"
-	"github.com/cozystack/etcd-operator/internal/controller/consistency"
-	"github.com/cozystack/etcd-operator/internal/controller/member"
-	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/metrics"
-	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/operator"
 )
 
 // comparisonPeriod is how often the operator compares the members' data. The default is longer.
 const comparisonPeriod = 20 * time.Second
 
-// operator stands for one process of the operator. Its controllers run inside the test. A crash is simulated: all their calls fail from
+// operatorProcess stands for one process. Its controllers run inside the test. A crash is simulated: all their calls fail from
 // then on, and the manager stops.
-type operator struct {
+type operatorProcess struct {
 	*interference
-	ended chan struct{}
+	ended       chan struct{}
+	connections io.Closer // to members
 }
 
 // startOperator starts the controllers for the namespace of this world, with no state from an earlier operator.
-func (w *world) startOperator() (*operator, error) {
-	o := &operator{interference: newInterference(w.rng.Uint64()), ended: make(chan struct{})}
+func (w *world) startOperator() (*operatorProcess, error) {
+	o := &operatorProcess{interference: newInterference(w.rng.Uint64()), ended: make(chan struct{})}
 	cfg := rest.CopyConfig(w.h.admin)
 	cfg.Wrap(func(next http.RoundTripper) http.RoundTripper { return &transport{o.interference, next} })
 	mgr, err := ctrl.NewManager(cfg, ctrl.Options{
@@ -73,6 +65,7 @@ func (w *world) startOperator() (*operator, error) {
 	go func() {
 		defer close(o.ended)
 		defer cancel()
+		defer o.connections.Close()
 		if err := mgr.Start(ctx); err != nil && ctx.Err() == nil {
 			w.logf("operator: %v", err)
 		}
@@ -80,41 +73,17 @@ func (w *world) startOperator() (*operator, error) {
 	return o, nil
 }
 
-// addControllers adds the controllers that act on a cluster without snapshots or defragmentations.
-func (w *world) addControllers(mgr ctrl.Manager, o *operator) error {
-	toMembers := dialer{interference: o.interference, observer: w.observer}
-	now := clock.RealClock{}
-	recorder := mgr.GetEventRecorder("etcd-operator")
-	meter := metrics.New(prometheus.NewRegistry())
-	observer := &observe.Observer{
-		Cached: mgr.GetClient(), Live: mgr.GetAPIReader(), ClientURL: observe.ClientURL, Now: now.Now,
-		Dialer: etcd.NewPool(toMembers, now, 2*time.Minute),
-		Peers:  peers{o.interference, etcd.NewMetrics(nil)},
-	}
-	clusters := &cluster.Reconciler{
-		Client: mgr.GetClient(), Observer: observer, Recorder: recorder, Meter: meter, Now: now.Now,
-		OperatorImage: "operator", EtcdRepository: "etcd",
-	}
-	comparisons := &consistency.Reconciler{
-		Client: mgr.GetClient(), Observer: observer, Recorder: recorder, Meter: meter, Now: now.Now, Period: comparisonPeriod,
-	}
-	members := &member.Reconciler{
-		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), ObserveCluster: observer.ObserveCluster, Recorder: recorder, Now: now.Now,
-		OperatorImage: "operator", EtcdRepository: "etcd", WatchNodes: true,
-	}
-	certificates := &certificate.Reconciler{
-		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Names: mgr.GetCache(), Certificates: toMembers, Recorder: recorder, Meter: meter,
-		Now: now.Now, Random: rand.Reader, ClientURL: observe.ClientURL, ClusterDomain: "cluster.local", Grace: certificate.DefaultGrace,
-	}
-	authentications := &authentication.Reconciler{
-		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Observer: observer, Dialer: observer.Dialer, Recorder: recorder,
-		Now: now.Now, Random: rand.Reader,
-	}
-	connections := &connection.Reconciler{Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Recorder: recorder}
-	const workers = 4
-	return errors.Join(clusters.SetupWithManager(mgr, workers), members.SetupWithManager(mgr, workers),
-		comparisons.SetupWithManager(mgr, workers), connections.SetupWithManager(mgr, workers),
-		certificates.SetupWithManager(mgr, workers, mgr.GetCache()), authentications.SetupWithManager(mgr, workers, mgr.GetCache()))
+// addControllers adds the operator that ships, with faults between it and the members.
+func (w *world) addControllers(mgr ctrl.Manager, o *operatorProcess) error {
+	settings := operator.Defaults()
+	settings.OperatorImage = "operator"
+	settings.ConsistencyInterval = comparisonPeriod
+	around := operator.Process{Manager: mgr, SecretNames: mgr.GetCache(), Meter: metrics.New(prometheus.NewRegistry())}.Surroundings()
+	o.connections = around.Dialer.(io.Closer)
+	around.Dialer = dialer{o.interference, around.Dialer, w.observer}
+	around.Peers = peers{o.interference, around.Peers}
+	around.Certificates = handshakes{o.interference, around.Certificates}
+	return operator.New(settings, around).Register(w.ctx)
 }
 
 // keepOperatorRunning starts an operator, and a new one shortly after each crash.
@@ -153,14 +122,14 @@ func (m *interference) lastCrashPoint() string {
 	return m.crashedAt
 }
 
-func (w *world) setOperator(o *operator) {
+func (w *world) setOperator(o *operatorProcess) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.op = o
 }
 
 // operator returns the operator that was started last by keepOperatorRunning.
-func (w *world) operator() *operator {
+func (w *world) operator() *operatorProcess {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.op

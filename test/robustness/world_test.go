@@ -69,7 +69,7 @@ type world struct {
 	load     *load
 
 	mu sync.Mutex
-	op *operator
+	op *operatorProcess
 }
 
 const clusterName = "etcd"
