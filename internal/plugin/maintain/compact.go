@@ -7,17 +7,23 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/plugin/backup"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/remote"
 )
 
 func compactCommand(s *cli.Session) *cobra.Command {
-	m, keep := &cli.Target{Session: s}, int64(0)
+	m := &cli.Target{Session: s}
+	var keep int64
+	var yes bool
 	cmd := m.Command("compact CLUSTER", "Drop the history of the keys",
 		`Drop the history of the keys: all values that were overwritten or deleted. The present values stay. Clients that watch
 or read older revisions get an error. Then "kubectl etcd defrag" returns the space to the volumes.
+
+If a continuous backup may still need this history, the command asks first.
 
 To let etcd do this regularly, set spec.options.autoCompactionRetention.`,
 		`  kubectl etcd compact demo
@@ -38,6 +44,11 @@ To let etcd do this regularly, set spec.options.autoCompactionRetention.`,
 				_, err := fmt.Fprintf(m.Out, "There are only %s revisions: nothing to drop.\n", ui.Number(status.Revision))
 				return err
 			}
+			if warnOfGaps(ctx, m, o.Cluster, revision) && !yes {
+				if err := m.Confirm("Drop the history anyway?"); err != nil {
+					return err
+				}
+			}
 			if err := to.Compact(ctx, revision); err != nil && !errors.Is(err, etcd.ErrCompacted) {
 				return fmt.Errorf("compact revision %d: %w", revision, err)
 			}
@@ -45,5 +56,28 @@ To let etcd do this regularly, set spec.options.autoCompactionRetention.`,
 			return err
 		})
 	cmd.Flags().Int64Var(&keep, "keep", 0, "How many of the newest revisions to keep")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "Confirm, even if an archive may get a gap")
 	return cmd
+}
+
+// warnOfGaps names the archives that may lack changes before revision, and reports whether there are any.
+func warnOfGaps(ctx context.Context, m *cli.Target, c *v1alpha2.EtcdCluster, revision int64) (found bool) {
+	schedules, err := backup.SchedulesOf(ctx, m.Observer.Reader, c.Namespace, c.Name)
+	if err != nil { // many users may not list schedules
+		_, _ = fmt.Fprintf(m.ErrOut, "Warning: cannot check whether an archive needs the history: %s\n", remote.ShortError(err))
+	}
+	for i := range schedules {
+		s := &schedules[i]
+		archive := backup.ArchiveOf(s)
+		if archive == nil || archive.Archiving || s.Spec.Suspend || hasReached(s.Status.Continuous, c.Status.ClusterID, revision) {
+			continue
+		}
+		found = true
+		_, _ = fmt.Fprintf(m.ErrOut, "Warning: the archive of %s may get a gap that cannot be restored: %s\n", s.Name, archive.Message)
+	}
+	return found
+}
+
+func hasReached(archive *v1alpha2.ContinuousStatus, timeline string, revision int64) bool {
+	return archive != nil && archive.Timeline == timeline && archive.End != nil && archive.End.Revision >= revision
 }

@@ -1,0 +1,50 @@
+package plugin
+
+import (
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+)
+
+func TestCompactAsksBeforeItDropsWhatAnArchiveLacks(t *testing.T) {
+	type schedule = v1alpha2.EtcdSnapshotSchedule
+	for name, tc := range map[string]struct {
+		change    func(*schedule)
+		flags     string
+		forbidden []string
+		says      string
+		compacts  bool
+	}{
+		"behind":           {says: "the archive of nightly"},
+		"agreed":           {flags: " --yes", says: "the archive of nightly", compacts: true},
+		"enough is kept":   {flags: " --keep 200000", compacts: true},
+		"another timeline": {flags: " --keep 200000", change: func(s *schedule) { s.Status.Continuous.Timeline = "1" }, says: "--yes"},
+		"unknown end":      {change: func(s *schedule) { s.Status.Continuous.End = nil }, says: "--yes"},
+		"following":        {change: func(s *schedule) { s.Status.Conditions[0].Status = metav1.ConditionTrue }, compacts: true},
+		"suspended":        {change: func(s *schedule) { s.Spec.Suspend = true }, compacts: true},
+		"no archive":       {change: func(s *schedule) { s.Spec.Continuous = nil }, compacts: true},
+		"no right to look": {forbidden: []string{"EtcdSnapshotScheduleList"}, says: "cannot check", compacts: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			state := demoState(3)
+			s := &schedule{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "nightly"}}
+			s.Spec.ClusterRef.Name = "demo"
+			s.Spec.Continuous = &v1alpha2.ContinuousBackup{}
+			s.Status.Continuous = &v1alpha2.ContinuousStatus{Timeline: state.Cluster.Status.ClusterID, End: &v1alpha2.ArchivePoint{Revision: 9e6}}
+			s.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionArchiving, Status: metav1.ConditionFalse}}
+			if tc.change != nil {
+				tc.change(s)
+			}
+			var calls []string
+			env := testEnv{state: state, objects: []client.Object{s}, forbidden: tc.forbidden}
+			env.dialer = changeRecorder{stateDialer{State: state}, &calls, nil}
+			contains(t, env.transcript(t, "compact demo"+tc.flags), tc.says)
+			if compacts := len(calls) > 0; compacts != tc.compacts {
+				t.Errorf("the calls are %q", calls)
+			}
+		})
+	}
+}
