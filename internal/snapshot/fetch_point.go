@@ -190,7 +190,7 @@ func (f pointFetch) firstRevision(timelines []archive.Outline) (first int64) {
 		first = revision.Floor(f.Now())
 	}
 	for _, o := range timelines {
-		bumped := max(o.End.Revision, o.ParentRevision) + until.RevisionBump
+		bumped := o.HighestRevision() + until.RevisionBump
 		if first = max(first, bumped); until.ClockFloor && !o.Start.IsZero() {
 			first = max(first, revision.Floor(f.Now())+revision.Lead(bumped, o.Start))
 		}

@@ -208,12 +208,6 @@ func (o *Outline) include(p Point) {
 	}
 }
 
-// HighestRevision returns the highest revision of all timelines, or 0. A restored cluster must begin above it, or its clients would
-// take new revisions for those that they have seen.
-func (a Archive) HighestRevision(ctx context.Context) (highest int64, err error) {
-	outlines, err := a.Outlines(ctx)
-	for _, o := range outlines {
-		highest = max(highest, o.End.Revision, o.ParentRevision)
-	}
-	return highest, err
-}
+// HighestRevision returns the highest revision that the timeline is known to have had. A restored cluster must begin above it, or its
+// clients would take new revisions for those that they have seen.
+func (o Outline) HighestRevision() int64 { return max(o.End.Revision, o.ParentRevision) }

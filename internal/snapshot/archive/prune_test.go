@@ -66,6 +66,6 @@ func TestAnEarlierTimelineKeepsItsEndAndThenItsHighestRevision(t *testing.T) {
 	w.remove("a1-2.db.age")
 	equal(t, len(must(withoutKeys.Prune(t.Context(), time.Time{}, nil, anyTimeline)).NeededKeys), 0)
 	equal(t, len(w.names("archive/a1/")), 2)
-	equal(t, must(w.a.HighestRevision(t.Context())), int64(50))
+	equal(t, highestRevision(must(w.a.Outlines(t.Context()))), int64(50))
 	equal(t, w.resolve(archive.Target{}).Timeline, "b2")
 }
