@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 func TestSupportBundleHasNoSecrets(t *testing.T) {
@@ -50,11 +51,49 @@ func TestSupportBundleHasNoSecrets(t *testing.T) {
 	}
 	contains(t, files["demo-support/README.txt"], "Not readable:", "events: ", "names and keys of Secrets, without their values")
 	contains(t, files["demo-support/objects/secrets.yaml"], "password:", "demo-root", "common-name: shop")
-	contains(t, files["demo-support/objects/pods.yaml"], "value: fast")
+	contains(t, files["demo-support/objects/pods.yaml"], "name: MODE")
 	contains(t, files["demo-support/logs/operator.txt"], `"name":"demo"`)
 	if _, err := st.run(t, "support-bundle", "demo", "--file", file); err == nil || !strings.Contains(err.Error(), "already exists") {
 		t.Errorf("an existing file was overwritten: %v", err)
 	}
+}
+
+func TestSupportBundleHasNoValueOfAVariable(t *testing.T) {
+	s := demoState(3)
+	s.Cluster.Spec.Env = []v1alpha2.EnvVar{{Name: "OTEL_HEADERS", Value: `swordfish "2"`}, {Name: "PIN", Value: "sword"}}
+	s.Cluster.Status.Template = new(resource.Template(s.Cluster))
+	m := s.Members[0]
+	m.Object.Spec.Env = []v1alpha2.EnvVar{{Name: "EARLIER", Value: `"]sword`}}
+	m.Object.Status.Failure = &v1alpha2.MemberFailure{Reason: "ConfigurationRefused", Message: `invalid value "swordfish \"2\""`}
+	pod := resource.Pod(m.Object, resource.PodIntent{})
+	m.Pod.Annotations = pod.Annotations
+	m.Pod.Spec.Containers = pod.Spec.Containers
+	m.Pod.Spec.Containers[0].Args = []string{"--task=" + string(resource.BaseSettings(s.Cluster).Spec)}
+	for name, content := range bundleOf(t, testEnv{state: s}) {
+		if strings.Contains(strings.ReplaceAll(content, "password", ""), "sword") {
+			t.Errorf("%s has a value:\n%s", name, content)
+		}
+	}
+}
+
+func TestSupportBundleHasTheLogOfTheArchiver(t *testing.T) {
+	s := demoState(3)
+	schedule := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "nightly"}}
+	schedule.Spec.Destination.S3 = &v1alpha2.S3Location{Bucket: "etcd"}
+	archiver := resource.Archiver(schedule, s.Cluster, resource.AgentIntent{})
+	archiver.Name = "nightly-archiver"
+	archiver.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: resource.AgentContainer}}
+	files := bundleOf(t, testEnv{state: s, objects: []client.Object{archiver}})
+	contains(t, files["demo-support/README.txt"], "logs/nightly-archiver-"+resource.AgentContainer+".txt")
+}
+
+func bundleOf(t *testing.T, env testEnv) map[string]string {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "bundle.tar.gz")
+	if _, err := env.run(t, "support-bundle", "demo", "--file", file); err != nil {
+		t.Fatal(err)
+	}
+	return unpack(t, file)
 }
 
 func unpack(t *testing.T, file string) map[string]string {
@@ -92,6 +131,7 @@ func TestKeysAreCutOutOfLogs(t *testing.T) {
 		`{"msg":"trace[1] range","detail":"{range_begin:/registry/a; }","duration":"1s","steps":["x /registry/a"]}`:     `"duration":"1s"`,
 		`{"msg":"txn put:<key:\"/registry/a\\\"b\" value_size:3 > failed","error":"no space"}`:                          `value_size:3`,
 		`2026-12-01T12:00:00Z {"msg":"apply request took too long","request":"put:<key:\"/registry/a`:                   `12:00:00Z (cut`,
+		`{"variable-value":"/registry"}`:                         `(cut)`,
 		`panic: request put key="/registry/a"`:                   `panic: request put key=(cut)`,
 		`{"msg":"became leader","member-id":"8e9e05c52164694d"}`: `"member-id":"8e9e05c52164694d"`,
 	} {

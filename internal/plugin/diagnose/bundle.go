@@ -25,6 +25,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plugin/status"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/remote"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // maxLogLines limits the log of one container. A limit in bytes would drop the newest lines, and cut the last one.
@@ -75,7 +76,8 @@ func (b *bundle) collect(ctx context.Context) error {
 	} else {
 		b.add("doctor.txt", "the findings of kubectl etcd doctor", []byte(ReportList{Items: []Report{diagnosis}}.Text(ui.Page{})))
 	}
-	b.collectObjects(ctx, obs.Reader)
+	variables := variableValues{}
+	b.collectObjects(ctx, obs.Reader, variables)
 	if o.Unreachable == nil {
 		metrics, err := remote.ForEachMember(ctx, o, b.ReadMetrics)
 		b.miss("metrics of members", err)
@@ -83,17 +85,21 @@ func (b *bundle) collect(ctx context.Context) error {
 			b.add("metrics/"+m.Object.Name+".txt", "metrics of a member", metrics[m.Object.Name])
 		}
 	}
-	b.collectLogs(ctx, obs.Reader)
+	b.collectPodLogs(ctx, obs.Reader, "Pods of the cluster", client.MatchingLabels{v1alpha2.LabelCluster: b.key.Name})
+	b.collectPodLogs(ctx, obs.Reader, "Pods of the archives", resource.ArchivePodLabels(o.Cluster))
+	b.collectOperatorLog(ctx, obs.Reader)
+	for i, f := range b.files {
+		b.files[i].content = []byte(variables.cutFrom(string(f.content)))
+	}
 	return nil
 }
 
-// collectLogs reads the logs of the members, and the lines of the operator's log about this cluster.
-func (b *bundle) collectLogs(ctx context.Context, reader client.Reader) {
-	var members, operators corev1.PodList
-	err := reader.List(ctx, &members, client.InNamespace(b.key.Namespace), client.MatchingLabels{v1alpha2.LabelCluster: b.key.Name})
-	b.miss("Pods of the cluster", err)
-	for i := range members.Items {
-		pod := &members.Items[i]
+// collectPodLogs reads the logs of all containers of the Pods with these labels.
+func (b *bundle) collectPodLogs(ctx context.Context, reader client.Reader, what string, labels client.MatchingLabels) {
+	var pods corev1.PodList
+	b.miss(what, reader.List(ctx, &pods, client.InNamespace(b.key.Namespace), labels))
+	for i := range pods.Items {
+		pod := &pods.Items[i]
 		for _, container := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 			b.collectLog(ctx, pod, container.Name, false, cutKeys)
 			if container.RestartCount > 0 {
@@ -101,6 +107,11 @@ func (b *bundle) collectLogs(ctx context.Context, reader client.Reader) {
 			}
 		}
 	}
+}
+
+// collectOperatorLog reads the lines of the operator's log about this cluster.
+func (b *bundle) collectOperatorLog(ctx context.Context, reader client.Reader) {
+	var operators corev1.PodList
 	b.miss("Pods of the operator", reader.List(ctx, &operators, client.MatchingLabels{"app.kubernetes.io/name": "etcd-operator"}))
 	for i := range operators.Items {
 		b.collectLog(ctx, &operators.Items[i], "", false, func(line string) string {
@@ -184,7 +195,7 @@ func (b *bundle) list() string {
 }
 
 // collectObjects reads the objects of the namespace that matter for the cluster.
-func (b *bundle) collectObjects(ctx context.Context, reader client.Reader) {
+func (b *bundle) collectObjects(ctx context.Context, reader client.Reader, variables variableValues) {
 	for _, of := range []struct {
 		name, about string
 		list        client.ObjectList
@@ -218,7 +229,9 @@ func (b *bundle) collectObjects(ctx context.Context, reader client.Reader) {
 				continue
 			}
 			hideValues(o)
-			manifest, err := yaml.Marshal(o)
+			fields, err := variables.hideIn(o)
+			b.miss(of.name, err)
+			manifest, err := yaml.Marshal(fields)
 			b.miss(of.name, err)
 			text.WriteString("---\n" + string(manifest))
 		}

@@ -33,14 +33,8 @@ func hideValues(o client.Object) {
 		}
 		o.BinaryData = nil
 	case *corev1.Pod:
-		ours := o.Labels[v1alpha2.LabelCluster] != ""
-		if !ours {
-			o.Annotations, o.Spec.EphemeralContainers = nil, nil
-		}
-		for _, containers := range [][]corev1.Container{o.Spec.InitContainers, o.Spec.Containers} {
-			for i := range containers {
-				hideSettings(&containers[i], ours)
-			}
+		if o.Labels[v1alpha2.LabelCluster] == "" {
+			hideSettings(o)
 		}
 	}
 }
@@ -50,24 +44,23 @@ func keepOwnAnnotations(o client.Object) {
 	maps.DeleteFunc(o.GetAnnotations(), func(name, _ string) bool { return !strings.HasPrefix(name, v1alpha2.GroupVersion.Group+"/") })
 }
 
-// hideSettings removes the values of environment variables with names like "password". If the Pod belongs to no etcd cluster, it keeps only
-// the name, image, ports and resources of the container, because arguments, URLs and probes can contain passwords too.
-func hideSettings(c *corev1.Container, ours bool) {
-	if !ours {
-		*c = corev1.Container{Name: c.Name, Image: c.Image, Ports: c.Ports, Resources: c.Resources}
-	}
-	for i := range c.Env {
-		if v := &c.Env[i]; secretVariable.MatchString(v.Name) {
-			v.Value = ""
+// hideSettings is for a Pod that belongs to no etcd cluster. It keeps only the names, images, ports and resources of the containers,
+// because arguments, URLs and probes can contain passwords.
+func hideSettings(pod *corev1.Pod) {
+	pod.Annotations = nil
+	pod.Spec.EphemeralContainers = nil
+	for _, containers := range [][]corev1.Container{pod.Spec.InitContainers, pod.Spec.Containers} {
+		for i, c := range containers {
+			containers[i] = corev1.Container{Name: c.Name, Image: c.Image, Ports: c.Ports, Resources: c.Resources}
 		}
 	}
 }
 
-// secretVariable matches names of variables whose values people keep secret.
-var secretVariable = regexp.MustCompile(`(?i)pass|secret|token|key|credential|auth`)
-
 // fieldsWithKeys are the fields of etcd's log that contain keys: requests that took long, and traces of them.
 var fieldsWithKeys = []string{"request", "detail", "steps", "key", "range_end", "response"}
+
+// fieldsWithVariables are the fields in which etcd logs the environment variables that it uses or does not know.
+var fieldsWithVariables = []string{"variable-value", "environment-variable"}
 
 // quotedKey matches keys and values in the text of a request.
 var quotedKey = regexp.MustCompile(`\b(key|range_end|value)(:|=) ?"([^"\\]|\\.)*"`)
@@ -87,7 +80,7 @@ func cutKeys(line string) string {
 		if text, is := value.(string); is {
 			fields[name] = cut(text)
 		}
-		if slices.Contains(fieldsWithKeys, name) {
+		if slices.Contains(fieldsWithKeys, name) || slices.Contains(fieldsWithVariables, name) {
 			fields[name] = "(cut)"
 		}
 	}
