@@ -28,7 +28,7 @@ func TestDependencyRule(t *testing.T) {
 		from    string   // the packages of this module that the rule applies to, by prefix
 		never   []string // forbidden dependencies, by prefix
 		onlyStd bool     // allows only the standard library and the packages below the fields "from" and "also"
-		also    []string
+		also    []string // allowed in any case
 	}{
 		{claim: "quorum uses only the standard library", from: "internal/quorum", onlyStd: true, never: []string{"context", "net"}},
 		{claim: "plan uses only quorum and the standard library", from: "internal/plan", onlyStd: true,
@@ -64,7 +64,7 @@ func TestDependencyRule(t *testing.T) {
 		{claim: "remote works without the plugin and the controllers", from: "internal/remote",
 			never: []string{module + "internal/plugin", module + "internal/controller", module + "internal/manager"}},
 		{claim: "the migration does not use the plugin", from: "internal/migrate", never: []string{module + "internal/plugin"}},
-		{claim: "ui knows nothing of clusters", from: "internal/plugin/ui", never: slices.Concat(etcd,
+		{claim: "ui knows nothing of clusters", from: "internal/plugin/ui", also: []string{"internal/bytesize"}, never: slices.Concat(etcd,
 			[]string{module, "k8s.io/api", "k8s.io/client-go", "sigs.k8s.io"})},
 		{claim: "no package uses commands or tests", from: "internal", never: []string{module + "cmd", module + "test"}},
 	}
@@ -79,7 +79,8 @@ func TestDependencyRule(t *testing.T) {
 				seen = true
 				for _, dep := range deps {
 					own := isBelow(dep, module+rule.from) || slices.ContainsFunc(rule.also, func(p string) bool { return isBelow(dep, module+p) })
-					if slices.ContainsFunc(rule.never, func(p string) bool { return isBelow(dep, p) }) || rule.onlyStd && !own && !isStd(dep) {
+					forbidden := slices.ContainsFunc(rule.never, func(p string) bool { return isBelow(dep, p) }) || (rule.onlyStd && !isStd(dep))
+					if forbidden && !own {
 						t.Errorf("%s depends on %s", pkg, dep)
 					}
 				}

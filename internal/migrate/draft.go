@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -290,7 +291,8 @@ func (d *draft) printObstacles(out io.Writer) error {
 func (d *draft) printDraft(out io.Writer) error {
 	spec := &d.cluster.Spec
 	fmt.Fprintf(out, "  The new members have volumes of %s and a quota of %s. Automatic compaction: %s.\n", spec.Storage.Size.String(),
-		mebibytes(d.quota()), cmp.Or(strings.TrimSpace(string(spec.Options.AutoCompactionMode)+" "+spec.Options.AutoCompactionRetention), "none"))
+		bytesize.Format(d.quota()),
+		cmp.Or(strings.TrimSpace(string(spec.Options.AutoCompactionMode)+" "+spec.Options.AutoCompactionRetention), "none"))
 	if len(d.secrets) > 0 {
 		fmt.Fprintf(out, "  New Secrets: %s.\n", strings.Join(slices.Sorted(maps.Keys(d.secrets)), ", "))
 	}

@@ -9,6 +9,7 @@ import (
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/upload"
@@ -60,10 +61,10 @@ func (f *copying) compareSettings(oldQuota int64) {
 	}
 	switch {
 	case !plan.FitsQuota(f.status.DBSize, f.quota()):
-		f.refuse("a database of %s does not fit the quota of %s: raise storage.size and options.quotaBackendBytes in --file",
-			mebibytes(f.status.DBSize), mebibytes(f.quota()))
+		f.refuse("a database of %d MiB does not fit the quota of %d MiB: raise storage.size and options.quotaBackendBytes in --file",
+			f.status.DBSize>>20, f.quota()>>20)
 	case f.quota() < oldQuota:
-		f.note("the quota shrinks from %s to %s", mebibytes(oldQuota), mebibytes(f.quota()))
+		f.note("the quota shrinks from %d MiB to %d MiB", oldQuota>>20, f.quota()>>20)
 	}
 	f.notes = append(f.notes, spaceWarnings(f.quota(), &f.cluster.Spec)...)
 	switch secured, _ := resource.WantsTLS(f.cluster, resource.ClientPlane); {
@@ -82,7 +83,8 @@ func (f *copying) printPlan() error {
 	if err := f.printObstacles(f.Out); err != nil {
 		return err
 	}
-	fmt.Fprintf(f.Out, "%s  etcd %s, revision %d, %s\n", f.source.Endpoint, f.status.Version, f.status.Revision, mebibytes(f.status.DBSize))
+	fmt.Fprintf(f.Out, "%s  etcd %s, revision %d, %s\n", f.source.Endpoint, f.status.Version, f.status.Revision,
+		bytesize.Format(f.status.DBSize))
 	fmt.Fprintf(f.Out, "  1. save a snapshot\n  2. create EtcdCluster %s with etcd %s from it\n  3. compare all keys without a lease\n",
 		f.to, f.cluster.Spec.Version)
 	if err := f.printDraft(f.Out); err != nil || f.apply {

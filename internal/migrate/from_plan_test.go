@@ -33,7 +33,7 @@ func planCopy(t *testing.T, changes ...func(*scene)) (string, error) {
 func TestCopyKeepsQuotaCompactionAndPasswords(t *testing.T) {
 	out, err := planCopy(t)
 	kubetest.Must(t, err)
-	expectText(t, out, "900.0 MiB", "quota of 2048.0 MiB", "compaction: 1h", "acceptPlaintext: true", "clientAuthentication: None",
+	expectText(t, out, "900 MiB", "quota of 2 GiB", "compaction: 1h", "acceptPlaintext: true", "clientAuthentication: None",
 		"New Secrets: main-root-credentials")
 }
 
@@ -43,7 +43,7 @@ func TestManifestMayHaveSecretsAsEditorsSaveThem(t *testing.T) {
 			"---\r\nkind: EtcdCluster\r\nspec: {storage: {size: 3Gi}, auth: {enabled: true, rootCredentialsSecretRef: {name: mine}}}\r\n---\r\n")
 	})
 	kubetest.Must(t, err)
-	expectText(t, out, "New Secrets: mine.", "the quota shrinks from 2048.0 MiB to 1536.0 MiB")
+	expectText(t, out, "New Secrets: mine.", "the quota shrinks from 2048 MiB to 1536 MiB")
 }
 
 func TestCopyThatCannotEndIsRefused(t *testing.T) {

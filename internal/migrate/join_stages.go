@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -42,7 +43,7 @@ func (j *joining) begin(ctx context.Context) error {
 		return err
 	}
 	status := j.old.answers[0]
-	fmt.Fprintf(j.Out, "%s, %s\n", headline(len(j.record.Members), status.Version, status.ClusterID), mebibytes(status.DBSize))
+	fmt.Fprintf(j.Out, "%s, %s\n", headline(len(j.record.Members), status.Version, status.ClusterID), bytesize.Format(status.DBSize))
 	if err := j.printDraft(j.Out); err != nil {
 		return err
 	}

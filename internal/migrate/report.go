@@ -71,8 +71,6 @@ func printManifest(out io.Writer, c *v1alpha2.EtcdCluster) error {
 	return err
 }
 
-func mebibytes(bytes int64) string { return fmt.Sprintf("%.1f MiB", float64(bytes)/(1<<20)) }
-
 // report prints what the command does or waits for, if that has changed.
 func (c *command) report(activity string) {
 	if activity != c.activity {

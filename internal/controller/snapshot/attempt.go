@@ -12,6 +12,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -147,9 +148,9 @@ func describeProgress(p *v1alpha2.SnapshotProgress) string {
 	if p == nil {
 		return ""
 	}
-	text := fmt.Sprintf(", in the step %s after %s", p.Step, formatSize(p.Bytes))
+	text := fmt.Sprintf(", in the step %s after %s", p.Step, bytesize.Format(p.Bytes))
 	if p.TotalBytes > 0 {
-		text += " of " + formatSize(p.TotalBytes)
+		text += " of " + bytesize.Format(p.TotalBytes)
 	}
 	return text
 }

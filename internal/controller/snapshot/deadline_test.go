@@ -167,7 +167,7 @@ func TestTheDeadlineDoesNotHideTheCause(t *testing.T) {
 			w.settle()
 			timeout(w, "now-2")
 		},
-		"attempt 1 failed: it was stopped at its deadline, in the step Streaming after 5.0 MiB of 50.0 MiB": func(w *world) {
+		"attempt 1 failed: it was stopped at its deadline, in the step Streaming after 5 MiB of 50 MiB": func(w *world) {
 			w.Progress = func(context.Context, string) (*v1alpha2.SnapshotProgress, error) {
 				return &v1alpha2.SnapshotProgress{Step: "Streaming", Bytes: 5 << 20, TotalBytes: 50 << 20}, nil
 			}

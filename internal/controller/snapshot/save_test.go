@@ -42,7 +42,7 @@ func TestSuccessfulSnapshot(t *testing.T) {
 	if result := w.settle(); result.RequeueAfter != 0 {
 		t.Errorf("it is complete, but the next pass is in %s", result.RequeueAfter)
 	}
-	w.expectStatus(v1alpha2.SnapshotComplete, "Complete", "s3://backup/prod/now.db", "5.0 MiB", "revision 42", "in 3s")
+	w.expectStatus(v1alpha2.SnapshotComplete, "Complete", "s3://backup/prod/now.db", "5 MiB", "revision 42", "in 3s")
 	s := w.snapshot()
 	if s.Status.Artifact.Checksum != "sha256:abc" || s.Status.Attempts != 1 || s.Status.CompletedAt == nil || s.Status.Progress != nil {
 		t.Errorf("status is %+v", s.Status)

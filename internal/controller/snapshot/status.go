@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/controller/condition"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
@@ -105,19 +106,11 @@ func (s *snapshotState) artifactOf(t *backup.Attempt) *v1alpha2.SnapshotArtifact
 }
 
 func artifactSummary(a *v1alpha2.SnapshotArtifact) string {
-	text := fmt.Sprintf("stored and read back: %s, %s, revision %d", a.URI, formatSize(a.SizeBytes), a.Revision)
+	text := fmt.Sprintf("stored and read back: %s, %s, revision %d", a.URI, bytesize.Format(a.SizeBytes), a.Revision)
 	if a.Duration != nil {
 		text += fmt.Sprintf(", in %s", a.Duration.Round(time.Millisecond))
 	}
 	return text
-}
-
-func formatSize(bytes int64) string {
-	const mib = 1 << 20
-	if bytes < mib {
-		return fmt.Sprintf("%d bytes", bytes)
-	}
-	return fmt.Sprintf("%.1f MiB", float64(bytes)/mib)
 }
 
 const restoredMessage = "the snapshot was restored into a temporary etcd member, and the restored data matches the saved data"

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
@@ -181,8 +182,8 @@ func (t timeline) storedText(p ui.Page) string {
 		}
 		details.WriteString(p.Field("Snapshot", fmt.Sprintf("%s, revision %d, %s", ui.Time(s.Time), s.Revision, ui.Key(s.Name)), ui.Plain))
 	}
-	text := p.Field("Stored", fmt.Sprintf("%s (%s), %s (%s)", ui.Plural(len(t.Snapshots), "snapshot"), ui.Size(size),
-		ui.Plural(t.Segments, "segment"), ui.Size(t.Bytes)), ui.Plain)
+	text := p.Field("Stored", fmt.Sprintf("%s (%s), %s (%s)", ui.Plural(len(t.Snapshots), "snapshot"), bytesize.Format(size),
+		ui.Plural(t.Segments, "segment"), bytesize.Format(t.Bytes)), ui.Plain)
 	if hidden > 0 {
 		text += p.Field("Deleted", ui.Number(hidden)+" of them, which can be restored only while the bucket keeps old versions", ui.Yellow)
 	}

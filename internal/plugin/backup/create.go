@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/remote"
@@ -110,7 +111,7 @@ func createdText(s Snapshot) string {
 	if s.Artifact.Duration != nil {
 		took = " after " + ui.Duration(s.Artifact.Duration.Duration)
 	}
-	return fmt.Sprintf("%s is complete%s: %s, revision %s, stored at %s and read back\n", s.Name, took, ui.Size(s.Artifact.SizeBytes),
+	return fmt.Sprintf("%s is complete%s: %s, revision %s, stored at %s and read back\n", s.Name, took, bytesize.Format(s.Artifact.SizeBytes),
 		ui.Number(s.Artifact.Revision), s.URI)
 }
 
@@ -225,8 +226,8 @@ func waitingFor(s Snapshot) (activity, figures string) {
 			activity += " from " + s.Progress.Member
 		}
 		if s.Progress.TotalBytes > 0 {
-			return activity, fmt.Sprintf("%s  %s of %s", ui.Percent(s.Progress.Bytes, s.Progress.TotalBytes), ui.Size(s.Progress.Bytes),
-				ui.Size(s.Progress.TotalBytes))
+			return activity, fmt.Sprintf("%s  %s of %s", ui.Percent(s.Progress.Bytes, s.Progress.TotalBytes), bytesize.Format(s.Progress.Bytes),
+				bytesize.Format(s.Progress.TotalBytes))
 		}
 		return activity, ""
 	case s.Sentence() != "":

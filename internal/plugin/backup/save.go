@@ -16,6 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
@@ -163,7 +164,7 @@ func writeFile(ctx context.Context, s *cli.Session, member string, data io.Reade
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	case err != nil:
-		return fmt.Errorf("stream from %s: after %s of %s: %w", member, ui.Size(writer.done), ui.Size(size), err)
+		return fmt.Errorf("stream from %s: after %s of %s: %w", member, bytesize.Format(writer.done), bytesize.Format(size), err)
 	}
 	if err := writer.verifyChecksum(); err != nil {
 		return fmt.Errorf("stream from %s: %w", member, err)
@@ -178,7 +179,7 @@ func writeFile(ctx context.Context, s *cli.Session, member string, data io.Reade
 		return fmt.Errorf("rename the file: %w", err)
 	}
 	took := s.Clock.Since(begun)
-	_, err = fmt.Fprintf(s.Out, "%s: %s from %s in %s (%s), checksum verified\nsha256:%s\n", file, ui.Size(size), member,
+	_, err = fmt.Fprintf(s.Out, "%s: %s from %s in %s (%s), checksum verified\nsha256:%s\n", file, bytesize.Format(size), member,
 		ui.Duration(took), ui.Rate(size, took), hex.EncodeToString(writer.whole.Sum(nil)))
 	return err
 }

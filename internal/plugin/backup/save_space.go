@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
-	"github.com/cozystack/etcd-operator/internal/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/remote"
 )
 
@@ -33,7 +33,7 @@ func watchFreeSpace(ctx context.Context, s *cli.Session, m *observe.Member, quot
 		if now, err := m.Answer.Client.Status(ctx); err == nil && hasTooLittleSpace(now, quota, before) {
 			end(fmt.Errorf("stopped to protect the cluster: this connection is too slow, and the database of %s has grown to %s "+
 				"meanwhile. At %s, etcd would stop accepting writes. Use \"kubectl etcd snapshot create\" instead",
-				m.Object.Name, ui.Size(now.DBSize), ui.Size(quota)))
+				m.Object.Name, bytesize.Format(now.DBSize), bytesize.Format(quota)))
 			return
 		}
 	}

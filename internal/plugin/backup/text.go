@@ -9,6 +9,7 @@ import (
 	apiduration "k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
 )
 
@@ -23,7 +24,7 @@ func (list SnapshotList) Text(p ui.Page, now time.Time, all bool) string {
 		phase, painted := phaseOf(s)
 		size, revision := "-", "-"
 		if s.Artifact != nil {
-			size, revision = ui.Size(s.Artifact.SizeBytes), ui.Number(s.Artifact.Revision)
+			size, revision = bytesize.Format(s.Artifact.SizeBytes), ui.Number(s.Artifact.Revision)
 		}
 		verified, verifiedPaint := verificationCell(s, now)
 		stored := s.URI
@@ -203,9 +204,9 @@ func storedText(s Snapshot) string {
 }
 
 func artifactText(out *strings.Builder, a v1alpha2.SnapshotArtifact, p ui.Page) {
-	size := ui.Size(a.SizeBytes)
+	size := bytesize.Format(a.SizeBytes)
 	if a.StoredBytes > 0 && a.StoredBytes != a.SizeBytes {
-		size = fmt.Sprintf("%s stored, %s before compression", ui.Size(a.StoredBytes), size)
+		size = fmt.Sprintf("%s stored, %s before compression", bytesize.Format(a.StoredBytes), size)
 	}
 	out.WriteString(p.Field("Size", size, ui.Plain))
 	out.WriteString(p.Field("Checksum", a.Checksum, ui.Plain))
@@ -250,9 +251,9 @@ func progressText(p v1alpha2.SnapshotProgress) string {
 	}
 	switch {
 	case p.TotalBytes > 0:
-		text += fmt.Sprintf(", %s of %s (%s)", ui.Size(p.Bytes), ui.Size(p.TotalBytes), ui.Percent(p.Bytes, p.TotalBytes))
+		text += fmt.Sprintf(", %s of %s (%s)", bytesize.Format(p.Bytes), bytesize.Format(p.TotalBytes), ui.Percent(p.Bytes, p.TotalBytes))
 	case p.Bytes > 0:
-		text += ", " + ui.Size(p.Bytes)
+		text += ", " + bytesize.Format(p.Bytes)
 	}
 	return text
 }

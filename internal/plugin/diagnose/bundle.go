@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/status"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
@@ -173,7 +174,7 @@ func (b *bundle) save(file string) error {
 		return fmt.Errorf("write the archive: %w", err)
 	}
 	_, err := fmt.Fprintf(b.Out, "%s (%s) has:\n\n%s\nRead it before you pass it on: it has names and addresses.\n", file,
-		ui.Size(int64(archive.Len())), b.list())
+		bytesize.Format(int64(archive.Len())), b.list())
 	return err
 }
 
@@ -189,7 +190,7 @@ func (b *bundle) readme() string {
 func (b *bundle) list() string {
 	t := &ui.Table{Columns: []ui.Column{{Head: "FILE"}, {Head: "SIZE", Right: true}, {Head: "CONTENT"}}}
 	for _, f := range b.files {
-		t.Add(ui.Cell{Text: f.name}, ui.Cell{Text: ui.Size(int64(len(f.content)))}, ui.Cell{Text: f.about})
+		t.Add(ui.Cell{Text: f.name}, ui.Cell{Text: bytesize.Format(int64(len(f.content)))}, ui.Cell{Text: f.about})
 	}
 	return t.Render(ui.Page{})
 }

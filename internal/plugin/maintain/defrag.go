@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -120,7 +121,8 @@ func (m *defragRequest) defragmentOne(ctx context.Context, o *remote.Observation
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(m.Out, "%s: %s -> %s in %s\n", member.Object.Name, ui.Size(before), ui.Size(after.DBSize), ui.Duration(took))
+	_, err = fmt.Fprintf(m.Out, "%s: %s -> %s in %s\n", member.Object.Name,
+		bytesize.Format(before), bytesize.Format(after.DBSize), ui.Duration(took))
 	return err
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
@@ -94,11 +95,11 @@ func usageText(groups []*keyGroup, most int, p ui.Page) string {
 			continue
 		}
 		name := strings.Trim(strconv.Quote(group.directory), `"`) // keys may have any bytes
-		t.Add(ui.Cell{Text: ui.Size(group.bytes)}, ui.Cell{Text: ui.Number(group.keys)}, ui.Cell{Text: cmp.Or(name, "(no directory)")})
+		t.Add(ui.Cell{Text: bytesize.Format(group.bytes)}, ui.Cell{Text: ui.Number(group.keys)}, ui.Cell{Text: cmp.Or(name, "(no directory)")})
 	}
 	if rest.keys > 0 {
-		t.Add(ui.Cell{Text: ui.Size(rest.bytes)}, ui.Cell{Text: ui.Number(rest.keys)}, ui.Cell{Text: "(all others)"})
+		t.Add(ui.Cell{Text: bytesize.Format(rest.bytes)}, ui.Cell{Text: ui.Number(rest.keys)}, ui.Cell{Text: "(all others)"})
 	}
-	t.Add(ui.Cell{Text: ui.Size(all.bytes)}, ui.Cell{Text: ui.Number(all.keys)}, ui.Cell{Text: "(all keys)"})
+	t.Add(ui.Cell{Text: bytesize.Format(all.bytes)}, ui.Cell{Text: ui.Number(all.keys)}, ui.Cell{Text: "(all keys)"})
 	return t.Render(p)
 }

@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/plugin/backup"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
@@ -151,7 +152,7 @@ func (r *restoreRequest) restoreSource(ctx context.Context) (*v1alpha2.RestoreSp
 		return nil, r.refuseUnverified(ctx, meta.FindStatusCondition(r.snapshot.Status.Conditions, v1alpha2.ConditionVerified).Message)
 	}
 	if s.Artifact != nil {
-		r.note("%s has %s at revision %s of %s, taken %s", s.Name, ui.Size(s.Artifact.SizeBytes), ui.Number(s.Artifact.Revision),
+		r.note("%s has %s at revision %s of %s, taken %s", s.Name, bytesize.Format(s.Artifact.SizeBytes), ui.Number(s.Artifact.Revision),
 			s.Cluster, ui.Time(endOf(s)))
 	}
 	if namespace == r.cluster.Namespace {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 	"github.com/cozystack/etcd-operator/internal/plugin/backup"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
@@ -51,7 +52,7 @@ func (s Cluster) Text(p ui.Page) string {
 }
 
 func (l LastSnapshot) sentence() string {
-	text := fmt.Sprintf("%s, %s ago, %s at revision %s", l.Name, ui.Seconds(l.AgeSeconds), ui.Size(l.SizeBytes), ui.Number(l.Revision))
+	text := fmt.Sprintf("%s, %s ago, %s at revision %s", l.Name, ui.Seconds(l.AgeSeconds), bytesize.Format(l.SizeBytes), ui.Number(l.Revision))
 	if l.Verified {
 		text += ", verified"
 	}
@@ -127,7 +128,7 @@ func databaseText(s Cluster) string {
 		return "-"
 	}
 	text := fmt.Sprintf("%s of %s (%s), %s in use",
-		ui.Size(d.SizeBytes), ui.Size(d.QuotaBytes), ui.Percent(d.SizeBytes, d.QuotaBytes), ui.Size(d.InUseBytes))
+		bytesize.Format(d.SizeBytes), bytesize.Format(d.QuotaBytes), ui.Percent(d.SizeBytes, d.QuotaBytes), bytesize.Format(d.InUseBytes))
 	if s.Revision > 0 {
 		text += "   revision " + ui.Number(s.Revision)
 	}
@@ -208,7 +209,7 @@ func memberRow(m Member, live, wide bool) []ui.Cell {
 	}
 	size, inUse, index, term, lag, restarts := "-", "-", "-", "-", "-", "-"
 	if d := m.Database; d != nil {
-		size, inUse = ui.Size(d.SizeBytes), ui.Size(d.InUseBytes)
+		size, inUse = bytesize.Format(d.SizeBytes), bytesize.Format(d.InUseBytes)
 	}
 	if m.Source == Live {
 		index, term = ui.Number(m.RaftIndex), ui.Number(m.Term)
@@ -285,7 +286,7 @@ func (l ClusterList) Text(p ui.Page, namespaces bool) string {
 	for _, s := range l.Items {
 		size, quota, quotaPaint := "-", "-", ui.Plain
 		if d := s.Database; d != nil {
-			size, quota = ui.Size(d.SizeBytes), ui.Percent(d.SizeBytes, d.QuotaBytes)
+			size, quota = bytesize.Format(d.SizeBytes), ui.Percent(d.SizeBytes, d.QuotaBytes)
 			if d.SizeBytes*100 >= d.QuotaBytes*80 {
 				quotaPaint = ui.Red
 			}

@@ -9,20 +9,6 @@ import (
 	apiduration "k8s.io/apimachinery/pkg/util/duration"
 )
 
-// Size formats a size with up to three digits, for example 412 MiB.
-func Size(n int64) string {
-	units := []string{"B", "KiB", "MiB", "GiB", "TiB"}
-	size, unit := float64(n), 0
-	for size >= 1024 && unit < len(units)-1 {
-		size /= 1024
-		unit++
-	}
-	if unit > 0 && size < 10 {
-		return strings.TrimSuffix(fmt.Sprintf("%.1f", size), ".0") + " " + units[unit]
-	}
-	return fmt.Sprintf("%.0f %s", size, units[unit])
-}
-
 // Percent formats part as a percentage of whole, rounded down.
 func Percent(part, whole int64) string {
 	if whole <= 0 {

@@ -5,6 +5,8 @@ import (
 	"io"
 	"strings"
 	"time"
+
+	"github.com/cozystack/etcd-operator/internal/bytesize"
 )
 
 // Progress shows the progress of an operation. On a terminal, it updates one line; elsewhere, it prints a line for
@@ -48,7 +50,7 @@ const barWidth = 24
 func Bar(done, whole int64, took time.Duration) string {
 	speed := Rate(done, took)
 	if whole <= 0 {
-		return fmt.Sprintf("%s  %s", Size(done), speed)
+		return fmt.Sprintf("%s  %s", bytesize.Format(done), speed)
 	}
 	filled := int(min(done, whole) * barWidth / whole)
 	left := ""
@@ -57,7 +59,7 @@ func Bar(done, whole int64, took time.Duration) string {
 		left = "  " + rest.Round(time.Second).String() + " left"
 	}
 	return fmt.Sprintf("[%s%s] %4s  %s of %s  %s%s", strings.Repeat("#", filled), strings.Repeat("-", barWidth-filled),
-		Percent(done, whole), Size(done), Size(whole), speed, left)
+		Percent(done, whole), bytesize.Format(done), bytesize.Format(whole), speed, left)
 }
 
 // Rate formats bytes per second.
@@ -65,5 +67,5 @@ func Rate(done int64, took time.Duration) string {
 	if took <= 0 {
 		return "-"
 	}
-	return Size(int64(float64(done)/took.Seconds())) + "/s"
+	return bytesize.Format(int64(float64(done)/took.Seconds())) + "/s"
 }
