@@ -27,6 +27,13 @@ func ParseVersion(s string) (Version, bool) {
 	return Version{n[0], n[1], n[2]}, true
 }
 
+// IsOlderVersion reports whether a and b are versions, and a is the older one.
+func IsOlderVersion(a, b string) bool {
+	first, knowsFirst := ParseVersion(a)
+	second, knowsSecond := ParseVersion(b)
+	return knowsFirst && knowsSecond && first.Less(second)
+}
+
 func (v Version) String() string { return fmt.Sprintf("%d.%d.%d", v.Major, v.Minor, v.Patch) }
 
 // MinorString returns the version without its patch, as MAJOR.MINOR.

@@ -2,10 +2,10 @@ package resource
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	apiversion "k8s.io/apimachinery/pkg/util/version"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
@@ -82,20 +82,17 @@ func tunedFlags(version string, o *v1alpha2.EtcdOptions) []string {
 
 // minorOf returns MAJOR.MINOR of a version.
 func minorOf(version string) string {
-	if last := strings.LastIndex(version, "."); last > 0 {
-		return version[:last]
+	v, err := apiversion.ParseMajorMinor(version)
+	if err != nil {
+		return ""
 	}
-	return version
+	return v.String()
 }
 
 // isOlder35 reports whether version is etcd 3.5.x with x below patch.
 func isOlder35(version string, patch int) bool {
-	text, is35 := strings.CutPrefix(version, "3.5.")
-	if !is35 {
-		return false
-	}
-	n, err := strconv.Atoi(text)
-	return err == nil && n < patch
+	v, err := apiversion.ParseGeneric(version)
+	return err == nil && v.Major() == 3 && v.Minor() == 5 && int(v.Patch()) < patch
 }
 
 func schemeOf(url string) string {

@@ -138,7 +138,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 	}
 	st.Members = memberSummaries(s, observed, old.Members, now)
 	for _, m := range st.Members {
-		if m.Version != "" && (st.Version == "" || isOlder(m.Version, st.Version)) {
+		if m.Version != "" && (st.Version == "" || plan.IsOlderVersion(m.Version, st.Version)) {
 			st.Version = m.Version
 		}
 		st.DBSize, st.VolumeSize = largerQuantity(st.DBSize, m.DBSize), largerQuantity(st.VolumeSize, m.VolumeSize)

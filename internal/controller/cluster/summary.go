@@ -6,7 +6,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	"k8s.io/apimachinery/pkg/util/version"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
@@ -94,13 +93,4 @@ func keepSimilarSize(now, before *resource.Quantity) *resource.Quantity {
 		return before
 	}
 	return now
-}
-
-func isOlder(a, b string) bool {
-	va, err := version.ParseSemantic(a)
-	if err != nil {
-		return false
-	}
-	vb, err := version.ParseSemantic(b)
-	return err == nil && va.LessThan(vb)
 }

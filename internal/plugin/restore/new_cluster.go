@@ -13,12 +13,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/version"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/bytesize"
+	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plugin/backup"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
@@ -321,15 +321,15 @@ func (r *restoreRequest) checkVersion() error {
 	case r.snapshot != nil && r.snapshot.Status.Artifact != nil:
 		of = r.snapshot.Status.Artifact.EtcdVersion
 	}
-	taken, err := version.ParseSemantic(of)
-	if err != nil {
-		return nil //nolint:nilerr // unknown version: the operator checks the snapshot itself
+	taken, known := plan.ParseVersion(of)
+	if !known {
+		return nil // the operator checks the snapshot itself
 	}
-	runs, err := version.ParseSemantic(r.cluster.Spec.Version)
-	if err != nil {
-		return fmt.Errorf("%q is not a version of etcd: %w", r.cluster.Spec.Version, err)
+	runs, known := plan.ParseVersion(r.cluster.Spec.Version)
+	if !known || runs.String() != r.cluster.Spec.Version {
+		return fmt.Errorf("%q is not a version of etcd, such as %s", r.cluster.Spec.Version, plan.NewestVersion())
 	}
-	if runs.Minor() < taken.Minor() {
+	if runs.LessMinor(taken) {
 		return fmt.Errorf("etcd %s cannot read a snapshot of etcd %s: use --version %s or newer", runs, taken, taken)
 	}
 	return nil

@@ -9,7 +9,6 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/version"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
@@ -187,10 +186,10 @@ func (s *Cluster) setFigures(o *remote.Observation) {
 		if m.Source != Live {
 			continue
 		}
-		if s.Version == "" || isOlder(m.Version, s.Version) {
+		if s.Version == "" || plan.IsOlderVersion(m.Version, s.Version) {
 			s.Version = m.Version
 		}
-		if s.StorageVersion == "" || isOlder(m.StorageVersion, s.StorageVersion) {
+		if s.StorageVersion == "" || plan.IsOlderVersion(m.StorageVersion, s.StorageVersion) {
 			s.StorageVersion = m.StorageVersion
 		}
 		if d := m.Database; d != nil && (s.Database == nil || d.SizeBytes > s.Database.SizeBytes) {
@@ -211,15 +210,6 @@ func newestRevision(o *remote.Observation) (newest int64) {
 		}
 	}
 	return newest
-}
-
-func isOlder(a, b string) bool {
-	va, err := version.ParseGeneric(a)
-	if err != nil {
-		return false
-	}
-	vb, err := version.ParseGeneric(b)
-	return err == nil && va.LessThan(vb)
 }
 
 // listAlarms returns the alarms that the members have reported, without duplicates.

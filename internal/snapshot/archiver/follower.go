@@ -10,6 +10,8 @@ import (
 	"slices"
 	"time"
 
+	apiversion "k8s.io/apimachinery/pkg/util/version"
+
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -125,10 +127,9 @@ func (f *follower) connect(ctx context.Context, at task.Endpoint) (*session, err
 
 // checkPatch refuses the versions of etcd that lack a fix for lost or repeated events.
 func checkPatch(version string) error {
-	firstGood := map[int]int{5: 22, 6: 2}
-	var minor, patch int
-	if n, _ := fmt.Sscanf(version, "3.%d.%d", &minor, &patch); n == 2 && patch < firstGood[minor] {
-		return fmt.Errorf("etcd %s: %w; 3.%d.%d has the fixes", version, ErrTooOld, minor, firstGood[minor])
+	firstGood := map[uint]uint{5: 22, 6: 2}
+	if v, err := apiversion.ParseGeneric(version); err == nil && v.Major() == 3 && v.Patch() < firstGood[v.Minor()] {
+		return fmt.Errorf("etcd %s: %w; 3.%d.%d has the fixes", version, ErrTooOld, v.Minor(), firstGood[v.Minor()])
 	}
 	return nil
 }
