@@ -188,6 +188,9 @@ type RecoveryStatus struct {
 	Request RecoverySpec `json:"request"`
 	// Phase is the progress.
 	Phase RecoveryPhase `json:"phase"`
+	// Obstacle is NoEffect while the operator refuses the request, NoUsableData while it advises another restore, and otherwise None.
+	// +optional
+	Obstacle RecoveryObstacle `json:"obstacle,omitempty"`
 	// StartedAt is when the operator accepted the request.
 	StartedAt metav1.Time `json:"startedAt"`
 	// ExpiresAt is when the operator gives the recovery up, unless it has reached its next phase.
@@ -285,4 +288,14 @@ const (
 	ReasonNoUsableData = "NoUsableData"
 	// ReasonSingleCopy: after a recovery, only one member has the data until another one has joined.
 	ReasonSingleCopy = "SingleCopy"
+)
+
+// RecoveryObstacle is why a recovery waits for a person.
+type RecoveryObstacle string
+
+// The values of RecoveryObstacle.
+const (
+	RecoveryUnhindered  RecoveryObstacle = "None"
+	RecoveryHasNoEffect RecoveryObstacle = "NoEffect"
+	RecoveryLacksData   RecoveryObstacle = "NoUsableData"
 )

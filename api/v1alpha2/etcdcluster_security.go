@@ -186,6 +186,9 @@ type PlaneTLSStatus struct {
 	// RootsNotAfter is when the first CA in the bundle expires.
 	// +optional
 	RootsNotAfter *metav1.Time `json:"rootsNotAfter,omitempty"`
+	// UnfitForNewMembers is true if a certificate names only the present members.
+	// +optional
+	UnfitForNewMembers bool `json:"unfitForNewMembers,omitempty"`
 	// Message describes the state.
 	// +optional
 	Message string `json:"message,omitempty"`

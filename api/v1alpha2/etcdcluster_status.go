@@ -164,6 +164,16 @@ type EtcdClusterStatus struct {
 	// +optional
 	Autoscaling *AutoscalingStatus `json:"autoscaling,omitempty"`
 
+	// HeldUp is true while a change waits for a node, a disk, a quota or a person. Other clusters get its turn meanwhile.
+	// +optional
+	HeldUp bool `json:"heldUp,omitempty"`
+
+	// Risks are the checks of "kubectl etcd doctor" that cause the condition AtRisk.
+	//
+	// +listType=atomic
+	// +optional
+	Risks []string `json:"risks,omitempty"`
+
 	// LastSnapshot is the newest complete EtcdSnapshot of the cluster.
 	// +optional
 	LastSnapshot *LastSnapshot `json:"lastSnapshot,omitempty"`
@@ -369,6 +379,9 @@ type MemberSummary struct {
 	// Alarms that the member has raised: NOSPACE or CORRUPT.
 	// +optional
 	Alarms []string `json:"alarms,omitempty"`
+	// Reason names the problem of the member in one word, if it has a name.
+	// +optional
+	Reason string `json:"reason,omitempty"`
 	// Message describes the problem of the member. It is empty if there is none.
 	// +optional
 	Message string `json:"message,omitempty"`

@@ -150,6 +150,10 @@ type EtcdSnapshotStatus struct {
 	// +optional
 	LastAttemptEndedAt *metav1.Time `json:"lastAttemptEndedAt,omitempty"`
 
+	// HeldUp is true while a Job of the snapshot waits for a node, a disk or a quota. Other snapshots get its turn meanwhile.
+	// +optional
+	HeldUp bool `json:"heldUp,omitempty"`
+
 	// LastProblem is why a Job of the snapshot last waited or failed. It is unset while the first attempt works, and after a
 	// success.
 	// +optional

@@ -1031,6 +1031,11 @@ func (in *EtcdClusterStatus) DeepCopyInto(out *EtcdClusterStatus) {
 		*out = new(AutoscalingStatus)
 		(*in).DeepCopyInto(*out)
 	}
+	if in.Risks != nil {
+		in, out := &in.Risks, &out.Risks
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
 	if in.LastSnapshot != nil {
 		in, out := &in.LastSnapshot, &out.LastSnapshot
 		*out = new(LastSnapshot)

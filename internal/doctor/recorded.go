@@ -9,23 +9,19 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/observe"
 )
 
-const risksPrefix = "these checks found risks: "
-
-// RisksMessage returns the message of the condition AtRisk, from which ExamineRecorded reads the names again.
+// RisksMessage returns the message of the condition AtRisk. Earlier plugins read the names from it.
 func RisksMessage(cluster string, checks []string) string {
-	return fmt.Sprintf("%s%s; \"kubectl etcd doctor %s\" explains them", risksPrefix, strings.Join(checks, ", "), cluster)
+	return fmt.Sprintf("these checks found risks: %s; \"kubectl etcd doctor %s\" explains them", strings.Join(checks, ", "), cluster)
 }
 
 // ExamineRecorded is like Examine for a Subject without a State. Checks that need the members report what the operator has recorded.
 func ExamineRecorded(s *Subject) []Finding {
 	st, recorded := &s.Cluster.Status, map[string]string{}
-	if risks := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionAtRisk); risks != nil {
-		names, _, _ := strings.Cut(strings.TrimPrefix(risks.Message, risksPrefix), ";")
-		for name := range strings.SplitSeq(names, ", ") {
-			recorded[name] = "the operator has found this risk"
-		}
+	for _, name := range observe.RecordedRisks(s.Cluster) {
+		recorded[name] = "the operator has found this risk"
 	}
 	if s.Planned.Want == 0 {
 		return examine(s, recorded)

@@ -1,8 +1,6 @@
 package observe
 
 import (
-	"strings"
-
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -54,7 +52,7 @@ func CanCancel(r *v1alpha2.RecoveryStatus) bool {
 // then, it may still be setting the previous volumes aside.
 func AwaitsOtherData(c *v1alpha2.EtcdCluster) bool {
 	r := resource.ActiveRecovery(c)
-	return r != nil && resource.IsFinal(r) && strings.Contains(SummarizeRequest(c).Message, "kubectl etcd restore --in-place")
+	return r != nil && resource.IsFinal(r) && recoveryObstacle(c, SummarizeRequest(c).Message) == v1alpha2.RecoveryLacksData
 }
 
 // SummarizeRequest describes the request of a cluster, also if the operator has not seen it. It returns nil if there is none.
@@ -81,15 +79,13 @@ func SummarizeRequest(c *v1alpha2.EtcdCluster) *RequestSummary {
 }
 
 func (s *RequestSummary) setAnswer(c *v1alpha2.EtcdCluster, condition *metav1.Condition) {
-	_, why, refused := strings.Cut(condition.Message, "spec.recovery has no effect: ")
 	switch seen := condition.ObservedGeneration; {
 	case s.CanCancel && seen != 0 && seen < c.Generation: // the answer to an earlier spec
 	case condition.Reason == v1alpha2.ReasonRecoveryFailed:
 		s.State, s.Message = RequestFailed, condition.Message
-	case refused:
-		s.State, s.Message = RequestNoEffect, why
-	case condition.Reason == v1alpha2.ReasonRecoveryRefused:
-		s.State, s.Message = RequestNoEffect, condition.Message
+	case condition.Reason == v1alpha2.ReasonRecoveryRefused, recoveryObstacle(c, condition.Message) == v1alpha2.RecoveryHasNoEffect:
+		s.State = RequestNoEffect
+		s.Message = causeOfNoEffect(condition.Message)
 	case condition.Type == v1alpha2.ConditionRecovering || condition.Status != metav1.ConditionTrue:
 		s.Message = condition.Message
 	}

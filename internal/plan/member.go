@@ -135,6 +135,14 @@ type Failure struct {
 	ReplacementRecorded  bool // the status of the cluster records that it has to be replaced
 }
 
+// ProblemReason names the problem in one word. It is empty if there is no such name.
+func (f Failure) ProblemReason() string {
+	if f.LossReason == "" && f.ReplacementRequested {
+		return reasonRequested
+	}
+	return f.LossReason
+}
+
 // Ref names m in a step.
 func (m Member) Ref() Ref { return Ref{m.Name, m.ID} }
 

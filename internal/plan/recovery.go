@@ -117,16 +117,16 @@ func awaitRecovery(c Cluster) (Decision, bool) {
 }
 
 // Recovering reports what a recovery does or waits for, whichever rule has made the decision d.
-func Recovering(c Cluster, d Decision) Verdict {
+func Recovering(c Cluster, d Decision) (Verdict, RecoveryObstacle) {
 	switch r := c.Recovery; {
 	case r.HasStopped():
-		return Verdict{true, reasonRecovering, d.Message}
+		return Verdict{true, reasonRecovering, d.Message}, d.RecoveryObstacle
 	case r.Phase != RecoveryChecking && !r.Requested:
-		return r.Inactive
+		return r.Inactive, ""
 	case !c.Disabled && !c.TakeOver.Open:
 		d, _ = decideRecovery(c)
 	}
-	return Verdict{true, "RecoveryPending", d.Message}
+	return Verdict{true, "RecoveryPending", d.Message}, d.RecoveryObstacle
 }
 
 func decideRecovery(c Cluster) (Decision, bool) {
@@ -189,7 +189,7 @@ func prepareRecovery(c Cluster) (Decision, bool) {
 	case why != "" && c.Recovery.Detached:
 		return c.failRecovery(why)
 	case why != "":
-		return c.awaitInRecovery("spec.recovery has no effect: " + why)
+		return hasNoEffect.mark(c.awaitInRecovery("spec.recovery has no effect: " + why))
 	case stopObstacle(c) != "":
 		return c.awaitInRecovery("not stopping any member yet: " + stopObstacle(c))
 	}
@@ -259,7 +259,7 @@ func stopForRecovery(c Cluster) (Decision, bool) {
 	d, stopping := stopMembers(pausable)
 	switch why := stopObstacle(c); {
 	case r.Served && why != "": // the request ends here, so nothing can be added to it
-		return c.failRecovery(strings.Replace(why, "use kubectl etcd recover --yes", "ask again with", 1))
+		return c.failRecovery(describeStopObstacle(c, "ask again with"))
 	case r.Served && r.Successor.State == SuccessorLost && c.hasWayBack():
 		return c.failRecovery(r.Successor.Problem)
 	case why != "" && (!stopping || !d.Advances()):
@@ -280,13 +280,15 @@ func stopForRecovery(c Cluster) (Decision, bool) {
 }
 
 // stopObstacle says why a member cannot be stopped, and what to do about it. It returns an empty string if nothing is known.
-func stopObstacle(c Cluster) string {
+func stopObstacle(c Cluster) string { return describeStopObstacle(c, "use kubectl etcd recover --yes") }
+
+func describeStopObstacle(c Cluster, howToAsk string) string {
 	for _, m := range c.Members {
 		isOff := m.NodeOff || slices.Contains(c.Recovery.NodesOff, m.Place.Node)
 		if !m.Stopped() && !m.RemovalConfirmed() && isOnSilentNode(m) && m.Place.Node != "" && !isOff {
 			return fmt.Sprintf("%[1]s may still run on the node %[2]s, which does not respond: delete the node, taint it with "+
-				"node.kubernetes.io/out-of-service, or, if you know that it is switched off, use kubectl etcd recover --yes --node-off %[2]s",
-				m.Name, m.Place.Node)
+				"node.kubernetes.io/out-of-service, or, if you know that it is switched off, %[3]s --node-off %[2]s",
+				m.Name, m.Place.Node, howToAsk)
 		}
 	}
 	if pods := c.Recovery.StrayPods; len(pods) > 0 {
@@ -362,8 +364,8 @@ func (c Cluster) cannotForm(m Member) bool {
 // failRecovery ends a recovery that has a way back: the rule "resume" then starts paused members. Any other one waits for a person.
 func (c Cluster) failRecovery(why string) (Decision, bool) {
 	if !c.hasWayBack() {
-		return stall("NoUsableData", "the previous members are retired, and the recovery cannot go on: "+why+
-			"; repair that, or choose other data with kubectl etcd restore --in-place")
+		return noUsableData.mark(stall("NoUsableData", "the previous members are retired, and the recovery cannot go on: "+why+
+			"; repair that, or choose other data with kubectl etcd restore --in-place"))
 	}
 	return takeStep(RecordRecovery{RecoveryFailed, why}, "RecoveryFailed", "the cluster keeps its members and its data: "+why)
 }

@@ -212,7 +212,8 @@ func awaitReading(c Cluster, suffices bool) (Decision, bool) {
 		case s.State == NotRead:
 			return readSource(s) // Kubernetes refuses it
 		case isLate:
-			s.Why += c.wayAround(s, suffices)
+			advice, obstacle := c.wayAround(s, suffices)
+			return obstacle.mark(c.awaitInRecovery("reading " + s.Name + s.Why + advice))
 		}
 		return c.awaitInRecovery("reading " + s.Name + s.Why)
 	}
@@ -220,14 +221,14 @@ func awaitReading(c Cluster, suffices bool) (Decision, bool) {
 }
 
 // wayAround returns advice for a message about a volume that stays unread, or an empty string.
-func (c Cluster) wayAround(s DataSource, suffices bool) string {
+func (c Cluster) wayAround(s DataSource, suffices bool) (string, RecoveryObstacle) {
 	switch {
 	case suffices && !c.IsAnswering(s.Member):
-		return "; to go on without it, use kubectl etcd recover --yes --force"
+		return "; to go on without it, use kubectl etcd recover --yes --force", ""
 	case !c.hasWayBack():
-		return "; if it is lost, use kubectl etcd restore --in-place with a snapshot, or with --from previous --force"
+		return "; if it is lost, use kubectl etcd restore --in-place with a snapshot, or with --from previous --force", noUsableData
 	}
-	return ""
+	return "", ""
 }
 
 func (c Cluster) maySkip(s DataSource) bool {

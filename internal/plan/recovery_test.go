@@ -154,7 +154,7 @@ func parseDataSource(t *testing.T, d *datadriven.TestData, text string) DataSour
 
 // describeRecovering returns a line with the condition Recovering, if that says something else than the decision.
 func describeRecovering(c Cluster, d Decision) string {
-	if v := Recovering(c, d); v.Holds && v.Message != d.Message {
+	if v, _ := Recovering(c, d); v.Holds && v.Message != d.Message {
 		return v.Reason + ": " + v.Message + "\n"
 	}
 	return ""

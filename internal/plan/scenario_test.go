@@ -26,6 +26,7 @@ func TestScenarios(t *testing.T) {
 			}
 			c := parseCluster(t, d)
 			got := Next(c)
+			checkObstacle(t, c, got)
 			if why := undeclared(got); why != "" {
 				d.Fatalf(t, "%s", why)
 			}

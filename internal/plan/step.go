@@ -295,6 +295,8 @@ type Decision struct {
 	CausesOutage bool    // the step interrupts the service of the cluster, so its Event is recorded before it
 	// Recheck is how long to wait before the next pass even if nothing changes. Zero means no wait.
 	Recheck time.Duration
+
+	RecoveryObstacle RecoveryObstacle // empty if there is none
 }
 
 func (d Decision) isStep() bool { return d.Step != nil && d.Step != Step(Nothing{}) }

@@ -152,7 +152,7 @@ func publishStatus(s *observe.State, ago time.Duration) {
 	for i, m := range s.Members {
 		p := seen.Members[i]
 		line := v1alpha2.MemberSummary{
-			Name: p.Name, MemberID: m.Object.Status.MemberID, Healthy: p.Healthy(), Message: p.Problem,
+			Name: p.Name, MemberID: m.Object.Status.MemberID, Healthy: p.Healthy(), Reason: p.ProblemReason(), Message: p.Problem,
 			Role: map[plan.Role]v1alpha2.MemberRole{plan.Voter: "voter", plan.Learner: "learner", plan.Unlisted: "unlisted"}[p.Role],
 		}
 		if a := m.Answer.Status; a != nil {

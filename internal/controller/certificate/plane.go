@@ -39,6 +39,8 @@ type plane struct {
 	additionalCAs pki.Bundle
 	// warnings describe flaws of certificates that are used.
 	warnings []string
+	// unfitForNewMembers is true if one of these certificates names only the present members.
+	unfitForNewMembers bool
 	// formerClientCAs are CAs that stay trusted only because clients may still have certificates of them.
 	formerClientCAs trust.TrustedCAs
 

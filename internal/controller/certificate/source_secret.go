@@ -129,6 +129,7 @@ func (p *plane) checkSecret(n secretReference, need pki.Need) (pki.Material, *pr
 		return m, p.checkGatewayName(n, m, need)
 	case p.suffices(secret, need):
 		p.warnings = append(p.warnings, fmt.Sprintf("%v: %s", err, trust.UnfitForNewMembers))
+		p.unfitForNewMembers = true
 		return m, nil
 	}
 	return m, &problem{v1alpha2.ReasonCertificateInvalid, err.Error()}

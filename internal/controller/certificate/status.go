@@ -85,6 +85,7 @@ func (s *clusterState) allPlanes(planes []*plane) []*plane {
 func (p *plane) planeStatus(publish bool) *v1alpha2.PlaneTLSStatus {
 	status := p.recordedStatus(p.kind).DeepCopy()
 	status.Stage = v1alpha2.TLSStage(p.nextStage())
+	status.UnfitForNewMembers = p.unfitForNewMembers
 	var messages []string
 	for _, problem := range p.source.problems {
 		messages = append(messages, problem.message)

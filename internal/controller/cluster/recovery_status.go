@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -21,7 +22,11 @@ func setRecovery(s *observe.State, observed plan.Cluster, d plan.Decision, st *v
 		r.LeaderVolume = leader.Claim.Name
 	}
 	st.QuorumLoss = quorumLoss(s, observed, d, st, now)
-	if v := plan.Recovering(observed, d); v.Reason != "" {
+	v, obstacle := plan.Recovering(observed, d)
+	if st.Recovery != nil {
+		st.Recovery.Obstacle = cmp.Or(v1alpha2.RecoveryObstacle(obstacle), v1alpha2.RecoveryUnhindered)
+	}
+	if v.Reason != "" {
 		conditions.Set(v1alpha2.ConditionRecovering, v.Holds, v.Reason, v.Message)
 	} else {
 		conditions.Remove(v1alpha2.ConditionRecovering)
@@ -33,7 +38,7 @@ func setRecovery(s *observe.State, observed plan.Cluster, d plan.Decision, st *v
 func forgottenRecovery(c *v1alpha2.EtcdCluster, now metav1.Time) *v1alpha2.RecoveryStatus {
 	asked := c.Spec.Recovery
 	if c.Status.ObservedGeneration != 0 || c.Status.Recovery != nil || asked == nil {
-		return c.Status.Recovery
+		return c.Status.Recovery.DeepCopy()
 	}
 	return &v1alpha2.RecoveryStatus{
 		Request: *asked.DeepCopy(), Phase: v1alpha2.RecoveryFailed, StartedAt: now,

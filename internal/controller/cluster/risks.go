@@ -38,6 +38,7 @@ func (r *Reconciler) setRisks(ctx context.Context, s *observe.State, observed pl
 			r.Meter.SetRisk(client.ObjectKeyFromObject(s.Cluster), check.Name, slices.Contains(risks, check.Name))
 		}
 	}
+	s.Cluster.Status.Risks = risks
 	conditions := condition.NewWriter(&s.Cluster.Status.Conditions, s.Cluster.Generation, r.Now())
 	_, limit := subject.WriteSizeLimit()
 	conditions.SetWhile(v1alpha2.ConditionWriteSizeLimited, limit != "", v1alpha2.ReasonNoRoomForLog,

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -31,7 +32,7 @@ func TestAnOrdinaryMemoryLimitIsNoRiskButNamesTheWritesThatFit(t *testing.T) {
 			found := meta.FindStatusCondition(c.Status.Conditions, kind)
 			return found != nil && strings.Contains(found.Message, text)
 		}
-		if says(v1alpha2.ConditionAtRisk, "LogNearMemory") != want.risk ||
+		if says(v1alpha2.ConditionAtRisk, "LogNearMemory") != want.risk || slices.Contains(c.Status.Risks, "LogNearMemory") != want.risk ||
 			says(v1alpha2.ConditionWriteSizeLimited, "options.snapshotCatchUpEntries") != want.limited {
 			t.Errorf("%s: want %+v, got %+v", limit, want, c.Status.Conditions)
 		}

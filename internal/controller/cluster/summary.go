@@ -32,6 +32,7 @@ func memberSummary(
 	out := v1alpha2.MemberSummary{
 		Name: p.Name, Role: memberRoles[p.Role], Healthy: p.Healthy(), Message: p.Problem, MemberID: m.Object.Status.MemberID,
 	}
+	out.Reason = p.ProblemReason()
 	if p.ID != 0 {
 		out.MemberID = observe.FormatID(p.ID)
 	}

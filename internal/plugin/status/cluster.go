@@ -89,8 +89,7 @@ func Recorded(c *v1alpha2.EtcdCluster, now time.Time) Cluster {
 			Revision: last.Revision, Verified: last.Verified,
 		}
 	}
-	risks := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionAtRisk)
-	s.BackupMissing = risks != nil && strings.Contains(risks.Message, "NoBackup")
+	s.BackupMissing = slices.Contains(observe.RecordedRisks(c), "NoBackup")
 	voters, healthy := 0, 0
 	for i := range st.Members {
 		m := recordedMember(&st.Members[i], st.Leader)

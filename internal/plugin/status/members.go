@@ -58,9 +58,9 @@ func recordedMember(summary *v1alpha2.MemberSummary, leader string) Member {
 	case leader != "" && summary.Role == v1alpha2.MemberRoleVoter:
 		m.Role = "follower"
 	}
-	switch reason, _, found := strings.Cut(summary.Message, ": "); { // such as "DataLost: the volume is empty"
-	case found && !strings.Contains(reason, " "):
-		m.State = reason
+	switch {
+	case summary.Reason != "":
+		m.State = summary.Reason
 	case !summary.Healthy:
 		m.State = "not healthy"
 	case len(summary.Alarms) > 0:

@@ -3659,6 +3659,10 @@ spec:
                   by themselves. New volumes get at least this size.
                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                 x-kubernetes-int-or-string: true
+              heldUp:
+                description: HeldUp is true while a change waits for a node, a disk,
+                  a quota or a person. Other clusters get its turn meanwhile.
+                type: boolean
               highestRevision:
                 description: |-
                   HighestRevision is an upper bound of the cluster's revisions so far, in steps of a million. After a recovery, all
@@ -3844,6 +3848,10 @@ spec:
                         is behind the leader.
                       format: int64
                       type: integer
+                    reason:
+                      description: Reason names the problem of the member in one word,
+                        if it has a name.
+                      type: string
                     role:
                       description: Role is voter, learner or unlisted.
                       type: string
@@ -4074,6 +4082,11 @@ spec:
                     type: string
                   message:
                     description: Message says why the recovery failed.
+                    type: string
+                  obstacle:
+                    description: Obstacle is NoEffect while the operator refuses the
+                      request, NoUsableData while it advises another restore, and
+                      otherwise None.
                     type: string
                   origin:
                     description: Origin is the copy that an earlier recovery has used.
@@ -4637,6 +4650,13 @@ spec:
                 - revision
                 - timeline
                 type: object
+              risks:
+                description: Risks are the checks of "kubectl etcd doctor" that cause
+                  the condition AtRisk.
+                items:
+                  type: string
+                type: array
+                x-kubernetes-list-type: atomic
               rollout:
                 description: Rollout is the progress of rolling out the spec to the
                   members.
@@ -4808,6 +4828,10 @@ spec:
                       behind the leader.
                     format: int64
                     type: integer
+                  reason:
+                    description: Reason names the problem of the member in one word,
+                      if it has a name.
+                    type: string
                   role:
                     description: Role is voter, learner or unlisted.
                     type: string
@@ -6756,6 +6780,10 @@ spec:
                               their connections, but do not verify each other. Members of an earlier operator do so until spec.tls.peer is set.
                             - LeavingSelfSigned (between members only): without TLS, while others may still have such certificates.
                         type: string
+                      unfitForNewMembers:
+                        description: UnfitForNewMembers is true if a certificate names
+                          only the present members.
+                        type: boolean
                     type: object
                   peer:
                     description: Peer is the state of TLS between members.
@@ -6835,6 +6863,10 @@ spec:
                               their connections, but do not verify each other. Members of an earlier operator do so until spec.tls.peer is set.
                             - LeavingSelfSigned (between members only): without TLS, while others may still have such certificates.
                         type: string
+                      unfitForNewMembers:
+                        description: UnfitForNewMembers is true if a certificate names
+                          only the present members.
+                        type: boolean
                     type: object
                 type: object
               updatedMembers:

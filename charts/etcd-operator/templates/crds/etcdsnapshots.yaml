@@ -650,6 +650,10 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              heldUp:
+                description: HeldUp is true while a Job of the snapshot waits for
+                  a node, a disk or a quota. Other snapshots get its turn meanwhile.
+                type: boolean
               lastAttemptEndedAt:
                 description: LastAttemptEndedAt is when the last attempt failed. The
                   wait before the next one gets longer each time.
