@@ -19,7 +19,7 @@ const (
 	RoleLearner = "learner"
 
 	// AnnotationReconcile with the value ReconcileDisabled on an EtcdCluster stops all changes of that cluster by the
-	// operator. The status is still updated.
+	// operator. The status is still updated. Backups go on, but none expires.
 	AnnotationReconcile = "etcd-operator.cozystack.io/reconcile"
 	// AnnotationRestartedAt on an EtcdCluster, with any new value, restarts its members one after the other, as on a
 	// Deployment.

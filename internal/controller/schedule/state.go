@@ -18,6 +18,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/prerequisite"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
+	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 	"github.com/cozystack/etcd-operator/internal/timetable"
 )
@@ -99,6 +100,7 @@ func (s *scheduleState) readCluster(ctx context.Context, from client.Reader) err
 	}
 	s.plan.ClusterMissing = apierrors.IsNotFound(err) || !cluster.DeletionTimestamp.IsZero()
 	s.plan.ClusterPaused = !s.plan.ClusterMissing && cluster.Spec.Replicas != nil && *cluster.Spec.Replicas == 0
+	s.plan.Disabled = resource.IsDisabled(cluster)
 	s.plan.ClusterID = cluster.Status.ClusterID
 	s.plan.ClusterStandby = !s.plan.ClusterMissing && cluster.Spec.Standby
 	if !s.plan.ClusterMissing {

@@ -64,6 +64,9 @@ func pruneArchive(a Archive) ArchiveDecision {
 	if a.Pruner != nil {
 		return a.deletePruner(*a.Pruner)
 	}
+	if a.Disabled && !a.Deleting {
+		return ArchiveDecision{}
+	}
 	step := a.pruning()
 	isBusy := func(o ScheduledSnapshot) bool {
 		return o.Needed || o.Complete && o.isDeleting() && !a.isDeletionOverdue(o)

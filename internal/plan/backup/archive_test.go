@@ -76,6 +76,7 @@ func TestPruningKeepsWhatCanStillBeRestored(t *testing.T) {
 			a.Snapshots[0].ClusterID, a.Retention = "c0", Retention{KeepLast: 3}
 		}, at(60).Add(time.Second)},
 		"all without retention":                      {func(a *Archive) { a.Retention = Retention{} }, time.Time{}},
+		"all while the operator is disabled":         {func(a *Archive) { a.Disabled = true }, time.Time{}},
 		"all during a restore":                       {func(a *Archive) { a.Snapshots[1].Needed = true }, time.Time{}},
 		"all while a snapshot is being deleted":      {func(a *Archive) { a.Snapshots[0].DeletingSince = a.Now }, time.Time{}},
 		"all when a schedule with Retain is deleted": {func(a *Archive) { a.Snapshots, a.Deleting = nil, true }, time.Time{}},

@@ -32,6 +32,7 @@ type Schedule struct {
 	ClusterMissing bool // the cluster does not exist or is being deleted
 	ClusterPaused  bool // the cluster is paused
 	ClusterStandby bool // the cluster only follows an archive
+	Disabled       bool // an annotation stops the operator for the cluster: backups go on, but none expires
 	ClusterID      string
 	Obstacle       Obstacle // something that people have to provide before a snapshot can be stored
 	// LacksClaim means that the operator has to provide a PersistentVolumeClaim for the snapshots, and it does not exist yet.
