@@ -53,7 +53,7 @@ func BuildCluster(s *State, now time.Time) plan.Cluster {
 	s.setReplacementPolicy(&c, now)
 	s.setVolumes(&c, now)
 	s.setAlarms(&c)
-	s.setMoves(&c)
+	c.FreePlaces = s.freePlaces
 	c.Versions, c.Space, c.History = s.buildVersions(now), s.buildSpace(), s.buildHistory(now)
 	s.chooseRoute(&c, now)
 	a := s.newRolloutTarget(s.Target())

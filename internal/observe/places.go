@@ -18,8 +18,7 @@ import (
 )
 
 // readPlaces reads the nodes and zones ("places") of the members. To move a member means to replace it with one on another node. If a
-// member may have to move, readPlaces also reads which nodes could take it, and how many other clusters are moving a member. If the
-// operator cannot read that, no member moves.
+// member may have to move, readPlaces also reads which nodes could take it. If the operator cannot read that, no member moves.
 func (o *Observer) readPlaces(ctx context.Context, s *State) {
 	if o.Global == nil || s.Cluster.Status.ClusterID == "" {
 		return
@@ -34,24 +33,9 @@ func (o *Observer) readPlaces(ctx context.Context, s *State) {
 		return
 	}
 	var nodes corev1.NodeList
-	var clusters v1alpha2.EtcdClusterList
-	replacing := kube.Where("replacing", func(c *v1alpha2.EtcdCluster) bool { return len(c.Status.Replacements) > 0 })
-	noCopy := client.UnsafeDisableDeepCopy // the objects are only read
-	if o.Global.List(ctx, &nodes, noCopy) != nil || o.Global.List(ctx, &clusters, replacing, noCopy) != nil {
-		return
+	if o.Global.List(ctx, &nodes, client.UnsafeDisableDeepCopy) == nil {
+		s.freePlaces = s.findFreePlaces(nodes.Items)
 	}
-	s.freePlaces = s.findFreePlaces(nodes.Items)
-	s.movesElsewhere = countMoves(clusters.Items, s.Cluster.UID, o.Now())
-}
-
-// countMoves counts the clusters other than own that are moving a member.
-func countMoves(clusters []v1alpha2.EtcdCluster, own types.UID, now time.Time) (n int) {
-	for i := range clusters {
-		if c := &clusters[i]; c.UID != own && isMoving(c, now) {
-			n++
-		}
-	}
-	return n
 }
 
 // mayNeedMove reports whether a member's node is cordoned, a node has several members, or a zone has the majority of the members.
@@ -114,15 +98,6 @@ func requiresOwnNode(pod *corev1.Pod) bool {
 		})
 }
 
-// isMoving reports whether a cluster is moving a member to another node. A move that takes very long does not delay
-// others: its cluster may be paused, or the operator disabled for it.
-func isMoving(c *v1alpha2.EtcdCluster, now time.Time) bool {
-	return slices.ContainsFunc(c.Status.Replacements, func(r v1alpha2.ReplacementRecord) bool {
-		return plan.IsMove(r.Reason) && r.GivenUp == "" && timeSince(r.Time.Time, now) < time.Hour &&
-			slices.ContainsFunc(c.Status.Members, func(m v1alpha2.MemberSummary) bool { return m.Name == r.Member })
-	})
-}
-
 // setPlace sets where m runs, whether its node is cordoned, and whether the status records that m is being replaced or moved.
 func (s *State) setPlace(m *Member, p *plan.Member) {
 	if m.Pod != nil {
@@ -143,11 +118,6 @@ func (s *State) setPlace(m *Member, p *plan.Member) {
 			}
 		}
 	}
-}
-
-// setMoves gives the planner the nodes that could take a member, and the number of other clusters that are moving one.
-func (s *State) setMoves(c *plan.Cluster) {
-	c.FreePlaces, c.MovesElsewhere = s.freePlaces, s.movesElsewhere
 }
 
 // AvoidedPlaces returns where a new member should not run, nil if it may run anywhere.

@@ -7,10 +7,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
@@ -57,30 +55,7 @@ func TestCordonedIsUnknownIfTheNodeObjectIsMissing(t *testing.T) {
 	}
 }
 
-// To move a member means to replace it with one on another node. Moves that are finished, given up or an hour old do not count.
-// Neither does the replacement of a failed member ("heals"). So only the cluster "moves" counts.
-func TestMovesOfOtherClustersAreCounted(t *testing.T) {
-	began := noon.Add(-time.Minute)
-	moving := func(name, reason, givenUp string, members ...string) client.Object {
-		c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "other", Name: name, UID: types.UID(name)}}
-		c.Status.Replacements = []v1alpha2.ReplacementRecord{{Member: "old", Reason: reason, Time: metav1.NewTime(began), GivenUp: givenUp}}
-		for _, m := range members {
-			c.Status.Members = append(c.Status.Members, v1alpha2.MemberSummary{Name: m})
-		}
-		return c
-	}
-	recent := []client.Object{
-		moving("moves", "NodeCordoned", "", "old", "new"), moving("has-moved", "NodeCordoned", "", "new"),
-		moving("stays", "NodeCordoned", "no node takes it", "old"), moving("heals", v1alpha2.FailureDataLost, "", "old"),
-	}
-	began = noon.Add(-time.Hour)
-	seen := observeOn(t, healthyState(), append(recent, node("n1", cordoned), moving("hangs", "NodeCordoned", "", "old"))...)
-	if seen.MovesElsewhere != 1 {
-		t.Errorf("%d other clusters are moving a member, want 1", seen.MovesElsewhere)
-	}
-}
-
-// observeOn reads the placement of s from a fake API server with these Nodes and EtcdClusters, and returns the planner's input.
+// observeOn reads the placement of s from a fake API server with these Nodes, and returns the planner's input.
 func observeOn(t *testing.T, s *State, objects ...client.Object) plan.Cluster {
 	t.Helper()
 	o := &Observer{Now: func() time.Time { return noon }, Global: kubetest.NewClient(objects...)}

@@ -60,7 +60,6 @@ type State struct {
 	// freePlaces are nodes that accept a new member, and movesElsewhere counts the other clusters that are moving one. Both
 	// are read only if a member may have to move. BuildCluster sets avoid, which lists where a new member should not run.
 	freePlaces     []plan.Place
-	movesElsewhere int
 	avoid          plan.CrowdedPlaces
 	expectsSilence bool
 

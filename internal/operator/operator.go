@@ -23,6 +23,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/controller/tokenkey"
 	"github.com/cozystack/etcd-operator/internal/controller/turn"
 	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -79,6 +80,7 @@ func (o *Operator) wireMembers(s Settings, a Surroundings) {
 		OperatorImage: s.OperatorImage, EtcdRepository: s.EtcdImageRepository, PlatformUserIDs: s.PlatformChoosesIDs, Proxy: s.Proxy,
 		Replacements: o.newLine(s.Limits.Replacements, cluster.RunningReplacements),
 		Rollouts:     o.newLine(s.Limits.Rollouts, cluster.RunningRollouts),
+		Moves:        o.newLine(plan.MaxMoves, cluster.RunningMoves),
 	}
 	o.Member = &member.Reconciler{
 		Client: a.Client, Live: a.Live, ObserveCluster: o.Observer.ObserveCluster, Recorder: a.Recorder, Now: a.Clock.Now,
@@ -125,6 +127,8 @@ func (o *Operator) wireBackups(s Settings, a Surroundings) {
 func (o *Operator) newLine(places int, running func(context.Context, client.Reader, string) (turn.Work, error)) *turn.Line {
 	return &turn.Line{
 		Places: places, MaxTurn: o.settings.Limits.MaxTurn, Now: o.around.Clock.Now,
-		Running: func(ctx context.Context) (turn.Work, error) { return running(ctx, o.around.Cache, o.settings.ShardName) },
+		Running: func(ctx context.Context) (turn.Work, error) {
+			return running(ctx, o.around.Cache, o.settings.ShardName)
+		},
 	}
 }

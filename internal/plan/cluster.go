@@ -47,7 +47,6 @@ type Cluster struct {
 	ManualReplacement      bool                // spec.memberReplacement.mode is Manual: voters are replaced only on request
 	MaxReplacementsPerHour int                 // how many replacements may begin within an hour
 	RecentReplacements     []RecentReplacement // replacements that were recorded within the last hour, and moves that were given up
-	MovesElsewhere         int                 // other clusters that are moving a member to another node
 	NoTurn                 map[Turn]string     // the lines in which other clusters come first, and why
 	FreePlaces             []Place             // nodes that could take a new member; only known if a member may have to move
 	DBSize                 int64               // size of the largest database, in bytes

@@ -13,8 +13,8 @@ const (
 )
 
 const (
-	// maxMoves is how many clusters move a member at the same time.
-	maxMoves = 5
+	// MaxMoves is how many clusters move a member at the same time.
+	MaxMoves = 5
 	// moveTimeout is how long a new member may wait for a node. An autoscaler may add one meanwhile, or for the next attempt.
 	moveTimeout = 2 * time.Minute
 	// cordonRetry is the time between two attempts to move a member from a cordoned node.
@@ -42,7 +42,7 @@ func isMoving(m Member) bool { return m.Moving != "" && !m.Lost && !m.Replacemen
 // moveMembers begins to move a member. This rule is reached only while every member is healthy and ready.
 func moveMembers(c Cluster) (Decision, bool) {
 	m, reason, ok := nextMove(c)
-	if !ok || c.MovesElsewhere >= maxMoves || forbidsMoves(c) || !c.IsWhole() || !MayAdd(c, Member{}).Allowed() {
+	if !ok || forbidsMoves(c) || !c.IsWhole() || !MayAdd(c, Member{}).Allowed() {
 		return noDecision()
 	}
 	return takeStep(RecordReplacement{m.Name, reason}, "MovingMember",

@@ -19,7 +19,7 @@ func (c *Cluster) parseMoves(a datadriven.CmdArg) bool {
 			c.FreePlaces = append(c.FreePlaces, parsePlace(v))
 		}
 	case "busy-elsewhere":
-		c.MovesElsewhere = maxMoves
+		c.NoTurn = map[Turn]string{MoveTurn: "others come first"}
 	case "given-up", "spread", "spread-given-up":
 		r := RecentReplacement{Member: "a", Reason: reasonNodeCordoned}
 		if a.Key != "given-up" {

@@ -48,7 +48,7 @@ func awaitTurn(d Decision, why string) (Decision, work) {
 // needsTurn exempts a learner, which is part of a change that has begun, and a cluster whose spare has the data already. Others cannot
 // wait: an alarm stops writes, a lost member that answers may serve wrong data, and data in memory ends with the next restart.
 func needsTurn(c Cluster, m Member) bool {
-	isUrgent := len(c.Alarms) > 0 || m.Lost && m.Answered() || c.InMemory
+	isUrgent := len(c.Alarms) > 0 || (m.Lost && m.Answered()) || c.InMemory
 	return isVoter(m) && !isMoving(m) && !c.Spare.IsReady() && !isUrgent
 }
 
@@ -58,9 +58,6 @@ func turnHasCome(c Cluster, m Member) Refusal {
 	}
 	return Refusal{fleetLimit, c.NoTurn[ReplacementTurn]}
 }
-
-// Margin returns how many more voters may fail before the cluster loses its quorum.
-func (c Cluster) Margin() int { return c.HealthyVoters() - quorum.Size(c.Voters()) }
 
 func canRolloutWait(c Cluster) bool {
 	return hasLimitedRollout(c) && !hasRolloutBegun(c) && !isRolloutUrgent(c)
@@ -88,9 +85,8 @@ func hasRolloutBegun(c Cluster) bool {
 
 // isRolloutUrgent reports whether a repair needs the same restarts, or comes after them like the move for a drain.
 func isRolloutUrgent(c Cluster) bool {
-	_, why, moves := nextMove(c)
 	grows := slices.ContainsFunc(c.VolumeGrowth.Volumes, func(v GrowingVolume) bool { return v.NeedsRestart })
-	return len(c.Alarms) > 0 || grows || moves && why == reasonNodeCordoned || c.count(needsRepair) > 0
+	return len(c.Alarms) > 0 || grows || blocksDrain(c) || c.count(needsRepair) > 0
 }
 
 func needsRepair(m Member) bool {
@@ -105,10 +101,23 @@ func IsRollingOut(c Cluster, d Decision, was bool) bool {
 	return was || hasRolloutBegun(c) || (ruleNamed(d.Rule).turn == RolloutTurn && d.Reason != pass.AwaitingTurn)
 }
 
-// RolloutRank is 0 for a cluster that a wait endangers, and otherwise 1. A new spare and an EtcdDefrag come only after the rollout.
-func (c Cluster) RolloutRank() int {
-	if c.WantsSpare() && !c.Spare.IsReady() || c.count(func(m Member) bool { return m.DBSize > m.Quota/2 }) > 0 {
+// Rank orders the clusters in a line. The lowest comes first, and 0 is for a cluster that a wait endangers.
+func (t Turn) Rank(c Cluster) int {
+	switch {
+	case t == ReplacementTurn:
+		return c.HealthyVoters() - quorum.Size(c.Voters())
+	case t == RolloutTurn && needsUpkeepSoon(c), t == MoveTurn && blocksDrain(c):
 		return 0
 	}
 	return 1
+}
+
+// needsUpkeepSoon reports whether the cluster needs a new spare or an EtcdDefrag, which a rollout may hold back.
+func needsUpkeepSoon(c Cluster) bool {
+	return (c.WantsSpare() && !c.Spare.IsReady()) || c.count(func(m Member) bool { return m.DBSize > m.Quota/2 }) > 0
+}
+
+func blocksDrain(c Cluster) bool {
+	_, why, moves := nextMove(c)
+	return moves && why == reasonNodeCordoned
 }

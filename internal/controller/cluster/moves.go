@@ -2,8 +2,6 @@ package cluster
 
 import (
 	"context"
-	"sync"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -13,34 +11,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/controller/watch"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan"
 )
-
-// moves spaces out the moves of all clusters. A move replaces a healthy member with one on another node, and only a few clusters may move a
-// member at the same time. Each cluster counts the moves of the others in the cache, so a new move begins only after the cache had
-// moveInterval to show the previous one.
-type moves struct {
-	mu   sync.Mutex
-	last time.Time
-}
-
-const moveInterval = time.Second
-
-// mayBegin reports whether a step may be taken now. It is false if the step begins a move too soon after the previous move of any
-// cluster. Otherwise it remembers the time of the move.
-func (m *moves) mayBegin(step plan.Step, now time.Time) bool {
-	replacement, ok := step.(plan.RecordReplacement)
-	if !ok || !plan.IsMove(replacement.Reason) {
-		return true
-	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if since := now.Sub(m.last); since >= 0 && since < moveInterval {
-		return false
-	}
-	m.last = now
-	return true
-}
 
 // clustersOnNode returns the clusters that have a member on the node.
 func (r *Reconciler) clustersOnNode(ctx context.Context, node client.Object) (requests []reconcile.Request) {

@@ -14,19 +14,6 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-// TestMovesBeginOneAfterTheOther: only a few clusters may move a member to another node at the same time. Two clusters that begin at the
-// same moment would not see each other's move, and could exceed that limit.
-func TestMovesBeginOneAfterTheOther(t *testing.T) {
-	var m moves
-	move := plan.RecordReplacement{Name: "a", Reason: "NodeCordoned"}
-	if !m.mayBegin(move, noon) || m.mayBegin(move, noon.Add(moveInterval/2)) || !m.mayBegin(move, noon.Add(moveInterval)) {
-		t.Error("a second move must wait for moveInterval, and no longer")
-	}
-	if !m.mayBegin(plan.RecordReplacement{Name: "a", Reason: v1alpha2.FailureDataLost}, noon.Add(moveInterval)) {
-		t.Error("the replacement of a member that lost its data is no move, but has to wait like one")
-	}
-}
-
 // Member a has two records: a move that was given up earlier, and the current move. GivenUp holds the reason for giving up.
 func TestGivingUpAMoveDeletesTheRecordsOfEarlierAbandonedMoves(t *testing.T) {
 	c := etcdCluster(func(c *v1alpha2.EtcdCluster) {

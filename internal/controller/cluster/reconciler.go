@@ -54,8 +54,8 @@ type Reconciler struct {
 
 	Replacements *turn.Line // limits how many clusters replace a member at once
 	Rollouts     *turn.Line // limits how many clusters roll out settings at once
+	Moves        *turn.Line // limits how many clusters move a member at once
 
-	moves     moves
 	sightings sightings
 }
 
@@ -112,9 +112,6 @@ func (r *Reconciler) confirmStep(
 		log.FromContext(ctx).V(1).Info("the cache is outdated, so the step is not taken", "cached", next.Step, "live", confirmed.Step)
 		return reconcile.Result{RequeueAfter: pass.CacheDelay}, nil
 	}
-	if !r.moves.mayBegin(next.Step, r.Now()) {
-		return reconcile.Result{RequeueAfter: moveInterval}, nil
-	}
 	return r.takeStep(ctx, state, observed, next)
 }
 
@@ -133,9 +130,7 @@ func (r *Reconciler) takeStep(
 	if err == nil || kube.IsConflict(err) {
 		return r.finishPass(ctx, state, observed, next, err)
 	}
-	if next.Turn == plan.ReplacementTurn {
-		r.Replacements.GiveBack(client.ObjectKeyFromObject(state.Cluster))
-	}
+	r.line(next.Turn).GiveBack(client.ObjectKeyFromObject(state.Cluster))
 	remaining, ok := plan.WithoutStep(observed, next, err.Error())
 	if !ok {
 		return r.finishPass(ctx, state, observed, next, err)

@@ -147,6 +147,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 		st.LastProgressTime = &metav1.Time{Time: now.Truncate(time.Second)}
 	}
 	setRollingOut(&st, &observed, d, conditions, now)
+	st.HeldUp = plan.IsHeldUp(observed, d)
 	setConditions(&st, observed, d, conditions)
 	setSpare(s, observed, &st, now)
 	setJoin(s, observed, d, &st, metav1.NewTime(now.Truncate(time.Second)))

@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -15,45 +16,63 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/precedence"
 )
 
-// overdueAfter is the wait after which a cluster ranks with the most endangered ones. New ones could otherwise overtake it for ever.
-const overdueAfter = 30 * time.Minute
+// limitNames says, for messages, what limits each line.
+var limitNames = map[plan.Turn]string{
+	plan.ReplacementTurn: "limits.replacements", plan.RolloutTurn: "limits.rollouts", plan.MoveTurn: "the operator",
+}
 
-// decide returns the next step, or the decision to wait for a turn.
+// line returns nil, which has no limit, for work that needs no turn.
+func (r *Reconciler) line(t plan.Turn) *turn.Line {
+	switch t {
+	case plan.ReplacementTurn:
+		return r.Replacements
+	case plan.RolloutTurn:
+		return r.Rollouts
+	case plan.MoveTurn:
+		return r.Moves
+	}
+	return nil
+}
+
+// decide returns the next step, or the decision to wait for a turn. A cluster that waits in one line may have other steps to take.
 func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster, observed plan.Cluster) plan.Decision {
-	next, key := plan.Next(observed), client.ObjectKeyFromObject(c)
-	if next.Turn != plan.ReplacementTurn {
-		r.Replacements.Leave(key)
-	} else if delay := r.Replacements.Ask(ctx, r.ticket(c, observed.Margin())); delay > 0 {
-		next = withoutTurn(observed, next.Turn, fmt.Sprintf("limits.replacements allows %d", r.Replacements.Places), delay)
-	}
-	if next.Turn != plan.RolloutTurn || meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionRollingOut) {
-		r.Rollouts.Leave(key)
-	} else if delay := r.Rollouts.Ask(ctx, r.ticket(c, observed.RolloutRank())); delay > 0 {
-		next = withoutTurn(observed, next.Turn, fmt.Sprintf("limits.rollouts allows %d", r.Rollouts.Places), delay)
-	}
-	return next
-}
-
-// ticket counts the wait from when the cluster was last ready.
-func (r *Reconciler) ticket(c *v1alpha2.EtcdCluster, rank int) turn.Ticket {
-	t := turn.Ticket{Key: client.ObjectKeyFromObject(c), Rank: rank, Since: r.Now()}
-	if ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady); ready != nil && ready.Status != metav1.ConditionTrue {
-		t.Since = ready.LastTransitionTime.Time
-	}
-	if r.Now().Sub(t.Since) >= overdueAfter {
-		t.Rank = min(rank, 0)
-	}
-	return t
-}
-
-// withoutTurn decides again, because a cluster that waits may have other steps to take.
-func withoutTurn(observed plan.Cluster, line plan.Turn, limit string, delay time.Duration) plan.Decision {
-	observed.NoTurn = map[plan.Turn]string{line: "other clusters come first, and " + limit + " at a time"}
+	observed.NoTurn = map[plan.Turn]string{}
 	next := plan.Next(observed)
-	next.Recheck = min(next.Recheck, delay)
+	askAgain := pass.IdleDelay
+	for next.Turn != 0 && observed.NoTurn[next.Turn] == "" {
+		delay := r.askForTurn(ctx, c, observed, next.Turn)
+		if delay == 0 {
+			break
+		}
+		observed.NoTurn[next.Turn] = fmt.Sprintf("other clusters come first, and %s allows %d at a time",
+			limitNames[next.Turn], r.line(next.Turn).Places)
+		askAgain = min(askAgain, delay)
+		next = plan.Next(observed)
+		next.Recheck = min(next.Recheck, askAgain)
+	}
+	for t := range limitNames {
+		if observed.NoTurn[t] == "" {
+			r.line(t).Leave(client.ObjectKeyFromObject(c))
+		}
+	}
 	return next
+}
+
+// askForTurn returns 0 if the cluster has its turn, and otherwise when to ask again.
+func (r *Reconciler) askForTurn(ctx context.Context, c *v1alpha2.EtcdCluster, observed plan.Cluster, t plan.Turn) time.Duration {
+	if t == plan.RolloutTurn && meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionRollingOut) {
+		return 0
+	}
+	var unreadySince time.Time
+	ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady)
+	if ready != nil && ready.Status != metav1.ConditionTrue {
+		unreadySince = ready.LastTransitionTime.Time
+	}
+	claim := precedence.OfCluster(t.Rank(observed), unreadySince, r.Now())
+	return r.line(t).Ask(ctx, turn.Ticket{Key: client.ObjectKeyFromObject(c), Claim: claim})
 }
 
 // setRollingOut records whether a rollout has its turn. The end of a wait is progress, so the deadline begins again.
@@ -97,7 +116,20 @@ func replacingSince(st *v1alpha2.EtcdClusterStatus) time.Time {
 	return time.Time{}
 }
 
-// runningWork returns the clusters of a shard for which since is not zero.
+// RunningMoves returns the clusters of a shard that are moving a member to another node.
+func RunningMoves(ctx context.Context, cached client.Reader, shard string) (turn.Work, error) {
+	return runningWork(ctx, cached, shard, func(st *v1alpha2.EtcdClusterStatus) time.Time {
+		for _, r := range st.Replacements {
+			remains := slices.ContainsFunc(st.Members, func(m v1alpha2.MemberSummary) bool { return m.Name == r.Member })
+			if plan.IsMove(r.Reason) && r.GivenUp == "" && remains {
+				return r.Time.Time
+			}
+		}
+		return time.Time{}
+	})
+}
+
+// runningWork returns the clusters of a shard for which since is not zero, except those that are held up.
 func runningWork(
 	ctx context.Context, cached client.Reader, shard string, since func(*v1alpha2.EtcdClusterStatus) time.Time,
 ) (turn.Work, error) {
@@ -108,7 +140,8 @@ func runningWork(
 	work := turn.Work{}
 	for i := range clusters.Items {
 		c := &clusters.Items[i]
-		if began := since(&c.Status); !began.IsZero() && kube.OwnerOf(c) == shard {
+		began := since(&c.Status)
+		if !began.IsZero() && !c.Status.HeldUp && kube.OwnerOf(c) == shard {
 			work[client.ObjectKeyFromObject(c)] = began
 		}
 	}

@@ -36,6 +36,7 @@ func newFleet(t *testing.T, size, places int) *fleet {
 		return &turn.Line{Places: places, MaxTurn: 10 * time.Minute, Now: f.clock.Now, Running: running}
 	}
 	f.Now, f.Replacements, f.Rollouts = f.clock.Now, line(RunningReplacements), line(RunningRollouts)
+	f.Moves = line(RunningMoves)
 	return f
 }
 
@@ -47,17 +48,21 @@ func (f *fleet) List(_ context.Context, list client.ObjectList, _ ...client.List
 // pass decides for cluster i, writes its status, and reports whether it takes a step.
 func (f *fleet) pass(i int, observed plan.Cluster) bool {
 	c := &f.clusters[i]
+	if last := c.Status.LastProgressTime; last != nil {
+		observed.SinceLastStep = f.clock.Since(last.Time)
+	}
 	d := f.decide(f.t.Context(), c, observed)
 	if step, ok := d.Step.(plan.RecordReplacement); ok {
 		f.record(i, step.Reason)
 	}
 	c.Status = buildStatus(&observe.State{Cluster: c}, observed, d, f.Now())
+	c.Status.Members = []v1alpha2.MemberSummary{{Name: observed.Members[0].Name}}
 	return d.Advances()
 }
 
 func (f *fleet) record(i int, reason string) {
 	st := &f.clusters[i].Status
-	st.Replacements = append(st.Replacements, v1alpha2.ReplacementRecord{Reason: reason, Time: metav1.NewTime(f.Now())})
+	st.Replacements = append(st.Replacements, v1alpha2.ReplacementRecord{Member: "m0", Reason: reason, Time: metav1.NewTime(f.Now())})
 }
 
 func healthyVoters(n int) plan.Cluster {
@@ -168,5 +173,100 @@ func TestReplacementIsOvertakenForHalfAnHourAtMost(t *testing.T) {
 	}
 	if waited := f.clock.Since(noon); waited < 30*time.Minute {
 		t.Errorf("the cluster of five comes first after %s", waited)
+	}
+}
+
+// withoutNode returns c with its last member in this role, and without a node.
+func withoutNode(c plan.Cluster, role plan.Role) plan.Cluster {
+	m := &c.Members[len(c.Members)-1]
+	m.Role = role
+	m.Health = plan.Silent
+	m.Ready = false
+	m.Down = true
+	m.NeedsRestart = ""
+	m.Failure = plan.Failure{LossReason: "Unschedulable", LacksRoom: true, RecoversItself: true}
+	if role == plan.Learner {
+		m.Records = plan.Records{Admitted: true, StartGranted: true}
+	}
+	return c
+}
+
+func beforeDrain() plan.Cluster {
+	c := healthyVoters(1)
+	c.Members[0].Cordoned = plan.Yes
+	c.FreePlaces = []plan.Place{{Node: "free"}}
+	return c
+}
+
+func TestClusterThatWaitsForANodeHasNoPlace(t *testing.T) {
+	moving := withoutNode(healthyVoters(2), plan.Learner)
+	moving.Want = 1
+	moving.Members[0].Moving = "NodeCordoned"
+	moving.Members[0].ReplacementRecorded = true
+	for name, tc := range map[string]struct{ before, stuck plan.Cluster }{
+		"replacement": {afterNodeLoss(3), withoutNode(healthyVoters(3), plan.Learner)},
+		"rollout":     {beforeRollout(0), withoutNode(beforeRollout(0), plan.Voter)},
+		"move":        {beforeDrain(), moving},
+	} {
+		f := newFleet(t, 2, 1)
+		f.pass(0, tc.before)
+		for _, isFree := range []bool{false, true} {
+			f.clock.Step(15 * time.Second)
+			f.pass(0, tc.stuck)
+			if begins := f.pass(1, tc.before); begins != isFree {
+				t.Errorf("%s: after %s, the next one begins: %t", name, f.clock.Since(noon), begins)
+			}
+		}
+	}
+}
+
+// A lost node hits 200 clusters that have no room for a new member. A minute later, one that has room loses a voter.
+func TestStuckReplacementsDelayAPossibleOneByMinutesAtMost(t *testing.T) {
+	const stuck = 200
+	f := newFleet(t, stuck+1, 20)
+	begun := map[int]bool{}
+	for f.clock.Since(noon) < time.Minute || !f.pass(stuck, afterNodeLoss(3)) {
+		for i := range stuck {
+			if begun[i] {
+				f.pass(i, withoutNode(healthyVoters(3), plan.Learner))
+			} else {
+				begun[i] = f.pass(i, afterNodeLoss(3))
+			}
+		}
+		f.clock.Step(20 * time.Second)
+		if f.clock.Since(noon) > 8*time.Minute {
+			t.Fatal("the cluster tolerates no failure, and waits while no other one copies anything")
+		}
+	}
+}
+
+// A cluster that waits for a move is ready, so only the line knows how long it has waited.
+func TestMovesTakeTurnsWithDrainsFirst(t *testing.T) {
+	crowded := healthyVoters(3)
+	crowded.FreePlaces = beforeDrain().FreePlaces
+	for i := range crowded.Members {
+		crowded.Members[i].Place.Node = "full"
+	}
+	states := []plan.Cluster{crowded, crowded, crowded, beforeDrain(), beforeDrain()}
+	f := newFleet(t, len(states), 1)
+	var order []int
+	for round := range states {
+		for range 2 { // the second time, only the statuses show who is at work
+			f.clock.Step(15 * time.Second)
+			for i, state := range states {
+				if !slices.Contains(order, i) && f.pass(i, state) {
+					order = append(order, i)
+				}
+			}
+		}
+		if want := []int{0, 3, 4, 1, 2}[:round+1]; !slices.Equal(order, want) {
+			t.Fatalf("the order is %v, want %v", order, want)
+		}
+		st := &f.clusters[order[round]].Status
+		if round%2 == 0 {
+			st.Members[0].Name = "successor"
+		} else {
+			st.Replacements[0].GivenUp = "no node"
+		}
 	}
 }

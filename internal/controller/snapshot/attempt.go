@@ -63,6 +63,10 @@ func (s *snapshotState) readOutcome(t *backup.Attempt, job *batchv1.Job, pod *co
 	judgeByAgent(t, pod)
 	if t.State == backup.AttemptRunning {
 		t.Message = waitReason(pod)
+		if !hasStarted(pod) {
+			t.LacksRoom = pod == nil || kube.Unscheduled(pod) != ""
+			t.UnstartedFor = s.input.Now.Sub(job.CreationTimestamp.Time)
+		}
 		return
 	}
 	report := reportOf(pod)
@@ -179,6 +183,12 @@ func waitReason(pod *corev1.Pod) string {
 		return strings.TrimSuffix(c.State.Waiting.Reason+": "+c.State.Waiting.Message, ": ")
 	}
 	return kube.Unscheduled(pod)
+}
+
+// hasStarted reports whether a container of the Pod has started. A verification does much of its work in init containers.
+func hasStarted(pod *corev1.Pod) bool {
+	hasRun := func(c corev1.ContainerStatus) bool { return c.State.Running != nil || c.State.Terminated != nil }
+	return pod != nil && (pod.Status.Phase == corev1.PodRunning || slices.ContainsFunc(pod.Status.InitContainerStatuses, hasRun))
 }
 
 // isWorking reports whether the agent can be queried for its progress.

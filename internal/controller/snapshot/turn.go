@@ -17,14 +17,12 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/precedence"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
 // conditionQueued is present while an attempt to save waits for its turn. Its time is when the clock of the deadline stopped.
 const conditionQueued = "Queued"
-
-// overdueAfter ends the precedence of other snapshots. Clusters whose snapshots always fail would otherwise stay first for ever.
-const overdueAfter = 30 * time.Minute
 
 // decide returns the next step, or the decision to wait for a turn. Only the snapshots of schedules wait: a person, an upgrade or a
 // recovery waits for each of the others.
@@ -46,26 +44,20 @@ func (r *Reconciler) decide(ctx context.Context, s *snapshotState) backup.Snapsh
 	return waiting
 }
 
-// ticket puts a degraded cluster first, and then the one with the oldest snapshot. Further attempts and verifications queue as of their
-// own time, so that broken stores cannot fill all places.
 func (s *snapshotState) ticket(step backup.RunAgent) turn.Ticket {
-	t := turn.Ticket{Key: client.ObjectKeyFromObject(s.snapshot), Since: s.snapshot.CreationTimestamp.Time}
-	verifies := step.Kind == backup.VerifyAgent
-	if step.Number > 1 && !verifies {
-		t.Since = s.input.Record.Ended
+	attempt := precedence.Snapshot{Due: s.snapshot.CreationTimestamp.Time}
+	saves := step.Kind != backup.VerifyAgent
+	if saves && step.Number > 1 {
+		attempt.Due = s.input.Record.Ended
 	}
-	switch c := s.prerequisites.cluster; {
-	case s.input.Now.Sub(t.Since) >= overdueAfter:
-		t.Rank = -2
-	case c == nil || verifies || step.Number > 1:
-	case meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionDegraded):
-		t.Rank = -1
-	case c.Status.LastSnapshot != nil:
-		t.Since = c.Status.LastSnapshot.CompletedAt.Time
-	default:
-		t.Since = time.Time{}
+	if c := s.prerequisites.cluster; c != nil {
+		attempt.IsFirstSave = saves && step.Number == 1
+		attempt.Degraded = meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionDegraded)
+		if last := c.Status.LastSnapshot; last != nil {
+			attempt.LastSnapshot = last.CompletedAt.Time
+		}
 	}
-	return t
+	return turn.Ticket{Key: client.ObjectKeyFromObject(s.snapshot), Claim: precedence.OfSnapshot(attempt, s.input.Now)}
 }
 
 // queuedFor returns how long the snapshot has been waiting for its turn.
@@ -101,7 +93,7 @@ func RunningAgents(ctx context.Context, cached client.Reader, shard string) (tur
 			continue
 		}
 		key := types.NamespacedName{Namespace: job.Namespace, Name: owner.Name}
-		if cluster, ours := clusterInShard(ctx, cached, key, shard); ours && began.After(work[newest[cluster]]) {
+		if cluster, ok := worksInShard(ctx, cached, key, shard); ok && began.After(work[newest[cluster]]) {
 			delete(work, newest[cluster])
 			work[key], newest[cluster] = began, key
 		}
@@ -109,8 +101,9 @@ func RunningAgents(ctx context.Context, cached client.Reader, shard string) (tur
 	return work, nil
 }
 
-func clusterInShard(ctx context.Context, cached client.Reader, key types.NamespacedName, shard string) (types.NamespacedName, bool) {
+// worksInShard returns the cluster of a snapshot, and false if the snapshot is held up or belongs to another shard.
+func worksInShard(ctx context.Context, cached client.Reader, key types.NamespacedName, shard string) (types.NamespacedName, bool) {
 	s, c := &v1alpha2.EtcdSnapshot{}, &v1alpha2.EtcdCluster{}
 	known := cached.Get(ctx, key, s) == nil && client.IgnoreNotFound(cached.Get(ctx, clusterKey(s), c)) == nil
-	return clusterKey(s), known && kube.OwnerOf(c) == shard
+	return clusterKey(s), known && !s.Status.HeldUp && kube.OwnerOf(c) == shard
 }

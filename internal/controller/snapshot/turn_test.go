@@ -8,12 +8,15 @@ import (
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/turn"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/precedence"
 )
 
 func scheduled(s *v1alpha2.EtcdSnapshot) {
@@ -67,6 +70,39 @@ func TestWaitingForATurnUsesNothingOfTheDeadline(t *testing.T) {
 	w.expectStatus(v1alpha2.SnapshotComplete, v1alpha2.ReasonSnapshotComplete)
 }
 
+func TestSnapshotHasNoPlaceWhileItsPodCannotStart(t *testing.T) {
+	noNode := corev1.PodCondition{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: "Unschedulable", Message: "no nodes"}
+	for name, tc := range map[string]struct {
+		pod   *corev1.PodStatus
+		grace time.Duration
+	}{
+		"quota": {nil, pass.ObstacleGrace},
+		"node":  {&corev1.PodStatus{Phase: corev1.PodPending, Conditions: []corev1.PodCondition{noNode}}, pass.ObstacleGrace},
+		"disk":  {new(waitingAgent("ContainerCreating", "")), pass.SlowStartGrace},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, scheduled)
+			w.settle()
+			if tc.pod != nil {
+				w.pod("now-1", *tc.pod)
+			}
+			w.advance(tc.grace - time.Second)
+			w.expectRunning(v1alpha2.DefaultShard, 1)
+			w.advance(time.Second)
+			w.expectRunning(v1alpha2.DefaultShard, 0)
+
+			preparing := waitingAgent("PodInitializing", "")
+			preparing.InitContainerStatuses = workingAgent().ContainerStatuses
+			preparing.InitContainerStatuses[0].Name = "fetch"
+			for _, started := range []corev1.PodStatus{preparing, workingAgent()} {
+				w.pod("now-1", started)
+				w.settle()
+				w.expectRunning(v1alpha2.DefaultShard, 1)
+			}
+		})
+	}
+}
+
 func TestOneClusterTakesOnePlace(t *testing.T) {
 	w := newWorld(t, nil)
 	w.settle()
@@ -85,7 +121,7 @@ func TestOnlyAnOverdueSnapshotGoesBeforeADegradedCluster(t *testing.T) {
 		w.limit(true)
 		w.settle()
 		w.advance(waited)
-		w.Agents.Ask(t.Context(), turn.Ticket{Rank: -1})
+		w.Agents.Ask(t.Context(), turn.Ticket{Key: types.NamespacedName{Namespace: "ns"}, Claim: precedence.Claim{Rank: -1}})
 		w.Agents.Places++
 		w.settle()
 		w.expectJobs(jobs...)

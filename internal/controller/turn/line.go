@@ -1,10 +1,9 @@
-// Package turn limits how many clusters do the same heavy work at once.
+// Package turn limits how many clusters do the same heavy work at once. internal/plan/precedence decides who goes first.
 //
 // It stores nothing: the objects in Kubernetes show who is at work, so a limit also holds after a restart of the operator.
 package turn
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"sync"
@@ -14,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/precedence"
 )
 
 const (
@@ -23,16 +23,10 @@ const (
 	patience = 30 * time.Second
 )
 
-// Ticket asks for a turn. A lower Rank comes first, then an earlier Since.
+// Ticket asks for a turn.
 type Ticket struct {
-	Key   types.NamespacedName
-	Rank  int
-	Since time.Time
-}
-
-func (t Ticket) isBefore(o Ticket) bool {
-	return cmp.Or(cmp.Compare(t.Rank, o.Rank), t.Since.Compare(o.Since),
-		cmp.Compare(t.Key.Namespace, o.Key.Namespace), cmp.Compare(t.Key.Name, o.Key.Name)) < 0
+	Key types.NamespacedName
+	precedence.Claim
 }
 
 // Work has the time at which each object began the work that it has not finished.
@@ -52,7 +46,7 @@ type Line struct {
 }
 
 type waiter struct {
-	Ticket
+	precedence.Ticket
 	expires time.Time
 }
 
@@ -68,23 +62,40 @@ func (l *Line) Ask(ctx context.Context, t Ticket) time.Duration {
 		log.FromContext(ctx).Error(err, "cannot count the running work")
 		return pass.RetryDelay
 	}
+	own := precedence.Ticket{Namespace: t.Key.Namespace, Name: t.Key.Name, Claim: t.Claim}
+	if last, ok := l.waiting[t.Key]; ok {
+		own.Claim = t.Renewing(last.Claim)
+	}
 	delete(l.waiting, t.Key)
 	if !l.running[t.Key].IsZero() || !l.granted[t.Key].IsZero() {
 		return 0
 	}
-	ahead := 0
-	for _, w := range l.waiting {
-		if w.isBefore(t) {
-			ahead++
-		}
-	}
+	ahead := precedence.CountAhead(own, l.tickets, l.placesByNamespace())
 	if len(l.running)+len(l.granted)+ahead < l.Places {
 		l.granted[t.Key] = now
 		return 0
 	}
 	delay := min(time.Duration(1+ahead/l.Places)*pass.RetryDelay, pass.IdleDelay) // the end of a long line asks seldom
-	l.waiting[t.Key] = waiter{t, now.Add(delay + patience)}
+	l.waiting[t.Key] = waiter{own, now.Add(delay + patience)}
 	return delay
+}
+
+func (l *Line) tickets(yield func(precedence.Ticket) bool) {
+	for _, w := range l.waiting {
+		if !yield(w.Ticket) {
+			return
+		}
+	}
+}
+
+func (l *Line) placesByNamespace() map[string]int {
+	places := map[string]int{}
+	for _, work := range []Work{l.running, l.granted} {
+		for key := range work {
+			places[key.Namespace]++
+		}
+	}
+	return places
 }
 
 func (l *Line) refresh(ctx context.Context, now time.Time) error {

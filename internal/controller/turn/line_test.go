@@ -9,9 +9,13 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/etcd-operator/internal/plan/precedence"
 )
 
-func ticket(n int) Ticket { return Ticket{Key: types.NamespacedName{Name: fmt.Sprint(n)}, Rank: -n} }
+func ticket(n int) Ticket {
+	return Ticket{Key: types.NamespacedName{Name: fmt.Sprint(n)}, Claim: precedence.Claim{Rank: -n}}
+}
 
 func newLine(places int, work Work, now func() time.Time) *Line {
 	running := func(context.Context) (Work, error) { return maps.Clone(work), nil }
@@ -70,4 +74,25 @@ func TestNobodyKeepsAPlaceForEver(t *testing.T) {
 			t.Fatalf("%s: the work begins: %t", step.claim, begins)
 		}
 	}
+}
+
+// One namespace has 100 clusters whose work never ends, as with a store that hangs.
+func TestOneNamespaceDoesNotKeepAllPlaces(t *testing.T) {
+	began := time.Unix(1e9, 0)
+	now := began
+	work := Work{}
+	line := newLine(20, work, func() time.Time { return now })
+	other := Ticket{types.NamespacedName{Namespace: "bank", Name: "main"}, precedence.Claim{Since: began.Add(time.Second)}}
+	for ; now.Sub(began) <= line.MaxTurn; now = now.Add(20 * time.Second) {
+		for n := range 100 {
+			key := types.NamespacedName{Namespace: "shop", Name: fmt.Sprint(n)}
+			if work[key].IsZero() && line.Ask(t.Context(), Ticket{key, precedence.Claim{Since: began}}) == 0 {
+				work[key] = now
+			}
+		}
+		if line.Ask(t.Context(), other) == 0 {
+			return
+		}
+	}
+	t.Error("the only cluster of another namespace got none of the places that became free")
 }

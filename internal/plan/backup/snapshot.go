@@ -70,6 +70,10 @@ type Attempt struct {
 	TimedOut bool
 	// OnlySidecars means that its agent has ended, but other containers of its Pod still run. Works means that its agent runs.
 	OnlySidecars, Works bool
+	// UnstartedFor is the age of a running attempt while none of its containers has started, and otherwise 0.
+	UnstartedFor time.Duration
+	// LacksRoom means that it gets no Pod, or that no node takes its Pod.
+	LacksRoom bool
 	// EndsBy is when Kubernetes stops it.
 	EndsBy time.Time
 	// Reason and Message say why it failed, or what it waits for.

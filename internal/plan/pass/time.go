@@ -11,6 +11,12 @@ const (
 	IdleDelay   = 30 * time.Second      // no change is expected
 )
 
+// How long work keeps its turn while its Pod does not start. Every start has short delays, and these must not lift a limit.
+const (
+	ObstacleGrace  = 20 * time.Second // Kubernetes names an obstacle, such as a quota or the lack of a node
+	SlowStartGrace = time.Minute      // it is still preparing a volume, an image or a node
+)
+
 const (
 	// ClockSkew is how far in the future a recorded time may be before it counts as the time of a wrong clock.
 	ClockSkew = time.Minute

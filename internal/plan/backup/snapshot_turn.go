@@ -1,0 +1,14 @@
+package backup
+
+import (
+	"slices"
+
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
+)
+
+// IsHeldUp reports whether an attempt to save or verify only waits for Kubernetes. It then has no place among the running snapshots.
+func (s Snapshot) IsHeldUp() bool {
+	return slices.ContainsFunc(slices.Concat(s.Saves, s.Verifications), func(t Attempt) bool {
+		return t.UnstartedFor >= pass.SlowStartGrace || (t.LacksRoom && t.UnstartedFor >= pass.ObstacleGrace)
+	})
+}

@@ -1,0 +1,25 @@
+package plan
+
+import "github.com/cozystack/etcd-operator/internal/plan/pass"
+
+// IsHeldUp reports whether the cluster only waits for a node, a disk, a quota or a person after d. It has no place in any line then,
+// because a turn measures work. It goes on without asking again.
+func IsHeldUp(c Cluster, d Decision) bool {
+	switch {
+	case d.Status == pass.Ready, d.Advances(), c.SinceLastStep < pass.ObstacleGrace, c.count(isCopying) > 0:
+		return false
+	case d.Status == pass.Stalled, d.StepFailed, c.Disabled, c.count(meetsObstacle) > 0:
+		return true
+	}
+	return c.SinceLastStep >= pass.SlowStartGrace && c.count(isBeingPrepared) > 0
+}
+
+func isCopying(m Member) bool { return isLearner(m) && isStaying(m) && !m.Down && m.LossReason == "" }
+
+// meetsObstacle leaves out a member that is being replaced: nothing waits for that one to start.
+func meetsObstacle(m Member) bool {
+	isRefused := m.LacksRoom || m.LossReason == podRefused || m.Disk.Refused
+	return isStaying(m) && !m.Lost && (isRefused || isOnSilentNode(m))
+}
+
+func isBeingPrepared(m Member) bool { return isStaying(m) && (m.Pending || m.Disk.TooSmall) }

@@ -1,0 +1,75 @@
+package plan
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/datadriven"
+
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
+)
+
+func TestOnlyAClusterThatCannotWorkIsHeldUp(t *testing.T) {
+	waits, _ := waitFor("", "", 0)
+	stalls, _ := stall("", "")
+	creates, _ := takeStep(CreateMember{}, "", "")
+	const never = time.Hour
+	for _, tc := range []struct {
+		members  string
+		decision Decision
+		after    time.Duration
+	}{
+		{"learner down just-unschedulable", waits, pass.ObstacleGrace},
+		{"learner refused-by-quota", waits, pass.ObstacleGrace},
+		{"well pod-refused", waits, pass.ObstacleGrace},
+		{"well expansion-refused", waits, pass.ObstacleGrace},
+		{"voter node-down", waits, pass.ObstacleGrace},
+		{"learner node-down", waits, pass.ObstacleGrace},
+		{"well", stalls, pass.ObstacleGrace},
+		{"well", AwaitRepair(creates, "exceeded quota"), pass.ObstacleGrace},
+		{"learner pending", waits, pass.SlowStartGrace},
+		{"well expanding", waits, pass.SlowStartGrace},
+		{"voter lost node-lost, learner pending", waits, pass.SlowStartGrace},
+		{"voter node-down, learner starting", waits, never},
+		{"voter leaving unschedulable pending", waits, never},
+		{"voter starting", waits, never},
+		{"voter node-down", creates, never},
+		{"well pod-refused", Decision{Step: Nothing{}, Status: pass.Ready}, never},
+	} {
+		var c Cluster
+		for i, words := range strings.Split(tc.members, ",") {
+			c.Members = append(c.Members, parseMember(t, nil, i, "m "+words))
+		}
+		for _, idle := range []time.Duration{0, pass.ObstacleGrace, pass.SlowStartGrace} {
+			c.SinceLastStep = idle
+			if got := IsHeldUp(c, tc.decision); got != (idle >= tc.after) {
+				t.Errorf("%s, %s: held up after %s: %t", tc.members, tc.decision.Status, idle, got)
+			}
+		}
+	}
+}
+
+func TestWhichChangesOfTheVersionHoldAPlace(t *testing.T) {
+	for name, tc := range map[string]struct {
+		change func(*Versions)
+		holds  bool
+	}{
+		"an upgrade":                         {func(*Versions) {}, true},
+		"an upgrade that waits for a person": {func(v *Versions) { v.FullestDB = maxQuotaUsage }, false},
+		"a downgrade that has begun, whatever the checks say by now": {func(v *Versions) {
+			v.Wanted = "3.5.36"
+			v.Downgrade.Target = "3.5"
+			v.FullestDB = maxQuotaUsage
+		}, true},
+	} {
+		c := parseCluster(t, &datadriven.TestData{
+			CmdArgs: []datadriven.CmdArg{{Key: "versions", Vals: []string{"3.6.16", "3.7.4", "3.6.0"}}},
+			Input:   "a well leader recorded-template\nb well recorded-template\nc well recorded-template",
+		})
+		tc.change(&c.Versions)
+		if holds := IsRollingOut(c, Decision{Status: pass.Waiting}, true); holds != tc.holds {
+			t.Errorf("%s holds a place: %t", name, holds)
+		}
+	}
+}
