@@ -107,7 +107,8 @@ func dropSpare(c Cluster) (Decision, bool) {
 			return askEtcd(Remove{m.Ref()}, "DroppingSpare", fmt.Sprintf("removing the spare %s from etcd", m.Name))
 		case isStaying(m):
 			if why := cmp.Or(spareInTheWay(c, m), spareFailure(c, m), spareMismatch(c, m)); why != "" {
-				return takeStep(MarkLeaving{m.Name, "SpareDropped", false}, "DroppingSpare", fmt.Sprintf("dropping the spare %s: %s", m.Name, why))
+				d, ok := takeStep(MarkLeaving{m.Name, "SpareDropped", false}, "DroppingSpare", fmt.Sprintf("dropping the spare %s: %s", m.Name, why))
+				return beforeRollout(c, d), ok
 			}
 		}
 	}

@@ -63,6 +63,14 @@ func canRolloutWait(c Cluster) bool {
 	return hasLimitedRollout(c) && !hasRolloutBegun(c) && !isRolloutUrgent(c)
 }
 
+// beforeRollout lets d ask for the turn of a rollout, because it may only make way for one. Without that turn, its rule decides again.
+func beforeRollout(c Cluster, d Decision) Decision {
+	if canRolloutWait(c) {
+		d.Turn = RolloutTurn
+	}
+	return d
+}
+
 func awaitsRolloutTurn(c Cluster) bool { return c.NoTurn[RolloutTurn] != "" && canRolloutWait(c) }
 
 // hasLimitedRollout reports whether the operator has a new template or minor version of the spec to roll out. Restarts for certificates
