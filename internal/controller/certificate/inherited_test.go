@@ -168,6 +168,9 @@ func TestFlawedCertificatesOfInheritedMembersStayInUse(t *testing.T) {
 			if condition := w.readyCondition(); c.message == "" && strings.Contains(condition.Message, "Secret") {
 				t.Errorf("the condition warns: %s", condition.Message)
 			}
+			if peer := w.cluster().Status.TLS.Peer; peer.UnfitForNewMembers != strings.Contains(c.message, "does not cover") {
+				t.Errorf("the status of the peers is %+v", peer)
+			}
 			w.restartAll()
 			if c.flaw(w, ca); w.restarts != 3 { // a renewal with the same flaw
 				t.Errorf("%d restarts", w.restarts)
