@@ -160,7 +160,7 @@ func (s *Subject) crowded(kind string, place func(node string) string) string {
 }
 
 func operatorDisabled(s *Subject) string {
-	if s.Cluster.Annotations[v1alpha2.AnnotationReconcile] == v1alpha2.ReconcileDisabled {
+	if resource.IsDisabled(s.Cluster) {
 		return "the operator changes nothing in this cluster, because an annotation disables it"
 	}
 	return ""

@@ -22,7 +22,7 @@ func BuildCluster(s *State, now time.Time) plan.Cluster {
 		Want:             s.wantedMembers(),
 		SizeBeforePause:  cmp.Or(int(s.Cluster.Status.LastReplicas), len(s.Members)),
 		InMemory:         s.Cluster.Spec.Storage.Medium == v1alpha2.StorageMediumMemory,
-		Disabled:         s.Cluster.Annotations[v1alpha2.AnnotationReconcile] == v1alpha2.ReconcileDisabled,
+		Disabled:         resource.IsDisabled(s.Cluster),
 		InitialMembers:   s.Cluster.Status.InitialMembers,
 		ClusterID:        ParseID(s.Cluster.Status.ClusterID),
 		Listed:           s.MemberList != nil,

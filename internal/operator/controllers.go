@@ -9,6 +9,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/defrag"
+	"github.com/cozystack/etcd-operator/internal/controller/shard"
 )
 
 // Controller is a reconciler as a manager runs it.
@@ -47,6 +48,9 @@ func (o *Operator) Controllers() []Controller {
 		oneWorker := func(mgr ctrl.Manager, _ int) error { return o.Definition.SetupWithManager(mgr) }
 		all = append(all, Controller{"definition", clusters, o.Definition, oneWorker})
 	}
+	for i, c := range all {
+		all[i].Reconciler = o.unlessDisabled(c)
+	}
 	return all
 }
 
@@ -69,7 +73,7 @@ func (o *Operator) Register(ctx context.Context) error {
 				continue
 			}
 		}
-		if err := c.setup(mgr, o.settings.Workers); err != nil {
+		if err := c.setup(shard.Through(mgr, c.Reconciler), o.settings.Workers); err != nil {
 			return err
 		}
 	}

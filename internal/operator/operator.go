@@ -55,6 +55,7 @@ type Operator struct {
 
 // New returns an operator that remembers nothing. It makes no call and starts no goroutine.
 func New(s Settings, a Surroundings) *Operator {
+	a.Live = &disablingReader{a.Live}
 	o := &Operator{Observer: newObserver(s, a), settings: s, around: a}
 	o.wireMembers(s, a)
 	o.wireAccess(s, a)

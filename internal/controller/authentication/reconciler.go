@@ -85,17 +85,16 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	return reconcile.Result{RequeueAfter: max(next, pass.CacheDelay)}, nil
 }
 
-// isIdle reports whether there is nothing to do: the operator is switched off for the cluster, no member runs, or nothing is
+// isIdle reports whether there is nothing to do: the cluster is stopped, no member runs, or nothing is
 // declared and nothing is left of an earlier spec.
 func isIdle(c *v1alpha2.EtcdCluster) bool {
 	unformed := c.Status.ClusterID == "" && !resource.StartsWithData(c) && !mayStartWithAuth(c)
 	return unformed || isStopped(c) || isUndeclared(c) && equality.Semantic.DeepEqual(c.Status.Auth, recordWithoutSpec(c))
 }
 
-// isStopped reports whether the cluster is being deleted, is paused or joins a running one, or the operator is switched off for it.
+// isStopped reports whether the cluster is being deleted, is paused or joins a running one.
 func isStopped(c *v1alpha2.EtcdCluster) bool {
-	return !c.DeletionTimestamp.IsZero() || c.Spec.Replicas != nil && *c.Spec.Replicas == 0 || resource.IsJoining(c) ||
-		c.Annotations[v1alpha2.AnnotationReconcile] == v1alpha2.ReconcileDisabled
+	return !c.DeletionTimestamp.IsZero() || c.Spec.Replicas != nil && *c.Spec.Replicas == 0 || resource.IsJoining(c)
 }
 
 // isUndeclared reports whether nothing is declared and authentication is off.

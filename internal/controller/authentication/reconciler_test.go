@@ -269,9 +269,6 @@ func TestClustersWithNothingToManageAreIdle(t *testing.T) {
 		"a cluster that has not formed":   func(c *v1alpha2.EtcdCluster) { c.Status.ClusterID = "" },
 		"a cluster without spec.auth":     func(c *v1alpha2.EtcdCluster) { c.Spec.Auth = nil },
 		"a cluster that is being deleted": func(c *v1alpha2.EtcdCluster) { c.DeletionTimestamp = &metav1.Time{Time: noon} },
-		"a cluster with reconciling disabled": func(c *v1alpha2.EtcdCluster) {
-			c.Annotations = map[string]string{v1alpha2.AnnotationReconcile: v1alpha2.ReconcileDisabled}
-		},
 	} {
 		c := &v1alpha2.EtcdCluster{Spec: v1alpha2.EtcdClusterSpec{Auth: fullAuth()}, Status: v1alpha2.EtcdClusterStatus{ClusterID: "c1"}}
 		if isIdle(c) {

@@ -64,11 +64,6 @@ func (s *clusterState) isIdle() bool {
 	return !s.cluster.DeletionTimestamp.IsZero() || s.cluster.Spec.TLS == nil && s.cluster.Status.TLS == nil
 }
 
-// isDisabled reports whether an annotation on the cluster forbids changes. The status is still updated.
-func (s *clusterState) isDisabled() bool {
-	return s.cluster.Annotations[v1alpha2.AnnotationReconcile] == v1alpha2.ReconcileDisabled
-}
-
 func (s *clusterState) list(ctx context.Context, from client.Reader, into client.ObjectList) error {
 	ours := client.MatchingLabels{v1alpha2.LabelCluster: s.cluster.Name, v1alpha2.LabelClusterUID: string(s.cluster.UID)}
 	if err := from.List(ctx, into, client.InNamespace(s.cluster.Namespace), ours); err != nil {

@@ -58,7 +58,7 @@ func (c *nameConflict) problem() problem {
 //   - Members get certificates of a CA only after that.
 //   - Certificates of members do not wait for Secrets of applications, which users can protect against changes.
 func nextStep(s *clusterState, planes []*plane) *step {
-	if s.isDisabled() {
+	if resource.IsDisabled(s.cluster) {
 		return nil
 	}
 	for _, due := range []func(*plane) *step{

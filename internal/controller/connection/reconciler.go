@@ -104,8 +104,7 @@ func (r *Reconciler) readState(ctx context.Context, from client.Reader, key type
 		return nil, err
 	}
 	c := s.cluster
-	disabled := c.Annotations[v1alpha2.AnnotationReconcile] == v1alpha2.ReconcileDisabled
-	if !c.DeletionTimestamp.IsZero() || c.Status.ClusterID == "" || disabled {
+	if !c.DeletionTimestamp.IsZero() || c.Status.ClusterID == "" {
 		return s, nil
 	}
 	var members v1alpha2.EtcdMemberList

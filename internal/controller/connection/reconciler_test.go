@@ -135,22 +135,12 @@ func TestNoConfigMapBeforeTheClusterHasFormed(t *testing.T) {
 	}
 }
 
-func TestDisabledOrDeletedClusterGetsNoConfigMap(t *testing.T) {
-	for name, change := range map[string]func(*v1alpha2.EtcdCluster){
-		"disabled": func(c *v1alpha2.EtcdCluster) {
-			c.Annotations = map[string]string{v1alpha2.AnnotationReconcile: v1alpha2.ReconcileDisabled}
-		},
-		"deleted": func(c *v1alpha2.EtcdCluster) { c.Finalizers = []string{"example.org/slow"} },
-	} {
-		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, change)
-			if name == "deleted" {
-				kubetest.Must(t, w.store.Delete(t.Context(), &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo"}}))
-			}
-			if w.settle(); w.connection() != nil {
-				t.Error("there is a ConfigMap")
-			}
-		})
+func TestDeletedClusterGetsNoConfigMap(t *testing.T) {
+	w := newWorld(t, func(c *v1alpha2.EtcdCluster) { c.Finalizers = []string{"example.org/slow"} })
+	kubetest.Must(t, w.store.Delete(t.Context(), &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo"}}))
+	w.settle()
+	if w.connection() != nil {
+		t.Error("there is a ConfigMap")
 	}
 }
 

@@ -117,7 +117,7 @@ func (r *Reconciler) runComparison(ctx context.Context, key types.NamespacedName
 func (r *Reconciler) knownComparisons(c *v1alpha2.EtcdCluster, members []v1alpha2.EtcdMember) plan.Comparisons {
 	known := plan.Comparisons{
 		Off: c.Status.ClusterID == "" || ptr.Deref(c.Spec.Replicas, 1) == 0 && c.Status.ReadyMembers == 0 || !c.DeletionTimestamp.IsZero() ||
-			c.Annotations[v1alpha2.AnnotationReconcile] == v1alpha2.ReconcileDisabled || resource.IsLearning(c),
+			resource.IsDisabled(c) || resource.IsLearning(c),
 		Period: r.comparisonPeriod(c),
 		Now:    r.Now(),
 		Last:   c.CreationTimestamp.Time,

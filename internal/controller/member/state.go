@@ -125,7 +125,7 @@ func (s *memberState) planObjects() provision.Objects {
 	m := s.member
 	return provision.Objects{
 		Wanted:           !s.isClusterGone() && (m.DeletionTimestamp.IsZero() || resource.AwaitsRemoval(m)),
-		Disabled:         s.cluster != nil && s.cluster.Annotations[v1alpha2.AnnotationReconcile] == v1alpha2.ReconcileDisabled,
+		Disabled:         resource.IsDisabled(s.cluster),
 		Memory:           s.inMemory(),
 		InitialMember:    m.Spec.Bootstrap,
 		Recorded:         m.Status.Incarnation != nil,

@@ -94,7 +94,7 @@ func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster) (decis
 	}
 	s := state{cluster: c, pods: pods.Items, have: policies.Items, want: resource.NetworkPolicies(c, *r.Operator)}
 	d := s.decide()
-	if d.writes() && c.Annotations[v1alpha2.AnnotationReconcile] == v1alpha2.ReconcileDisabled {
+	if d.writes() && resource.IsDisabled(c) {
 		d = stall(v1alpha2.ReasonPoliciesPending, "the NetworkPolicies differ from the spec: remove the annotation %s",
 			v1alpha2.AnnotationReconcile)
 	}

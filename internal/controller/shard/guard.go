@@ -21,8 +21,12 @@ import (
 // Complete builds a controller for objects of this kind. With the manager from Keeper.SetupWithManager, r works only on those whose
 // cluster this shard owns. When an object is deleted or leaves the shard, r gets a last pass in which it finds nothing and cannot write.
 func Complete(mgr ctrl.Manager, b *builder.Builder, kind client.Object, r reconcile.Reconciler) error {
-	if _, known := clusterOf(kind); !known {
+	if _, known := ClusterOf(kind); !known {
 		return fmt.Errorf("find the cluster of a %T: the kind is unknown", kind)
+	}
+	if m, ok := mgr.(wrappingManager); ok {
+		mgr = m.Manager
+		r = m.wrapper
 	}
 	if m, ok := mgr.(shardManager); ok {
 		g := &guard{keeper: m.keeper, kind: reflect.TypeOf(kind), next: r}
@@ -31,7 +35,18 @@ func Complete(mgr ctrl.Manager, b *builder.Builder, kind client.Object, r reconc
 	return requeue.Complete(mgr, b, r)
 }
 
-func clusterOf(o client.Object) (key types.NamespacedName, known bool) {
+// Through returns the manager for one controller whose reconciler has a wrapper. Complete then sends all passes to the wrapper.
+func Through(mgr ctrl.Manager, wrapper reconcile.Reconciler) ctrl.Manager {
+	return wrappingManager{mgr, wrapper}
+}
+
+type wrappingManager struct {
+	ctrl.Manager
+	wrapper reconcile.Reconciler
+}
+
+// ClusterOf returns the cluster that an object belongs to, and false for a kind that belongs to none.
+func ClusterOf(o client.Object) (key types.NamespacedName, known bool) {
 	key.Namespace = o.GetNamespace()
 	switch o := o.(type) {
 	case *v1alpha2.EtcdCluster:
@@ -73,7 +88,7 @@ func (g *guard) Reconcile(ctx context.Context, req reconcile.Request) (reconcile
 	if client.IgnoreNotFound(err) != nil {
 		return reconcile.Result{}, fmt.Errorf("find the cluster of %s: %w", req.Name, err)
 	}
-	cluster, _ := clusterOf(o)
+	cluster, _ := ClusterOf(o)
 	gates, v := &g.keeper.gates, visitor{g.queue, req}
 	stored, _ := g.visits.LoadAndDelete(req)
 	last, visited := stored.(visit)

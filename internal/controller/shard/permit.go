@@ -40,7 +40,7 @@ func (p permit) covers(key client.ObjectKey, o client.Object, exists bool) bool 
 		}
 		return c.UID == p.uid && kube.OwnerOf(c) == p.shard
 	}
-	cluster, _ := clusterOf(o)
+	cluster, _ := ClusterOf(o)
 	return !exists || key != p.object || reflect.TypeOf(o) != p.kind || cluster == p.cluster
 }
 

@@ -34,7 +34,7 @@ func readState(ctx context.Context, from client.Reader, key types.NamespacedName
 		return nil, fmt.Errorf("get EtcdCluster: %w", err)
 	}
 	s := &keyState{cluster: c, pods: map[string]*corev1.Pod{}, secrets: map[string]*corev1.Secret{}}
-	if !c.DeletionTimestamp.IsZero() || c.Annotations[v1alpha2.AnnotationReconcile] == v1alpha2.ReconcileDisabled {
+	if !c.DeletionTimestamp.IsZero() {
 		return s, nil
 	}
 	members, pods, secrets := &v1alpha2.EtcdMemberList{}, &corev1.PodList{}, &corev1.SecretList{}
