@@ -64,7 +64,7 @@ func (s *State) buildAutoscaling(now time.Time) *plan.Autoscaling {
 func (s *State) extraMemory(m *Member) plan.ExtraMemory {
 	has := m.Object.Spec.Resources
 	e := plan.ExtraMemory{Marked: resource.KeepsMemory(m.Object)}
-	if !e.Marked && m.Object.Status.Failure == nil {
+	if !e.Marked && isPodReady(m.Pod) {
 		return e
 	}
 	st := &s.Cluster.Status

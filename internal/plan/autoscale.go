@@ -127,7 +127,7 @@ func takeRecommendation(c Cluster) (Decision, bool) {
 }
 
 func isFreeToAutoscale(c Cluster) bool {
-	if c.count(isOutOfMemory) > 0 {
+	if c.count(c.mayLackMemory) > 0 {
 		return true
 	}
 	changing := c.count(func(m Member) bool { return !m.HasRequested || m.PodOutdated }) > 0
@@ -189,7 +189,7 @@ func (a *Autoscaling) hasWaited(interval time.Duration) bool {
 func (c Cluster) isChangeDue(i int, to int64) bool {
 	a := c.Autoscaling
 	switch from := a.Requests[i]; {
-	case c.count(isOutOfMemory) > 0:
+	case c.count(c.mayLackMemory) > 0:
 		return i == Memory && to > from && (a.Failures == 0 || a.SinceChange >= memoryRetry)
 	case to == from, max(to-from, from-to)*100 < from*minChangePercent && a.bounded(i, from) == from:
 		return false

@@ -1,6 +1,10 @@
 package plan
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/cozystack/etcd-operator/internal/quorum"
+)
 
 // A member that ran out of memory gets more outside any rollout, because rollouts wait for its health. For example, an upgrade waits for
 // its snapshot while a, b and c are killed at 512 MiB:
@@ -29,14 +33,25 @@ type ExtraMemory struct {
 
 func isOutOfMemory(m Member) bool { return m.LossReason == "OutOfMemory" && !m.RemovalConfirmed() }
 
+// mayLackMemory also covers a voter that hangs although a majority runs. Near its limit, etcd is often not killed: the kernel drops the
+// pages of its program instead, and it stands still.
+func (c Cluster) mayLackMemory(m Member) bool {
+	if !c.isTooLong(m.UnreadyFor) || isOutOfMemory(m) {
+		return isOutOfMemory(m)
+	}
+	runs := func(o Member) bool { return isVoter(o) && !o.Down }
+	isUnexplained := !isDefragmenting(m) && (m.LossReason == "" || m.LossReason == "Crashing" || m.LossReason == "Unreachable")
+	return runs(m) && !isAnswering(m) && isUnexplained && c.count(runs) >= quorum.Size(c.Voters())
+}
+
 // addMemory leaves a member that was killed once to its kubelet, which restarts it faster than a new Pod would start.
 func addMemory(c Cluster) (Decision, bool) {
-	for _, m := range c.membersThat(isOutOfMemory) {
+	for _, m := range c.membersThat(c.mayLackMemory) {
 		restartsAnyway := needsRestart(m) && !mayComeBack(c, m)
 		switch {
 		case !mayRestartUnhealthy(c, m):
 		case m.Memory.Offered && (m.UnreadyFor >= lastingFailureTimeout || restartsAnyway):
-			return takeStep(AddMemory{m.Name}, "UpdatingMember", fmt.Sprintf("%s has run out of memory: giving it more", m.Name))
+			return takeStep(AddMemory{m.Name}, "UpdatingMember", fmt.Sprintf("%s does not serve: giving it more memory", m.Name))
 		case m.CannotRestart && m.Memory.Unasked:
 			return takeStep(ResizePod{m.Name}, reasonResizing, "asking Kubernetes to resize the Pod of "+m.Name)
 		}

@@ -77,7 +77,7 @@ var recordRules = []rule{
 
 var urgentRules = []rule{
 	{name: "add-memory", decide: addMemory, does: room, interrupts: Restart, mayFail: true, join: alsoInJoin,
-		doc: "A member that ran out of memory gets what the spec or an autoscaler asks for, and no other setting. No rollback takes it away."},
+		doc: "A member that was killed or hangs gets the memory that the spec or an autoscaler asks for. No rollback takes it away."},
 	{name: "unmark-memory", decide: alsoForSpares(unmarkMemory), does: records, mayFail: true, join: alsoInJoin,
 		doc: "That protection ends when all members have as much, when less is asked for, or when the member gets no Pod with it."},
 	{name: "go-back", decide: rollBack, does: repairs,

@@ -35,28 +35,26 @@ func TestOneMemberGetsMoreMemoryWhileItRuns(t *testing.T) {
 	w.stopAndVerify(w.load)
 }
 
-// A failed startup check holds new limits back, and etcd keeps its last writes in memory.
-func TestKilledMemberGetsMemoryWhileAnotherChangeIsStalled(t *testing.T) {
+// A failed startup check holds new limits back, and etcd keeps its last writes in memory. At its limit, it is killed or hangs.
+func TestStarvedMemberGetsMemoryWhileAnotherChangeIsStalled(t *testing.T) {
 	parallel(t, 2)
 	for name, options := range map[string][]option{
 		"disk":   {withSize("1Gi"), withMemoryLimit("96Mi")},
 		"memory": {memory, withMemoryLimit("512Mi")},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			w := newBusyCluster(t, 1, options...)
 			before := w.identity()
 			w.change(withVersion("3.6.99")) // this image does not exist
 			w.awaitCondition(v1alpha2.ConditionReady, "False RehearsalFailed")
 			etcd := w.dial(endpoint(&w.pods()[0]))
-			w.await("etcd is killed again and again", func() {
-				for err := error(nil); err == nil; {
+			w.change(withMemoryLimit("1Gi"))
+			w.await("the member gets more memory", func() {
+				limit := w.members()[0].Spec.Resources.Limits.Memory().String()
+				for err := error(nil); err == nil && limit != "1Gi"; {
 					_, err = etcd.Put(w.callContext(), "fat", strings.Repeat("x", 1<<20))
 				}
-				w.Expect(w.members()[0].Status.Failure).To(gomega.HaveField("Reason", v1alpha2.FailureOutOfMemory))
-				w.Expect(w.pods()[0].Status.ContainerStatuses).To(gomega.ContainElement(gomega.HaveField("RestartCount", gomega.BeNumerically(">", 2))))
-			})
-			w.change(withMemoryLimit("1Gi"))
-			w.await("the member runs with more memory", func() {
 				w.Expect(bed.MemoryLimit(&w.pods()[0], "etcd")).To(gomega.BeEquivalentTo(1 << 30))
 			})
 			w.awaitCondition(v1alpha2.ConditionAvailable, "True")

@@ -62,10 +62,10 @@ var suites = map[string][]string{
 		"TestVolumeOfAReplacedMemberStaysUntilTheReplacementVotes",
 	},
 	"resources": {
-		"TestKilledMemberGetsMemoryWhileAnotherChangeIsStalled",
 		"TestOneMemberGetsMoreMemoryWhileItRuns",
 		"TestRecommenderChangesTheRequestsOfALoadedCluster",
 		"TestRefusedResizeBecomesARollout",
+		"TestStarvedMemberGetsMemoryWhileAnotherChangeIsStalled",
 	},
 	"recovery": {
 		"TestClusterInMemoryIsRestoredAndRecoveredFromItsSurvivor",
