@@ -42,17 +42,17 @@ func (s *State) buildRecovery(now time.Time) plan.Recovery {
 	if last := s.Cluster.Status.Recovery; last != nil {
 		r.Phase = plan.RecoveryPhase(last.Phase)
 	}
+	for _, m := range s.membersAndSpares() {
+		if cannotPause(m) {
+			r.Unpausable = append(r.Unpausable, m.Object.Name)
+		}
+	}
 	active := resource.ActiveRecovery(s.Cluster)
 	if active == nil {
 		return r
 	}
 	r.Consent, r.Served, r.Successor, r.Saving = s.buildConsent(active, now), active.LostSince == nil, s.buildSuccessor(now), s.buildSaving()
 	r.StrayPods = slices.DeleteFunc(slices.Sorted(slices.Values(s.Pods)), func(name string) bool { return s.Find(name) != nil })
-	for _, m := range s.Members {
-		if cannotPause(m) {
-			r.Unpausable = append(r.Unpausable, m.Object.Name)
-		}
-	}
 	return r
 }
 

@@ -72,7 +72,6 @@ func (s *State) addSources(ctx context.Context, from client.Reader, r *v1alpha2.
 		}
 	default:
 		s.addPresentData()
-		s.addSpareData()
 		s.addArchives()
 		s.addSnapshots()
 	}
@@ -105,10 +104,10 @@ func (s *State) addChosenData(r *v1alpha2.RecoveryStatus) {
 	}
 }
 
-// addPresentData adds the data of the members, and the volumes without an EtcdMember. If no voter has any, it also adds the volume that the
-// last recovery used, if that still exists.
+// addPresentData adds the data of voters, learners and spares, and the volumes without an EtcdMember. If no voter has any, it also adds the
+// volume that the last recovery used, if that still exists.
 func (s *State) addPresentData() {
-	for _, m := range s.Members {
+	for _, m := range s.membersAndSpares() {
 		switch {
 		case !hasPresentData(m):
 		case cannotPause(m):
@@ -131,9 +130,9 @@ func hasPresentData(m *Member) bool {
 	return (m.Object.Status.Incarnation != nil || m.Object.Spec.Bootstrap) && (f == nil || !f.NodeOff) && !isRemoved(m.Object)
 }
 
-// addSurvivor adds a member that cannot pause, if it runs. Its data has to come through etcd.
+// addSurvivor adds a member that cannot pause, if it runs. Its data has to come through etcd's Snapshot call, which learners serve too.
 func (s *State) addSurvivor(m *Member) {
-	if !isRunning(m.Pod) || !wasVoter(m) {
+	if !isRunning(m.Pod) {
 		return
 	}
 	source := s.addSource(m.Object.Name, plan.InMember, &v1alpha2.MemberRestore{})
@@ -154,6 +153,9 @@ func (s *State) describeMember(source *RecoverySource, m *Member) {
 	}
 	if at := s.summaryOf(m).CurrentAt; at != nil {
 		source.CurrentAt = at.Time
+	}
+	if f := m.Object.Status.Failure; f != nil && resource.IsSpare(m.Object) && plan.IsOutOfReach(f.Reason) {
+		source.reject(f.Message)
 	}
 }
 

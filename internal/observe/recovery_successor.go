@@ -214,8 +214,10 @@ func shortageOf(pod *corev1.Pod) plan.Shortage {
 // hosts returns the volumes that the successor has not tried to share. Those of members that answer come first: their disks work.
 func (s *State) hosts(record *v1alpha2.RecoverySuccessor) (names []string) {
 	var working, others []*corev1.PersistentVolumeClaim
-	for _, m := range s.Members {
+	for _, m := range s.membersAndSpares() {
+		isSource := func(r *RecoverySource) bool { return r.Member == m.Object.Name && r.State == plan.Read }
 		switch f := m.Object.Status.Failure; {
+		case resource.IsSpare(m.Object) && !slices.ContainsFunc(s.RecoverySources, isSource): // the recovery does not stop it
 		case m.Claim == nil, m.Object.Spec.Removal != nil, f != nil && f.Reason == v1alpha2.FailureNodeLost:
 		case isRunning(m.Pod):
 			working = append(working, m.Claim)

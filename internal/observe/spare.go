@@ -89,18 +89,3 @@ func (s *State) NodesOfMembers() *v1alpha2.AvoidedPlaces {
 	slices.Sort(nodes)
 	return &v1alpha2.AvoidedPlaces{Nodes: slices.Compact(nodes), Strict: true}
 }
-
-// addSpareData adds the volume of a working spare to the sources of a recovery, if no voter is known to have its data. A spare acknowledges
-// no write, so nothing is known about its lag.
-func (s *State) addSpareData() {
-	hasData := func(m *Member) bool { return hasPresentData(m) && m.Claim != nil && m.Object.Status.Failure == nil }
-	if slices.ContainsFunc(s.Members, func(m *Member) bool { return hasData(m) && isRunning(m.Pod) }) {
-		return
-	}
-	r := resource.ActiveRecovery(s.Cluster)
-	for _, m := range s.Spares {
-		if hasData(m) && (r == nil || r.Data != nil && r.Data.Name == m.Claim.Name) {
-			s.addVolume(m.Claim.Name, m.Claim.Name, "")
-		}
-	}
-}

@@ -41,7 +41,7 @@ type Recovery struct {
 	Consent
 
 	Served     bool     // the cluster had its quorum at the request or, later, when the members began to stop
-	Unpausable []string // members that lose their data when they stop
+	Unpausable []string // members and spares that lose their data when they stop
 	StrayPods  []string // Pods of members whose EtcdMembers are gone
 	Saving     Saving
 
@@ -236,7 +236,7 @@ func (c Cluster) isInterrupted() bool { return c.Recovery.Served && !c.Listed &&
 // saveUnpausable takes a snapshot of a cluster that serves, if the members that can pause are too few to keep its data.
 func saveUnpausable(c Cluster) (Decision, bool) {
 	switch r := c.Recovery; {
-	case len(r.Unpausable) <= quorum.Tolerance(c.Voters()), r.Saving.Complete:
+	case c.count(r.isUnpausable) <= quorum.Tolerance(c.Voters()), r.Saving.Complete:
 		return noDecision()
 	case c.isInterrupted() && !r.Force:
 		return c.awaitInRecovery("waiting until the cluster answers, to save its data; to give that up, use kubectl etcd recover --yes --force")
@@ -253,10 +253,8 @@ func saveUnpausable(c Cluster) (Decision, bool) {
 
 // stopForRecovery pauses the members, and gives them up once the successor is proven.
 func stopForRecovery(c Cluster) (Decision, bool) {
-	r, pausable := c.Recovery, c
-	pausable.Members = c.membersThat(func(m Member) bool { return !slices.Contains(r.Unpausable, m.Name) })
-	pausable.Members = append(pausable.Members, c.onlySpares().membersThat(r.hasSourceOf)...)
-	d, stopping := stopMembers(pausable)
+	r := c.Recovery
+	d, stopping := stopMembers(c.withMembersToPause())
 	switch why := stopObstacle(c); {
 	case r.Served && why != "": // the request ends here, so nothing can be added to it
 		return c.failRecovery(describeStopObstacle(c, "ask again with"))
@@ -297,14 +295,12 @@ func describeStopObstacle(c Cluster, howToAsk string) string {
 	return ""
 }
 
-func isOnSilentNode(m Member) bool {
-	return m.LossReason == reasonNodeLost || m.LossReason == "NodeDown"
-}
+func isOnSilentNode(m Member) bool { return IsOutOfReach(m.LossReason) }
 
 // replaceAllMembers retires all previous members and sets their volumes aside, which keeps their data. Then it gives the cluster a new
 // identity, so that the successor forms it again.
 func replaceAllMembers(c Cluster) (Decision, bool) {
-	for _, m := range slices.Concat(c.Members, c.Spare.Members) {
+	for _, m := range c.withSpares().Members {
 		if !m.RemovalConfirmed() {
 			return takeStep(RetireMember{m.Name}, reasonRecovering, "retiring "+m.Name)
 		}
@@ -312,6 +308,7 @@ func replaceAllMembers(c Cluster) (Decision, bool) {
 	if len(c.Orphans) > 0 {
 		return takeStep(SetAside{c.Orphans[0].Volume}, reasonRecovering, "setting the volume "+c.Orphans[0].Volume+" aside")
 	}
+	c.Members = slices.Concat(c.Members, c.onlySpares().membersThat(Member.Stopped)) // the successor may share the volume of such a spare
 	if d, ok := forgetRemoved(c); ok {
 		return d, ok
 	}

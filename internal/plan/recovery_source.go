@@ -112,8 +112,19 @@ func (r Recovery) newest(counts func(DataSource) bool) (newest DataSource, ok bo
 	return newest, ok
 }
 
-func (r Recovery) hasSourceOf(m Member) bool {
-	return slices.ContainsFunc(r.Sources, func(s DataSource) bool { return s.Member == m.Name })
+// IsOutOfReach reports whether a member with this failure can be neither stopped nor read. A recovery does without such a spare, which
+// serves no client. For any other member, a person has to confirm that the node is off.
+func IsOutOfReach(failure string) bool { return failure == reasonNodeLost || failure == "NodeDown" }
+
+func (r Recovery) isUnpausable(m Member) bool { return slices.Contains(r.Unpausable, m.Name) }
+
+// withMembersToPause returns c with the members that a recovery pauses. A spare pauses only so that its volume can be copied.
+func (c Cluster) withMembersToPause() Cluster {
+	spares := c.onlySpares().membersThat(func(m Member) bool {
+		return slices.ContainsFunc(c.Recovery.Sources, func(s DataSource) bool { return s.Member == m.Name && s.State != Unreadable })
+	})
+	c.Members = slices.DeleteFunc(slices.Concat(c.Members, spares), c.Recovery.isUnpausable)
+	return c
 }
 
 // NewestData returns the newest of the copies that were read and can be used.
@@ -125,20 +136,21 @@ func (r Recovery) NewestData() (DataSource, bool) {
 // people must not agree to a snapshot only because a disk attaches slowly.
 func (c Cluster) PlannedData() (DataSource, bool) {
 	return c.Recovery.newest(func(s DataSource) bool {
-		m, _ := c.findMember(s.Member)
+		m, _ := c.withSpares().findMember(s.Member)
 		return s.State == Read || s.isPending() && !m.DataUnusable() && m.LossReason != reasonNodeLost
 	})
 }
 
-// PromiseOf returns what a recovery from s, the newest copy, may lose.
+// PromiseOf returns what a recovery from s, the newest copy, may lose. Only the logs of voters prove that no write is missing. A
+// newer log has all their acknowledged writes, even if it is a learner's.
 func (r Recovery) PromiseOf(s DataSource) Promise {
 	logs := 0
 	for _, other := range r.Sources {
-		if other.Voter && other.State == Read && other.Index > 0 {
+		if other.Voter && other.State == Read && other.Index > 0 && other.ClusterID == s.ClusterID {
 			logs++
 		}
 	}
-	return Promise{s.Name, s.CurrentAt, s.Voter && s.Index > 0 && IsDataComplete(r.Voters, logs)}
+	return Promise{s.Name, s.CurrentAt, s.Index > 0 && IsDataComplete(r.Voters, logs)}
 }
 
 // Keeps reports whether a recovery from s, the newest copy, loses no more than people have agreed to.
@@ -176,7 +188,7 @@ func readSource(s DataSource) (Decision, bool) {
 }
 
 func (c Cluster) isOnNodeOff(s DataSource) bool {
-	m, ok := c.findMember(s.Member)
+	m, ok := c.withSpares().findMember(s.Member)
 	return ok && !m.DataLost() && c.RemainsOf(m) == Gone
 }
 
@@ -202,7 +214,7 @@ func chooseSource(c Cluster) (DataSource, Decision, bool) {
 }
 
 // awaitReading waits for a volume that may have newer data than the others. If these suffice for what was agreed, it does not wait long
-// for the volume of a member that has lost its data, or that force gives up.
+// for the volume of a member that has lost its data, of a spare that does not answer, or that force gives up.
 func awaitReading(c Cluster, suffices bool) (Decision, bool) {
 	for _, s := range c.Recovery.Sources {
 		isLate := s.ReadingFor >= readingTimeout
@@ -223,7 +235,7 @@ func awaitReading(c Cluster, suffices bool) (Decision, bool) {
 // wayAround returns advice for a message about a volume that stays unread, or an empty string.
 func (c Cluster) wayAround(s DataSource, suffices bool) (string, RecoveryObstacle) {
 	switch {
-	case suffices && !c.IsAnswering(s.Member):
+	case suffices && (!c.IsAnswering(s.Member) || c.isSpare(s.Member)):
 		return "; to go on without it, use kubectl etcd recover --yes --force", ""
 	case !c.hasWayBack():
 		return "; if it is lost, use kubectl etcd restore --in-place with a snapshot, or with --from previous --force", noUsableData
@@ -232,8 +244,14 @@ func (c Cluster) wayAround(s DataSource, suffices bool) (string, RecoveryObstacl
 }
 
 func (c Cluster) maySkip(s DataSource) bool {
-	m, _ := c.findMember(s.Member)
-	return s.Name != c.Recovery.Agreed.Name && !isAnswering(m) && (m.DataLost() || c.Recovery.Force)
+	m, _ := c.withSpares().findMember(s.Member)
+	switch {
+	case s.Name == c.Recovery.Agreed.Name:
+		return false
+	case c.isSpare(s.Member):
+		return !isAnswering(m) || c.Recovery.Force
+	}
+	return !isAnswering(m) && (m.DataLost() || c.Recovery.Force)
 }
 
 func sourceProblems(all []DataSource) string {

@@ -136,11 +136,11 @@ func parseDataSource(t *testing.T, d *datadriven.TestData, text string) DataSour
 	s.Name = f[0]
 	switch member, isVolume := strings.CutPrefix(s.Name, "data-"); {
 	case isVolume:
-		s.Kind, s.Member, s.Voter = OnVolume, member, true
+		s.Kind, s.Member, s.Voter = OnVolume, member, member != spareName
 	case s.Name == "archive":
 		s.Kind, s.Sender = InArchive, NeedsNoSender
-	case len(member) == 1:
-		s.Kind, s.Member, s.Voter, s.Sender = InMember, member, true, NeedsNoSender
+	case len(member) == 1, member == spareName:
+		s.Kind, s.Member, s.Voter, s.Sender = InMember, member, member != spareName, NeedsNoSender
 	default:
 		s.Kind, s.Sender = InSnapshot, NeedsNoSender
 	}

@@ -67,6 +67,17 @@ func (c Cluster) onlySpares() Cluster {
 	return c
 }
 
+// withSpares returns c with the spares among its members, for the rules that concern every copy of the data.
+func (c Cluster) withSpares() Cluster {
+	c.Members = slices.Concat(c.Members, c.Spare.Members)
+	return c
+}
+
+func (c Cluster) isSpare(name string) bool {
+	_, is := c.onlySpares().findMember(name)
+	return is
+}
+
 // alsoForSpares extends a rule that concerns one member alone.
 func alsoForSpares(decide func(Cluster) (Decision, bool)) func(Cluster) (Decision, bool) {
 	return func(c Cluster) (Decision, bool) {
@@ -100,7 +111,7 @@ func dropSpare(c Cluster) (Decision, bool) {
 		switch {
 		case !MayRemove(c, m).Allowed():
 			needsRoom := c.count(func(o Member) bool { return isVoter(o) && o.LacksRoom }) > 0 // that voter may bring the quorum back
-			if (c.Want == 0 || needsRoom) && isNotPaused(m) {
+			if (c.Want == 0 || needsRoom) && isNotPaused(m) && !c.Recovery.isUnpausable(m) {
 				return takeStep(PauseMember{m.Name}, "Pausing", "pausing the spare "+m.Name)
 			}
 		case isListedAsLeaving(m):

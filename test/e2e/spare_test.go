@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
 
 // TestSpareTakesThePlaceOfALostVoter is not parallel, because it stops nodes. Two clusters have their spares on different nodes, so each
@@ -136,4 +137,37 @@ func (c *cluster) forbidEnlisting() (release func()) {
 		c.Expect(testbed.Update(c.ctx, m, client.DryRunAll)).To(gomega.MatchError(gomega.ContainSubstring("held by the test")))
 	})
 	return release
+}
+
+// TestClusterIsRecoveredFromItsSpare lets all voters lose their data, so that the spare has the only copy.
+func TestClusterIsRecoveredFromItsSpare(t *testing.T) {
+	testbed.UseFourNodes(t)
+	withSpare := func(c *v1alpha2.EtcdCluster) { c.Spec.MemberReplacement.Spare = true }
+	inMemory := func(c *v1alpha2.EtcdCluster) { c.Spec.Storage.Medium = v1alpha2.StorageMediumMemory }
+	t.Run("on volumes", func(t *testing.T) { newBusyCluster(t, 3, withSpare).recoverFromSpare() })
+	t.Run("in memory", func(t *testing.T) { newBusyCluster(t, 3, withSpare, inMemory, autoTLS).recoverFromSpare() })
+}
+
+func (w *busyCluster) recoverFromSpare() {
+	w.t.Helper()
+	spare := w.awaitSpare()
+	w.await("the status says when the spare had every write", func() { w.Expect(w.get().Status.Spare.CurrentAt).NotTo(gomega.BeNil()) })
+	harm := map[string]func(string) error{}
+	c := w.get()
+	for _, m := range c.Status.Members {
+		if c.Spec.Storage.Medium == v1alpha2.StorageMediumMemory {
+			w.Expect(testbed.Delete(w.ctx, w.pod(m.Name))).To(gomega.Succeed())
+		} else {
+			harm[m.Name] = bed.Wipe
+		}
+	}
+	w.breakVolumes(harm)
+	w.await("only the spare has data", func() {
+		loss := w.get().Status.QuorumLoss
+		w.Expect(loss).NotTo(gomega.BeNil())
+		w.Expect(loss.Members).To(gomega.HaveEach(gomega.HaveField("State", v1alpha2.MemberLost)))
+	})
+	w.Expect(w.awaitQuorumLoss().Data.Name).To(gomega.HaveSuffix(spare))
+	w.change(func(c *v1alpha2.EtcdCluster) { c.Spec.MemberReplacement.Spare = false }) // a new one would refuse the check of the keys
+	w.recover(3)
 }

@@ -108,7 +108,7 @@ var suites = map[string][]string{
 		"TestSimultaneousDrainAndRestartStopOnlyOneMember",
 		"TestSnapshotContinuesOnAnotherNodeAfterItsNodeIsLost",
 	},
-	"spare": {"TestSpareTakesThePlaceOfALostVoter"},
+	"spare": {"TestSpareTakesThePlaceOfALostVoter", "TestClusterIsRecoveredFromItsSpare"},
 	"storage": {
 		"TestFullClusterAcceptsWritesAfterItsVolumeGrows",
 		"TestFullClusterAcceptsWritesAfterKeysAreDeleted",

@@ -2,7 +2,9 @@ package guard
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -10,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdtest"
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
 	"github.com/cozystack/etcd-operator/internal/snapshot/memberdata"
@@ -28,8 +31,14 @@ func (c *cluster) recoverFrom(lost *member) *member {
 			c.t.Fatal(err)
 		}
 	}
+	return c.restoreFrom(dir)
+}
+
+// restoreFrom starts a cluster of one new member from a snapshot, or from the copy of a data directory.
+func (c *cluster) restoreFrom(data string) *member {
+	c.t.Helper()
 	single := &cluster{t: c.t, etcd: c.etcd, launcher: c.launcher, members: []*member{{
-		name: "new", client: etcdtest.FreeAddress(c.t), peer: etcdtest.FreeAddress(c.t), disk: filepath.Join(c.t.TempDir(), "new"), restore: dir,
+		name: "new", client: etcdtest.FreeAddress(c.t), peer: etcdtest.FreeAddress(c.t), disk: filepath.Join(c.t.TempDir(), "new"), restore: data,
 	}}}
 	single.start(single.members[0])
 	return single.members[0]
@@ -71,20 +80,7 @@ func TestRecoveryFromOneOfTwoDisksLosesNothing(t *testing.T) {
 // A learner can have the newest log, or the only one. etcd alone cannot form a cluster from it: --force-new-cluster leaves no voter.
 func TestRecoveryFromTheDiskOfALearner(t *testing.T) {
 	withEachEtcd(t, []string{"a"}, func(c *cluster, j *traffic.Journal) {
-		learner := &member{
-			name: "b", client: etcdtest.FreeAddress(c.t), peer: etcdtest.FreeAddress(c.t), disk: filepath.Join(c.t.TempDir(), "b"), joins: true,
-		}
-		if _, err := c.dial(c.members[0]).MemberAddAsLearner(c.t.Context(), []string{"http://" + learner.peer}); err != nil {
-			c.t.Fatal(err)
-		}
-		c.members = append(c.members, learner)
-		c.start(learner)
-		c.eventually("the learner has caught up", func() error {
-			ctx, cancel := context.WithTimeout(c.t.Context(), time.Second)
-			defer cancel()
-			_, err := c.dial(learner).Status(ctx, learner.client) // etcd serves once it has applied the entry of its own start
-			return err
-		})
+		learner := c.startLearner()
 		c.members[0].kill()
 		_ = learner.command.Process.Signal(os.Interrupt)
 		<-learner.ended
@@ -92,6 +88,54 @@ func TestRecoveryFromTheDiskOfALearner(t *testing.T) {
 			c.t.Error(err)
 		}
 	})
+}
+
+// A learner in memory cannot stop, so its data has to come through etcd. It refuses most calls, and has no leader any more.
+func TestRecoveryFromALearnerThatStillRuns(t *testing.T) {
+	withEachEtcd(t, []string{"a"}, func(c *cluster, j *traffic.Journal) {
+		learner := c.startLearner()
+		c.members[0].kill()
+		saver, err := etcd.Adapter{}.DialSaver(etcd.Target{Endpoint: "http://" + learner.client})
+		if err != nil {
+			c.t.Fatal(err)
+		}
+		defer saver.Close()
+		file := filepath.Join(c.t.TempDir(), "snapshot")
+		c.eventually("the learner sends its database", func() error {
+			if status, err := saver.Status(c.t.Context()); err != nil || status.Revision <= int64(j.Acks()) {
+				return errors.Join(err, fmt.Errorf("it reports the revision %d", status.Revision))
+			}
+			stream, err := saver.Snapshot(c.t.Context())
+			if err != nil {
+				return err
+			}
+			data, err := io.ReadAll(stream)
+			return errors.Join(err, os.WriteFile(file, data, 0o600))
+		})
+		if err := j.Check(j.Acked(), c.read(c.restoreFrom(file), patience)); err != nil {
+			c.t.Error(err)
+		}
+	})
+}
+
+// startLearner adds the learner b, and waits until it has the writes so far.
+func (c *cluster) startLearner() *member {
+	c.t.Helper()
+	learner := &member{
+		name: "b", client: etcdtest.FreeAddress(c.t), peer: etcdtest.FreeAddress(c.t), disk: filepath.Join(c.t.TempDir(), "b"), joins: true,
+	}
+	if _, err := c.dial(c.members[0]).MemberAddAsLearner(c.t.Context(), []string{"http://" + learner.peer}); err != nil {
+		c.t.Fatal(err)
+	}
+	c.members = append(c.members, learner)
+	c.start(learner)
+	c.eventually("the learner has caught up", func() error {
+		ctx, cancel := context.WithTimeout(c.t.Context(), time.Second)
+		defer cancel()
+		_, err := c.dial(learner).Status(ctx, learner.client) // etcd serves once it has applied the entry of its own start
+		return err
+	})
+	return learner
 }
 
 // writeUntilKilled writes through all members from many clients, and kills the members in the middle of it.

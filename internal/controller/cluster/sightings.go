@@ -12,29 +12,38 @@ import (
 	"github.com/cozystack/etcd-operator/internal/observe"
 )
 
-// sightings remembers when each voter last answered a linearizable read. It then had every acknowledged write, so a recovery from its data
-// loses none from before that time.
+// sightings remembers when each voter and the spare last had every acknowledged write. A recovery from its data loses none from before
+// that time.
 //
 // The status gets this time only when the member's health changes, so that an idle cluster causes no writes. If the operator restarts, the
 // older time in the status is still true.
 type sightings struct{ byCluster sync.Map }
 
-// record remembers the healthy voters, and sets currentAt in the summaries of all members.
-func (g *sightings) record(s *observe.State, members []v1alpha2.MemberSummary) {
+// record remembers the members that have every write now, and sets currentAt in the status for all members and the spare.
+func (g *sightings) record(s *observe.State) {
 	key := client.ObjectKeyFromObject(s.Cluster)
 	stored, _ := g.byCluster.Load(key)
 	before, _ := stored.(map[string]time.Time)
 	seen := map[string]time.Time{}
-	for i := range members {
-		m := &members[i]
-		isCurrent := m.Healthy && m.Role == v1alpha2.MemberRoleVoter
-		if seen[m.Name] = before[m.Name]; isCurrent {
-			// A follower applies an entry while it still writes it to its disk.
-			seen[m.Name] = s.QueriedAt.Add(-time.Second).Truncate(time.Second)
+	note := func(m *v1alpha2.MemberSummary, follows, isCurrent bool) {
+		at := before[m.Name]
+		if isCurrent {
+			at = s.QueriedAt.Add(-time.Second).Truncate(time.Second) // a follower applies an entry while it still writes it to its disk
 		}
-		if at := seen[m.Name]; !at.IsZero() && (m.CurrentAt == nil || !isCurrent && at.After(m.CurrentAt.Time)) {
+		seen[m.Name] = at
+		if !at.IsZero() && (m.CurrentAt == nil || (!follows && at.After(m.CurrentAt.Time))) {
 			m.CurrentAt = &metav1.Time{Time: at}
 		}
+	}
+	for i := range s.Cluster.Status.Members {
+		m := &s.Cluster.Status.Members[i]
+		serves := m.Healthy && m.Role == v1alpha2.MemberRoleVoter // it has answered a linearizable read
+		note(m, serves, serves)
+	}
+	if spare := s.Cluster.Status.Spare; spare != nil {
+		leader := s.Leader()
+		follows := spare.Healthy && leader != nil && leader.Answer.Healthy
+		note(spare, follows, follows && s.Find(spare.Name).Answer.Status.RaftAppliedIndex >= leader.Answer.Status.RaftIndex)
 	}
 	g.byCluster.Store(key, seen)
 }

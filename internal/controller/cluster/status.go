@@ -34,7 +34,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, observe
 	}
 	before := s.Cluster.DeepCopy()
 	s.Cluster.Status = buildStatus(s, observed, d, r.Now())
-	r.sightings.record(s, s.Cluster.Status.Members)
+	r.sightings.record(s)
 	r.setRisks(ctx, s, observed)
 	if equality.Semantic.DeepEqual(before.Status, s.Cluster.Status) {
 		return nil

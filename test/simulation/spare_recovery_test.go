@@ -1,0 +1,78 @@
+package simulation
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+)
+
+// recoverWith agrees to the recovery that the status offers, and requires that it keeps these writes.
+func (x *mixed) recoverWith(acked []string) {
+	x.t.Helper()
+	x.waitFor("a recovery is offered", x.acceptLoss)
+	x.waitFor("the cluster serves again", func() bool {
+		r := x.cluster().Status.Recovery
+		return r != nil && r.ServingSince != nil
+	})
+	data := x.cluster().Status.Recovery.Data
+	if n := x.countMissing(acked); n > 0 || data.WrittenAt == nil {
+		x.t.Errorf("%d of %d writes are lost with %+v", n, len(acked), data)
+	}
+}
+
+func TestRecoveryPrefersTheSpareToAVoterThatLags(t *testing.T) {
+	x := newSequence(t, zonalFirstConsumer)
+	x.startThree()
+	x.addSpare()
+	away := x.follower()
+	x.kubelet.stoppedMember = away
+	x.stopPod(away)
+	x.runFor(20 * time.Second)
+	acked := slices.Clone(x.writer.acked)
+	for _, m := range x.stayingVoters() {
+		if m != away {
+			x.loseVolumeOf(m)
+		}
+	}
+	x.runTurns(20)
+	x.kubelet.stoppedMember = ""
+	x.runTurns(40)
+	x.recoverWith(acked)
+}
+
+func TestRecoveryPrefersASpareInMemoryToASnapshot(t *testing.T) {
+	x := newSequence(t, zonalFirstConsumer)
+	x.startThree(func(s *clusterSpec) { s.Storage.Medium = v1alpha2.StorageMediumMemory })
+	x.addSpare()
+	x.requestSnapshot("saved")
+	x.runFor(20 * time.Second)
+	acked := slices.Clone(x.writer.acked)
+	for _, m := range x.stayingVoters() {
+		x.stopPod(m)
+	}
+	x.recoverWith(acked)
+}
+
+func TestRecoveryDoesWithoutASpareWhoseNodeIsDown(t *testing.T) {
+	x := newSequence(t, zonalFirstConsumer)
+	x.startThree()
+	x.addSpare()
+	acked := slices.Clone(x.writer.acked)
+	x.powerOffNodeOf(x.cluster().Status.Spare.Name)
+	for _, m := range x.stayingVoters()[:2] {
+		x.loseVolumeOf(m)
+	}
+	x.recoverWith(acked)
+}
+
+func TestRecoveryNeedsNoOtherDiskThanThatOfTheSpare(t *testing.T) {
+	x := newSequence(t, localDisks)
+	x.startThree()
+	x.addNode("node-d", "zone-d")
+	x.addSpare()
+	acked := slices.Clone(x.writer.acked)
+	x.destroyNodes("node", "node-b", "node-c")
+	x.recoverWith(acked)
+}
