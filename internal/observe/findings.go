@@ -21,7 +21,7 @@ func (s *State) setProblem(m *Member, p *plan.Member, now time.Time) {
 		describeAnswer(m, p)
 	}
 	setPending(m, p)
-	p.Vanished = s.hasVanished(m, now)
+	p.Silence = s.silenceOf(m, now)
 	asked := m.Object.Annotations[v1alpha2.AnnotationReplace]
 	if p.ReplacementRequested = !p.RemovalConfirmed() && !meansNo(asked); p.ReplacementRequested && p.Problem == "" {
 		p.Problem = plan.ProblemRequested

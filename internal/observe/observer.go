@@ -85,6 +85,7 @@ func (o *Observer) observe(ctx context.Context, from, unwatched client.Reader, k
 	o.findMissingCertificates(ctx, s)
 	o.readCredentials(ctx, from, s)
 	o.queryMembers(ctx, s)
+	o.readSparePlaces(ctx, unwatched, s)
 	o.matchOutside(ctx, s)
 	o.readStandby(ctx, s)
 	if err := o.readRecovery(ctx, from, s); err != nil {

@@ -103,6 +103,8 @@ func (s *State) setPlace(m *Member, p *plan.Member) {
 	if m.Pod != nil {
 		p.Place.Node = m.Pod.Spec.NodeName
 	}
+	p.Portable = m.portable
+	p.HinderedBySpare = m.hinderedBySpare
 	p.Confined = m.Object.Spec.Avoid != nil && m.Object.Spec.Avoid.Strict
 	if m.Node != nil {
 		p.Place.Zone, p.Cordoned = zoneOf(m.Node), plan.No

@@ -16,7 +16,7 @@ import (
 // recentLifetime is how long an answer is used again. Autoscalers recommend once a minute.
 const recentLifetime = time.Minute
 
-// recentReader stands in for a cache of StorageClasses, LimitRanges and autoscalers, which the operator does not watch. It ignores selectors.
+// recentReader stands in for a cache of the kinds that the operator does not watch, such as StorageClasses. It ignores selectors.
 type recentReader struct {
 	live    client.Reader
 	answers *cache.Expiring

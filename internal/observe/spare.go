@@ -33,7 +33,11 @@ func (s *State) membersAndSpares() []*Member {
 }
 
 func (s *State) buildSpare(a rolloutTarget, now time.Time) plan.Spare {
-	spare := plan.Spare{Wanted: s.Cluster.Spec.MemberReplacement.Spare}
+	spare := plan.Spare{Wanted: s.Cluster.Spec.MemberReplacement.Spare, GracePeriod: resource.SpareGracePeriod(s.Cluster)}
+	if spare.Wanted {
+		spare.NeedsOwnZone = slices.ContainsFunc(s.Members, needsOwnZone)
+		spare.Quota = resource.Quota(resource.OptionsOf(a.target), resource.NewVolumeSize(a.target))
+	}
 	for _, m := range s.Spares {
 		p := s.buildMember(a, m, now)
 		p.Disk.TooSmall = p.Disk.TooSmall || resource.LacksGrowth(a.target, m.Object)
@@ -64,28 +68,21 @@ func (s *State) summaryOf(m *Member) v1alpha2.MemberSummary {
 	return v1alpha2.MemberSummary{}
 }
 
-// hasVanished reports whether the process of a voter has served, and has then been silent for too long without an end that its kubelet
-// reports. A kubelet reports every restart, and the next process has not served yet.
-func (s *State) hasVanished(m *Member, now time.Time) bool {
-	process, summary := runningEtcdOf(m.Pod), s.summaryOf(m)
-	if process == nil || !m.UnheardByLeader || summary.UnhealthySince == nil {
-		return false
+// silenceOf returns for how long a voter has been away, according to the status.
+func (s *State) silenceOf(m *Member, now time.Time) (silence plan.Silence) {
+	summary := s.summaryOf(m)
+	if since := summary.UnhealthySince; since != nil {
+		silence.UnhealthyFor = timeSince(since.Time, now)
 	}
-	isStopping := m.Pod.DeletionTimestamp != nil && endOverdueFor(m, now) == 0
-	container := resource.EtcdStatus(m.Pod)
-	hasServed := container.Ready || ptr.Deref(container.Started, true) && process.StartedAt.Before(summary.CurrentAt)
-	silence := min(timeSince(summary.UnhealthySince.Time, now), s.unheardFor(m, now)+etcd.SilenceLimit, runningFor(m.Pod, process, now))
-	return hasServed && !isStopping && silence >= resource.SpareGracePeriod(s.Cluster)
-}
-
-// NodesOfMembers returns the nodes that a new spare must not use.
-func (s *State) NodesOfMembers() *v1alpha2.AvoidedPlaces {
-	var nodes []string
-	for _, m := range s.Members {
-		if m.Pod != nil && m.Pod.Spec.NodeName != "" && !isRemoved(m.Object) {
-			nodes = append(nodes, m.Pod.Spec.NodeName)
-		}
+	if m.UnheardByLeader {
+		silence.UnheardFor = s.unheardFor(m, now) + etcd.SilenceLimit
 	}
-	slices.Sort(nodes)
-	return &v1alpha2.AvoidedPlaces{Nodes: slices.Compact(nodes), Strict: true}
+	if f := m.Object.Status.Failure; f != nil && f.NodeOff && f.Since != nil {
+		silence.NodeOffFor = timeSince(f.Since.Time, now)
+	}
+	if process := runningEtcdOf(m.Pod); process != nil {
+		container := resource.EtcdStatus(m.Pod)
+		silence.HasServed = container.Ready || (ptr.Deref(container.Started, true) && process.StartedAt.Before(summary.CurrentAt))
+	}
+	return silence
 }

@@ -116,6 +116,10 @@ type Member struct {
 
 	lacksCertificate bool // its next Pod needs a certificate that does not exist
 	defragRequested  bool // an EtcdDefrag wants its database defragmented next
+
+	// See plan.Placement.
+	portable        bool
+	hinderedBySpare plan.Answer
 }
 
 // Answer is how a member answered the operator.

@@ -21,6 +21,7 @@ type Member struct {
 	Records
 	Inheritance
 	Process
+	Silence
 	Placement
 	Settings
 	PeerURLs
@@ -71,6 +72,10 @@ type Placement struct {
 	Cordoned Answer // its node is cordoned; unknown if the node does not exist
 	Confined bool   // it was created for a move, and may not run where other members are
 	Moving   string // why it moves to another node, as recorded in the status of the cluster; empty if it does not
+
+	// These are known only for a silent member beside a spare.
+	Portable        bool   // it has no volume that only its own node can reach
+	HinderedBySpare Answer // the spare is on a node that could take its Pod, or too close to one
 }
 
 // Settings compare the settings of a member with the wanted ones.
@@ -129,7 +134,6 @@ type Failure struct {
 	LacksVolumeQuota    bool          // a ResourceQuota refuses its volume
 	NodeOff             bool          // its data is only on nodes that were deleted or are shut down
 
-	Vanished             bool // its process served, and neither operator nor leader has heard it for spareGracePeriodSeconds
 	Lost                 bool // the evidence is sufficient to replace it
 	ReplacementRequested bool // an annotation asks for its replacement
 	ReplacementRecorded  bool // the status of the cluster records that it has to be replaced

@@ -31,7 +31,7 @@ func TestScenarios(t *testing.T) {
 				d.Fatalf(t, "%s", why)
 			}
 			return fmt.Sprintf("%s %s: %s\n%s\n", got.Rule, got.Status, describe(got.Step), got.Reason+": "+got.Message) +
-				describeRecovering(c, got) + describeNewMember(c, got) + describeGrowth(c) + describeJoin(c)
+				describeRecovering(c, got) + describeNewMember(c, got) + describeGrowth(c) + describeJoin(c) + describeSpare(c, got, d)
 		})
 	})
 }
@@ -74,7 +74,7 @@ func parseCluster(t *testing.T, d *datadriven.TestData) Cluster {
 
 func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.CmdArg) {
 	t.Helper()
-	if parseRecovery(t, d, c, a) || parseHealing(t, d, c, a) || parseStartupCheck(t, d, c, a) ||
+	if parseRecovery(t, d, c, a) || parseHealing(t, d, c, a) || parseStartupCheck(t, d, c, a) || c.parseSpare(a) ||
 		c.parseVersions(a) || c.parseMoves(a) || c.parseOrigin(a) || c.parseAutoscaling(a) || c.parseGrowth(a) || c.parseJoin(a) {
 		return
 	}
@@ -89,9 +89,6 @@ func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.Cmd
 		c.ObservedID = 0xc1
 	case "initial":
 		c.InitialMembers = a.Vals
-	case "spare":
-		c.Spare.Wanted = true
-		c.Spare.UnreadyFor, _ = time.ParseDuration(strings.Join(a.Vals, ""))
 	case "memory":
 		c.InMemory = true
 	case "disabled":
@@ -321,9 +318,6 @@ var words = map[string]func(*Member){
 	"lost":                  func(m *Member) { m.Lost, m.Damage, m.LossReason = true, DataLost, "DataLost" },
 	"node-lost":             func(m *Member) { m.LossReason, m.Place.Node = reasonNodeLost, "node-of-"+m.Name },
 	"node-off":              func(m *Member) { m.LossReason, m.NodeOff = reasonNodeLost, true },
-	"vanished": func(m *Member) {
-		m.Vanished, m.LossReason, m.AwaitsFirst = true, "Unreachable", "is replaced if this lasts 5m0s"
-	},
 	"up-to-date": func(m *Member) {
 		m.Role, m.Health, m.CaughtUp, m.Admitted, m.Recorded, m.VolumeMarked = Learner, Serves, true, true, true, true
 	},
@@ -415,10 +409,11 @@ var words = map[string]func(*Member){
 	"needs-expansion": func(m *Member) {
 		m.Disk.NotRequested, m.Disk.TooSmall, m.Disk.Progress = true, true, "it has 1Gi of 2Gi"
 	},
-	"expanding":      func(m *Member) { m.Disk.TooSmall, m.Disk.Progress = true, "it has 1Gi of 2Gi; Requested" },
-	"expanding-1m":   func(m *Member) { m.Disk.RequestedFor = expansionTimeout },
-	"not-expandable": func(m *Member) { m.Disk.Fixed, m.NeedsReplacement = true, "storage.size" },
-	"volume-full":    func(m *Member) { m.Disk.TooSmall, m.LossReason = true, "DiskFull" },
+	"size-unrequested": func(m *Member) { m.Disk.NotRequested = true },
+	"expanding":        func(m *Member) { m.Disk.TooSmall, m.Disk.Progress = true, "it has 1Gi of 2Gi; Requested" },
+	"expanding-1m":     func(m *Member) { m.Disk.RequestedFor = expansionTimeout },
+	"not-expandable":   func(m *Member) { m.Disk.Fixed, m.NeedsReplacement = true, "storage.size" },
+	"volume-full":      func(m *Member) { m.Disk.TooSmall, m.LossReason = true, "DiskFull" },
 	"expansion-refused": func(m *Member) {
 		m.Disk.Refused, m.Disk.Progress = true, "it has 1Gi of 2Gi; Refused: exceeded quota"
 	},
@@ -458,7 +453,7 @@ func parseMember(t *testing.T, d *datadriven.TestData, i int, line string) Membe
 		}
 		set, ok := words[w]
 		if !ok {
-			d.Fatalf(t, "unknown word %q", w)
+			set = lookUp(t, d, spareWords, w)
 		}
 		set(&m)
 	}

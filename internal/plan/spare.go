@@ -24,6 +24,10 @@ type Spare struct {
 	Members    []Member      // the spare, and earlier ones that are leaving
 	Avoids     []string      // nodes that the spare must not use
 	UnreadyFor time.Duration // how long it has not been ready, although it has had a node
+
+	GracePeriod  time.Duration // spec.memberReplacement.spareGracePeriodSeconds
+	NeedsOwnZone bool          // no two members may run in one zone
+	Quota        int64         // what a new spare gets, without its margin; after volumes have grown, that is more than running voters have
 }
 
 const (
@@ -81,28 +85,11 @@ func (c Cluster) isSpare(name string) bool {
 // alsoForSpares extends a rule that concerns one member alone.
 func alsoForSpares(decide func(Cluster) (Decision, bool)) func(Cluster) (Decision, bool) {
 	return func(c Cluster) (Decision, bool) {
-		if d, ok := decide(c); ok || len(c.Spare.Members) == 0 {
+		if d, ok := decide(c); ok {
 			return d, ok
 		}
 		return decide(c.onlySpares())
 	}
-}
-
-// withVanishedLost returns the members, with the voters that have vanished as lost. It is for a cluster whose spare is ready.
-func withVanishedLost(members []Member) []Member {
-	members = slices.Clone(members)
-	for i := range members {
-		m := &members[i]
-		isUnexplained := m.LossReason == "Unreachable" || isOnSilentNode(*m)
-		switch {
-		case !isUnexplained || isDefragmenting(*m):
-		case m.Vanished:
-			m.Lost, m.MaybeEnvironment, m.AwaitsFirst = true, true, ""
-		case m.AwaitsFirst != "":
-			m.AwaitsFirst += ", or after spareGracePeriodSeconds unless it only restarts"
-		}
-	}
-	return members
 }
 
 // dropSpare removes a spare that is in the way or of no use.
@@ -110,7 +97,7 @@ func dropSpare(c Cluster) (Decision, bool) {
 	for _, m := range c.Spare.Members {
 		switch {
 		case !MayRemove(c, m).Allowed():
-			needsRoom := c.count(func(o Member) bool { return isVoter(o) && o.LacksRoom }) > 0 // that voter may bring the quorum back
+			needsRoom := c.count(func(o Member) bool { return isVoter(o) && mayNeedRoomOfSpare(o) }) > 0 // that voter may bring the quorum back
 			if (c.Want == 0 || needsRoom) && isNotPaused(m) && !c.Recovery.isUnpausable(m) {
 				return takeStep(PauseMember{m.Name}, "Pausing", "pausing the spare "+m.Name)
 			}
@@ -144,9 +131,7 @@ func spareInTheWay(c Cluster, m Member) string {
 	case c.Versions.Downgrade.Target != "":
 		return "a downgrade begins"
 	}
-	return c.blame("may need its room", func(o Member) bool {
-		return o.LacksRoom && (o.UnreadyFor >= roomTimeout || o.PodRefusedFor > 0)
-	})
+	return c.blame("may need its room", claimsRoomOfSpare)
 }
 
 // spareFailure returns why the spare m is given up, or an empty string. Even a lost one stays for replacementPace, because each new one
@@ -188,12 +173,12 @@ func lacksSettings(m Member) bool {
 // HasNeverRun reports whether a new member still waits for its first node.
 func HasNeverRun(m Member) bool { return !m.Recorded && m.Place.Node == "" && !m.Lost }
 
-// enlistSpare makes the spare an ordinary new member if one is missing. If the spare is of no use for that, the rule "grow" creates a
-// member, and the spare is dropped. That is so for a move, too, which needs a certain place.
+// enlistSpare makes the spare an ordinary new member if one is missing. If the spare is of no use for that, or in the wrong place, the rule
+// "grow" creates a member, and the spare is dropped.
 func enlistSpare(c Cluster) (Decision, bool) {
 	m, ok := c.Spare.Current()
 	isMissing := c.count(isStaying)-c.count(isReplacementPending) < c.Want
-	if !ok || !isMissing || !m.Recorded || c.count(isMoving) > 0 || !MayAdd(c, Member{}).Allowed() {
+	if !ok || !isMissing || !m.Recorded || !isWellPlaced(c, m) || !MayAdd(c, Member{}).Allowed() {
 		return noDecision()
 	}
 	switch {
@@ -208,7 +193,8 @@ func enlistSpare(c Cluster) (Decision, bool) {
 
 // keepSpare creates a spare, and takes the steps that let it start. It never waits for it.
 func keepSpare(c Cluster) (Decision, bool) {
-	switch m, exists := c.Spare.Current(); {
+	m, exists := c.Spare.Current()
+	switch {
 	case !c.WantsSpare() || !c.IsWhole():
 	case !exists && spareObstacle(c) == "":
 		return takeStep(CreateSpare{}, "AddingSpare", "creating a spare")
@@ -236,8 +222,8 @@ func spareObstacle(c Cluster) string {
 	}
 	return cmp.Or(
 		c.blame("has to get new settings first", lacksSettings),
-		c.blame(fmt.Sprintf("uses more than %d %% of its quota", maxShareForSpare), func(m Member) bool {
-			return m.DBSize > m.Quota/100*maxShareForSpare
+		c.blame(fmt.Sprintf("uses more than %d %% of the quota", maxShareForSpare), func(m Member) bool {
+			return m.DBSize > c.Spare.Quota/100*maxShareForSpare
 		}),
 		MayAdd(c, Member{}).Why)
 }
@@ -256,7 +242,7 @@ func SpareReady(c Cluster) Verdict {
 	case c.Spare.IsReady():
 		return Verdict{true, "SpareCaughtUp", fmt.Sprintf("%s on %s is up to date", m.Name, m.Place.Node)}
 	case m.LacksRoom && HasNeverRun(m):
-		return Verdict{false, "SpareNotReady", m.Name + " needs room on a node without a voter: " + m.Problem}
+		return Verdict{false, "SpareNotReady", m.Name + " needs room " + c.Spare.wantedPlace() + " without a voter: " + m.Problem}
 	case m.Answered():
 		return Verdict{false, "SpareNotReady", m.Name + " has not caught up with the leader"}
 	default:

@@ -18,6 +18,8 @@ func (c *Cluster) parseGrowth(a datadriven.CmdArg) bool {
 	switch a.Key {
 	case "max-size":
 		c.VolumeGrowth.Limit = size(0)
+	case "size-refused":
+		c.RefusedSteps = append(c.RefusedSteps, RefusedStep{Step: ExpandVolumeOf{a.Vals[0]}, Why: "a webhook denies the new size"})
 	case "volume":
 		v := GrowingVolume{Member: a.Vals[0], Usable: size(1), Requested: size(2), Capacity: size(3)}
 		v.Fixed, v.NeedsRestart = slices.Contains(a.Vals, "fixed"), slices.Contains(a.Vals, "restart")

@@ -48,7 +48,8 @@ func (w world) withSpareAsMember() *world {
 }
 
 func (w *world) observeSpare(c *Cluster) {
-	if c.Spare.Wanted = w.spare.wanted; !w.spare.exists {
+	c.Spare = Spare{Wanted: w.spare.wanted, GracePeriod: testGracePeriod}
+	if !w.spare.exists {
 		return
 	}
 	m := w.withSpareAsMember().observeMember(w.n)
@@ -58,7 +59,7 @@ func (w *world) observeSpare(c *Cluster) {
 	}
 	for i := range c.Members {
 		if m := &c.Members[i]; hasVanished(*w.memberNamed(m.Name)) {
-			m.Vanished, m.LossReason = true, "Unreachable"
+			vanish(m)
 		}
 	}
 }

@@ -161,11 +161,18 @@ func (r *Reconciler) finishPass(
 	if err := errors.Join(stepErr, statusErr); err != nil {
 		return reconcile.Result{}, err
 	}
-	result := reconcile.Result{RequeueAfter: max(next.Recheck, pass.CacheDelay)}
-	if next.Advances() && isDamaged(state.Cluster) {
-		result.Priority = new(requeue.Healing)
+	return reconcile.Result{RequeueAfter: max(next.Recheck, pass.CacheDelay), Priority: priorityOf(state.Cluster, observed, next)}, nil
+}
+
+// priorityOf returns the priority of the next pass. With nil, it depends on how slow this pass was.
+func priorityOf(c *v1alpha2.EtcdCluster, observed plan.Cluster, d plan.Decision) *int {
+	switch {
+	case d.Advances() && isDamaged(c):
+		return new(requeue.Healing)
+	case plan.IsSpareDueSoon(observed):
+		return new(requeue.OnTime)
 	}
-	return result, nil
+	return nil
 }
 
 // updateMetrics sets the gauges of the cluster. A cluster that version 0.5 of the operator created has no gauges until this operator has

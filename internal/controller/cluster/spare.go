@@ -24,12 +24,14 @@ func setSpare(s *observe.State, observed plan.Cluster, st *v1alpha2.EtcdClusterS
 	if st.Spare != nil && st.Spare.Name == p.Name {
 		before = *st.Spare
 	}
-	if st.Spare = nil; !exists {
+	if !exists {
+		st.Spare = nil
 		return
 	}
 	st.Spare = new(memberSummary(s, s.Find(p.Name), p, before, now))
 	if observed.Listed && !observed.Spare.IsReady() && !plan.HasNeverRun(p) {
-		if st.Spare.UnhealthySince = before.UnhealthySince; before.UnhealthySince == nil || before.UnhealthySince.After(now) {
+		st.Spare.UnhealthySince = before.UnhealthySince
+		if before.UnhealthySince == nil || before.UnhealthySince.After(now) {
 			st.Spare.UnhealthySince = &metav1.Time{Time: now.Truncate(time.Second)}
 		}
 	}

@@ -28,7 +28,8 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 	case plan.CreateMember:
 		return r.createMember(ctx, s, resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: s.AvoidedPlaces()})
 	case plan.CreateSpare:
-		return r.createMember(ctx, s, resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: s.NodesOfMembers(), Spare: true})
+		avoid := observe.PlacesAvoidedBySpare(observe.BuildCluster(s, r.Now()))
+		return r.createMember(ctx, s, resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: avoid, Spare: true})
 	case plan.DeleteMember:
 		return r.deleteMember(ctx, s.Find(step.Name).Object)
 	case plan.DeleteCopy:

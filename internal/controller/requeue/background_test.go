@@ -203,15 +203,21 @@ func TestGoroutinesThatWaitForACPUAreNoticed(t *testing.T) {
 
 func TestOnlyManyStuckObjectsAreCheckedLessOften(t *testing.T) {
 	for _, c := range []struct {
-		objects int64
-		again   time.Duration
-		slowed  bool
-	}{{3, time.Second, false}, {50, time.Second, true}, {50, 200 * time.Millisecond, false}} {
+		objects  int64
+		again    time.Duration
+		priority *int
+		slowed   bool
+	}{
+		{3, time.Second, nil, false},
+		{50, time.Second, nil, true},
+		{50, 200 * time.Millisecond, nil, false},
+		{50, time.Second, new(OnTime), false},
+	} {
 		synctest.Test(t, func(t *testing.T) {
 			var passes atomic.Int64
 			q, stop := startWorker(t, func(ctx context.Context, _ reconcile.Request) (reconcile.Result, error) {
 				passes.Add(1)
-				return reconcile.Result{RequeueAfter: c.again}, callMember(ctx, 2*time.Second)
+				return reconcile.Result{RequeueAfter: c.again, Priority: c.priority}, callMember(ctx, 2*time.Second)
 			})
 			defer stop()
 			for n := range c.objects {

@@ -15,6 +15,9 @@ import (
 // that only waits must not keep it, or many that cannot be repaired would keep the others from being checked.
 const Healing = 100
 
+// OnTime is the priority of a pass that waits for a deadline. Its object is not slowed down, even if a member hangs.
+const OnTime = 0
+
 // OnDamage enqueues with the priority Healing when an object is deleted, becomes damaged, or is damaged when the operator starts.
 func OnDamage(isDamaged func(client.Object) bool, affected handler.MapFunc) handler.EventHandler {
 	heal := func(ctx context.Context, o client.Object, q queue) {

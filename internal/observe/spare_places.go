@@ -1,0 +1,108 @@
+package observe
+
+import (
+	"context"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan"
+)
+
+// readSparePlaces reads where a new member could run instead of the spare, and where silent members could. A cluster at rest reads nothing.
+func (o *Observer) readSparePlaces(ctx context.Context, volumes client.Reader, s *State) {
+	var nodes corev1.NodeList
+	if o.Global == nil || !s.mayNeedSpare() || o.Global.List(ctx, &nodes, client.UnsafeDisableDeepCopy) != nil {
+		return
+	}
+	s.freePlaces = s.findFreePlaces(nodes.Items)
+	for _, m := range s.Members {
+		if m.Answer.Status != nil || m.Pod == nil {
+			continue
+		}
+		usable, known := nodesAtVolume(ctx, volumes, m, nodes.Items)
+		if !known {
+			continue
+		}
+		m.portable = slices.ContainsFunc(usable, func(node *corev1.Node) bool { return node.Name != m.Pod.Spec.NodeName })
+		m.hinderedBySpare = plan.No
+		if slices.ContainsFunc(usable, func(node *corev1.Node) bool { return s.isSpareInTheWay(m.Pod, node) }) {
+			m.hinderedBySpare = plan.Yes
+		}
+	}
+}
+
+// mayNeedSpare reports whether a spare exists, and a member is missing, unhealthy or being replaced.
+func (s *State) mayNeedSpare() bool {
+	if len(s.Spares) == 0 || len(s.withoutSpares()) == 0 {
+		return false
+	}
+	return len(s.Members) < s.wantedMembers() ||
+		slices.ContainsFunc(s.Members, func(m *Member) bool { return !m.Answer.Healthy }) ||
+		slices.ContainsFunc(s.Cluster.Status.Replacements, func(r v1alpha2.ReplacementRecord) bool {
+			return r.GivenUp == "" && s.Find(r.Member) != nil
+		})
+}
+
+// nodesAtVolume returns the nodes that can reach the volume of m: all of them, if it has none.
+func nodesAtVolume(ctx context.Context, from client.Reader, m *Member, nodes []corev1.Node) (usable []*corev1.Node, known bool) {
+	volume := &corev1.PersistentVolume{}
+	if m.Claim != nil && m.Claim.Spec.VolumeName != "" && from.Get(ctx, client.ObjectKey{Name: m.Claim.Spec.VolumeName}, volume) != nil {
+		return nil, false
+	}
+	reaches := func(*corev1.Node) bool { return true }
+	if affinity := volume.Spec.NodeAffinity; affinity != nil && affinity.Required != nil {
+		selector, err := nodeaffinity.NewNodeSelector(affinity.Required)
+		if err != nil {
+			return nil, false
+		}
+		reaches = selector.Match
+	}
+	for i := range nodes {
+		if reaches(&nodes[i]) {
+			usable = append(usable, &nodes[i])
+		}
+	}
+	return usable, true
+}
+
+// isSpareInTheWay reports whether a node is open to pod, and a spare takes room there or is too close to it.
+func (s *State) isSpareInTheWay(pod *corev1.Pod, node *corev1.Node) bool {
+	keys := exclusiveKeys(pod)
+	for _, spread := range pod.Spec.TopologySpreadConstraints {
+		if spread.WhenUnsatisfiable == corev1.DoNotSchedule {
+			keys = append(keys, spread.TopologyKey)
+		}
+	}
+	return isOpen(node, pod) && slices.ContainsFunc(s.Spares, func(spare *Member) bool {
+		isShared := func(key string) bool { return node.Labels[key] != "" && node.Labels[key] == spare.Node.Labels[key] }
+		return spare.Node != nil && (spare.Node.Name == node.Name || slices.ContainsFunc(keys, isShared))
+	})
+}
+
+// exclusiveKeys returns the labels of nodes in which pod has to differ from all Pods like it.
+func exclusiveKeys(pod *corev1.Pod) (keys []string) {
+	if pod == nil || pod.Spec.Affinity == nil || pod.Spec.Affinity.PodAntiAffinity == nil {
+		return nil
+	}
+	for _, term := range pod.Spec.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution {
+		if selector, err := metav1.LabelSelectorAsSelector(term.LabelSelector); err == nil && selector.Matches(labels.Set(pod.Labels)) {
+			keys = append(keys, term.TopologyKey)
+		}
+	}
+	return keys
+}
+
+func needsOwnZone(m *Member) bool {
+	return slices.Contains(exclusiveKeys(m.Pod), corev1.LabelTopologyZone)
+}
+
+// PlacesAvoidedBySpare returns where a new spare must not run.
+func PlacesAvoidedBySpare(c plan.Cluster) *v1alpha2.AvoidedPlaces {
+	return new(v1alpha2.AvoidedPlaces(plan.PlacesToAvoidForSpare(c)))
+}

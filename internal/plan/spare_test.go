@@ -1,0 +1,79 @@
+package plan
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/cockroachdb/datadriven"
+)
+
+const testGracePeriod = 15 * time.Second
+
+// parseSpare parses the arguments of a scenario that concern the spare, and returns false for other arguments.
+func (c *Cluster) parseSpare(a datadriven.CmdArg) bool {
+	switch a.Key {
+	case "spare":
+		c.Spare = Spare{Wanted: true, GracePeriod: testGracePeriod, Quota: 2 << 30}
+		c.Spare.UnreadyFor, _ = time.ParseDuration(strings.Join(a.Vals, ""))
+	case "spare-quota":
+		mib, _ := strconv.ParseInt(a.Vals[0], 10, 64)
+		c.Spare.Quota = mib << 20
+	case "own-zones":
+		c.Spare.NeedsOwnZone = true
+	case "show-spare":
+	default:
+		return false
+	}
+	return true
+}
+
+// vanish lets the node of m lose power one grace period ago.
+func vanish(m *Member) {
+	m.Silence = Silence{UnhealthyFor: testGracePeriod, UnheardFor: testGracePeriod, HasServed: true}
+	m.UpFor = max(m.UpFor, testGracePeriod)
+	m.LossReason = "Unreachable"
+}
+
+// spareWords are the words for a voter beside a spare.
+var spareWords = map[string]func(*Member){
+	"vanished": func(m *Member) {
+		vanish(m)
+		m.AwaitsFirst = "is replaced if this lasts 5m0s"
+	},
+	"just-silent":      func(m *Member) { m.UnhealthyFor = time.Second },
+	"heard-for-1h":     func(m *Member) { m.Silence = Silence{UnhealthyFor: time.Hour, HasServed: true} },
+	"opening-database": func(m *Member) { m.HasServed = false },
+	"drained": func(m *Member) {
+		m.Silence = Silence{UnhealthyFor: time.Hour, UnheardFor: time.Hour}
+		m.LossReason = reasonNodeLost
+	},
+	"node-deleted": func(m *Member) { m.NodeOffFor = testGracePeriod },
+	"portable":     func(m *Member) { m.Portable = true },
+	"unhindered":   func(m *Member) { m.HinderedBySpare = No },
+	"hindered-10s": func(m *Member) {
+		m.HinderedBySpare = Yes
+		m.UnreadyFor = 10 * time.Second
+	},
+	"over-quota": func(m *Member) {
+		*m = m.WithFindings(Findings{Record: Finding{Reason: podRefused, SeenFor: time.Second, LacksRoom: true}})
+	},
+}
+
+// describeSpare returns what else the planner says about the spare, if the scenario has the argument show-spare.
+func describeSpare(c Cluster, got Decision, d *datadriven.TestData) (text string) {
+	if !d.HasArg("show-spare") {
+		return ""
+	}
+	if v := SpareReady(c); v.Reason != "" {
+		text = v.Reason + ": " + v.Message + "\n"
+	}
+	if got.Step == Step(CreateSpare{}) {
+		text += fmt.Sprintf("avoids %+v\n", PlacesToAvoidForSpare(c))
+	}
+	if IsSpareDueSoon(c) {
+		text += "the next pass has to be on time\n"
+	}
+	return text
+}

@@ -1,0 +1,118 @@
+package simulation
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+)
+
+func (x *mixed) hasVoterInEachZone() bool {
+	return x.ready() && slices.Equal(x.voterZones(), []string{"zone-a", "zone-b", "zone-c"})
+}
+
+func (x *mixed) mustReach(what string, limit time.Duration, done func() bool) {
+	x.t.Helper()
+	if _, ok := x.within(limit, done); !ok {
+		x.t.Fatalf("not within %s: %s\n%s", limit, what, x.summary())
+	}
+}
+
+// withSpareIn returns three voters in three zones, and a spare on a further node.
+func withSpareIn(t *testing.T, zone string, kind storageKind) *mixed {
+	t.Helper()
+	x := newSequence(t, kind)
+	x.startThree()
+	x.addNode("node-d", zone)
+	x.addSpare()
+	return x
+}
+
+func TestSpareDoesNotOustTheVoterWithTheOnlyDiskOfAZone(t *testing.T) {
+	x := withSpareIn(t, "zone-a", localDisks)
+	x.powerOff("node-c")
+	x.runFor(45 * time.Second)
+	x.powerOn("node-c")
+	x.mustReach("each zone has a voter", time.Minute, x.hasVoterInEachZone)
+}
+
+func TestVotersSpreadAgainAfterTheSpareHasCrowdedAZone(t *testing.T) {
+	x := withSpareIn(t, "zone-a", zonalFirstConsumer)
+	spare := x.cluster().Status.Spare.Name
+	node := x.podOf(x.voterIn("zone-c")).Spec.NodeName
+	x.powerOff(node)
+	x.mustReach("the spare votes", time.Minute, func() bool { return slices.Contains(x.stayingVoters(), spare) })
+	x.powerOn(node)
+	x.waitFor("the next spare is ready", x.hasReadySpare)
+	next := x.cluster().Status.Spare.Name
+	x.jump(5 * time.Minute)
+	x.mustReach("each zone has a voter", time.Minute, x.hasVoterInEachZone)
+	if x.voterIn("zone-c") != next {
+		t.Errorf("the database was copied again, although %s was in the right zone", next)
+	}
+}
+
+func TestRequestedReplacementBesideASpareCrowdsNoZone(t *testing.T) {
+	x := withSpareIn(t, "zone-a", zonalFirstConsumer)
+	old := x.voterIn("zone-c")
+	members := x.members()
+	x.requestReplacement(&members[slices.IndexFunc(members, func(m v1alpha2.EtcdMember) bool { return m.Name == old })])
+	x.waitFor("it leaves", func() bool { return !slices.Contains(x.stayingVoters(), old) })
+	if zones := x.voterZones(); !slices.Contains(zones, "zone-c") {
+		t.Errorf("the voters are in %v", zones)
+	}
+}
+
+func TestSpareOutlastsADrainAndVotesOnceTheNodeIsDeleted(t *testing.T) {
+	x := withSpareIn(t, "zone-d", localDisks)
+	drained := x.follower()
+	node := x.podOf(drained).Spec.NodeName
+	x.cordon(node, true)
+	x.stopPod(drained)
+	x.runTurns(30)
+	x.jump(10 * time.Minute)
+	x.runTurns(30)
+	if x.cluster().Status.Spare == nil {
+		t.Errorf("the spare is gone: %s", x.summary())
+	}
+	x.destroyNodes(node)
+	x.mustReach("three voters serve", time.Minute, x.threeServe)
+}
+
+func TestSpareWithoutAZoneLeavesThatOfARestartingVoterFree(t *testing.T) {
+	x := newSequence(t, zonalFirstConsumer)
+	x.startThree(apartBy(corev1.LabelTopologyZone))
+	spare := x.askForSpare()
+	x.runTurns(40)
+	x.stopPod(x.follower())
+	x.mustReach("the voter is back", time.Minute, x.threeServe)
+	if now := x.cluster().Status.Spare; now == nil || now.Name != spare {
+		t.Errorf("the spare had to make room: %s", x.summary())
+	}
+}
+
+// The zone of a drained voter has one other node, and the spare is there.
+func TestSpareSoonGivesItsNodeToADrainedVoter(t *testing.T) {
+	x := newSequence(t, zonalFirstConsumer)
+	x.startThree(apartBy(corev1.LabelHostname))
+	x.addSpare()
+	drained := x.voterIn(x.zoneOf(x.cluster().Status.Spare.Name))
+	x.cordon(x.podOf(drained).Spec.NodeName, true)
+	x.stopPod(drained)
+	x.mustReach("the voter is back", time.Minute, x.threeServe)
+}
+
+func TestClusterIsNotSlowedDownWhileItsSpareIsAboutToVote(t *testing.T) {
+	x := withSpareIn(t, "zone-d", localDisks)
+	x.powerOffNodeOf(x.follower())
+	x.runFor(3 * time.Second)
+	x.syncCache()
+	result, err := x.clusterReconciler.Reconcile(t.Context(), reconcile.Request{NamespacedName: demo})
+	if err != nil || result.Priority == nil || *result.Priority < 0 {
+		t.Errorf("the next pass has no priority of its own: %+v, %v", result, err)
+	}
+}
