@@ -70,6 +70,7 @@ func BuildCluster(s *State, now time.Time) plan.Cluster {
 	c.Spare = s.buildSpare(s.spareTarget(a, c), now)
 	s.setLogs(&c)
 	s.setVolumeGrowth(&c, now)
+	c = c.WithRestartsForRoom()
 	c.UnknownMembers = s.unknownMembers()
 	s.avoid, s.expectsSilence = plan.PlacesToAvoid(c), plan.ExpectsSilence(c)
 	s.setObjects(&c)

@@ -110,16 +110,11 @@ func needsQuotaOf(m *Member, volume apiresource.Quantity) bool {
 	return st != nil && !plan.FitsQuota(st.DBSize, quota) && quota < possible
 }
 
-// setLogs sets which members keep a short write-ahead log, and asks for a restart where only that makes room to defragment a full database.
+// setLogs sets which members keep a short write-ahead log, now and after a restart.
 func (s *State) setLogs(c *plan.Cluster) {
 	for i, m := range s.Members {
 		p := &c.Members[i]
 		p.ShortLog = m.Pod != nil && resource.HasShortLog(m.Pod)
 		p.CanShortenLog = !p.CannotRestart && resource.GetsShortLog(m.Object)
-	}
-	for i, p := range c.Members {
-		if p.NeedsRestart == "" && !p.PodOutdated && plan.NeedsShorterLog(*c, p) {
-			c.Members[i].NeedsRestart = "write-ahead log (too long for a defragmentation)"
-		}
 	}
 }

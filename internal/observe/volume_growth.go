@@ -14,7 +14,7 @@ import (
 // growthTimeout is how long an expansion may take before the cluster reports it. Some storage never answers.
 const growthTimeout = 10 * time.Minute
 
-// setVolumeGrowth describes the volumes that may grow by themselves, and asks for a restart where a member needs one to use its volume.
+// setVolumeGrowth describes the volumes that may grow by themselves.
 func (s *State) setVolumeGrowth(c *plan.Cluster, now time.Time) {
 	if limit := s.Cluster.Spec.Storage.MaxSize; limit != nil {
 		c.VolumeGrowth.Limit = limit.Value()
@@ -28,17 +28,9 @@ func (s *State) setVolumeGrowth(c *plan.Cluster, now time.Time) {
 			continue
 		}
 		c.VolumeGrowth.Volumes = append(c.VolumeGrowth.Volumes, v)
-		setGrowthNeeds(m, p, v.NeedsRestart, plan.MayRestartForGrowth(*c))
-	}
-}
-
-// setGrowthNeeds also covers a member that its full volume has stopped. It reports no quota, and a new Pod interrupts nothing.
-func setGrowthNeeds(m *Member, p *plan.Member, needsRestart, mayRestart bool) {
-	if p.LossReason == v1alpha2.FailureDiskFull {
-		p.Quota, mayRestart = quotaOf(m), mayRestart || p.Down
-	}
-	if needsRestart && mayRestart && p.NeedsRestart == "" && !p.PodOutdated {
-		p.NeedsRestart = "volume (has grown)"
+		if p.LossReason == v1alpha2.FailureDiskFull { // it reports no quota
+			p.Quota = quotaOf(m)
+		}
 	}
 }
 

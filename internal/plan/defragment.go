@@ -60,8 +60,8 @@ func afterRestart(m Member) Member {
 	return m
 }
 
-// NeedsShorterLog reports whether the full database of m can be defragmented only after a restart, in which etcd deletes old log files.
-func NeedsShorterLog(c Cluster, m Member) bool {
+// needsShorterLog reports whether the full database of m can be defragmented only after a restart, in which etcd deletes old log files.
+func needsShorterLog(c Cluster, m Member) bool {
 	return !isCorrupt(c) && isFull(m) && !canDefragment(c, m) && canDefragment(c, afterRestart(m))
 }
 

@@ -91,6 +91,17 @@ func (r Recovery) HasStopped() bool {
 
 func (r Recovery) isActive() bool { return r.Phase == RecoveryChecking || r.HasStopped() }
 
+// ReachedPhase returns the phase that the status should record. The last two need no step: they only report how far the cluster is.
+func ReachedPhase(c Cluster) RecoveryPhase {
+	switch {
+	case c.Recovery.Phase == RecoveryForming && c.isFormed():
+		return RecoveryGrowing
+	case c.Recovery.Phase == RecoveryGrowing && c.IsWhole():
+		return RecoveryComplete
+	}
+	return c.Recovery.Phase
+}
+
 // hasWayBack reports whether the previous members can go on. Earlier operators also entered the phase Stopping from Forming, when these
 // members were retired already.
 func (c Cluster) hasWayBack() bool {

@@ -152,8 +152,11 @@ func parseDataSource(t *testing.T, d *datadriven.TestData, text string) DataSour
 	return s
 }
 
-// describeRecovering returns a line with the condition Recovering, if that says something else than the decision.
+// describeRecovering returns a line with a new phase, or with the condition Recovering if that says something else than the decision.
 func describeRecovering(c Cluster, d Decision) string {
+	if phase := ReachedPhase(c); phase != c.Recovery.Phase {
+		return "the recovery reaches the phase " + string(phase) + "\n"
+	}
 	if v, _ := Recovering(c, d); v.Holds && v.Message != d.Message {
 		return v.Reason + ": " + v.Message + "\n"
 	}

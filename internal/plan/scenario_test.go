@@ -24,7 +24,7 @@ func TestScenarios(t *testing.T) {
 			if d.Cmd != "next" {
 				d.Fatalf(t, "unknown command %q", d.Cmd)
 			}
-			c := parseCluster(t, d)
+			c := parseCluster(t, d).WithRestartsForRoom()
 			got := Next(c)
 			checkObstacle(t, c, got)
 			if why := undeclared(got); why != "" {
@@ -390,6 +390,7 @@ var words = map[string]func(*Member){
 	"lagging":             func(m *Member) { m.Lag = maxLag },
 	"database-full":       func(m *Member) { m.DBSize, m.DBInUse, m.Quota = 2000<<20, 1900<<20, 2048<<20 },
 	"database-fragmented": func(m *Member) { m.DBSize, m.DBInUse, m.Quota = 2000<<20, 100<<20, 2048<<20 },
+	"long-log":            func(m *Member) { m.CanShortenLog = true },
 	"quota-512":           func(m *Member) { m.Quota = 512 << 20 },
 	"database-fits":       func(m *Member) { m.DBSize, m.Quota = 2000<<20, 4096<<20 },
 	"defrag-requested":    func(m *Member) { m.Defragmentation.Requested = true },

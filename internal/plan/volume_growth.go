@@ -31,8 +31,8 @@ type GrowVolumeOf struct {
 
 func (GrowVolumeOf) step() {}
 
-// MayRestartForGrowth reports whether members restart to use volumes that have grown by themselves. A smaller cluster would stop serving.
-func MayRestartForGrowth(c Cluster) bool { return min(c.Want, c.count(isVoter)) >= 3 }
+// mayRestartForGrowth reports whether members restart to use volumes that have grown by themselves. A smaller cluster would stop serving.
+func mayRestartForGrowth(c Cluster) bool { return min(c.Want, c.count(isVoter)) >= 3 }
 
 // neededVolumeSize returns the room for a database that is a quarter larger than now, with either the longest log, or the usual log and
 // the copy of a defragmentation. Only kubelets know the real use of a volume, and a log fills it faster than it could be expanded.
@@ -119,7 +119,7 @@ func (v GrowingVolume) blocked(c Cluster) Verdict {
 	case v.Refusal != "":
 		return Verdict{true, "VolumeCannotGrow", fmt.Sprintf("the volume of %s does not grow to %s: %s",
 			v.Member, sizeText(v.Requested), v.Refusal)}
-	case v.NeedsRestart && c.Listed && !MayRestartForGrowth(c):
+	case v.NeedsRestart && c.Listed && !mayRestartForGrowth(c):
 		return Verdict{true, "GrowthNeedsRestart", fmt.Sprintf("%s needs a restart to use its larger volume, which interrupts a cluster of "+
 			"one or two: when that suits you, run kubectl delete pod %[1]s", v.Member)}
 	case v.Usable >= limit && neededVolumeSize(c) > v.Usable:

@@ -53,13 +53,16 @@ func recoveryProgress(st *v1alpha2.EtcdClusterStatus, observed plan.Cluster, now
 	if r == nil || st.ClusterID == "" {
 		return r
 	}
-	switch r = r.DeepCopy(); {
+	// The step of this pass may have changed these two.
+	observed.Recovery.Phase = plan.RecoveryPhase(r.Phase)
+	observed.ClusterID = observe.ParseID(st.ClusterID)
+	r = r.DeepCopy()
+	r.Phase = v1alpha2.RecoveryPhase(plan.ReachedPhase(observed))
+	switch {
 	case r.Phase == v1alpha2.RecoveryChecking, r.Phase == v1alpha2.RecoveryStopping:
 		r.ExpiresAt = resource.RecoveryDeadline(r, plan.ConsentTimeout, now.Time)
-	case r.Phase == v1alpha2.RecoveryForming:
-		r.Phase, r.ServingSince = v1alpha2.RecoveryGrowing, &now
-	case r.Phase == v1alpha2.RecoveryGrowing && observed.IsWhole():
-		r.Phase = v1alpha2.RecoveryComplete
+	case r.Phase == v1alpha2.RecoveryGrowing && r.Phase != st.Recovery.Phase:
+		r.ServingSince = &now
 	}
 	return r
 }

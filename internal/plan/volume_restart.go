@@ -1,0 +1,29 @@
+package plan
+
+import "slices"
+
+// WithRestartsForRoom returns c with a restart for each member that gets room only in a new Pod. It completes every observation, because
+// other controllers also wait for restarts.
+func (c Cluster) WithRestartsForRoom() Cluster {
+	for i, m := range c.Members {
+		if why := restartForRoom(c, m); why != "" {
+			c.Members = slices.Clone(c.Members)
+			c.Members[i].NeedsRestart = why
+		}
+	}
+	return c
+}
+
+// restartForRoom returns what a restart would change for m, or an empty string if it needs none for that.
+func restartForRoom(c Cluster, m Member) string {
+	hasGrown := slices.ContainsFunc(c.VolumeGrowth.Volumes, func(v GrowingVolume) bool { return v.Member == m.Name && v.NeedsRestart })
+	isStoppedByVolume := m.LossReason == "DiskFull" && m.Down // a new Pod interrupts nothing
+	switch {
+	case m.NeedsRestart != "", m.PodOutdated: // it restarts anyway
+	case needsShorterLog(c, m):
+		return "write-ahead log (too long for a defragmentation)"
+	case hasGrown && (mayRestartForGrowth(c) || isStoppedByVolume):
+		return "volume (has grown)"
+	}
+	return ""
+}
