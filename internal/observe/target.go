@@ -54,7 +54,7 @@ func (s *State) NewMember(intent resource.MemberIntent, now time.Time) *v1alpha2
 
 // spareTarget returns the settings that a new spare would get.
 func (s *State) spareTarget(a rolloutTarget, c plan.Cluster) rolloutTarget {
-	if len(s.Spares) == 0 || plan.IsTargetProven(c) {
+	if !s.Cluster.Spec.MemberReplacement.Spare || plan.IsTargetProven(c) {
 		return a
 	}
 	return s.newRolloutTarget(s.withRequestedSize(s.withFormerTemplate()))

@@ -105,8 +105,7 @@ func dropSpare(c Cluster) (Decision, bool) {
 			return askEtcd(Remove{m.Ref()}, "DroppingSpare", fmt.Sprintf("removing the spare %s from etcd", m.Name))
 		case isStaying(m):
 			if why := cmp.Or(spareInTheWay(c, m), spareFailure(c, m), spareMismatch(c, m)); why != "" {
-				d, ok := takeStep(MarkLeaving{m.Name, "SpareDropped", false}, "DroppingSpare", fmt.Sprintf("dropping the spare %s: %s", m.Name, why))
-				return beforeRollout(c, d), ok
+				return takeStep(MarkLeaving{m.Name, "SpareDropped", false}, "DroppingSpare", fmt.Sprintf("dropping the spare %s: %s", m.Name, why))
 			}
 		}
 	}
@@ -149,12 +148,15 @@ func spareFailure(c Cluster, m Member) string {
 }
 
 // spareMismatch returns why a new spare would be better than m, or an empty string. While a voter is in trouble, any spare is better than
-// none. No rollout begins before the cluster is whole, so no voter gets another version or quota beside an old spare.
+// none.
+//
+// A spare lacks new settings only once a voter runs with them. It then leaves before the next voter restarts, so it is never the last
+// member with a lower quota, which would raise NOSPACE, or with an older version, which would hold back that of the cluster.
 func spareMismatch(c Cluster, m Member) string {
 	nodes := countPlaces(c, nodeOf)
 	switch {
 	case !c.IsWhole():
-	case lacksSettings(m) && !awaitsRolloutTurn(c), m.Disk.TooSmall:
+	case lacksSettings(m), m.Disk.TooSmall:
 		return "the members get other settings"
 	case m.Answered() && m.UpFor >= spareMinAge && (isFull(m) || m.DBSize > c.DBSize+c.DBSize/4+spareSlack):
 		return "its database is nearly full or larger than those of the voters, and a learner cannot be defragmented"
@@ -221,11 +223,18 @@ func spareObstacle(c Cluster) string {
 		return "the previous spare is still leaving"
 	}
 	return cmp.Or(
-		c.blame("has to get new settings first", lacksSettings),
+		c.blame("has to get new settings first", c.getsSettingsSoon),
 		c.blame(fmt.Sprintf("uses more than %d %% of the quota", maxShareForSpare), func(m Member) bool {
 			return m.DBSize > c.Spare.Quota/100*maxShareForSpare
 		}),
 		MayAdd(c, Member{}).Why)
+}
+
+// getsSettingsSoon reports whether m is part of a rollout that is under way, and that a new spare would not outlast. A rollout that waits
+// for a turn, a snapshot or a person may take days.
+func (c Cluster) getsSettingsSoon(m Member) bool {
+	isDue := m.Urgent || m.NextPeerURL != m.WantedPeerURL || c.count(isSettling) > 0
+	return isRestarting(m) || m.Resize.Phase > ResizeWanted || (isDue && (lacksSettings(m) || awaitsResize(m)))
 }
 
 // SpareReady reports whether a spare could take the place of a lost voter at once. It has no reason if the cluster should have none.

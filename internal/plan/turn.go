@@ -63,16 +63,6 @@ func canRolloutWait(c Cluster) bool {
 	return hasLimitedRollout(c) && !hasRolloutBegun(c) && !isRolloutUrgent(c)
 }
 
-// beforeRollout lets d ask for the turn of a rollout, because it may only make way for one. Without that turn, its rule decides again.
-func beforeRollout(c Cluster, d Decision) Decision {
-	if canRolloutWait(c) {
-		d.Turn = RolloutTurn
-	}
-	return d
-}
-
-func awaitsRolloutTurn(c Cluster) bool { return c.NoTurn[RolloutTurn] != "" && canRolloutWait(c) }
-
 // hasLimitedRollout reports whether the operator has a new template or minor version of the spec to roll out. Restarts for certificates
 // and volumes change no template, so they have no limit.
 func hasLimitedRollout(c Cluster) bool {
@@ -120,9 +110,9 @@ func (t Turn) Rank(c Cluster) int {
 	return 1
 }
 
-// needsUpkeepSoon reports whether the cluster needs a new spare or an EtcdDefrag, which a rollout may hold back.
+// needsUpkeepSoon reports whether the cluster needs an EtcdDefrag, which a rollout may hold back.
 func needsUpkeepSoon(c Cluster) bool {
-	return (c.WantsSpare() && !c.Spare.IsReady()) || c.count(func(m Member) bool { return m.DBSize > m.Quota/2 }) > 0
+	return c.count(func(m Member) bool { return m.DBSize > m.Quota/2 }) > 0
 }
 
 func blocksDrain(c Cluster) bool {

@@ -20,6 +20,8 @@ func (c *Cluster) parseGrowth(a datadriven.CmdArg) bool {
 		c.VolumeGrowth.Limit = size(0)
 	case "size-refused":
 		c.RefusedSteps = append(c.RefusedSteps, RefusedStep{Step: ExpandVolumeOf{a.Vals[0]}, Why: "a webhook denies the new size"})
+	case "smallest-volume":
+		c.Space.Volume = size(0)
 	case "volume":
 		v := GrowingVolume{Member: a.Vals[0], Usable: size(1), Requested: size(2), Capacity: size(3)}
 		v.Fixed, v.NeedsRestart = slices.Contains(a.Vals, "fixed"), slices.Contains(a.Vals, "restart")

@@ -66,7 +66,8 @@ func TestTheStatusRecordsWhenAMemberLastHadAllWrites(t *testing.T) {
 			g = &sightings{}
 		}
 		s.QueriedAt, members[0].Healthy = start.Add(time.Duration(minute)*time.Minute+time.Second), pass.healthy
-		g.record(s, members)
+		s.Cluster.Status.Members = members
+		g.record(s)
 		if got := members[0].CurrentAt.Sub(start); got != pass.want || members[1].CurrentAt != nil {
 			t.Errorf("minute %d: got %v, and %v for the learner", minute, got, members[1].CurrentAt)
 		}

@@ -198,24 +198,6 @@ func beforeDrain() plan.Cluster {
 	return c
 }
 
-func TestSpareStaysUntilTheRolloutHasItsTurn(t *testing.T) {
-	c := beforeRollout(0)
-	spare := healthyVoters(4).Members[3]
-	spare.Role = plan.Learner
-	spare.RecordedVoter = false
-	spare.CaughtUp = true
-	spare.NeedsRestart = "options"
-	spare.Place.Node = "own"
-	c.Spare.Wanted = true
-	c.Spare.Members = []plan.Member{spare}
-	f := newFleet(t, 2, 1)
-	for i, drops := range []bool{true, false} {
-		if d := f.decide(t.Context(), &f.clusters[i], c); (d.Rule == "drop-spare") != drops {
-			t.Errorf("cluster %d: %s", i, d.Message)
-		}
-	}
-}
-
 func TestClusterThatWaitsForANodeHasNoPlace(t *testing.T) {
 	moving := withoutNode(healthyVoters(2), plan.Learner)
 	moving.Want = 1
