@@ -230,8 +230,9 @@ func (w *world) replacementViolation(m realMember, reason string) string {
 	canProceed := func(o realMember) bool {
 		return isReplacementRecorded(o) && o.role == Voter && w.removalViolation(o) == ""
 	}
+	isStuck := m.role == Learner && (w.overdue || (m.process == down && w.hasNewTarget())) // the next one gets other settings
 	return first(
-		unless(w.isGivenUp(m) || m.replacementRequested || m.role == Learner && w.overdue, "replaces a member that is not lost"),
+		unless(w.isGivenUp(m) || m.replacementRequested || isStuck, "replaces a member that is not lost"),
 		unless(!m.leaving && !m.replacementRecorded, "replaces a member twice"),
 		unless(m.role != Voter || !w.any(canProceed), "another replacement has to continue first"),
 		unless(!w.budgetSpent || m.replacementRequested, "replaces a member although the limit of replacements is reached"),
