@@ -59,7 +59,7 @@ func recoveryObstacle(c *v1alpha2.EtcdCluster, message string) v1alpha2.Recovery
 	return v1alpha2.RecoveryUnhindered
 }
 
-// causeOfNoEffect shortens a message for people, who are told separately that the request has no effect.
+// causeOfNoEffect drops the part of a message that RequestNoEffect says already.
 func causeOfNoEffect(message string) string {
 	if _, cause, ok := strings.Cut(message, earlierNoEffect); ok {
 		return cause

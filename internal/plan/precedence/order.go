@@ -37,7 +37,7 @@ func CountAhead(t Ticket, others iter.Seq[Ticket], held map[string]int) (ahead i
 		}
 		queues[o.Namespace] = q
 	}
-	share := held[t.Namespace] + queues[t.Namespace].moreUrgent // what t's namespace has when t is its next ticket
+	share := held[t.Namespace] + queues[t.Namespace].moreUrgent // the places of t's namespace when t is its next ticket
 	for namespace, q := range queues {
 		due := share - held[namespace] // with these, the namespace draws level
 		if q.moreUrgent > due {
