@@ -30,7 +30,7 @@ var canHeal = both(onVolumes, threeOrMore)
 // catalogue returns every kind of fault. keepsAll marks faults after which no member may be replaced, and losesMember marks faults after
 // which exactly the affected member must be replaced.
 func catalogue() []fault {
-	return append([]fault{
+	return slices.Concat([]fault{
 		{name: "kill-follower", doc: "kill -9 of a follower", fits: threeOrMore, inject: keepsAll(onMember((*faultRun).follower, kill))},
 		{name: "kill-leader", doc: "kill -9 of the leader", inject: keepsAll(onMember((*faultRun).leader, kill))},
 		{name: "kill-all", doc: "kill -9 of all members at once", inject: keepsAll(killAll)},
@@ -97,7 +97,7 @@ func catalogue() []fault {
 			fits: threeOrMore, inject: scaleUnderFire},
 		{name: "pause-under-fire", doc: "the cluster is paused and resumed, and a member is killed each time",
 			fits: onVolumes, inject: keepsAll(pauseUnderFire)},
-	}, operatorFaults()...)
+	}, spareFaults(), operatorFaults())
 }
 
 // deleteClaimThenPod deletes a claim first. Kubernetes keeps it until the Pod is deleted, too.
@@ -298,7 +298,7 @@ func loseLearner(s *faultRun) error {
 	}
 	var learner *podRunner
 	err = s.world.await(func(context.Context) error {
-		newPods := slices.DeleteFunc(s.runningPods(), func(r *podRunner) bool { return known[r.name] })
+		newPods := slices.DeleteFunc(s.world.kubelet.all(), func(r *podRunner) bool { return known[r.name] || !r.isRunning() || r.isEnding() })
 		if len(newPods) == 0 {
 			return errors.New("no new member runs")
 		}

@@ -67,9 +67,9 @@ func (s *faultRun) randomDuration(from, to time.Duration) time.Duration {
 
 var errNoVictim = errors.New("there is no such member")
 
-// runningPods returns the running Pods, sorted by name.
+// runningPods returns the running Pods without the spare, sorted by name.
 func (s *faultRun) runningPods() []*podRunner {
-	return slices.DeleteFunc(s.world.kubelet.all(), func(r *podRunner) bool { return !r.isRunning() || r.isEnding() })
+	return slices.DeleteFunc(s.world.kubelet.withoutSpare(), func(r *podRunner) bool { return !r.isRunning() || r.isEnding() })
 }
 
 // leader waits for a leader and returns it.
@@ -179,12 +179,15 @@ func keepsAll(do func(*faultRun) error) func(*faultRun) error {
 // shortenGracePeriod shortens the grace period for unreachable members from five minutes to 5 s until the world has recovered. This change
 // also triggers a pass of the operator. Without changes, the next pass could come after half a minute, and miss the fault.
 func (s *faultRun) shortenGracePeriod() error {
-	s.cleanup = append(s.cleanup, func() error { return s.setGracePeriod(nil) })
+	s.cleanup = append(s.cleanup, func() error { return s.setGracePeriod(longGrace) })
 	return s.setGracePeriod(5)
 }
 
-func (s *faultRun) setGracePeriod(seconds any) error {
-	return s.changeSpec(map[string]any{"memberReplacement": map[string]any{"nodeLossGracePeriodSeconds": seconds}})
+func (s *faultRun) setGracePeriod(seconds int) error {
+	return s.changeSpec(map[string]any{"memberReplacement": map[string]any{
+		"nodeLossGracePeriodSeconds": seconds,
+		"spareGracePeriodSeconds":    max(seconds, 10), // the least that the API allows
+	}})
 }
 
 func kill(_ *faultRun, r *podRunner) error {

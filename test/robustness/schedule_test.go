@@ -63,6 +63,7 @@ func randomConfig(rng *rand.Rand, kinds []fault) config {
 		if c.memory {
 			c.size = 3 // with data in memory, smaller clusters cannot recover, and larger ones are not tested
 		}
+		c.spare = threeOrMore(c) && rng.IntN(3) == 0
 		if slices.ContainsFunc(kinds, func(f fault) bool { return f.suits(c) }) {
 			return c
 		}
@@ -74,7 +75,7 @@ func randomConfig(rng *rand.Rand, kinds []fault) config {
 var eachKindConfigs = []config{
 	{version: "3.5.35", size: 5},
 	{version: "3.6.16", size: 3, secure: true},
-	{version: "3.7.4", size: 3, secure: true},
+	{version: "3.7.4", size: 3, secure: true, spare: true},
 	{version: "3.5.35", size: 3, secure: true},
 	{version: "3.6.16", size: 3, memory: true},
 	{version: "3.7.4", size: 3},

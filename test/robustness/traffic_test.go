@@ -85,7 +85,7 @@ func (w *world) startLoad() error {
 	return nil
 }
 
-// dial returns a client that always uses the addresses of the running members.
+// dial returns a client that always uses the addresses of the running members, without the spare.
 func (w *world) dial(ctx context.Context) (*clientv3.Client, error) {
 	endpoints := w.kubelet.endpoints()
 	if len(endpoints) == 0 {
@@ -108,9 +108,9 @@ func (w *world) dial(ctx context.Context) (*clientv3.Client, error) {
 	return c, nil
 }
 
-// endpoints returns the client URLs of the running members.
+// endpoints returns the client URLs of the running members, without the spare.
 func (k *kubelet) endpoints() (all []string) {
-	for _, r := range k.all() {
+	for _, r := range k.withoutSpare() {
 		if r.isRunning() && r.address() != "" {
 			all = append(all, k.w.clientURL(r.address()))
 		}

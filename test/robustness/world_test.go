@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/go-logr/logr"
+	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -32,6 +33,7 @@ type config struct {
 	version string
 	size    int32
 	memory  bool
+	spare   bool
 	secure  bool // TLS for clients and peers, and authentication
 }
 
@@ -44,12 +46,19 @@ func (c config) String() string {
 	if c.secure {
 		security = "TLS and authentication"
 	}
-	return fmt.Sprintf("etcd %s, %d members, %s, %s", c.version, c.size, medium, security)
+	members := "members"
+	if c.spare {
+		members = "members and a spare"
+	}
+	return fmt.Sprintf("etcd %s, %d %s, %s, %s", c.version, c.size, members, medium, security)
 }
 
 // waitLimit is the timeout for everything that must happen. It is long, because a slow machine is no reason to fail. A final result such as
 // a lost write ends a wait immediately.
 const waitLimit = 10 * time.Minute
+
+// longGrace is the grace period in seconds, also with a spare. On a slow machine, a short fault could outlast a shorter one.
+const longGrace = 300
 
 // world is one etcd cluster with its own namespace, nodes, operator, traffic and observer.
 type world struct {
@@ -120,6 +129,10 @@ func (w *world) createCluster() error {
 	}
 	if w.cfg.memory {
 		c.Spec.Storage.Medium = v1alpha2.StorageMediumMemory
+	}
+	if w.cfg.spare {
+		c.Spec.MemberReplacement.Spare = true
+		c.Spec.MemberReplacement.SpareGracePeriodSeconds = new(int32(longGrace))
 	}
 	if w.cfg.secure {
 		if err := w.secure(&c.Spec); err != nil {
@@ -260,6 +273,12 @@ func (w *world) checkHealthy(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if w.cfg.spare && want > 0 {
+		if err := w.checkSpare(ctx, c); err != nil {
+			return err
+		}
+	}
+	objects = slices.DeleteFunc(objects, func(m v1alpha2.EtcdMember) bool { return m.Spec.Spare && !m.Status.IsVoter })
 	if len(objects) != want && want > 0 {
 		return fmt.Errorf("%d EtcdMembers, %d wanted", len(objects), want)
 	}
@@ -292,7 +311,7 @@ func conditions(c *v1alpha2.EtcdCluster) string {
 
 // checkServing returns an error unless exactly want members run, and each is ready, votes, has an EtcdMember and reports no error.
 func (w *world) checkServing(ctx context.Context, want int, objects []v1alpha2.EtcdMember) error {
-	for _, r := range w.kubelet.all() {
+	for _, r := range w.kubelet.withoutSpare() {
 		if !r.isReady() {
 			return fmt.Errorf("the Pod %s is not ready", r.name)
 		}
@@ -305,6 +324,9 @@ func (w *world) checkServing(ctx context.Context, want int, objects []v1alpha2.E
 	if err != nil {
 		return err
 	}
+	if spare, err := w.kubelet.runningSpare(); err == nil && w.cfg.spare {
+		list.Members = slices.DeleteFunc(list.Members, func(m *etcdserverpb.Member) bool { return m.Name == spare.name })
+	}
 	if len(list.Members) != want {
 		return fmt.Errorf("etcd lists %d members, %d wanted", len(list.Members), want)
 	}
@@ -316,7 +338,7 @@ func (w *world) checkServing(ctx context.Context, want int, objects []v1alpha2.E
 			return fmt.Errorf("etcd lists %x %q, which has no EtcdMember", m.ID, m.Name)
 		}
 	}
-	for _, r := range w.kubelet.all() {
+	for _, r := range w.kubelet.withoutSpare() {
 		status, err := r.queryStatus(ctx)
 		if err != nil {
 			return fmt.Errorf("ask %s: %w", r.name, err)
@@ -336,7 +358,7 @@ func (w *world) checkSameData(ctx context.Context) error {
 	return nil
 }
 
-// readMemberIDs returns the member IDs by name.
+// readMemberIDs returns the IDs of the voters by name.
 func (w *world) readMemberIDs(ctx context.Context) (map[string]uint64, error) {
 	list, err := w.kubelet.listMembers(ctx)
 	if err != nil {
@@ -344,7 +366,9 @@ func (w *world) readMemberIDs(ctx context.Context) (map[string]uint64, error) {
 	}
 	ids := map[string]uint64{}
 	for _, m := range list.Members {
-		ids[m.Name] = m.ID
+		if !m.IsLearner {
+			ids[m.Name] = m.ID
+		}
 	}
 	return ids, nil
 }
