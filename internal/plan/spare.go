@@ -27,7 +27,7 @@ type Spare struct {
 
 	GracePeriod  time.Duration // spec.memberReplacement.spareGracePeriodSeconds
 	NeedsOwnZone bool          // no two members may run in one zone
-	Quota        int64         // what a new spare gets, without its margin; after volumes have grown, that is more than running voters have
+	Quota        int64         // the quota of a new spare, without its margin; after volumes have grown, that is more than running voters have
 }
 
 const (
@@ -198,7 +198,7 @@ func keepSpare(c Cluster) (Decision, bool) {
 	m, exists := c.Spare.Current()
 	switch {
 	case !c.WantsSpare() || !c.IsWhole():
-	case !exists && spareObstacle(c) == "":
+	case spareObstacle(c) == "": // a present spare is an obstacle too
 		return takeStep(CreateSpare{}, "AddingSpare", "creating a spare")
 	case !exists, m.Recorded:
 	case m.Role == Unlisted && MayAdd(c, m).Allowed():
