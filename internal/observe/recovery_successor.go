@@ -215,9 +215,8 @@ func shortageOf(pod *corev1.Pod) plan.Shortage {
 func (s *State) hosts(record *v1alpha2.RecoverySuccessor) (names []string) {
 	var working, others []*corev1.PersistentVolumeClaim
 	for _, m := range s.membersAndSpares() {
-		isSource := func(r *RecoverySource) bool { return r.Member == m.Object.Name && r.State == plan.Read }
 		switch f := m.Object.Status.Failure; {
-		case resource.IsSpare(m.Object) && !slices.ContainsFunc(s.RecoverySources, isSource): // the recovery does not stop it
+		case s.isUnreadSpare(m):
 		case m.Claim == nil, m.Object.Spec.Removal != nil, f != nil && f.Reason == v1alpha2.FailureNodeLost:
 		case isRunning(m.Pod):
 			working = append(working, m.Claim)
@@ -231,4 +230,10 @@ func (s *State) hosts(record *v1alpha2.RecoverySuccessor) (names []string) {
 		}
 	}
 	return names
+}
+
+// isUnreadSpare reports whether m is a spare whose data the recovery has not read. It may never stop, and so never hand over its volume.
+func (s *State) isUnreadSpare(m *Member) bool {
+	isRead := func(r *RecoverySource) bool { return r.Member == m.Object.Name && r.State == plan.Read }
+	return resource.IsSpare(m.Object) && !slices.ContainsFunc(s.RecoverySources, isRead)
 }
