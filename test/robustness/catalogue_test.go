@@ -16,9 +16,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/test/features"
 )
 
-func onVolumes(c config) bool   { return !c.memory }
+func onVolumes(c config) bool   { return !c.Has(features.InMemory) }
 func threeOrMore(c config) bool { return c.size >= 3 }
 func both(a, b func(config) bool) func(config) bool {
 	return func(c config) bool { return a(c) && b(c) }
@@ -315,7 +316,7 @@ func loseLearner(s *faultRun) error {
 
 // deleteOneMember deletes an EtcdMember. The member must stay, unless it keeps its data in memory and so loses it with the Pod.
 func deleteOneMember(s *faultRun, r *podRunner) error {
-	s.keepMembers = !s.world.cfg.memory
+	s.keepMembers = !s.world.cfg.Has(features.InMemory)
 	return s.deleteMember(r)
 }
 

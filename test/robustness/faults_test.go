@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/test/features"
 )
 
 // fault is one kind of fault.
@@ -255,7 +256,7 @@ func deletePod(s *faultRun, r *podRunner) error { return s.deletePod(r, 10) }
 
 func (s *faultRun) deletePod(r *podRunner, grace int64) error {
 	s.keepMembers = true
-	if s.world.cfg.memory {
+	if s.world.cfg.Has(features.InMemory) {
 		s.expectLoss(r)
 	}
 	p := r.process()

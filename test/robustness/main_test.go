@@ -30,6 +30,7 @@ var (
 	flagSeed    = flag.Uint64("seed", 1, "seed of the first fault")
 	flagCount   = flag.Uint64("n", 40, "number of random faults")
 	flagEach    = flag.Bool("each", false, "run each kind once instead of random faults")
+	flagPlain   = flag.Bool("plain", false, "draw no features for the clusters of random faults")
 	flagWorlds  = flag.Int("worlds", max(1, 3*runtime.NumCPU()/2), "number of clusters at the same time")
 	flagMinutes = flag.Uint("minutes", 0, "start random faults for this long, instead of a number of them")
 	flagKeepAll = flag.Bool("keep-all", false, "also keep the logs of successful runs")

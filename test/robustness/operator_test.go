@@ -17,6 +17,7 @@ import (
 	ctrlconfig "sigs.k8s.io/controller-runtime/pkg/config"
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/metrics"
 	"github.com/cozystack/etcd-operator/internal/operator"
 )
@@ -78,6 +79,7 @@ func (w *world) addControllers(mgr ctrl.Manager, o *operatorProcess) error {
 	settings := operator.Defaults()
 	settings.OperatorImage = "operator"
 	settings.ConsistencyInterval = comparisonPeriod
+	settings.OperatorPods = &v1alpha2.NetworkPeer{Namespace: "system"} // policies are written, but nothing enforces them
 	around := operator.Process{Manager: mgr, SecretNames: mgr.GetCache(), Meter: metrics.New(prometheus.NewRegistry())}.Surroundings()
 	o.connections = around.Dialer.(io.Closer)
 	around.Dialer = dialer{o.interference, around.Dialer, w.observer}

@@ -65,14 +65,11 @@ func (r *podRunner) filesOf(ctx context.Context, v corev1.Volume) (map[string]st
 			files[item.Path] = r.fieldValue(item.FieldRef)
 		}
 	}
-	if v.Projected == nil {
-		return files, nil
-	}
 	var err error
 	read := func(name string, o client.Object) {
 		err = errors.Join(err, r.k.w.h.cache.Get(ctx, client.ObjectKey{Namespace: r.k.w.ns, Name: name}, o))
 	}
-	for _, source := range v.Projected.Sources {
+	for _, source := range sourcesOf(v) {
 		if from := source.Secret; from != nil {
 			var secret corev1.Secret
 			read(from.Name, &secret)
@@ -89,6 +86,17 @@ func (r *podRunner) filesOf(ctx context.Context, v corev1.Volume) (map[string]st
 		}
 	}
 	return files, err
+}
+
+func sourcesOf(v corev1.Volume) []corev1.VolumeProjection {
+	switch {
+	case v.Projected != nil:
+		return v.Projected.Sources
+	case v.Secret != nil:
+		name := corev1.LocalObjectReference{Name: v.Secret.SecretName}
+		return []corev1.VolumeProjection{{Secret: &corev1.SecretProjection{LocalObjectReference: name, Items: v.Secret.Items}}}
+	}
+	return nil
 }
 
 // replaceFile writes a file so that readers never see a part of it.

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/sets"
+
+	"github.com/cozystack/etcd-operator/test/features"
 )
 
 // result is the outcome of one fault.
@@ -32,10 +34,10 @@ var clusterKinds = []struct {
 	name string
 	has  func(config) bool
 }{
-	{"Plaintext, on volumes", func(c config) bool { return !c.secure && !c.memory }},
-	{"Plaintext, in memory", func(c config) bool { return !c.secure && c.memory }},
-	{"TLS and authentication, on volumes", func(c config) bool { return c.secure && !c.memory }},
-	{"TLS and authentication, in memory", func(c config) bool { return c.secure && c.memory }},
+	{"Plaintext, on volumes", func(c config) bool { return !c.Has(features.TLS) && !c.Has(features.InMemory) }},
+	{"Plaintext, in memory", func(c config) bool { return !c.Has(features.TLS) && c.Has(features.InMemory) }},
+	{"TLS, on volumes", func(c config) bool { return c.Has(features.TLS) && !c.Has(features.InMemory) }},
+	{"TLS, in memory", func(c config) bool { return c.Has(features.TLS) && c.Has(features.InMemory) }},
 	{"All", func(config) bool { return true }},
 }
 
@@ -82,13 +84,13 @@ func printSummary(results []result, took time.Duration) {
 func TestSummaryCountsEachKindOfCluster(t *testing.T) {
 	got := summary([]result{
 		{fault: "kill-all", acked: 10},
-		{fault: "kill-all", cfg: config{secure: true}, acked: 20, lost: 3, err: errDead},
-		{fault: creating, cfg: config{secure: true, memory: true}, err: errDead},
+		{fault: "kill-all", cfg: config{Set: features.Set{features.TLS}}, acked: 20, lost: 3, err: errDead},
+		{fault: creating, cfg: config{Set: features.Set{features.TLS, features.InMemory}}, err: errDead},
 	})
 	want := `| Plaintext, on volumes | 1 | 1 | 0 | 10 | 0 |
 | Plaintext, in memory | 0 | 0 | 0 | 0 | 0 |
-| TLS and authentication, on volumes | 1 | 1 | 1 | 20 | 3 |
-| TLS and authentication, in memory | 0 | 0 | 1 | 0 | 0 |
+| TLS, on volumes | 1 | 1 | 1 | 20 | 3 |
+| TLS, in memory | 0 | 0 | 1 | 0 | 0 |
 | All | 2 | 1 | 2 | 30 | 3 |
 `
 	if !strings.HasSuffix(got, want) {

@@ -41,11 +41,10 @@ func randomBlocks(kinds []fault, first, count uint64) iter.Seq[block] {
 	}
 }
 
-// randomBlock returns the block that begins with the seed base. Every second block has a secure cluster.
+// randomBlock returns the block that begins with the seed base.
 func randomBlock(kinds []fault, base uint64) block {
 	rng := rand.New(rand.NewPCG(base, 1))
 	b := block{cfg: randomConfig(rng, kinds)}
-	b.cfg.secure = base/blockSize%2 == 1
 	fitting := slices.DeleteFunc(slices.Clone(kinds), func(f fault) bool { return !f.suits(b.cfg) })
 	for n := range blockSize {
 		if n%len(fitting) == 0 {
@@ -54,31 +53,6 @@ func randomBlock(kinds []fault, base uint64) block {
 		b.faults = append(b.faults, seededFault{base + uint64(n), fitting[n%len(fitting)]})
 	}
 	return b
-}
-
-// randomConfig returns a random cluster in which at least one of the faults is possible. Most have three members.
-func randomConfig(rng *rand.Rand, kinds []fault) config {
-	for {
-		c := config{version: versions[rng.IntN(len(versions))], size: []int32{3, 3, 3, 3, 5, 5, 1}[rng.IntN(7)], memory: rng.IntN(6) == 0}
-		if c.memory {
-			c.size = 3 // with data in memory, smaller clusters cannot recover, and larger ones are not tested
-		}
-		c.spare = threeOrMore(c) && rng.IntN(3) == 0
-		if slices.ContainsFunc(kinds, func(f fault) bool { return f.suits(c) }) {
-			return c
-		}
-	}
-}
-
-// eachKindConfigs are the clusters that share the faults if each kind runs once. They cover every version and every kind. The largest
-// cluster is first because it takes longest.
-var eachKindConfigs = []config{
-	{version: "3.5.35", size: 5},
-	{version: "3.6.16", size: 3, secure: true},
-	{version: "3.7.4", size: 3, secure: true, spare: true},
-	{version: "3.5.35", size: 3, secure: true},
-	{version: "3.6.16", size: 3, memory: true},
-	{version: "3.7.4", size: 3},
 }
 
 // blocksOfEachKind spreads all kinds of faults evenly over the clusters. The seed determines the cluster of each kind, and the order.
@@ -133,6 +107,9 @@ func selectBlocks() (iter.Seq[block], error) {
 	kinds, err := findKinds(*flagFaults)
 	if err != nil {
 		return nil, err
+	}
+	if *flagPlain && !slices.ContainsFunc(kinds, func(f fault) bool { return f.suits(config{size: 3}) || f.suits(config{size: 5}) }) {
+		return nil, fmt.Errorf("%s needs a feature, but -plain allows none", *flagFaults)
 	}
 	if *flagEach {
 		blocks, err := blocksOfEachKind(catalogue(), *flagSeed)

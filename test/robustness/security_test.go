@@ -20,25 +20,23 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/test/e2e/traffic"
+	"github.com/cozystack/etcd-operator/test/features"
 )
 
 // The clients of a secure cluster. Each has a certificate from the operator, in a Secret of the same name.
 const (
-	rootUser    = "root"     // inspects members
-	appUser     = "app"      // makes the traffic, with the rights of a declared role
-	unknownUser = "stranger" // is no user of etcd
+	rootUser    = features.RootSecret // inspects members
+	appUser     = "app"               // makes the traffic, with the rights of a declared role
+	unknownUser = "stranger"          // is no user of etcd
 )
 
-// secure adds TLS for clients and peers, and authentication, to the spec.
-func (w *world) secure(spec *v1alpha2.EtcdClusterSpec) error {
-	spec.TLS = &v1alpha2.EtcdClusterTLS{
-		Client: &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{}},
-		Peer:   &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}},
-	}
-	spec.Auth = &v1alpha2.AuthSpec{
-		Enabled: true, RootCredentialsSecretRef: &corev1.LocalObjectReference{Name: rootUser},
-		Users: []v1alpha2.AuthUser{{Name: appUser, PasswordSecretRef: corev1.LocalObjectReference{Name: appUser}, Roles: []string{"all"}}},
-		Roles: []v1alpha2.AuthRole{{Name: "all", Permissions: []v1alpha2.AuthPermission{{Prefix: ptr.To(""), Access: v1alpha2.AuthReadWrite}}}},
+// addClients requests the certificates of the clients. With authentication, it also declares the user of the traffic.
+func (w *world) addClients(spec *v1alpha2.EtcdClusterSpec) error {
+	if spec.Auth != nil {
+		password := corev1.LocalObjectReference{Name: appUser}
+		everything := []v1alpha2.AuthPermission{{Prefix: ptr.To(""), Access: v1alpha2.AuthReadWrite}}
+		spec.Auth.Users = []v1alpha2.AuthUser{{Name: appUser, PasswordSecretRef: password, Roles: []string{"all"}}}
+		spec.Auth.Roles = []v1alpha2.AuthRole{{Name: "all", Permissions: everything}}
 	}
 	for _, user := range []string{rootUser, appUser, unknownUser} {
 		secret := &corev1.Secret{
@@ -54,7 +52,7 @@ func (w *world) secure(spec *v1alpha2.EtcdClusterSpec) error {
 
 // dialerOf returns how a user connects to members. In a cluster without TLS, all users are the same.
 func (w *world) dialerOf(user string) traffic.Dialer {
-	if !w.cfg.secure {
+	if !w.cfg.Has(features.TLS) {
 		return traffic.Dial
 	}
 	return func(endpoints ...string) (*clientv3.Client, error) {
@@ -86,15 +84,15 @@ func (w *world) readCertificate(user string) (*tls.Config, error) {
 }
 
 func (w *world) clientURL(address string) string {
-	if w.cfg.secure {
+	if w.cfg.Has(features.TLS) {
 		return "https://" + address + ":2379"
 	}
 	return "http://" + address + ":2379"
 }
 
-// checkAccess requires that every member of a secure cluster refuses a client that is no user.
+// checkAccess requires that every member of a cluster with authentication refuses a client that is no user.
 func (w *world) checkAccess(ctx context.Context) error {
-	if !w.cfg.secure {
+	if !w.cfg.Has(features.Auth) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)

@@ -13,10 +13,11 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/test/features"
 )
 
 func spareFaults() []fault {
-	fits := func(c config) bool { return c.spare && canHeal(c) }
+	fits := func(c config) bool { return c.Has(features.Spare) && canHeal(c) }
 	return []fault{
 		{name: "wipe-spare", doc: "the volume of the spare is emptied",
 			fits: fits, inject: keepsAll(onMember((*faultRun).spare, whileDown(wipe)))},

@@ -26,32 +26,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/test/e2e/traffic"
+	"github.com/cozystack/etcd-operator/test/features"
 )
-
-// config is the version, size, medium and security of a cluster.
-type config struct {
-	version string
-	size    int32
-	memory  bool
-	spare   bool
-	secure  bool // TLS for clients and peers, and authentication
-}
-
-func (c config) String() string {
-	medium := "volumes"
-	if c.memory {
-		medium = "memory"
-	}
-	security := "plaintext"
-	if c.secure {
-		security = "TLS and authentication"
-	}
-	members := "members"
-	if c.spare {
-		members = "members and a spare"
-	}
-	return fmt.Sprintf("etcd %s, %d %s, %s, %s", c.version, c.size, members, medium, security)
-}
 
 // waitLimit is the timeout for everything that must happen. It is long, because a slow machine is no reason to fail. A final result such as
 // a lost write ends a wait immediately.
@@ -127,15 +103,12 @@ func (w *world) createCluster() error {
 			Options: &v1alpha2.EtcdOptions{SnapshotCount: ptr.To(int64(500))},
 		},
 	}
-	if w.cfg.memory {
-		c.Spec.Storage.Medium = v1alpha2.StorageMediumMemory
-	}
-	if w.cfg.spare {
-		c.Spec.MemberReplacement.Spare = true
+	w.cfg.TurnOn(c)
+	if w.cfg.Has(features.Spare) {
 		c.Spec.MemberReplacement.SpareGracePeriodSeconds = new(int32(longGrace))
 	}
-	if w.cfg.secure {
-		if err := w.secure(&c.Spec); err != nil {
+	if w.cfg.Has(features.TLS) {
+		if err := w.addClients(&c.Spec); err != nil {
 			return err
 		}
 	}
@@ -273,7 +246,7 @@ func (w *world) checkHealthy(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if w.cfg.spare && want > 0 {
+	if w.cfg.Has(features.Spare) && want > 0 {
 		if err := w.checkSpare(ctx, c); err != nil {
 			return err
 		}
@@ -324,7 +297,7 @@ func (w *world) checkServing(ctx context.Context, want int, objects []v1alpha2.E
 	if err != nil {
 		return err
 	}
-	if spare, err := w.kubelet.runningSpare(); err == nil && w.cfg.spare {
+	if spare, err := w.kubelet.runningSpare(); err == nil && w.cfg.Has(features.Spare) {
 		list.Members = slices.DeleteFunc(list.Members, func(m *etcdserverpb.Member) bool { return m.Name == spare.name })
 	}
 	if len(list.Members) != want {

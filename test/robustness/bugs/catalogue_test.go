@@ -14,11 +14,11 @@ func simulation(scenario string) []string {
 	return []string{"./test/simulation/", "-run=TestScenariosSucceedWithAFaultAtEachWrite/^" + scenario + "$", "-timeout=14m"}
 }
 
-// processes runs faults of one kind on real etcd processes.
+// processes runs faults of one kind on real etcd processes. The cluster has no features, because one could hide the bug.
 func processes(kind, seed, count string) []string {
 	return []string{
-		"-tags=grpcnotrace,robustness", "-timeout=14m", "./test/robustness/",
-		"-args", "-worlds=1", "-faults=" + kind, "-seed=" + seed, "-n=" + count,
+		"-tags=grpcnotrace,robustness", "-timeout=14m", "./test/robustness/", "-run=TestRobustness",
+		"-args", "-plain", "-worlds=1", "-faults=" + kind, "-seed=" + seed, "-n=" + count,
 	}
 }
 
