@@ -5,19 +5,12 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/controller/schedule"
-	"github.com/cozystack/etcd-operator/internal/controller/snapshot"
-	"github.com/cozystack/etcd-operator/internal/metrics"
-	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -28,7 +21,6 @@ var scheduleKey = types.NamespacedName{Namespace: namespace, Name: "often"}
 // runs: the cluster consists only of its Kubernetes objects and a growing revision.
 type archive struct {
 	*history
-	scheduleReconciler, snapshotReconciler, lastSnapshotReconciler reconcile.Reconciler
 
 	stored       map[string]storedSnapshot // by URI
 	storeError   task.Reason               // error that the store returns; empty if it works
@@ -58,20 +50,9 @@ func newArchive(w *world) *archive {
 		deletedByUser: map[types.UID]bool{}, deleting: map[types.UID]bool{},
 		policyChanged: map[types.UID]time.Time{},
 	}
-	w.startMore = a.startControllers
-	w.startOperator()
 	a.createCluster()
 	a.createCredentials()
 	return a
-}
-
-func (a *archive) startControllers(api client.Client, _ *observe.Observer, recorder events.EventRecorder) {
-	meter := metrics.New(prometheus.NewRegistry())
-	a.scheduleReconciler = &schedule.Reconciler{Client: api, Live: a.store, Recorder: recorder, Meter: meter, Now: a.clock.Now}
-	a.snapshotReconciler = &snapshot.Reconciler{
-		Client: api, Live: a.store, Recorder: recorder, Meter: meter, Now: a.clock.Now, OperatorImage: "operator", EtcdRepository: "etcd",
-	}
-	a.lastSnapshotReconciler = &snapshot.LastSnapshotReconciler{Client: api, Live: a.store, Meter: meter}
 }
 
 // createCluster creates a cluster with the same name as before and a new ID.
@@ -137,14 +118,14 @@ func (a *archive) turn() {
 	ctx := context.Background()
 	switch a.rng.IntN(4) {
 	case 0:
-		a.reconcile(ctx, a.scheduleReconciler, scheduleKey)
+		a.reconcile(ctx, a.controllers["schedule"], scheduleKey)
 	case 1:
-		a.reconcile(ctx, a.lastSnapshotReconciler, demo)
+		a.reconcile(ctx, a.controllers["last-snapshot"], demo)
 	case 2:
 		a.runJobs()
 	default:
 		for _, s := range a.listSnapshots() {
-			a.reconcile(ctx, a.snapshotReconciler, client.ObjectKeyFromObject(&s))
+			a.reconcile(ctx, a.controllers["snapshot"], client.ObjectKeyFromObject(&s))
 		}
 	}
 	if a.rng.IntN(3) > 0 {

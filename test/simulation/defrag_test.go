@@ -75,6 +75,6 @@ func (w *world) runDefrags(ctx context.Context) {
 	var defrags v1alpha2.EtcdDefragList
 	w.must(w.store.List(ctx, &defrags))
 	for i := range defrags.Items {
-		w.reconcile(ctx, w.defragReconciler, client.ObjectKeyFromObject(&defrags.Items[i]))
+		w.reconcile(ctx, w.controllers["defrag"], client.ObjectKeyFromObject(&defrags.Items[i]))
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/controller/cluster"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -151,7 +150,7 @@ func TestJoinRemovesNoOutsideMemberThatTheLeaderHears(t *testing.T) {
 func TestJoinComparesTheDataOfOutsideMembers(t *testing.T) {
 	w := joinedUpTo(t, 3, v1alpha2.JoinVote)
 	w.etcd.Corrupt(w.outside.args(1).Volume)
-	s, observed, err := w.clusterReconciler.(*cluster.Reconciler).Observer.ObserveLive(t.Context(), demo)
+	s, observed, err := w.operator.Cluster.Observer.ObserveLive(t.Context(), demo)
 	w.must(err)
 	defer s.Close()
 	if result := s.CompareData(t.Context(), observed); result.Agreement != plan.Diverged || len(result.Compared) != 6 {

@@ -73,7 +73,6 @@ func (w *world) startOutside() {
 // join starts a cluster of others, and creates an EtcdCluster that joins it through its first member.
 func (w *world) join(o outside, stage v1alpha2.JoinStage) {
 	w.outside = o
-	w.startOperator()
 	w.startOutside()
 	w.writer.write(w)
 	id, _, _, _ := w.etcd.LogEnd(o.args(0).Volume)

@@ -45,13 +45,11 @@ func (w *world) countPods() int {
 	return len(pods.Items)
 }
 
+// podByUID returns a Pod that must not be changed, or an empty one.
 func (w *world) podByUID(uid types.UID) *corev1.Pod {
-	w.t.Helper()
-	var pods corev1.PodList
-	w.must(w.store.List(context.Background(), &pods))
-	for i := range pods.Items {
-		if pods.Items[i].UID == uid {
-			return &pods.Items[i]
+	for _, pod := range stored[*corev1.Pod](w) {
+		if pod.UID == uid {
+			return pod
 		}
 	}
 	return &corev1.Pod{}

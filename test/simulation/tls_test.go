@@ -27,7 +27,6 @@ type tlsState struct {
 	members          map[types.UID]*tlsMember // by Pod
 	clientBundle     pki.Bundle               // CA bundle that clients have
 	clientsUpdatedAt time.Time                // when clients read it
-	workers          []*worker
 
 	rootPasswords []string // all passwords that the user ever gave to root
 
@@ -35,6 +34,7 @@ type tlsState struct {
 	checkedAt time.Time          // when cutPairs was updated
 	changed   bool               // a certificate has changed, or a member has started or stopped
 	broken    bool               // trust was broken by a jump of the clock, and is not repaired yet
+	verdicts  map[handshake]bool // signatures take long to check
 	deleted   map[string]bool    // Secrets that the user deleted; their new certificates may be rejected for a while
 }
 
@@ -149,10 +149,8 @@ func (k *tlsState) cutConnections() {
 
 // runningMembers returns the members that have a Pod. Here, processes can run for a moment longer than their Pods.
 func (k *tlsState) runningMembers() (all []*tlsMember) {
-	var pods corev1.PodList
-	k.w.must(k.w.store.List(context.Background(), &pods))
-	for i := range pods.Items {
-		if h := k.members[pods.Items[i].UID]; h != nil {
+	for _, pod := range stored[*corev1.Pod](k.w) {
+		if h := k.members[pod.UID]; h != nil {
 			all = append(all, h)
 		}
 	}
@@ -180,7 +178,17 @@ func (k *tlsState) accepts(trust pki.Bundle, m pki.Material, at string, usage x5
 	if at != "" && m.Leaf().VerifyHostname(hostOf(at)) != nil {
 		return false
 	}
-	return len(pki.TrustedBy(m.Chain, trust, []x509.ExtKeyUsage{usage}, k.w.clock.Now())) > 0
+	key := handshake{trust.Hash(), string(m.Leaf().Signature), usage, k.w.clock.Now().Truncate(time.Minute)}
+	if !k.verdicts[key] {
+		k.verdicts[key] = len(pki.TrustedBy(m.Chain, trust, []x509.ExtKeyUsage{usage}, k.w.clock.Now())) > 0
+	}
+	return k.verdicts[key]
+}
+
+type handshake struct {
+	bundle, signature string
+	usage             x509.ExtKeyUsage
+	minute            time.Time
 }
 
 // publishedBundle returns the CA bundle that clients have to trust.

@@ -7,12 +7,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/tools/events"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/controller/tokenkey"
-	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -21,13 +17,6 @@ func createSigning(t *testing.T, members int32, medium v1alpha2.StorageMedium) (
 	t.Helper()
 	w := newWorld(t, 1)
 	w.simulateTLS()
-	w.startMore = func(api client.Client, observer *observe.Observer, recorder events.EventRecorder) {
-		observer.Peers = w.etcd.Peers()
-		w.tls.startOperator(api, observer, recorder)
-		keys := &tokenkey.Reconciler{Client: api, Live: w.store, Recorder: recorder}
-		w.tls.workers = append(w.tls.workers, &worker{Reconciler: keys, now: w.clock.Now, seenWrites: -1})
-	}
-	w.startOperator()
 	w.create(members, medium)
 	u := newUser(w)
 	u.createSecrets()

@@ -14,7 +14,7 @@ import (
 
 // stayingVoters returns the names of the voters that are not marked as leaving.
 func (w *world) stayingVoters() (names []string) {
-	for _, m := range w.members() {
+	for _, m := range stored[*v1alpha2.EtcdMember](w) {
 		if m.Status.IsVoter && m.Spec.Removal == nil {
 			names = append(names, m.Name)
 		}

@@ -24,7 +24,7 @@ func TestReplacementWaitsForItsTurnAndThenHoldsAPlace(t *testing.T) {
 		return work
 	}
 	others := turn.Work{{Name: "other"}: w.clock.Now()}
-	w.clusterReconciler.(*cluster.Reconciler).Replacements = &turn.Line{
+	w.operator.Cluster.Replacements = &turn.Line{
 		Places: 1, MaxTurn: 24 * time.Hour, Now: w.clock.Now, Running: func(context.Context) (turn.Work, error) { return others, nil },
 	}
 	w.destroyNodes(w.nodesInZoneOf(w.members()[0].Name)...)
@@ -57,7 +57,7 @@ func (w *world) limitRollouts(taken bool) {
 	if taken {
 		others[client.ObjectKey{Name: "other"}] = w.clock.Now()
 	}
-	w.clusterReconciler.(*cluster.Reconciler).Rollouts = &turn.Line{
+	w.operator.Cluster.Rollouts = &turn.Line{
 		Places: 1, MaxTurn: 24 * time.Hour, Now: w.clock.Now, Running: func(context.Context) (turn.Work, error) { return others, nil },
 	}
 }
