@@ -20,7 +20,8 @@ func (s *State) Target() *v1alpha2.EtcdCluster {
 	switch {
 	case resource.IsFormingAgain(s.Cluster):
 		return resource.RecoveryTarget(s.Cluster)
-	case s.route.Target == plan.TargetLastCommon, s.lacksMutualTrust(): // several members may restart now, so none gets untested settings
+	case s.route.Target == plan.TargetLastCommon, s.lacksMutualTrust(), s.isTrialHeldUp():
+		// Several members may restart now, so none gets untested settings.
 		return s.withRequestedSize(s.withFormerTemplate())
 	case s.route.Target == plan.TargetCurrent && s.isGivenToMember(s.withFormerVersion()): // a change that has begun goes on
 		return s.withFormerVersion()
@@ -30,6 +31,16 @@ func (s *State) Target() *v1alpha2.EtcdCluster {
 		return s.withoutCheckedSettings()
 	}
 	return s.withRequestedSize(s.withFormerTemplate())
+}
+
+// isTrialHeldUp reports whether only members that cannot restart, for lack of a certificate, were given the requested template. Other
+// members do not wait for them.
+func (s *State) isTrialHeldUp() bool {
+	others := *s
+	others.Members = slices.DeleteFunc(slices.Clone(s.Members), func(m *Member) bool {
+		return m.lacksCertificate && m.Pod != nil && resource.IsStale(m.Object, m.Pod)
+	})
+	return len(others.Members) < len(s.Members) && s.isGivenToMember(s.Requested()) && !others.isGivenToMember(s.Requested())
 }
 
 // NewMember returns the EtcdMember for a new member or spare, with the settings that the planner chooses. It gets the memory that a voter
