@@ -1,87 +1,102 @@
 package simulation
 
 import (
+	"slices"
 	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// memberEvents are the random events of an accessHistory that concern members and the operator. Repeated entries are more likely.
-var memberEvents = []func(*history, *v1alpha2.EtcdMember){
-	(*history).deletePodOf, (*history).killProcess, (*history).resize, (*history).deleteVolumeAndPod, (*history).failWrite,
-	(*history).failWrite, (*history).failWrite, (*history).restartOperator, (*history).hideFromOperator, (*history).changeSettings,
+func (h *history) changeTLS(*v1alpha2.EtcdMember) {
+	auth := h.cluster().Spec.Auth
+	tls := h.user.randomTLS(auth != nil && (auth.Enabled || len(auth.Users) > 0))
+	if hasOwnCertificate(tls) && h.cluster().Spec.MemberReplacement.Spare {
+		return // the API rejects it
+	}
+	h.changeSpec(func(s *v1alpha2.EtcdClusterSpec) { s.TLS = tls })
 }
 
-// accessEvents are the random events that concern certificates and passwords.
-var accessEvents = []func(*accessHistory){
-	(*accessHistory).changeTLS, (*accessHistory).changeTLS, (*accessHistory).changeTLS, (*accessHistory).changeAuth,
-	(*accessHistory).changeAuth, (*accessHistory).replaceCA, (*accessHistory).renewCertificate, (*accessHistory).deleteUserSecret,
-	(*accessHistory).deleteOperatorSecret, (*accessHistory).deleteOperatorSecret, (*accessHistory).changePassword,
-	(*accessHistory).advanceClock, (*accessHistory).advanceClock,
-}
-
-func (e *accessHistory) changeTLS() {
-	auth := e.cluster().Spec.Auth
-	tls := e.user.randomTLS(auth != nil && (auth.Enabled || len(auth.Users) > 0))
-	e.changeSpec(func(s *v1alpha2.EtcdClusterSpec) { s.TLS = tls })
-}
-
-func (e *accessHistory) changeAuth() {
-	if tls := e.cluster().Spec.TLS; tls == nil || tls.Client == nil {
+func (h *history) changeAuth(*v1alpha2.EtcdMember) {
+	if tls := h.cluster().Spec.TLS; tls == nil || tls.Client == nil {
 		return // the API rejects authentication without TLS
 	}
-	auth := e.user.randomAuth()
-	e.changeSpec(func(s *v1alpha2.EtcdClusterSpec) { s.Auth = auth })
+	auth := h.user.randomAuth()
+	if old := h.cluster().Spec.Auth; auth != nil && old != nil {
+		auth.SignedTokens = old.SignedTokens
+	}
+	h.changeSpec(func(s *v1alpha2.EtcdClusterSpec) { s.Auth = auth })
 }
 
-func (e *accessHistory) changeSpec(to func(*v1alpha2.EtcdClusterSpec)) {
-	e.change(to)
-	e.logf("the spec asks for %s", describeAccess(&e.cluster().Spec))
+func (h *history) changeSpec(to func(*v1alpha2.EtcdClusterSpec)) {
+	h.change(to)
+	h.logf("the spec asks for %s", describeAccess(&h.cluster().Spec))
 }
 
-func (e *accessHistory) replaceCA() {
-	e.logf("the user replaces the CA and all certificates")
-	e.user.createCA()
-	e.user.issue("theirs", "theirs-peer", "theirs-operator")
+func (h *history) replaceCA(*v1alpha2.EtcdMember) {
+	h.logf("the user replaces the CA and all certificates")
+	h.user.createCA()
+	h.user.issue("theirs", "theirs-peer", "theirs-operator")
 }
 
-func (e *accessHistory) renewCertificate() {
-	name := []string{"theirs", "theirs-peer", "theirs-operator"}[e.rng.IntN(3)]
-	e.logf("the user issues %s again", name)
-	e.user.issue(name)
+func (h *history) renewCertificate(*v1alpha2.EtcdMember) {
+	name := []string{"theirs", "theirs-peer", "theirs-operator"}[h.rng.IntN(3)]
+	h.logf("the user issues %s again", name)
+	h.user.issue(name)
 }
 
-func (e *accessHistory) deleteUserSecret() {
-	name := []string{"theirs", "theirs-peer", "theirs-operator", "root", "app", "shop"}[e.rng.IntN(6)]
-	e.logf("the user deletes the Secret %s", name)
-	e.user.deleteSecret(name)
+func (h *history) deleteUserSecret(*v1alpha2.EtcdMember) {
+	name := []string{"theirs", "theirs-peer", "theirs-operator", "root", "app", "shop"}[h.rng.IntN(6)]
+	h.logf("the user deletes the Secret %s", name)
+	h.user.deleteSecret(name)
 }
 
 // deleteOperatorSecret deletes one of the Secrets that the operator creates.
-func (e *accessHistory) deleteOperatorSecret() {
+func (h *history) deleteOperatorSecret(*v1alpha2.EtcdMember) {
 	names := []string{
 		resource.AuthorityName(demo.Name, resource.ClientPlane), resource.AuthorityName(demo.Name, resource.PeerPlane),
 		resource.OperatorClientName(demo.Name),
 	}
-	for _, m := range e.members() {
+	for _, m := range h.members() {
 		names = append(names, resource.LeafName(m.Name, resource.ClientPlane), resource.LeafName(m.Name, resource.PeerPlane))
 	}
-	name := names[e.rng.IntN(len(names))]
-	e.logf("Secret %s is deleted; it existed: %t", name, e.secret(name) != nil)
-	e.user.deleteSecret(name)
+	h.loseSecret(oneOf(h.rng, names...))
 }
 
-func (e *accessHistory) changePassword() {
-	name := []string{"root", "app", "shop"}[e.rng.IntN(3)]
-	e.logf("the password in %s is changed", name)
-	e.user.setPassword(name)
+// loseSecret spares the CAs of members in memory. They cannot restart to trust a new one, so a person has to restore the Secret.
+func (h *history) loseSecret(name string) {
+	if h.inMemory && slices.ContainsFunc(planes, func(p resource.Plane) bool { return name == resource.AuthorityName(demo.Name, p) }) {
+		return
+	}
+	h.logf("Secret %s is deleted; it existed: %t", name, h.secret(name) != nil)
+	h.user.deleteSecret(name)
+}
+
+func (h *history) changePassword(*v1alpha2.EtcdMember) {
+	name := []string{"root", "app", "shop"}[h.rng.IntN(3)]
+	h.logf("the password in %s is changed", name)
+	h.user.setPassword(name)
 }
 
 // advanceClock lets up to 25 days pass at once, in which the operator does not run.
-func (e *accessHistory) advanceClock() {
-	passes := []time.Duration{time.Minute, time.Hour, day, 10 * day, 25 * day}[e.rng.IntN(5)]
-	e.logf("the clock jumps by %s", passes)
-	e.clock.Step(passes)
-	e.tls.acceptExpiry()
+func (h *history) advanceClock(*v1alpha2.EtcdMember) {
+	passes := []time.Duration{time.Minute, time.Hour, day, 10 * day, 25 * day}[h.rng.IntN(5)]
+	h.logf("the clock jumps by %s", passes)
+	h.clock.Step(passes)
+	h.tls.acceptExpiry()
+}
+
+func hasOwnCertificate(tls *v1alpha2.EtcdClusterTLS) bool {
+	return tls != nil && tls.Client != nil && tls.Client.ServerSecretRef != nil
+}
+
+func (h *history) rotateCA(*v1alpha2.EtcdMember) {
+	h.loseSecret(resource.AuthorityName(demo.Name, oneOf(h.rng, planes...)))
+}
+
+func (h *history) rotateKey(*v1alpha2.EtcdMember) {
+	if auth := h.cluster().Spec.Auth; auth != nil && auth.SignedTokens != nil {
+		h.logf("a new key for tokens")
+		h.change(func(s *clusterSpec) { s.Auth.SignedTokens.KeyVersion++ })
+	}
 }

@@ -34,34 +34,34 @@ func (k *kubelet) setFirstRoot(pod *corev1.Pod, flags *etcdfake.Args) bool {
 }
 
 // newWithAuth returns a new cluster that asks for authentication. No controller has seen it yet.
-func newWithAuth(t *testing.T, seed uint64, create func(*world)) *accessHistory {
+func newWithAuth(t *testing.T, seed uint64, create func(*world)) *history {
 	t.Helper()
-	e := &accessHistory{history: &history{world: newWorld(t, seed)}}
-	e.simulateTLS()
-	e.user = newUser(e.world)
-	e.user.createSecrets()
-	create(e.world)
-	e.change(func(s *v1alpha2.EtcdClusterSpec) {
+	h := &history{world: newWorld(t, seed)}
+	h.simulateTLS()
+	h.user = newUser(h.world)
+	h.user.createSecrets()
+	create(h.world)
+	h.change(func(s *v1alpha2.EtcdClusterSpec) {
 		s.TLS = &v1alpha2.EtcdClusterTLS{Client: &v1alpha2.ClientTLS{
 			Auto: &v1alpha2.ClientAutoTLS{ClientAuthentication: v1alpha2.ClientAuthenticationNone},
 		}}
 		s.Auth = &v1alpha2.AuthSpec{Enabled: true, RootCredentialsSecretRef: secretRef(resource.RootUser)}
 	})
-	e.syncCache()
-	return e
+	h.syncCache()
+	return h
 }
 
 func threeMembers(w *world) { w.create(3, "") }
 
 // waitClosed is waitFor, and requires that no member serves a client without a login meanwhile.
-func (e *accessHistory) waitClosed(what string, done func() bool) {
-	e.t.Helper()
-	e.waitFor(what, func() bool {
-		for _, p := range e.kubelet.processes {
-			c, err := e.etcd.Dialer().Dial(etcd.Target{Endpoint: p.url})
-			e.must(err)
-			if c.Read(e.t.Context()) == nil {
-				e.t.Fatalf("%s serves a client without a login", p.url)
+func (h *history) waitClosed(what string, done func() bool) {
+	h.t.Helper()
+	h.waitFor(what, func() bool {
+		for _, p := range h.kubelet.processes {
+			c, err := h.etcd.Dialer().Dial(etcd.Target{Endpoint: p.url})
+			h.must(err)
+			if c.Read(h.t.Context()) == nil {
+				h.t.Fatalf("%s serves a client without a login", p.url)
 			}
 		}
 		return done()
@@ -74,46 +74,46 @@ func TestNewClusterWithAuthenticationIsNeverOpen(t *testing.T) {
 		"memory": func(w *world) { w.create(3, v1alpha2.StorageMediumMemory) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			e := newWithAuth(t, 1, create)
+			h := newWithAuth(t, 1, create)
 			waitsWith := func(text string) {
-				e.waitClosed(text, func() bool { return strings.Contains(e.message(), text) })
-				if len(e.members()) > 0 {
+				h.waitClosed(text, func() bool { return strings.Contains(h.message(), text) })
+				if len(h.members()) > 0 {
 					t.Fatalf("there are members, although root's Secret is unusable: %s", text)
 				}
 			}
-			e.user.deleteSecret("root")
+			h.user.deleteSecret("root")
 			waitsWith("does not exist")
-			e.user.writeSecret("root", map[string][]byte{"etcd-root-password": []byte("secret")})
+			h.user.writeSecret("root", map[string][]byte{"etcd-root-password": []byte("secret")})
 			waitsWith("has no value for the key password")
-			e.user.writeSecret("root", map[string][]byte{"password": {0xff}})
+			h.user.writeSecret("root", map[string][]byte{"password": {0xff}})
 			waitsWith("must be text")
-			e.user.writePassword("root")
-			e.waitClosed("the cluster is ready", e.isSettled)
-			e.verifyAccess()
+			h.user.writePassword("root")
+			h.waitClosed("the cluster is ready", h.isSettled)
+			h.verifyAccess()
 		})
 	}
 }
 
 func TestAuthenticationMayChangeWhileAClusterForms(t *testing.T) {
-	moments := map[string]func(*accessHistory) bool{
-		"prepared":   func(e *accessHistory) bool { a := e.cluster().Status.Auth; return a != nil && a.KeptOn },
-		"one member": func(e *accessHistory) bool { return len(e.members()) > 0 },
-		"started":    func(e *accessHistory) bool { return len(e.kubelet.processes) > 0 },
+	moments := map[string]func(*history) bool{
+		"prepared":   func(h *history) bool { a := h.cluster().Status.Auth; return a != nil && a.KeptOn },
+		"one member": func(h *history) bool { return len(h.members()) > 0 },
+		"started":    func(h *history) bool { return len(h.kubelet.processes) > 0 },
 	}
-	changes := map[string]func(*accessHistory){
-		"removed":      func(e *accessHistory) { e.change(func(s *v1alpha2.EtcdClusterSpec) { s.Auth, s.TLS = nil, nil }) },
-		"new password": func(e *accessHistory) { e.user.setPassword("root") },
-		"lost Secret":  func(e *accessHistory) { e.user.deleteSecret(resource.OperatorRootName(demo.Name)) },
+	changes := map[string]func(*history){
+		"removed":      func(h *history) { h.change(func(s *v1alpha2.EtcdClusterSpec) { s.Auth, s.TLS = nil, nil }) },
+		"new password": func(h *history) { h.user.setPassword("root") },
+		"lost Secret":  func(h *history) { h.user.deleteSecret(resource.OperatorRootName(demo.Name)) },
 	}
 	for moment, reached := range moments {
 		for name, change := range changes {
 			t.Run(moment+"/"+name, func(t *testing.T) {
-				e := newWithAuth(t, 2, threeMembers)
-				e.waitClosed(moment, func() bool { return reached(e) })
-				change(e)
-				e.awaitRecovery()
-				for _, h := range e.tls.members {
-					e.checkLogin(h, "root", e.user.passwords["root"], false)
+				h := newWithAuth(t, 2, threeMembers)
+				h.waitClosed(moment, func() bool { return reached(h) })
+				change(h)
+				h.awaitRecovery()
+				for _, m := range h.tls.members {
+					h.checkLogin(m, "root", h.user.passwords["root"], false)
 				}
 			})
 		}
@@ -122,10 +122,10 @@ func TestAuthenticationMayChangeWhileAClusterForms(t *testing.T) {
 
 // The first member has no authentication if the spec got it later, or if an earlier release of the operator created that member.
 func TestInitialMembersFollowAFirstOneWithoutAuthentication(t *testing.T) {
-	e := newWithAuth(t, 3, threeMembers)
-	e.change(func(s *v1alpha2.EtcdClusterSpec) { s.Auth.Enabled = false })
-	e.syncCache()
-	e.waitFor("one member exists", func() bool { return len(e.members()) > 0 })
-	e.change(func(s *v1alpha2.EtcdClusterSpec) { s.Auth.Enabled = true })
-	e.awaitRecovery()
+	h := newWithAuth(t, 3, threeMembers)
+	h.change(func(s *v1alpha2.EtcdClusterSpec) { s.Auth.Enabled = false })
+	h.syncCache()
+	h.waitFor("one member exists", func() bool { return len(h.members()) > 0 })
+	h.change(func(s *v1alpha2.EtcdClusterSpec) { s.Auth.Enabled = true })
+	h.awaitRecovery()
 }

@@ -3,10 +3,10 @@ package simulation
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -16,17 +16,6 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
 )
-
-// clusterEvents are the events that TestClustersRecoverAfterRandomEvents chooses from. Each gets a random member, which it may ignore.
-// Events that should happen more often are listed twice.
-var clusterEvents = []func(*history, *v1alpha2.EtcdMember){
-	(*history).resize, (*history).resize, (*history).pause, (*history).changeSettings, (*history).changeVersion, (*history).requestReplacement,
-	(*history).toggleReconcile, (*history).deletePodOf, (*history).killProcess, (*history).deleteVolumeAndPod, (*history).wipeVolumeOf,
-	(*history).wipeVolumeOf, (*history).deleteClaimUnderPod, (*history).deleteClaimUnderPod, (*history).reinstallNodeOf,
-	(*history).deleteEtcdMember, (*history).recreateNodeObject, (*history).failWrite, (*history).failWrite, (*history).restartOperator,
-	(*history).addSecondOperator, (*history).hideFromOperator, (*history).isolate, (*history).healNetwork, (*history).rejectKind,
-	(*history).advanceOneHour, (*history).cordonNodeOf, (*history).cordonNodeOf, (*history).uncordonNodes, (*history).fillNodes,
-}
 
 func (h *history) resize(*v1alpha2.EtcdMember) {
 	n := int32(1 + h.rng.IntN(5))
@@ -140,7 +129,7 @@ func (h *history) stopPod(m string) {
 
 func (h *history) emptyVolume(m string) {
 	claim := h.findClaim(m)
-	delete(h.kubelet.markers, claim.UID)
+	maps.DeleteFunc(h.kubelet.markers, func(dir types.UID, _ marker) bool { return strings.HasPrefix(string(dir), string(claim.UID)) })
 	h.etcd.Wipe(string(claim.UID))
 }
 
@@ -156,8 +145,7 @@ func (h *history) deleteEtcdMember(m *v1alpha2.EtcdMember) {
 }
 
 func (h *history) recreateNodeObject(*v1alpha2.EtcdMember) {
-	node := &corev1.Node{}
-	h.must(h.store.Get(h.t.Context(), types.NamespacedName{Name: "node"}, node))
+	node := &h.nodes()[0]
 	h.logf("the Node object is deleted and created again")
 	h.must(h.store.Delete(h.t.Context(), node))
 	for range 5 {
@@ -219,6 +207,10 @@ func (h *history) isolate(m *v1alpha2.EtcdMember) {
 func (h *history) healNetwork(*v1alpha2.EtcdMember) {
 	h.logf("the network works again")
 	h.etcd.Heal()
+	if h.tls != nil {
+		h.tls.cutPairs = nil
+		h.tls.cutConnections()
+	}
 }
 
 func (h *history) rejectKind(*v1alpha2.EtcdMember) {
@@ -234,5 +226,5 @@ func (h *history) rejectKind(*v1alpha2.EtcdMember) {
 
 func (h *history) advanceOneHour(*v1alpha2.EtcdMember) {
 	h.logf("an hour passes")
-	h.clock.Step(time.Hour)
+	h.jump(time.Hour)
 }

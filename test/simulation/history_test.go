@@ -26,30 +26,10 @@ type history struct {
 	*world
 	log        []string // the events so far
 	inMemory   bool
+	user       *user    // nil without TLS
 	hiddenURLs []string // members that the operator cannot reach
 
 	oldOperator struct{ clusters, members reconcile.Reconciler }
-}
-
-// TestClustersRecoverAfterRandomEvents runs random events, and then leaves the cluster alone. The cluster has to recover or to report
-// what users have to do, without losing an acknowledged write. HISTORIES is the number of histories, and SIMULATION_SEED is the seed of
-// the first one.
-func TestClustersRecoverAfterRandomEvents(t *testing.T) {
-	count, first := seedRange(t, 40, 3000)
-	for seed := first; seed < first+count; seed++ {
-		t.Run(strconv.Itoa(seed), func(t *testing.T) {
-			t.Parallel()
-			h := newHistory(t, seed)
-			t.Cleanup(func() {
-				if t.Failed() {
-					t.Log(strings.Join(h.log, "\n"))
-				}
-			})
-			h.runEvents(clusterEvents)
-			h.endFaults()
-			h.awaitRecovery()
-		})
-	}
 }
 
 // seedRange returns how many histories to run, and the seed of the first one. With SIMULATION_FULL there are many.
@@ -69,47 +49,24 @@ func seedRange(t *testing.T, few, many int) (count, first int) {
 	return count, first
 }
 
-func newHistory(t *testing.T, seed int) *history {
-	t.Helper()
-	h := &history{world: newWorld(t, uint64(seed)), inMemory: seed%4 == 3}
-	medium := v1alpha2.StorageMediumDefault
-	if h.inMemory {
-		medium = v1alpha2.StorageMediumMemory
-	}
-	size := []int32{1, 2, 3, 3, 5}[h.rng.IntN(5)]
-	h.kubelet.startDelay = []time.Duration{0, 0, 5 * time.Second, 20 * time.Second}[h.rng.IntN(4)]
-	h.logf("created with %d members, in memory: %t", size, h.inMemory)
-	h.addNodes()
-	running(size, medium)(h.world)
-	return h
-}
-
 func (h *history) logf(format string, args ...any) {
 	h.log = append(h.log, h.clock.Now().Format("01-02 15:04:05 ")+fmt.Sprintf(format, args...))
 }
 
-func (h *history) runEvents(events []func(*history, *v1alpha2.EtcdMember)) {
-	for range 5 + h.rng.IntN(12) {
-		if members := h.members(); len(members) > 0 {
-			events[h.rng.IntN(len(events))](h, &members[h.rng.IntN(len(members))])
-		}
-		for range []int{3, 20, 100}[h.rng.IntN(3)] {
-			h.turn()
-			h.runOldOperator()
-		}
-	}
-}
-
 // endFaults ends all faults around the cluster. The spec stays as users left it, except that a paused cluster resumes.
 func (h *history) endFaults() {
-	h.logf("all faults end")
+	h.logf("the faults around the cluster end")
 	h.faults.armed, h.validate, h.oldOperator.clusters = false, nil, nil
-	h.etcd.Heal()
+	h.healNetwork(nil)
 	for _, url := range h.hiddenURLs {
 		h.etcd.Hide(url, false)
 	}
 	h.uncordonAll()
 	h.kubelet.room = 0
+	h.storage.claimQuota = 0
+	if h.user != nil {
+		h.user.createSecrets()
+	}
 	if *h.cluster().Spec.Replicas == 0 {
 		h.scale(3)
 	}
@@ -246,3 +203,15 @@ func (h *history) annotate(with map[string]string) {
 }
 
 func oneOf[T any](rng *rand.Rand, all ...T) T { return all[rng.IntN(len(all))] }
+
+func (h *history) jump(d time.Duration) {
+	if h.clock.Step(d); h.tls != nil {
+		h.tls.acceptExpiry()
+	}
+}
+
+func (h *history) logIfFailed() {
+	if h.t.Failed() {
+		h.t.Log(strings.Join(h.log, "\n"))
+	}
+}

@@ -3,7 +3,6 @@ package simulation
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -198,103 +197,6 @@ func TestJoinWorksWithEachKindOfAccess(t *testing.T) {
 				t.Error(e.describe())
 			}
 			e.verifySides(0, 3, 0)
-		})
-	}
-}
-
-var joinEvents = []func(*history, *v1alpha2.EtcdMember){
-	(*history).stopOutsider, (*history).restartOutside, (*history).restartOutside, (*history).removeOutsider, (*history).returnOutsiders,
-	(*history).expelMembers, (*history).changeStage, (*history).changeStage, (*history).changeSettings, (*history).requestReplacement,
-	(*history).deletePodOf, (*history).killProcess, (*history).wipeVolumeOf, (*history).failWrite, (*history).restartOperator,
-	(*history).addSecondOperator, (*history).hideFromOperator, (*history).advanceOneHour,
-}
-
-func (h *history) stopOutsider(*v1alpha2.EtcdMember) {
-	if i := h.rng.IntN(h.outside.size); h.outsider(i) != nil {
-		h.logf("old-%d stops", i)
-		h.outsider(i).Stop()
-	}
-}
-
-func (h *history) restartOutside(*v1alpha2.EtcdMember) {
-	h.logf("the outside members start")
-	h.startOutside()
-}
-
-func (h *history) removeOutsider(*v1alpha2.EtcdMember) {
-	name := h.outside.args(h.rng.IntN(h.outside.size)).Name
-	h.logf("%s removes itself", name)
-	h.removeByHand(func(m etcd.Member) bool { return m.Name == name })
-}
-
-func (h *history) returnOutsiders(*v1alpha2.EtcdMember) {
-	if list, _ := h.memberList(); slices.ContainsFunc(list.Members, isOutsider) {
-		h.logf("removed outside members add themselves")
-		for i := range h.outside.size {
-			h.addItself(i)
-		}
-	}
-}
-
-func (h *history) expelMembers(*v1alpha2.EtcdMember) {
-	if list, _ := h.memberList(); slices.ContainsFunc(list.Members, isOutsider) {
-		h.logf("others remove the operator's members")
-		h.removeByHand(func(m etcd.Member) bool { return !isOutsider(m) })
-	}
-}
-
-func (h *history) changeStage(*v1alpha2.EtcdMember) {
-	stage := []v1alpha2.JoinStage{v1alpha2.JoinVote, v1alpha2.JoinOwn, v1alpha2.JoinOwn, v1alpha2.JoinLeave}[h.rng.IntN(4)]
-	h.logf("stage: %s", stage)
-	h.setStage(stage)
-}
-
-// hasEndedJoin follows the advice of the status, and reports whether one side has the cluster alone.
-func (h *history) hasEndedJoin() bool {
-	switch h.reason() {
-	case "NoOutsideMember":
-		h.setStage(v1alpha2.JoinOwn)
-	case "ReplacementBudgetSpent":
-		h.clock.Step(time.Minute)
-	case "QuorumLost", "OutsideMemberDown", "GrowRefused", "JoinRefused":
-		h.startOutside()
-	case "JoinExpelled":
-		for _, m := range h.members() {
-			if strings.Contains(h.message(), m.Name) {
-				h.requestReplacement(&m)
-			}
-		}
-	}
-	if resource.HasJoined(h.cluster()) {
-		return h.ready()
-	}
-	return h.followJoin()
-}
-
-func TestJoinsEndAfterRandomEvents(t *testing.T) {
-	count, first := seedRange(t, 6, 1000)
-	for seed := first; seed < first+count; seed++ {
-		t.Run(strconv.Itoa(seed), func(t *testing.T) {
-			t.Parallel()
-			h := &history{world: newWorld(t, uint64(seed))}
-			t.Cleanup(func() {
-				if t.Failed() {
-					t.Log(strings.Join(h.log, "\n"))
-				}
-			})
-			h.join(outside{size: []int{1, 3, 3}[seed%3]}, v1alpha2.JoinVote)
-			begun := 1 + h.rng.IntN(3)
-			h.waitFor("members exist", func() bool { return len(h.members()) >= begun })
-			h.runEvents(joinEvents)
-			h.endFaults()
-			h.startOutside()
-			h.setStage([]v1alpha2.JoinStage{v1alpha2.JoinOwn, v1alpha2.JoinLeave}[seed%2])
-			h.waitFor("the join ends", h.hasEndedJoin)
-			if list, _ := h.memberList(); resource.HasJoined(h.cluster()) {
-				h.verifySides(0, 3, 0)
-			} else {
-				h.verifySides(len(list.Members), 0, 0)
-			}
 		})
 	}
 }

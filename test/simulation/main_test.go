@@ -11,6 +11,6 @@ import (
 
 func TestMain(m *testing.M) {
 	log.SetLogger(logr.Discard())
-	debug.SetGCPercent(400) // the tests need little memory but allocate often, so fewer collections save time
+	debug.SetGCPercent(1000) // the tests need little memory but allocate often, so fewer collections save time
 	os.Exit(m.Run())
 }

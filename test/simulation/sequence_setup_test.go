@@ -100,7 +100,9 @@ func (x *mixed) countMissing(acked []string) int {
 // summary is a short form of describe.
 func (w *world) summary() string {
 	s := w.reason() + ": " + w.message()
-	for _, kind := range []string{v1alpha2.ConditionSpareReady, v1alpha2.ConditionTLSReady, v1alpha2.ConditionRecovering} {
+	for _, kind := range []string{
+		v1alpha2.ConditionSpareReady, v1alpha2.ConditionTLSReady, v1alpha2.ConditionAuthReady, v1alpha2.ConditionRecovering,
+	} {
 		if c := w.conditionOf(kind); c != nil {
 			s += fmt.Sprintf("\n%s=%s: %s", kind, c.Status, c.Message)
 		}

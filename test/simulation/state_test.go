@@ -105,3 +105,8 @@ func (w *world) requireServing(serving int) {
 		}
 	}
 }
+
+// status returns the status of the cluster, which must not be changed.
+func (w *world) status() *v1alpha2.EtcdClusterStatus {
+	return &stored[*v1alpha2.EtcdCluster](w)[0].Status
+}

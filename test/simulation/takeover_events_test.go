@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -15,31 +13,6 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
-
-// TestInheritedClustersRecoverAfterRandomEvents is like TestClustersRecoverAfterRandomEvents, but the events begin while the operator takes
-// over a cluster that version 0.5 has created.
-func TestInheritedClustersRecoverAfterRandomEvents(t *testing.T) {
-	count, first := seedRange(t, 40, 3000)
-	for seed := first; seed < first+count; seed++ {
-		t.Run(strconv.Itoa(seed), func(t *testing.T) {
-			t.Parallel()
-			h := newHistory(t, seed)
-			t.Cleanup(func() {
-				if t.Failed() {
-					t.Log(strings.Join(h.log, "\n"))
-				}
-			})
-			h.logf("version 0.5 of the operator has created the cluster")
-			inheritCluster(h.world)
-			for range h.rng.IntN(60) {
-				h.turn()
-			}
-			h.runEvents(clusterEvents)
-			h.endFaults()
-			h.awaitRecovery()
-		})
-	}
-}
 
 // Somebody deletes an EtcdMember while the cluster is taken over.
 func TestTakeOverSurvivesADeletedEtcdMember(t *testing.T) {

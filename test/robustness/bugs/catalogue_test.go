@@ -14,6 +14,11 @@ func simulation(scenario string) []string {
 	return []string{"./test/simulation/", "-run=TestScenariosSucceedWithAFaultAtEachWrite/^" + scenario + "$", "-timeout=14m"}
 }
 
+// trials runs the trials of one random history.
+func trials(seed string) []string {
+	return []string{"-exec=env HISTORIES=1 SIMULATION_SEED=" + seed, "./test/simulation/", "-run=TestRandomHistories/trials"}
+}
+
 // processes runs faults of one kind on real etcd processes. The cluster has no features, because one could hide the bug.
 func processes(kind, seed, count string) []string {
 	return []string{
@@ -164,6 +169,48 @@ var bugs = []bug{
 		edits:  []edit{{planner + "provision/next.go", "case p.KeepVolume:", "case p.KeepVolume && false:"}},
 		suite:  testbed("TestVolumeOfAReplacedMemberStaysUntilTheReplacementVotes"), caughtBy: "testbed: the volume is set aside",
 		message: `(?m)^\s*--- FAIL: .*`,
+	},
+	{
+		name:   "memory-awaits-changes",
+		breaks: "A member that ran out of memory gets no more while another change is open.",
+		edits: []edit{
+			{planner + "autoscale.go", "if c.count(c.mayLackMemory) > 0 {",
+				"if c.count(c.mayLackMemory) > 0 && c.count(func(m Member) bool { return !m.HasRequested }) == 0 {"},
+		},
+		suite: trials("46"), caughtBy: "test/simulation: a property of random histories",
+		message: `a possible repair ends.*`,
+	},
+	{
+		name:   "recovery-without-spare",
+		breaks: "A recovery ignores the data of the spare.",
+		edits: []edit{
+			{"internal/observe/recovery_source.go", "addPresentData() {\n\tfor _, m := range s.membersAndSpares()",
+				"addPresentData() {\n\tfor _, m := range s.Members"},
+		},
+		suite: trials("4"), caughtBy: "test/simulation: a property of random histories",
+		message: `a recovery loses.*`,
+	},
+	{
+		name:   "spare-ignores-zones",
+		breaks: "A spare takes the place of a voter that reboots, and two voters share a zone from then on.",
+		edits: []edit{
+			{planner + "spare_places.go", "return zones[p.Zone] >= quorum.Tolerance(c.Want)",
+				"return zones[p.Zone] > quorum.Size(c.Want)"},
+		},
+		suite: trials("89"), caughtBy: "test/simulation: a property of random histories",
+		message: `a feature makes the cluster worse.*`,
+	},
+	{
+		name:   "repair-with-untried-settings",
+		breaks: "A replacement gets a mistyped StorageClass, and is waited for.",
+		edits: []edit{
+			{planner + "proven.go", "return !IsTargetProven(c) && c.count(isStaying)",
+				"return false && c.count(isStaying)"},
+			{planner + "proven.go", "if reason == \"\" || !mayStart",
+				"if true || !mayStart"},
+		},
+		suite: trials("17"), caughtBy: "test/simulation: a property of random histories",
+		message: `a possible repair ends.*`,
 	},
 }
 
