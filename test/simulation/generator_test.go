@@ -72,6 +72,7 @@ func newRandomHistory(t *testing.T, seed int, set features.Set) *randomHistory {
 	r.mixed = newMixed(t, seed, oneOf(r.script, networkDisks, zonalImmediate, zonalFirstConsumer, localDisks, localDisks))
 	r.inMemory = set.Has(features.InMemory)
 	r.decided = map[string]bool{}
+	r.etcd.HideLogins()
 	r.comparesData = true
 	r.waitsForRequeue = true
 	r.eachTurn = r.afterTurn

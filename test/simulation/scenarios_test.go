@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 
@@ -313,11 +314,12 @@ func (w *world) verifyNoWrites() {
 		w.turn()
 	}
 	before := len(w.faults.writeNames)
+	was := stored[*v1alpha2.EtcdCluster](w)
 	for range resting {
 		w.turn()
 	}
 	if writes := w.faults.writeNames[before:]; len(writes) > 0 {
-		w.t.Fatalf("the operator still writes: %v: %s", writes, w.describe())
+		w.t.Fatalf("the operator still writes: %v: %s", writes, cmp.Diff(was, stored[*v1alpha2.EtcdCluster](w)))
 	}
 }
 

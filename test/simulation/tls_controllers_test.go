@@ -19,7 +19,6 @@ const grace = 20 * time.Second
 // simulateTLS adds the controllers for TLS and authentication, and lets members use both.
 func (w *world) simulateTLS() {
 	w.tls = &tlsState{w: w, members: map[types.UID]*tlsMember{}, deleted: map[string]bool{}}
-	w.tls.verdicts = map[handshake]bool{}
 	w.dialer = tlsDialer{w.etcd.Dialer(), w.tls}
 	w.startOperator()
 }

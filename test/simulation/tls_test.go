@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -34,7 +35,7 @@ type tlsState struct {
 	checkedAt time.Time          // when cutPairs was updated
 	changed   bool               // a certificate has changed, or a member has started or stopped
 	broken    bool               // trust was broken by a jump of the clock, and is not repaired yet
-	verdicts  map[handshake]bool // signatures take long to check
+	accepted  sync.Map           // handshakes, because signatures take long to check; the operator dials members at the same time
 	deleted   map[string]bool    // Secrets that the user deleted; their new certificates may be rejected for a while
 }
 
@@ -179,10 +180,14 @@ func (k *tlsState) accepts(trust pki.Bundle, m pki.Material, at string, usage x5
 		return false
 	}
 	key := handshake{trust.Hash(), string(m.Leaf().Signature), usage, k.w.clock.Now().Truncate(time.Minute)}
-	if !k.verdicts[key] {
-		k.verdicts[key] = len(pki.TrustedBy(m.Chain, trust, []x509.ExtKeyUsage{usage}, k.w.clock.Now())) > 0
+	if _, ok := k.accepted.Load(key); ok {
+		return true
 	}
-	return k.verdicts[key]
+	if len(pki.TrustedBy(m.Chain, trust, []x509.ExtKeyUsage{usage}, k.w.clock.Now())) == 0 {
+		return false
+	}
+	k.accepted.Store(key, nil)
+	return true
 }
 
 type handshake struct {

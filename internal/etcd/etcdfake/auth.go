@@ -113,6 +113,10 @@ func (c *client) LogIn(ctx context.Context) error {
 	})
 }
 
+// HideLogins leaves logins out of the reported indexes of logs. Otherwise, what a caller sees who asks several members at once depends on
+// the order of its goroutines.
+func (w *World) HideLogins() { w.change(func() { w.hidesLogins = true }) }
+
 // loginAt logs in at one voter. The token goes through the log (etcd: v3_server.go, Authenticate).
 func (c *client) loginAt(p *Process) error {
 	name := c.target.Username
@@ -125,7 +129,11 @@ func (c *client) loginAt(p *Process) error {
 	case !known || u.password != c.target.Password.Reveal():
 		return fmt.Errorf("%w: log in", etcd.ErrAuthFailed)
 	}
-	if err := c.world.commit(p, p.state(), ""); err != nil {
+	next := *p.state()
+	if c.world.hidesLogins {
+		next.hiddenLogins++
+	}
+	if err := c.world.commit(p, &next, ""); err != nil {
 		return fmt.Errorf("%w: %w", etcd.ErrLoginUnanswered, err)
 	}
 	c.token = &token{user: name, loggedIn: p.data.log, disabled: p.state().auth.disabled, passwordChange: u.passwordChange}

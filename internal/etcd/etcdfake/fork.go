@@ -13,6 +13,7 @@ func (w *World) Fork(clock clock.PassiveClock) *World {
 	defer w.mu.Unlock()
 	f := New(clock)
 	f.corruptions, f.versionsChecked, f.defragmentationTime = w.corruptions, w.versionsChecked, w.defragmentationTime
+	f.hidesLogins = w.hidesLogins
 	maps.Copy(f.firstLogs, w.firstLogs)
 	maps.Copy(f.cuts, w.cuts)
 	maps.Copy(f.stalled, w.stalled)

@@ -22,6 +22,7 @@ type state struct {
 	removed      []uint64
 	alarms       []etcd.Alarm
 	auth         authority
+	hiddenLogins uint64 // entries that reported indexes leave out
 	compact      int64  // revision of the last compaction
 	version      string // of the cluster, MAJOR.MINOR; empty until it is decided
 	target       string // of the current downgrade, MAJOR.MINOR; empty if there is none
@@ -46,6 +47,9 @@ func (e *entry) revision() int64 {
 	}
 	return count
 }
+
+// reportedIndex returns the index that callers get to see.
+func (e *entry) reportedIndex() uint64 { return e.lastIndex() - e.lastState().hiddenLogins }
 
 // lastState returns the state after the last entry.
 func (e *entry) lastState() *state {

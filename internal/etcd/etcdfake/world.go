@@ -25,6 +25,7 @@ type World struct {
 	stalled         map[string]bool    // by peer URL
 	hidden          map[string]bool    // by client URL
 	presented       map[string]*x509.Certificate
+	hidesLogins     bool
 	corruptions     uint64    // number of calls of Corrupt
 	versionsChecked time.Time // when leaders last checked the versions of members
 	inject          func(Call) Fault
@@ -76,7 +77,7 @@ func (w *World) LogEnd(name string) (clusterID, term, index uint64, revision int
 	if v == nil || v.log == nil {
 		return 0, 0, 0, 0
 	}
-	return v.clusterID, v.log.term, v.log.index, v.log.revision()
+	return v.clusterID, v.log.term, v.log.reportedIndex(), v.log.revision()
 }
 
 // Wipe empties a volume, and its subdirectories: the volumes named name/... A process that runs on one keeps its data until it ends.
