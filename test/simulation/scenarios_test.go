@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
 )
 
 // full runs each scenario with every kind of fault at each write, and checks after each run that the operator stops writing.
@@ -309,10 +310,10 @@ func (s scenario) play(t *testing.T, from checkpoint, f fault, keep func(checkpo
 // verifyNoWrites requires that the operator writes nothing once the spec is fulfilled.
 func (w *world) verifyNoWrites() {
 	w.t.Helper()
-	const settling, resting = 50, 200
-	for range settling {
-		w.turn()
-	}
+	const settling, resting = 30, 190
+	w.runTurns(settling)
+	w.clock.Step(pass.ObstacleGrace) // then a stalled cluster reports that it is held up
+	w.runTurns(settling)
 	before := len(w.faults.writeNames)
 	was := stored[*v1alpha2.EtcdCluster](w)
 	for range resting {

@@ -60,13 +60,6 @@ func (x *mixed) voterZones() (zones []string) {
 
 func (x *mixed) threeServe() bool { return x.countServing() == 3 }
 
-func withAndWithoutSpare(t *testing.T, run func(t *testing.T, spare bool)) {
-	t.Helper()
-	for _, spare := range []bool{false, true} {
-		t.Run(fmt.Sprint("spare=", spare), func(t *testing.T) { run(t, spare) })
-	}
-}
-
 func autoscaled(s *clusterSpec) {
 	memory := corev1.ResourceList{corev1.ResourceMemory: apiresource.MustParse("512Mi")}
 	s.VerticalAutoscaling, s.Resources = true, corev1.ResourceRequirements{Requests: memory, Limits: memory}
