@@ -28,6 +28,9 @@ func (o *Observer) readStandby(ctx context.Context, s *State) {
 	if len(s.Members) > 0 {
 		answer = o.askFetch(ctx, s.Members[0].Pod)
 	}
+	if answer.Standby != nil {
+		s.standbySize = min(max(answer.Standby.Bytes, 0), resource.MaxAmount)
+	}
 	s.Standby = standbyStatus(cmp.Or(s.Standby, &v1alpha2.StandbyStatus{}), answer, o.Now())
 }
 
@@ -53,6 +56,6 @@ func (s *State) buildStandby() plan.Standby {
 	st := cmp.Or(s.Standby, &v1alpha2.StandbyStatus{})
 	return plan.Standby{
 		Wanted: resource.IsStandby(s.Cluster), Promoted: !s.Cluster.Spec.Standby && s.Cluster.Status.Standby != nil,
-		HasData: st.Reached != nil, Lag: time.Duration(st.LagSeconds) * time.Second, Problem: st.Message,
+		HasData: st.Reached != nil, Lag: time.Duration(st.LagSeconds) * time.Second, Problem: st.Message, DBSize: s.standbySize,
 	}
 }

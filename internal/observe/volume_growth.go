@@ -47,11 +47,17 @@ func (s *State) growingVolume(m *Member, now time.Time) plan.GrowingVolume {
 	if size.Wanted.Equal(m.Object.Spec.Storage.Size) { // a user has asked for this size: see diskState
 		return v
 	}
-	v.NeedsRestart = size.Short() && growsAtRestart(m, now) || v.Usable <= v.Capacity && needsQuotaOf(m, usable)
+	v.NeedsRestart = (size.Short() && growsAtRestart(m, now)) || (v.Usable <= v.Capacity && s.needsGrownQuota(m))
 	if size.Short() && !v.NeedsRestart {
 		v.Refusal = growthRefusal(m, now)
 	}
 	return v
+}
+
+// needsGrownQuota does not let a standby wait until it is full, because its restart disturbs nobody.
+func (s *State) needsGrownQuota(m *Member) bool {
+	usable := resource.UsableSize(m.Object)
+	return needsQuotaOf(m, usable) || (s.standbySize > 0 && quotaOf(m) < resource.Quota(m.Object.Spec.Options, usable))
 }
 
 func growthRefusal(m *Member, now time.Time) string {

@@ -33,3 +33,20 @@ func TestOnlyMemberThatAFullVolumeHasStoppedGetsRoom(t *testing.T) {
 		t.Error("it gets no new Pod, although its file system grows only then")
 	}
 }
+
+func TestStandbyGetsTheQuotaOfItsGrownVolume(t *testing.T) {
+	s := healthyState()
+	s.standbySize = 400 * mib
+	m := s.Members[0]
+	m.Answer = Answer{}
+	m.Object.Spec.Storage.Size = apiresource.MustParse("1Gi")
+	m.Pod = resource.Pod(m.Object, resource.PodIntent{})
+	m.Object.Spec.VolumeGrowth = resource.Growth(2<<30, 2<<30)
+	if !s.needsGrownQuota(m) {
+		t.Error("its first Pod stays")
+	}
+	m.Pod = resource.Pod(m.Object, resource.PodIntent{})
+	if s.needsGrownQuota(m) {
+		t.Error("its next Pod is replaced too")
+	}
+}

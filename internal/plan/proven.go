@@ -33,6 +33,11 @@ func GetsFormerSettings(c Cluster) bool {
 	return !IsTargetProven(c) && c.count(isStaying)-c.count(isReplacementPending) < c.Want
 }
 
+// triesNewSettings reports whether all voters serve, and the next member is meant to get settings that a spare does not have yet.
+func triesNewSettings(c Cluster) bool {
+	return c.HealthyVoters() >= c.Want && !IsTargetProven(c) && !GetsFormerSettings(c)
+}
+
 func (c Cluster) lastReplacementReason() string {
 	if n := len(c.RecentReplacements); n > 0 {
 		return c.RecentReplacements[n-1].Reason

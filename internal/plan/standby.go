@@ -13,6 +13,7 @@ type Standby struct {
 	Wanted   bool
 	Promoted bool // the status still describes a standby
 	HasData  bool
+	DBSize   int64
 	Lag      time.Duration
 	Problem  string
 }

@@ -9,6 +9,7 @@ import (
 var standbyStates = map[string]Standby{
 	"loading":    {Wanted: true, Problem: "downloading a snapshot"},
 	"following":  {Wanted: true, HasData: true},
+	"large":      {Wanted: true, HasData: true, DBSize: 2000 << 20},
 	"restarting": {Wanted: true, HasData: true, Lag: 20 * time.Second, Problem: "its Pod does not answer"},
 	"behind":     {Wanted: true, HasData: true, Lag: time.Minute, Problem: "the store does not answer"},
 	"promoted":   {Promoted: true},

@@ -37,7 +37,8 @@ func mayRestartForGrowth(c Cluster) bool { return min(c.Want, c.count(isVoter)) 
 // neededVolumeSize returns the room for a database that is a quarter larger than now, with either the longest log, or the usual log and
 // the copy of a defragmentation. Only kubelets know the real use of a volume, and a log fills it faster than it could be expanded.
 func neededVolumeSize(c Cluster) int64 {
-	var database, log int64
+	var log int64
+	database := c.Standby.DBSize
 	for _, m := range c.Members {
 		database = max(database, m.DBSize)
 		if m.LossReason == "DiskFull" { // it cannot report its size

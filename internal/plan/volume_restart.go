@@ -17,12 +17,12 @@ func (c Cluster) WithRestartsForRoom() Cluster {
 // restartForRoom returns what a restart would change for m, or an empty string if it needs none for that.
 func restartForRoom(c Cluster, m Member) string {
 	hasGrown := slices.ContainsFunc(c.VolumeGrowth.Volumes, func(v GrowingVolume) bool { return v.Member == m.Name && v.NeedsRestart })
-	isStoppedByVolume := m.LossReason == "DiskFull" && m.Down // a new Pod interrupts nothing
+	isIdle := c.Standby.Wanted || (m.LossReason == "DiskFull" && m.Down) // a new Pod interrupts nothing
 	switch {
 	case m.NeedsRestart != "", m.PodOutdated: // it restarts anyway
 	case needsShorterLog(c, m):
 		return "write-ahead log (too long for a defragmentation)"
-	case hasGrown && (mayRestartForGrowth(c) || isStoppedByVolume):
+	case hasGrown && (mayRestartForGrowth(c) || isIdle):
 		return "volume (has grown)"
 	}
 	return ""

@@ -107,6 +107,7 @@ func (s *standby) follow(ctx context.Context) error {
 	}
 	if s.kept.hasData() {
 		state.Reached = new(reached.API())
+		state.Bytes = s.databaseSize()
 	}
 	currentAt := s.currentAt
 	s.Progress.setStandby(func() *task.StandbyState {
@@ -115,6 +116,14 @@ func (s *standby) follow(ctx context.Context) error {
 		return &now
 	})
 	return err
+}
+
+func (s *standby) databaseSize() int64 {
+	info, err := os.Stat(s.kept.snapshotOf(s.kept.Merged))
+	if err != nil {
+		return 0 // checkUsable reports that
+	}
+	return info.Size()
 }
 
 // checkUsable returns why etcd could not start from a file with the present spec.

@@ -48,6 +48,9 @@ func (s *standbyTest) reaches(revision int64, problem string) *task.StandbyState
 	if got.Reached == nil || got.Reached.Revision != revision || !strings.Contains(got.Problem, problem) || (got.Lag == 0) != (problem == "") {
 		s.t.Fatalf("got %+v at %+v, want revision %d with the problem %q", got, got.Reached, revision, problem)
 	}
+	if got.Bytes == 0 {
+		s.t.Fatal("the standby does not report the size of its database")
+	}
 	return got
 }
 

@@ -29,6 +29,7 @@ type FetchState struct {
 type StandbyState struct {
 	Reached *v1alpha2.ArchivePoint `json:"reached,omitempty"` // it is on the volume
 	Ended   bool                   `json:"ended,omitempty"`   // the primary has stopped there
+	Bytes   int64                  `json:"bytes,omitempty"`   // size of the database at its last merge
 	Lag     time.Duration          `json:"lag"`               // since the standby last had all of an archive that is alive
 	Problem string                 `json:"problem,omitempty"`
 }
