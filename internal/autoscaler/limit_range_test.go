@@ -17,12 +17,12 @@ func TestLimitRangesBoundTheRequests(t *testing.T) {
 		scales            bool
 		least, most       int64 // in MiB
 	}{
-		"none":                 {doubled, "[]", true, 0, 0},
-		"a limit that scales":  {doubled, "[{type: Container, min: {memory: 50Mi}, max: {memory: 800Mi}}]", true, 50, 400},
-		"the lower of two":     {doubled, "[{type: Pod, max: {memory: 600Mi}}, {type: Container, max: {memory: 1Gi}}, {type: Pod}]", true, 0, 300},
-		"a ratio":              {doubled, "[{type: Container, maxLimitRequestRatio: {memory: 4}}]", false, 50, 200},
-		"a default limit":      {"{}", "[{type: Container, default: {memory: 512Mi}, max: {memory: 1Gi}}]", true, 0, 512},
-		"a range for a volume": {doubled, "[{type: PersistentVolumeClaim, max: {memory: 1Mi}}]", true, 0, 0},
+		"none":             {doubled, "[]", true, 0, 0},
+		"a scaled limit":   {doubled, "[{type: Container, min: {memory: 50Mi}, max: {memory: 800Mi}}]", true, 50, 400},
+		"the lower of two": {doubled, "[{type: Pod, max: {memory: 600Mi}}, {type: Container, max: {memory: 1Gi}}, {type: Pod}]", true, 0, 300},
+		"a ratio":          {doubled, "[{type: Container, maxLimitRequestRatio: {memory: 4}}]", false, 50, 200},
+		"a default limit":  {"{}", "[{type: Container, default: {memory: 512Mi}, max: {memory: 1Gi}}]", true, 0, 512},
+		"for a volume":     {doubled, "[{type: PersistentVolumeClaim, max: {memory: 1Mi}}]", true, 0, 0},
 	} {
 		c := demo.DeepCopy()
 		kubetest.Must(t, yaml.Unmarshal([]byte(tc.resources), &c.Spec.Resources))

@@ -57,11 +57,13 @@ func (a rolloutTarget) isNew() bool {
 
 func (s *State) buildRollout(a rolloutTarget, now time.Time) plan.Rollout {
 	r := plan.Rollout{
-		HasRecord:        a.recorded != nil,
-		IsNew:            a.isNew(),
-		ChangesPlacement: a.recorded != nil && resource.ChangesPlacement(a.wanted, *a.recorded),
-		MayExhaustMemory: a.recorded != nil && resource.MayExhaustMemory(*a.recorded, a.wanted),
-		OnDelete:         s.Cluster.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete,
+		HasRecord: a.recorded != nil,
+		IsNew:     a.isNew(),
+		OnDelete:  s.Cluster.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete,
+	}
+	if a.recorded != nil {
+		r.ChangesPlacement = resource.ChangesPlacement(a.wanted, *a.recorded)
+		r.MayExhaustMemory = resource.MayExhaustMemory(*a.recorded, a.wanted)
 	}
 	if f := resource.FailedRollout(s.Cluster); f != nil && s.hasTemplateFailed() {
 		r.Failed = f.Member + ": " + f.Reason
