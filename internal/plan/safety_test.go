@@ -230,7 +230,8 @@ func (w *world) replacementViolation(m realMember, reason string) string {
 	canProceed := func(o realMember) bool {
 		return isReplacementRecorded(o) && o.role == Voter && w.removalViolation(o) == ""
 	}
-	isStuck := m.role == Learner && (w.overdue || (m.process == down && w.hasNewTarget())) // the next one gets other settings
+	hasAlternative := w.hasNewTarget() || m.template != w.target() // the next learner gets other settings
+	isStuck := m.role == Learner && (w.overdue || ((m.process == down || w.lacksRoom(m)) && hasAlternative))
 	return first(
 		unless(w.isGivenUp(m) || m.replacementRequested || isStuck, "replaces a member that is not lost"),
 		unless(!m.leaving && !m.replacementRecorded, "replaces a member twice"),
