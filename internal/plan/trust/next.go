@@ -60,6 +60,8 @@ type Member struct {
 	Answers bool // a handshake with it succeeded in this pass
 	Spare   bool // it has no vote, and nothing waits for it while it is silent
 	Memory  bool // its data is in memory, so it is replaced instead of restarted
+	// Successor means that it forms the cluster again in a recovery. It never connects to the present members, so they need not accept it.
+	Successor bool
 	// Has is the bundle that its process started with, and the certificate that it presented last. The bundle is known only if it
 	// cannot change under the process: it has to be mounted from an immutable object, which the Pod names by its hash.
 	Has   Holding
@@ -257,7 +259,8 @@ func (t Plane) chooseOffer(m Member) int {
 			return i
 		}
 	}
-	if m.Given.Leaf.exists() && !t.isAccepted(m.Given.Leaf) || m.SecretLost && t.cannotWait(m) {
+	isInvalid := !t.isAccepted(m.Given.Leaf) && (m.Given.Leaf.exists() || m.Successor)
+	if isInvalid || (m.SecretLost && t.cannotWait(m)) {
 		return slices.IndexFunc(m.Offers, t.isUsable)
 	}
 	return -1
