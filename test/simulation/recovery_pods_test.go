@@ -159,6 +159,9 @@ func (k *kubelet) sourceOf(pod *corev1.Pod) (string, bool) {
 	}
 	switch {
 	case len(t.Endpoints) > 0 && runs(t.Endpoints[0].Member):
+		if resource.IsInheritedPod(from) { // in memory, and without a launcher that names the volume
+			return string(from.UID), true
+		}
 		return etcdArgs(from).Volume, true
 	case t.FromSender && runs(resource.SenderOf(pod).Name):
 		return k.dataOfAgent(from), true
