@@ -117,7 +117,7 @@ func (s *State) holdsSnapshotVolume(m *Member) bool {
 
 // SnapshotObstacle returns why a recovery of c cannot use a snapshot, or an empty string.
 func SnapshotObstacle(c *v1alpha2.EtcdCluster, snapshot *v1alpha2.EtcdSnapshot) string {
-	c = resource.RecoveryTarget(c)
+	c = resource.WithoutFailedSettings(c)
 	quota := resource.Quota(resource.OptionsOf(c), resource.NewVolumeSize(c))
 	return snapshotSource(snapshot).RecoveryObstacle(resource.WantedVersion(c), quota)
 }

@@ -19,7 +19,7 @@ func (s *State) Target() *v1alpha2.EtcdCluster {
 	waits := s.templateObstacle().Holds || !s.passedStartupCheck()
 	switch {
 	case resource.IsFormingAgain(s.Cluster):
-		return resource.RecoveryTarget(s.Cluster)
+		return resource.WithoutFailedSettings(s.Cluster)
 	case s.route.Target == plan.TargetLastCommon, s.lacksMutualTrust(), s.isTrialHeldUp():
 		// Several members may restart now, so none gets untested settings.
 		return s.withRequestedSize(s.withFormerTemplate())

@@ -210,6 +210,7 @@ func EndReader(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, m *v1a
 }
 
 func archivePod(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, component string, t task.Task, in AgentIntent) *corev1.Pod {
+	c = WithoutFailedSettings(c)
 	resources := s.Spec.Resources
 	if len(resources.Limits) == 0 {
 		resources = agentResources(c.Spec.Resources, in.Kind)

@@ -91,6 +91,36 @@ func TestAllHelperPodsInheritThePlacementAndSettingsOfMembers(t *testing.T) {
 }
 
 // Some platforms evict a Pod that uses more of its node's disk than it has requested.
+func TestReadersRunWhereTheRecordedOrTheWantedSettingsLetThem(t *testing.T) {
+	c := recoveringCluster()
+	recorded := c.Spec.DeepCopy()
+	c.Status.Template = new(resource.Template(c))
+	c.Spec.Tolerations = []corev1.Toleration{{Key: "other"}}
+	c.Spec.ImagePullSecrets = []corev1.LocalObjectReference{{Name: "other"}}
+	c.Spec.SchedulerName = "mistyped"
+	spec := resource.Reader(c, "db-read", memberData, resource.AgentIntent{}).Spec
+	for _, wanted := range []*v1alpha2.EtcdClusterSpec{recorded, &c.Spec} {
+		if !slices.Contains(spec.Tolerations, wanted.Tolerations[0]) || !slices.Contains(spec.ImagePullSecrets, wanted.ImagePullSecrets[0]) {
+			t.Errorf("the reader has only %v and %v", spec.Tolerations, spec.ImagePullSecrets)
+		}
+	}
+	if spec.SchedulerName != "" {
+		t.Errorf("the reader waits for the scheduler %s", spec.SchedulerName)
+	}
+}
+
+func TestArchiversDoWithoutSettingsThatWereRolledBack(t *testing.T) {
+	c := placedCluster()
+	c.Status.Template = new(resource.Template(c))
+	c.Spec.PriorityClassName = "refused"
+	c.Status.Rollout = &v1alpha2.RolloutStatus{Failed: &v1alpha2.FailedRollout{Template: resource.TemplateHash(resource.Template(c))}}
+	schedule := &v1alpha2.EtcdSnapshotSchedule{}
+	schedule.Spec.Destination = storedInS3().Spec.Destination
+	if got := resource.Archiver(schedule, c, resource.AgentIntent{}).Spec.PriorityClassName; got != c.Status.Template.PriorityClassName {
+		t.Errorf("the archiver has the priority %s", got)
+	}
+}
+
 func TestHelperPodsRequestRoomForTheDataInAnEmptyDir(t *testing.T) {
 	for name, pod := range helperPods(t) {
 		hasEmptyDir := slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.EmptyDir != nil })

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -44,7 +45,7 @@ func ReaderName(c *v1alpha2.EtcdCluster, source string, inUse bool) string {
 // Reader returns a Pod that examines the data directory of a member, without changing it. During a recovery, it then stays and sends the
 // data to the successor. A snapshot is only sent.
 func Reader(c *v1alpha2.EtcdCluster, name string, from *v1alpha2.MemberRestore, in AgentIntent) *corev1.Pod {
-	t := task.Task{Location: from.Source, Exact: true, MemberData: from.MemberData, EtcdVersion: RecoveryTarget(c).Spec.Version}
+	t := task.Task{Location: from.Source, Exact: true, MemberData: from.MemberData, EtcdVersion: WithoutFailedSettings(c).Spec.Version}
 	in.Kind = task.Inspect
 	inspector := volumePod(c, name, componentReader, t, in)
 	r := ActiveRecovery(c)
@@ -83,13 +84,46 @@ func Sweeper(c *v1alpha2.EtcdCluster, claim, directory string, in AgentIntent) *
 }
 
 func volumePod(c *v1alpha2.EtcdCluster, name, component string, t task.Task, in AgentIntent) *corev1.Pod {
-	c = RecoveryTarget(c)
+	c = WithoutFailedSettings(c)
 	agent := agentContainer(in, encodeTask(t))
 	agent.Resources, agent.Ports = smallRequests(withoutUntriedRecommendation(c)), nil
-	helper := helperIntent{members: &c.Spec, platformUserIDs: in.PlatformUserIDs, mountsClaim: t.Location.PVC != nil}
+	helper := helperIntent{members: withRecordedAccess(c), platformUserIDs: in.PlatformUserIDs, mountsClaim: t.Location.PVC != nil}
 	pod := helperPod(clusterHelperMeta(c, name, component), helper, agent)
 	pod.Spec.Tolerations = append(pod.Spec.Tolerations, tolerateCordon)
 	addStoreAccess(&pod.Spec, t.Location, in.Kind != task.Sweep)
+	return pod
+}
+
+// withRecordedAccess returns the spec of c with all that lets the present members reach their nodes and images. Either of the two may be
+// what a person has just broken or corrected, so if they name different schedulers, it names none.
+func withRecordedAccess(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdClusterSpec {
+	spec, recorded := c.Spec.DeepCopy(), Target(c, false).Spec
+	spec.Tolerations = appendMissing(spec.Tolerations, recorded.Tolerations)
+	spec.ImagePullSecrets = appendMissing(spec.ImagePullSecrets, recorded.ImagePullSecrets)
+	if spec.SchedulerName != recorded.SchedulerName {
+		spec.SchedulerName = ""
+	}
+	return spec
+}
+
+func appendMissing[T any](all, more []T) []T {
+	for _, item := range more {
+		if !slices.ContainsFunc(all, func(other T) bool { return equality.Semantic.DeepEqual(item, other) }) {
+			all = append(all, item)
+		}
+	}
+	return all
+}
+
+// WithRecordedDemands returns a reader or a sweeper with the priority and the limits that the members have run with.
+func WithRecordedDemands(c *v1alpha2.EtcdCluster, pod *corev1.Pod) *corev1.Pod {
+	pod, recorded := pod.DeepCopy(), Target(c, false).Spec
+	pod.Spec.PriorityClassName = recorded.PriorityClassName
+	for _, containers := range [][]corev1.Container{pod.Spec.InitContainers, pod.Spec.Containers} {
+		for i := range containers {
+			containers[i].Resources = smallRequests(recorded.Resources)
+		}
+	}
 	return pod
 }
 

@@ -171,14 +171,3 @@ func SnapshotData(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) v1alpha2.Re
 	}
 	return data
 }
-
-// RecoveryTarget returns c with the newest settings that a recovery may use: those of the spec, unless they have failed.
-func RecoveryTarget(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster {
-	r := c.Status.Rollout
-	if r == nil {
-		return c
-	}
-	rolledBack := r.Failed != nil && r.Failed.Template == TemplateHash(Template(c))
-	refused := r.Rehearsal != nil && r.Rehearsal.Result == v1alpha2.RehearsalFailed && r.Rehearsal.Template == StartupCheckHash(c)
-	return Target(c, !rolledBack && !refused)
-}

@@ -83,7 +83,7 @@ func successorTarget(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster {
 	if c.Status.Recovery.ProvenSettings {
 		return Target(c, false)
 	}
-	return RecoveryTarget(c)
+	return WithoutFailedSettings(c)
 }
 
 // SuccessorClaim returns the claim of a successor that has its own volume.

@@ -230,6 +230,17 @@ func Target(c *v1alpha2.EtcdCluster, cleared bool) *v1alpha2.EtcdCluster {
 	return target
 }
 
+// WithoutFailedSettings returns c with the newest settings that recoveries and backups may use: those of the spec, unless they have failed.
+func WithoutFailedSettings(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster {
+	r := c.Status.Rollout
+	if r == nil {
+		return c
+	}
+	rolledBack := r.Failed != nil && r.Failed.Template == TemplateHash(Template(c))
+	refused := r.Rehearsal != nil && r.Rehearsal.Result == v1alpha2.RehearsalFailed && r.Rehearsal.Template == StartupCheckHash(c)
+	return Target(c, !rolledBack && !refused)
+}
+
 // WantedVersion returns the version of etcd that c asks for. It is empty if the spec leaves it to the operator, and the
 // operator has not chosen one yet.
 func WantedVersion(c *v1alpha2.EtcdCluster) string {

@@ -137,7 +137,8 @@ func (s *snapshotState) agentIntent(kind task.Kind) resource.AgentIntent {
 	}
 	in.Deadline = int64(deadline.Seconds())
 	if c := s.prerequisites.cluster; c != nil {
-		in.Members, in.Customization = &c.Spec, resource.RecordedCustomization(c)
+		in.Members = &resource.WithoutFailedSettings(c).Spec
+		in.Customization = resource.RecordedCustomization(c)
 		return in
 	}
 	for _, job := range s.jobs {

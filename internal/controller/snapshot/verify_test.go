@@ -172,3 +172,15 @@ func TestAVerificationRunsTheImageThatTheMembersHave(t *testing.T) {
 		t.Errorf("the verification runs %s", got)
 	}
 }
+
+func TestASnapshotDoesWithoutSettingsThatWereRolledBack(t *testing.T) {
+	c := &v1alpha2.EtcdCluster{}
+	c.Spec.PriorityClassName = "refused"
+	c.Status.Template = &v1alpha2.MemberTemplate{PriorityClassName: "usual"}
+	c.Status.Rollout = &v1alpha2.RolloutStatus{Failed: &v1alpha2.FailedRollout{Template: resource.TemplateHash(resource.Template(c))}}
+	s := &snapshotState{snapshot: worldWithStoredSnapshot(t, nil).snapshot()}
+	s.prerequisites.cluster = c
+	if got := s.agentIntent(task.Save).Members.PriorityClassName; got != "usual" {
+		t.Errorf("the agent has the priority %s", got)
+	}
+}
