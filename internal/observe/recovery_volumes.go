@@ -8,7 +8,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -210,16 +209,30 @@ func (s *State) recoveredClaims() []*corev1.PersistentVolumeClaim {
 
 // readBequests reads on which nodes or in which zones the volumes are, if the next member takes one over.
 func (o *Observer) readBequests(ctx context.Context, s *State) {
-	if r := s.Cluster.Status.Recovery; r == nil || !r.ReusesVolumes || s.countVoters() >= s.wantedMembers() || len(s.recoveredClaims()) < 2 {
+	if r := s.Cluster.Status.Recovery; r == nil || !r.ReusesVolumes || len(s.recoveredClaims()) == 0 {
 		return
 	}
-	s.volumePlaces = map[string]string{}
-	for _, claim := range s.claims() {
-		volume := &corev1.PersistentVolume{}
-		if name := claim.Spec.VolumeName; name != "" && o.Live.Get(ctx, types.NamespacedName{Name: name}, volume) == nil {
-			s.volumePlaces[claim.Name] = volume.Spec.NodeAffinity.String()
-		}
+	var nodes corev1.NodeList
+	needsMember := s.countVoters() < s.wantedMembers() || s.isReplacingMember()
+	if !needsMember || o.Global == nil || o.Global.List(ctx, &nodes, client.UnsafeDisableDeepCopy) != nil {
+		return
 	}
+	s.volumePlaces = map[string]plan.Place{}
+	for _, claim := range s.claims() {
+		usable, _ := nodesAtVolume(ctx, o.Live, claim, nodes.Items)
+		s.volumePlaces[claim.Name] = commonPlace(usable)
+	}
+}
+
+// commonPlace returns the node and the zone that all nodes have in common.
+func commonPlace(nodes []*corev1.Node) (place plan.Place) {
+	if len(nodes) == 1 {
+		place.Node = nodes[0].Name
+	}
+	if len(nodes) > 0 && !slices.ContainsFunc(nodes, func(node *corev1.Node) bool { return zoneOf(node) != zoneOf(nodes[0]) }) {
+		place.Zone = zoneOf(nodes[0])
+	}
+	return place
 }
 
 func (s *State) buildReuse() (r plan.Reuse) {
@@ -228,6 +241,7 @@ func (s *State) buildReuse() (r plan.Reuse) {
 		return r
 	}
 	r.Recorded, r.Volumes = last.ReusesVolumes, plan.RankBequests(s.bequests())
+	r.Places = s.volumePlaces
 	for _, m := range s.Members {
 		switch {
 		case m.Object.Spec.Subdirectory != "":
@@ -240,13 +254,19 @@ func (s *State) buildReuse() (r plan.Reuse) {
 }
 
 func (s *State) bequests() (all []plan.Bequest) {
-	for _, claim := range s.recoveredClaims() {
-		isNeighbour := func(m *Member) bool {
-			return m.Claim != nil && s.volumePlaces[m.Claim.Name] == s.volumePlaces[claim.Name]
+	nodes, zones := map[string]bool{}, map[string]bool{}
+	for _, m := range s.Members {
+		if m.Claim != nil && m.Object.Spec.Removal == nil {
+			place := s.volumePlaces[m.Claim.Name]
+			nodes[place.Node] = place.Node != ""
+			zones[place.Zone] = place.Zone != ""
 		}
+	}
+	for _, claim := range s.recoveredClaims() {
+		place := s.volumePlaces[claim.Name]
 		all = append(all, plan.Bequest{
 			Volume: claim.Name, SetAsideAt: resource.SetAsideAt(claim), Unproven: claim.Annotations[v1alpha2.AnnotationMemberID] == "",
-			BesideMember: slices.ContainsFunc(s.Members, isNeighbour), OfLeader: claim.Name == s.Cluster.Status.Recovery.LeaderVolume,
+			BesideMember: nodes[place.Node], InMemberZone: zones[place.Zone], OfLeader: claim.Name == s.Cluster.Status.Recovery.LeaderVolume,
 		})
 	}
 	return all

@@ -73,6 +73,7 @@ func (s *State) buildRollout(a rolloutTarget, now time.Time) plan.Rollout {
 		if r.WillRetry = f.RetryTime != nil; r.WillRetry {
 			wait := f.RetryTime.Sub(now) // a longer wait than RefusedRetry comes from a clock that was ahead
 			r.RetryDue = wait <= 0 || wait > plan.RefusedRetry
+			r.RetryAddsMember = r.RetryDue && slices.ContainsFunc(s.Members, s.lacksRequestedForGood)
 		}
 	}
 	var given []string
@@ -86,6 +87,11 @@ func (s *State) buildRollout(a rolloutTarget, now time.Time) plan.Rollout {
 	given = slices.Compact(given)
 	r.Unrecorded = len(given) == 1 && (a.recorded == nil || given[0] != resource.TemplateHash(*a.recorded)) && !s.hasForbiddenCustomization()
 	return r
+}
+
+// lacksRequestedForGood reports whether the spec has settings that m can never get.
+func (s *State) lacksRequestedForGood(m *Member) bool {
+	return len(resource.Differences(s.Cluster, m.Object, s.canExpand(s.Cluster, m)).Replace) > 0
 }
 
 // setDifferences sets which settings m still lacks, and whether it gets them with a restart, with a replacement, or while it runs. Urgent

@@ -25,7 +25,7 @@ func (o *Observer) readSparePlaces(ctx context.Context, volumes client.Reader, s
 		if m.Answer.Status != nil || m.Pod == nil {
 			continue
 		}
-		usable, known := nodesAtVolume(ctx, volumes, m, nodes.Items)
+		usable, known := nodesAtVolume(ctx, volumes, m.Claim, nodes.Items)
 		if !known {
 			continue
 		}
@@ -42,17 +42,22 @@ func (s *State) mayNeedSpare() bool {
 	if len(s.Spares) == 0 || len(s.withoutSpares()) == 0 {
 		return false
 	}
-	return len(s.Members) < s.wantedMembers() ||
-		slices.ContainsFunc(s.Members, func(m *Member) bool { return !m.Answer.Healthy }) ||
-		slices.ContainsFunc(s.Cluster.Status.Replacements, func(r v1alpha2.ReplacementRecord) bool {
-			return r.GivenUp == "" && s.Find(r.Member) != nil
-		})
+	return len(s.Members) < s.wantedMembers() || s.isReplacingMember() ||
+		slices.ContainsFunc(s.Members, func(m *Member) bool { return !m.Answer.Healthy })
 }
 
-// nodesAtVolume returns the nodes that can reach the volume of m: all of them, if it has none.
-func nodesAtVolume(ctx context.Context, from client.Reader, m *Member, nodes []corev1.Node) (usable []*corev1.Node, known bool) {
+func (s *State) isReplacingMember() bool {
+	return slices.ContainsFunc(s.Cluster.Status.Replacements, func(r v1alpha2.ReplacementRecord) bool {
+		return r.GivenUp == "" && s.Find(r.Member) != nil
+	})
+}
+
+// nodesAtVolume returns the nodes that can reach the volume of a claim: all of them, if there is none.
+func nodesAtVolume(
+	ctx context.Context, from client.Reader, claim *corev1.PersistentVolumeClaim, nodes []corev1.Node,
+) (usable []*corev1.Node, known bool) {
 	volume := &corev1.PersistentVolume{}
-	if m.Claim != nil && m.Claim.Spec.VolumeName != "" && from.Get(ctx, client.ObjectKey{Name: m.Claim.Spec.VolumeName}, volume) != nil {
+	if claim != nil && claim.Spec.VolumeName != "" && from.Get(ctx, client.ObjectKey{Name: claim.Spec.VolumeName}, volume) != nil {
 		return nil, false
 	}
 	reaches := func(*corev1.Node) bool { return true }

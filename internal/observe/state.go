@@ -78,8 +78,8 @@ type State struct {
 	recoveryPods    []*corev1.Pod
 	successorClaims []*corev1.PersistentVolumeClaim
 	successor       successorState
-	// volumePlaces are the node affinities of volumes, by the names of their claims. They are read if a new member takes one over.
-	volumePlaces map[string]string
+	// volumePlaces say to which node or zone volumes are tied, by the names of their claims. They are read if a new member takes one over.
+	volumePlaces map[string]plan.Place
 
 	// clusterVersion is the version that the members have agreed on, empty if unknown. downgrading says whether etcd has a
 	// downgrade enabled.

@@ -18,6 +18,11 @@ func (c *Cluster) parseMoves(a datadriven.CmdArg) bool {
 		for _, v := range a.Vals {
 			c.FreePlaces = append(c.FreePlaces, parsePlace(v))
 		}
+	case "volumes-at": // the places of the reusable volumes, in their order
+		c.Recovery.Reuse.Places = map[string]Place{}
+		for i, v := range a.Vals {
+			c.Recovery.Reuse.Places[c.Recovery.Reuse.Volumes[i]] = parsePlace(v)
+		}
 	case "busy-elsewhere":
 		c.NoTurn = map[Turn]string{MoveTurn: "others come first"}
 	case "given-up", "spread", "spread-given-up":

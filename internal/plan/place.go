@@ -17,6 +17,10 @@ type CrowdedPlaces struct {
 	Strict       bool // the new member stays unscheduled rather than run there, because the move would then improve nothing
 }
 
+func (a CrowdedPlaces) has(p Place) bool {
+	return slices.Contains(a.Nodes, p.Node) || slices.Contains(a.Zones, p.Zone)
+}
+
 // PlacesToAvoid returns where the next new member should not run. While the old member still occupies its node, all nodes can look equally
 // full to the scheduler. It could then choose the node of a member that stays.
 func PlacesToAvoid(c Cluster) (avoid CrowdedPlaces) {

@@ -100,18 +100,29 @@ func orOtherSettings(decide func(Cluster, DataSource) (Decision, bool)) func(Clu
 	return func(c Cluster, source DataSource) (Decision, bool) {
 		d, ok := decide(c, source)
 		n := c.Recovery.Successor
-		if _, renews := d.Step.(NameSuccessor); renews || !n.HasAlternative {
+		_, renews := d.Step.(NameSuccessor)
+		_, fails := d.Step.(RecordRecovery)
+		endsOutage := fails && c.Recovery.Served && c.Recovery.HasStopped() // the members do not stay paused for another try
+		if renews || endsOutage || !n.HasAlternative {
 			return d, ok
 		}
 		switch stuck := isSuccessorStuck(c, source); {
 		case n.GetsProven && (ok || stuck):
-			return takeStep(SwitchSettings{}, reasonRecovering, n.Name+" does not start with the members' settings: trying those of the spec")
+			return takeStep(SwitchSettings{}, reasonRecovering,
+				n.Name+" does not start with the members' settings"+n.problemNote()+": trying those of the spec")
 		case !ok && stuck && MayRecoverWithProven(c):
 			return takeStep(SwitchSettings{ToProven: true}, reasonRecovering,
-				n.Name+" does not start with the settings of the spec: trying those of the members")
+				n.Name+" does not start with the settings of the spec"+n.problemNote()+": trying those of the members")
 		}
 		return d, ok
 	}
+}
+
+func (n Successor) problemNote() string {
+	if n.Problem == "" {
+		return ""
+	}
+	return " (" + n.Problem + ")"
 }
 
 func isSuccessorStuck(c Cluster, source DataSource) bool {

@@ -46,9 +46,9 @@ func TestAPodOfARecoveryStaysWhileItCanDoItsWork(t *testing.T) {
 func TestHeirsSpreadOutAndSpareTheVolumeOfTheLeader(t *testing.T) {
 	got := RankBequests([]Bequest{
 		{Volume: "e", Unproven: true, SetAsideAt: time.Unix(1, 0)}, {Volume: "d", Unproven: true, OfLeader: true},
-		{Volume: "c", BesideMember: true}, {Volume: "b", OfLeader: true}, {Volume: "a"},
+		{Volume: "c2", BesideMember: true}, {Volume: "c1", InMemberZone: true}, {Volume: "b", OfLeader: true}, {Volume: "a"},
 	})
-	if !slices.Equal(got, []string{"a", "b", "c", "d", "e"}) {
+	if !slices.Equal(got, []string{"a", "b", "c1", "c2", "d", "e"}) {
 		t.Errorf("got %v", got)
 	}
 }

@@ -14,6 +14,8 @@ type Reuse struct {
 	Volumes    []string // volumes that a recovery has set aside, the best first
 	Volumeless []string // members for which no free disk exists
 	Heirs      []string // members that have taken over a volume
+
+	Places map[string]Place // to which volumes are tied; known only while a member is missing or moves
 }
 
 // Bequest is a volume that a recovery has set aside, and that a new member can take over.
@@ -21,7 +23,8 @@ type Bequest struct {
 	Volume       string
 	SetAsideAt   time.Time
 	Unproven     bool // its last member could not start on it
-	BesideMember bool // a member has its volume on the same node or in the same zone
+	BesideMember bool // a member has its volume on the same node
+	InMemberZone bool // or in the same zone
 	OfLeader     bool // it has the data of the last leader, which stays longest and takes room
 }
 
@@ -37,9 +40,12 @@ func RankBequests(all []Bequest) (volumes []string) {
 
 func (b Bequest) drawback() (points int) {
 	if b.Unproven {
-		return 4
+		return 8
 	}
 	if b.BesideMember {
+		points += 4
+	}
+	if b.InMemberZone {
 		points += 2
 	}
 	if b.OfLeader {
@@ -132,7 +138,7 @@ func reuseVolumes(c Cluster) (Decision, bool) {
 		return isJoiner(m) && !m.Recorded && (m.LacksVolumeQuota || slices.Contains(r.Volumeless, m.Name) || isStranded)
 	})
 	switch {
-	case !ok || len(r.Volumes) == 0 || c.Recovery.isActive():
+	case !ok || len(c.reusableVolumes()) == 0 || c.Recovery.isActive():
 		return noDecision()
 	case !r.Recorded:
 		return takeStep(RecordReuse{}, "Growing", m.Name+" gets no volume: new members take over those that the recovery has set aside")
@@ -143,8 +149,14 @@ func reuseVolumes(c Cluster) (Decision, bool) {
 
 // newMember returns the step that creates one more member. While a recovery is prepared, it may need the volumes that were set aside.
 func (c Cluster) newMember() Step {
-	if r := c.Recovery; r.Reuse.Recorded && len(r.Reuse.Volumes) > 0 && !r.isActive() {
-		return CreateHeir{r.Reuse.Volumes[0]}
+	if volumes := c.reusableVolumes(); c.Recovery.Reuse.Recorded && len(volumes) > 0 && !c.Recovery.isActive() {
+		return CreateHeir{volumes[0]}
 	}
 	return CreateMember{}
+}
+
+// reusableVolumes leaves out the volumes with which a move would improve nothing.
+func (c Cluster) reusableVolumes() []string {
+	r, avoid := c.Recovery.Reuse, PlacesToAvoid(c)
+	return slices.DeleteFunc(slices.Clone(r.Volumes), func(volume string) bool { return avoid.Strict && avoid.has(r.Places[volume]) })
 }

@@ -21,6 +21,7 @@ type Rollout struct {
 	Failed           string // the member that failed with the template of the spec, and how; empty if none has
 	WillRetry        bool   // the operator retries that template by itself
 	RetryDue         bool   // it is time to retry
+	RetryAddsMember  bool   // only a new member can have that template
 }
 
 const (
@@ -129,8 +130,11 @@ func retryTemplate(c Cluster) (Decision, bool) {
 		return takeStep(ForgetFailure{}, "TryingAgain", fmt.Sprintf("Kubernetes refuses the Pod of %s with the previous settings, too; "+
 			"retrying the settings of the spec%s", m.Name, memberProblems([]Member{m})))
 	}
-	if !c.Rollout.RetryDue {
+	switch {
+	case !c.Rollout.RetryDue:
 		return noDecision()
+	case c.Rollout.RetryAddsMember: // a learner costs the spare its place, even if it never gets a Pod
+		return takeStep(CheckRefusal{}, "TryingAgain", "asking Kubernetes whether it still refuses the settings of the spec")
 	}
 	return takeStep(ForgetFailure{}, "TryingAgain", "retrying the settings that Kubernetes refused")
 }

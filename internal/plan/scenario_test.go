@@ -210,6 +210,8 @@ func parseHealing(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven
 		c.Rollout.WillRetry = true
 	case "retry-due":
 		c.Rollout.WillRetry, c.Rollout.RetryDue = true, true
+	case "retry-adds-member":
+		c.Rollout.RetryAddsMember = true
 	case "rollout-failed":
 		c.Rollout.Failed = "b: Crashing: exit 1"
 	case "trust-unknown":
@@ -332,6 +334,7 @@ var words = map[string]func(*Member){
 	"sidecar-failing":       func(m *Member) { m.LossReason, m.RecoversItself, m.Ready = sidecarFailing, true, false },
 	"cordoned":              func(m *Member) { m.Cordoned = Yes },
 	"node-unknown":          func(m *Member) { m.Cordoned = Unknown },
+	"moving-apart":          func(m *Member) { m.Moving = reasonNodeCrowded },
 	"moving-off":            func(m *Member) { m.Moving = reasonNodeCordoned },
 	"spreading":             func(m *Member) { m.Moving = reasonNodeCrowded },
 	"replacement-requested": func(m *Member) { m.ReplacementRequested = true },

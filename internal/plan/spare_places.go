@@ -50,8 +50,7 @@ func maySpareOust(c Cluster, m Member) bool {
 // isWellPlaced reports whether the spare is at a good place for the member that is missing.
 func isWellPlaced(c Cluster, spare Member) bool {
 	if c.count(isMoving) > 0 {
-		avoid := PlacesToAvoid(c)
-		return spare.Cordoned == No && !slices.Contains(avoid.Nodes, spare.Place.Node) && !slices.Contains(avoid.Zones, spare.Place.Zone)
+		return spare.Cordoned == No && !PlacesToAvoid(c).has(spare.Place)
 	}
 	stay := c.membersThat(func(m Member) bool { return isStaying(m) && !isReplacementPending(m) })
 	return keepsZones(c, stay, c.FreePlaces, c.HealthyVoters() < c.Want)

@@ -120,6 +120,8 @@ type (
 	}
 	// ForgetFailure deletes that record, so that the settings are retried.
 	ForgetFailure struct{}
+	// CheckRefusal deletes that record if a dry run shows that Kubernetes accepts a new member now. Otherwise it postpones the retry.
+	CheckRefusal struct{}
 	// StartStartupCheck creates the Pod of a startup check.
 	StartStartupCheck struct{}
 	// RecordStartupCheck records the result of a startup check in status.
@@ -233,6 +235,7 @@ func (UpdateLiveFields) step()      {}
 func (RecordTemplate) step()        {}
 func (RecordFailure) step()         {}
 func (ForgetFailure) step()         {}
+func (CheckRefusal) step()          {}
 func (StartStartupCheck) step()     {}
 func (RecordStartupCheck) step()    {}
 func (EndStartupCheck) step()       {}

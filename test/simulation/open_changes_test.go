@@ -75,13 +75,3 @@ func (r *randomHistory) closeChanges() {
 		}
 	})
 }
-
-// avoidSpareChurn steps around a known fault. If a quota refuses settings that only a new member can have, each retry drops the spare.
-func (r *randomHistory) avoidSpareChurn() {
-	s := r.cluster().Spec
-	needsNewMembers := r.inMemory || s.Storage.StorageClassName != nil || (r.storage.kind == localDisks && s.Storage.Size.Value() > 1<<30)
-	if s.MemberReplacement.Spare && s.PriorityClassName != "" && needsNewMembers {
-		r.logf("the refused settings are taken back")
-		r.change(func(s *clusterSpec) { s.PriorityClassName = "" })
-	}
-}

@@ -110,7 +110,6 @@ func (r *randomHistory) checkRepair(bound time.Duration) {
 // the operator retries refused settings.
 func (r *randomHistory) checkRest() {
 	r.t.Helper()
-	r.avoidSpareChurn()
 	created := func() int { return len(r.watchdog.started) }
 	began := r.clock.Now()
 	for {

@@ -15,13 +15,6 @@ func (x *mixed) hasVoterInEachZone() bool {
 	return x.ready() && slices.Equal(x.voterZones(), []string{"zone-a", "zone-b", "zone-c"})
 }
 
-func (x *mixed) mustReach(what string, limit time.Duration, done func() bool) {
-	x.t.Helper()
-	if _, ok := x.within(limit, done); !ok {
-		x.t.Fatalf("not within %s: %s\n%s", limit, what, x.summary())
-	}
-}
-
 // withSpareIn returns three voters in three zones, and a spare on a further node.
 func withSpareIn(t *testing.T, zone string, kind storageKind) *mixed {
 	t.Helper()
@@ -37,7 +30,7 @@ func TestSpareDoesNotOustTheVoterWithTheOnlyDiskOfAZone(t *testing.T) {
 	x.powerOff("node-c")
 	x.runFor(45 * time.Second)
 	x.powerOn("node-c")
-	x.mustReach("each zone has a voter", time.Minute, x.hasVoterInEachZone)
+	x.expectWithin(time.Minute, "each zone has a voter", x.hasVoterInEachZone)
 }
 
 func TestVotersSpreadAgainAfterTheSpareHasCrowdedAZone(t *testing.T) {
@@ -45,9 +38,9 @@ func TestVotersSpreadAgainAfterTheSpareHasCrowdedAZone(t *testing.T) {
 	spare := x.cluster().Status.Spare.Name
 	node := x.podOf(x.voterIn("zone-c")).Spec.NodeName
 	x.powerOff(node)
-	x.mustReach("the spare votes", time.Minute, func() bool { return slices.Contains(x.stayingVoters(), spare) })
+	x.expectWithin(time.Minute, "the spare votes", func() bool { return slices.Contains(x.stayingVoters(), spare) })
 	x.powerOn(node)
-	x.mustReach("each zone has a voter", 10*time.Minute, x.hasVoterInEachZone)
+	x.expectWithin(10*time.Minute, "each zone has a voter", x.hasVoterInEachZone)
 }
 
 func TestRequestedReplacementBesideASpareCrowdsNoZone(t *testing.T) {
@@ -74,7 +67,7 @@ func TestSpareOutlastsADrainAndVotesOnceTheNodeIsDeleted(t *testing.T) {
 		t.Errorf("the spare is gone: %s", x.summary())
 	}
 	x.destroyNodes(node)
-	x.mustReach("three voters serve", time.Minute, x.threeServe)
+	x.expectWithin(time.Minute, "three voters serve", x.threeServe)
 }
 
 func TestSpareWithoutAZoneLeavesThatOfARestartingVoterFree(t *testing.T) {
@@ -83,7 +76,7 @@ func TestSpareWithoutAZoneLeavesThatOfARestartingVoterFree(t *testing.T) {
 	spare := x.askForSpare()
 	x.runTurns(40)
 	x.stopPod(x.follower())
-	x.mustReach("the voter is back", time.Minute, x.threeServe)
+	x.expectWithin(time.Minute, "the voter is back", x.threeServe)
 	if now := x.cluster().Status.Spare; now == nil || now.Name != spare {
 		t.Errorf("the spare had to make room: %s", x.summary())
 	}
@@ -97,7 +90,7 @@ func TestSpareSoonGivesItsNodeToADrainedVoter(t *testing.T) {
 	drained := x.voterIn(x.zoneOf(x.cluster().Status.Spare.Name))
 	x.cordon(x.podOf(drained).Spec.NodeName, true)
 	x.stopPod(drained)
-	x.mustReach("the voter is back", time.Minute, x.threeServe)
+	x.expectWithin(time.Minute, "the voter is back", x.threeServe)
 }
 
 func TestClusterIsNotSlowedDownWhileItsSpareIsAboutToVote(t *testing.T) {

@@ -5,6 +5,9 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
 func TestNewSpareFollowsTheGrowthOfVolumes(t *testing.T) {
@@ -13,7 +16,7 @@ func TestNewSpareFollowsTheGrowthOfVolumes(t *testing.T) {
 	x.addSpare()
 	old := x.cluster().Status.Spare.Name
 	x.database = 430 << 20 // more than 80 % of the voters' quota, and too little for their restart
-	x.mustReach("a new spare is ready", 5*time.Minute, func() bool { return x.hasReadySpare() && x.cluster().Status.Spare.Name != old })
+	x.expectWithin(5*time.Minute, "a new spare is ready", func() bool { return x.hasReadySpare() && x.cluster().Status.Spare.Name != old })
 }
 
 func TestSpareStaysWhileKubernetesRefusesNewSettings(t *testing.T) {
@@ -37,8 +40,25 @@ func TestSpareComesWhileARolloutWaitsAndIsRenewedOnce(t *testing.T) {
 	x.askForSpare()
 	x.runTurns(60)
 	x.fleetBusy = false
-	x.mustReach("all have the new settings", 10*time.Minute, x.hasReadySpare)
+	x.expectWithin(10*time.Minute, "all have the new settings", x.hasReadySpare)
 	if n := len(x.watchdog.memberUIDs) - 3; n != 2 {
 		t.Errorf("there were %d spares, want 2", n)
 	}
+}
+
+func TestSpareStaysWhileKubernetesRefusesSettingsThatNeedNewMembers(t *testing.T) {
+	x := newSequence(t, zonalFirstConsumer)
+	x.startThree(func(s *clusterSpec) { s.Storage.Medium = v1alpha2.StorageMediumMemory })
+	x.addSpare()
+	x.validate = limitMemory("2Gi")
+	x.sizes.refuse = func(p *corev1.Pod) error { return x.validate(p) }
+	x.sizes.setMemory("8Gi", "")
+	x.setPullSecret("new")
+	x.expectWithin(4*time.Minute, "the settings have failed", func() bool { return x.reason() == "RolloutFailed" && x.hasSpareCondition() })
+	spare := x.cluster().Status.Spare.Name
+	if _, isGone := x.within(12*time.Minute, func() bool { return !x.hasSpareCondition() }); isGone {
+		t.Fatalf("a retry has dropped %s: %s", spare, x.summary())
+	}
+	x.validate = func(client.Object) error { return nil }
+	x.expectWithin(10*time.Minute, "all have the new settings", func() bool { return x.hasReadySpare() && x.countAsking("8Gi") == 4 })
 }

@@ -41,9 +41,6 @@ func (r *randomHistory) runTrials() (harms []harm) {
 		}
 		r.logf("trial %d, with the Pods %s", i+1, r.placesOfPods())
 		harms = append(harms, r.runTrial())
-		if r.lostClusterID != "" && r.storage.kind == localDisks {
-			break // a known fault: after a recovery, a move may reuse a previous member's volume in the zone that it should leave
-		}
 	}
 	return harms
 }

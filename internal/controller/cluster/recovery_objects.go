@@ -10,11 +10,13 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -63,9 +65,7 @@ func (r *Reconciler) createSuccessorPod(ctx context.Context, s *observe.State, n
 	restore.MinRevision = max(s.Cluster.Status.HighestRevision+revisionGap, revision.Floor(r.Now()))
 	p := resource.SuccessorPlan{Member: m.Spec, Source: name}
 	restore.Access, p.Root = s.RestoredAccess(restore)
-	in := resource.SuccessorIntent{Bytes: source.Bytes, Revision: source.Revision, PodIntent: resource.PodIntent{
-		OperatorImage: r.OperatorImage, EtcdRepository: r.EtcdRepository, PlatformUserIDs: r.PlatformUserIDs, Proxy: r.Proxy,
-	}}
+	in := resource.SuccessorIntent{Bytes: source.Bytes, Revision: source.Revision, PodIntent: r.podIntent()}
 	for _, other := range s.RecoverySources { // another volume may turn out to be the newest
 		if other == source || other.Kind == plan.OnVolume && source.Kind == plan.OnVolume {
 			in.CopyBytes = max(in.CopyBytes, other.Bytes+other.LogBytes)
@@ -139,7 +139,7 @@ func (r *Reconciler) readData(ctx context.Context, s *observe.State, name string
 	}
 	source := s.FindRecoverySource(name)
 	reader := resource.ReaderName(s.Cluster, name, source.InUse)
-	return r.createAtVolume(ctx, s, resource.Reader(s.Cluster, reader, source.Restore, r.agentIntent()))
+	return r.createVolumeHelper(ctx, s, resource.Reader(s.Cluster, reader, source.Restore, r.agentIntent()))
 }
 
 // createTransferSecret creates the certificate for readers and successors, unless it exists. Its CA signs nothing else, and is forgotten.
@@ -163,6 +163,17 @@ func (r *Reconciler) createTransferSecret(ctx context.Context, c *v1alpha2.EtcdC
 		return err
 	}
 	return r.createOnce(ctx, secret)
+}
+
+// createVolumeHelper creates a reader or a sweeper. If Kubernetes refuses the settings of the spec, it gets those of the members.
+func (r *Reconciler) createVolumeHelper(ctx context.Context, s *observe.State, pod *corev1.Pod) error {
+	recorded := resource.WithRecordedDemands(s.Cluster, pod)
+	differs := !equality.Semantic.DeepEqual(recorded, pod)
+	err := r.createAtVolume(ctx, s, pod)
+	if kube.IsRefusal(err) && differs {
+		return r.createAtVolume(ctx, s, recorded)
+	}
+	return err
 }
 
 // createAtVolume creates a Pod on the node where its volume is in use, if there is one.

@@ -60,6 +60,8 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 		return r.recordFailure(ctx, s, step)
 	case plan.ForgetFailure:
 		return r.recordRollout(ctx, s, func(rollout *v1alpha2.RolloutStatus) { rollout.Failed = nil })
+	case plan.CheckRefusal:
+		return r.checkRefusal(ctx, s)
 	case plan.TakeRecommendation:
 		return r.takeRecommendation(ctx, s, step)
 	case plan.WithdrawRecommendation:
@@ -106,9 +108,9 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 	case plan.RecordReuse:
 		return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) { recovery.ReusesVolumes = true })
 	case plan.CreateHeir:
-		return r.createMember(ctx, s, resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Bequest: s.FindClaim(step.Volume)})
+		return r.createMember(ctx, s, resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: s.AvoidedPlaces(), Bequest: s.FindClaim(step.Volume)})
 	case plan.SweepData:
-		return r.createAtVolume(ctx, s, resource.Sweeper(s.Cluster, step.Volume, step.Directory, r.agentIntent()))
+		return r.createVolumeHelper(ctx, s, resource.Sweeper(s.Cluster, step.Volume, step.Directory, r.agentIntent()))
 	case plan.ForgetData:
 		return r.forgetData(ctx, s, step)
 

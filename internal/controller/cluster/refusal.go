@@ -1,0 +1,47 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// checkRefusal lets the rollout of refused settings begin again, unless Kubernetes would still refuse a new member with them.
+func (r *Reconciler) checkRefusal(ctx context.Context, s *observe.State) error {
+	err := r.dryRunMember(ctx, s)
+	switch {
+	case err == nil, kube.IsDryRunUnsupported(err):
+		return r.recordRollout(ctx, s, func(rollout *v1alpha2.RolloutStatus) { rollout.Failed = nil })
+	case !kube.IsRefusal(err):
+		return fmt.Errorf("check with a dry run whether Kubernetes accepts a new member: %w", err)
+	}
+	return r.recordRollout(ctx, s, func(rollout *v1alpha2.RolloutStatus) {
+		rollout.Failed.Message = observe.OneLine(kube.Message(err)) + resource.RefusalHint(kube.Message(err))
+		rollout.Failed.RetryTime = &metav1.Time{Time: r.Now().Add(plan.RefusedRetry)}
+	})
+}
+
+func (r *Reconciler) dryRunMember(ctx context.Context, s *observe.State) error {
+	m := resource.Member(s.Requested(), resource.MemberIntent{Ordinal: s.LastOrdinal + 1})
+	m.UID = s.Cluster.UID // Kubernetes refuses an owner without one
+	if m.Spec.Storage.Medium != v1alpha2.StorageMediumMemory {
+		if err := r.Client.Create(ctx, resource.Claim(m), client.DryRunAll); err != nil {
+			return err
+		}
+	}
+	return r.Client.Create(ctx, resource.Pod(m, r.podIntent()), client.DryRunAll)
+}
+
+func (r *Reconciler) podIntent() resource.PodIntent {
+	return resource.PodIntent{
+		OperatorImage: r.OperatorImage, EtcdRepository: r.EtcdRepository, PlatformUserIDs: r.PlatformUserIDs, Proxy: r.Proxy,
+	}
+}
