@@ -1,6 +1,7 @@
 package plugin
 
 import (
+	"strings"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -9,24 +10,23 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-func TestCompactAsksBeforeItDropsWhatAnArchiveLacks(t *testing.T) {
+func TestCompactWarnsAScriptThatDropsWhatAnArchiveLacks(t *testing.T) {
 	type schedule = v1alpha2.EtcdSnapshotSchedule
 	for name, tc := range map[string]struct {
 		change    func(*schedule)
 		flags     string
 		forbidden []string
-		says      string
-		compacts  bool
+		warning   string
 	}{
-		"behind":           {says: "the archive of nightly"},
-		"agreed":           {flags: " --yes", says: "the archive of nightly", compacts: true},
-		"enough is kept":   {flags: " --keep 200000", compacts: true},
-		"another timeline": {flags: " --keep 200000", change: func(s *schedule) { s.Status.Continuous.Timeline = "1" }, says: "--yes"},
-		"unknown end":      {change: func(s *schedule) { s.Status.Continuous.End = nil }, says: "--yes"},
-		"following":        {change: func(s *schedule) { s.Status.Conditions[0].Status = metav1.ConditionTrue }, compacts: true},
-		"suspended":        {change: func(s *schedule) { s.Spec.Suspend = true }, compacts: true},
-		"no archive":       {change: func(s *schedule) { s.Spec.Continuous = nil }, compacts: true},
-		"no right to look": {forbidden: []string{"EtcdSnapshotScheduleList"}, says: "cannot check", compacts: true},
+		"behind":           {warning: "the archive of nightly"},
+		"agreed":           {flags: " --yes", warning: "the archive of nightly"},
+		"enough is kept":   {flags: " --keep 200000"},
+		"another timeline": {flags: " --keep 200000", change: func(s *schedule) { s.Status.Continuous.Timeline = "1" }, warning: "gap"},
+		"unknown end":      {change: func(s *schedule) { s.Status.Continuous.End = nil }, warning: "gap"},
+		"following":        {change: func(s *schedule) { s.Status.Conditions[0].Status = metav1.ConditionTrue }},
+		"suspended":        {change: func(s *schedule) { s.Spec.Suspend = true }},
+		"no archive":       {change: func(s *schedule) { s.Spec.Continuous = nil }},
+		"no right to look": {forbidden: []string{"EtcdSnapshotScheduleList"}, warning: "cannot check"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			state := demoState(3)
@@ -41,9 +41,10 @@ func TestCompactAsksBeforeItDropsWhatAnArchiveLacks(t *testing.T) {
 			var calls []string
 			env := testEnv{state: state, objects: []client.Object{s}, forbidden: tc.forbidden}
 			env.dialer = changeRecorder{stateDialer{State: state}, &calls, nil}
-			contains(t, env.transcript(t, "compact demo"+tc.flags), tc.says)
-			if compacts := len(calls) > 0; compacts != tc.compacts {
-				t.Errorf("the calls are %q", calls)
+			out := env.transcript(t, "compact demo"+tc.flags)
+			contains(t, out, tc.warning)
+			if len(calls) == 0 || strings.Contains(out, "Warning") != (tc.warning != "") {
+				t.Errorf("the calls are %q, and the output is %q", calls, out)
 			}
 		})
 	}

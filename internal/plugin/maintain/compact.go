@@ -23,7 +23,7 @@ func compactCommand(s *cli.Session) *cobra.Command {
 		`Drop the history of the keys: all values that were overwritten or deleted. The present values stay. Clients that watch
 or read older revisions get an error. Then "kubectl etcd defrag" returns the space to the volumes.
 
-If a continuous backup may still need this history, the command asks first.
+If a continuous backup may still need this history, the command warns. On a terminal, it also asks first.
 
 To let etcd do this regularly, set spec.options.autoCompactionRetention.`,
 		`  kubectl etcd compact demo
@@ -44,7 +44,7 @@ To let etcd do this regularly, set spec.options.autoCompactionRetention.`,
 				_, err := fmt.Fprintf(m.Out, "There are only %s revisions: nothing to drop.\n", ui.Number(status.Revision))
 				return err
 			}
-			if warnOfGaps(ctx, m, o.Cluster, revision) && !yes {
+			if warnOfGaps(ctx, m, o.Cluster, revision) && !yes && m.IsInteractive() { // a script that stops here lets the database fill
 				if err := m.Confirm("Drop the history anyway?"); err != nil {
 					return err
 				}
