@@ -225,7 +225,7 @@ e2e-lasting:
 .PHONY: robustness-bugs
 robustness-bugs: $(TESTBED) ## Put bugs into the operator, one at a time, and check that the tests catch each
 	$(TESTBED) build kube etcd-3.5.35 etcd-3.6.16 etcd-3.7.4
-	PLAN_FULL=1 go test -tags=$(TAGS),bugs -count=1 -timeout 3h -v -run TestEverySeededBugIsCaught ./test/robustness/bugs/ $(ARGS)
+	PLAN_FULL=1 go test -tags=$(TAGS),bugs -count=1 -timeout 3h -v ./test/robustness/bugs/ $(ARGS)
 
 .PHONY: robustness-report
 robustness-report: ## Inject faults for half an hour, and print the table for docs/reference/robustness.md

@@ -43,13 +43,13 @@ func deploy(t *testing.T, env ...string) {
 	}
 }
 
-// TestRobustnessRunsPassWithoutABug takes the bugs that a run of test/robustness has to catch, and makes the same runs on the unchanged
+// TestSeededRunsPassWithoutABug takes the bugs that a run with a chosen seed has to catch, and makes the same runs on the unchanged
 // source. They must pass, or their failure with a bug would prove nothing. CI runs the tests that catch the other bugs anyway.
-func TestRobustnessRunsPassWithoutABug(t *testing.T) {
+func TestSeededRunsPassWithoutABug(t *testing.T) {
 	seen := map[string]bool{}
 	for _, b := range bugs {
 		suite := strings.Join(b.suite, " ")
-		if seen[suite] || b.deployed || !strings.Contains(suite, "-tags") {
+		if seen[suite] || b.deployed || !strings.Contains(strings.ToLower(suite), "seed=") {
 			continue
 		}
 		seen[suite] = true
