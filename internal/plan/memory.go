@@ -41,7 +41,16 @@ func (c Cluster) mayLackMemory(m Member) bool {
 	}
 	runs := func(o Member) bool { return isVoter(o) && !o.Down }
 	isUnexplained := !isDefragmenting(m) && (m.LossReason == "" || m.LossReason == "Crashing" || m.LossReason == "Unreachable")
-	return runs(m) && !isAnswering(m) && isUnexplained && c.count(runs) >= quorum.Size(c.Voters())
+	return runs(m) && !isAnswering(m) && isUnexplained && c.count(runs) >= quorum.Size(c.Voters()) && !c.isOtherAwaitingMemory(m)
+}
+
+// isOtherAwaitingMemory reports whether another member was given more memory, and has no node with it yet. Voters that are only cut off
+// look as if they hang. If no node has that memory, a majority must still have its Pods when the network is back.
+func (c Cluster) isOtherAwaitingMemory(m Member) bool {
+	return c.count(func(o Member) bool {
+		lacksNode := isRestarting(o) || (o.Down && o.Place.Node == "")
+		return o.Name != m.Name && o.Memory.Marked && isStaying(o) && lacksNode && !isOnSilentNode(o)
+	}) > 0
 }
 
 // addMemory leaves a member that was killed once to its kubelet, which restarts it faster than a new Pod would start.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
+	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -225,4 +226,30 @@ func TestUsedSpareIsRenewedWhileAnUpgradeWaits(t *testing.T) {
 	x.loseVolumeOf(x.follower())
 	x.waitFor("the spare is used", func() bool { return !x.hasSpareCondition() })
 	x.expectWithin(10*time.Minute, "there is a new spare", x.hasSpareCondition)
+}
+
+func TestNetworkOutageLeavesAMajorityWithoutMemoryThatNoNodeHas(t *testing.T) {
+	t.Parallel()
+	x := newSequence(t, networkDisks)
+	x.kubelet.resize = nil
+	x.startThree(autoscaled, func(s *clusterSpec) { s.VerticalAutoscaling = false })
+	x.validate = func(o client.Object) error { // the simulated scheduler does not count memory
+		if pod, is := o.(*corev1.Pod); is && pod.Spec.Containers[0].Resources.Requests.Memory().String() == "64Gi" {
+			pod.Spec.NodeSelector = map[string]string{"memory": "plenty"}
+		}
+		return nil
+	}
+	x.sizes.setMemory("64Gi", "64Gi")
+	x.expectWithin(10*time.Minute, "the memory is rolled back", func() bool { return x.reason() == "RolloutFailed" && x.threeServe() })
+	members := x.members()
+	for i := range members {
+		x.isolate(&members[i])
+		x.etcd.Hide(observe.ClientURL(&members[i]), true)
+	}
+	x.within(150*time.Second, never)
+	x.healNetwork(nil)
+	for i := range members {
+		x.etcd.Hide(observe.ClientURL(&members[i]), false)
+	}
+	x.expectWithin(20*time.Second, "a majority serves", func() bool { return x.countServing() >= 2 })
 }
