@@ -1,10 +1,13 @@
 package simulation
 
 import (
+	"errors"
+	"slices"
 	"testing"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -46,7 +49,9 @@ func TestSpareComesWhileARolloutWaitsAndIsRenewedOnce(t *testing.T) {
 	}
 }
 
-func TestSpareStaysWhileKubernetesRefusesSettingsThatNeedNewMembers(t *testing.T) {
+// withRefusedSettings returns a cluster with a spare whose new settings need new members, and were rolled back because of a quota.
+func withRefusedSettings(t *testing.T) *mixed {
+	t.Helper()
 	x := newSequence(t, zonalFirstConsumer)
 	x.startThree(func(s *clusterSpec) { s.Storage.Medium = v1alpha2.StorageMediumMemory })
 	x.addSpare()
@@ -55,10 +60,30 @@ func TestSpareStaysWhileKubernetesRefusesSettingsThatNeedNewMembers(t *testing.T
 	x.sizes.setMemory("8Gi", "")
 	x.setPullSecret("new")
 	x.expectWithin(4*time.Minute, "the settings have failed", func() bool { return x.reason() == "RolloutFailed" && x.hasSpareCondition() })
+	return x
+}
+
+func TestSpareStaysWhileKubernetesRefusesSettingsThatNeedNewMembers(t *testing.T) {
+	x := withRefusedSettings(t)
 	spare := x.cluster().Status.Spare.Name
 	if _, isGone := x.within(12*time.Minute, func() bool { return !x.hasSpareCondition() }); isGone {
 		t.Fatalf("a retry has dropped %s: %s", spare, x.summary())
 	}
 	x.validate = func(client.Object) error { return nil }
 	x.expectWithin(10*time.Minute, "all have the new settings", func() bool { return x.hasReadySpare() && x.countAsking("8Gi") == 4 })
+}
+
+func TestSpareVotesAlthoughTheDryRunBeforeARetryFails(t *testing.T) {
+	t.Parallel()
+	x := withRefusedSettings(t)
+	spare := x.cluster().Status.Spare.Name
+	x.validate = func(o client.Object) error {
+		if _, isPod := o.(*corev1.Pod); isPod {
+			return apierrors.NewInternalError(errors.New(`failed calling webhook "policy": connection refused`))
+		}
+		return nil
+	}
+	x.jump(6 * time.Minute)
+	x.stopPod(x.follower())
+	x.expectWithin(time.Minute, "the spare votes", func() bool { return slices.Contains(x.stayingVoters(), spare) })
 }

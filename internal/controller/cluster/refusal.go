@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"fmt"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -14,14 +13,12 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// checkRefusal lets the rollout of refused settings begin again, unless Kubernetes would still refuse a new member with them.
+// checkRefusal lets the rollout of refused settings begin again, unless Kubernetes would still refuse a new member with them. A dry
+// run that fails for another reason also postpones the retry: as an error, it would hold back every repair while a webhook is down.
 func (r *Reconciler) checkRefusal(ctx context.Context, s *observe.State) error {
 	err := r.dryRunMember(ctx, s)
-	switch {
-	case err == nil, kube.IsDryRunUnsupported(err):
+	if err == nil || kube.IsDryRunUnsupported(err) {
 		return r.recordRollout(ctx, s, func(rollout *v1alpha2.RolloutStatus) { rollout.Failed = nil })
-	case !kube.IsRefusal(err):
-		return fmt.Errorf("check with a dry run whether Kubernetes accepts a new member: %w", err)
 	}
 	return r.recordRollout(ctx, s, func(rollout *v1alpha2.RolloutStatus) {
 		rollout.Failed.Message = observe.OneLine(kube.Message(err)) + resource.RefusalHint(kube.Message(err))
