@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/kubetest"
 )
 
 func TestNewSpareFollowsTheGrowthOfVolumes(t *testing.T) {
@@ -86,4 +87,16 @@ func TestSpareVotesAlthoughTheDryRunBeforeARetryFails(t *testing.T) {
 	x.jump(6 * time.Minute)
 	x.stopPod(x.follower())
 	x.expectWithin(time.Minute, "the spare votes", func() bool { return slices.Contains(x.stayingVoters(), spare) })
+}
+
+func TestRefusedSettingsAreRetriedIfOnlyTheSpareFillsTheQuota(t *testing.T) {
+	t.Parallel()
+	x := withRefusedSettings(t)
+	x.validate = func(o client.Object) error {
+		if _, isPod := o.(*corev1.Pod); isPod && x.countPods() >= 4 {
+			return kubetest.Forbidden("pods", "exceeded quota: tenant, requested: pods=1, used: pods=4, limited: pods=4")
+		}
+		return nil
+	}
+	x.expectWithin(10*time.Minute, "the rollout goes on", func() bool { return x.countAsking("8Gi") >= 2 })
 }

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -34,7 +35,14 @@ func (r *Reconciler) dryRunMember(ctx context.Context, s *observe.State) error {
 			return err
 		}
 	}
-	return r.Client.Create(ctx, resource.Pod(m, r.podIntent()), client.DryRunAll)
+	err := r.Client.Create(ctx, resource.Pod(m, r.podIntent()), client.DryRunAll)
+	makesRoom := func(spare *observe.Member) bool {
+		return spare.Pod != nil && kube.FitsInPlaceOf(spare.Pod, kube.Message(err))
+	}
+	if err != nil && slices.ContainsFunc(s.Spares, makesRoom) { // a spare gives way to a new member
+		return nil
+	}
+	return err
 }
 
 func (r *Reconciler) podIntent() resource.PodIntent {

@@ -4,17 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	apiresource "k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	podresource "k8s.io/component-helpers/resource"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/internal/kube"
@@ -123,7 +120,7 @@ func (r *Reconciler) dryRunNextPod(ctx context.Context, s *memberState) error {
 	pod := r.nextPod(s, resource.GrantNone)
 	pod.Name += "-next"
 	err := r.Client.Create(ctx, pod, client.DryRunAll)
-	if kube.IsRefusal(err) && !fitsInPlaceOf(s.pod, kube.Message(err)) {
+	if kube.IsRefusal(err) && !kube.FitsInPlaceOf(s.pod, kube.Message(err)) {
 		message := strings.ReplaceAll(kube.Message(err), pod.Name, s.pod.Name) // users never see a Pod with the name of the dry run
 		s.podRefused = message + resource.RefusalHint(message)
 		return nil
@@ -133,49 +130,4 @@ func (r *Reconciler) dryRunNextPod(ctx context.Context, s *memberState) error {
 		return fmt.Errorf("check with a dry run whether Kubernetes accepts the new Pod of the member: %w", err)
 	}
 	return nil
-}
-
-// quotaExceeded matches the error of the API server for a Pod that exceeds a quota (k8s.io/apiserver,
-// plugin/resourcequota/controller.go).
-var quotaExceeded = regexp.MustCompile(`exceeded quota: .*, requested: (\S+), used: (\S+), limited: (\S+)`)
-
-// fitsInPlaceOf reports whether a Pod that exceeds a quota while the old Pod exists will fit once the old Pod is
-// deleted.
-func fitsInPlaceOf(old *corev1.Pod, refusal string) bool {
-	found := quotaExceeded.FindStringSubmatch(refusal)
-	if found == nil {
-		return false
-	}
-	used, limited := parseAmounts(found[2]), parseAmounts(found[3])
-	for name, sum := range parseAmounts(found[1]) {
-		sum.Add(used[name])
-		sum.Sub(requestedAmount(old, name))
-		if limit, known := limited[name]; !known || sum.Cmp(limit) > 0 {
-			return false
-		}
-	}
-	return true
-}
-
-// parseAmounts parses a list such as "pods=1,requests.memory=8Gi".
-func parseAmounts(text string) map[string]apiresource.Quantity {
-	all := map[string]apiresource.Quantity{}
-	for _, part := range strings.Split(text, ",") {
-		name, amount, _ := strings.Cut(part, "=")
-		if q, err := apiresource.ParseQuantity(amount); err == nil {
-			all[name] = q
-		}
-	}
-	return all
-}
-
-// requestedAmount returns how much of a quota a Pod uses.
-func requestedAmount(pod *corev1.Pod, name string) apiresource.Quantity {
-	if name == "pods" || name == "count/pods" {
-		return *apiresource.NewQuantity(1, apiresource.DecimalSI)
-	}
-	if limited, ofLimits := strings.CutPrefix(name, "limits."); ofLimits {
-		return podresource.PodLimits(pod, podresource.PodResourcesOptions{})[corev1.ResourceName(limited)]
-	}
-	return podresource.PodRequests(pod, podresource.PodResourcesOptions{})[corev1.ResourceName(strings.TrimPrefix(name, "requests."))]
 }
