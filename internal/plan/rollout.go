@@ -126,7 +126,7 @@ func retryTemplate(c Cluster) (Decision, bool) {
 	if c.Rollout.Failed == "" {
 		return noDecision()
 	}
-	if m, ok := c.firstMember(func(m Member) bool { return m.PodRefusedFor >= lastingFailureTimeout && !needsRestart(m) }); ok {
+	if m, ok := c.firstMember(isRefusedAfterRollback); ok {
 		return takeStep(ForgetFailure{}, "TryingAgain", fmt.Sprintf("Kubernetes refuses the Pod of %s with the previous settings, too; "+
 			"retrying the settings of the spec%s", m.Name, memberProblems([]Member{m})))
 	}
@@ -137,6 +137,12 @@ func retryTemplate(c Cluster) (Decision, bool) {
 		return takeStep(CheckRefusal{}, "TryingAgain", "asking Kubernetes whether it still refuses the settings of the spec")
 	}
 	return takeStep(ForgetFailure{}, "TryingAgain", "retrying the settings that Kubernetes refused")
+}
+
+// isRefusedAfterRollback reports whether m gets no Pod although it has the previous settings again. A learner keeps those that only a new
+// member can have until it is removed.
+func isRefusedAfterRollback(m Member) bool {
+	return m.PodRefusedFor >= lastingFailureTimeout && m.NeedsRestart == "" && (isVoter(m) || m.NeedsReplacement == "")
 }
 
 func rolloutFailureReason(m Member) string {

@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -252,4 +253,21 @@ func TestNetworkOutageLeavesAMajorityWithoutMemoryThatNoNodeHas(t *testing.T) {
 		x.etcd.Hide(observe.ClientURL(&members[i]), false)
 	}
 	x.expectWithin(20*time.Second, "a majority serves", func() bool { return x.countServing() >= 2 })
+}
+
+func TestRefusedStorageClassHoldsUpNoRepair(t *testing.T) {
+	t.Parallel()
+	x := newSequence(t, zonalFirstConsumer)
+	x.startThree()
+	x.validate = func(o client.Object) error {
+		if claim, is := o.(*corev1.PersistentVolumeClaim); is && ptr.Deref(claim.Spec.StorageClassName, "") == "costly" {
+			return kubetest.Forbidden("persistentvolumeclaims", "no disks of this class")
+		}
+		return nil
+	}
+	x.change(func(s *clusterSpec) { s.Storage.StorageClassName = new("costly") })
+	x.expectWithin(3*time.Minute, "the class is rolled back", func() bool { return x.reason() == "RolloutFailed" && len(x.members()) == 3 })
+	x.loseVolumeOf(x.follower())
+	x.runTurns(20)
+	x.expectWithin(3*time.Minute, "all members serve", x.threeServe)
 }
