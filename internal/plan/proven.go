@@ -51,6 +51,9 @@ func changeLearner(c Cluster) (Decision, bool) {
 	if !ok || c.count(func(o Member) bool { return isVoter(o) && isStaying(o) && !o.Lost }) >= c.Want {
 		return noDecision()
 	}
+	if c.lastReplacementReason() == reasonFormerSettingsFail {
+		c.MaxReplacementsPerHour++ // a trial of the new settings must not spend the budget for the way back
+	}
 	reason, next := otherSettings(c, m)
 	if reason == "" || !mayStartReplacement(c, m).Allowed() {
 		return noDecision()
