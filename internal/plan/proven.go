@@ -69,6 +69,8 @@ func failsToStart(c Cluster, m Member) bool {
 		return false
 	case m.PodRefusedFor >= lastingFailureTimeout:
 		return true
+	case !m.Down && m.LossReason == "": // it may be receiving the database, for which isLearnerStuck has the limit
+		return false
 	}
 	return !evidenceFor(m.LossReason).External && c.isTooLong(m.UnreadyFor)
 }
