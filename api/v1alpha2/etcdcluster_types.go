@@ -267,7 +267,7 @@ type MemberReplacement struct {
 	NodeLossGracePeriodSeconds *int32 `json:"nodeLossGracePeriodSeconds,omitempty"`
 
 	// MaxPerHour limits how many failed members are replaced within an hour. Further ones wait, with the reason
-	// ReplacementBudgetSpent.
+	// ReplacementBudgetSpent. One more is allowed to return from new settings that fail to those that members run with.
 	//
 	// +kubebuilder:default=5
 	// +kubebuilder:validation:Minimum=1

@@ -117,7 +117,8 @@ func (s *State) buildSuccessor(now time.Time) plan.Successor {
 
 func (s *State) hasUnprovenSettings() bool {
 	recorded := s.Cluster.Status.Template
-	return recorded != nil && resource.TemplateHash(*recorded) != resource.TemplateHash(resource.Template(resource.WithoutFailedSettings(s.Cluster)))
+	requested := resource.Template(resource.WithoutFailedSettings(s.Cluster))
+	return recorded != nil && resource.TemplateHash(*recorded) != resource.TemplateHash(requested)
 }
 
 func (s *State) hasSuccessorVolume(record *v1alpha2.RecoverySuccessor) bool {

@@ -66,10 +66,7 @@ func (s *State) buildRollout(a rolloutTarget, now time.Time) plan.Rollout {
 		r.MayExhaustMemory = resource.MayExhaustMemory(*a.recorded, a.wanted)
 	}
 	if f := resource.FailedRollout(s.Cluster); f != nil && s.hasTemplateFailed() {
-		r.Failed = f.Member + ": " + f.Reason
-		if f.Message != "" {
-			r.Failed += ": " + f.Message
-		}
+		r.Failed = describeFailure(f)
 		if r.WillRetry = f.RetryTime != nil; r.WillRetry {
 			wait := f.RetryTime.Sub(now) // a longer wait than RefusedRetry comes from a clock that was ahead
 			r.RetryDue = wait <= 0 || wait > plan.RefusedRetry
@@ -217,4 +214,11 @@ func unreadySince(pod *corev1.Pod, now time.Time) time.Time {
 		}
 	}
 	return since
+}
+
+func describeFailure(f *v1alpha2.FailedRollout) string {
+	if f.Message == "" {
+		return f.Member + ": " + f.Reason
+	}
+	return f.Member + ": " + f.Reason + ": " + f.Message
 }

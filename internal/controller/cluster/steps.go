@@ -108,7 +108,8 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 	case plan.RecordReuse:
 		return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) { recovery.ReusesVolumes = true })
 	case plan.CreateHeir:
-		return r.createMember(ctx, s, resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: s.AvoidedPlaces(), Bequest: s.FindClaim(step.Volume)})
+		heir := resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: s.AvoidedPlaces(), Bequest: s.FindClaim(step.Volume)}
+		return r.createMember(ctx, s, heir)
 	case plan.SweepData:
 		return r.createVolumeHelper(ctx, s, resource.Sweeper(s.Cluster, step.Volume, step.Directory, r.agentIntent()))
 	case plan.ForgetData:

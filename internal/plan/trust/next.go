@@ -259,11 +259,15 @@ func (t Plane) chooseOffer(m Member) int {
 			return i
 		}
 	}
-	isInvalid := !t.isAccepted(m.Given.Leaf) && (m.Given.Leaf.exists() || m.Successor)
-	if isInvalid || (m.SecretLost && t.cannotWait(m)) {
+	if t.hasInvalidLeaf(m) || (m.SecretLost && t.cannotWait(m)) {
 		return slices.IndexFunc(m.Offers, t.isUsable)
 	}
 	return -1
+}
+
+// hasInvalidLeaf counts a missing certificate only for the successor of a recovery, which need not be accepted by the previous members.
+func (t Plane) hasInvalidLeaf(m Member) bool {
+	return !t.isAccepted(m.Given.Leaf) && (m.Given.Leaf.exists() || m.Successor)
 }
 
 // canReplaceLost reports whether m may get l in place of a certificate that was deleted. m itself does not have to accept l, because it
