@@ -116,7 +116,9 @@ func (c *cluster) forbidEnlisting() (release func()) {
 					Rule:       admissionv1.Rule{APIGroups: []string{"*"}, APIVersions: []string{"*"}, Resources: []string{"etcdmembers"}},
 				},
 			}}},
-			Validations: []admissionv1.Validation{{Expression: "has(object.spec.spare)", Message: "held by the test"}},
+			Validations: []admissionv1.Validation{{
+				Expression: "has(object.spec.spare) && !has(object.metadata.labels.probe)", Message: "held by the test",
+			}},
 		}},
 		&admissionv1.ValidatingAdmissionPolicyBinding{ObjectMeta: name, Spec: admissionv1.ValidatingAdmissionPolicyBindingSpec{
 			PolicyName: name.Name, ValidationActions: []admissionv1.ValidationAction{admissionv1.Deny},
@@ -133,7 +135,7 @@ func (c *cluster) forbidEnlisting() (release func()) {
 	}
 	c.await("the policy is in force", func() {
 		m := c.member(spare)
-		m.Spec.Spare = false
+		m.Labels["probe"] = "" // the chart's policy refuses a change of the spec too, and only one refusal is reported
 		c.Expect(testbed.Update(c.ctx, m, client.DryRunAll)).To(gomega.MatchError(gomega.ContainSubstring("held by the test")))
 	})
 	return release
