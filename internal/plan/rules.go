@@ -219,7 +219,7 @@ var changeRules = []rule{
 		doc: "Settings that only a new member can have are applied by adding one and then removing an old one, the leader last."},
 	{name: "move", decide: moveMembers, does: upkeep, turn: MoveTurn,
 		doc: "A member moves if its node cannot be drained otherwise, or if too many members share a node or zone while another one is free."},
-	{name: "defragment-on-request", decide: defragmentOnRequest, does: upkeep, holds: rollouts | upkeep,
+	{name: "defragment-on-request", decide: defragmentOnRequest, does: upkeep, holds: plannedWork,
 		interrupts: RequestedDefrag, mayFail: true,
 		doc: "The member that an EtcdDefrag names is defragmented, while all members are healthy and none sends a snapshot. A leader hands " +
 			"over first."},
