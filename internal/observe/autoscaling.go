@@ -2,6 +2,7 @@ package observe
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -73,6 +74,7 @@ func (s *State) extraMemory(m *Member) plan.ExtraMemory {
 	isRecorded := st.Template != nil && !resource.HasMoreMemory(has, st.Template.Resources)
 	resize, isOpen := resource.ResizeOf(m.Object, m.Pod)
 	e.Offered = resource.HasMoreMemory(asked, has)
+	e.TooMuch = s.hasTemplateFailed() && strings.Contains(resource.FailedRollout(s.Cluster).Message, "Insufficient memory")
 	e.Outdated = isRecorded || (resource.HasMoreMemory(has, asked) && !isWithdrawn)
 	e.Unasked = isOpen && resize.Asked.IsZero()
 	return e

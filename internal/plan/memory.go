@@ -26,6 +26,7 @@ func (UnmarkMemory) step() {}
 // ExtraMemory compares the memory of a member with what the spec and the autoscaler ask for, even if other settings are held back.
 type ExtraMemory struct {
 	Offered  bool // they ask for more than it has
+	TooMuch  bool // a rollout has shown that no node has that much
 	Marked   bool // it got more after it had run out
 	Outdated bool // a rollback would not lower its memory, or they ask for less on purpose
 	Unasked  bool // Kubernetes was not asked yet to resize its Pod
@@ -57,9 +58,10 @@ func (c Cluster) isOtherAwaitingMemory(m Member) bool {
 func addMemory(c Cluster) (Decision, bool) {
 	for _, m := range c.membersThat(c.mayLackMemory) {
 		restartsAnyway := needsRestart(m) && !mayComeBack(c, m)
+		mayHelp := m.Memory.Offered && (isOutOfMemory(m) || !m.Memory.TooMuch) // a member that only seems to hang may serve again by itself
 		switch {
 		case !mayRestartUnhealthy(c, m):
-		case m.Memory.Offered && (m.UnreadyFor >= lastingFailureTimeout || restartsAnyway):
+		case mayHelp && (m.UnreadyFor >= lastingFailureTimeout || restartsAnyway):
 			return takeStep(AddMemory{m.Name}, "UpdatingMember", fmt.Sprintf("%s does not serve: giving it more memory", m.Name))
 		case m.CannotRestart && m.Memory.Unasked:
 			return takeStep(ResizePod{m.Name}, reasonResizing, "asking Kubernetes to resize the Pod of "+m.Name)

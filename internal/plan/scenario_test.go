@@ -361,6 +361,7 @@ var words = map[string]func(*Member){
 	"as-requested":         func(m *Member) { m.HasRequested = true },
 	"lacks-memory":         func(m *Member) { m.LossReason, m.RecoversItself = "OutOfMemory", true },
 	"memory-offered":       func(m *Member) { m.Memory.Offered = true },
+	"too-much-memory":      func(m *Member) { m.Memory.TooMuch = true },
 	"memory-marked":        func(m *Member) { m.Memory.Marked = true },
 	"mark-outdated":        func(m *Member) { m.Memory.Outdated = true },
 	"resize-unasked":       func(m *Member) { m.Memory.Unasked = true },

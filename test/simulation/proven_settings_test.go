@@ -229,30 +229,46 @@ func TestUsedSpareIsRenewedWhileAnUpgradeWaits(t *testing.T) {
 	x.expectWithin(10*time.Minute, "there is a new spare", x.hasSpareCondition)
 }
 
+// Voters that are cut off look as if they hang at their limit.
 func TestNetworkOutageLeavesAMajorityWithoutMemoryThatNoNodeHas(t *testing.T) {
 	t.Parallel()
-	x := newSequence(t, networkDisks)
-	x.kubelet.resize = nil
-	x.startThree(autoscaled, func(s *clusterSpec) { s.VerticalAutoscaling = false })
-	x.validate = func(o client.Object) error { // the simulated scheduler does not count memory
-		if pod, is := o.(*corev1.Pod); is && pod.Spec.Containers[0].Resources.Requests.Memory().String() == "64Gi" {
-			pod.Spec.NodeSelector = map[string]string{"memory": "plenty"}
-		}
-		return nil
+	for name, test := range map[string]struct {
+		replicas     int32
+		isRolledBack bool
+	}{
+		"one member after a rollback":    {1, true},
+		"two members after a rollback":   {2, true},
+		"three members after a rollback": {3, true},
+		"three members before a trial":   {3, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			x := newSequence(t, networkDisks)
+			x.kubelet.resize = nil
+			x.startThree(autoscaled, func(s *clusterSpec) { s.VerticalAutoscaling = false })
+			x.change(func(s *clusterSpec) { s.Replicas = &test.replicas })
+			allServe := func() bool { return x.countServing() == int(test.replicas) }
+			x.expectWithin(10*time.Minute, "the cluster has its size", func() bool { return allServe() && x.reason() == "AsDesired" })
+			x.sizes.setMemory("2Ti", "2Ti")
+			if test.isRolledBack {
+				x.expectWithin(10*time.Minute, "the memory is rolled back", func() bool { return x.reason() == "RolloutFailed" && allServe() })
+			}
+			x.cutOffAllFor(150 * time.Second)
+			x.expectWithin(20*time.Second, "a majority serves", func() bool { return x.countServing() > int(test.replicas)/2 })
+		})
 	}
-	x.sizes.setMemory("64Gi", "64Gi")
-	x.expectWithin(10*time.Minute, "the memory is rolled back", func() bool { return x.reason() == "RolloutFailed" && x.threeServe() })
+}
+
+func (x *mixed) cutOffAllFor(outage time.Duration) {
 	members := x.members()
 	for i := range members {
 		x.isolate(&members[i])
 		x.etcd.Hide(observe.ClientURL(&members[i]), true)
 	}
-	x.within(150*time.Second, never)
+	x.within(outage, never)
 	x.healNetwork(nil)
 	for i := range members {
 		x.etcd.Hide(observe.ClientURL(&members[i]), false)
 	}
-	x.expectWithin(20*time.Second, "a majority serves", func() bool { return x.countServing() >= 2 })
 }
 
 func TestRefusedStorageClassHoldsUpNoRepair(t *testing.T) {

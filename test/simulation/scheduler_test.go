@@ -14,6 +14,8 @@ import (
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 )
 
+const nodeMemory = 1 << 40
+
 // canRun takes any Pod as far towards its start as it can get now. It reports whether the Pod has a running node and its volumes, and has
 // not ended. As in Kubernetes, a Pod that is created with spec.nodeName bypasses the scheduler, and so binds no claim.
 func (k *kubelet) canRun(ctx context.Context, pod *corev1.Pod) bool {
@@ -101,6 +103,8 @@ func (k *kubelet) nodeObstacle(pod *corev1.Pod, node *corev1.Node, pods []corev1
 		return "node(s) didn't match Pod's node affinity/selector"
 	case k.room > 0 && k.w.countNear(node, corev1.LabelHostname, pods) >= k.room:
 		return "Too many pods"
+	case pod.Spec.Containers[0].Resources.Requests.Memory().Value() > nodeMemory:
+		return "Insufficient memory"
 	}
 	return ""
 }
