@@ -1455,7 +1455,7 @@ spec:
                     default: 5
                     description: |-
                       MaxPerHour limits how many failed members are replaced within an hour. Further ones wait, with the reason
-                      ReplacementBudgetSpent.
+                      ReplacementBudgetSpent. One more is allowed to return from new settings that fail to those that members run with.
                     format: int32
                     minimum: 1
                     type: integer
