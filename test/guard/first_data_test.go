@@ -48,8 +48,8 @@ func TestMembersWithFirstDataNeverTakeAnAnonymousWrite(t *testing.T) {
 			for _, m := range []*member{late, torn} {
 				m.joins, m.firstData = true, "" // its Pod was created after the cluster had formed
 				c.start(m)
+				c.expectOnlyRoot(m) // with etcd 3.5, two members that join in the same moment wait for each other's version for ever
 			}
-			c.expectOnlyRoot(late, torn)
 
 			a.kill()
 			c.enableAuth(a, "", true) // after a restart of the node, the password may be gone

@@ -112,6 +112,8 @@ func (c *cluster) start(m *member) {
 	c.t.Helper()
 	argv := c.commandOf(m)
 	m.started, m.command, m.ended = true, exec.Command(argv[0], argv[1:]...), make(chan struct{})
+	var output strings.Builder
+	m.command.Stderr = &output
 	if err := m.command.Start(); err != nil {
 		c.t.Fatalf("start %s: %v", m.name, err)
 	}
@@ -120,7 +122,13 @@ func (c *cluster) start(m *member) {
 		_ = command.Wait() // the result is in ProcessState
 		close(ended)
 	}()
-	c.t.Cleanup(func() { m.kill() })
+	c.t.Cleanup(func() {
+		_ = command.Process.Kill() // it may have ended before
+		<-ended
+		if c.t.Failed() && command.ProcessState.Exited() {
+			c.t.Logf("%s has ended with %d: %s", m.name, command.ProcessState.ExitCode(), &output)
+		}
+	})
 }
 
 // kill ends a member like a power failure, except that the kernel still sends the data that it already has.
