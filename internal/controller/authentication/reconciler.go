@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -89,7 +90,13 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 // declared and nothing is left of an earlier spec.
 func isIdle(c *v1alpha2.EtcdCluster) bool {
 	unformed := c.Status.ClusterID == "" && !resource.StartsWithData(c) && !mayStartWithAuth(c)
-	return unformed || isStopped(c) || isUndeclared(c) && equality.Semantic.DeepEqual(c.Status.Auth, recordWithoutSpec(c))
+	return unformed || isStopped(c) || isUndeclared(c) && isCleanedUp(c)
+}
+
+// isCleanedUp reports whether nothing is left of an earlier spec.auth. The condition goes last, with the operator's Secret.
+func isCleanedUp(c *v1alpha2.EtcdCluster) bool {
+	hasCondition := c.Status.Auth != nil && meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionAuthReady) != nil
+	return equality.Semantic.DeepEqual(c.Status.Auth, recordWithoutSpec(c)) && !hasCondition
 }
 
 // isStopped reports whether the cluster is being deleted, is paused or joins a running one.

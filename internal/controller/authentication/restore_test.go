@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -99,5 +101,18 @@ func TestUnformedClusterGetsNoWritesUnlessItIsRestoredAndRequiresALogin(t *testi
 	w.writes.Log = nil
 	if w.settle(); len(w.writes.Log) > 0 {
 		t.Errorf("no login is required, but the operator wrote %v", w.writes.Log)
+	}
+}
+
+// A restored cluster keeps a record without spec.auth. That must not pass for the end of the work while the condition is still there.
+func TestNothingIsLeftOfTheAuthenticationOfARestoredCluster(t *testing.T) {
+	w := newWorld(t, &v1alpha2.AuthSpec{})
+	w.markRestored()
+	w.putSecret("root", "first-secret")
+	w.putSecret("app", "apps-secret")
+	w.applyAuth(fullAuth())
+	w.applyAuth(nil)
+	if left := meta.FindStatusCondition(w.cluster().Status.Conditions, v1alpha2.ConditionAuthReady); left != nil {
+		t.Errorf("the condition is left: %+v", left)
 	}
 }
