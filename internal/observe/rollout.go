@@ -169,7 +169,12 @@ func (a rolloutTarget) templateOf(o *v1alpha2.EtcdMember) (isRecorded, isNew boo
 		ahead.Resources = resource.RaiseMemory(ahead.Resources, o.Spec.Resources)
 	}
 	ahead.Storage.Size = a.wanted.Storage.Size
-	return given == hash(ahead), false
+	if given == hash(ahead) {
+		return true, false
+	}
+	restarted := a.wanted // a voter keeps its volume, and tries the rest of the new settings
+	restarted.Storage = a.recorded.Storage
+	return false, o.Status.IsVoter && given == hash(restarted)
 }
 
 // setTimes sets how long m has been running or unready, how far it is behind the leader, and whether its failure is from an earlier Pod.

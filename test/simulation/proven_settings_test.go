@@ -287,3 +287,15 @@ func TestRefusedStorageClassHoldsUpNoRepair(t *testing.T) {
 	x.runTurns(20)
 	x.expectWithin(3*time.Minute, "all members serve", x.threeServe)
 }
+
+// A voter can restart with the new version, but it keeps its volume. So it has neither the former settings nor all of the new ones.
+func TestVersionIsRolledBackBesideANewStorageClass(t *testing.T) {
+	t.Parallel()
+	x := newSequence(t, networkDisks)
+	x.startThree(func(s *clusterSpec) { s.UpdateStrategy.Type = v1alpha2.UpdateOnDelete })
+	x.kubelet.crashingVersion = crashingVersion
+	x.change(func(s *clusterSpec) { s.Version, s.Storage.StorageClassName = crashingVersion, new("other") })
+	x.waitFor("all members wait for their deletion", func() bool { return x.countAtVersion(crashingVersion) == 3 })
+	x.deletePod(x.follower())
+	x.expectWithin(repairBound, "the version is rolled back", func() bool { return x.reason() == "RolloutFailed" && x.threeServe() })
+}
