@@ -48,7 +48,37 @@ func (o *Observer) queryMembers(ctx context.Context, s *State) {
 	if s.separateSpares(); s.MemberList != nil {
 		o.queryLeader(ctx, s)
 		o.queryVersions(ctx, s, voter)
+	} else {
+		o.querySurvivors(ctx, s)
 	}
+}
+
+// querySurvivors reads the status of members in memory that cannot check the operator's password without a quorum. A recovery has to know
+// which of them has the newest data. The operator's certificate is enough for that, as it is for the successor.
+func (o *Observer) querySurvivors(ctx context.Context, s *State) {
+	var wg sync.WaitGroup
+	for _, m := range s.membersAndSpares() {
+		if m.Answer.Status != nil || m.Answer.Client == nil || !cannotPause(m) || !s.Cluster.Status.AuthEnabled {
+			continue
+		}
+		if target, err := o.memberTarget(s, m); err == nil {
+			wg.Go(func() { m.survivorStatus = s.dropForeignAnswer(m, o.queryStatus(ctx, target)).Status })
+		}
+	}
+	wg.Wait()
+}
+
+func (o *Observer) queryStatus(ctx context.Context, target etcd.Target) Answer {
+	client, err := o.Dialer.Dial(target)
+	if err != nil {
+		return Answer{Err: err}
+	}
+	defer client.Close()
+	status, err := client.Status(ctx)
+	if err != nil {
+		return Answer{Err: err}
+	}
+	return Answer{Status: &status}
 }
 
 func (o *Observer) queryEach(ctx context.Context, s *State, members []*Member) {

@@ -140,7 +140,7 @@ func (s *State) addSurvivor(m *Member) {
 	switch tls := m.Object.Spec.TLS; {
 	case s.Cluster.Status.AuthEnabled && (tls == nil || !tls.ClientMTLS):
 		source.reject("etcd checks no password without a quorum, and the cluster takes no client certificates")
-	case m.Answer.Status == nil && m.Object.Status.Failure != nil:
+	case m.Answer.Status == nil && m.survivorStatus == nil && m.Object.Status.Failure != nil:
 		source.reject(m.Object.Status.Failure.Message)
 	}
 }
@@ -148,7 +148,7 @@ func (s *State) addSurvivor(m *Member) {
 func (s *State) describeMember(source *RecoverySource, m *Member) {
 	source.Member, source.ClusterID = m.Object.Name, s.Cluster.Status.ClusterID
 	source.Voter = wasVoter(m) && m.Object.Spec.Removal == nil // etcd may have removed a leaving member, whose log then proves nothing
-	if st := m.Answer.Status; st != nil {
+	if st := cmp.Or(m.Answer.Status, m.survivorStatus); st != nil {
 		source.Revision, source.Bytes = st.Revision, st.DBSize
 	}
 	if at := s.summaryOf(m).CurrentAt; at != nil {

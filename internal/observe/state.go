@@ -115,6 +115,8 @@ type Member struct {
 	// are false if the leader could not be queried.
 	HeardByLeader, UnheardByLeader bool
 
+	survivorStatus *etcd.Status // see querySurvivors
+
 	lacksCertificate bool // its next Pod needs a certificate that does not exist
 	defragRequested  bool // an EtcdDefrag wants its database defragmented next
 

@@ -5,7 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/test/features"
 )
 
 // loseMajority destroys the volumes of two of three voters, and returns the writes that the third one has.
@@ -76,4 +78,23 @@ func TestMoveTakesOverNoVolumeInTheZoneThatItLeaves(t *testing.T) {
 	x.within(time.Minute, never)
 	x.cordon("node-c", false)
 	x.expectWithin(toleranceBound, "each zone has a voter", x.hasVoterInEachZone)
+}
+
+// Without a quorum, etcd checks no password. The operator still has to find out which survivor is ahead.
+func TestRecoveryTakesTheNewerSurvivorInMemoryWithAuthentication(t *testing.T) {
+	t.Parallel()
+	for lagging := range 2 {
+		r := newRandomHistory(t, 1, features.Set{features.TLS, features.Auth, features.InMemory})
+		r.begin(features.New, 5, nil)
+		voters := slices.DeleteFunc(r.members(), func(m v1alpha2.EtcdMember) bool { return m.Name == r.status().Leader })
+		r.isolate(&voters[lagging])
+		for range 10 {
+			r.writer.write(r.world)
+		}
+		acked := slices.Clone(r.writer.acked)
+		for _, name := range []string{r.status().Leader, voters[2].Name, voters[3].Name} {
+			r.stopPod(name)
+		}
+		r.recoverWith(acked)
+	}
 }
