@@ -45,10 +45,11 @@ func (c Cluster) lastReplacementReason() string {
 	return ""
 }
 
-// changeLearner gives up a learner that does not start, if a voter is missing and the next learner would get other settings.
+// changeLearner gives up a learner that does not start, if a voter is missing or has to go, and the next learner would get other settings.
 func changeLearner(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(func(m Member) bool { return isLearner(m) && isSuccessor(m) && failsToStart(c, m) })
-	if !ok || c.count(func(o Member) bool { return isVoter(o) && isStaying(o) && !o.Lost }) >= c.Want {
+	remains := func(o Member) bool { return isVoter(o) && isStaying(o) && !o.Lost && !o.ReplacementRequested }
+	if !ok || c.count(remains) >= c.Want {
 		return noDecision()
 	}
 	if c.lastReplacementReason() == reasonFormerSettingsFail {
