@@ -33,12 +33,19 @@ func restartDeniedMembers(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	// The restart of a member that is not ready interrupts nothing, so it waits for no other one.
-	if m, ok := c.firstMember(func(m Member) bool { return !m.RemovalConfirmed() && (!m.Ready || isRestarting(m)) }); ok && next.Ready {
+	if m, ok := c.firstMember(mayBeMissedVoter); ok && next.Ready {
 		return waitFor("RestartingMember", fmt.Sprintf("%d members reject the operator's credentials and have to restart to update their %s: "+
 			"waiting until %s is ready", len(denied), denied[0].NeedsRestart, m.Name), etcdDelay)
 	}
 	return takeStep(UpdateMember{Name: next.Name}, "UpdatingMember",
 		fmt.Sprintf("restarting %s, which rejects the operator's credentials, to update its %s", next.Name, next.NeedsRestart))
+}
+
+// mayBeMissedVoter reports whether m may vote and does not serve. A new member is recorded before its promotion, and cannot get further
+// while the voters reject the operator.
+func mayBeMissedVoter(m Member) bool {
+	mayVote := (isVoter(m) || m.Recorded) && !m.RemovalConfirmed()
+	return mayVote && (!m.Ready || isRestarting(m))
 }
 
 // reportNoMemberList reports why etcd's member list cannot be read. Without it, the operator changes nothing, because it does not know
