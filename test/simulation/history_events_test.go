@@ -89,7 +89,10 @@ func (h *history) deleteVolumeAndPod(m *v1alpha2.EtcdMember) {
 // deleteClaimUnderPod deletes a claim while the Pod continues to use it. It skips a deleted EtcdMember: the user has asked for the end of
 // that Pod too, so the watchdog would blame the operator for the loss of the volume.
 func (h *history) deleteClaimUnderPod(m *v1alpha2.EtcdMember) {
-	if h.inMemory || h.isBeingDeleted(m.Name) || !h.keepsData(m.Name) || !h.canLoseData(m.Name) || h.findPod(m.Name) == nil {
+	if h.inMemory || h.isBeingDeleted(m.Name) || !h.keepsData(m.Name) || !h.canLoseData(m.Name) {
+		return
+	}
+	if pod := h.findPod(m.Name); pod == nil || pod.Spec.NodeName == "" {
 		return
 	}
 	h.logf("the claim of %s is deleted while its Pod runs", m.Name)

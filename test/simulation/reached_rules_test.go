@@ -24,15 +24,19 @@ var unreachedRules = map[string]string{
 	"refused-version": needsImpossibleSpec,
 	"await-pause":     needsImpossibleSpec,
 
-	"restore": needsSnapshotObject,
+	"restore":       "Restores name a claim, which the planner need not wait for.",
+	"grant-late":    "No event keeps an initial member down while the others form the cluster.",
+	"readdress":     "It takes a change of peer TLS that stops halfway, or a person who edits the member list.",
+	"reconnect":     "It takes the loss of a CA and of certificates at once. lost_certificate_test.go has that.",
+	"await-removal": "A second voter has to fail in the one pass between the mark and the removal of the first.",
+	"await-node":    "Storms have a free node, to which a small cluster moves instead.",
+	"await-volumes": "No event makes the expansion of a volume fail.",
+	"await-end":     "No event keeps the Pod or the volume of a removed member from going.",
 
 	"await-recovery":          needsLuck,
 	"downgrade":               needsLuck,
-	"grant-late":              needsLuck,
-	"reconnect":               needsLuck,
 	"barred":                  needsLuck,
 	"readmit":                 needsLuck,
-	"readdress":               needsLuck,
 	"lost-place":              needsLuck,
 	"expelled":                needsLuck,
 	"cancel-downgrade":        needsLuck,
@@ -40,10 +44,6 @@ var unreachedRules = map[string]string{
 	"withdraw":                needsLuck,
 	"make-room":               needsLuck,
 	"follow":                  needsLuck,
-	"await-removal":           needsLuck,
-	"await-node":              needsLuck,
-	"await-volumes":           needsLuck,
-	"await-end":               needsLuck,
 	"await-certificates":      needsLuck,
 	"stranger":                needsLuck,
 	"change-learner":          needsLuck,
@@ -59,8 +59,7 @@ const (
 	needsForeignObjects = "No event creates objects of others or from a backup, or forbids customization."
 	needsDamage         = "No event damages a database, or fills it or its volume with keys that stay."
 	needsImpossibleSpec = "Events ask for nothing that the API refuses or that only a person can end."
-	needsSnapshotObject = "Restores name a claim, which the planner need not wait for."
-	needsLuck           = "It takes events that coincide, so few seeds reach it by luck."
+	needsLuck           = "It takes events that coincide. A few hundred seeds reach it, but not always the default ones."
 )
 
 // ruleCount collects the rules that have decided in histories.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -134,6 +135,9 @@ func (r *randomHistory) addRoom() {
 func (r *randomHistory) awaitSpec() {
 	r.t.Helper()
 	r.expectWithin(3*time.Hour, "the spec is fulfilled", func() bool {
+		if strings.Contains(r.message(), "DatabaseBelowQuota") {
+			r.database = 1 << 20 // the user deletes keys, compacts and defragments
+		}
 		return r.isWhole() && r.isRecovered() && r.status().Template != nil && (r.tls == nil || r.isSettled())
 	})
 	r.verify()
