@@ -152,6 +152,9 @@ func awaitFormation(c Cluster) (Decision, bool) {
 // cannotStart reports whether the initial member m cannot start and may get the current settings of the spec. A restart does no harm: m
 // does not serve, and its volume keeps its data. A member that keeps its data in memory qualifies only while it has no Pod.
 func (c Cluster) cannotStart(m Member) bool {
+	if c.Recovery.HasStopped() && !m.HasNewTemplate && !failsToStart(c, m) {
+		return false // the successor has proven its settings, and nothing could roll back new ones
+	}
 	return m.InitialMember && m.Down && m.Problem != "" && m.NeedsRestart != "" && !m.Urgent && (!c.InMemory || m.Stopped())
 }
 

@@ -98,3 +98,15 @@ func TestRecoveryTakesTheNewerSurvivorInMemoryWithAuthentication(t *testing.T) {
 		r.recoverWith(acked)
 	}
 }
+
+func TestSuccessorKeepsItsSettingsWhileItStartsAgain(t *testing.T) {
+	t.Parallel()
+	x := newSequence(t, networkDisks)
+	x.startThree()
+	x.restorePresent(nil)
+	x.waitFor("the successor is a member", func() bool { return resource.IsFormingAgain(x.cluster()) && len(x.members()) == 1 })
+	x.kubelet.startDelay, x.kubelet.crashingVersion = 20*time.Second, crashingVersion
+	x.stopPod(x.members()[0].Name)
+	x.setVersion(crashingVersion)
+	x.expectWithin(repairBound, "the cluster serves", func() bool { return x.countServing() > 0 })
+}
