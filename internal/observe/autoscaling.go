@@ -75,7 +75,10 @@ func (s *State) extraMemory(m *Member) plan.ExtraMemory {
 	resize, isOpen := resource.ResizeOf(m.Object, m.Pod)
 	e.Offered = resource.HasMoreMemory(asked, has)
 	e.TooMuch = s.hasTemplateFailed() && strings.Contains(resource.FailedRollout(s.Cluster).Message, "Insufficient memory")
-	e.Outdated = isRecorded || (resource.HasMoreMemory(has, asked) && !isWithdrawn)
+	asksForLess := resource.HasMoreMemory(has, asked) && !isWithdrawn
+	e.Lowered = e.Marked && asksForLess && st.Template != nil && resource.HasMoreMemory(asked, st.Template.Resources)
+	e.Outdated = isRecorded || asksForLess
+	e.Relapsed = restartsOf(m.Pod) > 1
 	e.Unasked = isOpen && resize.Asked.IsZero()
 	return e
 }
@@ -85,4 +88,11 @@ func amountsOf(list corev1.ResourceList) (a plan.Amounts) {
 		a[i] = resource.Amount(name, list[name])
 	}
 	return a
+}
+
+func restartsOf(pod *corev1.Pod) int32 {
+	if status := resource.EtcdStatus(pod); status != nil {
+		return status.RestartCount
+	}
+	return 0
 }

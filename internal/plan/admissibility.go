@@ -124,7 +124,7 @@ var ReplacementInvariants = []Invariant{
 	{"PeopleDecide", "If spec.memberReplacement.mode is Manual, a person has requested the replacement of the voter.", peopleDecide},
 	{
 		"ReplacementBudget",
-		"Fewer failed members than spec.memberReplacement.maxPerHour were replaced within an hour. Requests are exempt, and do not count.",
+		"Fewer failed members than spec.memberReplacement.maxPerHour were replaced within an hour. Requests are exempt. They count only for a failed member.",
 		withinBudget,
 	},
 	{
@@ -271,7 +271,7 @@ func quorumWithoutLearner(c Cluster, _ Member) string {
 
 func peopleDecide(c Cluster, m Member) string {
 	if c.ManualReplacement && m.Role == Voter && !m.ReplacementRequested {
-		return "spec.memberReplacement.mode is Manual: to replace it, annotate its EtcdMember with etcd-operator.cozystack.io/replace"
+		return "spec.memberReplacement.mode is Manual: to replace it, annotate its EtcdMember with etcd-operator.cozystack.io/replace=true"
 	}
 	return ""
 }

@@ -42,7 +42,7 @@ func awaitDeletion(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	return waitFor("AwaitingReplacement", fmt.Sprintf("%d of %d members have to be replaced to get the new %s: %s; annotate their "+
-		"EtcdMembers with etcd-operator.cozystack.io/replace, one after the other, or set spec.updateStrategy.type to RollingUpdate",
+		"EtcdMembers with etcd-operator.cozystack.io/replace=true, one after the other, or set spec.updateStrategy.type to RollingUpdate",
 		len(old), len(c.Members), old[0].NeedsReplacement, memberNames(old)), pass.IdleDelay)
 }
 

@@ -27,6 +27,8 @@ func (UnmarkMemory) step() {}
 type ExtraMemory struct {
 	Offered  bool // they ask for more than it has
 	TooMuch  bool // a rollout has shown that no node has that much
+	Lowered  bool // they ask for less than it keeps, but for more than a rollback would leave
+	Relapsed bool // its container has restarted more than once
 	Marked   bool // it got more after it had run out
 	Outdated bool // a rollback would not lower its memory, or they ask for less on purpose
 	Unasked  bool // Kubernetes was not asked yet to resize its Pod
@@ -56,12 +58,16 @@ func (c Cluster) isOtherAwaitingMemory(m Member) bool {
 
 // addMemory leaves a member that was killed once to its kubelet, which restarts it faster than a new Pod would start.
 func addMemory(c Cluster) (Decision, bool) {
+	hasTooMuch := func(m Member) bool { return m.Memory.Lowered && m.Down && !m.CannotRestart }
+	if m, ok := c.firstMember(hasTooMuch); ok && mayRestartUnhealthy(c, m) {
+		return takeStep(AddMemory{m.Name}, "UpdatingMember", fmt.Sprintf("%s does not serve: giving it the corrected memory", m.Name))
+	}
 	for _, m := range c.membersThat(c.mayLackMemory) {
 		restartsAnyway := needsRestart(m) && !mayComeBack(c, m)
 		mayHelp := m.Memory.Offered && (isOutOfMemory(m) || !m.Memory.TooMuch) // a member that only seems to hang may serve again by itself
 		switch {
 		case !mayRestartUnhealthy(c, m):
-		case mayHelp && (m.UnreadyFor >= lastingFailureTimeout || restartsAnyway):
+		case mayHelp && (m.UnreadyFor >= lastingFailureTimeout || m.Memory.Relapsed || restartsAnyway):
 			return takeStep(AddMemory{m.Name}, "UpdatingMember", fmt.Sprintf("%s does not serve: giving it more memory", m.Name))
 		case m.CannotRestart && m.Memory.Unasked:
 			return takeStep(ResizePod{m.Name}, reasonResizing, "asking Kubernetes to resize the Pod of "+m.Name)

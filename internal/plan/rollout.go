@@ -102,8 +102,14 @@ func failedWithNewTemplate(c Cluster) (Member, bool) {
 			return false
 		}
 		return m.HasNewTemplate && (m.PodRefusedFor >= lastingFailureTimeout || hasFailedToStart(c, m) && !excusedByOthers(c, m) ||
-			isLearnerStuck(c, m) && !isNotTemplateFault(c, m))
+			(isLearnerStuck(c, m) || isMissedWithoutNode(c, m)) && !isNotTemplateFault(c, m))
 	})
+}
+
+// isMissedWithoutNode reports whether m waits for a node while the failure of another voter has cost the quorum. It gets less time then.
+func isMissedWithoutNode(c Cluster, m Member) bool {
+	lacksNode := isVoter(m) && m.LacksRoom && !m.PodOutdated && m.UnreadyFor >= lastingFailureTimeout
+	return lacksNode && c.Voters() >= 3 && c.count(func(o Member) bool { return isVoter(o) && !o.Down }) < quorum.Size(c.Voters())
 }
 
 // rollBack records that a member has failed with the new template, which makes the previous template the target. It comes before all rules
@@ -206,7 +212,7 @@ func reportRolloutFailure(c Cluster) (Decision, bool) {
 	if held := c.membersThat(awaitsPodDeletion); len(held) > 0 {
 		outcome = "members get the previous ones when you delete these Pods: " + memberNames(held)
 	}
-	how := "to retry, change the spec or restart the cluster (kubectl etcd restart)"
+	how := "to retry, change the spec or run kubectl etcd restart with the name of the cluster"
 	if c.Rollout.WillRetry {
 		how = fmt.Sprintf("the operator retries the new settings every %s, and when the spec changes", RefusedRetry)
 	}

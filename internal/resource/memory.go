@@ -28,6 +28,10 @@ func RaiseMemory(r, other corev1.ResourceRequirements) corev1.ResourceRequiremen
 	if !HasMoreMemory(other, r) {
 		return r
 	}
+	return withMemory(r, other)
+}
+
+func withMemory(r, other corev1.ResourceRequirements) corev1.ResourceRequirements {
 	r = WithDefaultRequests(r)
 	r.Requests = withMemoryOf(r.Requests, other.Requests)
 	r.Limits = withMemoryOf(r.Limits, other.Limits)
@@ -68,6 +72,9 @@ func AddMemory(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, pod *corev1.Pod)
 	}
 	before := StartHash(TemplateOf(m))
 	reopenResize(c, m)
+	if KeepsMemory(m) { // what it got before may have been too much
+		m.Spec.Resources = withMemory(m.Spec.Resources, ResourcesOf(c))
+	}
 	GiveMemory(m, ResourcesOf(c))
 	requestRestart(m, before)
 }

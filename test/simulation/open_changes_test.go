@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"cmp"
+	"strings"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/test/features"
@@ -67,6 +68,9 @@ func (r *randomHistory) closeChanges() {
 	r.sizes.pending = ""
 	r.canSave = func() bool { return r.countServing() > 0 }
 	r.setCompaction("")
+	if c := r.conditionOf(v1alpha2.ConditionAvailable); c != nil && strings.Contains(c.Message, "no room for a defragmentation") {
+		r.enlargeVolumes(nil)
+	}
 	r.change(func(s *clusterSpec) {
 		s.Storage.StorageClassName = nil
 		s.PriorityClassName = ""

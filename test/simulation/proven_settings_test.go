@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -298,4 +299,28 @@ func TestVersionIsRolledBackBesideANewStorageClass(t *testing.T) {
 	x.waitFor("all members wait for their deletion", func() bool { return x.countAtVersion(crashingVersion) == 3 })
 	x.deletePod(x.follower())
 	x.expectWithin(repairBound, "the version is rolled back", func() bool { return x.reason() == "RolloutFailed" && x.threeServe() })
+}
+
+func TestMembersGetCorrectedMemoryWithoutADetour(t *testing.T) {
+	t.Parallel()
+	x := newSequence(t, networkDisks)
+	x.startThree(autoscaled, func(s *clusterSpec) { s.VerticalAutoscaling = false })
+	x.change(func(s *clusterSpec) { s.Options = &v1alpha2.EtcdOptions{AutoCompactionRetention: invalidRetention} })
+	x.fleetBusy = true
+	x.runOutOfMemory(3)
+	x.sizes.setMemory("2Ti", "2Ti")
+	x.expectWithin(time.Minute, "members have too much", func() bool { return strings.Count(x.message(), "Insufficient memory") == 3 })
+	x.sizes.setMemory("768Mi", "768Mi")
+	x.expectWithin(20*time.Second, "all members serve", x.threeServe)
+}
+
+func TestSettingsWithoutANodeAreRolledBackSoonerWithoutAQuorum(t *testing.T) {
+	t.Parallel()
+	x := newSequence(t, networkDisks)
+	x.kubelet.resize = nil
+	x.startThree()
+	x.sizes.setMemory("2Ti", "2Ti")
+	x.waitFor("a member finds no node", func() bool { return x.countServing() == 2 })
+	x.loseVolumeOf(x.cluster().Status.Leader)
+	x.expectWithin(time.Minute, "a majority serves", func() bool { return x.countServing() >= 2 })
 }

@@ -94,7 +94,8 @@ func (x *mixed) countMissing(acked []string) int {
 func (w *world) summary() string {
 	s := w.reason() + ": " + w.message()
 	for _, kind := range []string{
-		v1alpha2.ConditionSpareReady, v1alpha2.ConditionTLSReady, v1alpha2.ConditionAuthReady, v1alpha2.ConditionRecovering,
+		v1alpha2.ConditionAvailable, v1alpha2.ConditionSpareReady, v1alpha2.ConditionTLSReady, v1alpha2.ConditionAuthReady,
+		v1alpha2.ConditionRecovering,
 	} {
 		if c := w.conditionOf(kind); c != nil {
 			s += fmt.Sprintf("\n%s=%s: %s", kind, c.Status, c.Message)
