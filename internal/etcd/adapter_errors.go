@@ -90,6 +90,8 @@ func readError(err error, c *callState) error {
 		return fmt.Errorf("%w: %w", ErrNoLeader, err)
 	case !c.sent.Load() || codeOf(err) == codes.Unavailable:
 		return fmt.Errorf("%w: %w", ErrUnreachable, err)
+	case codeOf(err) == codes.DeadlineExceeded: // the member's timer has fired before ours
+		return fmt.Errorf("%w: %w", context.DeadlineExceeded, err)
 	}
 	return err
 }

@@ -175,6 +175,17 @@ func TestAdapterTranslatesErrorsOfEtcd(t *testing.T) {
 	}
 }
 
+// The member knows the deadline too, and its timer may fire first.
+func TestAdapterReportsTheDeadlineIfTheMemberNoticesItFirst(t *testing.T) {
+	server := serverWith(status.Error(codes.DeadlineExceeded, "stream terminated"))
+	client := connect(t, etcd.Target{Endpoint: "http://" + server.serve(t, "127.0.0.1:0")})
+	for _, err := range []error{client.Read(within(t, patience)), addLearner(within(t, patience), client)} {
+		if !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("got %v", err)
+		}
+	}
+}
+
 // wantSentinel checks that err matches the given sentinel and no other, and still contains the text of etcd's answer.
 func wantSentinel(t *testing.T, what string, err, sentinel, answer error) {
 	t.Helper()
