@@ -80,7 +80,7 @@ func (h *history) deletePodOfRecovery(*v1alpha2.EtcdMember) {
 
 // rebootNode switches the node of a random Pod off for a while.
 func (h *history) rebootNode(*v1alpha2.EtcdMember) {
-	pods := slices.DeleteFunc(h.livePods(), func(p corev1.Pod) bool { return p.Spec.NodeName == "" })
+	pods := slices.DeleteFunc(h.livePods(), func(p corev1.Pod) bool { return h.nodeNamed(p.Spec.NodeName) == nil })
 	if len(pods) == 0 || h.inMemory {
 		return
 	}
