@@ -90,7 +90,9 @@ func (c Cluster) isTooLong(unready time.Duration) bool {
 func excusedByOthers(c Cluster, m Member) bool {
 	others := c.count(func(o Member) bool {
 		isLate := o.UpFor < lastingFailureTimeout && m.UpFor > o.UpFor && m.LossReason == ""
-		return o.Role != Learner && (isAnswering(o) && !isLate || o.HasNewTemplate && hasFailedToStart(c, o)) && o.Name != m.Name
+		awaitsIt := m.Down && !o.Down && o.UpFor >= lastingFailureTimeout // after its own restart, o answers only once m is back
+		isUp := (isAnswering(o) && !isLate) || awaitsIt
+		return o.Role != Learner && (isUp || o.HasNewTemplate && hasFailedToStart(c, o)) && o.Name != m.Name
 	})
 	return m.Role == Voter && others+1 < quorum.Size(c.Voters())
 }
