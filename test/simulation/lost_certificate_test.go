@@ -129,3 +129,17 @@ func (w *world) runTurns(n int) {
 		w.turn()
 	}
 }
+
+// TLS is turned off only in a whole cluster, so the new member needs a certificate first.
+func TestLostMemberIsReplacedAlthoughTheCAWentWithPeerTLS(t *testing.T) {
+	t.Parallel()
+	x := newSequence(t, networkDisks)
+	x.allowTLS()
+	x.startThree(autoTLS)
+	x.loseVolumeOf(x.follower())
+	x.change(func(s *clusterSpec) { s.TLS.Peer = nil })
+	x.user.deleteSecret(resource.AuthorityName(demo.Name, resource.PeerPlane))
+	x.expectWithin(repairBound, "TLS is off among three members", func() bool {
+		return x.ready() && x.threeServe() && x.status().TLS.Peer == nil
+	})
+}

@@ -74,10 +74,16 @@ func (r *Reconciler) specSource(p *plane) certificateSource {
 // formerSource returns the source for a plane on which the spec no longer enables TLS, while members still use it. A CA of the operator
 // continues to issue. The spec no longer names any other source, so members keep the certificates that they have.
 func (r *Reconciler) formerSource(p *plane) certificateSource {
-	if p.secrets[resource.AuthorityName(p.cluster.Name, p.kind)] == nil {
+	if p.secrets[resource.AuthorityName(p.cluster.Name, p.kind)] == nil && !p.missesDeletedAuthority() {
 		return certificateSource{}
 	}
 	return r.autoSource(p, v1alpha2.AutoCertificates{})
+}
+
+// missesDeletedAuthority reports whether a member cannot start without a new certificate, in a cluster that had a CA of the operator.
+func (p *plane) missesDeletedAuthority() bool {
+	isOwn := func(ca *x509.Certificate) bool { return pki.IsAuthorityOf(p.cluster.Name, ca) }
+	return slices.ContainsFunc(p.publishedCAs().Certificates(), isOwn) && slices.ContainsFunc(p.members, p.hasLostSecret)
 }
 
 // keepFormerClientCAs returns the wanted CAs together with the published ones that the operator did not create. Clients may still have
