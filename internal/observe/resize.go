@@ -34,7 +34,7 @@ func (s *State) setResize(a rolloutTarget, m *Member, p *plan.Member, d *resourc
 // excuseUntriedSize keeps a failure of m from counting against resources that its Pod never got. They may be the cure.
 func excuseUntriedSize(m *Member, p *plan.Member) {
 	if p.ResizeOpen && !p.PodOutdated && !resource.AsksForSize(m.Object, m.Pod) {
-		p.HasNewTemplate = false
+		p.HasNewTemplate, p.HasPartOfNew = false, false
 	}
 }
 

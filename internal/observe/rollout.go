@@ -149,6 +149,7 @@ func (a rolloutTarget) setChanges(o *v1alpha2.EtcdMember, d resource.Changes, p 
 		!p.Resize.IsActive() && !a.heldBack
 	if a.recorded != nil {
 		p.HasRecordedTemplate, p.HasNewTemplate = a.templateOf(o)
+		p.HasPartOfNew = !p.HasRecordedTemplate && !p.HasNewTemplate && a.lacksOnlyStorage(o)
 	}
 }
 
@@ -169,12 +170,14 @@ func (a rolloutTarget) templateOf(o *v1alpha2.EtcdMember) (isRecorded, isNew boo
 		ahead.Resources = resource.RaiseMemory(ahead.Resources, o.Spec.Resources)
 	}
 	ahead.Storage.Size = a.wanted.Storage.Size
-	if given == hash(ahead) {
-		return true, false
-	}
-	restarted := a.wanted // a voter keeps its volume, and tries the rest of the new settings
+	return given == hash(ahead), false
+}
+
+// lacksOnlyStorage reports whether o has the wanted template on the recorded storage, as a voter has after a restart.
+func (a rolloutTarget) lacksOnlyStorage(o *v1alpha2.EtcdMember) bool {
+	restarted := a.wanted
 	restarted.Storage = a.recorded.Storage
-	return false, o.Status.IsVoter && given == hash(restarted)
+	return o.Status.IsVoter && resource.StartHash(resource.TemplateOf(o)) == resource.StartHash(restarted)
 }
 
 // setTimes sets how long m has been running or unready, how far it is behind the leader, and whether its failure is from an earlier Pod.

@@ -88,6 +88,7 @@ type Settings struct {
 
 	HasRecordedTemplate bool // it was given the settings that the status of the cluster records for a rollback; see Rollout
 	HasNewTemplate      bool // it was given the settings that members get now, and these are not the recorded ones
+	HasPartOfNew        bool // it has that template except for the storage, which only a new member can try
 	HasRequested        bool // it was given everything that the spec asks for, even if members get other settings now
 
 	PodOutdated      bool // its Pod was created with other settings than its EtcdMember has now

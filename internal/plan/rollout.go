@@ -92,10 +92,12 @@ func excusedByOthers(c Cluster, m Member) bool {
 		isLate := o.UpFor < lastingFailureTimeout && m.UpFor > o.UpFor && m.LossReason == ""
 		awaitsIt := m.Down && !o.Down && o.UpFor >= lastingFailureTimeout // after its own restart, o answers only once m is back
 		isUp := (isAnswering(o) && !isLate) || awaitsIt
-		return o.Role != Learner && (isUp || o.HasNewTemplate && hasFailedToStart(c, o)) && o.Name != m.Name
+		return o.Role != Learner && (isUp || isOnTrial(o) && hasFailedToStart(c, o)) && o.Name != m.Name
 	})
 	return m.Role == Voter && others+1 < quorum.Size(c.Voters())
 }
+
+func isOnTrial(m Member) bool { return m.HasNewTemplate || m.HasPartOfNew }
 
 // failedWithNewTemplate finds a member that fails to start with a new template, or whose next Pod Kubernetes refuses.
 func failedWithNewTemplate(c Cluster) (Member, bool) {
@@ -103,7 +105,7 @@ func failedWithNewTemplate(c Cluster) (Member, bool) {
 		if isOutOfMemory(m) && !c.Rollout.MayExhaustMemory {
 			return false
 		}
-		return m.HasNewTemplate && (m.PodRefusedFor >= lastingFailureTimeout || hasFailedToStart(c, m) && !excusedByOthers(c, m) ||
+		return isOnTrial(m) && (m.PodRefusedFor >= lastingFailureTimeout || hasFailedToStart(c, m) && !excusedByOthers(c, m) ||
 			(isLearnerStuck(c, m) || isMissedWithoutNode(c, m)) && !isNotTemplateFault(c, m))
 	})
 }
