@@ -113,6 +113,9 @@ func (s *clusterState) readSuccessor(ctx context.Context, from client.Reader) er
 	switch err := from.Get(ctx, types.NamespacedName{Namespace: s.cluster.Namespace, Name: m.name}, &pod); {
 	case err == nil:
 		s.pods = append(s.pods, pod)
+		if resource.IsFormingAgain(s.cluster) { // until then, a successor with other CAs is replaced
+			m.pod = &pod
+		}
 	case !apierrors.IsNotFound(err):
 		return fmt.Errorf("get Pod %s: %w", m.name, err)
 	}
