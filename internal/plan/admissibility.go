@@ -124,7 +124,8 @@ var ReplacementInvariants = []Invariant{
 	{"PeopleDecide", "If spec.memberReplacement.mode is Manual, a person has requested the replacement of the voter.", peopleDecide},
 	{
 		"ReplacementBudget",
-		"Fewer failed members than spec.memberReplacement.maxPerHour were replaced within an hour. Requests are exempt. They count only for a failed member.",
+		"Fewer failed members than spec.memberReplacement.maxPerHour were replaced within an hour. Requests are exempt. " +
+			"They count only for a failed member.",
 		withinBudget,
 	},
 	{

@@ -56,18 +56,22 @@ func (c Cluster) isOtherAwaitingMemory(m Member) bool {
 	}) > 0
 }
 
-// addMemory leaves a member that was killed once to its kubelet, which restarts it faster than a new Pod would start.
+// isMemoryDue leaves a member that was killed once to its kubelet, which restarts it faster than a new Pod would start.
+func isMemoryDue(c Cluster, m Member) bool {
+	mayHelp := m.Memory.Offered && (isOutOfMemory(m) || !m.Memory.TooMuch) // a member that only seems to hang may serve again by itself
+	restartsAnyway := needsRestart(m) && !mayComeBack(c, m)
+	return mayHelp && (m.UnreadyFor >= lastingFailureTimeout || m.Memory.Relapsed || restartsAnyway)
+}
+
 func addMemory(c Cluster) (Decision, bool) {
 	hasTooMuch := func(m Member) bool { return m.Memory.Lowered && m.Down && !m.CannotRestart }
 	if m, ok := c.firstMember(hasTooMuch); ok && mayRestartUnhealthy(c, m) {
 		return takeStep(AddMemory{m.Name}, "UpdatingMember", fmt.Sprintf("%s does not serve: giving it the corrected memory", m.Name))
 	}
 	for _, m := range c.membersThat(c.mayLackMemory) {
-		restartsAnyway := needsRestart(m) && !mayComeBack(c, m)
-		mayHelp := m.Memory.Offered && (isOutOfMemory(m) || !m.Memory.TooMuch) // a member that only seems to hang may serve again by itself
 		switch {
 		case !mayRestartUnhealthy(c, m):
-		case mayHelp && (m.UnreadyFor >= lastingFailureTimeout || m.Memory.Relapsed || restartsAnyway):
+		case isMemoryDue(c, m):
 			return takeStep(AddMemory{m.Name}, "UpdatingMember", fmt.Sprintf("%s does not serve: giving it more memory", m.Name))
 		case m.CannotRestart && m.Memory.Unasked:
 			return takeStep(ResizePod{m.Name}, reasonResizing, "asking Kubernetes to resize the Pod of "+m.Name)
