@@ -81,8 +81,11 @@ func correctSidecar(c Cluster, m Member) (Decision, bool) {
 // does not wait until they are healthy.
 func reconnectMembers(c Cluster) (Decision, bool) {
 	old := c.membersThat(func(m Member) bool { return m.Urgent && needsRestart(m) && !m.LacksCertificate })
-	if !c.LacksMutualTrust || len(old) == 0 {
+	switch {
+	case !c.LacksMutualTrust:
 		return noDecision()
+	case len(old) == 0:
+		return reconnectLearner(c)
 	}
 	m := nextToRoll(old)
 	if o, ok := c.firstMember(func(o Member) bool { return o.Name != m.Name && mayStillStart(o) }); ok {
@@ -93,6 +96,19 @@ func reconnectMembers(c Cluster) (Decision, bool) {
 		fmt.Sprintf("restarting %s, which rejects the new certificates of other members, to update its %s", m.Name, m.NeedsRestart))
 	d.CausesOutage = true
 	return d, ok
+}
+
+// reconnectLearner takes the lead from a member that cannot restart to trust the new CA. A learner gets its data only from the leader.
+func reconnectLearner(c Cluster) (Decision, bool) {
+	trustsNewCA := func(m Member) bool { return !m.Urgent && !m.PodOutdated && isStaying(m) }
+	leader, hasLeader := c.firstMember(isLeader)
+	learner, waits := c.firstMember(func(m Member) bool { return isLearner(m) && !m.Down && !m.CaughtUp })
+	to, ok := healthyVoterExcept(c, leader, trustsNewCA)
+	if !hasLeader || !waits || !ok || trustsNewCA(leader) {
+		return noDecision()
+	}
+	return askEtcd(MoveLeader{leader.Ref(), to.Ref()}, "MovingLeader",
+		fmt.Sprintf("moving leadership from %[1]s to %[2]s, because %[1]s rejects the certificate of %[3]s", leader.Name, to.Name, learner.Name))
 }
 
 // mayStillStart reports whether m is restarting, or has been running for too short a time to say that it cannot serve. A known failure is
