@@ -27,7 +27,7 @@ func (UnmarkMemory) step() {}
 type ExtraMemory struct {
 	Offered  bool // they ask for more than it has
 	TooMuch  bool // a rollout has shown that no node has that much
-	Lowered  bool // they ask for less than it keeps, but for more than a rollback would leave
+	Lowered  bool // they ask for less than it keeps, and the recorded template has even less
 	Relapsed bool // its container has restarted more than once
 	Marked   bool // it got more after it had run out
 	Outdated bool // a rollback would not lower its memory, or they ask for less on purpose

@@ -72,7 +72,7 @@ func AddMemory(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, pod *corev1.Pod)
 	}
 	before := StartHash(TemplateOf(m))
 	reopenResize(c, m)
-	if KeepsMemory(m) { // what it got before may have been too much
+	if KeepsMemory(m) { // its earlier memory may have been too much
 		m.Spec.Resources = withMemory(m.Spec.Resources, ResourcesOf(c))
 	}
 	GiveMemory(m, ResourcesOf(c))
