@@ -77,6 +77,10 @@ func (r *randomHistory) endTrial() {
 	}
 	r.jump(time.Hour)
 	r.awaitSpec()
+	if all := r.status().Replacements; len(all) > 0 && r.clock.Since(all[len(all)-1].Time.Time) < time.Hour {
+		r.jump(time.Hour) // a move has just used up its limit again
+		r.awaitSpec()
+	}
 	r.requestSnapshot(fmt.Sprint("saved-", r.uids))
 	r.waitFor("the snapshot is saved", r.hasSnapshot)
 }
