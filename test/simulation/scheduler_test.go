@@ -14,7 +14,7 @@ import (
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 )
 
-const nodeMemory = 1 << 40
+func exceedsNodeMemory(c corev1.Container) bool { return c.Resources.Requests.Memory().Value() > 1<<40 }
 
 // canRun takes any Pod as far towards its start as it can get now. It reports whether the Pod has a running node and its volumes, and has
 // not ended. As in Kubernetes, a Pod that is created with spec.nodeName bypasses the scheduler, and so binds no claim.
@@ -103,7 +103,7 @@ func (k *kubelet) nodeObstacle(pod *corev1.Pod, node *corev1.Node, pods []corev1
 		return "node(s) didn't match Pod's node affinity/selector"
 	case k.room > 0 && k.w.countNear(node, corev1.LabelHostname, pods) >= k.room:
 		return "Too many pods"
-	case pod.Spec.Containers[0].Resources.Requests.Memory().Value() > nodeMemory:
+	case slices.ContainsFunc(pod.Spec.Containers, exceedsNodeMemory):
 		return "Insufficient memory"
 	}
 	return ""
