@@ -64,8 +64,8 @@ func isMemoryDue(c Cluster, m Member) bool {
 }
 
 func addMemory(c Cluster) (Decision, bool) {
-	hasTooMuch := func(m Member) bool { return m.Memory.Lowered && m.Down && !m.CannotRestart }
-	if m, ok := c.firstMember(hasTooMuch); ok && mayRestartUnhealthy(c, m) {
+	awaitsCorrection := func(m Member) bool { return m.Memory.Lowered && m.Down && !m.CannotRestart }
+	if m, ok := c.firstMember(awaitsCorrection); ok && mayRestartUnhealthy(c, m) {
 		return takeStep(AddMemory{m.Name}, "UpdatingMember", fmt.Sprintf("%s does not serve: giving it the corrected memory", m.Name))
 	}
 	for _, m := range c.membersThat(c.mayLackMemory) {

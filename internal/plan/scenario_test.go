@@ -364,6 +364,7 @@ var words = map[string]func(*Member){
 	"too-much-memory":      func(m *Member) { m.Memory.TooMuch = true },
 	"killed-again":         func(m *Member) { m.Memory.Relapsed = true },
 	"memory-lowered":       func(m *Member) { m.Memory.Lowered = true },
+	"part-of-new":          func(m *Member) { m.HasPartOfNew = true },
 	"memory-marked":        func(m *Member) { m.Memory.Marked = true },
 	"mark-outdated":        func(m *Member) { m.Memory.Outdated = true },
 	"resize-unasked":       func(m *Member) { m.Memory.Unasked = true },
