@@ -2,6 +2,7 @@ package resource
 
 import (
 	"maps"
+	"reflect"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -22,7 +23,12 @@ type Object interface {
 
 // IsCurrent reports whether actual already has everything that desired asks for, so that no write is needed.
 func IsCurrent(desired, actual Object) bool {
-	return equality.Semantic.DeepEqual(ApplyDesired(desired, actual), actual)
+	return isUnchanged(ApplyDesired(desired, actual), actual)
+}
+
+// isUnchanged compares a value with an edited copy of it. Every pass does so, and mostly finds them identical, which is quicker to see.
+func isUnchanged(edited, original any) bool {
+	return reflect.DeepEqual(edited, original) || equality.Semantic.DeepEqual(edited, original)
 }
 
 // ApplyDesired returns a copy of actual with everything set that desired asks for. Values that others or the API server added stay. It

@@ -95,7 +95,11 @@ func optionFlags(o *v1alpha2.EtcdOptions, version string) []string {
 	}
 	var flags []string
 	for _, option := range options {
-		if name, value := option.name(version), option.value(o); name != "" && value != "" {
+		value := option.value(o)
+		if value == "" {
+			continue
+		}
+		if name := option.name(version); name != "" {
 			flags = append(flags, "--"+name+"="+value)
 		}
 	}

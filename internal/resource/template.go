@@ -115,14 +115,14 @@ func Differences(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, expands bool) 
 	for _, field := range MemberFields {
 		field.apply(all, c)
 	}
-	if equality.Semantic.DeepEqual(all.Spec, m.Spec) {
+	if isUnchanged(&all.Spec, &m.Spec) {
 		return d // fast path: most members do not differ, and every pass compares them
 	}
 	into := map[Class]*[]string{Live: &d.Live, Restart: &d.Restart, Grow: &d.Grow, Replace: &d.Replace}
 	for _, field := range MemberFields {
 		wanted := m.DeepCopy()
 		field.apply(wanted, c)
-		if !equality.Semantic.DeepEqual(wanted.Spec, m.Spec) {
+		if !isUnchanged(&wanted.Spec, &m.Spec) {
 			names := into[field.ClassFor(m, expands)]
 			*names = append(*names, field.Name)
 		}
