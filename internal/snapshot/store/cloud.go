@@ -118,16 +118,7 @@ func (c *cloud) place(key, hiddenVersion string) Place { return cloudObject{c, k
 
 func (c *cloud) put(ctx context.Context, key string, data []byte) error {
 	o := newObject{key: key, data: bytes.NewReader(data), partBytes: min(len(data)+1, partBytes)}
-	err := c.do(ctx, "write", key, func(client cloudClient) error { return client.write(ctx, o) })
-	if !errors.Is(err, ErrExists) && !errors.Is(err, ErrNothing) {
-		return err
-	}
-	// Google refuses a write against a policy of the organization like one to a name that is taken.
-	stored, failure := c.place(key, "").Look(ctx)
-	if failure == nil && stored == nil {
-		return errors.New(err.Error() + "; but nothing is stored there: check the policies of the bucket")
-	}
-	return cmp.Or(failure, err)
+	return c.do(ctx, "write", key, func(client cloudClient) error { return client.write(ctx, o) })
 }
 
 func (c *cloud) remove(ctx context.Context, key string) error {

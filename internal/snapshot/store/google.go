@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"sync/atomic"
+	"time"
 
 	"cloud.google.com/go/storage"
 	"golang.org/x/oauth2"
@@ -26,12 +28,15 @@ type google struct{ bucket *storage.BucketHandle }
 
 func connectGoogle(ctx context.Context, at v1alpha2.SnapshotLocation, access Access, web *http.Client) (cloudClient, error) {
 	endpoint := strings.TrimSuffix(task.EndpointOf(at), "/")
-	tokens, err := googleTokens(context.WithValue(ctx, oauth2.HTTPClient, web), endpoint, at.GCS.WorkloadIdentity, access)
+	login, toLogin := &googleLogin{next: web.Transport}, *web
+	toLogin.Transport, toLogin.Timeout = login, loginTimeout
+	tokens, err := googleTokens(context.WithValue(ctx, oauth2.HTTPClient, &toLogin), endpoint, at.GCS.WorkloadIdentity, access)
 	if err != nil {
 		return nil, err
 	}
+	login.tokens = tokens
 	loggedIn := *web
-	loggedIn.Transport = &oauth2.Transport{Base: web.Transport, Source: googleLogin{tokens}}
+	loggedIn.Transport = &oauth2.Transport{Base: web.Transport, Source: login}
 	// WithoutAuthentication keeps the library from looking for credentials of the machine.
 	client, err := storage.NewClient(ctx, option.WithEndpoint(endpoint+"/storage/v1/"), option.WithHTTPClient(&loggedIn),
 		option.WithoutAuthentication(), storage.WithJSONReads())
@@ -75,15 +80,33 @@ func (p podToken) SubjectToken(context.Context, externalaccount.SupplierOptions)
 	return p.identityToken()
 }
 
-// googleLogin marks the errors of a login.
-type googleLogin struct{ oauth2.TokenSource }
+// loginTimeout limits a login, because the library gets tokens without the context of the request that needs one.
+const loginTimeout = 15 * time.Second
 
-func (l googleLogin) Token() (*oauth2.Token, error) {
-	token, err := l.TokenSource.Token()
-	if err != nil && !errors.Is(err, ErrDenied) {
+// googleLogin tells a refused login from one that has got no answer. The library's errors do not, so it also carries the requests.
+type googleLogin struct {
+	tokens oauth2.TokenSource
+	next   http.RoundTripper
+	isAway atomic.Bool
+}
+
+// RoundTrip implements http.RoundTripper.
+func (l *googleLogin) RoundTrip(r *http.Request) (*http.Response, error) {
+	answer, err := l.next.RoundTrip(r)
+	l.isAway.Store(passingFailure(answer, err) != "")
+	return answer, err
+}
+
+// Token implements oauth2.TokenSource.
+func (l *googleLogin) Token() (*oauth2.Token, error) {
+	switch token, err := l.tokens.Token(); {
+	case err == nil || errors.Is(err, ErrDenied):
+		return token, err
+	case l.isAway.Load():
+		return nil, fmt.Errorf("log in at Google: %w", err)
+	default:
 		return nil, fmt.Errorf("%w: log in at Google: %w", ErrDenied, err)
 	}
-	return token, err
 }
 
 func (google) answerOf(err error) (int, string) {

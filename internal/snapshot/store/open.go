@@ -72,8 +72,24 @@ type folder struct {
 
 func (f folder) URI() string { return strings.TrimSuffix(f.bucket.place(f.prefix, "").URI(), "/") }
 
+// Put lets the object decide after a refusal, because the codes of stores prove nothing. Some call a name taken that is free. Under a lock,
+// others refuse the repetition of an upload whose answer was lost.
 func (f folder) Put(ctx context.Context, name string, data []byte) error {
-	return f.bucket.put(ctx, f.prefix+name, data)
+	ctx, last := noteFailures(ctx)
+	refusal := f.bucket.put(ctx, f.prefix+name, data)
+	if refusal == nil || ctx.Err() != nil || errors.Is(refusal, ErrUnreachable) {
+		return last.explain(refusal)
+	}
+	place := f.bucket.place(f.prefix+name, "")
+	switch stored, err := place.Look(ctx); {
+	case stored != nil:
+		return fmt.Errorf("write %s: %w", place.URI(), ErrExists)
+	case !errors.Is(refusal, ErrExists) && !errors.Is(refusal, ErrNothing):
+		return refusal
+	case err != nil:
+		return last.explain(err)
+	}
+	return errors.New(refusal.Error() + "; but nothing is stored there: check the policies of the bucket")
 }
 
 func (f folder) Delete(ctx context.Context, name string) error {
@@ -84,9 +100,10 @@ func (f folder) Delete(ctx context.Context, name string) error {
 }
 
 func (f folder) Get(ctx context.Context, o Object) (io.ReadCloser, error) {
+	ctx, last := noteFailures(ctx)
 	body, failure := f.bucket.place(f.prefix+o.Name, o.HiddenVersion).Read(ctx)
 	if !errors.Is(failure, ErrNothing) || o.HiddenVersion != "" {
-		return body, failure
+		return body, last.explain(failure)
 	}
 	for listed, err := range f.List(ctx, Listing{Prefix: o.Name, Hidden: true}) {
 		if err != nil {
@@ -104,6 +121,7 @@ func (f folder) List(ctx context.Context, l Listing) iter.Seq2[Object, error] {
 		l.After = f.prefix + l.After
 	}
 	return func(yield func(Object, error) bool) {
+		ctx, last := noteFailures(ctx)
 		var best Object // of the versions of one key so far
 		more := true
 		pass := func() {
@@ -123,7 +141,7 @@ func (f folder) List(ctx context.Context, l Listing) iter.Seq2[Object, error] {
 		if err == nil {
 			pass()
 		} else if more {
-			yield(Object{}, err)
+			yield(Object{}, last.explain(err))
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 	"unicode"
 
@@ -14,13 +15,19 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// identityTimeout limits a request to the cloud's identity service, because there may be none.
-const identityTimeout = 5 * time.Second
+const (
+	// identityTimeout limits a request to the cloud's identity service, because there may be none.
+	identityTimeout = 5 * time.Second
+	// identityPause follows a failed request. On a new node, Pods start before the agent that gives them their identity.
+	identityPause = 30 * time.Second
+)
 
-// podIdentity gets the Pod's credentials from the cloud. If the Pod has none, requests to the store are anonymous, and the cloud is not
-// asked again.
+// podIdentity gets the Pod's credentials from the cloud. While the Pod has none, requests to the store are anonymous, and the cloud is
+// asked again after a pause.
 type podIdentity struct {
 	credentials.IAM
+	pause     time.Duration
+	isPausing atomic.Bool
 
 	mu        sync.Mutex
 	last      credentials.Value
@@ -29,7 +36,7 @@ type podIdentity struct {
 
 // newPodIdentity returns a podIdentity that trusts the CAs of the system, because the CA of the store is not that of the cloud.
 func newPodIdentity(region string) *podIdentity {
-	return &podIdentity{IAM: credentials.IAM{Client: &http.Client{Timeout: identityTimeout}, Region: region}}
+	return &podIdentity{IAM: credentials.IAM{Client: &http.Client{Timeout: identityTimeout}, Region: region}, pause: identityPause}
 }
 
 // credentials returns the credentials of a location: from the Pod's variables, from the Secret, or from the cloud.
@@ -81,6 +88,8 @@ func (w *podIdentity) RetrieveWithCredContext(cc *credentials.CredContext) (cred
 		w.last = found
 	case w.last.AccessKeyID == "":
 		w.last.SignerType = credentials.SignatureAnonymous
+		w.isPausing.Store(true)
+		time.AfterFunc(w.pause, func() { w.isPausing.Store(false) })
 	}
 	return w.last, nil
 }
@@ -89,7 +98,10 @@ func (w *podIdentity) RetrieveWithCredContext(cc *credentials.CredContext) (cred
 func (w *podIdentity) IsExpired() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return !w.last.SignerType.IsAnonymous() && w.IAM.IsExpired()
+	if w.last.SignerType.IsAnonymous() {
+		return !w.isPausing.Load()
+	}
+	return w.IAM.IsExpired()
 }
 
 // identityError returns why the last request for credentials failed, or nil.

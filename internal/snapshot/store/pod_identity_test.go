@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/onsi/gomega"
 )
 
 // fakeCloud provides the credentials of a Pod in each of AWS's ways: as STS, as the agent of EKS Pod Identity, and as the metadata
@@ -167,6 +168,25 @@ func TestMissingCredentialsAreExplainedAndRequestedOnce(t *testing.T) {
 			}
 		})
 	}
+}
+
+// An archiver keeps its client for months.
+func TestTheCloudIsAskedAgainAfterAFailedFirstLogin(t *testing.T) {
+	c := &fakeCloud{lasts: time.Hour}
+	server := httptest.NewServer(c)
+	t.Cleanup(server.Close)
+	setVariables(t, nil)
+	b := newIdentityStore(t)
+	b.identity.Endpoint, b.identity.pause = server.URL, time.Second
+	c.down.Store(true)
+	look := func() error {
+		_, err := b.Look(t.Context())
+		return err
+	}
+	g := gomega.NewWithT(t)
+	g.Expect(look()).To(gomega.MatchError(ErrDenied))
+	c.down.Store(false)
+	g.Eventually(look, time.Minute, 100*time.Millisecond).Should(gomega.Succeed())
 }
 
 func TestOldCredentialsAreUsedUntilTheCloudAnswers(t *testing.T) {

@@ -25,6 +25,7 @@ type Bucket struct {
 	bucket, key   string
 	hiddenVersion string       // of a deleted object that is to be read
 	pauses        wait.Backoff // between retries while the store is overloaded or unreachable
+	lacks         *lacks
 }
 
 var _ Place = (*Bucket)(nil)

@@ -86,7 +86,7 @@ func newBucket(l v1alpha2.S3Location, u *url.URL, transport http.RoundTripper, a
 		return nil, fmt.Errorf("%w: %w", ErrBadLocation, err)
 	}
 	core.SetS3EnableDualstack(strings.Contains(u.Host, "dualstack.")) // the library's default leads to a name that firewalls may not allow
-	return &Bucket{core: core, identity: pod, bucket: l.Bucket, key: l.Key, pauses: overloadPauses}, nil
+	return &Bucket{core: core, identity: pod, bucket: l.Bucket, key: l.Key, pauses: overloadPauses, lacks: &lacks{}}, nil
 }
 
 // lookup returns whether requests name the bucket in the path or in the host name. The path is used with forcePathStyle, if the endpoint
@@ -123,7 +123,7 @@ func transport(access Access) (http.RoundTripper, error) {
 			return nil, fmt.Errorf("%w: ca.crt of the store contains no certificate", ErrBadLocation)
 		}
 	}
-	return t, nil
+	return notingTransport{listingGuard{t}}, nil
 }
 
 // stallGuard is a connection that fails if it stalls: after stallTimeout in a write, and after answerTimeout without an answer.

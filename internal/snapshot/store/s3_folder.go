@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync/atomic"
 
 	"github.com/minio/minio-go/v7"
 )
@@ -18,11 +19,17 @@ func (b *Bucket) at(key, hiddenVersion string) *Bucket {
 
 func (b *Bucket) place(key, hiddenVersion string) Place { return b.at(key, hiddenVersion) }
 
+// lacks are the features that a store has called not implemented. It is asked only once for each.
+type lacks struct{ conditions, versions atomic.Bool }
+
 func (b *Bucket) put(ctx context.Context, key string, data []byte) error {
 	b = b.at(key, "")
 	err := b.retryWhileOverloaded(ctx, func() error {
-		if err := b.putObject(ctx, Mark{}, data, b.matchCondition(nil)); !b.lacksConditions(ctx, nil, err) {
-			return err
+		if !b.lacks.conditions.Load() {
+			if err := b.putObject(ctx, Mark{}, data, b.matchCondition(nil)); !b.lacksConditions(ctx, nil, err) {
+				return err
+			}
+			b.lacks.conditions.Store(true)
 		}
 		return b.putObject(ctx, Mark{}, data, b.options())
 	})
@@ -39,12 +46,14 @@ func (b *Bucket) remove(ctx context.Context, key string) error {
 
 func (b *Bucket) scan(ctx context.Context, l Listing, found func(Object) bool) error {
 	began := false
+	l.Hidden = l.Hidden && !b.lacks.versions.Load()
 	err := b.scanOnce(ctx, l, func(o Object) bool {
 		began = true
 		return found(o)
 	})
 	// Stores without versions refuse in many ways. A fault that passes is not one of them: it would make an archive look shorter.
 	if l.Hidden && err != nil && !began && !isOverloaded(err) && !isAway(err) {
+		b.lacks.versions.Store(errorCode(err) == "NotImplemented") // a permission may still be granted
 		l.Hidden = false
 		err = b.scanOnce(ctx, l, found)
 	}

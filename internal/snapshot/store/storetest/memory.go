@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 )
@@ -19,6 +20,8 @@ import (
 type Memory struct {
 	// Locked makes Delete only hide objects, as a bucket with Object Lock does.
 	Locked bool
+	// Now is the clock of the store. Without it, objects have no time.
+	Now func() time.Time
 
 	mu      sync.Mutex
 	objects map[string]object
@@ -28,6 +31,7 @@ type Memory struct {
 type object struct {
 	data          []byte
 	hiddenVersion string
+	modified      time.Time
 }
 
 var _ store.Folder = (*Memory)(nil)
@@ -54,7 +58,11 @@ func (m *Memory) Put(_ context.Context, name string, data []byte) error {
 	case m.objects == nil:
 		m.objects = map[string]object{}
 	}
-	m.objects[name] = object{data: bytes.Clone(data)}
+	stored := object{data: bytes.Clone(data)}
+	if m.Now != nil {
+		stored.modified = m.Now()
+	}
+	m.objects[name] = stored
 	return nil
 }
 
@@ -94,7 +102,7 @@ func (m *Memory) list(l store.Listing) (map[string]store.Object, error) {
 	listed := map[string]store.Object{}
 	for name, o := range m.objects {
 		rest, matches := strings.CutPrefix(name, l.Prefix)
-		entry := store.Object{Name: name, Bytes: int64(len(o.data)), HiddenVersion: o.hiddenVersion}
+		entry := store.Object{Name: name, Bytes: int64(len(o.data)), Modified: o.modified, HiddenVersion: o.hiddenVersion}
 		if folder, _, isDeeper := strings.Cut(rest, "/"); l.Shallow && isDeeper {
 			entry = store.Object{Name: l.Prefix + folder + "/"}
 		}
@@ -113,7 +121,7 @@ func (m *Memory) Delete(_ context.Context, name string) error {
 	case m.failure != nil:
 		return m.failure
 	case found && m.Locked:
-		m.objects[name] = object{data: o.data, hiddenVersion: "1"}
+		m.objects[name] = object{data: o.data, hiddenVersion: "1", modified: o.modified}
 	default:
 		delete(m.objects, name)
 	}
