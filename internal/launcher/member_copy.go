@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"path/filepath"
 	"time"
 )
 
@@ -22,9 +23,16 @@ func (s Snapshot) isMemberCopy() bool {
 	return err == nil && info.IsDir()
 }
 
+// DatabaseAheadFile marks the copy of a data directory whose database has applied more than its log has, as after a crash of etcd 3.6.
+// That database has all data, and etcd would not start from it beside this log.
+const DatabaseAheadFile = "database-ahead"
+
 // replayLog lets etcd apply the whole log of the copy, and returns the path of its database, which then has all data. etcd runs alone for
 // that: it forms a cluster of its own, and listens only locally.
 func (s Snapshot) replayLog(ctx context.Context, etcd string) (string, error) {
+	if _, err := os.Stat(filepath.Join(s.File, DatabaseAheadFile)); err == nil {
+		return Volume{DataDir: s.File}.db(), nil
+	}
 	// No quota: the recovered cluster would inherit an alarm NOSPACE.
 	run, err := onLoopback(etcd, s.File, "--force-new-cluster", "--quota-backend-bytes=-1")
 	if err != nil {

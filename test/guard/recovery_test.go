@@ -77,6 +77,42 @@ func TestRecoveryFromOneOfTwoDisksLosesNothing(t *testing.T) {
 	})
 }
 
+// etcd applies entries while it saves them, so after a crash its database can be ahead of its log. It forms no cluster from such data.
+func TestRecoveryFromADatabaseThatIsAheadOfItsLog(t *testing.T) {
+	withEachEtcd(t, []string{"a"}, func(c *cluster, j *traffic.Journal) {
+		m := c.members[0]
+		log, earlier := filepath.Join(m.disk, "data", "member", "wal"), filepath.Join(c.t.TempDir(), "wal")
+		m.kill()
+		if err := os.CopyFS(earlier, os.DirFS(log)); err != nil {
+			c.t.Fatal(err)
+		}
+		c.start(m)
+		c.write(j, "after", 20, m)
+		_ = m.command.Process.Signal(os.Interrupt)
+		<-m.ended
+		if err := errors.Join(os.RemoveAll(log), os.Rename(earlier, log)); err != nil {
+			c.t.Fatal(err)
+		}
+		if err := j.Check(j.Acked(), c.read(c.recoverFrom(m), patience)); err != nil {
+			c.t.Error(err)
+		}
+	})
+}
+
+func TestAClusterStartsFromASnapshotWithoutKeys(t *testing.T) {
+	withEachEtcd(t, []string{"a"}, func(c *cluster, j *traffic.Journal) {
+		file := filepath.Join(c.t.TempDir(), "snapshot.db")
+		if err := database.WriteEmpty(file); err != nil {
+			c.t.Fatal(err)
+		}
+		first := c.restoreFrom(file)
+		c.write(j, "after", 1, first)
+		if stored := c.read(first, patience); len(stored) != 1 {
+			c.t.Errorf("the cluster has %v", stored)
+		}
+	})
+}
+
 // A learner can have the newest log, or the only one. etcd alone cannot form a cluster from it: --force-new-cluster leaves no voter.
 func TestRecoveryFromTheDiskOfALearner(t *testing.T) {
 	withEachEtcd(t, []string{"a"}, func(c *cluster, j *traffic.Journal) {

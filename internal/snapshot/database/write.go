@@ -40,6 +40,16 @@ func WriteSnapshot(path string, c Content) (int64, error) {
 	return size + sha256.Size, errors.Join(appendChecksum(file, size), file.Close())
 }
 
+// WriteEmpty replaces the file at path by a snapshot without keys, users and leases.
+func WriteEmpty(path string) error {
+	buckets := map[string][]Entry{}
+	for _, name := range []string{"meta", "cluster", "members", "members_removed", "lease", "alarm", "auth", "authUsers", "authRoles"} {
+		buckets[name] = nil
+	}
+	_, err := WriteSnapshot(path, Content{OtherBuckets: buckets, Rows: func(func([]Row, error) bool) {}})
+	return err
+}
+
 func (c Content) fill(db *bbolt.DB) (size int64, err error) {
 	if err := db.Update(c.createBuckets); err != nil {
 		return 0, err

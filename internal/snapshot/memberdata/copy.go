@@ -10,6 +10,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/cozystack/etcd-operator/internal/launcher"
+	"github.com/cozystack/etcd-operator/internal/snapshot/database"
 )
 
 // Copy copies a data directory, like Pack and Unpack.
@@ -81,7 +84,7 @@ func Unpack(data io.Reader, dir string) error {
 	for {
 		header, err := archive.Next()
 		if err == io.EOF { //nolint:errorlint // an error of the stream may wrap io.EOF
-			return commitWholeLog(dir)
+			return prepareReplay(dir)
 		}
 		if err == nil {
 			err = unpackFile(archive, dir, header.Name)
@@ -90,6 +93,17 @@ func Unpack(data io.Reader, dir string) error {
 			return fmt.Errorf("copy the member's data directory: %w", err)
 		}
 	}
+}
+
+func prepareReplay(dir string) error {
+	end, err := readLog(dir)
+	if err != nil {
+		return err
+	}
+	if facts, err := database.InspectHeader(DatabasePath(dir)); err == nil && facts.AppliedIndex > end.index { // etcd reports any damage
+		return os.WriteFile(filepath.Join(dir, launcher.DatabaseAheadFile), nil, 0o600)
+	}
+	return commitWholeLog(dir)
 }
 
 func unpackFile(content io.Reader, dir, name string) error {

@@ -35,5 +35,6 @@ func Inspect(dir string) (task.MemberData, error) {
 		return task.MemberData{}, fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 	found.Revision = facts.Revision + end.revisionsAfter(facts.AppliedIndex)
+	found.Index = max(found.Index, facts.AppliedIndex) // after a crash, the database can be ahead of the log
 	return found, nil
 }
