@@ -6,6 +6,7 @@ import (
 	"crypto/rsa"
 	"crypto/sha256"
 	"encoding/base64"
+	"fmt"
 	"io"
 	"log"
 	"net"
@@ -14,6 +15,7 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -34,12 +36,13 @@ import (
 
 // testStore is the server of a store, behind a proxy that injects faults.
 type testStore struct {
-	url, direct  string
-	in           func(bucket string) v1alpha2.SnapshotLocation
-	logins       []map[string]string // each kind of valid credentials
-	wrongLogins  []map[string]string
-	keepsDeleted bool
-	admits       func(*http.Request) bool
+	url, direct    string
+	in             func(bucket string) v1alpha2.SnapshotLocation
+	logins         []map[string]string // each kind of valid credentials
+	wrongLogins    []map[string]string
+	keepsDeleted   bool
+	createsBuckets bool // at the first upload
+	admits         func(*http.Request) bool
 
 	// The numbers of requests that are still to fail.
 	throttled, cutUploads, cutDownloads atomic.Int32
@@ -52,9 +55,11 @@ func eachStore(t *testing.T, test func(*testing.T, *testStore)) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := &testStore{direct: etcdtest.FreeAddress(t)}
-			start := map[string]func(*testing.T){"s3": s.startLockedS3, "azure": s.startAzure, "gcs": s.startGoogle}[name]
+			start := map[string]func(*testing.T){
+				"s3": s.startVersityGW, "minio": s.startMinIO, "seaweedfs": s.startSeaweedFS, "azure": s.startAzure, "gcs": s.startGoogle,
+			}[name]
 			if start == nil {
-				t.Fatal("unknown store: use s3, azure or gcs")
+				t.Fatal("unknown store: use s3, minio, seaweedfs, azure or gcs")
 			}
 			front := httptest.NewServer(s)
 			t.Cleanup(front.Close)
@@ -104,14 +109,47 @@ func (s *testStore) awaitServer(t *testing.T) {
 
 var storeSecret = &corev1.LocalObjectReference{Name: "store"}
 
-func (s *testStore) startLockedS3(t *testing.T) {
-	g := gomega.NewWithT(t)
+func (s *testStore) startVersityGW(t *testing.T) {
 	run(t, []string{"ROOT_ACCESS_KEY_ID=" + accessKey, "ROOT_SECRET_ACCESS_KEY=" + secretKey}, etcdtest.Program(t, "versitygw"),
 		"--port", s.direct, "--region", region, "posix", "--versioning-dir", t.TempDir(), t.TempDir())
+	s.useLockedBucket(t)
+}
+
+func (s *testStore) startMinIO(t *testing.T) {
+	settings := []string{"MINIO_ROOT_USER=" + accessKey, "MINIO_ROOT_PASSWORD=" + secretKey, "MINIO_UPDATE=off", "MINIO_BROWSER=off"}
+	run(t, settings, "minio", "server", "--quiet", "--address", s.direct, "--certs-dir", t.TempDir(), t.TempDir())
+	s.useLockedBucket(t)
+}
+
+func (s *testStore) startSeaweedFS(t *testing.T) {
+	users := filepath.Join(t.TempDir(), "users.json")
+	login := fmt.Sprintf(`{"accessKey": %q, "secretKey": %q}`, accessKey, secretKey)
+	text := `{"identities": [{"name": "test", "actions": ["Admin", "Read", "List", "Write"], "credentials": [` + login + `]}]}`
+	gomega.NewWithT(t).Expect(os.WriteFile(users, []byte(text), 0o600)).To(gomega.Succeed())
+	host, port, _ := net.SplitHostPort(s.direct)
+	args := []string{
+		"-logtostderr", "server", "-dir=" + t.TempDir(), "-ip=" + host, "-ip.bind=" + host, "-master.peers=none", "-master.telemetry=false",
+		"-master.volumeSizeLimitMB=128", "-volume.max=50", "-s3", "-s3.port=" + port, "-s3.port.iceberg=0", "-s3.config=" + users,
+	}
+	const listeners = "master.port master.port.grpc volume.port volume.port.grpc filer.port filer.port.grpc s3.port.grpc"
+	for listener := range strings.FieldsSeq(listeners) {
+		_, free, _ := net.SplitHostPort(etcdtest.FreeAddress(t))
+		args = append(args, "-"+listener+"="+free)
+	}
+	run(t, nil, "weed", args...)
+	s.useLockedBucket(t)
+	s.createsBuckets = true
+}
+
+// useLockedBucket creates a bucket with Object Lock in an S3 server.
+func (s *testStore) useLockedBucket(t *testing.T) {
+	g := gomega.NewWithT(t)
 	s.awaitServer(t)
 	client, err := minio.New(s.direct, &minio.Options{Creds: credentials.NewStaticV4(accessKey, secretKey, ""), Region: region})
 	g.Expect(err).To(gomega.Succeed())
-	g.Expect(client.MakeBucket(t.Context(), bucket, minio.MakeBucketOptions{ObjectLocking: true})).To(gomega.Succeed())
+	eventually(t, "create the bucket", func() error {
+		return client.MakeBucket(t.Context(), bucket, minio.MakeBucketOptions{ObjectLocking: true})
+	})
 	g.Expect(client.SetObjectLockConfig(t.Context(), bucket, new(minio.Compliance), new(uint(1)), new(minio.Days))).To(gomega.Succeed())
 	s.keepsDeleted = true
 	s.logins = []map[string]string{{task.S3AccessKey: accessKey, task.S3SecretKey: secretKey}}

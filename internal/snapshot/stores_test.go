@@ -201,5 +201,7 @@ func (c *storeCase) missingBucket() {
 	c.Expect(c.names(store.Listing{Hidden: true})).Error().To(MatchError(store.ErrMissing))
 	c.Expect(c.place.Look(c.ctx)).Error().To(MatchError(store.ErrMissing))
 	c.Expect(c.get("a")).Error().To(MatchError(store.ErrMissing))
-	c.Expect(c.folder.Put(c.ctx, "a", []byte("a"))).To(MatchError(store.ErrMissing))
+	if !c.createsBuckets {
+		c.Expect(c.folder.Put(c.ctx, "a", []byte("a"))).To(MatchError(store.ErrMissing))
+	}
 }
