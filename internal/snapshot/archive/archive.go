@@ -17,6 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
 // Format is the version of records and segments.
@@ -27,6 +28,8 @@ type Archive struct {
 	Folder store.Folder
 	// Keys are needed only to read encrypted segments and snapshots.
 	Keys encryption.Keys
+	// Reader decides which snapshots a plan prefers, and which objects count in a History.
+	Reader task.Reader
 	// Progress may be nil. It gets bytes, in the goroutine of the caller. total is 0 if it is unknown.
 	Progress func(step Step, done, total int64)
 }

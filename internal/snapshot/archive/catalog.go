@@ -88,8 +88,8 @@ func (a Archive) segmentsBetween(ctx context.Context, timeline string, since, un
 	return all, nil
 }
 
-// LastSegment returns the segment at the end of a timeline. It lists only the last two hours that have segments: two, because a
-// slower archiver may have begun the last one.
+// LastSegment returns the segment at the end of a timeline. It lists only the last hour that has segments, and the one before:
+// a slower archiver may have begun the last one. Some stores still list thousands of emptied hours before those.
 func (a Archive) LastSegment(ctx context.Context, timeline string) (s Segment, found bool, err error) {
 	hours, err := a.hours(ctx, timeline)
 	if err != nil {
@@ -102,6 +102,8 @@ func (a Archive) LastSegment(ctx context.Context, timeline string) (s Segment, f
 		}
 		if len(segments) > 0 {
 			s, found = slices.MaxFunc(append(segments, s), compareSegments), true
+		}
+		if found {
 			listed++
 		}
 	}

@@ -102,6 +102,9 @@ func (c Change) hasRowsOf(other Change) bool {
 	return slices.EqualFunc(c.Rows, other.Rows, func(a, b Row) bool { return a.Deleted == b.Deleted && bytes.Equal(a.Data, b.Data) })
 }
 
+// maxEvents is the most that one revision may have in an archiver's memory.
+const maxEvents = 2_000_000
+
 // ErrCompacted: a snapshot no longer has all events of the wanted revisions.
 var ErrCompacted = errors.New("etcd has compacted the revisions")
 
@@ -116,6 +119,9 @@ func ReadChanges(file string, after int64, visit func(Change) error) (revision i
 		for more := rows.Scan(); more; {
 			c := Change{Revision: rows.Row.Revision, Late: true}
 			for ; more && rows.Row.Revision == c.Revision; more = rows.Scan() {
+				if len(c.Rows) == maxEvents {
+					return fmt.Errorf("%w: revision %d has more than %d events", ErrTooLarge, c.Revision, maxEvents)
+				}
 				c.Rows = append(c.Rows, Row{rows.Row.Deleted, rows.Row.Data})
 			}
 			if rows.Err != nil {

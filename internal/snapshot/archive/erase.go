@@ -23,7 +23,7 @@ func (a Archive) erase(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	folders := []string{baseFolder(id)}
+	folders := []string{baseFolder(id), specFolder(id)}
 	for _, hour := range hours {
 		folders = append(folders, hourFolder(id, hour))
 	}

@@ -4,11 +4,8 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sync"
-	"time"
 
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
-	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 )
 
 // Window is a period in which each revision can be restored.
@@ -45,7 +42,7 @@ func GapAfter(gaps []Gap, p Point) (Gap, bool) {
 	return Gap{}, false
 }
 
-// History is what the names of all objects tell about a timeline.
+// History is what the names of all objects, and the records of snapshots, tell about a timeline.
 type History struct {
 	Windows  []Window `json:"windows"`
 	Gaps     []Gap    `json:"gaps,omitempty"`
@@ -55,45 +52,21 @@ type History struct {
 	// Bytes and Keys are the size of the segments, and the keys that they are encrypted for.
 	Bytes int64                `json:"segmentBytes"`
 	Keys  []encryption.KeyName `json:"keys,omitempty"`
+	// Obstacles say why the reader cannot use some objects. The windows leave those out.
+	Obstacles []string `json:"obstacles,omitempty"`
 }
 
 // History lists a whole timeline.
 func (a Archive) History(ctx context.Context, timeline string) (History, error) {
-	bases, err := a.Bases(ctx, timeline)
-	if err != nil {
-		return History{}, err
-	}
-	return a.historyWith(ctx, timeline, bases)
+	s := Survey{Timeline: timeline}
+	err := s.Update(ctx, a)
+	return s.History(), err
 }
 
-// historyWith keeps only a summary of each hour in memory.
 func (a Archive) historyWith(ctx context.Context, timeline string, bases []Base) (History, error) {
-	hours, err := a.hours(ctx, timeline)
-	if err != nil {
-		return History{}, err
-	}
-	var h History
-	var all []run
-	var mu sync.Mutex
-	_, err = inParallel(ctx, hours, func(ctx context.Context, hour time.Time) (struct{}, error) {
-		segments, err := list(ctx, a.Folder, store.Listing{Prefix: hourFolder(timeline, hour)}, ParseSegment)
-		mu.Lock()
-		defer mu.Unlock()
-		all = append(all, runsOf(segments)...)
-		for _, s := range segments {
-			h.Segments, h.Bytes, h.Keys = h.Segments+1, h.Bytes+s.Bytes, addKey(h.Keys, s.Key)
-			if s.HiddenVersion != "" {
-				h.Hidden++
-			}
-		}
-		return struct{}{}, err
-	})
-	if err != nil {
-		return History{}, err
-	}
-	all = joinRuns(all)
-	h.Windows, h.Gaps = windowsOf(all, bases), gapsOf(all, bases)
-	return h, nil
+	s := Survey{Timeline: timeline}
+	err := s.updateWith(ctx, a, bases)
+	return s.History(), err
 }
 
 func addKey(sorted []encryption.KeyName, key encryption.KeyName) []encryption.KeyName {

@@ -61,6 +61,8 @@ func (s Segment) Point() Point {
 	return Point{Timeline: s.Timeline, Revision: s.Last, Time: s.Time, Behind: s.Behind}
 }
 
+func (s Segment) isAhead() bool { return !s.Modified.IsZero() && s.Time.Sub(s.Modified) > handover }
+
 func (s Segment) has(revision int64) bool { return s.After < revision && revision <= s.Last }
 
 func compareSegments(a, b Segment) int { return comparePoints(a.Point(), b.Point()) }

@@ -2,6 +2,7 @@ package archive
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -37,7 +38,7 @@ func (a Archive) Prune(ctx context.Context, before time.Time, avoid []string, is
 		if err := a.pruneSegments(ctx, r, &p); err != nil {
 			return p, err
 		}
-		if err := a.pruneRecords(ctx, r); err != nil {
+		if err := errors.Join(a.pruneRecords(ctx, r), a.pruneSpecs(ctx, r)); err != nil {
 			return p, err
 		}
 	}
@@ -47,7 +48,7 @@ func (a Archive) Prune(ctx context.Context, before time.Time, avoid []string, is
 // anchorOf returns the base from which all segments stay: the newest good one before the window, or else the oldest.
 func anchorOf(bases []Base, before time.Time, avoid []string) (Base, bool) {
 	// The store may drop a hidden version at any time.
-	good := slices.DeleteFunc(without(bases, avoid), func(b Base) bool { return b.Snapshot.HiddenVersion != "" })
+	good := visible(without(bases, avoid))
 	if before.IsZero() && len(good) > 0 {
 		return good[0], true
 	}

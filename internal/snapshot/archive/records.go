@@ -25,6 +25,8 @@ type Timeline struct {
 	// Parent is the timeline from which the cluster was restored, if it was.
 	Parent         string `json:"parent,omitempty"`
 	ParentRevision int64  `json:"parentRevision,omitempty"`
+	// Ancestors are the points from which the parent and those before it began. Their timelines may be in another prefix.
+	Ancestors []Point `json:"ancestors,omitempty"`
 }
 
 // BaseRecord makes a snapshot a base. It has all that a restore needs when Kubernetes is gone.

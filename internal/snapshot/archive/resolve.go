@@ -21,11 +21,13 @@ type Plan struct {
 	Segments []Segment
 	// Ended means that the cluster has stopped at this point.
 	Ended bool
-	// UncertainUntil is set if no archiver was watching at the wanted time. The changes that one found at this later time are left out,
-	// although some may be older than the wanted time.
+	// UncertainUntil is set if no archiver with a right clock was watching at the wanted time. The changes with this later time are left
+	// out, although some may be older than the wanted time.
 	UncertainUntil time.Time
 	// SampledUntil leaves out later leases and users, unless it is zero.
 	SampledUntil time.Time
+	// PassedOver are the ends of other timelines with data that this one does not continue.
+	PassedOver []Point
 }
 
 // errNoWindow is replaced by an explanation before it leaves the package.
@@ -33,7 +35,11 @@ var errNoWindow = errors.New("no window has the target")
 
 // Resolve finds the point that a target means. It reads at most a few segments, so only Check and Merge find all damage.
 func (a Archive) Resolve(ctx context.Context, t Target) (Plan, error) {
-	all, err := a.Select(ctx, t.Timeline)
+	stored, err := a.allOutlines(ctx)
+	if err != nil {
+		return Plan{}, err
+	}
+	all, err := narrow(stored, t.Timeline)
 	if err != nil {
 		return Plan{}, err
 	}
@@ -46,7 +52,12 @@ func (a Archive) Resolve(ctx context.Context, t Target) (Plan, error) {
 	case len(fitting[0].Bases) == 0:
 		return Plan{}, a.explainNoBase(ctx, fitting[0], all)
 	}
-	return a.resolveIn(ctx, fitting[0], t)
+	p, err := a.resolveIn(ctx, fitting[0], t)
+	if err != nil {
+		return Plan{}, err
+	}
+	p.PassedOver = passedOver(stored, p.Timeline)
+	return p, nil
 }
 
 // explainNoBase offers the ends of the other timelines.
@@ -71,7 +82,7 @@ func (a Archive) resolveIn(ctx context.Context, o Outline, t Target) (Plan, erro
 	if wantsEnd {
 		t.Revision = o.End.Revision
 	}
-	p, err := a.plan(ctx, &o, t)
+	p, err := a.planReadable(ctx, &o, t)
 	switch {
 	case errors.Is(err, errNoWindow):
 		return Plan{}, a.explain(ctx, t, []Outline{o})
@@ -81,6 +92,26 @@ func (a Archive) resolveIn(ctx context.Context, o Outline, t Target) (Plan, erro
 		p.Time, p.Behind = o.End.Time, o.End.Behind
 	}
 	p.Ended = o.Ended && p.Revision == o.End.Revision
+	return p, nil
+}
+
+// planReadable goes back to an older base if the reader cannot use the newest, as after a downgrade. If none helps, it returns the plan
+// with the newest, whose download names the obstacle.
+func (a Archive) planReadable(ctx context.Context, o *Outline, t Target) (Plan, error) {
+	first, err := a.plan(ctx, o, t)
+	if err != nil {
+		return Plan{}, err
+	}
+	rest, p := *o, first
+	for a.Reader.Obstacle(p.Record.Artifact) != "" {
+		rest.Bases = without(rest.Bases, []string{p.Base.Snapshot.Name})
+		switch p, err = a.plan(ctx, &rest, t); {
+		case errors.Is(err, errNoWindow), errors.As(err, new(*TargetError)), err == nil && p.Revision != first.Revision:
+			return first, nil
+		case err != nil:
+			return Plan{}, err
+		}
+	}
 	return p, nil
 }
 
@@ -182,6 +213,9 @@ func (a Archive) findRevision(ctx context.Context, p *Plan, segments []Segment, 
 	switch {
 	case err != nil:
 		return err
+	case next.isAhead:
+		p.UncertainUntil = next.foundAt
+		return nil
 	case isConfirmed || next.wasWatched:
 	case next.foundAt.IsZero() && next.unusable != nil:
 		return a.addNearest(ctx, next.unusable, p.Point, next.unusableUntil)
@@ -197,6 +231,7 @@ func (a Archive) findRevision(ctx context.Context, p *Plan, segments []Segment, 
 type nextChange struct {
 	foundAt       time.Time
 	wasWatched    bool // an archiver saw it when it happened
+	isAhead       bool // the store has got it long before its time, so a clock was wrong
 	unusable      *TargetError
 	unusableUntil int64
 }
@@ -214,6 +249,7 @@ func (a Archive) advance(ctx context.Context, p *Point, segments []Segment, at t
 		}
 		first := l.changes[from-l.After]
 		next.foundAt, next.wasWatched = first.Time, next.wasWatched || !first.Late
+		next.isAhead = next.isAhead || l.isAhead()
 		for _, c := range l.changes {
 			if c.Revision > p.Revision && !c.Time.After(at) {
 				p.Revision, p.Time = c.Revision, c.Time

@@ -18,6 +18,8 @@ type Target struct {
 	Revision int64
 	// Timeline is needed if several fit.
 	Timeline string
+	// Own is the present timeline of the cluster that the user has named, if there is one. That cluster's data comes first.
+	Own string
 	// Avoid names damaged snapshots. An older one and more segments take their place.
 	Avoid []string
 }
@@ -56,13 +58,23 @@ func (t Target) isIn(w Window) bool { return t.distance(w.From) >= 0 && t.distan
 
 // Select returns the outline of a timeline, or all outlines for "". Unlike Outlines, it returns an error if there is none.
 func (a Archive) Select(ctx context.Context, timeline string) ([]Outline, error) {
-	all, err := a.Outlines(ctx)
-	switch {
-	case err != nil:
+	all, err := a.allOutlines(ctx)
+	if err != nil {
 		return nil, err
-	case len(all) == 0:
-		return nil, refusal(ErrEmpty, "%s/%s has no timeline; use the destination of a continuous schedule", a.Folder.URI(), rootFolder)
-	case timeline == "":
+	}
+	return narrow(all, timeline)
+}
+
+func (a Archive) allOutlines(ctx context.Context) ([]Outline, error) {
+	all, err := a.Outlines(ctx)
+	if err == nil && len(all) == 0 {
+		return nil, a.explainEmpty(ctx)
+	}
+	return all, err
+}
+
+func narrow(all []Outline, timeline string) ([]Outline, error) {
+	if timeline == "" {
 		return all, nil
 	}
 	for _, o := range all {
@@ -76,23 +88,40 @@ func (a Archive) Select(ctx context.Context, timeline string) ([]Outline, error)
 // handover is how long a timeline may seem to go on after the start of the next one, because clocks differ.
 const handover = time.Minute
 
-// candidates returns the timelines that a target may mean. It needs at least one outline.
+// candidates returns the timelines that a target may mean. It needs at least one outline. Without doubt, there is one: it is of the named
+// cluster, or it continues all that came before it.
 func (t Target) candidates(all []Outline) []Outline {
 	newest := all[len(all)-1]
-	fitting := slices.DeleteFunc(slices.Clone(all), func(o Outline) bool { return !t.fits(o, newest) })
-	if len(fitting) == 1 { // a point that one cluster lacks must not give the data of its neighbor
-		fitting = append(fitting, slices.DeleteFunc(slices.Clone(all), func(o Outline) bool { return !o.isNeighborOf(fitting[0]) })...)
+	if own := t.ownCandidates(all); len(own) == 1 {
+		return own
 	}
-	if t.Revision != 0 || len(fitting) != 1 || fitting[0].ID != newest.ID || newest.Parent != "" {
+	fitting := slices.DeleteFunc(slices.Clone(all), func(o Outline) bool { return !t.fits(o, newest) })
+	if len(fitting) != 1 || len(fitting[0].Bases) == 0 {
 		return fitting
 	}
-	// The newest cluster began empty. After a disaster, a tool that applies manifests creates such a cluster by accident.
-	return slices.DeleteFunc(slices.Clone(all), func(o Outline) bool { return o.ID != newest.ID && len(o.Bases) == 0 })
+	chosen := fitting[0]
+	line := lineOf(all, chosen.ID)
+	for _, o := range all {
+		// After a disaster, a tool that applies manifests may create the cluster again: empty, or from an old snapshot.
+		isLeftBehind := len(o.Bases) > 0 && !o.Start.After(chosen.Start) && !o.isAmong(line)
+		if isLeftBehind || o.isNeighborOf(chosen) {
+			fitting = append(fitting, o)
+		}
+	}
+	return fitting
 }
 
-// isNeighborOf reports whether two clusters have written to the prefix at the same time.
-func (o *Outline) isNeighborOf(other Outline) bool {
-	return (o.Namespace != other.Namespace || o.Name != other.Name) && o.Start.Before(other.End.Time) && other.Start.Before(o.End.Time)
+// ownCandidates returns the timelines of the named cluster that fit.
+func (t Target) ownCandidates(all []Outline) []Outline {
+	i := slices.IndexFunc(all, func(o Outline) bool { return o.ID == t.Own })
+	if i < 0 {
+		return nil
+	}
+	own := all[i]
+	if t.fits(own, own) {
+		return []Outline{own}
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(o Outline) bool { return !o.isSameCluster(own.Timeline) || !t.fits(o, own) })
 }
 
 func (t Target) fits(o, newest Outline) bool {

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/klauspost/compress/zstd"
@@ -78,15 +79,7 @@ func (w *Writer) Add(c Change) error {
 	if c.Late {
 		kind = recordLateChange
 	}
-	record := newRecord(at)
-	for _, row := range c.Rows {
-		if row.Deleted {
-			record = appendText(record, partDelete, row.Data)
-		} else {
-			record = appendText(record, partPut, row.Data)
-		}
-	}
-	if err := w.addRecord(kind, record, len(c.Rows)); err != nil {
+	if err := w.addChange(kind, at, c.Rows); err != nil {
 		return fmt.Errorf("add revision %d: %w", c.Revision, err)
 	}
 	if w.open.Last, w.open.Time = c.Revision, at; !c.Late {
@@ -126,11 +119,43 @@ func (w *Writer) AddAuth(at time.Time, a Auth) error {
 func newRecord(at time.Time) []byte { return appendNumber(nil, partTime, max(at.UnixNano(), 1)) }
 
 func (w *Writer) addRecord(kind protowire.Number, record []byte, parts int) error {
-	const frameBytes = 1024 // more than the header and the checksum need
-	if len(w.records)+len(record) > maxPlainBytes-frameBytes || w.items+1+parts > maxItems {
-		return fmt.Errorf("%w: %d entries with %d bytes", ErrTooLarge, parts, len(record))
+	if err := w.beginRecord(kind, len(record), parts); err != nil {
+		return err
 	}
-	w.records, w.items = appendText(w.records, kind, record), w.items+1+parts
+	w.records = append(w.records, record...)
+	return nil
+}
+
+// addChange copies the rows only once, because a revision may fill a large part of the archiver's memory.
+func (w *Writer) addChange(kind protowire.Number, at time.Time, rows []Row) error {
+	start := newRecord(at)
+	size := len(start)
+	for _, row := range rows {
+		size += protowire.SizeTag(partDelete) + protowire.SizeBytes(len(row.Data))
+	}
+	if err := w.beginRecord(kind, size, len(rows)); err != nil {
+		return err
+	}
+	w.records = append(w.records, start...)
+	for _, row := range rows {
+		part := partPut
+		if row.Deleted {
+			part = partDelete
+		}
+		w.records = appendText(w.records, part, row.Data)
+	}
+	return nil
+}
+
+// beginRecord makes room for a record, whose bytes have to follow.
+func (w *Writer) beginRecord(kind protowire.Number, size, parts int) error {
+	const frameBytes = 1024 // more than the header and the checksum need
+	if len(w.records)+size > maxPlainBytes-frameBytes || w.items+1+parts > maxItems {
+		return fmt.Errorf("%w: %d entries with %d bytes", ErrTooLarge, parts, size)
+	}
+	w.records = protowire.AppendVarint(protowire.AppendTag(w.records, kind, protowire.BytesType), uint64(size))
+	w.records = slices.Grow(w.records, size)
+	w.items += 1 + parts
 	return nil
 }
 

@@ -93,6 +93,14 @@ func (k Keys) Has(name KeyName) bool {
 	return slices.ContainsFunc(k.public, func(p PublicKey) bool { return p.Name() == name })
 }
 
+// Names returns the names of all keys.
+func (k Keys) Names() (names []string) {
+	for _, p := range k.public {
+		names = append(names, string(p.Name()))
+	}
+	return names
+}
+
 // KeyName stands for a key in names of objects and in a status: a classic public key, or as much of a post-quantum one.
 type KeyName string
 

@@ -92,3 +92,30 @@ func URI(at v1alpha2.SnapshotLocation) string {
 	p := partsOf(tidy(at))
 	return p.root + *p.key
 }
+
+// SamePlace reports whether two locations name the same object or folder. The URI is not enough: two stores can have the same bucket.
+func SamePlace(a, b v1alpha2.SnapshotLocation) bool {
+	return strings.TrimSuffix(URI(a), "/") == strings.TrimSuffix(URI(b), "/") && HostOf(a) == HostOf(b)
+}
+
+// HostOf returns the endpoint of a store without its scheme and default port. It is empty for a volume.
+func HostOf(at v1alpha2.SnapshotLocation) string {
+	scheme, rest, _ := strings.Cut(strings.ToLower(EndpointOf(tidy(at))), "://")
+	defaultPort := map[string]string{"http": ":80", "https": ":443"}[scheme]
+	return strings.TrimSuffix(strings.TrimSuffix(rest, "/"), defaultPort)
+}
+
+// ReachedAs returns the place at with the credentials and settings of another location in the same bucket. Its encryption stays.
+func ReachedAs(at, model v1alpha2.SnapshotLocation) v1alpha2.SnapshotLocation {
+	to := WithKey(model, KeyOf(at))
+	to.EncryptionSecretRef = at.EncryptionSecretRef.DeepCopy()
+	switch {
+	case at.S3 != nil:
+		to.S3.Endpoint, to.S3.Bucket = at.S3.Endpoint, at.S3.Bucket
+	case at.Azure != nil:
+		to.Azure.Endpoint = at.Azure.Endpoint
+	case at.GCS != nil:
+		to.GCS.Endpoint = at.GCS.Endpoint
+	}
+	return to
+}

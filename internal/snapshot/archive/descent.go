@@ -1,0 +1,137 @@
+package archive
+
+import (
+	"slices"
+	"time"
+)
+
+// This file says how the timelines of a prefix belong together. Only their records count: equal names and fitting times prove nothing.
+
+// maxAncestors limits the record of a timeline, and the status of its cluster.
+const maxAncestors = 16
+
+// origins returns the points from which the timeline and its ancestors began. A revision is 0 if it is unknown.
+func (t Timeline) origins() []Point {
+	if t.Parent == "" {
+		return t.Ancestors
+	}
+	return append([]Point{{Timeline: t.Parent, Revision: t.ParentRevision}}, t.Ancestors...)
+}
+
+// DescendsFrom reports whether the record names another timeline as the parent or an ancestor.
+func (t Timeline) DescendsFrom(id string) bool {
+	return slices.ContainsFunc(t.origins(), func(p Point) bool { return p.Timeline == id })
+}
+
+// Ancestors returns the points from which a timeline and those before it began, the newest first.
+func Ancestors(all []Outline, id string) (found []Point) {
+	for _, o := range slices.Backward(all) {
+		isAncestor := slices.ContainsFunc(found, func(p Point) bool { return p.Timeline == o.ID })
+		if o.ID != id && !isAncestor {
+			continue
+		}
+		for _, p := range o.origins() {
+			if isTimelineID(p.Timeline) && !slices.Contains(found, p) {
+				found = append(found, p)
+			}
+		}
+	}
+	return found[:min(len(found), maxAncestors)]
+}
+
+func (t Timeline) isSameCluster(other Timeline) bool { return t.UID != "" && t.UID == other.UID }
+
+func (t Timeline) hasNameOf(other Timeline) bool {
+	return t.Namespace == other.Namespace && t.Name == other.Name
+}
+
+// goesOnFrom reports whether o takes the place of an earlier timeline. A later one of the same EtcdCluster does, whatever point its
+// users have chosen. Another EtcdCluster must have begun with all data of the earlier one, after that had stopped.
+func (o Outline) goesOnFrom(earlier Outline) bool {
+	if o.isSameCluster(earlier.Timeline) {
+		return !earlier.DescendsFrom(o.ID) // only a wrong clock puts a child first
+	}
+	hasStopped := earlier.Ended || !earlier.End.Time.After(o.Start.Add(handover))
+	return hasStopped && slices.ContainsFunc(o.origins(), func(p Point) bool {
+		return p.Timeline == earlier.ID && (p.Revision == 0 || p.Revision >= earlier.End.Revision)
+	})
+}
+
+// lineOf returns a timeline, and all that it continues. all must be in the order of Outlines.
+func lineOf(all []Outline, id string) (line []Outline) {
+	for _, o := range slices.Backward(all) {
+		if o.ID == id || slices.ContainsFunc(line, func(heir Outline) bool { return heir.goesOnFrom(o) }) {
+			line = append(line, o)
+		}
+	}
+	return line
+}
+
+func (o Outline) isAmong(all []Outline) bool {
+	return slices.ContainsFunc(all, func(other Outline) bool { return other.ID == o.ID })
+}
+
+// isNeighborOf reports whether two clusters have written to the prefix at the same time.
+func (o Outline) isNeighborOf(other Outline) bool {
+	isOther := o.UID != other.UID || !o.hasNameOf(other.Timeline)
+	overlaps := o.Start.Before(other.End.Time) && other.Start.Before(o.End.Time)
+	return isOther && overlaps && !o.goesOnFrom(other) && !other.goesOnFrom(o)
+}
+
+// passedOver returns the ends of the timelines with data that a restore from one of them leaves behind.
+func passedOver(all []Outline, id string) (ends []Point) {
+	line := lineOf(all, id)
+	for _, o := range all {
+		if len(o.Bases) > 0 && !o.isAmong(line) {
+			ends = append(ends, o.End)
+		}
+	}
+	return ends
+}
+
+// silenceLimit is longer than the time between two segments of a cluster that runs.
+const silenceLimit = 7 * time.Minute
+
+// Rival returns the timeline of another cluster that writes to the prefix beside this one.
+func Rival(all []Outline, id string, now time.Time) (Outline, bool) {
+	own := slices.IndexFunc(all, func(o Outline) bool { return o.ID == id })
+	if own < 0 {
+		return Outline{}, false
+	}
+	for _, o := range all {
+		isWriting := !o.Ended && now.Sub(o.End.Time) < silenceLimit && o.End.Time.After(all[own].Start.Add(handover))
+		if isWriting && o.ID != id && !o.isSameCluster(all[own].Timeline) {
+			return o, true
+		}
+	}
+	return Outline{}, false
+}
+
+// Owner is a cluster that may delete from its timelines.
+type Owner struct {
+	Namespace, Name, UID string
+	// Timelines are known to be its own, also from before it was created again.
+	Timelines []string
+}
+
+// Among returns a function that tells the owner's timelines from those of a cluster with the same name in another Kubernetes.
+func (w Owner) Among(all []Outline) func(Outline) bool {
+	all = slices.DeleteFunc(slices.Clone(all), func(o Outline) bool { return o.Namespace != w.Namespace || o.Name != w.Name })
+	uids := []string{w.UID}
+	for _, o := range all {
+		if slices.Contains(w.Timelines, o.ID) {
+			uids = append(uids, o.UID)
+		}
+	}
+	var own []Outline
+	for _, o := range all {
+		if slices.Contains(uids, o.UID) {
+			own = append(own, lineOf(all, o.ID)...)
+		}
+	}
+	return func(o Outline) bool {
+		// An earlier life whose last snapshot is gone has left nothing that can be restored.
+		isRemnant := len(visible(o.Bases)) == 0 && slices.ContainsFunc(own, func(next Outline) bool { return o.End.Time.Before(next.Start) })
+		return o.isAmong(own) || o.isAmong(all) && isRemnant
+	}
+}

@@ -1,0 +1,100 @@
+package archive
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/snapshot/store"
+)
+
+// specRecord is the spec of the EtcdCluster from a point on.
+type specRecord struct {
+	versioned
+	Spec json.RawMessage `json:"spec"`
+}
+
+// storedSpec is what the name of a specRecord tells.
+type storedSpec struct {
+	store.Object
+	from   Point
+	digest string
+}
+
+func specFolder(id string) string { return rootFolder + id + "/spec/" }
+
+var specPattern = regexp.MustCompile(`^archive/([0-9a-f]{1,16})/spec/(\d+)-([0-9T.]+Z)-([0-9a-f]+)\.json$`)
+
+func parseSpec(o store.Object) (storedSpec, bool) {
+	fields := specPattern.FindStringSubmatch(o.Name)
+	if fields == nil {
+		return storedSpec{}, false
+	}
+	revision, errRevision := strconv.ParseInt(fields[2], 10, 64)
+	at, errTime := time.Parse(timeLayout, fields[3])
+	return storedSpec{o, Point{Timeline: fields[1], Revision: revision, Time: at}, fields[4]}, errRevision == nil && errTime == nil
+}
+
+// specs returns the stored specs of a timeline, oldest first.
+func (a Archive) specs(ctx context.Context, timeline string) ([]storedSpec, error) {
+	all, err := list(ctx, a.Folder, store.Listing{Prefix: specFolder(timeline)}, parseSpec)
+	slices.SortFunc(all, func(x, y storedSpec) int { return comparePoints(x.from, y.from) })
+	return all, err
+}
+
+// PutSpec records the spec that the cluster has from a point on, unless that is the last recorded one.
+func (a Archive) PutSpec(ctx context.Context, from Point, spec json.RawMessage) error {
+	all, err := a.specs(ctx, from.Timeline)
+	if err != nil {
+		return err
+	}
+	digest := fmt.Sprintf("%.8x", sha256.Sum256(spec))
+	if len(all) > 0 {
+		last := all[len(all)-1]
+		if last.digest == digest {
+			return nil
+		}
+		from.Time = later(from.Time, last.from.Time.Add(time.Millisecond))
+	}
+	name := fmt.Sprintf("%s%d-%s-%s.json", specFolder(from.Timeline), from.Revision, from.Time.UTC().Format(timeLayout), digest)
+	return a.putRecord(ctx, name, specRecord{versioned{Format}, spec})
+}
+
+// SpecAt returns the spec that the cluster had at the point of a plan. That is the one of its base, unless a later one is recorded.
+func (a Archive) SpecAt(ctx context.Context, p Plan) (json.RawMessage, error) {
+	all, err := a.specs(ctx, p.Timeline)
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range slices.Backward(all) {
+		isLater := s.from.Revision > p.Revision || !p.SampledUntil.IsZero() && s.from.Time.After(p.SampledUntil)
+		if isLater || comparePoints(s.from, p.Base.Point) < 0 {
+			continue
+		}
+		var record specRecord
+		if err := a.readRecord(ctx, s.Name, &record); !errors.Is(err, ErrDamaged) {
+			return record.Spec, err
+		}
+	}
+	return p.Record.Spec, nil
+}
+
+func (a Archive) pruneSpecs(ctx context.Context, r retention) error {
+	all, err := a.specs(ctx, r.ID)
+	if err != nil {
+		return err
+	}
+	var expired []string
+	for _, s := range all {
+		if s.HiddenVersion == "" && r.hasExpired(s.from) {
+			expired = append(expired, s.Name)
+		}
+	}
+	return a.deleteAll(ctx, expired)
+}

@@ -1,0 +1,237 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
+	"github.com/cozystack/etcd-operator/internal/snapshot/store"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// Survey answers what can be restored from a timeline: a base that the reader can use, and the segments from there on. It remembers a
+// summary of each hour, so that an update lists little. Set Timeline, and call Update first.
+type Survey struct {
+	Timeline string
+
+	reader    task.Reader
+	bases     []Base                               // all whose snapshots exist
+	artifacts map[string]v1alpha2.SnapshotArtifact // by the name of the record; a damaged record is missing
+	hours     map[time.Time]hourSummary
+}
+
+type hourSummary struct {
+	runs             map[encryption.KeyName][]run
+	segments, hidden int
+	bytes            int64
+}
+
+// Update lists the snapshots, the newest known hour, and the hours that are new or forgotten.
+func (s *Survey) Update(ctx context.Context, a Archive) error {
+	bases, err := a.Bases(ctx, s.Timeline)
+	if err != nil {
+		return err
+	}
+	return s.updateWith(ctx, a, bases)
+}
+
+func (s *Survey) updateWith(ctx context.Context, a Archive, bases []Base) error {
+	artifacts, err := s.readArtifacts(ctx, a, bases)
+	if err != nil {
+		return err
+	}
+	hours, err := a.hours(ctx, s.Timeline)
+	if err != nil {
+		return err
+	}
+	var newest time.Time
+	for hour := range s.hours {
+		newest = later(newest, hour)
+	}
+	summaries, err := inParallel(ctx, hours, func(ctx context.Context, hour time.Time) (hourSummary, error) {
+		if known, exists := s.hours[hour]; exists && hour.Before(newest) {
+			return known, nil
+		}
+		segments, err := list(ctx, a.Folder, store.Listing{Prefix: hourFolder(s.Timeline, hour)}, ParseSegment)
+		return summarize(segments), err
+	})
+	if err != nil {
+		return err
+	}
+	s.reader, s.bases, s.artifacts, s.hours = a.Reader, bases, artifacts, map[time.Time]hourSummary{}
+	for i, hour := range hours {
+		s.hours[hour] = summaries[i]
+	}
+	return nil
+}
+
+// readArtifacts reads each record once, because records never change.
+func (s *Survey) readArtifacts(ctx context.Context, a Archive, bases []Base) (map[string]v1alpha2.SnapshotArtifact, error) {
+	found, err := inParallel(ctx, bases, func(ctx context.Context, b Base) (*v1alpha2.SnapshotArtifact, error) {
+		if known, exists := s.artifacts[b.name()]; exists {
+			return &known, nil
+		}
+		record, err := a.ReadBase(ctx, b)
+		if errors.Is(err, ErrDamaged) || errors.Is(err, store.ErrNothing) {
+			return nil, nil
+		}
+		return &record.Artifact, err
+	})
+	artifacts := map[string]v1alpha2.SnapshotArtifact{}
+	for i, artifact := range found {
+		if artifact != nil {
+			artifacts[bases[i].name()] = *artifact
+		}
+	}
+	return artifacts, err
+}
+
+func summarize(segments []Segment) hourSummary {
+	h := hourSummary{runs: map[encryption.KeyName][]run{}, segments: len(segments)}
+	for _, s := range segments {
+		h.runs[s.Key] = append(h.runs[s.Key], run{s.After, s.Point(), s.AfterGap})
+		h.bytes += s.Bytes
+		if s.HiddenVersion != "" {
+			h.hidden++
+		}
+	}
+	for key, runs := range h.runs {
+		h.runs[key] = joinRuns(runs)
+	}
+	return h
+}
+
+// ForgetRecent makes the next Update list all segments again that a restore of the end needs.
+func (s *Survey) ForgetRecent() {
+	if bases := s.usableBases(); len(bases) > 0 {
+		since := bases[len(bases)-1].Time.Add(-handover).Truncate(time.Hour)
+		maps.DeleteFunc(s.hours, func(hour time.Time, _ hourSummary) bool { return hour.After(since) }) // Update lists the newest that is left
+	}
+}
+
+// ForgetAll makes the next Update list all segments again.
+func (s *Survey) ForgetAll() { clear(s.hours) }
+
+// Lists reports whether a stored snapshot is a base.
+func (s *Survey) Lists(snapshot string) bool {
+	return slices.ContainsFunc(s.bases, func(b Base) bool { return b.Snapshot.Name == snapshot })
+}
+
+// obstacle returns why the reader cannot begin with a base, or "".
+func (s *Survey) obstacle(b Base) string {
+	artifact, isIntact := s.artifacts[b.name()]
+	if !isIntact || slices.Contains(s.reader.Avoid, b.Snapshot.Name) {
+		return b.Snapshot.Name + " or its record is damaged"
+	}
+	return s.reader.Obstacle(artifact)
+}
+
+func (s *Survey) usableBases() []Base {
+	return slices.DeleteFunc(slices.Clone(s.bases), func(b Base) bool { return s.obstacle(b) != "" })
+}
+
+func (s *Survey) usableRuns() (all []run) {
+	for _, hour := range s.hours {
+		for key, runs := range hour.runs {
+			if s.reader.Opens(string(key)) {
+				all = append(all, runs...)
+			}
+		}
+	}
+	return joinRuns(all)
+}
+
+// History returns all that can be restored, and what is stored.
+func (s *Survey) History() History {
+	runs, bases := s.usableRuns(), s.usableBases()
+	h := History{Windows: windowsOf(runs, bases), Gaps: gapsOf(runs, bases)}
+	for _, hour := range s.hours {
+		h.Segments += hour.segments
+		h.Hidden += hour.hidden
+		h.Bytes += hour.bytes
+		for key := range hour.runs {
+			h.Keys = addKey(h.Keys, key)
+		}
+	}
+	for _, b := range s.bases {
+		h.Obstacles = append(h.Obstacles, s.obstacle(b))
+	}
+	for _, key := range h.Keys {
+		h.Obstacles = append(h.Obstacles, s.reader.Obstacle(v1alpha2.SnapshotArtifact{EncryptedFor: string(key)}))
+	}
+	slices.Sort(h.Obstacles)
+	h.Obstacles = slices.DeleteFunc(slices.Compact(h.Obstacles), func(why string) bool { return why == "" })
+	return h
+}
+
+// NeededKeys returns the keys of the snapshots that are not deleted, and of the segments after the first one.
+func (s *Survey) NeededKeys() (keys []encryption.KeyName) {
+	bases := visible(s.bases)
+	if len(bases) == 0 {
+		return nil
+	}
+	for _, b := range bases {
+		keys = addKey(keys, encryption.KeyName(s.artifacts[b.name()].EncryptedFor))
+	}
+	for _, hour := range s.hours {
+		for key, runs := range hour.runs {
+			if comparePoints(runs[len(runs)-1].end, bases[0].Point) > 0 {
+				keys = addKey(keys, key)
+			}
+		}
+	}
+	return keys
+}
+
+func visible(bases []Base) []Base {
+	return slices.DeleteFunc(slices.Clone(bases), func(b Base) bool { return b.Snapshot.HiddenVersion != "" })
+}
+
+// Promise is what a status may say: each point from Since on can be restored, unless it lies in a gap.
+type Promise struct {
+	Since time.Time // zero if nothing can be restored
+	Gaps  []Gap
+	// Needs is set if the end cannot be restored. A snapshot of this revision or a later one mends that.
+	Needs int64
+}
+
+// maxPromisedGaps limits a status. With more gaps, the promise begins later.
+const maxPromisedGaps = 10
+
+// Promise returns the promise for a timeline whose archiver has stored the revisions up to end. It does not count on snapshots that are
+// deleted, because the store may drop their versions at any time.
+func (s *Survey) Promise(end int64) Promise {
+	runs := s.usableRuns()
+	windows := windowsOf(runs, visible(s.usableBases()))
+	// An old snapshot that somebody keeps without its segments is no beginning.
+	for len(windows) > maxPromisedGaps || len(windows) > 1 && windows[0].From == windows[0].To {
+		windows = windows[1:]
+	}
+	if len(windows) == 0 {
+		return Promise{Needs: startOfRun(runs, end)}
+	}
+	p := Promise{Since: windows[0].From.WholeSecond().Time}
+	for i, next := range windows[1:] {
+		base := next.From.WholeSecond()
+		p.Gaps = append(p.Gaps, Gap{After: windows[i].To, ResumedAt: startOfRun(runs, base.Revision), ClosedBy: &base})
+	}
+	if last := windows[len(windows)-1].To; last.Revision < end {
+		p.Needs = startOfRun(runs, end)
+		p.Gaps = append(p.Gaps, Gap{After: last, ResumedAt: p.Needs})
+	}
+	return p
+}
+
+// startOfRun returns the earliest revision from which segments lead to this one.
+func startOfRun(runs []run, revision int64) int64 {
+	for _, r := range runs {
+		if r.after <= revision && revision <= r.end.Revision {
+			return max(r.after, 1)
+		}
+	}
+	return revision
+}
