@@ -2,11 +2,9 @@ package archive
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -172,9 +170,16 @@ func (q *search) text(p ui.Page, end time.Time) string {
 	return q.table(p) + "\n" + notes.String() + q.suggestion(p)
 }
 
-// suggestion offers the state before the largest deletion, or else before the newest change.
+// suggestion offers the state before the largest deletion, or else before the newest change. Of equal deletions it takes the first, because
+// a program may delete one key after the other.
 func (q *search) suggestion(p ui.Page) string {
-	worst := slices.MaxFunc(q.found.Changes, func(a, b change) int { return cmp.Compare(len(a.Deleted), len(b.Deleted)) })
+	worst := q.found.Changes[0]
+	for _, c := range q.found.Changes { // the newest comes first
+		isAsLarge := len(c.Deleted) == len(worst.Deleted) && len(c.Deleted) > 0 && c.Timeline == worst.Timeline
+		if isAsLarge || len(c.Deleted) > len(worst.Deleted) {
+			worst = c
+		}
+	}
 	cluster := "CLUSTER"
 	if q.cluster != nil {
 		cluster = q.cluster.Name

@@ -68,6 +68,7 @@ func (o opener) open(ctx context.Context) (a archive.Archive, err error) {
 	if a.Keys, err = o.keys(ctx); err != nil {
 		return a, err
 	}
+	a.Reader = task.Reader{Keys: a.Keys.Names(), KnowsKeys: o.at.EncryptionSecretRef != nil}
 	access, err := o.access(ctx)
 	if err != nil {
 		return a, err

@@ -10,10 +10,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/plugin/backup"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 )
 
@@ -25,8 +28,9 @@ type keyRestore struct {
 	untilRevision  int64
 	listAll, apply bool
 
-	name string // of the cluster
-	past past
+	name   string // of the cluster
+	past   past
+	noRoom string // why the edits do not fit into the quota
 }
 
 // past is what the archive has of the selected keys.
@@ -36,15 +40,17 @@ type past struct {
 	ttls map[int64]int64    // by lease
 }
 
-func (r *keyRestore) run(ctx context.Context, cluster string) (err error) {
-	target, err := r.parseFlags(cluster)
+func (r *keyRestore) run(ctx context.Context, name string) (err error) {
+	target, err := r.parseFlags(name)
 	if err != nil {
 		return err
 	}
 	members := &cli.Target{Session: r.Session}
-	if _, err := connect(ctx, members, r.name); err != nil { // before the download, which can take minutes
+	_, cluster, err := connect(ctx, members, r.name) // before the download, which can take minutes
+	if err != nil {
 		return err
 	}
+	target.Own = cluster.Status.ClusterID
 	if err := r.find(ctx, cmp.Or(r.from, r.name)); err != nil {
 		return err
 	}
@@ -56,13 +62,25 @@ func (r *keyRestore) run(ctx context.Context, cluster string) (err error) {
 	if r.past, err = r.readPast(ctx, a, target); err != nil {
 		return err
 	}
-	editor, err := connect(ctx, members, r.name)
+	return r.planAndWrite(ctx, a, members)
+}
+
+func (r *keyRestore) planAndWrite(ctx context.Context, a archive.Archive, members *cli.Target) error {
+	editor, cluster, err := connect(ctx, members, r.name)
 	if err != nil {
 		return err
 	}
 	d, err := r.compare(ctx, editor, r.past.keys)
 	if err != nil {
 		return fmt.Errorf("compare with the keys of %s: %w", r.name, err)
+	}
+	status, err := editor.Status(ctx)
+	if err != nil {
+		return fmt.Errorf("read the size of the database of %s: %w", r.name, err)
+	}
+	r.noRoom = lackOfRoom(cluster, status, d.pending())
+	if r.apply && r.noRoom != "" {
+		return errors.New("nothing was changed: " + r.noRoom)
 	}
 	if _, err := fmt.Fprint(r.Out, r.planText(r.Page(false), d, r.canUndo(ctx, a, d))); err != nil || !r.apply {
 		return err
@@ -92,20 +110,38 @@ func (r *keyRestore) parseFlags(cluster string) (t archive.Target, err error) {
 	return t, nil
 }
 
-func connect(ctx context.Context, members *cli.Target, cluster string) (etcd.KeyEditor, error) {
+func connect(ctx context.Context, members *cli.Target, cluster string) (etcd.KeyEditor, *v1alpha2.EtcdCluster, error) {
 	o, err := members.Find(ctx, []string{cluster})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	voter, err := o.AnyVoter()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	editor, able := etcd.KeyEditorOf(voter)
 	if !able {
-		return nil, errors.New("this connection to etcd does not support changing keys")
+		return nil, nil, errors.New("this connection to etcd does not support changing keys")
 	}
-	return editor, nil
+	return editor, o.Cluster, nil
+}
+
+// lackOfRoom returns why the edits would fill the quota, which stops the writes of all clients, or "". Deleted keys keep their room until
+// a compaction.
+func lackOfRoom(c *v1alpha2.EtcdCluster, status etcd.Status, edits []etcd.Edit) string {
+	const rowBytes = 64 // beside key and value
+	var needed int64
+	for _, e := range edits {
+		needed += int64(len(e.Key) + len(e.Value) + rowBytes)
+	}
+	needed += needed / 2 // pages are never full
+	quota := cmp.Or(max(status.DBSizeQuota, 0), resource.Quota(resource.OptionsOf(c), resource.NewVolumeSize(c)))
+	free := max(quota-status.DBSizeInUse, 0)
+	if needed <= free {
+		return ""
+	}
+	return fmt.Sprintf("the keys need about %s, but only %s of the quota are free: raise spec.options.quotaBackendBytes, or free the room "+
+		"of deleted keys with \"kubectl etcd compact %s\"", bytesize.Format(needed), bytesize.Format(free), c.Name)
 }
 
 func (r *keyRestore) readPast(ctx context.Context, a archive.Archive, t archive.Target) (past, error) {

@@ -52,6 +52,12 @@ func (r *keyRestore) warnings(d *difference, canUndo bool) (all []string) {
 		all = append(all, fmt.Sprintf("no archiver was watching at the wanted time, so writes from before it may be missing. "+
 			"The archive has them as of %s", ui.Time(archive.Point{Time: until}.WholeSecond().Time)))
 	}
+	for _, end := range r.past.PassedOver {
+		all = append(all, PassedOverText(end))
+	}
+	if r.noRoom != "" {
+		all = append(all, r.noRoom)
+	}
 	if len(r.past.keys) == 0 {
 		all = append(all, "no such key existed then: check the prefix and the time")
 	}
@@ -62,6 +68,12 @@ func (r *keyRestore) warnings(d *difference, canUndo bool) (all []string) {
 		all = append(all, "the archive may lack the values that this overwrites or deletes. To keep them, take a snapshot first")
 	}
 	return all
+}
+
+// PassedOverText names the end of a timeline that a plan leaves behind.
+func PassedOverText(end archive.Point) string {
+	return fmt.Sprintf("this leaves out timeline %[1]s, which reaches revision %[2]d at %[3]s: --timeline %[1]s chooses it",
+		end.Timeline, end.Revision, ui.Time(end.Time))
 }
 
 func (r *keyRestore) groupsText(p ui.Page, all groups) string {

@@ -8,10 +8,14 @@ import (
 	"strings"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
 	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
 // overview is the output of "archive".
@@ -41,12 +45,13 @@ type snapshot struct {
 
 func (s *source) viewTimelines(ctx context.Context) (cli.Result, error) {
 	at := s.at
-	at.EncryptionSecretRef = nil // names tell all, so the user needs no right to the keys
+	at.EncryptionSecretRef = nil // the user needs no right to the keys
 	a, release, err := Open(ctx, s.Session, s.namespace, at)
 	if err != nil {
 		return cli.Result{}, err
 	}
 	defer release()
+	a.Reader = s.reader(ctx)
 	outlines, err := a.Select(ctx, s.timeline)
 	if err != nil {
 		return cli.Result{}, err
@@ -66,6 +71,17 @@ func (s *source) viewTimelines(ctx context.Context) (cli.Result, error) {
 		all.Timelines = append(all.Timelines, t)
 	}
 	return cli.Result{Object: all, Text: func(p ui.Page) string { return s.overviewText(p, all) }}, nil
+}
+
+// reader returns what a restore would have, as far as the user may see it.
+func (s *source) reader(ctx context.Context) (r task.Reader) {
+	keys, err := opener{Session: s.Session, namespace: s.namespace, at: s.at, kube: s.Kubernetes}.keys(ctx)
+	isNamed := s.cluster != nil || s.at.EncryptionSecretRef != nil
+	r.Keys, r.KnowsKeys = keys.Names(), isNamed && (err == nil || apierrors.IsNotFound(err))
+	if s.cluster != nil {
+		r.Version = resource.WantedVersion(resource.WithoutFailedSettings(s.cluster))
+	}
+	return r
 }
 
 // The characters of the drawing.
@@ -102,8 +118,14 @@ func (t timeline) text(p ui.Page, now time.Time) string {
 	} else if t.Parent != "" {
 		text += p.Field("Origin", ui.Key(t.Parent), ui.Plain)
 	}
-	if len(t.Windows) == 0 {
+	for _, why := range t.Obstacles {
+		text += p.Field("Unusable", ui.Key(why), ui.Red)
+	}
+	switch {
+	case len(t.Snapshots) == 0:
 		return text + p.Field("Restorable", "nothing: this timeline has no snapshot", ui.Yellow)
+	case len(t.Windows) == 0:
+		return text + p.Field("Restorable", "nothing: no snapshot of this timeline can be used", ui.Red) + t.storedText(p)
 	}
 	end := fmt.Sprintf("revision %d, %s ago", t.End.Revision, ui.Between(t.End.Time, now))
 	if t.Ended {
@@ -167,7 +189,10 @@ func (t timeline) periodsText(p ui.Page) string {
 }
 
 func (t timeline) causeAfter(last archive.Point) string {
-	if gap, found := archive.GapAfter(t.Gaps, last); found {
+	switch gap, found := archive.GapAfter(t.Gaps, last); {
+	case len(t.Obstacles) > 0 && !gap.Recorded:
+		return "the changes are unusable or missing"
+	case found:
 		return gap.String()
 	}
 	return "the changes have expired, or were not archived"

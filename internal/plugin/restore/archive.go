@@ -17,6 +17,7 @@ import (
 	pluginarchive "github.com/cozystack/etcd-operator/internal/plugin/archive"
 	"github.com/cozystack/etcd-operator/internal/plugin/backup"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -91,7 +92,10 @@ func (r *restoreRequest) archiveSource(ctx context.Context) (*v1alpha2.RestoreSp
 		return nil, err
 	default:
 		r.notePoint(target)
-		if until.Timeline = r.archived.Timeline; target.Time.Nanosecond() != 0 { // the API has whole seconds
+		if !r.point.standby || len(r.archived.PassedOver) > 0 { // the manifest of a standby has to outlast the timeline
+			until.Timeline = r.archived.Timeline
+		}
+		if target.Time.Nanosecond() != 0 { // the API has whole seconds
 			until.Time, until.Revision = nil, r.archived.Revision
 		}
 	}
@@ -110,18 +114,19 @@ func (r *restoreRequest) resolve(ctx context.Context, at v1alpha2.SnapshotLocati
 		return err
 	}
 	defer release()
+	if named := (&v1alpha2.EtcdCluster{}); r.kube.Get(ctx, r.namedCluster(), named) == nil {
+		target.Own, from.Reader.Version = named.Status.ClusterID, resource.WantedVersion(named)
+	}
+	from.Reader.Version = cmp.Or(r.version, from.Reader.Version)
 	found, err := from.Resolve(ctx, target)
+	if err == nil {
+		found.Record.Spec, err = from.SpecAt(ctx, found)
+	}
 	if err != nil {
 		return fmt.Errorf("restore from %s: %w", r.from, err)
 	}
-	needed := []encryption.KeyName{encryption.KeyName(found.Record.Artifact.EncryptedFor)}
-	for _, s := range found.Segments {
-		if s.After < found.Revision {
-			needed = append(needed, s.Key)
-		}
-	}
-	if i := slices.IndexFunc(needed, func(key encryption.KeyName) bool { return key != "" && !from.Keys.Has(key) }); i >= 0 {
-		return fmt.Errorf("%s is encrypted for %s: --encryption must name a Secret that has its private key", r.from, needed[i])
+	if key := missingKey(found, from.Keys); key != "" {
+		return fmt.Errorf("%s is encrypted for %s: --encryption must name a Secret that has its private key", r.from, key)
 	}
 	r.archived = &archivedPoint{Plan: found}
 	timelines, err := from.Outlines(ctx)
@@ -133,19 +138,41 @@ func (r *restoreRequest) resolve(ctx context.Context, at v1alpha2.SnapshotLocati
 	return err
 }
 
+// namedCluster returns the cluster whose data the user asks for: the one in --like, or else the one to restore.
+func (r *restoreRequest) namedCluster() client.ObjectKey {
+	return client.ObjectKey{Namespace: r.cluster.Namespace, Name: cmp.Or(r.likeCluster, r.cluster.Name)}
+}
+
+// missingKey returns a key that a plan needs in vain, or "".
+func missingKey(p archive.Plan, keys encryption.Keys) encryption.KeyName {
+	needed := []encryption.KeyName{encryption.KeyName(p.Record.Artifact.EncryptedFor)}
+	for _, s := range p.Segments {
+		if s.After < p.Revision {
+			needed = append(needed, s.Key)
+		}
+	}
+	if i := slices.IndexFunc(needed, func(key encryption.KeyName) bool { return key != "" && !keys.Has(key) }); i >= 0 {
+		return needed[i]
+	}
+	return ""
+}
+
 func (r *restoreRequest) notePoint(target archive.Target) {
 	p := r.archived
 	r.note("the point is revision %s of timeline %s, which the cluster had at %s", ui.Number(p.Revision), p.Timeline, ui.Time(p.Time))
 	if !p.UncertainUntil.IsZero() {
-		r.note("the archiver was catching up until %s, so writes from before %s may be missing: --until-revision is exact",
+		r.note("the archiver was catching up or had a wrong clock until %s, so writes from before %s may be missing: --until-revision is exact",
 			ui.Time(p.UncertainUntil), ui.Time(target.Time))
+	}
+	for _, end := range p.PassedOver {
+		r.note("%s", pluginarchive.PassedOverText(end))
 	}
 }
 
 // archiveLocation returns the prefix in --from, or else that of the cluster's continuous backup. A schedule with the same prefix saves
 // the flags of the store.
 func (r *restoreRequest) archiveLocation(ctx context.Context) (at v1alpha2.SnapshotLocation, err error) {
-	name := cmp.Or(r.likeCluster, r.cluster.Name)
+	name := r.namedCluster().Name
 	known, err := r.archivesOf(ctx, name)
 	switch {
 	case r.from != "":
@@ -156,15 +183,18 @@ func (r *restoreRequest) archiveLocation(ctx context.Context) (at v1alpha2.Snaps
 		return at, fmt.Errorf("%s has no continuous backup: add --like CLUSTER, or --from with the prefix of an archive, such as "+
 			"s3://bucket/prefix/", name)
 	case len(known) > 1:
-		return at, fmt.Errorf("%s has several archives: choose one, as with --from %s or --from %s", name, task.URI(known[0]), task.URI(known[1]))
+		return at, fmt.Errorf("%s has several archives: choose one, as with %s or %s", name, choiceOf(known, 0), choiceOf(known, 1))
 	}
 	return known[0], r.CheckUnused()
 }
 
 func (r *restoreRequest) namedArchive(known []v1alpha2.SnapshotLocation) (at v1alpha2.SnapshotLocation, err error) {
-	isNamed := func(at v1alpha2.SnapshotLocation) bool { return task.URI(at) == strings.TrimSuffix(r.from, "/")+"/" }
-	if i := slices.IndexFunc(known, isNamed); i >= 0 && r.CheckUnused() == nil {
-		return known[i], nil
+	switch named := withURI(known, strings.TrimSuffix(r.from, "/")+"/"); {
+	case r.CheckUnused() != nil:
+	case len(named) == 1:
+		return named[0], nil
+	case len(named) > 1:
+		return at, fmt.Errorf("%s is in several stores: choose one, as with %s or %s", r.from, choiceOf(named, 0), choiceOf(named, 1))
 	}
 	if backup.IsLocation(r.from) {
 		at, err = r.Parse(r.from, nil)
@@ -175,13 +205,27 @@ func (r *restoreRequest) namedArchive(known []v1alpha2.SnapshotLocation) (at v1a
 	return task.FolderOf(at), err
 }
 
+func withURI(all []v1alpha2.SnapshotLocation, uri string) []v1alpha2.SnapshotLocation {
+	return slices.DeleteFunc(slices.Clone(all), func(at v1alpha2.SnapshotLocation) bool { return task.URI(at) != uri })
+}
+
+// choiceOf returns the flags that tell one archive from the others.
+func choiceOf(all []v1alpha2.SnapshotLocation, i int) string {
+	if uri := task.URI(all[i]); len(withURI(all, uri)) == 1 {
+		return "--from " + uri
+	}
+	return backup.FlagsFor(all[i])
+}
+
 func (r *restoreRequest) archivesOf(ctx context.Context, cluster string) (all []v1alpha2.SnapshotLocation, err error) {
 	var list v1alpha2.EtcdSnapshotScheduleList
 	if err := r.kube.List(ctx, &list, client.InNamespace(r.cluster.Namespace)); err != nil {
 		return nil, fmt.Errorf("list EtcdSnapshotSchedules: %w", err)
 	}
 	for i := range list.Items {
-		if s := &list.Items[i]; s.Spec.ClusterRef.Name == cluster && (s.Spec.Continuous != nil || s.Status.Continuous != nil) {
+		s := &list.Items[i]
+		isListed := slices.ContainsFunc(all, func(at v1alpha2.SnapshotLocation) bool { return task.SamePlace(at, s.Spec.Destination) })
+		if s.Spec.ClusterRef.Name == cluster && (s.Spec.Continuous != nil || s.Status.Continuous != nil) && !isListed {
 			all = append(all, task.FolderOf(s.Spec.Destination))
 		}
 	}

@@ -3,6 +3,8 @@ package restore
 import (
 	"context"
 	"errors"
+	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -20,6 +22,14 @@ import (
 func isFile(from string) bool {
 	return !backup.IsLocation(from) && (filepath.IsAbs(from) || strings.HasPrefix(from, "./") || strings.HasPrefix(from, "../") ||
 		slices.Contains([]string{".db", ".zst", ".gz", ".tgz", ".tar", ".bz2", ".zip", ".xz"}, filepath.Ext(from)))
+}
+
+// hintAtFile adds a hint to the error about an EtcdSnapshot if a file has its name. The snapshots of k3s and RKE2 have no extension.
+func hintAtFile(err error, from string) error {
+	if info, missing := os.Stat(from); missing == nil && !info.IsDir() {
+		return fmt.Errorf("%w; for the file of this name, use --from %s", err, ui.ShellWord("./"+from))
+	}
+	return err
 }
 
 func (r *restoreRequest) describeFile() (*v1alpha2.RestoreSpec, error) {

@@ -142,7 +142,7 @@ func (r *restoreRequest) restoreSource(ctx context.Context) (*v1alpha2.RestoreSp
 	}
 	var err error
 	if r.snapshot, err = backup.GetSnapshot(ctx, r.kube, types.NamespacedName{Namespace: namespace, Name: name}); err != nil {
-		return nil, err
+		return nil, hintAtFile(err, r.from)
 	}
 	s := backup.SnapshotOf(r.snapshot)
 	if s.Phase != string(v1alpha2.SnapshotComplete) {
@@ -261,11 +261,8 @@ func (r *restoreRequest) takeSpec(model *v1alpha2.EtcdCluster) {
 		r.cluster.Spec.Replicas = nil
 		r.note("%s is paused; the new cluster has the default number of members", key.Name)
 	}
-	if key != client.ObjectKeyFromObject(r.cluster) { // the old cluster still uses this Service name and this node port
-		r.cluster.Spec.HeadlessService = ""
-		if service := r.cluster.Spec.ClientService; service != nil {
-			service.NodePort = 0
-		}
+	if key != client.ObjectKeyFromObject(r.cluster) {
+		r.standApart(key.Name)
 	}
 }
 

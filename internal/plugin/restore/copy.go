@@ -1,0 +1,80 @@
+package restore
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+)
+
+// standApart changes a copied spec so that the new cluster can run beside its original, and gets none of its clients.
+func (r *restoreRequest) standApart(original string) {
+	spec := &r.cluster.Spec
+	spec.HeadlessService = ""
+	switch service := spec.ClientService; {
+	case service == nil:
+	case r.point.standby: // it is meant to take the clients over
+		service.NodePort = 0
+	case len(service.Hosts)+len(service.Annotations) > 0:
+		// Annotations may claim a DNS name or an address. Without them, a private load balancer could become public.
+		spec.ClientService = &v1alpha2.ClientServiceSpec{Port: service.Port, TrafficDistribution: service.TrafficDistribution}
+		r.note("clientService has only its port, because the names and addresses belong to %s: add the rest to replace it", original)
+	default:
+		service.NodePort = 0
+	}
+	rename := renaming{original, r.cluster.Name}
+	for _, selector := range podSelectors(spec) {
+		rename.selector(selector)
+	}
+	if added := spec.AdditionalMetadata; added != nil && len(added.Labels) > 0 {
+		rename.labels(added.Labels)
+		r.note("additionalMetadata.labels are copied: check that no Service of yours selects the members of %s by them alone", original)
+	}
+}
+
+// podSelectors returns the selectors that place members. With the original's name in them, each cluster would keep the other off its nodes.
+func podSelectors(spec *v1alpha2.EtcdClusterSpec) (all []*metav1.LabelSelector) {
+	for _, c := range spec.TopologySpreadConstraints {
+		all = append(all, c.LabelSelector)
+	}
+	var apart corev1.PodAntiAffinity
+	if spec.Affinity != nil && spec.Affinity.PodAntiAffinity != nil {
+		apart = *spec.Affinity.PodAntiAffinity
+	}
+	for _, term := range apart.RequiredDuringSchedulingIgnoredDuringExecution {
+		all = append(all, term.LabelSelector)
+	}
+	for _, term := range apart.PreferredDuringSchedulingIgnoredDuringExecution {
+		all = append(all, term.PodAffinityTerm.LabelSelector)
+	}
+	return slices.DeleteFunc(all, func(s *metav1.LabelSelector) bool { return s == nil })
+}
+
+// renaming replaces the name of a cluster in the values of labels.
+type renaming struct{ from, to string }
+
+// isOwn reports whether a label stands for the original. Every member has the name etcd, whatever its cluster is called.
+func (n renaming) isOwn(key, value string) bool {
+	return value == n.from && key != "app.kubernetes.io/name"
+}
+
+func (n renaming) labels(labels map[string]string) {
+	for key, value := range labels {
+		if n.isOwn(key, value) {
+			labels[key] = n.to
+		}
+	}
+}
+
+func (n renaming) selector(s *metav1.LabelSelector) {
+	n.labels(s.MatchLabels)
+	for _, e := range s.MatchExpressions {
+		for i, value := range e.Values {
+			if n.isOwn(e.Key, value) {
+				e.Values[i] = n.to
+			}
+		}
+	}
+}
