@@ -117,3 +117,7 @@ const ConditionArchiving = "Archiving"
 // AnnotationArchiveBase with the value "true" on an EtcdSnapshot enters it into the archive at its destination, so that restores to
 // later points can begin with it. Schedules with spec.continuous set it.
 const AnnotationArchiveBase = "etcd-operator.cozystack.io/archive-base"
+
+// AnnotationExtraBase with the value "true" marks an EtcdSnapshot that a schedule has taken for its archive, outside its times. It does
+// not count for retention.keepLast.
+const AnnotationExtraBase = "etcd-operator.cozystack.io/extra-base"

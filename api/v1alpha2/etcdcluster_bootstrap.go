@@ -17,6 +17,7 @@ type BootstrapSpec struct {
 // +kubebuilder:validation:XValidation:rule="has(self.until) || !has(self.source) || !has(self.source.s3) || has(self.source.s3.key) && self.source.s3.key.size() > 0",message="source.s3.key must be the exact key of the snapshot"
 // +kubebuilder:validation:XValidation:rule="has(self.until) || !has(self.source) || !has(self.source.azure) || has(self.source.azure.key) && self.source.azure.key.size() > 0",message="source.azure.key must be the exact key of the snapshot"
 // +kubebuilder:validation:XValidation:rule="has(self.until) || !has(self.source) || !has(self.source.gcs) || has(self.source.gcs.key) && self.source.gcs.key.size() > 0",message="source.gcs.key must be the exact key of the snapshot"
+// +kubebuilder:validation:XValidation:rule="!self.?orEmpty.orValue(false) || has(self.until) && !has(self.until.time) && !has(self.until.revision) && !has(self.until.timeline)",message="orEmpty needs until: {}, the end of an archive"
 type RestoreSpec struct {
 	// Source is the exact location of a snapshot: key or pvc.subPath is required. A snapshot whose name ends in .zst
 	// is decompressed.
@@ -28,6 +29,11 @@ type RestoreSpec struct {
 	// Until restores a point from the archive of a continuous backup. Source is then the destination of its schedule. {} is the end.
 	// +optional
 	Until *ArchiveTarget `json:"until,omitempty"`
+
+	// OrEmpty starts the cluster without data if the store answers that nothing lies under the prefix. Then one manifest serves
+	// the first day and the day after a disaster. A running cluster can get it too.
+	// +optional
+	OrEmpty bool `json:"orEmpty,omitempty"`
 
 	// SnapshotRef names a complete EtcdSnapshot in the same namespace. It can be a snapshot of any cluster.
 	//

@@ -22,7 +22,7 @@ type ClientServiceSpec struct {
 	// +kubebuilder:validation:MaxItems=16
 	// +kubebuilder:validation:items:MinLength=1
 	// +kubebuilder:validation:items:MaxLength=253
-	// +kubebuilder:validation:items:Pattern=`^([0-9a-f:]*:[0-9a-f:.]*|([*][.])?[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*)$`
+	// +kubebuilder:validation:items:XValidation:rule="self.matches('^([0-9a-f:]*:[0-9a-f:.]*|([*][.])?[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*)$')",message="a host is a name in lower case or an IP address, without scheme, port or final dot, such as etcd.example.com or 203.0.113.7"
 	// +listType=set
 	// +optional
 	Hosts []string `json:"hosts,omitempty"`

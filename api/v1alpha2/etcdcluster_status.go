@@ -186,9 +186,15 @@ type EtcdClusterStatus struct {
 	// +optional
 	Recovery *RecoveryStatus `json:"recovery,omitempty"`
 
-	// RestoredFrom is the point of an archive from which the present cluster ID began.
+	// RestoredFrom is the point of an archive, or the snapshot, from which the present cluster ID began.
 	// +optional
 	RestoredFrom *ArchivePoint `json:"restoredFrom,omitempty"`
+
+	// Ancestors are the points from which the timeline in restoredFrom and those before it began, the newest first.
+	//
+	// +listType=atomic
+	// +optional
+	Ancestors []ArchivePoint `json:"ancestors,omitempty"`
 
 	// Standby says how far a standby has followed its archive.
 	// +optional

@@ -21,7 +21,7 @@ import (
 // +kubebuilder:printcolumn:name="Leader",type=string,priority=1,JSONPath=`.status.leader`
 // +kubebuilder:printcolumn:name="DB size",type=string,priority=1,JSONPath=`.status.dbSize`
 // +kubebuilder:validation:XValidation:rule="self.metadata.name.size() <= 56 && self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$') || oldSelf.hasValue()",optionalOldSelf=true,message="metadata.name must be a DNS-1035 label of at most 56 characters (lower-case letters, digits and '-', starting with a letter): Services and Pods carry it"
-// +kubebuilder:validation:XValidation:rule="(has(self.spec.bootstrap) ? has(oldSelf.spec.bootstrap) && self.spec.bootstrap == oldSelf.spec.bootstrap : !has(oldSelf.spec.bootstrap) || has(oldSelf.status.clusterID)) || !has(oldSelf.status.initialMembers) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason in ['ClusterFromBackup', 'VolumesFromBackup', 'VolumesRetained'])",fieldPath=".spec.bootstrap",message="bootstrap cannot be changed: it defines the initial data of the cluster; create another EtcdCluster instead. You can remove it once the cluster has formed (status.clusterID is set)"
+// +kubebuilder:validation:XValidation:rule="(has(self.spec.bootstrap) ? has(oldSelf.spec.bootstrap) && self.spec.bootstrap == oldSelf.spec.bootstrap : !has(oldSelf.spec.bootstrap) || has(oldSelf.status.clusterID)) || has(oldSelf.status.clusterID) && self.spec.?bootstrap.?restore.?orEmpty.orValue(false) || !has(oldSelf.status.initialMembers) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason in ['ClusterFromBackup', 'VolumesFromBackup', 'VolumesRetained'])",fieldPath=".spec.bootstrap",message="bootstrap cannot be changed: it defines the initial data of the cluster; create another EtcdCluster instead. You can remove it once the cluster has formed (status.clusterID is set), or set one with restore.orEmpty"
 // +kubebuilder:validation:XValidation:rule="!has(self.spec.headlessService) || self.spec.headlessService != self.metadata.name + '-client' || oldSelf.hasValue()",optionalOldSelf=true,fieldPath=".spec.headlessService",message="headlessService must not be the name of the Service for clients"
 // +kubebuilder:validation:XValidation:rule="!has(self.spec.tls) || has(self.spec.tls.client) || has(self.spec.tls.peer) || oldSelf.hasValue()",optionalOldSelf=true,fieldPath=".spec.tls",message="tls is empty, so nothing would be encrypted: set tls.client, tls.peer or both, or remove tls"
 // +kubebuilder:validation:XValidation:rule="!quantity(string(self.spec.storage.size)).isLessThan(quantity('1Mi')) || oldSelf.hasValue()",optionalOldSelf=true,fieldPath=".spec.storage.size",message="storage.size is less than 1Mi: is the unit missing? For example 8Gi"
@@ -68,6 +68,7 @@ type EtcdClusterList struct {
 // +kubebuilder:validation:XValidation:rule="!self.?auth.?enabled.orValue(false) || has(self.auth.rootCredentialsSecretRef) || !self.?tls.?client.hasValue() || (has(self.tls.client.operatorClientSecretRef) || self.tls.client.?certManager.?operatorClientIssuerRef.hasValue() || has(self.tls.client.auto) && self.tls.client.auto.?clientAuthentication.orValue('Required') != 'None')",message="auth.enabled needs auth.rootCredentialsSecretRef, a Secret with root's password, unless tls.client requires client certificates"
 // +kubebuilder:validation:XValidation:rule="!self.?auth.?users.hasValue() || self.auth.users.all(u, has(u.passwordSecretRef)) || !self.?tls.?client.hasValue() || (has(self.tls.client.operatorClientSecretRef) || self.tls.client.?certManager.?operatorClientIssuerRef.hasValue() || has(self.tls.client.auto) && self.tls.client.auto.?clientAuthentication.orValue('Required') != 'None')",message="each of auth.users needs passwordSecretRef, unless tls.client requires client certificates"
 // +kubebuilder:validation:XValidation:rule="!has(self.standby) || !self.standby || has(self.bootstrap) && has(self.bootstrap.restore) && has(self.bootstrap.restore.until) && !has(self.bootstrap.restore.until.time) && !has(self.bootstrap.restore.until.revision)",message="standby needs bootstrap.restore.until, without time and revision"
+// +kubebuilder:validation:XValidation:rule="!self.?standby.orValue(false) || !self.?bootstrap.?restore.?orEmpty.orValue(false)",message="a standby waits for its archive: remove bootstrap.restore.orEmpty"
 // +kubebuilder:validation:XValidation:rule="!has(self.standby) || !self.standby || has(oldSelf.standby) && oldSelf.standby",message="standby cannot be turned on: create another EtcdCluster instead"
 type EtcdClusterSpec struct {
 	// Replicas is the number of members. 0 pauses the cluster: all members stop, their volumes and identities stay.
@@ -134,8 +135,8 @@ type EtcdClusterSpec struct {
 	NetworkPolicy *NetworkPolicySpec `json:"networkPolicy,omitempty"`
 
 	// Bootstrap defines the initial data of the cluster, for example from a snapshot. It cannot be added or changed later,
-	// unless the cluster waits for a decision about its data.
-	// Remove it once the cluster has formed: otherwise, deleting and recreating the EtcdCluster restores the old data again.
+	// unless it has restore.orEmpty, or the cluster waits for a decision about its data.
+	// Remove a snapshot from it once the cluster has formed: otherwise, deleting and recreating the EtcdCluster restores the old data again.
 	// +optional
 	Bootstrap *BootstrapSpec `json:"bootstrap,omitempty"`
 

@@ -11,6 +11,10 @@ type MemberRestore struct {
 	// +optional
 	Until *ArchiveTarget `json:"until,omitempty"`
 
+	// OrEmpty is true if the member starts without data where the prefix is empty.
+	// +optional
+	OrEmpty bool `json:"orEmpty,omitempty"`
+
 	// Standby is true if the member follows the archive until the cluster is promoted.
 	// +optional
 	Standby bool `json:"standby,omitempty"`

@@ -41,9 +41,9 @@ type EtcdSnapshotList struct {
 }
 
 // EtcdSnapshotSpec defines which cluster to save, and where. Only deletionPolicy and resources can be changed
-// later.
+// later, and how the destination is reached, such as the names of its Secrets.
 //
-// +kubebuilder:validation:XValidation:rule="self.clusterRef == oldSelf.clusterRef && self.destination == oldSelf.destination && self.compression == oldSelf.compression && self.activeDeadlineSeconds == oldSelf.activeDeadlineSeconds",message="a snapshot is taken once: only deletionPolicy and resources can be changed; create another EtcdSnapshot instead"
+// +kubebuilder:validation:XValidation:rule="self.clusterRef == oldSelf.clusterRef && self.compression == oldSelf.compression && self.activeDeadlineSeconds == oldSelf.activeDeadlineSeconds",message="a snapshot is taken once: only deletionPolicy and resources can be changed, and how its destination is reached; create another EtcdSnapshot instead"
 type EtcdSnapshotSpec struct {
 	// ClusterRef names the EtcdCluster to save, in the same namespace.
 	//
@@ -52,6 +52,11 @@ type EtcdSnapshotSpec struct {
 
 	// Destination is where the snapshot is stored, as <prefix>/<name>.db; a compressed snapshot also ends in .zst. An
 	// existing object that does not belong to this EtcdSnapshot is never overwritten.
+	//
+	// +kubebuilder:validation:XValidation:rule="has(self.s3) == has(oldSelf.s3) && (!has(self.s3) || self.s3.endpoint == oldSelf.s3.endpoint && self.s3.bucket == oldSelf.s3.bucket && has(self.s3.key) == has(oldSelf.s3.key) && (!has(self.s3.key) || self.s3.key == oldSelf.s3.key))",message="a snapshot is taken once: its place and its encryption stay, and only the way to reach it can be changed; create another EtcdSnapshot instead"
+	// +kubebuilder:validation:XValidation:rule="has(self.azure) == has(oldSelf.azure) && (!has(self.azure) || self.azure.endpoint == oldSelf.azure.endpoint && self.azure.container == oldSelf.azure.container && has(self.azure.key) == has(oldSelf.azure.key) && (!has(self.azure.key) || self.azure.key == oldSelf.azure.key))",message="a snapshot is taken once: its place and its encryption stay, and only the way to reach it can be changed; create another EtcdSnapshot instead"
+	// +kubebuilder:validation:XValidation:rule="has(self.gcs) == has(oldSelf.gcs) && (!has(self.gcs) || has(self.gcs.endpoint) == has(oldSelf.gcs.endpoint) && (!has(self.gcs.endpoint) || self.gcs.endpoint == oldSelf.gcs.endpoint) && self.gcs.bucket == oldSelf.gcs.bucket && has(self.gcs.key) == has(oldSelf.gcs.key) && (!has(self.gcs.key) || self.gcs.key == oldSelf.gcs.key))",message="a snapshot is taken once: its place and its encryption stay, and only the way to reach it can be changed; create another EtcdSnapshot instead"
+	// +kubebuilder:validation:XValidation:rule="has(self.pvc) == has(oldSelf.pvc) && (!has(self.pvc) || self.pvc == oldSelf.pvc) && has(self.encryptionSecretRef) == has(oldSelf.encryptionSecretRef)",message="a snapshot is taken once: its place and its encryption stay, and only the way to reach it can be changed; create another EtcdSnapshot instead"
 	Destination SnapshotLocation `json:"destination"`
 
 	// Compression of the stored snapshot: None or Zstd.

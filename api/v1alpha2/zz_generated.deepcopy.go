@@ -1056,6 +1056,13 @@ func (in *EtcdClusterStatus) DeepCopyInto(out *EtcdClusterStatus) {
 		*out = new(ArchivePoint)
 		(*in).DeepCopyInto(*out)
 	}
+	if in.Ancestors != nil {
+		in, out := &in.Ancestors, &out.Ancestors
+		*out = make([]ArchivePoint, len(*in))
+		for i := range *in {
+			(*in)[i].DeepCopyInto(&(*out)[i])
+		}
+	}
 	if in.Standby != nil {
 		in, out := &in.Standby, &out.Standby
 		*out = new(StandbyStatus)

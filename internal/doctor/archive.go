@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan/backup"
 )
 
 // archiveGrace covers the start of an archiver and its first snapshot.
@@ -32,6 +33,9 @@ func archiveFailing(s *Subject) string {
 	return checkArchives(s, func(_ *v1alpha2.EtcdSnapshotSchedule, archiving *metav1.Condition) string {
 		if archiving.Status == metav1.ConditionFalse && s.Now.Sub(archiving.LastTransitionTime.Time) > archiveGrace {
 			return "cannot be relied on: " + archiving.Message
+		}
+		if archiving.Reason == backup.PrefixShared || archiving.Reason == backup.ClockAhead {
+			return "needs attention: " + archiving.Message
 		}
 		return ""
 	})

@@ -14,55 +14,82 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// addArchive adds a point of an archive to the sources of a recovery.
+// addArchive adds a point of an archive to the sources of a recovery. Its name has the host only if another store has the same URI.
 func (s *State) addArchive(at v1alpha2.SnapshotLocation, until v1alpha2.ArchiveTarget) *RecoverySource {
 	at = task.FolderOf(task.Source(at))
-	return s.addSource(task.URI(at), plan.InArchive, &v1alpha2.MemberRestore{Source: at, Until: &until})
+	name := task.URI(at)
+	if slices.ContainsFunc(s.RecoverySources, func(r *RecoverySource) bool { return r.Name == name }) {
+		name += " at " + task.HostOf(at)
+	}
+	return s.addSource(name, plan.InArchive, &v1alpha2.MemberRestore{Source: at, Until: &until})
 }
 
 // addArchives adds the end of each archive of the present data. Its revision and time are those that it reaches at least.
 func (s *State) addArchives() {
 	id := s.Cluster.Status.ClusterID
+	var known []v1alpha2.SnapshotLocation
+	isKnown := func(at v1alpha2.SnapshotLocation) bool {
+		return slices.ContainsFunc(known, func(other v1alpha2.SnapshotLocation) bool { return task.SamePlace(at, other) })
+	}
 	for _, schedule := range s.schedules {
 		st, at := schedule.Status.Continuous, schedule.Spec.Destination
-		isListed := func(r *RecoverySource) bool { return r.Name == task.URI(task.FolderOf(at)) }
-		if st == nil || st.Timeline != id || st.RestorableSince == nil || slices.ContainsFunc(s.RecoverySources, isListed) {
+		if st == nil || st.Timeline != id || !task.InBucket(at) || isKnown(at) {
 			continue
 		}
-		source := s.addArchive(at, v1alpha2.ArchiveTarget{Timeline: id})
-		if source.ClusterID = id; st.End != nil {
-			source.Revision, source.CurrentAt = st.End.Revision, st.End.Time.Time
+		if known = append(known, at); st.RestorableSince != nil {
+			s.addEnd(at, st.End)
 		}
-		s.includeBases(source)
+	}
+	// An archive outlives its schedule, and stays behind when the destination changes. Its snapshots still show where it is.
+	for _, o := range s.snapshots {
+		if at := o.Spec.Destination; s.isUsableBase(o) && !isKnown(at) {
+			known = append(known, at)
+			s.addEnd(at, nil)
+		}
 	}
 }
 
-// includeBases extends an archive to its newest snapshot. That matters until its schedule has reported the end.
-func (s *State) includeBases(source *RecoverySource) {
+// addEnd adds the end of an archive. It reaches its newest snapshot at least, which matters until a schedule has reported more.
+func (s *State) addEnd(at v1alpha2.SnapshotLocation, reported *v1alpha2.ArchivePoint) {
+	source := s.addArchive(at, v1alpha2.ArchiveTarget{Timeline: s.Cluster.Status.ClusterID})
+	if source.ClusterID = s.Cluster.Status.ClusterID; reported != nil {
+		source.Revision, source.CurrentAt = reported.Revision, reported.Time.Time
+	}
 	for _, o := range s.snapshots {
-		isBase := o.Annotations[v1alpha2.AnnotationArchiveBase] == "true" && task.URI(task.FolderOf(o.Spec.Destination)) == source.Name
-		if data := resource.SnapshotData(s.Cluster, o); isBase && s.isRestorable(o) && data.Revision > source.Revision {
+		data := resource.SnapshotData(s.Cluster, o)
+		if s.isUsableBase(o) && task.SamePlace(o.Spec.Destination, at) && data.Revision > source.Revision {
 			source.Revision, source.CurrentAt = data.Revision, PromiseOf(&data).CurrentAt
 		}
 	}
 }
 
-// FetchedPoint returns the point of an archive that a Pod has fetched, or nil. pod may be nil.
-func FetchedPoint(pod *corev1.Pod) *v1alpha2.ArchivePoint {
-	if pod == nil {
-		return nil
-	}
-	return task.ParseReport(kube.ResultOf(pod, resource.FetchContainer).Exit.Message).Point
+func (s *State) isUsableBase(o *v1alpha2.EtcdSnapshot) bool {
+	return resource.IsBase(o) && task.InBucket(o.Spec.Destination) && s.isRestorable(o) && SnapshotObstacle(s.Cluster, o) == ""
 }
 
-// RestoredFrom returns the point of an archive from which the members form the cluster, or nil.
-func (s *State) RestoredFrom() *v1alpha2.ArchivePoint {
+// FetchedPoint returns the point that a Pod has fetched, or nil. pod may be nil.
+func FetchedPoint(pod *corev1.Pod) *v1alpha2.ArchivePoint {
+	point, _ := FetchedOrigin(pod)
+	return point
+}
+
+// FetchedOrigin is like FetchedPoint, but also returns the ancestors of that point's timeline.
+func FetchedOrigin(pod *corev1.Pod) (point *v1alpha2.ArchivePoint, ancestors []v1alpha2.ArchivePoint) {
+	if pod == nil {
+		return nil, nil
+	}
+	report := task.ParseReport(kube.ResultOf(pod, resource.FetchContainer).Exit.Message)
+	return report.Point, report.Ancestors
+}
+
+// RestoredFrom returns the point from which the members form the cluster, or nil, and its ancestors.
+func (s *State) RestoredFrom() (point *v1alpha2.ArchivePoint, ancestors []v1alpha2.ArchivePoint) {
 	for _, m := range s.Members {
-		if point := FetchedPoint(m.Pod); point != nil && !isRemoved(m.Object) {
-			return point
+		if point, ancestors = FetchedOrigin(m.Pod); point != nil && !isRemoved(m.Object) {
+			return point, ancestors
 		}
 	}
-	return s.Cluster.Status.RestoredFrom
+	return s.Cluster.Status.RestoredFrom, s.Cluster.Status.Ancestors
 }
 
 // askFetch returns the state of the container that fetches data in a Pod. It is empty unless that container answers.

@@ -28,7 +28,7 @@ func (o *Observer) findSnapshot(ctx context.Context, from client.Reader, s *Stat
 		return nil
 	}
 	spec := resource.RestoreOf(s.Cluster)
-	if spec == nil {
+	if !resource.IsRestored(s.Cluster) {
 		return nil
 	}
 	if s.restoreSource.Wanted = true; spec.Until != nil {
@@ -51,6 +51,7 @@ func (o *Observer) findSnapshot(ctx context.Context, from client.Reader, s *Stat
 	}
 	if spec.Source != nil {
 		found.Source, found.Until, found.Standby = task.Source(*spec.Source), spec.Until, s.Cluster.Spec.Standby
+		found.OrEmpty = spec.OrEmpty
 		s.Restore = found
 		return nil
 	}

@@ -118,9 +118,11 @@ func (o *Operator) wireBackups(s Settings, a Surroundings) {
 		Agents: o.newLine(s.Limits.Snapshots, snapshot.RunningAgents),
 	}
 	o.LastSnapshot = &snapshot.LastSnapshotReconciler{Client: a.Client, Live: a.Live, Meter: a.Meter}
-	o.Schedule = &schedule.Reconciler{Client: a.Client, Live: a.Live, Recorder: a.Recorder, Meter: a.Meter, Now: a.Clock.Now}
+	o.Schedule = &schedule.Reconciler{
+		Client: a.Client, Live: a.Live, Names: a.SecretNames, Recorder: a.Recorder, Meter: a.Meter, Now: a.Clock.Now,
+	}
 	o.Archive = &schedule.ArchiveReconciler{
-		Reconciler: o.Schedule, Names: a.SecretNames, Hear: a.HearArchivers,
+		Reconciler: o.Schedule, Hear: a.HearArchivers,
 		Agent: resource.AgentIntent{OperatorImage: s.OperatorImage, PlatformUserIDs: s.PlatformChoosesIDs, Proxy: s.Proxy},
 	}
 }

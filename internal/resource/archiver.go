@@ -105,6 +105,7 @@ func SyncRequest(c *v1alpha2.EtcdCluster) string {
 // timelineSettings describes the present timeline of a cluster.
 func timelineSettings(c *v1alpha2.EtcdCluster) *task.ArchiveSettings {
 	settings := &task.ArchiveSettings{Namespace: c.Namespace, Cluster: c.Name, ClusterUID: string(c.UID), Parent: c.Status.RestoredFrom}
+	settings.Ancestors = c.Status.Ancestors
 	if origin := DataOrigin(c); settings.Parent == nil && origin != nil {
 		timeline := cmp.Or(origin.ClusterID, c.Status.Recovery.PreviousClusterID)
 		if timeline != "" && timeline != c.Status.ClusterID {
@@ -114,14 +115,28 @@ func timelineSettings(c *v1alpha2.EtcdCluster) *task.ArchiveSettings {
 	return settings
 }
 
-// BaseSettings returns what an agent needs to enter a snapshot of c into an archive. The spec lacks the requests that were made once.
+// IsBase reports whether a continuous schedule has taken a snapshot for its archive.
+func IsBase(s *v1alpha2.EtcdSnapshot) bool {
+	return s.Annotations[v1alpha2.AnnotationArchiveBase] == "true"
+}
+
+// BaseSettings returns what an agent needs to enter a snapshot of c into an archive.
 func BaseSettings(c *v1alpha2.EtcdCluster) *task.ArchiveSettings {
-	settings, spec := timelineSettings(c), c.Spec
-	spec.Bootstrap, spec.Recovery, spec.Join, spec.Version = nil, nil, nil, WantedVersion(c)
-	if text := encodeJSON(spec); len(text) <= maxRecordedSpec {
-		settings.Spec = json.RawMessage(text)
-	}
+	settings := timelineSettings(c)
+	settings.Spec = ArchivedSpec(c)
 	return settings
+}
+
+// ArchivedSpec returns the spec for a cluster that can hold the data of c, or nil if it is too large. It has the size to which the
+// volumes have grown, and lacks the requests that were made once.
+func ArchivedSpec(c *v1alpha2.EtcdCluster) json.RawMessage {
+	spec := c.Spec
+	spec.Bootstrap, spec.Recovery, spec.Join = nil, nil, nil
+	spec.Version, spec.Storage = WantedVersion(c), StorageLike(c)
+	if text := encodeJSON(spec); len(text) <= maxRecordedSpec {
+		return json.RawMessage(text)
+	}
+	return nil
 }
 
 // Archiver returns the Pod that archives the present timeline of c, still without orders. Kubernetes chooses its name.
@@ -188,6 +203,7 @@ func standApart(pod *corev1.PodSpec, c *v1alpha2.EtcdCluster) {
 func Pruner(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, settings task.ArchiveSettings, in AgentIntent) *corev1.Pod {
 	c = cmp.Or(c, &v1alpha2.EtcdCluster{})
 	in.Kind, settings.Namespace, settings.Cluster = task.Prune, s.Namespace, s.Spec.ClusterRef.Name
+	settings.ClusterUID = string(c.UID)
 	pod := archivePod(s, c, componentPruner, task.Task{Location: s.Spec.Destination, Archive: &settings}, in)
 	pod.Name, pod.Spec.ActiveDeadlineSeconds = s.Name+"-archive-pruner", new(int64(pruneTimeout.Seconds()))
 	addLastingStoreAccess(&pod.Spec, s.Spec.Destination)

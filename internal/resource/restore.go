@@ -33,6 +33,12 @@ func RestoreOf(c *v1alpha2.EtcdCluster) *v1alpha2.RestoreSpec {
 	return c.Spec.Bootstrap.Restore
 }
 
+// IsRestored reports whether spec.bootstrap has given the cluster its data, or will. A cluster that runs can get orEmpty without that.
+func IsRestored(c *v1alpha2.EtcdCluster) bool {
+	spec := RestoreOf(c)
+	return spec != nil && (!spec.OrEmpty || c.Status.ClusterID == "" || c.Status.RestoredFrom != nil)
+}
+
 // StartsWithData reports whether a cluster that has not formed yet starts with existing data, from a snapshot or a recovery. That data
 // may contain users and passwords.
 func StartsWithData(c *v1alpha2.EtcdCluster) bool { return RestoreOf(c) != nil || IsFormingAgain(c) }
@@ -206,6 +212,7 @@ func fetchTask(m *v1alpha2.EtcdMember) task.Task {
 	}
 	if from.Until != nil { // the size of a point is unknown until it is merged
 		t.Until = &task.Until{Target: *from.Until, RevisionBump: from.RevisionBump, ClockFloor: from.MinRevision > 0, Standby: from.Standby}
+		t.Until.OrEmpty = from.OrEmpty
 		t.Quota = Quota(m.Spec.Options, UsableSize(m))
 	}
 	return t

@@ -82,7 +82,7 @@ func (a *Agent) execute(ctx context.Context, kind task.Kind, t task.Task) (repor
 	case kind == task.Inspect:
 		report.Member, err = a.inspectMember(t)
 	case kind == task.Fetch:
-		report.Point, err = a.fetchAny(ctx, t)
+		return a.fetchAny(ctx, t)
 	case kind == task.Send:
 		err = a.send(ctx, t)
 	case kind == task.Reach:
@@ -99,22 +99,23 @@ func (a *Agent) execute(ctx context.Context, kind task.Kind, t task.Task) (repor
 	return report, err
 }
 
-// fetchAny fetches the data from wherever the task says. For an archive, it returns the point.
-func (a *Agent) fetchAny(ctx context.Context, t task.Task) (*v1alpha2.ArchivePoint, error) {
+// fetchAny fetches the data from wherever the task says. It reports the point, if it knows the cluster that the data is from.
+func (a *Agent) fetchAny(ctx context.Context, t task.Task) (report task.Report, err error) {
 	switch {
 	case t.Until != nil:
 		return a.fetchPoint(ctx, t)
 	case t.Upload != "":
-		return nil, a.receive(ctx, t)
+		err = a.receive(ctx, t)
 	case t.MemberData:
-		return nil, a.copyMember(ctx, t)
+		err = a.copyMember(ctx, t)
 	case t.FromSender:
-		return nil, a.fetch(ctx, t, sender{a, task.URI(t.Location)})
+		err = a.fetch(ctx, t, sender{a, task.URI(t.Location)})
 	case t.Location == v1alpha2.SnapshotLocation{} && len(t.Endpoints) > 0:
-		return nil, a.fetchFromSurvivor(ctx, t)
+		err = a.fetchFromSurvivor(ctx, t)
+	default:
+		return a.runInStore(ctx, task.Fetch, t)
 	}
-	_, err := a.runInStore(ctx, task.Fetch, t)
-	return nil, err
+	return report, err
 }
 
 func (a *Agent) runInStore(ctx context.Context, kind task.Kind, t task.Task) (report task.Report, err error) {
@@ -128,7 +129,9 @@ func (a *Agent) runInStore(ctx context.Context, kind task.Kind, t task.Task) (re
 	case task.Delete:
 		err = a.deleteStored(ctx, t, place)
 	case task.Fetch:
-		err = a.fetch(ctx, t, place)
+		if err = a.fetch(ctx, t, place); err == nil {
+			report.Point = originOf(ctx, t, place)
+		}
 	case task.Verify:
 		report.Proof, err = a.verifyRestore(ctx, t, place)
 	default:

@@ -22,6 +22,9 @@ func timelineOf(s task.ArchiveSettings, clusterID string, start time.Time) archi
 	if s.Parent != nil {
 		t.Parent, t.ParentRevision = s.Parent.Timeline, s.Parent.Revision
 	}
+	for _, p := range s.Ancestors {
+		t.Ancestors = append(t.Ancestors, archive.Point{Timeline: p.Timeline, Revision: p.Revision})
+	}
 	return t
 }
 
@@ -71,7 +74,12 @@ func (a *Agent) prune(ctx context.Context, t task.Task) error {
 		return err
 	}
 	in := archive.Archive{Folder: folder}
-	isOwn := func(o archive.Outline) bool { return o.Namespace == t.Archive.Namespace && o.Name == t.Archive.Cluster }
+	all, err := in.Outlines(ctx)
+	if err != nil {
+		return err
+	}
+	owner := archive.Owner{Namespace: t.Archive.Namespace, Name: t.Archive.Cluster, UID: t.Archive.ClusterUID, Timelines: t.Archive.Timelines}
+	isOwn := owner.Among(all)
 	if t.Archive.Erase {
 		return in.Erase(ctx, func(o archive.Outline) bool { return isOwn(o) && !hasSnapshot(o) })
 	}

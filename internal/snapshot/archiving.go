@@ -1,7 +1,6 @@
 package snapshot
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -10,18 +9,20 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"strconv"
 	"strings"
-	"sync"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archiver"
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
-	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
+
+// archiverHeap is two thirds of the least memory limit of an archiver.
+const archiverHeap = 256 << 20
 
 // archiveChanges runs an archiver until the Pod stops.
 func (a *Agent) archiveChanges(ctx context.Context, t task.Task) error {
@@ -32,6 +33,8 @@ func (a *Agent) archiveChanges(ctx context.Context, t task.Task) error {
 	if a.Listener != nil {
 		go func() { _ = serve(ctx, a.Listener, running.Handler()) }()
 	}
+	// Without a limit, the garbage of a large revision would double its memory.
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(archiverHeap))
 	return running.Run(ctx)
 }
 
@@ -43,11 +46,15 @@ func (a *Agent) newArchiver(ctx context.Context, t task.Task) (*archiver.Archive
 			"the archive with a period that is not negative", errTask))
 	}
 	t.ClusterID = strconv.FormatUint(id, 16)
+	folder := &lastingFolder{agent: a, at: t.Location}
 	limits := archiver.DefaultLimits()
 	limits.Period = cmp.Or(t.Archive.Period, limits.Period)
 	return &archiver.Archiver{
 		Timeline: timelineOf(*t.Archive, t.ClusterID, a.Now()), Limits: limits, Scratch: a.Roots.Scratch, Now: a.Now, Log: a.Log,
-		Open:       a.lastingArchive(t.Location),
+		Open: func() (archive.Archive, error) {
+			current, err := folder.current()
+			return archive.Archive{Folder: current}, err
+		},
 		ReadOrders: func() (task.Orders, error) { return a.readOrders(t.Location) },
 		Connect: func(ctx context.Context, at task.Endpoint) (archiver.Member, error) {
 			return a.connectFeed(ctx, t, id, at)
@@ -63,23 +70,6 @@ func (a *Agent) newArchiver(ctx context.Context, t task.Task) (*archiver.Archive
 			return reason, errorMessage(task.Archive, t.Location, reason, err)
 		},
 	}, nil
-}
-
-// lastingArchive returns a function that opens the archive, and opens it again once the trusted CAs have changed.
-func (a *Agent) lastingArchive(at v1alpha2.SnapshotLocation) func() (archive.Archive, error) {
-	var mu sync.Mutex
-	var folder store.Folder
-	var trusted []byte
-	return func() (archive.Archive, error) {
-		mu.Lock()
-		defer mu.Unlock()
-		access, err := a.storeAccess()
-		if err == nil && (folder == nil || !bytes.Equal(access.CAs, trusted)) {
-			trusted = access.CAs
-			folder, err = store.OpenFolder(at, access)
-		}
-		return archive.Archive{Folder: folder}, err
-	}
 }
 
 // readOrders refuses orders that would leave segments plain at a location with encryption.

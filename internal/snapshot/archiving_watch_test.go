@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
@@ -231,5 +233,71 @@ func TestArchiverLeavesAMemberThatHangs(t *testing.T) {
 		b.client = b.members[(watched+1)%3].client
 		b.write("k", "v")
 		a.wantPresent()
+	})
+}
+
+// The watch would need more memory for this revision than the archiver has.
+func TestArchiverTakesAHugeDeletionFromASnapshot(t *testing.T) {
+	onBackedUp(t, 1, func(b *backedUp) {
+		var writers errgroup.Group
+		writers.SetLimit(16)
+		for i := range 1600 {
+			writers.Go(func() error {
+				var puts []clientv3.Op
+				for j := range 128 {
+					puts = append(puts, clientv3.OpPut(fmt.Sprint("many/", i, "/", j), ""))
+				}
+				_, err := b.client.Txn(b.Context()).Then(puts...).Commit()
+				return err
+			})
+		}
+		b.ok(writers.Wait())
+		a := b.protect()
+		b.done(b.client.Delete(b.Context(), "many/", clientv3.WithPrefix()))
+		a.wantPresent()
+		a.wantSnapshots(1)
+	})
+}
+
+func TestArchiverLeavesAGapWhereItWasKilledTwice(t *testing.T) {
+	onBackedUp(t, 1, func(b *backedUp) {
+		last := b.write("k", "archived")
+		b.ok(b.protect().stop())
+		fatal := b.write("k", "fatal")
+		a := b.startArchiver(func(a *archiver.Archiver) {
+			b.ok(os.WriteFile(filepath.Join(a.Scratch, "starts"), fmt.Appendln(nil, last, 2), 0o600))
+		})
+		a.await("ask for a snapshot", func(s task.ArchiverState) bool { return s.NeedsSnapshot == fatal })
+	})
+}
+
+func TestArchiverReportsTheWrongClockOfAnEarlierOne(t *testing.T) {
+	onBackedUp(t, 1, func(b *backedUp) {
+		b.ok(b.protect().stop())
+		b.forge(b.write("k", "v")-1, time.Now().Add(8*time.Hour))
+		b.order(func(o *task.Orders) { o.Endpoints = nil })
+		b.startArchiver().await("report a lag and the clock", func(s task.ArchiverState) bool {
+			return s.Stored > 0 && s.Lag > 0 && !s.AheadUntil.IsZero()
+		})
+	})
+}
+
+func TestArchiverFollowsTheKeysAndTheSpec(t *testing.T) {
+	onBackedUp(t, 1, func(b *backedUp) {
+		a := b.protect()
+		b.write("k", "v")
+		b.order(func(o *task.Orders) { o.Reader.KnowsKeys, o.Spec = true, []byte(`{"replicas":5}`) })
+		a.await("promise nothing", func(s task.ArchiverState) bool { return s.NeedsSnapshot != 0 && s.Since.IsZero() && len(s.Keys) == 1 })
+		b.order(func(o *task.Orders) { o.Reader.Keys, o.Newest = b.archive.Keys.Names(), "gone.db" })
+		a.await("promise again", func(s task.ArchiverState) bool {
+			return s.NeedsSnapshot == 0 && !s.Since.IsZero() && s.Unlisted == "gone.db"
+		})
+		eventually(b.T, "find the spec", func() error {
+			plan, _ := b.fetchBase(archive.Target{})
+			if spec, err := b.archive.SpecAt(b.Context(), plan); !strings.Contains(string(spec), "replicas") {
+				return errors.Join(err, fmt.Errorf("it is %s", spec))
+			}
+			return nil
+		})
 	})
 }

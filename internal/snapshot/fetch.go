@@ -7,12 +7,14 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strconv"
 
 	"k8s.io/apimachinery/pkg/util/version"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/launcher"
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
+	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -53,6 +55,26 @@ func (a *Agent) fetch(ctx context.Context, t task.Task, place source) error {
 	}
 	a.Log.Info("fetched", "uri", place.URI(), "file", t.File, "revision", facts.Revision, "clusterVersion", facts.ClusterVersion)
 	return nil
+}
+
+// originOf returns the cluster and the revision of a fetched snapshot, or nil. It is only for the record, so no failure stops the start.
+func originOf(ctx context.Context, t task.Task, place store.Place) *v1alpha2.ArchivePoint {
+	if t.Expect.ClusterID != "" {
+		return &v1alpha2.ArchivePoint{Timeline: t.Expect.ClusterID, Revision: t.Expect.Revision}
+	}
+	facts, err := database.InspectHeader(t.File)
+	if err != nil {
+		return nil
+	}
+	stored, _ := place.Look(ctx)
+	if stored == nil {
+		return nil
+	}
+	id, err := strconv.ParseUint(stored.ClusterID, 16, 64)
+	if err != nil {
+		return nil
+	}
+	return &v1alpha2.ArchivePoint{Timeline: strconv.FormatUint(id, 16), Revision: facts.Revision}
 }
 
 // checkQuota refuses a file with which etcd would be full. name says where it came from.

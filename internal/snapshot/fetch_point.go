@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/launcher"
 	"github.com/cozystack/etcd-operator/internal/revision"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+	"github.com/cozystack/etcd-operator/internal/snapshot/database"
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -25,24 +26,30 @@ type pointFetch struct {
 	bucket store.Folder
 }
 
-func (a *Agent) fetchPoint(ctx context.Context, t task.Task) (*v1alpha2.ArchivePoint, error) {
+func (a *Agent) fetchPoint(ctx context.Context, t task.Task) (task.Report, error) {
 	if t.File == "" || t.DataDir == "" {
-		return nil, withReason(task.BadTask, fmt.Errorf("%w: the file to fetch into, or the data directory, is not set", errTask))
+		return task.Report{}, withReason(task.BadTask, fmt.Errorf("%w: the file to fetch into, or the data directory, is not set", errTask))
 	}
 	f := pointFetch{Agent: a, task: t}
 	if hasData(t.DataDir) { // the Pod has restarted, and the store may be gone
 		point, _ := f.pinned() // it is only for information, and must not keep etcd from starting
-		return point, nil
+		return task.Report{Point: point}, nil
 	}
 	var err error
-	if f.bucket, err = a.folder(task.FolderOf(t.Location)); err != nil {
-		return nil, err
+	if f.bucket, err = a.openLasting(task.FolderOf(t.Location)); err != nil {
+		return task.Report{}, err
 	}
 	return f.run(ctx)
 }
 
-func (f pointFetch) run(ctx context.Context) (*v1alpha2.ArchivePoint, error) {
+func (f pointFetch) run(ctx context.Context) (task.Report, error) {
 	defer func() { _ = os.Remove(f.temporary()) }()
+	switch isFirstDay, err := f.isFirstDay(ctx); {
+	case err != nil:
+		return task.Report{}, err
+	case isFirstDay:
+		return task.Report{}, pointError(f.startEmpty())
+	}
 	fetch := f.fetchTarget
 	if f.task.Until.Standby {
 		fetch = f.followArchive
@@ -52,10 +59,38 @@ func (f pointFetch) run(ctx context.Context) (*v1alpha2.ArchivePoint, error) {
 		err = f.handOver(point, timelines)
 	}
 	if err != nil {
-		return nil, pointError(err)
+		return task.Report{}, pointError(err)
 	}
 	f.Log.Info("fetched", "uri", f.bucket.URI(), "point", point.String())
-	return new(point.API()), nil
+	report := task.Report{Point: new(point.API())}
+	for _, p := range archive.Ancestors(timelines, point.Timeline) {
+		report.Ancestors = append(report.Ancestors, p.API())
+	}
+	return report, nil
+}
+
+// isFirstDay reports whether the cluster may start without data. Only an answer of the store allows that, and never after an earlier
+// attempt has found data.
+func (f pointFetch) isFirstDay(ctx context.Context) (bool, error) {
+	if !f.task.Until.OrEmpty {
+		return false, nil
+	}
+	if pin, err := f.pinned(); pin != nil || err != nil {
+		return false, err
+	}
+	return archive.Archive{Folder: f.bucket}.IsEmpty(ctx)
+}
+
+// startEmpty hands a snapshot without keys over. So the first day takes the same steps as the day after a disaster.
+func (f pointFetch) startEmpty() error {
+	f.Log.Info("starting without data, because nothing lies under the prefix", "uri", f.bucket.URI())
+	if err := database.WriteEmpty(f.temporary()); err != nil {
+		return err
+	}
+	if err := f.setSnapshotAccess(f.task, f.temporary()); err != nil {
+		return err
+	}
+	return os.Rename(f.temporary(), f.task.File)
 }
 
 func (f pointFetch) temporary() string { return f.task.File + ".tmp" }
@@ -85,7 +120,8 @@ func readRecord(file string, into any) error {
 // open returns the archive in a folder, with the keys that are mounted now.
 func (f pointFetch) open(folder store.Folder) (archive.Archive, error) {
 	keys, err := f.keys()
-	return archive.Archive{Folder: folder, Keys: keys, Progress: f.Progress.merge}, err
+	reader := task.Reader{Keys: keys.Names(), KnowsKeys: true, Version: f.task.EtcdVersion}
+	return archive.Archive{Folder: folder, Keys: keys, Reader: reader, Progress: f.Progress.merge}, err
 }
 
 // fetchTarget writes the data to the temporary file. It also returns all timelines of the archive.
@@ -104,6 +140,9 @@ func (f pointFetch) fetchTarget(ctx context.Context) (archive.Point, []archive.O
 	p, err := f.loadAtLeast(ctx, from, target, f.task.Until.AtLeast)
 	if err != nil {
 		return archive.Point{}, nil, err
+	}
+	for _, end := range p.PassedOver {
+		f.Log.Info("the archive has other data, which this restore leaves behind", "end", end.String())
 	}
 	timelines, err := from.Outlines(ctx)
 	return p.Point, timelines, err

@@ -70,8 +70,9 @@ func (p *pointTest) beginTimeline(timeline archive.Timeline, revision int64) {
 // fetches runs the fetch, and returns the revision at which the cluster would begin.
 func (p *pointTest) fetches(revision int64, value string) (floor int64) {
 	p.t.Helper()
-	point, err := p.run(p.t.Context())
+	report, err := p.run(p.t.Context())
 	p.must(err)
+	point := report.Point
 	facts, err := database.Inspect(p.task.File)
 	p.must(err)
 	data, err := os.ReadFile(p.task.File)
@@ -149,7 +150,10 @@ func TestABadPointOfAnArchiveLeavesNoFile(t *testing.T) {
 		"behind a gap":     {func(p *pointTest) { p.makeGap(); p.task.Until.Target.Timeline = "a" }, task.PointUnavailable, offer},
 		"damaged segment":  {func(p *pointTest) { p.damage(p.write("fifth").Name) }, task.PointUnavailable, offer},
 		"damaged snapshot": {func(p *pointTest) { p.damage("a-1.db") }, task.SnapshotDamaged, "a-1.db"},
-		"two timelines":    {func(p *pointTest) { p.beginTimeline(archive.Timeline{ID: "b"}, 1) }, task.PointUnavailable, "ambiguous"},
+		"two timelines": {func(p *pointTest) {
+			p.beginTimeline(archive.Timeline{ID: "b"}, 1)
+			p.primary.Snapshot()
+		}, task.PointUnavailable, "ambiguous"},
 		"less than agreed": {func(p *pointTest) { p.task.Until.AtLeast = 5 }, task.PointUnavailable, "revision 5 is needed"},
 		"above the quota":  {func(p *pointTest) { p.task.Quota = 1 }, task.BadTask, "options.quotaBackendBytes"},
 	} {
@@ -195,7 +199,8 @@ func TestATimeWithoutAnArchiverReportsTheAgeOfItsData(t *testing.T) {
 	p.primary.Late, p.primary.Tick = true, time.Hour
 	p.write("at an unknown time")
 	p.task.Until.Target.Time = &metav1.Time{Time: lastSeen.Add(50 * time.Minute)}
-	point, err := p.run(t.Context())
+	report, err := p.run(t.Context())
+	point := report.Point
 	if p.must(err); point.Revision != 4 || !point.Time.Time.Equal(lastSeen) {
 		t.Errorf("reported %+v, want revision 4 at %s", point, lastSeen)
 	}

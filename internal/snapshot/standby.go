@@ -21,6 +21,8 @@ const (
 	promotionInterval = 100 * time.Millisecond
 	// A survey lists all timelines and snapshots, which takes many requests. A standby makes one when segments have stopped coming.
 	surveyInterval = 10 * time.Second
+	// busySurveyInterval applies while segments keep coming. Only a survey shows that a second cluster writes to the prefix.
+	busySurveyInterval = 5 * time.Minute
 	// reloadInterval follows a failed download or merge of the whole database.
 	reloadInterval = time.Minute
 	listTimeout    = 20 * time.Second
@@ -39,6 +41,7 @@ type standby struct {
 	ended      bool
 	currentAt  time.Time // when the copy last had all that the archive had
 	nextSurvey time.Time
+	nextSearch time.Time // for a snapshot that the standby's version can read
 	nextReload time.Time
 	failure    error // of the last reload
 }
@@ -92,7 +95,7 @@ func (s *standby) follow(ctx context.Context) error {
 		err = s.reload(func() (archive.Point, error) { return s.mergeCopy(ctx) })
 	}
 	if err == nil {
-		err = s.checkUsable(s.kept.snapshotOf(s.kept.Merged))
+		err = s.checkCopy(ctx)
 	}
 	reached := s.kept.Reached
 	state := task.StandbyState{Ended: s.ended && err == nil && began.Sub(reached.Time) <= archive.EndLifetime}
@@ -126,6 +129,27 @@ func (s *standby) databaseSize() int64 {
 	return info.Size()
 }
 
+// checkCopy returns why the copy could not be promoted. After a downgrade, it first looks for a snapshot of the older version.
+func (s *standby) checkCopy(ctx context.Context) error {
+	obstacle := s.checkUsable(s.kept.snapshotOf(s.kept.Merged))
+	if !errors.Is(obstacle, errTooNew) || s.Now().Before(s.nextSearch) {
+		return obstacle
+	}
+	s.nextSearch = s.Now().Add(reloadInterval)
+	from, err := s.open(s.bucket)
+	if err != nil {
+		return err
+	}
+	reached := s.kept.Reached
+	if p, err := from.Resolve(ctx, archive.Target{Timeline: reached.Timeline}); err != nil || from.Reader.Obstacle(p.Record.Artifact) != "" {
+		return obstacle
+	}
+	if err := s.loadEnd(ctx, from, reached.Timeline, reached.Revision); err != nil {
+		return err
+	}
+	return s.checkUsable(s.kept.snapshotOf(s.kept.Merged))
+}
+
 // checkUsable returns why etcd could not start from a file with the present spec.
 func (s *standby) checkUsable(file string) error {
 	facts, err := database.InspectHeader(file)
@@ -151,7 +175,11 @@ func (s *standby) catchUp(ctx context.Context) error {
 	}
 	before := s.kept.Reached.Revision
 	err = s.extend(ctx, from)
-	if err == nil && !s.nextSurvey.IsZero() && (s.kept.Reached.Revision > before || s.Now().Before(s.nextSurvey)) {
+	due := s.nextSurvey
+	if s.kept.Reached.Revision > before {
+		due = due.Add(busySurveyInterval)
+	}
+	if err == nil && s.Now().Before(due) {
 		return nil
 	}
 	s.nextSurvey = time.Time{}
@@ -185,10 +213,13 @@ func (s *standby) survey(ctx context.Context, from archive.Archive, obstacle err
 	if len(all) == 0 || !found {
 		return fmt.Errorf("%s no longer has the timeline %s", s.bucket.URI(), reached.Timeline)
 	}
+	rival, isShared := archive.Rival(all, heir.ID, s.Now())
 	s.remember(all)
 	nearest, _ := newestNearby(obstacle, reached.Timeline)
 	isNewer := func(b archive.Base) bool { return b.Revision > reached.Revision }
 	switch {
+	case isShared && heir.DescendsFrom(rival.ID):
+		return fmt.Errorf("the timeline %s was restored from %s, and both take writes: stop one of these clusters", heir.ID, rival.ID)
 	case heir.ID != reached.Timeline && len(heir.Bases) == 0:
 		return fmt.Errorf("the primary has gone on in the timeline %s, which has no snapshot yet", heir.ID)
 	case heir.ID != reached.Timeline:
@@ -221,7 +252,7 @@ func (s *standby) remember(all []archive.Outline) {
 func lastHeir(all []archive.Outline, id string) (heir archive.Outline, found bool) {
 	for _, o := range all {
 		isSameCluster := o.UID != "" && o.UID == heir.UID
-		hasTakenOver := o.Parent == heir.ID && heir.End.Time.Before(o.Start.Add(clockSlack)) &&
+		hasTakenOver := o.DescendsFrom(heir.ID) && heir.End.Time.Before(o.Start.Add(clockSlack)) &&
 			(heir.Ended || o.End.Time.Sub(heir.End.Time) > silenceLimit)
 		if o.ID == id || found && (o.ID == heir.ID || o.Start.After(heir.Start) && (isSameCluster || hasTakenOver)) {
 			heir, found = o, true

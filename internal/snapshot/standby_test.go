@@ -220,3 +220,32 @@ func TestAStandbyAnnouncesTheOutageThatItsArchiverStillMakesUpFor(t *testing.T) 
 	s.primary.Flush()
 	s.reaches(6, "")
 }
+
+// A copy is restored while the primary is paused, and its schedule has the same prefix.
+func TestAStandbyReportsAPrimaryThatResumesBesideItsCopy(t *testing.T) {
+	s := newStandbyTest(t)
+	original := s.primary
+	original.Writer.MarkEnd()
+	original.Flush()
+	s.beginTimeline(archive.Timeline{ID: "b", UID: "copy", Parent: "a", ParentRevision: 5}, 100)
+	s.primary.Snapshot()
+	for range 10 {
+		s.primary.Now = s.primary.Now.Add(time.Minute)
+		s.write("of the copy")
+		_ = s.standby.follow(t.Context())
+		original.Now = s.primary.Now
+		original.Put("key", "of the original")
+		original.Flush()
+	}
+	s.reaches(111, "both take writes")
+}
+
+func TestAStandbyFollowsASwitchThereAndBack(t *testing.T) {
+	s := newStandbyTest(t)
+	s.primary.Writer.MarkEnd()
+	s.primary.Flush()
+	s.primary.Now = s.primary.Now.Add(24 * time.Hour)
+	s.beginTimeline(archive.Timeline{ID: "c", UID: "again", Parent: "b", Ancestors: []archive.Point{{Timeline: "a", Revision: 5}}}, 100)
+	s.primary.Snapshot()
+	s.reaches(101, "")
+}

@@ -173,6 +173,8 @@ var suites = map[string][]string{
 	},
 	"archive": {
 		"TestArchiveOutlastsItsArchiverAGapAndAPause",
+		"TestBackupsOutliveTheirSecrets",
+		"TestOneManifestServesTheFirstDayAndADisaster",
 		"TestClusterWithoutVolumesRecoversFromTheArchive",
 		"TestDeletedObjectsAndADeletedNamespaceComeBackFromTheArchive",
 	},

@@ -355,6 +355,28 @@ func TestBootstrapCanBeRemovedOnceTheClusterHasFormed(t *testing.T) {
 	expectRefusal(t, change(t, o, `bootstrap: {restore: {snapshotRef: {name: s}}}`), "bootstrap cannot be changed")
 }
 
+func TestARunningClusterCanGetTheManifestForADisaster(t *testing.T) {
+	const source = `source: {s3: {endpoint: "https://s3.example.com", bucket: etcd}}`
+	o := object(t, "EtcdCluster", newNamespace(t), "running", `{version: 3.6.16}`)
+	create(t, o)
+	lasting := `bootstrap: {restore: {` + source + `, until: {}, orEmpty: true}}`
+	expectRefusal(t, change(t, o.DeepCopy(), lasting), "bootstrap cannot be changed")
+	status := client.RawPatch("application/merge-patch+json", []byte(`{"status":{"clusterID":"c1"}}`))
+	if err := kube.Status().Patch(t.Context(), o, status); err != nil {
+		t.Fatal(err)
+	}
+	expectRefusal(t, change(t, o.DeepCopy(), `bootstrap: {restore: {`+source+`, until: {revision: 7}, orEmpty: true}}`), "orEmpty needs")
+	if err := change(t, o, lasting); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestAHostWithAPortIsRefusedWithAnExample(t *testing.T) {
+	o := object(t, "EtcdCluster", newNamespace(t), "outside", `{clientService: {hosts: [etcd.example.com, "2001:db8::1"]}}`)
+	create(t, o)
+	expectRefusal(t, change(t, o, `clientService: {hosts: ["etcd.example.com:2379"]}`), "such as etcd.example.com")
+}
+
 func TestClusterNameLeavesRoomForDerivedNames(t *testing.T) {
 	ns := newNamespace(t)
 	for name, valid := range map[string]bool{

@@ -69,6 +69,18 @@ func TestOnlyTheDeletionPolicyOfASnapshotCanChange(t *testing.T) {
 	}
 }
 
+func TestASnapshotKeepsItsPlaceButNotItsSecrets(t *testing.T) {
+	o := object(t, "EtcdSnapshot", newNamespace(t), "now",
+		`{clusterRef: {name: demo}, destination: {s3: {endpoint: "https://s3.example.com", bucket: etcd}}}`)
+	create(t, o)
+	for _, moved := range []string{`s3: {endpoint: "http://a"}`, `s3: {bucket: other}`, `s3: {key: a}`, `encryptionSecretRef: {name: k}`} {
+		expectRefusal(t, change(t, o.DeepCopy(), "destination: {"+moved+"}"), "a snapshot is taken once")
+	}
+	if err := change(t, o, `destination: {s3: {credentialsSecretRef: {name: renamed}, region: here}}`); err != nil {
+		t.Errorf("refused: %v", err)
+	}
+}
+
 // checkSnapshots creates an EtcdSnapshot, and requires that the operator has all permissions to serve it. Jobs do not run here.
 func checkSnapshots(t *testing.T, g *WithT) {
 	t.Helper()

@@ -112,7 +112,7 @@ func isUndeclared(c *v1alpha2.EtcdCluster) bool { return c.Spec.Auth == nil && !
 // that this moment has passed. The same holds after a join.
 func recordWithoutSpec(c *v1alpha2.EtcdCluster) *v1alpha2.AuthStatus {
 	adopted := c.Status.Auth != nil && c.Status.Auth.Adopted // spec.bootstrap may have been removed since
-	if resource.RestoreOf(c) == nil && !resource.HasJoined(c) && !adopted || c.Status.ClusterID == "" {
+	if !resource.IsRestored(c) && !resource.HasJoined(c) && !adopted || c.Status.ClusterID == "" {
 		return nil
 	}
 	return &v1alpha2.AuthStatus{Adopted: true}

@@ -37,7 +37,7 @@ func (r *Reconciler) readState(ctx context.Context, observed *observe.State, all
 	s := &authState{cluster: c, passwords: etcdauth.Passwords{}, auth: auth.State{
 		Name: c.Name, Namespace: c.Namespace,
 		AllHealthy: allHealthy, PlainClients: observed.HasPlainClients(), Forming: c.Status.ClusterID == "",
-		Restored: resource.RestoreOf(c) != nil || hasRestoredMember(observed) || resource.HasJoined(c), WasOn: c.Status.AuthEnabled,
+		Restored: resource.IsRestored(c) || hasRestoredMember(observed) || resource.HasJoined(c), WasOn: c.Status.AuthEnabled,
 	}}
 	var err error
 	if s.secret, err = r.readSecret(ctx, c.Namespace, resource.OperatorRootName(c.Name)); err != nil {

@@ -58,7 +58,8 @@ func (r *Reconciler) nameInitialMembers(ctx context.Context, s *observe.State, c
 // recordCluster records the cluster ID together with the origin of its data, which its archive names as its parent.
 func (r *Reconciler) recordCluster(ctx context.Context, s *observe.State, step plan.RecordCluster) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
-		st.ClusterID, st.RestoredFrom = observe.FormatID(step.ClusterID), s.RestoredFrom()
+		st.ClusterID = observe.FormatID(step.ClusterID)
+		st.RestoredFrom, st.Ancestors = s.RestoredFrom()
 	})
 }
 

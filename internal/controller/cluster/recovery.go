@@ -117,7 +117,7 @@ func (r *Reconciler) formAgain(ctx context.Context, s *observe.State) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		st.ClusterID, st.ClusterToken, st.InitialMembers = "", given.Member.ClusterToken, []string{pod.Name}
 		st.HighestRevision = max(st.HighestRevision, given.Member.Restore.MinRevision)
-		st.RestoredFrom = observe.FetchedPoint(pod)
+		st.RestoredFrom, st.Ancestors = observe.FetchedOrigin(pod)
 		recovery := st.Recovery
 		recovery.Phase, recovery.ReusesVolumes = v1alpha2.RecoveryForming, recovery.Successor.Beside != ""
 		recovery.StoppedAt = &metav1.Time{Time: r.Now().Truncate(time.Second).Add(time.Second)} // the status has whole seconds

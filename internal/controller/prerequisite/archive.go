@@ -1,8 +1,6 @@
 package prerequisite
 
 import (
-	"strings"
-
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -10,8 +8,12 @@ import (
 
 // IsBaseAt reports whether a snapshot belongs to the archive under a prefix.
 func IsBaseAt(s *v1alpha2.EtcdSnapshot, prefix v1alpha2.SnapshotLocation) bool {
-	uri := func(at v1alpha2.SnapshotLocation) string { return strings.TrimRight(task.URI(task.Source(at)), "/") }
-	return s.Annotations[v1alpha2.AnnotationArchiveBase] == "true" && task.InBucket(prefix) && uri(s.Spec.Destination) == uri(prefix)
+	return resource.IsBase(s) && LiesAt(s, prefix)
+}
+
+// LiesAt reports whether a snapshot is stored directly under the prefix of a bucket.
+func LiesAt(s *v1alpha2.EtcdSnapshot, prefix v1alpha2.SnapshotLocation) bool {
+	return task.InBucket(prefix) && task.SamePlace(task.Source(s.Spec.Destination), task.Source(prefix))
 }
 
 // readsArchiveOf reports whether c is being restored from the archive that s belongs to. A standby does not count, because it never ends.
@@ -20,7 +22,8 @@ func readsArchiveOf(c *v1alpha2.EtcdCluster, spec *v1alpha2.RestoreSpec, s *v1al
 		return false
 	}
 	if spec.Source != nil {
-		return IsBaseAt(s, *spec.Source)
+		folder := func(at v1alpha2.SnapshotLocation) string { return task.URI(task.FolderOf(task.Source(at))) } // see RestoresFrom
+		return (resource.IsBase(s) || spec.Until != nil) && task.InBucket(*spec.Source) && folder(s.Spec.Destination) == folder(*spec.Source)
 	}
 	r := resource.ActiveRecovery(c)
 	return r != nil && r.Data != nil && r.Data.Kind == v1alpha2.DataInArchive && r.Data.ClusterID == clusterIDOf(s)

@@ -71,18 +71,23 @@ func problemOf(need task.Need, secret *corev1.Secret) string {
 
 // PublicKey returns the key for new data at a location. It is empty only without encryption.
 func PublicKey(ctx context.Context, from client.Reader, namespace string, at v1alpha2.SnapshotLocation) (encryption.PublicKey, error) {
+	keys, err := Keys(ctx, from, namespace, at)
+	return keys.Current(), err
+}
+
+// Keys returns the private keys of a location. It has none without encryption.
+func Keys(ctx context.Context, from client.Reader, namespace string, at v1alpha2.SnapshotLocation) (keys encryption.Keys, err error) {
 	if at.EncryptionSecretRef == nil {
-		return "", nil
+		return keys, nil
 	}
 	secret := &corev1.Secret{}
 	if err := from.Get(ctx, types.NamespacedName{Namespace: namespace, Name: at.EncryptionSecretRef.Name}, secret); err != nil {
-		return "", fmt.Errorf("get the keys for encryption: %w", err)
+		return keys, fmt.Errorf("get the keys for encryption: %w", err)
 	}
-	keys, err := encryption.ParseKeys(secret.Data[task.KeysFile])
-	if err != nil {
-		return "", fmt.Errorf("read %s of Secret %s: %w", task.KeysFile, secret.Name, err)
+	if keys, err = encryption.ParseKeys(secret.Data[task.KeysFile]); err != nil {
+		return keys, fmt.Errorf("read %s of Secret %s: %w", task.KeysFile, secret.Name, err)
 	}
-	return keys.Current(), nil
+	return keys, nil
 }
 
 func missingClaim(ctx context.Context, live client.Reader, namespace, name string) (backup.Obstacle, error) {
@@ -129,6 +134,7 @@ func RestoresFrom(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) bool {
 	case spec.Source.PVC != nil && c.Namespace != s.Namespace:
 		return false // in another namespace the same name means another claim
 	}
+	// The endpoint does not count here: a store may have two names, and a mistake only keeps a snapshot for longer.
 	return task.URI(task.Source(*spec.Source)) == s.Status.Artifact.URI
 }
 

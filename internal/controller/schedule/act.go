@@ -94,6 +94,10 @@ func (r *Reconciler) requestVerification(ctx context.Context, s *scheduleState, 
 	})
 }
 
+func (r *Reconciler) updateAccess(ctx context.Context, s *scheduleState, snapshot *v1alpha2.EtcdSnapshot) error {
+	return r.patch(ctx, snapshot, func() { snapshot.Spec.Destination = s.presentAccess(snapshot) })
+}
+
 // setFinalizer adds the finalizer of a schedule if hold is true, and otherwise removes it.
 func (r *Reconciler) setFinalizer(ctx context.Context, schedule *v1alpha2.EtcdSnapshotSchedule, hold bool) error {
 	return r.patch(ctx, schedule, func() {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"path"
 	"regexp"
 	"slices"
 	"sync"
@@ -17,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/controller/prerequisite"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
@@ -27,8 +27,6 @@ import (
 // ArchiveReconciler runs the continuous backup of schedules, one write per pass. It writes status.continuous and the condition Archiving.
 type ArchiveReconciler struct {
 	*Reconciler
-	// Names is a cache with the metadata of all Secrets.
-	Names client.Reader
 	// Hear is Monitor.Hear.
 	Hear func(types.NamespacedName, []Target) map[string]Heard
 	// Agent has the image, the proxy and the choice of user IDs for all Pods.
@@ -106,7 +104,9 @@ func (r *ArchiveReconciler) write(ctx context.Context, s *archiveState, step bac
 		pod := s.pods[step.Pod]
 		return r.Client.Delete(ctx, pod, client.Preconditions{UID: &pod.UID})
 	case backup.TakeBase:
-		return r.Client.Create(ctx, buildSnapshot(s.schedule, s.plan.Now))
+		base := buildSnapshot(s.schedule, s.plan.Now)
+		base.Annotations[v1alpha2.AnnotationExtraBase] = "true"
+		return r.Client.Create(ctx, base)
 	case backup.ReadVolume:
 		return r.Client.Create(ctx, resource.EndReader(s.schedule, s.cluster, s.members[step.Member], r.Agent))
 	case backup.StartPruner:
@@ -121,28 +121,59 @@ func (r *ArchiveReconciler) startPruner(ctx context.Context, s *archiveState, st
 	if err := r.Live.List(ctx, &all, client.InNamespace(s.schedule.Namespace)); err != nil {
 		return fmt.Errorf("list EtcdSnapshotSchedules: %w", err)
 	}
-	settings := task.ArchiveSettings{Erase: step.Erase}
+	var snapshots v1alpha2.EtcdSnapshotList
+	if err := r.Live.List(ctx, &snapshots, client.InNamespace(s.schedule.Namespace)); err != nil {
+		return fmt.Errorf("list EtcdSnapshots: %w", err)
+	}
+	settings := task.ArchiveSettings{Erase: step.Erase, Timelines: s.knownTimelines(), Avoid: s.unreliableObjects()}
+	for i := range snapshots.Items { // people delete their own snapshots at any time
+		if o := &snapshots.Items[i]; !resource.IsBase(o) && prerequisite.LiesAt(o, s.schedule.Spec.Destination) {
+			settings.Avoid = append(settings.Avoid, storedName(o))
+		}
+	}
 	if !slices.ContainsFunc(all.Items, s.sharesArchiveWith) {
-		settings.KeepSince, settings.Avoid = step.KeepSince, s.damagedObjects()
+		settings.KeepSince = step.KeepSince
 	}
 	pod := resource.Pruner(s.schedule, s.cluster, settings, r.Agent)
 	resource.SetNotes(pod, resource.ArchiveNotes{Digest: step.For})
 	return r.Client.Create(ctx, pod)
 }
 
+// sharesArchiveWith ignores the endpoint, because a store may have two names. A mistake only keeps segments for longer.
 func (s *archiveState) sharesArchiveWith(other v1alpha2.EtcdSnapshotSchedule) bool {
 	return other.Name != s.schedule.Name && other.Status.Continuous != nil && other.Spec.ClusterRef.Name == s.schedule.Spec.ClusterRef.Name &&
 		task.URI(task.FolderOf(other.Spec.Destination)) == task.URI(task.FolderOf(s.schedule.Spec.Destination))
 }
 
-// damagedObjects returns the names of the stored snapshots that have failed their verification.
-func (s *archiveState) damagedObjects() (names []string) {
+// knownTimelines returns the cluster IDs that the schedule has archived, or has snapshots of.
+func (s *archiveState) knownTimelines() []string {
+	ids := []string{s.archive.Recorded.Timeline}
 	for _, o := range s.plan.Snapshots {
-		if o.Finding == backup.VerificationFailed {
-			names = append(names, path.Base(task.KeyOf(task.Exact(s.snapshots[o.Name]))))
+		ids = append(ids, o.ClusterID)
+	}
+	slices.Sort(ids)
+	return slices.DeleteFunc(slices.Compact(ids), func(id string) bool { return id == "" })
+}
+
+// unreliableObjects returns the names of the stored snapshots that have failed their verification, or are being deleted.
+func (s *archiveState) unreliableObjects() (names []string) {
+	for _, o := range s.plan.Snapshots {
+		if o.Finding == backup.VerificationFailed || o.Complete && o.DeletesData && !o.DeletingSince.IsZero() {
+			names = append(names, storedName(s.snapshots[o.Name]))
 		}
 	}
+	slices.Sort(names)
 	return names
+}
+
+// newestBase returns the stored name of the newest base of the present timeline, or "".
+func (s *archiveState) newestBase() string {
+	for _, o := range slices.Backward(s.plan.Completed()) {
+		if o.Base && o.ClusterID == s.plan.ClusterID {
+			return storedName(s.snapshots[o.Name])
+		}
+	}
+	return ""
 }
 
 // instruct writes orders and notes into the annotations of an archiver.
@@ -156,12 +187,22 @@ func (s *archiveState) instruct(pod *corev1.Pod, given backup.Orders) {
 	resource.SetNotes(pod, notes)
 }
 
-// informed returns the orders of an archiver with the present members and key. An outdated one keeps its own: it might send its
-// password to members without TLS.
+// informed returns the orders of an archiver with the present members, keys, snapshots and spec. An outdated one keeps its own: it might
+// send its password to members without TLS.
 func (s *archiveState) informed(pod *corev1.Pod) task.Orders {
 	orders := resource.OrdersOf(pod)
-	if s.wanted != nil && !s.isOutdated(pod) {
+	if s.isOutdated(pod) {
+		return orders
+	}
+	if s.wanted != nil {
 		orders.Endpoints, orders.PublicKey = s.endpoints, cmp.Or(s.publicKey, orders.PublicKey)
+	}
+	if s.reader.KnowsKeys {
+		orders.Reader = s.reader
+	}
+	orders.Reader.Avoid, orders.Newest, orders.Pruned = s.unreliableObjects(), s.newestBase(), s.archive.Recorded.PrunedFor
+	if s.cluster != nil && !s.plan.ClusterPaused { // a paused cluster has lost its number of members
+		orders.Spec = resource.ArchivedSpec(s.cluster)
 	}
 	return orders
 }

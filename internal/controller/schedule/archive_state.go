@@ -46,14 +46,14 @@ func (r *ArchiveReconciler) readArchive(ctx context.Context, from client.Reader,
 	if schedule.Status.Continuous == nil && (schedule.Spec.Continuous == nil || schedule.DeletionTimestamp != nil) {
 		return nil, nil
 	}
-	base, err := readRelated(ctx, from, schedule, r.Now())
+	base, err := r.readRelated(ctx, from, schedule, r.Now())
 	if err != nil {
 		return nil, err
 	}
 	s := &archiveState{scheduleState: base, pods: map[string]*corev1.Pod{}, members: map[string]*v1alpha2.EtcdMember{}}
 	s.archive = backup.Archive{
 		Schedule: s.plan, Period: resource.ArchivePeriod(schedule), Recorded: readArchiveRecord(schedule.Status.Continuous),
-		RefusedSteps: map[backup.ArchiveStep]string{},
+		RefusedSteps: map[backup.ArchiveStep]string{}, NoBucket: !task.InBucket(schedule.Spec.Destination),
 	}
 	store := r.checkSecrets(ctx, schedule)
 	s.archive.Obstacle, s.publicKey = store.obstacle, store.publicKey
@@ -77,9 +77,7 @@ func (r *ArchiveReconciler) checkSecrets(ctx context.Context, schedule *v1alpha2
 	key, at := client.ObjectKeyFromObject(schedule), schedule.Spec.Destination
 	store := checkedStore{versions: fmt.Sprintln(schedule.UID, schedule.Generation)}
 	for _, name := range task.SecretsOf(at) {
-		secret := &metav1.PartialObjectMetadata{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"}}
-		err := r.Names.Get(ctx, types.NamespacedName{Namespace: key.Namespace, Name: name}, secret)
-		store.versions += fmt.Sprintln(secret.ResourceVersion, err)
+		store.versions += r.secretVersion(ctx, key.Namespace, name)
 	}
 	stored, _ := r.stores.Load(key)
 	if known, _ := stored.(checkedStore); known.versions == store.versions && known.obstacle.Reason != v1alpha2.ReasonStoreUnreadable {
@@ -101,7 +99,7 @@ func (r *ArchiveReconciler) readSource(ctx context.Context, from client.Reader, 
 	if c == nil || a.ClusterID == "" || !a.Continuous {
 		return nil
 	}
-	a.Sync = resource.SyncRequest(c)
+	a.Sync, a.Downgrading = resource.SyncRequest(c), !s.reader.Understands(c.Status.Version)
 	if available := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionAvailable); available != nil {
 		a.Serves = available.Status == metav1.ConditionTrue || available.Reason == v1alpha2.ReasonNoSpaceAlarm
 		a.Stopped = a.ClusterPaused && available.Reason == v1alpha2.ReasonPaused && available.ObservedGeneration == c.Generation
@@ -194,6 +192,8 @@ func (s *archiveState) planArchiver(pod *corev1.Pod, heard Heard) backup.Archive
 			Stored: state.Stored, Lag: state.Lag + p.SilentFor, CaughtUp: state.CaughtUp, Spooling: state.SpooledBytes > 0,
 			NeedsSnapshot: state.NeedsSnapshot, Gaps: readGaps(state.Gaps), Synced: state.Synced, Ended: state.Ended,
 			Obstacle: backup.Obstacle{Reason: string(state.Reason), Message: state.Message},
+			Surveyed: state.Surveyed, Since: state.Since, Unlisted: state.Unlisted, Keys: readKeyUses(state.Keys), Rival: state.Rival,
+			AheadUntil: state.AheadUntil,
 		}
 	}
 	return p

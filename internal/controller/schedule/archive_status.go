@@ -40,7 +40,8 @@ func (r *ArchiveReconciler) publish(ctx context.Context, s *archiveState) error 
 		return err
 	}
 	was := meta.FindStatusCondition(before.Status.Conditions, v1alpha2.ConditionArchiving)
-	if standing.Status > pass.Progressing && (was == nil || was.Reason != standing.Reason) {
+	needsPeople := standing.Status > pass.Progressing || standing.Reason == backup.PrefixShared || standing.Reason == backup.ClockAhead
+	if needsPeople && (was == nil || was.Reason != standing.Reason) {
 		r.Recorder.Eventf(before, nil, corev1.EventTypeWarning, standing.Reason, "Archive", "%s", standing.Message)
 	}
 	return nil
@@ -84,15 +85,19 @@ func readArchiveRecord(status *v1alpha2.ContinuousStatus) backup.ArchiveRecord {
 	}
 	r := backup.ArchiveRecord{
 		Timeline: status.Timeline, Since: timeOf(status.RestorableSince), Gaps: readGaps(status.Gaps), Sealed: status.Sealed,
-		PrunedFor: status.PrunedFor, Proof: readProof(status.Proof),
+		PrunedFor: status.PrunedFor, Proof: readProof(status.Proof), Keys: readKeyUses(status.Keys),
 	}
 	if status.End != nil {
 		r.End = readPoint(*status.End)
 	}
-	for _, k := range status.Keys {
-		r.Keys = append(r.Keys, backup.KeyUse{Key: k.PublicKey, Timeline: k.Timeline, Until: timeOf(k.UsedUntil)})
-	}
 	return r
+}
+
+func readKeyUses(all []v1alpha2.ArchiveKey) (uses []backup.KeyUse) {
+	for _, k := range all {
+		uses = append(uses, backup.KeyUse{Key: k.PublicKey, Timeline: k.Timeline, Until: timeOf(k.UsedUntil)})
+	}
+	return uses
 }
 
 func readPoint(p v1alpha2.ArchivePoint) backup.Point {

@@ -178,6 +178,9 @@ func TestVolumesAreReadAgainForEachPause(t *testing.T) {
 
 func TestPruningWaitsForARestoreAndIsRepeatedUntilItWorks(t *testing.T) {
 	w, _ := followingWorld(t)
+	scheduled := w.snapshots()[0]
+	delete(scheduled.Annotations, v1alpha2.AnnotationExtraBase)
+	w.Expect(w.store.Update(t.Context(), &scheduled)).To(Succeed())
 	restored := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "copy"}}
 	source := w.schedule().Spec.Destination
 	source.S3.Key += "/"

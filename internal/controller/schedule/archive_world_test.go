@@ -42,7 +42,7 @@ func newArchiveWorld(t *testing.T) *archiveWorld {
 		}
 	})
 	w.archives = &ArchiveReconciler{
-		Reconciler: w.Reconciler, Names: w.store, Hear: func(types.NamespacedName, []Target) map[string]Heard { return w.answers },
+		Reconciler: w.Reconciler, Hear: func(types.NamespacedName, []Target) map[string]Heard { return w.answers },
 	}
 	w.create(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "keys"}})
 	w.rotateKey()
@@ -79,7 +79,8 @@ func (w *archiveWorld) rotateKey() {
 	kubetest.Must(w.t, err)
 	secret := &corev1.Secret{}
 	kubetest.Must(w.t, w.store.Get(w.t.Context(), client.ObjectKey{Namespace: "ns", Name: "keys"}, secret))
-	secret.Data, w.key = map[string][]byte{task.KeysFile: []byte(identity.String())}, identity.Recipient().String()
+	all := identity.String() + "\n" + string(secret.Data[task.KeysFile])
+	secret.Data, w.key = map[string][]byte{task.KeysFile: []byte(all)}, identity.Recipient().String()
 	kubetest.Must(w.t, w.store.Update(w.t.Context(), secret))
 }
 

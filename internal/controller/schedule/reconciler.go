@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -23,10 +24,14 @@ import (
 type Reconciler struct {
 	Client client.Client
 	// Live reads from the API server, and not from the cache.
-	Live     client.Reader
+	Live client.Reader
+	// Names is a cache with the metadata of all Secrets.
+	Names    client.Reader
 	Recorder events.EventRecorder
 	Meter    *metrics.Meter
 	Now      func() time.Time
+
+	keys sync.Map // knownKeys for each schedule
 }
 
 // +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdclusters,verbs=get;list;watch
@@ -43,6 +48,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	s, err := r.readState(ctx, r.Client, req.NamespacedName, now)
 	if apierrors.IsNotFound(err) {
 		r.Meter.ForgetSchedule(req.NamespacedName)
+		r.keys.Delete(req.NamespacedName)
 		return reconcile.Result{}, nil
 	}
 	if err != nil {
@@ -86,6 +92,8 @@ func (r *Reconciler) applyStep(ctx context.Context, s *scheduleState, d backup.S
 		about, err = s.snapshots[step.Snapshot], r.deleteSnapshot(ctx, s.snapshots[step.Snapshot])
 	case backup.RequestVerification:
 		about, err = s.snapshots[step.Snapshot], r.requestVerification(ctx, s, s.snapshots[step.Snapshot])
+	case backup.UpdateAccess:
+		about, err = s.snapshots[step.Snapshot], r.updateAccess(ctx, s, s.snapshots[step.Snapshot])
 	case backup.AddFinalizer, backup.RemoveFinalizer:
 		about, err = s.schedule, r.setFinalizer(ctx, s.schedule, step == backup.ScheduleStep(backup.AddFinalizer{}))
 	}

@@ -28,6 +28,7 @@ type scheduleState struct {
 	schedule  *v1alpha2.EtcdSnapshotSchedule
 	snapshots map[string]*v1alpha2.EtcdSnapshot
 	cluster   *v1alpha2.EtcdCluster // nil if it does not exist
+	reader    task.Reader
 	plan      backup.Schedule
 }
 
@@ -36,7 +37,7 @@ func (r *Reconciler) readState(ctx context.Context, from client.Reader, key type
 	if err := from.Get(ctx, key, schedule); err != nil {
 		return nil, err
 	}
-	s, err := readRelated(ctx, from, schedule, now)
+	s, err := r.readRelated(ctx, from, schedule, now)
 	if err != nil {
 		return nil, err
 	}
@@ -45,12 +46,15 @@ func (r *Reconciler) readState(ctx context.Context, from client.Reader, key type
 }
 
 // readRelated reads the cluster and the snapshots of a schedule.
-func readRelated(ctx context.Context, from client.Reader, schedule *v1alpha2.EtcdSnapshotSchedule, now time.Time) (*scheduleState, error) {
+func (r *Reconciler) readRelated(
+	ctx context.Context, from client.Reader, schedule *v1alpha2.EtcdSnapshotSchedule, now time.Time,
+) (*scheduleState, error) {
 	s := &scheduleState{schedule: schedule, snapshots: map[string]*v1alpha2.EtcdSnapshot{}, plan: specSchedule(schedule)}
 	s.plan.Now = now
 	if err := s.readCluster(ctx, from); err != nil {
 		return nil, err
 	}
+	r.findReader(ctx, s)
 	return s, s.readSnapshots(ctx, from)
 }
 
@@ -129,6 +133,7 @@ func (s *scheduleState) readSnapshots(ctx context.Context, from client.Reader) e
 		s.snapshots[snapshot.Name] = snapshot
 		planned := planSnapshot(snapshot)
 		planned.Base = prerequisite.IsBaseAt(snapshot, s.schedule.Spec.Destination)
+		s.judge(snapshot, &planned)
 		planned.Needed = slices.ContainsFunc(clusters.Items, func(c v1alpha2.EtcdCluster) bool { return prerequisite.RestoresFrom(&c, snapshot) })
 		s.plan.Snapshots = append(s.plan.Snapshots, planned)
 	}
@@ -168,6 +173,7 @@ func planSnapshot(snapshot *v1alpha2.EtcdSnapshot) backup.ScheduledSnapshot {
 	planned := backup.ScheduledSnapshot{
 		Name:     snapshot.Name,
 		Due:      due,
+		Extra:    snapshot.Annotations[v1alpha2.AnnotationExtraBase] == "true",
 		Created:  snapshot.CreationTimestamp.Time,
 		Complete: snapshot.Status.Phase == v1alpha2.SnapshotComplete,
 		Failed:   snapshot.Status.Phase == v1alpha2.SnapshotFailed,

@@ -20,6 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/controller/prerequisite"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/metrics"
 )
@@ -57,7 +58,7 @@ func newWorld(t *testing.T, spec string, change func(*v1alpha2.EtcdSnapshotSched
 		WithStatusSubresource(&v1alpha2.EtcdSnapshotSchedule{}, &v1alpha2.EtcdSnapshot{}, &v1alpha2.EtcdCluster{}).Build()
 	w.Reconciler = &Reconciler{
 		Client: w.writes.Client(kubetest.Intercept(w.store, w.serve)),
-		Live:   w.store, Recorder: w.recorder, Meter: metrics.New(w.registry), Now: func() time.Time { return w.now },
+		Live:   w.store, Names: w.store, Recorder: w.recorder, Meter: metrics.New(w.registry), Now: func() time.Time { return w.now },
 	}
 	w.create(&v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo"}})
 	w.create(&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "backup"}})
@@ -222,6 +223,8 @@ func (w *world) finish(s *v1alpha2.EtcdSnapshot) {
 		w.revision++
 		s.Status.Phase = v1alpha2.SnapshotComplete
 		s.Status.Artifact = &v1alpha2.SnapshotArtifact{ClusterID: "1", Revision: w.revision, URI: "pvc://backup/" + s.Name, Checksum: "sha256:0"}
+		key, _ := prerequisite.PublicKey(w.t.Context(), w.store, s.Namespace, s.Spec.Destination)
+		s.Status.Artifact.EncryptedFor = string(key.Name())
 	}
 	kubetest.Must(w.t, w.store.Status().Update(w.t.Context(), s))
 }

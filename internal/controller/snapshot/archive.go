@@ -1,10 +1,15 @@
 package snapshot
 
 import (
+	"context"
+	"slices"
+
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/prerequisite"
+	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -12,13 +17,25 @@ import (
 // archiveSettings makes an agent enter the snapshot into the archive of a continuous backup, or prove that archive. It may return nil.
 func (s *snapshotState) archiveSettings(kind task.Kind) *task.ArchiveSettings {
 	switch c := s.prerequisites.cluster; {
-	case !prerequisite.IsBaseAt(s.snapshot, s.snapshot.Spec.Destination):
+	case !task.InBucket(s.snapshot.Spec.Destination), !resource.IsBase(s.snapshot) && !s.prerequisites.besideArchive:
 	case kind == task.Save && c != nil && !s.input.Adopts:
 		return resource.BaseSettings(c)
 	case kind == task.Verify:
 		return &task.ArchiveSettings{}
 	}
 	return nil
+}
+
+// isBesideArchive reports whether a snapshot is stored in the prefix of a continuous backup of its cluster. Then it is a base too.
+func isBesideArchive(ctx context.Context, from client.Reader, snapshot *v1alpha2.EtcdSnapshot) bool {
+	var all v1alpha2.EtcdSnapshotScheduleList
+	cluster := snapshot.Spec.ClusterRef
+	if err := from.List(ctx, &all, client.InNamespace(snapshot.Namespace), kube.OfCluster(cluster.Name)); err != nil {
+		return false // the snapshot itself matters more
+	}
+	return slices.ContainsFunc(all.Items, func(s v1alpha2.EtcdSnapshotSchedule) bool {
+		return s.Spec.Continuous != nil && s.Spec.ClusterRef == cluster && prerequisite.LiesAt(snapshot, s.Spec.Destination)
+	})
 }
 
 // proofStatus returns the reported proof for the status, or nil.

@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -29,5 +30,22 @@ func TestBaseRecordsTheSpecAndOutlastsAFailedProof(t *testing.T) {
 	w.settle()
 	if v := w.snapshot().Status.Verification; v.Outcome != v1alpha2.VerificationVerified || v.Proof.Outcome != v1alpha2.VerificationFailed {
 		t.Errorf("the verification is %+v, and the proof %+v", v, v.Proof)
+	}
+}
+
+func TestASnapshotByHandIsABaseBesideAnArchive(t *testing.T) {
+	at := func(host string) v1alpha2.SnapshotLocation {
+		return v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{Endpoint: "https://" + host, Bucket: "etcd"}}
+	}
+	for host, isBase := range map[string]bool{"s3.example.org:443": true, "other.example.org": false} {
+		w := newWorld(t, func(s *v1alpha2.EtcdSnapshot) { s.Spec.Destination = at("s3.example.org") })
+		schedule := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: w.snapshot().Namespace, Name: "nightly"}}
+		schedule.Spec.ClusterRef, schedule.Spec.Destination = w.snapshot().Spec.ClusterRef, at(host)
+		schedule.Spec.Continuous = &v1alpha2.ContinuousBackup{}
+		kubetest.Must(t, w.store.Create(t.Context(), schedule))
+		w.settle()
+		if _, saving := w.taskOf("now-1"); (saving.Archive != nil) != isBase {
+			t.Errorf("beside a schedule at %s, the agent got %+v", host, saving.Archive)
+		}
 	}
 }

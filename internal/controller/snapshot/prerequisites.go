@@ -19,8 +19,9 @@ import (
 
 // prerequisites are what the agent (the process in a snapshot's Job) needs: a cluster to read from, and a store.
 type prerequisites struct {
-	cluster *v1alpha2.EtcdCluster // nil if it does not exist
-	source  resource.AgentSource
+	cluster       *v1alpha2.EtcdCluster // nil if it does not exist
+	source        resource.AgentSource
+	besideArchive bool
 
 	clusterObstacle, storeObstacle backup.Obstacle
 }
@@ -43,6 +44,7 @@ func (r *Reconciler) readPrerequisites(ctx context.Context, from client.Reader, 
 		s.prerequisites.cluster = c
 	}
 	if kind == task.Save && !s.input.Adopts {
+		s.prerequisites.besideArchive = isBesideArchive(ctx, r.Client, s.snapshot)
 		if err := readSource(ctx, from, s); err != nil { // not returned, so that the snapshot still fails at its deadline
 			s.prerequisites.clusterObstacle = backup.Obstacle{
 				Reason: v1alpha2.ReasonClusterNotReady, Message: "cannot read the addresses and credentials of the cluster's members: " + err.Error(),

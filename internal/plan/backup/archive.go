@@ -31,6 +31,9 @@ type Archive struct {
 	Stopped bool     // the cluster is paused, and no member runs
 	Sync    string   // the occasion for which archivers have to store the present data, empty if there is none
 	Access  Obstacle // why a new archiver could not connect to the members
+	// Downgrading means that the members still run a newer minor than the spec asks for, so no new snapshot would be readable.
+	Downgrading bool
+	NoBucket    bool // the destination is none any more, so nothing can be pruned
 
 	Archivers []Archiver // the oldest first
 	Volumes   []Volume   // of the members; set only while Stopped
@@ -73,6 +76,14 @@ type Answer struct {
 	Synced        string
 	Ended         bool
 	Obstacle      Obstacle
+
+	// Surveyed means that Gaps and the following fields come from the store.
+	Surveyed   bool
+	Since      time.Time
+	Unlisted   string // the newest base, if the store does not list it
+	Keys       []KeyUse
+	Rival      string    // another cluster that writes to the prefix
+	AheadUntil time.Time // the time of the last segment, if that is in the future
 }
 
 // Orders are what the operator asks of an archiver, and what it notes on the Pod for the cluster's controller.
@@ -243,6 +254,8 @@ func stopArchiver(a Archive) ArchiveDecision {
 // whyStop returns why an archiver is not needed, or an empty string.
 func (a Archive) whyStop(p Archiver) string {
 	switch {
+	case !a.isOn() && a.owesEnd():
+		return ""
 	case !a.isOn():
 		return "the schedule does not ask for continuous backup now"
 	case p.Failed && p.Age >= silenceLimit: // a node may reject each new Pod at once
@@ -255,9 +268,21 @@ func (a Archive) whyStop(p Archiver) string {
 	return "its timeline has ended"
 }
 
+// owesEnd reports whether the status has yet to record how far the archive reaches. Only an archiver knows that, and a recovery needs it.
+func (a Archive) owesEnd() bool {
+	return !a.Deleting && a.Recorded.End.Revision == 0 && a.NextRecord().End.Revision != 0
+}
+
+// mayFillGap reports whether p holds changes that another archiver has missed.
+func (p Archiver) mayFillGap(of Archiver) bool {
+	return p.mayHoldChanges() && slices.ContainsFunc(of.Gaps, func(g Gap) bool { return g.ResumedAt > p.Stored })
+}
+
 func (a Archive) whyReplaced(p Archiver) string {
-	switch best := a.best(); {
-	case best.Name != p.Name && !best.Outdated && a.follows(best):
+	best := a.best()
+	isRelieved := best.Name != p.Name && !best.Outdated && a.follows(best) && !p.mayFillGap(best)
+	switch {
+	case isRelieved:
 		return best.Name + " has caught up"
 	case !p.Outdated:
 		return ""
@@ -278,7 +303,8 @@ func (a Archive) hasSuccessor() bool {
 // takeBase takes a snapshot when the newest changes have none to build on. One from before the archiver's start would not do.
 func takeBase(a Archive) ArchiveDecision {
 	needed := a.neededBase()
-	if needed == 0 || !a.Serves || a.ClusterPaused || len(a.activeSnapshots()) > 0 {
+	canTake := a.Serves && !a.ClusterPaused && !a.Downgrading && a.Obstacle.Reason == ""
+	if needed == 0 || !canTake || len(a.activeSnapshots()) > 0 {
 		return ArchiveDecision{}
 	}
 	interval := baseInterval
@@ -300,7 +326,7 @@ func (a Archive) neededBase() int64 {
 	if !best.answers() {
 		return 0
 	}
-	if _, exists := a.firstBase(0); !exists && best.CaughtUp { // all were deleted, or have failed their verification
+	if _, exists := a.firstBase(0); !exists && best.CaughtUp { // all were deleted, or have become unusable
 		return max(best.NeedsSnapshot, 1)
 	}
 	return best.NeedsSnapshot
@@ -316,4 +342,4 @@ func (a Archive) firstBase(revision int64) (ScheduledSnapshot, bool) {
 	return ScheduledSnapshot{}, false
 }
 
-func (s ScheduledSnapshot) isGoodBase() bool { return s.Base && s.Finding != VerificationFailed }
+func (s ScheduledSnapshot) isGoodBase() bool { return s.Base && s.isSound() }

@@ -31,11 +31,16 @@ func (a Archive) isEnding() bool {
 
 // IsOver reports whether there is nothing more to do or to say about the archive.
 func (a Archive) IsOver() bool {
-	return a.isEnding() && (a.NamespaceEnding || a.Pruner == nil && len(a.Archivers) == 0 && (!a.HasArchive || a.Recorded.PrunedFor == erased))
+	hasPods := a.Pruner != nil || len(a.Archivers) > 0
+	hasWork := a.HasArchive && a.Recorded.PrunedFor != erased && !a.NoBucket
+	return a.isEnding() && (a.NamespaceEnding || !hasPods && !hasWork)
 }
 
 // pruning returns the work of the next pruner, or nothing. That work changes only when a base is gone, and not with each new one.
 func (a Archive) pruning() StartPruner {
+	if a.NoBucket {
+		return StartPruner{}
+	}
 	hasBase := slices.ContainsFunc(a.Snapshots, func(o ScheduledSnapshot) bool { return o.Base && !o.Failed })
 	if a.isEnding() && a.HasArchive && !hasBase && len(a.Archivers) == 0 {
 		return StartPruner{For: erased, Erase: true}
@@ -49,11 +54,17 @@ func (a Archive) pruning() StartPruner {
 // window returns the pruning that keeps the whole window restorable, and all since the oldest base of the newest timeline.
 func (a Archive) window() StartPruner {
 	bases := slices.DeleteFunc(a.Completed(), func(o ScheduledSnapshot) bool { return !o.isGoodBase() })
-	if len(bases) == 0 || len(bases) < a.Retention.KeepLast {
+	last, counted := len(bases), 0 // keepLast keeps the bases from last on
+	for last > 0 && counted < a.Retention.KeepLast {
+		if last--; bases[last].counts() {
+			counted++
+		}
+	}
+	if len(bases) == 0 || counted < a.Retention.KeepLast {
 		return StartPruner{}
 	}
 	first := slices.IndexFunc(bases, func(o ScheduledSnapshot) bool { return o.ClusterID == bases[len(bases)-1].ClusterID })
-	since := bases[min(first, len(bases)-a.Retention.KeepLast)].EndedAt.Add(time.Second) // status has whole seconds
+	since := bases[min(first, last)].EndedAt.Add(time.Second) // status has whole seconds
 	if start := a.Now.Add(-a.Retention.KeepFor); start.Before(since) {
 		since = start
 	}
@@ -68,13 +79,17 @@ func pruneArchive(a Archive) ArchiveDecision {
 		return ArchiveDecision{}
 	}
 	step := a.pruning()
-	isBusy := func(o ScheduledSnapshot) bool {
-		return o.Needed || o.Complete && o.isDeleting() && !a.isDeletionOverdue(o)
-	}
-	if step.For == "" || step.For == a.Recorded.PrunedFor || slices.ContainsFunc(a.Snapshots, isBusy) {
+	if step.For == "" || step.For == a.Recorded.PrunedFor || slices.ContainsFunc(a.Snapshots, a.holdsPruning) {
 		return ArchiveDecision{}
 	}
 	return ArchiveDecision{Step: step, Message: "deleting the changes that no kept snapshot needs"}
+}
+
+// holdsPruning is also true for an unreadable base, which needs its segments again when its key or version returns.
+func (a Archive) holdsPruning(o ScheduledSnapshot) bool {
+	mayReturn := o.Base && o.Unreadable && o.ClusterID == a.ClusterID
+	isLeaving := o.Complete && o.isDeleting() && !a.isDeletionOverdue(o)
+	return o.Needed || mayReturn || isLeaving
 }
 
 func (a Archive) deletePruner(p Pruner) ArchiveDecision {

@@ -70,13 +70,45 @@ func (a Archive) NextRecord() ArchiveRecord {
 		return r // a recovery may need the end of the previous timeline
 	}
 	if r.Timeline != a.ClusterID {
-		r.Timeline, r.Gaps, r.End = a.ClusterID, nil, Point{}
+		r.Timeline, r.Since, r.Gaps, r.End = a.ClusterID, time.Time{}, nil, Point{}
 	}
-	oldest, _ := a.firstBase(0)
-	r.Since, r.Gaps = oldest.EndedAt, a.mergeGaps(r.Gaps, oldest.Revision)
+	r.Since, r.Gaps = a.restorable(r)
 	r.Sealed = a.isSealed() || r.Sealed && a.Stopped && !a.best().answers()
 	r.End = a.restorableEnd(r)
 	return r
+}
+
+// restorable returns from when the timeline can be restored, and its gaps. The archiver knows that from the store. Without its answer, the
+// last one holds, as far as the snapshots still bear it out.
+func (a Archive) restorable(last ArchiveRecord) (since time.Time, gaps []Gap) {
+	best := a.best()
+	oldest, hasBase := a.firstBase(0)
+	isOlderVersion := best.answers() && best.CaughtUp && !best.Surveyed
+	switch {
+	case a.hasSurvey():
+		return best.Since, best.Gaps
+	case best.isUnknown():
+		return last.Since, last.Gaps
+	case isOlderVersion, !hasBase, !last.Since.IsZero() && last.Since.Before(oldest.Created):
+		last.Since = oldest.EndedAt
+	}
+	return last.Since, a.mergeGaps(last.Gaps, oldest.Revision)
+}
+
+// hasSurvey reports whether an archiver has listed the present destination.
+func (a Archive) hasSurvey() bool {
+	best := a.best()
+	return best.answers() && best.Surveyed && !best.Outdated
+}
+
+// witness returns the archiver that knows how far the timeline reaches. After archiving is turned off, that is one that has yet to stop.
+func (a Archive) witness() Archiver {
+	for _, p := range a.Archivers {
+		if !a.isOn() && p.Timeline == a.ClusterID && p.answers() {
+			return p
+		}
+	}
+	return a.best()
 }
 
 func (a Archive) prunedFor() string {
@@ -110,7 +142,7 @@ func (a Archive) mergeGaps(recorded []Gap, oldest int64) (gaps []Gap) {
 
 // restorableEnd returns the newest point that is known to be restorable, or nothing while that point moves with the cluster.
 func (a Archive) restorableEnd(r ArchiveRecord) Point {
-	best := a.best()
+	best := a.witness()
 	switch gap, isOpen := r.OpenGap(); {
 	case r.Since.IsZero():
 		return Point{}
@@ -118,7 +150,7 @@ func (a Archive) restorableEnd(r ArchiveRecord) Point {
 		return gap.After
 	case best.NeedsSnapshot != 0:
 		return r.End
-	case a.Serves && a.follows(best):
+	case a.isOn() && a.Serves && a.follows(best):
 		return Point{}
 	case best.Stored > r.End.Revision:
 		return Point{best.Stored, a.Now.Add(-best.Lag)}
@@ -126,24 +158,38 @@ func (a Archive) restorableEnd(r ArchiveRecord) Point {
 	return r.End
 }
 
-// usedKeys keeps a key while an archiver has it, and then while a base from before that time is kept.
+// usedKeys keeps a key while an archiver has it, and then while a base from before that time is kept, or the store has need of it.
 func (a Archive) usedKeys() (keys []KeyUse) {
 	for _, p := range a.Archivers {
 		if use := (KeyUse{Key: p.Key, Timeline: p.Timeline}); p.Key != "" && !slices.Contains(keys, use) {
 			keys = append(keys, use)
 		}
 	}
-	for _, use := range a.Recorded.Keys {
-		if slices.Contains(keys, KeyUse{Key: use.Key, Timeline: use.Timeline}) {
+	for _, use := range slices.Concat(a.Recorded.Keys, a.best().Keys) {
+		if slices.ContainsFunc(keys, use.isSame) {
 			continue
 		}
 		use.Until = cmp.Or(use.Until, a.Now)
-		if a.needsKey(use) {
+		if a.needsKey(use) || a.storeNeeds(use) {
 			keys = append(keys, use)
 		}
 	}
 	slices.SortFunc(keys, func(k, o KeyUse) int { return cmp.Or(cmp.Compare(k.Timeline, o.Timeline), cmp.Compare(k.Key, o.Key)) })
 	return keys
+}
+
+func (use KeyUse) isSame(other KeyUse) bool {
+	return use.Key == other.Key && use.Timeline == other.Timeline
+}
+
+// storeNeeds also covers the snapshots that an earlier life of the cluster has left in the bucket. They have no EtcdSnapshots, so without
+// a survey their keys stay.
+func (a Archive) storeNeeds(use KeyUse) bool {
+	if a.hasSurvey() {
+		return slices.ContainsFunc(a.best().Keys, use.isSame)
+	}
+	hasSnapshots := slices.ContainsFunc(a.Snapshots, func(o ScheduledSnapshot) bool { return o.ClusterID == use.Timeline })
+	return use.Timeline != a.ClusterID && !hasSnapshots
 }
 
 func (a Archive) needsKey(use KeyUse) bool {
@@ -252,7 +298,15 @@ func (a Archive) damage(r ArchiveRecord) pass.Standing {
 	if why := a.RefusedSteps[TakeBase{}]; why != "" {
 		until += ", but none can be created: " + why
 	}
+	if a.Downgrading {
+		until += ", which is taken after the downgrade"
+	}
 	switch gap, isOpen := r.OpenGap(); {
+	case a.LacksBase() && a.Obstacle.Reason != "":
+		return pass.Waiting.Because(a.Obstacle.Reason, "changes are archived, but cannot be restored: "+a.Obstacle.Message)
+	case a.LacksBase() && a.best().Unlisted != "":
+		return pass.Waiting.Because("SnapshotNotListed", fmt.Sprintf("the store does not list the complete snapshot %s, so changes cannot be "+
+			"restored: look for a rule that deletes objects, and for // or ./ in the destination's key", a.best().Unlisted))
 	case isOpen && !r.Since.IsZero():
 		return pass.Waiting.Because("GapOpen", fmt.Sprintf("the archive lacks changes between the revisions %d and %d: later ones cannot be "+
 			"restored %s", gap.After.Revision, gap.ResumedAt, until))
@@ -278,7 +332,13 @@ func (a Archive) followingStanding() pass.Standing {
 			return pass.Ready.Because("ArchiverFailing", following+" with the earlier settings, because "+p.Name+" fails: "+why)
 		}
 	}
-	if why := a.pruneProblem(); why != "" {
+	switch best, why := a.best(), a.pruneProblem(); {
+	case best.Rival != "":
+		return pass.Ready.Because(PrefixShared, following+", but another cluster writes to the same prefix: "+best.Rival)
+	case !best.AheadUntil.IsZero():
+		return pass.Ready.Because(ClockAhead, following+", but a clock was wrong: restore by revision, because times are unreliable until "+
+			best.AheadUntil.UTC().Format(time.RFC3339))
+	case why != "":
 		return pass.Ready.Because("PruningFailed", following+", but old ones cannot be deleted: "+why)
 	}
 	return pass.Ready.Because(Following, following)
@@ -286,3 +346,9 @@ func (a Archive) followingStanding() pass.Standing {
 
 // Following is the reason of the condition Archiving while nothing is wrong.
 const Following = "Following"
+
+// The reasons of the condition Archiving for which the end can be restored, but people have to look.
+const (
+	PrefixShared = "PrefixShared"
+	ClockAhead   = "ClockAhead"
+)

@@ -112,3 +112,49 @@ func TestScheduleOfAStandbyWaitsQuietly(t *testing.T) {
 		t.Errorf("%+v, due at %v, %+v", NextSchedule(s), due, s.Standing(record))
 	}
 }
+
+// The accident is at minute 70. Two restores in place have chosen points that were too late.
+func TestExtraBasesDoNotShortenTheWindow(t *testing.T) {
+	a := archiveWithBases(30, 60, 90, 95, 100)
+	a.Retention, a.ClusterID = Retention{KeepLast: 3}, "c3"
+	a.Snapshots[3].ClusterID, a.Snapshots[4].ClusterID = "c2", "c3"
+	a.Snapshots[3].Extra, a.Snapshots[4].Extra = true, true
+	if expired, since := a.Expired(), a.window().KeepSince; len(expired) > 0 || since.After(at(31)) {
+		t.Errorf("%v expire, and the window begins at %s", expired, since)
+	}
+}
+
+func TestUnreadableSnapshotsDisplaceNoReadableOne(t *testing.T) {
+	a := archiveWithBases(40, 60, 80, 100)
+	a.Retention = Retention{KeepLast: 2}
+	a.Snapshots[2].Unreadable, a.Snapshots[3].Unreadable = true, true
+	if expired := a.Expired(); len(expired) > 0 {
+		t.Errorf("%v expire", expired)
+	}
+}
+
+// The operator was upgraded while the store was down. The new archiver has recorded a gap, and the old one has its changes.
+func TestAnArchiverWithTheOnlyCopyOfAGapStays(t *testing.T) {
+	a := archiveWithBases(60)
+	old := Archiver{Name: "old", Timeline: "c1", Outdated: true, Answered: true, Answer: Answer{Stored: 70, Spooling: true}}
+	answer := Answer{Stored: 900, CaughtUp: true, Gaps: []Gap{{After: Point{Revision: 70}, ResumedAt: 900}}}
+	a.Archivers = []Archiver{old, {Name: "new", Timeline: "c1", Answered: true, Answer: answer}}
+	if d := stopArchiver(a); d.Step != nil {
+		t.Error(d.Message)
+	}
+	if a.Archivers[0].Spooling = false; stopArchiver(a).Step == nil {
+		t.Error("the old archiver stays after it has stored all")
+	}
+}
+
+func TestNoBaseIsTakenThatADowngradeWouldMakeUnreadable(t *testing.T) {
+	a := archiveWithBases(60)
+	a.Archivers = []Archiver{{Name: "a", Timeline: "c1", Answered: true, Answer: Answer{CaughtUp: true}}}
+	a.Snapshots[0].Unreadable, a.Downgrading = true, true
+	if got := a.Archiving(a.NextRecord()); got.Reason != "SnapshotNeeded" || takeBase(a).Step != nil {
+		t.Errorf("during the downgrade: %+v and %+v", got, takeBase(a))
+	}
+	if a.Downgrading = false; takeBase(a).Step == nil {
+		t.Error("no base is taken after the downgrade")
+	}
+}

@@ -86,8 +86,7 @@ func (s Schedule) ClaimSize(database int64) (target, minimum int64) {
 	return max(gib, (wanted+gib-1)/gib*gib), database * (kept + 1)
 }
 
-// Expired returns the complete snapshots that no rule keeps, the oldest first. A snapshot whose verification failed does not
-// count for keepLast.
+// Expired returns the complete snapshots that no rule keeps, the oldest first. Only some count for keepLast.
 func (s Schedule) Expired() (expired []ScheduledSnapshot) {
 	if s.Retention == (Retention{}) {
 		return nil
@@ -95,10 +94,11 @@ func (s Schedule) Expired() (expired []ScheduledSnapshot) {
 	complete := s.Completed()
 	always, kept := alwaysKept(complete), 0
 	always[s.windowBase(complete)] = true
+	always[newestSound(complete)] = true
 	for _, snapshot := range slices.Backward(complete) {
 		switch {
 		case always[snapshot.Name], kept < s.Retention.KeepLast, s.isYoung(snapshot):
-			if snapshot.Finding != VerificationFailed {
+			if snapshot.counts() {
 				kept++
 			}
 		case !snapshot.Needed && !snapshot.Verification.Pending:
@@ -107,6 +107,21 @@ func (s Schedule) Expired() (expired []ScheduledSnapshot) {
 	}
 	slices.Reverse(expired)
 	return expired
+}
+
+// counts reports whether a snapshot counts for keepLast. An extra base does not: each restore causes one, so the search for the right point
+// would delete that point.
+func (s ScheduledSnapshot) counts() bool { return s.isSound() && !s.Extra }
+
+func (s ScheduledSnapshot) isSound() bool { return s.Finding != VerificationFailed && !s.Unreadable }
+
+func newestSound(complete []ScheduledSnapshot) string {
+	for _, snapshot := range slices.Backward(complete) {
+		if snapshot.isSound() {
+			return snapshot.Name
+		}
+	}
+	return ""
 }
 
 // windowBase returns the name of the newest good snapshot before the window of keepFor. The archive needs it for the window's beginning.

@@ -68,7 +68,12 @@ type ScheduledSnapshot struct {
 	Revision  int64
 	Store     string // the destination with its credentials: if one store refuses a deletion, another may not
 	Base      bool   // it belongs to the archive at the present destination
-	Proof     Proof  // of the archive, by its last verification
+	Extra     bool   // it was taken for the archive, outside the times of the schedule
+	// Unreadable means that a restore cannot use it now: the cluster's etcd is older, or the schedule's Secret lacks its key.
+	Unreadable bool
+	LostKey    string // its key, if the Secret that it names itself lacks that
+	OldAccess  bool   // it is at the present destination, but names earlier credentials or settings
+	Proof      Proof  // of the archive, by its last verification
 
 	DeletesData   bool      // deleting it also deletes its data
 	DeletingSince time.Time // since when it is being deleted, zero if it is not
@@ -126,6 +131,8 @@ type (
 	DeleteSnapshot struct{ Snapshot string }
 	// RequestVerification requests the verification of a snapshot.
 	RequestVerification struct{ Snapshot string }
+	// UpdateAccess gives an EtcdSnapshot the schedule's present access to the store.
+	UpdateAccess struct{ Snapshot string }
 	// AddFinalizer makes the deletion of the schedule wait for its snapshots.
 	AddFinalizer struct{}
 	// RemoveFinalizer lets Kubernetes delete the schedule.
@@ -140,6 +147,7 @@ func (ResetRuns) scheduleStep()           {}
 func (MarkForDeletion) scheduleStep()     {}
 func (DeleteSnapshot) scheduleStep()      {}
 func (RequestVerification) scheduleStep() {}
+func (UpdateAccess) scheduleStep()        {}
 func (AddFinalizer) scheduleStep()        {}
 func (RemoveFinalizer) scheduleStep()     {}
 
@@ -166,7 +174,7 @@ func NextSchedule(s Schedule) ScheduleDecision {
 		decide func(Schedule) (ScheduleDecision, bool)
 	}{
 		{"delete-snapshots", deleteScheduleSnapshots}, {"finalizer", keepFinalizer}, {"claim", provideClaim}, {"run", runSchedule},
-		{"verify", verifyNewest}, {"retention", deleteExpiredSnapshot},
+		{"verify", verifyNewest}, {"retention", deleteExpiredSnapshot}, {"access", updateAccess},
 	}
 	for _, rule := range rules {
 		if d, decided := rule.decide(s); decided {
@@ -225,6 +233,16 @@ func provideClaim(s Schedule) (ScheduleDecision, bool) {
 		return ScheduleDecision{}, false
 	}
 	return ScheduleDecision{Step: ProvideClaim{}, Reason: "ClaimCreated", Message: "creating a PersistentVolumeClaim for the snapshots"}, true
+}
+
+// updateAccess lets older snapshots outlive the Secrets that they were taken with. Without it they could neither be restored nor expire.
+func updateAccess(s Schedule) (ScheduleDecision, bool) {
+	for _, o := range s.Snapshots {
+		if o.OldAccess && s.Obstacle.Reason == "" {
+			return ScheduleDecision{Step: UpdateAccess{o.Name}, Message: o.Name + " gets the present access to the store"}, true
+		}
+	}
+	return ScheduleDecision{}, false
 }
 
 // runSchedule takes a snapshot for the latest run that is due, and skips the runs before it.

@@ -40,7 +40,8 @@ func (s Schedule) worstProblem(record ScheduleRecord) (pass.Standing, bool) {
 			due.UTC().Format(time.RFC3339))), !due.IsZero() && s.Now.Sub(due) > s.SnapshotTimeout+hangTimeout
 	}
 	for _, check := range []func() (pass.Standing, bool){
-		s.deletionStanding, s.obstacleStanding, failing, overdue, s.damageStanding, s.refusalStanding, s.undeletedStanding, s.unverifiedStanding,
+		s.deletionStanding, s.obstacleStanding, s.keyStanding, failing, overdue, s.damageStanding, s.refusalStanding, s.undeletedStanding,
+		s.unverifiedStanding,
 	} {
 		if standing, found := check(); found {
 			return standing, true
@@ -77,6 +78,17 @@ func (s Schedule) obstacleStanding() (pass.Standing, bool) {
 		return pass.Waiting.Because(SnapshotRefused, s.Refused), true
 	case !s.Suspended && s.Obstacle.Reason != "":
 		return pass.Waiting.Because(s.Obstacle.Reason, s.Obstacle.Message+": no snapshot can be stored"), true
+	}
+	return pass.Standing{}, false
+}
+
+// keyStanding reports kept snapshots whose key has left the Secret. Right after that, somebody may still have the key.
+func (s Schedule) keyStanding() (pass.Standing, bool) {
+	for _, snapshot := range s.Completed() {
+		if snapshot.LostKey != "" {
+			return pass.Waiting.Because("KeyMissing", fmt.Sprintf("%s cannot be restored: the Secret in encryptionSecretRef lacks the private key "+
+				"of %s; add it to keys.txt, or delete the snapshots that need it", snapshot.Name, snapshot.LostKey)), true
+		}
 	}
 	return pass.Standing{}, false
 }

@@ -10,6 +10,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"sync"
 	"time"
@@ -108,8 +109,12 @@ func (a *Archiver) Run(ctx context.Context) (err error) {
 	defer stopUploads()
 	var uploader, others sync.WaitGroup
 	uploader.Go(func() { a.upload(uploading) })
-	others.Go(func() { newFollower(a).run(ctx) })
-	others.Go(func() { (&surveyor{Archiver: a}).run(ctx) })
+	follower := newFollower(a)
+	follower.keepsCrashing = a.noteStart(a.recorder.last()) >= maxCrashes
+	defer func() { _ = os.Remove(a.startsFile()) }()
+	others.Go(func() { follower.run(ctx) })
+	others.Go(func() { newSurveyor(a).run(ctx) })
+	others.Go(func() { a.recordSpecs(ctx) })
 	a.keepTime(ctx)
 
 	defer time.AfterFunc(a.Limits.Flush, stopUploads).Stop()
@@ -144,7 +149,12 @@ func (a *Archiver) findPosition(ctx context.Context, in archive.Archive) error {
 		return err
 	}
 	if found {
-		a.board.change(func(f *facts) { f.Stored, f.safeUntil, f.endStored = last.Last, last.Time, last.End })
+		a.board.change(func(f *facts) {
+			f.Stored, f.endStored, f.storedAt = last.Last, last.End, last.Time
+			if last.Time.Before(f.safeUntil) { // otherwise a clock was wrong
+				f.safeUntil = last.Time
+			}
+		})
 	}
 	a.recorder = &recorder{Archiver: a, ended: last.End, endedAt: a.Now()}
 	if waiting, exists := a.spool.newest(); exists && waiting.Last > last.Last {

@@ -30,6 +30,8 @@ type follower struct {
 	wasRewound  bool      // a member was behind the archive, so the next revisions may be of another history
 	isLoginSlow bool      // the last attempt has failed because a login did not finish
 	caughtUpAt  time.Time // when the last snapshot for a backlog began
+
+	keepsCrashing bool // earlier containers did not survive the next revisions
 }
 
 func newFollower(a *Archiver) *follower {
@@ -140,6 +142,8 @@ func (s *session) follow(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	skipsBacklog := s.keepsCrashing
+	s.keepsCrashing = false
 	switch last := s.recorder.last(); {
 	case last == 0:
 		s.recorder.beginAt(archive.Point{Timeline: now.Timeline, Revision: now.Revision, Time: s.Now()})
@@ -148,11 +152,18 @@ func (s *session) follow(ctx context.Context) error {
 		return fmt.Errorf("%w: it has revision %d, but the archive reaches %d", ErrRewound, now.Revision, last)
 	case s.wasRewound:
 		return s.leaveGap(ctx, ErrRewound)
+	case skipsBacklog && now.Revision > last:
+		return s.leaveGap(ctx, errCrashed)
 	case now.Revision-last > s.Limits.Backlog && !s.isAfterSnapshot:
 		return s.catchUp(ctx, errBacklog)
 	}
+	return s.watchOrBypass(ctx, now.Revision)
+}
+
+func (s *session) watchOrBypass(ctx context.Context, present int64) error {
 	s.isAfterSnapshot = false
-	switch err = s.watch(ctx, now.Revision); {
+	err := s.watch(ctx, present)
+	switch {
 	case isAny(err, errBacklog, etcd.ErrTooLarge, archive.ErrOutOfOrder):
 		return s.catchUp(ctx, err)
 	case isAny(err, etcd.ErrCompacted, archive.ErrTooLarge):

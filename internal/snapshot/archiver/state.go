@@ -22,22 +22,26 @@ const (
 	ofBases
 	ofLeases
 	ofUsers
+	ofSpec
 	topics
 )
+
+// clockSlack is how much the clocks of two nodes may differ.
+const clockSlack = time.Minute
 
 // facts are what the parts of an archiver know of each other.
 type facts struct {
 	task.ArchiverState
-	orders      task.Orders
-	obstacles   [topics]error
-	failedAt    [topics]time.Time // when each topic began to fail
-	safeUntil   time.Time         // the store has all writes that were acknowledged before
-	lastBreak   int64             // the revision from which this archiver's segments follow each other, unless they also follow earlier ones
-	isSurveyed  bool              // Gaps and NeedsSnapshot consider lastBreak
-	wasSurveyed bool
-	endRefuted  bool // the cluster has served since orders.EndAt was given
-	endPending  bool // an end record is in the spool, or has an unknown fate
-	endStored   bool
+	orders     task.Orders
+	obstacles  [topics]error
+	failedAt   [topics]time.Time // when each topic began to fail
+	safeUntil  time.Time         // the store has all writes that were acknowledged before
+	lastBreak  int64             // the revision from which this archiver's segments follow each other, unless they also follow earlier ones
+	isSurveyed bool              // Gaps and NeedsSnapshot consider lastBreak
+	storedAt   time.Time         // the time of the last segment
+	endRefuted bool              // the cluster has served since orders.EndAt was given
+	endPending bool              // an end record is in the spool, or has an unknown fate
+	endStored  bool
 }
 
 // isStopped reports whether the orders say that all members have stopped, and nothing speaks against that.
@@ -48,7 +52,7 @@ func (f *facts) noteStored(e entry) {
 		f.lastBreak, f.isSurveyed = e.After, false
 	}
 	f.Stored, f.Synced = max(f.Stored, e.Last), cmp.Or(e.sync, f.Synced)
-	f.endStored, f.endPending = e.End, false
+	f.endStored, f.endPending, f.storedAt = e.End, false, e.Time
 	f.CaughtUp = f.CaughtUp || !e.confirmed.IsZero()
 	f.safeUntil = later(f.safeUntil, e.confirmed)
 }
@@ -107,11 +111,14 @@ func (a *Archiver) State() task.ArchiverState {
 	f := a.board.read()
 	state := f.ArchiverState
 	state.Timeline, state.Ended = a.Timeline.ID, f.endStored || f.endPending
+	if f.storedAt.Sub(a.Now()) > clockSlack {
+		state.AheadUntil = f.storedAt.Truncate(time.Minute).Add(time.Minute)
+	}
 	if f.endStored && f.isStopped() && f.Stored >= f.orders.EndAt {
 		state.CaughtUp = true
 		return state
 	}
-	state.CaughtUp = f.CaughtUp && f.wasSurveyed
+	state.CaughtUp = f.CaughtUp && f.Surveyed
 	if !f.safeUntil.IsZero() {
 		state.Lag = f.lag(a.Now())
 	}

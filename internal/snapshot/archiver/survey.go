@@ -1,8 +1,10 @@
 package archiver
 
 import (
-	"cmp"
 	"context"
+	"fmt"
+	"maps"
+	"reflect"
 	"slices"
 	"time"
 
@@ -10,75 +12,142 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
 const (
-	// surveyInterval is the longest time between two listings of the snapshots.
-	surveyInterval = 10 * time.Minute
-	maxGaps        = 10
+	// recentInterval is the time between two listings of the snapshots, and of the segments after the newest one.
+	recentInterval = 10 * time.Minute
+	// wholeInterval is the longest time between two listings of all segments.
+	wholeInterval = 6 * time.Hour
+	// The other timelines of the prefix are listed often while the archiver is young, because a rival shows only after it has written.
+	leastOthersInterval = 2 * time.Minute
+	mostOthersInterval  = time.Hour
 )
 
-// surveyor finds out whether the stored changes can be restored. It asks the store, because gaps outlast the archiver that left them.
+// surveyor finds out what can be restored. It asks the store, because objects can vanish, and gaps outlast the archiver that left them.
 type surveyor struct {
 	*Archiver
-	bases    []archive.Base
-	listedAt time.Time // of the bases
-	judgedAt time.Time // when all segments were last listed
+	own     archive.Survey
+	earlier map[string]*archive.Survey // the other timelines with the cluster's name
+	rival   string
+	orders  task.Orders // of the last survey
+
+	startedAt, listedAt, recentAt, wholeAt, othersAt time.Time
+}
+
+func newSurveyor(a *Archiver) *surveyor {
+	return &surveyor{Archiver: a, own: archive.Survey{Timeline: a.Timeline.ID}, startedAt: a.Now()}
 }
 
 func (s *surveyor) run(ctx context.Context) {
 	for wait(ctx, s.Limits.Probe) {
-		f, pause := s.board.read(), surveyInterval
-		if f.NeedsSnapshot != 0 { // the longer the snapshot takes, the less often
-			pause = min(s.Now().Sub(s.judgedAt)/10, s.Limits.Heartbeat)
-		}
-		if f.Stored != 0 && (!f.isSurveyed || s.Now().Sub(s.listedAt) >= pause) {
+		if f := s.board.read(); f.Stored != 0 && s.isDue(f) {
 			s.retry(ctx, ofBases, func() error { return s.inStore(ctx, s.survey) })
 		}
 	}
 }
 
-// survey lists the segments only if there is a new break in them, or if the snapshots have changed.
+func (s *surveyor) isDue(f facts) bool {
+	now := s.Now()
+	hasNews := f.orders.Newest != s.orders.Newest || f.orders.Pruned != s.orders.Pruned || !reflect.DeepEqual(f.orders.Reader, s.orders.Reader)
+	// The longer a wanted snapshot takes, the less often it is looked for.
+	awaitsSnapshot := f.NeedsSnapshot != 0 && now.Sub(s.listedAt) >= min(now.Sub(s.recentAt)/10, s.Limits.Heartbeat)
+	return !f.isSurveyed || hasNews || awaitsSnapshot || now.Sub(s.recentAt) >= recentInterval || s.areOthersDue()
+}
+
+func (s *surveyor) areOthersDue() bool {
+	interval := min(max(s.othersAt.Sub(s.startedAt), leastOthersInterval), mostOthersInterval)
+	if s.rival != "" {
+		interval = min(interval, recentInterval)
+	}
+	return s.Now().Sub(s.othersAt) >= interval
+}
+
 func (s *surveyor) survey(ctx context.Context, in archive.Archive) error {
 	before := s.board.read()
-	bases, err := in.Bases(ctx, s.Timeline.ID)
-	s.listedAt = s.Now()
-	if err != nil || before.isSurveyed && slices.EqualFunc(bases, s.bases, func(a, b archive.Base) bool { return a.Time.Equal(b.Time) }) {
+	in.Reader = before.orders.Reader
+	s.forgetStale(before)
+	if err := s.own.Update(ctx, in); err != nil {
 		return err
 	}
-	h, err := in.History(ctx, s.Timeline.ID)
-	if err != nil {
-		return err
+	if s.areOthersDue() {
+		if err := s.surveyOthers(ctx, in); err != nil {
+			return err
+		}
 	}
-	s.bases, s.judgedAt = bases, s.Now()
+	s.orders, s.listedAt = before.orders, s.Now()
+	promise, keys := s.own.Promise(before.Stored), s.neededKeys()
 	s.board.change(func(f *facts) {
-		f.Gaps, f.NeedsSnapshot, f.isSurveyed = newestGaps(h), neededRevision(h, before), f.lastBreak == before.lastBreak
-		f.wasSurveyed = true
+		f.Surveyed, f.isSurveyed = true, f.lastBreak == before.lastBreak
+		f.Since, f.Gaps, f.NeedsSnapshot = promise.Since, gapsOf(promise), promise.Needs
+		f.Keys, f.Rival, f.Unlisted = keys, s.rival, ""
+		if !s.own.Lists(s.orders.Newest) {
+			f.Unlisted = s.orders.Newest
+		}
 	})
 	return nil
 }
 
-// neededRevision returns a revision from which the segments are complete, or 0 if a snapshot leads to their end.
-func neededRevision(h archive.History, f facts) int64 {
-	switch {
-	case len(h.Windows) > 0 && h.Windows[len(h.Windows)-1].To.Revision >= f.Stored:
-		return 0
-	case len(h.Gaps) > 0:
-		return h.Gaps[len(h.Gaps)-1].ResumedAt
+// forgetStale makes the next listing cover the segments that may have changed.
+func (s *surveyor) forgetStale(f facts) {
+	switch now := s.Now(); {
+	case f.orders.Pruned != s.orders.Pruned, now.Sub(s.wholeAt) >= wholeInterval:
+		s.own.ForgetAll()
+		s.wholeAt, s.recentAt = now, now
+	case !f.isSurveyed, now.Sub(s.recentAt) >= recentInterval:
+		s.own.ForgetRecent()
+		s.recentAt = now
 	}
-	return cmp.Or(f.lastBreak, f.Stored)
 }
 
-// newestGaps leaves out those before the oldest snapshot, where segments are being pruned.
-func newestGaps(h archive.History) (all []v1alpha2.ArchiveGap) {
-	for _, g := range h.Gaps {
+func (s *surveyor) surveyOthers(ctx context.Context, in archive.Archive) error {
+	all, err := in.Outlines(ctx)
+	if err != nil {
+		return err
+	}
+	earlier := map[string]*archive.Survey{}
+	for _, o := range all {
+		if o.ID == s.Timeline.ID || o.Namespace != s.Timeline.Namespace || o.Name != s.Timeline.Name || len(o.Bases) == 0 {
+			continue
+		}
+		if earlier[o.ID] = s.earlier[o.ID]; earlier[o.ID] == nil {
+			earlier[o.ID] = &archive.Survey{Timeline: o.ID}
+		}
+		if err := earlier[o.ID].Update(ctx, in); err != nil {
+			return err
+		}
+	}
+	s.earlier, s.othersAt, s.rival = earlier, s.Now(), ""
+	if o, found := archive.Rival(all, s.Timeline.ID, s.Now()); found {
+		s.rival = fmt.Sprintf("timeline %s of %.128q with the UID %.36q", o.ID, o.Namespace+"/"+o.Name, o.UID)
+	}
+	return nil
+}
+
+// neededKeys names each key once, so that the list stays short however many timelines there are.
+func (s *surveyor) neededKeys() (keys []v1alpha2.ArchiveKey) {
+	surveys := []*archive.Survey{&s.own}
+	for _, id := range slices.Sorted(maps.Keys(s.earlier)) {
+		surveys = append(surveys, s.earlier[id])
+	}
+	for _, survey := range surveys {
+		for _, key := range survey.NeededKeys() {
+			if !slices.ContainsFunc(keys, func(k v1alpha2.ArchiveKey) bool { return k.PublicKey == string(key) }) {
+				keys = append(keys, v1alpha2.ArchiveKey{PublicKey: string(key), Timeline: survey.Timeline})
+			}
+		}
+	}
+	return keys
+}
+
+func gapsOf(p archive.Promise) (all []v1alpha2.ArchiveGap) {
+	for _, g := range p.Gaps {
 		gap := v1alpha2.ArchiveGap{After: g.After.API(), ResumedAt: g.ResumedAt}
 		if g.ClosedBy != nil {
 			gap.ClosedAt = &metav1.Time{Time: g.ClosedBy.Time}
 		}
-		if len(h.Windows) > 0 && g.ResumedAt > h.Windows[0].From.Revision {
-			all = append(all, gap)
-		}
+		all = append(all, gap)
 	}
-	return all[max(0, len(all)-maxGaps):]
+	return all
 }

@@ -18,21 +18,25 @@ const (
 // ArchiveSettings is the part of a Task that concerns an archive. With it, Save records its snapshot as a base of the archive, and Verify
 // proves that the previous base and the segments lead to its snapshot.
 type ArchiveSettings struct {
-	// Namespace, Cluster and ClusterUID name the EtcdCluster in the record of the timeline (Archive, Save).
+	// Namespace, Cluster and ClusterUID name the EtcdCluster in the record of the timeline.
 	Namespace  string `json:"namespace,omitempty"`
 	Cluster    string `json:"cluster,omitempty"`
 	ClusterUID string `json:"clusterUID,omitempty"`
 	// Parent is the point from which the cluster was restored, if it was (Archive, Save).
 	Parent *v1alpha2.ArchivePoint `json:"parent,omitempty"`
+	// Ancestors are the points from which the parent and the timelines before it began (Archive, Save).
+	Ancestors []v1alpha2.ArchivePoint `json:"ancestors,omitempty"`
+	// Timelines are known to be of the cluster, also from before it was created again (Prune).
+	Timelines []string `json:"timelines,omitempty"`
 	// Spec is the spec of the EtcdCluster, for a restore after Kubernetes was lost (Save).
 	Spec json.RawMessage `json:"spec,omitempty"`
 	// Period is how long changes are collected for one segment (Archive). 0 means DefaultPeriod.
 	Period time.Duration `json:"period,omitempty"`
 	// KeepSince is the start of the window that stays restorable (Prune). Without it, the window begins at the oldest snapshot.
 	KeepSince time.Time `json:"keepSince,omitzero"`
-	// Avoid names stored snapshots that have failed their verification, so the window cannot begin with them (Prune).
+	// Avoid names stored snapshots that the window cannot begin with: they are unusable, or retention does not keep them (Prune).
 	Avoid []string `json:"avoid,omitempty"`
-	// Erase makes Prune delete all timelines of the cluster with this Namespace and name that have no snapshot any more.
+	// Erase makes Prune delete all timelines of the cluster that have no snapshot any more.
 	Erase bool `json:"erase,omitempty"`
 }
 
@@ -65,6 +69,14 @@ type Orders struct {
 	// EndAt says that all members have stopped, and that a majority of their volumes has no later revision. If the archive reaches this
 	// revision, the archiver writes an end record. When EndAt is 0 again, it withdraws the record.
 	EndAt int64 `json:"endAt,omitempty"`
+	// Reader is what a restore would have now. The archiver judges the store by it.
+	Reader Reader `json:"reader,omitzero"`
+	// Newest is the stored name of the newest complete base. The archiver looks for each new one at once.
+	Newest string `json:"newest,omitempty"`
+	// Pruned changes each time that old segments have been deleted.
+	Pruned string `json:"pruned,omitempty"`
+	// Spec is the spec of the EtcdCluster. The archiver stores each new one.
+	Spec json.RawMessage `json:"spec,omitempty"`
 }
 
 // ArchiverState is what an archiver reports about itself.
@@ -81,9 +93,21 @@ type ArchiverState struct {
 	CaughtUp bool `json:"caughtUp,omitempty"`
 	// SpooledBytes is the size of the segments that wait for the store.
 	SpooledBytes int64 `json:"spooledBytes,omitempty"`
+	// Surveyed means that Since and Gaps come from a listing of the store. Earlier versions leave it unset.
+	Surveyed bool `json:"surveyed,omitempty"`
+	// Since is the time from which all but the gaps can be restored. It is zero if nothing can.
+	Since time.Time `json:"since,omitzero"`
+	// Unlisted is Orders.Newest, if the store does not list that snapshot.
+	Unlisted string `json:"unlisted,omitempty"`
+	// Keys are those that restores of the cluster need, also of its earlier timelines.
+	Keys []v1alpha2.ArchiveKey `json:"keys,omitempty"`
+	// Rival describes another cluster that writes to the same prefix.
+	Rival string `json:"rival,omitempty"`
+	// AheadUntil is the time of the last segment, if that lies in the future. Until then, new changes get that time.
+	AheadUntil time.Time `json:"aheadUntil,omitzero"`
 	// NeedsSnapshot is set while the newest changes lack a base: the archive needs a snapshot of this revision or a later one.
 	NeedsSnapshot int64 `json:"needsSnapshot,omitempty"`
-	// Gaps are the newest gaps, oldest first. Those before the oldest snapshot are left out.
+	// Gaps are the newest gaps, oldest first. All follow Since.
 	Gaps []v1alpha2.ArchiveGap `json:"gaps,omitempty"`
 	// Synced is the last Orders.Sync that is done.
 	Synced string `json:"synced,omitempty"`

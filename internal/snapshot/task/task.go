@@ -212,10 +212,12 @@ type Report struct {
 	Message   string                     `json:"message,omitempty"`
 	Artifact  *v1alpha2.SnapshotArtifact `json:"artifact,omitempty"`
 	Member    *MemberData                `json:"member,omitempty"`  // set if and only if data was inspected
-	Point     *v1alpha2.ArchivePoint     `json:"point,omitempty"`   // the point that was fetched from an archive
+	Point     *v1alpha2.ArchivePoint     `json:"point,omitempty"`   // the point or snapshot that was fetched, if its cluster is known
 	Proof     *ArchiveProof              `json:"proof,omitempty"`   // set by a Verify with ArchiveSettings
 	StoredAt  time.Time                  `json:"storedAt,omitzero"` // when an adopted snapshot was stored
 	EndedAt   time.Time                  `json:"endedAt,omitzero"`
+	// Ancestors are the points from which the timeline of Point and those before it began.
+	Ancestors []v1alpha2.ArchivePoint `json:"ancestors,omitempty"`
 }
 
 // MemberData is what the data directory of a member contains.

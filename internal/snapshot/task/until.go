@@ -15,6 +15,8 @@ type Until struct {
 	RevisionBump int64 `json:"revisionBump,omitempty"`
 	// ClockFloor also applies the floor from the clock, at the time when the data is complete.
 	ClockFloor bool `json:"clockFloor,omitempty"`
+	// OrEmpty gives a database without keys if nothing lies under the prefix.
+	OrEmpty bool `json:"orEmpty,omitempty"`
 	// Standby follows the end of the archive until the file PromotedPath has content.
 	Standby bool `json:"standby,omitempty"`
 }

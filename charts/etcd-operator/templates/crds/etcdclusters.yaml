@@ -728,12 +728,17 @@ spec:
               bootstrap:
                 description: |-
                   Bootstrap defines the initial data of the cluster, for example from a snapshot. It cannot be added or changed later,
-                  unless the cluster waits for a decision about its data.
-                  Remove it once the cluster has formed: otherwise, deleting and recreating the EtcdCluster restores the old data again.
+                  unless it has restore.orEmpty, or the cluster waits for a decision about its data.
+                  Remove a snapshot from it once the cluster has formed: otherwise, deleting and recreating the EtcdCluster restores the old data again.
                 properties:
                   restore:
                     description: Restore starts the cluster from a snapshot.
                     properties:
+                      orEmpty:
+                        description: |-
+                          OrEmpty starts the cluster without data if the store answers that nothing lies under the prefix. Then one manifest serves
+                          the first day and the day after a disaster. A running cluster can get it too.
+                        type: boolean
                       revisionBump:
                         default: 1000000000
                         description: |-
@@ -1170,6 +1175,11 @@ spec:
                       rule: (has(self.until) || !has(self.source) || !has(self.source.gcs)
                         || has(self.source.gcs.key) && self.source.gcs.key.size()
                         > 0) || oldSelf.hasValue() && self == oldSelf.value()
+                    - message: 'orEmpty needs until: {}, the end of an archive'
+                      optionalOldSelf: true
+                      rule: (!self.?orEmpty.orValue(false) || has(self.until) && !has(self.until.time)
+                        && !has(self.until.revision) && !has(self.until.timeline))
+                        || oldSelf.hasValue() && self == oldSelf.value()
                 type: object
               clientService:
                 description: ClientService configures the Service <cluster>-client,
@@ -1189,8 +1199,12 @@ spec:
                     items:
                       maxLength: 253
                       minLength: 1
-                      pattern: ^([0-9a-f:]*:[0-9a-f:.]*|([*][.])?[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*)$
                       type: string
+                      x-kubernetes-validations:
+                      - message: a host is a name in lower case or an IP address,
+                          without scheme, port or final dot, such as etcd.example.com
+                          or 203.0.113.7
+                        rule: self.matches('^([0-9a-f:]*:[0-9a-f:.]*|([*][.])?[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*)$')
                     maxItems: 16
                     type: array
                     x-kubernetes-list-type: set
@@ -3343,6 +3357,10 @@ spec:
                 has(self.bootstrap.restore) && has(self.bootstrap.restore.until) &&
                 !has(self.bootstrap.restore.until.time) && !has(self.bootstrap.restore.until.revision))
                 || oldSelf.hasValue() && self == oldSelf.value()
+            - message: 'a standby waits for its archive: remove bootstrap.restore.orEmpty'
+              optionalOldSelf: true
+              rule: (!self.?standby.orValue(false) || !self.?bootstrap.?restore.?orEmpty.orValue(false))
+                || oldSelf.hasValue() && self == oldSelf.value()
             - message: 'standby cannot be turned on: create another EtcdCluster instead'
               rule: '!has(self.standby) || !self.standby || has(oldSelf.standby) &&
                 oldSelf.standby'
@@ -3352,6 +3370,29 @@ spec:
             description: Status is the state of the cluster as the operator last saw
               it.
             properties:
+              ancestors:
+                description: Ancestors are the points from which the timeline in restoredFrom
+                  and those before it began, the newest first.
+                items:
+                  description: ArchivePoint is a point in an archive that can be restored.
+                  properties:
+                    revision:
+                      description: Revision is the last revision that the point contains.
+                      format: int64
+                      type: integer
+                    time:
+                      description: Time is a time at which the cluster had this revision.
+                      format: date-time
+                      type: string
+                    timeline:
+                      description: Timeline is the cluster ID of the history.
+                      type: string
+                  required:
+                  - revision
+                  - timeline
+                  type: object
+                type: array
+                x-kubernetes-list-type: atomic
               auth:
                 description: Auth is what the operator has recorded about authentication.
                 properties:
@@ -4380,6 +4421,8 @@ spec:
                       minRevision:
                         format: int64
                         type: integer
+                      orEmpty:
+                        type: boolean
                       prepared:
                         type: boolean
                       revisionBump:
@@ -4632,8 +4675,8 @@ spec:
                   type: object
                 type: array
               restoredFrom:
-                description: RestoredFrom is the point of an archive from which the
-                  present cluster ID began.
+                description: RestoredFrom is the point of an archive, or the snapshot,
+                  from which the present cluster ID began.
                 properties:
                   revision:
                     description: Revision is the last revision that the point contains.
@@ -6908,9 +6951,10 @@ spec:
         - fieldPath: .spec.bootstrap
           message: 'bootstrap cannot be changed: it defines the initial data of the
             cluster; create another EtcdCluster instead. You can remove it once the
-            cluster has formed (status.clusterID is set)'
+            cluster has formed (status.clusterID is set), or set one with restore.orEmpty'
           rule: '(has(self.spec.bootstrap) ? has(oldSelf.spec.bootstrap) && self.spec.bootstrap
             == oldSelf.spec.bootstrap : !has(oldSelf.spec.bootstrap) || has(oldSelf.status.clusterID))
+            || has(oldSelf.status.clusterID) && self.spec.?bootstrap.?restore.?orEmpty.orValue(false)
             || !has(oldSelf.status.initialMembers) && has(oldSelf.status.conditions)
             && oldSelf.status.conditions.exists(c, c.reason in [''ClusterFromBackup'',
             ''VolumesFromBackup'', ''VolumesRetained''])'

@@ -1636,6 +1636,10 @@ spec:
                       cluster begins.
                     format: int64
                     type: integer
+                  orEmpty:
+                    description: OrEmpty is true if the member starts without data
+                      where the prefix is empty.
+                    type: boolean
                   prepared:
                     description: Prepared is true if a recovery has restored the data
                       before the member was created.

@@ -424,6 +424,33 @@ spec:
                     type: object
                 type: object
                 x-kubernetes-validations:
+                - message: 'a snapshot is taken once: its place and its encryption
+                    stay, and only the way to reach it can be changed; create another
+                    EtcdSnapshot instead'
+                  rule: has(self.s3) == has(oldSelf.s3) && (!has(self.s3) || self.s3.endpoint
+                    == oldSelf.s3.endpoint && self.s3.bucket == oldSelf.s3.bucket
+                    && has(self.s3.key) == has(oldSelf.s3.key) && (!has(self.s3.key)
+                    || self.s3.key == oldSelf.s3.key))
+                - message: 'a snapshot is taken once: its place and its encryption
+                    stay, and only the way to reach it can be changed; create another
+                    EtcdSnapshot instead'
+                  rule: has(self.azure) == has(oldSelf.azure) && (!has(self.azure)
+                    || self.azure.endpoint == oldSelf.azure.endpoint && self.azure.container
+                    == oldSelf.azure.container && has(self.azure.key) == has(oldSelf.azure.key)
+                    && (!has(self.azure.key) || self.azure.key == oldSelf.azure.key))
+                - message: 'a snapshot is taken once: its place and its encryption
+                    stay, and only the way to reach it can be changed; create another
+                    EtcdSnapshot instead'
+                  rule: has(self.gcs) == has(oldSelf.gcs) && (!has(self.gcs) || has(self.gcs.endpoint)
+                    == has(oldSelf.gcs.endpoint) && (!has(self.gcs.endpoint) || self.gcs.endpoint
+                    == oldSelf.gcs.endpoint) && self.gcs.bucket == oldSelf.gcs.bucket
+                    && has(self.gcs.key) == has(oldSelf.gcs.key) && (!has(self.gcs.key)
+                    || self.gcs.key == oldSelf.gcs.key))
+                - message: 'a snapshot is taken once: its place and its encryption
+                    stay, and only the way to reach it can be changed; create another
+                    EtcdSnapshot instead'
+                  rule: has(self.pvc) == has(oldSelf.pvc) && (!has(self.pvc) || self.pvc
+                    == oldSelf.pvc) && has(self.encryptionSecretRef) == has(oldSelf.encryptionSecretRef)
                 - message: name exactly one of s3, azure, gcs and pvc
                   optionalOldSelf: true
                   rule: ([has(self.s3), has(self.azure), has(self.gcs), has(self.pvc)].filter(x,
@@ -495,10 +522,10 @@ spec:
             type: object
             x-kubernetes-validations:
             - message: 'a snapshot is taken once: only deletionPolicy and resources
-                can be changed; create another EtcdSnapshot instead'
-              rule: self.clusterRef == oldSelf.clusterRef && self.destination == oldSelf.destination
-                && self.compression == oldSelf.compression && self.activeDeadlineSeconds
-                == oldSelf.activeDeadlineSeconds
+                can be changed, and how its destination is reached; create another
+                EtcdSnapshot instead'
+              rule: self.clusterRef == oldSelf.clusterRef && self.compression == oldSelf.compression
+                && self.activeDeadlineSeconds == oldSelf.activeDeadlineSeconds
           status:
             description: Status is the progress and the result of the snapshot.
             properties:

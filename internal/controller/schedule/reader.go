@@ -1,0 +1,97 @@
+package schedule
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/controller/prerequisite"
+	"github.com/cozystack/etcd-operator/internal/plan/backup"
+	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// knownKeys are the names of the keys in a version of a Secret.
+type knownKeys struct {
+	version string
+	names   []string
+}
+
+// findReader sets what a restore from the destination would have now: the keys in its Secret, and the cluster's version of etcd.
+func (r *Reconciler) findReader(ctx context.Context, s *scheduleState) {
+	s.reader.Keys, s.reader.KnowsKeys = r.readKeys(ctx, s.schedule)
+	if s.cluster != nil {
+		s.reader.Version = resource.WantedVersion(resource.WithoutFailedSettings(s.cluster))
+	}
+}
+
+// readKeys reads the Secret only if it has changed. A missing or invalid one has no keys. After any other error, they are unknown.
+func (r *Reconciler) readKeys(ctx context.Context, schedule *v1alpha2.EtcdSnapshotSchedule) (names []string, isKnown bool) {
+	key, at := client.ObjectKeyFromObject(schedule), schedule.Spec.Destination
+	if at.EncryptionSecretRef == nil {
+		return nil, true
+	}
+	version := r.secretVersion(ctx, key.Namespace, at.EncryptionSecretRef.Name)
+	stored, _ := r.keys.Load(key)
+	if known, _ := stored.(knownKeys); known.version == version {
+		return known.names, true
+	}
+	keys, err := prerequisite.Keys(ctx, r.Live, key.Namespace, at)
+	if err != nil && !apierrors.IsNotFound(err) && !errors.Is(err, encryption.ErrBadKey) {
+		return nil, false
+	}
+	r.keys.Store(key, knownKeys{version, keys.Names()})
+	return keys.Names(), true
+}
+
+// secretVersion returns a text that changes with a Secret. It asks only the cache.
+func (r *Reconciler) secretVersion(ctx context.Context, namespace, name string) string {
+	secret := &metav1.PartialObjectMetadata{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"}}
+	err := r.Names.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, secret)
+	return fmt.Sprintln(name, secret.ResourceVersion, err)
+}
+
+// judge adds whether a restore could use a snapshot now.
+func (s *scheduleState) judge(snapshot *v1alpha2.EtcdSnapshot, planned *backup.ScheduledSnapshot) {
+	own := snapshot.Spec.Destination
+	planned.OldAccess = !equality.Semantic.DeepEqual(own, s.presentAccess(snapshot))
+	artifact := snapshot.Status.Artifact
+	if artifact == nil {
+		return
+	}
+	lacksKey := !s.reader.Opens(artifact.EncryptedFor)
+	sharesSecret := equality.Semantic.DeepEqual(own.EncryptionSecretRef, s.schedule.Spec.Destination.EncryptionSecretRef)
+	if lacksKey && sharesSecret {
+		planned.LostKey = artifact.EncryptedFor
+	}
+	// A restore from the archive has only the schedule's Secret.
+	planned.Unreadable = lacksKey && (sharesSecret || planned.Base) || !s.reader.Understands(artifact.EtcdVersion)
+}
+
+// presentAccess returns the destination that a snapshot should have: its own place, reached as the schedule reaches it now.
+func (s *scheduleState) presentAccess(snapshot *v1alpha2.EtcdSnapshot) v1alpha2.SnapshotLocation {
+	own, present := snapshot.Spec.Destination, s.schedule.Spec.Destination
+	if !task.InBucket(own) || !task.SamePlace(own, present) {
+		return own
+	}
+	at := task.ReachedAs(own, present)
+	if a := snapshot.Status.Artifact; a != nil && slices.Contains(s.reader.Keys, a.EncryptedFor) && at.EncryptionSecretRef != nil {
+		at.EncryptionSecretRef = present.EncryptionSecretRef.DeepCopy()
+	}
+	return at
+}
+
+// storedName returns the name of a snapshot's object in its folder.
+func storedName(snapshot *v1alpha2.EtcdSnapshot) string {
+	return path.Base(task.KeyOf(task.Exact(snapshot)))
+}

@@ -1,0 +1,84 @@
+package snapshot
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+
+	. "github.com/onsi/gomega"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+	"github.com/cozystack/etcd-operator/internal/snapshot/database"
+	"github.com/cozystack/etcd-operator/internal/snapshot/store"
+	"github.com/cozystack/etcd-operator/internal/snapshot/store/storetest"
+)
+
+func TestOnlyAnEmptyPrefixStartsAClusterEmpty(t *testing.T) {
+	withSnapshot, withDeleted := &storetest.Memory{}, &storetest.Memory{Locked: true}
+	g := NewWithT(t)
+	g.Expect(withSnapshot.Put(t.Context(), "nightly.db", nil)).To(Succeed())
+	g.Expect(withDeleted.Put(t.Context(), "nightly.db", nil)).To(Succeed())
+	g.Expect(withDeleted.Delete(t.Context(), "nightly.db")).To(Succeed())
+	answering := func(status int, body string) store.Folder {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.WriteHeader(status)
+			_, _ = io.WriteString(w, body)
+		}))
+		t.Cleanup(server.Close)
+		at := v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{Endpoint: server.URL, Bucket: "etcd", Region: "here"}}
+		folder, err := store.OpenFolder(at, store.Access{})
+		g.Expect(err).To(Succeed())
+		return folder
+	}
+	unreachable := &storetest.Memory{}
+	unreachable.Fail(store.ErrUnreachable)
+	for name, folder := range map[string]store.Folder{
+		"a snapshot": withSnapshot, "a deleted snapshot": withDeleted, "no answer": unreachable,
+		"no bucket":           answering(http.StatusNotFound, "<Error><Code>NoSuchBucket</Code></Error>"),
+		"a refusal":           answering(http.StatusForbidden, "<Error><Code>AccessDenied</Code></Error>"),
+		"a proxy without it":  answering(http.StatusNotFound, ""),
+		"a web page":          answering(http.StatusOK, "<html><body>Welcome</body></html>"),
+		"an answer with none": answering(http.StatusOK, ""),
+	} {
+		p := newPointTest(t)
+		p.task.Until.OrEmpty, p.bucket = true, folder
+		g.Expect(p.run(t.Context())).Error().To(HaveOccurred(), name)
+		g.Expect(p.task.File).NotTo(BeAnExistingFile(), name)
+	}
+
+	p := newPointTest(t)
+	p.task.Until.OrEmpty, p.bucket = true, answering(http.StatusOK, "<ListVersionsResult></ListVersionsResult>")
+	g.Expect(p.run(t.Context())).To(HaveField("Point", BeNil()))
+	g.Expect(database.Inspect(p.task.File)).To(HaveField("Revision", int64(1)))
+}
+
+func TestAClusterThatHasFoundDataNeverStartsEmpty(t *testing.T) {
+	p := newPointTest(t)
+	p.task.Until.OrEmpty = true
+	p.fetches(4, "fourth")
+	p.bucket = &storetest.Memory{}
+	NewWithT(t).Expect(p.run(t.Context())).Error().To(MatchError(archive.ErrEmpty))
+}
+
+func TestARestoreReportsTheAncestorsOfItsPoint(t *testing.T) {
+	p := newPointTest(t)
+	p.beginTimeline(archive.Timeline{ID: "c", Parent: "b", ParentRevision: 50, Ancestors: []archive.Point{{Timeline: "a", Revision: 4}}}, 100)
+	p.primary.Snapshot()
+	NewWithT(t).Expect(p.run(t.Context())).To(HaveField("Ancestors", HaveExactElements(
+		v1alpha2.ArchivePoint{Timeline: "b", Revision: 50}, v1alpha2.ArchivePoint{Timeline: "a", Revision: 4})))
+}
+
+func TestTheOriginOfASnapshotComesFromItsObject(t *testing.T) {
+	p := newPointTest(t)
+	p.task.File = p.primary.File()
+	NewWithT(t).Expect(originOf(t.Context(), p.task, markedPlace{})).To(Equal(&v1alpha2.ArchivePoint{Timeline: "abc", Revision: 4}))
+}
+
+type markedPlace struct{ store.Place }
+
+func (markedPlace) Look(context.Context) (*store.Stored, error) {
+	return &store.Stored{Mark: store.Mark{ClusterID: "0abc"}}, nil
+}
