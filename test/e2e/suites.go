@@ -173,6 +173,7 @@ var suites = map[string][]string{
 	},
 	"archive": {
 		"TestArchiveOutlastsItsArchiverAGapAndAPause",
+		"TestArchiverOutlastsTheDeletionOfAMillionKeys",
 		"TestBackupsOutliveTheirSecrets",
 		"TestOneManifestServesTheFirstDayAndADisaster",
 		"TestClusterWithoutVolumesRecoversFromTheArchive",
@@ -189,6 +190,7 @@ var suites = map[string][]string{
 	"network": {"TestNetworkPolicyIsTurnedOnAndOffUnderLoad", "TestNetworkPolicyLetsAClusterLiveUnderDefaultDeny"},
 	"upgrade": {
 		"TestOperatorUpgradeCompletesRecoveriesInEveryPhase",
+		"TestOperatorUpgradeContinuesAnEncryptedArchive",
 		"TestOperatorUpgradeKeepsArchiveStandbyJoinAndSpare",
 		"TestOperatorUpgradeRestartsNoMember",
 	},
