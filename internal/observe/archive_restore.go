@@ -33,10 +33,9 @@ func (s *State) addArchives() {
 	}
 	for _, schedule := range s.schedules {
 		st, at := schedule.Status.Continuous, schedule.Spec.Destination
-		if st == nil || st.Timeline != id || !task.InBucket(at) || isKnown(at) {
-			continue
-		}
-		if known = append(known, at); st.RestorableSince != nil {
+		isRestorable := st != nil && st.Timeline == id && st.RestorableSince != nil
+		if isRestorable && task.InBucket(at) && !isKnown(at) {
+			known = append(known, at)
 			s.addEnd(at, st.End)
 		}
 	}

@@ -28,6 +28,9 @@ func TestEachArchiveIsOfferedWithItsOwnEnd(t *testing.T) {
 		base.Status.Artifact = &v1alpha2.SnapshotArtifact{ClusterID: "1", Revision: 8000, EtcdVersion: version}
 		s.snapshots = append(s.snapshots, base)
 	}
+	unsure := &v1alpha2.EtcdSnapshotSchedule{Spec: v1alpha2.EtcdSnapshotScheduleSpec{Destination: at("unscheduled")}}
+	unsure.Status.Continuous = &v1alpha2.ContinuousStatus{Timeline: "1"} // it must not hide what its snapshots show
+	s.schedules = append(s.schedules, unsure)
 	s.addArchives()
 	var got []string
 	for _, source := range s.RecoverySources {

@@ -22,8 +22,13 @@ func TestOnlyAnEmptyPrefixStartsAClusterEmpty(t *testing.T) {
 	g.Expect(withSnapshot.Put(t.Context(), "nightly.db", nil)).To(Succeed())
 	g.Expect(withDeleted.Put(t.Context(), "nightly.db", nil)).To(Succeed())
 	g.Expect(withDeleted.Delete(t.Context(), "nightly.db")).To(Succeed())
+	const onlyVersionsDenied = "<Error><Code>AccessDenied</Code><Message>s3:ListBucketVersions</Message></Error>"
 	answering := func(status int, body string) store.Folder {
-		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if body == onlyVersionsDenied && !r.URL.Query().Has("versions") {
+				_, _ = io.WriteString(w, "<ListBucketResult/>")
+				return
+			}
 			w.WriteHeader(status)
 			_, _ = io.WriteString(w, body)
 		}))
@@ -37,11 +42,12 @@ func TestOnlyAnEmptyPrefixStartsAClusterEmpty(t *testing.T) {
 	unreachable.Fail(store.ErrUnreachable)
 	for name, folder := range map[string]store.Folder{
 		"a snapshot": withSnapshot, "a deleted snapshot": withDeleted, "no answer": unreachable,
-		"no bucket":           answering(http.StatusNotFound, "<Error><Code>NoSuchBucket</Code></Error>"),
-		"a refusal":           answering(http.StatusForbidden, "<Error><Code>AccessDenied</Code></Error>"),
-		"a proxy without it":  answering(http.StatusNotFound, ""),
-		"a web page":          answering(http.StatusOK, "<html><body>Welcome</body></html>"),
-		"an answer with none": answering(http.StatusOK, ""),
+		"no bucket":            answering(http.StatusNotFound, "<Error><Code>NoSuchBucket</Code></Error>"),
+		"a refusal":            answering(http.StatusForbidden, "<Error><Code>AccessDenied</Code></Error>"),
+		"no right to versions": answering(http.StatusForbidden, onlyVersionsDenied),
+		"a proxy without it":   answering(http.StatusNotFound, ""),
+		"a web page":           answering(http.StatusOK, "<html><body>Welcome</body></html>"),
+		"an answer with none":  answering(http.StatusOK, ""),
 	} {
 		p := newPointTest(t)
 		p.task.Until.OrEmpty, p.bucket = true, folder

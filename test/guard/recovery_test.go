@@ -90,8 +90,12 @@ func TestRecoveryFromADatabaseThatIsAheadOfItsLog(t *testing.T) {
 		c.write(j, "after", 20, m)
 		_ = m.command.Process.Signal(os.Interrupt)
 		<-m.ended
-		if err := errors.Join(os.RemoveAll(log), os.Rename(earlier, log)); err != nil {
+		whole, err := memberdata.Inspect(filepath.Join(m.disk, "data"))
+		if err := errors.Join(err, os.RemoveAll(log), os.Rename(earlier, log)); err != nil {
 			c.t.Fatal(err)
+		}
+		if got, err := memberdata.Inspect(filepath.Join(m.disk, "data")); got.Term != whole.Term || got.Revision != whole.Revision {
+			c.t.Errorf("the data would be ranked as %+v instead of %+v: %v", got, whole, err)
 		}
 		if err := j.Check(j.Acked(), c.read(c.recoverFrom(m), patience)); err != nil {
 			c.t.Error(err)

@@ -126,8 +126,11 @@ func (r *ArchiveReconciler) startPruner(ctx context.Context, s *archiveState, st
 		return fmt.Errorf("list EtcdSnapshots: %w", err)
 	}
 	settings := task.ArchiveSettings{Erase: step.Erase, Timelines: s.knownTimelines(), Avoid: s.unreliableObjects()}
-	for i := range snapshots.Items { // people delete their own snapshots at any time
-		if o := &snapshots.Items[i]; !resource.IsBase(o) && prerequisite.LiesAt(o, s.schedule.Spec.Destination) {
+	for i := range snapshots.Items {
+		o := &snapshots.Items[i]
+		isUnreadable := slices.ContainsFunc(s.plan.Snapshots, func(p backup.ScheduledSnapshot) bool { return p.Name == o.Name && p.Unreadable })
+		isByHand := !resource.IsBase(o) // people delete these at any time
+		if (isUnreadable || isByHand) && prerequisite.LiesAt(o, s.schedule.Spec.Destination) {
 			settings.Avoid = append(settings.Avoid, storedName(o))
 		}
 	}

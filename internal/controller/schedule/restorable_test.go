@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -103,4 +104,17 @@ func TestTheArchiverGetsTheSpecWithTheGrownSize(t *testing.T) {
 	})
 	w.expect("Following", 1)
 	w.Expect(string(resource.OrdersOf(w.newest()).Spec)).To(ContainSubstring(`"size":"4Gi"`))
+}
+
+// After a restore in place to an older version, the newest base of the earlier timeline is of no use.
+func TestTheWindowNeverBeginsWithAnUnreadableBase(t *testing.T) {
+	w, _ := followingWorld(t)
+	base := w.snapshots()[0]
+	base.Status.Artifact.EtcdVersion = "3.7.4"
+	w.Expect(w.store.Status().Update(t.Context(), &base)).To(Succeed())
+	w.changeCluster("QuorumHealthy", func(c *v1alpha2.EtcdCluster) { c.Spec.Version, c.Status.ClusterID = "3.6.16", "2" })
+	s, err := w.archives.readArchive(t.Context(), w.store, nightly)
+	w.Expect(err).To(Succeed())
+	w.Expect(w.archives.write(t.Context(), s, backup.StartPruner{})).To(Succeed())
+	w.Expect(w.taskOf(w.pods(resource.IsPruner)[0]).Archive.Avoid).To(ConsistOf(storedName(&base)))
 }

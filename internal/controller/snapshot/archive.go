@@ -34,7 +34,8 @@ func isBesideArchive(ctx context.Context, from client.Reader, snapshot *v1alpha2
 		return false // the snapshot itself matters more
 	}
 	return slices.ContainsFunc(all.Items, func(s v1alpha2.EtcdSnapshotSchedule) bool {
-		return s.Spec.Continuous != nil && s.Spec.ClusterRef == cluster && prerequisite.LiesAt(snapshot, s.Spec.Destination)
+		isArchiving := s.Spec.Continuous != nil && !s.Spec.Suspend // otherwise its record would move the end beyond the segments
+		return isArchiving && s.Spec.ClusterRef == cluster && prerequisite.LiesAt(snapshot, s.Spec.Destination)
 	})
 }
 

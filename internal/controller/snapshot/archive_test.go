@@ -37,11 +37,12 @@ func TestASnapshotByHandIsABaseBesideAnArchive(t *testing.T) {
 	at := func(host string) v1alpha2.SnapshotLocation {
 		return v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{Endpoint: "https://" + host, Bucket: "etcd"}}
 	}
-	for host, isBase := range map[string]bool{"s3.example.org:443": true, "other.example.org": false} {
+	for host, isBase := range map[string]bool{"s3.example.org:443": true, "other.example.org": false, "s3.example.org": false} {
 		w := newWorld(t, func(s *v1alpha2.EtcdSnapshot) { s.Spec.Destination = at("s3.example.org") })
 		schedule := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: w.snapshot().Namespace, Name: "nightly"}}
 		schedule.Spec.ClusterRef, schedule.Spec.Destination = w.snapshot().Spec.ClusterRef, at(host)
 		schedule.Spec.Continuous = &v1alpha2.ContinuousBackup{}
+		schedule.Spec.Suspend = host == "s3.example.org"
 		kubetest.Must(t, w.store.Create(t.Context(), schedule))
 		w.settle()
 		if _, saving := w.taskOf("now-1"); (saving.Archive != nil) != isBase {

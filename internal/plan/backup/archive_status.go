@@ -84,12 +84,14 @@ func (a Archive) restorable(last ArchiveRecord) (since time.Time, gaps []Gap) {
 	best := a.best()
 	oldest, hasBase := a.firstBase(0)
 	isOlderVersion := best.answers() && best.CaughtUp && !best.Surveyed
+	hasExpired := !last.Since.IsZero() && last.Since.Before(oldest.Created)
+	hasReturned := last.Since.IsZero() && !a.isOn() // as when a key is back, and no archiver will look
 	switch {
 	case a.hasSurvey():
 		return best.Since, best.Gaps
 	case best.isUnknown():
 		return last.Since, last.Gaps
-	case isOlderVersion, !hasBase, !last.Since.IsZero() && last.Since.Before(oldest.Created):
+	case isOlderVersion, !hasBase, hasExpired, hasReturned:
 		last.Since = oldest.EndedAt
 	}
 	return last.Since, a.mergeGaps(last.Gaps, oldest.Revision)
@@ -144,6 +146,8 @@ func (a Archive) mergeGaps(recorded []Gap, oldest int64) (gaps []Gap) {
 func (a Archive) restorableEnd(r ArchiveRecord) Point {
 	best := a.witness()
 	switch gap, isOpen := r.OpenGap(); {
+	case r.Since.IsZero() && !a.isOn():
+		return r.End // only an archiver could report it again
 	case r.Since.IsZero():
 		return Point{}
 	case isOpen:

@@ -158,3 +158,32 @@ func TestNoBaseIsTakenThatADowngradeWouldMakeUnreadable(t *testing.T) {
 		t.Error("no base is taken after the downgrade")
 	}
 }
+
+func TestASecretThatIsWrongForAMomentCostsNothing(t *testing.T) {
+	a := archiveWithBases(60, 95, 100)
+	a.Suspended, a.Recorded = true, ArchiveRecord{Timeline: "c1", Since: at(60), End: Point{Revision: 900}}
+	for _, isWrong := range []bool{true, false} {
+		for i := range a.Snapshots {
+			a.Snapshots[i].Unreadable = isWrong
+		}
+		a.Recorded = a.NextRecord()
+		if expired := a.Expired(); len(expired) > 0 || a.Recorded.Since.IsZero() != isWrong || a.Recorded.End.Revision != 900 {
+			t.Errorf("the Secret is wrong: %t; %v expire, and the status is %+v", isWrong, expired, a.Recorded)
+		}
+	}
+}
+
+func TestRecurringGapsDoNotFillTheStore(t *testing.T) {
+	var minutes []float64
+	for m := range 100 {
+		minutes = append(minutes, float64(m))
+	}
+	a := archiveWithBases(minutes...)
+	a.Retention = Retention{KeepLast: 3}
+	for i := 3; i < len(a.Snapshots); i++ {
+		a.Snapshots[i].Extra = true
+	}
+	if expired := a.Expired(); len(expired) != 100-3-maxGaps || expired[0].Name != "3" {
+		t.Errorf("%d expire, from %s on", len(expired), expired[0].Name)
+	}
+}

@@ -93,11 +93,13 @@ func (s Schedule) Expired() (expired []ScheduledSnapshot) {
 	}
 	complete := s.Completed()
 	always, kept := alwaysKept(complete), 0
-	always[s.windowBase(complete)] = true
 	always[newestSound(complete)] = true
+	always[s.windowBase(complete, ScheduledSnapshot.isGoodBase)] = true
+	always[s.windowBase(complete, ScheduledSnapshot.isIntactBase)] = true // its key may be missing only for a moment
+	surplus := surplusBases(complete)
 	for _, snapshot := range slices.Backward(complete) {
 		switch {
-		case always[snapshot.Name], kept < s.Retention.KeepLast, s.isYoung(snapshot):
+		case always[snapshot.Name], kept < s.Retention.KeepLast && !surplus[snapshot.Name], s.isYoung(snapshot):
 			if snapshot.counts() {
 				kept++
 			}
@@ -115,6 +117,22 @@ func (s ScheduledSnapshot) counts() bool { return s.isSound() && !s.Extra }
 
 func (s ScheduledSnapshot) isSound() bool { return s.Finding != VerificationFailed && !s.Unreadable }
 
+func (s ScheduledSnapshot) isIntactBase() bool { return s.Base && s.Finding != VerificationFailed }
+
+// surplusBases returns the extra bases that keepLast does not keep, because recurring gaps can cause one each minute. Each timeline keeps
+// its first snapshot, and as many of the newest extra ones as a status has gaps.
+func surplusBases(complete []ScheduledSnapshot) map[string]bool {
+	surplus, extras := map[string]bool{}, map[string]int{} // extras are by cluster ID
+	for i, snapshot := range slices.Backward(complete) {
+		isFirst := i == 0 || complete[i-1].ClusterID != snapshot.ClusterID
+		if snapshot.Extra && snapshot.isSound() && !isFirst {
+			extras[snapshot.ClusterID]++
+			surplus[snapshot.Name] = extras[snapshot.ClusterID] > maxGaps
+		}
+	}
+	return surplus
+}
+
 func newestSound(complete []ScheduledSnapshot) string {
 	for _, snapshot := range slices.Backward(complete) {
 		if snapshot.isSound() {
@@ -124,10 +142,10 @@ func newestSound(complete []ScheduledSnapshot) string {
 	return ""
 }
 
-// windowBase returns the name of the newest good snapshot before the window of keepFor. The archive needs it for the window's beginning.
-func (s Schedule) windowBase(complete []ScheduledSnapshot) string {
+// windowBase returns the name of the newest fitting base before the window of keepFor. The archive needs it for the window's beginning.
+func (s Schedule) windowBase(complete []ScheduledSnapshot, fits func(ScheduledSnapshot) bool) string {
 	for _, snapshot := range slices.Backward(complete) {
-		if s.Continuous && s.Retention.KeepFor > 0 && snapshot.isGoodBase() && !s.isYoung(snapshot) {
+		if s.Continuous && s.Retention.KeepFor > 0 && fits(snapshot) && !s.isYoung(snapshot) {
 			return snapshot.Name
 		}
 	}

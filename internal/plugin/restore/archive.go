@@ -143,7 +143,7 @@ func (r *restoreRequest) namedCluster() client.ObjectKey {
 	return client.ObjectKey{Namespace: r.cluster.Namespace, Name: cmp.Or(r.likeCluster, r.cluster.Name)}
 }
 
-// missingKey returns a key that a plan needs in vain, or "".
+// missingKey returns a key of a plan that is not among keys, or "".
 func missingKey(p archive.Plan, keys encryption.Keys) encryption.KeyName {
 	needed := []encryption.KeyName{encryption.KeyName(p.Record.Artifact.EncryptedFor)}
 	for _, s := range p.Segments {

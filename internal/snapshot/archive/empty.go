@@ -12,7 +12,7 @@ import (
 
 // IsEmpty reports whether the store answers that nothing lies under the prefix: no archive, no snapshot, and no deleted version of either.
 func (a Archive) IsEmpty(ctx context.Context) (bool, error) {
-	for o, err := range a.Folder.List(ctx, store.Listing{Hidden: true}) {
+	for o, err := range a.Folder.List(ctx, store.Listing{Hidden: true, NeedsHidden: true}) {
 		if err != nil || !strings.HasSuffix(o.Name, "/") {
 			return false, err
 		}

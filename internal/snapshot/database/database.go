@@ -33,8 +33,8 @@ type Facts struct {
 	// ClusterVersion is the oldest minor version among the members. StorageVersion is the version of the format; it is empty on 3.5.
 	ClusterVersion string
 	StorageVersion string
-	// AppliedIndex is the last entry of the log that is in the database.
-	AppliedIndex uint64
+	// AppliedIndex and AppliedTerm are those of the last entry of the log that is in the database.
+	AppliedIndex, AppliedTerm uint64
 }
 
 // The names of buckets and keys in etcd's database.
@@ -47,6 +47,7 @@ var (
 	storageVersion  = []byte("storageVersion")
 	clusterVersion  = []byte("clusterVersion")
 	consistentIndex = []byte("consistent_index")
+	consistentTerm  = []byte("term")
 )
 
 // lockTimeout limits the wait for a file that another process has locked. A running etcd never releases its lock.
@@ -123,6 +124,9 @@ func readHeader(tx *bbolt.Tx) (Facts, error) {
 		f.StorageVersion = string(at.Get(storageVersion))
 		if index := at.Get(consistentIndex); len(index) == 8 {
 			f.AppliedIndex = binary.BigEndian.Uint64(index)
+		}
+		if term := at.Get(consistentTerm); len(term) == 8 {
+			f.AppliedTerm = binary.BigEndian.Uint64(term)
 		}
 	}
 	if at := tx.Bucket(bucketCluster); at != nil {

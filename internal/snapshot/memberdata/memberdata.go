@@ -35,6 +35,8 @@ func Inspect(dir string) (task.MemberData, error) {
 		return task.MemberData{}, fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 	found.Revision = facts.Revision + end.revisionsAfter(facts.AppliedIndex)
-	found.Index = max(found.Index, facts.AppliedIndex) // after a crash, the database can be ahead of the log
+	if facts.AppliedIndex > found.Index { // after a crash, the database can be ahead of the log
+		found.Term, found.Index = max(found.Term, facts.AppliedTerm), facts.AppliedIndex
+	}
 	return found, nil
 }

@@ -43,6 +43,8 @@ type Listing struct {
 	Shallow bool
 	// Hidden also lists deleted objects that still have a version, if the store has versions and the credentials may list them.
 	Hidden bool
+	// NeedsHidden makes a listing with Hidden fail if the credentials may not list versions.
+	NeedsHidden bool
 	// PageSize limits the objects in each answer of the store. 0 leaves that to the store.
 	PageSize int
 }

@@ -3,6 +3,7 @@ package store
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync/atomic"
@@ -52,7 +53,9 @@ func (b *Bucket) scan(ctx context.Context, l Listing, found func(Object) bool) e
 		return found(o)
 	})
 	// Stores without versions refuse in many ways. A fault that passes is not one of them: it would make an archive look shorter.
-	if l.Hidden && err != nil && !began && !isOverloaded(err) && !isAway(err) {
+	isRefused := err != nil && !began && !isOverloaded(err) && !isAway(err)
+	isDenied := errors.Is(errorKind(minio.ToErrorResponse(err)), ErrDenied)
+	if l.Hidden && isRefused && (!l.NeedsHidden || !isDenied) {
 		b.lacks.versions.Store(errorCode(err) == "NotImplemented") // a permission may still be granted
 		l.Hidden = false
 		err = b.scanOnce(ctx, l, found)
