@@ -79,7 +79,11 @@ func TestBackupsOutliveTheirSecrets(t *testing.T) {
 	before := metav1.ObjectMeta{Namespace: d.namespace, Name: d.getSchedule().Spec.Destination.S3.CredentialsSecretRef.Name}
 	renamed := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: d.namespace, Name: "renamed"}, Data: d.dataOfSecret(before.Name)}
 	d.Expect(testbed.Create(d.ctx, renamed)).To(gomega.Succeed())
-	d.changeSchedule(`{"spec":{"destination":{"s3":{"credentialsSecretRef":{"name":"renamed"}}}}}`)
+	d.changeSchedule(`{"spec":{"destination":{"s3":{"credentialsSecretRef":{"name":"renamed"},"caSecretRef":{"name":"renamed"}}}}}`)
+	d.await("the older snapshot follows", func() {
+		d.Expect(task.SecretsOf(d.snapshot(oldest).Spec.Destination)).To(gomega.ConsistOf("renamed", keys.Name))
+		d.Expect(d.getSchedule().Status.LastVerifiedSnapshot).To(gomega.Equal(oldest)) // so no Pod needs the old Secret any more
+	})
 	d.Expect(testbed.Delete(d.ctx, &corev1.Secret{ObjectMeta: before})).To(gomega.Succeed())
 	d.verifySnapshot(oldest, "Verified")
 

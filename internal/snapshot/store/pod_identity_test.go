@@ -13,8 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/onsi/gomega"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
 // fakeCloud provides the credentials of a Pod in each of AWS's ways: as STS, as the agent of EKS Pod Identity, and as the metadata
