@@ -119,7 +119,7 @@ func (t timeline) text(p ui.Page, now time.Time) string {
 		text += p.Field("Origin", ui.Key(t.Parent), ui.Plain)
 	}
 	for _, why := range t.Obstacles {
-		text += p.Field("Unusable", ui.Key(why), ui.Red)
+		text += p.Field("Unusable", strings.Trim(ui.Key(why), `"`), ui.Red) // it has names from the bucket
 	}
 	switch {
 	case len(t.Snapshots) == 0:

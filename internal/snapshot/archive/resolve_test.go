@@ -201,3 +201,29 @@ func highestRevision(timelines []archive.Outline) (highest int64) {
 	}
 	return highest
 }
+
+func TestASurveyFindsALostSegmentWithoutListingTheWholeWeek(t *testing.T) {
+	w := newWorld(t)
+	w.Tick = time.Hour
+	var segments []archive.Segment
+	for hour := range 7 * 24 {
+		if hour%6 == 0 {
+			w.Snapshot()
+		}
+		segments = append(segments, w.storeUpTo(w.Revision+1))
+	}
+	counter := &countingFolder{Folder: w.folder}
+	in, survey := archive.Archive{Folder: counter}, archive.Survey{Timeline: "a1"}
+	check(t, survey.Update(t.Context(), in))
+	equal(t, survey.Promise(w.Revision).Needs, int64(0))
+
+	lost := segments[len(segments)-4]
+	w.remove(lost.Name)
+	counter.listed.Store(0)
+	survey.ForgetRecent()
+	check(t, survey.Update(t.Context(), in))
+	equal(t, survey.Promise(w.Revision).Needs, lost.Last)
+	if hours := counter.listed.Load(); hours > 8 {
+		t.Errorf("listed %d hours", hours)
+	}
+}
