@@ -29,8 +29,8 @@ type Feed interface {
 	Saver
 	// Revision reads the revision linearizably, so no write that was acknowledged before the call has a later one.
 	Revision(ctx context.Context) (int64, error)
-	// Watch calls visit for each revision, beginning with from, until an error occurs. The first revision is incomplete if etcd has
-	// compacted at it. Watch never reconnects, and never logs in: call Revision first. maxBytes limits a message of etcd.
+	// Watch calls visit for each revision, beginning with from, or with the next one for 0, until an error occurs. The first revision is
+	// incomplete if etcd has compacted at it. Watch never reconnects, and never logs in: call Revision first. maxBytes limits a message.
 	Watch(ctx context.Context, from int64, maxBytes int, visit func([]Event) error) error
 	// Leases lists the IDs of the leases that the member knows.
 	Leases(ctx context.Context) ([]int64, error)

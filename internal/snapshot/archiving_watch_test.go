@@ -255,7 +255,10 @@ func TestArchiverTakesAHugeDeletionFromASnapshot(t *testing.T) {
 		a := b.protect()
 		b.done(b.client.Delete(b.Context(), "many/", clientv3.WithPrefix()))
 		a.wantPresent()
+		a.awaitSamples(10) // a watch runs again
 		a.wantSnapshots(1)
+		b.write("k", "after the deletion")
+		a.wantPresent()
 	})
 }
 

@@ -31,7 +31,8 @@ type follower struct {
 	isLoginSlow bool      // the last attempt has failed because a login did not finish
 	caughtUpAt  time.Time // when the last snapshot for a backlog began
 
-	keepsCrashing bool // earlier containers did not survive the next revisions
+	oversized     int64 // the last revision after a message was too large: it may be the cause
+	keepsCrashing bool  // earlier containers did not survive the next revisions
 }
 
 func newFollower(a *Archiver) *follower {
@@ -164,7 +165,12 @@ func (s *session) watchOrBypass(ctx context.Context, present int64) error {
 	s.isAfterSnapshot = false
 	err := s.watch(ctx, present)
 	switch {
-	case isAny(err, errBacklog, etcd.ErrTooLarge, archive.ErrOutOfOrder):
+	case errors.Is(err, etcd.ErrTooLarge):
+		err = s.catchUp(ctx, err)
+		if err == nil {
+			s.oversized = s.recorder.last()
+		}
+	case isAny(err, errBacklog, archive.ErrOutOfOrder):
 		return s.catchUp(ctx, err)
 	case isAny(err, etcd.ErrCompacted, archive.ErrTooLarge):
 		return s.leaveGap(ctx, err)

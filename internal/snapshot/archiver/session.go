@@ -54,6 +54,9 @@ func (s *session) receive(ctx context.Context, fail func(error), present int64) 
 	var lookups errgroup.Group
 	lookups.SetLimit(maxLookups)
 	from, queue := s.recorder.last(), make(chan *arrival, maxLookups)
+	if from == s.oversized && from == present {
+		from = 0 // etcd begins with the next revision, which no compaction can have touched
+	}
 	go func() {
 		defer close(queue)
 		fail(s.feed.Watch(ctx, from, s.Limits.MessageBytes, func(events []etcd.Event) error {
