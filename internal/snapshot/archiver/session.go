@@ -54,7 +54,8 @@ func (s *session) receive(ctx context.Context, fail func(error), present int64) 
 	var lookups errgroup.Group
 	lookups.SetLimit(maxLookups)
 	from, queue := s.recorder.last(), make(chan *arrival, maxLookups)
-	if from == s.oversized && from == present {
+	hasBacklog := from < present
+	if from == s.oversized && !hasBacklog {
 		from = 0 // etcd begins with the next revision, which no compaction can have touched
 	}
 	go func() {
