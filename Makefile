@@ -175,14 +175,18 @@ test-contract: $(GOTESTSUM) $(TESTBED) ## Run the tests that need real etcd: the
 	$(TESTBED) build etcd-3.5.35 etcd-3.6.16 $(addprefix etcd-,$(subst $(comma), ,$(CONTRACT_VERSIONS))) s3
 	ETCD_CONTRACT_REAL=1 $(TEST) $(UNCACHED) -p 2 ./internal/etcd/etcdtest/ ./test/guard/ ./internal/snapshot/... $(ARGS)
 
+# Without micromamba, set STORES=s3,azure,gcs.
+STORES ?= s3,minio,seaweedfs,azure,gcs
+STORE_SERVERS := $(if $(findstring minio,$(STORES))$(findstring seaweedfs,$(STORES)),bin/stores/bin/weed)
+
 bin/stores/bin/weed:
-	@type -P micromamba >/dev/null || { echo 'install micromamba: MinIO and SeaweedFS come from conda-forge' >&2; exit 1; }
+	@type -P micromamba >/dev/null || { echo 'MinIO and SeaweedFS come from conda-forge: install micromamba, or set STORES=s3,azure,gcs' >&2; exit 1; }
 	micromamba create --yes --prefix $(CURDIR)/bin/stores --override-channels --channel conda-forge minio-server 'seaweedfs>=4.18'
 
 .PHONY: test-stores
-test-stores: $(GOTESTSUM) $(TESTBED) bin/stores/bin/weed ## Run the same tests against three S3 servers and the emulators of Azure and Google Cloud (needs npm and micromamba)
+test-stores: $(GOTESTSUM) $(TESTBED) $(STORE_SERVERS) ## Run the same tests against three S3 servers and the emulators of Azure and Google Cloud (needs npm and micromamba)
 	$(TESTBED) build s3 azure gcs
-	PATH="$(CURDIR)/bin/stores/bin:$$PATH" ETCD_CONTRACT_REAL=1 CONTRACT_STORES=s3,minio,seaweedfs,azure,gcs \
+	PATH="$(CURDIR)/bin/stores/bin:$$PATH" ETCD_CONTRACT_REAL=1 CONTRACT_STORES=$(STORES) \
 		$(TEST) -count=1 ./internal/snapshot/ -run TestEveryStore
 
 .PHONY: test-alerts

@@ -42,4 +42,5 @@ jobs:
           FILE: bin/kubernetes-1.30/bin/kube-apiserver
       - run: hack/suites.sh all
         env:
+          STORES: s3,azure,gcs # MinIO and SeaweedFS need micromamba
           ONLY: ${{ matrix.name }}
