@@ -17,17 +17,6 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-func timelineOf(s task.ArchiveSettings, clusterID string, start time.Time) archive.Timeline {
-	t := archive.Timeline{ID: clusterID, Namespace: s.Namespace, Name: s.Cluster, UID: s.ClusterUID, Start: start.UTC()}
-	if s.Parent != nil {
-		t.Parent, t.ParentRevision = s.Parent.Timeline, s.Parent.Revision
-	}
-	for _, p := range s.Ancestors {
-		t.Ancestors = append(t.Ancestors, archive.Point{Timeline: p.Timeline, Revision: p.Revision})
-	}
-	return t
-}
-
 // archiveBeside returns the archive in the folder of a snapshot, and the snapshot's name there.
 func (a *Agent) archiveBeside(exact v1alpha2.SnapshotLocation) (in archive.Archive, name string, err error) {
 	prefix, name := path.Split(task.KeyOf(exact))
@@ -50,7 +39,7 @@ func (a *Agent) recordBase(ctx context.Context, t task.Task, saved v1alpha2.Snap
 		return err
 	}
 	if t.ClusterID == "" || t.ClusterID == saved.ClusterID { // an earlier attempt may have saved the cluster before a recovery
-		if err := in.PutTimeline(ctx, timelineOf(*t.Archive, saved.ClusterID, takenAt)); err != nil {
+		if err := in.PutTimeline(ctx, archive.TimelineOf(*t.Archive, saved.ClusterID, takenAt)); err != nil {
 			return err
 		}
 	}
@@ -73,24 +62,9 @@ func (a *Agent) prune(ctx context.Context, t task.Task) error {
 	if err != nil {
 		return err
 	}
-	in := archive.Archive{Folder: folder}
-	all, err := in.Outlines(ctx)
-	if err != nil {
-		return err
-	}
-	owner := archive.Owner{Namespace: t.Archive.Namespace, Name: t.Archive.Cluster, UID: t.Archive.ClusterUID, Timelines: t.Archive.Timelines}
-	isOwn := owner.Among(all)
-	if t.Archive.Erase {
-		return in.Erase(ctx, func(o archive.Outline) bool { return isOwn(o) && !hasSnapshot(o) })
-	}
-	pruned, err := in.Prune(ctx, t.Archive.KeepSince, t.Archive.Avoid, isOwn)
+	pruned, err := archive.Archive{Folder: folder}.PruneFor(ctx, *t.Archive)
 	a.Log.Info("pruned the archive", "uri", folder.URI(), "segments", pruned.Segments, "bytes", pruned.Bytes)
 	return err
-}
-
-// hasSnapshot reports whether somebody has kept a backup of a timeline.
-func hasSnapshot(o archive.Outline) bool {
-	return slices.ContainsFunc(o.Bases, func(b archive.Base) bool { return b.Snapshot.HiddenVersion == "" })
 }
 
 // maxProofMessage leaves room in the report, even if JSON needs six bytes for each character.

@@ -50,7 +50,7 @@ func (a *Agent) newArchiver(ctx context.Context, t task.Task) (*archiver.Archive
 	limits := archiver.DefaultLimits()
 	limits.Period = cmp.Or(t.Archive.Period, limits.Period)
 	return &archiver.Archiver{
-		Timeline: timelineOf(*t.Archive, t.ClusterID, a.Now()), Limits: limits, Scratch: a.Roots.Scratch, Now: a.Now, Log: a.Log,
+		Timeline: archive.TimelineOf(*t.Archive, t.ClusterID, a.Now()), Limits: limits, Scratch: a.Roots.Scratch, Clock: a.Now, Log: a.Log,
 		Open: func() (archive.Archive, error) {
 			current, err := folder.current()
 			return archive.Archive{Folder: current}, err

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
 // Pruned describes what Prune has deleted.
@@ -16,6 +17,19 @@ type Pruned struct {
 	Bytes    int64
 	// NeededKeys are the keys of the segments that a restore can still use.
 	NeededKeys []encryption.KeyName
+}
+
+// PruneFor prunes or erases the timelines of the cluster in the settings.
+func (a Archive) PruneFor(ctx context.Context, s task.ArchiveSettings) (Pruned, error) {
+	all, err := a.Outlines(ctx)
+	if err != nil {
+		return Pruned{}, err
+	}
+	isOwn := Owner{Namespace: s.Namespace, Name: s.Cluster, UID: s.ClusterUID, Timelines: s.Timelines}.Among(all)
+	if s.Erase { // somebody may have kept a snapshot
+		return Pruned{}, a.Erase(ctx, func(o Outline) bool { return isOwn(o) && len(visible(o.Bases)) == 0 })
+	}
+	return a.Prune(ctx, s.KeepSince, s.Avoid, isOwn)
 }
 
 // Prune deletes the segments that no point from a time on needs, oldest first, and the records of snapshots that are gone. With a

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
 // maxRecordBytes is more than Kubernetes allows for a spec.
@@ -27,6 +28,18 @@ type Timeline struct {
 	ParentRevision int64  `json:"parentRevision,omitempty"`
 	// Ancestors are the points from which the parent and those before it began. Their timelines may be in another prefix.
 	Ancestors []Point `json:"ancestors,omitempty"`
+}
+
+// TimelineOf returns the record for a cluster ID of the cluster in the settings.
+func TimelineOf(s task.ArchiveSettings, clusterID string, start time.Time) Timeline {
+	t := Timeline{ID: clusterID, Namespace: s.Namespace, Name: s.Cluster, UID: s.ClusterUID, Start: start.UTC()}
+	if s.Parent != nil {
+		t.Parent, t.ParentRevision = s.Parent.Timeline, s.Parent.Revision
+	}
+	for _, p := range s.Ancestors {
+		t.Ancestors = append(t.Ancestors, Point{Timeline: p.Timeline, Revision: p.Revision})
+	}
+	return t
 }
 
 // BaseRecord makes a snapshot a base. It has all that a restore needs when Kubernetes is gone.

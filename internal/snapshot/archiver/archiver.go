@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -39,10 +40,11 @@ type Archiver struct {
 	Download func(ctx context.Context, from Member, file string) error
 	// Explain gives the reason of an error, and a message for users.
 	Explain func(error) (task.Reason, string)
-	Now     func() time.Time
+	Clock   func() time.Time
 	Log     logr.Logger
 
 	board    board
+	passed   atomic.Pointer[passedTime]
 	spool    *spool
 	recorder *recorder
 }
@@ -149,6 +151,7 @@ func (a *Archiver) findPosition(ctx context.Context, in archive.Archive) error {
 		return err
 	}
 	if found {
+		a.notePassed(last)
 		a.board.change(func(f *facts) {
 			f.Stored, f.endStored, f.storedAt = last.Last, last.End, last.Time
 			if last.Time.Before(f.safeUntil) { // otherwise a clock was wrong

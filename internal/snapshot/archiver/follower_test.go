@@ -37,7 +37,7 @@ func TestALoginThatDidNotFinishGetsMoreTime(t *testing.T) {
 	ctx, end := context.WithCancel(t.Context())
 	defer end()
 	var hadTime []bool
-	f := newFollower(&Archiver{Now: time.Now, spool: &spool{limit: 1}, Connect: func(ctx context.Context, _ task.Endpoint) (Member, error) {
+	f := newFollower(&Archiver{Clock: time.Now, spool: &spool{limit: 1}, Connect: func(ctx context.Context, _ task.Endpoint) (Member, error) {
 		if hadTime = append(hadTime, ctx.Err() == nil); len(hadTime) == 2 {
 			end()
 		}

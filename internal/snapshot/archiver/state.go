@@ -26,9 +26,6 @@ const (
 	topics
 )
 
-// clockSlack is how much the clocks of two nodes may differ.
-const clockSlack = time.Minute
-
 // facts are what the parts of an archiver know of each other.
 type facts struct {
 	task.ArchiverState

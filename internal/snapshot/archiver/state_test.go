@@ -11,7 +11,7 @@ import (
 func TestALastingFailureIsLagAlthoughAllRevisionsAreStored(t *testing.T) {
 	for _, of := range []topic{ofStore, ofSegment, ofLeases, ofUsers} {
 		now := time.Unix(1000, 0)
-		a := &Archiver{Now: func() time.Time { return now }, Explain: func(error) (task.Reason, string) { return "", "" }}
+		a := &Archiver{Clock: func() time.Time { return now }, Explain: func(error) (task.Reason, string) { return "", "" }}
 		for range 3 {
 			a.report(of, errors.New("refused"))
 			now = now.Add(time.Minute)

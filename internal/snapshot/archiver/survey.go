@@ -95,7 +95,7 @@ func (s *surveyor) forgetStale(f facts) {
 	case f.orders.Pruned != s.orders.Pruned, now.Sub(s.wholeAt) >= wholeInterval:
 		s.own.ForgetAll()
 		s.wholeAt, s.recentAt = now, now
-	case !f.isSurveyed, now.Sub(s.recentAt) >= recentInterval:
+	case !f.isSurveyed, f.orders.Newest != s.orders.Newest, now.Sub(s.recentAt) >= recentInterval:
 		s.own.ForgetRecent()
 		s.recentAt = now
 	}

@@ -1,0 +1,35 @@
+package archiver
+
+import (
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+)
+
+// clockSlack is how much the clocks of two nodes may differ.
+const clockSlack = time.Minute
+
+// passedTime is a time that had certainly passed at a reading of the monotonic clock.
+type passedTime struct{ time, seenAt time.Time }
+
+// Now returns the time of the node, unless that is known to be behind. Changes would then seem older than they are, and a restore to a
+// time before an accident would contain the accident.
+func (a *Archiver) Now() time.Time {
+	now, passed := a.Clock(), a.passed.Load()
+	if passed == nil {
+		return now
+	}
+	if least := passed.time.Add(time.Since(passed.seenAt)); least.Sub(now) > clockSlack {
+		return least
+	}
+	return now
+}
+
+// notePassed takes the time of a stored segment. Two clocks have to agree on it: that of its archiver, and that of the store.
+func (a *Archiver) notePassed(s archive.Segment) {
+	agreed := s.Time
+	if s.Modified.Before(agreed) {
+		agreed = s.Modified
+	}
+	a.passed.Store(&passedTime{agreed, time.Now()})
+}
