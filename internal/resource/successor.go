@@ -137,7 +137,7 @@ func successorFetch(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, in Successo
 		return t, func(pod *corev1.PodSpec) { addEtcdAccess(pod, AgentIntent{Source: in.Survivor}) }
 	}
 	if t.Until != nil {
-		t.Until.AtLeast = in.Revision
+		t.Until.AtLeast, t.Until.Own = in.Revision, c.Status.ClusterID
 	}
 	t.Quota, t.RemovedUsers = Quota(m.Spec.Options, UsableSize(m)), removedUsers(c)
 	if t.Access == "" && !t.MemberData && RootLoginOf(c) != "" && StageOf(c, ClientPlane) == v1alpha2.TLSMutual {

@@ -131,6 +131,9 @@ func (f pointFetch) fetchTarget(ctx context.Context) (archive.Point, []archive.O
 		return archive.Point{}, nil, err
 	}
 	target := archive.TargetOf(f.task.Until.Target)
+	if !target.IsEnd() { // the own end may be that of a cluster that was created again empty
+		target.Own = f.task.Until.Own
+	}
 	switch pin, err := f.pinned(); {
 	case err != nil:
 		return archive.Point{}, nil, err

@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -232,4 +233,17 @@ func TestAnArchiveIsFetchedAfterAllItsLockedObjectsWereDeleted(t *testing.T) {
 		}
 		p.fetches(4, "fourth")
 	})
+}
+
+func TestARestoreInPlaceTakesATimeFromItsOwnTimeline(t *testing.T) {
+	p := newPointTest(t)
+	p.beginTimeline(archive.Timeline{ID: "b", UID: "created again"}, 100)
+	p.primary.Snapshot()
+	p.write("own")
+	p.task.Until.Own = "b"
+	if _, err := p.run(t.Context()); !errors.Is(err, archive.ErrAmbiguous) {
+		t.Fatalf("the end passes over timeline a, but got %v", err)
+	}
+	p.task.Until.Target.Time = &metav1.Time{Time: p.primary.Now}
+	p.fetches(102, "own")
 }

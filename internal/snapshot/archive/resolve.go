@@ -78,7 +78,7 @@ func (a Archive) explainNoBase(ctx context.Context, wanted Outline, all []Outlin
 func (a Archive) resolveIn(ctx context.Context, o Outline, t Target) (Plan, error) {
 	a.Progress = nil
 	o.Bases = without(o.Bases, t.Avoid)
-	wantsEnd := t.isEnd()
+	wantsEnd := t.IsEnd()
 	if wantsEnd {
 		t.Revision = o.End.Revision
 	}

@@ -36,7 +36,7 @@ func TargetOf(until v1alpha2.ArchiveTarget) Target {
 // String returns the target for messages.
 func (t Target) String() string {
 	switch {
-	case t.isEnd():
+	case t.IsEnd():
 		return "the end"
 	case t.Revision != 0:
 		return fmt.Sprintf("revision %d", t.Revision)
@@ -44,7 +44,8 @@ func (t Target) String() string {
 	return formatTime(t.Time)
 }
 
-func (t Target) isEnd() bool { return t.Revision == 0 && t.Time.IsZero() }
+// IsEnd reports whether the target names neither a time nor a revision.
+func (t Target) IsEnd() bool { return t.Revision == 0 && t.Time.IsZero() }
 
 // distance is positive if the target comes after a point, and negative if it comes before.
 func (t Target) distance(p Point) int64 {
@@ -126,7 +127,7 @@ func (t Target) ownCandidates(all []Outline) []Outline {
 
 func (t Target) fits(o, newest Outline) bool {
 	switch {
-	case t.isEnd():
+	case t.IsEnd():
 		return o.ID == newest.ID || o.End.Time.After(newest.Start.Add(handover))
 	case t.Revision != 0:
 		return len(o.Bases) > 0 && t.isIn(Window{o.Bases[0].Point, o.End})

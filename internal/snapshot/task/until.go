@@ -11,6 +11,8 @@ type Until struct {
 	Target v1alpha2.ArchiveTarget `json:"target"`
 	// AtLeast is the revision that a person has agreed to. If the end of the archive cannot be restored, a point from this one on will do.
 	AtLeast int64 `json:"atLeast,omitempty"`
+	// Own is the present timeline of a cluster that is restored in place.
+	Own string `json:"own,omitempty"`
 	// RevisionBump is how far above all revisions of the archive the cluster begins. 0 keeps the revisions.
 	RevisionBump int64 `json:"revisionBump,omitempty"`
 	// ClockFloor also applies the floor from the clock, at the time when the data is complete.
