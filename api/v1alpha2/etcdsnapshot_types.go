@@ -172,6 +172,12 @@ type EtcdSnapshotStatus struct {
 	// +optional
 	Artifact *SnapshotArtifact `json:"artifact,omitempty"`
 
+	// EarlierKeys are the old public keys that other snapshots in the prefix need. Those are from before the EtcdCluster was created.
+	//
+	// +listType=atomic
+	// +optional
+	EarlierKeys []string `json:"earlierKeys,omitempty"`
+
 	// Verification is the last verification of the snapshot. The condition Verified has the result that counts.
 	// +optional
 	Verification *SnapshotVerification `json:"verification,omitempty"`

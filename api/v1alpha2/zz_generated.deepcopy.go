@@ -2045,6 +2045,11 @@ func (in *EtcdSnapshotStatus) DeepCopyInto(out *EtcdSnapshotStatus) {
 		*out = new(SnapshotArtifact)
 		(*in).DeepCopyInto(*out)
 	}
+	if in.EarlierKeys != nil {
+		in, out := &in.EarlierKeys, &out.EarlierKeys
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
 	if in.Verification != nil {
 		in, out := &in.Verification, &out.Verification
 		*out = new(SnapshotVerification)

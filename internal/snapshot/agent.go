@@ -125,7 +125,9 @@ func (a *Agent) runInStore(ctx context.Context, kind task.Kind, t task.Task) (re
 	}
 	switch kind {
 	case task.Save:
-		report.Artifact, err = a.save(ctx, t, place)
+		if report.Artifact, err = a.save(ctx, t, place); err == nil {
+			report.EarlierKeys = a.earlierKeys(ctx, t)
+		}
 	case task.Delete:
 		err = a.deleteStored(ctx, t, place)
 	case task.Fetch:

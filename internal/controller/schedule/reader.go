@@ -85,10 +85,18 @@ func (s *scheduleState) presentAccess(snapshot *v1alpha2.EtcdSnapshot) v1alpha2.
 		return own
 	}
 	at := task.ReachedAs(own, present)
-	if a := snapshot.Status.Artifact; a != nil && slices.Contains(s.reader.Keys, a.EncryptedFor) && at.EncryptionSecretRef != nil {
+	if at.EncryptionSecretRef != nil && s.takesPresentKeys(snapshot) {
 		at.EncryptionSecretRef = present.EncryptionSecretRef.DeepCopy()
 	}
 	return at
+}
+
+// takesPresentKeys reports whether the schedule's Secret has the key of a snapshot, or is the only way to complete it.
+func (s *scheduleState) takesPresentKeys(snapshot *v1alpha2.EtcdSnapshot) bool {
+	if artifact := snapshot.Status.Artifact; artifact != nil {
+		return slices.Contains(s.reader.Keys, artifact.EncryptedFor)
+	}
+	return len(s.reader.Keys) > 0 && isStoreMissing(snapshot.Status.Conditions)
 }
 
 // storedName returns the name of a snapshot's object in its folder.

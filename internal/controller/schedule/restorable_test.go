@@ -118,3 +118,15 @@ func TestTheWindowNeverBeginsWithAnUnreadableBase(t *testing.T) {
 	w.Expect(w.archives.write(t.Context(), s, backup.StartPruner{})).To(Succeed())
 	w.Expect(w.taskOf(w.pods(resource.IsPruner)[0]).Archive.Avoid).To(ConsistOf(storedName(&base)))
 }
+
+func TestTheNewestSnapshotNamesTheKeysOfAnEarlierLife(t *testing.T) {
+	g, w := NewWithT(t), newWorld(t, "* * * * *", nil)
+	w.run(90 * time.Second)
+	first := w.snapshots()[0]
+	first.Status.EarlierKeys = []string{"age1earlier"}
+	g.Expect(w.store.Status().Update(t.Context(), &first)).To(Succeed())
+	w.pass()
+	g.Expect(w.schedule().Status.NeededKeys).To(ConsistOf("age1earlier"))
+	w.run(time.Minute)
+	g.Expect(w.schedule().Status.NeededKeys).To(BeEmpty())
+}

@@ -75,7 +75,7 @@ func (s *snapshotState) readOutcome(t *backup.Attempt, job *batchv1.Job, pod *co
 		report = task.Report{Reason: task.Interrupted, Message: "the container of the Job ended without an error, but reported no result"}
 	}
 	if t.State == backup.AttemptSucceeded {
-		s.artifact, s.storedAt = report.Artifact, report.StoredAt
+		s.artifact, s.storedAt, s.earlierKeys = report.Artifact, report.StoredAt, report.EarlierKeys
 		s.proofs[job.Name] = report.Proof
 		t.Message = report.Message
 		return
@@ -181,6 +181,9 @@ func waitReason(pod *corev1.Pod) string {
 	}
 	if c := agentResult(pod).Delayed; c != nil {
 		return strings.TrimSuffix(c.State.Waiting.Reason+": "+c.State.Waiting.Message, ": ")
+	}
+	if len(pod.Status.InitContainerStatuses) > 0 && !hasStarted(pod) { // with init containers, the kubelet names no reason
+		return "its Pod has not started: see the Events of the Pod"
 	}
 	return kube.Unscheduled(pod)
 }

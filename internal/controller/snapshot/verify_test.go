@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -182,5 +183,41 @@ func TestASnapshotDoesWithoutSettingsThatWereRolledBack(t *testing.T) {
 	s.prerequisites.cluster = c
 	if got := s.agentIntent(task.Save).Members.PriorityClassName; got != "usual" {
 		t.Errorf("the agent has the priority %s", got)
+	}
+}
+
+// The kubelet reports a Pod with init containers as initializing while it waits for a volume.
+func TestVerificationOutlivesTheSecretThatItsPodWaitsFor(t *testing.T) {
+	w, s, secret := worldWithStoredSnapshot(t, nil), &v1alpha2.EtcdSnapshot{}, &corev1.Secret{}
+	w.change(s, "now", func() { s.Annotations = map[string]string{v1alpha2.AnnotationVerify: "r1"} })
+	w.settle()
+	job, status := w.jobs()[1], waitingAgent("PodInitializing", "")
+	status.InitContainerStatuses = []corev1.ContainerStatus{{Name: "install", State: status.ContainerStatuses[0].State}}
+	w.pod(job, status)
+	w.change(secret, "creds", func() {})
+	kubetest.Must(t, w.store.Delete(t.Context(), secret))
+	w.advance(time.Minute)
+	drilling := meta.FindStatusCondition(w.snapshot().Status.Conditions, v1alpha2.ConditionDrilling)
+	if !strings.Contains(drilling.Message, "Secret creds") {
+		t.Errorf("the condition does not name the Secret: %+v", drilling)
+	}
+
+	secret.Name, secret.ResourceVersion = "renamed", ""
+	kubetest.Must(t, w.store.Create(t.Context(), secret))
+	w.change(s, "now", func() { s.Spec.Destination.S3.CredentialsSecretRef.Name = "renamed" })
+	w.advance(time.Minute)
+	if needs := resource.Needs(w.job(job)); !strings.Contains(fmt.Sprint(needs), "renamed") {
+		t.Errorf("the Job needs %v", needs)
+	}
+}
+
+func TestASnapshotRecordsTheKeysOfAnEarlierLife(t *testing.T) {
+	w, report := newWorld(t, nil), successReport()
+	w.settle()
+	report.EarlierKeys = []string{"age1earlier"}
+	w.endAgent("now-1", report)
+	w.settle()
+	if got := w.snapshot().Status.EarlierKeys; !slices.Equal(got, report.EarlierKeys) {
+		t.Errorf("the status has %q", got)
 	}
 }

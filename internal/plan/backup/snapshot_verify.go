@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
@@ -37,7 +38,8 @@ func (s Snapshot) reportVerifying(t *Attempt) SnapshotDecision {
 	d := s.report(pass.Ready, "", "", AgentRecheck)
 	d.Verifying = Verifying{Message: fmt.Sprintf(verifyingFormat, t.Number)}
 	if t.Message != "" {
-		d.Verifying = Verifying{Waits: true, Message: fmt.Sprintf("verification attempt %d waits in Job %s: %s", t.Number, t.Job, t.Message)}
+		why := cmp.Or(s.Store.Message, t.Message)
+		d.Verifying = Verifying{Waits: true, Message: fmt.Sprintf("verification attempt %d waits in Job %s: %s", t.Number, t.Job, why)}
 	}
 	if t.Outdated && !t.JobDeleting {
 		d.Step = DeleteJob{t.Job}

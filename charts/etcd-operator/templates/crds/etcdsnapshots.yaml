@@ -677,6 +677,13 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              earlierKeys:
+                description: EarlierKeys are the old public keys that other snapshots
+                  in the prefix need. Those are from before the EtcdCluster was created.
+                items:
+                  type: string
+                type: array
+                x-kubernetes-list-type: atomic
               heldUp:
                 description: HeldUp is true while a Job of the snapshot waits for
                   a node, a disk or a quota. Other snapshots get its turn meanwhile.

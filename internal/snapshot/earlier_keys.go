@@ -1,0 +1,70 @@
+package snapshot
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
+	"github.com/cozystack/etcd-operator/internal/snapshot/store"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+const (
+	keySearchTimeout = 30 * time.Second
+	// maxEarlierKeys leaves room in the report.
+	maxEarlierKeys = 32
+)
+
+// earlierKeys returns the old keys that an earlier life of the cluster has used for snapshots in the prefix. No EtcdSnapshot names those.
+// If the search fails, all old keys count as needed.
+func (a *Agent) earlierKeys(ctx context.Context, t task.Task) []string {
+	keys, err := a.keys()
+	if err != nil || len(keys.Names()) < 2 || t.EarlierLife.IsZero() || !task.InBucket(t.Location) {
+		return nil
+	}
+	needed := keys.Names()[1:]
+	folder, err := a.folder(task.FolderOf(t.Location))
+	if err == nil {
+		needed, err = usedBefore(ctx, folder, keys, t.EarlierLife)
+	}
+	if err != nil {
+		a.Log.Info("cannot find out which keys the earlier snapshots need", "error", err.Error())
+	}
+	return needed[max(len(needed)-maxEarlierKeys, 0):] // the oldest matter most
+}
+
+// usedBefore returns the old keys that open a snapshot from before a time. With an error, it returns all old keys.
+func usedBefore(ctx context.Context, in store.Folder, keys encryption.Keys, before time.Time) ([]string, error) {
+	ctx, end := context.WithTimeout(ctx, keySearchTimeout)
+	defer end()
+	old := keys.Names()[1:]
+	unused := slices.Clone(old)
+	for o, err := range in.List(ctx, store.Listing{Shallow: true}) {
+		if err != nil || len(unused) == 0 {
+			return old, err
+		}
+		if !strings.HasSuffix(o.Name, encryption.Suffix) || !o.Modified.Before(before) {
+			continue
+		}
+		opener, err := keyOf(ctx, in, o, keys)
+		if err != nil && !errors.Is(err, encryption.ErrNoKey) && !errors.Is(err, store.ErrNothing) {
+			return old, err
+		}
+		unused = slices.DeleteFunc(unused, func(name string) bool { return name == string(opener.Name()) })
+	}
+	return slices.DeleteFunc(old, func(name string) bool { return slices.Contains(unused, name) }), nil
+}
+
+// keyOf tries the keys on the beginning of an object, because age does not name the key that a file is for.
+func keyOf(ctx context.Context, in store.Folder, o store.Object, keys encryption.Keys) (encryption.PublicKey, error) {
+	stored, err := in.Get(ctx, o)
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = stored.Close() }()
+	_, opener, err := keys.Decrypt(stored)
+	return opener, err
+}
