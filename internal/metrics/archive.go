@@ -16,11 +16,12 @@ type Archive struct {
 	Gaps          int
 	LacksSnapshot bool
 	ProofFailed   bool
+	PrefixShared  bool
 }
 
 // archives are the gauges of continuous backups.
 type archives struct {
-	lag, period, since, gaps, lacksSnapshot, proofFailed *prometheus.GaugeVec
+	lag, period, since, gaps, lacksSnapshot, proofFailed, prefixShared *prometheus.GaugeVec
 }
 
 func newArchives(r prometheus.Registerer) archives {
@@ -38,6 +39,7 @@ func newArchives(r prometheus.Registerer) archives {
 		gaps:          gauge("gaps", "Periods since then that cannot be restored, up to 10."),
 		lacksSnapshot: gauge("snapshot_needed", "1 while the newest changes cannot be restored until a snapshot is complete, else 0."),
 		proofFailed:   gauge("proof_failed", "1 if the last proof found that the archive does not lead from one snapshot to the next, else 0."),
+		prefixShared:  gauge("prefix_shared", "1 while another cluster writes to the same prefix, else 0."),
 	}
 }
 
@@ -58,12 +60,13 @@ func (m *Meter) SetArchive(key types.NamespacedName, a Archive) {
 	set(m.archives.gaps, true, float64(a.Gaps))
 	set(m.archives.lacksSnapshot, true, one[a.LacksSnapshot])
 	set(m.archives.proofFailed, true, one[a.ProofFailed])
+	set(m.archives.prefixShared, true, one[a.PrefixShared])
 }
 
 // ForgetArchive removes these gauges.
 func (m *Meter) ForgetArchive(key types.NamespacedName) {
 	a := m.archives
-	for _, gauge := range []*prometheus.GaugeVec{a.lag, a.period, a.since, a.gaps, a.lacksSnapshot, a.proofFailed} {
+	for _, gauge := range []*prometheus.GaugeVec{a.lag, a.period, a.since, a.gaps, a.lacksSnapshot, a.proofFailed, a.prefixShared} {
 		gauge.DeletePartialMatch(prometheus.Labels{"namespace": key.Namespace, "schedule": key.Name})
 	}
 }

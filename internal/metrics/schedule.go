@@ -17,12 +17,13 @@ type Schedule struct {
 	Verifies    bool      // the schedule verifies snapshots
 	Next        time.Time // when the next snapshot is due
 	Failures    int       // consecutive failures
+	WithoutKey  int       // kept snapshots whose key is missing
 	Missed      int64     // runs that were skipped
 }
 
 // schedules are the gauges of schedules.
 type schedules struct {
-	success, successDue, verified, verifiedDue, next, failures, missed *prometheus.GaugeVec
+	success, successDue, verified, verifiedDue, next, failures, missed, keyless *prometheus.GaugeVec
 }
 
 func newSchedules() schedules {
@@ -41,11 +42,12 @@ func newSchedules() schedules {
 		next:     gauge("next_timestamp_seconds", "When the next snapshot of a schedule is due, in seconds since 1970."),
 		failures: gauge("consecutive_failures", "Snapshots of a schedule that have failed since the last success."),
 		missed:   gauge("missed_runs", "Snapshots that were due since the schedule was created, but were not taken."),
+		keyless:  gauge("snapshots_without_key", "Kept snapshots whose private key is missing in their Secret."),
 	}
 }
 
 func (s schedules) all() []*prometheus.GaugeVec {
-	return []*prometheus.GaugeVec{s.success, s.successDue, s.verified, s.verifiedDue, s.next, s.failures, s.missed}
+	return []*prometheus.GaugeVec{s.success, s.successDue, s.verified, s.verifiedDue, s.next, s.failures, s.missed, s.keyless}
 }
 
 // SetSchedule sets the gauges of a schedule.
@@ -70,6 +72,7 @@ func (m *Meter) SetSchedule(key types.NamespacedName, s Schedule) {
 	}
 	m.schedules.failures.WithLabelValues(labels...).Set(float64(s.Failures))
 	m.schedules.missed.WithLabelValues(labels...).Set(float64(s.Missed))
+	m.schedules.keyless.WithLabelValues(labels...).Set(float64(s.WithoutKey))
 }
 
 // ForgetSchedule removes the gauges of a deleted schedule.

@@ -20,7 +20,7 @@ func TestTheStateOfAScheduleIsMeasured(t *testing.T) {
 		Cluster: "c", Success: at(1000), SuccessDue: at(2000), Verifies: true, Verified: at(900), VerifiedDue: at(3000), Next: at(2000),
 	})
 	m.SetSchedule(other, metrics.Schedule{Cluster: "c", Failures: 1})
-	m.SetSchedule(demo, metrics.Schedule{Cluster: "c", Success: at(1000), Verifies: true, Failures: 2, Missed: 3}) // the schedule is suspended
+	m.SetSchedule(demo, metrics.Schedule{Cluster: "c", Success: at(1000), Verifies: true, Failures: 2, Missed: 3, WithoutKey: 4}) // suspended
 	m.ForgetSchedule(other)
 	m.SetSchedule(other, metrics.Schedule{Cluster: "c", Verified: at(900)}) // verified by a user, not by the schedule: no series
 	for name, want := range map[string]int{"success_due": 0, "verified_due": 0, "next": 0, "last_verified": 1} {
@@ -42,5 +42,8 @@ etcd_operator_snapshot_schedule_last_verified_timestamp_seconds{cluster="c",etcd
 # HELP etcd_operator_snapshot_schedule_missed_runs Snapshots that were due since the schedule was created, but were not taken.
 # TYPE etcd_operator_snapshot_schedule_missed_runs gauge
 etcd_operator_snapshot_schedule_missed_runs{cluster="c",etcd_cluster="c",namespace="a",schedule="demo"} 3
+# HELP etcd_operator_snapshot_schedule_snapshots_without_key Kept snapshots whose private key is missing in their Secret.
+# TYPE etcd_operator_snapshot_schedule_snapshots_without_key gauge
+etcd_operator_snapshot_schedule_snapshots_without_key{cluster="c",etcd_cluster="c",namespace="a",schedule="demo"} 4
 `)
 }

@@ -100,8 +100,11 @@ func TestAlertsFireForTheirReason(t *testing.T) {
 			etcd_operator_archive_lag_seconds{$cluster, schedule="daily"} 290x60
 			etcd_operator_archive_period_seconds{$cluster, schedule="daily"} 2x60
 			etcd_operator_archive_snapshot_needed{$cluster, schedule="daily"} 1x60
+			etcd_operator_archive_prefix_shared{$cluster, schedule="daily"} 1x60
 			etcd_operator_archive_proof_failed{$cluster, schedule="daily"} 1x60`,
-			"EtcdArchiveBehind EtcdArchiveGap EtcdArchiveProofFailed"},
+			"EtcdArchiveBehind EtcdArchiveGap EtcdArchivePrefixShared EtcdArchiveProofFailed"},
+		{"a key is replaced", `
+			etcd_operator_snapshot_schedule_snapshots_without_key{$cluster, schedule="daily"} 3x60`, "EtcdSnapshotKeyMissing"},
 		{"a database is nearly full and half empty", `
 			etcd_mvcc_db_total_size_in_bytes{$member} 1900000000x60`,
 			"EtcdDatabaseFragmented EtcdDatabaseNearlyFull"},

@@ -139,6 +139,14 @@
         description: >-
           This is more than alerts.verifiedWithinHours ({{ .Values.alerts.verifiedWithinHours }}). See the EtcdSnapshots: the
           condition Verified has the result of their verifications, and Drilling the progress of a running one.
+    - alert: EtcdSnapshotKeyMissing
+      expr: max by (namespace, schedule, etcd_cluster) (etcd_operator_snapshot_schedule_snapshots_without_key) > 0
+      for: 5m
+      labels: {severity: critical}
+      annotations:
+        runbook_url: {{ printf "%s/stores.md#rotate-the-key" $manual | quote }}
+        summary: "{{ $value }} snapshots of {{ $which }} cannot be restored, because their private key is missing"
+        description: "Find the key while somebody still has it. The condition Ready of the EtcdSnapshotSchedule names it."
     - alert: EtcdArchiveBehind
       expr: |-
         max by (namespace, schedule, etcd_cluster) (etcd_operator_archive_lag_seconds)
@@ -164,6 +172,14 @@
         runbook_url: {{ printf "%s/continuous-backup.md#when-archiving-fails" $manual | quote }}
         summary: "The archive of {{ $which }} does not lead from one snapshot to the next"
         description: "Points between the two cannot be relied on. status.continuous.proof of the EtcdSnapshotSchedule has the details."
+    - alert: EtcdArchivePrefixShared
+      expr: max by (namespace, schedule, etcd_cluster) (etcd_operator_archive_prefix_shared) == 1
+      for: 20m
+      labels: {severity: warning}
+      annotations:
+        runbook_url: {{ printf "%s/continuous-backup.md#when-archiving-fails" $manual | quote }}
+        summary: "Another cluster writes to the archive of {{ $which }}"
+        description: "Restores have to name a timeline. The condition Archiving of the EtcdSnapshotSchedule names the other cluster."
 {{- if .Values.podMonitor.members }}
 # These use metrics of etcd. The label etcd_cluster leaves out the etcd of the Kubernetes cluster.
 - name: etcd

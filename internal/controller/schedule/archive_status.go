@@ -60,13 +60,17 @@ func (r *ArchiveReconciler) measure(s *archiveState, record backup.ArchiveRecord
 	m := metrics.Archive{
 		Cluster: s.schedule.Spec.ClusterRef.Name, Since: record.Since, Gaps: len(record.Gaps), LacksSnapshot: s.archive.LacksBase(),
 		ProofFailed: record.Proof.Outcome == backup.VerificationFailed, Period: s.archive.Period,
+		PrefixShared: archiving != nil && archiving.Reason == backup.PrefixShared,
 	}
 	m.Lag, m.Expected = s.archive.Lag(failingSince)
 	r.Meter.SetArchive(key, m)
 }
 
-// neededKeys returns the public keys of the snapshots and of the archive.
+// neededKeys returns the public keys of the snapshots, of those that an earlier life of the cluster has left, and of the archive.
 func (s *scheduleState) neededKeys() (keys []string) {
+	if complete := s.plan.Completed(); len(complete) > 0 {
+		keys = slices.Clone(s.snapshots[complete[len(complete)-1].Name].Status.EarlierKeys)
+	}
 	for _, snapshot := range s.snapshots {
 		if artifact := snapshot.Status.Artifact; artifact != nil && artifact.EncryptedFor != "" {
 			keys = append(keys, artifact.EncryptedFor)

@@ -50,7 +50,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *scheduleState, d backu
 	r.Meter.SetSchedule(client.ObjectKeyFromObject(before), metrics.Schedule{
 		Cluster: before.Spec.ClusterRef.Name, Success: record.Success.At, SuccessDue: successDue,
 		Verifies: s.plan.VerificationPeriod > 0, Verified: record.Verified.At, VerifiedDue: verifiedDue,
-		Next: s.plan.NextRun(), Failures: record.Failures, Missed: after.Status.Missed,
+		Next: s.plan.NextRun(), Failures: record.Failures, Missed: after.Status.Missed, WithoutKey: len(s.plan.WithoutKey()),
 	})
 	r.recordEvents(s, d, standing)
 	return nil

@@ -338,7 +338,8 @@ func (a Archive) followingStanding() pass.Standing {
 	}
 	switch best, why := a.best(), a.pruneProblem(); {
 	case best.Rival != "":
-		return pass.Ready.Because(PrefixShared, following+", but another cluster writes to the same prefix: "+best.Rival)
+		return pass.Ready.Because(PrefixShared, following+", but another cluster writes to the same prefix: "+best.Rival+
+			"; give one of the schedules another prefix")
 	case !best.AheadUntil.IsZero():
 		return pass.Ready.Because(ClockAhead, following+", but a clock was wrong: restore by revision, because times are unreliable until "+
 			best.AheadUntil.UTC().Format(time.RFC3339))

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -82,15 +83,19 @@ func (s Schedule) obstacleStanding() (pass.Standing, bool) {
 	return pass.Standing{}, false
 }
 
-// keyStanding reports kept snapshots whose key has left the Secret. Right after that, somebody may still have the key.
+// WithoutKey returns the kept snapshots whose key has left the Secret.
+func (s Schedule) WithoutKey() []ScheduledSnapshot {
+	return slices.DeleteFunc(s.Completed(), func(o ScheduledSnapshot) bool { return o.LostKey == "" })
+}
+
+// keyStanding reports the first of them. Right after the change, somebody may still have the key.
 func (s Schedule) keyStanding() (pass.Standing, bool) {
-	for _, snapshot := range s.Completed() {
-		if snapshot.LostKey != "" {
-			return pass.Waiting.Because("KeyMissing", fmt.Sprintf("%s cannot be restored: the Secret in encryptionSecretRef lacks the private key "+
-				"of %s; add it to keys.txt, or delete the snapshots that need it", snapshot.Name, snapshot.LostKey)), true
-		}
+	all := s.WithoutKey()
+	if len(all) == 0 {
+		return pass.Standing{}, false
 	}
-	return pass.Standing{}, false
+	return pass.Waiting.Because("KeyMissing", fmt.Sprintf("%s cannot be restored: the Secret in encryptionSecretRef lacks the private key "+
+		"of %s; add it to keys.txt, or delete the snapshots that need it", all[0].Name, all[0].LostKey)), true
 }
 
 // damageStanding reports that the newest snapshot with a conclusive verification has failed that verification.
