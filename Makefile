@@ -21,7 +21,7 @@ TEST = GOGC=400 $(GOTESTSUM) --format $(or $(FORMAT),pkgname) --format-hide-empt
 	--post-run-command hack/require-tests.sh --jsonfile .testbed/logs/tests/$@.json --
 # Full runs bypass Go's test cache, which does not notice variables that a package reads before its tests begin.
 UNCACHED = $(if $(PLAN_FULL)$(SIMULATION_FULL)$(CONTRACT_FULL),-count=1)
-UNIT_PACKAGES := ./api/... ./cmd/... ./internal/... ./test/e2e/... ./test/features ./test/robustness/... ./test/wording
+UNIT_PACKAGES := ./api/... ./cmd/... ./internal/... ./test/backuplife ./test/e2e/... ./test/features ./test/robustness/... ./test/wording
 ROBUSTNESS = $(TEST) -tags=$(TAGS),robustness -count=1 -timeout 6h ./test/robustness/
 
 # The operator image that "make image" builds and "make deploy" installs.

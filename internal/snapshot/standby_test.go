@@ -2,6 +2,9 @@ package snapshot
 
 import (
 	"context"
+	"encoding/pem"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,6 +13,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
@@ -28,14 +32,19 @@ type standbyTest struct {
 }
 
 func newStandbyTest(t *testing.T) *standbyTest {
-	s := &standbyTest{pointTest: newPointTest(t)}
-	s.bucket, s.task.Until.Standby, s.Roots.Promoted = readOnlyFolder{s.memory}, true, filepath.Join(t.TempDir(), "promoted")
-	var err error
-	s.standby, err = newStandby(s.pointFetch)
-	s.must(err)
+	s := standbyOf(newPointTest(t))
 	s.reaches(4, "")
 	s.write("fifth")
 	s.reaches(5, "")
+	return s
+}
+
+func standbyOf(p *pointTest) *standbyTest {
+	s := &standbyTest{pointTest: p}
+	s.bucket, s.task.Until.Standby, s.Roots.Promoted = readOnlyFolder{s.memory}, true, filepath.Join(p.t.TempDir(), "promoted")
+	var err error
+	s.standby, err = newStandby(s.pointFetch)
+	s.must(err)
 	return s
 }
 
@@ -248,4 +257,41 @@ func TestAStandbyFollowsASwitchThereAndBack(t *testing.T) {
 	s.beginTimeline(archive.Timeline{ID: "c", UID: "again", Parent: "b", Ancestors: []archive.Point{{Timeline: "a", Revision: 5}}}, 100)
 	s.primary.Snapshot()
 	s.reaches(101, "")
+}
+
+func TestAStandbyTakesTheSnapshotAfterADowngrade(t *testing.T) {
+	p := newPointTest(t)
+	p.primary.SetVersion("3.7.4")
+	p.primary.Snapshot()
+	p.must(p.memory.Delete(t.Context(), "a-1.db"))
+	p.task.EtcdVersion = "3.7.4"
+	s := standbyOf(p)
+	s.reaches(4, "")
+	s.task.EtcdVersion, s.standby.task.EtcdVersion = "3.6.16", "3.6.16"
+	s.write("fifth")
+	s.reaches(5, "the version of its primary")
+	s.primary.SetVersion("3.6.16")
+	s.primary.Snapshot()
+	s.primary.Now = s.primary.Now.Add(reloadInterval)
+	s.write("sixth")
+	s.reaches(6, "")
+	s.serves(6, "sixth")
+}
+
+func TestALastingFolderTrustsANewCA(t *testing.T) {
+	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) }))
+	defer server.Close()
+	p := newPointTest(t)
+	p.Roots.StoreCA, p.Roots.StoreLogin = t.TempDir(), t.TempDir()
+	for _, key := range []string{task.S3AccessKey, task.S3SecretKey} {
+		p.must(os.WriteFile(filepath.Join(p.Roots.StoreLogin, key), []byte("test"), 0o600))
+	}
+	folder, err := p.openLasting(v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{Endpoint: server.URL, Bucket: "etcd", Region: "here"}})
+	p.must(err)
+	if err := folder.Delete(t.Context(), "a"); err == nil || !strings.Contains(err.Error(), "certificate") {
+		t.Fatalf("without the CA: %v", err)
+	}
+	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
+	p.must(os.WriteFile(filepath.Join(p.Roots.StoreCA, task.TrustKey), ca, 0o600))
+	p.must(folder.Delete(t.Context(), "a"))
 }

@@ -56,7 +56,7 @@ func TestEachRevisionAndSecondIsExactWithOverlapsAndCompactions(t *testing.T) {
 	w.Flush()
 	for revision, want := range states {
 		file, m := w.restore(archive.Target{Revision: revision})
-		equal(t, keysIn(t, file), want)
+		equal(t, archivetest.KeysIn(t, file), want)
 		facts := must(database.Inspect(file))
 		equal(t, []int64{facts.Revision, facts.CompactRevision, m.Keys}, []int64{revision, revision, int64(len(want))})
 		at := second(int(revision))
@@ -82,7 +82,7 @@ func TestAMergedFileIsTheBaseOfTheNextMerge(t *testing.T) {
 		p := must(w.a.Continue(t.Context(), at))
 		must(w.a.Merge(t.Context(), p, file, file))
 		at = p.Point
-		equal(t, keysIn(t, file), w.Keys())
+		equal(t, archivetest.KeysIn(t, file), w.Keys())
 		equal(t, len(must(w.a.Continue(t.Context(), at)).Segments), 0)
 	}
 	equal(t, must(archive.ReadLeases(file)), []archive.Lease{{ID: 7, TTL: 60}})
@@ -156,7 +156,7 @@ func TestTheRevisionOfABaseComesFromItsFile(t *testing.T) {
 	refused(t, err, archive.ErrBeforeStart)
 	_, err = w.a.Merge(t.Context(), w.resolve(archive.Target{}), older, out)
 	refused(t, err, archive.ErrMissing, 1, 5)
-	equal(t, keysIn(t, out), w.Keys()) // the failed merges have left it alone
+	equal(t, archivetest.KeysIn(t, out), w.Keys()) // the failed merges have left it alone
 }
 
 func TestOverlapsThatDifferAreRefused(t *testing.T) {
@@ -188,7 +188,7 @@ func TestDamageIsRefusedUnlessAnotherArchiverHasTheRevisions(t *testing.T) {
 	w.refuses(archive.Target{Revision: 25}, archive.ErrDamaged, 15, 30)
 	w.storeAgain(last)
 	file, m := w.restore(archive.Target{Revision: 25})
-	equal(t, keysIn(t, file), want)
+	equal(t, archivetest.KeysIn(t, file), want)
 	equal(t, len(m.Skipped), 2)
 }
 
@@ -244,7 +244,7 @@ func TestEachKeyKeepsItsLeaseAndEachSuchLeaseExists(t *testing.T) {
 	w.Flush()
 
 	file, m := w.restore(target)
-	equal(t, keysIn(t, file), want)
+	equal(t, archivetest.KeysIn(t, file), want)
 	equal(t, must(archive.ReadLeases(file)), []archive.Lease{
 		{ID: inBase, TTL: 10}, {ID: listed, TTL: 40}, {ID: granted, TTL: 50}, {ID: expired}, {ID: askedLate, TTL: 70},
 	})

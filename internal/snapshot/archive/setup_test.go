@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
-	"slices"
 	"testing"
 	"time"
 
@@ -18,7 +17,6 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive/archivetest"
-	"github.com/cozystack/etcd-operator/internal/snapshot/database"
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store/storetest"
@@ -157,7 +155,7 @@ func (w *world) restore(target archive.Target) (string, archive.Merged) {
 func (w *world) restores(target archive.Target, want []archive.KeyValue) {
 	w.t.Helper()
 	file, _ := w.restore(target)
-	equal(w.t, keysIn(w.t, file), want)
+	equal(w.t, archivetest.KeysIn(w.t, file), want)
 }
 
 // refuses also restores each point that the error offers.
@@ -170,22 +168,6 @@ func (w *world) refuses(target archive.Target, cause error, nearest ...int64) {
 		w.restore(archive.Target{Timeline: p.Timeline, Revision: p.Revision})
 		w.restore(archive.Target{Timeline: p.Timeline, Time: p.Time})
 	}
-}
-
-// keysIn returns all written rows of a merged file, so a row that should be gone shows too.
-func keysIn(t testing.TB, file string) (all []archive.KeyValue) {
-	t.Helper()
-	check(t, database.Read(file, func(db *database.Reader) error {
-		rows := db.After(0)
-		for rows.Scan() {
-			if !rows.Row.Deleted {
-				all = append(all, must(archive.Row{Data: bytes.Clone(rows.Row.Data)}.Decode()))
-			}
-		}
-		return rows.Err
-	}))
-	slices.SortFunc(all, func(a, b archive.KeyValue) int { return bytes.Compare(a.Key, b.Key) })
-	return all
 }
 
 func newKey() string { return must(age.GenerateHybridIdentity()).String() + "\n" }

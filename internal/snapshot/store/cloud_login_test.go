@@ -40,6 +40,8 @@ func serveClouds(w http.ResponseWriter, r *http.Request) {
 			strings.HasSuffix(r.FormValue("audience"), provider),
 		address == "oauth2.googleapis.com/token" && r.FormValue("assertion") != "":
 		fmt.Fprint(w, `{"access_token":"granted","token_type":"Bearer","expires_in":3600}`)
+	case r.FormValue("subject_token") == "too early":
+		http.Error(w, "not now", http.StatusServiceUnavailable)
 	case r.Method == http.MethodDelete && r.Header.Get("Authorization") == "Bearer granted":
 		w.WriteHeader(http.StatusAccepted)
 	default:
@@ -89,6 +91,7 @@ func TestLoginsGoOnlyToTheirOwnCloud(t *testing.T) {
 		"Azure's token elsewhere":   {azure(account + ".example.invalid"), "valid", MatchError(store.ErrBadLocation)},
 		"Google":                    {google("", pool), "valid", Succeed()},
 		"Google refuses":            {google("", pool), "expired", MatchError(store.ErrDenied)},
+		"Google's login is away":    {google("", pool), "too early", And(HaveOccurred(), Not(MatchError(store.ErrDenied)))},
 		"Google's token in plain":   {google("http://storage.googleapis.com", pool), "valid", MatchError(store.ErrBadLocation)},
 		"a key file with other URL": {google("", nil), "", Succeed()},
 	} {

@@ -191,6 +191,12 @@ func (s *Source) SetAuth(revision uint64, enabled bool, users ...string) archive
 	return auth
 }
 
+// SetVersion sets the version of etcd in later snapshots, and in their records.
+func (s *Source) SetVersion(version string) {
+	s.Spec = &v1alpha2.EtcdClusterSpec{Version: version}
+	s.buckets["cluster"] = []database.Entry{{Key: []byte("clusterVersion"), Value: []byte(version)}}
+}
+
 // Flush stores a segment.
 func (s *Source) Flush() archive.Segment {
 	segment, data, err := s.Writer.Seal(s.Now, s.Key)
@@ -218,7 +224,20 @@ func (s *Source) File() string {
 
 // Snapshot stores a snapshot as TIMELINE-N.db, with its record, and returns its plain file. N counts from 1.
 func (s *Source) Snapshot() (file string) {
+	s.snapshots++
+	name := fmt.Sprintf("%s-%d.db", s.stored.Timeline, s.snapshots)
+	if s.Key != "" {
+		name += encryption.Suffix
+	}
 	file = s.File()
+	record, data := s.Pack(file, name)
+	s.check(s.archive.Folder.Put(s.t.Context(), name, data))
+	s.check(s.archive.PutBase(s.t.Context(), record))
+	return file
+}
+
+// Pack returns the record and the object for the present File.
+func (s *Source) Pack(file, name string) (archive.BaseRecord, []byte) {
 	plain, err := os.ReadFile(file)
 	s.check(err)
 	var stored bytes.Buffer
@@ -226,11 +245,7 @@ func (s *Source) Snapshot() (file string) {
 	s.check(err)
 	_, err = encrypted.Write(plain)
 	s.check(errors.Join(err, encrypted.Close()))
-	s.snapshots++
-	record := archive.BaseRecord{Snapshot: fmt.Sprintf("%s-%d.db", s.stored.Timeline, s.snapshots), Time: s.Now}
-	if s.Key != "" {
-		record.Snapshot += encryption.Suffix
-	}
+	record := archive.BaseRecord{Snapshot: name, Time: s.Now}
 	record.Artifact = v1alpha2.SnapshotArtifact{
 		URI: s.archive.Folder.URI() + "/" + record.Snapshot, SizeBytes: int64(len(plain)), StoredBytes: int64(stored.Len()),
 		Checksum: fmt.Sprintf("sha256:%x", sha256.Sum256(stored.Bytes())), EncryptedFor: string(s.Key.Name()),
@@ -241,7 +256,29 @@ func (s *Source) Snapshot() (file string) {
 		record.Spec, err = json.Marshal(s.Spec)
 		s.check(err)
 	}
-	s.check(s.archive.Folder.Put(s.t.Context(), record.Snapshot, stored.Bytes()))
-	s.check(s.archive.PutBase(s.t.Context(), record))
-	return file
+	return record, stored.Bytes()
+}
+
+// KeysIn returns all written rows of a merged file, so a row that should be gone shows too.
+func KeysIn(t testing.TB, file string) (all []archive.KeyValue) {
+	t.Helper()
+	err := database.Read(file, func(db *database.Reader) error {
+		rows := db.After(0)
+		for rows.Scan() {
+			if rows.Row.Deleted {
+				continue
+			}
+			kv, err := archive.Row{Data: bytes.Clone(rows.Row.Data)}.Decode()
+			if err != nil {
+				return err
+			}
+			all = append(all, kv)
+		}
+		return rows.Err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	slices.SortFunc(all, func(a, b archive.KeyValue) int { return bytes.Compare(a.Key, b.Key) })
+	return all
 }
