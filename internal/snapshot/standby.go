@@ -28,7 +28,7 @@ const (
 	listTimeout    = 20 * time.Second
 	// silenceLimit is longer than the time between two segments of an idle cluster.
 	silenceLimit = 7 * time.Minute
-	// clockSlack is how long a timeline may seem to go on after the start of its child.
+	// clockSlack is how much the clocks of two nodes may differ. A timeline may seem to go on that long after the start of its child.
 	clockSlack = time.Minute
 )
 
@@ -227,7 +227,7 @@ func (s *standby) survey(ctx context.Context, from archive.Archive, obstacle err
 	case nearest.Revision > reached.Revision, slices.ContainsFunc(heir.Bases, isNewer):
 		err = s.loadEnd(ctx, from, heir.ID, reached.Revision+1)
 	default:
-		return obstacle
+		return cmp.Or(obstacle, checkSuccessors(all, heir))
 	}
 	if err != nil {
 		return err
@@ -248,17 +248,34 @@ func (s *standby) remember(all []archive.Outline) {
 }
 
 // lastHeir returns the timeline in which the cluster of another one lives now. That is a later one of the same EtcdCluster, or a child that
-// began after it had stopped. A copy beside a running primary is no heir, nor is a cluster that began empty. Later entries count.
+// began with all its data after it had stopped. A copy beside a running primary is no heir, nor is a cluster that began empty or with old
+// data. Later entries count.
 func lastHeir(all []archive.Outline, id string) (heir archive.Outline, found bool) {
 	for _, o := range all {
 		isSameCluster := o.UID != "" && o.UID == heir.UID
-		hasTakenOver := o.DescendsFrom(heir.ID) && heir.End.Time.Before(o.Start.Add(clockSlack)) &&
-			(heir.Ended || o.End.Time.Sub(heir.End.Time) > silenceLimit)
+		hasTakenOver := comesAfter(o, heir) && o.HasAllOf(heir)
 		if o.ID == id || found && (o.ID == heir.ID || o.Start.After(heir.Start) && (isSameCluster || hasTakenOver)) {
 			heir, found = o, true
 		}
 	}
 	return heir, found
+}
+
+// comesAfter reports whether a timeline descends from another one that had stopped by then.
+func comesAfter(o, earlier archive.Outline) bool {
+	return o.DescendsFrom(earlier.ID) && earlier.End.Time.Before(o.Start.Add(clockSlack)) &&
+		(earlier.Ended || o.End.Time.Sub(earlier.End.Time) > silenceLimit)
+}
+
+// checkSuccessors returns an error if another cluster has taken the place of a silent primary, but lacks its newest data.
+func checkSuccessors(all []archive.Outline, own archive.Outline) error {
+	for _, o := range all {
+		if !own.Ended && comesAfter(o, own) {
+			return fmt.Errorf("the timeline %s goes on from older data than that of %s, which the standby keeps: to follow it, create the "+
+				"standby again with it in until.timeline", o.ID, own.ID)
+		}
+	}
+	return nil
 }
 
 // loadEnd replaces the copy by the newest point of a timeline that can be restored, if that has at least this revision.

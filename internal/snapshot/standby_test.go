@@ -295,3 +295,14 @@ func TestALastingFolderTrustsANewCA(t *testing.T) {
 	p.must(os.WriteFile(filepath.Join(p.Roots.StoreCA, task.TrustKey), ca, 0o600))
 	p.must(folder.Delete(t.Context(), "a"))
 }
+
+// After a disaster, a tool applies a manifest whose spec.bootstrap still names a snapshot.
+func TestAStandbyKeepsItsDataIfThePrimaryIsCreatedAgainFromOldData(t *testing.T) {
+	s := newStandbyTest(t)
+	s.beginTimeline(archive.Timeline{ID: "b", UID: "again", Parent: "a", ParentRevision: 2}, 100)
+	s.primary.Snapshot()
+	s.primary.Now = s.primary.Now.Add(2 * silenceLimit)
+	s.write("after the disaster")
+	s.reaches(5, "the timeline b")
+	s.serves(5, "fifth")
+}

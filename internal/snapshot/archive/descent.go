@@ -52,7 +52,12 @@ func (o Outline) goesOnFrom(earlier Outline) bool {
 		return !earlier.DescendsFrom(o.ID) // only a wrong clock puts a child first
 	}
 	hasStopped := earlier.Ended || !earlier.End.Time.After(o.Start.Add(handover))
-	return hasStopped && slices.ContainsFunc(o.origins(), func(p Point) bool {
+	return hasStopped && o.HasAllOf(earlier)
+}
+
+// HasAllOf reports whether the timeline or an ancestor began with the end of an earlier one. An unknown revision counts as the end.
+func (t Timeline) HasAllOf(earlier Outline) bool {
+	return slices.ContainsFunc(t.origins(), func(p Point) bool {
 		return p.Timeline == earlier.ID && (p.Revision == 0 || p.Revision >= earlier.End.Revision)
 	})
 }
