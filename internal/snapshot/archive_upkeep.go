@@ -38,12 +38,25 @@ func (a *Agent) recordBase(ctx context.Context, t task.Task, saved v1alpha2.Snap
 	if err != nil {
 		return err
 	}
+	if takenAt, err = a.baseTime(ctx, in, saved.ClusterID, takenAt); err != nil {
+		return err
+	}
 	if t.ClusterID == "" || t.ClusterID == saved.ClusterID { // an earlier attempt may have saved the cluster before a recovery
 		if err := in.PutTimeline(ctx, archive.TimelineOf(*t.Archive, saved.ClusterID, takenAt)); err != nil {
 			return err
 		}
 	}
 	return in.PutBase(ctx, archive.BaseRecord{Snapshot: name, Time: takenAt, Artifact: saved, Spec: t.Archive.Spec})
+}
+
+// baseTime corrects the time of a snapshot if the clock of this node is known to be behind. The snapshot would seem older than it is, and a
+// restore to a time before an accident would begin with data from after it.
+func (a *Agent) baseTime(ctx context.Context, in archive.Archive, timeline string, takenAt time.Time) (time.Time, error) {
+	last, _, err := in.LastSegment(ctx, timeline)
+	if passed := last.PassedTime(); passed.Sub(a.Now()) > clockSlack && passed.After(takenAt) {
+		return passed, err
+	}
+	return takenAt, err
 }
 
 // takenAt returns a time soon after the member began to send the snapshot. For that of an earlier attempt, only the store knows one.

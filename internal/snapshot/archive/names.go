@@ -61,6 +61,14 @@ func (s Segment) Point() Point {
 	return Point{Timeline: s.Timeline, Revision: s.Last, Time: s.Time, Behind: s.Behind}
 }
 
+// PassedTime returns a time that has certainly passed. Two clocks have to agree on it: that of the archiver, and that of the store.
+func (s Segment) PassedTime() time.Time {
+	if s.Modified.Before(s.Time) {
+		return s.Modified
+	}
+	return s.Time
+}
+
 func (s Segment) isAhead() bool { return !s.Modified.IsZero() && s.Time.Sub(s.Modified) > handover }
 
 func (s Segment) has(revision int64) bool { return s.After < revision && revision <= s.Last }

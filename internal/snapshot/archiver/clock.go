@@ -25,11 +25,7 @@ func (a *Archiver) Now() time.Time {
 	return now
 }
 
-// notePassed takes the time of a stored segment. Two clocks have to agree on it: that of its archiver, and that of the store.
+// notePassed takes the time of a stored segment.
 func (a *Archiver) notePassed(s archive.Segment) {
-	agreed := s.Time
-	if s.Modified.Before(agreed) {
-		agreed = s.Modified
-	}
-	a.passed.Store(&passedTime{agreed, time.Now()})
+	a.passed.Store(&passedTime{s.PassedTime(), time.Now()})
 }
