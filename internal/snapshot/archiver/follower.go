@@ -31,7 +31,7 @@ type follower struct {
 	isLoginSlow bool      // the last attempt has failed because a login did not finish
 	caughtUpAt  time.Time // when the last snapshot for a backlog began
 
-	oversized     int64 // the last revision after a message was too large: it may be the cause
+	oversized     int64 // the last revision after a message was too large, or after crashes: it may be the cause
 	keepsCrashing bool  // earlier containers did not survive the next revisions
 }
 
@@ -144,7 +144,9 @@ func (s *session) follow(ctx context.Context) error {
 		return err
 	}
 	skipsBacklog := s.keepsCrashing
-	s.keepsCrashing = false
+	if s.keepsCrashing = false; skipsBacklog {
+		s.oversized = now.Revision
+	}
 	switch last := s.recorder.last(); {
 	case last == 0:
 		s.recorder.beginAt(archive.Point{Timeline: now.Timeline, Revision: now.Revision, Time: s.Now()})
