@@ -46,6 +46,10 @@ func (s *State) isTrialHeldUp() bool {
 // NewMember returns the EtcdMember for a new member or spare, with the settings that the planner chooses. It gets the memory that a voter
 // has needed.
 func (s *State) NewMember(intent resource.MemberIntent, now time.Time) *v1alpha2.EtcdMember {
+	if from := intent.Restore; from != nil && from.OrEmpty {
+		intent.Restore = from.DeepCopy()
+		intent.Restore.OrEmpty = !BuildCluster(s, now).ExpectsEarlierData()
+	}
 	if intent.InitialMember || intent.Volume != nil {
 		return resource.Member(s.Target(), intent)
 	}

@@ -78,6 +78,14 @@ func (c Cluster) signOfEarlierData() (reason, message string) {
 	return "", ""
 }
 
+// ExpectsEarlierData reports whether a new cluster must not start empty unless a person decides so. Then an empty prefix does not prove a
+// first day: the store may have been lost too.
+func (c Cluster) ExpectsEarlierData() bool {
+	c.Restore.Wanted = false
+	reason, _ := c.signOfEarlierData()
+	return reason != ""
+}
+
 func (o Origin) annotateCommand(fromSnapshot bool) string {
 	return fmt.Sprintf("kubectl -n %s annotate --overwrite etcdcluster %s %s=%s",
 		o.Namespace, o.Name, startWithAnnotation, StartDecision(o.UID, fromSnapshot))
