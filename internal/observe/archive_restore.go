@@ -19,9 +19,14 @@ func (s *State) addArchive(at v1alpha2.SnapshotLocation, until v1alpha2.ArchiveT
 	at = task.FolderOf(task.Source(at))
 	name := task.URI(at)
 	if slices.ContainsFunc(s.RecoverySources, func(r *RecoverySource) bool { return r.Name == name }) {
-		name += " at " + task.HostOf(at)
+		name = ArchiveNameWithHost(at)
 	}
 	return s.addSource(name, plan.InArchive, &v1alpha2.MemberRestore{Source: at, Until: &until})
+}
+
+// ArchiveNameWithHost returns the name of an archive whose prefix another store has too.
+func ArchiveNameWithHost(folder v1alpha2.SnapshotLocation) string {
+	return task.URI(folder) + " at " + task.HostOf(folder)
 }
 
 // addArchives adds the end of each archive of the present data. Its revision and time are those that it reaches at least.

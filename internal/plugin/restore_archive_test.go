@@ -168,3 +168,38 @@ func TestPromoteNeedsTheEndRecordOrForce(t *testing.T) {
 		golden(t, name, out)
 	}
 }
+
+func TestRecoverTakesEachArchiveThatTheStatusLists(t *testing.T) {
+	const uri = "s3://etcd/demo/"
+	for name, c := range map[string]struct {
+		from    string
+		prepare func(*testEnv, *v1alpha2.EtcdSnapshotSchedule)
+	}{
+		"without its schedule": {uri, func(st *testEnv, s *v1alpha2.EtcdSnapshotSchedule) {
+			base := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{
+				Namespace: "default", Name: "base", Annotations: map[string]string{v1alpha2.AnnotationArchiveBase: "true"},
+			}}
+			base.Spec.ClusterRef, base.Spec.Destination = s.Spec.ClusterRef, s.Spec.Destination
+			st.objects, s.Spec.Continuous = append(st.objects, base), nil
+		}},
+		"in the first of two stores":  {uri, addWesternSchedule},
+		"in the second of two stores": {uri + " at west", addWesternSchedule},
+	} {
+		st := withPoints(t, lossEnv(func(c *v1alpha2.EtcdCluster) {
+			for _, listed := range []string{uri, uri + " at west"} {
+				data := v1alpha2.RecoveryData{Name: listed, Kind: v1alpha2.DataInArchive, ClusterID: c.Status.ClusterID}
+				c.Status.QuorumLoss.Others = append(c.Status.QuorumLoss.Others, data)
+			}
+		}))
+		c.prepare(&st, st.objects[len(st.objects)-2].(*v1alpha2.EtcdSnapshotSchedule))
+		if out, err := st.run(t, "recover", "demo", "--from", c.from); err != nil || !strings.Contains(out, "revision 60") {
+			t.Errorf("%s: %v\n%s", name, err, out)
+		}
+	}
+}
+
+func addWesternSchedule(st *testEnv, like *v1alpha2.EtcdSnapshotSchedule) {
+	west := like.DeepCopy()
+	west.Name, west.Spec.Destination.S3.Endpoint = "west", "https://west"
+	st.objects = append(st.objects, west)
+}

@@ -175,6 +175,8 @@ func (r *restoreRequest) archiveLocation(ctx context.Context) (at v1alpha2.Snaps
 	name := r.namedCluster().Name
 	known, err := r.archivesOf(ctx, name)
 	switch {
+	case r.isListed != nil:
+		return r.listedLocation(ctx, known)
 	case r.from != "":
 		return r.namedArchive(known)
 	case err != nil:
@@ -186,6 +188,25 @@ func (r *restoreRequest) archiveLocation(ctx context.Context) (at v1alpha2.Snaps
 		return at, fmt.Errorf("%s has several archives: choose one, as with %s or %s", name, choiceOf(known, 0), choiceOf(known, 1))
 	}
 	return known[0], r.CheckUnused()
+}
+
+// listedLocation returns the archive that the status lists. If it has no schedule any more, its snapshots show where it is.
+func (r *restoreRequest) listedLocation(ctx context.Context, known []v1alpha2.SnapshotLocation) (at v1alpha2.SnapshotLocation, err error) {
+	if i := slices.IndexFunc(known, r.isListed); i >= 0 {
+		return known[i], nil
+	}
+	var list v1alpha2.EtcdSnapshotList
+	if err := r.kube.List(ctx, &list, client.InNamespace(r.cluster.Namespace)); err != nil {
+		return at, fmt.Errorf("list EtcdSnapshots: %w", err)
+	}
+	slices.SortStableFunc(list.Items, func(a, b v1alpha2.EtcdSnapshot) int { return b.CreationTimestamp.Compare(a.CreationTimestamp.Time) })
+	for i := range list.Items {
+		s := &list.Items[i]
+		if place := task.FolderOf(s.Spec.Destination); s.Spec.ClusterRef.Name == r.cluster.Name && resource.IsBase(s) && r.isListed(place) {
+			return place, nil
+		}
+	}
+	return at, fmt.Errorf("no schedule or snapshot of %s leads to %s any more: choose other data", r.cluster.Name, r.from)
 }
 
 func (r *restoreRequest) namedArchive(known []v1alpha2.SnapshotLocation) (at v1alpha2.SnapshotLocation, err error) {

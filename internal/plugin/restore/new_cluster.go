@@ -48,6 +48,8 @@ type restoreRequest struct {
 
 	archived  *archivedPoint   // nil unless an archive was read
 	passwords []*corev1.Secret // to create with the cluster
+
+	isListed func(v1alpha2.SnapshotLocation) bool // finds the archive that the status lists; nil unless --from names one
 }
 
 func (r *restoreRequest) run(ctx context.Context) error {

@@ -4,15 +4,18 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/remote"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
 // recoverRequest is a call of the command "recover", or of "restore --in-place".
@@ -113,6 +116,9 @@ func (r *recoverRequest) chooseSource(ctx context.Context, plan *recoveryPlan) e
 		plan.data, plan.ask.Volumes = listed, []string{r.from}
 	case listed.Kind != v1alpha2.DataInMember:
 		restore := &restoreRequest{Session: r.Session, kube: r.kube, from: r.from, cluster: plan.cluster}
+		if listed.Kind == v1alpha2.DataInArchive {
+			restore.from, restore.isListed = plan.listedArchive(listed.Name)
+		}
 		if restore.usesArchive() {
 			restore.point.timeline = listed.ClusterID
 			return restore.useArchive(ctx, plan)
@@ -122,6 +128,17 @@ func (r *recoverRequest) chooseSource(ctx context.Context, plan *recoveryPlan) e
 		return fmt.Errorf("%s is a member in memory, and the operator chooses among those itself: remove --from", r.from)
 	}
 	return nil
+}
+
+// listedArchive returns the prefix of an archive in the status, and a test for its store. If several stores have that prefix, each name
+// but the first has the host.
+func (plan *recoveryPlan) listedArchive(name string) (uri string, isAt func(v1alpha2.SnapshotLocation) bool) {
+	uri, _, _ = strings.Cut(name, "/ at ")
+	uri = strings.TrimSuffix(uri, "/") + "/"
+	return uri, func(at v1alpha2.SnapshotLocation) bool {
+		withHost := observe.ArchiveNameWithHost(at)
+		return name == withHost || name == task.URI(at) && plan.findCopy(withHost) == nil
+	}
 }
 
 // show prints the plan, in a preview with the next step. It returns an error if the plan must not be carried out.
