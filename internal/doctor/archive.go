@@ -9,6 +9,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
+	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
 // archiveGrace covers the start of an archiver and its first snapshot.
@@ -60,4 +62,18 @@ func archiveGrows(s *Subject) string {
 		}
 		return ""
 	})
+}
+
+// sourceNotArchived finds a manifest that would come back from a disaster empty, or with old data.
+func sourceNotArchived(s *Subject) string {
+	restore := resource.RestoreOf(s.Cluster)
+	if restore == nil || !restore.OrEmpty || restore.Source == nil {
+		return ""
+	}
+	for _, schedule := range s.Schedules {
+		if schedule.Spec.Continuous != nil && task.SamePlace(task.Source(*restore.Source), schedule.Spec.Destination) {
+			return ""
+		}
+	}
+	return "after a disaster the cluster starts from " + task.URI(*restore.Source) + ", but no continuous schedule writes there"
 }

@@ -129,6 +129,11 @@ var risks = map[string]func(*Subject){
 	"ArchiveFailing": func(s *Subject) { addArchive(s).Status.Conditions[0].Status = metav1.ConditionFalse },
 	"ArchiveGaps":    func(s *Subject) { addArchive(s).Status.Continuous.Gaps = []v1alpha2.ArchiveGap{{ResumedAt: 9}} },
 	"ArchiveGrows":   func(s *Subject) { addArchive(s).Spec.Retention = nil },
+	"SourceNotArchived": func(s *Subject) {
+		addArchive(s).Spec.Destination.S3 = &v1alpha2.S3Location{Bucket: "etcd", Key: "moved"}
+		source := &v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{Bucket: "etcd", Key: "demo"}}
+		s.Cluster.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Source: source, OrEmpty: true}}
+	},
 	"CertificateEnds": func(s *Subject) {
 		s.Cluster.Status.TLS.Peer.NotAfter = &metav1.Time{Time: now.Add(3 * day)}
 	},

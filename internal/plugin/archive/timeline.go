@@ -4,12 +4,16 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
@@ -80,8 +84,23 @@ func (s *source) reader(ctx context.Context) (r task.Reader) {
 	r.Keys, r.KnowsKeys = keys.Names(), isNamed && (err == nil || apierrors.IsNotFound(err))
 	if s.cluster != nil {
 		r.Version = resource.WantedVersion(resource.WithoutFailedSettings(s.cluster))
+		r.Avoid = s.damagedSnapshots(ctx)
 	}
 	return r
+}
+
+// damagedSnapshots returns the stored names of the snapshots that have failed their verification.
+func (s *source) damagedSnapshots(ctx context.Context) (names []string) {
+	var all v1alpha2.EtcdSnapshotList
+	if kube, err := s.Kubernetes(); err != nil || kube.List(ctx, &all, client.InNamespace(s.namespace)) != nil {
+		return nil
+	}
+	for _, o := range all.Items {
+		if meta.IsStatusConditionFalse(o.Status.Conditions, v1alpha2.ConditionVerified) && task.SamePlace(o.Spec.Destination, s.at) {
+			names = append(names, path.Base(task.KeyOf(task.Exact(&o))))
+		}
+	}
+	return names
 }
 
 // The characters of the drawing.
