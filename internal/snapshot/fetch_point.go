@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/launcher"
@@ -139,6 +140,8 @@ func (f pointFetch) fetchTarget(ctx context.Context) (archive.Point, []archive.O
 		return archive.Point{}, nil, err
 	case pin != nil:
 		target.Timeline, target.Revision = pin.Timeline, pin.Revision
+	case f.task.Until.OrEmpty:
+		awaitQuiet(ctx, from, f.Patience)
 	}
 	p, err := f.loadAtLeast(ctx, from, target, f.task.Until.AtLeast)
 	if err != nil {
@@ -149,6 +152,27 @@ func (f pointFetch) fetchTarget(ctx context.Context) (archive.Point, []archive.O
 	}
 	timelines, err := from.Outlines(ctx)
 	return p.Point, timelines, err
+}
+
+// quietPeriod is longer than the pause of an archiver between two attempts to upload.
+const quietPeriod = 5 * time.Second
+
+// awaitQuiet waits while the archive grows. A cluster can be created again before the archiver of its earlier life has stored all, most
+// of all after an outage of the store.
+func awaitQuiet(ctx context.Context, from archive.Archive, limit time.Duration) {
+	ctx, end := context.WithTimeout(ctx, limit)
+	defer end()
+	for before := int64(-1); ctx.Err() == nil; rest(ctx, quietPeriod) {
+		all, _ := from.Outlines(ctx) // the restore itself reports a failure
+		var sum int64
+		for _, o := range all {
+			sum += o.End.Revision
+		}
+		if sum == before {
+			return
+		}
+		before = sum
+	}
 }
 
 // loadAtLeast is like load. If the target cannot be restored and least is not 0, any revision from that one on will do.

@@ -3,9 +3,12 @@ package snapshot
 import (
 	"context"
 	"io"
+	"iter"
 	"net/http"
 	"net/http/httptest"
+	"sync"
 	"testing"
+	"time"
 
 	. "github.com/onsi/gomega"
 
@@ -87,4 +90,26 @@ type markedPlace struct{ store.Place }
 
 func (markedPlace) Look(context.Context) (*store.Stored, error) {
 	return &store.Stored{Mark: store.Mark{ClusterID: "0abc"}}, nil
+}
+
+func TestADisasterWaitsForTheLastUploadsOfTheOldArchiver(t *testing.T) {
+	p := newPointTest(t)
+	p.task.Until.OrEmpty, p.Patience = true, time.Minute
+	p.bucket = &lateUpload{Folder: p.memory, upload: func() { p.write("fifth") }, at: time.Now().Add(quietPeriod)}
+	p.fetches(5, "fifth")
+}
+
+// lateUpload gets an object before the first listing after a time.
+type lateUpload struct {
+	store.Folder
+	upload func()
+	at     time.Time
+	once   sync.Once
+}
+
+func (f *lateUpload) List(ctx context.Context, l store.Listing) iter.Seq2[store.Object, error] {
+	if time.Now().After(f.at) {
+		f.once.Do(f.upload)
+	}
+	return f.Folder.List(ctx, l)
 }

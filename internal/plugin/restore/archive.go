@@ -167,6 +167,9 @@ func (r *restoreRequest) notePoint(target archive.Target) {
 	for _, end := range p.PassedOver {
 		r.note("%s", pluginarchive.PassedOverText(end))
 	}
+	if p.NewerSnapshot != "" {
+		r.note("this leaves out a snapshot that is newer than the archive: --from %s chooses it", p.NewerSnapshot)
+	}
 }
 
 // archiveLocation returns the prefix in --from, or else that of the cluster's continuous backup. A schedule with the same prefix saves

@@ -89,6 +89,7 @@ var (
 	ErrAmbiguous   = errors.New("the timeline is ambiguous")
 	ErrBeforeStart = errors.New("no snapshot is old enough")
 	ErrAfterEnd    = errors.New("the archive ends earlier")
+	ErrOutdated    = errors.New("a snapshot is newer than the archive")
 	ErrGap         = errors.New("the archive has a gap")
 	ErrMissing     = errors.New("a segment is missing")
 	ErrDamaged     = errors.New("the archive is damaged")

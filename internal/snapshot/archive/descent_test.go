@@ -144,3 +144,19 @@ func TestEmptiedHoursCostNoRequests(t *testing.T) {
 	equal(t, must(archive.Archive{Folder: folder}.Outlines(t.Context()))[0].End.Revision, int64(5))
 	equal(t, folder.listings, 5)
 }
+
+func TestTheEndDoesNotPassOverASnapshotFromAfterTheArchive(t *testing.T) {
+	w := newWorld(t)
+	w.folder.Now = func() time.Time { return w.Now }
+	w.replace("before.db", nil)
+	w.Snapshot()
+	w.storeUpTo(4)
+	w.Now = w.Now.Add(72 * time.Hour)
+	w.replace("notes.txt", nil)
+	equal(t, w.resolve(archive.Target{}).NewerSnapshot, "")
+
+	w.replace("nightly.db.zst", nil)
+	w.refuses(archive.Target{}, archive.ErrOutdated)
+	equal(t, w.resolve(archive.Target{Timeline: "a1"}).NewerSnapshot, "s3://etcd/demo/nightly.db.zst")
+	equal(t, w.resolve(archive.Target{Revision: 3}).Revision, int64(3))
+}

@@ -28,6 +28,8 @@ type Plan struct {
 	SampledUntil time.Time
 	// PassedOver are the ends of other timelines with data that this one does not continue.
 	PassedOver []Point
+	// NewerSnapshot is the URI of a snapshot that was stored beside the archive after its end, as when archiving was turned off.
+	NewerSnapshot string
 }
 
 // errNoWindow is replaced by an explanation before it leaves the package.
@@ -57,7 +59,14 @@ func (a Archive) Resolve(ctx context.Context, t Target) (Plan, error) {
 		return Plan{}, err
 	}
 	p.PassedOver = passedOver(stored, p.Timeline)
-	return p, nil
+	if !t.IsEnd() {
+		return p, nil
+	}
+	p.NewerSnapshot, err = a.snapshotAfter(ctx, p, stored)
+	if isChosen := t.Timeline != "" || t.Own == p.Timeline; p.NewerSnapshot != "" && !isChosen {
+		return Plan{}, refusal(ErrOutdated, "restore %s, or name the timeline %s to get %s", p.NewerSnapshot, p.Timeline, p.Point)
+	}
+	return p, err
 }
 
 // explainNoBase offers the ends of the other timelines.

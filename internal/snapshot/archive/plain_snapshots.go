@@ -1,0 +1,40 @@
+package archive
+
+import (
+	"context"
+	"regexp"
+	"slices"
+
+	"github.com/cozystack/etcd-operator/internal/snapshot/store"
+)
+
+// snapshotName matches the names that the operator gives to snapshots.
+var snapshotName = regexp.MustCompile(`^[a-z0-9.-]+\.db(\.zst)?(\.age)?$`)
+
+// snapshotAfter returns the URI of the newest snapshot that is no base, if the store has got it after the objects of a plan. Otherwise it
+// returns "". Only the store's own times are compared, because those of a copied bucket are all new.
+func (a Archive) snapshotAfter(ctx context.Context, p Plan, all []Outline) (string, error) {
+	end := p.Base.Snapshot.Modified
+	for _, s := range p.Segments {
+		end = later(end, s.Modified)
+	}
+	newest := store.Object{Modified: end.Add(handover)}
+	for o, err := range a.Folder.List(ctx, store.Listing{Shallow: true}) {
+		if err != nil {
+			return "", err
+		}
+		if o.Modified.After(newest.Modified) && snapshotName.MatchString(o.Name) && !isBase(all, o.Name) {
+			newest = o
+		}
+	}
+	if newest.Name == "" {
+		return "", nil
+	}
+	return a.Folder.URI() + "/" + newest.Name, nil
+}
+
+func isBase(all []Outline, snapshot string) bool {
+	return slices.ContainsFunc(all, func(o Outline) bool {
+		return slices.ContainsFunc(o.Bases, func(b Base) bool { return b.Snapshot.Name == snapshot })
+	})
+}
