@@ -20,6 +20,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive/archivetest"
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
+	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -156,6 +157,9 @@ func (l *life) restoresTime(at time.Time) {
 // checkRetention requires that no event but a loss shortens the window, also in earlier timelines. Users may have to find keys for it.
 func (l *life) checkRetention() {
 	var start time.Time
+	if l.schedule().Spec.Continuous == nil { // the archive expires with its snapshots
+		l.kept = nil
+	}
 	if keep := l.schedule().Spec.Retention; keep.KeepFor != nil {
 		start = time.Now().Add(-keep.KeepFor.Duration)
 	} else if n := len(l.scheduledAt) - int(*keep.KeepLast); n >= 0 {
@@ -182,8 +186,8 @@ func (l *life) checkChoice(target archive.Target) {
 		return
 	}
 	l.must(err)
-	all := must(from.Outlines(l.ctx))
-	for _, o := range all {
+	l.checkSnapshotsAfter(p, target)
+	for _, o := range must(from.Outlines(l.ctx)) {
 		isNamed := slices.ContainsFunc(p.PassedOver, func(end archive.Point) bool { return end.Timeline == o.ID })
 		switch {
 		case o.ID == p.Timeline && o.End.Revision != p.Revision:
@@ -191,6 +195,21 @@ func (l *life) checkChoice(target archive.Target) {
 		case len(o.Bases) == 0, l.continues(l.timeline(p.Timeline), o):
 		case !isNamed, p.Timeline != target.Own:
 			l.fail("the end is %s, which passes over %s; named: %t", p.Point, o.End, isNamed)
+		}
+	}
+}
+
+// checkSnapshotsAfter requires the same for a snapshot that is newer than the archive.
+func (l *life) checkSnapshotsAfter(p archive.Plan, target archive.Target) {
+	for _, s := range l.snapshots() {
+		a := s.Status.Artifact
+		if a == nil || a.ClusterID != p.Timeline || a.Revision <= p.Revision || !prerequisite.LiesAt(&s, l.destination()) {
+			continue
+		}
+		_, isGone := l.reader().Folder.Get(l.ctx, store.Object{Name: storedName(&s)})
+		isClearlyNewer := isGone == nil && s.Status.CompletedAt.After(p.Time.Add(2*time.Minute)) && !l.stores.isLocked
+		if isClearlyNewer && (p.NewerSnapshot == "" || p.Timeline != target.Own) {
+			l.fail("the end is %s, which passes over %s; named: %q", p.Point, s.Name, p.NewerSnapshot)
 		}
 	}
 }

@@ -45,6 +45,12 @@ var passingEvents = map[string]func(*life){
 	"suspend": func(l *life) {
 		l.meanwhile(func(isOn bool) { l.editSchedule(func(s *v1alpha2.EtcdSnapshotScheduleSpec) { s.Suspend = isOn }) })
 	},
+	"turn archiving off": func(l *life) {
+		continuous := map[bool]*v1alpha2.ContinuousBackup{false: {}}
+		l.meanwhile(func(isOn bool) {
+			l.editSchedule(func(s *v1alpha2.EtcdSnapshotScheduleSpec) { s.Continuous = continuous[isOn] })
+		})
+	},
 	"the keys are invalid":  (*life).spoilKeys,
 	"a clock is ahead":      func(l *life) { l.moveToWrongClock(l.upTo(time.Hour)) },
 	"a clock is behind":     func(l *life) { l.moveToWrongClock(-l.upTo(time.Hour)) },
@@ -59,7 +65,8 @@ func (l *life) meanwhile(fault func(isOn bool)) {
 	fault(true)
 	l.wait(l.upTo(15 * time.Minute))
 	l.happen(lastingEvents)
-	l.wait(l.upTo(15 * time.Minute))
+	l.wait(keyDelay + l.upTo(15*time.Minute))
+	l.check()
 	l.note("the fault ends")
 	fault(false)
 	l.wait(keyDelay)

@@ -76,9 +76,6 @@ func live(t *testing.T, seed int) {
 		l.check()
 	}
 	l.returnKeys()
-	l.editSchedule(func(s *v1alpha2.EtcdSnapshotScheduleSpec) {
-		s.Suspend, s.Continuous = false, &v1alpha2.ContinuousBackup{}
-	})
 	l.wait(20 * time.Minute)
 	l.check()
 	l.checkRecovered()

@@ -204,26 +204,26 @@ func highestRevision(timelines []archive.Outline) (highest int64) {
 
 func TestASurveyFindsALostSegmentWithoutListingTheWholeWeek(t *testing.T) {
 	w := newWorld(t)
-	w.Tick = time.Hour
+	w.Tick = time.Hour / 2
 	var segments []archive.Segment
 	for hour := range 7 * 24 {
 		if hour%6 == 0 {
 			w.Snapshot()
 		}
-		segments = append(segments, w.storeUpTo(w.Revision+1))
+		segments = append(segments, w.storeUpTo(w.Revision+1), w.storeUpTo(w.Revision+1))
 	}
 	counter := &countingFolder{Folder: w.folder}
 	in, survey := archive.Archive{Folder: counter}, archive.Survey{Timeline: "a1"}
 	check(t, survey.Update(t.Context(), in))
 	equal(t, survey.Promise(w.Revision).Needs, int64(0))
 
-	lost := segments[len(segments)-4]
+	lost := segments[len(segments)-8]
 	w.remove(lost.Name)
 	counter.listed.Store(0)
 	survey.ForgetRecent()
 	check(t, survey.Update(t.Context(), in))
 	equal(t, survey.Promise(w.Revision).Needs, lost.Last)
-	if hours := counter.listed.Load(); hours > 8 {
-		t.Errorf("listed %d hours", hours)
+	if n := counter.listed.Load(); n > 2*8 {
+		t.Errorf("listed %d segments, which is more than eight hours", n)
 	}
 }

@@ -3,7 +3,7 @@ package archive
 import (
 	"context"
 	"errors"
-	"maps"
+	"reflect"
 	"slices"
 	"time"
 
@@ -28,6 +28,7 @@ type hourSummary struct {
 	runs             map[encryption.KeyName][]run
 	segments, hidden int
 	bytes            int64
+	isStale          bool
 }
 
 // Update lists the snapshots, the newest known hour, and the hours that are new or forgotten.
@@ -53,7 +54,7 @@ func (s *Survey) updateWith(ctx context.Context, a Archive, bases []Base) error 
 		newest = later(newest, hour)
 	}
 	summaries, err := inParallel(ctx, hours, func(ctx context.Context, hour time.Time) (hourSummary, error) {
-		if known, exists := s.hours[hour]; exists && hour.Before(newest) {
+		if known, exists := s.hours[hour]; exists && !known.isStale && hour.Before(newest) {
 			return known, nil
 		}
 		segments, err := list(ctx, a.Folder, store.Listing{Prefix: hourFolder(s.Timeline, hour)}, ParseSegment)
@@ -108,13 +109,27 @@ func summarize(segments []Segment) hourSummary {
 // ForgetRecent makes the next Update list all segments again that a restore of the end needs.
 func (s *Survey) ForgetRecent() {
 	if bases := s.usableBases(); len(bases) > 0 {
-		since := bases[len(bases)-1].Time.Add(-handover).Truncate(time.Hour)
-		maps.DeleteFunc(s.hours, func(hour time.Time, _ hourSummary) bool { return hour.After(since) }) // Update lists the newest that is left
+		s.forgetFrom(bases[len(bases)-1].Time.Add(-handover).Truncate(time.Hour))
 	}
 }
 
+// forgetFrom leaves the summaries in place, because the next Update may fail.
+func (s *Survey) forgetFrom(first time.Time) {
+	for hour, summary := range s.hours {
+		summary.isStale = summary.isStale || !hour.Before(first)
+		s.hours[hour] = summary
+	}
+}
+
+// ChangeReader judges the last listing by another reader. It reports whether that differs from the last one.
+func (s *Survey) ChangeReader(r task.Reader) bool {
+	differs := !reflect.DeepEqual(r, s.reader)
+	s.reader = r
+	return differs
+}
+
 // ForgetAll makes the next Update list all segments again.
-func (s *Survey) ForgetAll() { clear(s.hours) }
+func (s *Survey) ForgetAll() { s.forgetFrom(time.Time{}) }
 
 // Lists reports whether a stored snapshot is a base.
 func (s *Survey) Lists(snapshot string) bool {

@@ -32,6 +32,7 @@ type surveyor struct {
 	earlier map[string]*archive.Survey // the other timelines with the cluster's name
 	rival   string
 	orders  task.Orders // of the last survey
+	stored  int64       // the last revision before it
 
 	startedAt, listedAt, recentAt, wholeAt, othersAt time.Time
 }
@@ -69,6 +70,7 @@ func (s *surveyor) survey(ctx context.Context, in archive.Archive) error {
 	in.Reader = before.orders.Reader
 	s.forgetStale(before)
 	if err := s.own.Update(ctx, in); err != nil {
+		s.judgeAgain(in.Reader)
 		return err
 	}
 	if s.areOthersDue() {
@@ -76,17 +78,30 @@ func (s *surveyor) survey(ctx context.Context, in archive.Archive) error {
 			return err
 		}
 	}
-	s.orders, s.listedAt = before.orders, s.Now()
+	s.orders, s.stored, s.listedAt = before.orders, before.Stored, s.Now()
 	promise, keys := s.own.Promise(before.Stored), s.neededKeys()
 	s.board.change(func(f *facts) {
 		f.Surveyed, f.isSurveyed = true, f.lastBreak == before.lastBreak
-		f.Since, f.Gaps, f.NeedsSnapshot = promise.Since, gapsOf(promise), promise.Needs
+		f.notePromise(promise)
 		f.Keys, f.Rival, f.Unlisted = keys, s.rival, ""
 		if !s.own.Lists(s.orders.Newest) {
 			f.Unlisted = s.orders.Newest
 		}
 	})
 	return nil
+}
+
+// judgeAgain withdraws what a new reader cannot use, while the store does not answer.
+func (s *surveyor) judgeAgain(reader task.Reader) {
+	if s.stored == 0 || !s.own.ChangeReader(reader) {
+		return
+	}
+	promise := s.own.Promise(s.stored)
+	s.board.change(func(f *facts) { f.notePromise(promise) })
+}
+
+func (f *facts) notePromise(p archive.Promise) {
+	f.Since, f.Gaps, f.NeedsSnapshot = p.Since, gapsOf(p), p.Needs
 }
 
 // forgetStale makes the next listing cover the segments that may have changed.
