@@ -132,7 +132,7 @@ func (f pointFetch) fetchTarget(ctx context.Context) (archive.Point, []archive.O
 		return archive.Point{}, nil, err
 	}
 	target := archive.TargetOf(f.task.Until.Target)
-	if !target.IsEnd() { // the own end may be that of a cluster that was created again empty
+	if !target.IsEnd() { // a cluster that was created again empty must not hide the old end
 		target.Own = f.task.Until.Own
 	}
 	switch pin, err := f.pinned(); {

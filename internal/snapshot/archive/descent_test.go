@@ -151,7 +151,7 @@ func TestTheEndDoesNotPassOverASnapshotFromAfterTheArchive(t *testing.T) {
 	w.replace("before.db", nil)
 	w.Snapshot()
 	w.storeUpTo(4)
-	w.Now = w.Now.Add(72 * time.Hour)
+	w.Now = w.Now.Add(time.Second)
 	w.replace("notes.txt", nil)
 	equal(t, w.resolve(archive.Target{}).NewerSnapshot, "")
 
@@ -159,4 +159,12 @@ func TestTheEndDoesNotPassOverASnapshotFromAfterTheArchive(t *testing.T) {
 	w.refuses(archive.Target{}, archive.ErrOutdated)
 	equal(t, w.resolve(archive.Target{Timeline: "a1"}).NewerSnapshot, "s3://etcd/demo/nightly.db.zst")
 	equal(t, w.resolve(archive.Target{Revision: 3}).Revision, int64(3))
+
+	w.remove("nightly.db.zst")
+	w.Now = w.Now.Add(72 * time.Hour)
+	for _, name := range w.names("") { // as a tool does that copies the bucket
+		w.Now = w.Now.Add(time.Second)
+		w.replace(name, w.read(name))
+	}
+	equal(t, w.resolve(archive.Target{}).NewerSnapshot, "")
 }

@@ -12,13 +12,16 @@ import (
 var snapshotName = regexp.MustCompile(`^[a-z0-9.-]+\.db(\.zst)?(\.age)?$`)
 
 // snapshotAfter returns the URI of the newest snapshot that is no base, if the store has got it after the objects of a plan. Otherwise it
-// returns "". Only the store's own times are compared, because those of a copied bucket are all new.
+// returns "". Only the store's own times are compared, so no clock of a node matters.
 func (a Archive) snapshotAfter(ctx context.Context, p Plan, all []Outline) (string, error) {
 	end := p.Base.Snapshot.Modified
 	for _, s := range p.Segments {
 		end = later(end, s.Modified)
 	}
-	newest := store.Object{Modified: end.Add(handover)}
+	if isCopy := p.Base.Snapshot.Modified.Sub(p.Base.Time) > margin; isCopy { // objects are copied in any order
+		end = end.Add(margin)
+	}
+	newest := store.Object{Modified: end}
 	for o, err := range a.Folder.List(ctx, store.Listing{Shallow: true}) {
 		if err != nil {
 			return "", err

@@ -27,5 +27,5 @@ func (a *Archiver) Now() time.Time {
 
 // notePassed takes the time of a stored segment.
 func (a *Archiver) notePassed(s archive.Segment) {
-	a.passed.Store(&passedTime{s.PassedTime(), time.Now()})
+	a.passed.Store(&passedTime{s.PassedTime(), time.Now()}) //nolint:forbidigo // only its monotonic reading counts
 }
