@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -71,7 +72,11 @@ func sourceNotArchived(s *Subject) string {
 		return ""
 	}
 	for _, schedule := range s.Schedules {
-		if schedule.Spec.Continuous != nil && task.SamePlace(task.Source(*restore.Source), schedule.Spec.Destination) {
+		switch at := schedule.Spec.Destination; {
+		case schedule.Spec.Continuous == nil || !task.SamePlace(task.Source(*restore.Source), at):
+		case at.EncryptionSecretRef != nil && !equality.Semantic.DeepEqual(at.EncryptionSecretRef, restore.Source.EncryptionSecretRef):
+			return "after a disaster the cluster needs the keys in Secret " + at.EncryptionSecretRef.Name + ", but its source does not name that"
+		default:
 			return ""
 		}
 	}

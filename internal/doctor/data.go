@@ -72,7 +72,7 @@ func backupFailing(s *Subject) string {
 		}
 		ready := meta.FindStatusCondition(schedule.Status.Conditions, v1alpha2.ConditionReady)
 		if ready != nil && ready.Status == metav1.ConditionFalse && !schedule.Spec.Suspend {
-			return fmt.Sprintf("the schedule %s takes no snapshots: %s", schedule.Name, ready.Message)
+			return fmt.Sprintf("the schedule %s is not ready: %s", schedule.Name, ready.Message)
 		}
 	}
 	return ""

@@ -313,3 +313,15 @@ func TestCommandsInRemediesWorkWhenPasted(t *testing.T) {
 		}
 	}
 }
+
+func TestTheSourceForADisasterNeedsTheKeysOfTheArchive(t *testing.T) {
+	s := healthy()
+	at := &addArchive(s).Spec.Destination
+	at.S3 = &v1alpha2.S3Location{Bucket: "etcd", Key: "demo"}
+	s.Cluster.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Source: at.DeepCopy(), OrEmpty: true}}
+	plain := sourceNotArchived(s)
+	at.EncryptionSecretRef = &corev1.LocalObjectReference{Name: "keys"}
+	if encrypted := sourceNotArchived(s); plain != "" || !strings.Contains(encrypted, "Secret keys") {
+		t.Errorf("found %q for a plain archive, and %q for an encrypted one", plain, encrypted)
+	}
+}

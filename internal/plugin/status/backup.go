@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -24,6 +25,9 @@ func (s *Cluster) ReadSchedules(ctx context.Context, from client.Reader, now tim
 		if archive := backup.ArchiveOf(&schedules[i]); archive != nil {
 			s.Archives = append(s.Archives, *archive)
 		}
+		if ready := meta.FindStatusCondition(schedules[i].Status.Conditions, v1alpha2.ConditionReady); ready != nil && ready.Status == "False" {
+			s.scheduleProblems = append(s.scheduleProblems, schedules[i].Name+": "+ready.Message)
+		}
 	}
 	if s.LastSnapshot == nil {
 		s.findFirstSnapshot(schedules, now)
@@ -31,6 +35,9 @@ func (s *Cluster) ReadSchedules(ctx context.Context, from client.Reader, now tim
 }
 
 func (s Cluster) archivesText(p ui.Page) (text string) {
+	for _, problem := range s.scheduleProblems {
+		text += p.Field("Schedule", problem, ui.Yellow)
+	}
 	for _, archive := range s.Archives {
 		sentence, paint := archive.Sentence()
 		if len(s.Archives) > 1 {

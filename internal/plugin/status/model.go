@@ -89,7 +89,8 @@ type Cluster struct {
 	Notes []string `json:"notes,omitempty"`
 
 	// firstSnapshot says when the first snapshot comes. It is empty if there is one already, or if this is unknown.
-	firstSnapshot string
+	firstSnapshot    string
+	scheduleProblems []string // of those that are not ready
 }
 
 // ClusterList is the output of "status" for several clusters, from the status that the operator has written.
