@@ -102,7 +102,7 @@ func missingClaim(ctx context.Context, live client.Reader, namespace, name strin
 	case claim.Status.Phase == corev1.ClaimLost:
 		missing = "has lost its volume"
 	case !claim.DeletionTimestamp.IsZero():
-		missing = "is being deleted"
+		missing = "is being deleted, and waits for the deletion of the Pods that have used it, also finished ones"
 	default:
 		return backup.Obstacle{}, nil
 	}

@@ -3,6 +3,7 @@ package schedule
 import (
 	"context"
 	"fmt"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -62,6 +63,30 @@ func (r *Reconciler) enlargeClaim(ctx context.Context, s *scheduleState) {
 		log.FromContext(ctx).Info("cannot enlarge the PersistentVolumeClaim for snapshots, taking the snapshot anyway",
 			"claim", claimName(s.schedule), "error", err)
 	}
+}
+
+// claimInterval is the time between two looks at a claim that seems to be well.
+const claimInterval = 10 * time.Minute
+
+// seenClaim is what the last look at the claim of a schedule has shown.
+type seenClaim struct {
+	at, created time.Time
+	isMissing   bool
+}
+
+// lookAtClaim finds out between two snapshots that their claim is gone, or is another one by now.
+func (r *Reconciler) lookAtClaim(ctx context.Context, s *scheduleState, isUrgent bool) seenClaim {
+	key := client.ObjectKeyFromObject(s.schedule)
+	stored, _ := r.claims.Load(key)
+	if last, _ := stored.(seenClaim); !isUrgent && !last.isMissing && s.plan.Now.Sub(last.at).Abs() < claimInterval {
+		return last
+	}
+	claim := &corev1.PersistentVolumeClaim{}
+	err := r.Live.Get(ctx, client.ObjectKey{Namespace: key.Namespace, Name: claimName(s.schedule)}, claim)
+	seen := seenClaim{at: s.plan.Now, created: claim.CreationTimestamp.Time}
+	seen.isMissing = apierrors.IsNotFound(err) || claim.DeletionTimestamp != nil || claim.Status.Phase == corev1.ClaimLost
+	r.claims.Store(key, seen)
+	return seen
 }
 
 func claimName(schedule *v1alpha2.EtcdSnapshotSchedule) string {

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -37,4 +38,17 @@ func TestLostClaimDoesNotCauseEndlessWrites(t *testing.T) {
 	if writes := w.writes.Log[before:]; len(writes) > 2+int(w.now.Sub(eight).Minutes()) { // the status records a skipped run each minute
 		t.Errorf("%d writes in %s: %v; %s; events %v", len(writes), w.now.Sub(eight), writes[:4], w.conditions(), len(w.recorder.Events))
 	}
+}
+
+func TestADeletedClaimIsNoticedBetweenTwoSnapshots(t *testing.T) {
+	g, w := NewWithT(t), newWorld(t, "0 * * * *", withoutDestination)
+	w.snapshotDuration = time.Minute
+	w.run(65 * time.Minute)
+	g.Expect(w.listSnapshots()).To(Equal("09:00C"))
+	claim, err := w.claim()
+	g.Expect(err).To(Succeed())
+	g.Expect(w.store.Delete(t.Context(), claim)).To(Succeed())
+	w.run(30 * time.Minute)
+	g.Expect(w.claim()).Error().To(Succeed())
+	g.Expect(w.verified).To(Equal([]string{"09:00:00"}), "one verification shows whether the new claim has the snapshot")
 }

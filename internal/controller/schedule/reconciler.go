@@ -31,7 +31,8 @@ type Reconciler struct {
 	Meter    *metrics.Meter
 	Now      func() time.Time
 
-	keys sync.Map // knownKeys for each schedule
+	keys   sync.Map // knownKeys for each schedule
+	claims sync.Map // a seenClaim for each schedule
 }
 
 // +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdclusters,verbs=get;list;watch
@@ -49,6 +50,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if apierrors.IsNotFound(err) {
 		r.Meter.ForgetSchedule(req.NamespacedName)
 		r.keys.Delete(req.NamespacedName)
+		r.claims.Delete(req.NamespacedName)
 		return reconcile.Result{}, nil
 	}
 	if err != nil {

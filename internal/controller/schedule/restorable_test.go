@@ -130,3 +130,11 @@ func TestTheNewestSnapshotNamesTheKeysOfAnEarlierLife(t *testing.T) {
 	w.run(time.Minute)
 	g.Expect(w.schedule().Status.NeededKeys).To(BeEmpty())
 }
+
+func TestAllKeysAreNeededUntilTheFirstSnapshot(t *testing.T) {
+	w := newArchiveWorld(t)
+	w.change(func(spec *v1alpha2.EtcdSnapshotScheduleSpec) { spec.Continuous = nil })
+	w.rotateKey()
+	w.settle()
+	w.Expect(w.schedule().Status.NeededKeys).To(HaveLen(2))
+}

@@ -125,6 +125,7 @@ func (s *scheduleState) readSnapshots(ctx context.Context, from client.Reader) e
 	if err := from.List(ctx, &clusters, within, prerequisite.MayRestore()); err != nil {
 		return fmt.Errorf("list EtcdClusters: %w", err)
 	}
+	destination, _ := task.DestinationOf(s.schedule)
 	for i := range snapshots.Items {
 		snapshot := &snapshots.Items[i]
 		if snapshot.Spec.ClusterRef != s.schedule.Spec.ClusterRef {
@@ -132,6 +133,7 @@ func (s *scheduleState) readSnapshots(ctx context.Context, from client.Reader) e
 		}
 		s.snapshots[snapshot.Name] = snapshot
 		planned := planSnapshot(snapshot)
+		planned.InStore = task.SamePlace(snapshot.Spec.Destination, destination)
 		planned.Base = prerequisite.IsBaseAt(snapshot, s.schedule.Spec.Destination)
 		s.judge(snapshot, &planned)
 		planned.Needed = slices.ContainsFunc(clusters.Items, func(c v1alpha2.EtcdCluster) bool { return prerequisite.RestoresFrom(&c, snapshot) })
@@ -148,10 +150,14 @@ func (r *Reconciler) checkStore(ctx context.Context, s *scheduleState) {
 	for _, snapshot := range s.snapshots {
 		doubt = doubt || isStoreMissing(snapshot.Status.Conditions)
 	}
+	destination, operatorProvides := task.DestinationOf(s.schedule)
+	if destination.PVC != nil {
+		claim := r.lookAtClaim(ctx, s, doubt)
+		doubt, s.plan.StoreCreated = doubt || claim.isMissing, claim.created
+	}
 	if !doubt {
 		return
 	}
-	destination, operatorProvides := task.DestinationOf(s.schedule)
 	s.plan.Obstacle = prerequisite.MissingFor(ctx, r.Live, s.schedule.Namespace, destination)
 	if operatorProvides && s.plan.Obstacle.Reason == v1alpha2.ReasonClaimMissing { // a claim that has lost its volume has this reason too
 		exists, err := prerequisite.Exists(ctx, r.Live, &corev1.PersistentVolumeClaim{}, s.schedule.Namespace, destination.PVC.ClaimName)

@@ -258,6 +258,23 @@ func verifyNewest(s Schedule) (ScheduleDecision, bool) {
 		Message: fmt.Sprintf("requesting the verification of %s: verify.period is %s", newest.Name, s.VerificationPeriod)}, true
 }
 
+// verifyInNewStore verifies the snapshots that are older than their claim, one at a time. The claim may be empty, or be bound to the old
+// volume again. Those that fail count no more.
+func verifyInNewStore(s Schedule) (ScheduleDecision, bool) {
+	isPending := func(o ScheduledSnapshot) bool { return o.Verification.Pending }
+	if s.Obstacle.Reason != "" || s.StoreCreated.IsZero() || slices.ContainsFunc(s.Snapshots, isPending) {
+		return ScheduleDecision{}, false
+	}
+	for _, o := range slices.Backward(s.Completed()) {
+		isOlder := o.EndedAt.Before(s.StoreCreated) && o.Created.Before(s.StoreCreated)
+		if o.InStore && isOlder && o.Verification.StartedAt.Before(s.StoreCreated) && !s.isFuture(s.StoreCreated) {
+			return ScheduleDecision{Step: RequestVerification{o.Name}, Reason: "DrillRequested",
+				Message: "requesting the verification of " + o.Name + ": its PersistentVolumeClaim was created again"}, true
+		}
+	}
+	return ScheduleDecision{}, false
+}
+
 // nextVerification returns when the next verification is due. It returns zero if none is: there is no snapshot to verify, or a
 // verification is in progress.
 func (s Schedule) nextVerification() time.Time {

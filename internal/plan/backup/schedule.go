@@ -37,7 +37,9 @@ type Schedule struct {
 	Obstacle       Obstacle // something that people have to provide before a snapshot can be stored
 	// LacksClaim means that the operator has to provide a PersistentVolumeClaim for the snapshots, and it does not exist yet.
 	LacksClaim bool
-	Refused    string // why Kubernetes rejected a new EtcdSnapshot in this pass
+	// StoreCreated is when the claim for the snapshots was created, by the clock of the API server. It is zero for a bucket.
+	StoreCreated time.Time
+	Refused      string // why Kubernetes rejected a new EtcdSnapshot in this pass
 	// ChangeRefused is why Kubernetes rejected a change of the schedule or of a snapshot, or a deletion, in this pass.
 	ChangeRefused string
 
@@ -67,6 +69,7 @@ type ScheduledSnapshot struct {
 	ClusterID string
 	Revision  int64
 	Store     string // the destination with its credentials: if one store refuses a deletion, another may not
+	InStore   bool   // it lies at the present destination
 	Base      bool   // it belongs to the archive at the present destination
 	Extra     bool   // it was taken for the archive, outside the times of the schedule
 	// Unreadable means that a restore cannot use it now: the cluster's etcd is older, or the schedule's Secret lacks its key.
@@ -174,7 +177,7 @@ func NextSchedule(s Schedule) ScheduleDecision {
 		decide func(Schedule) (ScheduleDecision, bool)
 	}{
 		{"delete-snapshots", deleteScheduleSnapshots}, {"finalizer", keepFinalizer}, {"claim", provideClaim}, {"run", runSchedule},
-		{"verify", verifyNewest}, {"retention", deleteExpiredSnapshot}, {"access", updateAccess},
+		{"new-store", verifyInNewStore}, {"verify", verifyNewest}, {"retention", deleteExpiredSnapshot}, {"access", updateAccess},
 	}
 	for _, rule := range rules {
 		if d, decided := rule.decide(s); decided {
