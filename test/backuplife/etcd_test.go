@@ -65,7 +65,8 @@ func (l *timeline) write(number int) {
 		row := l.model.Txn(archivetest.Op{Key: key, Value: fmt.Sprint(l.model.Revision), Delete: exists && number%2 == 1}).Rows[0]
 		kv := must(row.Decode())
 		l.states = append(l.states, state{l.model.Revision, time.Now(), l.model.Keys(), etcd.Event{
-			Deleted: row.Deleted, Key: kv.Key, Value: kv.Value, CreateRevision: kv.CreateRevision, ModRevision: l.model.Revision, Version: kv.Version,
+			Deleted: row.Deleted, Key: kv.Key, Value: kv.Value,
+			CreateRevision: kv.CreateRevision, ModRevision: l.model.Revision, Version: kv.Version,
 		}})
 	})
 }

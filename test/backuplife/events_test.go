@@ -109,7 +109,7 @@ func (l *life) returnKeys() {
 	l.lostKeys = ""
 }
 
-// removeUnneededKeys follows the manual. The removed keys are gone for good.
+// removeUnneededKeys follows the manual. Nobody keeps the removed keys.
 func (l *life) removeUnneededKeys() {
 	needed := l.schedule().Status.NeededKeys
 	for _, s := range l.snapshots() {
@@ -276,7 +276,7 @@ func (l *life) loseObject() {
 // moveStore keeps the name of the bucket and the prefix.
 func (l *life) moveStore() {
 	l.editSchedule(func(s *v1alpha2.EtcdSnapshotScheduleSpec) {
-		s.Destination.S3.Endpoint = fmt.Sprintf("https://%d.example", l.nextNumber())
+		s.Destination.S3.Endpoint = fmt.Sprintf("https://%d.test", l.nextNumber())
 	})
 	l.kept = nil
 }

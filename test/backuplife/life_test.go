@@ -98,6 +98,21 @@ func (l *life) upTo(limit time.Duration) time.Duration {
 	return time.Duration(l.random.Int64N(int64(limit)))
 }
 
+func TestALostSegmentShowsInTime(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 1, "6h", v1alpha2.SnapshotRetention{KeepLast: new(int32(2))})
+		w.wait(150 * time.Minute) // a young archiver lists more often
+		segments := must(w.reader().Segments(w.ctx, w.present.id, time.Now().Add(-2*time.Hour)))
+		lost := segments[slices.IndexFunc(segments, func(s archive.Segment) bool { return s.Last > s.After })]
+		w.must(w.reader().Folder.Delete(w.ctx, lost.Name))
+		w.wait(objectDelay)
+		if gaps := w.schedule().Status.Continuous.Gaps; len(gaps) != 1 || gaps[0].ResumedAt != lost.Last || gaps[0].ClosedAt == nil {
+			t.Errorf("after the loss of %s, the gaps are %+v", lost.Name, gaps)
+		}
+	})
+}
+
 // TestChecksAddLittleToABusyArchiver counts the requests of the last six hours. With BUSY_HOURS=186, the archive has a week of segments.
 func TestChecksAddLittleToABusyArchiver(t *testing.T) {
 	t.Parallel()

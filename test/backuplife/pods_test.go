@@ -119,7 +119,7 @@ func (w *world) snapshots() []v1alpha2.EtcdSnapshot {
 	return all.Items
 }
 
-// playJobs does the work of the snapshot controller and its Jobs. What fails is tried again at the next call.
+// playJobs does the work of the snapshot controller and its Jobs. The next call repeats each step that fails.
 func (w *world) playJobs() {
 	for _, s := range w.snapshots() {
 		request := s.Annotations[v1alpha2.AnnotationVerify]

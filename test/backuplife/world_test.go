@@ -106,7 +106,7 @@ func newWorld(t *testing.T, seed int, every string, retention v1alpha2.SnapshotR
 		ClusterRef: corev1.LocalObjectReference{Name: demo.Name}, Schedule: "@every " + every, Retention: &retention,
 		ConcurrencyPolicy: v1alpha2.ConcurrencyForbid, Continuous: &v1alpha2.ContinuousBackup{},
 		Destination: v1alpha2.SnapshotLocation{
-			S3:                  &v1alpha2.S3Location{Endpoint: "https://a.example", Bucket: "etcd", Key: "demo", CredentialsSecretRef: w.newLogin()},
+			S3:                  &v1alpha2.S3Location{Endpoint: "https://a.test", Bucket: "etcd", Key: "demo", CredentialsSecretRef: w.newLogin()},
 			EncryptionSecretRef: w.newSecret(map[string][]byte{task.KeysFile: []byte(newKey())}),
 		},
 	})
@@ -225,7 +225,8 @@ func (w *world) startOperator() {
 	monitor := &schedule.Monitor{Clock: clock.RealClock{}, Ask: w.ask}
 	w.must(monitor.Start(ctx, newsQueue{hasNews: &w.hasNews}))
 	r := &schedule.Reconciler{
-		Client: w.kube, Live: w.kube, Names: w.kube, Recorder: &events.FakeRecorder{}, Meter: metrics.New(prometheus.NewRegistry()), Now: time.Now,
+		Client: w.kube, Live: w.kube, Names: w.kube, Recorder: &events.FakeRecorder{},
+		Meter: metrics.New(prometheus.NewRegistry()), Now: time.Now,
 	}
 	w.controllers = []reconcile.Reconciler{r, &schedule.ArchiveReconciler{Reconciler: r, Hear: monitor.Hear}}
 	w.dueAt, w.stopOperator = make([]time.Time, len(w.controllers)), stop
