@@ -193,7 +193,7 @@ func (s *archiveState) planArchiver(pod *corev1.Pod, heard Heard) backup.Archive
 			NeedsSnapshot: state.NeedsSnapshot, Gaps: readGaps(state.Gaps), Synced: state.Synced, Ended: state.Ended,
 			Obstacle: backup.Obstacle{Reason: string(state.Reason), Message: state.Message},
 			Surveyed: state.Surveyed, Since: state.Since, Unlisted: state.Unlisted, Keys: readKeyUses(state.Keys), Rival: state.Rival,
-			AheadUntil: state.AheadUntil,
+			AheadUntil: state.AheadUntil, SafeUntil: heard.At.Add(-state.Lag),
 		}
 	}
 	return p

@@ -26,7 +26,7 @@ const (
 // Heard is the last answer of an archiver.
 type Heard struct {
 	State  *task.ArchiverState // nil until it has answered
-	At     time.Time           // of that answer, or of the first question
+	At     time.Time           // of the question for that answer, or of the first question
 	Silent bool                // the last question got no answer
 }
 
@@ -101,11 +101,12 @@ func (m *Monitor) listen(ctx context.Context, target Target, l *listener, wake f
 		case <-l.askNow:
 		case <-m.Clock.After(askInterval):
 		}
+		askedAt := m.Clock.Now()
 		state, err := m.Ask(ctx, target.Address)
 		m.mu.Lock()
 		before := l.heard
 		if l.heard.Silent = true; err == nil {
-			l.heard = Heard{State: state, At: m.Clock.Now()}
+			l.heard = Heard{State: state, At: askedAt}
 		}
 		hasNews := summarize(before) != summarize(l.heard)
 		m.mu.Unlock()

@@ -138,3 +138,13 @@ func TestAllKeysAreNeededUntilTheFirstSnapshot(t *testing.T) {
 	w.settle()
 	w.Expect(w.schedule().Status.NeededKeys).To(HaveLen(2))
 }
+
+// A recovery promises all writes before this time.
+func TestTheEndIsNoLaterThanTheAnswerProves(t *testing.T) {
+	w, archiver := followingWorld(t)
+	w.answer(archiver, task.ArchiverState{CaughtUp: true, Stored: 9, Lag: 2 * time.Second})
+	proven := w.now.Add(-2 * time.Second)
+	w.now = w.now.Add(2 * time.Second)
+	w.changeCluster("QuorumLost", func(*v1alpha2.EtcdCluster) {})
+	w.Expect(w.expect("Following", 1).End.Time.Time).To(BeTemporally("==", proven))
+}

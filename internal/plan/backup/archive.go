@@ -68,7 +68,8 @@ type Archiver struct {
 // Answer is what an archiver reports about itself.
 type Answer struct {
 	Stored        int64
-	Lag           time.Duration // as of now
+	Lag           time.Duration // at the answer, or as of now if the archiver is silent
+	SafeUntil     time.Time     // the store has all writes that were acknowledged before
 	CaughtUp      bool
 	Spooling      bool // it holds changes that the store does not have yet
 	NeedsSnapshot int64

@@ -157,7 +157,7 @@ func (a Archive) restorableEnd(r ArchiveRecord) Point {
 	case a.isOn() && a.Serves && a.follows(best):
 		return Point{}
 	case best.Stored > r.End.Revision:
-		return Point{best.Stored, a.Now.Add(-best.Lag)}
+		return Point{best.Stored, best.SafeUntil}
 	}
 	return r.End
 }
