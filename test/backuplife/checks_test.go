@@ -98,18 +98,25 @@ func (l *life) restore(from archive.Archive, target archive.Target) (archive.Pla
 // checkPromise restores the ends of what the status promises, and a revision and a time in between.
 func (l *life) checkPromise() {
 	status := l.schedule().Status.Continuous
-	if l.archiving().Status == metav1.ConditionTrue {
-		l.restoresRevision(l.present.atTime(time.Now().Add(-allowedLag)))
-	}
+	isFollowing := l.archiving().Status == metav1.ConditionTrue
 	if status == nil || status.RestorableSince == nil {
+		if isFollowing {
+			l.fail("every change is archived, but nothing can be restored")
+		}
 		return
 	}
 	since, end := status.RestorableSince.Time, time.Now().Add(-allowedLag)
+	if last := l.present.atTime(end); isFollowing && end.After(since) && !isInGap(status.Gaps, last, end) {
+		l.restoresRevision(last)
+	}
 	if status.End != nil {
 		last := l.present.atRevision(status.End.Revision)
 		l.restoresRevision(last)
+		if at := status.End.Time.Time; len(l.wrongClocks) == 0 && l.present.atTime(at.Add(-time.Millisecond)).revision > last.revision {
+			l.fail("the end lacks writes from before its time")
+		}
 		end = last.at
-	} else if l.archiving().Status != metav1.ConditionTrue {
+	} else if !isFollowing {
 		return
 	}
 	if !end.After(since) || time.Now().Before(l.doubtUntil) {
@@ -162,8 +169,8 @@ func (l *life) checkRetention() {
 	}
 	if keep := l.schedule().Spec.Retention; keep.KeepFor != nil {
 		start = time.Now().Add(-keep.KeepFor.Duration)
-	} else if n := len(l.scheduledAt) - int(*keep.KeepLast); n >= 0 {
-		start = l.scheduledAt[n]
+	} else if n := len(l.windowStarts) - int(*keep.KeepLast); n >= 0 {
+		start = l.windowStarts[n]
 	}
 	l.kept = slices.DeleteFunc(l.kept, func(p point) bool { return !p.at.After(start.Add(tick)) })
 	from := archive.Archive{Folder: l.stores.bucket(l.destination()), Keys: parseKeys(l.allKeys)}

@@ -174,8 +174,12 @@ func (w *world) save(s *v1alpha2.EtcdSnapshot) {
 	s.Status.Phase, s.Status.CompletedAt, s.Status.Artifact = v1alpha2.SnapshotComplete, new(metav1.Now()), &artifact
 	s.Status.Conditions = nil
 	w.setStatus(s)
-	if s.Labels[v1alpha2.LabelSchedule] != "" && s.Annotations[v1alpha2.AnnotationExtraBase] == "" {
-		w.scheduledAt = append(w.scheduledAt, time.Now())
+	switch {
+	case s.Labels[v1alpha2.LabelSchedule] == "", s.Annotations[v1alpha2.AnnotationExtraBase] != "":
+	case resource.IsBase(s):
+		w.windowStarts = append(w.windowStarts, time.Now())
+	default: // it counts for keepLast, but no window begins with it
+		w.windowStarts = append(w.windowStarts, forever)
 	}
 }
 

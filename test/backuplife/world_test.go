@@ -54,8 +54,8 @@ type world struct {
 	stores       stores
 	timelines    []*timeline
 	present      *timeline
-	ticksToWrite int // on average
-	scheduledAt  []time.Time
+	ticksToWrite int         // on average
+	windowStarts []time.Time // one for each scheduled snapshot
 
 	archivers map[string]*process // by Pod
 	addresses sync.Map
