@@ -37,6 +37,9 @@ type point struct {
 }
 
 func (l *life) check() {
+	for time.Since(l.expiredAt) < expiryDelay {
+		l.wait(tick)
+	}
 	l.checkPromise()
 	l.checkRetention()
 	l.checkChoice(archive.Target{})

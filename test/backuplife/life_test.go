@@ -20,6 +20,7 @@ import (
 
 // The delays after which the status has to be true.
 const (
+	expiryDelay    = 5 * tick
 	keyDelay       = time.Minute + 5*tick
 	objectDelay    = 11 * time.Minute
 	oldObjectDelay = 6*time.Hour + objectDelay

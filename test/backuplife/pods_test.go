@@ -104,6 +104,7 @@ func (w *world) startPod(pod *corev1.Pod) {
 	} else {
 		agent.State.Terminated = &corev1.ContainerStateTerminated{}
 		pruned, err := archive.Archive{Folder: w.stores.connect(t.Location)}.PruneFor(w.ctx, *t.Archive)
+		w.expiredAt = time.Now()
 		w.note("the pruner deletes %d segments for %+v: %v", pruned.Segments, *t.Archive, err)
 		if err != nil {
 			agent.State.Terminated.ExitCode = 1
@@ -147,6 +148,7 @@ func (w *world) deleteStored(s *v1alpha2.EtcdSnapshot) {
 		return
 	}
 	w.note("%s is deleted", s.Name)
+	w.expiredAt = time.Now()
 	s.Finalizers = nil
 	w.must(w.kube.Update(w.ctx, s))
 }

@@ -55,6 +55,7 @@ type world struct {
 	timelines    []*timeline
 	present      *timeline
 	ticksToWrite int         // on average
+	expiredAt    time.Time   // when the operator last deleted something from the store
 	windowStarts []time.Time // one for each scheduled snapshot
 
 	archivers map[string]*process // by Pod

@@ -119,7 +119,7 @@ func (m *Monitor) listen(ctx context.Context, target Target, l *listener, wake f
 // summarize leaves out what changes with every write to etcd.
 func summarize(h Heard) string {
 	if s := h.State; s != nil {
-		return fmt.Sprintln(h.Silent, s.CaughtUp, s.NeedsSnapshot, len(s.Gaps), s.Synced, s.Ended, s.Reason, s.Since, s.Unlisted, s.Rival)
+		return fmt.Sprintln(h.Silent, s.CaughtUp, s.NeedsSnapshot, readGaps(s.Gaps), s.Synced, s.Ended, s.Reason, s.Since, s.Unlisted, s.Rival)
 	}
 	return fmt.Sprint(h.Silent)
 }

@@ -148,3 +148,11 @@ func TestTheEndIsNoLaterThanTheAnswerProves(t *testing.T) {
 	w.changeCluster("QuorumLost", func(*v1alpha2.EtcdCluster) {})
 	w.Expect(w.expect("Following", 1).End.Time.Time).To(BeTemporally("==", proven))
 }
+
+// A gap grows when retention deletes the snapshot that has closed it.
+func TestAGapThatGrowsIsNews(t *testing.T) {
+	closedAt := func(at time.Time) string {
+		return summarize(Heard{State: &task.ArchiverState{Gaps: []v1alpha2.ArchiveGap{{ResumedAt: 9, ClosedAt: &metav1.Time{Time: at}}}}})
+	}
+	NewWithT(t).Expect(closedAt(eight)).To(And(Equal(closedAt(eight)), Not(Equal(closedAt(eight.Add(time.Hour))))))
+}
