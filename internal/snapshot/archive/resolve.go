@@ -64,7 +64,8 @@ func (a Archive) Resolve(ctx context.Context, t Target) (Plan, error) {
 	}
 	p.NewerSnapshot, err = a.snapshotAfter(ctx, p, stored)
 	if isChosen := t.Timeline != "" || t.Own == p.Timeline; p.NewerSnapshot != "" && !isChosen {
-		return Plan{}, refusal(ErrOutdated, "start from the snapshot %s instead, or name the timeline %s to get %s", p.NewerSnapshot, p.Timeline, p.Point)
+		return Plan{}, refusal(ErrOutdated, "start from the snapshot %s instead, or name the timeline %s to get %s",
+			p.NewerSnapshot, p.Timeline, p.Point)
 	}
 	return p, err
 }
