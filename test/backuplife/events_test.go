@@ -109,7 +109,7 @@ func (l *life) returnKeys() {
 	l.lostKeys = ""
 }
 
-// removeUnneededKeys follows the manual. Nobody keeps the removed keys.
+// removeUnneededKeys follows the manual. The removed keys never return.
 func (l *life) removeUnneededKeys() {
 	needed := l.schedule().Status.NeededKeys
 	for _, s := range l.snapshots() {
