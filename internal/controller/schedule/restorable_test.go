@@ -156,3 +156,17 @@ func TestAGapThatGrowsIsNews(t *testing.T) {
 	}
 	NewWithT(t).Expect(closedAt(eight)).To(And(Equal(closedAt(eight)), Not(Equal(closedAt(eight.Add(time.Hour))))))
 }
+
+func TestASuspendedArchivePromisesNothingAfterADowngrade(t *testing.T) {
+	w, archiver := followingWorld(t)
+	w.answer(archiver, caughtUp)
+	w.snapshotDuration = time.Hour
+	w.run(8 * time.Hour)
+	w.change(func(spec *v1alpha2.EtcdSnapshotScheduleSpec) { spec.Suspend = true })
+	w.Expect(w.expect("Suspended", 0).RestorableSince).NotTo(BeNil())
+	newest := w.snapshots()[1]
+	newest.Status.Artifact.EtcdVersion = "3.7.4"
+	w.Expect(w.store.Status().Update(t.Context(), &newest)).To(Succeed())
+	w.changeCluster("QuorumHealthy", func(c *v1alpha2.EtcdCluster) { c.Spec.Version = "3.6.16" })
+	w.Expect(w.expect("Suspended", 0).RestorableSince).To(BeNil())
+}

@@ -83,6 +83,9 @@ func (a Archive) NextRecord() ArchiveRecord {
 func (a Archive) restorable(last ArchiveRecord) (since time.Time, gaps []Gap) {
 	best := a.best()
 	oldest, hasBase := a.firstBase(0)
+	if a.isNewestBaseUnreadable() { // only a survey shows whether segments lead from an older one to the end
+		oldest, hasBase = ScheduledSnapshot{}, false
+	}
 	isOlderVersion := best.answers() && best.CaughtUp && !best.Surveyed
 	hasExpired := !last.Since.IsZero() && last.Since.Before(oldest.Created)
 	hasReturned := last.Since.IsZero() && !a.isOn() // as when a key is back, and no archiver will look
@@ -95,6 +98,15 @@ func (a Archive) restorable(last ArchiveRecord) (since time.Time, gaps []Gap) {
 		last.Since = oldest.EndedAt
 	}
 	return last.Since, a.mergeGaps(last.Gaps, oldest.Revision)
+}
+
+func (a Archive) isNewestBaseUnreadable() bool {
+	for _, o := range slices.Backward(a.Completed()) {
+		if o.Base && o.ClusterID == a.ClusterID {
+			return o.Unreadable
+		}
+	}
+	return false
 }
 
 // hasSurvey reports whether an archiver has listed the present destination.
