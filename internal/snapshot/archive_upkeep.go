@@ -53,7 +53,7 @@ func (a *Agent) recordBase(ctx context.Context, t task.Task, saved v1alpha2.Snap
 // restore to a time before an accident would begin with data from after it.
 func (a *Agent) baseTime(ctx context.Context, in archive.Archive, timeline string, takenAt time.Time) (time.Time, error) {
 	last, _, err := in.LastSegment(ctx, timeline)
-	if passed := last.PassedTime(); passed.Sub(a.Now()) > clockSlack && passed.After(takenAt) {
+	if passed := last.PassedTime(); passed.Sub(a.Now()) > archive.ClockSlack && passed.After(takenAt) {
 		return passed, err
 	}
 	return takenAt, err

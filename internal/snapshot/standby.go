@@ -28,8 +28,6 @@ const (
 	listTimeout    = 20 * time.Second
 	// silenceLimit is longer than the time between two segments of an idle cluster.
 	silenceLimit = 7 * time.Minute
-	// clockSlack is how much the clocks of two nodes may differ. A timeline may seem to go on that long after the start of its child.
-	clockSlack = time.Minute
 )
 
 // standby is a fetch that follows its archive until the cluster is promoted. No etcd runs meanwhile: it would expire leases, and so use
@@ -263,14 +261,14 @@ func lastHeir(all []archive.Outline, id string) (heir archive.Outline, found boo
 
 // comesAfter reports whether a timeline descends from another one that had stopped by then.
 func comesAfter(o, earlier archive.Outline) bool {
-	return o.DescendsFrom(earlier.ID) && earlier.End.Time.Before(o.Start.Add(clockSlack)) &&
+	return o.DescendsFrom(earlier.ID) && earlier.End.Time.Before(o.Start.Add(archive.ClockSlack)) &&
 		(earlier.Ended || o.End.Time.Sub(earlier.End.Time) > silenceLimit)
 }
 
 // checkSuccessors returns an error if another cluster has taken the place of a silent primary, but lacks its newest data.
 func checkSuccessors(all []archive.Outline, own archive.Outline) error {
 	for _, o := range all {
-		if !own.Ended && comesAfter(o, own) {
+		if comesAfter(o, own) && o.End.Time.Sub(own.End.Time) > silenceLimit {
 			return fmt.Errorf("the timeline %s goes on from older data than that of %s, which the standby keeps: to follow it, create the "+
 				"standby again with it in until.timeline", o.ID, own.ID)
 		}

@@ -298,11 +298,17 @@ func TestALastingFolderTrustsANewCA(t *testing.T) {
 
 // After a disaster, a tool applies a manifest whose spec.bootstrap still names a snapshot.
 func TestAStandbyKeepsItsDataIfThePrimaryIsCreatedAgainFromOldData(t *testing.T) {
-	s := newStandbyTest(t)
-	s.beginTimeline(archive.Timeline{ID: "b", UID: "again", Parent: "a", ParentRevision: 2}, 100)
-	s.primary.Snapshot()
-	s.primary.Now = s.primary.Now.Add(2 * silenceLimit)
-	s.write("after the disaster")
-	s.reaches(5, "the timeline b")
-	s.serves(5, "fifth")
+	for _, wasPaused := range []bool{false, true} {
+		s := newStandbyTest(t)
+		if wasPaused {
+			s.primary.Writer.MarkEnd()
+			s.primary.Flush()
+		}
+		s.beginTimeline(archive.Timeline{ID: "b", UID: "again", Parent: "a", ParentRevision: 2}, 100)
+		s.primary.Snapshot()
+		s.primary.Now = s.primary.Now.Add(2 * silenceLimit)
+		s.write("after the disaster")
+		s.reaches(5, "the timeline b")
+		s.serves(5, "fifth")
+	}
 }

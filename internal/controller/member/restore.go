@@ -118,7 +118,7 @@ var fetchHints = map[task.Reason]string{
 	task.StoreMissing:     "; create the bucket, or create the cluster again with the right bucket",
 	task.SnapshotMissing:  "; put the snapshot at that location, or create the cluster again with the right location",
 	task.SnapshotDamaged:  "; no data was written: create the cluster again from another snapshot",
-	task.KeyMissing:       "; add the key to keys.txt in the Secret of encryptionSecretRef; to set that field, create the cluster again",
+	task.KeyMissing:       "; add the key to keys.txt in the Secret of encryptionSecretRef, or create the cluster again if it names none",
 	task.ChecksumMissing:  "; add the checksum as docs/operations/backup.md describes, and the fetch is retried",
 	task.SnapshotTooNew:   "; set spec.version to the minor version of the snapshot or a newer one",
 	task.ScratchFull:      "; free space on the node for a copy of the snapshot",

@@ -7,6 +7,9 @@ import (
 
 // This file says how the timelines of a prefix belong together. Only their records count: equal names and fitting times prove nothing.
 
+// ClockSlack is how much the clocks of two nodes may differ.
+const ClockSlack = time.Minute
+
 // maxAncestors limits the record of a timeline, and the status of its cluster.
 const maxAncestors = 16
 

@@ -6,9 +6,6 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 )
 
-// clockSlack is how much the clocks of two nodes may differ.
-const clockSlack = time.Minute
-
 // passedTime is a time that had certainly passed at a reading of the monotonic clock.
 type passedTime struct{ time, seenAt time.Time }
 
@@ -19,7 +16,7 @@ func (a *Archiver) Now() time.Time {
 	if passed == nil {
 		return now
 	}
-	if least := passed.time.Add(time.Since(passed.seenAt)); least.Sub(now) > clockSlack {
+	if least := passed.time.Add(time.Since(passed.seenAt)); least.Sub(now) > archive.ClockSlack {
 		return least
 	}
 	return now

@@ -144,8 +144,9 @@ func (s *session) follow(ctx context.Context) error {
 		return err
 	}
 	skipsBacklog := s.keepsCrashing
-	if s.keepsCrashing = false; skipsBacklog {
+	if skipsBacklog {
 		s.oversized = now.Revision
+		s.keepsCrashing = false
 	}
 	switch last := s.recorder.last(); {
 	case last == 0:

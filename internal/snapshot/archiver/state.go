@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -108,7 +109,7 @@ func (a *Archiver) State() task.ArchiverState {
 	f := a.board.read()
 	state := f.ArchiverState
 	state.Timeline, state.Ended = a.Timeline.ID, f.endStored || f.endPending
-	if f.storedAt.Sub(a.Now()) > clockSlack {
+	if f.storedAt.Sub(a.Now()) > archive.ClockSlack {
 		state.AheadUntil = f.storedAt.Truncate(time.Minute).Add(time.Minute)
 	}
 	if f.endStored && f.isStopped() && f.Stored >= f.orders.EndAt {
