@@ -11189,13 +11189,6 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
-              earlierKeys:
-                description: EarlierKeys are the old public keys that other snapshots
-                  in the prefix need. Those are from before the EtcdCluster was created.
-                items:
-                  type: string
-                type: array
-                x-kubernetes-list-type: atomic
               heldUp:
                 description: HeldUp is true while a Job of the snapshot waits for
                   a node, a disk or a quota. Other snapshots get its turn meanwhile.
@@ -11234,6 +11227,13 @@ spec:
                 - Complete
                 - Failed
                 type: string
+              prefixKeys:
+                description: PrefixKeys are the public keys that the snapshots in
+                  the prefix needed when this one was saved.
+                items:
+                  type: string
+                type: array
+                x-kubernetes-list-type: atomic
               progress:
                 description: Progress of the running attempt.
                 properties:

@@ -172,11 +172,11 @@ type EtcdSnapshotStatus struct {
 	// +optional
 	Artifact *SnapshotArtifact `json:"artifact,omitempty"`
 
-	// EarlierKeys are the old public keys that other snapshots in the prefix need. Those are from before the EtcdCluster was created.
+	// PrefixKeys are the public keys that the snapshots in the prefix needed when this one was saved.
 	//
 	// +listType=atomic
 	// +optional
-	EarlierKeys []string `json:"earlierKeys,omitempty"`
+	PrefixKeys []string `json:"prefixKeys,omitempty"`
 
 	// Verification is the last verification of the snapshot. The condition Verified has the result that counts.
 	// +optional

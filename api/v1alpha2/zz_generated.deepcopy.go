@@ -2045,8 +2045,8 @@ func (in *EtcdSnapshotStatus) DeepCopyInto(out *EtcdSnapshotStatus) {
 		*out = new(SnapshotArtifact)
 		(*in).DeepCopyInto(*out)
 	}
-	if in.EarlierKeys != nil {
-		in, out := &in.EarlierKeys, &out.EarlierKeys
+	if in.PrefixKeys != nil {
+		in, out := &in.PrefixKeys, &out.PrefixKeys
 		*out = make([]string, len(*in))
 		copy(*out, *in)
 	}

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"strconv"
 	"strings"
-	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -43,8 +42,6 @@ type AgentIntent struct {
 	Adopt bool
 	// Archive is set if the snapshot belongs to the archive of a continuous backup.
 	Archive *task.ArchiveSettings
-	// EarlierLife is when the cluster was created, if a Save has to look for the keys of older snapshots.
-	EarlierLife time.Time
 	// Source is the etcd that a Save streams from.
 	Source AgentSource
 	// EtcdVersion is the version of etcd that a verification runs.
@@ -166,7 +163,7 @@ func agentTask(s *v1alpha2.EtcdSnapshot, in AgentIntent) task.Task {
 	if in.Kind == task.Save {
 		origin, _ := OriginOf(s)
 		t.Adopt, t.OriginalUID, t.Expect = in.Adopt, string(origin.UID), origin.Artifact
-		t.Endpoints, t.ClusterID, t.EarlierLife = in.Source.Endpoints, in.Source.ClusterID, in.EarlierLife
+		t.Endpoints, t.ClusterID = in.Source.Endpoints, in.Source.ClusterID
 		return t
 	}
 	t.Location, t.Exact = task.Exact(s), true

@@ -126,7 +126,7 @@ func (a *Agent) runInStore(ctx context.Context, kind task.Kind, t task.Task) (re
 	switch kind {
 	case task.Save:
 		if report.Artifact, err = a.save(ctx, t, place); err == nil {
-			report.EarlierKeys = a.earlierKeys(ctx, t)
+			report.PrefixKeys = a.prefixKeys(ctx, t)
 		}
 	case task.Delete:
 		err = a.deleteStored(ctx, t, place)

@@ -174,7 +174,7 @@ func (w *world) save(s *v1alpha2.EtcdSnapshot) {
 	}
 	w.note("%s is saved at revision %d", s.Name, artifact.Revision)
 	s.Status.Phase, s.Status.CompletedAt, s.Status.Artifact = v1alpha2.SnapshotComplete, new(metav1.Now()), &artifact
-	s.Status.Conditions = nil
+	s.Status.Conditions, s.Status.PrefixKeys = nil, []string{artifact.EncryptedFor}
 	w.setStatus(s)
 	switch {
 	case s.Labels[v1alpha2.LabelSchedule] == "", s.Annotations[v1alpha2.AnnotationExtraBase] != "":

@@ -68,9 +68,11 @@ func (r *ArchiveReconciler) measure(s *archiveState, record backup.ArchiveRecord
 
 // neededKeys returns the public keys of the snapshots, of those that an earlier life of the cluster has left, and of the archive.
 func (s *scheduleState) neededKeys() (keys []string) {
-	keys = slices.Clone(s.reader.Keys) // only a snapshot finds out what else lies in the prefix
 	if complete := s.plan.Completed(); len(complete) > 0 {
-		keys = slices.Clone(s.snapshots[complete[len(complete)-1].Name].Status.EarlierKeys)
+		keys = slices.Clone(s.snapshots[complete[len(complete)-1].Name].Status.PrefixKeys)
+	}
+	if len(keys) == 0 { // no snapshot has looked at the prefix yet; those of older operators did not
+		keys = slices.Clone(s.reader.Keys)
 	}
 	for _, snapshot := range s.snapshots {
 		if artifact := snapshot.Status.Artifact; artifact != nil && artifact.EncryptedFor != "" {

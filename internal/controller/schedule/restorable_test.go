@@ -123,7 +123,7 @@ func TestTheNewestSnapshotNamesTheKeysOfAnEarlierLife(t *testing.T) {
 	g, w := NewWithT(t), newWorld(t, "* * * * *", nil)
 	w.run(90 * time.Second)
 	first := w.snapshots()[0]
-	first.Status.EarlierKeys = []string{"age1earlier"}
+	first.Status.PrefixKeys = []string{"age1earlier"}
 	g.Expect(w.store.Status().Update(t.Context(), &first)).To(Succeed())
 	w.pass()
 	g.Expect(w.schedule().Status.NeededKeys).To(ConsistOf("age1earlier"))
@@ -169,4 +169,15 @@ func TestASuspendedArchivePromisesNothingAfterADowngrade(t *testing.T) {
 	w.Expect(w.store.Status().Update(t.Context(), &newest)).To(Succeed())
 	w.changeCluster("QuorumHealthy", func(c *v1alpha2.EtcdCluster) { c.Spec.Version = "3.6.16" })
 	w.Expect(w.expect("Suspended", 0).RestorableSince).To(BeNil())
+}
+
+func TestAllKeysAreNeededAfterASnapshotOfAnOlderOperator(t *testing.T) {
+	w, _ := followingWorld(t)
+	old := w.snapshots()[0]
+	old.Status.PrefixKeys = nil
+	w.Expect(w.store.Status().Update(t.Context(), &old)).To(Succeed())
+	w.rotateKey()
+	w.rotateKey()
+	w.settle()
+	w.Expect(w.schedule().Status.NeededKeys).To(HaveLen(3))
 }

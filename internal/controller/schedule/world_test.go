@@ -225,6 +225,9 @@ func (w *world) finish(s *v1alpha2.EtcdSnapshot) {
 		s.Status.Artifact = &v1alpha2.SnapshotArtifact{ClusterID: "1", Revision: w.revision, URI: "pvc://backup/" + s.Name, Checksum: "sha256:0"}
 		key, _ := prerequisite.PublicKey(w.t.Context(), w.store, s.Namespace, s.Spec.Destination)
 		s.Status.Artifact.EncryptedFor = string(key.Name())
+		if key != "" {
+			s.Status.PrefixKeys = []string{string(key.Name())}
+		}
 	}
 	kubetest.Must(w.t, w.store.Status().Update(w.t.Context(), s))
 }

@@ -75,7 +75,7 @@ func (s *snapshotState) readOutcome(t *backup.Attempt, job *batchv1.Job, pod *co
 		report = task.Report{Reason: task.Interrupted, Message: "the container of the Job ended without an error, but reported no result"}
 	}
 	if t.State == backup.AttemptSucceeded {
-		s.artifact, s.storedAt, s.earlierKeys = report.Artifact, report.StoredAt, report.EarlierKeys
+		s.artifact, s.storedAt, s.prefixKeys = report.Artifact, report.StoredAt, report.PrefixKeys
 		s.proofs[job.Name] = report.Proof
 		t.Message = report.Message
 		return

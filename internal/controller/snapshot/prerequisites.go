@@ -141,9 +141,6 @@ func (s *snapshotState) agentIntent(kind task.Kind) resource.AgentIntent {
 	if c := s.prerequisites.cluster; c != nil {
 		in.Members = &resource.WithoutFailedSettings(c).Spec
 		in.Customization = resource.RecordedCustomization(c)
-		if s.snapshot.Spec.Destination.EncryptionSecretRef != nil {
-			in.EarlierLife = c.CreationTimestamp.Time
-		}
 		return in
 	}
 	for _, job := range s.jobs {

@@ -47,7 +47,7 @@ func (r *Reconciler) buildStatus(s *snapshotState, d backup.SnapshotDecision) v1
 		st.Progress = s.progress
 	}
 	if st.Phase == v1alpha2.SnapshotComplete && st.Artifact == nil && d.Basis != nil {
-		st.Artifact, st.EarlierKeys = s.artifactOf(d.Basis), s.earlierKeys
+		st.Artifact, st.PrefixKeys = s.artifactOf(d.Basis), s.prefixKeys
 		d.Message = artifactSummary(st.Artifact)
 		if !s.storedAt.IsZero() {
 			s.setAdopted(&st)

@@ -214,10 +214,10 @@ func TestVerificationOutlivesTheSecretThatItsPodWaitsFor(t *testing.T) {
 func TestASnapshotRecordsTheKeysOfAnEarlierLife(t *testing.T) {
 	w, report := newWorld(t, nil), successReport()
 	w.settle()
-	report.EarlierKeys = []string{"age1earlier"}
+	report.PrefixKeys = []string{"age1earlier"}
 	w.endAgent("now-1", report)
 	w.settle()
-	if got := w.snapshot().Status.EarlierKeys; !slices.Equal(got, report.EarlierKeys) {
+	if got := w.snapshot().Status.PrefixKeys; !slices.Equal(got, report.PrefixKeys) {
 		t.Errorf("the status has %q", got)
 	}
 }

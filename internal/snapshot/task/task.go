@@ -75,8 +75,6 @@ type Task struct {
 	ClusterID string `json:"clusterID,omitempty"`
 	// ServerName is the expected name in the members' certificates, if it differs from the host of the endpoint.
 	ServerName string `json:"serverName,omitempty"`
-	// EarlierLife makes Save report the keys of the snapshots in its prefix that were stored before this time.
-	EarlierLife time.Time `json:"earlierLife,omitzero"`
 	// Archive is set if the task belongs to a continuous backup.
 	Archive *ArchiveSettings `json:"archive,omitempty"`
 
@@ -220,8 +218,8 @@ type Report struct {
 	EndedAt   time.Time                  `json:"endedAt,omitzero"`
 	// Ancestors are the points from which the timeline of Point and those before it began.
 	Ancestors []v1alpha2.ArchivePoint `json:"ancestors,omitempty"`
-	// EarlierKeys answers Task.EarlierLife.
-	EarlierKeys []string `json:"earlierKeys,omitempty"`
+	// PrefixKeys are the keys that the snapshots in the prefix need, after a Save.
+	PrefixKeys []string `json:"prefixKeys,omitempty"`
 }
 
 // MemberData is what the data directory of a member contains.

@@ -13,7 +13,6 @@ import (
 
 func TestTheKeysOfAnEarlierLifeAreFound(t *testing.T) {
 	g, p := NewWithT(t), newPointTest(t)
-	p.memory.Now = p.Now
 	saveWithNewKey := func() string {
 		key, err := age.GenerateHybridIdentity()
 		p.must(err)
@@ -24,13 +23,14 @@ func TestTheKeysOfAnEarlierLifeAreFound(t *testing.T) {
 	}
 	saveWithNewKey() // this key is lost
 	earlier := saveWithNewKey()
-	created := p.Now()
-	keys, err := encryption.ParseKeys([]byte(strings.Join([]string{saveWithNewKey(), saveWithNewKey(), earlier}, "\n")))
+	unused, err := age.GenerateHybridIdentity()
 	p.must(err)
-	g.Expect(usedBefore(t.Context(), p.memory, keys, created)).To(Equal(keys.Names()[2:]))
+	keys, err := encryption.ParseKeys([]byte(strings.Join([]string{saveWithNewKey(), unused.String(), earlier}, "\n")))
+	p.must(err)
+	g.Expect(oldKeysInUse(t.Context(), p.memory, keys)).To(Equal(keys.Names()[2:]))
 
 	p.memory.Fail(store.ErrUnreachable)
-	needed, err := usedBefore(t.Context(), p.memory, keys, created)
+	needed, err := oldKeysInUse(t.Context(), p.memory, keys)
 	g.Expect(err).To(MatchError(store.ErrUnreachable))
 	g.Expect(needed).To(Equal(keys.Names()[1:]))
 }

@@ -14,30 +14,34 @@ import (
 
 const (
 	keySearchTimeout = 30 * time.Second
-	// maxEarlierKeys leaves room in the report.
-	maxEarlierKeys = 32
+	// maxOldKeys leaves room in the report.
+	maxOldKeys = 32
 )
 
-// earlierKeys returns the old keys that an earlier life of the cluster has used for snapshots in the prefix. No EtcdSnapshot names those.
-// If the search fails, all old keys count as needed.
-func (a *Agent) earlierKeys(ctx context.Context, t task.Task) []string {
+// prefixKeys returns the present key, and the old ones that snapshots in the prefix need. No EtcdSnapshot names those that an earlier
+// life of the cluster has left. If the search fails, all old keys count as needed.
+func (a *Agent) prefixKeys(ctx context.Context, t task.Task) []string {
 	keys, err := a.keys()
-	if err != nil || len(keys.Names()) < 2 || t.EarlierLife.IsZero() || !task.InBucket(t.Location) {
+	if err != nil || len(keys.Names()) == 0 {
 		return nil
 	}
-	needed := keys.Names()[1:]
+	present, needed := keys.Names()[:1], keys.Names()[1:]
+	if len(needed) == 0 || !task.InBucket(t.Location) {
+		return present
+	}
 	folder, err := a.folder(task.FolderOf(t.Location))
 	if err == nil {
-		needed, err = usedBefore(ctx, folder, keys, t.EarlierLife)
+		needed, err = oldKeysInUse(ctx, folder, keys)
 	}
 	if err != nil {
 		a.Log.Info("cannot find out which keys the earlier snapshots need", "error", err.Error())
 	}
-	return needed[max(len(needed)-maxEarlierKeys, 0):] // the oldest matter most
+	return slices.Concat(present, needed[max(len(needed)-maxOldKeys, 0):]) // the oldest matter most
 }
 
-// usedBefore returns the old keys that open a snapshot from before a time. With an error, it returns all old keys.
-func usedBefore(ctx context.Context, in store.Folder, keys encryption.Keys, before time.Time) ([]string, error) {
+// oldKeysInUse returns the old keys that open a snapshot. With an error, it returns all old keys. The times of objects are of no help:
+// a copied bucket has new ones.
+func oldKeysInUse(ctx context.Context, in store.Folder, keys encryption.Keys) ([]string, error) {
 	ctx, end := context.WithTimeout(ctx, keySearchTimeout)
 	defer end()
 	old := keys.Names()[1:]
@@ -46,7 +50,7 @@ func usedBefore(ctx context.Context, in store.Folder, keys encryption.Keys, befo
 		if err != nil || len(unused) == 0 {
 			return old, err
 		}
-		if !strings.HasSuffix(o.Name, encryption.Suffix) || !o.Modified.Before(before) {
+		if !strings.HasSuffix(o.Name, encryption.Suffix) {
 			continue
 		}
 		opener, err := keyOf(ctx, in, o, keys)
