@@ -2,10 +2,8 @@ package upgrade
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -223,28 +221,4 @@ func estimateDuration(seen plan.Cluster, p Proposal, podStart time.Duration) tim
 		took *= 2
 	}
 	return took
-}
-
-// fieldManagers returns the tools, other than kubectl, that have set a field of the spec and might set it back.
-func fieldManagers(c *v1alpha2.EtcdCluster, field string) (all []string) {
-	for _, f := range c.ManagedFields {
-		if f.Subresource != "" || f.FieldsV1 == nil || strings.HasPrefix(f.Manager, "kubectl") || f.Manager == "etcd-migrate" {
-			continue
-		}
-		var set struct {
-			Spec map[string]json.RawMessage `json:"f:spec"`
-		}
-		if json.Unmarshal(f.FieldsV1.GetRawBytes(), &set) == nil && set.Spec["f:"+field] != nil {
-			all = append(all, f.Manager)
-		}
-	}
-	return all
-}
-
-func fieldManagersNote(c *v1alpha2.EtcdCluster) string {
-	by := fieldManagers(c, "version")
-	if len(by) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("spec.version was set by %s, which may revert the change: change it there too", strings.Join(by, ", "))
 }

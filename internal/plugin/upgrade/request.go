@@ -104,8 +104,8 @@ func (r *rolloutRequest) dryRun(ctx context.Context, o *remote.Observation, p *P
 	case err != nil:
 		return err
 	}
-	if note := fieldManagersNote(o.Cluster); note != "" && p.FromVersion != p.ToVersion {
-		p.Notes = append(p.Notes, note)
+	if p.FromVersion != p.ToVersion {
+		p.checkManifest(o.Cluster)
 	}
 	return nil
 }
