@@ -342,6 +342,10 @@ type AuthStatus struct {
 	// spec.auth. It is true once the operator has recorded those as its own. After that, it changes only recorded ones.
 	// +optional
 	Adopted bool `json:"adopted,omitempty"`
+	// Held has the users, roles and passwords in which spec.auth differed from the primary at a promotion, each with what was declared.
+	// The operator leaves each one alone until its declaration changes.
+	// +optional
+	Held map[string]string `json:"held,omitempty"`
 }
 
 // AuthHistory names the users and roles that the operator manages or has removed.

@@ -19,9 +19,60 @@ type StandbyStatus struct {
 	// Message says why it cannot.
 	// +optional
 	Message string `json:"message,omitempty"`
+	// Comparison is how the standby differs from its primary.
+	// +optional
+	Comparison *StandbyComparison `json:"comparison,omitempty"`
 }
 
+// StandbyComparison is what a person has to know before a promotion.
+type StandbyComparison struct {
+	// Obstacle is why a promotion would not serve the primary's clients, with the edit that removes it.
+	// +optional
+	Obstacle string `json:"obstacle,omitempty"`
+	// Differences do not prevent a promotion.
+	// +listType=atomic
+	// +optional
+	Differences []string `json:"differences,omitempty"`
+	// AuthOff is true if the primary's clients need no login.
+	// +optional
+	AuthOff bool `json:"authOff,omitempty"`
+	// Since is when the followed timeline began.
+	// +optional
+	Since *metav1.Time `json:"since,omitempty"`
+	// Ancestors are the points from which it and those before it began.
+	// +listType=atomic
+	// +optional
+	Ancestors []ArchivePoint `json:"ancestors,omitempty"`
+	// Newer are the ends of other timelines in the archive, with later writes that the standby lacks.
+	// +listType=atomic
+	// +optional
+	Newer []ArchivePoint `json:"newer,omitempty"`
+}
+
+// PromotionStatus records that a standby was promoted. From then on, spec.standby has no effect.
+type PromotionStatus struct {
+	// Time of the promotion.
+	Time metav1.Time `json:"time"`
+	// KeepsAccess is true if the primary's users and roles count for more than spec.auth: see status.auth.held.
+	// +optional
+	KeepsAccess bool `json:"keepsAccess,omitempty"`
+}
+
+// Overwrite says what spec.auth and its Secrets replace of the access that a standby has from its primary.
+type Overwrite string
+
 const (
+	// OverwriteRoot replaces the password of root.
+	OverwriteRoot Overwrite = "root"
+	// OverwriteAll replaces all that spec.auth declares.
+	OverwriteAll Overwrite = "all"
+)
+
+const (
+	// AnnotationPromote on a standby promotes it, if the value is the UID of the EtcdCluster. So it does not apply to a later one.
+	AnnotationPromote = "etcd-operator.cozystack.io/promote"
+	// AnnotationOverwriteAccess on a standby or a promoted cluster is "root-UID" or "all-UID": see Overwrite.
+	AnnotationOverwriteAccess = "etcd-operator.cozystack.io/overwrite-access"
 	// AnnotationPromoted on the Pod of a standby tells it to stop following, and to start etcd.
 	AnnotationPromoted = "etcd-operator.cozystack.io/promoted"
 
@@ -29,4 +80,13 @@ const (
 	ReasonStandby = "Standby"
 	// ReasonStandbyBehind: a standby cannot follow its archive.
 	ReasonStandbyBehind = "StandbyBehind"
+	// ReasonStandbyUnfit: a standby would not serve the clients of its primary.
+	ReasonStandbyUnfit = "StandbyUnfit"
+	// ReasonAccessKept of the condition AuthReady: status.auth.held is not empty.
+	ReasonAccessKept = "AccessKept"
+
+	// ConditionTwoPrimaries is True while the former primary of a promoted cluster runs too. It is absent without spec.bootstrap.
+	ConditionTwoPrimaries = "TwoPrimaries"
+	// ReasonFormerPrimaryRuns is its reason then.
+	ReasonFormerPrimaryRuns = "FormerPrimaryRuns"
 )

@@ -200,6 +200,14 @@ type EtcdClusterStatus struct {
 	// +optional
 	Standby *StandbyStatus `json:"standby,omitempty"`
 
+	// Promotion is set once a standby is promoted.
+	// +optional
+	Promotion *PromotionStatus `json:"promotion,omitempty"`
+
+	// FirstDataChosen is true if a person has decided with which data the cluster starts.
+	// +optional
+	FirstDataChosen bool `json:"firstDataChosen,omitempty"`
+
 	// HighestRevision is an upper bound of the cluster's revisions so far, in steps of a million. After a recovery, all
 	// revisions are above it, so that clients never mistake old data for new.
 	// +optional

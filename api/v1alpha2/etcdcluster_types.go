@@ -21,7 +21,7 @@ import (
 // +kubebuilder:printcolumn:name="Leader",type=string,priority=1,JSONPath=`.status.leader`
 // +kubebuilder:printcolumn:name="DB size",type=string,priority=1,JSONPath=`.status.dbSize`
 // +kubebuilder:validation:XValidation:rule="self.metadata.name.size() <= 56 && self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$') || oldSelf.hasValue()",optionalOldSelf=true,message="metadata.name must be a DNS-1035 label of at most 56 characters (lower-case letters, digits and '-', starting with a letter): Services and Pods carry it"
-// +kubebuilder:validation:XValidation:rule="(has(self.spec.bootstrap) ? has(oldSelf.spec.bootstrap) && self.spec.bootstrap == oldSelf.spec.bootstrap : !has(oldSelf.spec.bootstrap) || has(oldSelf.status.clusterID)) || has(oldSelf.status.clusterID) && self.spec.?bootstrap.?restore.?orEmpty.orValue(false) || !has(oldSelf.status.initialMembers) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason in ['ClusterFromBackup', 'VolumesFromBackup', 'VolumesRetained'])",fieldPath=".spec.bootstrap",message="bootstrap cannot be changed: it defines the initial data of the cluster; create another EtcdCluster instead. You can remove it once the cluster has formed (status.clusterID is set), or set one with restore.orEmpty"
+// +kubebuilder:validation:XValidation:rule="(has(self.spec.bootstrap) ? has(oldSelf.spec.bootstrap) && self.spec.bootstrap == oldSelf.spec.bootstrap : !has(oldSelf.spec.bootstrap) || has(oldSelf.status.clusterID)) || has(oldSelf.status.clusterID) && self.spec.?bootstrap.?restore.?orEmpty.orValue(false) || (has(oldSelf.status.clusterID) || has(oldSelf.status.recovery)) && (has(oldSelf.status.promotion) || has(oldSelf.status.firstDataChosen)) || (has(oldSelf.status.standby) || has(oldSelf.status.promotion)) && has(self.spec.bootstrap) && has(self.spec.bootstrap.restore) && has(self.spec.bootstrap.restore.until) && self.spec.bootstrap.restore.until == oldSelf.spec.bootstrap.restore.until || !has(oldSelf.status.initialMembers) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason in ['ClusterFromBackup', 'VolumesFromBackup', 'VolumesRetained'])",fieldPath=".spec.bootstrap",message="bootstrap cannot be changed: it defines the initial data of the cluster; create another EtcdCluster instead. You can remove it once the cluster has formed (status.clusterID is set), or set one with restore.orEmpty"
 // +kubebuilder:validation:XValidation:rule="!has(self.spec.headlessService) || self.spec.headlessService != self.metadata.name + '-client' || oldSelf.hasValue()",optionalOldSelf=true,fieldPath=".spec.headlessService",message="headlessService must not be the name of the Service for clients"
 // +kubebuilder:validation:XValidation:rule="!has(self.spec.tls) || has(self.spec.tls.client) || has(self.spec.tls.peer) || oldSelf.hasValue()",optionalOldSelf=true,fieldPath=".spec.tls",message="tls is empty, so nothing would be encrypted: set tls.client, tls.peer or both, or remove tls"
 // +kubebuilder:validation:XValidation:rule="!quantity(string(self.spec.storage.size)).isLessThan(quantity('1Mi')) || oldSelf.hasValue()",optionalOldSelf=true,fieldPath=".spec.storage.size",message="storage.size is less than 1Mi: is the unit missing? For example 8Gi"
@@ -36,6 +36,7 @@ import (
 // +kubebuilder:validation:XValidation:rule="!has(self.spec.version) || has(oldSelf.spec.version) && self.spec.version == oldSelf.spec.version || !has(oldSelf.status.clusterID) || !(has(self.spec.storage.medium) && self.spec.storage.medium == 'Memory' && (self.spec.version.startsWith('3.5.') && (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ? oldSelf.status.version.startsWith('3.6.') : has(oldSelf.spec.version) && oldSelf.spec.version.startsWith('3.6.')) || self.spec.version.startsWith('3.6.') && (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ? oldSelf.status.version.startsWith('3.7.') : has(oldSelf.spec.version) && oldSelf.spec.version.startsWith('3.7.'))))",message="version: a cluster in memory cannot be downgraded, because no member can join during a downgrade of etcd: change storage.medium to \"\" first"
 // +kubebuilder:validation:XValidation:rule="has(self.spec.join) == has(oldSelf.spec.join) || !has(self.spec.join) && (oldSelf.?status.?join.?reached.orValue('-') == 'Own' || oldSelf.?status.?quorumLoss.hasValue())",fieldPath=".spec.join",message="join can be set only at creation, and removed only once status.join.reached is Own. To give up, set join.stage to Leave"
 // +kubebuilder:validation:XValidation:rule="!has(self.spec.join) || self.?status.?join.?reached.orValue('-') == 'Own' || has(self.spec.version) && self.spec.replicas >= 3 && !has(self.spec.bootstrap) && !has(self.spec.recovery) && !(self.spec.join.?peerAutoTLS.orValue(false) && self.spec.?tls.?peer.hasValue())",fieldPath=".spec.join",message="until it is complete, a join needs version and at least 3 replicas, and excludes bootstrap and recovery; peerAutoTLS excludes tls.peer"
+// +kubebuilder:validation:XValidation:rule="!has(self.spec.standby) || !self.spec.standby || has(oldSelf.spec.standby) && oldSelf.spec.standby || has(oldSelf.status.standby) || has(oldSelf.status.promotion)",fieldPath=".spec.standby",message="standby cannot be turned on: create another EtcdCluster instead"
 type EtcdCluster struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
@@ -69,7 +70,6 @@ type EtcdClusterList struct {
 // +kubebuilder:validation:XValidation:rule="!self.?auth.?users.hasValue() || self.auth.users.all(u, has(u.passwordSecretRef)) || !self.?tls.?client.hasValue() || (has(self.tls.client.operatorClientSecretRef) || self.tls.client.?certManager.?operatorClientIssuerRef.hasValue() || has(self.tls.client.auto) && self.tls.client.auto.?clientAuthentication.orValue('Required') != 'None')",message="each of auth.users needs passwordSecretRef, unless tls.client requires client certificates"
 // +kubebuilder:validation:XValidation:rule="!has(self.standby) || !self.standby || has(self.bootstrap) && has(self.bootstrap.restore) && has(self.bootstrap.restore.until) && !has(self.bootstrap.restore.until.time) && !has(self.bootstrap.restore.until.revision)",message="standby needs bootstrap.restore.until, without time and revision"
 // +kubebuilder:validation:XValidation:rule="!self.?standby.orValue(false) || !self.?bootstrap.?restore.?orEmpty.orValue(false)",message="a standby waits for its archive: remove bootstrap.restore.orEmpty"
-// +kubebuilder:validation:XValidation:rule="!has(self.standby) || !self.standby || has(oldSelf.standby) && oldSelf.standby",message="standby cannot be turned on: create another EtcdCluster instead"
 type EtcdClusterSpec struct {
 	// Replicas is the number of members. 0 pauses the cluster: all members stop, their volumes and identities stay.
 	//
@@ -135,12 +135,13 @@ type EtcdClusterSpec struct {
 	NetworkPolicy *NetworkPolicySpec `json:"networkPolicy,omitempty"`
 
 	// Bootstrap defines the initial data of the cluster, for example from a snapshot. It cannot be added or changed later,
-	// unless it has restore.orEmpty, or the cluster waits for a decision about its data.
+	// unless it has restore.orEmpty, or the cluster waits for a decision about its data. A standby can change restore.source.
 	// Remove a snapshot from it once the cluster has formed: otherwise, deleting and recreating the EtcdCluster restores the old data again.
 	// +optional
 	Bootstrap *BootstrapSpec `json:"bootstrap,omitempty"`
 
 	// Standby makes a new cluster follow the archive in bootstrap.restore instead of serving. False promotes it, which is final.
+	// It has no effect once status.promotion is set.
 	// +optional
 	Standby bool `json:"standby,omitempty"`
 

@@ -22,7 +22,7 @@ import (
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 // +kubebuilder:printcolumn:name="Member ID",type=string,priority=1,JSONPath=`.status.memberID`
 // +kubebuilder:printcolumn:name="Voter",type=boolean,priority=1,JSONPath=`.status.isVoter`
-// +kubebuilder:validation:XValidation:rule="!has(oldSelf.spec.initialCluster) || oldSelf.spec.initialCluster.size() == 0 || has(self.spec.initialCluster) && (self.spec.initialCluster == oldSelf.spec.initialCluster || self.spec.initialCluster.size() > 0 && !(has(self.spec.bootstrap) && self.spec.bootstrap) && !(has(oldSelf.status) && has(oldSelf.status.incarnation)))",message="initialCluster is immutable once it is set (for a member that joins: once it has started)"
+// +kubebuilder:validation:XValidation:rule="!has(oldSelf.spec.initialCluster) || oldSelf.spec.initialCluster.size() == 0 || has(self.spec.initialCluster) && (self.spec.initialCluster == oldSelf.spec.initialCluster || self.spec.initialCluster.size() > 0 && (!(has(self.spec.bootstrap) && self.spec.bootstrap) || self.spec.?restore.?standby.orValue(false)) && !(has(oldSelf.status) && has(oldSelf.status.incarnation)))",message="initialCluster is immutable once it is set (for a member that joins: once it has started)"
 type EtcdMember struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
@@ -49,7 +49,8 @@ type EtcdMemberList struct {
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.dataDirectory) || has(self.dataDirectory) && self.dataDirectory == oldSelf.dataDirectory",message="dataDirectory is immutable: the data stays where it is"
 // +kubebuilder:validation:XValidation:rule="has(self.claimName) == has(oldSelf.claimName) && (!has(self.claimName) || self.claimName == oldSelf.claimName)",message="claimName is immutable: the data stays where it is"
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.headlessService) || has(self.headlessService) && self.headlessService == oldSelf.headlessService",message="headlessService is immutable: other members know the member by its DNS name"
-// +kubebuilder:validation:XValidation:rule="has(self.restore) == has(oldSelf.restore) && (!has(self.restore) || self.restore == oldSelf.restore)",message="restore is immutable: a member is restored only once"
+// +kubebuilder:validation:XValidation:rule="has(self.restore) == has(oldSelf.restore) && (!has(self.restore) || self.restore == oldSelf.restore || self.restore.?standby.orValue(false) && oldSelf.restore.?standby.orValue(false))",message="restore is immutable: a member is restored only once"
+// +kubebuilder:validation:XValidation:rule="!has(self.initialAuth) || !has(oldSelf.initialAuth) || self.initialAuth == oldSelf.initialAuth || self.?restore.?standby.orValue(false)",message="initialAuth is immutable: all initial members start with the same data"
 type EtcdMemberSpec struct {
 	// ClusterName is the name of the EtcdCluster, in the same namespace.
 	//
@@ -116,7 +117,6 @@ type EtcdMemberSpec struct {
 	// InitialAuth turns authentication on in the first data of an initial member, before etcd takes clients. It says how root logs
 	// in. All initial members of a cluster have the same value.
 	//
-	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="initialAuth is immutable: all initial members start with the same data"
 	// +optional
 	InitialAuth RootLogin `json:"initialAuth,omitempty"`
 

@@ -22,7 +22,7 @@ func checkArchives(s *Subject, check func(*v1alpha2.EtcdSnapshotSchedule, *metav
 	for i := range s.Schedules {
 		schedule := &s.Schedules[i]
 		archiving := meta.FindStatusCondition(schedule.Status.Conditions, v1alpha2.ConditionArchiving)
-		if schedule.Spec.Continuous == nil || schedule.Spec.Suspend || archiving == nil || s.Cluster.Spec.Standby {
+		if schedule.Spec.Continuous == nil || schedule.Spec.Suspend || archiving == nil || resource.IsStandby(s.Cluster) {
 			continue
 		}
 		if finding := check(schedule, archiving); finding != "" {

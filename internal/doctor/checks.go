@@ -18,6 +18,8 @@ var Checks = []Check{
 	{"BackupFailing", Problem, "See `kubectl describe etcdsnapshotschedule`", backupFailing},
 	{"ArchiveFailing", Problem, "See the condition `Archiving`: `kubectl describe etcdsnapshotschedule`", archiveFailing},
 	{"StandbyBehind", Problem, "Repair that, or a promotion loses the writes of this time.", standbyBehind},
+	{"StandbyUnfit", Problem, "Make that edit. Until then, the standby cannot take over.", standbyUnfit},
+	{"TwoPrimaries", Problem, "Writes to the one are missing in the other.", twoPrimaries},
 	{"Recovering", Problem, "The operator replaces the members. Follow it: `kubectl etcd status CLUSTER -w`",
 		requestIs(observe.RequestRunning)},
 
@@ -26,6 +28,7 @@ var Checks = []Check{
 	{"RecoveryRefused", Warning, "Remove the obstacle, or withdraw the request: `kubectl etcd recover CLUSTER --cancel`",
 		requestIs(observe.RequestNoEffect)},
 	{"RecoveryFailed", Warning, "The data was not replaced. Make a new request, or remove `spec.recovery`.", requestIs(observe.RequestFailed)},
+	{"AccessKept", Warning, "Until then, a restore from the bucket brings back the declared users and passwords.", accessKept},
 	{"JoinOpen", Warning, "Finish or undo it with `etcd-migrate join`. Snapshots, rollouts and changes of users wait for that.", joinOpen},
 	{"CertificateEnds", Warning, "Renew the certificates. With `auto` or `certManager`, see the condition `TLSReady`.", certificateEnds},
 	{"CAEnds", Warning, "Replace the CA early, so that clients have time to trust the new one.", authorityEnds},

@@ -32,7 +32,7 @@ func inMemory(s *Subject) string {
 
 func noBackup(s *Subject) string {
 	active := slices.ContainsFunc(s.Schedules, func(schedule v1alpha2.EtcdSnapshotSchedule) bool { return !schedule.Spec.Suspend })
-	if s.SchedulesKnown && !active && !s.Cluster.Spec.Standby && s.Cluster.Status.LastSnapshot == nil {
+	if s.SchedulesKnown && !active && !resource.IsStandby(s.Cluster) && s.Cluster.Status.LastSnapshot == nil {
 		return "there is neither a snapshot nor an active schedule"
 	}
 	return ""

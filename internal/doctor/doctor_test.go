@@ -105,8 +105,16 @@ var risks = map[string]func(*Subject){
 	"AlarmRaised":    func(s *Subject) { s.Planned.Alarms = []plan.Alarm{{ID: 1}} },
 	"OperatorAbsent": func(s *Subject) { s.OperatorAbsentFor = time.Hour },
 	"StandbyBehind":  func(s *Subject) { s.Planned.Standby = plan.Standby{Wanted: true, Lag: time.Hour} },
-	"NotSelected":    func(s *Subject) { s.Cluster.Status.Shard = &v1alpha2.ShardStatus{} },
-	"SpecNotMet":     func(s *Subject) { s.condition(v1alpha2.ConditionStalled, metav1.ConditionTrue, "VersionRefused") },
+	"StandbyUnfit":   func(s *Subject) { s.Planned.Standby = plan.Standby{Wanted: true, Obstacle: "set spec.tls.client"} },
+	"TwoPrimaries": func(s *Subject) {
+		s.Cluster.Status.Conditions = append(s.Cluster.Status.Conditions, metav1.Condition{Type: "TwoPrimaries", Status: "True", Message: "both"})
+	},
+	"AccessKept": func(s *Subject) {
+		kept := metav1.Condition{Type: v1alpha2.ConditionAuthReady, Status: "True", Reason: v1alpha2.ReasonAccessKept, Message: "user app"}
+		s.Cluster.Status.Conditions = append(s.Cluster.Status.Conditions, kept)
+	},
+	"NotSelected": func(s *Subject) { s.Cluster.Status.Shard = &v1alpha2.ShardStatus{} },
+	"SpecNotMet":  func(s *Subject) { s.condition(v1alpha2.ConditionStalled, metav1.ConditionTrue, "VersionRefused") },
 	"CertificatesNotReady": func(s *Subject) {
 		s.condition(v1alpha2.ConditionTLSReady, metav1.ConditionFalse, v1alpha2.ReasonSecretMissing)
 	},

@@ -24,13 +24,6 @@ func (s *Subject) isRunning() bool {
 	return s.State != nil && s.Planned.Want > 0 && !resource.IsStandby(s.Cluster)
 }
 
-func standbyBehind(s *Subject) string {
-	if st := s.Planned.Standby; st.IsBehind() {
-		return strings.TrimSuffix(fmt.Sprintf("the standby is %s behind: %s", st.Lag, st.Problem), ": ")
-	}
-	return ""
-}
-
 // unavailable finds a cluster that does not serve. Like each function in Checks, it returns a description of what it has found, or "".
 func unavailable(s *Subject) string {
 	if available := plan.Available(s.Planned); s.isRunning() && !available.Holds && availabilityUnknown(s) == "" {

@@ -15,7 +15,7 @@ type Meter struct {
 	members   *prometheus.GaugeVec
 	available *prometheus.GaugeVec
 	spare     *prometheus.GaugeVec
-	standby   *prometheus.GaugeVec
+	standbys  standbys
 	failed    *prometheus.GaugeVec
 	risks     *prometheus.GaugeVec
 	steps     *prometheus.CounterVec
@@ -58,7 +58,7 @@ func New(r prometheus.Registerer) *Meter {
 			Name: "etcd_operator_cluster_spare_ready",
 			Help: "1 if the spare of a cluster could take the place of a lost voter at once, else 0. Absent unless the spec asks for one.",
 		}, clusterLabels()),
-		standby: newStandbyLag(r),
+		standbys: newStandbys(r),
 		failed: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "etcd_operator_cluster_rollout_failed",
 			Help: "1 if a member failed to start with the settings of the spec, else 0.",
@@ -202,7 +202,8 @@ func (m *Meter) Forget(key types.NamespacedName) {
 	m.members.DeletePartialMatch(of)
 	m.available.DeletePartialMatch(of)
 	m.spare.DeletePartialMatch(of)
-	m.standby.DeletePartialMatch(of)
+	m.setStandby(key, plan.Standby{})
+	m.ForgetTwoPrimaries(key)
 	m.failed.DeletePartialMatch(of)
 	m.risks.DeletePartialMatch(of)
 	m.SetComparison(key, "", time.Time{})

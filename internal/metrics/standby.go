@@ -7,19 +7,46 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-func newStandbyLag(r prometheus.Registerer) *prometheus.GaugeVec {
-	lag := prometheus.NewGaugeVec(prometheus.GaugeOpts{
-		Name: "etcd_operator_standby_lag_seconds",
-		Help: "How far a standby is behind its archive. Absent for other clusters.",
-	}, clusterLabels())
-	r.MustRegister(lag)
-	return lag
+// standbys are the gauges of standbys, and of clusters that were one.
+type standbys struct{ lag, unfit, twoPrimaries *prometheus.GaugeVec }
+
+func newStandbys(r prometheus.Registerer) standbys {
+	gauge := func(name, help string) *prometheus.GaugeVec {
+		g := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: name, Help: help}, clusterLabels())
+		r.MustRegister(g)
+		return g
+	}
+	return standbys{
+		lag:   gauge("etcd_operator_standby_lag_seconds", "How far a standby is behind its archive. Absent for other clusters."),
+		unfit: gauge("etcd_operator_standby_unfit", "1 if a promotion of a standby would not serve, else 0. Absent for other clusters."),
+		twoPrimaries: gauge("etcd_operator_cluster_two_primaries",
+			"1 if the former primary of a promoted cluster runs too, else 0. Absent for other clusters."),
+	}
 }
 
 func (m *Meter) setStandby(key types.NamespacedName, s plan.Standby) {
 	if !s.Wanted {
-		m.standby.DeleteLabelValues(valuesOf(key)...)
+		m.standbys.lag.DeleteLabelValues(valuesOf(key)...)
+		m.standbys.unfit.DeleteLabelValues(valuesOf(key)...)
 		return
 	}
-	m.standby.WithLabelValues(valuesOf(key)...).Set(s.Lag.Seconds())
+	m.standbys.lag.WithLabelValues(valuesOf(key)...).Set(s.Lag.Seconds())
+	m.standbys.unfit.WithLabelValues(valuesOf(key)...).Set(oneIf(s.Unfit() != ""))
+}
+
+// SetTwoPrimaries sets whether the former primary of a promoted cluster runs.
+func (m *Meter) SetTwoPrimaries(key types.NamespacedName, bothRun bool) {
+	m.standbys.twoPrimaries.WithLabelValues(valuesOf(key)...).Set(oneIf(bothRun))
+}
+
+// ForgetTwoPrimaries removes that series.
+func (m *Meter) ForgetTwoPrimaries(key types.NamespacedName) {
+	m.standbys.twoPrimaries.DeleteLabelValues(valuesOf(key)...)
+}
+
+func oneIf(holds bool) float64 {
+	if holds {
+		return 1
+	}
+	return 0
 }

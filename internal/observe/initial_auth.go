@@ -11,7 +11,7 @@ func (s *State) InitialAuth() v1alpha2.RootLogin {
 	switch {
 	case !resource.IsFormingFirst(s.Cluster):
 		return ""
-	case len(s.Members) > 0:
+	case len(s.Members) > 0 && !s.IsUnstarted():
 		return s.Members[0].Object.Spec.InitialAuth
 	}
 	return resource.RootLoginOf(s.Cluster)

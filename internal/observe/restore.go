@@ -50,7 +50,7 @@ func (o *Observer) findSnapshot(ctx context.Context, from client.Reader, s *Stat
 		return nil
 	}
 	if spec.Source != nil {
-		found.Source, found.Until, found.Standby = task.Source(*spec.Source), spec.Until, s.Cluster.Spec.Standby
+		found.Source, found.Until, found.Standby = task.Source(*spec.Source), spec.Until, resource.IsStandby(s.Cluster)
 		found.OrEmpty = spec.OrEmpty
 		s.Restore = found
 		return nil

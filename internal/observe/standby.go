@@ -3,9 +3,13 @@ package observe
 import (
 	"cmp"
 	"context"
+	"encoding/json"
+	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -31,7 +35,68 @@ func (o *Observer) readStandby(ctx context.Context, s *State) {
 	if answer.Standby != nil {
 		s.standbySize = min(max(answer.Standby.Bytes, 0), resource.MaxAmount)
 	}
-	s.Standby = standbyStatus(cmp.Or(s.Standby, &v1alpha2.StandbyStatus{}), answer, o.Now())
+	before := cmp.Or(s.Standby, &v1alpha2.StandbyStatus{})
+	if s.hasNoCopy() {
+		before = &v1alpha2.StandbyStatus{}
+	}
+	s.Standby = standbyStatus(before, answer, o.Now())
+	switch {
+	case answer.Standby != nil && answer.Standby.Primary != nil:
+		s.Standby.Comparison = s.comparePrimary(answer.Standby.Primary)
+	case s.hasOldStandbyPod():
+		s.Standby.Comparison = &v1alpha2.StandbyComparison{Differences: []string{
+			"Pod " + s.Members[0].Pod.Name + " is of an older operator, and compares nothing: delete it",
+		}}
+	case s.Standby.Reached != nil:
+		s.Standby.Comparison = cmp.Or(before.Comparison, &v1alpha2.StandbyComparison{})
+	}
+}
+
+// hasNoCopy reports whether the member of a standby is about to be created, so that the last known point is gone.
+func (s *State) hasNoCopy() bool { return len(s.Members) == 0 }
+
+func (s *State) hasOldStandbyPod() bool {
+	return len(s.Members) > 0 && s.Members[0].Pod != nil && !resource.ComparesAccess(s.Members[0].Pod)
+}
+
+// IsUnstarted reports whether the cluster is a standby whose member has no data of etcd yet.
+func (s *State) IsUnstarted() bool {
+	return len(s.Members) == 1 && resource.IsUnstarted(s.Cluster, s.Members[0].Object)
+}
+
+func (s *State) comparePrimary(p *task.Primary) *v1alpha2.StandbyComparison {
+	overwrite := resource.OverwriteOf(s.Cluster)
+	t := plan.Takeover{
+		Name: s.Cluster.Name, Own: siteOf(s.Cluster), AuthOn: p.AuthEnabled, RootAccepted: p.RootAccepted,
+		ReplacesRoot: overwrite != "", ReplacesAll: overwrite == v1alpha2.OverwriteAll,
+	}
+	if p.Spec != nil {
+		t.Primary = new(siteOf(&v1alpha2.EtcdCluster{Spec: *p.Spec}))
+	}
+	found := &v1alpha2.StandbyComparison{
+		Obstacle: t.Obstacle(), AuthOff: !p.AuthEnabled, Ancestors: p.Ancestors, Newer: p.Newer,
+		Since: new(metav1.NewTime(p.Since).Rfc3339Copy()),
+	}
+	for _, text := range t.Differences() {
+		found.Differences = append(found.Differences, OneLine(text))
+	}
+	for _, text := range p.OtherAccess {
+		found.Differences = append(found.Differences, OneLine("on the primary, "+text))
+	}
+	return found
+}
+
+func siteOf(c *v1alpha2.EtcdCluster) plan.Site {
+	options, _ := json.Marshal(cmp.Or(c.Spec.Options, &v1alpha2.EtcdOptions{})) //nolint:errchkjson // API types can always be encoded
+	size := resource.StorageLike(c).Size
+	site := plan.Site{Version: resource.WantedVersion(c), Options: string(options), VolumeSize: size.Value()}
+	site.TLS, site.ClientCertificates = resource.WantsTLS(c, resource.ClientPlane)
+	site.OwnCA = site.TLS && c.Spec.TLS.Client.Auto != nil
+	if auth := c.Spec.Auth; auth != nil {
+		site.EnablesAuth = auth.Enabled
+		site.RootSecret = ptr.Deref(auth.RootCredentialsSecretRef, corev1.LocalObjectReference{}).Name
+	}
+	return site
 }
 
 // standbyStatus keeps the last known point of a standby that does not answer, but not the end record: the primary may have resumed.
@@ -54,8 +119,16 @@ func standbyStatus(before *v1alpha2.StandbyStatus, answer task.FetchState, now t
 
 func (s *State) buildStandby() plan.Standby {
 	st := cmp.Or(s.Standby, &v1alpha2.StandbyStatus{})
-	return plan.Standby{
-		Wanted: resource.IsStandby(s.Cluster), Promoted: !s.Cluster.Spec.Standby && s.Cluster.Status.Standby != nil,
+	comparison := cmp.Or(st.Comparison, &v1alpha2.StandbyComparison{})
+	standby := plan.Standby{
+		Wanted: resource.IsStandby(s.Cluster), Unstarted: s.IsUnstarted(),
 		HasData: st.Reached != nil, Lag: time.Duration(st.LagSeconds) * time.Second, Problem: st.Message, DBSize: s.standbySize,
+		Compared: comparison.Since != nil, Obstacle: comparison.Obstacle, AuthOff: comparison.AuthOff,
 	}
+	if standby.Unstarted {
+		standby.Lacks = strings.Join(resource.FirstStartChanges(s.Cluster, s.Members[0].Object), ", ")
+		standby.Unsecured, standby.OldPod = !resource.CanSecure(s.Cluster), s.hasOldStandbyPod()
+	}
+	standby.Asked = standby.Wanted && resource.AsksForPromotion(s.Cluster)
+	return standby
 }

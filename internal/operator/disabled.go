@@ -28,6 +28,7 @@ var runsWhileDisabled = map[string]string{
 	"last-snapshot": "updates the status",
 	"schedule":      "creates snapshots, but lets none expire",
 	"archive":       "archives changes, but prunes none",
+	"lookout":       "reports two primaries",
 	"definition":    "protects the CustomResourceDefinitions",
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/controller/consistency"
 	"github.com/cozystack/etcd-operator/internal/controller/definition"
 	"github.com/cozystack/etcd-operator/internal/controller/defrag"
+	"github.com/cozystack/etcd-operator/internal/controller/lookout"
 	"github.com/cozystack/etcd-operator/internal/controller/member"
 	"github.com/cozystack/etcd-operator/internal/controller/network"
 	"github.com/cozystack/etcd-operator/internal/controller/schedule"
@@ -48,6 +49,7 @@ type Operator struct {
 	LastSnapshot *snapshot.LastSnapshotReconciler
 	Schedule     *schedule.Reconciler
 	Archive      *schedule.ArchiveReconciler
+	Lookout      *lookout.Reconciler
 
 	settings Settings
 	around   Surroundings
@@ -124,6 +126,9 @@ func (o *Operator) wireBackups(s Settings, a Surroundings) {
 	o.Archive = &schedule.ArchiveReconciler{
 		Reconciler: o.Schedule, Hear: a.HearArchivers,
 		Agent: resource.AgentIntent{OperatorImage: s.OperatorImage, PlatformUserIDs: s.PlatformChoosesIDs, Proxy: s.Proxy},
+	}
+	o.Lookout = &lookout.Reconciler{
+		Client: a.Client, Recorder: a.Recorder, Meter: a.Meter, Now: a.Clock.Now, Ask: a.ReadFetch, Agent: o.Archive.Agent,
 	}
 }
 

@@ -80,7 +80,7 @@ type Cluster struct {
 
 func (c Cluster) isFormed() bool { return c.ClusterID != 0 }
 func (c Cluster) isOverdue() bool {
-	return c.ProgressDeadline > 0 && c.SinceLastStep >= c.ProgressDeadline && !c.Standby.Wanted && !c.Standby.Promoted
+	return c.ProgressDeadline > 0 && c.SinceLastStep >= c.ProgressDeadline && !c.Standby.Wanted
 }
 
 func (c Cluster) count(is func(Member) bool) (n int) {

@@ -106,6 +106,9 @@ func awaitRestore(c Cluster) (Decision, bool) {
 	if c.Standby.Wanted {
 		return awaitPromotion(c)
 	}
+	if d, ok := renewStandby(c); ok {
+		return d, ok
+	}
 	message := fmt.Sprintf("waiting until %s has started from %s%s%s", memberNames(c.Members), cmp.Or(c.Restore.Name, "the snapshot"),
 		memberProblems(c.Members), c.frozenSettings())
 	is := func(reason string) bool { return c.count(func(m Member) bool { return m.LossReason == reason }) > 0 }

@@ -126,6 +126,7 @@ func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.Cmd
 		}
 	case "standby":
 		c.Restore.Wanted, c.Standby = true, standbyStates[a.Vals[0]]
+		c.Standby.Unstarted, c.Standby.Asked = c.Standby.Unstarted || c.Standby.Wanted, slices.Contains(a.Vals, "asked")
 	case "restore":
 		c.Restore = Restore{Wanted: true}
 		if len(a.Vals) > 0 {

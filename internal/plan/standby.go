@@ -10,37 +10,120 @@ import (
 
 // Standby is a restore that has not ended: its only member follows an archive, and starts etcd after the promotion.
 type Standby struct {
-	Wanted   bool
-	Promoted bool // the status still describes a standby
-	HasData  bool
-	DBSize   int64
-	Lag      time.Duration
-	Problem  string
+	Wanted    bool // it is not promoted yet
+	Asked     bool // a person has asked for the promotion
+	Unstarted bool // its member has no data of etcd, so it can take any setting
+
+	HasData bool
+	DBSize  int64
+	Lag     time.Duration
+	Problem string
+
+	Lacks     string // the settings that only an unstarted member can take
+	Unsecured bool   // the certificates of spec.tls are not ready
+	OldPod    bool   // its Pod is of an older operator, and would replace the password of root
+
+	Compared bool   // its Pod has compared it with the primary
+	Obstacle string // see Takeover
+	AuthOff  bool   // the primary's clients need no login
 }
 
 const (
-	reasonStandby = "Standby"
-	// standbyPatience lets a standby stay ready while its Pod restarts, or while it merges.
+	reasonStandby      = "Standby"
+	reasonStandbyUnfit = "StandbyUnfit"
+	// standbyPatience lets a standby stay ready while its Pod restarts.
 	standbyPatience = time.Minute
 )
 
 // IsBehind reports whether a standby has not been able to follow for a while.
 func (s Standby) IsBehind() bool { return s.Wanted && s.Lag >= standbyPatience }
 
-// awaitPromotion keeps the member of a standby as the spec says. A restart disturbs nobody, and the volume keeps the copy.
+// Unfit returns why a promotion would not serve the clients of the primary, or an empty string.
+func (s Standby) Unfit() string {
+	switch {
+	case !s.Wanted:
+		return ""
+	case s.Unsecured:
+		return "the certificates of spec.tls are not ready: see the condition TLSReady"
+	}
+	return s.Obstacle
+}
+
+// awaitPromotion keeps the member of a standby as the spec says, and promotes it when it is asked to and could serve.
 func awaitPromotion(c Cluster) (Decision, bool) {
-	if m, ok := c.firstMember(func(m Member) bool { return m.NeedsRestart != "" && !m.Urgent }); ok && !c.InMemory {
-		return takeStep(UpdateMember{Name: m.Name}, reasonStandby, fmt.Sprintf("giving %s the current %s of the spec", m.Name, m.NeedsRestart))
+	if d, ok := renewStandby(c); ok {
+		return d, ok
 	}
 	problems := memberProblems(c.Members)
 	switch s := c.Standby; {
 	case c.count(Member.DataLost) > 0:
 		return stall(reasonRestoreFailed, "the standby has lost its copy"+problems+"; delete this EtcdCluster, and create it again")
+	case s.Asked:
+		return promoteStandby(c)
 	case !s.HasData:
 		return waitFor(reasonRestoring, "the standby has no data yet: "+s.Problem+problems, pass.RetryDelay)
 	case s.IsBehind():
 		return waitFor("StandbyBehind", "the standby is behind: "+cmp.Or(s.Problem, "it is catching up")+problems, pass.RepairDelay)
+	case s.Unfit() != "":
+		return waitFor(reasonStandbyUnfit, "a promotion would not serve: "+s.Unfit(), pass.RepairDelay)
+	case c.count(isOutdatedPod) > 0:
+		return waitFor(reasonRestoring, "waiting for the standby's Pod with the current settings"+problems, pass.RetryDelay)
 	}
 	return Decision{Step: Nothing{}, Status: pass.Ready, Reason: reasonStandby, Recheck: pass.RepairDelay,
-		Message: "following the archive; kubectl etcd promote makes the cluster serve" + c.frozenSettings()}, true
+		Message: "following the archive; kubectl etcd promote makes the cluster serve" + laterSettings(c)}, true
+}
+
+func isOutdatedPod(m Member) bool { return m.PodOutdated }
+
+// renewStandby gives an unstarted member every setting. A restart disturbs nobody, and the volume keeps the copy.
+func renewStandby(c Cluster) (Decision, bool) {
+	s := c.Standby
+	if !s.Unstarted || len(c.Members) != 1 {
+		return noDecision()
+	}
+	m := c.Members[0]
+	if m.CannotRestart {
+		return replaceStandbyInMemory(c, m)
+	}
+	if lacks := cmp.Or(m.NeedsRestart, s.Lacks); lacks != "" {
+		return takeStep(RenewStandby{m.Name}, reasonStandby, fmt.Sprintf("giving %s the current %s of the spec", m.Name, lacks))
+	}
+	if s.Asked && s.OldPod && !m.PodOutdated {
+		return takeStep(RenewStandby{m.Name}, reasonStandby, "giving "+m.Name+" a new Pod, which keeps the passwords of the primary")
+	}
+	return noDecision()
+}
+
+// replaceStandbyInMemory gives up a copy only while the archive is at hand to load it again.
+func replaceStandbyInMemory(c Cluster, m Member) (Decision, bool) {
+	s := c.Standby
+	lacks, mayReload := cmp.Or(m.NeedsReplacement, s.Lacks), !s.HasData || s.Problem == ""
+	switch {
+	case !s.Wanted:
+	case m.DataLost():
+		return takeStep(DeleteMember{m.Name}, reasonRestoring, m.Name+" has lost its copy in memory: creating it again")
+	case lacks != "" && mayReload:
+		return takeStep(DeleteMember{m.Name}, reasonRestoring, fmt.Sprintf("creating %s again, with the current %s of the spec", m.Name, lacks))
+	}
+	return noDecision()
+}
+
+// promoteStandby waits for all that cannot be repaired once etcd has started.
+func promoteStandby(c Cluster) (Decision, bool) {
+	s := c.Standby
+	switch locksOut := s.Obstacle != "" && !s.AuthOff; {
+	case s.Unsecured, locksOut:
+		return waitFor(reasonStandbyUnfit, "the promotion waits: "+s.Unfit(), pass.RetryDelay)
+	case c.count(isOutdatedPod) > 0, !s.Compared && c.SinceLastStep < standbyPatience:
+		return waitFor(reasonRestoring, "the promotion waits for the standby's Pod"+memberProblems(c.Members), pass.RetryDelay)
+	}
+	return takeStep(RecordPromotion{KeepsAccess: !s.AuthOff}, reasonRestoring, "promoting the standby")
+}
+
+// laterSettings returns a note on the settings that only a new volume can have.
+func laterSettings(c Cluster) string {
+	if m, ok := c.firstMember(needsReplacement); ok {
+		return fmt.Sprintf("; it gets the current %s after the promotion", m.NeedsReplacement)
+	}
+	return ""
 }

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"strings"
 	"testing"
 	"time"
 )
@@ -9,10 +10,17 @@ import (
 var standbyStates = map[string]Standby{
 	"loading":    {Wanted: true, Problem: "downloading a snapshot"},
 	"following":  {Wanted: true, HasData: true},
+	"lacking":    {Wanted: true, HasData: true, Lacks: "auth"},
+	"unsecured":  {Wanted: true, HasData: true, Unsecured: true},
+	"unfit":      {Wanted: true, HasData: true, Compared: true, Obstacle: "set spec.tls.client"},
+	"open":       {Wanted: true, HasData: true, Compared: true, AuthOff: true, Obstacle: "set spec.auth.enabled to false"},
+	"compared":   {Wanted: true, HasData: true, Compared: true},
+	"old":        {Wanted: true, HasData: true, OldPod: true},
 	"large":      {Wanted: true, HasData: true, DBSize: 2000 << 20},
 	"restarting": {Wanted: true, HasData: true, Lag: 20 * time.Second, Problem: "its Pod does not answer"},
 	"behind":     {Wanted: true, HasData: true, Lag: time.Minute, Problem: "the store does not answer"},
-	"promoted":   {Promoted: true},
+	"promoted":   {},
+	"refused":    {Unstarted: true, Lacks: "auth"},
 }
 
 func TestAnOldStandbyIsNeitherAvailableNorDegraded(t *testing.T) {
@@ -20,5 +28,46 @@ func TestAnOldStandbyIsNeitherAvailableNorDegraded(t *testing.T) {
 	c.Spare.Wanted = true
 	if available := Available(c); available.Holds || available.Reason != "Standby" || Degraded(c).Holds || SpareReady(c).Reason != "" {
 		t.Errorf("got %+v, %+v and %+v", available, Degraded(c), SpareReady(c))
+	}
+}
+
+func TestATakeoverNamesTheEditThatItNeeds(t *testing.T) {
+	secured := Site{TLS: true, EnablesAuth: true, RootSecret: "root"}
+	certified := Site{TLS: true, ClientCertificates: true, EnablesAuth: true}
+	for name, c := range map[string]struct {
+		Takeover
+		edit string
+	}{
+		"both open":            {Takeover{}, ""},
+		"both secured":         {Takeover{Own: secured, AuthOn: true, RootAccepted: true}, ""},
+		"without TLS":          {Takeover{AuthOn: true, ReplacesRoot: true}, "set spec.tls.client and spec.auth"},
+		"without a login":      {Takeover{Own: Site{TLS: true}, AuthOn: true}, "with rootCredentialsSecretRef"},
+		"with an old password": {Takeover{Own: secured, AuthOn: true}, "Secret root lacks the password"},
+		"root is replaced":     {Takeover{Own: secured, AuthOn: true, ReplacesRoot: true}, ""},
+		"both by certificate":  {Takeover{Own: certified, Primary: &certified, AuthOn: true}, ""},
+		"root got a password":  {Takeover{Own: certified, Primary: &secured, AuthOn: true}, "name a Secret with it"},
+		"the primary is open":  {Takeover{Own: secured}, "set spec.auth.enabled to false"},
+		"and that is known":    {Takeover{Own: secured, ReplacesAll: true}, ""},
+	} {
+		if got := c.Obstacle(); !strings.Contains(got, c.edit) || (got == "") != (c.edit == "") {
+			t.Errorf("%s: got %q, want %q", name, got, c.edit)
+		}
+	}
+}
+
+func TestATakeoverSaysWhatClientsNeed(t *testing.T) {
+	own, shared := Site{TLS: true, OwnCA: true}, Site{TLS: true}
+	for want, sites := range map[string][2]Site{
+		"": {shared, shared},
+		"clients need the CA in ConfigMap demo-connection":                                             {own, own},
+		"clients need TLS, with the CA in ConfigMap demo-connection":                                   {shared, {}},
+		"clients need the CA in ConfigMap demo-connection, and certificates that this cluster accepts": {{TLS: true, ClientCertificates: true}, shared},
+		"clients of the primary use TLS, which this cluster lacks: set spec.tls.client":                {{}, shared},
+		"the primary has etcd 3.7.4: set spec.version to 3.7.4":                                        {{Version: "3.6.16"}, {Version: "3.7.4"}},
+		"the primary has larger volumes: set spec.storage.size to 2048Mi":                              {{VolumeSize: 1 << 30}, {VolumeSize: 2 << 30}},
+	} {
+		if got := strings.Join(Takeover{Name: "demo", Own: sites[0], Primary: &sites[1]}.Differences(), "; "); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }

@@ -103,6 +103,10 @@ type (
 	ScheduleCompaction struct{}
 	// Compact drops the history before a revision.
 	Compact struct{ Revision int64 }
+	// RenewStandby gives all settings of the spec and a new Pod to the member of a standby, which has never run etcd.
+	RenewStandby struct{ Name string }
+	// RecordPromotion records that a standby may serve.
+	RecordPromotion struct{ KeepsAccess bool }
 	// UpdateMember writes the settings that need a restart into an EtcdMember, and the wanted peer URL once etcd lists it. Then the
 	// operator replaces the Pod. If ByHand is set, it waits until a user deletes the Pod.
 	UpdateMember struct {
@@ -230,6 +234,8 @@ func (DefragmentOnRequest) step()   {}
 func (RecordDefragmentation) step() {}
 func (ScheduleCompaction) step()    {}
 func (Compact) step()               {}
+func (RenewStandby) step()          {}
+func (RecordPromotion) step()       {}
 func (UpdateMember) step()          {}
 func (UpdateLiveFields) step()      {}
 func (RecordTemplate) step()        {}

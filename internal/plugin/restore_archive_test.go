@@ -7,9 +7,7 @@ import (
 
 	"filippo.io/age"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
@@ -128,44 +126,6 @@ func TestRecoverWarnsOfMembersThatMayBeBeyondThePoint(t *testing.T) {
 		if err != nil || !strings.Contains(out, "archive s3://etcd/demo/, revision 60") || strings.Contains(out, "newer data") != warns {
 			t.Errorf("with a volume at revision %d: %v\n%s", revision, err, out)
 		}
-	}
-}
-
-func TestPromoteNeedsTheEndRecordOrForce(t *testing.T) {
-	point := &v1alpha2.ArchivePoint{Timeline: "a", Revision: 48211, Time: metav1.NewTime(now)}
-	old := &v1alpha2.ArchivePoint{Timeline: "a", Revision: 48211, Time: metav1.NewTime(now.AddDate(0, 0, -1))}
-	for name, c := range map[string]struct {
-		status   v1alpha2.StandbyStatus
-		flags    string
-		promotes bool
-	}{
-		"promote-ended":   {v1alpha2.StandbyStatus{Reached: point, Ended: true}, "", true},
-		"promote-stale":   {v1alpha2.StandbyStatus{Reached: old, Ended: true}, "", false},
-		"promote-refused": {v1alpha2.StandbyStatus{Reached: point}, "", false},
-		"promote-forced":  {v1alpha2.StandbyStatus{Reached: point, Message: "the store does not answer"}, "--force", true},
-		"promote-problem": {v1alpha2.StandbyStatus{Reached: point, Message: "a private key is missing"}, "", false},
-		"promote-empty":   {v1alpha2.StandbyStatus{Message: "downloading a snapshot"}, "--force", false},
-	} {
-		st := testEnv{state: demoState(1)}
-		o := st.state.Cluster
-		o.Spec.Standby, o.Status = true, v1alpha2.EtcdClusterStatus{Standby: &c.status}
-		st.onGet = func(read client.Object) {
-			if got, ok := read.(*v1alpha2.EtcdCluster); ok && !got.Spec.Standby {
-				got.Status.RestoredFrom = point
-				meta.SetStatusCondition(&got.Status.Conditions, metav1.Condition{Type: v1alpha2.ConditionAvailable, Status: metav1.ConditionTrue})
-			}
-		}
-		st.inspect = func(kube client.Client) {
-			got := &v1alpha2.EtcdCluster{}
-			if err := kube.Get(t.Context(), client.ObjectKeyFromObject(o), got); err != nil || got.Spec.Standby == c.promotes {
-				t.Errorf("%s: spec.standby is %t, %v", name, got.Spec.Standby, err)
-			}
-		}
-		out, err := st.run(t, strings.Fields("promote demo "+c.flags)...)
-		if err != nil {
-			out += "error: " + err.Error() + "\n"
-		}
-		golden(t, name, out)
 	}
 }
 

@@ -68,6 +68,15 @@ var clusters = []Reason{
 	{"Restoring", "The first member is being created from the snapshot in `spec.bootstrap`.", ""},
 	{"Standby", "The cluster follows an archive, and serves no clients until it is [promoted](../operations/standby.md).", ""},
 	{"StandbyBehind", "A standby has not been able to follow for a minute.", "Repair what the message names, or promote it."},
+	{"StandbyUnfit", "A standby differs from its primary so much that a promotion would not serve.", "Make the edit in the message."},
+	{"AccessKept", "After a promotion, some users, roles or passwords are as on the former primary, and not as `spec.auth` declares them.",
+		"Update the spec and its Secrets. See [Access after a promotion](../operations/standby.md#access-after-a-promotion)."},
+	{"FormerPrimaryRuns", "A promoted cluster and its former primary both run.",
+		"Keep clients away from one of them, and [pause it](../operations/standby.md#two-primaries)."},
+	{"FormerPrimaryStopped", "No other cluster writes to the archive that a promoted cluster has followed.",
+		"[Clean up](../operations/standby.md#clean-up) once the former primary is gone."},
+	{"FormerArchiveUnknown", "A promoted cluster cannot list the archive that it has followed.",
+		"Repair what the message names, or make sure that the former primary is gone."},
 	{
 		"RestoreFailed", "The snapshot cannot be restored.",
 		"Correct the cause that the message names, such as a missing Secret, or delete the EtcdCluster and create it again with another " +

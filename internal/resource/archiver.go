@@ -131,7 +131,7 @@ func BaseSettings(c *v1alpha2.EtcdCluster) *task.ArchiveSettings {
 // volumes have grown, and lacks the requests that were made once.
 func ArchivedSpec(c *v1alpha2.EtcdCluster) json.RawMessage {
 	spec := c.Spec
-	spec.Bootstrap, spec.Recovery, spec.Join = nil, nil, nil
+	spec.Bootstrap, spec.Recovery, spec.Join, spec.Standby = nil, nil, nil, false
 	spec.Version, spec.Storage = WantedVersion(c), StorageLike(c)
 	if text := encodeJSON(spec); len(text) <= maxRecordedSpec {
 		return json.RawMessage(text)
@@ -156,9 +156,7 @@ func Archiver(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, in Agen
 	}}})
 	addLastingEtcdAccess(&pod.Spec, in)
 	addLastingStoreAccess(&pod.Spec, s.Spec.Destination)
-	if key := "cluster-autoscaler.kubernetes.io/safe-to-evict"; !metav1.HasAnnotation(pod.ObjectMeta, key) {
-		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, key, "true") // its emptyDir would keep the node forever
-	}
+	allowEviction(pod)
 	SetNotes(pod, ArchiveNotes{Digest: digest(encodeJSON(pod), 16), Timeline: c.Status.ClusterID})
 	return pod
 }

@@ -70,6 +70,8 @@ type PodIntent struct {
 	MayFormCluster bool
 	// MayServe is false while the cluster is a standby.
 	MayServe bool
+	// ReplacesRoot lets a promoted standby replace the password that root has on its primary.
+	ReplacesRoot bool
 	// Peers are the addresses of the other members, by their DNS names.
 	Peers map[string]string
 	// StoreAccess holds the resource versions of the Secrets that give access to the snapshot that the member starts from.
@@ -109,7 +111,7 @@ func Pod(m *v1alpha2.EtcdMember, in PodIntent) *corev1.Pod {
 		avoidPlaces(m.Spec.Avoid, pod)
 	}
 	if startsFromSnapshot(m, in) {
-		addSnapshotFetch(m, in, pod, fetchTask(m), func(fetch *corev1.PodSpec) { addFetchAccess(fetch, m.Spec.Restore) })
+		addSnapshotFetch(m, in, pod, fetchTask(m), func(fetch *corev1.PodSpec) { addFetchAccess(fetch, m) })
 	}
 	mountTokenKey(m.Spec.SignedTokens, pod)
 	addFirstData(m, in, pod)

@@ -4,6 +4,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
 // RootUser is etcd's user with all permissions.
@@ -27,6 +28,7 @@ type Root struct {
 	Digest         []byte // the key for the password digests in status.auth
 	Kept           bool   // the operator manages the user root
 	Password, Next string // the current password, and the one that is being set; empty if there is none
+	Declared       []byte // only for a standby: see task.DeclaredAccessFile
 }
 
 // ParseRoot reads the Secret. Without one it returns an empty Root.
@@ -36,7 +38,7 @@ func ParseRoot(s *corev1.Secret) Root {
 	}
 	return Root{
 		Digest: s.Data[rootDigest], Kept: string(s.Data[rootUsername]) == RootUser,
-		Password: string(s.Data[rootPassword]), Next: string(s.Data[rootNextPassword]),
+		Password: string(s.Data[rootPassword]), Next: string(s.Data[rootNextPassword]), Declared: s.Data[task.DeclaredAccessFile],
 	}
 }
 
@@ -66,6 +68,9 @@ func WriteRoot(s *corev1.Secret, r Root) { s.Data = r.secretData() }
 
 func (r Root) secretData() map[string][]byte {
 	data := map[string][]byte{rootDigest: r.Digest}
+	if len(r.Declared) > 0 {
+		data[task.DeclaredAccessFile] = r.Declared
+	}
 	if r.Kept {
 		data[rootUsername] = []byte(RootUser)
 	}

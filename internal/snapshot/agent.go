@@ -32,6 +32,8 @@ type Agent struct {
 	Patience time.Duration
 	// Listener is where an archiver offers its state, or nil.
 	Listener net.Listener
+	// Bucket replaces the store of a Fetch from an archive, and of a lookout. Only tests set it.
+	Bucket store.Folder
 
 	checkedKey string // the last valid public key in an archiver's orders
 }
@@ -91,6 +93,8 @@ func (a *Agent) execute(ctx context.Context, kind task.Kind, t task.Task) (repor
 		err = a.sweep(t)
 	case kind == task.Archive:
 		err = a.archiveChanges(ctx, t)
+	case kind == task.LookOut:
+		err = a.lookOut(ctx, t)
 	case kind == task.Prune:
 		err = a.prune(ctx, t)
 	default:

@@ -33,6 +33,7 @@ func Command(getenv func(string) string) *cobra.Command {
 		task.Send:    "Offer a snapshot or the data directory of a member to the first new member of a recovery",
 		task.Reach:   "Wait until the Pod that offers the data answers",
 		task.Archive: "Store every change of a cluster in an archive, until the process is stopped",
+		task.LookOut: "Report whether another cluster writes to an archive, until the process is stopped",
 		task.Prune:   "Delete the parts of an archive that have expired",
 		task.Sweep:   "Delete a data directory that no member uses",
 		task.Verify:  "Restore a stored snapshot into a temporary member, and compare the data",

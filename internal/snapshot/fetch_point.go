@@ -63,11 +63,7 @@ func (f pointFetch) run(ctx context.Context) (task.Report, error) {
 		return task.Report{}, pointError(err)
 	}
 	f.Log.Info("fetched", "uri", f.bucket.URI(), "point", point.String())
-	report := task.Report{Point: new(point.API())}
-	for _, p := range archive.Ancestors(timelines, point.Timeline) {
-		report.Ancestors = append(report.Ancestors, p.API())
-	}
-	return report, nil
+	return task.Report{Point: new(point.API()), Ancestors: apiPoints(archive.Ancestors(timelines, point.Timeline))}, nil
 }
 
 // isFirstDay reports whether the cluster may start without data. Only an answer of the store allows that, and never after an earlier
@@ -149,6 +145,9 @@ func (f pointFetch) fetchTarget(ctx context.Context) (archive.Point, []archive.O
 	}
 	for _, end := range p.PassedOver {
 		f.Log.Info("the archive has other data, which this restore leaves behind", "end", end.String())
+	}
+	if err := f.setSnapshotAccess(f.task, f.temporary()); err != nil {
+		return archive.Point{}, nil, err
 	}
 	timelines, err := from.Outlines(ctx)
 	return p.Point, timelines, err
@@ -233,9 +232,6 @@ func (f pointFetch) merge(ctx context.Context, from archive.Archive, p archive.P
 // handOver gives the temporary file its final name, after all that the launcher and later attempts need is written.
 func (f pointFetch) handOver(point archive.Point, timelines []archive.Outline) error {
 	if err := checkQuota(f.task, point.String(), f.temporary()); err != nil {
-		return err
-	}
-	if err := f.setSnapshotAccess(f.task, f.temporary()); err != nil {
 		return err
 	}
 	floor := f.firstRevision(timelines)

@@ -24,6 +24,9 @@ type lastingFolder struct {
 }
 
 func (a *Agent) openLasting(at v1alpha2.SnapshotLocation) (store.Folder, error) {
+	if a.Bucket != nil {
+		return a.Bucket, nil
+	}
 	f := &lastingFolder{agent: a, at: at}
 	_, err := f.current()
 	return f, err

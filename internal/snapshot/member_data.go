@@ -133,11 +133,16 @@ func (a *Agent) setAccess(t task.Task, db string) error {
 	return nil
 }
 
-// setSnapshotAccess is setAccess for a snapshot file. It removes the checksum at the end first, and appends a new one afterwards.
+// setSnapshotAccess is setAccess for a snapshot file.
 func (a *Agent) setSnapshotAccess(t task.Task, file string) error {
 	if t.Access == "" && t.InitialAuth == "" {
 		return nil
 	}
+	return changeSnapshot(file, func() error { return a.setAccess(t, file) })
+}
+
+// changeSnapshot removes the checksum at the end of a file, and appends a new one after the change.
+func changeSnapshot(file string, change func() error) error {
 	info, err := os.Stat(file)
 	if err != nil {
 		return scratchError(err)
@@ -145,7 +150,7 @@ func (a *Agent) setSnapshotAccess(t task.Task, file string) error {
 	if err := os.Truncate(file, info.Size()-sha256.Size); err != nil {
 		return scratchError(err)
 	}
-	if err := a.setAccess(t, file); err != nil {
+	if err := change(); err != nil {
 		return err
 	}
 	if err := appendChecksum(file); err != nil {

@@ -28,6 +28,7 @@ type Progress struct {
 	mu      sync.Mutex
 	now     v1alpha2.SnapshotProgress
 	standby func() *task.StandbyState // nil unless the agent is one
+	lookout *task.LookoutState
 }
 
 func (p *Progress) begin(step, member string, total int64) {
@@ -66,10 +67,17 @@ func (p *Progress) setStandby(state func() *task.StandbyState) {
 	p.now, p.standby = v1alpha2.SnapshotProgress{}, state
 }
 
-func (p *Progress) state() task.FetchState {
+func (p *Progress) setLookout(state *task.LookoutState) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	state := task.FetchState{SnapshotProgress: p.now}
+	p.lookout = state
+}
+
+// State returns the answer to GET /progress.
+func (p *Progress) State() task.FetchState {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	state := task.FetchState{SnapshotProgress: p.now, Lookout: p.lookout}
 	if p.standby != nil {
 		state.Standby = p.standby()
 	}
@@ -99,7 +107,7 @@ func (p *Progress) Serve(ctx context.Context, listener net.Listener, uploads *Up
 	mux.Handle("PUT "+task.UploadPath, uploads)
 	mux.HandleFunc("GET /progress", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(p.state())
+		_ = json.NewEncoder(w).Encode(p.State())
 	})
 	return serve(ctx, listener, mux)
 }

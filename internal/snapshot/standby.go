@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/launcher"
@@ -17,28 +16,26 @@ import (
 )
 
 const (
+	// followInterval applies while each poll brings changes, and idleInterval otherwise. Both are below the unit of the lag in the status.
 	followInterval    = 2 * time.Second
+	idleInterval      = 4 * time.Second
 	promotionInterval = 100 * time.Millisecond
-	// A survey lists all timelines and snapshots, which takes many requests. A standby makes one when segments have stopped coming.
-	surveyInterval = 10 * time.Second
-	// busySurveyInterval applies while segments keep coming. Only a survey shows that a second cluster writes to the prefix.
-	busySurveyInterval = 5 * time.Minute
 	// reloadInterval follows a failed download or merge of the whole database.
 	reloadInterval = time.Minute
 	listTimeout    = 20 * time.Second
-	// silenceLimit is longer than the time between two segments of an idle cluster.
-	silenceLimit = 7 * time.Minute
 )
 
 // standby is a fetch that follows its archive until the cluster is promoted. No etcd runs meanwhile: it would expire leases, and so use
 // revisions of its own.
 type standby struct {
 	pointFetch
-	kept standbyCopy
+	kept    standbyCopy
+	surveys surveys
+	access  accessCheck
+	merging *mergeJob // nil unless the copy is being merged
 
 	ended      bool
 	currentAt  time.Time // when the copy last had all that the archive had
-	nextSurvey time.Time
 	nextSearch time.Time // for a snapshot that the standby's version can read
 	nextReload time.Time
 	failure    error // of the last reload
@@ -58,11 +55,9 @@ func (f pointFetch) followArchive(ctx context.Context) (archive.Point, []archive
 	if err != nil {
 		return archive.Point{}, nil, err
 	}
+	defer s.stopMerge()
 	for ctx.Err() == nil && !s.isPromoted() {
-		interval := followInterval
-		if s.follow(ctx) != nil {
-			interval = surveyInterval
-		}
+		interval := s.followOnce(ctx)
 		for waited := time.Duration(0); waited < interval && !s.isPromoted(); waited += promotionInterval {
 			rest(ctx, promotionInterval)
 		}
@@ -80,20 +75,32 @@ func rest(ctx context.Context, d time.Duration) {
 	}
 }
 
-func (s *standby) isPromoted() bool {
-	text, err := os.ReadFile(s.Roots.Promoted)
-	return err == nil && len(text) > 0
+// promotion returns the content of the file that promotes the standby.
+func (s *standby) promotion() string {
+	text, _ := os.ReadFile(s.Roots.Promoted)
+	return string(text)
+}
+
+func (s *standby) isPromoted() bool { return s.promotion() != "" }
+
+// followOnce returns the time until the next poll, which follows the pace of the primary.
+func (s *standby) followOnce(ctx context.Context) time.Duration {
+	before := s.kept.Reached.Revision
+	switch err := s.follow(ctx); {
+	case err != nil:
+		return troubleInterval
+	case s.kept.Reached.Revision == before:
+		return idleInterval
+	}
+	return followInterval
 }
 
 // follow catches up once, and publishes the result.
 func (s *standby) follow(ctx context.Context) error {
 	began := s.Now()
 	err := s.catchUp(ctx)
-	if err == nil && s.kept.needsMerge() {
-		err = s.reload(func() (archive.Point, error) { return s.mergeCopy(ctx) })
-	}
-	if err == nil {
-		err = s.checkCopy(ctx)
+	if s.kept.hasData() {
+		err = cmp.Or(err, s.keepMerged(ctx), s.checkCopy(ctx), s.checkAccess(ctx))
 	}
 	reached := s.kept.Reached
 	state := task.StandbyState{Ended: s.ended && err == nil && began.Sub(reached.Time) <= archive.EndLifetime}
@@ -101,7 +108,7 @@ func (s *standby) follow(ctx context.Context) error {
 	case err != nil:
 		s.Log.Info("cannot follow the archive", "cause", err.Error())
 		state.Problem = errorMessage(task.Fetch, s.task.Location, "", err)
-	case began.Sub(reached.Time) > silenceLimit:
+	case began.Sub(reached.Time) > archive.SilenceLimit:
 		s.currentAt, state.Problem = reached.Time, "nothing is archived any more: the primary or its archiver is down"
 	default:
 		s.currentAt = began.Add(-reached.Behind)
@@ -109,6 +116,7 @@ func (s *standby) follow(ctx context.Context) error {
 	if s.kept.hasData() {
 		state.Reached = new(reached.API())
 		state.Bytes = s.databaseSize()
+		state.Primary = s.describePrimary()
 	}
 	currentAt := s.currentAt
 	s.Progress.setStandby(func() *task.StandbyState {
@@ -171,109 +179,27 @@ func (s *standby) catchUp(ctx context.Context) error {
 			return err
 		}
 	}
-	before := s.kept.Reached.Revision
-	err = s.extend(ctx, from)
-	due := s.nextSurvey
-	if s.kept.Reached.Revision > before {
-		due = due.Add(busySurveyInterval)
+	obstacle := s.poll(ctx, from)
+	if !s.surveys.isDue(s.Now(), s.stateAfter(obstacle)) {
+		return cmp.Or(s.surveys.finding, obstacle)
 	}
-	if err == nil && s.Now().Before(due) {
-		return nil
-	}
-	s.nextSurvey = time.Time{}
-	if err = s.survey(ctx, from, err); err == nil {
-		s.nextSurvey = s.Now().Add(surveyInterval)
-	}
-	return err
+	return s.survey(ctx, from, obstacle)
 }
 
-func (s *standby) extend(ctx context.Context, from archive.Archive) error {
+// poll adds the newest segments to the copy.
+func (s *standby) poll(ctx context.Context, from archive.Archive) error {
+	return s.extend(ctx, from, func(ctx context.Context, reached archive.Point) (archive.Plan, error) {
+		return from.Poll(ctx, reached, s.Now())
+	})
+}
+
+// extend adds the segments of a plan to the copy, also those before a gap.
+func (s *standby) extend(ctx context.Context, from archive.Archive, plan func(context.Context, archive.Point) (archive.Plan, error)) error {
 	listing, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
-	p, err := from.Continue(listing, s.kept.Reached)
-	if err != nil {
-		return err
-	}
+	p, err := plan(listing, s.kept.Reached)
 	s.ended = p.Ended
-	return s.kept.extend(ctx, from, p)
-}
-
-// survey loads data to which no segment leads: in a new timeline, or behind a gap. obstacle is the result of extend.
-func (s *standby) survey(ctx context.Context, from archive.Archive, obstacle error) error {
-	listing, cancel := context.WithTimeout(ctx, listTimeout)
-	defer cancel()
-	all, err := from.Outlines(listing)
-	if err != nil {
-		return err
-	}
-	reached := s.kept.Reached
-	heir, found := lastHeir(slices.Concat(s.kept.Timelines, all), reached.Timeline)
-	if len(all) == 0 || !found {
-		return fmt.Errorf("%s no longer has the timeline %s", s.bucket.URI(), reached.Timeline)
-	}
-	rival, isShared := archive.Rival(all, heir.ID, s.Now())
-	s.remember(all)
-	nearest, _ := newestNearby(obstacle, reached.Timeline)
-	isNewer := func(b archive.Base) bool { return b.Revision > reached.Revision }
-	switch {
-	case isShared && heir.DescendsFrom(rival.ID):
-		return fmt.Errorf("the timeline %s was restored from %s, and both take writes: stop one of these clusters", heir.ID, rival.ID)
-	case heir.ID != reached.Timeline && len(heir.Bases) == 0:
-		return fmt.Errorf("the primary has gone on in the timeline %s, which has no snapshot yet", heir.ID)
-	case heir.ID != reached.Timeline:
-		err = s.loadEnd(ctx, from, heir.ID, 1)
-	case nearest.Revision > reached.Revision, slices.ContainsFunc(heir.Bases, isNewer):
-		err = s.loadEnd(ctx, from, heir.ID, reached.Revision+1)
-	default:
-		return cmp.Or(obstacle, checkSuccessors(all, heir))
-	}
-	if err != nil {
-		return err
-	}
-	return s.extend(ctx, from)
-}
-
-// remember keeps the timelines for a promotion without the bucket. The own one stays even if it has expired, because it leads to its heir.
-func (s *standby) remember(all []archive.Outline) {
-	isOwn := func(o archive.Outline) bool { return o.ID == s.kept.Reached.Timeline }
-	if i := slices.IndexFunc(s.kept.Timelines, isOwn); i >= 0 && !slices.ContainsFunc(all, isOwn) {
-		all = slices.Insert(all, 0, s.kept.Timelines[i])
-	}
-	for i := range all {
-		all[i].Bases = nil
-	}
-	s.kept.Timelines = all
-}
-
-// lastHeir returns the timeline in which the cluster of another one lives now. That is a later one of the same EtcdCluster, or a child that
-// began with all its data after it had stopped. A copy beside a running primary is no heir, nor is a cluster that began empty or with old
-// data. Later entries count.
-func lastHeir(all []archive.Outline, id string) (heir archive.Outline, found bool) {
-	for _, o := range all {
-		isSameCluster := o.UID != "" && o.UID == heir.UID
-		hasTakenOver := comesAfter(o, heir) && o.HasAllOf(heir)
-		if o.ID == id || found && (o.ID == heir.ID || o.Start.After(heir.Start) && (isSameCluster || hasTakenOver)) {
-			heir, found = o, true
-		}
-	}
-	return heir, found
-}
-
-// comesAfter reports whether a timeline descends from another one that had stopped by then.
-func comesAfter(o, earlier archive.Outline) bool {
-	return o.DescendsFrom(earlier.ID) && earlier.End.Time.Before(o.Start.Add(archive.ClockSlack)) &&
-		(earlier.Ended || o.End.Time.Sub(earlier.End.Time) > silenceLimit)
-}
-
-// checkSuccessors returns an error if another cluster has taken the place of a silent primary, but lacks its newest data.
-func checkSuccessors(all []archive.Outline, own archive.Outline) error {
-	for _, o := range all {
-		if comesAfter(o, own) && o.End.Time.Sub(own.End.Time) > silenceLimit {
-			return fmt.Errorf("the timeline %s goes on from older data than that of %s, which the standby keeps: to follow it, create the "+
-				"standby again with it in until.timeline", o.ID, own.ID)
-		}
-	}
-	return nil
+	return cmp.Or(s.kept.extend(ctx, from, p), err)
 }
 
 // loadEnd replaces the copy by the newest point of a timeline that can be restored, if that has at least this revision.
@@ -291,6 +217,7 @@ func (s *standby) reload(write func() (archive.Point, error)) error {
 	if s.Now().Before(s.nextReload) {
 		return s.failure
 	}
+	s.stopMerge()
 	point, err := write()
 	if err == nil {
 		err = s.kept.replace(s.temporary(), point)
@@ -301,29 +228,11 @@ func (s *standby) reload(write func() (archive.Point, error)) error {
 	return err
 }
 
-// mergeCopy writes the data of the copy to the temporary file. If the copy is damaged, or its key is gone, the bucket may still help.
-func (s *standby) mergeCopy(ctx context.Context) (archive.Point, error) {
-	from, err := s.open(&s.kept)
-	if err != nil {
-		return archive.Point{}, err
-	}
-	p := archive.Plan{Point: s.kept.Reached, Base: archive.Base{Point: s.kept.Merged}, Segments: s.kept.segments}
-	failure := s.merge(ctx, from, p, s.kept.snapshotOf(s.kept.Merged))
-	if failure == nil {
-		return p.Point, nil
-	}
-	from.Folder = s.bucket
-	if p, err = s.loadAtLeast(ctx, from, archive.Target{Timeline: p.Timeline}, p.Revision); err != nil {
-		return archive.Point{}, errors.Join(failure, err)
-	}
-	return p.Point, nil
-}
-
 // promote catches up once more, and writes the data to the temporary file. If the archive stays out of reach, the copy has to do: it
 // has the point that the status showed to the person who promoted it.
 func (s *standby) promote(ctx context.Context) (err error) {
 	for deadline := s.Now().Add(s.Patience); ctx.Err() == nil; rest(ctx, followInterval) {
-		s.nextSurvey, s.nextReload = time.Time{}, time.Time{}
+		s.surveys, s.nextReload = surveys{isFinal: true}, time.Time{}
 		if err = s.catchUp(ctx); err == nil || !s.Now().Before(deadline) {
 			break
 		}
@@ -334,8 +243,12 @@ func (s *standby) promote(ctx context.Context) (err error) {
 	if err != nil {
 		s.Log.Info("going on without the end of the archive", "point", s.kept.Reached.String(), "cause", err.Error())
 	}
+	s.stopMerge()
 	if s.kept.Reached, err = s.mergeCopy(ctx); err != nil {
 		return err
 	}
-	return s.checkUsable(s.temporary())
+	if err := s.checkUsable(s.temporary()); err != nil {
+		return err
+	}
+	return s.admitOperator(s.temporary())
 }

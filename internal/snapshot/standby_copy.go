@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/cozystack/etcd-operator/internal/launcher"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
@@ -128,7 +129,10 @@ func (c *standbyCopy) extend(ctx context.Context, from archive.Archive, p archiv
 	}
 	from.Folder = c
 	if err := from.Check(ctx, p); err != nil {
-		return errors.Join(err, c.sweep()) // somebody may repair them in the bucket
+		for _, s := range p.Segments {
+			_ = os.Remove(c.path(s.Name)) // somebody may repair them in the bucket
+		}
+		return err
 	}
 	if err := c.record(c.Merged, p.Point); err != nil {
 		return err
@@ -137,8 +141,21 @@ func (c *standbyCopy) extend(ctx context.Context, from archive.Archive, p archiv
 	return nil
 }
 
-// replace makes a merged file the whole copy, and deletes that file. The previous copy stays until the new one is complete.
+// plan returns how the copy is merged.
+func (c *standbyCopy) plan() archive.Plan {
+	return archive.Plan{Point: c.Reached, Base: archive.Base{Point: c.Merged}, Segments: slices.Clone(c.segments)}
+}
+
+// replace makes a merged file the whole copy. The previous copy stays until the new one is complete.
 func (c *standbyCopy) replace(file string, p archive.Point) error {
+	if err := errors.Join(c.sweep(), c.store(file, p)); err != nil { // a merge that was given up may have left a snapshot
+		return err
+	}
+	return c.rebase(p, p)
+}
+
+// store moves a merged file to the volume.
+func (c *standbyCopy) store(file string, p archive.Point) error {
 	defer func() { _ = os.Remove(file) }()
 	from, err := os.Open(file)
 	if err != nil {
@@ -147,7 +164,12 @@ func (c *standbyCopy) replace(file string, p archive.Point) error {
 	if err := copyDurably(c.snapshotOf(p), from); err != nil {
 		return fmt.Errorf("copy the data to the member's volume, which needs room for twice the database: %w", err)
 	}
-	if err := c.record(p, p); err != nil {
+	return nil
+}
+
+// rebase lets the copy begin with a stored snapshot.
+func (c *standbyCopy) rebase(merged, reached archive.Point) error {
+	if err := c.record(merged, reached); err != nil {
 		return err
 	}
 	return c.sweep()

@@ -53,7 +53,7 @@ func (s *standbyTest) reaches(revision int64, problem string) *task.StandbyState
 	s.t.Helper()
 	s.primary.Now = s.primary.Now.Add(time.Minute)
 	_ = s.standby.follow(s.t.Context())
-	got := s.Progress.state().Standby
+	got := s.Progress.State().Standby
 	if got.Reached == nil || got.Reached.Revision != revision || !strings.Contains(got.Problem, problem) || (got.Lag == 0) != (problem == "") {
 		s.t.Fatalf("got %+v at %+v, want revision %d with the problem %q", got, got.Reached, revision, problem)
 	}
@@ -172,11 +172,17 @@ func TestAStandbyMergesItsSegments(t *testing.T) {
 	s := newStandbyTest(t)
 	s.standby.kept.segments[0].Bytes = maxKeptBytes
 	s.reaches(5, "")
-	if files, _ := os.ReadDir(s.standby.kept.dir); len(files) != 2 {
-		t.Errorf("got %v, want the record and one snapshot", files)
+	job := s.standby.merging
+	outcome := <-job.done // the merge seems to go on until the test puts this back
+	s.write("sixth")
+	s.reaches(6, "")
+	job.done <- outcome
+	s.reaches(6, "")
+	if files, _ := os.ReadDir(s.standby.kept.dir); len(files) != 3 {
+		t.Errorf("got %v, want the record, one snapshot, and the segment that came during the merge", files)
 	}
 	s.memory.Fail(store.ErrUnreachable)
-	s.serves(5, "fifth")
+	s.serves(6, "sixth")
 }
 
 func TestAStandbyReportsWhatWouldFailItsPromotion(t *testing.T) {
@@ -197,7 +203,7 @@ func TestAStandbyTrustsOnlyARecentEndRecord(t *testing.T) {
 		if s.primary.Now = s.primary.Now.Add(archive.EndLifetime); s.reaches(5, "").Ended {
 			t.Error("an old end record still counts")
 		}
-		s.primary.Now = s.primary.Now.Add(silenceLimit)
+		s.primary.Now = s.primary.Now.Add(archive.SilenceLimit)
 		s.reaches(5, "the primary or its archiver is down")
 	}
 }
@@ -223,7 +229,7 @@ func TestAStandbyAnnouncesTheOutageThatItsArchiverStillMakesUpFor(t *testing.T) 
 	s.must(err)
 	s.must(s.memory.Put(t.Context(), segment.Name, data))
 	s.must(s.standby.follow(t.Context()))
-	if got := s.Progress.state().Standby; got.Reached.Revision != 6 || got.Reached.Time.After(outage) || got.Lag < 5*time.Minute {
+	if got := s.Progress.State().Standby; got.Reached.Revision != 6 || got.Reached.Time.After(outage) || got.Lag < 5*time.Minute {
 		t.Errorf("got %+v at %+v, want revision 6 with the time %s", got, got.Reached, outage)
 	}
 	s.primary.Flush()
@@ -306,9 +312,23 @@ func TestAStandbyKeepsItsDataIfThePrimaryIsCreatedAgainFromOldData(t *testing.T)
 		}
 		s.beginTimeline(archive.Timeline{ID: "b", UID: "again", Parent: "a", ParentRevision: 2}, 100)
 		s.primary.Snapshot()
-		s.primary.Now = s.primary.Now.Add(2 * silenceLimit)
+		s.primary.Now = s.primary.Now.Add(2 * archive.SilenceLimit)
 		s.write("after the disaster")
 		s.reaches(5, "the timeline b")
 		s.serves(5, "fifth")
 	}
+}
+
+// The last segment of an archiver whose clock is ahead arrives after its successor has begun.
+func TestAStandbyFollowsAnArchiverWithAnEarlierTime(t *testing.T) {
+	s := newStandbyTest(t)
+	now, last := s.primary.Now, s.primary.Flush()
+	s.primary.Now = now.Add(3 * time.Hour)
+	s.primary.Flush()
+	s.primary.Now = now
+	s.must(s.standby.follow(t.Context()))
+	s.primary.Writer = archive.NewWriter(last.Point(), "b")
+	s.write("sixth")
+	s.must(s.standby.follow(t.Context()))
+	s.reaches(6, "")
 }

@@ -77,6 +77,10 @@ func TestAlertsFireForTheirReason(t *testing.T) {
 		{"the spare finds no node", `etcd_operator_cluster_spare_ready{$cluster} 0x60`, "EtcdSpareNotReady"},
 		{"a standby follows", `etcd_operator_standby_lag_seconds{$cluster} 5x60`, ""},
 		{"a standby cannot follow", `etcd_operator_standby_lag_seconds{$cluster} 0+60x60`, "EtcdStandbyBehind"},
+		{"a standby gets a new password a little later", `etcd_operator_standby_unfit{$cluster} 1x3 0x57`, ""},
+		{"a standby would not serve", `etcd_operator_standby_unfit{$cluster} 1x60`, "EtcdStandbyUnfit"},
+		{"the former primary has stopped", `etcd_operator_cluster_two_primaries{$cluster} 0x60`, ""},
+		{"the former primary runs", `etcd_operator_cluster_two_primaries{$cluster} 1x60`, "EtcdTwoPrimaries"},
 		{"data differs", `etcd_operator_consistency_check_result{$cluster, verdict="Diverged"} 1x60`,
 			"EtcdDataDiverged"},
 		{"a certificate has expired", `

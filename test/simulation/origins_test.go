@@ -1,8 +1,11 @@
 package simulation
 
 import (
+	"time"
+
 	corev1 "k8s.io/api/core/v1"
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -84,7 +87,6 @@ func (r *randomHistory) beginInherited(size int32, disturb func([]event)) {
 	r.turnOn(r.set)
 }
 
-// beginStandby changes neither settings nor CAs before the promotion: the operator cannot give a standby a new CA yet.
 func (r *randomHistory) beginStandby(size int32, disturb func([]event)) {
 	r.create(size, "")
 	r.change(func(s *clusterSpec) {
@@ -97,9 +99,26 @@ func (r *randomHistory) beginStandby(size int32, disturb func([]event)) {
 	c := r.cluster()
 	c.Status.Standby = &v1alpha2.StandbyStatus{Reached: &v1alpha2.ArchivePoint{Revision: 1}}
 	r.must(r.store.Status().Update(r.t.Context(), c))
-	disturb([]event{r.deletePodOf, r.failWrite, r.restartOperator, r.advanceOneHour})
+	disturb([]event{r.deletePodOf, r.failWrite, r.restartOperator, r.advanceOneHour, r.changeSettings})
+	if r.tls != nil {
+		r.outliveCA()
+	}
 	r.logf("the standby is promoted")
-	r.change(func(s *clusterSpec) { s.Standby = false })
+	if r.script.IntN(2) == 0 {
+		r.change(func(s *clusterSpec) { s.Standby = false })
+		return
+	}
+	c = r.cluster()
+	metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha2.AnnotationPromote, string(c.UID))
+	r.must(r.store.Update(r.t.Context(), c))
+}
+
+// outliveCA lets a standby wait until its first CAs have expired. It must take the next ones by itself.
+func (r *randomHistory) outliveCA() {
+	for range 12 {
+		r.jump(365 * 24 * time.Hour)
+		r.runTurns(20)
+	}
 }
 
 // beginJoined never destroys the quorum: the operator offers no way out of that during a join yet.

@@ -62,6 +62,22 @@
         runbook_url: {{ printf "%s/standby.md#watch-it" $manual | quote }}
         summary: "The standby {{ $cluster }} is {{ $duration }} behind"
         description: "A promotion could lose the writes of that time. The condition Ready of the EtcdCluster names the cause."
+    - alert: EtcdStandbyUnfit
+      expr: max by (namespace, etcd_cluster) (etcd_operator_standby_unfit) == 1
+      for: 15m
+      labels: {severity: warning}
+      annotations:
+        runbook_url: {{ printf "%s/standby.md#keep-it-like-the-primary" $manual | quote }}
+        summary: "The standby {{ $cluster }} would not serve after a promotion"
+        description: "It differs from its primary. The condition Ready of the EtcdCluster gives the edit."
+    - alert: EtcdTwoPrimaries
+      expr: max by (namespace, etcd_cluster) (etcd_operator_cluster_two_primaries) == 1
+      for: 1m
+      labels: {severity: critical}
+      annotations:
+        runbook_url: {{ printf "%s/standby.md#two-primaries" $manual | quote }}
+        summary: "The former primary of {{ $cluster }} runs too"
+        description: "Both clusters can take writes, and nothing merges them. Keep clients away from one, and pause it."
     - alert: EtcdDataDiverged
       expr: max by (namespace, etcd_cluster) (etcd_operator_consistency_check_result{verdict="Diverged"}) == 1
       labels: {severity: critical}

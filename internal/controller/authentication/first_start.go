@@ -2,6 +2,8 @@ package authentication
 
 import (
 	"context"
+	"encoding/json"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -24,7 +26,8 @@ func chooseWork(observed *observe.State, denied bool) (logsIn, prepares bool) {
 	if c.Status.ClusterID != "" || denied && (resource.StartsWithData(c) || observed.InitialAuth() != "") {
 		return true, false
 	}
-	return false, observed.InitialAuth() != "" || mayStartWithAuth(c) && len(observed.Members) == 0
+	isDeclared := c.Spec.Auth != nil || c.Status.Auth != nil
+	return false, observed.InitialAuth() != "" || mayStartWithAuth(c) && len(observed.Members) == 0 || observed.IsUnstarted() && isDeclared
 }
 
 // prepareFirstStart takes the next step towards a first start with authentication.
@@ -35,7 +38,11 @@ func (r *Reconciler) prepareFirstStart(ctx context.Context, s *authState, observ
 	}
 	login := observed.InitialAuth()
 	s.auth.Observed.Enabled = len(observed.Members) > 0 // they cannot start without it
-	d := auth.Prepare(s.auth, auth.FirstStart{Enabled: login != "", Password: login == v1alpha2.RootWithPassword})
+	first := auth.FirstStart{Enabled: login != "", Password: login == v1alpha2.RootWithPassword, Standby: observed.IsUnstarted()}
+	if first.Standby {
+		s.auth.Observed = auth.Observed{Enabled: first.Enabled, LoggedIn: true}
+	}
+	d := auth.Prepare(s.auth, first)
 	record, changes := s.auth.Record.With(d.Step)
 	if changes {
 		if err := r.writeRecord(ctx, s, record); err != nil {
@@ -43,4 +50,19 @@ func (r *Reconciler) prepareFirstStart(ctx context.Context, s *authState, observ
 		}
 	}
 	return r.finishPass(ctx, s, d, changes)
+}
+
+// declaredAccess returns the spec with its passwords, for the Pod of a standby. It is nil for other clusters, and once etcd runs.
+func (s *authState) declaredAccess() []byte {
+	c, want := s.cluster, s.auth.Want
+	isStarting := s.auth.Promoted && resource.IsFormingFirst(c)
+	if c.Spec.Auth == nil || !resource.IsStandby(c) && !isStarting {
+		return nil
+	}
+	want.Root, want.Users = s.passwords[want.Root].Reveal(), slices.Clone(want.Users)
+	for i := range want.Users {
+		want.Users[i].Password = s.passwords[want.Users[i].Password].Reveal()
+	}
+	text, _ := json.Marshal(want) //nolint:errchkjson,musttag // it has only texts and flags
+	return text
 }

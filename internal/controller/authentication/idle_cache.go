@@ -17,6 +17,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // idleCache remembers the inputs of each cluster's last pass, and when the next pass is due. Until then, etcd is queried only if the
@@ -103,7 +104,7 @@ func (r *Reconciler) readInputs(ctx context.Context, c *v1alpha2.EtcdCluster) (s
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %s %d %t %s %d/%d",
 		c.UID, c.Status.ClusterID, c.Generation, c.Status.AuthEnabled, record, healthy, len(c.Status.Members))
-	fmt.Fprint(&b, " ", meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionAuthReady))
+	fmt.Fprint(&b, " ", meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionAuthReady), " ", resource.OverwriteOf(c))
 	if ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady); c.Status.ClusterID == "" && ready != nil {
 		b.WriteString(" " + ready.Reason) // a cluster that starts from a snapshot may require a login before it has formed
 	}

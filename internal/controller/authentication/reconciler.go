@@ -1,6 +1,7 @@
 package authentication
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -151,6 +152,10 @@ func (r *Reconciler) advance(ctx context.Context, s *authState, observed *observ
 		return r.finishPass(ctx, s, waitForName(s.secret.Name), false)
 	case !owned || len(s.root.Digest) == 0:
 		return r.ensureSecret(ctx, s)
+	case !bytes.Equal(s.root.Declared, s.declaredAccess()):
+		root := s.root
+		root.Declared = s.declaredAccess()
+		return 0, r.writeSecret(ctx, s, root)
 	case prepares:
 		return r.prepareFirstStart(ctx, s, observed)
 	}

@@ -94,6 +94,7 @@ func (r *Reconciler) writeSecret(ctx context.Context, s *authState, root resourc
 func (s *authState) statusRecord() *v1alpha2.AuthStatus {
 	record := s.auth.Record
 	status := &v1alpha2.AuthStatus{KeptOn: record.Enabled, Adopted: record.Adopted, Roles: slices.Sorted(slices.Values(record.Roles))}
+	status.Held = record.Held
 	for _, name := range slices.Sorted(maps.Keys(record.Users)) {
 		if name != resource.RootUser {
 			status.Users = append(status.Users, v1alpha2.AuthUserRecord{Name: name, PasswordDigest: record.Users[name]})

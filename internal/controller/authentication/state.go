@@ -35,10 +35,13 @@ type authState struct {
 func (r *Reconciler) readState(ctx context.Context, observed *observe.State, allHealthy bool) (*authState, error) {
 	c := observed.Cluster
 	s := &authState{cluster: c, passwords: etcdauth.Passwords{}, auth: auth.State{
-		Name: c.Name, Namespace: c.Namespace,
+		Name: c.Name, Namespace: c.Namespace, UID: string(c.UID),
 		AllHealthy: allHealthy, PlainClients: observed.HasPlainClients(), Forming: c.Status.ClusterID == "",
 		Restored: resource.IsRestored(c) || hasRestoredMember(observed) || resource.HasJoined(c), WasOn: c.Status.AuthEnabled,
 	}}
+	if p := c.Status.Promotion; p != nil {
+		s.auth.Promoted, s.auth.KeepsAccess, s.auth.Overwrites = true, p.KeepsAccess, resource.OverwriteOf(c) == v1alpha2.OverwriteAll
+	}
 	var err error
 	if s.secret, err = r.readSecret(ctx, c.Namespace, resource.OperatorRootName(c.Name)); err != nil {
 		return nil, err
@@ -66,6 +69,7 @@ func (s *authState) planRecord() auth.Record {
 	record := auth.Record{Users: map[string]string{}, Next: s.passwordDigest(s.root.Next)}
 	if kept := s.cluster.Status.Auth; kept != nil {
 		record.Enabled, record.Adopted, record.Roles = kept.KeptOn, kept.Adopted, slices.Clone(kept.Roles)
+		record.Held = kept.Held
 		for _, u := range kept.Users {
 			record.Users[u.Name] = u.PasswordDigest
 		}

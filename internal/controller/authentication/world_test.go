@@ -254,7 +254,8 @@ func (w *world) mustHaveAccess() {
 func (w *world) expectReady(reason string, saying ...string) {
 	w.t.Helper()
 	c := meta.FindStatusCondition(w.cluster().Status.Conditions, v1alpha2.ConditionAuthReady)
-	if c == nil || (c.Status == metav1.ConditionTrue) != (reason == v1alpha2.ReasonAsDesired) || c.Reason != reason {
+	isReady := reason == v1alpha2.ReasonAsDesired || reason == v1alpha2.ReasonAccessKept
+	if c == nil || (c.Status == metav1.ConditionTrue) != isReady || c.Reason != reason {
 		w.t.Fatalf("AuthReady is %+v, want %s", c, reason)
 	}
 	for _, s := range saying {

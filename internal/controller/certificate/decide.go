@@ -116,7 +116,8 @@ func (p *plane) buildTrustMember(m *member) trust.Member {
 		t.Given.Leaf = t.Has.Leaf
 	}
 	// A peer that still listens without TLS shows its certificate only when it connects to others, so no handshake can confirm it.
-	if p.kind == resource.PeerPlane && process && !m.listensSecured() {
+	// Nor can one confirm that of a standby.
+	if p.kind == resource.PeerPlane && process && !m.listensSecured() || resource.IsUnstarted(p.cluster, m.object) {
 		t.Has.Leaf = t.Given.Leaf
 	}
 	t.SecretLost = p.hasLostSecret(m)

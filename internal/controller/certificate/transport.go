@@ -26,6 +26,10 @@ func (p *plane) transportState() trust.Transport {
 		t.Now = trust.StagePlain // an earlier release recorded a stage without giving certificates to the members
 	}
 	for _, m := range p.members {
+		if resource.IsUnstarted(p.cluster, m.object) { // it has no connections, so it goes straight to the final stage
+			t.Members = append(t.Members, trust.TransportMember{HasCertificate: p.certificates[m.name].usable, Prepared: true})
+			continue
+		}
 		t.Forming = t.Forming || (p.cluster.Status.ClusterID == "" || resource.IsJoining(p.cluster)) && m.object != nil
 		t.Members = append(t.Members, trust.TransportMember{
 			HasCertificate: p.certificates[m.name].usable, Prepared: p.isPrepared(m), Secured: m.listensSecured(),

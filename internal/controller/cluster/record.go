@@ -52,6 +52,14 @@ func (r *Reconciler) nameInitialMembers(ctx context.Context, s *observe.State, c
 		}
 		st.LastOrdinal, st.WantedVersion = s.LastOrdinal, s.Cluster.Spec.Version
 		st.ClusterToken = resource.ClusterToken(s.Cluster.Namespace, s.Cluster.Name, s.Cluster.UID)
+		st.FirstDataChosen = s.Cluster.Annotations[v1alpha2.AnnotationStartWith] == plan.StartDecision(string(s.Cluster.UID), true)
+	})
+}
+
+// recordPromotion makes a promotion final, whatever a tool does to the spec and the annotations afterwards.
+func (r *Reconciler) recordPromotion(ctx context.Context, s *observe.State, step plan.RecordPromotion) error {
+	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
+		st.Promotion = &v1alpha2.PromotionStatus{Time: metav1.NewTime(r.Now()), KeepsAccess: step.KeepsAccess}
 	})
 }
 

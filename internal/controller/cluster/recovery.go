@@ -122,6 +122,17 @@ func (r *Reconciler) formAgain(ctx context.Context, s *observe.State) error {
 		recovery.Phase, recovery.ReusesVolumes = v1alpha2.RecoveryForming, recovery.Successor.Beside != ""
 		recovery.StoppedAt = &metav1.Time{Time: r.Now().Truncate(time.Second).Add(time.Second)} // the status has whole seconds
 		// These describe the previous members.
-		st.Auth, st.Consistency, st.CorruptSince, st.Compaction, st.Replacements = nil, nil, nil, nil, nil
+		st.Auth, st.Consistency, st.CorruptSince, st.Compaction, st.Replacements = onlyHeld(st.Auth), nil, nil, nil, nil
+		if st.Promotion != nil {
+			st.Promotion.KeepsAccess = false // all else in the spec is at least as new as the restored data
+		}
 	})
+}
+
+// onlyHeld returns what a recovery keeps of status.auth: the declarations that are older than the data, or nil.
+func onlyHeld(auth *v1alpha2.AuthStatus) *v1alpha2.AuthStatus {
+	if auth == nil || len(auth.Held) == 0 {
+		return nil
+	}
+	return &v1alpha2.AuthStatus{Held: auth.Held}
 }

@@ -46,6 +46,8 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 		return r.nameInitialMembers(ctx, s, step.Count)
 	case plan.RecordCluster:
 		return r.recordCluster(ctx, s, step)
+	case plan.RecordPromotion:
+		return r.recordPromotion(ctx, s, step)
 	case plan.BeginJoin:
 		return r.beginJoin(ctx, s)
 	case plan.FinishJoin:
@@ -151,6 +153,8 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 		return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) {
 			resource.UpdateForRestart(resource.TargetFor(s.Target(), o), o, s.NextPeerURL(m), step.ByHand)
 		})
+	case plan.RenewStandby:
+		return r.patchMember(ctx, s.Find(step.Name).Object, func(o *v1alpha2.EtcdMember) { resource.RenewStandby(s.Target(), o) })
 	case plan.BeginResize:
 		m := s.Find(step.Name)
 		return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) { resource.BeginResize(resource.TargetFor(s.Target(), o), o, m.Pod) })

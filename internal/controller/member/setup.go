@@ -54,7 +54,7 @@ func promoted() predicate.Predicate {
 	return predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 		before, ok := e.ObjectOld.(*v1alpha2.EtcdCluster)
 		after, also := e.ObjectNew.(*v1alpha2.EtcdCluster)
-		return ok && also && before.Spec.Standby && !after.Spec.Standby
+		return ok && also && resource.IsStandby(before) && !resource.IsStandby(after)
 	}}
 }
 

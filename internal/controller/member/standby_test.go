@@ -21,7 +21,7 @@ func TestThePodOfAStandbyLearnsOfItsPromotionWithoutARestart(t *testing.T) {
 		!strings.Contains(args, `"standby":true`) {
 		t.Fatalf("the Pod would serve: %v, %s", before.Annotations, args)
 	}
-	edit(w, cluster, func(c *v1alpha2.EtcdCluster) { c.Spec.Standby = false })
+	edit(w, cluster, func(c *v1alpha2.EtcdCluster) { c.Status.Promotion = &v1alpha2.PromotionStatus{} })
 	w.settle()
 	if after := w.pod(); after.UID != before.UID || after.Annotations[v1alpha2.AnnotationPromoted] == "" {
 		t.Errorf("after the promotion: %+v", after.ObjectMeta)

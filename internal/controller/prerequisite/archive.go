@@ -18,7 +18,7 @@ func LiesAt(s *v1alpha2.EtcdSnapshot, prefix v1alpha2.SnapshotLocation) bool {
 
 // readsArchiveOf reports whether c is being restored from the archive that s belongs to. A standby does not count, because it never ends.
 func readsArchiveOf(c *v1alpha2.EtcdCluster, spec *v1alpha2.RestoreSpec, s *v1alpha2.EtcdSnapshot) bool {
-	if c.Spec.Standby {
+	if resource.IsStandby(c) {
 		return false
 	}
 	if spec.Source != nil {

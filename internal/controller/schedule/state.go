@@ -106,7 +106,7 @@ func (s *scheduleState) readCluster(ctx context.Context, from client.Reader) err
 	s.plan.ClusterPaused = !s.plan.ClusterMissing && cluster.Spec.Replicas != nil && *cluster.Spec.Replicas == 0
 	s.plan.Disabled = resource.IsDisabled(cluster)
 	s.plan.ClusterID = cluster.Status.ClusterID
-	s.plan.ClusterStandby = !s.plan.ClusterMissing && cluster.Spec.Standby
+	s.plan.ClusterStandby = !s.plan.ClusterMissing && resource.IsStandby(cluster)
 	if !s.plan.ClusterMissing {
 		s.cluster = cluster
 	}

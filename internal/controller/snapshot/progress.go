@@ -17,7 +17,7 @@ import (
 
 const (
 	progressTimeout  = time.Second
-	maxProgressBytes = 4096 // of a response
+	maxProgressBytes = 32 << 10 // of a response
 )
 
 // ReadAgentProgress queries an agent, the process that saves or fetches a snapshot, for its progress. ip is the address of its Pod.

@@ -6,13 +6,16 @@ import "github.com/cozystack/etcd-operator/internal/plan/pass"
 type FirstStart struct {
 	Enabled  bool // authentication is on
 	Password bool // root has the password that the operator has recorded
+	Standby  bool // no member has started yet, however long the cluster exists
 }
 
 // Prepare returns the next step before a new cluster has formed. It changes only the record, from which members take root's password.
-// A recorded password stays even if its Secret changes, so that all members get the same.
+// A recorded password stays even if its Secret changes, so that all members get the same. That of a standby follows.
 func Prepare(a State, first FirstStart) Decision {
 	var d Decision
-	switch known := a.Record.Users[rootName] != ""; {
+	recorded := a.Record.Users[rootName]
+	isOutdated := first.Standby && a.Want.Root != "" && a.Want.Root != recorded
+	switch known := recorded != "" && !isOutdated; {
 	case !first.Enabled && a.Record.Enabled:
 		d, _ = takeAuthStep(RecordAuth{false}, "DisablingAuth", "recording that the cluster starts without authentication")
 	case first.Password && !known && a.Want.Root == "":

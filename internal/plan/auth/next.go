@@ -14,20 +14,23 @@ const rootName = "root"
 // State is everything that the next step towards the declared authentication depends on. It contains fingerprints of passwords,
 // never the passwords. An empty fingerprint means that there is no password or that it is unknown.
 type State struct {
-	Name, Namespace string // of the cluster, for commands in messages
+	Name, Namespace, UID string // of the cluster, for commands in messages
 
 	AllHealthy   bool // every member exists and is healthy
 	PlainClients bool // at least one member serves clients without TLS: no password is sent until that changes
 	Forming      bool // the cluster has not formed yet, and its members cannot switch to TLS until it has
 	Restored     bool // the cluster was created from a snapshot
 	WasOn        bool // authentication was on when etcd was last observed
+	Promoted     bool // the cluster was a standby: the spec may declare its primary's users and roles at any time
+	KeepsAccess  bool // the spec at the promotion may be older than the data: see held.go
+	Overwrites   bool // a person has asked to apply the spec anyway
 	Want         Want
 	Record       Record
 	History      History
 	Observed     Observed
 }
 
-// Want is what the spec declares.
+// Want is what the spec declares. The Pod of a standby reads it as JSON, so the names of its fields must stay.
 type Want struct {
 	Enabled bool
 	Root    string // password in root's Secret
@@ -46,6 +49,7 @@ type Record struct {
 	Roles   []string          // roles that the operator manages
 	Next    string            // root's new password while it changes: etcd may or may not have it already
 	Adopted bool              // after a restore, the declared users and roles that came with the snapshot are on record
+	Held    map[string]string // the declarations that are not applied: see held.go
 }
 
 // Observed is what etcd has.
@@ -111,6 +115,7 @@ type authRule struct {
 // so that users keep access that moves to another role.
 var authRules = []authRule{
 	{"let-in", awaitAccess},
+	{"hold", holdOlder},
 	{"returned", deleteReturned},
 	{"disable", disableAuth},
 	{"remember", recordRootPassword},
@@ -123,6 +128,7 @@ var authRules = []authRule{
 	{"enable", enableAuth},
 	{"unresolved", reportUnresolved},
 	{"passwordless", reportPasswordlessRoot},
+	{"held", reportHeld},
 }
 
 // Next returns the next step towards the authentication, users and roles that the spec declares.
@@ -169,7 +175,7 @@ func (a State) NeedsUser(name string) bool {
 func (a State) NextPassword(name string) string {
 	known, ours := a.Record.Users[name]
 	i := slices.IndexFunc(a.Want.Users, func(u User) bool { return u.Name == name })
-	if !ours || known != "" || i < 0 || a.Want.Users[i].ByCertificate {
+	if !ours || known != "" || i < 0 || a.Want.Users[i].ByCertificate || a.holds(passwordItem(name)) {
 		return ""
 	}
 	return a.Want.Users[i].Password
@@ -315,7 +321,7 @@ func (a State) missing() (what []string) {
 		what = append(what, "the Secret with the password of root")
 	}
 	for _, u := range a.Want.Users {
-		if a.isForeignUser(u.Name) {
+		if a.isForeignUser(u.Name) || a.holds(userItem(u.Name)) {
 			continue
 		}
 		if u.Password == "" {

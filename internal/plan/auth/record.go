@@ -38,6 +38,12 @@ func (r Record) With(s Step) (Record, bool) {
 
 func (r Record) withUser(s Step) (Record, bool) {
 	switch s := s.(type) {
+	case Hold:
+		r.Held = maps.Collect(maps.All(r.Held))
+		r.Held[s.Item] = s.Declared
+	case Release:
+		r.Held = maps.Clone(r.Held)
+		delete(r.Held, s.Item)
 	case RecordUser:
 		r.Users[s.User] = ""
 	case ForgetUser:

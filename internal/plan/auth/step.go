@@ -18,6 +18,10 @@ type (
 	// RecordAdopted records that the operator has taken over the declared users and roles that came with a snapshot. From then on, a user or
 	// role that is not on record belongs to others.
 	RecordAdopted struct{}
+	// Hold records that a declaration is not applied while it stays as it is.
+	Hold struct{ Item, Declared string }
+	// Release ends that.
+	Release struct{ Item string }
 	// RecordRole records that the operator manages a role, before the role is created.
 	RecordRole struct{ Role string }
 	// ForgetRole records that a role of the operator is gone.
@@ -67,6 +71,8 @@ type (
 func (Nothing) authStep()          {}
 func (RecordAuth) authStep()       {}
 func (RecordAdopted) authStep()    {}
+func (Hold) authStep()             {}
+func (Release) authStep()          {}
 func (RecordRole) authStep()       {}
 func (ForgetRole) authStep()       {}
 func (RecordUser) authStep()       {}

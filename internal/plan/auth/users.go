@@ -9,15 +9,17 @@ import (
 // isForeignRole reports whether the operator must leave a declared role unchanged: it is etcd's role root, or it exists in etcd and the
 // operator did not create it. Just after a restore from a snapshot (isAdopting), existing roles count as the operator's own.
 func (a State) isForeignRole(name string) bool {
-	return name == rootName || !a.isAdopting() && a.Observed.hasRole(name) && !slices.Contains(a.Record.Roles, name)
+	return name == rootName || !a.adoptsExisting() && a.Observed.hasRole(name) && !slices.Contains(a.Record.Roles, name)
 }
 
 // isForeignUser is like isForeignRole, for a declared user.
 func (a State) isForeignUser(name string) bool {
 	_, exists := a.Observed.user(name)
 	_, ours := a.Record.Users[name]
-	return name == rootName || !a.isAdopting() && exists && !ours
+	return name == rootName || !a.adoptsExisting() && exists && !ours
 }
+
+func (a State) adoptsExisting() bool { return a.isAdopting() || a.Promoted }
 
 // canGrant reports whether a role exists and is the intended one, not a role that others created under a declared name. etcd
 // grants role root even if it does not exist.
@@ -36,6 +38,8 @@ func ensureRoles(a State) (Decision, bool) {
 		switch {
 		case !slices.Contains(a.Record.Roles, want.Name):
 			return takeAuthStep(RecordRole{want.Name}, "KeepingRoles", "recording that the operator manages role %s", want.Name)
+		case a.holds(roleItem(want.Name)):
+			continue
 		case !exists:
 			return takeAuthStep(AddRole{want.Name}, "KeepingRoles", "creating role %s", want.Name)
 		}
@@ -133,10 +137,14 @@ func ensureUsers(a State) (Decision, bool) {
 			continue
 		}
 		have, exists := a.Observed.user(want.Name)
+		isHeld := a.holds(userItem(want.Name))
+		if isHeld && !exists {
+			continue
+		}
 		if d, ok := a.ensureUser(want, have, exists); ok {
 			return d, ok
 		}
-		if !exists {
+		if isHeld || !exists {
 			continue
 		}
 		if d, ok := a.grantRoles(want, have.Roles); ok {
@@ -156,7 +164,7 @@ func (a State) ensureUser(want, have User, exists bool) (Decision, bool) {
 	switch {
 	case !ours && exists: // it came with a snapshot, and is kept even before its Secret exists
 		return takeAuthStep(RecordUser{want.Name}, "KeepingUsers", "recording that the operator manages user %s", want.Name)
-	case want.Password == "" || exists && known == want.Password || have.NoPassword:
+	case want.Password == "" || exists && known == want.Password || have.NoPassword || a.holds(passwordItem(want.Name)):
 		return Decision{}, false
 	case !ours:
 		return takeAuthStep(RecordUser{want.Name}, "KeepingUsers", "recording that the operator manages user %s", want.Name)
@@ -167,13 +175,14 @@ func (a State) ensureUser(want, have User, exists bool) (Decision, bool) {
 	case !a.Observed.Enabled:
 		return takeAuthStep(DeleteUser{want.Name}, "KeepingUsers", "deleting user %s to create it again with its password", want.Name)
 	default:
-		return ensurePassword(want, have)
+		return a.ensurePassword(want, have)
 	}
 }
 
 // ensurePassword sets a password unless the user has it. Setting the same one would end the logins of all clients with signed tokens.
-func ensurePassword(want, have User) (Decision, bool) {
-	if have.Password == want.Password {
+func (a State) ensurePassword(want, have User) (Decision, bool) {
+	mayHaveNewer := want.ByCertificate && a.isInheriting()
+	if have.Password == want.Password || mayHaveNewer {
 		return takeAuthStep(RecordPassword{want.Name, want.Password}, "KeepingUsers", "recording that user %s has its password", want.Name)
 	}
 	return takeAuthStep(SetPassword{want.Name, want.Password}, "KeepingUsers", "setting the password of user %s", want.Name)
@@ -192,7 +201,7 @@ func (a State) grantRoles(want User, have []string) (Decision, bool) {
 func revokeUndeclared(a State) (Decision, bool) {
 	for _, want := range a.Want.Roles {
 		have, exists := a.Observed.role(want.Name)
-		if !exists || a.isForeignRole(want.Name) {
+		if !exists || a.isForeignRole(want.Name) || a.holds(roleItem(want.Name)) {
 			continue
 		}
 		if d, ok := revokePermissions(want.Name, mergePermissions(want.Permissions), have.Permissions); ok {
@@ -201,7 +210,7 @@ func revokeUndeclared(a State) (Decision, bool) {
 	}
 	for _, want := range a.Want.Users {
 		have, exists := a.Observed.user(want.Name)
-		if !exists || a.isForeignUser(want.Name) {
+		if !exists || a.isForeignUser(want.Name) || a.holds(userItem(want.Name)) {
 			continue
 		}
 		for _, role := range have.Roles {

@@ -176,7 +176,7 @@ func (r *restoreRequest) notePoint(target archive.Target) {
 // the flags of the store.
 func (r *restoreRequest) archiveLocation(ctx context.Context) (at v1alpha2.SnapshotLocation, err error) {
 	name := r.namedCluster().Name
-	known, err := r.archivesOf(ctx, name)
+	known, err := archivesOf(ctx, r.kube, r.namedCluster())
 	switch {
 	case r.isListed != nil:
 		return r.listedLocation(ctx, known)
@@ -241,15 +241,15 @@ func choiceOf(all []v1alpha2.SnapshotLocation, i int) string {
 	return backup.FlagsFor(all[i])
 }
 
-func (r *restoreRequest) archivesOf(ctx context.Context, cluster string) (all []v1alpha2.SnapshotLocation, err error) {
+func archivesOf(ctx context.Context, kube client.Reader, cluster client.ObjectKey) (all []v1alpha2.SnapshotLocation, err error) {
 	var list v1alpha2.EtcdSnapshotScheduleList
-	if err := r.kube.List(ctx, &list, client.InNamespace(r.cluster.Namespace)); err != nil {
+	if err := kube.List(ctx, &list, client.InNamespace(cluster.Namespace)); err != nil {
 		return nil, fmt.Errorf("list EtcdSnapshotSchedules: %w", err)
 	}
 	for i := range list.Items {
 		s := &list.Items[i]
 		isListed := slices.ContainsFunc(all, func(at v1alpha2.SnapshotLocation) bool { return task.SamePlace(at, s.Spec.Destination) })
-		if s.Spec.ClusterRef.Name == cluster && (s.Spec.Continuous != nil || s.Status.Continuous != nil) && !isListed {
+		if s.Spec.ClusterRef.Name == cluster.Name && (s.Spec.Continuous != nil || s.Status.Continuous != nil) && !isListed {
 			all = append(all, task.FolderOf(s.Spec.Destination))
 		}
 	}

@@ -3,10 +3,13 @@ package restore
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -19,13 +22,17 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 )
 
+// decisionOwner owns the fields that must stay although no manifest has them. Flux removes those of managers that begin with kubectl.
+const decisionOwner = client.FieldOwner("etcd-plugin")
+
 // promoteRequest is a call of the command "promote".
 type promoteRequest struct {
 	*cli.Session
-	kube    client.Client
-	key     types.NamespacedName
-	force   bool
-	timeout time.Duration
+	kube          client.Client
+	key           types.NamespacedName
+	force, dryRun bool
+	overwrite     string
+	timeout       time.Duration
 }
 
 func promoteCommand(s *cli.Session) *cobra.Command {
@@ -36,12 +43,20 @@ func promoteCommand(s *cli.Session) *cobra.Command {
 		Long: `Make a standby serve, with all that it can still get from the archive. This cannot be undone.
 
 For a planned switch, pause the primary first. Its archive then gets an end record, which proves that no write is lost.
-Without that record, the command only says what may be lost, unless you add --force. It cannot stop the primary.`,
-		Example:           "  kubectl etcd promote demo\n  kubectl etcd promote demo --force",
-		Annotations:       cli.RequiresRights("`get` and `patch` on `etcdclusters`"),
+Without that record, or if another timeline is newer, the command only says what may be lost, unless you add --force.
+It cannot stop the primary.
+
+The spec stays as it is, so the manifest of the standby remains valid. Users and passwords stay as on the primary.`,
+		Example: "  kubectl etcd promote demo --dry-run\n  kubectl etcd promote demo\n  kubectl etcd promote demo --force",
+		Annotations: cli.RequiresRights("`get` and `patch` on `etcdclusters`; to look for newer data, `list` on `etcdsnapshots` and " +
+			"`etcdsnapshotschedules`, and `get` on the Secrets of the store"),
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			what := v1alpha2.Overwrite(r.overwrite)
+			if cmd.Flags().Changed("overwrite") && what != v1alpha2.OverwriteRoot && what != v1alpha2.OverwriteAll {
+				return errors.New("--overwrite must be root or all")
+			}
 			if r.key, err = s.ClusterKey(args[0]); err != nil {
 				return err
 			}
@@ -51,9 +66,19 @@ Without that record, the command only says what may be lost, unless you add --fo
 			return r.run(cmd.Context())
 		},
 	}
-	cmd.Flags().BoolVar(&r.force, "force", false, "Promote without the primary's end record, and give up the writes that the archive lacks")
-	cmd.Flags().DurationVar(&r.timeout, "timeout", 10*time.Minute, "How long to wait until the cluster serves")
+	flags := cmd.Flags()
+	flags.BoolVar(&r.force, "force", false, "Promote without proof that no write is lost, and give up the writes that the standby lacks")
+	flags.BoolVar(&r.dryRun, "dry-run", false, "Say what a promotion would do, and change nothing")
+	flags.StringVar(&r.overwrite, "overwrite", "", "Replace the primary's access by spec.auth and its Secrets: the password of root, or all")
+	flags.DurationVar(&r.timeout, "timeout", 10*time.Minute, "How long to wait until the cluster serves")
 	return cmd
+}
+
+// promotion is what a promotion would give.
+type promotion struct {
+	v1alpha2.StandbyStatus
+	unchecked []string // the places in which newer data could not be looked for
+	overwrite v1alpha2.Overwrite
 }
 
 func (r *promoteRequest) run(ctx context.Context) error {
@@ -61,43 +86,113 @@ func (r *promoteRequest) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	st := cmp.Or(c.Status.Standby, &v1alpha2.StandbyStatus{})
+	p := promotion{StandbyStatus: *cmp.Or(c.Status.Standby, &v1alpha2.StandbyStatus{}).DeepCopy()}
 	switch {
 	case !resource.IsStandby(c):
 		return fmt.Errorf("%[1]s is no standby, or is promoted already: see kubectl etcd status %[1]s", c.Name)
-	case st.Reached == nil:
-		return fmt.Errorf("%s has no data yet: %s", c.Name, cmp.Or(st.Message, "the operator has not reported on it"))
+	case p.Reached == nil:
+		return fmt.Errorf("%s has no data yet: %s", c.Name, cmp.Or(p.Message, "the operator has not reported on it"))
+	case p.Comparison == nil:
+		return fmt.Errorf("the operator is older than this plugin: to promote %s, remove spec.standby from its manifest", c.Name)
 	}
-	st.Ended = st.Ended && r.Clock.Since(st.Reached.Time.Time) <= archive.EndLifetime // the status stands still without the operator
-	if err := r.Print(cli.Result{Text: func(p ui.Page) string { return promotionText(st, p) }}, "text"); err != nil {
+	p.Ended = p.Ended && r.Clock.Since(p.Reached.Time.Time) <= archive.EndLifetime // the status stands still without the operator
+	p.overwrite = cmp.Or(v1alpha2.Overwrite(r.overwrite), resource.OverwriteOf(c))
+	r.findNewer(ctx, c, &p)
+	if err := r.Print(cli.Result{Text: p.text}, "text"); err != nil {
 		return err
 	}
-	if !st.Ended && !r.force {
-		advice := "Pause the primary, and try again in a moment; if it is lost"
-		if st.Message != "" {
-			advice = "Repair the problem first, because the archive may have more than the standby; if that is impossible"
-		}
-		return fmt.Errorf("%[1]s has no recent end record of its primary, so nothing was changed. %[2]s, use: kubectl etcd promote %[1]s --force",
-			c.Name, advice)
+	if err := r.refusal(p); err != nil {
+		return err
 	}
-	promoted := c.DeepCopy()
-	promoted.Spec.Standby = false
-	if err := r.kube.Patch(ctx, promoted, client.MergeFrom(c)); err != nil {
-		return fmt.Errorf("promote %s: %w", c.Name, err)
+	if r.dryRun {
+		return r.Say(r.Out, "Nothing was changed. Without --dry-run, %s is promoted.\n", c.Name)
+	}
+	if err := r.ask(ctx, c); err != nil {
+		return err
 	}
 	return r.follow(ctx, c)
 }
 
-func promotionText(st *v1alpha2.StandbyStatus, p ui.Page) string {
-	out := p.Field("Data", status.PointText(st.Reached), ui.Plain)
-	if st.Ended {
-		return out + p.Field("Loss", "none, if the primary has stayed paused since then. Do not resume it", ui.Plain) + "\n"
+func (r *promoteRequest) refusal(p promotion) error {
+	name := r.key.Name
+	force := "use: kubectl etcd promote " + name + " --force"
+	if r.overwrite != "" {
+		force += " --overwrite " + r.overwrite
 	}
-	out += p.Field("Loss", "writes since "+ui.Time(st.Reached.Time.Time)+" may be missing", ui.Yellow)
-	if st.Message != "" {
-		out += p.Field("Problem", st.Message, ui.Red)
+	isAccepted := r.overwrite != "" && strings.HasSuffix(p.Comparison.Obstacle, "--overwrite root") ||
+		p.overwrite == v1alpha2.OverwriteAll && p.Comparison.AuthOff
+	switch {
+	case p.Comparison.Obstacle != "" && !isAccepted:
+		return fmt.Errorf("%s would not serve, so nothing was changed: %s", name, p.Comparison.Obstacle)
+	case r.force:
+		return nil
+	case len(p.Comparison.Newer) > 0:
+		return fmt.Errorf("%s lacks the data of a newer timeline, so nothing was changed. Restore that one instead; to give it up, %s", name, force)
+	case p.Ended:
+		return nil
 	}
-	return out + p.Field("Warning", "the primary may still run: keep its clients away, or both clusters take writes", ui.Yellow) + "\n"
+	advice := "Pause the primary, and try again in a moment; if it is lost"
+	if p.Message != "" {
+		advice = "Repair the problem first, because the archive may have more than the standby; if that is impossible"
+	}
+	return fmt.Errorf("%s has no recent end record of its primary, so nothing was changed. %s, %s", name, advice, force)
+}
+
+// ask changes only annotations. Their values have the UID, so they do nothing to a cluster that has replaced c meanwhile.
+func (r *promoteRequest) ask(ctx context.Context, c *v1alpha2.EtcdCluster) error {
+	asked := c.DeepCopy()
+	metav1.SetMetaDataAnnotation(&asked.ObjectMeta, v1alpha2.AnnotationPromote, string(c.UID))
+	if what := v1alpha2.Overwrite(r.overwrite); what != "" {
+		metav1.SetMetaDataAnnotation(&asked.ObjectMeta, v1alpha2.AnnotationOverwriteAccess, resource.OverwriteRequest(c, what))
+	}
+	if err := r.kube.Patch(ctx, asked, client.MergeFrom(c), decisionOwner); err != nil {
+		return fmt.Errorf("promote %s: %w", c.Name, err)
+	}
+	return nil
+}
+
+func (p promotion) text(page ui.Page) string {
+	var out strings.Builder
+	field := func(label, text string, with ui.Paint) { out.WriteString(page.Field(label, text, with)) }
+	field("Data", status.PointText(p.Reached), ui.Plain)
+	for _, end := range p.Comparison.Newer {
+		out.WriteString(status.NewerText(end, page))
+	}
+	switch {
+	case len(p.Comparison.Newer) > 0:
+		field("Loss", "all writes of the newer timelines", ui.Red)
+	case p.Ended:
+		field("Loss", "none, if the primary has stayed paused since then. Do not resume it", ui.Plain)
+	}
+	if !p.Ended {
+		field("Loss", "writes since "+ui.Time(p.Reached.Time.Time)+" may be missing", ui.Yellow)
+	}
+	if p.Message != "" {
+		field("Problem", p.Message, ui.Red)
+	}
+	for _, text := range p.unchecked {
+		field("Unknown", text, ui.Yellow)
+	}
+	out.WriteString(status.DifferencesText(p.Comparison, page))
+	if access := p.accessText(); access != "" {
+		field("Access", access, ui.Plain)
+	}
+	if !p.Ended {
+		field("Warning", "the primary may still run: keep its clients away, or both clusters take writes", ui.Yellow)
+	}
+	return out.String() + "\n"
+}
+
+func (p promotion) accessText() string {
+	switch {
+	case p.Comparison.AuthOff || p.Comparison.Since == nil:
+		return ""
+	case p.overwrite == v1alpha2.OverwriteAll:
+		return "spec.auth and its Secrets replace the users, roles and passwords of the primary"
+	case p.overwrite == v1alpha2.OverwriteRoot:
+		return "users, roles and passwords stay as on the primary, but root gets the password in its Secret"
+	}
+	return "users, roles and passwords stay as on the primary"
 }
 
 func (r *promoteRequest) follow(ctx context.Context, c *v1alpha2.EtcdCluster) error {
@@ -106,15 +201,25 @@ func (r *promoteRequest) follow(ctx context.Context, c *v1alpha2.EtcdCluster) er
 		if c, err = remote.GetCluster(ctx, r.kube, r.key); err != nil {
 			return false, err
 		}
-		if c.Status.Standby == nil {
-			text = status.PublishedAnswer(c).Message
+		if resource.IsStandby(c) && !resource.AsksForPromotion(c) {
+			return false, fmt.Errorf("%w: run the command again", errWithdrawn)
+		}
+		if answer := status.PublishedAnswer(c); answer.Reason != v1alpha2.ReasonStandby {
+			text = answer.Message
 		}
 		line.Update(text, "")
 		return serves(c), nil
 	}, func() error { return fmt.Errorf("%s does not serve after %s: %s", r.key.Name, r.timeout, text) })
-	if line.End(); err != nil {
+	line.End()
+	switch {
+	case errors.Is(err, errWithdrawn):
+		return err
+	case err != nil:
 		return fmt.Errorf("%w\nThe promotion goes on. Follow it with: kubectl etcd status %s -w", err, r.key.Name)
 	}
-	return r.Say(r.Out, "%s serves, %s after the request. Its data: %s.\nIf a manifest has spec.standby, remove it there too.\n",
+	return r.Say(r.Out, "%s serves, %s after the request. Its data: %s.\n"+
+		"Its manifest stays valid. Once the former primary is gone, remove spec.standby and spec.bootstrap.\n",
 		c.Name, ui.Duration(r.Clock.Since(began)), status.PointText(c.Status.RestoredFrom))
 }
+
+var errWithdrawn = errors.New("the annotation with the request was removed before the operator had read it")

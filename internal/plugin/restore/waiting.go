@@ -60,7 +60,7 @@ func (r *restoreRequest) startWaiting(ctx context.Context, waiting *v1alpha2.Etc
 	decided := waiting.DeepCopy()
 	decided.Spec.Bootstrap, decided.Spec.Version = &v1alpha2.BootstrapSpec{Restore: restore}, cmp.Or(r.version, waiting.Spec.Version)
 	metav1.SetMetaDataAnnotation(&decided.ObjectMeta, v1alpha2.AnnotationStartWith, plan.StartDecision(string(waiting.UID), true))
-	if err := r.kube.Patch(ctx, decided, client.MergeFrom(waiting)); err != nil {
+	if err := r.kube.Patch(ctx, decided, client.MergeFrom(waiting), decisionOwner); err != nil {
 		return fmt.Errorf("set the snapshot of EtcdCluster %s: %w", waiting.Name, err)
 	}
 	if r.file != nil {

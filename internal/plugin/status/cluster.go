@@ -81,7 +81,9 @@ func Recorded(c *v1alpha2.EtcdCluster, now time.Time) Cluster {
 		Endpoint: resource.ServiceURL(c, secured),
 		Operator: PublishedAnswer(c),
 		Recovery: observe.SummarizeRequest(c), Standby: st.Standby,
-		Members: []Member{}, Spare: recordedSpare(st),
+		TwoPrimaries: messageOf(c, v1alpha2.ConditionTwoPrimaries, v1alpha2.ReasonFormerPrimaryRuns),
+		AccessKept:   messageOf(c, v1alpha2.ConditionAuthReady, v1alpha2.ReasonAccessKept),
+		Members:      []Member{}, Spare: recordedSpare(st),
 	}
 	if last := st.LastSnapshot; last != nil {
 		s.LastSnapshot = &LastSnapshot{

@@ -37,7 +37,7 @@ func (s Cluster) Text(p ui.Page) string {
 	out.WriteString(p.Field("Alarms", alarms, with))
 	out.WriteString(s.Spare.text(p))
 	out.WriteString(s.Join.text(p))
-	out.WriteString(standbyText(s.Standby, p))
+	out.WriteString(standbyText(s.Standby, p) + promotedText(&s, p))
 	out.WriteString(rolloutText(s.Rollout, s.Operator, p))
 	out.WriteString(RecoveryText(s.Recovery, s.Name, p))
 	operatorText(&out, s.Operator, s.FromHere, p)

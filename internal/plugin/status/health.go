@@ -70,7 +70,7 @@ func healthWithoutQuorum(v healthInputs) Health {
 	switch {
 	case v.reason == v1alpha2.ReasonStandby:
 		return Standby
-	case v.reason == v1alpha2.ReasonStandbyBehind:
+	case v.reason == v1alpha2.ReasonStandbyBehind, v.reason == v1alpha2.ReasonStandbyUnfit:
 		return Degraded
 	case v.available.Reason == v1alpha2.ReasonStandby && v.status != pass.Stalled:
 		return Forming

@@ -78,6 +78,9 @@ type Cluster struct {
 	Recovery *observe.RequestSummary `json:"recovery,omitempty"`
 	// Standby says how far a standby has followed its archive.
 	Standby *v1alpha2.StandbyStatus `json:"standby,omitempty"`
+	// TwoPrimaries is set while the former primary of a promoted cluster runs, and AccessKept while its users differ from spec.auth.
+	TwoPrimaries string `json:"twoPrimaries,omitempty"`
+	AccessKept   string `json:"accessKept,omitempty"`
 	// FromHere is the result of the operator's rules on what the plugin sees. It is absent if the operator has reported
 	// the same.
 	FromHere *Answer  `json:"fromHere,omitempty"`

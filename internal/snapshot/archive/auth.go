@@ -2,6 +2,7 @@ package archive
 
 import (
 	"bytes"
+	"context"
 	"encoding/binary"
 	"errors"
 	"slices"
@@ -23,6 +24,25 @@ func ReadAuth(file string) (a Auth, err error) {
 		return nil
 	})
 	return a, err
+}
+
+// AuthAfter returns the users and roles after some segments. base has those before them.
+func (a Archive) AuthAfter(ctx context.Context, base Auth, segments []Segment) (Auth, error) {
+	withAuth := slices.DeleteFunc(slices.Clone(segments), func(s Segment) bool { return !s.HasAuth })
+	for l, err := range a.load(ctx, withAuth) {
+		if err != nil {
+			return nil, err
+		}
+		if l.unusable != nil {
+			return nil, l.unusable
+		}
+		for _, found := range l.samples {
+			if found.auth.isNewerThan(base) {
+				base = found.auth
+			}
+		}
+	}
+	return base, nil
 }
 
 func authOf(db *database.Reader) Auth {

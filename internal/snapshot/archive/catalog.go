@@ -13,8 +13,13 @@ import (
 )
 
 // list returns the objects that parse accepts. Hidden ones count: under Object Lock, they are what an intruder leaves.
-func list[T any](ctx context.Context, in store.Folder, l store.Listing, parse func(store.Object) (T, bool)) (all []T, err error) {
+func list[T any](ctx context.Context, in store.Folder, l store.Listing, parse func(store.Object) (T, bool)) ([]T, error) {
 	l.Hidden = true
+	return listVisible(ctx, in, l, parse)
+}
+
+// listVisible is like list, but much cheaper in a bucket with many versions.
+func listVisible[T any](ctx context.Context, in store.Folder, l store.Listing, parse func(store.Object) (T, bool)) (all []T, err error) {
 	for o, err := range in.List(ctx, l) {
 		if err != nil {
 			return nil, err
@@ -43,10 +48,12 @@ func inParallel[T, R any](ctx context.Context, items []T, request func(context.C
 }
 
 func (a Archive) timelineIDs(ctx context.Context) ([]string, error) {
-	return list(ctx, a.Folder, store.Listing{Prefix: rootFolder, Shallow: true}, func(o store.Object) (string, bool) {
-		id := path.Base(o.Name)
-		return id, strings.HasSuffix(o.Name, "/") && isTimelineID(id)
-	})
+	return list(ctx, a.Folder, store.Listing{Prefix: rootFolder, Shallow: true}, parseTimelineID)
+}
+
+func parseTimelineID(o store.Object) (string, bool) {
+	id := path.Base(o.Name)
+	return id, strings.HasSuffix(o.Name, "/") && isTimelineID(id)
 }
 
 // hours returns the hours for which a timeline has a folder, oldest first.

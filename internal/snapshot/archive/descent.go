@@ -97,8 +97,24 @@ func passedOver(all []Outline, id string) (ends []Point) {
 	return ends
 }
 
-// silenceLimit is longer than the time between two segments of a cluster that runs.
-const silenceLimit = 7 * time.Minute
+// Newer returns the ends of the timelines that went on after own began, and that it does not continue. They may be of any prefix.
+func Newer(all []Outline, own Outline) (ends []Point) {
+	all = append(slices.DeleteFunc(slices.Clone(all), func(o Outline) bool { return o.ID == own.ID }), own)
+	slices.SortStableFunc(all, func(x, y Outline) int { return x.Start.Compare(y.Start) })
+	line := lineOf(all, own.ID)
+	for _, o := range all {
+		if o.DescendsFrom(own.ID) || !o.isAmong(line) && o.End.Time.After(own.Start) {
+			ends = append(ends, o.End)
+		}
+	}
+	return ends
+}
+
+// SilenceLimit is longer than the time between two segments of a cluster that runs.
+const SilenceLimit = 7 * time.Minute
+
+// IsWriting reports whether the cluster of a timeline seems to run.
+func (o Outline) IsWriting(now time.Time) bool { return !o.Ended && now.Sub(o.End.Time) < SilenceLimit }
 
 // Rival returns the timeline of another cluster that writes to the prefix beside this one.
 func Rival(all []Outline, id string, now time.Time) (Outline, bool) {
@@ -107,7 +123,7 @@ func Rival(all []Outline, id string, now time.Time) (Outline, bool) {
 		return Outline{}, false
 	}
 	for _, o := range all {
-		isWriting := !o.Ended && now.Sub(o.End.Time) < silenceLimit && o.End.Time.After(all[own].Start.Add(handover))
+		isWriting := o.IsWriting(now) && o.End.Time.After(all[own].Start.Add(handover))
 		if isWriting && o.ID != id && !o.isSameCluster(all[own].Timeline) {
 			return o, true
 		}

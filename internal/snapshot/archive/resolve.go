@@ -297,29 +297,3 @@ func (p *Plan) selectSegments(sorted []Segment) {
 		wantsNext[s.Writer] = isNeeded && s.has(p.Revision)
 	}
 }
-
-// Continue returns the plan from a merged file to the end of its timeline. It has no segments if nothing is new. It takes few
-// requests, so that a standby can repeat it.
-func (a Archive) Continue(ctx context.Context, from Point) (Plan, error) {
-	var failure *TargetError
-	for _, since := range []time.Time{from.Time.Add(-handover), from.Time.Add(-margin), {}} {
-		segments, err := a.Segments(ctx, from.Timeline, since)
-		if err != nil {
-			return Plan{}, err
-		}
-		runs := joinRuns(append(runsOf(segments), run{after: from.Revision, end: from}))
-		p := Plan{Point: reach(runs, from), Base: Base{Point: from}}
-		if end := runs[len(runs)-1].end; end.Revision > p.Revision {
-			failure = Target{Revision: end.Revision}.refuseAfter(p.Point, gapsOf(runs, nil))
-			failure.Nearest = []Point{p.Point}
-			continue
-		}
-		for _, s := range segments {
-			if p.Ended = s.End && s.Last == p.Revision; comparePoints(s.Point(), from) > 0 {
-				p.Segments = append(p.Segments, s)
-			}
-		}
-		return p, nil
-	}
-	return Plan{}, failure
-}

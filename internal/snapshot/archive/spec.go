@@ -85,6 +85,36 @@ func (a Archive) SpecAt(ctx context.Context, p Plan) (json.RawMessage, error) {
 	return p.Record.Spec, nil
 }
 
+// RecordedSpec is a spec, with the name of the object that has it.
+type RecordedSpec struct {
+	Object string
+	Spec   json.RawMessage
+}
+
+// NewestSpec returns the last spec of a timeline. It reads no object if that is still the known one. Older operators record their spec
+// only with each base.
+func (a Archive) NewestSpec(ctx context.Context, o Outline, known RecordedSpec) (RecordedSpec, error) {
+	all, err := listVisible(ctx, a.Folder, store.Listing{Prefix: specFolder(o.ID)}, parseSpec)
+	if err != nil {
+		return known, err
+	}
+	for _, b := range o.Bases {
+		all = append(all, storedSpec{Object: store.Object{Name: b.name()}, from: b.Point})
+	}
+	if len(all) == 0 {
+		return RecordedSpec{}, nil
+	}
+	newest := slices.MaxFunc(all, func(x, y storedSpec) int { return comparePoints(x.from, y.from) })
+	if newest.Name == known.Object {
+		return known, nil
+	}
+	var record specRecord // that of a base has the same field
+	if err := a.readRecord(ctx, newest.Name, &record); err != nil && !errors.Is(err, ErrDamaged) && !errors.Is(err, store.ErrNothing) {
+		return known, err
+	}
+	return RecordedSpec{Object: newest.Name, Spec: record.Spec}, nil
+}
+
 func (a Archive) pruneSpecs(ctx context.Context, r retention) error {
 	all, err := a.specs(ctx, r.ID)
 	if err != nil {

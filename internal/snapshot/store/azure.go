@@ -176,6 +176,9 @@ func (a azure) listPage(ctx context.Context, l Listing, marker *string) (page []
 		options.MaxResults = new(int32(l.PageSize))
 	}
 	if !l.Shallow {
+		if l.After > l.Prefix && marker == nil {
+			options.StartFrom = &l.After
+		}
 		answer, err := a.container.NewListBlobsFlatPager(&options).NextPage(ctx)
 		return objectsOf(valueOf(answer.Segment).BlobItems, l), answer.NextMarker, err
 	}

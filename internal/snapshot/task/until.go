@@ -1,10 +1,6 @@
 package task
 
-import (
-	"time"
-
-	"github.com/cozystack/etcd-operator/api/v1alpha2"
-)
+import "github.com/cozystack/etcd-operator/api/v1alpha2"
 
 // Until makes a Fetch restore a point of the archive at its Location.
 type Until struct {
@@ -21,21 +17,15 @@ type Until struct {
 	OrEmpty bool `json:"orEmpty,omitempty"`
 	// Standby follows the end of the archive until the file PromotedPath has content.
 	Standby bool `json:"standby,omitempty"`
+	// Plain means that the member of a standby has no TLS for clients, so the operator could not log in.
+	Plain bool `json:"plain,omitempty"`
 }
 
 // FetchState is an agent's answer to GET /progress.
 type FetchState struct {
 	v1alpha2.SnapshotProgress
 	Standby *StandbyState `json:"standby,omitempty"`
-}
-
-// StandbyState says how far a standby has followed its archive.
-type StandbyState struct {
-	Reached *v1alpha2.ArchivePoint `json:"reached,omitempty"` // it is on the volume
-	Ended   bool                   `json:"ended,omitempty"`   // the primary has stopped there
-	Bytes   int64                  `json:"bytes,omitempty"`   // size of the database at its last merge
-	Lag     time.Duration          `json:"lag"`               // since the standby last had all of an archive that is alive
-	Problem string                 `json:"problem,omitempty"`
+	Lookout *LookoutState `json:"lookout,omitempty"`
 }
 
 const (
@@ -43,6 +33,4 @@ const (
 	PointUnavailable Reason = "PointUnavailable"
 	// StepMerging is the step of a SnapshotProgress while Fetch applies the changes of an archive. Only the ratio of its numbers counts.
 	StepMerging = "Merging"
-	// PromotedPath is a file with the annotation that promotes a standby.
-	PromotedPath = "/run/standby/promoted"
 )

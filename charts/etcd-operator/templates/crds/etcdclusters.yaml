@@ -728,7 +728,7 @@ spec:
               bootstrap:
                 description: |-
                   Bootstrap defines the initial data of the cluster, for example from a snapshot. It cannot be added or changed later,
-                  unless it has restore.orEmpty, or the cluster waits for a decision about its data.
+                  unless it has restore.orEmpty, or the cluster waits for a decision about its data. A standby can change restore.source.
                   Remove a snapshot from it once the cluster has formed: otherwise, deleting and recreating the EtcdCluster restores the old data again.
                 properties:
                   restore:
@@ -2503,8 +2503,9 @@ spec:
                   rule: (self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')) || oldSelf.hasValue()
                     && self == oldSelf.value()
               standby:
-                description: Standby makes a new cluster follow the archive in bootstrap.restore
-                  instead of serving. False promotes it, which is final.
+                description: |-
+                  Standby makes a new cluster follow the archive in bootstrap.restore instead of serving. False promotes it, which is final.
+                  It has no effect once status.promotion is set.
                 type: boolean
               storage:
                 default:
@@ -3361,9 +3362,6 @@ spec:
               optionalOldSelf: true
               rule: (!self.?standby.orValue(false) || !self.?bootstrap.?restore.?orEmpty.orValue(false))
                 || oldSelf.hasValue() && self == oldSelf.value()
-            - message: 'standby cannot be turned on: create another EtcdCluster instead'
-              rule: '!has(self.standby) || !self.standby || has(oldSelf.standby) &&
-                oldSelf.standby'
           status:
             default:
               observedGeneration: -1
@@ -3401,6 +3399,13 @@ spec:
                       Adopted matters for a cluster that was restored from a snapshot, whose data may already have users and roles of
                       spec.auth. It is true once the operator has recorded those as its own. After that, it changes only recorded ones.
                     type: boolean
+                  held:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      Held has the users, roles and passwords in which spec.auth differed from the primary at a promotion, each with what was declared.
+                      The operator leaves each one alone until its declaration changes.
+                    type: object
                   keptOn:
                     description: |-
                       KeptOn is true if the operator has enabled authentication and keeps it on. It is false if authentication is off, or
@@ -3692,6 +3697,10 @@ spec:
                   type: string
                 type: array
                 x-kubernetes-list-type: atomic
+              firstDataChosen:
+                description: FirstDataChosen is true if a person has decided with
+                  which data the cluster starts.
+                type: boolean
               grownVolumeSize:
                 anyOf:
                 - type: integer
@@ -3935,6 +3944,20 @@ spec:
                   of that version, which some newer versions of etcd cannot read.
                 maxLength: 32
                 type: string
+              promotion:
+                description: Promotion is set once a standby is promoted.
+                properties:
+                  keepsAccess:
+                    description: 'KeepsAccess is true if the primary''s users and
+                      roles count for more than spec.auth: see status.auth.held.'
+                    type: boolean
+                  time:
+                    description: Time of the promotion.
+                    format: date-time
+                    type: string
+                required:
+                - time
+                type: object
               quorumLoss:
                 description: QuorumLoss is present while the cluster has lost its
                   quorum. It names the remaining members, and the data that a recovery
@@ -4903,6 +4926,80 @@ spec:
                     description: BehindSince is set while the standby cannot follow.
                     format: date-time
                     type: string
+                  comparison:
+                    description: Comparison is how the standby differs from its primary.
+                    properties:
+                      ancestors:
+                        description: Ancestors are the points from which it and those
+                          before it began.
+                        items:
+                          description: ArchivePoint is a point in an archive that
+                            can be restored.
+                          properties:
+                            revision:
+                              description: Revision is the last revision that the
+                                point contains.
+                              format: int64
+                              type: integer
+                            time:
+                              description: Time is a time at which the cluster had
+                                this revision.
+                              format: date-time
+                              type: string
+                            timeline:
+                              description: Timeline is the cluster ID of the history.
+                              type: string
+                          required:
+                          - revision
+                          - timeline
+                          type: object
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      authOff:
+                        description: AuthOff is true if the primary's clients need
+                          no login.
+                        type: boolean
+                      differences:
+                        description: Differences do not prevent a promotion.
+                        items:
+                          type: string
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      newer:
+                        description: Newer are the ends of other timelines in the
+                          archive, with later writes that the standby lacks.
+                        items:
+                          description: ArchivePoint is a point in an archive that
+                            can be restored.
+                          properties:
+                            revision:
+                              description: Revision is the last revision that the
+                                point contains.
+                              format: int64
+                              type: integer
+                            time:
+                              description: Time is a time at which the cluster had
+                                this revision.
+                              format: date-time
+                              type: string
+                            timeline:
+                              description: Timeline is the cluster ID of the history.
+                              type: string
+                          required:
+                          - revision
+                          - timeline
+                          type: object
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      obstacle:
+                        description: Obstacle is why a promotion would not serve the
+                          primary's clients, with the edit that removes it.
+                        type: string
+                      since:
+                        description: Since is when the followed timeline began.
+                        format: date-time
+                        type: string
+                    type: object
                   ended:
                     description: Ended is true if the primary has recorded that it
                       stopped at that point.
@@ -6955,6 +7052,11 @@ spec:
           rule: '(has(self.spec.bootstrap) ? has(oldSelf.spec.bootstrap) && self.spec.bootstrap
             == oldSelf.spec.bootstrap : !has(oldSelf.spec.bootstrap) || has(oldSelf.status.clusterID))
             || has(oldSelf.status.clusterID) && self.spec.?bootstrap.?restore.?orEmpty.orValue(false)
+            || (has(oldSelf.status.clusterID) || has(oldSelf.status.recovery)) &&
+            (has(oldSelf.status.promotion) || has(oldSelf.status.firstDataChosen))
+            || (has(oldSelf.status.standby) || has(oldSelf.status.promotion)) && has(self.spec.bootstrap)
+            && has(self.spec.bootstrap.restore) && has(self.spec.bootstrap.restore.until)
+            && self.spec.bootstrap.restore.until == oldSelf.spec.bootstrap.restore.until
             || !has(oldSelf.status.initialMembers) && has(oldSelf.status.conditions)
             && oldSelf.status.conditions.exists(c, c.reason in [''ClusterFromBackup'',
             ''VolumesFromBackup'', ''VolumesRetained''])'
@@ -7055,6 +7157,10 @@ spec:
             == ''Own'' || has(self.spec.version) && self.spec.replicas >= 3 && !has(self.spec.bootstrap)
             && !has(self.spec.recovery) && !(self.spec.join.?peerAutoTLS.orValue(false)
             && self.spec.?tls.?peer.hasValue())'
+        - fieldPath: .spec.standby
+          message: 'standby cannot be turned on: create another EtcdCluster instead'
+          rule: '!has(self.spec.standby) || !self.spec.standby || has(oldSelf.spec.standby)
+            && oldSelf.spec.standby || has(oldSelf.status.standby) || has(oldSelf.status.promotion)'
     served: true
     storage: true
     subresources:

@@ -1198,10 +1198,6 @@ spec:
                 - Password
                 - Certificate
                 type: string
-                x-kubernetes-validations:
-                - message: 'initialAuth is immutable: all initial members start with
-                    the same data'
-                  rule: self == oldSelf
               initialCluster:
                 description: |-
                   InitialCluster is etcd's --initial-cluster. For a joining member it is empty until the member is in etcd's member
@@ -2516,7 +2512,12 @@ spec:
                 self.headlessService == oldSelf.headlessService'
             - message: 'restore is immutable: a member is restored only once'
               rule: has(self.restore) == has(oldSelf.restore) && (!has(self.restore)
-                || self.restore == oldSelf.restore)
+                || self.restore == oldSelf.restore || self.restore.?standby.orValue(false)
+                && oldSelf.restore.?standby.orValue(false))
+            - message: 'initialAuth is immutable: all initial members start with the
+                same data'
+              rule: '!has(self.initialAuth) || !has(oldSelf.initialAuth) || self.initialAuth
+                == oldSelf.initialAuth || self.?restore.?standby.orValue(false)'
           status:
             default:
               observedGeneration: -1
@@ -2754,8 +2755,8 @@ spec:
           rule: '!has(oldSelf.spec.initialCluster) || oldSelf.spec.initialCluster.size()
             == 0 || has(self.spec.initialCluster) && (self.spec.initialCluster ==
             oldSelf.spec.initialCluster || self.spec.initialCluster.size() > 0 &&
-            !(has(self.spec.bootstrap) && self.spec.bootstrap) && !(has(oldSelf.status)
-            && has(oldSelf.status.incarnation)))'
+            (!(has(self.spec.bootstrap) && self.spec.bootstrap) || self.spec.?restore.?standby.orValue(false))
+            && !(has(oldSelf.status) && has(oldSelf.status.incarnation)))'
     served: true
     storage: true
     subresources:

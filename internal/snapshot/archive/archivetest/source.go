@@ -182,8 +182,7 @@ func (s *Source) SetAuth(revision uint64, enabled bool, users ...string) archive
 		{Key: []byte("authEnabled"), Value: flag}, {Key: []byte("authRevision"), Value: binary.BigEndian.AppendUint64(nil, revision)},
 	}}
 	for _, name := range users {
-		// The name is the first field of a user, as it is of a key.
-		auth["authUsers"] = append(auth["authUsers"], database.Entry{Key: []byte(name), Value: archive.Delete([]byte(name)).Data})
+		auth["authUsers"] = append(auth["authUsers"], s.user(name))
 	}
 	maps.Copy(s.buckets, auth)
 	s.Now = s.Now.Add(s.Tick)

@@ -1,0 +1,169 @@
+// Package lookout reports two primaries. A bucket cannot stop the former primary of a promoted cluster, but its archive shows that it runs.
+// The operator itself reaches no store, so a small Pod lists that archive.
+package lookout
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/tools/events"
+	"k8s.io/utils/ptr"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/controller/condition"
+	"github.com/cozystack/etcd-operator/internal/controller/requeue"
+	"github.com/cozystack/etcd-operator/internal/controller/shard"
+	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/metrics"
+	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// askInterval is the time between two questions to the Pod.
+const askInterval = 10 * time.Second
+
+// Reconciler keeps that Pod, and writes the condition TwoPrimaries.
+type Reconciler struct {
+	Client   client.Client
+	Recorder events.EventRecorder
+	Meter    *metrics.Meter
+	Now      func() time.Time
+	// Ask queries the agent at the address of a Pod. It is nil if Pods cannot be reached.
+	Ask func(ctx context.Context, ip string) (task.FetchState, error)
+	// Agent has the image, the proxy and the choice of user IDs for the Pod.
+	Agent resource.AgentIntent
+}
+
+// +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdclusters,verbs=get;list;watch
+// +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdclusters/status,verbs=get;patch
+// +kubebuilder:rbac:groups="",resources=pods,verbs=get;list;watch;create;delete
+
+// SetupWithManager watches the EtcdClusters that were promoted.
+func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
+	promoted := predicate.NewPredicateFuncs(func(o client.Object) bool {
+		c, isCluster := o.(*v1alpha2.EtcdCluster)
+		return isCluster && c.Status.Promotion != nil
+	})
+	b := ctrl.NewControllerManagedBy(mgr).
+		Named("lookout").
+		For(&v1alpha2.EtcdCluster{}, builder.WithPredicates(promoted)).
+		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
+	if err := shard.Complete(mgr, b, &v1alpha2.EtcdCluster{}, r); err != nil {
+		return fmt.Errorf("set up lookout controller: %w", err)
+	}
+	return nil
+}
+
+// Reconcile writes the Pod if it differs, and then publishes what it says.
+func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+	c := &v1alpha2.EtcdCluster{}
+	if err := r.Client.Get(ctx, req.NamespacedName, c); err != nil || c.DeletionTimestamp != nil {
+		r.Meter.ForgetTwoPrimaries(req.NamespacedName)
+		return reconcile.Result{}, client.IgnoreNotFound(err)
+	}
+	if c.Status.Promotion == nil || c.Status.ClusterID == "" {
+		return reconcile.Result{}, nil
+	}
+	pod, problem, err := r.keepPod(ctx, c)
+	if err != nil {
+		return reconcile.Result{}, err
+	}
+	at := resource.FormerArchive(c)
+	if at == nil {
+		return reconcile.Result{}, r.publish(ctx, c, nil)
+	}
+	state := r.ask(ctx, pod)
+	state.Problem = cmp.Or(problem, state.Problem)
+	verdict, isKnown := plan.TwoPrimaries(describe(c, *at, state))
+	found := &metav1.Condition{Type: v1alpha2.ConditionTwoPrimaries, Status: metav1.ConditionUnknown}
+	found.Reason, found.Message = verdict.Reason, verdict.Message
+	if isKnown {
+		found.Status = map[bool]metav1.ConditionStatus{true: metav1.ConditionTrue, false: metav1.ConditionFalse}[verdict.Holds]
+	}
+	return reconcile.Result{RequeueAfter: askInterval}, r.publish(ctx, c, found)
+}
+
+// keepPod returns the Pod if it is the wanted one. Otherwise it deletes or creates one, and returns what Kubernetes has against that.
+func (r *Reconciler) keepPod(ctx context.Context, c *v1alpha2.EtcdCluster) (current *corev1.Pod, refusal string, err error) {
+	var wanted *corev1.Pod
+	if at := resource.FormerArchive(c); at != nil {
+		wanted = resource.Lookout(c, *at, r.Agent)
+	}
+	pod := &corev1.Pod{}
+	err = r.Client.Get(ctx, types.NamespacedName{Namespace: c.Namespace, Name: resource.LookoutName(c.Name)}, pod)
+	switch {
+	case apierrors.IsNotFound(err) && wanted != nil:
+		err = client.IgnoreAlreadyExists(r.Client.Create(ctx, wanted))
+	case err != nil, !metav1.IsControlledBy(pod, c), pod.DeletionTimestamp != nil:
+	case wanted == nil, resource.HasEnded(pod), resource.NotesOf(pod).Digest != resource.NotesOf(wanted).Digest:
+		err = r.Client.Delete(ctx, pod, client.Preconditions{UID: &pod.UID})
+	default:
+		return pod, "", nil
+	}
+	if kube.IsBlocked(err) {
+		return nil, kube.Message(err), nil
+	}
+	return nil, "", client.IgnoreNotFound(err)
+}
+
+func (r *Reconciler) ask(ctx context.Context, pod *corev1.Pod) task.LookoutState {
+	if pod != nil && pod.Status.PodIP != "" && r.Ask != nil {
+		if answer, err := r.Ask(ctx, pod.Status.PodIP); err == nil && answer.Lookout != nil {
+			return *answer.Lookout
+		}
+	}
+	return task.LookoutState{Problem: "the lookout Pod does not answer yet"}
+}
+
+func describe(c *v1alpha2.EtcdCluster, at v1alpha2.SnapshotLocation, state task.LookoutState) plan.FormerPrimary {
+	p := plan.FormerPrimary{
+		Archive: task.URI(task.FolderOf(at)), Problem: observe.OneLine(state.Problem), Paused: ptr.Deref(c.Spec.Replicas, 1) == 0,
+	}
+	if end := state.End; end != nil {
+		p.End = fmt.Sprintf("revision %d", end.Revision)
+		p.WritesSincePromotion = state.Writing && end.Time.After(c.Status.Promotion.Time.Time)
+		from := c.Status.RestoredFrom
+		p.HasLostWrites = from != nil && end.Timeline == from.Timeline && end.Revision > from.Revision
+	}
+	return p
+}
+
+// publish writes the condition, or removes it if found is nil.
+func (r *Reconciler) publish(ctx context.Context, c *v1alpha2.EtcdCluster, found *metav1.Condition) error {
+	after := c.DeepCopy()
+	conditions := condition.NewWriter(&after.Status.Conditions, c.Generation, r.Now())
+	if found == nil {
+		conditions.Remove(v1alpha2.ConditionTwoPrimaries)
+		r.Meter.ForgetTwoPrimaries(client.ObjectKeyFromObject(c))
+	} else {
+		conditions.Put(*found)
+		r.Meter.SetTwoPrimaries(client.ObjectKeyFromObject(c), found.Status == metav1.ConditionTrue)
+	}
+	if equality.Semantic.DeepEqual(c.Status, after.Status) {
+		return nil
+	}
+	if err := kube.PatchStatus(ctx, r.Client, c, after); err != nil {
+		return err
+	}
+	wasReported := meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionTwoPrimaries)
+	if found != nil && found.Status == metav1.ConditionTrue && !wasReported {
+		r.Recorder.Eventf(c, nil, corev1.EventTypeWarning, found.Reason, "Observe", "%s", found.Message)
+	}
+	return nil
+}

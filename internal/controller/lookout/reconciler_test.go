@@ -1,0 +1,68 @@
+package lookout
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	. "github.com/onsi/gomega"
+	"github.com/prometheus/client_golang/prometheus"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/tools/events"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/kubetest"
+	"github.com/cozystack/etcd-operator/internal/metrics"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+func TestAPromotedClusterReportsItsFormerPrimary(t *testing.T) {
+	g, ctx, promotedAt := NewWithT(t), t.Context(), time.Unix(1_800_000_000, 0)
+	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo", UID: "uid"}}
+	c.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{
+		Source: &v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{Bucket: "etcd", Key: "old"}}, Until: &v1alpha2.ArchiveTarget{},
+	}}
+	c.Status.ClusterID, c.Status.RestoredFrom = "b", &v1alpha2.ArchivePoint{Timeline: "a", Revision: 7}
+	c.Status.Promotion = &v1alpha2.PromotionStatus{Time: metav1.NewTime(promotedAt)}
+	kube := kubetest.NewClientBuilder().WithObjects(c).WithStatusSubresource(c).Build()
+	var state task.LookoutState
+	r := &Reconciler{
+		Client: kube, Recorder: &events.FakeRecorder{}, Meter: metrics.New(prometheus.NewRegistry()), Now: func() time.Time { return promotedAt },
+		Ask: func(context.Context, string) (task.FetchState, error) { return task.FetchState{Lookout: &state}, nil },
+	}
+	pass := func() string {
+		g.Expect(r.Reconcile(ctx, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(c)})).Error().To(Succeed())
+		g.Expect(kube.Get(ctx, client.ObjectKeyFromObject(c), c)).To(Succeed())
+		if found := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionTwoPrimaries); found != nil {
+			return string(found.Status) + ": " + found.Message
+		}
+		return ""
+	}
+	end := func(revision int64, after time.Duration) *v1alpha2.ArchivePoint {
+		return &v1alpha2.ArchivePoint{Timeline: "a", Revision: revision, Time: metav1.NewTime(promotedAt.Add(after))}
+	}
+
+	g.Expect(pass()).To(HavePrefix("Unknown"))
+	pod, key := &corev1.Pod{}, client.ObjectKey{Namespace: "ns", Name: "demo-lookout"}
+	g.Expect(kube.Get(ctx, key, pod)).To(Succeed())
+	pod.Status.PodIP = "192.0.2.1"
+	g.Expect(kube.Status().Update(ctx, pod)).To(Succeed())
+	for want, answer := range map[string]task.LookoutState{
+		"False: no other cluster writes to s3://etcd/old/":     {End: end(7, -time.Minute), Writing: true}, // it was lost a moment ago
+		"True: another cluster still writes":                   {End: end(7, time.Minute), Writing: true},
+		"False: s3://etcd/old/ has writes up to revision 9":    {End: end(9, time.Minute)},
+		"Unknown: cannot tell whether s3://etcd/old/ still ge": {Problem: "access is denied"},
+	} {
+		state = answer
+		g.Expect(pass()).To(HavePrefix(want))
+	}
+
+	c.Spec.Bootstrap = nil
+	g.Expect(kube.Update(ctx, c)).To(Succeed())
+	g.Expect(pass()).To(BeEmpty())
+	g.Expect(kube.Get(ctx, key, pod)).To(MatchError(ContainSubstring("not found")))
+}

@@ -1,0 +1,124 @@
+package auth
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
+)
+
+// A standby waits for months, so its spec and Secrets may be older than the users that it gets from its primary. After the promotion, the
+// operator therefore holds each declaration that differs from etcd, and applies it only once it changes:
+//
+//	primary   Secret of the standby   etcd after the promotion
+//	app-2     app-1                   app-2; "password app" is held with app-1
+//	          app-2                   app-2; the hold ends, and nothing is left to do
+//	          app-3                   app-3
+
+// Difference is a declared user, password or role that etcd does not have in that form.
+type Difference struct {
+	Item     string // such as "role app"
+	Declared string // as in the spec; for a password, its fingerprint
+	Text     string // for people
+}
+
+func roleItem(name string) string     { return "role " + name }
+func userItem(name string) string     { return "user " + name }
+func passwordItem(name string) string { return "password " + name }
+
+// Differences compares a spec with etcd. refuses reports whether etcd is known to refuse the password of a declared user.
+func Differences(want Want, have Observed, refuses func(User) bool) (all []Difference) {
+	differs := func(item, declared, format, name string) {
+		all = append(all, Difference{item, declared, fmt.Sprintf(format, name)})
+	}
+	for _, r := range want.Roles {
+		declared := permissionsText(r.Permissions)
+		if present, exists := have.role(r.Name); !exists {
+			differs(roleItem(r.Name), declared, "role %s is declared, but does not exist", r.Name)
+		} else if permissionsText(present.Permissions) != declared {
+			differs(roleItem(r.Name), declared, "role %s has other permissions than declared", r.Name)
+		}
+	}
+	for _, u := range want.Users {
+		declared := setText(u.Roles)
+		present, exists := have.user(u.Name)
+		if !exists {
+			differs(userItem(u.Name), declared, "user %s is declared, but does not exist", u.Name)
+			continue
+		}
+		if setText(present.Roles) != declared {
+			differs(userItem(u.Name), declared, "user %s has other roles than declared", u.Name)
+		}
+		if u.Password != "" && !u.ByCertificate && refuses(u) {
+			differs(passwordItem(u.Name), u.Password, "user %s has another password than its Secret", u.Name)
+		}
+	}
+	return all
+}
+
+func setText(all []string) string {
+	return strings.Join(slices.Compact(slices.Sorted(slices.Values(all))), ", ")
+}
+
+func permissionsText(permissions []Permission) string {
+	var all []string
+	for _, p := range mergePermissions(permissions) {
+		all = append(all, string(p.Access)+" "+p.keys())
+	}
+	return setText(all)
+}
+
+func (a State) differences() []Difference {
+	return Differences(a.Want, a.Observed, func(u User) bool {
+		present, _ := a.Observed.user(u.Name)
+		return a.holds(passwordItem(u.Name)) || a.NextPassword(u.Name) != "" && present.Password != u.Password
+	})
+}
+
+func (a State) holds(item string) bool {
+	_, isHeld := a.Record.Held[item]
+	return isHeld
+}
+
+// isInheriting reports whether the operator still compares the spec with the users of a former primary.
+func (a State) isInheriting() bool {
+	return a.KeepsAccess && !a.Overwrites && a.isAdopting() && a.Observed.Enabled
+}
+
+// holdOlder comes before all rules that change etcd.
+func holdOlder(a State) (Decision, bool) {
+	if len(a.Record.Held) == 0 && !a.isInheriting() {
+		return Decision{}, false
+	}
+	differences := a.differences()
+	for _, item := range slices.Sorted(maps.Keys(a.Record.Held)) {
+		isUnchanged := slices.ContainsFunc(differences, func(d Difference) bool { return d.Item == item && d.Declared == a.Record.Held[item] })
+		if a.Overwrites || !isUnchanged {
+			return takeAuthStep(Release{item}, "KeepingUsers", "recording that spec.auth counts again for the %s", item)
+		}
+	}
+	for _, d := range differences {
+		if a.isInheriting() && !a.holds(d.Item) {
+			return takeAuthStep(Hold{d.Item, d.Declared}, "KeepingUsers", "keeping the access of the former primary: %s", d.Text)
+		}
+	}
+	return Decision{}, false
+}
+
+// reportHeld counts as ready, because all logins work as they did before the promotion.
+func reportHeld(a State) (Decision, bool) {
+	var texts []string
+	for _, d := range a.differences() {
+		if a.holds(d.Item) {
+			texts = append(texts, d.Text)
+		}
+	}
+	if len(texts) == 0 {
+		return Decision{}, false
+	}
+	return Decision{Step: Nothing{}, Status: pass.Ready, Reason: "AccessKept", Recheck: pass.IdleDelay, Message: fmt.Sprintf(
+		"the access of the former primary is kept: %s; update spec.auth and its Secrets, or apply them as they are with: kubectl annotate "+
+			"--overwrite etcd %s -n %s etcd-operator.cozystack.io/overwrite-access=all-%s", pass.JoinNames(texts), a.Name, a.Namespace, a.UID)}, true
+}

@@ -1,0 +1,48 @@
+package resource
+
+import (
+	"maps"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+const componentLookout = "lookout"
+
+// LookoutName returns the name of the Pod with which a promoted cluster watches the archive of its former primary.
+func LookoutName(cluster string) string { return cluster + "-lookout" }
+
+// FormerArchive returns the archive that a promoted cluster has followed. It is nil once spec.bootstrap no longer names it.
+func FormerArchive(c *v1alpha2.EtcdCluster) *v1alpha2.SnapshotLocation {
+	spec := RestoreOf(c)
+	if c.Status.Promotion == nil || spec == nil || spec.Source == nil || spec.Until == nil || spec.OrEmpty {
+		return nil
+	}
+	return new(task.Source(*spec.Source))
+}
+
+// Lookout returns that Pod. The cluster's NetworkPolicy for snapshots covers it.
+func Lookout(c *v1alpha2.EtcdCluster, at v1alpha2.SnapshotLocation, in AgentIntent) *corev1.Pod {
+	c, in.Kind = WithoutFailedSettings(c), task.LookOut
+	agent := agentContainer(in, encodeTask(task.Task{Location: at, Archive: &task.ArchiveSettings{ClusterUID: string(c.UID)}}))
+	agent.Resources = smallRequests(agentResources(c.Spec.Resources, in.Kind))
+	meta := clusterHelperMeta(c, LookoutName(c.Name), componentLookout)
+	meta.Labels[v1alpha2.LabelSnapshotOf] = SnapshotLabel(c.Name)
+	maps.Copy(meta.Labels, ArchivePodLabels(c))
+	pod := helperPod(meta, helperIntent{members: &c.Spec, platformUserIDs: in.PlatformUserIDs}, agent)
+	pod.Spec.RestartPolicy = corev1.RestartPolicyAlways
+	addLastingStoreAccess(&pod.Spec, at)
+	allowEviction(pod)
+	SetNotes(pod, ArchiveNotes{Digest: digest(encodeJSON(pod), 16)})
+	return pod
+}
+
+// allowEviction lets an autoscaler remove the node of a Pod that never ends.
+func allowEviction(pod *corev1.Pod) {
+	if key := "cluster-autoscaler.kubernetes.io/safe-to-evict"; !metav1.HasAnnotation(pod.ObjectMeta, key) {
+		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, key, "true")
+	}
+}

@@ -1,0 +1,137 @@
+package archive
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/snapshot/store"
+)
+
+// This file is for readers that stay for months. Their requests must not grow with the age of the archive.
+
+// Poll returns the plan from a merged file to the end of its timeline. It has no segments if nothing is new. At a gap, Poll returns the
+// plan up to there, and an error.
+//
+// It usually takes one short listing. So it misses segments that are deleted or older than an hour; Continue finds those.
+func (a Archive) Poll(ctx context.Context, from Point, now time.Time) (Plan, error) {
+	return continueWith(from, []time.Duration{0, handover}, func(since time.Time) ([]Segment, error) {
+		if since.After(now) { // a clock was ahead, and the next archiver may not have inherited its time
+			since = now.Add(-handover)
+		}
+		return a.recentSegments(ctx, from.Timeline, later(since, now.Add(-time.Hour)), later(from.Time, now))
+	})
+}
+
+// Continue is like Poll, but lists all hours since the point, with the versions of deleted objects.
+func (a Archive) Continue(ctx context.Context, from Point) (Plan, error) {
+	return continueWith(from, []time.Duration{handover, margin}, func(since time.Time) ([]Segment, error) {
+		return a.Segments(ctx, from.Timeline, since)
+	})
+}
+
+// continueWith looks further back while revisions are missing. A slower archiver may have stored them under an earlier time.
+func continueWith(from Point, overlaps []time.Duration, list func(since time.Time) ([]Segment, error)) (p Plan, gap error) {
+	for _, overlap := range overlaps {
+		segments, err := list(from.Time.Add(-overlap))
+		if err != nil {
+			return Plan{}, err
+		}
+		if p, gap = planAfter(from, segments); gap == nil {
+			break
+		}
+	}
+	return p, gap
+}
+
+func planAfter(from Point, segments []Segment) (Plan, error) {
+	runs := joinRuns(append(runsOf(segments), run{after: from.Revision, end: from}))
+	p := Plan{Point: reach(runs, from), Base: Base{Point: from}}
+	for _, s := range segments {
+		p.Ended = s.End && s.Last == p.Revision
+		if comparePoints(s.Point(), from) > 0 && s.Last <= p.Revision {
+			p.Segments = append(p.Segments, s)
+		}
+	}
+	if end := runs[len(runs)-1].end; end.Revision > p.Revision {
+		gap := Target{Revision: end.Revision}.refuseAfter(p.Point, gapsOf(runs, nil))
+		gap.Nearest = []Point{p.Point}
+		return p, gap
+	}
+	return p, nil
+}
+
+// recentSegments lists the hours between two times. It asks for each hour by name, because some stores ignore Listing.After.
+func (a Archive) recentSegments(ctx context.Context, timeline string, since, until time.Time) (all []Segment, err error) {
+	last := later(since, until).Add(ClockSlack)
+	for hour := since.Truncate(time.Hour); !hour.After(last); hour = hour.Add(time.Hour) {
+		found, err := listVisible(ctx, a.Folder, store.Listing{Prefix: hourFolder(timeline, hour), After: timePrefix(timeline, since)}, ParseSegment)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, found...)
+	}
+	slices.SortStableFunc(all, compareSegments)
+	return all, nil
+}
+
+// WatchInterval is the longest time after which a Watch still finds the end of a timeline that has stopped.
+const WatchInterval = 10 * time.Minute
+
+// Watch keeps the outlines of an archive current. Its zero value is ready to use, and lists everything at the next Update.
+type Watch struct {
+	ids []string
+	all []Outline
+}
+
+// Update returns all timelines, oldest first. Once it knows them, it only looks for new ones, and for new segments of those that pass
+// looksAt. Their bases stay as they were, unless they have none.
+func (w *Watch) Update(ctx context.Context, a Archive, now time.Time, looksAt func(Outline) bool) ([]Outline, error) {
+	ids, err := listVisible(ctx, a.Folder, store.Listing{Prefix: rootFolder, Shallow: true}, parseTimelineID)
+	slices.Sort(ids)
+	switch {
+	case err != nil:
+	case len(w.all) == 0 || !slices.Equal(ids, w.ids):
+		w.all, err = a.Outlines(ctx)
+	default:
+		err = w.refresh(ctx, a, now, looksAt)
+	}
+	if err != nil {
+		*w = Watch{}
+		return nil, err
+	}
+	w.ids = ids
+	return slices.Clone(w.all), nil
+}
+
+func (w *Watch) refresh(ctx context.Context, a Archive, now time.Time, looksAt func(Outline) bool) error {
+	for i := range w.all {
+		o := &w.all[i]
+		if !looksAt(*o) {
+			continue
+		}
+		segments, err := a.recentSegments(ctx, o.ID, later(o.End.Time, now.Add(-2*WatchInterval)), now)
+		if err == nil && len(segments) > 0 {
+			last := segments[len(segments)-1]
+			w.Note(last.Point(), last.End)
+			if len(o.Bases) == 0 {
+				o.Bases, err = a.Bases(ctx, o.ID)
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Note tells the watch of a point that its caller has read. That saves a listing.
+func (w *Watch) Note(p Point, hasEnded bool) {
+	for i := range w.all {
+		if o := &w.all[i]; o.ID == p.Timeline && p.Revision >= o.End.Revision {
+			o.include(p)
+			o.Ended = hasEnded
+			o.endAtTakeover(w.all[i+1:])
+		}
+	}
+}

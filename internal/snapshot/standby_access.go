@@ -1,0 +1,181 @@
+package snapshot
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"go.etcd.io/etcd/api/v3/authpb"
+	"golang.org/x/crypto/bcrypt"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/plan/auth"
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// The standby itself compares the declared passwords with those of its primary, so that no hash leaves its Pod.
+
+// maxListed keeps the answer of a standby short.
+const maxListed = 8
+
+// accessCheck is the last comparison of the declared access with that in the copy.
+type accessCheck struct {
+	inputs  string
+	matches map[login]bool // each takes bcrypt a twentieth of a second
+
+	isEnabled, acceptsRoot bool
+	differences            []string
+}
+
+type login struct{ hash, password string }
+
+func (s *standby) declaredAccess() (want auth.Want, err error) {
+	err = readRecord(filepath.Join(filepath.Dir(s.Roots.Promoted), task.DeclaredAccessFile), &want)
+	return want, err
+}
+
+// checkAccess compares again if the declaration or the primary's users have changed.
+func (s *standby) checkAccess(ctx context.Context) error {
+	want, err := s.declaredAccess()
+	if err != nil {
+		return err
+	}
+	samples := slices.DeleteFunc(slices.Clone(s.kept.segments), func(segment archive.Segment) bool { return !segment.HasAuth })
+	inputs := fmt.Sprintln(s.kept.Merged, len(samples), want)
+	if inputs == s.access.inputs {
+		return nil
+	}
+	from, err := s.open(&s.kept)
+	if err != nil {
+		return err
+	}
+	have, err := archive.ReadAuth(s.kept.snapshotOf(s.kept.Merged))
+	if err == nil {
+		have, err = from.AuthAfter(ctx, have, samples)
+	}
+	if err == nil {
+		s.access = s.access.compare(want, have)
+		s.access.inputs = inputs
+	}
+	return err
+}
+
+func (c accessCheck) compare(want auth.Want, have archive.Auth) accessCheck {
+	next := accessCheck{isEnabled: have.IsEnabled(), matches: map[login]bool{}}
+	if !next.isEnabled {
+		return next
+	}
+	observed, hashes := decodeAccess(have)
+	accepts := func(user, password string) bool {
+		l := login{hashes[user], password}
+		matches, isKnown := c.matches[l]
+		if !isKnown {
+			matches = password != "" && bcrypt.CompareHashAndPassword([]byte(l.hash), []byte(password)) == nil
+		}
+		next.matches[l] = matches
+		return matches
+	}
+	next.acceptsRoot = accepts(etcd.Root, want.Root)
+	for _, d := range auth.Differences(want, observed, func(u auth.User) bool { return !accepts(u.Name, u.Password) }) {
+		next.differences = append(next.differences, d.Text)
+	}
+	if more := len(next.differences) - maxListed; more > 1 {
+		next.differences = append(next.differences[:maxListed], fmt.Sprintf("%d more users, roles or passwords differ", more))
+	}
+	return next
+}
+
+var accessTypes = map[authpb.Permission_Type]auth.Access{
+	authpb.Permission_READ: auth.AccessRead, authpb.Permission_WRITE: auth.AccessWrite, authpb.Permission_READWRITE: auth.AccessReadWrite,
+}
+
+// decodeAccess returns the users and roles, and the hash of each password.
+func decodeAccess(have archive.Auth) (observed auth.Observed, hashes map[string]string) {
+	hashes = map[string]string{}
+	for _, entry := range have["authUsers"] {
+		var u authpb.User
+		if proto.Unmarshal(entry.Value, &u) == nil {
+			observed.Users = append(observed.Users, auth.User{Name: string(u.GetName()), Roles: u.GetRoles()})
+			hashes[string(u.GetName())] = string(u.GetPassword())
+		}
+	}
+	for _, entry := range have["authRoles"] {
+		var r authpb.Role
+		if proto.Unmarshal(entry.Value, &r) != nil {
+			continue
+		}
+		role := auth.Role{Name: string(r.GetName())}
+		for _, p := range r.GetKeyPermission() {
+			role.Permissions = append(role.Permissions, auth.Permission{
+				Key: string(p.GetKey()), RangeEnd: string(p.GetRangeEnd()), Access: accessTypes[p.GetPermType()],
+			})
+		}
+		observed.Roles = append(observed.Roles, role)
+	}
+	return observed, hashes
+}
+
+// admitOperator makes sure that the operator can log in to a merged file. Root keeps the primary's password unless a person has asked.
+// The operator checks the same before a promotion, but the last segments may have changed it.
+func (s *standby) admitOperator(file string) error {
+	want, errWant := s.declaredAccess()
+	have, errHave := archive.ReadAuth(file)
+	if err := errors.Join(errWant, errHave); err != nil {
+		return err
+	}
+	found, login := s.access.compare(auth.Want{Root: want.Root}, have), s.task.InitialAuth
+	keepsPassword := found.isEnabled && login == v1alpha2.RootWithPassword && s.promotion() != task.PromotedWithNewRoot
+	switch {
+	case found.isEnabled && s.task.Until.Plain:
+		return withReason(task.AccessRefused, errors.New("the primary has authentication on: set spec.tls.client and spec.auth as there"))
+	case keepsPassword && !found.acceptsRoot:
+		return withReason(task.AccessRefused, errors.New("root has another password on the primary: put it into root's Secret"))
+	case keepsPassword, login == "":
+		return nil
+	}
+	return changeSnapshot(file, func() error { return enableAuth(file, s.task, want.Root) })
+}
+
+// describePrimary returns nil until the access was compared.
+func (s *standby) describePrimary() *task.Primary {
+	if s.access.inputs == "" {
+		return nil
+	}
+	p := &task.Primary{
+		AuthEnabled: s.access.isEnabled, RootAccepted: s.access.acceptsRoot, OtherAccess: s.access.differences,
+		Spec: comparedPart(s.surveys.spec.Spec),
+	}
+	all := s.kept.Timelines
+	if i := slices.IndexFunc(all, func(o archive.Outline) bool { return o.ID == s.kept.Reached.Timeline }); i >= 0 {
+		newer := archive.Newer(all, all[i])
+		p.Since, p.Ancestors = all[i].Start, apiPoints(archive.Ancestors(all, all[i].ID))
+		p.Newer = apiPoints(newer[max(len(newer)-maxListed, 0):])
+	}
+	return p
+}
+
+func apiPoints(points []archive.Point) (all []v1alpha2.ArchivePoint) {
+	for _, p := range points {
+		all = append(all, p.API())
+	}
+	return all
+}
+
+// comparedPart leaves out the rest of a spec, because every Pod that reaches the standby can read its answer.
+func comparedPart(recorded json.RawMessage) *v1alpha2.EtcdClusterSpec {
+	var spec v1alpha2.EtcdClusterSpec
+	if json.Unmarshal(recorded, &spec) != nil {
+		return nil
+	}
+	part := &v1alpha2.EtcdClusterSpec{Version: spec.Version, Storage: spec.Storage, TLS: spec.TLS, Options: spec.Options}
+	if spec.Auth != nil {
+		part.Auth = &v1alpha2.AuthSpec{Enabled: spec.Auth.Enabled, RootCredentialsSecretRef: spec.Auth.RootCredentialsSecretRef}
+	}
+	return part
+}
