@@ -42,6 +42,7 @@ func (l *life) check() {
 	}
 	l.checkPromise()
 	l.checkRetention()
+	l.checkStandby()
 	l.checkChoice(archive.Target{})
 	l.checkChoice(archive.Target{Own: l.present.id})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"sync"
 	"testing"
@@ -31,6 +32,13 @@ type timeline struct {
 	compacted int64
 	isCutOff  bool
 	changed   chan struct{}
+	logins    []login // the revision of the users is their number
+}
+
+// login is a password that the user app had from a time on.
+type login struct {
+	password string
+	since    time.Time
 }
 
 type state struct {
@@ -46,7 +54,22 @@ func newTimeline(t *testing.T, number int, uid string) *timeline {
 	l.model.StartAt(int64(number) * 1_000_000)
 	l.model.Tick = 0
 	l.write(0)
+	l.setPassword(declaredPassword)
 	return l
+}
+
+func (l *timeline) setPassword(password string) {
+	l.change(func() {
+		l.logins = append(l.logins, login{password, time.Now()})
+		l.model.SetAuth(uint64(len(l.logins)), true, "root:"+declaredPassword, "app:"+password)
+	})
+}
+
+// save writes a snapshot to a file.
+func (l *timeline) save(file string) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return os.Rename(l.model.File(), file)
 }
 
 func (l *timeline) change(change func()) {
@@ -114,6 +137,16 @@ func (l *timeline) Watch(ctx context.Context, from int64, _ int, visit func([]et
 	}
 }
 
-func (*timeline) Leases(context.Context) ([]int64, error)     { return nil, nil }
-func (*timeline) Status(context.Context) (etcd.Status, error) { return etcd.Status{}, nil }
-func (*timeline) Close() error                                { return nil }
+func (l *timeline) AuthVersion(context.Context) (etcd.AuthVersion, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return etcd.AuthVersion{Revision: uint64(len(l.logins)), Enabled: true}, nil
+}
+
+func (l *timeline) Status(ctx context.Context) (etcd.Status, error) {
+	users, err := l.AuthVersion(ctx)
+	return etcd.Status{RaftIndex: users.Revision}, err
+}
+
+func (*timeline) Leases(context.Context) ([]int64, error) { return nil, nil }
+func (*timeline) Close() error                            { return nil }

@@ -32,6 +32,9 @@ var lastingEvents = map[string]func(*life){
 	"create the cluster again":  func(l *life) { l.createAgain(false) },
 	"lose the namespace":        func(l *life) { l.createAgain(true) },
 	"create the schedule again": (*life).replaceSchedule,
+	"change a password":         func(l *life) { l.present.setPassword(oneOf(l, []string{declaredPassword, "another"})) },
+	"restart the standby":       func(l *life) { l.standby.stop() },
+	"create the standby again":  (*life).createStandby,
 }
 
 // passingEvents take their time. During most of them, a lasting event happens too.

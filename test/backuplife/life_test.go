@@ -69,6 +69,7 @@ func live(t *testing.T, seed int) {
 	l := &life{world: newWorld(t, seed, "25m", retention)}
 	l.allKeys = l.keys()
 	l.wait(time.Minute)
+	l.createStandby()
 	for range 18 {
 		l.happen(lastingEvents, passingEvents)
 		l.wait(keyDelay)
@@ -80,6 +81,7 @@ func live(t *testing.T, seed int) {
 	l.wait(20 * time.Minute)
 	l.check()
 	l.checkRecovered()
+	l.checkStandbyRecovered()
 }
 
 // happen plays one of these events.

@@ -50,7 +50,8 @@ func (w *world) startArchiver(t task.Task, orders task.Orders, skew time.Duratio
 			_, err := source.Revision(ctx)
 			return archiver.Member{Endpoint: at, Feed: source, Status: etcd.Status{MemberID: 1}}, err
 		},
-		Explain: func(err error) (task.Reason, string) { return task.StoreUnreachable, err.Error() },
+		Download: func(_ context.Context, _ archiver.Member, file string) error { return source.save(file) },
+		Explain:  func(err error) (task.Reason, string) { return task.StoreUnreachable, err.Error() },
 	}
 	ctx, stop := context.WithCancel(w.ctx)
 	p.stop = stop
@@ -167,7 +168,7 @@ func (w *world) save(s *v1alpha2.EtcdSnapshot) {
 	if schedule := w.schedule().Spec; resource.IsBase(s) || schedule.Continuous != nil && !schedule.Suspend {
 		settings = resource.BaseSettings(cluster)
 	}
-	w.present.model.SetVersion(cluster.Status.Version)
+	w.present.change(func() { w.present.model.SetVersion(cluster.Status.Version) })
 	artifact, err := w.storeSnapshot(w.present, w.stores.connect(at), storedName(s), key, settings)
 	if err != nil {
 		return
@@ -191,6 +192,8 @@ func (w *world) storeSnapshot(
 	if err := in.refusal(); err != nil {
 		return v1alpha2.SnapshotArtifact{}, err
 	}
+	of.mu.Lock()
+	defer of.mu.Unlock()
 	of.model.Key, of.model.Now = key, time.Now()
 	file := of.model.File()
 	record, data := of.model.Pack(file, name)

@@ -58,6 +58,7 @@ type world struct {
 	expiredAt    time.Time   // when the operator last deleted something from the store
 	windowStarts []time.Time // one for each scheduled snapshot
 
+	standby   *standby            // nil if there is none
 	archivers map[string]*process // by Pod
 	addresses sync.Map
 	skew      time.Duration // of the node that gets new archivers
@@ -260,6 +261,7 @@ func (w *world) pass() bool {
 		if i == 0 {
 			w.playKubelet()
 			w.playJobs()
+			w.playStandby()
 		}
 	}
 	return w.hasNews.Load()

@@ -43,8 +43,9 @@ func TestRestoreAndStandbyFromAnArchive(t *testing.T) {
 
 	s.createFromArchive("standby", true)
 	s.await("the standby", func() bool { return s.holds(v1alpha2.ConditionReady) })
+	s.approachMerge()
 	lags := s.measureLag()
-	fmt.Printf("  at 100 writes/s, the standby's status is %.1f s behind, at most %.1f s (goal: 10)\n", median(lags), slices.Max(lags))
+	fmt.Printf("  at 100 writes/s and with a merge, the standby's status is %.1f s behind, at most %.1f s (goal: 10)\n", median(lags), slices.Max(lags))
 	promoted := s.timeUntilServing(func() {
 		s.must(s.Patch(t.Context(), s.cluster, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"standby":null}}`))))
 	})
@@ -113,6 +114,19 @@ func (s *pointBench) timeUntilServing(request func()) time.Duration {
 	return time.Since(began)
 }
 
+// approachMerge gives the standby almost 2,000 segments, so that it merges them ten seconds later.
+func (s *pointBench) approachMerge() {
+	s.primary.Now = time.Now()
+	for range 1995 {
+		s.primary.Put("key", "")
+		s.primary.Now = time.Now()
+		s.primary.Flush()
+	}
+	s.await("the segments", func() bool {
+		return s.holds(v1alpha2.ConditionReady) && s.cluster.Status.Standby.Reached.Revision == s.primary.Revision
+	})
+}
+
 // measureLag stores segments as an archiver does, and samples the age of the oldest write that the standby's status lacks.
 func (s *pointBench) measureLag() (seconds []float64) {
 	began, first := time.Now(), s.primary.Revision
@@ -124,7 +138,7 @@ func (s *pointBench) measureLag() (seconds []float64) {
 		s.holds(v1alpha2.ConditionReady)
 		covered := time.Duration(s.cluster.Status.Standby.Reached.Revision-first) * s.primary.Tick
 		seconds = append(seconds, (time.Since(began) - covered).Seconds())
-		return time.Since(began) > time.Minute
+		return time.Since(began) > 90*time.Second
 	})
 	return seconds
 }

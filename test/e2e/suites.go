@@ -85,6 +85,8 @@ var suites = map[string][]string{
 		"TestWithdrawnRestoreKeepsMembersAndWrites",
 	},
 	"standby": {
+		"TestStandbySwitchesThereAndBackUnderGitOps",
+		"TestStandbyTakesEverySettingAndKnowsOfOtherPrimaries",
 		"TestStandbyTakesOverAsPlannedAndAfterALoss",
 	},
 	"nodes": {
