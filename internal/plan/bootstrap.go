@@ -116,6 +116,9 @@ func awaitFormation(c Cluster) (Decision, bool) {
 	if c.isFormed() {
 		return noDecision()
 	}
+	if d, ok := dropReplacedStandby(c); ok {
+		return d, ok
+	}
 	for _, name := range c.InitialMembers {
 		if !slices.ContainsFunc(c.Members, func(m Member) bool { return m.Name == name }) {
 			return takeStep(CreateInitialMember{name}, "Bootstrapping",

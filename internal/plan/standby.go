@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
@@ -101,11 +102,20 @@ func replaceStandbyInMemory(c Cluster, m Member) (Decision, bool) {
 	switch {
 	case !s.Wanted:
 	case m.DataLost():
-		return takeStep(DeleteMember{m.Name}, reasonRestoring, m.Name+" has lost its copy in memory: creating it again")
+		return takeStep(NameInitialMembers{1}, reasonRestoring, m.Name+" has lost its copy in memory: choosing the name of the next member")
 	case lacks != "" && mayReload:
-		return takeStep(DeleteMember{m.Name}, reasonRestoring, fmt.Sprintf("creating %s again, with the current %s of the spec", m.Name, lacks))
+		return takeStep(NameInitialMembers{1}, reasonRestoring, fmt.Sprintf("replacing %s, for the current %s of the spec", m.Name, lacks))
 	}
 	return noDecision()
+}
+
+// dropReplacedStandby comes before the next member is created, so that a standby never has two.
+func dropReplacedStandby(c Cluster) (Decision, bool) {
+	m, ok := c.firstMember(func(m Member) bool { return !slices.Contains(c.InitialMembers, m.Name) })
+	if !ok || !c.Standby.Wanted {
+		return noDecision()
+	}
+	return takeStep(DeleteMember{m.Name}, reasonRestoring, "deleting "+m.Name+", which has never run etcd")
 }
 
 // promoteStandby waits for all that cannot be repaired once etcd has started.

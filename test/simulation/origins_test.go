@@ -95,6 +95,12 @@ func (r *randomHistory) beginStandby(size int32, disturb func([]event)) {
 		s.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Source: archive, Until: &v1alpha2.ArchiveTarget{}}}
 	})
 	r.turnOn(r.set)
+	if r.tls != nil {
+		r.change(func(s *clusterSpec) {
+			s.TLS.Client.Auto.CADuration, s.TLS.Client.Auto.CertificateDuration = days(90), days(30)
+			s.TLS.Peer.Auto.CADuration, s.TLS.Peer.Auto.CertificateDuration = days(90), days(30)
+		})
+	}
 	r.waitFor("the standby has a Pod", func() bool { return len(r.livePods()) == 1 })
 	c := r.cluster()
 	c.Status.Standby = &v1alpha2.StandbyStatus{Reached: &v1alpha2.ArchivePoint{Revision: 1}}
@@ -113,10 +119,12 @@ func (r *randomHistory) beginStandby(size int32, disturb func([]event)) {
 	r.must(r.store.Update(r.t.Context(), c))
 }
 
+func days(n time.Duration) *metav1.Duration { return &metav1.Duration{Duration: n * 24 * time.Hour} }
+
 // outliveCA lets a standby wait until its first CAs have expired. It must take the next ones by itself.
 func (r *randomHistory) outliveCA() {
-	for range 12 {
-		r.jump(365 * 24 * time.Hour)
+	for range 8 {
+		r.jump(days(15).Duration)
 		r.runTurns(20)
 	}
 }

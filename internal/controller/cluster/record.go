@@ -46,6 +46,7 @@ func (r *Reconciler) identify(ctx context.Context, c *v1alpha2.EtcdCluster, obse
 func (r *Reconciler) nameInitialMembers(ctx context.Context, s *observe.State, count int) error {
 	r.warnUnusedVolumes(s)
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
+		st.InitialMembers = nil // a standby in memory has had one before
 		for range count {
 			s.LastOrdinal++
 			st.InitialMembers = append(st.InitialMembers, resource.MemberName(s.Cluster.Name, s.Cluster.UID, s.LastOrdinal))
