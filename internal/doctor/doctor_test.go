@@ -107,7 +107,8 @@ var risks = map[string]func(*Subject){
 	"StandbyBehind":  func(s *Subject) { s.Planned.Standby = plan.Standby{Wanted: true, Lag: time.Hour} },
 	"StandbyUnfit":   func(s *Subject) { s.Planned.Standby = plan.Standby{Wanted: true, Obstacle: "set spec.tls.client"} },
 	"TwoPrimaries": func(s *Subject) {
-		s.Cluster.Status.Conditions = append(s.Cluster.Status.Conditions, metav1.Condition{Type: "TwoPrimaries", Status: "True", Message: "both"})
+		both := metav1.Condition{Type: v1alpha2.ConditionTwoPrimaries, Status: "True", Reason: v1alpha2.ReasonFormerPrimaryRuns, Message: "both"}
+		s.Cluster.Status.Conditions = append(s.Cluster.Status.Conditions, both)
 	},
 	"AccessKept": func(s *Subject) {
 		kept := metav1.Condition{Type: v1alpha2.ConditionAuthReady, Status: "True", Reason: v1alpha2.ReasonAccessKept, Message: "user app"}

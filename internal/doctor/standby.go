@@ -4,10 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 func standbyBehind(s *Subject) string {
@@ -20,15 +18,9 @@ func standbyBehind(s *Subject) string {
 func standbyUnfit(s *Subject) string { return s.Planned.Standby.Unfit() }
 
 func twoPrimaries(s *Subject) string {
-	if c := meta.FindStatusCondition(s.Cluster.Status.Conditions, v1alpha2.ConditionTwoPrimaries); c != nil && c.Status == metav1.ConditionTrue {
-		return c.Message
-	}
-	return ""
+	return resource.MessageWith(s.Cluster, v1alpha2.ConditionTwoPrimaries, v1alpha2.ReasonFormerPrimaryRuns)
 }
 
 func accessKept(s *Subject) string {
-	if c := meta.FindStatusCondition(s.Cluster.Status.Conditions, v1alpha2.ConditionAuthReady); c != nil && c.Reason == v1alpha2.ReasonAccessKept {
-		return c.Message
-	}
-	return ""
+	return resource.MessageWith(s.Cluster, v1alpha2.ConditionAuthReady, v1alpha2.ReasonAccessKept)
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"crypto/sha512"
 	"encoding/hex"
+	"strings"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
 )
@@ -21,6 +22,11 @@ func Fingerprint(key []byte, password etcd.Secret) string {
 	hash := hmac.New(sha256.New, key)
 	_, _ = hash.Write([]byte(password.Reveal()))
 	return hex.EncodeToString(hash.Sum(nil)[:16])
+}
+
+// KeyID identifies the key of fingerprints. It is that of a text that is too long for a password of etcd.
+func KeyID(key []byte) string {
+	return Fingerprint(key, etcd.NewSecret(strings.Repeat("-", etcd.MaxPasswordLength+1)))[:8]
 }
 
 // Add stores a password and returns its fingerprint.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"slices"
 	"strings"
 	"time"
 
@@ -32,6 +33,7 @@ func (o *Observer) readStandby(ctx context.Context, s *State) {
 	if len(s.Members) > 0 {
 		answer = o.askFetch(ctx, s.Members[0].Pod)
 	}
+	s.standbyAnswer = answer
 	if answer.Standby != nil {
 		s.standbySize = min(max(answer.Standby.Bytes, 0), resource.MaxAmount)
 	}
@@ -62,6 +64,12 @@ func (s *State) hasOldStandbyPod() bool {
 // IsUnstarted reports whether the cluster is a standby whose member has no data of etcd yet.
 func (s *State) IsUnstarted() bool {
 	return len(s.Members) == 1 && resource.IsUnstarted(s.Cluster, s.Members[0].Object)
+}
+
+// WasStandby reports whether the spec or a member shows that the cluster began as a standby.
+func (s *State) WasStandby() bool {
+	followed := func(m *Member) bool { return m.Object.Spec.Restore != nil && m.Object.Spec.Restore.Standby }
+	return !resource.IsFormingAgain(s.Cluster) && (s.Cluster.Spec.Standby || slices.ContainsFunc(s.Members, followed))
 }
 
 func (s *State) comparePrimary(p *task.Primary) *v1alpha2.StandbyComparison {
@@ -129,6 +137,9 @@ func (s *State) buildStandby() plan.Standby {
 		standby.Lacks = strings.Join(resource.FirstStartChanges(s.Cluster, s.Members[0].Object), ", ")
 		standby.Unsecured, standby.OldPod = !resource.CanSecure(s.Cluster), s.hasOldStandbyPod()
 	}
+	answer := s.standbyAnswer
+	standby.Loading = !standby.HasData && answer != task.FetchState{}
+	standby.ReachesStore = answer.Standby != nil && (answer.Standby.Listed || answer.Standby.Problem == "")
 	standby.Asked = standby.Wanted && resource.AsksForPromotion(s.Cluster)
 	return standby
 }

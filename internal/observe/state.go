@@ -14,6 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
 // State is everything that one observation has read about a cluster.
@@ -67,8 +68,9 @@ type State struct {
 	Restore       *v1alpha2.MemberRestore
 	restoreSource plan.Restore
 	// Standby is how far a standby has followed its archive. It is nil for other clusters.
-	Standby     *v1alpha2.StandbyStatus
-	standbySize int64 // of its database; 0 if it has not answered
+	Standby       *v1alpha2.StandbyStatus
+	standbySize   int64 // of its database; 0 if it has not answered
+	standbyAnswer task.FetchState
 
 	// RecoverySources are the copies of the data from which the cluster can form again, if it may have to. OtherSnapshots are used only if
 	// a person names them.

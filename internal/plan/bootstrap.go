@@ -74,6 +74,8 @@ func createInitialMembers(c Cluster) (Decision, bool) {
 	case len(c.Members) > 0 && c.ObservedID != 0:
 		return takeStep(RecordCluster{c.ObservedID}, "Recording",
 			fmt.Sprintf("recording the cluster ID %x again: the status has lost it", c.ObservedID))
+	case c.Standby.Wanted && c.Standby.Unstarted:
+		return takeStep(RecordStandbyMember{c.Members[0].Name}, "Recording", "recording the member of the standby again: the status has lost it")
 	case c.count(isPaused) > 0: // the cluster has formed before, and its members have their data
 		return resumeUnrecorded(c)
 	case len(c.Members) > 0:
@@ -116,18 +118,8 @@ func awaitFormation(c Cluster) (Decision, bool) {
 	if c.isFormed() {
 		return noDecision()
 	}
-	if d, ok := dropReplacedStandby(c); ok {
+	if d, ok := provideInitialMembers(c); ok {
 		return d, ok
-	}
-	for _, name := range c.InitialMembers {
-		if !slices.ContainsFunc(c.Members, func(m Member) bool { return m.Name == name }) {
-			return takeStep(CreateInitialMember{name}, "Bootstrapping",
-				fmt.Sprintf("creating %s, one of %d initial members", name, len(c.InitialMembers)))
-		}
-	}
-	// Every member gets its permission to start empty before the cluster ID is recorded. Otherwise a late starter would count as lost.
-	if m, ok := c.firstMember(func(m Member) bool { return !m.StartGranted && !m.Recorded }); ok {
-		return takeStep(GrantEmptyStart{m.Ref()}, "Bootstrapping", fmt.Sprintf("permitting %s to start on an empty volume, once", m.Name))
 	}
 	if c.ObservedID != 0 {
 		return takeStep(RecordCluster{c.ObservedID}, "Bootstrapping",
@@ -150,6 +142,23 @@ func awaitFormation(c Cluster) (Decision, bool) {
 		return waitFor("BootstrapFailed", message, pass.RetryDelay)
 	}
 	return waitFor("Bootstrapping", message, etcdDelay)
+}
+
+func provideInitialMembers(c Cluster) (Decision, bool) {
+	if d, ok := dropReplacedStandby(c); ok {
+		return d, ok
+	}
+	for _, name := range c.InitialMembers {
+		if !slices.ContainsFunc(c.Members, func(m Member) bool { return m.Name == name }) {
+			return takeStep(CreateInitialMember{name}, "Bootstrapping",
+				fmt.Sprintf("creating %s, one of %d initial members", name, len(c.InitialMembers)))
+		}
+	}
+	// Every member gets its permission to start empty before the cluster ID is recorded. Otherwise a late starter would count as lost.
+	if m, ok := c.firstMember(func(m Member) bool { return !m.StartGranted && !m.Recorded }); ok {
+		return takeStep(GrantEmptyStart{m.Ref()}, "Bootstrapping", fmt.Sprintf("permitting %s to start on an empty volume, once", m.Name))
+	}
+	return noDecision()
 }
 
 // cannotStart reports whether the initial member m cannot start and may get the current settings of the spec. A restart does no harm: m

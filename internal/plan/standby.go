@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
@@ -15,10 +16,12 @@ type Standby struct {
 	Asked     bool // a person has asked for the promotion
 	Unstarted bool // its member has no data of etcd, so it can take any setting
 
-	HasData bool
-	DBSize  int64
-	Lag     time.Duration
-	Problem string
+	HasData      bool
+	Loading      bool // its Pod answers, and has no data yet
+	ReachesStore bool
+	DBSize       int64
+	Lag          time.Duration
+	Problem      string
 
 	Lacks     string // the settings that only an unstarted member can take
 	Unsecured bool   // the certificates of spec.tls are not ready
@@ -46,6 +49,8 @@ func (s Standby) Unfit() string {
 		return ""
 	case s.Unsecured:
 		return "the certificates of spec.tls are not ready: see the condition TLSReady"
+	case s.Lacks != "" && s.Obstacle == "":
+		return "a standby in memory needs the archive to take the current " + s.Lacks + " of the spec: repair the store, or undo the edit"
 	}
 	return s.Obstacle
 }
@@ -95,23 +100,26 @@ func renewStandby(c Cluster) (Decision, bool) {
 	return noDecision()
 }
 
-// replaceStandbyInMemory gives up a copy only while the archive is at hand to load it again.
+// replaceStandbyInMemory gives up a copy only while the archive is at hand to load it again, or if the edit is about reaching it.
 func replaceStandbyInMemory(c Cluster, m Member) (Decision, bool) {
 	s := c.Standby
-	lacks, mayReload := cmp.Or(m.NeedsReplacement, s.Lacks), !s.HasData || s.Problem == ""
-	switch {
+	lacks := cmp.Or(m.NeedsReplacement, s.Lacks)
+	mayReload := !s.HasData || s.ReachesStore || strings.Contains(s.Lacks, "bootstrap")
+	switch next := (NameInitialMembers{1}); {
 	case !s.Wanted:
 	case m.DataLost():
-		return takeStep(NameInitialMembers{1}, reasonRestoring, m.Name+" has lost its copy in memory: choosing the name of the next member")
+		return takeStep(next, reasonRestoring, m.Name+" has lost its copy in memory: choosing the name of the next member")
 	case lacks != "" && mayReload:
-		return takeStep(NameInitialMembers{1}, reasonRestoring, fmt.Sprintf("replacing %s, for the current %s of the spec", m.Name, lacks))
+		return takeStep(next, reasonRestoring, fmt.Sprintf("replacing %s, for the current %s of the spec", m.Name, lacks))
+	case s.Asked && s.OldPod && s.ReachesStore:
+		return takeStep(next, reasonRestoring, "replacing "+m.Name+" by a member that keeps the passwords of the primary")
 	}
 	return noDecision()
 }
 
 // dropReplacedStandby comes before the next member is created, so that a standby never has two.
 func dropReplacedStandby(c Cluster) (Decision, bool) {
-	m, ok := c.firstMember(func(m Member) bool { return !slices.Contains(c.InitialMembers, m.Name) })
+	m, ok := c.firstMember(func(m Member) bool { return !slices.Contains(c.InitialMembers, m.Name) && !m.Recorded })
 	if !ok || !c.Standby.Wanted {
 		return noDecision()
 	}
@@ -122,8 +130,10 @@ func dropReplacedStandby(c Cluster) (Decision, bool) {
 func promoteStandby(c Cluster) (Decision, bool) {
 	s := c.Standby
 	switch locksOut := s.Obstacle != "" && !s.AuthOff; {
-	case s.Unsecured, locksOut:
+	case s.Unsecured, s.Lacks != "", locksOut:
 		return waitFor(reasonStandbyUnfit, "the promotion waits: "+s.Unfit(), pass.RetryDelay)
+	case s.Loading:
+		return waitFor(reasonRestoring, "the promotion waits for the first data: "+s.Problem, pass.RetryDelay)
 	case c.count(isOutdatedPod) > 0, !s.Compared && c.SinceLastStep < standbyPatience:
 		return waitFor(reasonRestoring, "the promotion waits for the standby's Pod"+memberProblems(c.Members), pass.RetryDelay)
 	}

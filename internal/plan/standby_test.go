@@ -8,14 +8,15 @@ import (
 
 // standbyStates are the values of the argument standby in scenario files.
 var standbyStates = map[string]Standby{
-	"loading":    {Wanted: true, Problem: "downloading a snapshot"},
-	"following":  {Wanted: true, HasData: true},
+	"loading":    {Wanted: true, Loading: true, Problem: "downloading a snapshot"},
+	"following":  {Wanted: true, HasData: true, ReachesStore: true},
+	"too-new":    {Wanted: true, HasData: true, ReachesStore: true, Lag: time.Hour, Problem: "give it the version of its primary"},
 	"lacking":    {Wanted: true, HasData: true, Lacks: "auth"},
 	"unsecured":  {Wanted: true, HasData: true, Unsecured: true},
 	"unfit":      {Wanted: true, HasData: true, Compared: true, Obstacle: "set spec.tls.client"},
 	"open":       {Wanted: true, HasData: true, Compared: true, AuthOff: true, Obstacle: "set spec.auth.enabled to false"},
 	"compared":   {Wanted: true, HasData: true, Compared: true},
-	"old":        {Wanted: true, HasData: true, OldPod: true},
+	"old":        {Wanted: true, HasData: true, ReachesStore: true, OldPod: true},
 	"large":      {Wanted: true, HasData: true, DBSize: 2000 << 20},
 	"restarting": {Wanted: true, HasData: true, Lag: 20 * time.Second, Problem: "its Pod does not answer"},
 	"behind":     {Wanted: true, HasData: true, Lag: time.Minute, Problem: "the store does not answer"},
@@ -57,17 +58,21 @@ func TestATakeoverNamesTheEditThatItNeeds(t *testing.T) {
 
 func TestATakeoverSaysWhatClientsNeed(t *testing.T) {
 	own, shared := Site{TLS: true, OwnCA: true}, Site{TLS: true}
-	for want, sites := range map[string][2]Site{
-		"": {shared, shared},
-		"clients need the CA in ConfigMap demo-connection":                                             {own, own},
-		"clients need TLS, with the CA in ConfigMap demo-connection":                                   {shared, {}},
-		"clients need the CA in ConfigMap demo-connection, and certificates that this cluster accepts": {{TLS: true, ClientCertificates: true}, shared},
-		"clients of the primary use TLS, which this cluster lacks: set spec.tls.client":                {{}, shared},
-		"the primary has etcd 3.7.4: set spec.version to 3.7.4":                                        {{Version: "3.6.16"}, {Version: "3.7.4"}},
-		"the primary has larger volumes: set spec.storage.size to 2048Mi":                              {{VolumeSize: 1 << 30}, {VolumeSize: 2 << 30}},
+	for _, c := range []struct {
+		own, primary Site
+		want         string
+	}{
+		{shared, shared, ""},
+		{own, own, "clients need the CA in ConfigMap demo-connection"},
+		{shared, Site{}, "clients need TLS, with the CA in ConfigMap demo-connection"},
+		{Site{TLS: true, ClientCertificates: true}, shared,
+			"clients need the CA in ConfigMap demo-connection, and certificates that this cluster accepts"},
+		{Site{}, shared, "clients of the primary use TLS, which this cluster lacks: set spec.tls.client"},
+		{Site{Version: "3.6.16"}, Site{Version: "3.7.4"}, "the primary has etcd 3.7.4: set spec.version to 3.7.4"},
+		{Site{VolumeSize: 1 << 30}, Site{VolumeSize: 2 << 30}, "the primary has larger volumes: set spec.storage.size to 2048Mi"},
 	} {
-		if got := strings.Join(Takeover{Name: "demo", Own: sites[0], Primary: &sites[1]}.Differences(), "; "); got != want {
-			t.Errorf("got %q, want %q", got, want)
+		if got := strings.Join(Takeover{Name: "demo", Own: c.own, Primary: &c.primary}.Differences(), "; "); got != c.want {
+			t.Errorf("got %q, want %q", got, c.want)
 		}
 	}
 }

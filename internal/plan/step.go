@@ -105,6 +105,8 @@ type (
 	Compact struct{ Revision int64 }
 	// RenewStandby gives all settings of the spec and a new Pod to the member of a standby, which has never run etcd.
 	RenewStandby struct{ Name string }
+	// RecordStandbyMember records that member as the initial one, after the status was lost.
+	RecordStandbyMember struct{ Name string }
 	// RecordPromotion records that a standby may serve.
 	RecordPromotion struct{ KeepsAccess bool }
 	// UpdateMember writes the settings that need a restart into an EtcdMember, and the wanted peer URL once etcd lists it. Then the
@@ -235,6 +237,7 @@ func (RecordDefragmentation) step() {}
 func (ScheduleCompaction) step()    {}
 func (Compact) step()               {}
 func (RenewStandby) step()          {}
+func (RecordStandbyMember) step()   {}
 func (RecordPromotion) step()       {}
 func (UpdateMember) step()          {}
 func (UpdateLiveFields) step()      {}

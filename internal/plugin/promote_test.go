@@ -93,7 +93,8 @@ func TestPromoteFindsNewerDataAtItsOwnSite(t *testing.T) {
 		return testEnv{state: demoState(1), objects: []client.Object{s}}
 	}
 	for name, st := range map[string]testEnv{"archive": withPoints(t, testEnv{state: demoState(1)}), "snapshot": withSnapshot()} {
-		if out, isPromoted := promote(t, st, status, ""); isPromoted || !strings.Contains(out, "has other data") || strings.Contains(out, "none") {
+		out, isPromoted := promote(t, st, status, "")
+		if isPromoted || !strings.Contains(out, "has other data") || strings.Contains(out, "none") {
 			t.Errorf("in its %s:\n%s", name, out)
 		}
 	}

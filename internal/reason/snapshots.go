@@ -84,7 +84,7 @@ var schedules = []Reason{
 	{"NoSnapshotYet", "No snapshot has been due yet.", ""},
 	{"Suspended", "`spec.suspend` is true.", ""},
 	{"ClusterPaused", "The cluster is paused, so no snapshots are taken.", ""},
-	{"AccessRefused", "A promoted standby does not start, because the operator could not log in to its data.", "Make the edit in the message."},
+	{"AccessRefused", "A promoted standby does not start: the operator could not log in to its data.", "Make the edit in the message."},
 	{"ClusterStandby", "The cluster is a standby. Snapshots begin when it is promoted.", ""},
 	{"ClusterMissing", "The EtcdCluster does not exist.", "Create it. To save another cluster, create another EtcdSnapshotSchedule."},
 	{"InvalidSchedule", "`spec.schedule` or `spec.timeZone` is invalid.", "Correct it as the message says."},

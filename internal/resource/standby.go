@@ -42,7 +42,7 @@ func OverwriteOf(c *v1alpha2.EtcdCluster) v1alpha2.Overwrite {
 // IsUnstarted reports whether m belongs to a standby, and has no data of etcd yet. Such a member can take any setting. After the promotion,
 // only a failed restore proves that. m may be nil.
 func IsUnstarted(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) bool {
-	if m == nil || m.Spec.Restore == nil || !m.Spec.Restore.Standby || c.Status.ClusterID != "" {
+	if m == nil || m.Spec.Restore == nil || !m.Spec.Restore.Standby || c.Status.ClusterID != "" || m.Status.Incarnation != nil {
 		return false
 	}
 	return IsStandby(c) || m.Status.Failure != nil && m.Status.Failure.Reason == v1alpha2.FailureRestore

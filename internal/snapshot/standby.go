@@ -35,6 +35,7 @@ type standby struct {
 	merging *mergeJob // nil unless the copy is being merged
 
 	ended      bool
+	isListed   bool      // the store has answered the last listing
 	currentAt  time.Time // when the copy last had all that the archive had
 	nextSearch time.Time // for a snapshot that the standby's version can read
 	nextReload time.Time
@@ -104,6 +105,7 @@ func (s *standby) follow(ctx context.Context) error {
 	}
 	reached := s.kept.Reached
 	state := task.StandbyState{Ended: s.ended && err == nil && began.Sub(reached.Time) <= archive.EndLifetime}
+	state.Listed = s.isListed
 	switch {
 	case err != nil:
 		s.Log.Info("cannot follow the archive", "cause", err.Error())
@@ -198,7 +200,7 @@ func (s *standby) extend(ctx context.Context, from archive.Archive, plan func(co
 	listing, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 	p, err := plan(listing, s.kept.Reached)
-	s.ended = p.Ended
+	s.ended, s.isListed = p.Ended, p.Revision > 0
 	return cmp.Or(s.kept.extend(ctx, from, p), err)
 }
 

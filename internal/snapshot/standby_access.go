@@ -8,14 +8,13 @@ import (
 	"path/filepath"
 	"slices"
 
-	"go.etcd.io/etcd/api/v3/authpb"
 	"golang.org/x/crypto/bcrypt"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/plan/auth"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+	"github.com/cozystack/etcd-operator/internal/snapshot/database"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -71,7 +70,7 @@ func (c accessCheck) compare(want auth.Want, have archive.Auth) accessCheck {
 	if !next.isEnabled {
 		return next
 	}
-	observed, hashes := decodeAccess(have)
+	observed, hashes := database.DecodeAccess(have)
 	accepts := func(user, password string) bool {
 		l := login{hashes[user], password}
 		matches, isKnown := c.matches[l]
@@ -89,36 +88,6 @@ func (c accessCheck) compare(want auth.Want, have archive.Auth) accessCheck {
 		next.differences = append(next.differences[:maxListed], fmt.Sprintf("%d more users, roles or passwords differ", more))
 	}
 	return next
-}
-
-var accessTypes = map[authpb.Permission_Type]auth.Access{
-	authpb.Permission_READ: auth.AccessRead, authpb.Permission_WRITE: auth.AccessWrite, authpb.Permission_READWRITE: auth.AccessReadWrite,
-}
-
-// decodeAccess returns the users and roles, and the hash of each password.
-func decodeAccess(have archive.Auth) (observed auth.Observed, hashes map[string]string) {
-	hashes = map[string]string{}
-	for _, entry := range have["authUsers"] {
-		var u authpb.User
-		if proto.Unmarshal(entry.Value, &u) == nil {
-			observed.Users = append(observed.Users, auth.User{Name: string(u.GetName()), Roles: u.GetRoles()})
-			hashes[string(u.GetName())] = string(u.GetPassword())
-		}
-	}
-	for _, entry := range have["authRoles"] {
-		var r authpb.Role
-		if proto.Unmarshal(entry.Value, &r) != nil {
-			continue
-		}
-		role := auth.Role{Name: string(r.GetName())}
-		for _, p := range r.GetKeyPermission() {
-			role.Permissions = append(role.Permissions, auth.Permission{
-				Key: string(p.GetKey()), RangeEnd: string(p.GetRangeEnd()), Access: accessTypes[p.GetPermType()],
-			})
-		}
-		observed.Roles = append(observed.Roles, role)
-	}
-	return observed, hashes
 }
 
 // admitOperator makes sure that the operator can log in to a merged file. Root keeps the primary's password unless a person has asked.

@@ -102,3 +102,14 @@ func TestALookoutFindsTheClusterThatWrites(t *testing.T) {
 	g.Expect(lastSign([]archive.Outline{lost, outline("running", time.Minute, false), paused, own}, "own", now)).To(
 		And(HaveField("Writing", true), HaveField("End.Timeline", "running")))
 }
+
+func TestAUserThatWasRemovedDuringALongOutageStaysRemoved(t *testing.T) {
+	s := newStandbyTest(t)
+	s.declare(auth.Want{Root: "root-1", Users: []auth.User{{Name: "gone", Password: "gone-1"}}})
+	s.setUsers(2, "root:root-1", "gone:gone-1")
+	s.reaches(5, "")
+	s.setUsers(3, "root:root-1")
+	s.primary.Now = s.primary.Now.Add(2 * time.Hour)
+	s.write("sixth")
+	NewWithT(t).Expect(s.reaches(6, "").Primary.OtherAccess).To(ConsistOf("user gone is declared, but does not exist"))
+}

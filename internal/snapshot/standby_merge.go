@@ -61,7 +61,7 @@ func (s *standby) startMerge(ctx context.Context, from archive.Archive) {
 func (s *standby) stopMerge() {
 	if job := s.merging; job != nil {
 		job.stop()
-		<-job.done
+		_ = <-job.done //nolint:staticcheck // its outcome does not matter
 		s.merging = nil
 	}
 }

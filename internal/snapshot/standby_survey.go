@@ -16,7 +16,7 @@ import (
 //	State      Survey                                  Listing of everything
 //	flowing    each minute                             once a day
 //	stopped    every 10 s, since a promotion is near   once a day
-//	troubled   after 10 s, later each minute           after 10 s, later every 10 minutes
+//	otherwise  after 10 s, later each minute           after 10 s, later every 10 minutes
 const (
 	surveyInterval  = time.Minute
 	troubleInterval = 10 * time.Second
@@ -29,10 +29,13 @@ const (
 type followState int
 
 const (
-	flowing  followState = iota
-	stopped              // it has written an end record
-	troubled             // it is silent, or its segments do not continue the copy
+	flowing followState = iota
+	stopped             // it has written an end record
+	silent
+	blocked // its segments do not continue the copy
 )
+
+func (f followState) isTroubled() bool { return f == silent || f == blocked }
 
 // surveys is what a standby remembers from one survey to the next.
 type surveys struct {
@@ -47,8 +50,10 @@ type surveys struct {
 
 func (s *standby) stateAfter(obstacle error) followState {
 	switch {
-	case obstacle != nil, s.surveys.isFinal, s.Now().Sub(s.kept.Reached.Time) > missedHeartbeats:
-		return troubled
+	case obstacle != nil, s.surveys.isFinal:
+		return blocked
+	case s.Now().Sub(s.kept.Reached.Time) > missedHeartbeats:
+		return silent
 	case s.ended:
 		return stopped
 	}
@@ -63,7 +68,7 @@ func (v *surveys) isDue(now time.Time, state followState) bool {
 	}
 	interval := surveyInterval
 	switch {
-	case state == troubled:
+	case state.isTroubled():
 		interval = min(v.backOff(now), surveyInterval)
 	case state == stopped, v.finding != nil:
 		interval = troubleInterval
@@ -76,18 +81,19 @@ func (v *surveys) backOff(now time.Time) time.Duration {
 }
 
 // list returns all timelines, and whether it has listed everything.
-func (v *surveys) list(ctx context.Context, from archive.Archive, now time.Time, own string) (all []archive.Outline, isWhole bool, err error) {
+func (v *surveys) list(ctx context.Context, from archive.Archive, now time.Time, own string) ([]archive.Outline, bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 	age := now.Sub(v.wholeAt)
-	if isWhole = age >= wholeInterval || v.state == troubled && age >= v.backOff(now); isWhole {
+	isWhole := age >= wholeInterval || v.state.isTroubled() && age >= v.backOff(now)
+	if isWhole {
 		v.watch, v.wholeAt = archive.Watch{}, now
 	}
 	wakesDormant := v.state != flowing || now.Sub(v.dormantAt) >= archive.WatchInterval
 	if wakesDormant {
 		v.dormantAt = now
 	}
-	all, err = v.watch.Update(ctx, from, now, func(o archive.Outline) bool {
+	all, err := v.watch.Update(ctx, from, now, func(o archive.Outline) bool {
 		return o.ID != own && (wakesDormant || now.Sub(o.End.Time) < time.Hour)
 	})
 	if i := slices.IndexFunc(all, func(o archive.Outline) bool { return o.ID == own }); i >= 0 {
@@ -102,20 +108,18 @@ func (s *standby) survey(ctx context.Context, from archive.Archive, obstacle err
 	v.lastAt = s.Now()
 	v.watch.Note(reached, s.ended)
 	all, isWhole, err := v.list(ctx, from, s.Now(), reached.Timeline)
-	if err != nil {
-		v.finding = err
-		return err
+	var heir archive.Outline
+	if v.finding = err; err == nil {
+		heir, v.finding = s.findHeir(all)
 	}
-	heir, finding := s.findHeir(all)
-	switch v.finding = finding; {
-	case heir.ID == "":
-	case heir.ID != reached.Timeline:
+	if heir.ID != "" && heir.ID != reached.Timeline {
 		if v.finding = s.loadEnd(ctx, from, heir.ID, 1); v.finding == nil {
 			v.lastAt = time.Time{} // for the spec of the new timeline
-			obstacle = s.poll(ctx, from)
+			return s.poll(ctx, from)
 		}
-	case isWhole && v.state == troubled:
-		obstacle = s.overcome(ctx, from, heir, obstacle)
+	}
+	if isWhole && v.state.isTroubled() { // also beside a finding, so that a promotion gets all of the own timeline
+		obstacle = s.overcome(ctx, from, all, obstacle)
 	}
 	return cmp.Or(v.finding, obstacle)
 }
@@ -141,7 +145,11 @@ func (s *standby) findHeir(all []archive.Outline) (archive.Outline, error) {
 }
 
 // overcome gets past the obstacle of a poll. It tries a newer snapshot first, because the segments since the copy may be of weeks.
-func (s *standby) overcome(ctx context.Context, from archive.Archive, own archive.Outline, obstacle error) error {
+func (s *standby) overcome(ctx context.Context, from archive.Archive, all []archive.Outline, obstacle error) error {
+	own := archive.Outline{Timeline: archive.Timeline{ID: s.kept.Reached.Timeline}}
+	if i := slices.IndexFunc(all, func(o archive.Outline) bool { return o.ID == own.ID }); i >= 0 {
+		own = all[i]
+	}
 	nearest, _ := newestNearby(obstacle, own.ID)
 	isBehind := func() bool {
 		reached := s.kept.Reached.Revision

@@ -332,3 +332,12 @@ func TestAStandbyFollowsAnArchiverWithAnEarlierTime(t *testing.T) {
 	s.must(s.standby.follow(t.Context()))
 	s.reaches(6, "")
 }
+
+func TestAPromotionGetsAllOfItsTimelineBesideAnHeirWithoutASnapshot(t *testing.T) {
+	s := newStandbyTest(t)
+	s.write("sixth")
+	s.primary.Now = s.primary.Now.Add(2 * time.Hour)
+	s.write("seventh")
+	s.beginTimeline(archive.Timeline{ID: "b", Parent: "a", UID: "primary"}, 100)
+	s.serves(7, "seventh")
+}

@@ -11,9 +11,7 @@ import (
 	"github.com/go-logr/logr"
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
-	"go.etcd.io/etcd/api/v3/authpb"
 	"golang.org/x/crypto/bcrypt"
-	"google.golang.org/protobuf/proto"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -22,6 +20,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive/archivetest"
+	"github.com/cozystack/etcd-operator/internal/snapshot/database"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -158,11 +157,11 @@ func (l *life) promoteCopy(isBucketLost bool) (v1alpha2.ArchivePoint, string) {
 	if diff := cmp.Diff(source.atRevision(report.Point.Revision).keys, archivetest.KeysIn(l.t, t.File), cmpopts.EquateEmpty()); diff != "" {
 		l.fail("the promotion gives wrong data at %v: %s", report.Point, diff)
 	}
-	var app authpb.User
-	l.must(proto.Unmarshal(must(archive.ReadAuth(t.File))["authUsers"][0].Value, &app))
-	i := slices.IndexFunc(source.logins, func(in login) bool {
-		return bcrypt.CompareHashAndPassword(app.GetPassword(), []byte(in.password)) == nil
-	})
+	_, hashes := database.DecodeAccess(must(archive.ReadAuth(t.File)))
+	isAccepted := func(in login) bool {
+		return bcrypt.CompareHashAndPassword([]byte(hashes["app"]), []byte(in.password)) == nil
+	}
+	i := slices.IndexFunc(source.logins, isAccepted)
 	return *report.Point, source.logins[i].password
 }
 

@@ -45,7 +45,7 @@ func TestRestoreAndStandbyFromAnArchive(t *testing.T) {
 	s.await("the standby", func() bool { return s.holds(v1alpha2.ConditionReady) })
 	s.approachMerge()
 	lags := s.measureLag()
-	fmt.Printf("  at 100 writes/s and with a merge, the standby's status is %.1f s behind, at most %.1f s (goal: 10)\n", median(lags), slices.Max(lags))
+	fmt.Printf("  at 100 writes/s, with a merge, the status is %.1f s behind, at most %.1f s (goal: 10)\n", median(lags), slices.Max(lags))
 	promoted := s.timeUntilServing(func() {
 		s.must(s.Patch(t.Context(), s.cluster, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"standby":null}}`))))
 	})

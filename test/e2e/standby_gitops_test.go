@@ -38,7 +38,8 @@ type site struct {
 func buildFlux(t *testing.T) string {
 	t.Helper()
 	program := filepath.Join(t.TempDir(), "fluxapply")
-	if out, err := exec.CommandContext(t.Context(), "go", "-C", "../gitops", "build", "-o", program, "./fluxapply").CombinedOutput(); err != nil {
+	build := exec.CommandContext(t.Context(), "go", "-C", "../gitops", "build", "-o", program, "./fluxapply")
+	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	return program
@@ -154,7 +155,7 @@ func newAgeKey(t *testing.T) string {
 }
 
 func TestStandbySwitchesThereAndBackUnderGitOps(t *testing.T) {
-	parallel(t, 6)
+	parallel(t, 4)
 	flux, key := buildFlux(t), newAgeKey(t)
 	a := newSite(t, flux, nil)
 	b := newSite(t, flux, a.bucket)
@@ -271,7 +272,8 @@ func TestStandbyTakesEverySettingAndKnowsOfOtherPrimaries(t *testing.T) {
 		a.setPassword("app", "app-1")
 	})
 	b.awaitCondition(v1alpha2.ConditionReady, "False StandbyUnfit: a promotion would not serve: the primary has authentication on")
-	b.Expect(b.tryPlugin("promote", b.name, "--force")).Error().To(gomega.MatchError(gomega.ContainSubstring("would not serve")))
+	out, err := b.tryPlugin("promote", b.name, "--force")
+	b.Expect(err).To(gomega.MatchError(gomega.ContainSubstring("would not serve")), out)
 	a.commit(func() { a.encrypt(newAgeKey(t)) })
 	b.commit(func() {
 		b.follow(a)
@@ -302,6 +304,12 @@ func TestStandbyTakesEverySettingAndKnowsOfOtherPrimaries(t *testing.T) {
 	b.Expect(testbed.Delete(b.ctx, b.get())).To(gomega.Succeed())
 	b.awaitCreated(promoted)
 	b.awaitEnd(a)
-	out, err := b.tryPlugin("promote", b.name)
+	out, err = b.tryPlugin("promote", b.name)
 	b.Expect(err).To(gomega.MatchError(gomega.ContainSubstring("lacks the data of a newer timeline")), out)
+
+	t.Log("it is promoted anyway, by a person who has lost the password of root")
+	b.commit(func() { b.setPassword("root", "root-2") })
+	b.awaitCondition(v1alpha2.ConditionReady, "--overwrite root")
+	t.Log(b.runPlugin("promote", b.name, "--force", "--overwrite", "root", "--timeout", archiveLimit.String()))
+	b.expectLogin(account{"root", "root-2"}, true)
 }

@@ -119,7 +119,9 @@ func (r *randomHistory) beginStandby(size int32, disturb func([]event)) {
 	r.must(r.store.Update(r.t.Context(), c))
 }
 
-func days(n time.Duration) *metav1.Duration { return &metav1.Duration{Duration: n * 24 * time.Hour} }
+func days(n int) *metav1.Duration {
+	return &metav1.Duration{Duration: time.Duration(n) * 24 * time.Hour}
+}
 
 // outliveCA lets a standby wait until its first CAs have expired. It must take the next ones by itself.
 func (r *randomHistory) outliveCA() {

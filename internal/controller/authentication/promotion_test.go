@@ -20,7 +20,8 @@ func promotedWorld(t *testing.T) (w *world, present *v1alpha2.AuthSpec) {
 	secret := corev1.LocalObjectReference{Name: "other"}
 	older.Users = append(older.Users, v1alpha2.AuthUser{Name: "gone", PasswordSecretRef: secret, Roles: []string{"probe"}})
 	present.Users = append(present.Users, v1alpha2.AuthUser{Name: "added", PasswordSecretRef: secret, Roles: []string{"probe"}})
-	present.Roles[0].Permissions = append(present.Roles[0].Permissions, v1alpha2.AuthPermission{Prefix: new("new/"), Access: v1alpha2.AuthRead})
+	granted := v1alpha2.AuthPermission{Prefix: new("new/"), Access: v1alpha2.AuthRead}
+	present.Roles[0].Permissions = append(present.Roles[0].Permissions, granted)
 	w = settledWorld(t)
 	w.putSecret("other", "other-secret")
 	w.putSecret("app", "present-secret")
@@ -66,6 +67,20 @@ func TestTheSpecCountsAgainOnceItChanges(t *testing.T) {
 	w.applyAuth(fullAuth())
 	w.expectLogin("app", "next-secret", nil)
 	w.expectLogin("added", "other-secret", etcd.ErrAuthFailed)
+}
+
+func TestAHoldOutlastsTheLossOfSecrets(t *testing.T) {
+	w, _ := promotedWorld(t)
+	w.putSecret("app", "")
+	w.advance()
+	w.putSecret("app", "older-secret")
+	w.advance()
+	w.expectLogin("app", "present-secret", nil)
+	w.mayBeDenied = true
+	kubetest.Must(t, w.store.Delete(t.Context(), w.secret()))
+	w.advance()
+	w.expectReady(v1alpha2.ReasonAccessKept, "user app has another password")
+	w.expectLogin("app", "present-secret", nil)
 }
 
 func TestTheOlderSpecIsAppliedOnRequest(t *testing.T) {

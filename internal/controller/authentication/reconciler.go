@@ -102,7 +102,8 @@ func isCleanedUp(c *v1alpha2.EtcdCluster) bool {
 
 // isStopped reports whether the cluster is being deleted, is paused or joins a running one.
 func isStopped(c *v1alpha2.EtcdCluster) bool {
-	return !c.DeletionTimestamp.IsZero() || c.Spec.Replicas != nil && *c.Spec.Replicas == 0 || resource.IsJoining(c)
+	isPaused := c.Spec.Replicas != nil && *c.Spec.Replicas == 0 && !resource.IsStandby(c) // the Pod of a standby keeps running
+	return !c.DeletionTimestamp.IsZero() || isPaused || resource.IsJoining(c)
 }
 
 // isUndeclared reports whether nothing is declared and authentication is off.

@@ -49,7 +49,7 @@ func (r *Reconciler) readState(ctx context.Context, observed *observe.State, all
 	if !s.isSecretLeftBehind() {
 		s.root = resource.ParseRoot(s.secret)
 	}
-	s.auth.Record = s.planRecord()
+	s.auth.Record, s.auth.KeyID = s.planRecord(), etcdauth.KeyID(s.root.Digest)
 	if h := c.Status.AuthHistory; h != nil {
 		s.auth.History = auth.History{Users: h.Users, Roles: h.Roles, DataReplaced: h.ClusterID != c.Status.ClusterID}
 	}

@@ -115,15 +115,20 @@ func (p *plane) buildTrustMember(m *member) trust.Member {
 		t.Has.Leaf.Serial, t.Has.Leaf.Renew = unknownSerial, p.now
 		t.Given.Leaf = t.Has.Leaf
 	}
-	// A peer that still listens without TLS shows its certificate only when it connects to others, so no handshake can confirm it.
-	// Nor can one confirm that of a standby.
-	if p.kind == resource.PeerPlane && process && !m.listensSecured() || resource.IsUnstarted(p.cluster, m.object) {
+	if p.hasNoHandshakes(m) {
 		t.Has.Leaf = t.Given.Leaf
 	}
 	t.SecretLost = p.hasLostSecret(m)
 	p.offers[m.name] = offers
 	t.Offers = offeredLeaves(offers)
 	return t
+}
+
+// hasNoHandshakes reports whether nothing can confirm the certificate of m. A peer that still listens without TLS shows it only when it
+// connects to others, and a standby runs no etcd.
+func (p *plane) hasNoHandshakes(m *member) bool {
+	_, process := resource.PodTrust(m.pod, p.cluster.Name, p.kind)
+	return p.kind == resource.PeerPlane && process && !m.listensSecured() || resource.IsUnstarted(p.cluster, m.object)
 }
 
 // hasLostSecret reports whether m urgently needs a certificate: its Secret was deleted, or it joins and has none yet. The result is false

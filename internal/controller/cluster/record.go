@@ -57,6 +57,12 @@ func (r *Reconciler) nameInitialMembers(ctx context.Context, s *observe.State, c
 	})
 }
 
+func (r *Reconciler) recordStandbyMember(ctx context.Context, s *observe.State, m *v1alpha2.EtcdMember) error {
+	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
+		st.InitialMembers, st.ClusterToken = []string{m.Name}, m.Spec.ClusterToken
+	})
+}
+
 // recordPromotion makes a promotion final, whatever a tool does to the spec and the annotations afterwards.
 func (r *Reconciler) recordPromotion(ctx context.Context, s *observe.State, step plan.RecordPromotion) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
@@ -69,6 +75,9 @@ func (r *Reconciler) recordCluster(ctx context.Context, s *observe.State, step p
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		st.ClusterID = observe.FormatID(step.ClusterID)
 		st.RestoredFrom, st.Ancestors = s.RestoredFrom()
+		if st.Promotion == nil && s.WasStandby() { // the status was lost, or an older operator has begun the promotion
+			st.Promotion = &v1alpha2.PromotionStatus{Time: metav1.NewTime(r.Now()), KeepsAccess: true}
+		}
 	})
 }
 

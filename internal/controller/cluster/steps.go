@@ -46,6 +46,8 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 		return r.nameInitialMembers(ctx, s, step.Count)
 	case plan.RecordCluster:
 		return r.recordCluster(ctx, s, step)
+	case plan.RecordStandbyMember:
+		return r.recordStandbyMember(ctx, s, s.Find(step.Name).Object)
 	case plan.RecordPromotion:
 		return r.recordPromotion(ctx, s, step)
 	case plan.BeginJoin:

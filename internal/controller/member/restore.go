@@ -23,6 +23,10 @@ func (s *memberState) isRestoring() bool {
 // mayServe reports whether the cluster is known to be no standby, or to be promoted.
 func (s *memberState) mayServe() bool { return s.cluster != nil && !resource.IsStandby(s.cluster) }
 
+func (s *memberState) replacesRoot() bool {
+	return s.cluster != nil && resource.OverwriteOf(s.cluster) != ""
+}
+
 // readFetchInputs records in s.missingSource which objects and keys for fetching the snapshot are missing. It reads from the API server,
 // because the cache does not contain objects of users.
 func (s *memberState) readFetchInputs(ctx context.Context, live client.Reader) error {

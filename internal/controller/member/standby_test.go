@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
 func TestThePodOfAStandbyLearnsOfItsPromotionWithoutARestart(t *testing.T) {
@@ -25,5 +27,12 @@ func TestThePodOfAStandbyLearnsOfItsPromotionWithoutARestart(t *testing.T) {
 	w.settle()
 	if after := w.pod(); after.UID != before.UID || after.Annotations[v1alpha2.AnnotationPromoted] == "" {
 		t.Errorf("after the promotion: %+v", after.ObjectMeta)
+	}
+	edit(w, cluster, func(c *v1alpha2.EtcdCluster) {
+		c.Annotations = map[string]string{v1alpha2.AnnotationOverwriteAccess: resource.OverwriteRequest(c, v1alpha2.OverwriteRoot)}
+	})
+	w.settle()
+	if got := w.pod().Annotations[v1alpha2.AnnotationPromoted]; got != task.PromotedWithNewRoot {
+		t.Errorf("after the request for a new password of root, the Pod has %q", got)
 	}
 }

@@ -208,7 +208,7 @@ func (s *memberState) planPod() provision.Pod {
 
 // refreshedPod returns a Pod with the labels and annotations that may change while the Pod exists.
 func (s *memberState) refreshedPod() *corev1.Pod {
-	intent := resource.PodIntent{Certificates: strings.Join(s.serials, ","), MayServe: s.mayServe()}
+	intent := resource.PodIntent{Certificates: strings.Join(s.serials, ","), MayServe: s.mayServe(), ReplacesRoot: s.replacesRoot()}
 	if resource.ReadsPeerAddresses(s.pod) {
 		intent.Peers = s.peers
 	}

@@ -93,7 +93,7 @@ func (r *Reconciler) podIntent(s *memberState, grant resource.Grant) resource.Po
 		StoreAccess:     strings.Join(s.credentialVersions, ","),
 		MayFormCluster:  s.cluster.Status.ClusterID == "",
 		MayServe:        s.mayServe(),
-		ReplacesRoot:    resource.OverwriteOf(s.cluster) != "",
+		ReplacesRoot:    s.replacesRoot(),
 		Peers:           s.peers,
 	}
 }

@@ -40,7 +40,7 @@ type snapshotState struct {
 	agentAddress  string // IP address of the Pod that saves the snapshot, empty if none runs
 	progress      *v1alpha2.SnapshotProgress
 	artifact      *v1alpha2.SnapshotArtifact    // the result of a successful attempt
-	prefixKeys   []string                      // as that attempt has reported them
+	prefixKeys    []string                      // as that attempt has reported them
 	storedAt      time.Time                     // when the snapshot was stored, if that attempt has adopted it
 	proofs        map[string]*task.ArchiveProof // of an archive, by the Job of a verification
 }

@@ -13,9 +13,7 @@ type FirstStart struct {
 // A recorded password stays even if its Secret changes, so that all members get the same. That of a standby follows.
 func Prepare(a State, first FirstStart) Decision {
 	var d Decision
-	recorded := a.Record.Users[rootName]
-	isOutdated := first.Standby && a.Want.Root != "" && a.Want.Root != recorded
-	switch known := recorded != "" && !isOutdated; {
+	switch known := a.hasFirstPassword(first); {
 	case !first.Enabled && a.Record.Enabled:
 		d, _ = takeAuthStep(RecordAuth{false}, "DisablingAuth", "recording that the cluster starts without authentication")
 	case first.Password && !known && a.Want.Root == "":
@@ -28,4 +26,10 @@ func Prepare(a State, first FirstStart) Decision {
 		d, _ = authWait(pass.Waiting, "AwaitingWholeCluster", "users and roles are created once the cluster has formed")
 	}
 	return d
+}
+
+func (a State) hasFirstPassword(first FirstStart) bool {
+	recorded := a.Record.Users[rootName]
+	isOutdated := first.Standby && a.Want.Root != "" && a.Want.Root != recorded
+	return recorded != "" && !isOutdated
 }

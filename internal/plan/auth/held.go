@@ -70,11 +70,25 @@ func permissionsText(permissions []Permission) string {
 	return setText(all)
 }
 
+// differences names the key of each fingerprint, because those of two keys cannot be compared.
 func (a State) differences() []Difference {
-	return Differences(a.Want, a.Observed, func(u User) bool {
+	all := Differences(a.Want, a.Observed, func(u User) bool {
 		present, _ := a.Observed.user(u.Name)
 		return a.holds(passwordItem(u.Name)) || a.NextPassword(u.Name) != "" && present.Password != u.Password
 	})
+	for i, d := range all {
+		if isPassword(d.Item) {
+			all[i].Declared = a.KeyID + "/" + d.Declared
+		}
+	}
+	return all
+}
+
+func isPassword(item string) bool { return strings.HasPrefix(item, passwordItem("")) }
+
+// lacksSecret reports whether an item is the password of a declared user whose Secret cannot be read now.
+func (a State) lacksSecret(item string) bool {
+	return slices.ContainsFunc(a.Want.Users, func(u User) bool { return passwordItem(u.Name) == item && u.Password == "" })
 }
 
 func (a State) holds(item string) bool {
@@ -94,9 +108,8 @@ func holdOlder(a State) (Decision, bool) {
 	}
 	differences := a.differences()
 	for _, item := range slices.Sorted(maps.Keys(a.Record.Held)) {
-		isUnchanged := slices.ContainsFunc(differences, func(d Difference) bool { return d.Item == item && d.Declared == a.Record.Held[item] })
-		if a.Overwrites || !isUnchanged {
-			return takeAuthStep(Release{item}, "KeepingUsers", "recording that spec.auth counts again for the %s", item)
+		if d, ok := a.reviewHold(item, differences); ok {
+			return d, ok
 		}
 	}
 	for _, d := range differences {
@@ -105,6 +118,20 @@ func holdOlder(a State) (Decision, bool) {
 		}
 	}
 	return Decision{}, false
+}
+
+// reviewHold ends a hold only if its declaration is known to have changed.
+func (a State) reviewHold(item string, differences []Difference) (Decision, bool) {
+	held := a.Record.Held[item]
+	i := slices.IndexFunc(differences, func(d Difference) bool { return d.Item == item })
+	switch {
+	case a.Overwrites:
+	case a.lacksSecret(item), i >= 0 && differences[i].Declared == held:
+		return Decision{}, false
+	case i >= 0 && isPassword(item) && !strings.HasPrefix(held, a.KeyID+"/"):
+		return takeAuthStep(Hold{item, differences[i].Declared}, "KeepingUsers", "recording the %s with a new key", item)
+	}
+	return takeAuthStep(Release{item}, "KeepingUsers", "recording that spec.auth counts again for the %s", item)
 }
 
 // reportHeld counts as ready, because all logins work as they did before the promotion.

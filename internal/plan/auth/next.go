@@ -16,14 +16,15 @@ const rootName = "root"
 type State struct {
 	Name, Namespace, UID string // of the cluster, for commands in messages
 
-	AllHealthy   bool // every member exists and is healthy
-	PlainClients bool // at least one member serves clients without TLS: no password is sent until that changes
-	Forming      bool // the cluster has not formed yet, and its members cannot switch to TLS until it has
-	Restored     bool // the cluster was created from a snapshot
-	WasOn        bool // authentication was on when etcd was last observed
-	Promoted     bool // the cluster was a standby: the spec may declare its primary's users and roles at any time
-	KeepsAccess  bool // the spec at the promotion may be older than the data: see held.go
-	Overwrites   bool // a person has asked to apply the spec anyway
+	AllHealthy   bool   // every member exists and is healthy
+	PlainClients bool   // at least one member serves clients without TLS: no password is sent until that changes
+	Forming      bool   // the cluster has not formed yet, and its members cannot switch to TLS until it has
+	Restored     bool   // the cluster was created from a snapshot
+	WasOn        bool   // authentication was on when etcd was last observed
+	Promoted     bool   // the cluster was a standby: the spec may declare its primary's users and roles at any time
+	KeepsAccess  bool   // the spec at the promotion may be older than the data: see held.go
+	Overwrites   bool   // a person has asked to apply the spec anyway
+	KeyID        string // changes with the key of the fingerprints
 	Want         Want
 	Record       Record
 	History      History

@@ -141,6 +141,9 @@ func ensureUsers(a State) (Decision, bool) {
 		if isHeld && !exists {
 			continue
 		}
+		if a.holds(passwordItem(want.Name)) {
+			want.Password = ""
+		}
 		if d, ok := a.ensureUser(want, have, exists); ok {
 			return d, ok
 		}
@@ -164,7 +167,7 @@ func (a State) ensureUser(want, have User, exists bool) (Decision, bool) {
 	switch {
 	case !ours && exists: // it came with a snapshot, and is kept even before its Secret exists
 		return takeAuthStep(RecordUser{want.Name}, "KeepingUsers", "recording that the operator manages user %s", want.Name)
-	case want.Password == "" || exists && known == want.Password || have.NoPassword || a.holds(passwordItem(want.Name)):
+	case want.Password == "" || exists && known == want.Password || have.NoPassword:
 		return Decision{}, false
 	case !ours:
 		return takeAuthStep(RecordUser{want.Name}, "KeepingUsers", "recording that the operator manages user %s", want.Name)

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/status"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
@@ -97,6 +98,9 @@ func (r *promoteRequest) run(ctx context.Context) error {
 	}
 	p.Ended = p.Ended && r.Clock.Since(p.Reached.Time.Time) <= archive.EndLifetime // the status stands still without the operator
 	p.overwrite = cmp.Or(v1alpha2.Overwrite(r.overwrite), resource.OverwriteOf(c))
+	if !resource.CanSecure(c) {
+		p.Comparison.Obstacle = plan.Standby{Wanted: true, Unsecured: true}.Unfit()
+	}
 	r.findNewer(ctx, c, &p)
 	if err := r.Print(cli.Result{Text: p.text}, "text"); err != nil {
 		return err
@@ -127,7 +131,8 @@ func (r *promoteRequest) refusal(p promotion) error {
 	case r.force:
 		return nil
 	case len(p.Comparison.Newer) > 0:
-		return fmt.Errorf("%s lacks the data of a newer timeline, so nothing was changed. Restore that one instead; to give it up, %s", name, force)
+		return fmt.Errorf("%s lacks the data of a newer timeline, so nothing was changed. Restore that one instead; to give it up, %s",
+			name, force)
 	case p.Ended:
 		return nil
 	}

@@ -81,8 +81,8 @@ func Recorded(c *v1alpha2.EtcdCluster, now time.Time) Cluster {
 		Endpoint: resource.ServiceURL(c, secured),
 		Operator: PublishedAnswer(c),
 		Recovery: observe.SummarizeRequest(c), Standby: st.Standby,
-		TwoPrimaries: messageOf(c, v1alpha2.ConditionTwoPrimaries, v1alpha2.ReasonFormerPrimaryRuns),
-		AccessKept:   messageOf(c, v1alpha2.ConditionAuthReady, v1alpha2.ReasonAccessKept),
+		TwoPrimaries: resource.MessageWith(c, v1alpha2.ConditionTwoPrimaries, v1alpha2.ReasonFormerPrimaryRuns),
+		AccessKept:   resource.MessageWith(c, v1alpha2.ConditionAuthReady, v1alpha2.ReasonAccessKept),
 		Members:      []Member{}, Spare: recordedSpare(st),
 	}
 	if last := st.LastSnapshot; last != nil {

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/api/meta"
-
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
 )
@@ -45,14 +43,6 @@ func promotedText(s *Cluster, p ui.Page) (out string) {
 		out += p.Field("Access", s.AccessKept, ui.Yellow)
 	}
 	return out
-}
-
-// messageOf returns the message of a condition if it has a reason.
-func messageOf(c *v1alpha2.EtcdCluster, kind, reason string) string {
-	if found := meta.FindStatusCondition(c.Status.Conditions, kind); found != nil && found.Reason == reason {
-		return found.Message
-	}
-	return ""
 }
 
 func standbyText(st *v1alpha2.StandbyStatus, p ui.Page) string {

@@ -2,7 +2,6 @@ package upgrade
 
 import (
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -19,7 +18,7 @@ func (p *Proposal) checkManifest(c *v1alpha2.EtcdCluster) {
 		return strings.HasPrefix(manager, "kubectl") || manager == "etcd-migrate"
 	})
 	if len(by) > 0 {
-		p.Notes = append(p.Notes, fmt.Sprintf("spec.version was set by %s, which may revert the change: change it there too", strings.Join(by, ", ")))
+		p.Notes = append(p.Notes, "spec.version was set by "+strings.Join(by, ", ")+", which may revert the change: change it there too")
 	}
 	if c.Spec.DeletionProtection || p.Refused != "" {
 		return

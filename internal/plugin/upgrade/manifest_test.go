@@ -18,10 +18,12 @@ func TestAnUpgradeDoesNotMakeTheManifestDeleteTheCluster(t *testing.T) {
 		isProtected         bool
 		isRefused, isWarned bool
 	}{
-		"with a way back":      {from: "3.6.16", to: "3.7.4", owners: map[string]string{"version": flux}},
-		"from an early patch":  {from: "3.6.5", to: "3.6.16", owners: map[string]string{"version": flux}, isRefused: true},
-		"protected":            {from: "3.6.5", to: "3.6.16", owners: map[string]string{"version": flux}, isProtected: true},
-		"a second time":        {from: "3.6.16", to: "3.7.4", owners: map[string]string{"version": "kubectl-etcd", "replicas": flux}, isRefused: true},
+		"with a way back":     {from: "3.6.16", to: "3.7.4", owners: map[string]string{"version": flux}},
+		"from an early patch": {from: "3.6.5", to: "3.6.16", owners: map[string]string{"version": flux}, isRefused: true},
+		"protected":           {from: "3.6.5", to: "3.6.16", owners: map[string]string{"version": flux}, isProtected: true},
+		"a second time": {
+			from: "3.6.16", to: "3.7.4", owners: map[string]string{"version": "kubectl-etcd", "replicas": flux}, isRefused: true,
+		},
 		"with Helm":            {from: "3.6.5", to: "3.6.16", owners: map[string]string{"version": "helm"}, isWarned: true},
 		"two minors from file": {from: "3.6.16", to: "3.7.4", applied: "3.5.36", isWarned: true},
 		"without a manifest":   {from: "3.6.5", to: "3.6.16"},

@@ -52,7 +52,7 @@ var All = []Setting{
 		"[recovery](../operations/recovery.md)."},
 	{"join.stage", Live, "Most other changes wait until the [join](../operations/joining.md) is complete."},
 	{"join", Never, "It names the running cluster that the members join. Remove it once `status.join.reached` is `Own`."},
-	{"standby", Live, "Removing it promotes a [standby](../operations/standby.md). It cannot be turned on later, and has no effect after the promotion."},
+	{"standby", Live, "Removing it promotes a [standby](../operations/standby.md). It cannot make a serving cluster one."},
 	{"bootstrap", Never, "It describes the first data of a new cluster. Create another EtcdCluster instead. A running cluster can get " +
 		"[`orEmpty`](../operations/continuous-backup.md#one-manifest-for-the-first-day-and-a-disaster). You can remove bootstrap " +
 		"once the cluster has formed, and [should](../operations/backup.md#restore). You can change it while the cluster " +

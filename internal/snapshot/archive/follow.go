@@ -13,14 +13,19 @@ import (
 // Poll returns the plan from a merged file to the end of its timeline. It has no segments if nothing is new. At a gap, Poll returns the
 // plan up to there, and an error.
 //
-// It usually takes one short listing. So it misses segments that are deleted or older than an hour; Continue finds those.
+// It usually takes one short listing. So it misses deleted segments, and a timeline that has ended over an hour ago; Continue finds those.
 func (a Archive) Poll(ctx context.Context, from Point, now time.Time) (Plan, error) {
-	return continueWith(from, []time.Duration{0, handover}, func(since time.Time) ([]Segment, error) {
+	oldest := now.Add(-time.Hour)
+	p, err := continueWith(from, []time.Duration{0, handover}, func(since time.Time) ([]Segment, error) {
 		if since.After(now) { // a clock was ahead, and the next archiver may not have inherited its time
 			since = now.Add(-handover)
 		}
-		return a.recentSegments(ctx, from.Timeline, later(since, now.Add(-time.Hour)), later(from.Time, now))
+		return a.recentSegments(ctx, from.Timeline, later(since, oldest), later(from.Time, now))
 	})
+	if from.Time.Before(oldest) && len(p.Segments) > 0 { // the hours in between have no revision, but may have users and leases
+		return a.Continue(ctx, from)
+	}
+	return p, err
 }
 
 // Continue is like Poll, but lists all hours since the point, with the versions of deleted objects.
@@ -65,7 +70,8 @@ func planAfter(from Point, segments []Segment) (Plan, error) {
 func (a Archive) recentSegments(ctx context.Context, timeline string, since, until time.Time) (all []Segment, err error) {
 	last := later(since, until).Add(ClockSlack)
 	for hour := since.Truncate(time.Hour); !hour.After(last); hour = hour.Add(time.Hour) {
-		found, err := listVisible(ctx, a.Folder, store.Listing{Prefix: hourFolder(timeline, hour), After: timePrefix(timeline, since)}, ParseSegment)
+		l := store.Listing{Prefix: hourFolder(timeline, hour), After: timePrefix(timeline, since)}
+		found, err := listVisible(ctx, a.Folder, l, ParseSegment)
 		if err != nil {
 			return nil, err
 		}

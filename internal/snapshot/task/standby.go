@@ -29,6 +29,7 @@ type StandbyState struct {
 	Bytes   int64                  `json:"bytes,omitempty"`   // size of the database at its last merge
 	Lag     time.Duration          `json:"lag"`               // since the standby last had all of an archive that is alive
 	Problem string                 `json:"problem,omitempty"`
+	Listed  bool                   `json:"listed,omitempty"`  // the store has answered the last listing
 	Primary *Primary               `json:"primary,omitempty"` // nil without data, and from older agents
 }
 
