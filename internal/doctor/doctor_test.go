@@ -104,7 +104,7 @@ var risks = map[string]func(*Subject){
 	"MemberDown":     func(s *Subject) { s.Planned.Members[1].Health = plan.Answers },
 	"AlarmRaised":    func(s *Subject) { s.Planned.Alarms = []plan.Alarm{{ID: 1}} },
 	"OperatorAbsent": func(s *Subject) { s.OperatorAbsentFor = time.Hour },
-	"StandbyBehind":  func(s *Subject) { s.Planned.Standby = plan.Standby{Wanted: true, Lag: time.Hour} },
+	"StandbyBehind":  func(s *Subject) { s.Planned.Standby = plan.Standby{Wanted: true, HasData: true, Lag: time.Hour} },
 	"StandbyUnfit":   func(s *Subject) { s.Planned.Standby = plan.Standby{Wanted: true, Obstacle: "set spec.tls.client"} },
 	"TwoPrimaries": func(s *Subject) {
 		both := metav1.Condition{Type: v1alpha2.ConditionTwoPrimaries, Status: "True", Reason: v1alpha2.ReasonFormerPrimaryRuns, Message: "both"}

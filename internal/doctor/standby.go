@@ -9,7 +9,10 @@ import (
 )
 
 func standbyBehind(s *Subject) string {
-	if st := s.Planned.Standby; st.IsBehind() {
+	switch st := s.Planned.Standby; {
+	case st.IsBehind() && !st.HasData:
+		return "the standby has no data: " + st.Problem
+	case st.IsBehind():
 		return strings.TrimSuffix(fmt.Sprintf("the standby is %s behind: %s", st.Lag, st.Problem), ": ")
 	}
 	return ""

@@ -130,6 +130,7 @@ func (s *State) buildStandby() plan.Standby {
 	comparison := cmp.Or(st.Comparison, &v1alpha2.StandbyComparison{})
 	standby := plan.Standby{
 		Wanted: resource.IsStandby(s.Cluster), Unstarted: s.IsUnstarted(),
+		Promoted: s.Cluster.Status.Promotion != nil && resource.IsFormingFirst(s.Cluster), Paused: ptr.Deref(s.Cluster.Spec.Replicas, 1) == 0,
 		HasData: st.Reached != nil, Lag: time.Duration(st.LagSeconds) * time.Second, Problem: st.Message, DBSize: s.standbySize,
 		Compared: comparison.Since != nil, Obstacle: comparison.Obstacle, AuthOff: comparison.AuthOff,
 	}

@@ -173,6 +173,9 @@ func (c Cluster) cannotStart(m Member) bool {
 // frozenSettings returns a note for a message if the spec has changed settings that only a new member can get. No member can be replaced
 // before the cluster has formed. Without such a change, it returns an empty string.
 func (c Cluster) frozenSettings() string {
+	if c.Standby.Promoted {
+		return laterSettings(c)
+	}
 	m, ok := c.firstMember(needsReplacement)
 	if !ok || c.Recovery.HasStopped() {
 		return ""

@@ -13,6 +13,8 @@ import (
 // Standby is a restore that has not ended: its only member follows an archive, and starts etcd after the promotion.
 type Standby struct {
 	Wanted    bool // it is not promoted yet
+	Promoted  bool
+	Paused    bool // it would stop right after its promotion
 	Asked     bool // a person has asked for the promotion
 	Unstarted bool // its member has no data of etcd, so it can take any setting
 
@@ -49,10 +51,14 @@ func (s Standby) Unfit() string {
 		return ""
 	case s.Unsecured:
 		return "the certificates of spec.tls are not ready: see the condition TLSReady"
-	case s.Lacks != "" && s.Obstacle == "":
+	case s.Obstacle != "":
+		return s.Obstacle
+	case s.Lacks != "":
 		return "a standby in memory needs the archive to take the current " + s.Lacks + " of the spec: repair the store, or undo the edit"
+	case s.Paused:
+		return "spec.replicas is 0, so it would pause at once: set it as on the running primary"
 	}
-	return s.Obstacle
+	return ""
 }
 
 // awaitPromotion keeps the member of a standby as the spec says, and promotes it when it is asked to and could serve.
@@ -76,7 +82,7 @@ func awaitPromotion(c Cluster) (Decision, bool) {
 		return waitFor(reasonRestoring, "waiting for the standby's Pod with the current settings"+problems, pass.RetryDelay)
 	}
 	return Decision{Step: Nothing{}, Status: pass.Ready, Reason: reasonStandby, Recheck: pass.RepairDelay,
-		Message: "following the archive; kubectl etcd promote makes the cluster serve" + laterSettings(c)}, true
+		Message: "following the archive; to make the cluster serve: " + strings.TrimSpace("kubectl etcd promote "+c.Origin.Name) + laterSettings(c)}, true
 }
 
 func isOutdatedPod(m Member) bool { return m.PodOutdated }
@@ -143,7 +149,7 @@ func promoteStandby(c Cluster) (Decision, bool) {
 // laterSettings returns a note on the settings that only a new volume can have.
 func laterSettings(c Cluster) string {
 	if m, ok := c.firstMember(needsReplacement); ok {
-		return fmt.Sprintf("; it gets the current %s after the promotion", m.NeedsReplacement)
+		return fmt.Sprintf("; it gets the current %s once it serves", m.NeedsReplacement)
 	}
 	return ""
 }

@@ -34,7 +34,7 @@ func (t Takeover) Obstacle() string {
 	switch {
 	case !t.AuthOn && own.EnablesAuth && !t.ReplacesAll:
 		return "the primary has authentication off, so clients without a login would be refused: set spec.auth.enabled to false, or " +
-			"accept that with: kubectl etcd promote " + t.Name + " --overwrite all"
+			"accept that by promoting with --overwrite all"
 	case !t.AuthOn:
 		return ""
 	case !own.TLS:
@@ -51,7 +51,7 @@ func (t Takeover) Obstacle() string {
 func (t Takeover) rootObstacle() string {
 	remedy := ""
 	if t.Own.EnablesAuth {
-		remedy = ", or replace it with: kubectl etcd promote " + t.Name + " --overwrite root"
+		remedy = ", or replace it by promoting with --overwrite root"
 	}
 	switch secret := t.Own.RootSecret; {
 	case secret != "" && !t.RootAccepted:
@@ -89,9 +89,9 @@ func (t Takeover) clientsNeed() string {
 		primary = *t.Primary
 	}
 	hasOtherCA := own.OwnCA || primary.OwnCA || !primary.TLS
-	need := "clients need the CA in ConfigMap " + t.Name + "-connection"
+	need := "clients need the CA that the promotion publishes in ConfigMap " + t.Name + "-connection"
 	if !primary.TLS {
-		need = "clients need TLS, with the CA in ConfigMap " + t.Name + "-connection"
+		need = "clients need TLS, with the CA that the promotion publishes in ConfigMap " + t.Name + "-connection"
 	}
 	switch {
 	case !own.TLS && primary.TLS:
@@ -111,7 +111,8 @@ type FormerPrimary struct {
 	Archive string // its URI
 	Problem string // why it is unknown
 
-	WritesSincePromotion bool   // another cluster has stored a segment since the promotion, and seems to run
+	Writes               bool   // another cluster has stored a segment in the last minutes, and no end record
+	WritesSincePromotion bool   // that segment is later than the promotion
 	End                  string // the last point of such a cluster, or empty
 	HasLostWrites        bool   // that point continues the one that was promoted
 
@@ -127,8 +128,10 @@ func TwoPrimaries(p FormerPrimary) (v Verdict, isKnown bool) {
 	case p.Problem != "":
 		return Verdict{false, "FormerArchiveUnknown", "cannot tell whether " + p.Archive + " still gets writes: " + p.Problem + retire}, false
 	case p.WritesSincePromotion:
-		return Verdict{true, "FormerPrimaryRuns", "another cluster still writes to " + p.Archive + ", and nothing merges the data of the two: " +
-			"keep clients away from one of them, and set its spec.replicas to 0, also in Git"}, true
+		return Verdict{true, "FormerPrimaryRuns", "another cluster has written to " + p.Archive + " in the last minutes, and nothing " +
+			"merges the data of the two: keep clients away from one of them, and set its spec.replicas to 0, also in Git"}, true
+	case p.Writes:
+		return Verdict{false, "FormerArchiveUnknown", p.Archive + " got writes until the promotion: waiting whether they go on"}, false
 	case p.HasLostWrites:
 		return Verdict{false, "FormerPrimaryStopped", p.Archive + " has writes up to " + p.End + " that this cluster lacks" + retire}, true
 	}

@@ -12,6 +12,7 @@ var standbyStates = map[string]Standby{
 	"following":  {Wanted: true, HasData: true, ReachesStore: true},
 	"too-new":    {Wanted: true, HasData: true, ReachesStore: true, Lag: time.Hour, Problem: "give it the version of its primary"},
 	"lacking":    {Wanted: true, HasData: true, Lacks: "auth"},
+	"paused":     {Wanted: true, HasData: true, Paused: true},
 	"unsecured":  {Wanted: true, HasData: true, Unsecured: true},
 	"unfit":      {Wanted: true, HasData: true, Compared: true, Obstacle: "set spec.tls.client"},
 	"open":       {Wanted: true, HasData: true, Compared: true, AuthOff: true, Obstacle: "set spec.auth.enabled to false"},
@@ -20,7 +21,7 @@ var standbyStates = map[string]Standby{
 	"large":      {Wanted: true, HasData: true, DBSize: 2000 << 20},
 	"restarting": {Wanted: true, HasData: true, Lag: 20 * time.Second, Problem: "its Pod does not answer"},
 	"behind":     {Wanted: true, HasData: true, Lag: time.Minute, Problem: "the store does not answer"},
-	"promoted":   {},
+	"promoted":   {Promoted: true},
 	"refused":    {Unstarted: true, Lacks: "auth"},
 }
 
@@ -63,10 +64,10 @@ func TestATakeoverSaysWhatClientsNeed(t *testing.T) {
 		want         string
 	}{
 		{shared, shared, ""},
-		{own, own, "clients need the CA in ConfigMap demo-connection"},
-		{shared, Site{}, "clients need TLS, with the CA in ConfigMap demo-connection"},
+		{own, own, "clients need the CA that the promotion publishes in ConfigMap demo-connection"},
+		{shared, Site{}, "clients need TLS, with the CA that the promotion publishes in ConfigMap demo-connection"},
 		{Site{TLS: true, ClientCertificates: true}, shared,
-			"clients need the CA in ConfigMap demo-connection, and certificates that this cluster accepts"},
+			"clients need the CA that the promotion publishes in ConfigMap demo-connection, and certificates that this cluster accepts"},
 		{Site{}, shared, "clients of the primary use TLS, which this cluster lacks: set spec.tls.client"},
 		{Site{Version: "3.6.16"}, Site{Version: "3.7.4"}, "the primary has etcd 3.7.4: set spec.version to 3.7.4"},
 		{Site{VolumeSize: 1 << 30}, Site{VolumeSize: 2 << 30}, "the primary has larger volumes: set spec.storage.size to 2048Mi"},

@@ -49,8 +49,7 @@ func TestPromoteNeedsProofOrForce(t *testing.T) {
 	}
 	newer := v1alpha2.StandbyComparison{Newer: []v1alpha2.ArchivePoint{{Timeline: "b", Revision: 90000, Time: point.Time}}}
 	oldRoot := v1alpha2.StandbyComparison{
-		Obstacle: "Secret root lacks the password that root has on the primary: put it there, or replace it with: " +
-			"kubectl etcd promote demo --overwrite root",
+		Obstacle: "Secret root lacks the password that root has on the primary: put it there, or replace it by promoting with --overwrite root",
 	}
 	differing := v1alpha2.StandbyComparison{Differences: []string{
 		"clients need the CA in ConfigMap demo-connection", "on the primary, user app has another password than its Secret",

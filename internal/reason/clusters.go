@@ -75,7 +75,7 @@ var clusters = []Reason{
 		"Keep clients away from one of them, and [pause it](../operations/standby.md#two-primaries)."},
 	{"FormerPrimaryStopped", "No other cluster writes to the archive that a promoted cluster has followed.",
 		"[Clean up](../operations/standby.md#clean-up) once the former primary is gone."},
-	{"FormerArchiveUnknown", "A promoted cluster cannot list the archive that it has followed.",
+	{"FormerArchiveUnknown", "A promoted cluster cannot tell yet whether its former primary runs.",
 		"Repair what the message names, or make sure that the former primary is gone."},
 	{
 		"RestoreFailed", "The snapshot cannot be restored.",

@@ -2,7 +2,6 @@ package snapshot
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -26,6 +25,7 @@ const maxListed = 8
 // accessCheck is the last comparison of the declared access with that in the copy.
 type accessCheck struct {
 	inputs  string
+	want    auth.Want
 	matches map[login]bool // each takes bcrypt a twentieth of a second
 
 	isEnabled, acceptsRoot bool
@@ -66,7 +66,7 @@ func (s *standby) checkAccess(ctx context.Context) error {
 }
 
 func (c accessCheck) compare(want auth.Want, have archive.Auth) accessCheck {
-	next := accessCheck{isEnabled: have.IsEnabled(), matches: map[login]bool{}}
+	next := accessCheck{want: want, isEnabled: have.IsEnabled(), matches: map[login]bool{}}
 	if !next.isEnabled {
 		return next
 	}
@@ -84,10 +84,28 @@ func (c accessCheck) compare(want auth.Want, have archive.Auth) accessCheck {
 	for _, d := range auth.Differences(want, observed, func(u auth.User) bool { return !accepts(u.Name, u.Password) }) {
 		next.differences = append(next.differences, d.Text)
 	}
-	if more := len(next.differences) - maxListed; more > 1 {
-		next.differences = append(next.differences[:maxListed], fmt.Sprintf("%d more users, roles or passwords differ", more))
-	}
 	return next
+}
+
+// describe adds what only the primary declares, and keeps the list short. primary may be nil.
+func (c accessCheck) describe(primary *v1alpha2.EtcdClusterSpec) []string {
+	all := slices.Clone(c.differences)
+	if primary != nil && primary.Auth != nil {
+		for _, u := range primary.Auth.Users {
+			if !slices.ContainsFunc(c.want.Users, func(own auth.User) bool { return own.Name == u.Name }) {
+				all = append(all, "spec.auth also declares user "+u.Name)
+			}
+		}
+		for _, r := range primary.Auth.Roles {
+			if !slices.ContainsFunc(c.want.Roles, func(own auth.Role) bool { return own.Name == r.Name }) {
+				all = append(all, "spec.auth also declares role "+r.Name)
+			}
+		}
+	}
+	if more := len(all) - maxListed; more > 1 {
+		all = append(all[:maxListed], fmt.Sprintf("%d more users, roles or passwords differ", more))
+	}
+	return all
 }
 
 // admitOperator makes sure that the operator can log in to a merged file. Root keeps the primary's password unless a person has asked.
@@ -116,9 +134,9 @@ func (s *standby) describePrimary() *task.Primary {
 	if s.access.inputs == "" {
 		return nil
 	}
+	spec, _ := archive.BaseRecord{Spec: s.surveys.spec.Spec}.ClusterSpec() // a spec that cannot be decoded is not compared
 	p := &task.Primary{
-		AuthEnabled: s.access.isEnabled, RootAccepted: s.access.acceptsRoot, OtherAccess: s.access.differences,
-		Spec: comparedPart(s.surveys.spec.Spec),
+		AuthEnabled: s.access.isEnabled, RootAccepted: s.access.acceptsRoot, OtherAccess: s.access.describe(spec), Spec: comparedPart(spec),
 	}
 	all := s.kept.Timelines
 	if i := slices.IndexFunc(all, func(o archive.Outline) bool { return o.ID == s.kept.Reached.Timeline }); i >= 0 {
@@ -137,9 +155,8 @@ func apiPoints(points []archive.Point) (all []v1alpha2.ArchivePoint) {
 }
 
 // comparedPart leaves out the rest of a spec, because every Pod that reaches the standby can read its answer.
-func comparedPart(recorded json.RawMessage) *v1alpha2.EtcdClusterSpec {
-	var spec v1alpha2.EtcdClusterSpec
-	if json.Unmarshal(recorded, &spec) != nil {
+func comparedPart(spec *v1alpha2.EtcdClusterSpec) *v1alpha2.EtcdClusterSpec {
+	if spec == nil {
 		return nil
 	}
 	part := &v1alpha2.EtcdClusterSpec{Version: spec.Version, Storage: spec.Storage, TLS: spec.TLS, Options: spec.Options}

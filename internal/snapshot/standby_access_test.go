@@ -75,9 +75,11 @@ func TestAStandbyKnowsTheSpecOfItsPrimary(t *testing.T) {
 	p.primary.Snapshot()
 	s := standbyOf(p)
 	g.Expect(s.reaches(4, "").Primary.Spec.Version).To(Equal("3.6.16"))
-	spec := json.RawMessage(`{"version": "3.7.4", "env": [{"name": "TOKEN", "value": "secret"}]}`)
+	spec := json.RawMessage(`{"version": "3.7.4", "env": [{"name": "TOKEN", "value": "secret"}], "auth": {"users": [{"name": "new"}]}}`)
 	s.must(archive.Archive{Folder: s.memory}.PutSpec(t.Context(), s.write("fifth").Point(), spec))
-	g.Expect(s.reaches(5, "").Primary.Spec).To(Equal(&v1alpha2.EtcdClusterSpec{Version: "3.7.4"}))
+	primary := s.reaches(5, "").Primary
+	g.Expect(primary.Spec).To(Equal(&v1alpha2.EtcdClusterSpec{Version: "3.7.4", Auth: &v1alpha2.AuthSpec{}}))
+	g.Expect(primary.OtherAccess).To(ConsistOf("spec.auth also declares user new"))
 }
 
 func TestAStandbyNamesANewerTimelineBesideAnEndRecord(t *testing.T) {

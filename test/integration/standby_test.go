@@ -13,6 +13,7 @@ func TestAnEarlierManifestStaysValid(t *testing.T) {
 		archive  = `bootstrap: {restore: {until: {}, source: {s3: {endpoint: "https://s3", bucket: etcd}}}}`
 		standby  = `standby: true, ` + archive
 		promoted = `"promotion": {"time": "2026-12-27T09:00:00Z"}`
+		timeline = `bootstrap: {restore: {until: {timeline: b}}}`
 		newKeys  = `bootstrap: {restore: {source: {encryptionSecretRef: {name: keys}}}}`
 	)
 	ns := newNamespace(t)
@@ -24,7 +25,9 @@ func TestAnEarlierManifestStaysValid(t *testing.T) {
 		{"new-keys", standby, `"standby": {}`, newKeys, ""},
 		{"new-keys-when-promoted", standby, promoted, newKeys, ""},
 		{"new-keys-in-a-restore", archive, `"initialMembers": ["a"]`, newKeys, "bootstrap cannot be changed"},
-		{"another-timeline", standby, `"standby": {}`, `bootstrap: {restore: {until: {timeline: b}}}`, "bootstrap cannot be changed"},
+		{"a-timeline", standby, `"standby": {}`, timeline, ""},
+		{"another-timeline", standby, `"standby": {"reached": {"timeline": "a", "revision": 1, "time": "2026-12-27T09:00:00Z"}}`, timeline,
+			"bootstrap cannot be changed"},
 		{"after-a-decision", `bootstrap: {restore: {snapshotRef: {name: chosen}}}`, `"clusterID": "1", "firstDataChosen": true`,
 			`bootstrap: {restore: {snapshotRef: {name: in-git}}}`, ""},
 	} {

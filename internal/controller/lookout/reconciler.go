@@ -137,6 +137,7 @@ func describe(c *v1alpha2.EtcdCluster, at v1alpha2.SnapshotLocation, state task.
 	}
 	if end := state.End; end != nil {
 		p.End = fmt.Sprintf("revision %d", end.Revision)
+		p.Writes = state.Writing
 		p.WritesSincePromotion = state.Writing && end.Time.After(c.Status.Promotion.Time.Time)
 		from := c.Status.RestoredFrom
 		p.HasLostWrites = from != nil && end.Timeline == from.Timeline && end.Revision > from.Revision

@@ -52,8 +52,9 @@ func TestAPromotedClusterReportsItsFormerPrimary(t *testing.T) {
 	pod.Status.PodIP = "192.0.2.1"
 	g.Expect(kube.Status().Update(ctx, pod)).To(Succeed())
 	for want, answer := range map[string]task.LookoutState{
-		"False: no other cluster writes to s3://etcd/old/":     {End: end(7, -time.Minute), Writing: true}, // it was lost a moment ago
-		"True: another cluster still writes":                   {End: end(7, time.Minute), Writing: true},
+		"False: no other cluster writes to s3://etcd/old/":     {End: end(7, -time.Minute)},
+		"Unknown: s3://etcd/old/ got writes until":             {End: end(7, -time.Minute), Writing: true},
+		"True: another cluster has written":                    {End: end(7, time.Minute), Writing: true},
 		"False: s3://etcd/old/ has writes up to revision 9":    {End: end(9, time.Minute)},
 		"Unknown: cannot tell whether s3://etcd/old/ still ge": {Problem: "access is denied"},
 	} {

@@ -89,8 +89,10 @@ func (r *promoteRequest) run(ctx context.Context) error {
 	}
 	p := promotion{StandbyStatus: *cmp.Or(c.Status.Standby, &v1alpha2.StandbyStatus{}).DeepCopy()}
 	switch {
+	case c.Status.Promotion != nil:
+		return fmt.Errorf("%[1]s is promoted already: see kubectl etcd status %[1]s", c.Name)
 	case !resource.IsStandby(c):
-		return fmt.Errorf("%[1]s is no standby, or is promoted already: see kubectl etcd status %[1]s", c.Name)
+		return fmt.Errorf("%[1]s is no standby: see kubectl etcd status %[1]s", c.Name)
 	case p.Reached == nil:
 		return fmt.Errorf("%s has no data yet: %s", c.Name, cmp.Or(p.Message, "the operator has not reported on it"))
 	case p.Comparison == nil:
@@ -98,9 +100,8 @@ func (r *promoteRequest) run(ctx context.Context) error {
 	}
 	p.Ended = p.Ended && r.Clock.Since(p.Reached.Time.Time) <= archive.EndLifetime // the status stands still without the operator
 	p.overwrite = cmp.Or(v1alpha2.Overwrite(r.overwrite), resource.OverwriteOf(c))
-	if !resource.CanSecure(c) {
-		p.Comparison.Obstacle = plan.Standby{Wanted: true, Unsecured: true}.Unfit()
-	}
+	ofSpec := plan.Standby{Wanted: true, Unsecured: !resource.CanSecure(c), Paused: remote.WantedMembers(c) == 0}
+	p.Comparison.Obstacle = cmp.Or(ofSpec.Unfit(), p.Comparison.Obstacle)
 	r.findNewer(ctx, c, &p)
 	if err := r.Print(cli.Result{Text: p.text}, "text"); err != nil {
 		return err
@@ -202,6 +203,7 @@ func (p promotion) accessText() string {
 
 func (r *promoteRequest) follow(ctx context.Context, c *v1alpha2.EtcdCluster) error {
 	line, began, text := ui.NewProgress(r.ErrOut), r.Clock.Now(), "waiting for the operator"
+	before := status.PublishedAnswer(c).Message
 	err := r.Await(ctx, r.timeout, func() (done bool, err error) {
 		if c, err = remote.GetCluster(ctx, r.kube, r.key); err != nil {
 			return false, err
@@ -209,8 +211,8 @@ func (r *promoteRequest) follow(ctx context.Context, c *v1alpha2.EtcdCluster) er
 		if resource.IsStandby(c) && !resource.AsksForPromotion(c) {
 			return false, fmt.Errorf("%w: run the command again", errWithdrawn)
 		}
-		if answer := status.PublishedAnswer(c); answer.Reason != v1alpha2.ReasonStandby {
-			text = answer.Message
+		if message := status.PublishedAnswer(c).Message; message != before {
+			text = message
 		}
 		line.Update(text, "")
 		return serves(c), nil

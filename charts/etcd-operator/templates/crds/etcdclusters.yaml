@@ -728,7 +728,8 @@ spec:
               bootstrap:
                 description: |-
                   Bootstrap defines the initial data of the cluster, for example from a snapshot. It cannot be added or changed later,
-                  unless it has restore.orEmpty, or the cluster waits for a decision about its data. A standby can change restore.source.
+                  unless it has restore.orEmpty, or the cluster waits for a decision about its data. A standby can change restore.source, and
+                  restore.until while it has no data.
                   Remove a snapshot from it once the cluster has formed: otherwise, deleting and recreating the EtcdCluster restores the old data again.
                 properties:
                   restore:
@@ -7056,7 +7057,9 @@ spec:
             (has(oldSelf.status.promotion) || has(oldSelf.status.firstDataChosen))
             || (has(oldSelf.status.standby) || has(oldSelf.status.promotion)) && has(self.spec.bootstrap)
             && has(self.spec.bootstrap.restore) && has(self.spec.bootstrap.restore.until)
-            && self.spec.bootstrap.restore.until == oldSelf.spec.bootstrap.restore.until
+            && (self.spec.bootstrap.restore.until == oldSelf.spec.bootstrap.restore.until
+            || has(oldSelf.spec.standby) && has(self.spec.standby) && self.spec.standby
+            && has(oldSelf.status.standby) && !has(oldSelf.status.standby.reached))
             || !has(oldSelf.status.initialMembers) && has(oldSelf.status.conditions)
             && oldSelf.status.conditions.exists(c, c.reason in [''ClusterFromBackup'',
             ''VolumesFromBackup'', ''VolumesRetained''])'
