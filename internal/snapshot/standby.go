@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// followInterval applies while each poll brings changes, and idleInterval otherwise. Both are below the unit of the lag in the status.
+	// followInterval applies while polls bring changes, and idleInterval otherwise. Both are below the unit of the lag in the status.
 	followInterval    = 2 * time.Second
 	idleInterval      = 4 * time.Second
 	promotionInterval = 100 * time.Millisecond
@@ -36,6 +36,7 @@ type standby struct {
 
 	ended      bool
 	isListed   bool      // the store has answered the last listing
+	changedAt  time.Time // when a poll last brought a revision
 	currentAt  time.Time // when the copy last had all that the archive had
 	nextSearch time.Time // for a snapshot that the standby's version can read
 	nextReload time.Time
@@ -87,10 +88,14 @@ func (s *standby) isPromoted() bool { return s.promotion() != "" }
 // followOnce returns the time until the next poll, which follows the pace of the primary.
 func (s *standby) followOnce(ctx context.Context) time.Duration {
 	before := s.kept.Reached.Revision
-	switch err := s.follow(ctx); {
+	err := s.follow(ctx)
+	if s.kept.Reached.Revision != before {
+		s.changedAt = s.Now()
+	}
+	switch {
 	case err != nil:
 		return troubleInterval
-	case s.kept.Reached.Revision == before:
+	case s.Now().Sub(s.changedAt) >= idleInterval: // one poll may come just before a segment
 		return idleInterval
 	}
 	return followInterval
