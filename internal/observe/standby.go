@@ -38,7 +38,7 @@ func (o *Observer) readStandby(ctx context.Context, s *State) {
 		s.standbySize = min(max(answer.Standby.Bytes, 0), resource.MaxAmount)
 	}
 	before := cmp.Or(s.Standby, &v1alpha2.StandbyStatus{})
-	if s.hasNoCopy() {
+	if len(s.Members) == 0 { // the next member starts without a copy
 		before = &v1alpha2.StandbyStatus{}
 	}
 	s.Standby = standbyStatus(before, answer, o.Now())
@@ -53,9 +53,6 @@ func (o *Observer) readStandby(ctx context.Context, s *State) {
 		s.Standby.Comparison = cmp.Or(before.Comparison, &v1alpha2.StandbyComparison{})
 	}
 }
-
-// hasNoCopy reports whether the member of a standby is about to be created, so that the last known point is gone.
-func (s *State) hasNoCopy() bool { return len(s.Members) == 0 }
 
 func (s *State) hasOldStandbyPod() bool {
 	return len(s.Members) > 0 && s.Members[0].Pod != nil && !resource.ComparesAccess(s.Members[0].Pod)
