@@ -110,6 +110,7 @@ func permissionsIn(t *testing.T, serviceAccount, namespace string) (rights []str
 		t.Fatal(err)
 	}
 	lists = append(lists, certManager,
+		&metav1.APIResourceList{GroupVersion: "v1", APIResources: []metav1.APIResource{{Name: "pods/resize"}}}, // 1.30 does not list it
 		&metav1.APIResourceList{GroupVersion: "autoscaling.k8s.io/v1", APIResources: []metav1.APIResource{{Name: "verticalpodautoscalers"}}})
 	for _, list := range lists {
 		group, _, grouped := strings.Cut(list.GroupVersion, "/")
