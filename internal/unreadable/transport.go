@@ -21,6 +21,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/untrusted"
 )
 
 // mark is the annotation that names the removed fields. Its key is invalid on purpose: no stored object can have it, and the API server
@@ -34,7 +35,7 @@ func Config(cfg *rest.Config, scheme *runtime.Scheme) *rest.Config {
 	return cfg
 }
 
-// attempt in the context of a request lets its answer pass unchecked. The check decodes each object once more, and is rarely needed.
+// attempt in the context of a request lets its answer pass without the full check, which decodes each object once more.
 type attempt struct{ answered bool }
 
 type attemptKey struct{}
@@ -50,17 +51,20 @@ func (t transport) WrappedRoundTripper() http.RoundTripper { return t.next }
 // RoundTrip implements http.RoundTripper.
 func (t transport) RoundTrip(request *http.Request) (*http.Response, error) {
 	response, err := t.next.RoundTrip(request)
-	if err == nil && request.Method == http.MethodGet && response.StatusCode == http.StatusOK &&
-		strings.Contains(request.URL.Path, "/apis/"+v1alpha2.GroupVersion.String()+"/") &&
-		strings.HasPrefix(response.Header.Get("Content-Type"), runtime.ContentTypeJSON) {
-		if first, is := request.Context().Value(attemptKey{}).(*attempt); is {
-			first.answered = true
-			return response, nil
-		}
-		response.Body = &body{Closer: response.Body, from: json.NewDecoder(response.Body), scheme: t.scheme}
-		response.ContentLength = -1
+	if err != nil || response.StatusCode >= http.StatusMultipleChoices ||
+		!strings.Contains(request.URL.Path, "/apis/"+v1alpha2.GroupVersion.String()+"/") ||
+		!strings.HasPrefix(response.Header.Get("Content-Type"), runtime.ContentTypeJSON) {
+		return response, err
 	}
-	return response, err
+	first, isAttempt := request.Context().Value(attemptKey{}).(*attempt)
+	if isAttempt {
+		first.answered = true
+	}
+	response.Body = &body{
+		Closer: response.Body, from: json.NewDecoder(response.Body), scheme: t.scheme, mayFail: isAttempt || request.Method != http.MethodGet,
+	}
+	response.ContentLength = -1
+	return response, nil
 }
 
 // body passes on one JSON document at a time: a list, an event of a watch, or a single object.
@@ -69,6 +73,8 @@ type body struct {
 	from   *json.Decoder
 	scheme *runtime.Scheme
 	unread bytes.Reader
+	// mayFail leaves it to the client to find most unreadable objects.
+	mayFail bool
 }
 
 func (b *body) Read(p []byte) (int, error) {
@@ -87,12 +93,19 @@ func (b *body) Read(p []byte) (int, error) {
 }
 
 func (b *body) makeReadable(document []byte) ([]byte, error) {
+	_, mayHang := untrusted.Defuse(document)
+	if b.mayFail && !mayHang {
+		return document, nil
+	}
 	var parts struct {
 		Items  []json.RawMessage // of a list
 		Object json.RawMessage   // of an event
 	}
 	if err := json.Unmarshal(document, &parts); err != nil {
 		return nil, err
+	}
+	if isSingle := parts.Items == nil && parts.Object == nil; isSingle && mayHang {
+		return document, b.tryDecode(document)
 	}
 	for _, object := range append(parts.Items, parts.Object) {
 		if object == nil || b.tryDecode(object) == nil {
@@ -117,6 +130,7 @@ func (b *body) tryDecode(object []byte) error {
 	if err != nil {
 		return err
 	}
+	object, _ = untrusted.Defuse(object)
 	return kubejson.Unmarshal(object, into)
 }
 

@@ -18,6 +18,9 @@ import (
 // badResources has a quantity that Kubernetes accepts in custom resources, but that Go cannot decode.
 const badResources = `resources: {requests: {cpu: "1e1.5"}}`
 
+// slowResources has one that Go would decode for hours.
+const slowResources = `resources: {requests: {cpu: "1e-999999999"}}`
+
 // createUnreadable stores objects that do not fit their Go types, and returns their namespace.
 func createUnreadable(t *testing.T) string {
 	t.Helper()
@@ -25,7 +28,7 @@ func createUnreadable(t *testing.T) string {
 	for kind, spec := range map[string]string{
 		"EtcdCluster":          `{` + badResources + `}`,
 		"EtcdSnapshot":         `{clusterRef: {name: demo}, destination: {pvc: {claimName: a}}, ` + badResources + `}`,
-		"EtcdSnapshotSchedule": `{clusterRef: {name: demo}, schedule: "@daily", ` + badResources + `}`,
+		"EtcdSnapshotSchedule": `{clusterRef: {name: demo}, schedule: "@daily", ` + slowResources + `}`,
 		"EtcdDefragPolicy":     `{clusterRef: {name: demo}, schedule: 5}`,
 	} {
 		o := object(t, kind, ns, "bad", spec)
@@ -51,7 +54,7 @@ func checkUnreadable(t *testing.T, ns string) {
 		awaitReport(kind, "bad", "spec.resources")
 	}
 	awaitReport("EtcdDefragPolicy", "bad", "spec.schedule")
-	later := object(t, "EtcdCluster", ns, "later", `{`+badResources+`}`)
+	later := object(t, "EtcdCluster", ns, "later", `{`+slowResources+`}`)
 	create(t, later)
 	awaitReport("EtcdCluster", "later", "spec.resources")
 

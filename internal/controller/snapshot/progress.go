@@ -2,7 +2,6 @@ package snapshot
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"net"
@@ -13,6 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/hang"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+	"github.com/cozystack/etcd-operator/internal/untrusted"
 )
 
 const (
@@ -44,8 +44,12 @@ func ReadFetchState(ctx context.Context, ip string) (task.FetchState, error) {
 		return task.FetchState{}, fmt.Errorf("query the progress: %w", err)
 	}
 	defer func() { _ = response.Body.Close() }()
-	var state task.FetchState
-	if err := json.NewDecoder(io.LimitReader(response.Body, maxProgressBytes)).Decode(&state); err != nil {
+	text, err := io.ReadAll(http.MaxBytesReader(nil, response.Body, maxProgressBytes))
+	if err != nil {
+		return task.FetchState{}, fmt.Errorf("read the progress of the snapshot: %w", err)
+	}
+	state, err := untrusted.Decode[task.FetchState](text)
+	if err != nil {
 		return task.FetchState{}, fmt.Errorf("read the progress of the snapshot: %w", err)
 	}
 	return state, nil
@@ -54,6 +58,6 @@ func ReadFetchState(ctx context.Context, ip string) (task.FetchState, error) {
 // agentClient keeps no connections, because agents are short-lived. It follows no redirects, so that an agent cannot send the
 // operator to another address.
 var agentClient = &http.Client{
-	Transport:     &http.Transport{DisableKeepAlives: true},
+	Transport:     &http.Transport{DisableKeepAlives: true, MaxResponseHeaderBytes: maxProgressBytes},
 	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 }
