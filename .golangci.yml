@@ -138,6 +138,8 @@ linters:
           msg: return the error; only main ends the process
         - pattern: ^context\.(Background|TODO)$
           msg: take the caller's context, so that shutting down reaches you
+        - pattern: ^sync\.WaitGroup\.Go$
+          msg: use conc.WaitGroup, which hands a panic back to the pass
     depguard:
       rules:
         everywhere:
@@ -167,6 +169,7 @@ linters:
             - github.com/cozystack/etcd-operator/api/
             - github.com/cozystack/etcd-operator/internal/quorum
             - github.com/cozystack/etcd-operator/internal/snapshot/task
+            - github.com/cozystack/etcd-operator/internal/untrusted
         etcd:
           list-mode: lax
           files: ["**/internal/etcd/**/*.go", "**/internal/etcd/*.go", "!**/etcdtest/real_tokens_test.go"] # it tries the operator's own flags
@@ -220,5 +223,8 @@ linters:
       - path: ^cmd/[^/]+/main\.go$
         linters: [forbidigo]
         text: (os\.Exit|context\.Background)
+      - path-except: ^internal/(consent|controller|etcd|etcdauth|observe)/
+        linters: [forbidigo]
+        text: conc\.WaitGroup
       - path: ^(test/|hack/)
         linters: [forbidigo, gosec]

@@ -79,6 +79,9 @@ type OutsideMember struct {
 	// ClientURL is where it last answered.
 	// +optional
 	ClientURL string `json:"clientURL,omitempty"`
+	// Remote is true if its peer URL led to no Pod or Service in this namespace when it was first listed.
+	// +optional
+	Remote bool `json:"remote,omitempty"`
 	// MemberID in hexadecimal.
 	// +optional
 	MemberID string `json:"memberID,omitempty"`

@@ -8,13 +8,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/netip"
-	"regexp"
-	"slices"
 	"strings"
 
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -59,82 +55,28 @@ type Resolver interface {
 // Gate applies the rules.
 type Gate struct {
 	Rules    []Rule
-	Pods     client.Reader // without a cache, which has only the operator's own Pods
+	Live     client.Reader // the cache has only the operator's own Pods
 	Resolver Resolver
 }
 
-// plainURL leaves no room for anything that etcd or a kubelet would interpret in the flag --initial-cluster.
-var plainURL = regexp.MustCompile(`^https?://(?:([-.\w]+)|\[([0-9A-Fa-f:.]+)\]):(\d{1,5})$`)
-
-// Locate returns the IP address and port of a URL, if a cluster in namespace may use it. Connect to exactly that address: another
-// lookup may have another result.
-func (g *Gate) Locate(ctx context.Context, namespace, url string) (string, error) {
-	parts := plainURL.FindStringSubmatch(url)
-	if parts == nil {
-		return "", fmt.Errorf("%q %w: it must be http://HOST:PORT or https://HOST:PORT", url, ErrNotAllowed)
-	}
-	addresses := g.resolve(ctx, namespace, parts[1]+parts[2])
-	if len(addresses) == 0 {
-		return "", fmt.Errorf("%s %w", url, ErrNoAddress)
-	}
-	switch allowed, err := g.allows(ctx, namespace, addresses); {
-	case err != nil:
-		return "", fmt.Errorf("%s cannot be checked: %w", url, err)
-	case !allowed:
-		return "", fmt.Errorf("%[1]s %[2]w, because it is no Pod in namespace %[3]s: use the name of a Pod, or ask an administrator to add "+
-			"%[3]s=NAMESPACE or %[3]s=CIDR to the operator's chart value join.allow", url, ErrNotAllowed, namespace)
-	}
-	return net.JoinHostPort(addresses[0].String(), parts[3]), nil
+// Place is where a URL leads.
+type Place struct {
+	// Address is the IP address and port. Connect to exactly that: another lookup may have another result.
+	Address string
+	// Local is true if a Pod or a Service in the namespace of the cluster is behind the URL.
+	Local bool
 }
 
-// resolve returns the sorted addresses that a Pod in namespace gets for host.
-func (g *Gate) resolve(ctx context.Context, namespace, host string) []netip.Addr {
-	if address, err := netip.ParseAddr(host); err == nil {
-		return []netip.Addr{address.Unmap()}
-	}
-	names := []string{host}
-	if strings.Count(host, ".") <= 1 {
-		names = []string{host + "." + namespace + ".svc", host}
-	}
-	for _, name := range names {
-		if found, err := g.Resolver.LookupNetIP(ctx, "ip", name); err == nil {
-			for i := range found {
-				found[i] = found[i].Unmap()
-			}
-			return slices.SortedFunc(slices.Values(found), netip.Addr.Compare)
-		}
-	}
-	return nil
-}
+// Locator returns where a URL leads, if a cluster may use it. It is safe for concurrent use.
+type Locator func(ctx context.Context, url string) (Place, error)
 
-// allows reports whether all addresses are allowed, because a member may use any of them.
-func (g *Gate) allows(ctx context.Context, from string, addresses []netip.Addr) (bool, error) {
-	open, namespaces := slices.Clone(addresses), []string{from}
+// For returns the Locator for one observation of a cluster in namespace. It asks Kubernetes each question once.
+func (g *Gate) For(namespace string) Locator {
+	s := &survey{Gate: g, namespace: namespace, addresses: map[netip.Addr]bool{}}
 	for _, r := range g.Rules {
-		switch {
-		case r.from != "*" && r.from != from:
-		case r.namespace != "":
-			namespaces = append(namespaces, r.namespace)
-		default:
-			open = slices.DeleteFunc(open, r.network.Contains)
+		if r.from == "*" || r.from == namespace {
+			s.rules = append(s.rules, r)
 		}
 	}
-	for _, namespace := range namespaces {
-		for _, address := range slices.Clone(open) {
-			var pods corev1.PodList
-			if err := g.Pods.List(ctx, &pods, client.InNamespace(namespace), client.MatchingFields{"status.podIP": address.String()}); err != nil {
-				return false, err
-			}
-			open = slices.DeleteFunc(open, func(a netip.Addr) bool { return isOfPod(a, pods.Items) })
-		}
-	}
-	return len(open) == 0, nil
-}
-
-// isOfPod ignores Pods in the network of their node, and Pods that have ended: others use their addresses.
-func isOfPod(address netip.Addr, pods []corev1.Pod) bool {
-	return slices.ContainsFunc(pods, func(p corev1.Pod) bool {
-		hasEnded := p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed
-		return !p.Spec.HostNetwork && !hasEnded && slices.Contains(p.Status.PodIPs, corev1.PodIP{IP: address.String()})
-	})
+	return s.locate
 }

@@ -3,6 +3,7 @@ package consent
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"net/netip"
 	"strings"
@@ -12,6 +13,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+
+	"github.com/cozystack/etcd-operator/internal/kubetest"
 )
 
 type records map[string]string
@@ -35,13 +38,16 @@ func podAt(namespace, name string, addresses ...string) *corev1.Pod {
 	return p
 }
 
+func apiWith(objects ...client.Object) client.WithWatch {
+	podIP := func(o client.Object) []string { return []string{o.(*corev1.Pod).Status.PodIP} }
+	return fake.NewClientBuilder().WithObjects(objects...).WithIndex(&corev1.Pod{}, "status.podIP", podIP).Build()
+}
+
 func TestOnlyOwnPodsNeedNoConsent(t *testing.T) {
 	onNode, ended := podAt("shop", "on-node", "192.0.2.3"), podAt("shop", "ended", "192.0.2.2")
 	onNode.Spec.HostNetwork, ended.Status.Phase = true, corev1.PodSucceeded
 	gate := &Gate{
-		Pods: fake.NewClientBuilder().
-			WithObjects(podAt("shop", "etcd-0", "192.0.2.1", "2001:db8::1"), podAt("bank", "etcd-0", "192.0.2.2"), onNode, ended).
-			WithIndex(&corev1.Pod{}, "status.podIP", func(o client.Object) []string { return []string{o.(*corev1.Pod).Status.PodIP} }).Build(),
+		Live: apiWith(podAt("shop", "etcd-0", "192.0.2.1", "2001:db8::1"), podAt("bank", "etcd-0", "192.0.2.2"), onNode, ended),
 		Resolver: records{
 			"etcd-0.etcd.shop.svc": "2001:db8::1 ::ffff:192.0.2.1", "etcd-0.etcd.bank.svc": "192.0.2.2", "alias.shop.svc": "192.0.2.2",
 			"both.shop.svc": "192.0.2.1 192.0.2.2", "machine.example": "198.51.100.7",
@@ -71,8 +77,40 @@ func TestOnlyOwnPodsNeedNoConsent(t *testing.T) {
 		if gate.Rules, err = Parse(strings.Fields(tc.rules)); err != nil {
 			t.Fatal(err)
 		}
-		if address, err := gate.Locate(t.Context(), "shop", tc.url); address != tc.address || !errors.Is(err, tc.err) {
-			t.Errorf("%s with the rules %q: %q, %v; want %q, %v", tc.url, tc.rules, address, err, tc.address, tc.err)
+		if place, err := gate.For("shop")(t.Context(), tc.url); place.Address != tc.address || !errors.Is(err, tc.err) {
+			t.Errorf("%s with the rules %q: %q, %v; want %q, %v", tc.url, tc.rules, place.Address, err, tc.address, tc.err)
+		}
+	}
+}
+
+func TestAPlaceIsLocalIfItLeadsIntoTheOwnNamespace(t *testing.T) {
+	service := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd-0"}}
+	service.Spec.ClusterIPs, service.Spec.Ports = []string{"192.0.2.10"}, []corev1.ServicePort{{NodePort: 32380}}
+	service.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: "192.0.2.11"}}
+	rules, _ := Parse([]string{"shop=192.0.2.0/24", "shop=bank"})
+	locate := (&Gate{Rules: rules, Live: apiWith(podAt("shop", "a", "192.0.2.1"), podAt("bank", "b", "198.51.100.2"), service)}).For("shop")
+	for address, local := range map[string]bool{
+		"192.0.2.1:2380": true, "192.0.2.10:2380": true, "192.0.2.11:2380": true, "192.0.2.5:32380": true,
+		"192.0.2.5:2380": false, "198.51.100.2:2380": false,
+	} {
+		if place, err := locate(t.Context(), "http://"+address); err != nil || place.Local != local {
+			t.Errorf("%s: %+v, %v", address, place, err)
+		}
+	}
+}
+
+func TestOneLocatorAsksAboutFewAddresses(t *testing.T) {
+	var many strings.Builder
+	for i := range 200 {
+		fmt.Fprintf(&many, "192.0.2.%d ", i)
+	}
+	requests := 0
+	counting := kubetest.Intercept(apiWith(), func(_ kubetest.Request, send func() error) error { requests++; return send() })
+	rules, _ := Parse([]string{"shop=192.0.2.0/24"})
+	locate := (&Gate{Rules: rules, Live: counting, Resolver: records{"many.shop.svc": many.String()}}).For("shop")
+	for range 3 {
+		if _, err := locate(t.Context(), "http://many:2380"); !errors.Is(err, ErrNotAllowed) || requests > 0 {
+			t.Fatalf("after %d requests: %v", requests, err)
 		}
 	}
 }

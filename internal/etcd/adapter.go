@@ -1,9 +1,11 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
+	"net/http"
 	"net/url"
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -16,7 +18,9 @@ import (
 
 // Adapter connects to real members. Each connection has a single endpoint, so that every answer comes from a known member.
 type Adapter struct {
-	// Connect opens a connection to a member's address (host and port); nil means TCP. TLS still verifies the name of the endpoint.
+	// ConnectPod opens a connection to a port of a target's Pod. If it is nil, or the target names no Pod, Connect is used.
+	ConnectPod func(ctx context.Context, pod Pod, port string) (net.Conn, error)
+	// Connect opens a connection to a host and port; nil means TCP.
 	Connect func(ctx context.Context, address string) (net.Conn, error)
 }
 
@@ -33,10 +37,6 @@ func (a Adapter) dial(t Target, more ...grpc.DialOption) (*client, error) {
 	if (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" {
 		return nil, fmt.Errorf("parse endpoint: %q is not an http or https URL", t.Endpoint)
 	}
-	if t.Address != "" {
-		connect := a.connect
-		a.Connect = func(ctx context.Context, _ string) (net.Conn, error) { return connect(ctx, t.Address) }
-	}
 	s := &session{adapter: a, target: t}
 	conn, err := grpc.NewClient("passthrough:///"+u.Host, append(dialOptions(u.Scheme, s), more...)...)
 	if err != nil {
@@ -48,6 +48,38 @@ func (a Adapter) dial(t Target, more ...grpc.DialOption) (*client, error) {
 		Cluster:     clientv3.NewClusterFromClusterClient(etcdserverpb.NewClusterClient(conn), nil),
 		Maintenance: clientv3.NewMaintenanceFromMaintenanceClient(etcdserverpb.NewMaintenanceClient(conn), nil),
 	}}, nil
+}
+
+// connect opens a connection to a target, whose endpoint has this host and port. Wherever it leads, TLS verifies the endpoint's name.
+func (a Adapter) connect(ctx context.Context, t Target, address string) (net.Conn, error) {
+	switch {
+	case t.Pod != Pod{} && a.ConnectPod != nil:
+		_, port, err := net.SplitHostPort(address)
+		if err != nil {
+			return nil, fmt.Errorf("parse endpoint: %w", err)
+		}
+		return a.ConnectPod(ctx, t.Pod, port)
+	case a.Connect != nil:
+		return a.Connect(ctx, cmp.Or(t.Address, address))
+	}
+	return (&net.Dialer{Timeout: connectTimeout}).DialContext(ctx, "tcp", cmp.Or(t.Address, address))
+}
+
+// get requests a page from a target over HTTP. It uses no proxy, follows no redirect and keeps no connection.
+func (a Adapter) get(ctx context.Context, t Target, path string) (*http.Response, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, t.Endpoint+path, http.NoBody)
+	if err != nil {
+		return nil, err
+	}
+	transport := &http.Transport{
+		DisableKeepAlives: true, MaxResponseHeaderBytes: maxHeaderBytes, TLSClientConfig: t.TLS.Clone(),
+		DialContext: func(ctx context.Context, _, address string) (net.Conn, error) { return a.connect(ctx, t, address) },
+	}
+	answer, err := transport.RoundTrip(request)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
+	}
+	return answer, nil
 }
 
 // services are the calls of clientv3 without its connection, which would repeat some changes.

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -21,25 +20,13 @@ const notDecided = "not_decided"
 // ClusterVersion implements Reader. gRPC does not offer the cluster version, so it is read over HTTP on the client port, without a login.
 func (c *client) ClusterVersion(ctx context.Context) (string, error) {
 	defer hang.Watch(ctx)()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.session.target.Endpoint+"/version", http.NoBody)
+	answer, err := c.session.adapter.get(ctx, c.session.target, "/version")
 	if err != nil {
 		return "", fmt.Errorf("read the cluster version: %w", err)
 	}
-	transport := &http.Transport{DisableKeepAlives: true, TLSClientConfig: c.session.target.TLS.Clone()}
-	if connect := c.session.adapter.Connect; connect != nil {
-		transport.DialContext = func(ctx context.Context, _, address string) (net.Conn, error) { return connect(ctx, address) }
-	}
-	httpClient := &http.Client{
-		Transport:     transport,
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}
-	answer, err := httpClient.Do(request)
-	if err != nil {
-		return "", fmt.Errorf("read the cluster version: %w: %w", ErrUnreachable, err)
-	}
 	defer answer.Body.Close()
 	if answer.StatusCode != http.StatusOK {
-		return "", fmt.Errorf("read the cluster version: %w: %s", ErrNoVersion, answer.Status)
+		return "", fmt.Errorf("read the cluster version: %w: status %d", ErrNoVersion, answer.StatusCode)
 	}
 	return parseClusterVersion(io.LimitReader(answer.Body, 4096))
 }
@@ -57,7 +44,7 @@ func parseClusterVersion(body io.Reader) (string, error) {
 	case *answer.Cluster == notDecided:
 		return "", nil
 	}
-	return *answer.Cluster, nil
+	return *answer.Cluster, checkNames(*answer.Cluster)
 }
 
 // downgradeTarget returns the target of the current downgrade. After a downgrade etcd still reports its target, but not as enabled.

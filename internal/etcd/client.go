@@ -133,15 +133,15 @@ type Client interface {
 
 // PeerReader reads which members a member is in touch with, for connections that the operator cannot check itself.
 type PeerReader interface {
-	// ConnectedPeers returns the sorted IDs of the members that have sent raft messages to this member within the last 10 s. metricsURL is
-	// the URL of its metrics port, without a path.
+	// ConnectedPeers returns the sorted IDs of the members that have sent raft messages to this member within the last 10 s. The endpoint
+	// of port is the URL of its metrics port, without a path.
 	//
 	// Only a leader receives messages from all members, including slow ones, but none from members that are dead, hang or are cut off.
 	// Two calls at least 10 s apart are needed: the first one returns every member from which a message was ever received. A member that
 	// does not answer is an error, never an empty list.
-	ConnectedPeers(ctx context.Context, metricsURL string) ([]uint64, error)
+	ConnectedPeers(ctx context.Context, port Target) ([]uint64, error)
 	// Progress reads how far this member has followed its leader. It needs no login.
-	Progress(ctx context.Context, metricsURL string) (Progress, error)
+	Progress(ctx context.Context, port Target) (Progress, error)
 }
 
 // Dialer connects to members. Dial does not wait for the member: the first call does.

@@ -57,7 +57,7 @@ func (c *client) ReadPresent(ctx context.Context, prefix string, visit func(KeyV
 	err = c.read(ctx, func(ctx context.Context, etcd *services) error {
 		answer, err := etcd.Get(ctx, first, clientv3.WithCountOnly())
 		if err == nil {
-			revision = answer.Header.Revision
+			revision = answer.Header.GetRevision()
 		}
 		return err
 	})

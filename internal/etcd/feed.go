@@ -1,7 +1,6 @@
 package etcd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,10 +10,6 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/encoding"
-	grpcproto "google.golang.org/grpc/encoding/proto"
-	"google.golang.org/grpc/mem"
-	"google.golang.org/protobuf/encoding/protowire"
 )
 
 var (
@@ -60,7 +55,7 @@ type feed struct {
 
 // DialFeed connects to a member of the cluster with this ID.
 func (a Adapter) DialFeed(t Target, clusterID uint64) (Feed, error) {
-	c, err := a.dial(t)
+	c, err := a.dial(t, grpc.WithStaticStreamWindowSize(streamWindowBytes))
 	if err != nil {
 		return nil, err
 	}
@@ -122,7 +117,7 @@ func (f feed) Watch(ctx context.Context, from int64, maxBytes int, visit func([]
 	ctx, end := context.WithCancel(withToken(clientv3.WithRequireLeader(ctx), f.session.token()))
 	defer end()
 	return f.read(ctx, func(ctx context.Context, _ *services) error {
-		codec := &watchCodec{CodecV2: encoding.GetCodecV2(grpcproto.Name)}
+		codec := newCountingCodec(maxWatchEvents)
 		stream, err := etcdserverpb.NewWatchClient(f.conn).Watch(ctx, grpc.MaxCallRecvMsgSize(maxBytes), grpc.ForceCodecV2(codec))
 		if err != nil {
 			return err
@@ -134,36 +129,15 @@ func (f feed) Watch(ctx context.Context, from int64, maxBytes int, visit func([]
 		for err == nil {
 			err = f.receive(stream, visit)
 		}
-		return cmp.Or(codec.refusal, err)
+		if codec.exceeded {
+			return fmt.Errorf("%w: it has more than %d events", ErrTooLarge, maxWatchEvents)
+		}
+		return err
 	})
 }
 
 // maxWatchEvents limits a message of a watch. A deletion has 20 bytes there, and takes 500 when it is decoded.
 const maxWatchEvents = 200_000
-
-// watchCodec counts the events of a message before it decodes them.
-type watchCodec struct {
-	encoding.CodecV2
-	refusal error // gRPC passes only its text on
-}
-
-// Unmarshal implements encoding.CodecV2.
-func (c *watchCodec) Unmarshal(data mem.BufferSlice, into any) error {
-	whole := data.MaterializeToBuffer(mem.DefaultBufferPool())
-	defer whole.Free()
-	for rest, fields := whole.ReadOnlyData(), 0; len(rest) > 0; fields++ {
-		_, _, length := protowire.ConsumeField(rest)
-		if length < 0 {
-			return protowire.ParseError(length)
-		}
-		if fields > maxWatchEvents {
-			c.refusal = fmt.Errorf("%w: it has more than %d events", ErrTooLarge, maxWatchEvents)
-			return c.refusal
-		}
-		rest = rest[length:]
-	}
-	return c.CodecV2.Unmarshal(mem.BufferSlice{whole}, into)
-}
 
 // receive passes the next message on. Without fragments, a message has only whole revisions.
 func (f feed) receive(stream etcdserverpb.Watch_WatchClient, visit func([]Event) error) error {

@@ -6,7 +6,6 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"net"
 	"net/url"
 
 	"github.com/cozystack/etcd-operator/internal/hang"
@@ -19,26 +18,26 @@ var ErrHandshake = errors.New("handshake failed")
 type CertificateReader interface {
 	// Certificate returns the certificate that a client port or peer port presents to new connections. It returns an untrusted certificate
 	// together with ErrHandshake. No client certificate is needed to see it.
-	Certificate(ctx context.Context, endpoint string, config *tls.Config) (*x509.Certificate, error)
+	Certificate(ctx context.Context, t Target) (*x509.Certificate, error)
 }
 
 var _ CertificateReader = Adapter{}
 
 // Certificate implements CertificateReader.
-func (a Adapter) Certificate(ctx context.Context, endpoint string, config *tls.Config) (*x509.Certificate, error) {
+func (a Adapter) Certificate(ctx context.Context, t Target) (*x509.Certificate, error) {
 	defer hang.Watch(ctx)()
-	u, err := url.Parse(endpoint)
+	u, err := url.Parse(t.Endpoint)
 	if err != nil {
 		return nil, fmt.Errorf("parse endpoint: %w", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout+keepaliveTimeout)
 	defer cancel()
-	plain, err := a.connect(ctx, u.Host)
+	plain, err := a.connect(ctx, t, u.Host)
 	if err != nil {
 		return nil, fmt.Errorf("connect: %w: %w", ErrUnreachable, err)
 	}
 	defer plain.Close()
-	secured := tls.Client(plain, forHost(config, u.Hostname()))
+	secured := tls.Client(plain, forHost(t.TLS, u.Hostname()))
 	if err := secured.HandshakeContext(ctx); err != nil {
 		var untrusted *tls.CertificateVerificationError
 		if errors.As(err, &untrusted) && len(untrusted.UnverifiedCertificates) > 0 {
@@ -47,13 +46,6 @@ func (a Adapter) Certificate(ctx context.Context, endpoint string, config *tls.C
 		return nil, fmt.Errorf("%w: %w", ErrHandshake, err)
 	}
 	return secured.ConnectionState().PeerCertificates[0], nil
-}
-
-func (a Adapter) connect(ctx context.Context, address string) (net.Conn, error) {
-	if a.Connect != nil {
-		return a.Connect(ctx, address)
-	}
-	return (&net.Dialer{Timeout: connectTimeout}).DialContext(ctx, "tcp", address)
 }
 
 // forHost returns a copy of config with the server name host, unless config names another one.

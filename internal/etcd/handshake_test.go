@@ -46,7 +46,7 @@ func TestAHandshakeShowsTheCertificateThatIsInUse(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: c.roots}
-			shown, err := etcd.Adapter{}.Certificate(within(t, c.limit), c.endpoint, config)
+			shown, err := etcd.Adapter{}.Certificate(within(t, c.limit), etcd.Target{Endpoint: c.endpoint, TLS: config})
 			if !errors.Is(err, c.want) || (err == nil) != (c.shown && c.want == nil) {
 				t.Errorf("got %v, want %v", err, c.want)
 			}

@@ -23,8 +23,10 @@ func TestEveryKindOfCallSaysThatItHangs(t *testing.T) {
 		"read":      func(ctx context.Context) { _ = member.Read(ctx) },
 		"change":    func(ctx context.Context) { _ = member.Promote(ctx, 1) },
 		"version":   func(ctx context.Context) { _, _ = member.ClusterVersion(ctx) },
-		"handshake": func(ctx context.Context) { _, _ = silent.Certificate(ctx, url, nil) },
-		"metrics":   func(ctx context.Context) { _, _ = etcd.NewMetrics(silent.Connect).ConnectedPeers(ctx, url) },
+		"handshake": func(ctx context.Context) { _, _ = silent.Certificate(ctx, etcd.Target{Endpoint: url}) },
+		"metrics": func(ctx context.Context) {
+			_, _ = etcd.NewMetrics(silent).ConnectedPeers(ctx, etcd.Target{Endpoint: url})
+		},
 	} {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		for ctx.Err() == nil {

@@ -4,10 +4,10 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
+	"errors"
 	"fmt"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"google.golang.org/grpc/codes"
 )
 
 // keysPerPage is how many keys are read at once, if the answer is not too large.
@@ -77,7 +77,7 @@ func (c *client) readRange(ctx context.Context, next, end string, revision int64
 			page, err = etcd.Get(ctx, next, clientv3.WithRange(end), clientv3.WithRev(revision), clientv3.WithLimit(limit))
 			return err
 		})
-		if codeOf(err) == codes.ResourceExhausted && limit > 1 { // the answer exceeds maxAnswerBytes
+		if errors.Is(err, errOversized) && limit > 1 {
 			limit /= 2
 			continue
 		}
@@ -85,7 +85,7 @@ func (c *client) readRange(ctx context.Context, next, end string, revision int64
 			return fmt.Errorf("read keys: %w", err)
 		}
 		if revision == 0 {
-			revision = page.Header.Revision // read the later pages at the revision of the first page
+			revision = page.Header.GetRevision() // read the later pages at the revision of the first page
 		}
 		for _, kv := range page.Kvs {
 			next = string(kv.Key) + "\x00"

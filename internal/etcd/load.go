@@ -39,9 +39,9 @@ type Load struct {
 }
 
 // ReadCounters reads the counters of a member.
-func (m *Metrics) ReadCounters(ctx context.Context, metricsURL string) (c Counters, err error) {
-	err = m.read(ctx, metricsURL, func(answer *http.Response) error {
-		c, err = parseCounters(io.LimitReader(answer.Body, maxMetricsBytes), m.now())
+func (m *Metrics) ReadCounters(ctx context.Context, port Target) (c Counters, err error) {
+	err = m.read(ctx, port, func(answer *http.Response) error {
+		c, err = parseCounters(answer.Body, m.now())
 		return err
 	})
 	return c, err

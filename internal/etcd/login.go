@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"strings"
 	"sync"
 
@@ -25,6 +26,10 @@ type session struct {
 
 	mu      sync.Mutex
 	current string // token of the last login; empty before the first one
+}
+
+func (s *session) connect(ctx context.Context, address string) (net.Conn, error) {
+	return s.adapter.connect(ctx, s.target, address)
 }
 
 func (s *session) token() string {
@@ -108,19 +113,20 @@ func (s *session) login(ctx context.Context, conn grpc.ClientConnInterface) (tok
 	if refusedErrors[errorText(err)] != ErrLearnerRefuses { //nolint:errorlint // this very value
 		return token, err
 	}
-	for _, endpoint := range s.target.LoginAt {
-		if s.target.TLS != nil && !strings.HasPrefix(endpoint, "https:") {
+	for _, voter := range s.target.LoginAt {
+		if s.target.TLS != nil && !strings.HasPrefix(voter.Endpoint, "https:") {
 			continue
 		}
-		if token, err = s.loginAt(ctx, endpoint); err == nil || errors.Is(refusedErrors[errorText(err)], ErrAuthFailed) {
+		if token, err = s.loginAt(ctx, voter); err == nil || errors.Is(refusedErrors[errorText(err)], ErrAuthFailed) {
 			break
 		}
 	}
 	return token, err
 }
 
-func (s *session) loginAt(ctx context.Context, endpoint string) (token string, err error) {
-	voter, err := s.adapter.dial(Target{Endpoint: endpoint, TLS: s.target.TLS, MinPingInterval: s.target.MinPingInterval})
+func (s *session) loginAt(ctx context.Context, at Target) (token string, err error) {
+	at.TLS, at.MinPingInterval = s.target.TLS, s.target.MinPingInterval
+	voter, err := s.adapter.dial(at)
 	if err != nil {
 		return "", err
 	}

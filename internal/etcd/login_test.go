@@ -100,7 +100,7 @@ func TestAdapterLogsInAtAVoterForALearner(t *testing.T) {
 	if err := connect(t, target).ReadLocal(within(t, patience)); !errors.Is(err, etcd.ErrAuthRequired) {
 		t.Errorf("without a voter: got %v, want %v", err, etcd.ErrAuthRequired)
 	}
-	target.LoginAt = []string{"http://" + etcdtest.FreeAddress(t), "http://" + voter.serve(t, "127.0.0.1:0")}
+	target.LoginAt = []etcd.Target{{Endpoint: "http://" + etcdtest.FreeAddress(t)}, {Endpoint: "http://" + voter.serve(t, "127.0.0.1:0")}}
 	if err := connect(t, target).ReadLocal(within(t, patience)); err != nil || voter.logins.Load() != 1 {
 		t.Errorf("got %v after %d logins at the voter, want 1", err, voter.logins.Load())
 	}
@@ -124,11 +124,11 @@ func TestAdapterSendsNoPasswordToAVoterWithoutTLS(t *testing.T) {
 	learner, plain, voter := serverWithLogin(rpctypes.ErrGRPCUserEmpty), serverWith(nil), serverWith(nil)
 	learner.login = rpctypes.ErrGRPCNotSupportedForLearner
 	target := asRoot("https://"+learner.serve(t, "127.0.0.1:0", secured), "right")
-	target.TLS, target.LoginAt = client, []string{"http://" + plain.serve(t, "127.0.0.1:0")}
+	target.TLS, target.LoginAt = client, []etcd.Target{{Endpoint: "http://" + plain.serve(t, "127.0.0.1:0")}}
 	if err := connect(t, target).ReadLocal(within(t, patience)); !errors.Is(err, etcd.ErrAuthRequired) || plain.logins.Load() > 0 {
 		t.Errorf("got %v, and the password was sent without TLS %d times", err, plain.logins.Load())
 	}
-	target.LoginAt = append(target.LoginAt, "https://"+voter.serve(t, "127.0.0.1:0", secured))
+	target.LoginAt = append(target.LoginAt, etcd.Target{Endpoint: "https://" + voter.serve(t, "127.0.0.1:0", secured)})
 	if err := connect(t, target).ReadLocal(within(t, patience)); err != nil || plain.logins.Load() > 0 {
 		t.Errorf("with a voter that speaks TLS: got %v, and %d logins without TLS", err, plain.logins.Load())
 	}

@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -43,9 +44,9 @@ type Measurements struct {
 }
 
 // Measure reads the measurements of a member.
-func (m *Metrics) Measure(ctx context.Context, metricsURL string) (measured Measurements, err error) {
-	err = m.read(ctx, metricsURL, func(answer *http.Response) error {
-		measured, err = parseMeasurements(io.LimitReader(answer.Body, maxMetricsBytes))
+func (m *Metrics) Measure(ctx context.Context, port Target) (measured Measurements, err error) {
+	err = m.read(ctx, port, func(answer *http.Response) error {
+		measured, err = parseMeasurements(answer.Body)
 		measured.Clock, _ = http.ParseTime(answer.Header.Get("Date")) // stays zero if it is missing
 		return err
 	})
@@ -53,30 +54,32 @@ func (m *Metrics) Measure(ctx context.Context, metricsURL string) (measured Meas
 }
 
 // ReadText returns the metrics of a member as text.
-func (m *Metrics) ReadText(ctx context.Context, metricsURL string) (text []byte, err error) {
-	err = m.read(ctx, metricsURL, func(answer *http.Response) error {
-		text, err = io.ReadAll(io.LimitReader(answer.Body, maxMetricsBytes))
+func (m *Metrics) ReadText(ctx context.Context, port Target) (text []byte, err error) {
+	err = m.read(ctx, port, func(answer *http.Response) error {
+		text, err = io.ReadAll(answer.Body)
 		return err
 	})
 	return text, err
 }
 
 // read requests the metrics of a member.
-func (m *Metrics) read(ctx context.Context, metricsURL string, parse func(*http.Response) error) error {
+func (m *Metrics) read(ctx context.Context, port Target, parse func(*http.Response) error) error {
 	defer hang.Watch(ctx)()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, metricsURL+"/metrics", http.NoBody)
+	ctx, cancel := context.WithTimeout(ctx, time.Minute) // only a safeguard: the caller's context should end earlier
+	defer cancel()
+	answer, err := m.adapter.get(ctx, port, "/metrics")
 	if err != nil {
 		return fmt.Errorf("read metrics: %w", err)
 	}
-	answer, err := m.http.Do(request)
-	if err != nil {
-		return fmt.Errorf("read metrics: %w: %w", ErrUnreachable, err)
-	}
 	defer answer.Body.Close()
 	if answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("read metrics: %w: %s", ErrNoMetrics, answer.Status)
+		return fmt.Errorf("read metrics: %w: status %d", ErrNoMetrics, answer.StatusCode)
 	}
-	return parse(answer)
+	answer.Body = http.MaxBytesReader(nil, answer.Body, maxMetricsBytes)
+	if err = parse(answer); errors.As(err, new(*http.MaxBytesError)) {
+		return fmt.Errorf("read metrics: %w: the page has more than %d MiB", ErrNoMetrics, maxMetricsBytes>>20)
+	}
+	return err
 }
 
 func parseMeasurements(body io.Reader) (Measurements, error) {

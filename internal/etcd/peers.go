@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"net"
 	"net/http"
 	"slices"
 	"strconv"
@@ -28,7 +27,7 @@ const (
 	SilenceLimit = 10 * time.Second
 	// sampleLifetime is how long a member's samples are remembered.
 	sampleLifetime = time.Hour
-	// maxMetricsBytes limits how much of an answer is read. etcd's answers are well below 1 MiB.
+	// maxMetricsBytes limits a page. etcd's answers are well below 1 MiB.
 	maxMetricsBytes = 8 << 20
 	// maxParsedBytes limits the size of the metrics that are parsed. It has room for a line for each member that the cluster ever had.
 	maxParsedBytes = 256 << 10
@@ -39,53 +38,38 @@ var ErrNoMetrics = errors.New("the answer contains no metrics of an etcd member"
 
 // Metrics reads the metrics ports of members. It remembers earlier answers to see which counters still grow.
 type Metrics struct {
-	http http.Client
-	now  func() time.Time
+	adapter Adapter
+	now     func() time.Time
 
-	mu      sync.Mutex
-	samples map[counterKey]sample
+	mu    sync.Mutex
+	pages map[string]page // by endpoint
 }
 
-// counterKey identifies a counter: the member that receives messages, and the ID of the member that sends them.
-type counterKey struct {
-	metricsURL string
-	from       uint64
+// page is the last answer of a member.
+type page struct {
+	seen    time.Time
+	senders map[uint64]sample
 }
 
 // sample is the last value of a counter.
 type sample struct {
 	bytes float64
 	since time.Time // when the counter reached this value
-	seen  time.Time // when it was read last
 }
 
 var _ PeerReader = (*Metrics)(nil)
 
-// NewMetrics returns a Metrics that opens connections with connect, which gets host and port; nil means TCP. It uses no proxy, follows no
-// redirects and keeps no connections open.
-func NewMetrics(connect func(ctx context.Context, address string) (net.Conn, error)) *Metrics {
-	if connect == nil {
-		dialer := &net.Dialer{Timeout: connectTimeout}
-		connect = func(ctx context.Context, address string) (net.Conn, error) {
-			return dialer.DialContext(ctx, "tcp", address)
-		}
-	}
-	return &Metrics{now: clock.RealClock{}.Now, samples: map[counterKey]sample{}, http: http.Client{
-		Timeout:       time.Minute, // only a safeguard: the caller's context should end earlier
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		Transport: &http.Transport{
-			DialContext:       func(ctx context.Context, _, address string) (net.Conn, error) { return connect(ctx, address) },
-			DisableKeepAlives: true,
-		},
-	}}
+// NewMetrics returns a Metrics that connects as the adapter does.
+func NewMetrics(adapter Adapter) *Metrics {
+	return &Metrics{adapter: adapter, now: clock.RealClock{}.Now, pages: map[string]page{}}
 }
 
 // ConnectedPeers implements PeerReader.
-func (m *Metrics) ConnectedPeers(ctx context.Context, metricsURL string) (peers []uint64, err error) {
-	err = m.read(ctx, metricsURL, func(answer *http.Response) error {
-		received, err := parseReceived(io.LimitReader(answer.Body, maxMetricsBytes))
+func (m *Metrics) ConnectedPeers(ctx context.Context, port Target) (peers []uint64, err error) {
+	err = m.read(ctx, port, func(answer *http.Response) error {
+		received, err := parseReceived(answer.Body)
 		if err == nil {
-			peers = m.recentSenders(metricsURL, received)
+			peers = m.recentSenders(port.Endpoint, received)
 		}
 		return err
 	})
@@ -93,24 +77,24 @@ func (m *Metrics) ConnectedPeers(ctx context.Context, metricsURL string) (peers 
 }
 
 // recentSenders returns the members whose counters have grown recently. A counter that is seen for the first time counts as grown.
-func (m *Metrics) recentSenders(metricsURL string, received map[uint64]float64) []uint64 {
+func (m *Metrics) recentSenders(endpoint string, received map[uint64]float64) []uint64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	now := m.now()
+	last, next := m.pages[endpoint], page{seen: now, senders: map[uint64]sample{}}
 	var peers []uint64
 	for from, bytes := range received {
-		key := counterKey{metricsURL, from}
-		s, known := m.samples[key]
+		s, known := last.senders[from]
 		if !known || s.bytes != bytes {
 			s = sample{bytes: bytes, since: now}
 		}
-		s.seen = now
-		m.samples[key] = s
+		next.senders[from] = s
 		if now.Sub(s.since) < SilenceLimit {
 			peers = append(peers, from)
 		}
 	}
-	maps.DeleteFunc(m.samples, func(_ counterKey, s sample) bool { return now.Sub(s.seen) > sampleLifetime })
+	m.pages[endpoint] = next
+	maps.DeleteFunc(m.pages, func(_ string, p page) bool { return now.Sub(p.seen) > sampleLifetime })
 	slices.Sort(peers)
 	return peers
 }

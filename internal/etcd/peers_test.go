@@ -44,7 +44,7 @@ func TestConnectedPeersAreReadFromTheMetricsOfAMember(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			server := httptest.NewServer(tc.answer)
 			defer server.Close()
-			got, err := etcd.NewMetrics(nil).ConnectedPeers(t.Context(), server.URL)
+			got, err := etcd.NewMetrics(etcd.Adapter{}).ConnectedPeers(t.Context(), etcd.Target{Endpoint: server.URL})
 			if !errors.Is(err, tc.err) || !slices.Equal(got, tc.want) {
 				t.Errorf("got %x and %v, want %x and %v", got, err, tc.want, tc.err)
 			}

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -87,7 +88,8 @@ func TestPoolSharesAConnectionOnlyBetweenEqualTargets(t *testing.T) {
 		"another endpoint":            {func(t *etcd.Target) { t.Endpoint = "https://b:2379" }, false},
 		"another user":                {func(t *etcd.Target) { t.Username = "reader" }, false},
 		"another password":            {func(t *etcd.Target) { t.Password = etcd.NewSecret("changed") }, false},
-		"other voters for logins":     {func(t *etcd.Target) { t.LoginAt = []string{"https://b:2379"} }, false},
+		"other voters for logins":     {func(t *etcd.Target) { t.LoginAt = []etcd.Target{{Endpoint: "https://b:2379"}} }, false},
+		"another Pod":                 {func(t *etcd.Target) { t.Pod.Namespace = "other" }, false},
 		"another ping interval":       {func(t *etcd.Target) { t.MinPingInterval = time.Minute }, false},
 		"another client certificate":  {func(t *etcd.Target) { t.TLS = material("ca", "renewed") }, false},
 		"another CA":                  {func(t *etcd.Target) { t.TLS = material("rotated", "leaf") }, false},
@@ -177,5 +179,18 @@ func wantRead(t *testing.T, c etcd.Client) {
 	t.Helper()
 	if err := c.Read(t.Context()); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestPoolKeepsOnlyTheLatestUnusedConnectionsOfAGroup(t *testing.T) {
+	pool, dialer, _ := newPool()
+	dial(t, pool, etcd.Target{Endpoint: "http://in-use:2379", Group: "join"})
+	for port := range 100 {
+		_ = dial(t, pool, etcd.Target{Endpoint: fmt.Sprint("http://a:", port), Group: "join"}).Close()
+	}
+	for i, c := range dialer.conns {
+		if isKept := i == 0 || i > 100-31; c.closed.Load() == isKept {
+			t.Errorf("connection %d: closed is %t", i, c.closed.Load())
+		}
 	}
 }

@@ -3,7 +3,6 @@ package etcd
 import (
 	"context"
 	"fmt"
-	"io"
 	"net/http"
 	"strconv"
 )
@@ -19,9 +18,9 @@ type Progress struct {
 }
 
 // Progress implements PeerReader.
-func (m *Metrics) Progress(ctx context.Context, metricsURL string) (p Progress, err error) {
-	err = m.read(ctx, metricsURL, func(answer *http.Response) error {
-		families, err := parseFamilies(io.LimitReader(answer.Body, maxMetricsBytes), idMetric, appliedMetric)
+func (m *Metrics) Progress(ctx context.Context, port Target) (p Progress, err error) {
+	err = m.read(ctx, port, func(answer *http.Response) error {
+		families, err := parseFamilies(answer.Body, idMetric, appliedMetric)
 		if err != nil {
 			return err
 		}

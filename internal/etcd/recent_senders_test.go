@@ -9,7 +9,7 @@ import (
 // The cases are successive readings of the leader's metrics. A member counts as connected until its counter has stayed the same for 10 s.
 func TestAMemberThatSendsNothingIsNotConnected(t *testing.T) {
 	now := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
-	m := NewMetrics(nil)
+	m := NewMetrics(Adapter{})
 	m.now = func() time.Time { return now }
 	for _, tc := range []struct {
 		name     string
@@ -29,7 +29,17 @@ func TestAMemberThatSendsNothingIsNotConnected(t *testing.T) {
 		}
 	}
 	now = now.Add(2 * time.Hour)
-	if m.recentSenders("http://other", nil); len(m.samples) != 0 {
-		t.Errorf("%d samples are still remembered although their member is not read any more", len(m.samples))
+	if m.recentSenders("http://other", nil); len(m.pages) != 1 {
+		t.Errorf("%d pages are remembered although only one member is still read", len(m.pages))
+	}
+}
+
+func TestOnlyTheSendersOfTheLastPageAreRemembered(t *testing.T) {
+	m := NewMetrics(Adapter{})
+	for sender := range uint64(100) {
+		m.recentSenders("http://leader", map[uint64]float64{sender: 1})
+	}
+	if got := len(m.pages["http://leader"].senders); got != 1 {
+		t.Errorf("%d senders are remembered", got)
 	}
 }

@@ -10,15 +10,21 @@ import (
 type Target struct {
 	Endpoint string // URL of the client port
 	Address  string // host and port to connect to instead of those of Endpoint, whose name TLS still verifies
+	Pod      Pod    // to connect to instead of the host of Endpoint
 	TLS      *tls.Config
 	Username string // empty: no user, or the one that the client certificate names
 	Password Secret
-	// LoginAt are the endpoints of voters. A learner does not accept logins, but it accepts the tokens that a voter has issued since the
-	// learner joined.
-	LoginAt []string
+	// LoginAt are voters, with Endpoint and Pod. A learner does not accept logins, but it accepts the tokens that a voter has issued
+	// since the learner joined.
+	LoginAt []Target
+	// Group names targets that others choose, so that a Pool keeps only the latest of their connections.
+	Group string
 	// MinPingInterval is the shortest interval at which the member allows pings. Zero means etcd's default, 5 s.
 	MinPingInterval time.Duration
 }
+
+// Pod names the Pod of a member.
+type Pod struct{ Namespace, Name string }
 
 // HasCertificate reports whether the client has a certificate to show.
 func (t Target) HasCertificate() bool {

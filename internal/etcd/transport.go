@@ -27,18 +27,16 @@ const (
 	readPause    = 25 * time.Millisecond
 	// idleTimeout closes the transport of an unused connection.
 	idleTimeout = 5 * time.Minute
-	// maxAnswerBytes and maxHeaderBytes keep a fake member from filling the operator's memory. etcd's own answers are far smaller.
-	maxAnswerBytes = 16 << 20
-	maxHeaderBytes = 64 << 10
-	// windowBytes is how much a member may send ahead. It suits snapshots, and takes no memory while it is unused. With a window
-	// that is not fixed, gRPC would ping the member after each message.
-	windowBytes = 4 << 20
+	// windowBytes is how much a member may send ahead of an answer that is being read, and streamWindowBytes the same for snapshots and
+	// watches. With a window that is not fixed, gRPC would ping the member after each message.
+	windowBytes       = 64 << 10
+	streamWindowBytes = 4 << 20
 )
 
 // dialOptions describe the connections of all programs. The operator keeps thousands open, so an idle one holds no buffer of gRPC.
 func dialOptions(scheme string, s *session) []grpc.DialOption {
 	options := []grpc.DialOption{
-		grpc.WithContextDialer(s.adapter.connect),
+		grpc.WithContextDialer(s.connect),
 		grpc.WithNoProxy(),
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: maxReconnectDelay},
@@ -50,12 +48,12 @@ func dialOptions(scheme string, s *session) []grpc.DialOption {
 		}),
 		grpc.WithIdleTimeout(idleTimeout),
 		grpc.WithStaticStreamWindowSize(windowBytes),
-		grpc.WithStaticConnWindowSize(windowBytes),
+		grpc.WithStaticConnWindowSize(streamWindowBytes),
 		grpc.WithMaxHeaderListSize(maxHeaderBytes),
-		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxAnswerBytes)),
+		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxDataBytes)),
 		grpc.WithDisableRetry(), // gRPC still resends a request that the member has provably not processed
 		grpc.WithStatsHandler(sentMarker{}),
-		grpc.WithChainUnaryInterceptor(repeatReads, s.intercept),
+		grpc.WithChainUnaryInterceptor(repeatReads, s.intercept, checkAnswers),
 	}
 	if scheme == "http" { // gRPC lends a plain socket a buffer only while it has data
 		return append(options, grpc.WithTransportCredentials(insecure.NewCredentials()))

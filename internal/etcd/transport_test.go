@@ -235,14 +235,3 @@ func TestAStoppingMemberDoesNotWaitForAnIdleConnection(t *testing.T) {
 		}
 	})
 }
-
-func TestOnlyAHugeAnswerIsRefused(t *testing.T) {
-	onWire(t, 0, func(t *testing.T, w *wire) {
-		for size, fits := range map[int]bool{8 << 20: true, 17 << 20: false} {
-			w.answer = func() (any, error) { return &pb.StatusResponse{Version: string(make([]byte, size))}, nil }
-			if _, err := w.Status(t.Context()); (err == nil) != fits {
-				t.Errorf("an answer of %d bytes: %v", size, err)
-			}
-		}
-	})
-}

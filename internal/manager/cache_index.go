@@ -41,6 +41,7 @@ type indexName struct {
 }
 
 func newIndexedCache(cfg *rest.Config, o cache.Options) (cache.Cache, error) {
+	o.NewInformer = newInformer
 	plain, err := cache.New(cfg, o)
 	return &indexedCache{Cache: plain, scheme: o.Scheme}, err
 }

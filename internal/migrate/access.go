@@ -126,7 +126,7 @@ func (c *command) reach(ctx context.Context, address string) (net.Conn, error) {
 }
 
 func (c *command) reachPod(ctx context.Context, pod types.NamespacedName, port string) (net.Conn, error) {
-	return c.forwarder.Connect(ctx, net.JoinHostPort(resource.Host(pod.Name, "any", pod.Namespace), port))
+	return c.forwarder.ConnectPod(ctx, etcd.Pod(pod), port)
 }
 
 // call makes requests to one member, within answerTimeout.
@@ -151,16 +151,7 @@ func (r reader) quotaOf(ctx context.Context, target etcd.Target, status etcd.Sta
 	}
 	ctx, end := context.WithTimeout(ctx, answerTimeout)
 	defer end()
-	metrics := etcd.NewMetrics(func(ctx context.Context, address string) (net.Conn, error) {
-		conn, err := adapter.Connect(ctx, address)
-		if err != nil || !resource.IsSecure(target.Endpoint) {
-			return conn, err
-		}
-		config := target.TLS.Clone()
-		config.ServerName, _ = splitURL(target.Endpoint)
-		return tls.Client(conn, config), nil
-	})
-	text, _ := metrics.ReadText(ctx, strings.Replace(target.Endpoint, "https:", "http:", 1)) // the connection has TLS already
+	text, _ := etcd.NewMetrics(adapter).ReadText(ctx, target)
 	found := quotaMetric.FindSubmatch(text)
 	if found == nil {
 		return 0

@@ -129,7 +129,7 @@ func (c *command) connect() error {
 	if err != nil {
 		return err
 	}
-	c.reader, c.forwarder = reader{kubernetes, etcd.Adapter{Connect: forwarder.Connect}}, forwarder
+	c.reader, c.forwarder = reader{kubernetes, forwarder.Adapter()}, forwarder
 	return nil
 }
 

@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
+	"github.com/sourcegraph/conc"
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -56,7 +56,7 @@ func (o *Observer) queryMembers(ctx context.Context, s *State) {
 // querySurvivors reads the status of members in memory that cannot check the operator's password without a quorum. A recovery has to know
 // which of them has the newest data. The operator's certificate is enough for that, as it is for the successor.
 func (o *Observer) querySurvivors(ctx context.Context, s *State) {
-	var wg sync.WaitGroup
+	var wg conc.WaitGroup
 	for _, m := range s.membersAndSpares() {
 		if m.Answer.Status != nil || m.Answer.Client == nil || !cannotPause(m) || !s.Cluster.Status.AuthEnabled {
 			continue
@@ -82,7 +82,7 @@ func (o *Observer) queryStatus(ctx context.Context, target etcd.Target) Answer {
 }
 
 func (o *Observer) queryEach(ctx context.Context, s *State, members []*Member) {
-	var wg sync.WaitGroup
+	var wg conc.WaitGroup
 	for _, m := range members {
 		if !isRunning(m.Pod) || isRemoved(m.Object) {
 			m.Answer.Err = errNotRunning
@@ -141,7 +141,7 @@ func (o *Observer) queryLeader(ctx context.Context, s *State) {
 	if o.Peers == nil || leader == nil || !slices.ContainsFunc(s.Members, isSilentVoter) {
 		return
 	}
-	heard, err := o.Peers.ConnectedPeers(ctx, MetricsURL(leader.Object))
+	heard, err := o.Peers.ConnectedPeers(ctx, MetricsPort(leader.Object))
 	if err != nil {
 		return
 	}
@@ -293,10 +293,13 @@ func isPodReady(p *corev1.Pod) bool {
 	return false
 }
 
-// MetricsURL returns the URL of a member's metrics port, for use within the same Kubernetes cluster.
-func MetricsURL(m *v1alpha2.EtcdMember) string {
-	return resource.MetricsURL(m)
+// MetricsPort returns how to reach the metrics of a member.
+func MetricsPort(m *v1alpha2.EtcdMember) etcd.Target {
+	return etcd.Target{Endpoint: resource.MetricsURL(m), Pod: PodOf(m)}
 }
+
+// PodOf returns the Pod of a member. Connections go there, whatever a URL of the member says.
+func PodOf(m *v1alpha2.EtcdMember) etcd.Pod { return etcd.Pod{Namespace: m.Namespace, Name: m.Name} }
 
 // ClientURL returns the URL of a member for clients within the same Kubernetes cluster.
 func ClientURL(m *v1alpha2.EtcdMember) string { return clientURL(m) }

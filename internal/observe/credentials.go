@@ -53,7 +53,19 @@ func (o *Observer) readDeclaredPassword(ctx context.Context, c *v1alpha2.EtcdClu
 	if err := o.Live.Get(ctx, key, &secret); err != nil {
 		return nil, fmt.Errorf("get the password of root: %w", err)
 	}
-	return []string{string(secret.Data[resource.PasswordKey(c.Spec.Auth.RootPasswordKey)])}, nil
+	entry := resource.PasswordKey(c.Spec.Auth.RootPasswordKey)
+	if hasOtherPurpose(secret.Type) || entry == corev1.TLSPrivateKeyKey {
+		return nil, fmt.Errorf("the key %s of Secret %s (type %s) is no password: give root a Secret of its own", entry, secret.Name, secret.Type)
+	}
+	return []string{string(secret.Data[entry])}, nil
+}
+
+// hasOtherPurpose reports whether Secrets of a type hold tokens or keys. A join would send their content to an endpoint of the user's choice.
+func hasOtherPurpose(t corev1.SecretType) bool {
+	return slices.Contains([]corev1.SecretType{
+		corev1.SecretTypeServiceAccountToken, corev1.SecretTypeBootstrapToken, corev1.SecretTypeDockercfg, corev1.SecretTypeDockerConfigJson,
+		corev1.SecretTypeSSHAuth, "helm.sh/release.v1",
+	}, t)
 }
 
 // RootPassword returns the most likely password of root. It is empty if there is none, or if it could not be read.
@@ -74,7 +86,7 @@ func (o *Observer) loginTargets(s *State, m *Member) (all []etcd.Target, err err
 	}
 	t.Username = etcd.Root
 	if !m.Object.Spec.Bootstrap && !m.Object.Status.IsVoter { // a learner accepts only tokens that a voter issued
-		t.LoginAt = s.voterURLs(o.ClientURL)
+		t.LoginAt = o.runningVoters(s)
 	}
 	for _, password := range s.passwords {
 		t.Password = etcd.NewSecret(password)
@@ -83,14 +95,15 @@ func (o *Observer) loginTargets(s *State, m *Member) (all []etcd.Target, err err
 	return all, nil
 }
 
-func (s *State) voterURLs(url func(*v1alpha2.EtcdMember) string) (all []string) {
+func (o *Observer) runningVoters(s *State) (all []etcd.Target) {
 	for _, m := range s.Members {
+		voter := etcd.Target{Endpoint: o.ClientURL(asRunning(m)), Pod: PodOf(m.Object)}
 		switch {
 		case !m.Object.Status.IsVoter || !isRunning(m.Pod):
 		case s.summaryOf(m).Healthy:
-			all = slices.Insert(all, 0, url(asRunning(m)))
+			all = slices.Insert(all, 0, voter)
 		default: // a voter on a dead node would use up the time for the login
-			all = append(all, url(asRunning(m)))
+			all = append(all, voter)
 		}
 	}
 	return all

@@ -100,7 +100,7 @@ func TestPasswordsAreTriedInOrderAndOnlyOverTLS(t *testing.T) {
 	var passwords []string
 	for _, target := range targets {
 		passwords = append(passwords, target.Password.Reveal())
-		if target.Username != "root" || !slices.Equal(target.LoginAt, []string{ClientURL(voter.Object)}) {
+		if target.Username != "root" || len(target.LoginAt) != 1 || target.LoginAt[0].Pod != PodOf(voter.Object) {
 			t.Errorf("got %v with logins at %v", target, target.LoginAt)
 		}
 	}

@@ -121,7 +121,7 @@ func (s *State) problemAt(c *contact) plan.Verdict {
 	switch {
 	case errors.Is(c.Err, consent.ErrNotAllowed):
 		return plan.Verdict{Holds: true, Reason: "JoinNotAllowed", Message: c.Err.Error()}
-	case errors.Is(c.Err, errForeignEtcd), errors.Is(c.Err, errTwin):
+	case errors.Is(c.Err, errForeignEtcd), errors.Is(c.Err, errTwin), errors.Is(c.Err, etcd.ErrBadAnswer):
 		return rejected(c.Err.Error())
 	case errors.Is(c.Err, errNoCertificates) && !hasTLS:
 		return rejected("set spec.tls.client, with the CA of the outside members")
@@ -142,7 +142,7 @@ func (s *State) OutsideStatus() []v1alpha2.OutsideMember {
 	all := slices.Clone(s.joinRecord().Members)
 	for _, m := range s.join.members {
 		if m.located && s.recordOf(m.entry).PeerURL == "" {
-			all = append(all, v1alpha2.OutsideMember{PeerURL: peerURLOf(m.entry)})
+			all = append(all, v1alpha2.OutsideMember{PeerURL: peerURLOf(m.entry), Remote: m.remote})
 		}
 	}
 	listed := s.buildOutside()

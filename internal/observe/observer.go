@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/consent"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -34,9 +35,9 @@ type Observer struct {
 	// Timeout limits how long a member may take to answer. Zero selects the operator's own limits, which are short because
 	// it runs close to the members.
 	Timeout time.Duration
-	// Locate returns the address at which a cluster in a namespace may reach a URL of the etcd that it joins, and Certificates reads
-	// what such a peer presents. Without Locate, the health of outside members comes from the status.
-	Locate       func(ctx context.Context, namespace, url string) (string, error)
+	// Locator says where a cluster in a namespace may reach the etcd that it joins, and Certificates reads what such a peer
+	// presents. Without Locator, the health of outside members comes from the status.
+	Locator      func(namespace string) consent.Locator
 	Certificates etcd.CertificateReader
 	// AllowCustomization lets clusters have own images, flags and variables.
 	AllowCustomization bool

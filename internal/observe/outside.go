@@ -1,17 +1,14 @@
 package observe
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
-	"sync"
+
+	"github.com/sourcegraph/conc"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/consent"
@@ -19,14 +16,18 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// maxOutside limits the client URLs and the members that one observation checks. The member list comes from others.
-const maxOutside = 32
+// The member list comes from others, so all work that follows from it has a limit.
+const (
+	maxOutside  = 32 // client URLs, members and peer URLs that one observation checks
+	maxRecorded = 64 // members in the status, with those that were removed
+)
 
 var errTwin = errors.New("it has the ID of this cluster, but not its history, as after a start on an empty volume: keep clients away")
 
 // joinState is what one observation has read about the outside members.
 type joinState struct {
 	queried  bool
+	locate   consent.Locator
 	contacts []*contact
 	members  []outsideMember // in etcd's member list
 	barred   string
@@ -43,13 +44,14 @@ type contact struct {
 type outsideMember struct {
 	entry   *etcd.Member
 	located bool // the cluster may use its peer URLs
+	remote  bool // none of them leads into the cluster's namespace
 	unheard bool // by the leader
 }
 
 // queryOutside queries the known client URLs of the running cluster that the members join.
 func (o *Observer) queryOutside(ctx context.Context, s *State) {
 	c := s.Cluster
-	if o.Locate == nil || !resource.IsJoining(c) || c.Status.ClusterID == "" && !resource.CanSecure(c) {
+	if o.Locator == nil || !resource.IsJoining(c) || c.Status.ClusterID == "" && !resource.CanSecure(c) {
 		return
 	}
 	urls := slices.Clone(c.Spec.Join.Endpoints)
@@ -61,14 +63,14 @@ func (o *Observer) queryOutside(ctx context.Context, s *State) {
 	for _, m := range resource.ListedOutside(c) {
 		urls = append(urls, m.ClientURL)
 	}
-	s.join.queried = true
+	s.join.queried, s.join.locate = true, o.Locator(c.Namespace)
 	o.queryURLs(ctx, s, urls)
 }
 
 // queryURLs queries those URLs in parallel that this observation has not tried. It uses only the schemes of the endpoints, because an
 // endpoint without TLS is the consent to send the password unencrypted.
 func (o *Observer) queryURLs(ctx context.Context, s *State, urls []string) {
-	var wg sync.WaitGroup
+	var wg conc.WaitGroup
 	for _, u := range urls {
 		hasScheme := func(endpoint string) bool { return resource.IsSecure(endpoint) == resource.IsSecure(u) }
 		if u == "" || s.join.contactAt(u) != nil || len(s.join.contacts) >= maxOutside ||
@@ -88,7 +90,7 @@ func (o *Observer) queryURLs(ctx context.Context, s *State, urls []string) {
 }
 
 func (o *Observer) queryContact(ctx context.Context, s *State, c *contact) error {
-	target, err := o.outsideTarget(ctx, s, c.url)
+	target, err := s.outsideTarget(ctx, c.url)
 	if err != nil {
 		return err
 	}
@@ -118,11 +120,15 @@ func (o *Observer) queryContact(ctx context.Context, s *State, c *contact) error
 	return err
 }
 
-func (o *Observer) outsideTarget(ctx context.Context, s *State, endpoint string) (t etcd.Target, err error) {
-	if t.Address, err = o.locate(ctx, s, endpoint); err != nil {
+func (s *State) outsideTarget(ctx context.Context, endpoint string) (t etcd.Target, err error) {
+	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
+	defer cancel()
+	place, err := s.join.locate(ctx, endpoint)
+	if err != nil {
 		return t, err
 	}
-	if t.Endpoint = endpoint; resource.IsSecure(endpoint) {
+	t = etcd.Target{Endpoint: endpoint, Address: place.Address, Group: string(s.Cluster.UID)}
+	if resource.IsSecure(endpoint) {
 		if t.TLS = s.ClientTLS; t.TLS == nil {
 			return t, cmp.Or(s.tlsError, errNoCertificates)
 		}
@@ -131,12 +137,6 @@ func (o *Observer) outsideTarget(ctx context.Context, s *State, endpoint string)
 		t.Username, t.Password = etcd.Root, etcd.NewSecret(s.passwords[0])
 	}
 	return t, nil
-}
-
-func (o *Observer) locate(ctx context.Context, s *State, endpoint string) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
-	defer cancel()
-	return o.Locate(ctx, s.Cluster.Namespace, endpoint)
 }
 
 // isTwin recognizes outside members that have formed a cluster again with their first flags. Its cluster ID and member IDs are the same.
@@ -160,7 +160,7 @@ func (o *Observer) matchOutside(ctx context.Context, s *State) {
 	}
 	var untried []string
 	for i := range s.MemberList.Members {
-		if e := &s.MemberList.Members[i]; s.isOutside(e) && len(s.join.members) < maxOutside {
+		if e := &s.MemberList.Members[i]; s.isOutside(e) {
 			s.join.members = append(s.join.members, outsideMember{entry: e})
 			if s.join.contactOf(e.ID) == nil {
 				untried = append(untried, s.clientURLsOf(e)...)
@@ -191,46 +191,6 @@ func (s *State) clientURLsOf(e *etcd.Member) []string {
 	return append([]string{s.recordOf(e).ClientURL}, e.ClientURLs...)
 }
 
-// checkPeers checks the peer URLs to which a new member would connect. That of a recorded member may have no address while it is stopped.
-func (o *Observer) checkPeers(ctx context.Context, s *State) {
-	for i := range s.join.members {
-		m := &s.join.members[i]
-		for _, peer := range m.entry.PeerURLs {
-			address, err := o.locate(ctx, s, peer)
-			if err != nil && (!errors.Is(err, consent.ErrNoAddress) || s.recordOf(m.entry).PeerURL == "") {
-				s.join.barred = "the peer URL " + err.Error()
-				return
-			}
-			if err == nil && s.Cluster.Status.ClusterID == "" && s.join.mismatch == "" {
-				s.join.mismatch = o.peerMismatch(ctx, s.Cluster, peer, address)
-			}
-		}
-		m.located = true
-	}
-}
-
-// peerMismatch compares the certificate at a peer URL with the spec. The port may be closed to the operator: a mismatch then shows as a
-// learner that does not start.
-func (o *Observer) peerMismatch(ctx context.Context, c *v1alpha2.EtcdCluster, peer, address string) string {
-	u, err := url.Parse(peer)
-	if err != nil || !resource.IsSecure(peer) {
-		return ""
-	}
-	trusted, unread := readPlaneTrust(ctx, o.Live, c, resource.PeerPlane, resource.BundleOf(c, resource.PeerPlane))
-	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
-	defer cancel()
-	config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: trusted.Pool(), ServerName: u.Hostname()}
-	switch shown, err := o.Certificates.Certificate(ctx, "https://"+address, config); {
-	case shown == nil:
-	case c.Spec.Join.PeerAutoTLS && !bytes.Equal(shown.RawIssuer, shown.RawSubject):
-		return peer + " has a certificate of a CA: create the EtcdCluster with that CA in tls.peer, instead of join.peerAutoTLS"
-	case unread == nil && (errors.As(err, &x509.UnknownAuthorityError{}) || errors.As(err, &x509.HostnameError{})):
-		return "the CA of tls.peer has not issued a certificate for " + peer + ": use the CA of the outside members or, if they use " +
-			"--peer-auto-tls, create the EtcdCluster with join.peerAutoTLS"
-	}
-	return ""
-}
-
 // findStopped asks the leader which outside members it hears. It also asks while all answer, because the result needs an earlier sample.
 func (o *Observer) findStopped(ctx context.Context, s *State) {
 	leader := s.Leader()
@@ -239,7 +199,7 @@ func (o *Observer) findStopped(ctx context.Context, s *State) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
-	heard, err := o.Peers.ConnectedPeers(ctx, MetricsURL(leader.Object))
+	heard, err := o.Peers.ConnectedPeers(ctx, MetricsPort(leader.Object))
 	for i, m := range s.join.members {
 		s.join.members[i].unheard = err == nil && !slices.Contains(heard, m.entry.ID)
 	}

@@ -95,7 +95,7 @@ func requiresClientCertificates(m *Member) bool {
 // memberTarget returns how to connect to a member.
 func (o *Observer) memberTarget(s *State, m *Member) (etcd.Target, error) {
 	object := asRunning(m)
-	t := etcd.Target{Endpoint: o.ClientURL(object), MinPingInterval: resource.MinPingInterval(object.Spec.Options)}
+	t := etcd.Target{Endpoint: o.ClientURL(object), Pod: PodOf(object), MinPingInterval: resource.MinPingInterval(object.Spec.Options)}
 	if !speaksTLS(object) {
 		return t, nil
 	}

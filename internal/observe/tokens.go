@@ -16,7 +16,7 @@ func (o *Observer) queryLockedLearners(ctx context.Context, s *State) {
 		if o.Peers == nil || m.Entry == nil || !m.Entry.Learner || !errors.Is(m.Answer.Err, etcd.ErrAuthRequired) || !s.hasOtherTokens(m) {
 			continue
 		}
-		p, err := o.Peers.Progress(ctx, MetricsURL(m.Object))
+		p, err := o.Peers.Progress(ctx, MetricsPort(m.Object))
 		if err != nil || p.MemberID != m.Entry.ID || !p.HasLeader {
 			continue
 		}

@@ -68,7 +68,7 @@ func New(s Settings, a Surroundings) *Operator {
 func newObserver(s Settings, a Surroundings) *observe.Observer {
 	observer := &observe.Observer{
 		Cached: a.Client, Live: a.Live, Recent: utilcache.NewExpiringWithClock(a.Clock), Now: a.Clock.Now,
-		Dialer: a.Dialer, Peers: a.Peers, Certificates: a.Certificates, Locate: a.Locate, ReadFetch: a.ReadFetch,
+		Dialer: a.Dialer, Peers: a.Peers, Certificates: a.Certificates, Locator: a.Locator, ReadFetch: a.ReadFetch,
 		ClientURL: observe.ClientURL, AllowCustomization: s.AllowCustomization,
 	}
 	if s.CanWatchNodes() {

@@ -5,14 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-var errNoAddress = errors.New("the Pod has no IP address yet")
+var errNoAddress = errors.New("the Pod has no IP address")
 
 // podDialer connects to members at the IP addresses of their Pods, without DNS. A DNS server may cache a missing name
 // or an old address for 30 s, and a new Pod would count as down for that time.
@@ -21,22 +23,22 @@ type podDialer struct {
 	tcp  net.Dialer
 }
 
-// connect connects to address, which is a host and a port. If the host is the DNS name of a member, it uses the IP address of that
-// member's Pod instead.
-func (d *podDialer) connect(ctx context.Context, address string) (net.Conn, error) {
-	host, port, err := net.SplitHostPort(address)
-	if err != nil {
-		return nil, fmt.Errorf("parse the address of a member: %w", err)
+// connectPod connects to a port of a Pod. The address of a Pod that has ended may be that of another one by now.
+func (d *podDialer) connectPod(ctx context.Context, name etcd.Pod, port string) (net.Conn, error) {
+	key, pod := client.ObjectKey(name), &corev1.Pod{}
+	if err := d.pods.Get(ctx, key, pod, client.UnsafeDisableDeepCopy); err != nil {
+		return nil, fmt.Errorf("read the address of Pod %s: %w", key, err)
 	}
-	if name, ok := resource.PodOfHost(host); ok {
-		pod := &corev1.Pod{}
-		if err := d.pods.Get(ctx, name, pod, client.UnsafeDisableDeepCopy); err != nil {
-			return nil, fmt.Errorf("read the address of Pod %s: %w", name, err)
-		}
-		if pod.Status.PodIP == "" {
-			return nil, fmt.Errorf("connect to Pod %s: %w", name, errNoAddress)
-		}
-		host = pod.Status.PodIP
+	if pod.Status.PodIP == "" || resource.HasEnded(pod) {
+		return nil, fmt.Errorf("connect to Pod %s: %w", key, errNoAddress)
 	}
-	return d.tcp.DialContext(ctx, "tcp", net.JoinHostPort(host, port))
+	return d.tcp.DialContext(ctx, "tcp", net.JoinHostPort(pod.Status.PodIP, port))
+}
+
+// connectAddress connects to an IP address and port that package consent has allowed. It refuses names, which could lead anywhere.
+func (d *podDialer) connectAddress(ctx context.Context, address string) (net.Conn, error) {
+	if _, err := netip.ParseAddrPort(address); err != nil {
+		return nil, fmt.Errorf("connect to %q, which is neither a Pod nor an IP address: %w", address, err)
+	}
+	return d.tcp.DialContext(ctx, "tcp", address)
 }

@@ -47,8 +47,8 @@ type Surroundings struct {
 	Dialer       etcd.Dialer
 	Peers        etcd.PeerReader
 	Certificates etcd.CertificateReader
-	// Locate returns the address at which a cluster in a namespace may reach a URL of the etcd that it joins.
-	Locate func(ctx context.Context, namespace, url string) (string, error)
+	// Locator says, for one observation, where a cluster in a namespace may reach the etcd that it joins.
+	Locator func(namespace string) consent.Locator
 
 	// ReadProgress and ReadFetch ask the agent in a Pod. If they are nil, nobody asks.
 	ReadProgress func(ctx context.Context, ip string) (*v1alpha2.SnapshotProgress, error)
@@ -73,8 +73,8 @@ type Process struct {
 func (p Process) Surroundings() Surroundings {
 	now := clock.RealClock{}
 	pods := &podDialer{pods: p.Manager.GetClient(), tcp: net.Dialer{Timeout: dialTimeout}}
-	members := etcd.Adapter{Connect: pods.connect}
-	gate := &consent.Gate{Rules: p.JoinRules, Pods: p.Manager.GetAPIReader(), Resolver: net.DefaultResolver}
+	members := etcd.Adapter{ConnectPod: pods.connectPod, Connect: pods.connectAddress}
+	gate := &consent.Gate{Rules: p.JoinRules, Live: p.Manager.GetAPIReader(), Resolver: net.DefaultResolver}
 	archivers := &schedule.Monitor{Clock: now, Ask: schedule.AskArchiver}
 	return Surroundings{
 		Client:        p.Manager.GetClient(),
@@ -86,9 +86,9 @@ func (p Process) Surroundings() Surroundings {
 		Recorder:      NewRecorder(p.Manager),
 		Meter:         p.Meter,
 		Dialer:        etcd.NewPool(members, now, idleConnectionTimeout),
-		Peers:         etcd.NewMetrics(pods.connect),
+		Peers:         etcd.NewMetrics(members),
 		Certificates:  members,
-		Locate:        gate.Locate,
+		Locator:       gate.For,
 		ReadProgress:  snapshot.ReadAgentProgress,
 		ReadFetch:     snapshot.ReadFetchState,
 		HearArchivers: archivers.Hear,

@@ -17,6 +17,7 @@ import (
 	"k8s.io/client-go/transport/spdy"
 	"k8s.io/streaming/pkg/httpstream"
 
+	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -45,18 +46,37 @@ func NewForwarder(config *rest.Config) (*Forwarder, error) {
 	return &Forwarder{config: config, pods: pods, attempts: map[string]chan attempt{}, failures: map[string]error{}}, nil
 }
 
-// Connect connects to the client port of a member; address is <pod>.<cluster>.<namespace>.svc:<port>.
+// Adapter returns an adapter that reaches all members through f.
+func (f *Forwarder) Adapter() etcd.Adapter {
+	return etcd.Adapter{ConnectPod: f.ConnectPod, Connect: f.Connect}
+}
+
+// Connect connects to a member by its DNS name; address is <pod>.<service>.<namespace>.svc:<port>.
+func (f *Forwarder) Connect(ctx context.Context, address string) (net.Conn, error) {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return nil, fmt.Errorf("parse address: %w", err)
+	}
+	pod, ok := resource.PodOfHost(host)
+	if !ok {
+		return nil, fmt.Errorf("parse address: %q is not <pod>.<cluster>.<namespace>.svc", host)
+	}
+	return f.ConnectPod(ctx, etcd.Pod(pod), port)
+}
+
+// ConnectPod connects to a port of a Pod.
 //
 // The first connection to a distant API server takes many round trips. If an attempt takes longer than ctx allows, it
 // continues, and the next call gets its connection.
-func (f *Forwarder) Connect(ctx context.Context, address string) (net.Conn, error) {
+func (f *Forwarder) ConnectPod(ctx context.Context, pod etcd.Pod, port string) (net.Conn, error) {
+	address := pod.Namespace + "/" + pod.Name + ":" + port
 	f.mu.Lock()
 	running, ok := f.attempts[address]
 	if !ok {
 		running = make(chan attempt, 1)
 		f.attempts[address] = running
 		go func() {
-			conn, err := f.connect(address)
+			conn, err := f.connect(pod.Namespace, pod.Name, port)
 			running <- attempt{conn, err}
 		}()
 	}
@@ -80,17 +100,8 @@ func (f *Forwarder) Failure(pod string) error {
 	return f.failures[pod]
 }
 
-func (f *Forwarder) connect(address string) (net.Conn, error) {
-	host, port, err := net.SplitHostPort(address)
-	if err != nil {
-		return nil, fmt.Errorf("parse address: %w", err)
-	}
-	name, ok := resource.PodOfHost(host)
-	if !ok {
-		return nil, fmt.Errorf("parse address: %q is not <pod>.<cluster>.<namespace>.svc", host)
-	}
-	pod := name.Name
-	forwarding, err := f.dial(name.Namespace, pod)
+func (f *Forwarder) connect(namespace, pod, port string) (net.Conn, error) {
+	forwarding, err := f.dial(namespace, pod)
 	f.mu.Lock()
 	if f.failures[pod] = err; err == nil {
 		delete(f.failures, pod)

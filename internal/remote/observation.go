@@ -13,7 +13,6 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // Observation is the result of observing a cluster once.
@@ -77,10 +76,10 @@ func (o *Observation) UsableVoters() (all []*observe.Member) {
 // IsLeader reports whether a member takes itself for the leader. The member must have answered.
 func IsLeader(m *observe.Member) bool { return m.Answer.Status.Leader == m.Answer.Status.MemberID }
 
-// ForEachMember calls read for all members that answer, at the same time, with the address of their metrics. It returns the results by
+// ForEachMember calls read for all members that answer, at the same time, with their metrics port. It returns the results by
 // the name of the member. If some calls fail, it returns the other results together with one of the errors.
 func ForEachMember[T any](
-	ctx context.Context, o *Observation, read func(ctx context.Context, metricsURL string) (T, error),
+	ctx context.Context, o *Observation, read func(ctx context.Context, port etcd.Target) (T, error),
 ) (map[string]T, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*firstConnectTimeout)
 	defer cancel()
@@ -93,7 +92,7 @@ func ForEachMember[T any](
 			continue
 		}
 		each.Go(func() {
-			result, err := read(ctx, fmt.Sprintf("http://%s:%d", resource.HostOf(m.Object), resource.MetricsPort))
+			result, err := read(ctx, observe.MetricsPort(m.Object))
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {

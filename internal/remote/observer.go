@@ -146,7 +146,7 @@ func (obs *Observer) isFirstConnect(member string) bool {
 func DialVoter(
 	ctx context.Context, reader client.Reader, forwarder *Forwarder, key types.NamespacedName, now func() time.Time,
 ) (etcd.Client, error) {
-	obs := &Observer{Reader: reader, Dialer: etcd.Adapter{Connect: forwarder.Connect}, Failure: forwarder.Failure, Now: now}
+	obs := &Observer{Reader: reader, Dialer: forwarder.Adapter(), Failure: forwarder.Failure, Now: now}
 	o, err := obs.Observe(ctx, key)
 	if err != nil {
 		return nil, err

@@ -59,7 +59,7 @@ func (p policyBuilder) allowOutside(c *v1alpha2.EtcdCluster) {
 				continue
 			}
 			if port, err := strconv.ParseUint(u.Port(), 10, 16); err == nil {
-				peers := peersAt(u.Hostname(), c.Namespace)
+				peers := peersAt(u.Hostname(), c.Namespace, m.Remote)
 				p.allowFrom(tcpPorts(PeerPort), peers...)
 				p.allowTo(tcpPorts(int32(port)), peers...)
 			}
@@ -68,13 +68,16 @@ func (p policyBuilder) allowOutside(c *v1alpha2.EtcdCluster) {
 }
 
 // peersAt describes a host for a policy, which cannot use DNS names. Some network plugins do not match Pods by their addresses.
-func peersAt(host, namespace string) []v1alpha2.NetworkPeer {
-	if address, err := netip.ParseAddr(host); err == nil {
-		return []v1alpha2.NetworkPeer{{CIDR: netip.PrefixFrom(address, address.BitLen()).String()}, {Namespace: namespace}}
-	}
+func peersAt(host, namespace string, remote bool) (peers []v1alpha2.NetworkPeer) {
 	parts := strings.Split(host, ".")
 	if i := slices.Index(parts, "svc"); i >= 2 {
-		namespace = parts[i-1]
+		return []v1alpha2.NetworkPeer{{Namespace: parts[i-1]}}
 	}
-	return []v1alpha2.NetworkPeer{{Namespace: namespace}}
+	if address, err := netip.ParseAddr(host); err == nil {
+		peers = append(peers, v1alpha2.NetworkPeer{CIDR: netip.PrefixFrom(address, address.BitLen()).String()})
+	}
+	if !remote {
+		peers = append(peers, v1alpha2.NetworkPeer{Namespace: namespace})
+	}
+	return peers
 }

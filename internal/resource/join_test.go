@@ -29,3 +29,15 @@ func TestPoliciesAdmitOutsideMembersOnlyDuringTheJoin(t *testing.T) {
 		}
 	}
 }
+
+func TestARemoteMemberOpensThePeerPortOnlyToItself(t *testing.T) {
+	c := &v1alpha2.EtcdCluster{Spec: v1alpha2.EtcdClusterSpec{Join: &v1alpha2.JoinSpec{}}}
+	c.Namespace, c.Spec.NetworkPolicy = "shop", &v1alpha2.NetworkPolicySpec{Clients: []v1alpha2.NetworkPeer{}}
+	for _, remote := range []bool{true, false} {
+		c.Status.Join = &v1alpha2.JoinStatus{Members: []v1alpha2.OutsideMember{{PeerURL: "http://192.0.2.1:2380", Remote: remote}}}
+		policy, _ := json.Marshal(resource.NetworkPolicies(c, v1alpha2.NetworkPeer{Namespace: "operator"})[0].Spec)
+		if strings.Contains(string(policy), `name":"shop"`) == remote || !strings.Contains(string(policy), "192.0.2.1/32") {
+			t.Errorf("remote is %t: %s", remote, policy)
+		}
+	}
+}

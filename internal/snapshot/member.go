@@ -156,7 +156,7 @@ func (a *Agent) readStatus(ctx context.Context, t task.Task, at task.Endpoint, t
 	}
 	for _, other := range t.Endpoints {
 		if other != at {
-			target.LoginAt = append(target.LoginAt, other.URL)
+			target.LoginAt = append(target.LoginAt, etcd.Target{Endpoint: other.URL})
 		}
 	}
 	saver, err := a.Dial(target)

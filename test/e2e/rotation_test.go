@@ -200,7 +200,8 @@ func (c *cluster) servedSerials(port int) (all []string) {
 	c.t.Helper()
 	for _, p := range c.pods() {
 		var shown *x509.Certificate
-		shown, _ = etcd.Adapter{}.Certificate(c.ctx, fmt.Sprintf("https://%s:%d", p.Status.PodIP, port), c.tlsConfig())
+		at := etcd.Target{Endpoint: fmt.Sprintf("https://%s:%d", p.Status.PodIP, port), TLS: c.tlsConfig()}
+		shown, _ = etcd.Adapter{}.Certificate(c.ctx, at)
 		c.Expect(shown).NotTo(gomega.BeNil(), "%s presents no certificate", p.Name)
 		all = append(all, pki.Serial(shown))
 	}

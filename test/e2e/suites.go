@@ -27,6 +27,7 @@ var suites = map[string][]string{
 		"TestNewClusterUsesNothingOfAPreviousOneWithItsName",
 		"TestOperatorCanBeKilledAtAnyTime",
 		"TestShardScalesAClusterAndHandsItBackUnderLoad",
+		"TestTenantWithAnImpostorHarmsNoNeighbor",
 		"TestUnschedulableMemberDoesNotBlockOthers",
 	},
 	"heal": {

@@ -35,11 +35,11 @@ type handshakes struct {
 }
 
 // Certificate implements etcd.CertificateReader.
-func (h handshakes) Certificate(ctx context.Context, endpoint string, settings *tls.Config) (*x509.Certificate, error) {
-	if err := h.checkReachable(ctx, hostOf(endpoint)); err != nil {
+func (h handshakes) Certificate(ctx context.Context, port etcd.Target) (*x509.Certificate, error) {
+	if err := h.checkReachable(ctx, hostOf(port.Endpoint)); err != nil {
 		return nil, err
 	}
-	return h.CertificateReader.Certificate(ctx, endpoint, settings)
+	return h.CertificateReader.Certificate(ctx, port)
 }
 
 // peers connects the operator to the metrics ports of members.
@@ -49,11 +49,11 @@ type peers struct {
 }
 
 // ConnectedPeers implements etcd.PeerReader.
-func (p peers) ConnectedPeers(ctx context.Context, metricsURL string) ([]uint64, error) {
-	if err := p.checkReachable(ctx, hostOf(metricsURL)); err != nil {
+func (p peers) ConnectedPeers(ctx context.Context, port etcd.Target) ([]uint64, error) {
+	if err := p.checkReachable(ctx, hostOf(port.Endpoint)); err != nil {
 		return nil, err
 	}
-	return p.PeerReader.ConnectedPeers(ctx, metricsURL)
+	return p.PeerReader.ConnectedPeers(ctx, port)
 }
 
 // hostOf returns the name of the member in a URL.

@@ -35,12 +35,12 @@ func (o outside) args(i int) etcdfake.Args {
 	}
 }
 
-func (w *world) locate(_ context.Context, _, url string) (string, error) {
+func (w *world) locate(_ context.Context, url string) (consent.Place, error) {
 	if w.outside.barred != "" && strings.HasSuffix(url, w.outside.barred) {
-		return "", fmt.Errorf("%s %w", url, consent.ErrNotAllowed)
+		return consent.Place{}, fmt.Errorf("%s %w", url, consent.ErrNotAllowed)
 	}
 	_, address, _ := strings.Cut(url, "://")
-	return address, nil
+	return consent.Place{Address: address, Local: true}, nil
 }
 
 func (w *world) outsider(i int) *etcdfake.Process { return w.etcd.Process(w.outside.args(i).ClientURL) }

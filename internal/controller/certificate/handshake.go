@@ -4,11 +4,12 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"sync"
 	"time"
 
+	"github.com/sourcegraph/conc"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/plan/trust"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -26,7 +27,7 @@ func (p *plane) isSettled() bool {
 
 // readShownCertificates reads by handshake which certificates the running members show. Untrusted certificates count too.
 func (r *Reconciler) readShownCertificates(ctx context.Context, s *clusterState, planes []*plane) {
-	var all sync.WaitGroup
+	var all conc.WaitGroup
 	for _, m := range s.members {
 		m.shownCertificates = map[resource.Plane]*x509.Certificate{}
 		if m.object == nil || !isRunning(m.pod) {
@@ -34,7 +35,7 @@ func (r *Reconciler) readShownCertificates(ctx context.Context, s *clusterState,
 		}
 		shown := make([]*x509.Certificate, len(planes))
 		all.Go(func() {
-			var each sync.WaitGroup
+			var each conc.WaitGroup
 			for i, p := range planes {
 				if _, secured := resource.PodTrust(m.pod, s.cluster.Name, p.kind); secured {
 					each.Go(func() { shown[i] = r.readShownCertificate(ctx, m, p) })
@@ -59,7 +60,8 @@ func (r *Reconciler) readShownCertificate(ctx context.Context, m *member, p *pla
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: p.knownCAs.Pool()}
-	c, _ := r.Certificates.Certificate(ctx, url, config) // nil after any error, unless the error is about the certificate itself
+	port := etcd.Target{Endpoint: url, Pod: etcd.Pod{Namespace: m.object.Namespace, Name: m.object.Name}, TLS: config}
+	c, _ := r.Certificates.Certificate(ctx, port) // nil after any error, unless the error is about the certificate itself
 	return c
 }
 

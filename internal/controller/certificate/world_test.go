@@ -153,7 +153,8 @@ func (w *world) SetExpiry(_ types.NamespacedName, plane, kind string, at time.Ti
 }
 
 // Certificate simulates a handshake: it returns the certificate that a member shows at this URL.
-func (w *world) Certificate(ctx context.Context, endpoint string, config *tls.Config) (*x509.Certificate, error) {
+func (w *world) Certificate(ctx context.Context, port etcd.Target) (*x509.Certificate, error) {
+	endpoint, config := port.Endpoint, port.TLS
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if end, bounded := ctx.Deadline(); !bounded || time.Until(end) > handshakeTimeout {

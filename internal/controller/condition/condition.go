@@ -2,6 +2,7 @@
 package condition
 
 import (
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -10,6 +11,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 )
+
+const maxMessage = 32768
 
 // Writer changes a list of conditions. It gives each one the generation and the time of one pass.
 type Writer struct {
@@ -26,6 +29,9 @@ func NewWriter(conditions *[]metav1.Condition, generation int64, now time.Time) 
 // Put adds c, or replaces the condition of its type. The time of the last transition changes only with the status.
 func (w Writer) Put(c metav1.Condition) {
 	c.ObservedGeneration, c.LastTransitionTime = w.generation, w.now
+	if len(c.Message) > maxMessage { // it may quote a Pod, and Kubernetes would refuse the whole status
+		c.Message = strings.ToValidUTF8(c.Message[:maxMessage], "")
+	}
 	meta.SetStatusCondition(w.conditions, c)
 }
 

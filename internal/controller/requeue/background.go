@@ -209,7 +209,7 @@ func (b *background) adopt(ctx context.Context, req reconcile.Request, p *runnin
 	}
 	b.passes[req] = p
 	b.hanging.Store(req, nil)
-	b.ended.Go(func() { b.finish(ctx, req, p) })
+	b.ended.Go(func() { b.finish(ctx, req, p) }) //nolint:forbidigo // it only waits for a pass, which recovers by itself
 	return true
 }
 

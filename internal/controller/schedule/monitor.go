@@ -9,9 +9,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sourcegraph/conc/panics"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
 	"k8s.io/utils/clock"
+	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -102,7 +104,7 @@ func (m *Monitor) listen(ctx context.Context, target Target, l *listener, wake f
 		case <-m.Clock.After(askInterval):
 		}
 		askedAt := m.Clock.Now()
-		state, err := m.Ask(ctx, target.Address)
+		state, err := m.ask(ctx, target)
 		m.mu.Lock()
 		before := l.heard
 		if l.heard.Silent = true; err == nil {
@@ -114,6 +116,15 @@ func (m *Monitor) listen(ctx context.Context, target Target, l *listener, wake f
 			wake()
 		}
 	}
+}
+
+// ask treats a panic like silence, because no pass is there to recover from it.
+func (m *Monitor) ask(ctx context.Context, target Target) (state *task.ArchiverState, err error) {
+	if caught := panics.Try(func() { state, err = m.Ask(ctx, target.Address) }); caught != nil {
+		err = caught.AsError()
+		log.FromContext(ctx).Error(err, "cannot ask an archiver", "pod", target.Pod)
+	}
+	return state, err
 }
 
 // summarize leaves out what changes with every write to etcd.

@@ -85,8 +85,8 @@ func (c *client) login(p *Process) error {
 		return c.loginAt(p)
 	}
 	err := fmt.Errorf("%w: log in: %w", etcd.ErrAuthRequired, etcd.ErrLearnerRefuses)
-	for _, endpoint := range c.target.LoginAt {
-		q := c.world.find(func(p *Process) bool { return p.args.ClientURL == endpoint })
+	for _, voter := range c.target.LoginAt {
+		q := c.world.find(func(p *Process) bool { return p.args.ClientURL == voter.Endpoint })
 		if c.world.checkAnswers(q) != nil || q.state().isLearner(q.data.memberID) {
 			continue
 		}

@@ -2,7 +2,6 @@ package etcdfake
 
 import (
 	"context"
-	"crypto/tls"
 	"crypto/x509"
 	"fmt"
 
@@ -23,7 +22,8 @@ func (w *World) CertificateReader() etcd.CertificateReader { return certificateR
 type certificateReader struct{ world *World }
 
 // Certificate implements etcd.CertificateReader.
-func (r certificateReader) Certificate(ctx context.Context, endpoint string, _ *tls.Config) (*x509.Certificate, error) {
+func (r certificateReader) Certificate(ctx context.Context, t etcd.Target) (*x509.Certificate, error) {
+	endpoint := t.Endpoint
 	r.world.mu.Lock()
 	defer r.world.mu.Unlock()
 	p := r.world.find(func(p *Process) bool { return p.args.ClientURL == endpoint || p.args.PeerURL == endpoint })

@@ -10,15 +10,15 @@ import (
 func TestAMemberPresentsACertificateWhileItRuns(t *testing.T) {
 	w, certificate := newWorld(), &x509.Certificate{Raw: []byte("a")}
 	w.PresentCertificate(clientURL("a"), certificate)
-	_, err := w.CertificateReader().Certificate(t.Context(), clientURL("a"), nil)
+	_, err := w.CertificateReader().Certificate(t.Context(), etcd.Target{Endpoint: clientURL("a")})
 	wantErr(t, err, etcd.ErrUnreachable) // the member has not started yet
 	p := w.formCluster(t, "a")[0]
-	if shown, err := w.CertificateReader().Certificate(t.Context(), clientURL("a"), nil); err != nil || shown != certificate {
+	if shown, err := w.CertificateReader().Certificate(t.Context(), etcd.Target{Endpoint: clientURL("a")}); err != nil || shown != certificate {
 		t.Errorf("got %v, %v", shown, err)
 	}
-	_, err = w.CertificateReader().Certificate(t.Context(), peerURL("a"), nil)
+	_, err = w.CertificateReader().Certificate(t.Context(), etcd.Target{Endpoint: peerURL("a")})
 	wantErr(t, err, etcd.ErrHandshake) // only the client URL has a certificate
 	p.Stop()
-	_, err = w.CertificateReader().Certificate(t.Context(), clientURL("a"), nil)
+	_, err = w.CertificateReader().Certificate(t.Context(), etcd.Target{Endpoint: clientURL("a")})
 	wantErr(t, err, etcd.ErrUnreachable)
 }

@@ -14,12 +14,12 @@ func (w *World) Peers() etcd.PeerReader { return peerReader{w} }
 
 type peerReader struct{ world *World }
 
-// ConnectedPeers implements etcd.PeerReader. It returns the members that are connected to the one at metricsURL. A leader leaves out
+// ConnectedPeers implements etcd.PeerReader. It returns the members that are connected to the one at a metrics port. A leader leaves out
 // those that World.Stall has stopped.
-func (r peerReader) ConnectedPeers(ctx context.Context, metricsURL string) ([]uint64, error) {
+func (r peerReader) ConnectedPeers(ctx context.Context, port etcd.Target) ([]uint64, error) {
 	r.world.mu.Lock()
 	defer r.world.mu.Unlock()
-	p, err := r.processAt(ctx, metricsURL)
+	p, err := r.processAt(ctx, port)
 	if err != nil {
 		return nil, err
 	}
@@ -34,10 +34,10 @@ func (r peerReader) ConnectedPeers(ctx context.Context, metricsURL string) ([]ui
 }
 
 // Progress implements etcd.PeerReader.
-func (r peerReader) Progress(ctx context.Context, metricsURL string) (etcd.Progress, error) {
+func (r peerReader) Progress(ctx context.Context, port etcd.Target) (etcd.Progress, error) {
 	r.world.mu.Lock()
 	defer r.world.mu.Unlock()
-	p, err := r.processAt(ctx, metricsURL)
+	p, err := r.processAt(ctx, port)
 	if err != nil {
 		return etcd.Progress{}, err
 	}
@@ -45,12 +45,12 @@ func (r peerReader) Progress(ctx context.Context, metricsURL string) (etcd.Progr
 	return etcd.Progress{MemberID: s.MemberID, HasLeader: s.Leader != 0, RaftAppliedIndex: s.RaftAppliedIndex}, nil
 }
 
-// processAt returns the process that answers at metricsURL. The caller holds the world's lock.
-func (r peerReader) processAt(ctx context.Context, metricsURL string) (*Process, error) {
+// processAt returns the process that answers at a metrics port. The caller holds the world's lock.
+func (r peerReader) processAt(ctx context.Context, port etcd.Target) (*Process, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("%w: %w", etcd.ErrUnreachable, err)
 	}
-	host, err := hostOf(metricsURL)
+	host, err := hostOf(port.Endpoint)
 	if err != nil {
 		return nil, fmt.Errorf("parse metrics URL: %w", err)
 	}

@@ -108,7 +108,7 @@ func (c *cluster) dialAs(t testing.TB, name, user string, password etcd.Secret) 
 	target := etcd.Target{Endpoint: clientURL, Username: user, Password: password}
 	for other, args := range c.args {
 		if other != name && user != "" {
-			target.LoginAt = append(target.LoginAt, args.ClientURL)
+			target.LoginAt = append(target.LoginAt, etcd.Target{Endpoint: args.ClientURL})
 		}
 	}
 	client, err := c.h.Dialer().Dial(target)

@@ -71,7 +71,7 @@ type processes struct {
 }
 
 func newProcesses(t testing.TB, version string) *processes {
-	return &processes{version: version, dir: t.TempDir(), t: t, members: map[string]*process{}, metrics: etcd.NewMetrics(nil)}
+	return &processes{version: version, dir: t.TempDir(), t: t, members: map[string]*process{}, metrics: etcd.NewMetrics(etcd.Adapter{})}
 }
 
 // process is a member: its addresses and its latest process.

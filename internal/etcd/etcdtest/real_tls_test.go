@@ -121,7 +121,7 @@ func newTLSMember(t testing.TB, version string, host net.IP) tlsMember {
 		Name: "a", PeerURL: peerURL, ClientURL: clientURL, InitialCluster: "a=" + peerURL, Token: "tls", Volume: "a", Version: version,
 	})
 	for range int(patience / pause) { // the metrics port speaks no TLS
-		if _, err := r.metrics.ConnectedPeers(t.Context(), r.MetricsAddress("a")); err == nil {
+		if _, err := r.metrics.ConnectedPeers(t.Context(), etcd.Target{Endpoint: r.MetricsAddress("a")}); err == nil {
 			return tlsMember{r, ca, clientURL}
 		}
 		r.Pass(pause)
@@ -189,11 +189,11 @@ func TestRealMembersRenewTheirCertificateWithoutARestart(t *testing.T) {
 		mine := s.clientNamed(t, "anybody")
 		before := s.dial(t, etcd.Adapter{}, etcd.Target{TLS: mine})
 		must(t, before.Read(ctx))
-		old, err := etcd.Adapter{}.Certificate(ctx, s.endpoint, s.ca.client())
+		old, err := etcd.Adapter{}.Certificate(ctx, etcd.Target{Endpoint: s.endpoint, TLS: s.ca.client()})
 		must(t, err)
 		renewed := s.ca.issue(t, "server", host, x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth)
 		s.ca.flags(t, s.dir, renewed)
-		shown, err := etcd.Adapter{}.Certificate(ctx, s.endpoint, s.ca.client())
+		shown, err := etcd.Adapter{}.Certificate(ctx, etcd.Target{Endpoint: s.endpoint, TLS: s.ca.client()})
 		if err != nil || shown.Equal(old) || !bytes.Equal(shown.Raw, renewed.Certificate[0]) {
 			t.Errorf("got certificate %v, %v, want the renewed one", shown, err)
 		}

@@ -76,7 +76,7 @@ func (c *signingCluster) dial(name string) etcd.Saver {
 	c.t.Helper()
 	_, voter := c.Address("a")
 	_, url := c.Address(name)
-	target := etcd.Target{Endpoint: url, Username: etcd.Root, Password: etcd.NewSecret("secret"), LoginAt: []string{voter}}
+	target := etcd.Target{Endpoint: url, Username: etcd.Root, Password: etcd.NewSecret("secret"), LoginAt: []etcd.Target{{Endpoint: voter}}}
 	client, err := etcd.Adapter{}.DialSaver(target)
 	must(c.t, err)
 	c.t.Cleanup(func() { _ = client.Close() })
@@ -196,7 +196,7 @@ func TestRealLearnerWithOtherTokensShowsItsProgressOnlyInMetrics(t *testing.T) {
 			c.await(nil, func() error {
 				leader, err := c.root.Status(ctx)
 				must(t, err)
-				got, err := c.metrics.Progress(ctx, c.MetricsAddress("b"))
+				got, err := c.metrics.Progress(ctx, etcd.Target{Endpoint: c.MetricsAddress("b")})
 				if want := (etcd.Progress{MemberID: id, HasLeader: true, RaftAppliedIndex: leader.RaftIndex}); err == nil && got != want {
 					return fmt.Errorf("progress is %+v, want %+v", got, want)
 				}

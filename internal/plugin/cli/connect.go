@@ -53,9 +53,9 @@ func (s *Session) connectLive() (client.Client, etcd.Dialer, func(pod string) er
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	metrics := etcd.NewMetrics(forwarder.Connect)
+	metrics := etcd.NewMetrics(forwarder.Adapter())
 	s.Measure, s.ReadCounters, s.ReadMetrics = metrics.Measure, metrics.ReadCounters, metrics.ReadText
-	return reader, etcd.NewPool(etcd.Adapter{Connect: forwarder.Connect}, s.Clock, idleConnection), forwarder.Failure, nil
+	return reader, etcd.NewPool(forwarder.Adapter(), s.Clock, idleConnection), forwarder.Failure, nil
 }
 
 func (s *Session) attachLive(pod *corev1.Pod, command *corev1.PodExecOptions) (remotecommand.Executor, error) {

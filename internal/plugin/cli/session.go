@@ -35,10 +35,10 @@ type Session struct {
 	credentials string
 	// These functions connect to Kubernetes, members and stores, and read from them. Tests replace them.
 	Stream       Streamer
-	Measure      func(ctx context.Context, metricsURL string) (etcd.Measurements, error)
-	ReadMetrics  func(ctx context.Context, metricsURL string) ([]byte, error)
+	Measure      func(ctx context.Context, port etcd.Target) (etcd.Measurements, error)
+	ReadMetrics  func(ctx context.Context, port etcd.Target) ([]byte, error)
 	ReadLog      func(ctx context.Context, pod *corev1.Pod, options *corev1.PodLogOptions) ([]byte, error)
-	ReadCounters func(ctx context.Context, metricsURL string) (etcd.Counters, error)
+	ReadCounters func(ctx context.Context, port etcd.Target) (etcd.Counters, error)
 	Attach       func(pod *corev1.Pod, command *corev1.PodExecOptions) (remotecommand.Executor, error)
 	Connect      func() (client.Client, etcd.Dialer, func(pod string) error, error)
 	OpenFolder   func(v1alpha2.SnapshotLocation, store.Access) (store.Folder, error)

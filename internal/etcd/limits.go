@@ -1,0 +1,145 @@
+package etcd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/encoding"
+	"google.golang.org/grpc/encoding/proto"
+	"google.golang.org/grpc/mem"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/encoding/protowire"
+)
+
+// Any Pod can pose as a member, so each answer is checked here, before others see it. docs/limits.md states these limits.
+const (
+	maxMembers    = 64
+	maxPeerURLs   = 8   // of one member
+	maxClientURLs = 16  // of one member
+	maxNameBytes  = 300 // of a member's name, a URL or a version
+	maxErrorBytes = 1 << 10
+	// maxHeaderBytes applies to gRPC and to HTTP.
+	maxHeaderBytes = 16 << 10
+	// maxDataBytes applies to answers with keys or leases, and to each message of a snapshot.
+	maxDataBytes = 16 << 20
+)
+
+// answerLimit bounds an answer. Bytes alone would not do: an empty entry of a list takes two bytes, and over a hundred once decoded.
+type answerLimit struct{ bytes, entries int }
+
+func limitOf(request any) answerLimit {
+	switch r := request.(type) {
+	case *etcdserverpb.RangeRequest:
+		if !r.CountOnly {
+			return answerLimit{maxDataBytes, 1 << 15}
+		}
+	case *etcdserverpb.LeaseLeasesRequest:
+		return answerLimit{maxDataBytes, 1 << 21}
+	case *etcdserverpb.TxnRequest, *etcdserverpb.AuthUserListRequest, *etcdserverpb.AuthUserGetRequest,
+		*etcdserverpb.AuthRoleListRequest, *etcdserverpb.AuthRoleGetRequest:
+		return answerLimit{2 << 20, 1 << 15}
+	}
+	return answerLimit{64 << 10, 1 << 10}
+}
+
+// checkAnswers turns an answer that no etcd gives into ErrBadAnswer, and shortens errors, which may end up in a status.
+func checkAnswers(
+	ctx context.Context, method string, request, answer any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
+) error {
+	limit := limitOf(request)
+	codec := newCountingCodec(limit.entries)
+	options = append(slices.Clip(options), grpc.MaxCallRecvMsgSize(limit.bytes), grpc.ForceCodecV2(codec))
+	switch err := invoke(ctx, method, request, answer, conn, options...); {
+	case err == nil:
+		return checkAnswer(answer)
+	case codec.exceeded:
+		return fmt.Errorf("%w, with more than %d entries", errOversized, limit.entries)
+	case status.Code(err) == codes.ResourceExhausted && strings.Contains(err.Error(), "larger than max"):
+		return fmt.Errorf("%w, with more than %d KiB", errOversized, limit.bytes>>10)
+	case len(err.Error()) > maxErrorBytes:
+		return status.Errorf(status.Code(err), "%.*s ...", maxErrorBytes/4, status.Convert(err).Message()) // the precision counts runes
+	default:
+		return err
+	}
+}
+
+// countingCodec decodes a message only if it has few enough entries.
+type countingCodec struct {
+	encoding.CodecV2
+	entries  int
+	exceeded bool // gRPC passes only the text of an error on
+}
+
+func newCountingCodec(entries int) *countingCodec {
+	return &countingCodec{CodecV2: encoding.GetCodecV2(proto.Name), entries: entries}
+}
+
+// Name is empty, so that requests keep gRPC's plain content type.
+func (*countingCodec) Name() string { return "" }
+
+// Unmarshal implements encoding.CodecV2.
+func (c *countingCodec) Unmarshal(data mem.BufferSlice, into any) error {
+	whole := data.MaterializeToBuffer(mem.DefaultBufferPool())
+	defer whole.Free()
+	if c.exceeded = countEntries(whole.ReadOnlyData()) > c.entries; c.exceeded {
+		return errOversized
+	}
+	return c.CodecV2.Unmarshal(mem.BufferSlice{whole}, into)
+}
+
+// countEntries counts the fields of an encoded message, up to the first damaged one. Each entry of a list is a field.
+func countEntries(message []byte) (entries int) {
+	for ; len(message) > 0; entries++ {
+		_, _, length := protowire.ConsumeField(message)
+		if length < 0 {
+			break
+		}
+		message = message[length:]
+	}
+	return entries
+}
+
+func checkAnswer(answer any) error {
+	switch a := answer.(type) {
+	case *etcdserverpb.StatusResponse:
+		return checkNames(a.Version, a.StorageVersion, a.DowngradeInfo.GetTargetVersion())
+	case *etcdserverpb.MemberListResponse:
+		if a.Header == nil {
+			return fmt.Errorf("%w: the member list has no header", ErrBadAnswer)
+		}
+		return checkMembers(a.Members)
+	case *etcdserverpb.MemberAddResponse:
+		return checkMembers([]*etcdserverpb.Member{a.Member})
+	}
+	return nil
+}
+
+func checkMembers(members []*etcdserverpb.Member) error {
+	if len(members) > maxMembers {
+		return fmt.Errorf("%w: it has more than %d members", ErrBadAnswer, maxMembers)
+	}
+	for _, m := range members {
+		switch {
+		case m.GetID() == 0 || len(m.PeerURLs) == 0 || slices.Contains(m.PeerURLs, ""):
+			return fmt.Errorf("%w: a member lacks its ID or peer URL", ErrBadAnswer)
+		case len(m.PeerURLs) > maxPeerURLs || len(m.ClientURLs) > maxClientURLs:
+			return fmt.Errorf("%w: a member has more than %d peer URLs or %d client URLs", ErrBadAnswer, maxPeerURLs, maxClientURLs)
+		}
+		if err := checkNames(slices.Concat([]string{m.Name}, m.PeerURLs, m.ClientURLs)...); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func checkNames(names ...string) error {
+	if slices.ContainsFunc(names, func(name string) bool { return len(name) > maxNameBytes }) {
+		return fmt.Errorf("%w: a name, URL or version has more than %d bytes", ErrBadAnswer, maxNameBytes)
+	}
+	return nil
+}

@@ -1,0 +1,117 @@
+package observe
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+
+	"github.com/sourcegraph/conc"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/consent"
+	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// peerURL is a peer URL of an outside member, and where it leads.
+type peerURL struct {
+	consent.Place
+	url    string
+	member *outsideMember
+	err    error
+}
+
+// checkPeers checks the peer URLs to which a new member would connect. That of a recorded member may have no address while it is stopped.
+func (o *Observer) checkPeers(ctx context.Context, s *State) {
+	var peers []*peerURL
+	for i := range s.join.members {
+		for _, u := range s.join.members[i].entry.PeerURLs {
+			peers = append(peers, &peerURL{url: u, member: &s.join.members[i]})
+		}
+	}
+	if s.join.barred = s.excessOutside(len(peers)); s.join.barred != "" {
+		return
+	}
+	s.locatePeers(ctx, peers)
+	for i := range s.join.members {
+		s.join.members[i].located, s.join.members[i].remote = true, true
+	}
+	for _, p := range peers {
+		isStopped := errors.Is(p.err, consent.ErrNoAddress) && s.recordOf(p.member.entry).PeerURL != ""
+		if p.err != nil && !isStopped {
+			p.member.located, s.join.barred = false, cmp.Or(s.join.barred, "the peer URL "+p.err.Error())
+		}
+		if p.Local {
+			p.member.remote = false
+		}
+	}
+	if s.Cluster.Status.ClusterID == "" {
+		s.join.mismatch = o.firstMismatch(ctx, s.Cluster, peers)
+	}
+}
+
+// excessOutside describes a member list that is beyond the limits of a join, or returns an empty string.
+func (s *State) excessOutside(peerURLs int) string {
+	recorded := len(s.joinRecord().Members)
+	for _, m := range s.join.members {
+		if s.recordOf(m.entry).PeerURL == "" {
+			recorded++
+		}
+	}
+	switch {
+	case max(len(s.join.members), peerURLs) > maxOutside:
+		return fmt.Sprintf("the running cluster has more than %d members or peer URLs", maxOutside)
+	case recorded > maxRecorded:
+		return fmt.Sprintf("the running cluster has had more than %d members during this join", maxRecorded)
+	}
+	return ""
+}
+
+func (s *State) locatePeers(ctx context.Context, peers []*peerURL) {
+	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
+	defer cancel()
+	var wg conc.WaitGroup
+	for _, p := range peers {
+		wg.Go(func() { p.Place, p.err = s.join.locate(ctx, p.url) })
+	}
+	wg.Wait()
+}
+
+// firstMismatch compares the certificates at the peer URLs with the spec. The port may be closed to the operator: a mismatch then shows
+// as a learner that does not start.
+func (o *Observer) firstMismatch(ctx context.Context, c *v1alpha2.EtcdCluster, peers []*peerURL) string {
+	peers = slices.DeleteFunc(slices.Clone(peers), func(p *peerURL) bool { return p.err != nil || !resource.IsSecure(p.url) })
+	if len(peers) == 0 {
+		return ""
+	}
+	trusted, unread := readPlaneTrust(ctx, o.Live, c, resource.PeerPlane, resource.BundleOf(c, resource.PeerPlane))
+	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
+	defer cancel()
+	found := make([]string, len(peers))
+	var wg conc.WaitGroup
+	for i, p := range peers {
+		wg.Go(func() {
+			u, err := url.Parse(p.url)
+			if err != nil {
+				return
+			}
+			config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: trusted.Pool(), ServerName: u.Hostname()}
+			switch shown, err := o.Certificates.Certificate(ctx, etcd.Target{Endpoint: p.url, Address: p.Address, TLS: config}); {
+			case shown == nil:
+			case c.Spec.Join.PeerAutoTLS && !bytes.Equal(shown.RawIssuer, shown.RawSubject):
+				found[i] = p.url + " has a certificate of a CA: create the EtcdCluster with that CA in tls.peer, instead of join.peerAutoTLS"
+			case unread == nil && (errors.As(err, &x509.UnknownAuthorityError{}) || errors.As(err, &x509.HostnameError{})):
+				found[i] = "the CA of tls.peer has not issued a certificate for " + p.url + ": use the CA of the outside members or, " +
+					"if they use --peer-auto-tls, create the EtcdCluster with join.peerAutoTLS"
+			}
+		})
+	}
+	wg.Wait()
+	return cmp.Or(found...)
+}
