@@ -170,6 +170,7 @@ type EtcdMemberSpec struct {
 	// HeadlessService is the Service in the member's DNS name. If unset, it has the name of the cluster.
 	//
 	// +kubebuilder:validation:MaxLength=63
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[-a-z0-9]*$')",message="headlessService must be the name of a Service"
 	// +optional
 	HeadlessService string `json:"headlessService,omitempty"`
 

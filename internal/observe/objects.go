@@ -115,10 +115,10 @@ func (s *State) restoreLastOrdinal(now time.Time) {
 	}
 }
 
-// Ordinal returns the number of the member that o belongs to, or 0 if o has no such label.
+// Ordinal returns the number of the member that o belongs to, or 0 if o has no valid label. A huge one would use up the numbers.
 func Ordinal(o client.Object) int64 {
-	n, err := strconv.ParseInt(o.GetLabels()[v1alpha2.LabelOrdinal], 10, 64)
-	if err != nil {
+	n, err := strconv.ParseInt(o.GetLabels()[v1alpha2.LabelOrdinal], 10, 40)
+	if err != nil || n < 0 {
 		return 0
 	}
 	return n

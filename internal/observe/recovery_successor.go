@@ -163,7 +163,7 @@ func (s *State) judgePlan(pod *corev1.Pod, wanted *v1alpha2.EtcdMember) (source 
 	access, root := s.RestoredAccess(given.Spec.Restore)
 	// Once members have stopped, settings that are proven beat newer ones. The usual rollout brings those later.
 	isSettled := isRunning(pod) && s.Cluster.Status.Recovery.Phase != v1alpha2.RecoveryChecking
-	return p.Source, access != given.Spec.Restore.Access || root != p.Root || given.Spec.PeerURL != wanted.Spec.PeerURL ||
+	return p.Source, access != given.Spec.Restore.Access || root != p.Root || !p.Describes(wanted) ||
 		!equality.Semantic.DeepEqual(given.Spec.TLS, wanted.Spec.TLS) ||
 		!isSettled && !equality.Semantic.DeepEqual(resource.TemplateOf(given), resource.TemplateOf(wanted))
 }

@@ -3,6 +3,7 @@ package resource
 import (
 	"cmp"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -86,6 +87,9 @@ func annotateCustomization(m *v1alpha2.EtcdMember, pod *corev1.Pod) {
 func etcdImage(repository, version string, own v1alpha2.Customization) string {
 	return cmp.Or(own.ImageRepository, repository) + ":v" + version + own.ImageTagSuffix
 }
+
+// isVersion reports whether a text is a version, as in spec.version. Any other text from outside would choose the tag or digest of an image.
+var isVersion = regexp.MustCompile(`^[0-9]{1,9}\.[0-9]{1,9}\.[0-9]{1,9}$`).MatchString
 
 // withExtraArgs adds the users' flags to those of the operator. Their feature gates join the operator's in one flag.
 func withExtraArgs(flags []string, extra map[string]string) []string {

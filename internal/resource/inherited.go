@@ -25,8 +25,9 @@ func IsInheritedPod(pod *corev1.Pod) bool {
 
 // IsInheritedClaim reports whether a claim has the data of an inherited member, and is no copy of such a claim.
 func IsInheritedClaim(claim *corev1.PersistentVolumeClaim) bool {
+	member := asLabel(claim.Labels[v1alpha2.LabelMember])
 	return claim.Annotations[v1alpha2.AnnotationDataDirectory] != "" && claim.Annotations[v1alpha2.AnnotationUID] == string(claim.UID) &&
-		IsClaimOf(claim.Labels[v1alpha2.LabelMember], claim)
+		member != "" && IsClaimOf(member, claim)
 }
 
 // HidesFailures reports whether the member needs a new Pod to show why etcd exits. An inherited Pod has no termination messages. It is

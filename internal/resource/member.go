@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
@@ -58,7 +59,7 @@ func Member(c *v1alpha2.EtcdCluster, in MemberIntent) *v1alpha2.EtcdMember {
 			DataDirectory:   inherited[v1alpha2.AnnotationDataDirectory],
 			Subdirectory:    inherited[v1alpha2.AnnotationSubdirectory],
 			ClaimName:       inherited[v1alpha2.AnnotationClaimName],
-			HeadlessService: cmp.Or(inherited[v1alpha2.AnnotationHeadlessService], c.Spec.HeadlessService),
+			HeadlessService: cmp.Or(asLabel(inherited[v1alpha2.AnnotationHeadlessService]), c.Spec.HeadlessService),
 		},
 	}
 	m.Spec.PeerURL = WantedPeerURLOf(c, m)
@@ -73,6 +74,14 @@ func Member(c *v1alpha2.EtcdCluster, in MemberIntent) *v1alpha2.EtcdMember {
 		}
 	}
 	return m
+}
+
+// asLabel returns a text that is one label of a DNS name, and an empty string for any other. Users can edit the metadata of claims.
+func asLabel(text string) string {
+	if len(validation.IsDNS1123Label(text)) > 0 {
+		return ""
+	}
+	return text
 }
 
 // IsAdopted reports whether m was created again for the existing volume of an earlier member. Such a member has only

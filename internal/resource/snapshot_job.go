@@ -218,7 +218,7 @@ func Needs(job *batchv1.Job) map[string]bool {
 // was taken from or, if unknown, the version of the cluster.
 func VerificationVersion(s *v1alpha2.EtcdSnapshot, c *v1alpha2.EtcdCluster) string {
 	version := ""
-	if s.Status.Artifact != nil {
+	if s.Status.Artifact != nil && isVersion(s.Status.Artifact.EtcdVersion) {
 		version = s.Status.Artifact.EtcdVersion
 	}
 	if c != nil {

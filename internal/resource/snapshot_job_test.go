@@ -104,3 +104,14 @@ func TestKarpenterWaitsForASnapshotUnlessUsersSayOtherwise(t *testing.T) {
 		}
 	}
 }
+
+// An adopted snapshot has its version from the bucket, or from an annotation.
+func TestASnapshotChoosesOnlyTheVersionOfItsImage(t *testing.T) {
+	c := &v1alpha2.EtcdCluster{Spec: v1alpha2.EtcdClusterSpec{Version: "3.6.16"}}
+	for stored, want := range map[string]string{"3.5.35": "3.5.35", "3.5.35-other@sha256:0123": "3.6.16"} {
+		s := &v1alpha2.EtcdSnapshot{Status: v1alpha2.EtcdSnapshotStatus{Artifact: &v1alpha2.SnapshotArtifact{EtcdVersion: stored}}}
+		if got := resource.VerificationVersion(s, c); got != want {
+			t.Errorf("%s: %s", stored, got)
+		}
+	}
+}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+	"github.com/cozystack/etcd-operator/internal/untrusted"
 )
 
 // The successor is the first new member of a recovery. Its Pod is that of a member, with other labels, and with init containers that
@@ -64,9 +65,21 @@ func SuccessorName(c *v1alpha2.EtcdCluster) string {
 }
 
 // SuccessorPlanOf returns the plan of a Pod, and false if it was not created for a successor.
-func SuccessorPlanOf(pod *corev1.Pod) (p SuccessorPlan, ok bool) {
-	err := json.Unmarshal([]byte(pod.Annotations[v1alpha2.AnnotationSuccessor]), &p)
-	return p, err == nil && p.Member.Restore != nil
+func SuccessorPlanOf(pod *corev1.Pod) (SuccessorPlan, bool) {
+	p, err := untrusted.Decode[SuccessorPlan]([]byte(pod.Annotations[v1alpha2.AnnotationSuccessor]))
+	return p, err == nil && p.Member.Restore != nil && isVersion(p.Member.Version)
+}
+
+// Describes reports whether the plan is for the member m. Users can edit the annotation, so it may choose only what they can choose in
+// the spec of the cluster.
+func (p SuccessorPlan) Describes(m *v1alpha2.EtcdMember) bool {
+	identity := func(s v1alpha2.EtcdMemberSpec) []any {
+		return []any{
+			s.ClusterName, s.HeadlessService, s.PeerURL, s.InitialCluster, s.ClusterToken, s.ClaimName, s.Subdirectory, s.DataDirectory,
+			s.Bootstrap, s.Spare, s.Dormant, s.Start, s.Removal == nil,
+		}
+	}
+	return slices.Equal(identity(p.Member), identity(m.Spec))
 }
 
 // SuccessorMember returns the EtcdMember that the successor would get now. shared is the volume that it takes over, or nil.
