@@ -66,8 +66,8 @@ func TestDependencyRule(t *testing.T) {
 		{claim: "remote works without the plugin and the controllers", from: "internal/remote",
 			never: []string{module + "internal/plugin", module + "internal/controller", module + "internal/manager"}},
 		{claim: "the migration does not use the plugin", from: "internal/migrate", never: []string{module + "internal/plugin"}},
-		{claim: "ui knows nothing of clusters", from: "internal/plugin/ui", also: []string{"internal/bytesize"}, never: slices.Concat(etcd,
-			[]string{module, "k8s.io/api", "k8s.io/client-go", "sigs.k8s.io"})},
+		{claim: "ui knows nothing of clusters", from: "internal/plugin/ui", also: []string{"internal/bytesize", "internal/printable"},
+			never: slices.Concat(etcd, []string{module, "k8s.io/api", "k8s.io/client-go", "sigs.k8s.io"})},
 		{claim: "no package uses commands or tests", from: "internal", never: []string{module + "cmd", module + "test"}},
 	}
 	dependencies := listDependencies(t)

@@ -11,21 +11,26 @@ import (
 
 	"github.com/go-logr/logr"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
+	"k8s.io/klog/v2"
+	"k8s.io/klog/v2/textlogger"
 	"k8s.io/utils/clock"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/cozystack/etcd-operator/internal/migrate"
 	"github.com/cozystack/etcd-operator/internal/permission"
+	"github.com/cozystack/etcd-operator/internal/printable"
 )
 
 func main() {
+	stderr := printable.Writer{To: os.Stderr}
+	klog.SetLogger(textlogger.NewLogger(textlogger.NewConfig(textlogger.Output(stderr)))) // client-go logs what servers say
 	ctrllog.SetLogger(logr.Discard())
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	streams := genericiooptions.IOStreams{In: os.Stdin, Out: os.Stdout, ErrOut: os.Stderr}
 	err := migrate.Command(streams, clock.RealClock{}.Now).ExecuteContext(ctx)
 	stop()
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "error:", permission.Explain(err))
+		fmt.Fprintln(stderr, "error:", permission.Explain(err))
 		os.Exit(1)
 	}
 }

@@ -10,14 +10,19 @@ import (
 
 	"github.com/go-logr/logr"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
+	"k8s.io/klog/v2"
+	"k8s.io/klog/v2/textlogger"
 	"k8s.io/utils/clock"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/cozystack/etcd-operator/internal/plugin"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/printable"
 )
 
 func main() {
+	stderr := printable.Writer{To: os.Stderr}
+	klog.SetLogger(textlogger.NewLogger(textlogger.NewConfig(textlogger.Output(stderr)))) // client-go logs what servers say
 	ctrllog.SetLogger(logr.Discard())
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := plugin.Command(cli.NewSession(cli.Environment{
@@ -28,7 +33,7 @@ func main() {
 	stop()
 	code, report := cli.CodeOf(err)
 	if report {
-		fmt.Fprintln(os.Stderr, "error:", err)
+		fmt.Fprintln(stderr, "error:", err)
 	}
 	os.Exit(code)
 }

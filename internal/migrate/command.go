@@ -32,6 +32,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/printable"
 	"github.com/cozystack/etcd-operator/internal/remote"
 	"github.com/cozystack/etcd-operator/internal/version"
 )
@@ -54,6 +55,7 @@ type command struct {
 
 // Command returns the command etcd-migrate.
 func Command(streams genericiooptions.IOStreams, now func() time.Time) *cobra.Command {
+	streams.Out, streams.ErrOut = printable.Writer{To: streams.Out}, printable.Writer{To: streams.ErrOut}
 	c := &command{IOStreams: streams, now: now, flags: genericclioptions.NewConfigFlags(true)}
 	root := &cobra.Command{
 		Use:   "etcd-migrate [NAMESPACE/CLUSTER]...",
@@ -71,6 +73,7 @@ namespace, or on the given ones. If it is interrupted, run it again.
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error { return c.run(cmd.Context(), args) },
 	}
+	root.SetErr(streams.ErrOut)
 	shared := root.PersistentFlags()
 	shared.StringVarP(c.flags.KubeConfig, "kubeconfig", "k", "", "Path to the kubeconfig file")
 	shared.StringVar(c.flags.Context, "context", "", "Context of the kubeconfig file")

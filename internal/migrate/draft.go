@@ -24,6 +24,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/pki"
+	"github.com/cozystack/etcd-operator/internal/printable"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -59,7 +60,7 @@ func (d *draft) note(format string, args ...any) {
 }
 
 func (d *draft) refuse(format string, args ...any) {
-	d.obstacles = withText(d.obstacles, fmt.Sprintf(format, args...))
+	d.obstacles = withText(d.obstacles, printable.Line(fmt.Sprintf(format, args...)))
 }
 
 // withText appends a text, unless the list has it.

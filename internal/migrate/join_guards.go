@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/printable"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -92,7 +93,7 @@ func (j *joining) checkOwner(ctx context.Context, o client.Object) {
 	case paused || j.force:
 	case kind == "etcdcluster.etcd.database.coreos.com":
 		j.refuse(`the old operator would remove the new members: run kubectl patch %s %s -n %s --type=merge -p '{"spec":{"paused":true}}'`,
-			kind, ref.Name, o.GetNamespace())
+			kind, printable.ShellWord(ref.Name), o.GetNamespace())
 	default:
 		j.refuse("the operator of %s would remove the new members: scale its Deployment to 0, and add --force", kind)
 	}
@@ -119,7 +120,8 @@ func (j *joining) checkRelease(ctx context.Context, set *appsv1.StatefulSet) err
 	j.note("do not upgrade or roll back the Helm release %s during the move", key.Name)
 	if value := release.memberRemovingHook(); value != "" {
 		j.refuse(`the next upgrade of the release would remove the new members: run "helm upgrade %s CHART -n %s --version %s `+
-			`--reuse-values --set %s=false"`, key.Name, key.Namespace, release.Chart.Metadata.Version, value)
+			`--reuse-values --set %s=false"`, key.Name, key.Namespace, printable.ShellWord(release.Chart.Metadata.Version),
+			printable.ShellWord(value))
 	}
 	return nil
 }

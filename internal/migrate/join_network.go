@@ -66,7 +66,8 @@ func (j *joining) checkNetwork(ctx context.Context) error {
 		missing += old.admit(networkingv1.PolicyTypeIngress, from, s.port("listen-client-urls", resource.ClientPort))
 	}
 	if missing != "" {
-		j.refuse("NetworkPolicies separate the two sides: apply these with kubectl, and delete them after the move\n%s", missing)
+		const advice = "NetworkPolicies separate the two sides: apply these with kubectl, and delete them after the move\n"
+		j.obstacles = append(j.obstacles, advice+missing) // refuse would put the manifests on one line
 	}
 	if len(old.policies)+len(fresh.policies) > 0 {
 		j.note("NetworkPolicies for the old Pods do not cover the new ones: before --finish, check who can reach Pods with the label %s",

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/printable"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -181,9 +182,10 @@ func (j *joining) removalAdvice() string {
 	switch {
 	case release.Name != "":
 		return fmt.Sprintf(`Remove the old etcd with "helm uninstall %s -n %s --no-hooks", or turn it off in a release that has more.`,
-			release.Name, release.Namespace) + volumes
+			printable.ShellWord(release.Name), printable.ShellWord(release.Namespace)) + volumes
 	case source.Kind == kindStatefulSet:
-		return fmt.Sprintf(`Remove the old etcd with "kubectl delete statefulset %s -n %s".`, source.Name, source.Namespace) + volumes
+		return fmt.Sprintf(`Remove the old etcd with "kubectl delete statefulset %s -n %s".`,
+			printable.ShellWord(source.Name), source.Namespace) + volumes
 	case source.Kind == kindCluster:
 		return fmt.Sprintf(`Remove the old cluster with "%s".`,
 			deletionOf(v1alpha2.GroupVersion.Group, client.ObjectKey{Namespace: source.Namespace, Name: source.Name}))

@@ -8,13 +8,14 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/printable"
 )
 
 // printReasons says why nothing happens to a cluster.
 func printReasons(out io.Writer, key types.NamespacedName, reasons []string) error {
 	fmt.Fprintf(out, "%s  CANNOT BE CHANGED\n", key)
 	for _, reason := range reasons {
-		fmt.Fprintf(out, "  - %s\n", reason)
+		fmt.Fprintf(out, "  - %s\n", printable.Line(reason))
 	}
 	_, err := fmt.Fprintln(out)
 	return err
@@ -22,7 +23,7 @@ func printReasons(out io.Writer, key types.NamespacedName, reasons []string) err
 
 func printSteps(out io.Writer, steps []step) {
 	for i, one := range steps {
-		fmt.Fprintf(out, "  %d. %s\n", i+1, one.does)
+		fmt.Fprintf(out, "  %d. %s\n", i+1, printable.Line(one.does))
 	}
 }
 
@@ -54,7 +55,7 @@ func (m *migration) printPlan(state string) error {
 
 func printNotes(out io.Writer, notes ...string) {
 	for _, note := range notes {
-		fmt.Fprintf(out, "  Note: %s\n", note)
+		fmt.Fprintf(out, "  Note: %s\n", printable.Line(note))
 	}
 }
 
@@ -74,7 +75,7 @@ func printManifest(out io.Writer, c *v1alpha2.EtcdCluster) error {
 // report prints what the command does or waits for, if that has changed.
 func (c *command) report(activity string) {
 	if activity != c.activity {
-		fmt.Fprintln(c.ErrOut, activity)
+		fmt.Fprintln(c.ErrOut, printable.Line(activity))
 	}
 	c.activity = activity
 }

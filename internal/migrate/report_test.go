@@ -10,6 +10,8 @@ import (
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 
 	"github.com/cozystack/etcd-operator/internal/kubetest"
+
+	"github.com/cozystack/etcd-operator/internal/etcd"
 )
 
 // The printed plan says what happens next: before the migration, after an interruption, after its end, and with --undo.
@@ -51,5 +53,20 @@ func TestPrintedPlanMatchesTheStateOfTheMigration(t *testing.T) {
 func TestPlanNamesOneMemberInTheSingular(t *testing.T) {
 	if got := headline(1, "3.6.16", 0xc1); got != "1 member, etcd 3.6.16, cluster ID c1" {
 		t.Errorf("the plan begins with %q", got)
+	}
+}
+
+func TestOutsideTextNeitherSteersTheTerminalNorBeginsALine(t *testing.T) {
+	const odd = "odd\x1b[2J\nforged"
+	var out strings.Builder
+	root := Command(genericiooptions.IOStreams{Out: &out, ErrOut: &out}, time.Now)
+	root.PrintErr("odd\x1b[2J")
+	w := newJoinWorld(t, func(s *scene) {
+		s.extraMembers = []etcd.Member{{Name: odd, Learner: true, PeerURLs: []string{"http://a:1"}}}
+	})
+	expectText(t, w.run("plan"), errObstacles.Error())
+	printNotes(&w.out, odd)
+	if all := out.String() + w.out.String(); strings.Count(all, `odd\x1b[2J`) != 3 || strings.Contains(all, "\nforged") {
+		t.Errorf("printed %q", all)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/printable"
 )
 
 // rootSecret returns the name of the Secret with the password of root.
@@ -135,7 +136,8 @@ func (r reader) findRootSecret(ctx context.Context, s *Source) error {
 	switch {
 	case err != nil:
 		s.conflicts = append(s.conflicts, fmt.Sprintf("Secret %[2]s does not exist: create it with \"kubectl create secret generic -n %[1]s "+
-			"%[2]s --type=kubernetes.io/basic-auth --from-literal=username=root --from-literal=password=…\"", s.namespace(), s.rootSecret()))
+			"%[2]s --type=kubernetes.io/basic-auth --from-literal=username=root --from-literal=password=…\"",
+			s.namespace(), printable.ShellWord(s.rootSecret())))
 	case len(secret.Data[corev1.BasicAuthPasswordKey]) == 0 || string(secret.Data[corev1.BasicAuthUsernameKey]) != etcd.Root:
 		s.conflicts = append(s.conflicts, fmt.Sprintf("Secret %s needs the username root and a password: correct its keys username and "+
 			"password", s.rootSecret()))

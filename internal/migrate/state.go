@@ -15,6 +15,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/printable"
 )
 
 // States of a migration, in an annotation of the Secret that describes it. The Secret is created before the first change, without the
@@ -112,5 +113,5 @@ func (m *migration) findLoss(ctx context.Context, state string, isEarlierGone bo
 // deletionOf returns the command that deletes an EtcdCluster. It names the API group, because kubectl might otherwise
 // delete the EtcdCluster of another operator.
 func deletionOf(group string, key types.NamespacedName) string {
-	return fmt.Sprintf("kubectl delete etcdclusters.%s %s -n %s", group, key.Name, key.Namespace)
+	return fmt.Sprintf("kubectl delete etcdclusters.%s %s -n %s", group, printable.ShellWord(key.Name), key.Namespace)
 }

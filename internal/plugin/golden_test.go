@@ -19,6 +19,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plugin/status"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/plugin/upgrade"
+	"github.com/cozystack/etcd-operator/internal/printable"
 	"github.com/cozystack/etcd-operator/internal/remote"
 )
 
@@ -27,6 +28,7 @@ var update = flag.Bool("update", false, "write the golden files again")
 // golden compares got with testdata/NAME.golden. With -update, it first writes got to that file.
 func golden(t *testing.T, name, got string) {
 	t.Helper()
+	got = strings.ReplaceAll(got, printable.Escape, "\x1b")
 	path := filepath.Join("testdata", name+".golden")
 	if *update {
 		if err := os.WriteFile(path, []byte(got), 0o600); err != nil {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/printable"
 	"github.com/cozystack/etcd-operator/internal/remote"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -106,7 +107,7 @@ func (r *runner) runEtcdctl(ctx context.Context, o *remote.Observation, pod *cor
 	if err != nil {
 		return err
 	}
-	streams := remotecommand.StreamOptions{Stdout: r.Out, Stderr: r.ErrOut}
+	streams := remotecommand.StreamOptions{Stdout: printable.Exact(r.Out), Stderr: printable.Exact(r.ErrOut)}
 	switch {
 	case passesInput:
 		streams.Stdin = io.MultiReader(strings.NewReader(password), r.In)

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/printable"
 )
 
 func shellCommand(s *cli.Session) *cobra.Command {
@@ -146,7 +147,7 @@ func lineReader(s *cli.Session, prompt string) func() (string, error) {
 	screen := term.NewTerminal(struct {
 		io.Reader
 		io.Writer
-	}{s.In, s.Out}, prompt)
+	}{s.In, printable.Exact(s.Out)}, prompt)
 	return func() (string, error) { // raw mode only while a line is read: commands need the terminal in its usual mode
 		before, err := term.MakeRaw(int(file.Fd()))
 		if err != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/printable"
 	"github.com/cozystack/etcd-operator/internal/remote"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -105,14 +106,14 @@ func (c *createRequest) run(ctx context.Context) error {
 func createdText(s Snapshot) string {
 	if s.Artifact == nil {
 		return fmt.Sprintf("%[1]s is requested, and will be stored at %[2]s.\nFollow it with: kubectl etcd snapshot describe %[1]s\n",
-			s.Name, s.URI)
+			s.Name, printable.Line(s.URI))
 	}
 	took := ""
 	if s.Artifact.Duration != nil {
 		took = " after " + ui.Duration(s.Artifact.Duration.Duration)
 	}
 	return fmt.Sprintf("%s is complete%s: %s, revision %s, stored at %s and read back\n", s.Name, took, bytesize.Format(s.Artifact.SizeBytes),
-		ui.Number(s.Artifact.Revision), s.URI)
+		ui.Number(s.Artifact.Revision), printable.Line(s.URI))
 }
 
 // DefaultSpec returns the spec of the EtcdSnapshot that "snapshot create" makes without flags.

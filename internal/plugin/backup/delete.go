@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/printable"
 )
 
 // deleteRequest is a call of the command "snapshot delete".
@@ -55,7 +56,7 @@ func (d *deleteRequest) run(ctx context.Context, o *v1alpha2.EtcdSnapshot) error
 	s := SnapshotOf(o)
 	if !d.withData && o.Spec.DeletionPolicy == v1alpha2.SnapshotDelete {
 		return fmt.Errorf("the deletionPolicy of %s is Delete, so %s would be deleted too: add --with-data, or set the policy to Retain first",
-			s.Name, s.URI)
+			s.Name, printable.Line(s.URI))
 	}
 	if !d.yes {
 		data := "its data at " + s.URI + " would stay"
@@ -76,12 +77,12 @@ func (d *deleteRequest) run(ctx context.Context, o *v1alpha2.EtcdSnapshot) error
 	if err := d.awaitDeletion(ctx, o); err != nil {
 		return err
 	}
-	result := fmt.Sprintf("%s is deleted. Its data stays at %s\n", s.Name, s.URI)
+	result := fmt.Sprintf("%s is deleted. Its data stays at %s\n", s.Name, printable.Line(s.URI))
 	switch {
 	case s.Artifact == nil:
 		result = s.Name + " is deleted. It had no complete data\n"
 	case d.withData:
-		result = fmt.Sprintf("%s and its data at %s are deleted\n", s.Name, s.URI)
+		result = fmt.Sprintf("%s and its data at %s are deleted\n", s.Name, printable.Line(s.URI))
 	}
 	_, err := fmt.Fprint(d.Out, result)
 	return err

@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/printable"
 )
 
 func verifyCommand(s *cli.Session) *cobra.Command {
@@ -79,6 +80,6 @@ func awaitVerification(
 	case v.Outcome != v1alpha2.VerificationVerified:
 		return fmt.Errorf("the verification of %s ended as %s: %s", key.Name, v.Outcome, v.Message)
 	}
-	_, err = fmt.Fprintf(s.Out, "%s is verified: %s\n", key.Name, v.Message)
+	_, err = fmt.Fprintf(s.Out, "%s is verified: %s\n", key.Name, printable.Line(v.Message))
 	return err
 }

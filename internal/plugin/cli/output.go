@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/printable"
 )
 
 // Schema is the apiVersion of the output with -o json and -o yaml. Fields can be added to it, but are never renamed or
@@ -82,9 +83,15 @@ func (s *Session) Print(r Result, output string) error {
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprint(s.Out, text)
+	out := s.Out
+	if isForPrograms(output) {
+		out = printable.Exact(out)
+	}
+	_, err = fmt.Fprint(out, text)
 	return err
 }
+
+func isForPrograms(output string) bool { return output == "json" || output == "yaml" }
 
 // Say prints a formatted text. It adds the user's --kubeconfig, --context and --namespace to the commands that the text suggests.
 func (s *Session) Say(to io.Writer, format string, args ...any) error {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/printable"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 )
 
@@ -44,8 +45,9 @@ type Session struct {
 	OpenFolder   func(v1alpha2.SnapshotLocation, store.Access) (store.Folder, error)
 }
 
-// NewSession returns a Session that connects to the Kubernetes cluster of the kubeconfig.
+// NewSession returns a Session that connects to the Kubernetes cluster of the kubeconfig. Its streams escape control characters.
 func NewSession(env Environment) *Session {
+	env.Out, env.ErrOut = printable.Writer{To: env.Out}, printable.Writer{To: env.ErrOut}
 	s := &Session{Environment: env, flags: genericclioptions.NewConfigFlags(true), Stream: streamSnapshot, OpenFolder: store.OpenFolder}
 	s.Connect, s.ReadLog, s.Attach = s.connectLive, s.readPodLog, s.attachLive
 	return s
@@ -57,7 +59,7 @@ func (s *Session) Bind(root *cobra.Command) {
 	root.PersistentFlags().StringVar(&s.colour, "color", "auto",
 		"Colour of the output: auto (on a terminal, unless NO_COLOR is set), always or never")
 	root.SetIn(s.In)
-	root.SetOut(s.Out)
+	root.SetOut(printable.Exact(s.Out)) // shells read the completions
 	root.SetErr(s.ErrOut)
 	root.PersistentPreRunE = func(*cobra.Command, []string) error {
 		if !slices.Contains([]string{"auto", "always", "never"}, s.colour) {

@@ -168,7 +168,7 @@ func (r *restoreRequest) notePoint(target archive.Target) {
 		r.note("%s", pluginarchive.PassedOverText(end))
 	}
 	if p.NewerSnapshot != "" {
-		r.note("this leaves out a snapshot that is newer than the archive: --from %s chooses it", p.NewerSnapshot)
+		r.note("this leaves out a snapshot that is newer than the archive: --from %s chooses it", ui.ShellWord(p.NewerSnapshot))
 	}
 }
 
@@ -236,7 +236,7 @@ func withURI(all []v1alpha2.SnapshotLocation, uri string) []v1alpha2.SnapshotLoc
 // choiceOf returns the flags that tell one archive from the others.
 func choiceOf(all []v1alpha2.SnapshotLocation, i int) string {
 	if uri := task.URI(all[i]); len(withURI(all, uri)) == 1 {
-		return "--from " + uri
+		return "--from " + ui.ShellWord(uri)
 	}
 	return backup.FlagsFor(all[i])
 }

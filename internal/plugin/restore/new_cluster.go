@@ -22,6 +22,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plugin/backup"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/printable"
 	"github.com/cozystack/etcd-operator/internal/remote"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -186,12 +187,12 @@ func (r *restoreRequest) refuseUnverified(ctx context.Context, finding string) e
 	}
 	command := fmt.Sprintf("kubectl etcd restore %s %s", r.cluster.Name, backup.FlagsFor(task.Exact(from)))
 	if like != "" {
-		command += " --like " + like
+		command += " --like " + ui.ShellWord(like)
 	} else if etcdVersion == "" {
 		etcdVersion = upload.VersionFor(ptr.Deref(from.Status.Artifact, v1alpha2.SnapshotArtifact{}).EtcdVersion)
 	}
 	if etcdVersion != "" {
-		command += " --version " + etcdVersion
+		command += " --version " + ui.ShellWord(etcdVersion)
 	}
 	return fmt.Errorf("the verification of %s failed, its data is not the data that was saved: %s; to restore it anyway, use its location: %s",
 		from.Name, finding, command)
@@ -334,11 +335,11 @@ func (r *restoreRequest) checkVersion() error {
 	return nil
 }
 
-// notesText returns the notes, each on a line that starts with before.
+// notesText returns the notes, each on one line that starts with before. A second line would not be a comment in a manifest.
 func (r *restoreRequest) notesText(before string) string {
 	var out strings.Builder
 	for _, remark := range r.notes {
-		out.WriteString(before + remark + ".\n")
+		out.WriteString(before + printable.Line(remark) + ".\n")
 	}
 	return out.String()
 }

@@ -178,7 +178,7 @@ func (plan *recoveryPlan) memoryText(p ui.Page) string {
 	out := p.Field("Old data", ends, ui.Yellow)
 	if running := plan.membersIn(v1alpha2.MemberRunning); len(running) > 0 {
 		return out + p.Field("Way back", "none. To keep a copy, save it first:", ui.Yellow) +
-			p.CommandField("", fmt.Sprintf("kubectl etcd snapshot save %[1]s %[1]s.db --member %[2]s", c.Name, running[0]), ui.Plain)
+			p.CommandField("", fmt.Sprintf("kubectl etcd snapshot save %[1]s %[1]s.db --member %[2]s", c.Name, ui.ShellWord(running[0])), ui.Plain)
 	}
 	return out + p.Field("Way back", "none", ui.Yellow)
 }

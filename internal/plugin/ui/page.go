@@ -2,8 +2,9 @@ package ui
 
 import (
 	"strings"
-	"unicode"
 	"unicode/utf8"
+
+	"github.com/cozystack/etcd-operator/internal/printable"
 )
 
 // Paint is the style of a text on a terminal. The zero value is plain.
@@ -30,14 +31,7 @@ type Page struct {
 }
 
 // ShellWord quotes a text if a shell would not take it for one word.
-func ShellWord(text string) string {
-	if text != "" && !strings.ContainsFunc(text, func(c rune) bool {
-		return !unicode.IsLetter(c) && !unicode.IsDigit(c) && !strings.ContainsRune("@%+=:,./_-", c)
-	}) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
-}
+func ShellWord(text string) string { return printable.ShellWord(text) }
 
 // ScopeCommands adds --kubeconfig, --context and --namespace to each "kubectl etcd" command in a text, so that it works when pasted.
 func (p Page) ScopeCommands(text string) string {
@@ -50,20 +44,24 @@ func (p Page) ScopeCommands(text string) string {
 	return strings.ReplaceAll(text, "kubectl etcd ", program)
 }
 
-// Paint gives a text a style, if the page has colours.
+// Paint gives one line a style, if the page has colours. The style needs a printable.Writer.
 func (p Page) Paint(text string, with Paint) string {
+	text = printable.Line(text)
 	if !p.Colour || with == Plain || text == "" {
 		return text
 	}
-	return "\x1b[" + string(with) + "m" + text + "\x1b[0m"
+	return control(string(with)+"m") + text + control("0m")
 }
 
 // Margin is the column in which values begin.
 const Margin = 11
 
-// Field renders a line with a name and a value. Long values continue below their beginning.
+// Field renders a line with a name and a value. Long values, and those with several lines, continue below their beginning.
 func (p Page) Field(name, value string, with Paint) string {
-	lines := Wrap(p.ScopeCommands(value), p.Width-Margin)
+	var lines []string
+	for line := range strings.SplitSeq(p.ScopeCommands(value), "\n") {
+		lines = append(lines, Wrap(line, p.Width-Margin)...)
+	}
 	for i := range lines {
 		lines[i] = p.Paint(lines[i], with)
 	}
@@ -73,6 +71,7 @@ func (p Page) Field(name, value string, with Paint) string {
 
 // Wrap breaks a text into lines between words. Words that are longer than the width are not broken.
 func Wrap(text string, width int) []string {
+	text = printable.Line(text)
 	if width < 1 || Width(text) <= width {
 		return []string{text}
 	}

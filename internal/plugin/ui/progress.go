@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/bytesize"
+	"github.com/cozystack/etcd-operator/internal/printable"
 )
 
 // Progress shows the progress of an operation. On a terminal, it updates one line; elsewhere, it prints a line for
@@ -26,9 +27,10 @@ func NewProgress(out io.Writer) *Progress {
 
 // Update shows the current activity. The figures change all the time, so they appear only on a terminal.
 func (l *Progress) Update(activity, figures string) {
+	activity = printable.Line(activity)
 	if l.width > 0 && !l.Keep {
 		line := strings.TrimSpace(activity + "  " + figures)
-		_, _ = fmt.Fprint(l.to, "\r"+Truncate(line, l.width-1)+clearLine)
+		_, _ = fmt.Fprint(l.to, lineStart+Truncate(line, l.width-1)+clearLine)
 		return
 	}
 	if activity != l.last {
@@ -40,7 +42,7 @@ func (l *Progress) Update(activity, figures string) {
 // End removes the line from a terminal.
 func (l *Progress) End() {
 	if l.width > 0 && !l.Keep {
-		_, _ = fmt.Fprint(l.to, "\r"+clearLine)
+		_, _ = fmt.Fprint(l.to, lineStart+clearLine)
 	}
 }
 

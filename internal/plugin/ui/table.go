@@ -1,6 +1,10 @@
 package ui
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/cozystack/etcd-operator/internal/printable"
+)
 
 // Column is a column of a table. If the page is too narrow, the columns with the highest priority number are dropped
 // first. Columns with 0 are never dropped.
@@ -29,7 +33,13 @@ const (
 )
 
 // Add adds a row, with a cell for each column.
-func (t *Table) Add(row ...Cell) { t.rows = append(t.rows, row) }
+func (t *Table) Add(row ...Cell) {
+	cells := make([]Cell, len(row))
+	for i, c := range row {
+		cells[i] = Cell{printable.Line(c.Text), c.Paint}
+	}
+	t.rows = append(t.rows, cells)
+}
 
 // Render renders the table. On a narrow page, the last column becomes narrower first; if that is not enough, other
 // columns are dropped. People who ask for a wide table get all of it, as from kubectl.

@@ -6,21 +6,29 @@ import (
 	"strings"
 
 	"golang.org/x/term"
+
+	"github.com/cozystack/etcd-operator/internal/printable"
 )
 
 // Control sequences of a terminal: switch to another screen without a cursor and without wrapping long lines, and back;
-// move to the top; clear the rest of the line, and of the screen.
-const (
-	EnterScreen = "\x1b[?1049h\x1b[?25l\x1b[?7l"
-	LeaveScreen = "\x1b[?7h\x1b[?25h\x1b[?1049l"
-	home        = "\x1b[H"
-	clearLine   = "\x1b[K"
-	clearBelow  = "\x1b[J"
+// move to the top, and to the start of the line; clear the rest of the line, and of the screen. They need a printable.Writer.
+var (
+	EnterScreen = control("?1049h", "?25l", "?7l")
+	LeaveScreen = control("?7h", "?25h", "?1049l")
+	home        = control("H")
+	lineStart   = control("G")
+	clearLine   = control("K")
+	clearBelow  = control("J")
 )
+
+func control(codes ...string) string {
+	begin := printable.Escape + "["
+	return begin + strings.Join(codes, begin)
+}
 
 // TerminalSize returns the size of the terminal in columns and rows, if out is a terminal.
 func TerminalSize(out io.Writer) (width, height int, isTerminal bool) {
-	file, ok := out.(*os.File)
+	file, ok := printable.Exact(out).(*os.File)
 	if !ok || !term.IsTerminal(int(file.Fd())) {
 		return 0, 0, false
 	}
