@@ -14,6 +14,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
+	"github.com/cozystack/etcd-operator/internal/plugin/backup"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive/archivetest"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store/storetest"
@@ -64,9 +65,12 @@ func TestOwnColoursReachTheTerminal(t *testing.T) {
 }
 
 func TestOutputForProgramsStaysExact(t *testing.T) {
-	out, err := withOddSnapshot().run(t, "snapshot", "describe", "nightly", "-o", "json")
-	kubetest.Must(t, err)
-	contains(t, out, "\u009b\x7f\u202e")
+	for _, format := range []string{"json", "yaml"} {
+		out, err := withOddSnapshot().run(t, "snapshot", "describe", "nightly", "-o", format)
+		var read backup.Snapshot
+		kubetest.Must(t, errors.Join(err, yaml.NewYAMLOrJSONDecoder(strings.NewReader(out), 4096).Decode(&read)))
+		contains(t, read.URI, oddText)
+	}
 }
 
 func TestABucketAddsNoObjectToAManifest(t *testing.T) {

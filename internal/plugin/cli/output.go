@@ -1,10 +1,12 @@
 package cli
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -105,10 +107,24 @@ func (s *Session) render(r Result, output string) (string, error) {
 		out, err := json.MarshalIndent(r.Object, "", "  ")
 		return string(out) + "\n", err
 	case "yaml":
-		out, err := yaml.Marshal(r.Object)
+		out, err := YAML(r.Object)
 		return string(out), err
 	}
 	return r.Text(s.Page(output == "wide")), nil
+}
+
+// unreadableInYAML matches what JSON leaves unescaped, and what a parser of YAML refuses or takes for a line break.
+var unreadableInYAML = regexp.MustCompile(`[\x7f-\x9f\x{fffe}\x{ffff}]`)
+
+// YAML encodes an object like yaml.Marshal, which fails for some control characters in a text, and changes others.
+func YAML(object any) ([]byte, error) {
+	text, err := json.Marshal(object)
+	if err != nil {
+		return nil, err
+	}
+	return yaml.JSONToYAML(unreadableInYAML.ReplaceAllFunc(text, func(c []byte) []byte {
+		return fmt.Appendf(nil, `\u%04x`, bytes.Runes(c)[0])
+	}))
 }
 
 // Page describes the page to render for: the width of the terminal, and whether to use colours.
