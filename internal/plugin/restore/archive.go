@@ -25,7 +25,8 @@ import (
 
 const archiveHelp = `With --until or --until-revision, the data comes from the archive of a continuous backup: that of the cluster, of the
 one in --like, or at the prefix in --from. A prefix alone, which ends in a slash, stands for the end of its archive.
-Without --like, a new cluster gets the spec that the archive has recorded, so the bucket and its keys are enough.`
+Without --like, a new cluster gets the spec that the archive has recorded, so the bucket and its keys are enough.
+Writers of the bucket can change that spec. So the command shows it with its risks, and asks on a terminal.`
 
 // pointFlags select a point of an archive.
 type pointFlags struct {

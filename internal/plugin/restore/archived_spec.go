@@ -24,6 +24,7 @@ func (r *restoreRequest) useArchivedSpec(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%w: add --like CLUSTER to use another spec", err)
 	}
+	r.isSpecRecorded = true // also without one: removing it is enough to turn TLS and authentication off
 	if spec == nil {
 		r.note("the archive has no spec, so this one has only the version and size from its snapshot: add the other settings")
 		r.cluster.Spec.Version = upload.VersionFor(record.Artifact.EtcdVersion)

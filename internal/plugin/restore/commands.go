@@ -67,6 +67,7 @@ its spec and starts from the snapshot.
 	flags.StringVar(&r.likeCluster, "like", "", "EtcdCluster whose spec is copied (default: the one that the snapshot was taken from)")
 	flags.StringVar(&r.version, "version", "", "Version of etcd (default: that of the copied spec, or of the snapshot)")
 	flags.BoolVar(&r.apply, "apply", false, "Create the cluster instead of printing its manifest; with --in-place, replace the data")
+	flags.BoolVarP(&r.yes, "yes", "y", false, "Do not ask before --apply creates a cluster with the spec that an archive has recorded")
 	cli.OutputFlag(cmd, &r.output, "yaml", "json")
 	r.consent.addFlags(cmd)
 	r.point.addFlags(cmd)

@@ -37,6 +37,7 @@ type restoreRequest struct {
 	from, likeCluster string
 	version           string
 	apply, inPlace    bool
+	yes               bool
 	output            string
 	consent           consentFlags
 	point             pointFlags
@@ -47,8 +48,9 @@ type restoreRequest struct {
 	notes    []string
 	adjust   func(*v1alpha2.EtcdClusterSpec) // changes the copied spec; nil changes nothing
 
-	archived  *archivedPoint   // nil unless an archive was read
-	passwords []*corev1.Secret // to create with the cluster
+	archived       *archivedPoint   // nil unless an archive was read
+	passwords      []*corev1.Secret // to create with the cluster
+	isSpecRecorded bool             // the bucket has chosen the spec
 
 	isListed func(v1alpha2.SnapshotLocation) bool // finds the archive that the status lists; nil unless --from names one
 }
@@ -87,6 +89,9 @@ func (r *restoreRequest) run(ctx context.Context) error {
 }
 
 func (r *restoreRequest) create(ctx context.Context) error {
+	if err := r.reviewSpec(); err != nil {
+		return err
+	}
 	err := r.kube.Create(ctx, r.cluster.DeepCopy())
 	switch {
 	case apierrors.IsAlreadyExists(err):
@@ -358,9 +363,12 @@ func (r *restoreRequest) printManifest(ctx context.Context) error {
 		delete(metadata, "creationTimestamp")
 	}
 	if r.output == "yaml" {
-		if _, err := fmt.Fprint(r.Out, r.notesText("# ")); err != nil {
-			return err
-		}
+		_, err = fmt.Fprint(r.Out, r.notesText("# ")+r.warningsText("# "))
+	} else {
+		_, err = fmt.Fprint(r.ErrOut, r.warningsText(""))
+	}
+	if err != nil {
+		return err
 	}
 	return r.Print(cli.Result{Object: manifest}, r.output)
 }
