@@ -104,6 +104,7 @@ type testEnv struct {
 	in             io.Reader            // standard input
 	ctx            context.Context      // replaces the context of the test
 	memberLog      string               // replaces the log of each member
+	operatorLog    string               // replaces the log of the operator
 	onGet          func(client.Object)  // changes each object that was read
 	folder         stores.Folder        // the content of every bucket; without it, stores cannot be reached
 	attach         func(*corev1.Pod, *corev1.PodExecOptions) (remotecommand.Executor, error)
@@ -175,9 +176,7 @@ func (st testEnv) run(t *testing.T, args ...string) (stdout string, err error) {
 	s.ReadMetrics = func(context.Context, etcd.Target) ([]byte, error) { return []byte("etcd_server_has_leader 1\n"), nil }
 	s.ReadLog = func(_ context.Context, pod *corev1.Pod, _ *corev1.PodLogOptions) ([]byte, error) {
 		if pod.Name == "operator" {
-			return []byte(`{"EtcdCluster":{"name":"demo","namespace":"default"}}
-{"EtcdCluster":{"name":"other","namespace":"x"}}
-`), nil
+			return []byte(cmp.Or(st.operatorLog, `{"EtcdCluster":{"name":"demo","namespace":"default"}}`) + "\n"), nil
 		}
 		return []byte(cmp.Or(st.memberLog, `{"msg":"apply request took too long","request":"put:<key:\"/registry/a\">"}`) + "\n"), nil
 	}

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -18,7 +19,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/bytesize"
@@ -37,6 +37,7 @@ type bundle struct {
 	*cli.Session
 	key     types.NamespacedName
 	files   []bundledFile
+	secrets secretValues
 	missing []string // parts that could not be read, with the reason
 }
 
@@ -77,8 +78,7 @@ func (b *bundle) collect(ctx context.Context) error {
 	} else {
 		b.add("doctor.txt", "the findings of kubectl etcd doctor", []byte(ReportList{Items: []Report{diagnosis}}.Text(ui.Page{})))
 	}
-	variables := variableValues{}
-	b.collectObjects(ctx, obs.Reader, variables)
+	b.collectObjects(ctx, obs.Reader)
 	if o.Unreachable == nil {
 		metrics, err := remote.ForEachMember(ctx, o, b.ReadMetrics)
 		b.miss("metrics of members", err)
@@ -86,42 +86,67 @@ func (b *bundle) collect(ctx context.Context) error {
 			b.add("metrics/"+m.Object.Name+".txt", "metrics of a member", metrics[m.Object.Name])
 		}
 	}
-	b.collectPodLogs(ctx, obs.Reader, "Pods of the cluster", client.MatchingLabels{v1alpha2.LabelCluster: b.key.Name})
-	b.collectPodLogs(ctx, obs.Reader, "Pods of the archives", resource.ArchivePodLabels(o.Cluster))
+	b.collectPodLogs(ctx, obs.Reader, o.Cluster)
 	b.collectOperatorLog(ctx, obs.Reader)
 	for i, f := range b.files {
-		b.files[i].content = []byte(variables.cutFrom(string(f.content)))
+		b.files[i].content = []byte(b.secrets.cutFrom(string(f.content)))
 	}
 	return nil
 }
 
-// collectPodLogs reads the logs of all containers of the Pods with these labels.
-func (b *bundle) collectPodLogs(ctx context.Context, reader client.Reader, what string, labels client.MatchingLabels) {
+// collectPodLogs reads the logs of all containers of the cluster's Pods.
+func (b *bundle) collectPodLogs(ctx context.Context, reader client.Reader, c *v1alpha2.EtcdCluster) {
 	var pods corev1.PodList
-	b.miss(what, reader.List(ctx, &pods, client.InNamespace(b.key.Namespace), labels))
+	b.miss("Pods of the cluster", reader.List(ctx, &pods, client.InNamespace(b.key.Namespace)))
 	for i := range pods.Items {
 		pod := &pods.Items[i]
+		if !worksFor(pod, c) {
+			continue
+		}
 		for _, container := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 			b.collectLog(ctx, pod, container.Name, false, cutKeys)
-			if container.RestartCount > 0 {
+			if hasRestarted(container) {
 				b.collectLog(ctx, pod, container.Name, true, cutKeys)
 			}
 		}
 	}
 }
 
+// worksFor reports whether a Pod is a member of c, a helper, or an agent of its backups. No single label covers all of these.
+func worksFor(pod *corev1.Pod, c *v1alpha2.EtcdCluster) bool {
+	return pod.Labels[v1alpha2.LabelCluster] == c.Name || pod.Labels[v1alpha2.LabelClusterUID] == string(c.UID) ||
+		pod.Labels[v1alpha2.LabelSnapshotOf] == resource.SnapshotLabel(c.Name)
+}
+
+func hasRestarted(container corev1.ContainerStatus) bool { return container.RestartCount > 0 }
+
 // collectOperatorLog reads the lines of the operator's log about this cluster.
 func (b *bundle) collectOperatorLog(ctx context.Context, reader client.Reader) {
 	var operators corev1.PodList
 	b.miss("Pods of the operator", reader.List(ctx, &operators, client.MatchingLabels{"app.kubernetes.io/name": "etcd-operator"}))
 	for i := range operators.Items {
-		b.collectLog(ctx, &operators.Items[i], "", false, func(line string) string {
-			if strings.Contains(line, b.key.Name) && strings.Contains(line, b.key.Namespace) {
-				return line
-			}
-			return ""
-		})
+		pod := &operators.Items[i]
+		b.collectLog(ctx, pod, "", false, b.keepOwnLine)
+		if slices.ContainsFunc(pod.Status.ContainerStatuses, hasRestarted) {
+			b.collectLog(ctx, pod, "", true, b.keepOwnLine)
+		}
 	}
+}
+
+// keepOwnLine drops a line of the operator's log unless its fields name this cluster, or an object of another kind in its namespace.
+// The line is JSON after a timestamp. With --zap-encoder=console, the JSON follows the last tab.
+func (b *bundle) keepOwnLine(line string) string {
+	var fields struct {
+		Namespace   string
+		EtcdCluster *types.NamespacedName
+	}
+	_, object, _ := strings.Cut(line[strings.LastIndexByte(line, '\t')+1:], "{")
+	switch err := json.Unmarshal([]byte("{"+object), &fields); {
+	case err != nil:
+	case fields.EtcdCluster == nil && fields.Namespace == b.key.Namespace, fields.EtcdCluster != nil && *fields.EtcdCluster == b.key:
+		return line
+	}
+	return ""
 }
 
 // collectLog reads the log of a container, and passes each line through filter.
@@ -182,7 +207,7 @@ func (b *bundle) readme() string {
 	text := fmt.Sprintf("Support bundle of the etcd cluster %s in namespace %s, made on %s.\n\nThere are no values of Secrets in it, and no "+
 		"keys or values of the data.\n\n%s", b.key.Name, b.key.Namespace, b.Clock.Now().UTC().Format(time.RFC3339), b.list())
 	if len(b.missing) > 0 {
-		text += "\nNot readable:\n  " + strings.Join(b.missing, "\n  ") + "\n"
+		text += "\nNot readable:\n  " + b.secrets.cutFrom(strings.Join(b.missing, "\n  ")) + "\n"
 	}
 	return text
 }
@@ -196,7 +221,7 @@ func (b *bundle) list() string {
 }
 
 // collectObjects reads the objects of the namespace that matter for the cluster.
-func (b *bundle) collectObjects(ctx context.Context, reader client.Reader, variables variableValues) {
+func (b *bundle) collectObjects(ctx context.Context, reader client.Reader) {
 	for _, of := range []struct {
 		name, about string
 		list        client.ObjectList
@@ -230,9 +255,9 @@ func (b *bundle) collectObjects(ctx context.Context, reader client.Reader, varia
 				continue
 			}
 			hideValues(o)
-			fields, err := variables.hideIn(o)
+			fields, err := b.secrets.hideIn(o)
 			b.miss(of.name, err)
-			manifest, err := yaml.Marshal(fields)
+			manifest, err := cli.YAML(fields)
 			b.miss(of.name, err)
 			text.WriteString("---\n" + string(manifest))
 		}

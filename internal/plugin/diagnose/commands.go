@@ -62,8 +62,9 @@ func supportBundleCommand(s *cli.Session) *cobra.Command {
 		Long: `Collect what others need to help you, in one file: objects, Events, logs and metrics of a cluster, and the decision of
 the operator with its reason.
 
-The file has no values of Secrets, and no keys or values of the data: those are cut out of etcd's logs. It has names
-and addresses, and the manifests of Pods. README.txt in it lists the content. Read it before you pass it on.`,
+The file has no values of Secrets, and no keys or values of the data: those are cut out of etcd's logs. The values of
+spec.env and spec.extraArgs, and the logins and queries of URLs, are cut out too. It has names and addresses, and the
+manifests of Pods. README.txt in it lists the content. Read it before you pass it on.`,
 		Example: `  kubectl etcd support-bundle demo`,
 		Annotations: cli.RequiresRights(cli.ReadRights + ". Further rights add more to the file: `get` on core `pods/log`, `list` on core " +
 			"`events`, `secrets`, `configmaps`, `persistentvolumeclaims`, `services`, `resourcequotas` and `limitranges`"),

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // hideValues removes everything from an object that may be secret.
@@ -36,6 +37,7 @@ func hideValues(o client.Object) {
 		if o.Labels[v1alpha2.LabelCluster] == "" {
 			hideSettings(o)
 		}
+		hideFlags(o)
 	}
 }
 
@@ -56,11 +58,29 @@ func hideSettings(pod *corev1.Pod) {
 	}
 }
 
+// hideFlags cuts the values of the flags of etcd that may come from spec.extraArgs. A Pod may have flags that no spec has any more.
+func hideFlags(pod *corev1.Pod) {
+	for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
+		for _, words := range [][]string{c.Command, c.Args} {
+			launcherEnd := slices.Index(words, "--")
+			if launcherEnd < 0 && c.Name != resource.EtcdContainer {
+				continue
+			}
+			for i := launcherEnd + 1; i < len(words); i++ {
+				flag, _, hasValue := strings.Cut(words[i], "=")
+				if hasValue && resource.FlagRefusal(strings.TrimLeft(flag, "-"), "") == "" {
+					words[i] = flag + "=(cut)"
+				}
+			}
+		}
+	}
+}
+
 // fieldsWithKeys are the fields of etcd's log that contain keys: requests that took long, and traces of them.
 var fieldsWithKeys = []string{"request", "detail", "steps", "key", "range_end", "response"}
 
-// fieldsWithVariables are the fields in which etcd logs the environment variables that it uses or does not know.
-var fieldsWithVariables = []string{"variable-value", "environment-variable"}
+// fieldsWithVariables are the fields in which etcd logs its arguments, and the environment variables that it uses or does not know.
+var fieldsWithVariables = []string{"variable-value", "environment-variable", "args"}
 
 // quotedKey matches keys and values in the text of a request.
 var quotedKey = regexp.MustCompile(`\b(key|range_end|value)(:|=) ?"([^"\\]|\\.)*"`)

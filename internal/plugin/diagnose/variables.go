@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"regexp"
@@ -17,46 +18,71 @@ import (
 // minSecretLength spares values such as "1" or "true", which also occur by chance, when values are cut out of free text.
 const minSecretLength = 8
 
-// encodedVariables matches a list of variables in the JSON of an annotation or argument.
-var encodedVariables = regexp.MustCompile(`"env":\[([^"\]]|"([^"\\]|\\.)*")*\]`)
+var (
+	// encodedSettings matches variables and flags in the JSON of an annotation or argument.
+	encodedSettings = regexp.MustCompile(`"(env|extraArgs)":\s*(\[([^"\]]|"([^"\\]|\\.)*")*\]|\{([^"}]|"([^"\\]|\\.)*")*\})`)
+	// urlLogin also matches a password with a slash, because errors quote such invalid URLs.
+	urlLogin = regexp.MustCompile(`://([^\s"/:]*:[^\s",]*|[^\s"/]*)@`)
+	// urlQuery matches where signed URLs have their tokens. JSON may have an escaped "&" there.
+	urlQuery = regexp.MustCompile(`(://[^\s"?]*)\?([^\s"'\\]|\\+u0026)+`)
+)
 
-// variableValues remembers the values of spec.env, because messages and logs may quote them.
-type variableValues map[string]bool
+// secretValues remembers the values of spec.env and spec.extraArgs, because messages and logs may quote them. A name does not show
+// whether its value is secret.
+type secretValues struct{ replacements map[string]string }
 
-// hideIn returns the fields of an object without the value of any environment variable. Its name does not show whether it is secret.
-func (v variableValues) hideIn(o client.Object) (any, error) {
+// hideIn returns the fields of an object without the value of any environment variable or extra flag.
+func (v *secretValues) hideIn(o client.Object) (any, error) {
 	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o)
 	if err != nil {
 		return nil, fmt.Errorf("convert %s: %w", o.GetName(), err)
 	}
-	if _, isPod := o.(*corev1.Pod); !isPod { // Pods also have the variables of the operator and of sidecars
-		rewriteTexts(fields, "", v.remember)
-	}
+	_, isPod := o.(*corev1.Pod)
+	rewriteTexts(fields, "", func(path, text string) string {
+		if isSetting(path) && (!isPod || strings.Contains(text, "@")) { // of the other variables in Pods, only a proxy has a login
+			v.remember(path, text)
+		}
+		return text
+	})
 	return rewriteTexts(fields, "", func(path, text string) string {
-		if isVariableValue(path) {
+		if isSetting(path) {
 			return "(cut)"
 		}
-		return v.cutFrom(encodedVariables.ReplaceAllString(text, `"env":"(cut)"`))
+		return v.cutFrom(encodedSettings.ReplaceAllString(text, `"$1":"(cut)"`))
 	}), nil
 }
 
-func isVariableValue(path string) bool { return strings.HasSuffix(path, ".env.value") }
-
-func (v variableValues) remember(path, text string) string {
-	if isVariableValue(path) && len(text) >= minSecretLength {
-		quoted := strconv.Quote(text)
-		v[text] = true
-		v[quoted[1:len(quoted)-1]] = true
-	}
-	return text
+func isSetting(path string) bool {
+	return strings.HasSuffix(path, ".env.value") || strings.Contains(path, ".extraArgs.")
 }
 
-// cutFrom begins with the longest value, which may contain another one.
-func (v variableValues) cutFrom(text string) string {
-	for _, value := range slices.SortedFunc(maps.Keys(v), func(a, b string) int { return cmp.Compare(len(b), len(a)) }) {
-		text = strings.ReplaceAll(text, value, "(cut)")
+// remember adds a value as it appears in plain text, in Go's quotes, in JSON, and in the manifest of a Pod.
+func (v *secretValues) remember(path, value string) {
+	before := ""
+	if len(value) < minSecretLength {
+		_, flag, isFlag := strings.Cut(path, ".extraArgs.")
+		if !isFlag || value == "" {
+			return
+		}
+		before = flag + "="
 	}
-	return text
+	if v.replacements == nil {
+		v.replacements = map[string]string{}
+	}
+	quoted := strconv.Quote(value)
+	encoded, _ := json.Marshal(value) // a string can always be encoded
+	inPod := strings.ReplaceAll(value, "$", "$$")
+	for _, form := range []string{value, quoted[1 : len(quoted)-1], string(encoded[1 : len(encoded)-1]), inPod} {
+		v.replacements[before+form] = before + "(cut)"
+	}
+}
+
+// cutFrom cuts the remembered values, and the logins and tokens in URLs. It begins with the longest value, which may contain another one.
+func (v *secretValues) cutFrom(text string) string {
+	for _, value := range slices.SortedFunc(maps.Keys(v.replacements), func(a, b string) int { return cmp.Compare(len(b), len(a)) }) {
+		text = strings.ReplaceAll(text, value, v.replacements[value])
+	}
+	return urlQuery.ReplaceAllString(urlLogin.ReplaceAllString(text, "://(cut)@"), "$1?(cut)")
 }
 
 // rewriteTexts replaces each string below node. A path has the names of the fields, such as ".spec.env.value".
