@@ -54,6 +54,9 @@ func (c *command) saveToStore(ctx context.Context, s *Source, at v1alpha2.Snapsh
 	if !report.Succeeded {
 		return fmt.Errorf("save a snapshot: %s: %s", report.Reason, report.Message)
 	}
+	if report.Artifact == nil {
+		return fmt.Errorf("save a snapshot: the report of Job %s names none", job.Name)
+	}
 	_, err = fmt.Fprintf(c.Out, "  saved a snapshot to %s\n", report.Artifact.URI)
 	return err
 }

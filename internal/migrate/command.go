@@ -231,17 +231,9 @@ func (c *command) findBegun(ctx context.Context, keys []types.NamespacedName) ([
 // plan prints what will happen to a cluster. It returns nil if the cluster cannot be migrated. A migration that has
 // begun continues with its stored plan, without the checks of inspect.
 func (c *command) plan(ctx context.Context, key types.NamespacedName) (*migration, error) {
-	s, err := c.loadBegun(ctx, key)
+	s, reasons, err := c.readSource(ctx, key)
 	if err != nil {
 		return nil, err
-	}
-	var reasons []string
-	if s == nil {
-		if s, reasons, err = c.inspect(ctx, key); apierrors.IsNotFound(err) {
-			reasons = []string{c.explainMissing(ctx, key, err)}
-		} else if err != nil {
-			return nil, err
-		}
 	}
 	if len(reasons) > 0 {
 		return nil, printReasons(c.Out, key, reasons)
@@ -263,6 +255,19 @@ func (c *command) plan(ctx context.Context, key types.NamespacedName) (*migratio
 		return nil, printReasons(c.Out, key, []string{reason})
 	}
 	return m, m.printPlan(state)
+}
+
+// readSource returns the stored objects of a cluster, or else its present ones, or the reasons not to change it.
+func (c *command) readSource(ctx context.Context, key types.NamespacedName) (s *Source, reasons []string, err error) {
+	if s, err = c.loadBegun(ctx, key); err == nil && s == nil {
+		if s, reasons, err = c.inspect(ctx, key); apierrors.IsNotFound(err) {
+			return nil, []string{c.explainMissing(ctx, key, err)}, nil
+		}
+	}
+	if errors.Is(err, errOutOfScope) {
+		return nil, []string{err.Error()}, nil
+	}
+	return s, reasons, err
 }
 
 // planReturn prints how a cluster returns to the earlier operator.

@@ -79,6 +79,14 @@ func (h *helmRelease) decode() error {
 	return err
 }
 
+// has reports whether the release has installed the StatefulSet of a source.
+func (h *helmRelease) has(source joinSource) bool {
+	documents, _ := splitDocuments([]byte(h.Manifest)) // decode has checked them
+	return source.Kind == kindStatefulSet && slices.ContainsFunc(documents, func(d document) bool {
+		return d.Kind == "StatefulSet" && d.Name == source.Name && cmp.Or(d.Namespace, h.secret.Namespace) == source.Namespace
+	})
+}
+
 func encodeRelease(fields any) ([]byte, error) {
 	var packed bytes.Buffer
 	packer := gzip.NewWriter(&packed)

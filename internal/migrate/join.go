@@ -2,9 +2,9 @@ package migrate
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -20,14 +20,16 @@ import (
 // rights of its user: it reads the old etcd, moves its Services, and stops its Pods.
 //
 //   - join_source.go finds and stops the old members, join_plan.go and join_tls.go draft the new cluster.
+//   - join_record.go checks what an earlier run has recorded.
 //   - join_guards.go, join_network.go and helm.go find what would work against the move.
 //   - join_stages.go and join_undo.go have the steps, join_services.go those for the addresses of clients.
 type joining struct {
 	*command
 	joinFlags
 	draft
-	record joinRecord
-	old    oldEtcd // read only before the join begins
+	record  joinRecord
+	old     oldEtcd  // once the join has begun, only its workload and settings are read
+	foreign []string // recorded Services that do not belong to the source
 }
 
 type joinFlags struct {
@@ -69,7 +71,8 @@ leave. The cluster ID, revisions, leases and watches stay. SOURCE is one of:
   NAMESPACE/etcdcluster/NAME     a cluster of this operator
   ENDPOINT...                    members on machines, which you stop yourself
 
-Without --apply, the command only shows what it would do. If it is interrupted, run it again.`,
+Without --apply, the command only shows what it would do. If it is interrupted, run it again. --finish and --undo
+need SOURCE only if it is in another namespace, and no object there confirms the join.`,
 		Example: `  etcd-migrate join shop/statefulset/etcd --to shop/main            # shows the plan
   etcd-migrate join shop/statefulset/etcd --to shop/main --apply    # saves a snapshot, and adds one learner
   etcd-migrate join --to shop/main --finish --apply                 # moves the clients, and stops the old members
@@ -145,7 +148,7 @@ func (j *joining) resume(ctx context.Context, args []string) error {
 		_, err := fmt.Fprintf(j.Out, "EtcdCluster %s joins no other etcd, so there is nothing to finish.\n", j.to)
 		return err
 	}
-	if err := j.loadRecord(args); err != nil {
+	if err := j.loadRecord(ctx, args); err != nil {
 		return err
 	}
 	switch stage := j.cluster.Spec.Join.Stage; {
@@ -165,24 +168,6 @@ func (j *joining) resume(ctx context.Context, args []string) error {
 	return j.perform(ctx, []step{j.learnStep()}, j.afterLearning())
 }
 
-func (j *joining) loadRecord(args []string) error {
-	text := j.cluster.Annotations[annotationJoin]
-	if text == "" || j.cluster.Spec.Join == nil {
-		return fmt.Errorf("EtcdCluster %s exists, and this command has no unfinished join for it", j.to)
-	}
-	if err := json.Unmarshal([]byte(text), &j.record); err != nil {
-		return fmt.Errorf("read the annotation %s: %w", annotationJoin, err)
-	}
-	if len(args) == 0 {
-		return nil
-	}
-	source, err := j.parseSource(args)
-	if err == nil && source != j.record.Source {
-		err = fmt.Errorf("EtcdCluster %s joins %s: choose another name in --to", j.to, j.record.Source)
-	}
-	return err
-}
-
 // isUnstarted reports whether the operator has never worked on the new EtcdCluster. It records the ID before it adds a member.
 func (j *joining) isUnstarted() bool { return isHeld(j.cluster) && j.cluster.Status.ClusterID == "" }
 
@@ -190,13 +175,21 @@ func isHeld(o client.Object) bool {
 	return o.GetAnnotations()[v1alpha2.AnnotationReconcile] == v1alpha2.ReconcileDisabled
 }
 
+// commandWith returns the command for another stage. It names a source in another namespace, which then needs no other confirmation.
 func (j *joining) commandWith(flag string) string {
-	return fmt.Sprintf(`"etcd-migrate join --to %s %s --apply"`, j.to, flag)
+	if j.changesNamespace() {
+		return j.commandFor(j.record.Source.word()+" ", flag)
+	}
+	return j.commandFor("", flag)
+}
+
+func (j *joining) commandFor(source, flag string) string {
+	return fmt.Sprintf(`"etcd-migrate join %s--to %s --apply"`, source, strings.TrimSpace(j.to+" "+flag))
 }
 
 // perform takes the steps and prints the closing words. Without --apply, it only lists the steps.
 func (j *joining) perform(ctx context.Context, steps []step, closing string) error {
-	fmt.Fprintf(j.Out, "%s to %s\n", j.record.Source, j.to)
+	fmt.Fprintf(j.Out, "%s to %s\n", j.record.Source.word(), j.to)
 	if !j.apply {
 		printSteps(j.Out, steps)
 		return printUnchanged(j.Out)

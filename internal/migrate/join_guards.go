@@ -31,7 +31,7 @@ func (j *joining) checkGuards(ctx context.Context) error {
 				"--set disasterRecovery.enabled=false")
 		}
 	}
-	for _, service := range j.record.Services {
+	for _, service := range j.services() {
 		j.checkWritable(ctx, &corev1.Service{ObjectMeta: named(j.record.Source.Namespace, service.Name)})
 	}
 	j.checkNameRight(ctx)
@@ -105,7 +105,8 @@ func (j *joining) checkRelease(ctx context.Context, set *appsv1.StatefulSet) err
 		return nil
 	}
 	release, err := j.reader.readRelease(ctx, key)
-	if errors.Is(err, errNoRelease) {
+	isForeign := err == nil && key.Namespace != set.Namespace && !release.has(j.record.Source) // the annotation alone proves nothing there
+	if errors.Is(err, errNoRelease) || isForeign {
 		if !j.force {
 			j.refuse("no Secret records the Helm release %s: turn off its pre-upgrade Job, give its Services the annotation "+
 				"helm.sh/resource-policy=keep in the chart, and add --force", key)
@@ -152,11 +153,8 @@ func (j *joining) checkSameMembers() error {
 
 // recheckGuards is checkGuards for a join that has begun. Some old members may be gone.
 func (j *joining) recheckGuards(ctx context.Context) (err error) {
-	if err := j.checkSameMembers(); err != nil {
+	if err := cmp.Or(j.checkSameMembers(), j.checkRecordedPods(ctx), j.dropForeignRelease(ctx)); err != nil {
 		return err
-	}
-	if j.old.workload, err = j.readWorkload(ctx); err != nil {
-		return client.IgnoreNotFound(err)
 	}
 	for i := range j.old.pods {
 		s, err := j.reader.readSettings(ctx, &j.old.pods[i])

@@ -115,7 +115,10 @@ func (j *joining) findOperator(ctx context.Context) *corev1.Pod {
 		isOwn := func(v corev1.EnvVar) bool { return v.Name == "OPERATOR_IMAGE" } // other operators have the same label
 		return !isReady(&pod) || !slices.ContainsFunc(pod.Spec.Containers[0].Env, isOwn)
 	})
-	if len(own) == 0 || slices.ContainsFunc(own, func(pod corev1.Pod) bool { return pod.GenerateName != own[0].GenerateName }) {
+	differs := func(pod corev1.Pod) bool {
+		return pod.Namespace != own[0].Namespace || pod.GenerateName != own[0].GenerateName
+	}
+	if len(own) == 0 || slices.ContainsFunc(own, differs) { // any tenant can run such a Pod
 		return nil
 	}
 	return &own[0]

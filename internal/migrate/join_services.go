@@ -146,7 +146,7 @@ func (j *joining) changeService(ctx context.Context, s oldService, edit func(*co
 // moveServices leads new connections to the new members. Headless Services stay, because the old members need them.
 func (j *joining) moveServices(ctx context.Context) error {
 	voters := resource.ClientService(j.cluster).Spec.Selector
-	for i, s := range j.record.Services {
+	for i, s := range j.services() {
 		var err error
 		switch {
 		case s.isHeadless():
@@ -223,7 +223,7 @@ func (j *joining) withAddresses(ctx context.Context, s oldService, write func(ad
 
 // returnServices reverses moveServices and moveNames.
 func (j *joining) returnServices(ctx context.Context) error {
-	for i, s := range j.record.Services {
+	for i, s := range j.services() {
 		var err error
 		if s.isHeadless() {
 			err = client.IgnoreNotFound(j.reader.Delete(ctx, j.nameSlice(s)))
@@ -276,7 +276,7 @@ func (j *joining) moveNames(ctx context.Context, left []retiree) error {
 		}
 		endpoints = append(endpoints, e)
 	}
-	for _, s := range j.record.Services {
+	for _, s := range j.services() {
 		if !s.isHeadless() {
 			continue
 		}
@@ -326,7 +326,7 @@ func (j *joining) checkNameRight(ctx context.Context) {
 // keepServices takes the old Services away from their owners, so that they outlast the rest of the old etcd.
 func (j *joining) keepServices(ctx context.Context) error {
 	kept := map[string][]string{"Secret": j.record.OldSecrets}
-	for _, s := range j.record.Services {
+	for _, s := range j.services() {
 		kept["Service"] = append(kept["Service"], s.Name)
 		err := j.changeService(ctx, s, func(o *corev1.Service) {
 			if s.isHeadless() { // old members that return on empty volumes must not get their names back
@@ -342,7 +342,8 @@ func (j *joining) keepServices(ctx context.Context) error {
 		return nil
 	}
 	return j.reader.takeOutOfRelease(ctx, j.record.Release, func(d document) bool {
-		return slices.Contains(kept[d.Kind], d.Name) || d.Kind == "DataStore" // Kamaji's tenants depend on it
+		isBeside := cmp.Or(d.Namespace, j.record.Release.Namespace) == j.record.Source.Namespace
+		return isBeside && slices.Contains(kept[d.Kind], d.Name) || d.Kind == "DataStore" // Kamaji's tenants depend on it
 	})
 }
 

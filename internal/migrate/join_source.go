@@ -48,6 +48,9 @@ func (s joinSource) String() string {
 	return s.Namespace + "/" + s.Kind + "/" + s.Name
 }
 
+// word returns the source as an argument for a shell.
+func (s joinSource) word() string { return printable.ShellWord(s.String()) }
+
 // retiree is an old member, with its Pod, if it has one.
 type retiree struct {
 	Name     string `json:"name"`

@@ -47,6 +47,7 @@ func (j *joining) begin(ctx context.Context) error {
 	if err := j.printDraft(j.Out); err != nil {
 		return err
 	}
+	steps = append(steps, j.markSource("annotate the source, so that it confirms this join to later commands", true)...)
 	steps = append(steps, j.holdSource("let the operator ignore the old EtcdCluster", true)...)
 	steps = append(steps, step{"create its Secrets, and give the new EtcdCluster to the operator", j.release}, j.learnStep())
 	return j.perform(ctx, steps, j.afterLearning())
@@ -111,6 +112,7 @@ func (j *joining) complete(ctx context.Context) error {
 			step{"stop and remove one old member after the other; after the last one, there is no way back", j.retire},
 			step{"take the old Services out of their release, and away from their owners", j.keepServices})
 	}
+	steps = append(steps, j.markSource("remove the annotation from the source", false)...)
 	return j.perform(ctx, append(steps, step{"remove spec.join", j.conclude}), "The operator runs the cluster.\n"+j.removalAdvice())
 }
 

@@ -34,6 +34,7 @@ func (j *joining) giveUp(ctx context.Context) error {
 		}
 	}
 	steps = append(steps, j.holdSource("give the old EtcdCluster back to the operator", false)...)
+	steps = append(steps, j.markSource("remove the annotation from the source", false)...)
 	return j.perform(ctx, append(steps, step{"delete the new EtcdCluster", j.deleteCluster}), closing)
 }
 

@@ -83,7 +83,7 @@ func (r reader) read(ctx context.Context, key types.NamespacedName) (*Source, ma
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := r.findConflicts(ctx, s); err != nil {
+	if err := errors.Join(s.checkHosts(), r.findConflicts(ctx, s)); err != nil {
 		return nil, nil, err
 	}
 	secure, err := r.clientTLS(ctx, s)
@@ -102,6 +102,10 @@ func (r reader) load(ctx context.Context, stored *corev1.Secret) (*Source, error
 	s := &Source{}
 	if err := json.Unmarshal(stored.Data[sourceKey], s); err != nil {
 		return nil, fmt.Errorf("read Secret %s: %w", stored.Name, err)
+	}
+	key := types.NamespacedName{Namespace: stored.Namespace, Name: strings.TrimSuffix(stored.Name, secretName(""))}
+	if err := s.checkStored(key); err != nil {
+		return nil, fmt.Errorf("etcd-migrate has not written Secret %s, so find out who has: %w", stored.Name, err)
 	}
 	return s, r.list(ctx, s, "EtcdBackup", &s.Backups)
 }
