@@ -6,7 +6,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-namespace=quickstart
+namespace=${QUICKSTART_NAMESPACE:-quickstart}
 started=$(date +%s)
 bold=""; dim=""; plain=""
 if [ -t 1 ] && [ -z "${NO_COLOR:-}" ]; then bold=$'\e[1m'; dim=$'\e[2m'; plain=$'\e[0m'; fi
@@ -29,20 +29,20 @@ etcdctl() {
 	kubectl -n $namespace exec "$pod" -c etcd -- etcdctl --endpoints=demo-client.$namespace.svc:2379 "$@"
 }
 
-ready() { run kubectl -n $namespace wait --for=condition=Ready etcd/demo --timeout=180s; }
+ready() { run kubectl -n $namespace wait --for=condition=Ready etcdcluster/demo --timeout=180s; }
 
 # scale also waits until the operator has seen the change. Before that, Ready is still True for the old size.
 scale() {
-	run kubectl -n $namespace scale etcd/demo --replicas="$1"
+	run kubectl -n $namespace scale etcdcluster/demo --replicas="$1"
 	local generation
-	generation=$(kubectl -n $namespace get etcd/demo -o jsonpath='{.metadata.generation}')
-	kubectl -n $namespace wait --for=jsonpath='{.status.observedGeneration}'="$generation" etcd/demo --timeout=30s >/dev/null
+	generation=$(kubectl -n $namespace get etcdcluster/demo -o jsonpath='{.metadata.generation}')
+	kubectl -n $namespace wait --for=jsonpath='{.status.observedGeneration}'="$generation" etcdcluster/demo --timeout=30s >/dev/null
 	ready
 }
 
 identities() {
-	kubectl -n $namespace get etcd/demo -o jsonpath='cluster ID {.status.clusterID}{"\n"}'
-	kubectl -n $namespace get etcdm --sort-by=.metadata.name -o jsonpath='{range .items[*]}{.metadata.name} {.status.memberID}{"\n"}{end}'
+	kubectl -n $namespace get etcdcluster/demo -o jsonpath='cluster ID {.status.clusterID}{"\n"}'
+	kubectl -n $namespace get etcdmembers --sort-by=.metadata.name -o jsonpath='{range .items[*]}{.metadata.name} {.status.memberID}{"\n"}{end}'
 }
 
 say "A Kubernetes cluster"
@@ -79,7 +79,7 @@ kubectl -n $namespace apply -f - <<-YAML
 	    size: 256Mi
 YAML
 scale 3
-run kubectl -n $namespace get etcd,etcdm
+run kubectl -n $namespace get etcdclusters,etcdmembers
 
 say "Write and read"
 run etcdctl put greeting "hello from $(date -u +%H:%M:%S)"
@@ -94,7 +94,7 @@ say "Pause: all members stop, their volumes and identities stay"
 before=$(identities)
 value=$(etcdctl get greeting --print-value-only)
 scale 0
-run kubectl -n $namespace get etcd,pods
+run kubectl -n $namespace get etcdclusters,pods
 
 say "Resume: the same cluster, the same members, the same data"
 scale 3

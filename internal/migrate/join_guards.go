@@ -164,8 +164,8 @@ func (j *joining) recheckGuards(ctx context.Context) (err error) {
 		j.old.settings = append(j.old.settings, s)
 	}
 	if c := j.old.cluster; c != nil && !isHeld(c) {
-		j.refuse(`the operator would start the old members again: run "kubectl annotate etcd %s -n %s %s=%s"`,
-			c.Name, c.Namespace, v1alpha2.AnnotationReconcile, v1alpha2.ReconcileDisabled)
+		j.refuse(`the operator would start the old members again: run "kubectl annotate etcdclusters.%s %s -n %s %s=%s"`,
+			v1alpha2.GroupVersion.Group, c.Name, c.Namespace, v1alpha2.AnnotationReconcile, v1alpha2.ReconcileDisabled)
 	}
 	if j.isAt(v1alpha2.JoinLearn) && len(j.old.pods) > 0 { // no Service has moved yet
 		j.record.Services = nil

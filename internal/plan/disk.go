@@ -123,6 +123,6 @@ func awaitLargerVolume(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	return stall("VolumeFull", fmt.Sprintf("the volume of %[1]s is full and cannot be expanded; while %[1]s is down, the other members "+
-		"are not replaced to get larger volumes; the cluster works without %[1]s, so have it replaced first: kubectl annotate etcdm %[1]s "+
-		"etcd-operator.cozystack.io/replace=true", m.Name))
+		"are not replaced to get larger volumes; the cluster works without %[1]s, so have it replaced first: "+
+		"kubectl annotate etcdmember %[1]s etcd-operator.cozystack.io/replace=true", m.Name))
 }

@@ -172,7 +172,7 @@ func reportStuckRollout(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	return stall("RolloutFailed", fmt.Sprintf("%s failed to start with the new settings, which cannot be rolled back, because the cluster "+
-		"version has changed already: correct the cause, or replace the member (kubectl annotate etcdm %s "+
+		"version has changed already: correct the cause, or replace the member (kubectl annotate etcdmember %s "+
 		"etcd-operator.cozystack.io/replace=true); a downgrade is possible when all members are healthy%s",
 		m.Name, m.Name, memberProblems([]Member{m})))
 }

@@ -25,7 +25,7 @@ func Command(s *cli.Session) *cobra.Command {
 		Long: `Show the state of etcd clusters and what the operator does with them. Upgrade and restart clusters, take snapshots,
 and restore them. Defragment databases, and run etcdctl.
 
-The argument is the name of a cluster, not of a Pod: NAME, etcd/NAME or etcdcluster/NAME.
+The argument is the name of a cluster, not of a Pod: NAME or etcdcluster/NAME.
 
 The plugin connects to members through the port forwarding of the API server. For that, you need get on
 etcdclusters, list on etcdmembers and pods, and create on pods/portforward.
@@ -63,11 +63,11 @@ PersistentVolumeClaims, Services and PodDisruptionBudgets. If you may not read t
 // only fails, with a message that says what to do instead.
 func replacedCommands() (all []*cobra.Command) {
 	for use, instead := range map[string]string{
-		"add-member": "the operator adds members: raise spec.replicas, for example with \"kubectl scale etcd CLUSTER --replicas=5\"",
+		"add-member": "the operator adds members: raise spec.replicas, for example with \"kubectl scale etcdcluster CLUSTER --replicas=5\"",
 		"leave": "the operator would replace a member that leaves: to have fewer members, lower spec.replicas, for example with " +
-			"\"kubectl scale etcd CLUSTER --replicas=3\"",
+			"\"kubectl scale etcdcluster CLUSTER --replicas=3\"",
 		"remove-member": "the operator would add a new member for one that you remove: to replace a member, use " +
-			"\"kubectl annotate etcdm MEMBER etcd-operator.cozystack.io/replace=true\"; to have fewer, lower spec.replicas",
+			"\"kubectl annotate etcdmember MEMBER etcd-operator.cozystack.io/replace=true\"; to have fewer, lower spec.replicas",
 	} {
 		all = append(all, &cobra.Command{
 			Use: use, Hidden: true, DisableFlagParsing: true, RunE: func(*cobra.Command, []string) error { return errors.New(instead) },

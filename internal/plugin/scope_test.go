@@ -32,7 +32,7 @@ func TestSuggestedCommandsWorkWhenPasted(t *testing.T) {
 		t.Errorf("with flags before the command: %v, %v", found, err)
 	}
 	_, err := testEnv{}.run(t, "schedule", "set", "demo", "--every", "30m")
-	if err == nil || !strings.Contains(err.Error(), `"kubectl get etcd -A" lists all`) {
+	if err == nil || !strings.Contains(err.Error(), `"kubectl get etcdclusters -A" lists all`) {
 		t.Errorf("in a namespace without clusters: %v", err)
 	}
 }

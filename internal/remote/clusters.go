@@ -55,8 +55,8 @@ func ClusterNotFound(ctx context.Context, from client.Reader, key types.Namespac
 		return err
 	}
 	if len(all) == 0 {
-		return fmt.Errorf("no EtcdCluster %q in namespace %q, which has none: use -n for another namespace; \"kubectl get etcd -A\" lists all",
-			key.Name, key.Namespace)
+		return fmt.Errorf("no EtcdCluster %q in namespace %q, which has none: use -n for another namespace; "+
+			"\"kubectl get etcdclusters -A\" lists all", key.Name, key.Namespace)
 	}
 	names := make([]string, len(all))
 	for i := range all {

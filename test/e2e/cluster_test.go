@@ -218,7 +218,7 @@ func condition(o *v1alpha2.EtcdCluster, kind string) string {
 // scale changes spec.replicas with kubectl scale.
 func (c *cluster) scale(n int) {
 	c.t.Helper()
-	_, err := testbed.Kubectl(c.t, "scale", "etcd/"+c.name, "--namespace="+c.namespace, "--replicas="+strconv.Itoa(n))
+	_, err := testbed.Kubectl(c.t, "scale", "etcdcluster/"+c.name, "--namespace="+c.namespace, "--replicas="+strconv.Itoa(n))
 	c.Expect(err).NotTo(gomega.HaveOccurred())
 }
 

@@ -21,7 +21,7 @@ func TestNewClusterServesAndReportsReady(t *testing.T) {
 	c := newCluster(t, func(o *v1alpha2.EtcdCluster) {
 		o.Spec = v1alpha2.EtcdClusterSpec{Version: etcdVersion}
 	})
-	_, err := testbed.Kubectl(t, "wait", "--for=condition=Ready", "etcd/"+c.name, "--namespace="+c.namespace, "--timeout="+waitLimit.String())
+	_, err := testbed.Kubectl(t, "wait", "--for=condition=Ready", "etcdcluster/"+c.name, "-n", c.namespace, "--timeout="+waitLimit.String())
 	c.Expect(err).NotTo(gomega.HaveOccurred())
 
 	c.await("status reports that everything is as desired", func() {
@@ -33,7 +33,7 @@ func TestNewClusterServesAndReportsReady(t *testing.T) {
 		c.Expect(condition(o, v1alpha2.ConditionStalled)).To(gomega.BeEmpty())
 		c.Expect(condition(o, v1alpha2.ConditionQuotaNearVolumeSize)).To(gomega.BeEmpty())
 
-		out, err := testbed.Kubectl(t, "get", "etcd", c.name, "--namespace="+c.namespace)
+		out, err := testbed.Kubectl(t, "get", "etcdcluster", c.name, "--namespace="+c.namespace)
 		c.Expect(err).NotTo(gomega.HaveOccurred())
 		lines := strings.Split(strings.TrimSpace(out), "\n")
 		c.Expect(strings.Fields(lines[0])).To(gomega.Equal([]string{"NAME", "VERSION", "REPLICAS", "READY", "AVAILABLE", "STATUS", "AGE"}))

@@ -171,7 +171,8 @@ func TestDoctorFindsNothingInTheProductionExample(t *testing.T) {
 	bucket := c.newBucket()
 	c.writeStoreSecret(bucket, nil)
 	t.Cleanup(func() {
-		_, err := testbed.Kubectl(t, "patch", "etcd/demo", "-n", c.namespace, "--type=merge", `-p={"spec":{"deletionProtection":false}}`)
+		const unprotect = `-p={"spec":{"deletionProtection":false}}`
+		_, err := testbed.Kubectl(t, "patch", "etcdcluster/demo", "-n", c.namespace, "--type=merge", unprotect)
 		c.Expect(err).NotTo(gomega.HaveOccurred())
 	})
 	s3 := bucket.Location("", false).S3

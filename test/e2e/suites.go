@@ -215,6 +215,7 @@ var suites = map[string][]string{
 		"TestHTTPCallsOfAPISIXWorkWithItsExample",
 		"TestMinimalExampleServes",
 		"TestPatroniKeepsItsPrimary",
+		"TestQuickstartPassesBesideAnotherKindNamedEtcd",
 		"TestTenantsOfKamajiKeepServingAndStayApart",
 	},
 	"matrix": {

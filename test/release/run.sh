@@ -37,7 +37,7 @@ members() {
 }
 
 clusters() {
-	kubectl get etcd --all-namespaces -o jsonpath='{range .items[*]}{.metadata.namespace}/{.metadata.name} {end}'
+	kubectl get etcdclusters --all-namespaces -o jsonpath='{range .items[*]}{.metadata.namespace}/{.metadata.name} {end}'
 }
 
 # serving fails if a cluster does not serve, or a member has restarted since the last call.
@@ -62,12 +62,12 @@ operates() { # version
 	image=$(kubectl get pods "${system[@]}" --selector app.kubernetes.io/name=etcd-operator -o jsonpath='{.items[*].spec.containers[0].image}')
 	[[ $image == *:$1* ]] || fail "the operator runs $image, want $1"
 	for cluster in $(clusters); do
-		kubectl patch etcd "${cluster#*/}" --namespace "${cluster%/*}" --type merge \
+		kubectl patch etcdcluster "${cluster#*/}" --namespace "${cluster%/*}" --type merge \
 			--patch "{\"spec\": {\"progressDeadlineSeconds\": $((600 + SECONDS))}}" >/dev/null
-		generation=$(kubectl get etcd "${cluster#*/}" --namespace "${cluster%/*}" -o jsonpath='{.metadata.generation}')
-		kubectl wait --for=jsonpath='{.status.observedGeneration}'="$generation" etcd "${cluster#*/}" --namespace "${cluster%/*}" --timeout=2m >/dev/null
+		generation=$(kubectl get etcdcluster "${cluster#*/}" --namespace "${cluster%/*}" -o jsonpath='{.metadata.generation}')
+		kubectl wait --for=jsonpath='{.status.observedGeneration}'="$generation" etcdcluster "${cluster#*/}" --namespace "${cluster%/*}" --timeout=2m >/dev/null
 	done
-	kubectl wait --for=condition=Ready etcd --all --all-namespaces --timeout=5m >/dev/null
+	kubectl wait --for=condition=Ready etcdclusters --all --all-namespaces --timeout=5m >/dev/null
 	serving
 }
 
@@ -150,7 +150,7 @@ cat >"$work/values.yaml" <<-YAML
 	schedules: {often: {schedule: "@every 20s", retention: {keepLast: 2}}}
 YAML
 helm install orders "$new/etcd-cluster-1.0.0.tgz" --namespace orders --create-namespace --values "$work/values.yaml" >/dev/null
-kubectl wait --namespace orders --for=condition=Ready etcd/orders --timeout=5m
+kubectl wait --namespace orders --for=condition=Ready etcdcluster/orders --timeout=5m
 etcdctl() { kubectl exec --namespace orders svc/orders-client -- etcdctl "$@"; }
 etcdctl --user=app:app-secret put /app/greeting hello
 if etcdctl --user=app:app-secret put /other hello 2>/dev/null; then fail "the user may write everywhere"; fi
@@ -185,7 +185,7 @@ kubectl apply --namespace shop -f - <<-YAML
 	metadata: {name: demo}
 	spec: {version: 3.6.16, replicas: 3, storage: {size: 1Gi}}
 YAML
-kubectl wait --namespace shop --for=condition=Ready etcd/demo --timeout=5m
+kubectl wait --namespace shop --for=condition=Ready etcdcluster/demo --timeout=5m
 before=$(members)
 helm upgrade etcd-operator "$new/etcd-operator-1.0.0.tgz" "${system[@]}" --reset-then-reuse-values --set-string image.tag=1.0.0 --wait >/dev/null
 operates 1.0.0

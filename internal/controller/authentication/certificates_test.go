@@ -127,7 +127,8 @@ func TestRestoredUsersWithoutPasswordsNeedNone(t *testing.T) {
 func TestTheAdviceForARootWithoutAPasswordWorks(t *testing.T) {
 	w, auth := setUpByAJob(t), fullAuth()
 	w.applyAuth(auth)
-	w.expectReady(v1alpha2.ReasonRootWithoutPassword, `kubectl patch etcd demo -n ns --type=merge -p '{"spec":{"auth":{"enabled":false}}}'`)
+	w.expectReady(v1alpha2.ReasonRootWithoutPassword,
+		`kubectl patch etcdcluster demo -n ns --type=merge -p '{"spec":{"auth":{"enabled":false}}}'`)
 	w.expectLogin("app", "apps-secret", nil)
 	if slices.Contains(w.writes.Log, "etcd ChangePassword") {
 		t.Errorf("the operator has tried to set a password: %v", w.writes.Log)

@@ -96,7 +96,7 @@ func reportPasswordlessRoot(a State) (Decision, bool) {
 		return Decision{}, false
 	}
 	patch := func(field string) string {
-		return fmt.Sprintf(`kubectl patch etcd %s -n %s --type=merge -p '{"spec":{"auth":{%s}}}'`, a.Name, a.Namespace, field)
+		return fmt.Sprintf(`kubectl patch etcdcluster %s -n %s --type=merge -p '{"spec":{"auth":{%s}}}'`, a.Name, a.Namespace, field)
 	}
 	d, ok := authWait(pass.Stalled, "RootWithoutPassword", "root was created without a password, and etcd adds none while authentication "+
 		"is on; to keep root as it is, run "+patch(`"rootCredentialsSecretRef":null`)+"; to set the password, run "+patch(`"enabled":false`)+

@@ -45,7 +45,7 @@ func TrimKind(text string, kinds ...string) string {
 func ClusterName(arg string) (string, error) {
 	name := TrimKind(arg, "etcd", "etcdcluster")
 	if strings.Contains(name, "/") {
-		return "", fmt.Errorf("%q is not an EtcdCluster: use the name of a cluster, as NAME or etcd/NAME", arg)
+		return "", fmt.Errorf("%q is not an EtcdCluster: use the name of a cluster, as NAME or etcdcluster/NAME", arg)
 	}
 	return name, nil
 }

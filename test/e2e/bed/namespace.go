@@ -97,8 +97,8 @@ func (b *Bed) record(t testing.TB, namespace string) {
 		}
 	}
 	in := "--namespace=" + namespace
-	save("overview.txt", "get", "etcd,etcdmembers,pods,pvc,svc,pdb", "-o", "wide", in)
-	save("etcd.yaml", "get", "etcd,etcdmembers", "-o", "yaml", in)
+	save("overview.txt", "get", "etcdclusters,etcdmembers,pods,pvc,svc,pdb", "-o", "wide", in)
+	save("etcd.yaml", "get", "etcdclusters,etcdmembers", "-o", "yaml", in)
 	save("objects.yaml", "get", "pods,pvc,svc,endpointslices,pdb", "-o", "yaml", in)
 	save("events.txt", "get", "events.events.k8s.io", "--sort-by=.metadata.creationTimestamp", "-o",
 		"custom-columns=TIME:.metadata.creationTimestamp,SINCE:.eventTime,KIND:.regarding.kind,NAME:.regarding.name,"+
