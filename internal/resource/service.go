@@ -70,14 +70,28 @@ func ExternalEndpoints(c *v1alpha2.EtcdCluster, service *corev1.Service) (endpoi
 	return endpoints
 }
 
-// ExternalHosts returns the DNS names and IP addresses that clients outside Kubernetes use. Certificates have to cover them.
-func ExternalHosts(c *v1alpha2.EtcdCluster) (hosts []string) {
+// BalancerAddresses returns all DNS names and IP addresses that a load balancer has given a Service.
+func BalancerAddresses(service *corev1.Service) (all []string) {
+	for _, address := range service.Status.LoadBalancer.Ingress {
+		all = append(all, address.Hostname, address.IP)
+	}
+	return slices.DeleteFunc(all, func(host string) bool { return host == "" })
+}
+
+// ExternalHosts returns the DNS names and IP addresses that are published for clients outside Kubernetes, and then those of more, each
+// once. Certificates have to cover them.
+func ExternalHosts(c *v1alpha2.EtcdCluster, more ...string) (hosts []string) {
 	if c.Spec.ClientService == nil {
 		return nil
 	}
 	hosts = slices.Clone(c.Spec.ClientService.Hosts)
 	for _, endpoint := range c.Status.ExternalEndpoints {
 		if host, _, err := net.SplitHostPort(endpoint); err == nil && !slices.Contains(hosts, host) {
+			hosts = append(hosts, host)
+		}
+	}
+	for _, host := range more {
+		if !slices.Contains(hosts, host) {
 			hosts = append(hosts, host)
 		}
 	}

@@ -74,4 +74,7 @@ func TestLoadBalancerWithoutAnAddressIsNoEndpoint(t *testing.T) {
 	if got := resource.ExternalEndpoints(c, s); len(got) > 0 {
 		t.Errorf("got %q", got)
 	}
+	if got := resource.BalancerAddresses(s); len(got) > 0 {
+		t.Errorf("certificates have to cover %q", got)
+	}
 }

@@ -15,17 +15,17 @@ func (p *plane) memberNames(member string) (dns []string, ips []net.IP) {
 	if p.kind == resource.ClientPlane {
 		dns = append(dns, p.clientServiceNames()...)
 	}
-	return p.withLocalAndExternalNames(dns)
+	return p.withLocalAndExternalNames(dns, p.balancerAddresses)
 }
 
 // withLocalAndExternalNames adds localhost and the loopback addresses, which every certificate of a member has. For connections from
 // clients, it also adds the names and addresses at which clients outside Kubernetes reach the cluster.
-func (p *plane) withLocalAndExternalNames(dns []string) ([]string, []net.IP) {
+func (p *plane) withLocalAndExternalNames(dns, balancer []string) ([]string, []net.IP) {
 	dns, ips := append(dns, "localhost"), []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback}
 	if p.kind == resource.PeerPlane {
 		return dns, ips
 	}
-	for _, host := range resource.ExternalHosts(p.cluster) {
+	for _, host := range resource.ExternalHosts(p.cluster, balancer...) {
 		if ip := net.ParseIP(host); ip != nil {
 			ips = append(ips, ip)
 		} else {
@@ -46,6 +46,9 @@ func (p *plane) hostOf(member string) string {
 }
 
 // sharedNames returns the names for a certificate from cert-manager, which all members share.
+//
+// Beside the hosts of the spec, it keeps the load balancer's addresses that members have, but asks for no others. An issuer that refused
+// one would renew nothing any more, and an issuer with another CA would restart the members.
 func (p *plane) sharedNames() (dns []string, ips []net.IP) {
 	if p.kind == resource.ClientPlane {
 		dns = p.clientServiceNames()
@@ -54,7 +57,19 @@ func (p *plane) sharedNames() (dns []string, ips []net.IP) {
 			dns = append(dns, p.withClusterDomain(host)...)
 		}
 	}
-	return p.withLocalAndExternalNames(dns)
+	return p.withLocalAndExternalNames(dns, slices.DeleteFunc(slices.Clone(p.balancerAddresses), p.isNewToMembers))
+}
+
+// isNewToMembers reports whether no certificate of a member lists this very name or IP address.
+func (p *plane) isNewToMembers(host string) bool {
+	return !slices.ContainsFunc(p.members, func(m *member) bool {
+		stored := p.certificates[m.name]
+		if !stored.usable {
+			return false
+		}
+		leaf := stored.material.Leaf()
+		return slices.Contains(leaf.DNSNames, host) || slices.ContainsFunc(leaf.IPAddresses, net.ParseIP(host).Equal)
+	})
 }
 
 func (p *plane) clientServiceNames() (dns []string) {

@@ -35,6 +35,8 @@ type clusterState struct {
 	certManager  certManagerState                                // the cluster's Certificates
 	applications []*application                                  // ordered by the names of their Secrets
 	connection   *corev1.ConfigMap                               // <cluster>-connection, where clients read the CAs; nil if it is missing
+
+	balancerAddresses []string // names and IP addresses that a load balancer has given the Service for clients
 }
 
 // member is a member, or an initial member that is not created yet.
@@ -56,7 +58,7 @@ func (r *Reconciler) readState(ctx context.Context, from, names client.Reader, k
 		return s, nil
 	}
 	return s, errors.Join(s.readMembers(ctx, from), s.readOwnObjects(ctx, from), s.readSpecSecrets(ctx, r.Live),
-		s.readCertificates(ctx, r.Live), s.readApplications(ctx, names, r.Live))
+		s.readCertificates(ctx, r.Live), s.readApplications(ctx, names, r.Live), s.readBalancer(ctx, from))
 }
 
 // isIdle reports whether there is nothing to do: the cluster is being deleted, or has neither spec.tls nor status.tls.
@@ -151,6 +153,21 @@ func (s *clusterState) readOwnObjects(ctx context.Context, from client.Reader) e
 		}
 	}
 	return nil
+}
+
+// readBalancer reads the Service, because the cluster's status lists the load balancer's addresses only if the spec has no hosts.
+func (s *clusterState) readBalancer(ctx context.Context, from client.Reader) error {
+	if want := s.cluster.Spec.ClientService; want == nil || want.Type != corev1.ServiceTypeLoadBalancer {
+		return nil
+	}
+	var services corev1.ServiceList
+	err := s.list(ctx, from, &services)
+	for i := range services.Items {
+		if services.Items[i].Name == resource.ClientServiceName(s.cluster.Name) {
+			s.balancerAddresses = resource.BalancerAddresses(&services.Items[i])
+		}
+	}
+	return err
 }
 
 func (s *clusterState) readSpecSecrets(ctx context.Context, live client.Reader) error {
