@@ -136,6 +136,7 @@ var suites = map[string][]string{
 		"TestStartupCheckWithoutANodeIsReportedAndWaits",
 	},
 	"certificates": {
+		"TestApplicationInAnotherNamespaceFollowsARenewalAndIsNotRoot",
 		"TestApplicationSecretAndConfigMapFollowChanges",
 		"TestAuthenticationIsEnabledAndDisabledUnderLoad",
 		"TestCertificateSettingsAreApplied",
@@ -211,6 +212,7 @@ var suites = map[string][]string{
 		"TestDefaultClusterIsRestoredInPlace",
 	},
 	"applications": {
+		"TestApplicationInAnotherNamespaceFollowsANewCA",
 		"TestDoctorFindsNothingInTheProductionExample",
 		"TestHTTPCallsOfAPISIXWorkWithItsExample",
 		"TestMinimalExampleServes",
