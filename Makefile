@@ -135,6 +135,10 @@ lint-manifests: $(TESTBED) $(TOOLS)/chart-render $(TOOLS)/helm $(TOOLS)/kubeconf
 	$(TESTBED) build kube etcd-3.6.16
 	hack/lint-manifests.sh
 
+.PHONY: vulnerabilities
+vulnerabilities: $(TOOLS)/govulncheck ## Fail if the programs call code with a known vulnerability; VULNDB=file:///path takes a local database
+	$(TOOLS)/govulncheck -tags=$(TAGS) $(addprefix -db=,$(VULNDB)) ./cmd/...
+
 .PHONY: test-unit
 test-unit: $(GOTESTSUM) ## Run the unit tests
 	$(TEST) $(UNIT_PACKAGES)
@@ -304,6 +308,9 @@ $(TOOLS)/golangci-lint: $(LINT)
 	go -C hack/tools/lint build -o $(CURDIR)/$@ github.com/golangci/golangci-lint/v2/cmd/golangci-lint
 $(GOTESTSUM): $(LINT)
 	go -C hack/tools/lint build -o $(CURDIR)/$@ gotest.tools/gotestsum
+
+$(TOOLS)/govulncheck: hack/tools/vuln/go.mod hack/tools/vuln/go.sum
+	go -C hack/tools/vuln build -o $(CURDIR)/$@ golang.org/x/vuln/cmd/govulncheck
 
 CODEGEN := hack/tools/codegen/go.mod hack/tools/codegen/go.sum
 $(TOOLS)/controller-gen: $(CODEGEN)

@@ -1,4 +1,4 @@
-# Runs "make test-full" each night, with one job for each suite.
+# Runs "make test-full" each night, with one job for each suite, and looks for known vulnerabilities.
 name: Nightly
 on:
   schedule:
@@ -7,6 +7,13 @@ on:
 permissions:
   contents: read
 jobs:
+  vulnerabilities:
+    runs-on: ubuntu-24.04
+    container: golang:1.26-bookworm
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      - run: git config --global --add safe.directory "$PWD"
+      - run: make vulnerabilities
   suites:
     runs-on: ubuntu-24.04
     outputs:
