@@ -56,6 +56,8 @@ else
 	own=1
 fi
 kubectl get nodes
+version=3.6.17
+[ ! "$KUBECONFIG" -ef .testbed/kubeconfig ] || version=3.6.16 # the testbed has only the images that it builds
 
 say "The operator and its kubectl plugin"
 if [ -n "${IMG:-}" ] || [ "$KUBECONFIG" -ef .testbed/kubeconfig ]; then
@@ -74,7 +76,7 @@ kubectl -n $namespace apply -f - <<-YAML
 	  name: demo
 	spec:
 	  replicas: 3
-	  version: ${ETCD_VERSION:-3.6.16}
+	  version: ${ETCD_VERSION:-$version}
 	  storage:
 	    size: 256Mi
 YAML

@@ -111,7 +111,7 @@ func TestVersionsAreReadStrictly(t *testing.T) {
 
 func TestOldPatchesAreAdvisedAgainst(t *testing.T) {
 	for s, old := range map[string]bool{
-		"3.5.35": true, "3.5.36": false, "3.6.14": true, "3.6.15": false, "3.7.3": true, "3.7.4": false, "3.9.0": false,
+		"3.5.35": true, "3.5.36": false, "3.6.16": true, "3.6.17": false, "3.7.3": true, "3.7.4": false, "3.9.0": false,
 	} {
 		if got := VersionAdvice(version(t, s)); (got != "") != old {
 			t.Errorf("%s: %q", s, got)
