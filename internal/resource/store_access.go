@@ -36,7 +36,7 @@ func addLastingStoreAccess(pod *corev1.PodSpec, at v1alpha2.SnapshotLocation) {
 	pod.ServiceAccountName = task.ServiceAccountOf(at) // for S3, the cloud's webhook mounts its own token
 	if ref := task.CredentialsOf(at); ref != nil {
 		// Only these keys are mounted, because the same Secret may hold the private keys of age.
-		keys := keyItems(S3AccessKey, S3SecretKey, S3SessionToken, task.AzureKey, task.AzureSASToken, task.GoogleKey)
+		keys := keyItems(S3AccessKey, S3SecretKey, S3SessionToken, task.AzureKey, task.AzureSASToken, task.GoogleKey, task.AzureEndpoint)
 		mountFiles(pod, volumeStoreLogin, task.StoreLoginRoot, []corev1.VolumeProjection{{
 			Secret: &corev1.SecretProjection{LocalObjectReference: *ref, Items: keys, Optional: new(true)},
 		}})

@@ -39,6 +39,9 @@ func connectAzure(_ context.Context, at v1alpha2.SnapshotLocation, access Access
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrBadLocation, err)
 	}
+	if err := checkAzureEndpoint(at.Azure.Endpoint, access); err != nil {
+		return nil, err
+	}
 	address := endpoint.JoinPath(at.Azure.Container).String()
 	options := &container.ClientOptions{ClientOptions: azcore.ClientOptions{
 		Transport: web, Retry: policy.RetryOptions{MaxRetries: cloudAttempts - 1},
@@ -56,12 +59,30 @@ func connectAzure(_ context.Context, at v1alpha2.SnapshotLocation, access Access
 			return nil, fmt.Errorf("%w: %s must be the key alone, in base64, and not a connection string", ErrDenied, task.AzureKey)
 		}
 		a.container, err = container.NewClientWithSharedKeyCredential(address, login, options)
-	case sas != "": // the portal shows the token alone, after a question mark, and in a URL
-		a.container, err = container.NewClientWithNoCredential(address+"?"+sas[strings.Index(sas, "?")+1:], options)
+	case sas != "":
+		a.container, err = azureWithToken(address, sas, options)
 	default:
 		err = fmt.Errorf("%w: the Secret has neither %s nor %s", ErrDenied, task.AzureKey, task.AzureSASToken)
 	}
 	return a, err
+}
+
+// checkAzureEndpoint lets the owner of a Secret decide where it goes. Otherwise the author of a manifest does.
+func checkAzureEndpoint(endpoint string, access Access) error {
+	allowed := access.value(task.AzureEndpoint)
+	if allowed != "" && !strings.EqualFold(strings.TrimSuffix(allowed, "/"), strings.TrimSuffix(endpoint, "/")) {
+		return fmt.Errorf("%w: %s in the Secret names another endpoint", ErrDenied, task.AzureEndpoint)
+	}
+	return nil
+}
+
+func azureWithToken(address, sas string, options *container.ClientOptions) (*container.Client, error) {
+	sas = sas[strings.Index(sas, "?")+1:] // the portal shows the token alone, after a question mark, and in a URL
+	fields, _ := url.ParseQuery(sas)      // Azure judges the rest
+	if fields.Get("spr") == "https" && !strings.HasPrefix(address, "https://") {
+		return nil, fmt.Errorf("%w: the SAS token allows only an https:// endpoint", ErrDenied)
+	}
+	return container.NewClientWithNoCredential(address+"?"+sas, options)
 }
 
 // accountOf returns the name of the storage account. Emulators have it in the path.

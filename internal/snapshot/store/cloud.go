@@ -55,7 +55,8 @@ type cloud struct {
 func (c *cloud) currentClient(ctx context.Context) (cloudClient, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	login := c.access.value(task.AzureKey) + c.access.value(task.AzureSASToken) + c.access.value(task.GoogleKey)
+	login := c.access.value(task.AzureKey) + c.access.value(task.AzureSASToken) + c.access.value(task.GoogleKey) +
+		c.access.value(task.AzureEndpoint)
 	if c.client != nil && login == c.login {
 		return c.client, nil
 	}

@@ -3,6 +3,7 @@ package store
 import (
 	"bufio"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"regexp"
@@ -33,9 +34,24 @@ func (g listingGuard) RoundTrip(r *http.Request) (*http.Response, error) {
 		}
 		return nil, err
 	}
-	answer.Body = struct {
-		io.Reader
-		io.Closer
-	}{body, answer.Body}
+	answer.Body = &listingPage{Closer: answer.Body, rest: io.LimitedReader{R: body, N: maxPageBytes}}
 	return answer, nil
+}
+
+// maxPageBytes is enough for the 5,000 names in a page of Azure, each of the greatest length.
+const maxPageBytes = 32 << 20
+
+var errLongPage = fmt.Errorf("a page of the listing has more than %d MiB", maxPageBytes>>20)
+
+// listingPage is the body of an answer, which the libraries decode as a whole.
+type listingPage struct {
+	io.Closer
+	rest io.LimitedReader
+}
+
+func (l *listingPage) Read(p []byte) (int, error) {
+	if l.rest.N <= 0 {
+		return 0, errLongPage
+	}
+	return l.rest.Read(p)
 }

@@ -19,6 +19,8 @@ const (
 	AzureKey       = "AZURE_STORAGE_KEY"
 	AzureSASToken  = "AZURE_STORAGE_SAS_TOKEN"
 	GoogleKey      = "key.json"
+	// AzureEndpoint is optional. It names the only endpoint that gets the credentials beside it.
+	AzureEndpoint = "allowed-endpoint"
 	// KeysFile has the private keys of age.
 	KeysFile = "keys.txt"
 	// IdentityToken is in no Secret. It is the file with the token of a workload identity, in place of the credentials.
