@@ -1027,6 +1027,11 @@ spec:
                             required:
                             - claimName
                             type: object
+                          requireEncryption:
+                            description: |-
+                              RequireEncryption makes restores, standbys and verifications refuse snapshots and archived changes that are not encrypted.
+                              Without it, a restore reads them, and names them in an Event.
+                            type: boolean
                           s3:
                             description: S3 is a location in an S3-compatible store.
                             properties:
@@ -1136,6 +1141,11 @@ spec:
                           optionalOldSelf: true
                           rule: ([has(self.s3), has(self.azure), has(self.gcs), has(self.pvc)].filter(x,
                             x).size() == 1) || oldSelf.hasValue() && self == oldSelf.value()
+                        - message: requireEncryption needs encryptionSecretRef
+                          optionalOldSelf: true
+                          rule: (!has(self.requireEncryption) || !self.requireEncryption
+                            || has(self.encryptionSecretRef)) || oldSelf.hasValue()
+                            && self == oldSelf.value()
                       until:
                         description: Until restores a point from the archive of a
                           continuous backup. Source is then the destination of its
@@ -2278,6 +2288,11 @@ spec:
                         required:
                         - claimName
                         type: object
+                      requireEncryption:
+                        description: |-
+                          RequireEncryption makes restores, standbys and verifications refuse snapshots and archived changes that are not encrypted.
+                          Without it, a restore reads them, and names them in an Event.
+                        type: boolean
                       s3:
                         description: S3 is a location in an S3-compatible store.
                         properties:
@@ -2382,6 +2397,11 @@ spec:
                       optionalOldSelf: true
                       rule: ([has(self.s3), has(self.azure), has(self.gcs), has(self.pvc)].filter(x,
                         x).size() == 1) || oldSelf.hasValue() && self == oldSelf.value()
+                    - message: requireEncryption needs encryptionSecretRef
+                      optionalOldSelf: true
+                      rule: (!has(self.requireEncryption) || !self.requireEncryption
+                        || has(self.encryptionSecretRef)) || oldSelf.hasValue() &&
+                        self == oldSelf.value()
                   timeoutSeconds:
                     description: TimeoutSeconds is how long the request is valid until
                       the members begin to stop. If unset, it is 1800.
@@ -4365,6 +4385,8 @@ spec:
                             required:
                             - claimName
                             type: object
+                          requireEncryption:
+                            type: boolean
                           s3:
                             properties:
                               bucket:
@@ -4590,6 +4612,8 @@ spec:
                             required:
                             - claimName
                             type: object
+                          requireEncryption:
+                            type: boolean
                           s3:
                             properties:
                               bucket:
@@ -9714,6 +9738,11 @@ spec:
                         required:
                         - claimName
                         type: object
+                      requireEncryption:
+                        description: |-
+                          RequireEncryption makes restores, standbys and verifications refuse snapshots and archived changes that are not encrypted.
+                          Without it, a restore reads them, and names them in an Event.
+                        type: boolean
                       s3:
                         description: S3 is a location in an S3-compatible store.
                         properties:
@@ -9818,6 +9847,11 @@ spec:
                       optionalOldSelf: true
                       rule: ([has(self.s3), has(self.azure), has(self.gcs), has(self.pvc)].filter(x,
                         x).size() == 1) || oldSelf.hasValue() && self == oldSelf.value()
+                    - message: requireEncryption needs encryptionSecretRef
+                      optionalOldSelf: true
+                      rule: (!has(self.requireEncryption) || !self.requireEncryption
+                        || has(self.encryptionSecretRef)) || oldSelf.hasValue() &&
+                        self == oldSelf.value()
                   standby:
                     description: Standby is true if the member follows the archive
                       until the cluster is promoted.
@@ -10947,6 +10981,11 @@ spec:
                     required:
                     - claimName
                     type: object
+                  requireEncryption:
+                    description: |-
+                      RequireEncryption makes restores, standbys and verifications refuse snapshots and archived changes that are not encrypted.
+                      Without it, a restore reads them, and names them in an Event.
+                    type: boolean
                   s3:
                     description: S3 is a location in an S3-compatible store.
                     properties:
@@ -11077,6 +11116,11 @@ spec:
                   optionalOldSelf: true
                   rule: ([has(self.s3), has(self.azure), has(self.gcs), has(self.pvc)].filter(x,
                     x).size() == 1) || oldSelf.hasValue() && self == oldSelf.value()
+                - message: requireEncryption needs encryptionSecretRef
+                  optionalOldSelf: true
+                  rule: (!has(self.requireEncryption) || !self.requireEncryption ||
+                    has(self.encryptionSecretRef)) || oldSelf.hasValue() && self ==
+                    oldSelf.value()
               resources:
                 description: |-
                   Resources are the requests and limits of the Pods that save, verify and delete the snapshot. Default: small requests,
@@ -11785,6 +11829,11 @@ spec:
                     required:
                     - claimName
                     type: object
+                  requireEncryption:
+                    description: |-
+                      RequireEncryption makes restores, standbys and verifications refuse snapshots and archived changes that are not encrypted.
+                      Without it, a restore reads them, and names them in an Event.
+                    type: boolean
                   s3:
                     description: S3 is a location in an S3-compatible store.
                     properties:
@@ -11888,6 +11937,11 @@ spec:
                   optionalOldSelf: true
                   rule: ([has(self.s3), has(self.azure), has(self.gcs), has(self.pvc)].filter(x,
                     x).size() == 1) || oldSelf.hasValue() && self == oldSelf.value()
+                - message: requireEncryption needs encryptionSecretRef
+                  optionalOldSelf: true
+                  rule: (!has(self.requireEncryption) || !self.requireEncryption ||
+                    has(self.encryptionSecretRef)) || oldSelf.hasValue() && self ==
+                    oldSelf.value()
               resources:
                 description: |-
                   Resources are the requests and limits of the Pods that save, verify and delete new snapshots. Default: small

@@ -6,6 +6,7 @@ import corev1 "k8s.io/api/core/v1"
 // gcs and pvc.
 //
 // +kubebuilder:validation:XValidation:rule="[has(self.s3), has(self.azure), has(self.gcs), has(self.pvc)].filter(x, x).size() == 1",message="name exactly one of s3, azure, gcs and pvc"
+// +kubebuilder:validation:XValidation:rule="!has(self.requireEncryption) || !self.requireEncryption || has(self.encryptionSecretRef)",message="requireEncryption needs encryptionSecretRef"
 type SnapshotLocation struct {
 	// S3 is a location in an S3-compatible store.
 	// +optional
@@ -26,6 +27,12 @@ type SnapshotLocation struct {
 	// +kubebuilder:validation:XValidation:rule="has(self.name) && self.name.size() > 0",message="encryptionSecretRef.name must name a Secret"
 	// +optional
 	EncryptionSecretRef *corev1.LocalObjectReference `json:"encryptionSecretRef,omitempty"`
+
+	// RequireEncryption makes restores, standbys and verifications refuse snapshots and archived changes that are not encrypted.
+	// Without it, a restore reads them, and names them in an Event.
+	//
+	// +optional
+	RequireEncryption bool `json:"requireEncryption,omitempty"`
 }
 
 // S3Location is a location in an S3-compatible store.

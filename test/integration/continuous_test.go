@@ -67,6 +67,7 @@ func TestLocationsInEachCloudAreChecked(t *testing.T) {
 	expectVerdicts(t, "EtcdSnapshotSchedule", map[string]string{
 		continuousSpec("", inAzure+", "+inGCS):               "name exactly one of s3, azure, gcs and pvc",
 		continuousSpec("", inS3+", encryptionSecretRef: {}"): "encryptionSecretRef.name must name a Secret",
+		continuousSpec("", inS3+", requireEncryption: true"): "requireEncryption needs encryptionSecretRef",
 		with(inAzure, storeLogin, entra):                     "",
 		with(inAzure, storeLogin, "key: a"):                  "azure needs exactly one of credentialsSecretRef and workloadIdentity",
 		with(inAzure, "etcd", "etcd, "+entra):                "azure needs exactly one of credentialsSecretRef and workloadIdentity",

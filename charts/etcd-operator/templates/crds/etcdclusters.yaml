@@ -982,6 +982,11 @@ spec:
                             required:
                             - claimName
                             type: object
+                          requireEncryption:
+                            description: |-
+                              RequireEncryption makes restores, standbys and verifications refuse snapshots and archived changes that are not encrypted.
+                              Without it, a restore reads them, and names them in an Event.
+                            type: boolean
                           s3:
                             description: S3 is a location in an S3-compatible store.
                             properties:
@@ -1091,6 +1096,11 @@ spec:
                           optionalOldSelf: true
                           rule: ([has(self.s3), has(self.azure), has(self.gcs), has(self.pvc)].filter(x,
                             x).size() == 1) || oldSelf.hasValue() && self == oldSelf.value()
+                        - message: requireEncryption needs encryptionSecretRef
+                          optionalOldSelf: true
+                          rule: (!has(self.requireEncryption) || !self.requireEncryption
+                            || has(self.encryptionSecretRef)) || oldSelf.hasValue()
+                            && self == oldSelf.value()
                       until:
                         description: Until restores a point from the archive of a
                           continuous backup. Source is then the destination of its
@@ -2233,6 +2243,11 @@ spec:
                         required:
                         - claimName
                         type: object
+                      requireEncryption:
+                        description: |-
+                          RequireEncryption makes restores, standbys and verifications refuse snapshots and archived changes that are not encrypted.
+                          Without it, a restore reads them, and names them in an Event.
+                        type: boolean
                       s3:
                         description: S3 is a location in an S3-compatible store.
                         properties:
@@ -2337,6 +2352,11 @@ spec:
                       optionalOldSelf: true
                       rule: ([has(self.s3), has(self.azure), has(self.gcs), has(self.pvc)].filter(x,
                         x).size() == 1) || oldSelf.hasValue() && self == oldSelf.value()
+                    - message: requireEncryption needs encryptionSecretRef
+                      optionalOldSelf: true
+                      rule: (!has(self.requireEncryption) || !self.requireEncryption
+                        || has(self.encryptionSecretRef)) || oldSelf.hasValue() &&
+                        self == oldSelf.value()
                   timeoutSeconds:
                     description: TimeoutSeconds is how long the request is valid until
                       the members begin to stop. If unset, it is 1800.
@@ -4320,6 +4340,8 @@ spec:
                             required:
                             - claimName
                             type: object
+                          requireEncryption:
+                            type: boolean
                           s3:
                             properties:
                               bucket:
@@ -4545,6 +4567,8 @@ spec:
                             required:
                             - claimName
                             type: object
+                          requireEncryption:
+                            type: boolean
                           s3:
                             properties:
                               bucket:

@@ -1859,6 +1859,11 @@ spec:
                         required:
                         - claimName
                         type: object
+                      requireEncryption:
+                        description: |-
+                          RequireEncryption makes restores, standbys and verifications refuse snapshots and archived changes that are not encrypted.
+                          Without it, a restore reads them, and names them in an Event.
+                        type: boolean
                       s3:
                         description: S3 is a location in an S3-compatible store.
                         properties:
@@ -1963,6 +1968,11 @@ spec:
                       optionalOldSelf: true
                       rule: ([has(self.s3), has(self.azure), has(self.gcs), has(self.pvc)].filter(x,
                         x).size() == 1) || oldSelf.hasValue() && self == oldSelf.value()
+                    - message: requireEncryption needs encryptionSecretRef
+                      optionalOldSelf: true
+                      rule: (!has(self.requireEncryption) || !self.requireEncryption
+                        || has(self.encryptionSecretRef)) || oldSelf.hasValue() &&
+                        self == oldSelf.value()
                   standby:
                     description: Standby is true if the member follows the archive
                       until the cluster is promoted.
