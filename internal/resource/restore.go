@@ -206,6 +206,7 @@ func fetchTask(m *v1alpha2.EtcdMember) task.Task {
 	t := task.Task{
 		Snapshot: from.Snapshot, Location: from.Source, Upload: from.Upload, Exact: true, InitialAuth: m.Spec.InitialAuth,
 		EtcdVersion: m.Spec.Version, File: fetchedPath(from), DataDir: dataDir(m), MemberData: from.MemberData, Access: from.Access,
+		MaxBytes: task.MaxBytesFor(Quota(m.Spec.Options, UsableSize(m))),
 	}
 	if from.Artifact != nil {
 		t.Expect = *from.Artifact

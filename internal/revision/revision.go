@@ -11,6 +11,13 @@ const (
 	revisionEpoch = 1_735_689_600
 )
 
+// Max is the highest revision that a backup may name. It leaves half of all revisions to the cluster.
+const Max = 1 << 62
+
+// Ceiling returns the highest revision that the names and records in a bucket can make a restore begin at. It stays below 2^53, where
+// clients in JavaScript begin to round. It rises with the Floor, so no cluster that began at an earlier ceiling has reached it.
+func Ceiling(now time.Time) int64 { return 1<<52 + Floor(now) }
+
 // Floor returns the lowest revision at which a cluster begins that is restored now. The floor rises faster than etcd writes, so no
 // cluster that began at an earlier floor has reached it. It stays below 2^50 with any clock, because a Duration ends at 292 years.
 func Floor(now time.Time) int64 {

@@ -35,15 +35,15 @@ func (a *Agent) folder(at v1alpha2.SnapshotLocation) (store.Folder, error) {
 // inFolder is a snapshot in a folder. It implements source.
 type inFolder struct {
 	folder store.Folder
-	name   string
+	object store.Object
 }
 
 // URI implements source.
-func (f inFolder) URI() string { return f.folder.URI() + "/" + f.name }
+func (f inFolder) URI() string { return f.folder.URI() + "/" + f.object.Name }
 
 // Read implements source.
 func (f inFolder) Read(ctx context.Context) (io.ReadCloser, error) {
-	return f.folder.Get(ctx, store.Object{Name: f.name})
+	return f.folder.Get(ctx, f.object)
 }
 
 // keys returns the private keys that are mounted now. There may be none.

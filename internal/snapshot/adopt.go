@@ -3,6 +3,7 @@ package snapshot
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -27,7 +28,10 @@ func (a *Agent) adopt(ctx context.Context, t task.Task) (*v1alpha2.SnapshotArtif
 	case t.Expect.Checksum == "" && (stored.UID == "" || stored.UID != cmp.Or(t.OriginalUID, stored.UID)):
 		return nil, time.Time{}, fmt.Errorf("adopt %s: %w", place.URI(), store.ErrForeign)
 	}
-	found, err := a.verifyStored(ctx, place, stored.Mark, transfer{stored: stored.Bytes})
+	found, err := a.verifyStored(ctx, place, stored.Mark, transfer{stored: stored.Bytes, size: t.Expect.SizeBytes})
+	if errors.Is(err, errOtherSnapshot) {
+		return nil, time.Time{}, fmt.Errorf("adopt %s: %w: it is larger", place.URI(), store.ErrForeign)
+	}
 	if err != nil {
 		return nil, time.Time{}, err
 	}

@@ -113,7 +113,7 @@ func (a *Agent) fetchAny(ctx context.Context, t task.Task) (report task.Report, 
 	case t.MemberData:
 		err = a.copyMember(ctx, t)
 	case t.FromSender:
-		err = a.fetch(ctx, t, sender{a, task.URI(t.Location)})
+		report.Message, err = a.fetch(ctx, t, sender{a, task.URI(t.Location)})
 	case t.Location == v1alpha2.SnapshotLocation{} && len(t.Endpoints) > 0:
 		err = a.fetchFromSurvivor(ctx, t)
 	default:
@@ -135,7 +135,7 @@ func (a *Agent) runInStore(ctx context.Context, kind task.Kind, t task.Task) (re
 	case task.Delete:
 		err = a.deleteStored(ctx, t, place)
 	case task.Fetch:
-		if err = a.fetch(ctx, t, place); err == nil {
+		if report.Message, err = a.fetch(ctx, t, place); err == nil {
 			report.Point = originOf(ctx, t, place)
 		}
 	case task.Verify:

@@ -20,6 +20,7 @@ import (
 // archiveBeside returns the archive in the folder of a snapshot, and the snapshot's name there.
 func (a *Agent) archiveBeside(exact v1alpha2.SnapshotLocation) (in archive.Archive, name string, err error) {
 	prefix, name := path.Split(task.KeyOf(exact))
+	in.Reader.RefusesPlain = exact.RequireEncryption
 	if in.Keys, err = a.keys(); err == nil {
 		in.Folder, err = a.folder(task.WithKey(exact, prefix))
 	}
@@ -120,8 +121,8 @@ func (a *Agent) compareWithArchive(ctx context.Context, t task.Task, file string
 	from = fmt.Sprintf("%s (revision %d)", plan.Base.Snapshot.Name, plan.Base.Revision)
 	base := filepath.Join(filepath.Dir(file), "base.db")
 	defer func() { _ = os.Remove(base) }()
-	stored := inFolder{in.Folder, plan.Base.Snapshot.Name}
-	if _, err := a.downloadVerified(ctx, task.Task{Expect: plan.Record.Artifact}, stored, base); err != nil {
+	stored := inFolder{in.Folder, plan.Base.Snapshot}
+	if _, err := a.downloadSaved(ctx, task.Task{Location: t.Location, Expect: plan.Record.Artifact}, stored, base); err != nil {
 		return from, err
 	}
 	return from, in.Prove(ctx, plan, base, file)

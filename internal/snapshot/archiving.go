@@ -62,7 +62,7 @@ func (a *Agent) newArchiver(ctx context.Context, t task.Task) (*archiver.Archive
 		Download: func(ctx context.Context, from archiver.Member, file string) error {
 			ctx, end := context.WithCancel(ctx) // an abandoned stream would keep the member from reusing its pages
 			defer end()
-			_, err := a.download(ctx, survivor{memberSource{Endpoint: from.Endpoint, saver: from.Feed}}, file)
+			_, err := a.download(ctx, task.Task{}, survivor{memberSource{Endpoint: from.Endpoint, saver: from.Feed}}, file)
 			return err
 		},
 		Explain: func(err error) (task.Reason, string) {

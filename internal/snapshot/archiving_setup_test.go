@@ -335,7 +335,7 @@ func (b *backedUp) fetchBase(target archive.Target) (archive.Plan, string) {
 	plan, err := b.archive.Resolve(b.Context(), target)
 	b.ok(err)
 	file := filepath.Join(b.TempDir(), "base.db")
-	b.done(b.jobs.agent.download(b.Context(), inFolder{b.archive.Folder, plan.Base.Snapshot.Name}, file))
+	b.done(b.jobs.agent.download(b.Context(), task.Task{}, inFolder{b.archive.Folder, plan.Base.Snapshot}, file))
 	return plan, file
 }
 

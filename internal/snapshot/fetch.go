@@ -14,6 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/launcher"
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
+	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -25,36 +26,45 @@ type source interface {
 }
 
 // fetch downloads the stored snapshot to the file that etcdutl will restore, unless etcd has data already. The file gets its final name
-// only after it was verified completely.
-func (a *Agent) fetch(ctx context.Context, t task.Task, place source) error {
+// only after it was verified completely. notice is that of notePlain.
+func (a *Agent) fetch(ctx context.Context, t task.Task, place source) (notice string, _ error) {
 	if hasData(t.DataDir) {
 		a.Log.Info("the snapshot is not fetched, because etcd has data already", "dataDir", t.DataDir)
-		return nil
+		return "", nil
 	}
 	if t.File == "" {
-		return withReason(task.BadTask, fmt.Errorf("%w: the file to fetch the snapshot into is not set", errTask))
+		return "", withReason(task.BadTask, fmt.Errorf("%w: the file to fetch the snapshot into is not set", errTask))
 	}
 	temporary := t.File + ".tmp"
 	defer func() { _ = os.Remove(temporary) }()
 	// Before the next container starts, containerd unmounts the root file system of this container, and that flushes the
 	// node's disk. Flushing the file during the download keeps that wait short.
 	defer launcher.FlushEarly(temporary)()
-	facts, err := a.downloadVerified(ctx, t, place, temporary)
+	facts, err := a.downloadSaved(ctx, t, place, temporary)
 	if err != nil {
-		return err
+		return "", err
 	}
 	if err := checkQuota(t, place.URI(), temporary); err != nil {
-		return err
+		return "", err
 	}
 	if err := a.setSnapshotAccess(t, temporary); err != nil {
-		return err
+		return "", err
 	}
 	// The rename needs no fsync before it: if the node fails, the containers of this Pod are lost too, and new ones fetch the snapshot again.
 	if err := os.Rename(temporary, t.File); err != nil {
-		return scratchError(fmt.Errorf("rename the downloaded snapshot: %w", err))
+		return "", scratchError(fmt.Errorf("rename the downloaded snapshot: %w", err))
 	}
 	a.Log.Info("fetched", "uri", place.URI(), "file", t.File, "revision", facts.Revision, "clusterVersion", facts.ClusterVersion)
-	return nil
+	return a.notePlain(t, facts.plain), nil
+}
+
+// notePlain returns the notice for a report, or "". Plain objects are remarkable only at a location with keys.
+func (a *Agent) notePlain(t task.Task, plain encryption.PlainObjects) string {
+	if t.Location.EncryptionSecretRef == nil || plain.Count == 0 {
+		return ""
+	}
+	a.Log.Info(plain.Notice())
+	return plain.Notice()
 }
 
 // originOf returns the cluster and the revision of a fetched snapshot, or nil. It is only for the record, so no failure stops the start.
@@ -80,10 +90,14 @@ func originOf(ctx context.Context, t task.Task, place store.Place) *v1alpha2.Arc
 // checkQuota refuses a file with which etcd would be full. name says where it came from.
 func checkQuota(t task.Task, name, file string) error {
 	if info, err := os.Stat(file); err == nil && t.Quota > 0 && info.Size() >= t.Quota {
-		return withReason(task.BadTask, fmt.Errorf("%s has a database of %d MiB, and would take no writes with a quota of %d MiB: raise "+
-			"options.quotaBackendBytes", name, info.Size()>>20, t.Quota>>20))
+		return quotaError(t, name, fmt.Sprintf("%d MiB", info.Size()>>20))
 	}
 	return nil
+}
+
+func quotaError(t task.Task, name, size string) error {
+	return withReason(task.BadTask, fmt.Errorf("%s has a database of %s, and would take no writes with a quota of %d MiB: raise "+
+		"options.quotaBackendBytes", name, size, t.Quota>>20))
 }
 
 // hasData reports whether a member has data, with the same check as etcd.
@@ -96,15 +110,15 @@ func hasData(dataDir string) bool {
 }
 
 // downloadVerified downloads the stored snapshot to a file, and refuses it unless it is the expected one.
-func (a *Agent) downloadVerified(ctx context.Context, t task.Task, place source, file string) (database.Facts, error) {
+func (a *Agent) downloadVerified(ctx context.Context, t task.Task, place source, file string) (verified, error) {
 	a.Log.Info("fetching", "uri", place.URI(), "bytes", t.Expect.StoredBytes)
 	a.Progress.begin(stepStreaming, "", t.Expect.StoredBytes)
-	got, err := a.download(ctx, place, file)
+	got, err := a.download(ctx, t, place, file)
 	if errors.Is(err, errTrailer) && t.Expect.Checksum == "" && isDatabase(file) {
-		return database.Facts{}, withReason(task.ChecksumMissing, fmt.Errorf("%s %w", place.URI(), errNoChecksum))
+		return verified{}, withReason(task.ChecksumMissing, fmt.Errorf("%s %w", place.URI(), errNoChecksum))
 	}
 	if err != nil {
-		return database.Facts{}, err
+		return verified{}, err
 	}
 	a.Progress.begin(stepVerifying, "", 0)
 	inspect := database.Inspect
@@ -114,18 +128,27 @@ func (a *Agent) downloadVerified(ctx context.Context, t task.Task, place source,
 	}
 	facts, err := inspect(file)
 	if errors.Is(err, database.ErrDamaged) {
-		return database.Facts{}, withReason(task.SnapshotDamaged, fmt.Errorf("open %s: %w", place.URI(), err))
+		return verified{}, withReason(task.SnapshotDamaged, fmt.Errorf("open %s: %w", place.URI(), err))
 	}
 	if err != nil {
-		return database.Facts{}, scratchError(fmt.Errorf("open the downloaded copy of %s: %w", place.URI(), err))
+		return verified{}, scratchError(fmt.Errorf("open the downloaded copy of %s: %w", place.URI(), err))
 	}
 	if err := checkAsSaved(t.Expect, got, facts); err != nil {
-		return database.Facts{}, withReason(task.SnapshotDamaged, fmt.Errorf("%s %w", place.URI(), err))
+		return verified{}, withReason(task.SnapshotDamaged, fmt.Errorf("%s %w", place.URI(), err))
 	}
 	if err := checkVersion(facts, t.EtcdVersion); err != nil {
-		return database.Facts{}, fmt.Errorf("%s: %w", place.URI(), err)
+		return verified{}, fmt.Errorf("%s: %w", place.URI(), err)
 	}
-	return facts, nil
+	if got.key == "" {
+		return verified{facts, encryption.Plain(place.URI())}, nil
+	}
+	return verified{Facts: facts}, nil
+}
+
+// verified describes a downloaded snapshot.
+type verified struct {
+	database.Facts
+	plain encryption.PlainObjects
 }
 
 // errNoChecksum: somebody copied the database of a member instead of saving a snapshot.

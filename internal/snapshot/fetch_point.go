@@ -57,13 +57,20 @@ func (f pointFetch) run(ctx context.Context) (task.Report, error) {
 	}
 	point, timelines, err := fetch(ctx)
 	if err == nil {
-		err = f.handOver(point, timelines)
+		err = f.handOver(point.Point, timelines)
 	}
 	if err != nil {
 		return task.Report{}, pointError(err)
 	}
 	f.Log.Info("fetched", "uri", f.bucket.URI(), "point", point.String())
-	return task.Report{Point: new(point.API()), Ancestors: apiPoints(archive.Ancestors(timelines, point.Timeline))}, nil
+	ancestors := apiPoints(archive.Ancestors(timelines, point.Timeline))
+	return task.Report{Point: new(point.API()), Ancestors: ancestors, Message: f.notePlain(f.task, point.plain)}, nil
+}
+
+// restored is a point, and the plain objects that its data came from.
+type restored struct {
+	archive.Point
+	plain encryption.PlainObjects
 }
 
 // isFirstDay reports whether the cluster may start without data. Only an answer of the store allows that, and never after an earlier
@@ -117,15 +124,15 @@ func readRecord(file string, into any) error {
 // open returns the archive in a folder, with the keys that are mounted now.
 func (f pointFetch) open(folder store.Folder) (archive.Archive, error) {
 	keys, err := f.keys()
-	reader := task.Reader{Keys: keys.Names(), KnowsKeys: true, Version: f.task.EtcdVersion}
-	return archive.Archive{Folder: folder, Keys: keys, Reader: reader, Progress: f.Progress.merge}, err
+	reader := task.Reader{Keys: keys.Names(), KnowsKeys: true, RefusesPlain: f.task.Location.RequireEncryption, Version: f.task.EtcdVersion}
+	return archive.Archive{Folder: folder, Keys: keys, Reader: reader, MaxBytes: f.task.MaxBytes, Progress: f.Progress.merge}, err
 }
 
 // fetchTarget writes the data to the temporary file. It also returns all timelines of the archive.
-func (f pointFetch) fetchTarget(ctx context.Context) (archive.Point, []archive.Outline, error) {
+func (f pointFetch) fetchTarget(ctx context.Context) (restored, []archive.Outline, error) {
 	from, err := f.open(f.bucket)
 	if err != nil {
-		return archive.Point{}, nil, err
+		return restored{}, nil, err
 	}
 	target := archive.TargetOf(f.task.Until.Target)
 	if !target.IsEnd() { // a cluster that was created again empty must not hide the old end
@@ -133,7 +140,7 @@ func (f pointFetch) fetchTarget(ctx context.Context) (archive.Point, []archive.O
 	}
 	switch pin, err := f.pinned(); {
 	case err != nil:
-		return archive.Point{}, nil, err
+		return restored{}, nil, err
 	case pin != nil:
 		target.Timeline, target.Revision = pin.Timeline, pin.Revision
 	case f.task.Until.OrEmpty:
@@ -141,16 +148,16 @@ func (f pointFetch) fetchTarget(ctx context.Context) (archive.Point, []archive.O
 	}
 	p, err := f.loadAtLeast(ctx, from, target, f.task.Until.AtLeast)
 	if err != nil {
-		return archive.Point{}, nil, err
+		return restored{}, nil, err
 	}
 	for _, end := range p.PassedOver {
 		f.Log.Info("the archive has other data, which this restore leaves behind", "end", end.String())
 	}
 	if err := f.setSnapshotAccess(f.task, f.temporary()); err != nil {
-		return archive.Point{}, nil, err
+		return restored{}, nil, err
 	}
-	timelines, err := from.Outlines(ctx)
-	return p.Point, timelines, err
+	timelines, err := from.OutlinesFor(ctx, p.Timeline)
+	return restored{p.Point, from.PlainIn(p)}, timelines, err
 }
 
 // quietPeriod is longer than the pause of an archiver between two attempts to upload.
@@ -207,8 +214,8 @@ func (f pointFetch) load(ctx context.Context, from archive.Archive, target archi
 		if p.Revision < least {
 			return p, withReason(task.PointUnavailable, fmt.Errorf("the archive ends at %s, but revision %d is needed", p.Point, least))
 		}
-		expected := task.Task{Expect: p.Record.Artifact, EtcdVersion: f.task.EtcdVersion}
-		if _, err = f.downloadVerified(ctx, expected, inFolder{f.bucket, p.Base.Snapshot.Name}, f.temporary()); err == nil {
+		expected := task.Task{Location: f.task.Location, Expect: p.Record.Artifact, EtcdVersion: f.task.EtcdVersion, MaxBytes: f.task.MaxBytes}
+		if _, err = f.downloadSaved(ctx, expected, inFolder{f.bucket, p.Base.Snapshot}, f.temporary()); err == nil {
 			return p, f.merge(ctx, from, p, f.temporary())
 		}
 		if !reasonOf(ctx, err).ConcernsStored() {
@@ -257,7 +264,7 @@ func (f pointFetch) firstRevision(timelines []archive.Outline) (first int64) {
 			first = max(first, revision.Floor(f.Now())+revision.Lead(bumped, o.Start))
 		}
 	}
-	return first
+	return min(first, revision.Ceiling(f.Now())+until.RevisionBump) // a stray object can name any revision
 }
 
 // pointError adds the reasons that only archives have.

@@ -52,10 +52,10 @@ func newStandby(f pointFetch) (*standby, error) {
 }
 
 // followArchive is like fetchTarget, but returns only after the promotion.
-func (f pointFetch) followArchive(ctx context.Context) (archive.Point, []archive.Outline, error) {
+func (f pointFetch) followArchive(ctx context.Context) (restored, []archive.Outline, error) {
 	s, err := newStandby(f)
 	if err != nil {
-		return archive.Point{}, nil, err
+		return restored{}, nil, err
 	}
 	defer s.stopMerge()
 	for ctx.Err() == nil && !s.isPromoted() {
@@ -65,9 +65,9 @@ func (f pointFetch) followArchive(ctx context.Context) (archive.Point, []archive
 		}
 	}
 	if err := s.promote(ctx); err != nil {
-		return archive.Point{}, nil, err
+		return restored{}, nil, err
 	}
-	return s.kept.Reached, append(s.kept.Timelines, archive.Outline{End: s.kept.Reached}), nil
+	return restored{s.kept.Reached, s.kept.Plain}, append(s.kept.Timelines, archive.Outline{End: s.kept.Reached}), nil
 }
 
 func rest(ctx context.Context, d time.Duration) {
@@ -181,8 +181,8 @@ func (s *standby) catchUp(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if !s.kept.hasData() {
-		if err := s.loadEnd(ctx, from, s.task.Until.Target.Timeline, 1); err != nil {
+	if s.needsFirstLoad() {
+		if err := s.loadEnd(ctx, from, cmp.Or(s.kept.Reached.Timeline, s.task.Until.Target.Timeline), 1); err != nil {
 			return err
 		}
 	}
@@ -191,6 +191,11 @@ func (s *standby) catchUp(ctx context.Context) error {
 		return cmp.Or(s.surveys.finding, obstacle)
 	}
 	return s.survey(ctx, from, obstacle)
+}
+
+// needsFirstLoad reports whether the copy is empty, or has plain data from before requireEncryption was set.
+func (s *standby) needsFirstLoad() bool {
+	return !s.kept.hasData() || s.task.Location.RequireEncryption && s.kept.Plain.Count > 0
 }
 
 // poll adds the newest segments to the copy.
@@ -213,14 +218,14 @@ func (s *standby) extend(ctx context.Context, from archive.Archive, plan func(co
 func (s *standby) loadEnd(ctx context.Context, from archive.Archive, timeline string, least int64) error {
 	anyVersion := s.pointFetch // after an upgrade of the primary, the copy goes on, and checkUsable asks for the new version
 	anyVersion.task.EtcdVersion, s.ended = "", false
-	return s.reload(func() (archive.Point, error) {
+	return s.reload(func() (restored, error) {
 		p, err := anyVersion.loadAtLeast(ctx, from, archive.Target{Timeline: timeline}, least)
-		return p.Point, err
+		return restored{p.Point, from.PlainIn(p)}, err
 	})
 }
 
 // reload replaces the copy by the temporary file that write leaves.
-func (s *standby) reload(write func() (archive.Point, error)) error {
+func (s *standby) reload(write func() (restored, error)) error {
 	if s.Now().Before(s.nextReload) {
 		return s.failure
 	}
@@ -244,16 +249,18 @@ func (s *standby) promote(ctx context.Context) (err error) {
 			break
 		}
 	}
-	if ctx.Err() != nil || !s.kept.hasData() {
+	if ctx.Err() != nil || s.needsFirstLoad() {
 		return cmp.Or(ctx.Err(), err)
 	}
 	if err != nil {
 		s.Log.Info("going on without the end of the archive", "point", s.kept.Reached.String(), "cause", err.Error())
 	}
 	s.stopMerge()
-	if s.kept.Reached, err = s.mergeCopy(ctx); err != nil {
+	merged, err := s.mergeCopy(ctx)
+	if err != nil {
 		return err
 	}
+	s.kept.Reached, s.kept.Plain = merged.Point, merged.plain
 	if err := s.checkUsable(s.temporary()); err != nil {
 		return err
 	}

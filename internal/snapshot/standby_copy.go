@@ -13,6 +13,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/launcher"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 )
 
@@ -29,6 +30,8 @@ type standbyRecord struct {
 	Merged    archive.Point     `json:"merged"`
 	Reached   archive.Point     `json:"reached"`
 	Timelines []archive.Outline `json:"timelines"`
+	// Plain are the objects without encryption that have led to Reached.
+	Plain encryption.PlainObjects `json:"plain,omitzero"`
 }
 
 const (
@@ -84,23 +87,24 @@ func (c *standbyCopy) neededSegment(entry fs.DirEntry) (archive.Segment, bool) {
 	return s, ok && s.Timeline == c.Merged.Timeline && isAfter(c.Merged) && !isAfter(c.Reached)
 }
 
-// Get reads an object from the volume. It first copies one that is not there yet.
+// Get reads an object from the volume. It first copies one that is not there yet, or of which a certain version is wanted.
 func (c *standbyCopy) Get(ctx context.Context, o store.Object) (io.ReadCloser, error) {
-	if _, err := os.Stat(c.path(o.Name)); err != nil {
+	if _, err := os.Stat(c.path(o.Name)); err != nil || o.Overwritten {
 		from, err := c.Folder.Get(ctx, o)
 		if err != nil {
 			return nil, err
 		}
-		if err := copyDurably(c.path(o.Name), from); err != nil {
+		defer from.Close()
+		// One more byte makes the reader refuse the segment.
+		if err := copyDurably(c.path(o.Name), io.LimitReader(from, archive.MaxSegmentBytes+1)); err != nil {
 			return nil, err
 		}
 	}
 	return os.Open(c.path(o.Name))
 }
 
-// copyDurably writes a file completely or not at all, and closes from. The next record makes its name durable.
-func copyDurably(file string, from io.ReadCloser) error {
-	defer from.Close()
+// copyDurably writes a file completely or not at all. The next record makes its name durable.
+func copyDurably(file string, from io.Reader) error {
 	to, err := os.CreateTemp(filepath.Dir(file), "partial")
 	if err != nil {
 		return err
@@ -113,8 +117,8 @@ func copyDurably(file string, from io.ReadCloser) error {
 	return os.Rename(to.Name(), file)
 }
 
-func (c *standbyCopy) record(merged, reached archive.Point) error {
-	next := standbyRecord{Merged: merged, Reached: reached, Timelines: c.Timelines}
+func (c *standbyCopy) record(merged archive.Point, reached restored) error {
+	next := standbyRecord{Merged: merged, Reached: reached.Point, Timelines: c.Timelines, Plain: reached.plain}
 	if err := launcher.WriteRecord(c.path(standbyRecordName), next); err != nil {
 		return err
 	}
@@ -134,10 +138,13 @@ func (c *standbyCopy) extend(ctx context.Context, from archive.Archive, p archiv
 		}
 		return err
 	}
-	if err := c.record(c.Merged, p.Point); err != nil {
+	if err := c.record(c.Merged, restored{p.Point, c.Plain.With(from.PlainIn(p))}); err != nil {
 		return err
 	}
-	c.segments = append(c.segments, p.Segments...)
+	for _, s := range p.Segments {
+		s.Overwritten = false // the volume has the right version now, and a merge must not need the bucket
+		c.segments = append(c.segments, s)
+	}
 	return nil
 }
 
@@ -147,11 +154,11 @@ func (c *standbyCopy) plan() archive.Plan {
 }
 
 // replace makes a merged file the whole copy. The previous copy stays until the new one is complete.
-func (c *standbyCopy) replace(file string, p archive.Point) error {
-	if err := errors.Join(c.sweep(), c.store(file, p)); err != nil { // a merge that was given up may have left a snapshot
+func (c *standbyCopy) replace(file string, p restored) error {
+	if err := errors.Join(c.sweep(), c.store(file, p.Point)); err != nil { // a merge that was given up may have left a snapshot
 		return err
 	}
-	return c.rebase(p, p)
+	return c.rebase(p.Point, p)
 }
 
 // store moves a merged file to the volume.
@@ -161,6 +168,7 @@ func (c *standbyCopy) store(file string, p archive.Point) error {
 	if err != nil {
 		return err
 	}
+	defer from.Close()
 	if err := copyDurably(c.snapshotOf(p), from); err != nil {
 		return fmt.Errorf("copy the data to the member's volume, which needs room for twice the database: %w", err)
 	}
@@ -168,7 +176,7 @@ func (c *standbyCopy) store(file string, p archive.Point) error {
 }
 
 // rebase lets the copy begin with a stored snapshot.
-func (c *standbyCopy) rebase(merged, reached archive.Point) error {
+func (c *standbyCopy) rebase(merged archive.Point, reached restored) error {
 	if err := c.record(merged, reached); err != nil {
 		return err
 	}

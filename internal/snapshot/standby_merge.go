@@ -22,7 +22,7 @@ func (s *standby) keepMerged(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	repair := func() error { return s.reload(func() (archive.Point, error) { return s.mergeCopy(ctx) }) }
+	repair := func() error { return s.reload(func() (restored, error) { return s.mergeCopy(ctx) }) }
 	lacksKey := slices.ContainsFunc(s.kept.segments, func(segment archive.Segment) bool { return !from.Reader.Opens(string(segment.Key)) })
 	switch job := s.merging; {
 	case lacksKey:
@@ -33,7 +33,7 @@ func (s *standby) keepMerged(ctx context.Context) error {
 		if <-job.done != nil {
 			return repair()
 		}
-		return s.kept.rebase(job.point, s.kept.Reached)
+		return s.kept.rebase(job.point, restored{s.kept.Reached, s.kept.Plain})
 	case job != nil, !s.kept.needsMerge():
 	case s.Now().Before(s.nextReload):
 		return s.failure
@@ -67,19 +67,19 @@ func (s *standby) stopMerge() {
 }
 
 // mergeCopy writes the data of the copy to the temporary file. If the copy is damaged, or its key is gone, the bucket may still help.
-func (s *standby) mergeCopy(ctx context.Context) (archive.Point, error) {
+func (s *standby) mergeCopy(ctx context.Context) (restored, error) {
 	from, err := s.open(&s.kept)
 	if err != nil {
-		return archive.Point{}, err
+		return restored{}, err
 	}
 	p := s.kept.plan()
 	failure := s.merge(ctx, from, p, s.kept.snapshotOf(s.kept.Merged))
 	if failure == nil {
-		return p.Point, nil
+		return restored{p.Point, s.kept.Plain}, nil
 	}
 	from.Folder = s.bucket
 	if p, err = s.loadAtLeast(ctx, from, archive.Target{Timeline: p.Timeline}, p.Revision); err != nil {
-		return archive.Point{}, errors.Join(failure, err)
+		return restored{}, errors.Join(failure, err)
 	}
-	return p.Point, nil
+	return restored{p.Point, from.PlainIn(p)}, nil
 }

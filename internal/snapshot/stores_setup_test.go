@@ -1,7 +1,9 @@
 package snapshot
 
 import (
+	"bytes"
 	"cmp"
+	"context"
 	"crypto"
 	"crypto/rsa"
 	"crypto/sha256"
@@ -43,6 +45,7 @@ type testStore struct {
 	keepsDeleted   bool
 	createsBuckets bool // at the first upload
 	admits         func(*http.Request) bool
+	overwrite      func(ctx context.Context, key string, data []byte) error // nil if the store keeps no versions
 
 	// The numbers of requests that are still to fail.
 	throttled, cutUploads, cutDownloads atomic.Int32
@@ -152,6 +155,10 @@ func (s *testStore) useLockedBucket(t *testing.T) {
 	})
 	g.Expect(client.SetObjectLockConfig(t.Context(), bucket, new(minio.Compliance), new(uint(1)), new(minio.Days))).To(gomega.Succeed())
 	s.keepsDeleted = true
+	s.overwrite = func(ctx context.Context, key string, data []byte) error {
+		_, err := client.PutObject(ctx, bucket, key, bytes.NewReader(data), int64(len(data)), minio.PutObjectOptions{SendContentMd5: true})
+		return err
+	}
 	s.logins = []map[string]string{{task.S3AccessKey: accessKey, task.S3SecretKey: secretKey}}
 	s.wrongLogins = []map[string]string{{task.S3AccessKey: accessKey, task.S3SecretKey: "wrong"}}
 	s.in = func(name string) v1alpha2.SnapshotLocation {
@@ -196,6 +203,18 @@ func (s *testStore) startGoogle(t *testing.T) {
 		return rsa.VerifyPKCS1v15(public, crypto.SHA256, sum[:], signature) == nil
 	}
 	s.keepsDeleted = true
+	s.overwrite = func(ctx context.Context, key string, data []byte) error {
+		address := "http://" + s.direct + "/upload/storage/v1/b/" + bucket + "/o?uploadType=media&name=" + url.QueryEscape(key)
+		request, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(data))
+		if err != nil {
+			return err
+		}
+		answer, err := http.DefaultClient.Do(request)
+		if err != nil {
+			return err
+		}
+		return answer.Body.Close()
+	}
 	s.logins = []map[string]string{{task.GoogleKey: key}, {task.GoogleKey: "\ufeff" + key}}
 	s.wrongLogins = []map[string]string{{task.GoogleKey: otherKey}, {task.GoogleKey: `{"type":"external_account"}`}}
 	s.in = func(name string) v1alpha2.SnapshotLocation {

@@ -6,12 +6,16 @@ import (
 	"crypto/rand"
 	"errors"
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/iotest"
 
 	. "github.com/onsi/gomega"
 
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive/archivetest"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -204,4 +208,40 @@ func (c *storeCase) missingBucket() {
 	if !c.createsBuckets {
 		c.Expect(c.folder.Put(c.ctx, "a", []byte("a"))).To(MatchError(store.ErrMissing))
 	}
+}
+
+func TestEveryStoreWithVersionsRestoresWhatWasOverwritten(t *testing.T) {
+	t.Parallel()
+	eachStore(t, func(t *testing.T, s *testStore) {
+		c, p := &storeCase{WithT: NewWithT(t), testStore: s, ctx: t.Context(), login: s.logins[0]}, newPointTest(t)
+		c.open(bucket, "prod")
+		p.Roots.StoreLogin = t.TempDir()
+		for key, value := range c.login {
+			p.must(os.WriteFile(filepath.Join(p.Roots.StoreLogin, key), []byte(value), 0o600))
+		}
+		p.bucket, p.primary = c.folder, archivetest.New(t, c.folder, archive.Timeline{ID: "a"})
+		p.write("second")
+		record, _ := p.primary.Pack(p.primary.Snapshot(), "a-1.db")
+		p.write("third")
+		single := task.Task{Location: task.WithKey(s.in(bucket), "prod/a-1.db"), File: p.task.File, Expect: record.Artifact}
+		restores := func() {
+			p.fetches(3, "third")
+			c.Expect(p.Run(c.ctx, task.Fetch, single)).To(HaveField("Succeeded", true))
+		}
+		restores()
+		if s.overwrite == nil { // Azurite has no versions
+			return
+		}
+		names, err := c.names(store.Listing{})
+		p.must(err)
+		for _, name := range names {
+			p.must(s.overwrite(c.ctx, "prod/"+name, []byte("{}")))
+		}
+		c.Expect(c.get("a-1.db")).To(Equal("{}"))
+		restores()
+		for _, name := range names {
+			p.must(c.folder.Delete(c.ctx, name))
+		}
+		restores()
+	})
 }

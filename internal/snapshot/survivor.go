@@ -43,5 +43,6 @@ func (a *Agent) fetchFromSurvivor(ctx context.Context, t task.Task) error {
 	case strconv.FormatUint(got.status.ClusterID, 16) != t.ClusterID:
 		return withReason(task.NoHealthyMember, fmt.Errorf("%w: another etcd answers at the address of %s", errNoSource, got.Member))
 	}
-	return a.fetch(ctx, t, survivor{got.memberSource})
+	_, err = a.fetch(ctx, t, survivor{got.memberSource})
+	return err
 }

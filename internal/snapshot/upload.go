@@ -101,7 +101,7 @@ func (a *Agent) receive(ctx context.Context, t task.Task) error {
 			return ctx.Err()
 		}
 		one.name = t.Upload
-		err := a.fetch(ctx, t, one)
+		_, err := a.fetch(ctx, t, one)
 		one.verdict <- err
 		<-one.answered
 		if !one.broken || ctx.Err() != nil {

@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"path/filepath"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
@@ -26,7 +28,10 @@ const copyMode = 0o640
 // known), and a database that can be read completely.
 func (a *Agent) verifyStored(ctx context.Context, place store.Place, mark store.Mark, sent transfer) (*v1alpha2.SnapshotArtifact, error) {
 	a.Progress.begin(stepVerifying, mark.Member, sent.stored)
-	got, inspect, err := a.readBack(ctx, place)
+	got, inspect, err := a.readBack(ctx, task.Task{Expect: v1alpha2.SnapshotArtifact{SizeBytes: sent.size}}, place)
+	if sent.checksum != "" && errors.Is(err, errOtherSnapshot) {
+		return nil, taskError{task.ReadBackDiffers, err}
+	}
 	if sent.checksum != "" && got.checksum != sent.checksum && (err == nil || reasonOf(ctx, err) == task.SnapshotDamaged) {
 		return nil, withReason(task.ReadBackDiffers, fmt.Errorf("%s differs from the sent data: its sha256 is %s instead of %s",
 			place.URI(), got.checksum, sent.checksum))
@@ -49,12 +54,12 @@ func (a *Agent) verifyStored(ctx context.Context, place store.Place, mark store.
 
 // readBack reads the stored snapshot completely, and returns a function that inspects the database. A plain local file is inspected
 // in place, everything else as a copy.
-func (a *Agent) readBack(ctx context.Context, place store.Place) (transfer, func() (database.Facts, error), error) {
+func (a *Agent) readBack(ctx context.Context, t task.Task, place store.Place) (transfer, func() (database.Facts, error), error) {
 	if on, local := place.(store.Local); local && !isPacked(place.URI()) {
 		return a.hashAndInspect(ctx, on)
 	}
 	file := filepath.Join(a.Roots.Scratch, "snapshot.db")
-	got, err := a.download(ctx, place, file)
+	got, err := a.download(ctx, t, place, file)
 	if err != nil {
 		_ = os.Remove(file)
 	}
@@ -78,7 +83,7 @@ func (a *Agent) hashAndInspect(ctx context.Context, on store.Local) (transfer, f
 		defer close(ended)
 		facts, damage = database.InspectFile(on.Open)
 	}()
-	got, err := a.readThrough(ctx, on, from, &copyWriter{to: io.Discard})
+	got, err := a.readThrough(ctx, task.Task{}, on, from, &copyWriter{to: io.Discard})
 	<-ended
 	return got, func() (database.Facts, error) {
 		if damage != nil && !errors.Is(damage, database.ErrDamaged) {
@@ -92,7 +97,7 @@ func (a *Agent) hashAndInspect(ctx context.Context, on store.Local) (transfer, f
 func (a *Agent) inspectCopy(ctx context.Context, on store.Local) (database.Facts, error) {
 	file := filepath.Join(a.Roots.Scratch, "snapshot.db")
 	defer func() { _ = os.Remove(file) }()
-	if _, err := a.download(ctx, on, file); err != nil {
+	if _, err := a.download(ctx, task.Task{}, on, file); err != nil {
 		return database.Facts{}, err
 	}
 	return database.Inspect(file)
@@ -115,8 +120,11 @@ type transfer struct {
 	key      encryption.PublicKey
 }
 
-// download writes the stored snapshot to a file, decrypted and decompressed.
-func (a *Agent) download(ctx context.Context, place source, name string) (transfer, error) {
+// download writes the stored snapshot to a file, decrypted and decompressed. t gives the limits.
+func (a *Agent) download(ctx context.Context, t task.Task, place source, name string) (transfer, error) {
+	if most, refusal := sizeLimit(t, place.URI()); t.Expect.SizeBytes > most {
+		return transfer{}, refusal
+	}
 	from, err := place.Read(ctx)
 	if err != nil {
 		return transfer{}, err
@@ -125,7 +133,7 @@ func (a *Agent) download(ctx context.Context, place source, name string) (transf
 	if err != nil {
 		return transfer{}, errors.Join(scratchError(fmt.Errorf("create a file for the downloaded snapshot: %w", err)), from.Close())
 	}
-	got, err := a.readThrough(ctx, place, from, &copyWriter{to: file})
+	got, err := a.readThrough(ctx, t, place, from, &copyWriter{to: file})
 	if closed := file.Close(); closed != nil && err == nil {
 		return transfer{}, scratchError(fmt.Errorf("write the downloaded snapshot to the node's disk: %w", closed))
 	}
@@ -134,14 +142,19 @@ func (a *Agent) download(ctx context.Context, place source, name string) (transf
 
 // readThrough copies the stored data in from to the writer to, decompressed, and closes from. If it returns no error, the snapshot has
 // the correct checksum at its end.
-func (a *Agent) readThrough(ctx context.Context, place source, from io.ReadCloser, to *copyWriter) (transfer, error) {
+func (a *Agent) readThrough(ctx context.Context, t task.Task, place source, from io.ReadCloser, to *copyWriter) (transfer, error) {
 	defer from.Close()
 	keys, err := a.keys()
 	if err != nil {
 		return transfer{}, err
 	}
 	stream := &storeReader{Reader: a.Progress.countReads(from), ctx: ctx}
-	got, err := copyUnpacked(to, bufio.NewReader(stream), keys)
+	stored := bufio.NewReader(stream)
+	most, tooLarge := sizeLimit(t, place.URI())
+	var got transfer
+	if err = encryption.Admit(place.URI(), stored, t.Location.RequireEncryption); err == nil {
+		got, err = copyUnpacked(to, stored, keys, most)
+	}
 	switch {
 	case stream.err != nil:
 		return transfer{}, stream.err
@@ -149,7 +162,9 @@ func (a *Agent) readThrough(ctx context.Context, place source, from io.ReadClose
 		return transfer{}, scratchError(fmt.Errorf("write the downloaded snapshot to the node's disk: %w", to.err))
 	case errors.Is(err, encryption.ErrNoKey):
 		return got, fmt.Errorf("%s: %w", place.URI(), err)
-	case errors.Is(err, unpack.ErrUnusable):
+	case errors.Is(err, unpack.ErrTooLarge):
+		return got, tooLarge
+	case errors.Is(err, unpack.ErrUnusable), errors.Is(err, encryption.ErrPlain):
 		return got, withReason(task.BadTask, fmt.Errorf("%s: %w", place.URI(), err))
 	case err != nil:
 		return got, withReason(task.SnapshotDamaged, fmt.Errorf("%s: %w", place.URI(), err))
@@ -157,7 +172,21 @@ func (a *Agent) readThrough(ctx context.Context, place source, from io.ReadClose
 	return got, nil
 }
 
-func copyUnpacked(to *copyWriter, stored *bufio.Reader, keys encryption.Keys) (got transfer, err error) {
+// sizeLimit returns the size at which a download stops, and the error for a larger snapshot. Scratch volumes have no limit of their
+// own, because the kubelet would enforce it by evicting the member.
+func sizeLimit(t task.Task, uri string) (most int64, refusal error) {
+	most = cmp.Or(t.MaxBytes, unpack.MaxBytes)
+	switch size := t.Expect.SizeBytes; {
+	case 0 < size && size <= most:
+		return size, withReason(task.SnapshotDamaged, fmt.Errorf("%s %w: its size is more than %d", uri, errOtherSnapshot, size))
+	case 0 < t.Quota && t.Quota <= most:
+		return t.Quota, quotaError(t, uri, fmt.Sprintf("more than %d MiB", t.Quota>>20))
+	}
+	return most, withReason(task.BadTask, fmt.Errorf("%s has more than the limit of %s, which rises with options.quotaBackendBytes",
+		uri, bytesize.Format(most)))
+}
+
+func copyUnpacked(to *copyWriter, stored *bufio.Reader, keys encryption.Keys, most int64) (got transfer, err error) {
 	copyChecked := func(snapshot io.Reader) error {
 		body := newChecksumReader(snapshot)
 		_, err := store.Copy(to, body)
@@ -165,15 +194,16 @@ func copyUnpacked(to *copyWriter, stored *bufio.Reader, keys encryption.Keys) (g
 		return err
 	}
 	if !unpack.IsPacked(stored) {
-		err = copyChecked(stored)
+		err = copyChecked(unpack.Limit(stored, most))
 		return got, err
 	}
 	packed := newHashReader(stored)
 	plain, key, err := keys.Decrypt(packed)
 	if err == nil {
-		err = unpack.Snapshot(plain, copyChecked)
+		err = unpack.Snapshot(plain, most, copyChecked)
 	}
-	if to.err == nil && !errors.Is(err, unpack.ErrUnusable) && !errors.Is(err, encryption.ErrNoKey) {
+	isRefused := errors.Is(err, unpack.ErrUnusable) || errors.Is(err, unpack.ErrTooLarge) || errors.Is(err, encryption.ErrNoKey)
+	if to.err == nil && !isRefused {
 		_, _ = io.Copy(io.Discard, packed) // read the rest, because the checksum is that of all stored bytes
 	}
 	got.stored, got.checksum, got.key = packed.size, packed.Sum(), key

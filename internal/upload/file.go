@@ -56,7 +56,7 @@ func Describe(path string) (File, error) {
 
 // unpackedSize reads packed to its end.
 func unpackedSize(packed io.Reader) (size int64, err error) {
-	err = unpack.Snapshot(packed, func(snapshot io.Reader) (err error) {
+	err = unpack.Snapshot(packed, unpack.MaxBytes, func(snapshot io.Reader) (err error) {
 		size, err = io.Copy(io.Discard, snapshot)
 		return err
 	})

@@ -30,6 +30,7 @@ type knownKeys struct {
 // findReader sets what a restore from the destination would have now: the keys in its Secret, and the cluster's version of etcd.
 func (r *Reconciler) findReader(ctx context.Context, s *scheduleState) {
 	s.reader.Keys, s.reader.KnowsKeys = r.readKeys(ctx, s.schedule)
+	s.reader.RefusesPlain = s.schedule.Spec.Destination.RequireEncryption
 	if s.cluster != nil {
 		s.reader.Version = resource.WantedVersion(resource.WithoutFailedSettings(s.cluster))
 	}

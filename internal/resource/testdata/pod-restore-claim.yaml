@@ -186,7 +186,7 @@ spec:
     - /etcd-operator
     - snapshot
     - fetch
-    - --task={"snapshot":"now","location":{"pvc":{"claimName":"backups","subPath":"db/now.db.zst"}},"exact":true,"expect":{"uri":"s3://backups/db/now.db","sizeBytes":7,"checksum":"sha256:ab","etcdVersion":"3.5.35"},"etcdVersion":"3.5.35","file":"/scratch/snapshot.db","dataDir":"/var/lib/etcd/data"}
+    - --task={"snapshot":"now","location":{"pvc":{"claimName":"backups","subPath":"db/now.db.zst"}},"maxBytes":17179869184,"exact":true,"expect":{"uri":"s3://backups/db/now.db","sizeBytes":7,"checksum":"sha256:ab","etcdVersion":"3.5.35"},"etcdVersion":"3.5.35","file":"/scratch/snapshot.db","dataDir":"/var/lib/etcd/data"}
     command:
     - /etcd-launcher
     - start

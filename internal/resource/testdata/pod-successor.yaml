@@ -206,7 +206,7 @@ spec:
     - /etcd-operator
     - snapshot
     - reach
-    - --task={"location":{"pvc":{"claimName":"data-db-a","subPath":"data"}},"memberData":true,"fromSender":true,"quota":4294967296,"exact":true,"etcdVersion":"3.5.35","file":"/scratch/member","dataDir":"/var/lib/etcd/data"}
+    - --task={"location":{"pvc":{"claimName":"data-db-a","subPath":"data"}},"memberData":true,"fromSender":true,"quota":4294967296,"maxBytes":17179869184,"exact":true,"etcdVersion":"3.5.35","file":"/scratch/member","dataDir":"/var/lib/etcd/data"}
     command:
     - /etcd-launcher
     - start
@@ -384,7 +384,7 @@ spec:
     - /etcd-operator
     - snapshot
     - fetch
-    - --task={"location":{"pvc":{"claimName":"data-db-a","subPath":"data"}},"memberData":true,"fromSender":true,"quota":4294967296,"exact":true,"etcdVersion":"3.5.35","file":"/scratch/member","dataDir":"/var/lib/etcd/data"}
+    - --task={"location":{"pvc":{"claimName":"data-db-a","subPath":"data"}},"memberData":true,"fromSender":true,"quota":4294967296,"maxBytes":17179869184,"exact":true,"etcdVersion":"3.5.35","file":"/scratch/member","dataDir":"/var/lib/etcd/data"}
     command:
     - /etcd-launcher
     - start

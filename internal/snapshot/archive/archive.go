@@ -18,6 +18,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+	"github.com/cozystack/etcd-operator/internal/snapshot/unpack"
 )
 
 // Format is the version of records and segments.
@@ -30,9 +31,13 @@ type Archive struct {
 	Keys encryption.Keys
 	// Reader decides which snapshots a plan prefers, and which objects count in a History.
 	Reader task.Reader
+	// MaxBytes is as in task.Task.
+	MaxBytes int64
 	// Progress may be nil. It gets bytes, in the goroutine of the caller. total is 0 if it is unknown.
 	Progress func(step Step, done, total int64)
 }
+
+func (a Archive) maxBytes() int64 { return cmp.Or(a.MaxBytes, unpack.MaxBytes) }
 
 // Step is a part of long work.
 type Step string
@@ -82,7 +87,7 @@ func comparePoints(a, b Point) int {
 
 func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
-// The causes of a TargetError. encryption.ErrNoKey is one too.
+// The causes of a TargetError. encryption.ErrNoKey and encryption.ErrPlain are causes too.
 var (
 	ErrEmpty       = errors.New("there is no archive")
 	ErrNoTimeline  = errors.New("the archive has no such timeline")
@@ -94,6 +99,7 @@ var (
 	ErrMissing     = errors.New("a segment is missing")
 	ErrDamaged     = errors.New("the archive is damaged")
 	ErrDiverged    = errors.New("two archivers have stored different data")
+	ErrOverLimit   = errors.New("the archive exceeds a limit")
 	ErrNewerFormat = errors.New("a newer version of the operator has written the archive")
 )
 

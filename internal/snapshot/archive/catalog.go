@@ -5,11 +5,19 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
+)
+
+// The limits of listings, whose results stay in memory.
+const (
+	maxTimelines = 10_000
+	maxListed    = 1_000_000  // of one folder: a base for each minute of almost two years
+	maxSegments  = 10_000_000 // of one request: more than seven months at the default period
 )
 
 // list returns the objects that parse accepts. Hidden ones count: under Object Lock, they are what an intruder leaves.
@@ -26,6 +34,9 @@ func listVisible[T any](ctx context.Context, in store.Folder, l store.Listing, p
 		}
 		if item, valid := parse(o); valid {
 			all = append(all, item)
+		}
+		if len(all) > maxListed {
+			return nil, refusal(ErrOverLimit, "%s/%s has more than %d objects", in.URI(), l.Prefix, maxListed)
 		}
 	}
 	return all, nil
@@ -48,7 +59,11 @@ func inParallel[T, R any](ctx context.Context, items []T, request func(context.C
 }
 
 func (a Archive) timelineIDs(ctx context.Context) ([]string, error) {
-	return list(ctx, a.Folder, store.Listing{Prefix: rootFolder, Shallow: true}, parseTimelineID)
+	ids, err := list(ctx, a.Folder, store.Listing{Prefix: rootFolder, Shallow: true}, parseTimelineID)
+	if len(ids) > maxTimelines {
+		return nil, refusal(ErrOverLimit, "%s has more than %d timelines", a.Folder.URI(), maxTimelines)
+	}
+	return ids, err
 }
 
 func parseTimelineID(o store.Object) (string, bool) {
@@ -80,12 +95,17 @@ func (a Archive) segmentsBetween(ctx context.Context, timeline string, since, un
 	hours = slices.DeleteFunc(hours, func(hour time.Time) bool {
 		return hour.Before(since.Truncate(time.Hour)) || !until.IsZero() && hour.After(until)
 	})
+	var count atomic.Int64
 	byHour, err := inParallel(ctx, hours, func(ctx context.Context, hour time.Time) ([]Segment, error) {
 		l := store.Listing{Prefix: hourFolder(timeline, hour)}
 		if since.After(hour) {
 			l.After = timePrefix(timeline, since)
 		}
-		return list(ctx, a.Folder, l, ParseSegment)
+		found, err := list(ctx, a.Folder, l, ParseSegment)
+		if count.Add(int64(len(found))) > maxSegments {
+			return nil, refusal(ErrOverLimit, "timeline %s has more than %d segments in the wanted period", timeline, maxSegments)
+		}
+		return found, err
 	})
 	if err != nil {
 		return nil, err
@@ -130,12 +150,9 @@ func (a Archive) listBases(ctx context.Context, timeline string) (recorded, exis
 		return nil, nil, err
 	}
 	slices.SortFunc(recorded, func(x, y Base) int { return comparePoints(x.Point, y.Point) })
-	snapshots := map[string]store.Object{}
-	for o, err := range a.Folder.List(ctx, store.Listing{Shallow: true, Hidden: true}) {
-		if err != nil {
-			return nil, nil, err
-		}
-		snapshots[o.Name] = o
+	snapshots, err := a.snapshotsOf(ctx, recorded)
+	if err != nil {
+		return nil, nil, err
 	}
 	for _, b := range slices.Backward(recorded) {
 		if snapshot, exists := snapshots[b.Snapshot.Name]; exists {
@@ -145,6 +162,23 @@ func (a Archive) listBases(ctx context.Context, timeline string) (recorded, exis
 	}
 	slices.Reverse(existing)
 	return recorded, existing, nil
+}
+
+// snapshotsOf returns the existing snapshots of some bases, by name. The prefix may have any number of other objects.
+func (a Archive) snapshotsOf(ctx context.Context, bases []Base) (map[string]store.Object, error) {
+	isWanted, snapshots := map[string]bool{}, map[string]store.Object{}
+	for _, b := range bases {
+		isWanted[b.Snapshot.Name] = true
+	}
+	for o, err := range a.Folder.List(ctx, store.Listing{Shallow: true, Hidden: true}) {
+		if err != nil {
+			return nil, err
+		}
+		if isWanted[o.Name] {
+			snapshots[o.Name] = o
+		}
+	}
+	return snapshots, nil
 }
 
 // Outline is what a few requests tell about a timeline.
@@ -158,12 +192,21 @@ type Outline struct {
 }
 
 // Outlines returns all timelines, oldest first.
-func (a Archive) Outlines(ctx context.Context) ([]Outline, error) {
+func (a Archive) Outlines(ctx context.Context) ([]Outline, error) { return a.OutlinesFor(ctx, "") }
+
+// OutlinesFor is like Outlines. If a timeline is named, it does without those records of the others that this program cannot read.
+func (a Archive) OutlinesFor(ctx context.Context, named string) ([]Outline, error) {
 	ids, err := a.timelineIDs(ctx)
 	if err != nil {
 		return nil, err
 	}
-	all, err := inParallel(ctx, ids, a.outline)
+	all, err := inParallel(ctx, ids, func(ctx context.Context, id string) (Outline, error) {
+		timeline, err := a.readTimeline(ctx, id)
+		if isOther := named != "" && !isSameID(id, named); err != nil && (!isOther || !concernsVersion(err)) {
+			return Outline{}, err
+		}
+		return a.outline(ctx, timeline)
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -184,11 +227,8 @@ func (o *Outline) endAtTakeover(newer []Outline) {
 	}
 }
 
-func (a Archive) outline(ctx context.Context, id string) (Outline, error) {
-	timeline, err := a.readTimeline(ctx, id)
-	if err != nil {
-		return Outline{}, err
-	}
+func (a Archive) outline(ctx context.Context, timeline Timeline) (Outline, error) {
+	id := timeline.ID
 	recorded, existing, err := a.listBases(ctx, id)
 	if err != nil {
 		return Outline{}, err

@@ -142,7 +142,7 @@ func TestEmptiedHoursCostNoRequests(t *testing.T) {
 	w.storeUpTo(5)
 	folder := &emptiedHours{Folder: w.folder}
 	equal(t, must(archive.Archive{Folder: folder}.Outlines(t.Context()))[0].End.Revision, int64(5))
-	equal(t, folder.listings, 5)
+	equal(t, folder.listings, 6)
 }
 
 func TestTheEndDoesNotPassOverASnapshotFromAfterTheArchive(t *testing.T) {

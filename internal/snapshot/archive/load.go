@@ -1,10 +1,10 @@
 package archive
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -12,9 +12,9 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
-	"github.com/cozystack/etcd-operator/internal/snapshot/unpack"
 )
 
 const (
@@ -37,7 +37,7 @@ func (a Archive) get(ctx context.Context, o store.Object, limit int64) ([]byte, 
 		_ = from.Close()
 		switch {
 		case int64(len(data)) > limit:
-			return nil, refusal(ErrDamaged, "%s is larger than %d MiB", o.Name, limit>>20)
+			return nil, refusal(ErrDamaged, "%s is larger than %s", o.Name, bytesize.Format(limit))
 		case err == nil:
 			return data, nil
 		case attempt == readAttempts:
@@ -52,16 +52,50 @@ func readAll(from io.Reader, expected int64) ([]byte, error) {
 	return data.Bytes(), err
 }
 
+// readOriginal returns the oldest version of an object that read accepts. Segments and records never change, so a later version is
+// a repetition, a repair, or the work of an intruder. If read accepts none, the error is that of the newest.
+func readOriginal[T any](ctx context.Context, in store.Folder, o store.Object, read func(store.Object) (T, error)) (got T, err error) {
+	versions, err := store.Versions(ctx, in, o.Name, 0)
+	if err != nil {
+		return got, err
+	}
+	if len(versions) == 0 {
+		return read(o)
+	}
+	for _, version := range versions {
+		if got, err = read(version); !concernsVersion(err) {
+			break
+		}
+	}
+	return got, err
+}
+
+// concernsVersion reports whether another version of an object may be read after an error. Hidden ones need a permission of their own.
+func concernsVersion(err error) bool {
+	return errors.As(err, new(*TargetError)) || errors.Is(err, store.ErrNothing) || errors.Is(err, store.ErrDenied)
+}
+
 // fetch reads and decrypts a segment.
 func (a Archive) fetch(ctx context.Context, s Segment) ([]byte, error) {
-	data, err := a.get(ctx, s.Object, maxStoredBytes)
+	if isPlain(s.Name) && a.Reader.RefusesPlain {
+		return nil, refusal(encryption.ErrPlain, "%s", s.Name)
+	}
+	data, err := a.get(ctx, s.Object, MaxSegmentBytes)
 	if errors.Is(err, store.ErrNothing) {
 		return nil, refusal(ErrMissing, "%s was deleted", s.Name)
 	}
-	if err != nil || s.Key == "" {
+	if err != nil || isPlain(s.Name) {
 		return data, err
 	}
-	plain, _, err := a.Keys.Decrypt(bytes.NewReader(data))
+	return a.decrypt(s, data)
+}
+
+func (a Archive) decrypt(s Segment, data []byte) ([]byte, error) {
+	stored := bufio.NewReader(bytes.NewReader(data))
+	if err := encryption.Admit(s.Name, stored, false); err != nil {
+		return nil, refusal(ErrDamaged, "open %s: %v", s.Name, err)
+	}
+	plain, _, err := a.Keys.Decrypt(stored)
 	if err == nil {
 		data, err = readAll(plain, int64(len(data)))
 	}
@@ -99,11 +133,8 @@ func (a Archive) load(ctx context.Context, segments []Segment) iter.Seq2[loaded,
 				ahead, requested = append(ahead, fetch), requested+next.Bytes
 			}
 			l := loaded{Segment: s}
-			data, err := ahead[0]()
-			if err == nil {
-				l.content, err = decodeSegment(s, data)
-			}
-			if errors.As(err, &l.unusable) {
+			var err error
+			if l.content, err = a.decodeOriginal(ctx, s, ahead[0]); errors.As(err, &l.unusable) {
 				err = nil
 			}
 			ahead, done = slices.Delete(ahead, 0, 1), done+s.Bytes
@@ -115,51 +146,32 @@ func (a Archive) load(ctx context.Context, segments []Segment) iter.Seq2[loaded,
 	}
 }
 
+// decodeOriginal decodes the fetched version of a segment, unless an earlier one counts. Only some listings tell that there is one.
+func (a Archive) decodeOriginal(ctx context.Context, s Segment, fetched func() ([]byte, error)) (content, error) {
+	decode := func(data []byte, err error) (content, error) {
+		if err != nil {
+			return content{}, err
+		}
+		return decodeSegment(s, data)
+	}
+	c, err := decode(fetched())
+	if !s.Overwritten && !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrNewerFormat) {
+		return c, err
+	}
+	original, failure := readOriginal(ctx, a.Folder, s.Object, func(version store.Object) (content, error) {
+		other := s
+		other.Object = version
+		return decode(a.fetch(ctx, other))
+	})
+	if failure != nil && !s.Overwritten {
+		return content{}, err // a merge may do without this segment, and a standby without its bucket
+	}
+	return original, failure
+}
+
 func storedBytes(segments []Segment) (sum int64) {
 	for _, s := range segments {
 		sum += s.Bytes
 	}
 	return sum
-}
-
-// Download writes the plain snapshot of a plan's base, and compares the stored one with its recorded checksum.
-func (a Archive) Download(ctx context.Context, p Plan, to io.Writer) error {
-	snapshot := p.Base.Snapshot
-	from, err := a.Folder.Get(ctx, snapshot)
-	if err != nil {
-		return err
-	}
-	defer from.Close()
-	sum := sha256.New()
-	stored := io.TeeReader(from, io.MultiWriter(sum, &downloadMeter{archive: a, total: snapshot.Bytes}))
-	packed, _, failed := a.Keys.Decrypt(stored)
-	if errors.Is(failed, encryption.ErrNoKey) {
-		return refusal(failed, "%s is encrypted for %s", snapshot.Name, p.Record.Artifact.EncryptedFor)
-	}
-	if failed == nil {
-		failed = unpack.Snapshot(packed, func(plain io.Reader) error {
-			_, err := io.Copy(to, plain)
-			return err
-		})
-	}
-	// Only the checksum tells damage from a cut connection or a full disk.
-	if _, err = io.Copy(io.Discard, stored); err == nil && fmt.Sprintf("sha256:%x", sum.Sum(nil)) != p.Record.Artifact.Checksum {
-		return refusal(ErrDamaged, "%s differs from its recorded checksum", snapshot.Name)
-	}
-	if err = cmp.Or(err, failed); err != nil {
-		return fmt.Errorf("download %s/%s: %w", a.Folder.URI(), snapshot.Name, err)
-	}
-	return nil
-}
-
-// downloadMeter reports how much was written to it.
-type downloadMeter struct {
-	archive     Archive
-	done, total int64
-}
-
-func (m *downloadMeter) Write(p []byte) (int, error) {
-	m.done += int64(len(p))
-	m.archive.report(StepDownload, m.done, m.total)
-	return len(p), nil
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cozystack/etcd-operator/internal/revision"
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 )
@@ -23,6 +24,16 @@ const (
 // isTimelineID reports whether a text is a cluster ID in hexadecimal.
 func isTimelineID(id string) bool {
 	return id != "" && len(id) <= 16 && strings.Trim(id, "0123456789abcdef") == ""
+}
+
+func isRevision(number int64) bool { return 0 <= number && number <= revision.Max }
+
+func parseRevision(text string) (int64, error) {
+	number, err := strconv.ParseInt(text, 10, 64)
+	if err == nil && !isRevision(number) {
+		return 0, strconv.ErrRange
+	}
+	return number, err
 }
 
 func timelineName(id string) string { return rootFolder + id + "/timeline.json" }
@@ -71,7 +82,7 @@ func (s Segment) PassedTime() time.Time {
 
 func (s Segment) isAhead() bool { return !s.Modified.IsZero() && s.Time.Sub(s.Modified) > handover }
 
-func (s Segment) has(revision int64) bool { return s.After < revision && revision <= s.Last }
+func (s Segment) has(wanted int64) bool { return s.After < wanted && wanted <= s.Last }
 
 func compareSegments(a, b Segment) int { return comparePoints(a.Point(), b.Point()) }
 
@@ -104,8 +115,8 @@ func ParseSegment(o store.Object) (Segment, bool) {
 		return Segment{}, false
 	}
 	at, errTime := time.Parse(timeLayout, fields[0])
-	after, errAfter := strconv.ParseInt(fields[1], 10, 64)
-	last, errLast := strconv.ParseInt(fields[2], 10, 64)
+	after, errAfter := parseRevision(fields[1])
+	last, errLast := parseRevision(fields[2])
 	marks := fields[4:] // a later version may add others
 	s := Segment{
 		Object: o, Timeline: folders[1], After: after, Last: last, Time: at, Writer: fields[3],
@@ -140,8 +151,8 @@ func parseBase(o store.Object) (Base, bool) {
 	if fields == nil {
 		return Base{}, false
 	}
-	revision, errRevision := strconv.ParseInt(fields[2], 10, 64)
+	number, errRevision := parseRevision(fields[2])
 	at, errTime := time.Parse(timeLayout, fields[3])
-	point := Point{Timeline: fields[1], Revision: revision, Time: at}
+	point := Point{Timeline: fields[1], Revision: number, Time: at}
 	return Base{point, store.Object{Name: fields[4]}}, errRevision == nil && errTime == nil
 }

@@ -1,10 +1,12 @@
 package archive
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -12,8 +14,14 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// maxRecordBytes is more than Kubernetes allows for a spec.
-const maxRecordBytes = 4 << 20
+const (
+	// maxRecordBytes is more than Kubernetes allows for a spec.
+	maxRecordBytes = 4 << 20
+	// maxFactsBytes limits the record of a timeline, and the artifact of a base. Readers keep all of them in memory.
+	maxFactsBytes = 16 << 10
+	// maxSpecValues limits the memory of a decoded spec: three bytes of JSON can become a large struct.
+	maxSpecValues = 100_000
+)
 
 // Timeline describes the history of one cluster ID. Each restore begins a new one.
 type Timeline struct {
@@ -57,6 +65,9 @@ type BaseRecord struct {
 func (r BaseRecord) ClusterSpec() (spec *v1alpha2.EtcdClusterSpec, err error) {
 	if len(r.Spec) == 0 {
 		return nil, nil
+	}
+	if bytes.Count(r.Spec, []byte(",")) > maxSpecValues {
+		return nil, fmt.Errorf("decode the spec in the record of %s: it has more than %d values", r.Snapshot, maxSpecValues)
 	}
 	if err := json.Unmarshal(r.Spec, &spec); err != nil {
 		return nil, fmt.Errorf("decode the spec in the record of %s: %w", r.Snapshot, err)
@@ -109,38 +120,56 @@ func (a Archive) putRecord(ctx context.Context, name string, record any) error {
 }
 
 // ReadBase reads the record of a base.
-func (a Archive) ReadBase(ctx context.Context, b Base) (r BaseRecord, err error) {
-	if err := a.readRecord(ctx, b.name(), &r); err != nil {
-		return BaseRecord{}, err
-	}
-	if r.Snapshot != b.Snapshot.Name || r.Artifact.Revision != b.Revision || r.Artifact.ClusterID != b.Timeline {
-		return BaseRecord{}, refusal(ErrDamaged, "%s describes another snapshot than its name", b.name())
-	}
-	return r, nil
+func (a Archive) ReadBase(ctx context.Context, b Base) (BaseRecord, error) {
+	return readRecord(ctx, a, b.name(), maxRecordBytes, func(r BaseRecord) error {
+		if r.Snapshot != b.Snapshot.Name || r.Artifact.Revision != b.Revision || r.Artifact.ClusterID != b.Timeline {
+			return errors.New("describes another snapshot than its name")
+		}
+		if text, _ := json.Marshal(r.Artifact); len(text) > maxFactsBytes {
+			return fmt.Errorf("describes its snapshot with more than %d KiB", maxFactsBytes>>10)
+		}
+		return nil
+	})
 }
 
 // readTimeline does without a missing or damaged record, because the data can still be restored.
-func (a Archive) readTimeline(ctx context.Context, id string) (t Timeline, err error) {
-	if err = a.readRecord(ctx, timelineName(id), &t); errors.Is(err, store.ErrNothing) || errors.Is(err, ErrDamaged) {
-		return Timeline{ID: id}, nil
+func (a Archive) readTimeline(ctx context.Context, id string) (Timeline, error) {
+	t, err := readRecord(ctx, a, timelineName(id), maxFactsBytes, Timeline.check)
+	if errors.Is(err, store.ErrNothing) || errors.Is(err, ErrDamaged) {
+		err = nil
 	}
 	t.ID = id
 	return t, err
 }
 
-func (a Archive) readRecord(ctx context.Context, name string, into any) error {
-	text, err := a.get(ctx, store.Object{Name: name}, maxRecordBytes)
-	if err != nil {
-		return err
-	}
-	var v versioned
-	if json.Unmarshal(text, &v) == nil && v.Format > Format {
-		return newerFormat(name, v.Format)
-	}
-	if err := json.Unmarshal(text, into); err != nil {
-		return refusal(ErrDamaged, "decode %s: %v", name, err)
+func (t Timeline) check() error {
+	isAbsurd := func(p Point) bool { return !isRevision(p.Revision) }
+	if len(t.Ancestors) > maxAncestors || !isRevision(t.ParentRevision) || slices.ContainsFunc(t.Ancestors, isAbsurd) {
+		return errors.New("names origins that no cluster can have")
 	}
 	return nil
+}
+
+// readRecord returns the first version of a record that passes check. The errors of check follow the name.
+func readRecord[R any](ctx context.Context, a Archive, name string, limit int64, check func(R) error) (R, error) {
+	return readOriginal(ctx, a.Folder, store.Object{Name: name}, func(version store.Object) (none R, _ error) {
+		text, err := a.get(ctx, version, limit)
+		if err != nil {
+			return none, err
+		}
+		var v versioned
+		if json.Unmarshal(text, &v) == nil && v.Format > Format {
+			return none, newerFormat(name, v.Format)
+		}
+		var record R
+		if err := json.Unmarshal(text, &record); err != nil {
+			return none, refusal(ErrDamaged, "decode %s: %v", name, err)
+		}
+		if err := check(record); err != nil {
+			return none, refusal(ErrDamaged, "%s %v", name, err)
+		}
+		return record, nil
+	})
 }
 
 func newerFormat(name string, format int) error {

@@ -37,7 +37,7 @@ var errNoWindow = errors.New("no window has the target")
 
 // Resolve finds the point that a target means. It reads at most a few segments, so only Check and Merge find all damage.
 func (a Archive) Resolve(ctx context.Context, t Target) (Plan, error) {
-	stored, err := a.allOutlines(ctx)
+	stored, err := a.allOutlines(ctx, t.Timeline)
 	if err != nil {
 		return Plan{}, err
 	}

@@ -14,10 +14,13 @@ import (
 
 // The limits of a segment. It grows beyond fullBytes only because a revision is never split.
 const (
-	fullBytes      = 4 << 20
-	maxPlainBytes  = 128 << 20
-	maxStoredBytes = maxPlainBytes + 1<<20
-	maxItems       = 4_000_000 // records, and their events, leases, users and roles
+	fullBytes     = 4 << 20
+	maxPlainBytes = 128 << 20
+	// MaxSegmentBytes is the size of the largest stored segment.
+	MaxSegmentBytes = maxPlainBytes + 1<<20
+	maxItems        = 4_000_000 // records, and their events, leases, users and roles
+	maxRecords      = 500_000   // more than fit into fullBytes
+	maxAuthRecords  = 10_000    // an archiver takes a snapshot for each, and a segment spans minutes
 )
 
 // The kinds of records.
@@ -113,6 +116,7 @@ type recordDecoder struct {
 	revision int64     // of the last change
 	time     time.Time // of the last change
 	items    int
+	auths    int
 }
 
 func (d *recordDecoder) addRecord(kind protowire.Number, record []byte) error {
@@ -120,6 +124,10 @@ func (d *recordDecoder) addRecord(kind protowire.Number, record []byte) error {
 	switch {
 	case err != nil:
 		return err
+	case len(d.changes)+len(d.samples) == maxRecords:
+		return fmt.Errorf("it has more than %d records", maxRecords)
+	case d.auths > maxAuthRecords:
+		return fmt.Errorf("it has more than %d records of users", maxAuthRecords)
 	case !s.time.After(time.Unix(0, 0)):
 		return errors.New("a record has no time")
 	case kind > recordAuth:
@@ -154,7 +162,7 @@ func (d *recordDecoder) readParts(record []byte) (rows []Row, s sample, err erro
 			s.leases = append(s.leases, l)
 		case partAuthEntry:
 			if s.auth == nil {
-				s.auth = Auth{}
+				s.auth, d.auths = Auth{}, d.auths+1
 			}
 			m.err = s.auth.addEntry(m.text)
 		default:

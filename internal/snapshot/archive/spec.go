@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
@@ -36,7 +35,7 @@ func parseSpec(o store.Object) (storedSpec, bool) {
 	if fields == nil {
 		return storedSpec{}, false
 	}
-	revision, errRevision := strconv.ParseInt(fields[2], 10, 64)
+	revision, errRevision := parseRevision(fields[2])
 	at, errTime := time.Parse(timeLayout, fields[3])
 	return storedSpec{o, Point{Timeline: fields[1], Revision: revision, Time: at}, fields[4]}, errRevision == nil && errTime == nil
 }
@@ -77,12 +76,16 @@ func (a Archive) SpecAt(ctx context.Context, p Plan) (json.RawMessage, error) {
 		if isLater || comparePoints(s.from, p.Base.Point) < 0 {
 			continue
 		}
-		var record specRecord
-		if err := a.readRecord(ctx, s.Name, &record); !errors.Is(err, ErrDamaged) {
+		if record, err := a.readSpec(ctx, s.Name); !errors.Is(err, ErrDamaged) {
 			return record.Spec, err
 		}
 	}
 	return p.Record.Spec, nil
+}
+
+// readSpec also reads the record of a base, which has the same field.
+func (a Archive) readSpec(ctx context.Context, name string) (specRecord, error) {
+	return readRecord(ctx, a, name, maxRecordBytes, func(specRecord) error { return nil })
 }
 
 // RecordedSpec is a spec, with the name of the object that has it.
@@ -108,8 +111,8 @@ func (a Archive) NewestSpec(ctx context.Context, o Outline, known RecordedSpec) 
 	if newest.Name == known.Object {
 		return known, nil
 	}
-	var record specRecord // that of a base has the same field
-	if err := a.readRecord(ctx, newest.Name, &record); err != nil && !errors.Is(err, ErrDamaged) && !errors.Is(err, store.ErrNothing) {
+	record, err := a.readSpec(ctx, newest.Name)
+	if err != nil && !errors.Is(err, ErrDamaged) && !errors.Is(err, store.ErrNothing) {
 		return known, err
 	}
 	return RecordedSpec{Object: newest.Name, Spec: record.Spec}, nil

@@ -59,6 +59,17 @@ type stateReader struct {
 	visit func(database.Row, KeyValue) error
 }
 
+// limitRows stops visit when the rows would make too large a database. Small segments can hold much data.
+func (a Archive) limitRows(p Plan, visit func(database.Row, KeyValue) error) func(database.Row, KeyValue) error {
+	var sum int64
+	return func(row database.Row, kv KeyValue) error {
+		if sum += int64(len(row.Data)); sum > a.maxBytes() {
+			return a.overLimit(p.Point.String())
+		}
+		return visit(row, kv)
+	}
+}
+
 // readState visits the rows at the point of a plan, newest first. It takes the revision of the base from the file, not from its name.
 func (a Archive) readState(ctx context.Context, p Plan, db *database.Reader, visit func(database.Row, KeyValue) error) (state, error) {
 	if db.Revision > p.Revision {
@@ -66,7 +77,7 @@ func (a Archive) readState(ctx context.Context, p Plan, db *database.Reader, vis
 	}
 	s := stateReader{
 		state: state{auth: authOf(db)}, plan: p, base: Point{Timeline: p.Timeline, Revision: db.Revision, Time: p.Base.Time},
-		sieve: newSieve(p.Revision), book: newLeaseBook(), visit: visit,
+		sieve: newSieve(p.Revision), book: newLeaseBook(), visit: a.limitRows(p, visit),
 	}
 	r := rewind{base: s.base, target: p.Revision, onChange: s.addChange, onSample: s.addSample}
 	if err := r.run(ctx, a, p.Segments); err != nil {

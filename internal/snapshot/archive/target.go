@@ -59,27 +59,29 @@ func (t Target) isIn(w Window) bool { return t.distance(w.From) >= 0 && t.distan
 
 // Select returns the outline of a timeline, or all outlines for "". Unlike Outlines, it returns an error if there is none.
 func (a Archive) Select(ctx context.Context, timeline string) ([]Outline, error) {
-	all, err := a.allOutlines(ctx)
+	all, err := a.allOutlines(ctx, timeline)
 	if err != nil {
 		return nil, err
 	}
 	return narrow(all, timeline)
 }
 
-func (a Archive) allOutlines(ctx context.Context) ([]Outline, error) {
-	all, err := a.Outlines(ctx)
+func (a Archive) allOutlines(ctx context.Context, named string) ([]Outline, error) {
+	all, err := a.OutlinesFor(ctx, named)
 	if err == nil && len(all) == 0 {
 		return nil, a.explainEmpty(ctx)
 	}
 	return all, err
 }
 
+func isSameID(a, b string) bool { return strings.TrimLeft(a, "0") == strings.TrimLeft(b, "0") }
+
 func narrow(all []Outline, timeline string) ([]Outline, error) {
 	if timeline == "" {
 		return all, nil
 	}
 	for _, o := range all {
-		if strings.TrimLeft(o.ID, "0") == strings.TrimLeft(timeline, "0") {
+		if isSameID(o.ID, timeline) {
 			return []Outline{o}, nil
 		}
 	}

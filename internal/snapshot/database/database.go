@@ -14,6 +14,8 @@ import (
 
 	"go.etcd.io/bbolt"
 	bbolterrors "go.etcd.io/bbolt/errors"
+
+	"github.com/cozystack/etcd-operator/internal/revision"
 )
 
 // ErrDamaged: the file is not a database of etcd, or is incomplete.
@@ -137,11 +139,14 @@ func readHeader(tx *bbolt.Tx) (Facts, error) {
 	last, _ := keys.Cursor().Last()
 	f.Revision = max(1, compacted, toCompact)
 	if last != nil {
-		revision, err := parseRevision(last)
+		newest, err := parseRevision(last)
 		if err != nil {
 			return Facts{}, err
 		}
-		f.Revision = max(f.Revision, revision)
+		f.Revision = max(f.Revision, newest)
+	}
+	if f.Revision > revision.Max {
+		return Facts{}, fmt.Errorf("no cluster can have reached its revision %d", f.Revision)
 	}
 	return f, nil
 }
@@ -169,11 +174,11 @@ func compactions(tx *bbolt.Tx) (done, begun int64) {
 		return 0, 0
 	}
 	of := func(name []byte) int64 {
-		revision, err := parseRevision(meta.Get(name))
+		found, err := parseRevision(meta.Get(name))
 		if err != nil {
 			return 0
 		}
-		return revision
+		return found
 	}
 	return of(finished), of(scheduled)
 }

@@ -20,6 +20,10 @@ const Suffix = ".age"
 var (
 	// ErrNoKey: the data may be intact, but none of the keys opens it.
 	ErrNoKey = errors.New("the data is encrypted, and its private key is missing")
+	// ErrPlain: the data may be intact, but the location accepts only encrypted data.
+	ErrPlain = errors.New("the data is not encrypted, and the location has requireEncryption")
+	// ErrMisnamed: the name of plain data claims that it is encrypted.
+	ErrMisnamed = errors.New("the name ends in " + Suffix + ", but the data is not encrypted")
 	// ErrBadKey: a text is not a key of age. The message never contains the text.
 	ErrBadKey = errors.New("invalid key of age")
 )
@@ -126,11 +130,27 @@ type plainWriter struct{ io.Writer }
 
 func (plainWriter) Close() error { return nil }
 
+const intro = "age-encryption.org/"
+
 // IsEncrypted reports whether the data begins as a file of age does.
 func IsEncrypted(from *bufio.Reader) bool {
-	const intro = "age-encryption.org/"
 	first, _ := from.Peek(len(intro))
 	return string(first) == intro
+}
+
+// Admit returns an error if stored data is plain although its name or its location says otherwise. It consumes nothing.
+func Admit(name string, stored *bufio.Reader, isRequired bool) error {
+	switch _, err := stored.Peek(len(intro)); {
+	case err != nil && !errors.Is(err, io.EOF): // a broken connection says nothing about the data
+		return err
+	case IsEncrypted(stored):
+		return nil
+	case strings.HasSuffix(name, Suffix):
+		return ErrMisnamed
+	case isRequired:
+		return ErrPlain
+	}
+	return nil
 }
 
 // Decrypt returns the plain data, and the key that has opened it. Data that is not encrypted passes unchanged, because an archive

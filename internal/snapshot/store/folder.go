@@ -20,7 +20,8 @@ type Folder interface {
 	Put(ctx context.Context, name string, data []byte) error
 	// Get reads an object of any size, or returns ErrNothing. The name is enough; then Get also looks for a hidden version.
 	Get(ctx context.Context, o Object) (io.ReadCloser, error)
-	// List returns each name once. Deep listings are in the order of the names. It ends after the first error.
+	// List returns each name once, unless Listing.EachVersion is set. Deep listings are in the order of the names.
+	// It ends after the first error.
 	List(ctx context.Context, l Listing) iter.Seq2[Object, error]
 	// Delete deletes an object, or hides it in a bucket with versions. It succeeds if there is none.
 	Delete(ctx context.Context, name string) error
@@ -31,8 +32,10 @@ type Object struct {
 	Name     string
 	Bytes    int64
 	Modified time.Time
-	// HiddenVersion is set if the object was deleted, but the bucket still has this version of it, as it does under Object Lock.
+	// HiddenVersion is set if the object was deleted or replaced, but the bucket still has this version, as it does under Object Lock.
 	HiddenVersion string
+	// Overwritten is set in a listing with Hidden if the name has further versions. Versions returns them.
+	Overwritten bool
 }
 
 // Listing selects objects of a Folder.
@@ -43,6 +46,8 @@ type Listing struct {
 	Shallow bool
 	// Hidden also lists deleted objects that still have a version, if the store has versions and the credentials may list them.
 	Hidden bool
+	// EachVersion makes a listing with Hidden return all versions of a name, in any order, instead of the newest.
+	EachVersion bool
 	// NeedsHidden makes a listing with Hidden fail if the credentials may not list versions.
 	NeedsHidden bool
 	// PageSize limits the objects in each answer of the store. 0 leaves that to the store.

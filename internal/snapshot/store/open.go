@@ -131,11 +131,13 @@ func (f folder) List(ctx context.Context, l Listing) iter.Seq2[Object, error] {
 			}
 		}
 		err := f.bucket.scan(ctx, l, func(o Object) bool {
-			if o.Name != best.Name {
-				pass()
-				best = o
+			if o.Name == best.Name && !l.EachVersion {
+				best = newerVersion(best, o)
+				best.Overwritten = !strings.HasSuffix(o.Name, "/") // a store may repeat a folder
+				return more
 			}
-			best = newerVersion(best, o)
+			pass()
+			best = o
 			return more
 		})
 		if err == nil {

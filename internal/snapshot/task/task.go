@@ -60,6 +60,8 @@ type Task struct {
 	Sender Sender `json:"sender,omitzero"`
 	// Quota is the size in bytes from which etcd would take no writes. Fetch refuses such a snapshot. 0 accepts any.
 	Quota int64 `json:"quota,omitempty"`
+	// MaxBytes limits the snapshot that is read, and the data that is merged from an archive. 0 means a limit above any database.
+	MaxBytes int64 `json:"maxBytes,omitempty"`
 	// Exact means that Location is the exact place, also for Save.
 	Exact       bool                         `json:"exact,omitempty"`
 	Compression v1alpha2.SnapshotCompression `json:"compression,omitempty"`
@@ -86,6 +88,12 @@ type Task struct {
 	File string `json:"file,omitempty"`
 	// DataDir is etcd's data directory. If it contains data already, nothing is fetched.
 	DataDir string `json:"dataDir,omitempty"`
+}
+
+// MaxBytesFor returns Task.MaxBytes for a cluster with a quota. The snapshot of an archive has history, so it may exceed the quota.
+func MaxBytesFor(quota int64) int64 {
+	const advised, most = 8 << 30, 1 << 50 // etcd advises against a larger database; the product must not overflow
+	return 2 * min(max(quota, advised), most)
 }
 
 // Encode returns the task as an argument. It escapes every $, because Kubernetes replaces $(NAME) in arguments with environment variables,
@@ -209,7 +217,7 @@ func (r Reason) ConcernsStored() bool {
 type Report struct {
 	Succeeded bool                       `json:"succeeded"`
 	Reason    Reason                     `json:"reason,omitempty"`
-	Message   string                     `json:"message,omitempty"`
+	Message   string                     `json:"message,omitempty"` // after a Fetch that has succeeded, it names the plain objects
 	Artifact  *v1alpha2.SnapshotArtifact `json:"artifact,omitempty"`
 	Member    *MemberData                `json:"member,omitempty"`  // set if and only if data was inspected
 	Point     *v1alpha2.ArchivePoint     `json:"point,omitempty"`   // the point or snapshot that was fetched, if its cluster is known

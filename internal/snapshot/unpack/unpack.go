@@ -16,6 +16,35 @@ import (
 // ErrUnusable: the archive may be intact, but this package cannot take a snapshot from it.
 var ErrUnusable = errors.New("use a file with one snapshot: plain, or packed with tar, gzip, zstd or bzip2")
 
+// ErrTooLarge: the data goes on after its limit.
+var ErrTooLarge = errors.New("the data is larger than its limit")
+
+const (
+	// MaxBytes limits a snapshot of which nothing is known. etcd advises against a database of more than 8 GiB.
+	MaxBytes = 256 << 30
+	// maxOtherBytes limits the files beside the snapshot in a tar archive.
+	maxOtherBytes = 16 << 30
+)
+
+// Limit returns a reader that fails with ErrTooLarge if from has more than most bytes.
+func Limit(from io.Reader, most int64) io.Reader { return &limitedReader{from: from, left: most} }
+
+type limitedReader struct {
+	from io.Reader
+	left int64 // negative after the limit was passed
+}
+
+func (l *limitedReader) Read(p []byte) (int, error) {
+	if l.left < 0 {
+		return 0, ErrTooLarge
+	}
+	n, err := l.from.Read(p[:min(int64(len(p)), l.left+1)])
+	if l.left -= int64(n); l.left < 0 {
+		return n - 1, ErrTooLarge
+	}
+	return n, err
+}
+
 // maxWindow limits the memory for zstd. It is enough for the usual levels of other programs.
 const maxWindow = 32 << 20
 
@@ -46,8 +75,9 @@ func IsPacked(from *bufio.Reader) bool {
 	return format != "" && format != "database"
 }
 
-// Snapshot calls use with the snapshot in packed. It may leave the end of packed unread.
-func Snapshot(packed io.Reader, use func(snapshot io.Reader) error) error {
+// Snapshot calls use with the snapshot in packed. Its reader fails after most bytes. It may leave the end of packed unread.
+func Snapshot(packed io.Reader, most int64, use func(snapshot io.Reader) error) error {
+	useLimited := func(snapshot io.Reader) error { return use(Limit(snapshot, most)) }
 	plain, err := decompress(bufio.NewReader(packed))
 	if err != nil {
 		return fmt.Errorf("decompress: %w", err)
@@ -55,9 +85,9 @@ func Snapshot(packed io.Reader, use func(snapshot io.Reader) error) error {
 	defer plain.Close()
 	content := bufio.NewReader(plain)
 	if formatOf(content) == "tar" {
-		return useOnlyDatabase(tar.NewReader(content), use)
+		return useOnlyDatabase(tar.NewReader(Limit(content, most+maxOtherBytes)), useLimited)
 	}
-	return use(content)
+	return useLimited(content)
 }
 
 func decompress(from *bufio.Reader) (io.ReadCloser, error) {

@@ -9,6 +9,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -32,6 +33,7 @@ type object struct {
 	data          []byte
 	hiddenVersion string
 	modified      time.Time
+	earlier       []object // overwritten versions, oldest first
 }
 
 var _ store.Folder = (*Memory)(nil)
@@ -55,15 +57,39 @@ func (m *Memory) Put(_ context.Context, name string, data []byte) error {
 		return m.failure
 	case found && o.hiddenVersion == "":
 		return fmt.Errorf("write %s/%s: %w", m.URI(), name, store.ErrExists)
-	case m.objects == nil:
-		m.objects = map[string]object{}
 	}
+	m.write(name, data)
+	return nil
+}
+
+// Overwrite stores an object although its name is taken. If the store is Locked, the earlier version stays.
+func (m *Memory) Overwrite(name string, data []byte) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.write(name, data)
+}
+
+func (m *Memory) write(name string, data []byte) {
 	stored := object{data: bytes.Clone(data)}
 	if m.Now != nil {
 		stored.modified = m.Now()
 	}
+	if old, found := m.objects[name]; found && m.Locked {
+		stored.earlier = append(old.earlier, old.hidden())
+	}
+	if m.objects == nil {
+		m.objects = map[string]object{}
+	}
 	m.objects[name] = stored
-	return nil
+}
+
+func (o object) hidden() object {
+	o.hiddenVersion = strconv.Itoa(len(o.earlier) + 1)
+	return o
+}
+
+func (o object) entry(name string) store.Object {
+	return store.Object{Name: name, Bytes: int64(len(o.data)), Modified: o.modified, HiddenVersion: o.hiddenVersion}
 }
 
 // Get implements store.Folder.
@@ -77,6 +103,9 @@ func (m *Memory) Get(_ context.Context, wanted store.Object) (io.ReadCloser, err
 	case !found:
 		return nil, fmt.Errorf("read %s/%s: %w", m.URI(), wanted.Name, store.ErrNothing)
 	}
+	if i := slices.IndexFunc(o.earlier, func(v object) bool { return v.hiddenVersion == wanted.HiddenVersion }); i >= 0 {
+		o = o.earlier[i]
+	}
 	return io.NopCloser(bytes.NewReader(o.data)), nil
 }
 
@@ -89,28 +118,40 @@ func (m *Memory) List(_ context.Context, l store.Listing) iter.Seq2[store.Object
 			return
 		}
 		for _, name := range slices.Sorted(maps.Keys(listed)) {
-			if !yield(listed[name], nil) {
+			if slices.ContainsFunc(listed[name], func(o store.Object) bool { return !yield(o, nil) }) {
 				return
 			}
 		}
 	}
 }
 
-func (m *Memory) list(l store.Listing) (map[string]store.Object, error) {
+func (m *Memory) list(l store.Listing) (map[string][]store.Object, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	listed := map[string]store.Object{}
+	listed := map[string][]store.Object{}
 	for name, o := range m.objects {
 		rest, matches := strings.CutPrefix(name, l.Prefix)
-		entry := store.Object{Name: name, Bytes: int64(len(o.data)), Modified: o.modified, HiddenVersion: o.hiddenVersion}
+		entries := o.entries(name, l)
 		if folder, _, isDeeper := strings.Cut(rest, "/"); l.Shallow && isDeeper {
-			entry = store.Object{Name: l.Prefix + folder + "/"}
+			name = l.Prefix + folder + "/"
+			entries = []store.Object{{Name: name}}
 		}
-		if matches && entry.Name > l.After && (l.Hidden || o.hiddenVersion == "") {
-			listed[entry.Name] = entry
+		if matches && name > l.After && (l.Hidden || o.hiddenVersion == "") {
+			listed[name] = entries
 		}
 	}
 	return listed, m.failure
+}
+
+func (o object) entries(name string, l store.Listing) (all []store.Object) {
+	if l.Hidden && l.EachVersion {
+		for _, version := range o.earlier {
+			all = append(all, version.entry(name))
+		}
+	}
+	newest := o.entry(name)
+	newest.Overwritten = l.Hidden && len(o.earlier) > 0
+	return append(all, newest)
 }
 
 // Delete implements store.Folder.
@@ -121,7 +162,7 @@ func (m *Memory) Delete(_ context.Context, name string) error {
 	case m.failure != nil:
 		return m.failure
 	case found && m.Locked:
-		m.objects[name] = object{data: o.data, hiddenVersion: "1", modified: o.modified}
+		m.objects[name] = o.hidden()
 	default:
 		delete(m.objects, name)
 	}
