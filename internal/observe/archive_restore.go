@@ -96,6 +96,19 @@ func (s *State) RestoredFrom() (point *v1alpha2.ArchivePoint, ancestors []v1alph
 	return s.Cluster.Status.RestoredFrom, s.Cluster.Status.Ancestors
 }
 
+// PlainDataNotice names the objects without encryption from which the members form the cluster, if their location has keys.
+func (s *State) PlainDataNotice() string {
+	for _, m := range s.Members {
+		if m.Pod == nil || isRemoved(m.Object) {
+			continue
+		}
+		if report := task.ParseReport(kube.ResultOf(m.Pod, resource.FetchContainer).Exit.Message); report.Succeeded {
+			return report.Message
+		}
+	}
+	return ""
+}
+
 // askFetch returns the state of the container that fetches data in a Pod. It is empty unless that container answers.
 func (o *Observer) askFetch(ctx context.Context, pod *corev1.Pod) task.FetchState {
 	if o.ReadFetch == nil || pod == nil || pod.Status.PodIP == "" || kube.ResultOf(pod, resource.FetchContainer).State != kube.Running {

@@ -86,6 +86,8 @@ var clusters = []Reason{
 		"SnapshotTooNew", "The snapshot comes from a newer minor version of etcd than `spec.version`.",
 		"Set `spec.version` to that minor or a newer one.",
 	},
+	{"PlainDataRestored", "The source of the restore has keys, but some of the restored data was not encrypted.",
+		"If the objects in the message are newer than the [encryption](../operations/stores.md#plain-objects), find out who wrote them."},
 	{"VolumesNotUsed", "Volumes of an earlier cluster with the same name exist. The new cluster does not use them.",
 		"To access their data, see [storage](../operations/storage.md)."},
 

@@ -5,12 +5,15 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/client-go/tools/events"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 func TestAQuotaNearTheVolumeSizeSetsAConditionAndRecordsOneEvent(t *testing.T) {
@@ -65,5 +68,20 @@ func TestASmallVolumeIsReportedBeforeTheClusterHasFormed(t *testing.T) {
 	close(recorder.Events)
 	if event := <-recorder.Events; !strings.HasPrefix(event, "Warning SmallVolume") || !strings.HasSuffix(event, "at least 768Mi") {
 		t.Errorf("the Event is %q, want a warning with the size that is needed", event)
+	}
+}
+
+func TestARestoreFromPlainObjectsRecordsAnEvent(t *testing.T) {
+	for report, want := range map[string]int{`{"succeeded": true, "message": "old.db"}`: 1, `{"succeeded": true}`: 0} {
+		fetch := corev1.ContainerStatus{Name: resource.FetchContainer}
+		fetch.State.Terminated = &corev1.ContainerStateTerminated{Message: report}
+		pod := &corev1.Pod{Status: corev1.PodStatus{InitContainerStatuses: []corev1.ContainerStatus{fetch}}}
+		s := &observe.State{Cluster: etcdCluster(unchanged), Members: []*observe.Member{{Object: &v1alpha2.EtcdMember{}, Pod: pod}}}
+		recorder := events.NewFakeRecorder(2)
+		r := &Reconciler{Recorder: recorder, Client: fake.NewClientBuilder().Build()}
+		_ = r.recordCluster(t.Context(), s, plan.RecordCluster{ClusterID: 1}) // the Event comes first, so that a crash does not lose it
+		if len(recorder.Events) != want || want > 0 && <-recorder.Events != "Warning PlainDataRestored old.db" {
+			t.Errorf("the Events after the report %s are wrong", report)
+		}
 	}
 }

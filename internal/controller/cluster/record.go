@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
@@ -72,6 +73,9 @@ func (r *Reconciler) recordPromotion(ctx context.Context, s *observe.State, step
 
 // recordCluster records the cluster ID together with the origin of its data, which its archive names as its parent.
 func (r *Reconciler) recordCluster(ctx context.Context, s *observe.State, step plan.RecordCluster) error {
+	if notice := s.PlainDataNotice(); notice != "" {
+		r.Recorder.Eventf(s.Cluster, nil, corev1.EventTypeWarning, "PlainDataRestored", "Restore", "%s", notice)
+	}
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		st.ClusterID = observe.FormatID(step.ClusterID)
 		st.RestoredFrom, st.Ancestors = s.RestoredFrom()
