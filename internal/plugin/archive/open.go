@@ -68,7 +68,7 @@ func (o opener) open(ctx context.Context) (a archive.Archive, err error) {
 	if a.Keys, err = o.keys(ctx); err != nil {
 		return a, err
 	}
-	a.Reader = task.Reader{Keys: a.Keys.Names(), KnowsKeys: o.at.EncryptionSecretRef != nil}
+	a.Reader = task.Reader{Keys: a.Keys.Names(), KnowsKeys: o.at.EncryptionSecretRef != nil, RefusesPlain: o.at.RequireEncryption}
 	access, err := o.access(ctx)
 	if err != nil {
 		return a, err
@@ -223,6 +223,14 @@ func (o opener) forward(ctx context.Context, access *store.Access) error {
 		return conn, err
 	}
 	return err
+}
+
+// PlainNotice names the objects of a plan that are not encrypted, if the archive was opened with keys. Otherwise it returns "".
+func PlainNotice(a archive.Archive, p archive.Plan) string {
+	if len(a.Keys.Names()) == 0 {
+		return ""
+	}
+	return a.PlainIn(p).Notice()
 }
 
 // ShowProgress makes the long work of an archive show its progress. end removes the line from a terminal.

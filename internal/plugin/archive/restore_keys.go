@@ -18,6 +18,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
 // keyRestore is a call of "restore-keys".
@@ -36,8 +37,9 @@ type keyRestore struct {
 // past is what the archive has of the selected keys.
 type past struct {
 	archive.Plan
-	keys []archive.KeyValue // sorted
-	ttls map[int64]int64    // by lease
+	keys        []archive.KeyValue // sorted
+	ttls        map[int64]int64    // by lease
+	plainNotice string
 }
 
 func (r *keyRestore) run(ctx context.Context, name string) (err error) {
@@ -59,6 +61,7 @@ func (r *keyRestore) run(ctx context.Context, name string) (err error) {
 		return err
 	}
 	defer release()
+	a.MaxBytes = task.MaxBytesFor(resource.Quota(resource.OptionsOf(cluster), resource.NewVolumeSize(cluster)))
 	if r.past, err = r.readPast(ctx, a, target); err != nil {
 		return err
 	}
@@ -157,7 +160,7 @@ func (r *keyRestore) readPast(ctx context.Context, a archive.Archive, t archive.
 		return past{}, err
 	}
 	keys, leases, err := a.ReadPrefix(ctx, plan, base, []byte(r.keys.prefix))
-	p := past{plan, slices.DeleteFunc(keys, func(kv archive.KeyValue) bool { return !r.keys.has(kv.Key) }), map[int64]int64{}}
+	p := past{plan, slices.DeleteFunc(keys, func(kv archive.KeyValue) bool { return !r.keys.has(kv.Key) }), map[int64]int64{}, PlainNotice(a, plan)}
 	for _, l := range leases {
 		p.ttls[l.ID] = l.TTL
 	}
@@ -171,11 +174,7 @@ func downloadBase(ctx context.Context, a archive.Archive, t archive.Target, path
 		if err != nil {
 			return plan, errors.Join(damage, err)
 		}
-		file, err := os.Create(path)
-		if err != nil {
-			return plan, fmt.Errorf("make room for the snapshot: %w", err)
-		}
-		if err = errors.Join(a.Download(ctx, plan, file), file.Close()); !errors.Is(err, archive.ErrDamaged) {
+		if err = a.DownloadFile(ctx, plan, path); !errors.Is(err, archive.ErrDamaged) {
 			return plan, err
 		}
 		damage, t.Avoid = err, append(t.Avoid, plan.Base.Snapshot.Name)

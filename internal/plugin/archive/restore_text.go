@@ -55,6 +55,9 @@ func (r *keyRestore) warnings(d *difference, canUndo bool) (all []string) {
 	for _, end := range r.past.PassedOver {
 		all = append(all, PassedOverText(end))
 	}
+	if r.past.plainNotice != "" {
+		all = append(all, r.past.plainNotice)
+	}
 	if r.noRoom != "" {
 		all = append(all, r.noRoom)
 	}

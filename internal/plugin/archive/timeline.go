@@ -82,6 +82,7 @@ func (s *source) reader(ctx context.Context) (r task.Reader) {
 	keys, err := opener{Session: s.Session, namespace: s.namespace, at: s.at, kube: s.Kubernetes}.keys(ctx)
 	isNamed := s.cluster != nil || s.at.EncryptionSecretRef != nil
 	r.Keys, r.KnowsKeys = keys.Names(), isNamed && (err == nil || apierrors.IsNotFound(err))
+	r.RefusesPlain = s.at.RequireEncryption
 	if s.cluster != nil {
 		r.Version = resource.WantedVersion(resource.WithoutFailedSettings(s.cluster))
 		r.Avoid = s.damagedSnapshots(ctx)

@@ -20,7 +20,7 @@ import (
 type LocationFlags struct {
 	endpoint, region, credentials, ca, serviceAccount string
 	identity, encryption                              string
-	pathStyle                                         bool
+	pathStyle, requireEncryption                      bool
 	flags                                             *pflag.FlagSet // nil if the command does not have these flags
 }
 
@@ -37,6 +37,7 @@ func (p *LocationFlags) AddFlags(cmd *cobra.Command) {
 	flags.StringVar(&p.identity, "identity", "",
 		"Workload identity of --service-account: TENANT-ID/CLIENT-ID for Azure, the provider for Google")
 	flags.StringVar(&p.encryption, "encryption", "", "Secret with private keys of age in keys.txt, to encrypt and decrypt")
+	flags.BoolVar(&p.requireEncryption, "require-encryption", false, "Refuse to restore snapshots and changes that are not encrypted")
 	flags.BoolVar(&p.pathStyle, "path-style", false,
 		"Put the bucket into the path of the URL instead of the host name (default: true, except for Amazon S3)")
 	p.flags = flags
@@ -51,6 +52,9 @@ func IsLocation(text string) bool { return strings.Contains(text, "://") }
 func (p *LocationFlags) CheckUnused() error {
 	if p.encryption != "" {
 		return errors.New("--encryption belongs to a location: use it with one such as s3://bucket/key or pvc://claim/directory")
+	}
+	if p.requireEncryption {
+		return errors.New("--require-encryption belongs to a location: use it with one such as s3://bucket/key, and with --encryption")
 	}
 	return p.checkNoBucket()
 }
@@ -69,7 +73,7 @@ func (p *LocationFlags) Parse(uri string, before *v1alpha2.SnapshotLocation) (v1
 	scheme, rest, _ := strings.Cut(uri, "://")
 	first, below, _ := strings.Cut(rest, "/")
 	before = cmp.Or(before.DeepCopy(), &v1alpha2.SnapshotLocation{})
-	at := v1alpha2.SnapshotLocation{EncryptionSecretRef: before.EncryptionSecretRef}
+	at := v1alpha2.SnapshotLocation{EncryptionSecretRef: before.EncryptionSecretRef, RequireEncryption: before.RequireEncryption}
 	switch scheme = strings.ToLower(scheme); {
 	case first != "" && scheme == "pvc":
 		at.PVC = &v1alpha2.PVCLocation{ClaimName: first, SubPath: below}
@@ -106,6 +110,9 @@ func FlagsFor(at v1alpha2.SnapshotLocation) string {
 			text += fmt.Sprintf(" --%s %s", flag[0], ui.ShellWord(flag[1]))
 		}
 	}
+	if at.RequireEncryption {
+		text += " --require-encryption"
+	}
 	if at.S3 != nil && s3.ForcePathStyle != needsPathStyle(s3.Endpoint) {
 		text += fmt.Sprintf(" --path-style=%t", s3.ForcePathStyle)
 	}
@@ -126,7 +133,10 @@ func identityOf(at v1alpha2.SnapshotLocation) string {
 // applyTo sets the fields whose flags are given, and those that depend on them.
 func (p *LocationFlags) applyTo(at *v1alpha2.SnapshotLocation) error {
 	setGiven(p, "encryption", &at.EncryptionSecretRef, secretNamed(p.encryption))
+	setGiven(p, "require-encryption", &at.RequireEncryption, p.requireEncryption)
 	switch {
+	case at.RequireEncryption && at.EncryptionSecretRef == nil:
+		return errors.New("the location requires encryption, but has no keys: add --encryption, or --require-encryption=false")
 	case at.PVC != nil:
 		return p.checkNoBucket()
 	case at.S3 != nil && p.identity != "":

@@ -23,6 +23,8 @@ func TestFlagsChangeOnlyWhatTheyName(t *testing.T) {
 		{azure + " --service-account s --identity t/c", azure + " --service-account s --identity t/c --encryption k"},
 		{"az://etcd/a --credentials c", azure + " --credentials c --encryption k"},
 		{"pvc://claim/a", "pvc://claim/a --encryption k"},
+		{"pvc://claim/a --require-encryption", "pvc://claim/a --encryption k --require-encryption"},
+		{"pvc://claim/b", "pvc://claim/b --encryption k --require-encryption"},
 	} {
 		flags, cmd, words := &LocationFlags{}, &cobra.Command{}, strings.Fields(c[0])
 		flags.AddFlags(cmd)
