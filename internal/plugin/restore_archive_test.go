@@ -1,6 +1,7 @@
 package plugin
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -95,6 +96,31 @@ func TestAPointWithoutItsKeyIsRefused(t *testing.T) {
 		if (err != nil) != isRefused || isRefused && !strings.Contains(err.Error(), string(source.Key.Name())) {
 			t.Errorf("got %v, want a refusal: %t", err, isRefused)
 		}
+	}
+}
+
+func TestAPlanNamesOrRefusesPlainObjectsAtALocationWithKeys(t *testing.T) {
+	key, _ := age.GenerateHybridIdentity()
+	st := withPoints(t, restoreEnv(nil))
+	source := archivetest.New(t, st.folder, archive.Timeline{ID: "b", Start: now.Add(-time.Minute)})
+	source.Key = encryption.PublicKey(key.Recipient().String())
+	source.Snapshot()
+	source.Key = ""
+	source.Put("a", "plain")
+	plain := source.Flush().Name
+	st.objects = append(st.objects, &corev1.Secret{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "keys"}, Data: map[string][]byte{task.KeysFile: []byte(key.String())},
+	})
+	const restore = "restore other --like demo --timeline b --encryption keys" + fromBucket
+	if out, err := st.run(t, strings.Fields(restore)...); err != nil || !strings.Contains(out, plain) {
+		t.Errorf("the plan does not name %s: %v\n%s", plain, err, out)
+	}
+	if _, err := st.run(t, strings.Fields(restore+" --require-encryption")...); !errors.Is(err, encryption.ErrPlain) {
+		t.Errorf("got %v, want a refusal", err)
+	}
+	out, err := st.run(t, strings.Fields(restore+" --require-encryption --until-revision 1")...)
+	if err != nil || !strings.Contains(out, "requireEncryption: true") {
+		t.Errorf("the manifest lacks the option: %v\n%s", err, out)
 	}
 }
 

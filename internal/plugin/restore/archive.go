@@ -123,6 +123,9 @@ func (r *restoreRequest) resolve(ctx context.Context, at v1alpha2.SnapshotLocati
 	if err == nil {
 		found.Record.Spec, err = from.SpecAt(ctx, found)
 	}
+	if err == nil {
+		err = from.CheckEncryption(ctx, found)
+	}
 	if err != nil {
 		return fmt.Errorf("restore from %s: %w", r.from, err)
 	}
@@ -130,7 +133,10 @@ func (r *restoreRequest) resolve(ctx context.Context, at v1alpha2.SnapshotLocati
 		return fmt.Errorf("%s is encrypted for %s: --encryption must name a Secret that has its private key", r.from, key)
 	}
 	r.archived = &archivedPoint{Plan: found}
-	timelines, err := from.Outlines(ctx)
+	if notice := pluginarchive.PlainNotice(from, found); notice != "" {
+		r.note("%s; --require-encryption refuses it", notice)
+	}
+	timelines, err := from.OutlinesFor(ctx, found.Timeline)
 	for _, o := range timelines {
 		if o.ID == found.Timeline {
 			r.archived.origin = client.ObjectKey{Namespace: o.Namespace, Name: o.Name}
