@@ -65,15 +65,15 @@ func ShellWord(text string) string {
 	}
 	switch {
 	case Line(text) != text, strings.Contains(text, "kubectl "): // the plugin adds flags, with their quotes, to such commands
-		return shellBytes(text)
+		return ShellBytes(text)
 	case text == "" || strings.ContainsFunc(text, isSpecial):
 		return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 	}
 	return text
 }
 
-// shellBytes quotes a text for bash and zsh, without any space or control character.
-func shellBytes(text string) string {
+// ShellBytes quotes a text for bash and zsh, without any space or control character.
+func ShellBytes(text string) string {
 	var out strings.Builder
 	for _, b := range []byte(text) {
 		if b <= ' ' || b > '~' || b == '\'' || b == '\\' {

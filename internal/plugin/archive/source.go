@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plugin/backup"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/printable"
 	"github.com/cozystack/etcd-operator/internal/remote"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
@@ -169,13 +170,5 @@ func shellBytes(key string) string {
 	if ui.Key(key) == key || key == "" {
 		return ui.ShellWord(key)
 	}
-	var out strings.Builder
-	for _, b := range []byte(key) {
-		if b <= ' ' || b > '~' || b == '\'' || b == '\\' {
-			fmt.Fprintf(&out, `\x%02x`, b)
-		} else {
-			out.WriteByte(b)
-		}
-	}
-	return "$'" + out.String() + "'"
+	return printable.ShellBytes(key)
 }

@@ -67,6 +67,7 @@ func TestRecordsThatDecodeToMuchAreRefused(t *testing.T) {
 	record, err := a.ReadBase(t.Context(), base)
 	g.Expect(err).To(Succeed(), "the data can be restored without its spec")
 	g.Expect(record.ClusterSpec()).Error().To(MatchError(ContainSubstring("more than")))
+	g.Expect(BaseRecord{Spec: []byte(`{"storage": {"size": "1e-999999999"}}`)}.ClusterSpec()).Error().To(HaveOccurred())
 }
 
 // crowdedFolder lists one name very often.

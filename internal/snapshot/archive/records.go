@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+	"github.com/cozystack/etcd-operator/internal/untrusted"
 )
 
 const (
@@ -69,7 +70,7 @@ func (r BaseRecord) ClusterSpec() (spec *v1alpha2.EtcdClusterSpec, err error) {
 	if bytes.Count(r.Spec, []byte(",")) > maxSpecValues {
 		return nil, fmt.Errorf("decode the spec in the record of %s: it has more than %d values", r.Snapshot, maxSpecValues)
 	}
-	if err := json.Unmarshal(r.Spec, &spec); err != nil {
+	if spec, err = untrusted.Decode[*v1alpha2.EtcdClusterSpec](r.Spec); err != nil {
 		return nil, fmt.Errorf("decode the spec in the record of %s: %w", r.Snapshot, err)
 	}
 	return spec, nil
