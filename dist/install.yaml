@@ -3828,6 +3828,10 @@ spec:
                           description: PeerURL identifies it, even if it returns with
                             another ID.
                           type: string
+                        remote:
+                          description: Remote is true if its peer URL led to no Pod
+                            or Service in this namespace when it was first listed.
+                          type: boolean
                         role:
                           description: Role is voter, learner, or unlisted after its
                             removal.
@@ -9027,6 +9031,11 @@ spec:
                   If unset, it has the name of the cluster.
                 maxLength: 63
                 type: string
+                x-kubernetes-validations:
+                - message: headlessService must be the name of a Service
+                  optionalOldSelf: true
+                  rule: (self.matches('^[-a-z0-9]*$')) || oldSelf.hasValue() && self
+                    == oldSelf.value()
               imagePullSecrets:
                 description: ImagePullSecrets of the member's Pod.
                 items:

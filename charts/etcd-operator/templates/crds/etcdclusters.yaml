@@ -3783,6 +3783,10 @@ spec:
                           description: PeerURL identifies it, even if it returns with
                             another ID.
                           type: string
+                        remote:
+                          description: Remote is true if its peer URL led to no Pod
+                            or Service in this namespace when it was first listed.
+                          type: boolean
                         role:
                           description: Role is voter, learner, or unlisted after its
                             removal.

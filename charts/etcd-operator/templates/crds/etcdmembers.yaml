@@ -1148,6 +1148,11 @@ spec:
                   If unset, it has the name of the cluster.
                 maxLength: 63
                 type: string
+                x-kubernetes-validations:
+                - message: headlessService must be the name of a Service
+                  optionalOldSelf: true
+                  rule: (self.matches('^[-a-z0-9]*$')) || oldSelf.hasValue() && self
+                    == oldSelf.value()
               imagePullSecrets:
                 description: ImagePullSecrets of the member's Pod.
                 items:
