@@ -160,7 +160,8 @@ func (r *keyRestore) readPast(ctx context.Context, a archive.Archive, t archive.
 		return past{}, err
 	}
 	keys, leases, err := a.ReadPrefix(ctx, plan, base, []byte(r.keys.prefix))
-	p := past{plan, slices.DeleteFunc(keys, func(kv archive.KeyValue) bool { return !r.keys.has(kv.Key) }), map[int64]int64{}, PlainNotice(a, plan)}
+	keys = slices.DeleteFunc(keys, func(kv archive.KeyValue) bool { return !r.keys.has(kv.Key) })
+	p := past{plan, keys, map[int64]int64{}, PlainNotice(a, plan)}
 	for _, l := range leases {
 		p.ttls[l.ID] = l.TTL
 	}

@@ -64,7 +64,7 @@ func (a Archive) limitRows(p Plan, visit func(database.Row, KeyValue) error) fun
 	var sum int64
 	return func(row database.Row, kv KeyValue) error {
 		if sum += int64(len(row.Data)); sum > a.maxBytes() {
-			return a.overLimit(p.Point.String())
+			return a.overLimit(p.String())
 		}
 		return visit(row, kv)
 	}

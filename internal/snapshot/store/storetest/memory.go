@@ -75,7 +75,7 @@ func (m *Memory) write(name string, data []byte) {
 		stored.modified = m.Now()
 	}
 	if old, found := m.objects[name]; found && m.Locked {
-		stored.earlier = append(old.earlier, old.hidden())
+		stored.earlier = append(slices.Clone(old.earlier), old.hidden())
 	}
 	if m.objects == nil {
 		m.objects = map[string]object{}
