@@ -3,7 +3,6 @@ package certificate
 import (
 	"context"
 	"crypto/rand"
-	"crypto/tls"
 	"crypto/x509"
 	"fmt"
 	"maps"
