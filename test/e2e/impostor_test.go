@@ -84,6 +84,11 @@ func startImpostor(t *testing.T, namespace string, kinds []string) (address stri
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "impostor"}}
 	pod.Spec.Containers = []corev1.Container{{
 		Name: "impostor", Image: image, Command: []string{"/impostor"}, Args: kinds, Env: []corev1.EnvVar{{Name: "POD_IP", ValueFrom: ownIP}},
+		SecurityContext: &corev1.SecurityContext{
+			RunAsNonRoot: new(true), RunAsUser: new(int64(65532)), AllowPrivilegeEscalation: new(false),
+			Capabilities:   &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
+			SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault},
+		},
 	}}
 	c.Expect(testbed.Create(c.ctx, pod)).To(gomega.Succeed())
 	c.await("the impostor runs", func() {

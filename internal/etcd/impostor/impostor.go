@@ -92,12 +92,13 @@ func endless(stream grpc.ServerStream) (err error) {
 	return err
 }
 
-// newMembers have other names and URLs each time.
+// newMembers have other names and URLs each time. Only the impostor keeps its peer URL, so that it is asked again.
 func newMembers(host string) (members []*pb.Member) {
 	for id := range uint64(3) {
 		port := 10_000 + rand.IntN(50_000) //nolint:gosec // any port will do
 		urls := []string{fmt.Sprintf("http://%s:%d", host, port)}
 		members = append(members, &pb.Member{ID: id + 1, Name: fmt.Sprint("old-", port), PeerURLs: urls, ClientURLs: urls})
 	}
+	members[0].PeerURLs = []string{"http://" + host + ":2380"}
 	return members
 }
