@@ -61,7 +61,8 @@ func (t transport) RoundTrip(request *http.Request) (*http.Response, error) {
 		first.answered = true
 	}
 	response.Body = &body{
-		Closer: response.Body, from: json.NewDecoder(response.Body), scheme: t.scheme, mayFail: isAttempt || request.Method != http.MethodGet,
+		Closer: response.Body, from: json.NewDecoder(response.Body), scheme: t.scheme,
+		isAttempt: isAttempt, isWrite: request.Method != http.MethodGet,
 	}
 	response.ContentLength = -1
 	return response, nil
@@ -73,8 +74,9 @@ type body struct {
 	from   *json.Decoder
 	scheme *runtime.Scheme
 	unread bytes.Reader
-	// mayFail leaves it to the client to find most unreadable objects.
-	mayFail bool
+
+	isAttempt bool
+	isWrite   bool // nothing checks the answer to a write for the mark, so it has to fail instead
 }
 
 func (b *body) Read(p []byte) (int, error) {
@@ -93,9 +95,12 @@ func (b *body) Read(p []byte) (int, error) {
 }
 
 func (b *body) makeReadable(document []byte) ([]byte, error) {
-	_, mayHang := untrusted.Defuse(document)
-	if b.mayFail && !mayHang {
+	mayHang := untrusted.MayHang(document)
+	switch {
+	case !mayHang && (b.isAttempt || b.isWrite):
 		return document, nil
+	case b.isWrite:
+		return document, b.tryDecode(document)
 	}
 	var parts struct {
 		Items  []json.RawMessage // of a list
@@ -105,7 +110,7 @@ func (b *body) makeReadable(document []byte) ([]byte, error) {
 		return nil, err
 	}
 	if isSingle := parts.Items == nil && parts.Object == nil; isSingle && mayHang {
-		return document, b.tryDecode(document)
+		parts.Object = document
 	}
 	for _, object := range append(parts.Items, parts.Object) {
 		if object == nil || b.tryDecode(object) == nil {
@@ -130,8 +135,7 @@ func (b *body) tryDecode(object []byte) error {
 	if err != nil {
 		return err
 	}
-	object, _ = untrusted.Defuse(object)
-	return kubejson.Unmarshal(object, into)
+	return untrusted.Try(object, func(harmless []byte) error { return kubejson.Unmarshal(harmless, into) })
 }
 
 // dropUnreadable tries each field of spec and status by itself, and returns the marked object without those that fail.

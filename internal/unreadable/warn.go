@@ -24,6 +24,14 @@ type warningClient struct {
 	warned   sync.Map
 }
 
+// Get fails for a marked object.
+func (c *warningClient) Get(ctx context.Context, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
+	if err := c.Client.Get(ctx, key, o, opts...); err != nil {
+		return err
+	}
+	return Error(o)
+}
+
 // List keeps marked clusters, so that a check of all clusters cannot pass without them. It fails for the members of one cluster, because no
 // decision is safe without all of them.
 func (c *warningClient) List(ctx context.Context, list client.ObjectList, opts ...client.ListOption) error {

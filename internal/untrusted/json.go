@@ -7,22 +7,43 @@ package untrusted
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
+
+	"k8s.io/apimachinery/pkg/api/resource"
 )
+
+var errExponent = errors.New("the exponent of a quantity has more than three digits")
 
 // Decode is json.Unmarshal, except that a quantity with an exponent of four or more digits is an error.
 func Decode[T any](text []byte) (value T, err error) {
-	if defused, changed := Defuse(text); changed {
-		if err := json.Unmarshal(defused, new(T)); err != nil {
-			return value, err
-		}
+	if MayHang(text) {
+		err = Try(text, func(harmless []byte) error { return json.Unmarshal(harmless, new(T)) })
 	}
-	err = json.Unmarshal(text, &value)
+	if err == nil {
+		err = json.Unmarshal(text, &value)
+	}
 	return value, err
 }
 
-// Defuse returns a copy of text in which such numbers have an x for their e. As quantities they then fail at once. As strings, such as
-// the ID 12e3456, they still decode. So if the copy decodes, it is safe to decode text.
-func Defuse(text []byte) (defused []byte, changed bool) {
+// MayHang reports whether text has what looks like such a quantity.
+func MayHang(text []byte) bool {
+	_, changed := defuse(text)
+	return changed
+}
+
+// Try calls decode with a harmless copy of text. If that succeeds, it is safe to decode text itself.
+func Try(text []byte, decode func(harmless []byte) error) error {
+	harmless, changed := defuse(text)
+	err := decode(harmless)
+	if changed && errors.Is(err, resource.ErrFormatWrong) {
+		return errExponent
+	}
+	return err
+}
+
+// defuse returns a copy of text in which such numbers have an x for their e. As quantities they then fail at once. As strings, such as
+// the ID 12e3456, they still decode.
+func defuse(text []byte) (defused []byte, changed bool) {
 	for i, c := range text {
 		if (c == 'e' || c == 'E') && isLongExponent(text[i+1:]) && !endsWithLetter(bytes.TrimRight(text[:i], digits+".+-")) {
 			if !changed {

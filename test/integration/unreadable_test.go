@@ -2,11 +2,13 @@ package integration_test
 
 import (
 	"context"
+	"io"
 	"testing"
 
 	. "github.com/onsi/gomega"
 	eventsv1 "k8s.io/api/events/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -88,4 +90,19 @@ func TestUnreadableMemberHoldsUpOnlyItsCluster(t *testing.T) {
 	g.Expect(reader.List(t.Context(), list, in, client.MatchingLabels{v1alpha2.LabelCluster: "good"})).To(Succeed())
 	g.Expect(reader.List(t.Context(), list, in, client.MatchingLabels{v1alpha2.LabelCluster: "bad"})).
 		To(MatchError(ContainSubstring("bad-a: spec.resources")))
+}
+
+func TestNoRequestDecodesASlowQuantity(t *testing.T) {
+	g, ns := NewWithT(t), newNamespace(t)
+	o := object(t, "EtcdCluster", ns, "slow", `{`+slowResources+`}`)
+	create(t, o)
+	t.Cleanup(func() { _ = kube.Delete(context.Background(), o) })
+	checked, err := client.New(unreadable.Config(admin, scheme), client.Options{Scheme: scheme})
+	g.Expect(err).NotTo(HaveOccurred())
+	for _, c := range []client.Client{unreadable.Guard(checked, checked, &events.FakeRecorder{}), unreadable.Warn(checked, io.Discard)} {
+		var got v1alpha2.EtcdCluster
+		g.Expect(c.Get(t.Context(), client.ObjectKeyFromObject(o), &got)).To(MatchError(ContainSubstring("spec.resources: the exponent")))
+		g.Expect(c.Patch(t.Context(), &got, client.RawPatch(types.MergePatchType, []byte("{}")))).To(MatchError(ContainSubstring("the exponent")))
+		g.Expect(c.List(t.Context(), &v1alpha2.EtcdClusterList{}, client.InNamespace(ns))).To(Succeed())
+	}
 }
