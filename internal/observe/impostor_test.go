@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"net/netip"
 	"strings"
 	"sync"
@@ -100,6 +102,16 @@ func TestJoinNamesAnInvalidAnswer(t *testing.T) {
 		if got := seen.Join.Contact; !got.Holds || !strings.Contains(got.Message, "http://old:2379: invalid answer") {
 			t.Errorf("%s: %+v", name, got)
 		}
+	}
+}
+
+func TestJoinSaysThatAnEndpointIsNoEtcd(t *testing.T) {
+	web := httptest.NewServer(http.NotFoundHandler())
+	defer web.Close()
+	j := newImpostorJoin(t, nil)
+	j.Dialer = etcd.Adapter{Connect: func(context.Context, string) (net.Conn, error) { return net.Dial("tcp", web.Listener.Addr().String()) }}
+	if _, seen := j.look(t.Context(), t); !strings.Contains(seen.Join.Contact.Message, "is not that of etcd") {
+		t.Errorf("%+v", seen.Join.Contact)
 	}
 }
 

@@ -134,7 +134,18 @@ func (s *State) problemAt(c *contact) plan.Verdict {
 	case handshakeError.MatchString(c.Err.Error()):
 		return rejected(handshakeError.FindString(c.Err.Error()) + ": give spec.tls.client the CA of the outside members")
 	}
-	return plan.Verdict{Message: c.url + " does not answer a read"}
+	return plan.Verdict{Message: c.url + " does not answer a read" + causeOf(c.Err)}
+}
+
+// causeOf names the usual causes of a failed connection, without the parts that change with each attempt.
+func causeOf(err error) string {
+	switch text := err.Error(); {
+	case strings.Contains(text, "connection refused"):
+		return ": nothing listens at this port"
+	case strings.Contains(text, "server preface"):
+		return ": this port is not that of etcd, or needs the other of http:// and https://"
+	}
+	return ""
 }
 
 // OutsideStatus returns the outside members for the status. Removed ones stay, because they may add themselves again.
