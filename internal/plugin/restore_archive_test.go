@@ -122,6 +122,22 @@ func TestAPlanNamesOrRefusesPlainObjectsAtALocationWithKeys(t *testing.T) {
 	if err != nil || !strings.Contains(out, "requireEncryption: true") {
 		t.Errorf("the manifest lacks the option: %v\n%s", err, out)
 	}
+	if out, err := st.run(t, strings.Fields(restore+" -o json")...); err != nil || !strings.Contains(out, plain) {
+		t.Errorf("with JSON, nothing names %s: %v\n%s", plain, err, out)
+	}
+	for _, o := range st.objects {
+		if schedule, is := o.(*v1alpha2.EtcdSnapshotSchedule); is {
+			schedule.Spec.Destination.EncryptionSecretRef = &corev1.LocalObjectReference{Name: "keys"}
+		}
+	}
+	_, err = st.run(t, strings.Fields("restore demo --in-place --timeline b --require-encryption")...)
+	if !errors.Is(err, encryption.ErrPlain) {
+		t.Errorf("with the location of the schedule: got %v, want a refusal", err)
+	}
+	_, err = st.run(t, strings.Fields("restore other --from nightly --require-encryption")...)
+	if err == nil || !strings.Contains(err.Error(), "belongs to a location") {
+		t.Errorf("with an EtcdSnapshot, the flag would have no effect: %v", err)
+	}
 }
 
 func TestAPointIsLeftToTheOperatorIfTheBucketIsOutOfReach(t *testing.T) {

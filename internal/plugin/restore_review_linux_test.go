@@ -24,6 +24,7 @@ func TestARecordedSpecNeedsConsentOnATerminal(t *testing.T) {
 		if isCreated != c.creates || (err == nil) != c.creates || strings.Contains(out, "[y/N]") != c.isAsked {
 			t.Errorf("%s, answer %q: created %t, %v\n%s", c.flags, c.answer, isCreated, err, out)
 		}
-		contains(t, out, "feature-gates: A=true")
+		beforeQuestion, _, _ := strings.Cut(out, "[y/N]")
+		contains(t, beforeQuestion, "feature-gates: A=true", "Note: the point is revision")
 	}
 }

@@ -192,6 +192,9 @@ func (t timeline) periodsText(p ui.Page) string {
 	var out strings.Builder
 	for i, w := range t.Windows {
 		from := w.From.WholeSecond()
+		if from.Time.After(w.To.Time) { // the period is shorter than a second
+			from = w.From
+		}
 		period := fmt.Sprintf("%s to %s, revisions %d to %d", ui.Time(from.Time), ui.Time(w.To.Time), from.Revision, w.To.Revision)
 		if w.From == w.To {
 			period = fmt.Sprintf("only revision %d, of %s", from.Revision, ui.Time(from.Time))

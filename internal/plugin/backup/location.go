@@ -50,11 +50,19 @@ func IsLocation(text string) bool { return strings.Contains(text, "://") }
 
 // CheckUnused returns an error if flags for a store are set. Callers use it when the command names no location.
 func (p *LocationFlags) CheckUnused() error {
-	if p.encryption != "" {
-		return errors.New("--encryption belongs to a location: use it with one such as s3://bucket/key or pvc://claim/directory")
-	}
 	if p.requireEncryption {
 		return errors.New("--require-encryption belongs to a location: use it with one such as s3://bucket/key, and with --encryption")
+	}
+	return p.CheckNoStore()
+}
+
+// RequiresEncryption reports whether --require-encryption is set.
+func (p *LocationFlags) RequiresEncryption() bool { return p.requireEncryption }
+
+// CheckNoStore is like CheckUnused, for callers that apply --require-encryption to a location from elsewhere.
+func (p *LocationFlags) CheckNoStore() error {
+	if p.encryption != "" {
+		return errors.New("--encryption belongs to a location: use it with one such as s3://bucket/key or pvc://claim/directory")
 	}
 	return p.checkNoBucket()
 }

@@ -81,6 +81,10 @@ func (r *restoreRequest) archiveSource(ctx context.Context) (*v1alpha2.RestoreSp
 	if err != nil {
 		return nil, err
 	}
+	at.RequireEncryption = at.RequireEncryption || r.RequiresEncryption()
+	if at.RequireEncryption && at.EncryptionSecretRef == nil {
+		return nil, fmt.Errorf("--require-encryption needs keys, but the schedule for %s has no encryptionSecretRef", task.URI(at))
+	}
 	r.from = task.URI(at)
 	until := &v1alpha2.ArchiveTarget{Revision: target.Revision, Timeline: target.Timeline}
 	if !target.Time.IsZero() {
@@ -197,7 +201,7 @@ func (r *restoreRequest) archiveLocation(ctx context.Context) (at v1alpha2.Snaps
 	case len(known) > 1:
 		return at, fmt.Errorf("%s has several archives: choose one, as with %s or %s", name, choiceOf(known, 0), choiceOf(known, 1))
 	}
-	return known[0], r.CheckUnused()
+	return known[0], r.CheckNoStore()
 }
 
 // listedLocation returns the archive that the status lists. If it has no schedule any more, its snapshots show where it is.
@@ -221,7 +225,7 @@ func (r *restoreRequest) listedLocation(ctx context.Context, known []v1alpha2.Sn
 
 func (r *restoreRequest) namedArchive(known []v1alpha2.SnapshotLocation) (at v1alpha2.SnapshotLocation, err error) {
 	switch named := withURI(known, strings.TrimSuffix(r.from, "/")+"/"); {
-	case r.CheckUnused() != nil:
+	case r.CheckNoStore() != nil:
 	case len(named) == 1:
 		return named[0], nil
 	case len(named) > 1:

@@ -138,6 +138,9 @@ func (r *restoreRequest) restoreSource(ctx context.Context) (*v1alpha2.RestoreSp
 	if backup.IsLocation(r.from) {
 		return r.namedLocation()
 	}
+	if r.RequiresEncryption() {
+		return nil, r.CheckUnused()
+	}
 	if unused := r.CheckUnused(); unused != nil { // only a note, for compatibility: the first release ignored these flags
 		r.note("%s", unused)
 	}
@@ -365,7 +368,7 @@ func (r *restoreRequest) printManifest(ctx context.Context) error {
 	if r.output == "yaml" {
 		_, err = fmt.Fprint(r.Out, r.notesText("# ")+r.warningsText("# "))
 	} else {
-		_, err = fmt.Fprint(r.ErrOut, r.warningsText(""))
+		_, err = fmt.Fprint(r.ErrOut, r.notesText("Note: ")+r.warningsText(""))
 	}
 	if err != nil {
 		return err

@@ -34,6 +34,10 @@ func (r *restoreRequest) reviewSpec() error {
 	if err != nil || r.yes || !r.IsInteractive() {
 		return err
 	}
+	if _, err := fmt.Fprint(r.ErrOut, r.notesText("Note: ")); err != nil {
+		return err
+	}
+	r.notes = nil
 	return r.Confirm("Create it?")
 }
 
