@@ -104,3 +104,21 @@ func TestAStandbyThatRequiresEncryptionDropsThePlainDataOfItsCopy(t *testing.T) 
 	s.reaches(6, "not encrypted")
 	s.serves(6, "sixth")
 }
+
+// The standby began before the archive got its key. The revision that only its copy still has came from an encrypted segment.
+func TestRequiringEncryptionCostsAStandbyNoEncryptedRevision(t *testing.T) {
+	s := newStandbyTest(t)
+	s.encrypt()
+	s.write("sixth")
+	s.primary.Snapshot()
+	s.write("seventh")
+	last := s.write("eighth")
+	s.reaches(8, "")
+	s.must(s.memory.Delete(t.Context(), last.Name))
+	s.task.Location.RequireEncryption = true
+	s = standbyOf(s.pointTest)
+	err := s.standby.follow(t.Context())
+	if got := s.standby.kept.Reached; got.Revision != 8 || err == nil {
+		t.Errorf("the only copy of revision 8 was replaced by %s, with the problem %v", got, err)
+	}
+}

@@ -182,7 +182,8 @@ func (s *standby) catchUp(ctx context.Context) error {
 		return err
 	}
 	if s.needsFirstLoad() {
-		if err := s.loadEnd(ctx, from, cmp.Or(s.kept.Reached.Timeline, s.task.Until.Target.Timeline), 1); err != nil {
+		least := max(1, s.kept.Plain.Encrypted) // the bucket may have lost what the copy still has
+		if err := s.loadEnd(ctx, from, cmp.Or(s.kept.Reached.Timeline, s.task.Until.Target.Timeline), least); err != nil {
 			return err
 		}
 	}

@@ -13,14 +13,17 @@ func isPlain(name string) bool { return name != "" && !strings.HasSuffix(name, e
 
 // PlainIn returns the objects of a plan that the reader uses although they are not encrypted.
 func (a Archive) PlainIn(p Plan) (plain encryption.PlainObjects) {
-	add := func(name string) {
-		if isPlain(name) && !a.Reader.RefusesPlain {
+	add := func(name string, last int64) {
+		switch {
+		case strings.HasSuffix(name, encryption.Suffix):
+			plain.Encrypted = max(plain.Encrypted, min(last, p.Revision))
+		case isPlain(name) && !a.Reader.RefusesPlain:
 			plain = plain.With(encryption.Plain(name))
 		}
 	}
-	add(p.Base.Snapshot.Name)
+	add(p.Base.Snapshot.Name, p.Base.Revision)
 	for _, s := range p.Segments {
-		add(s.Name)
+		add(s.Name, s.Last)
 	}
 	return plain
 }

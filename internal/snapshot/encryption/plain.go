@@ -13,6 +13,8 @@ const maxNamed = 3
 type PlainObjects struct {
 	Count int      `json:"count"`
 	First []string `json:"first"`
+	// Encrypted is the last revision that came from an encrypted object instead.
+	Encrypted int64 `json:"encrypted,omitempty"`
 }
 
 // Plain returns one object.
@@ -21,7 +23,7 @@ func Plain(name string) PlainObjects { return PlainObjects{Count: 1, First: []st
 // With returns the objects of both.
 func (p PlainObjects) With(other PlainObjects) PlainObjects {
 	names := slices.Concat(p.First, other.First)
-	return PlainObjects{Count: p.Count + other.Count, First: names[:min(len(names), maxNamed)]}
+	return PlainObjects{Count: p.Count + other.Count, First: names[:min(len(names), maxNamed)], Encrypted: max(p.Encrypted, other.Encrypted)}
 }
 
 // Notice returns a sentence that names the objects, or "" if there are none.
