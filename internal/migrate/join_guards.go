@@ -156,6 +156,7 @@ func (j *joining) recheckGuards(ctx context.Context) (err error) {
 	if err := cmp.Or(j.checkSameMembers(), j.checkRecordedPods(ctx), j.dropForeignRelease(ctx)); err != nil {
 		return err
 	}
+	j.checkForeignServices()
 	for i := range j.old.pods {
 		s, err := j.reader.readSettings(ctx, &j.old.pods[i])
 		if err != nil {

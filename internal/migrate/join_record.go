@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/etcd-operator/internal/printable"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -121,7 +122,11 @@ func (j *joining) markSource(does string, marked bool) []step {
 		}
 	}
 	return []step{{does, func(ctx context.Context) error {
-		for _, o := range j.old.objects() {
+		objects := j.old.objects()
+		for _, s := range j.services() { // the Pods that vouch for them now may be gone later
+			objects = append(objects, &corev1.Service{ObjectMeta: named(j.record.Source.Namespace, s.Name)})
+		}
+		for _, o := range objects {
 			// A user who may only delete the Pods has to name the source again.
 			if err := change(ctx, j.reader, o, edit); client.IgnoreNotFound(err) != nil && !apierrors.IsForbidden(err) {
 				return err
@@ -144,13 +149,16 @@ func (j *joining) services() iter.Seq2[int, oldService] {
 
 // findForeignServices finds the recorded Services that lead elsewhere. They are no obstacle, because their owner may have changed them.
 func (j *joining) findForeignServices(ctx context.Context) error {
+	if !j.changesNamespace() {
+		return nil
+	}
 	for _, s := range j.record.Services {
 		service := &corev1.Service{}
 		err := j.reader.get(ctx, j.record.Source.Namespace, s.Name, service)
 		if client.IgnoreNotFound(err) != nil {
 			return err
 		}
-		if err != nil || j.leadsToOld(service) || j.leadsToNew(service) {
+		if err != nil || j.isMarked(service) || j.leadsToOld(service) || j.leadsToNew(service) {
 			continue
 		}
 		if moved, err := j.hasMovedNames(ctx, s); err != nil {
@@ -161,6 +169,18 @@ func (j *joining) findForeignServices(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// checkForeignServices keeps --finish from leaving clients behind only because nothing is left to compare their Service with.
+func (j *joining) checkForeignServices() {
+	if len(j.old.pods) > 0 || j.force {
+		return
+	}
+	for _, name := range j.foreign {
+		j.refuse(`no Pod of %s shows that Service %s leads to it. If it does, run "kubectl annotate service %s -n %s %s". Otherwise add --force`,
+			j.record.Source, name, printable.ShellWord(name), printable.ShellWord(j.record.Source.Namespace),
+			printable.ShellWord(annotationJoinedBy+"="+j.mark()))
+	}
 }
 
 // leadsToOld also uses the labels that the source gives its Pods, because these may be gone.
