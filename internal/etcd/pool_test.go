@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	clocktesting "k8s.io/utils/clock/testing"
@@ -29,11 +30,21 @@ type countingDialer struct {
 type conn struct {
 	etcd.Client
 	closed atomic.Bool
+	stall  chan struct{} // Close waits for it, unless it is nil
 }
 
 func (c *conn) Close() error {
 	c.closed.Store(true)
+	if c.stall != nil {
+		<-c.stall
+	}
 	return nil
+}
+
+// isClosed needs a bubble of synctest.
+func (c *conn) isClosed() bool {
+	synctest.Wait()
+	return c.closed.Load()
 }
 
 func (c *conn) Read(context.Context) error {
@@ -115,38 +126,40 @@ func TestPoolSharesAConnectionOnlyBetweenEqualTargets(t *testing.T) {
 }
 
 func TestPoolClosesConnectionsAfterTheIdleTime(t *testing.T) {
-	target, other := etcd.Target{Endpoint: "http://a:2379"}, etcd.Target{Endpoint: "http://b:2379"}
-	pool, dialer, clock := newPool()
-	first, second := dial(t, pool, target), dial(t, pool, target)
-	_ = first.Close()
-	_ = first.Close() // closing it again has no effect
-	// The pool closes idle connections only during a Dial, so the test dials the other target before each check.
-	clock.SetTime(clock.Now().Add(2 * idle))
-	dial(t, pool, other)
-	if dialer.conns[0].closed.Load() {
-		t.Fatal("closed while in use")
-	}
-	_ = second.Close()
-	clock.SetTime(clock.Now().Add(idle - 1))
-	_ = dial(t, pool, target).Close()
-	clock.SetTime(clock.Now().Add(idle - 1))
-	dial(t, pool, other)
-	if dialer.conns[0].closed.Load() {
-		t.Fatal("closed before the idle time was over")
-	}
-	clock.SetTime(clock.Now().Add(1))
-	dial(t, pool, other)
-	if dialer.conns[0].closed.Load() {
-		t.Fatal("the pool goes through all connections at each Dial")
-	}
-	clock.SetTime(clock.Now().Add(idle / 10))
-	dial(t, pool, other)
-	if !dialer.conns[0].closed.Load() {
-		t.Fatal("not closed after the idle time")
-	}
-	if dial(t, pool, target); len(dialer.conns) != 3 {
-		t.Fatalf("%d connections were made, want a third one for the target whose connection was closed", len(dialer.conns))
-	}
+	synctest.Test(t, func(t *testing.T) {
+		target, other := etcd.Target{Endpoint: "http://a:2379"}, etcd.Target{Endpoint: "http://b:2379"}
+		pool, dialer, clock := newPool()
+		first, second := dial(t, pool, target), dial(t, pool, target)
+		_ = first.Close()
+		_ = first.Close() // closing it again has no effect
+		// The pool closes idle connections only during a Dial, so the test dials the other target before each check.
+		clock.SetTime(clock.Now().Add(2 * idle))
+		dial(t, pool, other)
+		if dialer.conns[0].isClosed() {
+			t.Fatal("closed while in use")
+		}
+		_ = second.Close()
+		clock.SetTime(clock.Now().Add(idle - 1))
+		_ = dial(t, pool, target).Close()
+		clock.SetTime(clock.Now().Add(idle - 1))
+		dial(t, pool, other)
+		if dialer.conns[0].isClosed() {
+			t.Fatal("closed before the idle time was over")
+		}
+		clock.SetTime(clock.Now().Add(1))
+		dial(t, pool, other)
+		if dialer.conns[0].isClosed() {
+			t.Fatal("the pool goes through all connections at each Dial")
+		}
+		clock.SetTime(clock.Now().Add(idle / 10))
+		dial(t, pool, other)
+		if !dialer.conns[0].isClosed() {
+			t.Fatal("not closed after the idle time")
+		}
+		if dial(t, pool, target); len(dialer.conns) != 3 {
+			t.Fatalf("%d connections were made, want a third one for the target whose connection was closed", len(dialer.conns))
+		}
+	})
 }
 
 func TestPoolDialsAgainAfterAFailure(t *testing.T) {
@@ -183,14 +196,31 @@ func wantRead(t *testing.T, c etcd.Client) {
 }
 
 func TestPoolKeepsOnlyTheLatestUnusedConnectionsOfAGroup(t *testing.T) {
-	pool, dialer, _ := newPool()
-	dial(t, pool, etcd.Target{Endpoint: "http://in-use:2379", Group: "join"})
-	for port := range 100 {
-		_ = dial(t, pool, etcd.Target{Endpoint: fmt.Sprint("http://a:", port), Group: "join"}).Close()
-	}
-	for i, c := range dialer.conns {
-		if isKept := i == 0 || i > 100-31; c.closed.Load() == isKept {
-			t.Errorf("connection %d: closed is %t", i, c.closed.Load())
+	synctest.Test(t, func(t *testing.T) {
+		pool, dialer, _ := newPool()
+		dial(t, pool, etcd.Target{Endpoint: "http://in-use:2379", Group: "join"})
+		for port := range 100 {
+			_ = dial(t, pool, etcd.Target{Endpoint: fmt.Sprint("http://a:", port), Group: "join"}).Close()
 		}
-	}
+		for i, c := range dialer.conns {
+			if isKept := i == 0 || i > 100-31; c.isClosed() == isKept {
+				t.Errorf("connection %d: closed is %t", i, c.closed.Load())
+			}
+		}
+	})
+}
+
+// gRPC waits for its last frame when it closes a connection.
+func TestAMemberThatDoesNotReadHoldsUpNoOtherCluster(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		pool, dialer, clock := newPool()
+		_ = dial(t, pool, etcd.Target{Endpoint: "http://stalled:2379"}).Close()
+		dialer.conns[0].stall = make(chan struct{})
+		defer close(dialer.conns[0].stall)
+		clock.SetTime(clock.Now().Add(2 * idle))
+		dial(t, pool, etcd.Target{Endpoint: "http://other:2379"}) // the bubble fails if this blocks
+		if !dialer.conns[0].isClosed() {
+			t.Error("the idle connection stays open")
+		}
+	})
 }
