@@ -42,6 +42,9 @@ func ParseBundle(text []byte) (Bundle, error) {
 	var all []*x509.Certificate
 	for rest := separateBlocks(text); ; {
 		begun := countBlocks(rest)
+		if begun > maxCertificates {
+			return Bundle{}, errManyCertificates
+		}
 		var block *pem.Block
 		if block, rest = pem.Decode(rest); block == nil && !bytes.Contains(rest, []byte(blockStart)) {
 			break
@@ -52,7 +55,7 @@ func ParseBundle(text []byte) (Bundle, error) {
 		if block.Type != certificateBlock {
 			return Bundle{}, fmt.Errorf("%w: block %d is a %q, not a certificate", ErrUnparsable, len(all)+1, block.Type)
 		}
-		certificate, err := x509.ParseCertificate(block.Bytes)
+		certificate, err := parseCertificate(block.Bytes)
 		if err != nil {
 			return Bundle{}, fmt.Errorf("%w: block %d: %w", ErrUnparsable, len(all)+1, err)
 		}

@@ -107,12 +107,15 @@ func parseChain(text []byte) ([]*x509.Certificate, error) {
 	if len(text) == 0 {
 		return nil, ErrMissing
 	}
+	if countBlocks(separateBlocks(text)) > maxCertificates {
+		return nil, errManyCertificates
+	}
 	var chain []*x509.Certificate
 	for block, rest := pem.Decode(separateBlocks(text)); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type != certificateBlock {
 			continue
 		}
-		c, err := x509.ParseCertificate(block.Bytes)
+		c, err := parseCertificate(block.Bytes)
 		if err != nil {
 			return nil, fmt.Errorf("%w: certificate %d: %w", ErrUnparsable, len(chain)+1, err)
 		}
@@ -141,6 +144,9 @@ func parseKey(text []byte) (crypto.Signer, error) {
 }
 
 func decodeKey(der []byte) (crypto.Signer, error) {
+	if len(der) > maxKeyBytes {
+		return nil, errLargeKey
+	}
 	var key any
 	var err error
 	if key, err = x509.ParsePKCS8PrivateKey(der); err != nil {

@@ -1,7 +1,7 @@
 // Package untrusted decodes JSON that a tenant can write, such as an annotation, a record in a bucket or the answer of a Pod.
 //
 // Kubernetes' type for quantities computes 10^N for the exponent N. For "1e-999999999" that takes hours and gigabytes, and cannot be
-// canceled.
+// canceled. A number with a million digits takes minutes.
 package untrusted
 
 import (
@@ -12,9 +12,9 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 )
 
-var errExponent = errors.New("the exponent of a quantity has more than three digits")
+var errSlowQuantity = errors.New("a quantity has more than 64 digits, or an exponent of more than three")
 
-// Decode is json.Unmarshal, except that a quantity with an exponent of four or more digits is an error.
+// Decode is json.Unmarshal, except that a quantity with too many digits or too long an exponent is an error.
 func Decode[T any](text []byte) (value T, err error) {
 	if MayHang(text) {
 		err = Try(text, func(harmless []byte) error { return json.Unmarshal(harmless, new(T)) })
@@ -36,16 +36,20 @@ func Try(text []byte, decode func(harmless []byte) error) error {
 	harmless, changed := defuse(text)
 	err := decode(harmless)
 	if changed && errors.Is(err, resource.ErrFormatWrong) {
-		return errExponent
+		return errSlowQuantity
 	}
 	return err
 }
 
-// defuse returns a copy of text in which such numbers have an x for their e. As quantities they then fail at once. As strings, such as
+// defuse returns a copy of text in which such numbers have an x for one character. As quantities they then fail at once. As strings, such as
 // the ID 12e3456, they still decode.
 func defuse(text []byte) (defused []byte, changed bool) {
+	run := 0 // of digits
 	for i, c := range text {
-		if (c == 'e' || c == 'E') && isLongExponent(text[i+1:]) && !endsWithLetter(bytes.TrimRight(text[:i], digits+".+-")) {
+		if run++; c < '0' || c > '9' {
+			run = 0
+		}
+		if run == maxDigits+1 || (c == 'e' || c == 'E') && beginsLongExponent(text, i) {
 			if !changed {
 				defused, changed = bytes.Clone(text), true
 			}
@@ -58,7 +62,14 @@ func defuse(text []byte) (defused []byte, changed bool) {
 	return defused, true
 }
 
-const digits = "0123456789"
+const (
+	digits    = "0123456789"
+	maxDigits = 64
+)
+
+func beginsLongExponent(text []byte, at int) bool {
+	return isLongExponent(text[at+1:]) && !endsWithLetter(bytes.TrimRight(text[:at], digits+".+-"))
+}
 
 func isLongExponent(text []byte) bool {
 	if len(text) == 0 || text[0] > '9' { // most cases, quickly

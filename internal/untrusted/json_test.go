@@ -2,6 +2,7 @@ package untrusted
 
 import (
 	"encoding/json"
+	"strings"
 	"testing"
 
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -12,13 +13,14 @@ type sample struct {
 	ID   string
 }
 
-func TestOnlyQuantitiesWithLongExponentsAreRefused(t *testing.T) {
+func TestOnlySlowQuantitiesAreRefused(t *testing.T) {
 	for text, refused := range map[string]bool{
 		`{"size": "1e-999999999"}`: true, `{"size": " +.5E+999999999 "}`: true, `{"size": 1e-999999999}`: true, `{"size": "e-99999999"}`: true,
+		`{"size": "1` + strings.Repeat("0", 140_000) + `"}`: true, `{"id": "` + strings.Repeat("0", 100) + `"}`: false,
 		`{"size": "1e9"}`: false, `{"size": "8Gi", "id": "12e3456"}`: false, `{"id": "\u00e12345"}`: false,
 	} {
 		if _, err := Decode[sample]([]byte(text)); (err != nil) != refused {
-			t.Errorf("%s: %v", text, err)
+			t.Errorf("%.50s: %v", text, err)
 		}
 	}
 }

@@ -101,8 +101,8 @@ func TestNoRequestDecodesASlowQuantity(t *testing.T) {
 	g.Expect(err).NotTo(HaveOccurred())
 	for _, c := range []client.Client{unreadable.Guard(checked, checked, &events.FakeRecorder{}), unreadable.Warn(checked, io.Discard)} {
 		var got v1alpha2.EtcdCluster
-		g.Expect(c.Get(t.Context(), client.ObjectKeyFromObject(o), &got)).To(MatchError(ContainSubstring("spec.resources: the exponent")))
-		g.Expect(c.Patch(t.Context(), &got, client.RawPatch(types.MergePatchType, []byte("{}")))).To(MatchError(ContainSubstring("the exponent")))
+		g.Expect(c.Get(t.Context(), client.ObjectKeyFromObject(o), &got)).To(MatchError(ContainSubstring("spec.resources: a quantity")))
+		g.Expect(c.Patch(t.Context(), &got, client.RawPatch(types.MergePatchType, []byte("{}")))).To(MatchError(ContainSubstring("an exponent")))
 		g.Expect(c.List(t.Context(), &v1alpha2.EtcdClusterList{}, client.InNamespace(ns))).To(Succeed())
 	}
 }
