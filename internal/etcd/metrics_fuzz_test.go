@@ -9,7 +9,8 @@ import (
 
 func FuzzAPageOfMetricsIsReadOrRefused(f *testing.F) {
 	for _, lines := range []string{
-		"", receivedMetric + `{From="a1"} NaN`, receivedMetric + `{From="-"} 1`, "# TYPE " + logSyncMetric + " histogram\n" + logSyncMetric + " 1",
+		"", receivedMetric + `{From="a1"} NaN`, receivedMetric + `{From="-"} 1`,
+		"# TYPE " + logSyncMetric + " histogram\n" + logSyncMetric + " 1",
 		"# TYPE " + commitMetric + " histogram\n" + commitMetric + `_bucket{le="+Inf"} -1e300`,
 	} {
 		f.Add(leaderMetric + " 1\n" + lines + "\n")

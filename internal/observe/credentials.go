@@ -55,7 +55,7 @@ func (o *Observer) readDeclaredPassword(ctx context.Context, c *v1alpha2.EtcdClu
 	}
 	entry := resource.PasswordKey(c.Spec.Auth.RootPasswordKey)
 	if hasOtherPurpose(secret.Type) || entry == corev1.TLSPrivateKeyKey {
-		return nil, fmt.Errorf("the key %s of Secret %s (type %s) is no password: give root a Secret of its own", entry, secret.Name, secret.Type)
+		return nil, fmt.Errorf("the key %s of Secret %s (type %s) is no password: use a Secret for root", entry, secret.Name, secret.Type)
 	}
 	return []string{string(secret.Data[entry])}, nil
 }

@@ -46,13 +46,13 @@ type impostorJoin struct {
 func newImpostorJoin(t *testing.T, answers impostor.Answers) *impostorJoin {
 	listener := bufconn.Listen(1 << 16)
 	t.Cleanup(impostor.Serve(listener, answers).Stop)
-	connect := func(ctx context.Context, _ string) (net.Conn, error) { return listener.DialContext(ctx) }
+	adapter := etcd.Adapter{Connect: func(ctx context.Context, _ string) (net.Conn, error) { return listener.DialContext(ctx) }}
 	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "demo", UID: "u1"}}
 	c.Spec.Version = "3.6.16"
 	c.Spec.Join = &v1alpha2.JoinSpec{Endpoints: []string{"http://old:2379"}, ClusterID: impostor.ClusterID, Stage: v1alpha2.JoinLearn}
 	return &impostorJoin{
 		cluster: c, lookUp: func(context.Context, string) {},
-		Observer: &Observer{Dialer: etcd.Adapter{Connect: connect}, Certificates: etcd.Adapter{Connect: connect}, ClientURL: ClientURL, Now: time.Now},
+		Observer: &Observer{Dialer: adapter, Certificates: adapter, ClientURL: ClientURL, Now: time.Now},
 	}
 }
 

@@ -55,7 +55,8 @@ func TestJoinNeedsTheSameKindOfPeerCertificates(t *testing.T) {
 			c.Status.TLS = &v1alpha2.TLSStatus{Peer: &v1alpha2.PlaneTLSStatus{Bundle: "hash"}}
 		}
 		o := &Observer{Live: kubetest.NewClient(resource.TrustConfigMap(c, resource.PeerPlane, "hash", ca)), Certificates: etcd.Adapter{}}
-		got := o.firstMismatch(t.Context(), c, []*peerURL{{url: "https://old-0:2380", Place: consent.Place{Address: peer.Listener.Addr().String()}}})
+		at := &peerURL{url: "https://old-0:2380", Place: consent.Place{Address: peer.Listener.Addr().String()}}
+		got := o.firstMismatch(t.Context(), c, []*peerURL{at})
 		if !strings.Contains(got, tc.want) || tc.want == "" && got != "" {
 			t.Errorf("%s: %q, want %q", name, got, tc.want)
 		}

@@ -88,7 +88,7 @@ func etcdImage(repository, version string, own v1alpha2.Customization) string {
 	return cmp.Or(own.ImageRepository, repository) + ":v" + version + own.ImageTagSuffix
 }
 
-// isVersion reports whether a text is a version, as in spec.version. Any other text from outside would choose the tag or digest of an image.
+// isVersion reports whether a text is a version, as in spec.version. Other text from outside could choose the tag or digest of an image.
 var isVersion = regexp.MustCompile(`^[0-9]{1,9}\.[0-9]{1,9}\.[0-9]{1,9}$`).MatchString
 
 // withExtraArgs adds the users' flags to those of the operator. Their feature gates join the operator's in one flag.

@@ -41,8 +41,8 @@ func Try(text []byte, decode func(harmless []byte) error) error {
 	return err
 }
 
-// defuse returns a copy of text in which such numbers have an x for one character. As quantities they then fail at once. As strings, such as
-// the ID 12e3456, they still decode.
+// defuse returns a copy of text in which such numbers have an x for one character. As quantities they then fail at once. As strings,
+// such as the ID 12e3456, they still decode.
 func defuse(text []byte) (defused []byte, changed bool) {
 	run := 0 // of digits
 	for i, c := range text {

@@ -39,7 +39,8 @@ func TestAnEditedClaimLeadsToNoOtherNamespace(t *testing.T) {
 		claim := resource.Claim(m)
 		claim.UID, claim.Annotations[v1alpha2.AnnotationUID], claim.Annotations[v1alpha2.AnnotationMemberID] = "v1", "v1", "a1"
 		claim.Annotations[v1alpha2.AnnotationDataDirectory], claim.Annotations[v1alpha2.AnnotationHeadlessService] = "data", service
-		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: name, Labels: m.Labels, OwnerReferences: m.OwnerReferences}}
+		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: name}}
+		pod.Labels, pod.OwnerReferences = m.Labels, m.OwnerReferences
 		pod.Status.ContainerStatuses = []corev1.ContainerStatus{
 			{Name: resource.EtcdContainer, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}},
 		}
@@ -105,7 +106,8 @@ func TestAnEditedPodDoesNotChooseTheSuccessor(t *testing.T) {
 
 func TestAnEditedOrdinalDoesNotUseUpTheNumbers(t *testing.T) {
 	for text, want := range map[string]int64{"31536000": 31536000, "9223372036854775807": 0} {
-		if got := observe.Ordinal(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{v1alpha2.LabelOrdinal: text}}}); got != want {
+		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{v1alpha2.LabelOrdinal: text}}}
+		if got := observe.Ordinal(pod); got != want {
 			t.Errorf("%s: %d", text, got)
 		}
 	}

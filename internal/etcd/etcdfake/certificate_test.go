@@ -13,7 +13,8 @@ func TestAMemberPresentsACertificateWhileItRuns(t *testing.T) {
 	_, err := w.CertificateReader().Certificate(t.Context(), etcd.Target{Endpoint: clientURL("a")})
 	wantErr(t, err, etcd.ErrUnreachable) // the member has not started yet
 	p := w.formCluster(t, "a")[0]
-	if shown, err := w.CertificateReader().Certificate(t.Context(), etcd.Target{Endpoint: clientURL("a")}); err != nil || shown != certificate {
+	shown, err := w.CertificateReader().Certificate(t.Context(), etcd.Target{Endpoint: clientURL("a")})
+	if err != nil || shown != certificate {
 		t.Errorf("got %v, %v", shown, err)
 	}
 	_, err = w.CertificateReader().Certificate(t.Context(), etcd.Target{Endpoint: peerURL("a")})
