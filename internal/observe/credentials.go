@@ -60,7 +60,7 @@ func (o *Observer) readDeclaredPassword(ctx context.Context, c *v1alpha2.EtcdClu
 	return []string{string(secret.Data[entry])}, nil
 }
 
-// hasOtherPurpose reports whether Secrets of a type hold tokens or keys. A join would send their content to an endpoint of the user's choice.
+// hasOtherPurpose reports whether Secrets of a type hold tokens or keys. A join would send them to any endpoint.
 func hasOtherPurpose(t corev1.SecretType) bool {
 	return slices.Contains([]corev1.SecretType{
 		corev1.SecretTypeServiceAccountToken, corev1.SecretTypeBootstrapToken, corev1.SecretTypeDockercfg, corev1.SecretTypeDockerConfigJson,

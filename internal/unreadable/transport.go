@@ -102,6 +102,11 @@ func (b *body) makeReadable(document []byte) ([]byte, error) {
 	case b.isWrite:
 		return document, b.tryDecode(document)
 	}
+	return b.markObjects(document, mayHang)
+}
+
+// markObjects marks the unreadable objects of a list or an event. A single object is left to the client, unless it may hang there.
+func (b *body) markObjects(document []byte, mayHang bool) ([]byte, error) {
 	var parts struct {
 		Items  []json.RawMessage // of a list
 		Object json.RawMessage   // of an event

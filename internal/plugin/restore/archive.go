@@ -81,9 +81,8 @@ func (r *restoreRequest) archiveSource(ctx context.Context) (*v1alpha2.RestoreSp
 	if err != nil {
 		return nil, err
 	}
-	at.RequireEncryption = at.RequireEncryption || r.RequiresEncryption()
-	if at.RequireEncryption && at.EncryptionSecretRef == nil {
-		return nil, fmt.Errorf("--require-encryption needs keys, but the schedule for %s has no encryptionSecretRef", task.URI(at))
+	if err := r.requireEncryption(&at); err != nil {
+		return nil, err
 	}
 	r.from = task.URI(at)
 	until := &v1alpha2.ArchiveTarget{Revision: target.Revision, Timeline: target.Timeline}
@@ -105,6 +104,15 @@ func (r *restoreRequest) archiveSource(ctx context.Context) (*v1alpha2.RestoreSp
 		}
 	}
 	return &v1alpha2.RestoreSpec{Source: &at, Until: until}, nil
+}
+
+// requireEncryption applies --require-encryption, also to the location of a schedule.
+func (r *restoreRequest) requireEncryption(at *v1alpha2.SnapshotLocation) error {
+	at.RequireEncryption = at.RequireEncryption || r.RequiresEncryption()
+	if at.RequireEncryption && at.EncryptionSecretRef == nil {
+		return fmt.Errorf("--require-encryption needs keys, but the schedule for %s has no encryptionSecretRef", task.URI(*at))
+	}
+	return nil
 }
 
 // archivedPoint is what the plugin has read about a point.
