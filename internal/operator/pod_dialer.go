@@ -23,7 +23,7 @@ type podDialer struct {
 	tcp  net.Dialer
 }
 
-// connectPod connects to a port of a Pod. The address of a Pod that has ended may be that of another one by now.
+// connectPod connects to a port of a Pod. After a Pod has ended, another one may have its address.
 func (d *podDialer) connectPod(ctx context.Context, name etcd.Pod, port string) (net.Conn, error) {
 	key, pod := client.ObjectKey(name), &corev1.Pod{}
 	if err := d.pods.Get(ctx, key, pod, client.UnsafeDisableDeepCopy); err != nil {
