@@ -54,12 +54,13 @@ func checkAnswers(
 	limit := limitOf(request)
 	codec := newCountingCodec(limit.entries)
 	options = append(slices.Clip(options), grpc.MaxCallRecvMsgSize(limit.bytes), grpc.ForceCodecV2(codec))
+	_, mayBeLarge := request.(*etcdserverpb.TxnRequest) // a member refuses a large request in the words that gRPC has for a large answer
 	switch err := invoke(ctx, method, request, answer, conn, options...); {
 	case err == nil:
 		return checkAnswer(answer)
 	case codec.exceeded:
 		return fmt.Errorf("%w, with more than %d entries", errOversized, limit.entries)
-	case status.Code(err) == codes.ResourceExhausted && strings.Contains(err.Error(), "larger than max"):
+	case !mayBeLarge && status.Code(err) == codes.ResourceExhausted && strings.Contains(err.Error(), "larger than max"):
 		return fmt.Errorf("%w, with more than %d KiB", errOversized, limit.bytes>>10)
 	case len(err.Error()) > maxErrorBytes:
 		return status.Errorf(status.Code(err), "%.*s ...", maxErrorBytes/4, status.Convert(err).Message()) // the precision counts runes
