@@ -108,6 +108,7 @@ func TestDeletedObjectsAndADeletedNamespaceComeBackFromTheArchive(t *testing.T) 
 	d := &bucketCluster{cluster: c, bucket: c.newBucket()}
 	at := d.bucket.Location("main", true)
 	at.EncryptionSecretRef = &corev1.LocalObjectReference{Name: "keys"}
+	at.RequireEncryption = true
 	key, err := age.GenerateHybridIdentity()
 	c.Expect(err).NotTo(gomega.HaveOccurred())
 	giveAccess := func() {

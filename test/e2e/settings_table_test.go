@@ -40,6 +40,7 @@ var fieldTests = map[string]fieldTest{
 	"recovery.until.timeline":                 {test: "TestDeletedObjectsAndADeletedNamespaceComeBackFromTheArchive"},
 	"recovery.until.revision":                 {test: "TestClusterWithoutVolumesRecoversFromTheArchive"},
 	"recovery.source.encryptionSecretRef":     {test: "TestDeletedObjectsAndADeletedNamespaceComeBackFromTheArchive"},
+	"recovery.source.requireEncryption":       {test: "TestDeletedObjectsAndADeletedNamespaceComeBackFromTheArchive"},
 	"standby":                                 {test: "TestStandbyTakesOverAsPlannedAndAfterALoss"},
 	"replicas":                                {test: "TestScaleAndPauseLoseNoWrite"},
 	"version":                                 {test: "TestUpgradeExerciseOfTheEtcdCourse"},
