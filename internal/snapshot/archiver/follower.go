@@ -72,7 +72,7 @@ func (f *follower) followOne(ctx context.Context) error {
 	}
 	defer s.feed.Close()
 	f.previous = s.member.Member
-	f.board.change(func(f *facts) { f.Member, f.endRefuted = s.member.Member, true })
+	f.board.change(func(f *facts) { f.Member = s.member.Member })
 	defer f.board.change(func(f *facts) { f.Member = "" })
 	f.Log.Info("following a member", "member", f.previous, "afterRevision", f.recorder.last())
 	for again := true; again; {
@@ -117,10 +117,12 @@ func (f *follower) connect(ctx context.Context, at task.Endpoint) (*session, err
 	}
 	ctx, end := context.WithTimeout(ctx, limit)
 	defer end()
+	endAt := f.board.read().orders.EndAt
 	m, err := f.Connect(ctx, at)
 	if err != nil {
 		return nil, err
 	}
+	f.board.refuteEnd(endAt)
 	if err := checkPatch(m.Status.Version); err != nil {
 		_ = m.Feed.Close()
 		return nil, err

@@ -33,6 +33,31 @@ func TestFollowersComeFirstAndTheFailedMemberLast(t *testing.T) {
 	}
 }
 
+// stoppedFeed is the connection to a member that has stopped since.
+type stoppedFeed struct{ unusedFeed }
+
+func (stoppedFeed) Revision(context.Context) (int64, error) { return 0, etcd.ErrUnreachable }
+
+func TestOnlyAnAnswerAfterTheOrderRefutesTheEnd(t *testing.T) {
+	for orderedWhileAsking, wantStopped := range map[string]bool{"before": false, "leader": true, "last": true} {
+		f := newFollower(&Archiver{Clock: time.Now, recorder: &recorder{}})
+		f.ReadOrders = func() (task.Orders, error) { return task.Orders{EndAt: 7}, nil }
+		f.Connect = func(_ context.Context, at task.Endpoint) (Member, error) {
+			if at.Member == orderedWhileAsking {
+				_ = f.loadOrders()
+			}
+			if at.Member != "leader" {
+				return Member{}, etcd.ErrUnreachable
+			}
+			return Member{at, stoppedFeed{}, etcd.Status{MemberID: 1, Leader: 1}}, nil
+		}
+		f.board.facts.orders.Endpoints = []task.Endpoint{{Member: "before"}, {Member: "leader"}, {Member: "last"}}
+		if err := f.followOne(t.Context()); f.board.read().isStopped() != wantStopped {
+			t.Errorf("with an order while %q is asked, the cluster counts as stopped: %t (%v)", orderedWhileAsking, !wantStopped, err)
+		}
+	}
+}
+
 func TestALoginThatDidNotFinishGetsMoreTime(t *testing.T) {
 	ctx, end := context.WithCancel(t.Context())
 	defer end()

@@ -153,7 +153,7 @@ func (s *session) readNow(ctx context.Context, limit time.Duration) (archive.Poi
 	if err != nil {
 		return archive.Point{}, fmt.Errorf("read the revision: %w", err)
 	}
-	s.board.change(func(f *facts) { f.endRefuted = f.endRefuted || f.orders.EndAt == endAt })
+	s.board.refuteEnd(endAt)
 	return archive.Point{Timeline: s.Timeline.ID, Revision: revision, Time: began}, nil
 }
 

@@ -91,6 +91,11 @@ func (b *board) change(change func(*facts)) {
 	change(&b.facts)
 }
 
+// refuteEnd records that the cluster has served a read that began under this order. It says nothing about an order that came later.
+func (b *board) refuteEnd(endAt int64) {
+	b.change(func(f *facts) { f.endRefuted = f.endRefuted || f.orders.EndAt == endAt })
+}
+
 // report records the obstacle of a topic, or with nil that it has none. It logs each new one.
 func (a *Archiver) report(of topic, err error) {
 	var before error
