@@ -142,6 +142,8 @@ type PeerReader interface {
 	ConnectedPeers(ctx context.Context, port Target) ([]uint64, error)
 	// Progress reads how far this member has followed its leader. It needs no login.
 	Progress(ctx context.Context, port Target) (Progress, error)
+	// Sample reads what this member has counted. It needs no login and no quorum.
+	Sample(ctx context.Context, port Target) (Sample, error)
 }
 
 // Dialer connects to members. Dial does not wait for the member: the first call does.

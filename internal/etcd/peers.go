@@ -105,7 +105,8 @@ func filterMetrics(body io.Reader, metrics ...string) (io.Reader, error) {
 	lines := bufio.NewScanner(body)
 	for lines.Scan() {
 		about := bytes.TrimPrefix(bytes.TrimPrefix(lines.Bytes(), []byte("# TYPE ")), []byte("# HELP "))
-		if slices.ContainsFunc(metrics, func(m string) bool { return bytes.HasPrefix(about, []byte(m)) }) {
+		isUnusedCall := bytes.HasPrefix(about, []byte("grpc_server_")) && bytes.HasSuffix(about, []byte("} 0")) // half of a page
+		if !isUnusedCall && slices.ContainsFunc(metrics, func(m string) bool { return bytes.HasPrefix(about, []byte(m)) }) {
 			kept.Write(lines.Bytes())
 			kept.WriteByte('\n')
 		}

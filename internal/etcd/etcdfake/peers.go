@@ -47,6 +47,18 @@ func (r peerReader) Progress(ctx context.Context, port etcd.Target) (etcd.Progre
 
 // processAt returns the process that answers at a metrics port. The caller holds the world's lock.
 func (r peerReader) processAt(ctx context.Context, port etcd.Target) (*Process, error) {
+	p, err := r.listenerAt(ctx, port)
+	if err != nil {
+		return nil, err
+	}
+	if err := r.world.checkAnswers(p); err != nil {
+		return nil, fmt.Errorf("%w: %w", etcd.ErrUnreachable, err)
+	}
+	return p, nil
+}
+
+// listenerAt returns the process that listens at a metrics port, or nil.
+func (r peerReader) listenerAt(ctx context.Context, port etcd.Target) (*Process, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("%w: %w", etcd.ErrUnreachable, err)
 	}
@@ -54,14 +66,10 @@ func (r peerReader) processAt(ctx context.Context, port etcd.Target) (*Process, 
 	if err != nil {
 		return nil, fmt.Errorf("parse metrics URL: %w", err)
 	}
-	p := r.world.find(func(p *Process) bool {
+	return r.world.find(func(p *Process) bool {
 		own, err := hostOf(p.args.ClientURL)
 		return err == nil && own == host
-	})
-	if err := r.world.checkAnswers(p); err != nil {
-		return nil, fmt.Errorf("%w: %w", etcd.ErrUnreachable, err)
-	}
-	return p, nil
+	}), nil
 }
 
 func hostOf(address string) (string, error) {

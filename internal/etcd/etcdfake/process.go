@@ -22,6 +22,9 @@ type Process struct {
 
 	dbSize, dbSizeInUse int64
 	defragmentsUntil    time.Time // it answers no calls until then
+
+	started  time.Time
+	counters counters
 }
 
 type peer struct {

@@ -19,11 +19,12 @@ type World struct {
 
 	mu              sync.Mutex
 	volumes         map[string]*volume
-	processes       []*Process         // the running ones, in the order of their start
-	firstLogs       map[string]*entry  // first log of each cluster, by its initial members
-	cuts            map[[2]string]bool // pairs of peer URLs without a connection
-	stalled         map[string]bool    // by peer URL
-	hidden          map[string]bool    // by client URL
+	processes       []*Process               // the running ones, in the order of their start
+	firstLogs       map[string]*entry        // first log of each cluster, by its initial members
+	cuts            map[[2]string]bool       // pairs of peer URLs without a connection
+	syncTimes       map[string]time.Duration // by peer URL; see SlowDisk
+	stalled         map[string]bool          // by peer URL
+	hidden          map[string]bool          // by client URL
 	presented       map[string]*x509.Certificate
 	hidesLogins     bool
 	corruptions     uint64    // number of calls of Corrupt
@@ -51,6 +52,7 @@ func New(clock clock.PassiveClock) *World {
 		volumes:   map[string]*volume{},
 		firstLogs: map[string]*entry{},
 		cuts:      map[[2]string]bool{},
+		syncTimes: map[string]time.Duration{},
 		stalled:   map[string]bool{},
 		hidden:    map[string]bool{},
 
