@@ -1,0 +1,238 @@
+// Package fitness judges from measurements whether a voter is slow, or runs without serving. Package plan decides what follows.
+//
+// A round has one Probe of each voter. History.Next compares it with the round before:
+//
+//	round       1      2      3      4      5
+//	b reads     ok     fails  fails  fails  fails
+//	b's leader  a      none   none   none   none
+//	verdict     -      -      -      -      stuck: NoLeader
+//
+// No single round leads to a verdict, and none does unless the member's own metrics, or its kubelet and the leader, confirm the trouble.
+package fitness
+
+import (
+	"maps"
+	"slices"
+	"time"
+)
+
+const (
+	// Interval is the time between two rounds while a verdict is open. No round weighs more, however long ago the last one was.
+	Interval = 5 * time.Second
+	// shortestInterval leaves the members time to do some work between two rounds.
+	shortestInterval = 4 * time.Second
+	// restInterval is the time between two rounds while nothing is suspect. A round costs more than all the rest of a pass.
+	restInterval = 5 * time.Minute
+	// slowRead is the duration of a linearizable read that prompts a round.
+	slowRead = 100 * time.Millisecond
+)
+
+// Sample is what a member has counted since it started. etcd.Sample has the same fields, and explains them.
+type Sample struct {
+	Started   time.Time
+	HasLeader bool
+	Occupied  bool
+	Scanning  bool
+
+	Logged, Applied uint64
+	Elections       uint64
+	LateReads       uint64
+
+	Syncs, Commits       uint64
+	SyncTime, CommitTime time.Duration
+
+	Received map[uint64]uint64
+	Trips    map[uint64]uint64
+	TripTime map[uint64]time.Duration
+}
+
+// about returns s without the counters for others than these voters. etcd keeps those of every member that it ever had.
+func (s *Sample) about(voters []Probe) *Sample {
+	if s == nil {
+		return nil
+	}
+	kept := *s
+	kept.Received, kept.Trips, kept.TripTime = map[uint64]uint64{}, map[uint64]uint64{}, map[uint64]time.Duration{}
+	for _, v := range voters {
+		kept.Received[v.ID], kept.Trips[v.ID], kept.TripTime[v.ID] = s.Received[v.ID], s.Trips[v.ID], s.TripTime[v.ID]
+	}
+	return &kept
+}
+
+// continues reports whether both samples exist, and are of the same process.
+func (s *Sample) continues(before *Sample) bool {
+	return s != nil && before != nil && s.Started.Equal(before.Started) && s.Syncs >= before.Syncs && s.Elections >= before.Elections
+}
+
+// Probe is how one voter has answered in a round.
+type Probe struct {
+	Name string
+	ID   uint64
+
+	Serves, Leads bool
+	ReadTook      time.Duration // if it serves
+	Answers       bool          // its etcd has answered a request, if only by asking for a login
+	Unready       bool          // its kubelet reports that etcd runs, and is not ready
+	WasReady      bool          // this process has been ready before
+
+	Sample *Sample // nil if its metrics were not read
+}
+
+// isSuspect reports whether p fails although it may have clients. A process that has never served has none.
+func (p Probe) isSuspect() bool { return !p.Serves && (p.Answers || p.Unready && p.WasReady) }
+
+// Cause says why a member is stuck or slow. Its values appear in the status.
+type Cause string
+
+// Verdict is how a member has done lately.
+type Verdict struct {
+	Stuck    Cause // why it runs without serving; it stays across a restart, until the member has served for a while
+	StuckNow bool  // the last round confirms that
+
+	Slow       Cause         // why it is slow; it stays until the member has been fast for a while
+	OutlierFor time.Duration // for how long it has been far slower than a majority, up to the last round
+
+	Delays Delays
+}
+
+// track is what the rounds so far say about one member.
+type track struct {
+	Verdict
+	last *Sample // of the last round
+
+	stuckFor, slowFor, calmFor time.Duration
+	trips                      map[uint64]time.Duration // the last round trip to each voter
+	average                    Delays
+	elections                  float64
+}
+
+// History is what the rounds so far say about the voters of a cluster. Its methods leave it unchanged.
+type History struct {
+	at        time.Time // of the last round
+	tracks    map[string]track
+	needsMore bool // the last round followed a slow read, and the one before is too old to tell what has changed
+}
+
+// Resume returns a History that goes on from earlier verdicts, by the names of the members. No step follows from these alone.
+func Resume(verdicts map[string]Verdict) History {
+	h := History{tracks: map[string]track{}}
+	for name, v := range verdicts {
+		h.tracks[name] = track{Verdict: v, average: v.Delays, elections: float64(v.Delays.Elections)}
+	}
+	return h
+}
+
+// Of returns the verdict on a member.
+func (h History) Of(name string) Verdict { return h.tracks[name].Verdict }
+
+// Urgency says whether a round is due.
+type Urgency uint8
+
+// The degrees of urgency.
+const (
+	NotDue  Urgency = iota
+	Routine         // it may wait if many clusters are due at once
+	Urgent
+)
+
+// Due says whether a round should follow now. The probes have no samples yet.
+func (h History) Due(now time.Time, probes []Probe) Urgency {
+	since := now.Sub(h.at).Abs()
+	switch {
+	case since < shortestInterval:
+		return NotDue
+	case h.needsMore, h.has(track.isTroubled), slices.ContainsFunc(probes, Probe.isSuspect):
+		return Urgent
+	case since >= restInterval, hasSlowRead(probes):
+		return Routine
+	}
+	return NotDue
+}
+
+// IsOpen reports whether the next round should follow within Interval, because a step may depend on it.
+func (h History) IsOpen() bool {
+	return h.needsMore || h.has(func(t track) bool { return t.stuckFor > 0 || t.OutlierFor > 0 && t.OutlierFor < StaysSlow })
+}
+
+func (h History) has(is func(track) bool) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(h.tracks)), is)
+}
+
+func (t track) isTroubled() bool {
+	return t.Stuck != "" || t.Slow != "" || t.stuckFor > 0 || t.slowFor > 0
+}
+
+func hasSlowRead(probes []Probe) bool {
+	return slices.ContainsFunc(probes, func(p Probe) bool { return p.Serves && p.ReadTook >= slowRead })
+}
+
+// WithoutQuorum returns h for a cluster in which no quorum serves. No member is to blame then, so all evidence begins anew.
+func (h History) WithoutQuorum() History {
+	verdicts := map[string]Verdict{}
+	for name, t := range h.tracks {
+		verdicts[name] = Verdict{Slow: t.Slow, Delays: t.Delays}
+	}
+	return Resume(verdicts)
+}
+
+// Next returns h after a round in which a quorum has served.
+func (h History) Next(now time.Time, probes []Probe) History {
+	r := round{span: now.Sub(h.at).Abs()}
+	for _, p := range probes {
+		r.voters = append(r.voters, newReading(p, h.tracks[p.Name], probes))
+	}
+	next := History{at: now, tracks: map[string]track{}, needsMore: hasSlowRead(probes) && r.span > 4*Interval}
+	for _, v := range r.voters {
+		t := h.tracks[v.Name]
+		t.judgeService(r, v)
+		t.judgeSpeed(r, v)
+		t.noteDelays(r, v)
+		t.last, t.trips = v.Sample.about(probes), v.trips
+		next.tracks[v.Name] = t
+	}
+	return next
+}
+
+// round is what all voters have done since the round before.
+type round struct {
+	span   time.Duration
+	voters []reading
+}
+
+func (r round) weight() time.Duration { return min(r.span, Interval) }
+
+// countOthers counts the voters other than v that pass a test.
+func (r round) countOthers(v reading, is func(reading) bool) (n int) {
+	for _, other := range r.voters {
+		if other.Name != v.Name && is(other) {
+			n++
+		}
+	}
+	return n
+}
+
+// reading is a probe, with the sample of the round before.
+type reading struct {
+	Probe
+	before *Sample // nil unless both samples are of the same process
+	trips  map[uint64]time.Duration
+}
+
+func newReading(p Probe, t track, all []Probe) reading {
+	v := reading{Probe: p}
+	if !p.Sample.continues(t.last) {
+		return v
+	}
+	v.before, v.trips = t.last, map[uint64]time.Duration{}
+	for _, to := range all {
+		if to.Name == p.Name {
+			continue
+		}
+		v.trips[to.ID] = t.trips[to.ID]
+		trips := work{p.Sample.Trips[to.ID] - v.before.Trips[to.ID], p.Sample.TripTime[to.ID] - v.before.TripTime[to.ID]}
+		if trips.count > 0 {
+			v.trips[to.ID] = trips.mean()
+		}
+	}
+	return v
+}

@@ -1,0 +1,270 @@
+package fitness
+
+import (
+	"maps"
+	"testing"
+	"time"
+)
+
+// voter is a member whose counters follow from how it behaves.
+type voter struct {
+	Probe
+	counted Sample
+
+	syncTime, tripTime time.Duration
+	syncs, entries     uint64 // in each round
+	isUnheard, isLate  bool
+	hasNoMetrics       bool
+}
+
+// cluster plays rounds. Its voter a leads.
+type cluster struct {
+	History
+	now     time.Time
+	a, b, c *voter
+}
+
+func newCluster() *cluster {
+	c := &cluster{now: time.Unix(1_800_000_000, 0)}
+	for i, v := range []**voter{&c.a, &c.b, &c.c} {
+		*v = &voter{
+			Probe: Probe{Name: string(rune('a' + i)), ID: uint64(i + 1), Serves: true, Answers: true, ReadTook: time.Millisecond},
+			counted: Sample{
+				HasLeader: true, Received: map[uint64]uint64{}, Trips: map[uint64]uint64{}, TripTime: map[uint64]time.Duration{},
+			},
+			syncTime: 2 * time.Millisecond, tripTime: time.Millisecond, syncs: 100, entries: 100,
+		}
+	}
+	c.a.Leads = true
+	c.play(2 * Interval)
+	return c
+}
+
+func (c *cluster) voters() []*voter { return []*voter{c.a, c.b, c.c} }
+
+// play lets time pass, with a round in each Interval.
+func (c *cluster) play(span time.Duration) {
+	for range span / Interval {
+		c.now = c.now.Add(Interval)
+		c.History = c.Next(c.now, c.probes())
+	}
+}
+
+func (c *cluster) probes() (probes []Probe) {
+	for _, v := range c.voters() {
+		p := v.Probe
+		if sample := v.work(c.voters()); !v.hasNoMetrics {
+			p.Sample = &sample
+		}
+		probes = append(probes, p)
+	}
+	return probes
+}
+
+func (v *voter) work(peers []*voter) Sample {
+	s := &v.counted
+	s.Received, s.Trips, s.TripTime = maps.Clone(s.Received), maps.Clone(s.Trips), maps.Clone(s.TripTime)
+	s.Logged += v.entries
+	s.Applied += v.entries
+	s.Syncs += v.syncs
+	s.SyncTime += time.Duration(v.syncs) * v.syncTime
+	if v.isLate {
+		s.LateReads++
+	}
+	for _, peer := range peers {
+		s.Trips[peer.ID]++
+		s.TripTime[peer.ID] += max(v.tripTime, peer.tripTime)
+		if !peer.isUnheard {
+			s.Received[peer.ID]++
+		}
+	}
+	return *s
+}
+
+func TestOnlyEvidenceFromRaftMakesAFailingMemberStuck(t *testing.T) {
+	for name, tc := range map[string]struct {
+		fault func(*cluster)
+		want  Cause
+	}{
+		"cut off":             {func(c *cluster) { c.b.counted.HasLeader = false }, NoLeader},
+		"its messages vanish": {func(c *cluster) { c.b.isUnheard = true }, Unheard},
+		"its log stands":      {func(c *cluster) { c.b.entries = 0 }, LogStands},
+		"it loses packets":    {func(c *cluster) { c.b.isLate = true }, LosesPackets},
+		"it hangs": {func(c *cluster) {
+			c.b.Answers, c.b.hasNoMetrics, c.b.isUnheard, c.b.Unready, c.b.WasReady = false, true, true, true, true
+		}, Hangs},
+
+		"its database is blocked, or only the operator loses packets": {func(*cluster) {}, ""},
+		"only the operator is cut off":                                {func(c *cluster) { c.b.Answers, c.b.hasNoMetrics = false, true }, ""},
+		"its node is off":                                             {func(c *cluster) { c.b.Answers, c.b.hasNoMetrics, c.b.isUnheard = false, true, true }, ""},
+		"it has never served":                                         {func(c *cluster) { c.b.Answers, c.b.Unready, c.b.counted.HasLeader = false, true, false }, ""},
+		"it is defragmented, or gets a snapshot":                      {func(c *cluster) { c.b.counted.Occupied, c.b.entries, c.b.isLate = true, 0, true }, ""},
+		"it catches up": {func(c *cluster) {
+			c.a.counted.Logged += 1e6
+			c.b.entries, c.b.isLate = 1000, true
+		}, ""},
+		"it applies a backlog": {func(c *cluster) {
+			c.a.counted.Applied += 1e6
+			c.b.entries, c.b.isLate = 1000, true
+		}, ""},
+		"the cluster is busy": {func(c *cluster) { c.b.isLate, c.b.entries, c.c.ReadTook = true, 0, time.Second }, ""},
+	} {
+		c := newCluster()
+		c.b.Serves = false
+		tc.fault(c)
+		if c.play(stuckAfter - Interval); c.Of("b").Stuck != "" {
+			t.Errorf("%s: the verdict comes too early", name)
+		}
+		c.play(10 * time.Minute)
+		if got := c.Of("b"); got.Stuck != tc.want || got.StuckNow != (tc.want != "") || c.Of("a").Stuck+c.Of("c").Stuck != "" {
+			t.Errorf("%s: got %+v, want %q", name, got, tc.want)
+		}
+	}
+}
+
+func stuckCluster(t *testing.T) *cluster {
+	t.Helper()
+	c := newCluster()
+	c.b.Serves, c.b.counted.HasLeader = false, false
+	if c.play(time.Minute); !c.Of("b").StuckNow {
+		t.Fatalf("got %+v", c.Of("b"))
+	}
+	return c
+}
+
+func TestLuckyReadsDoNotHideAMemberThatLosesPackets(t *testing.T) {
+	c := newCluster()
+	c.b.isLate = true
+	for round := range 40 {
+		c.b.Serves = round%4 == 0
+		if c.play(Interval); round > 12 && c.Of("b").Stuck != LosesPackets {
+			t.Fatalf("in round %d: %+v", round, c.Of("b"))
+		}
+	}
+}
+
+func TestAMemberStaysStuckAcrossARestartUntilItServes(t *testing.T) {
+	c := stuckCluster(t)
+	c.b.Answers, c.b.hasNoMetrics = false, true
+	if c.play(10 * time.Minute); c.Of("b").Stuck != NoLeader || c.Of("b").StuckNow {
+		t.Errorf("without a process: %+v", c.Of("b"))
+	}
+	c.b.hasNoMetrics, c.b.Unready, c.b.counted.Started = false, true, c.now
+	if c.play(Interval); !c.Of("b").StuckNow {
+		t.Errorf("with a process that has no leader either: %+v", c.Of("b"))
+	}
+	c.b.Serves, c.b.counted.HasLeader = true, true
+	if c.play(mostEvidence); c.Of("b") != (Verdict{}) || c.IsOpen() {
+		t.Errorf("after it has served: %+v", c.Of("b"))
+	}
+}
+
+func TestNoStepFollowsFromOldEvidence(t *testing.T) {
+	c := stuckCluster(t)
+	if got := c.WithoutQuorum().Of("b"); got != (Verdict{}) {
+		t.Errorf("without a quorum: %+v", got)
+	}
+	c.History = Resume(map[string]Verdict{"b": {Stuck: NoLeader}})
+	if c.play(stuckAfter - Interval); c.Of("b") != (Verdict{Stuck: NoLeader}) {
+		t.Errorf("after a start of the operator: %+v", c.Of("b"))
+	}
+}
+
+func TestOnlyAMemberThatIsFarSlowerThanAMajorityIsAnOutlier(t *testing.T) {
+	const slow = 300 * time.Millisecond
+	for name, tc := range map[string]struct {
+		fault     func(*cluster)
+		want      Cause
+		isOutlier bool
+	}{
+		"its disk":              {func(c *cluster) { c.a.syncTime = slow }, SlowDisk, true},
+		"its network":           {func(c *cluster) { c.a.tripTime = slow }, SlowNetwork, true},
+		"one more disk":         {func(c *cluster) { c.a.syncTime, c.b.syncTime = slow, slow }, SlowDisk, false},
+		"the others are close":  {func(c *cluster) { c.a.syncTime, c.b.syncTime = 60*time.Millisecond, 20*time.Millisecond }, SlowDisk, false},
+		"another member fails":  {func(c *cluster) { c.a.syncTime, c.b.Serves = slow, false }, SlowDisk, false},
+		"another one's network": {func(c *cluster) { c.b.tripTime = slow }, "", false},
+		"it is far away":        {func(c *cluster) { c.a.tripTime = 150 * time.Millisecond }, "", false},
+		"it is nearly idle":     {func(c *cluster) { c.a.syncTime, c.a.syncs = slow, 1 }, "", false},
+		"it sends a snapshot":   {func(c *cluster) { c.a.syncTime, c.a.counted.Scanning = slow, true }, "", false},
+		"it is defragmented":    {func(c *cluster) { c.a.syncTime, c.a.counted.Occupied = slow, true }, "", false},
+	} {
+		c := newCluster()
+		tc.fault(c)
+		if c.play(SlowAfter - Interval); c.Of("a").Slow != "" || c.IsOpen() != (tc.isOutlier || c.Of("b").OutlierFor > 0) {
+			t.Errorf("%s: too early, %+v; open: %t", name, c.Of("a"), c.IsOpen())
+		}
+		c.play(StaysSlow)
+		if got := c.Of("a"); got.Slow != tc.want || (got.OutlierFor >= StaysSlow) != tc.isOutlier || c.IsOpen() {
+			t.Errorf("%s: got %+v; open: %t", name, got, c.IsOpen())
+		}
+	}
+}
+
+func TestASlowMemberRecoversOnlyAfterItWasMeasuredAsFast(t *testing.T) {
+	c := newCluster()
+	c.b.syncTime = time.Second
+	c.play(StaysSlow)
+	c.b.syncTime, c.b.hasNoMetrics = time.Millisecond, true
+	c.play(2 * calmAfter)
+	c.b.hasNoMetrics = false
+	if c.play(calmAfter); c.Of("b").Slow != SlowDisk || c.Of("b").OutlierFor != 0 {
+		t.Errorf("got %+v", c.Of("b"))
+	}
+	if c.play(Interval); c.Of("b").Slow != "" {
+		t.Errorf("got %+v", c.Of("b"))
+	}
+}
+
+func TestDelaysShowTheLastMinutesAndRarelyChange(t *testing.T) {
+	c := newCluster()
+	c.play(24 * time.Hour)
+	c.b.syncTime = 30 * time.Millisecond
+	c.b.counted.Elections += 6
+	c.play(5 * time.Minute)
+	shown := c.Of("b").Delays
+	if shown.LogSync < 20*time.Millisecond || shown.Elections != 6 || c.Of("a").Delays != (Delays{}) {
+		t.Errorf("got %+v, and %+v for a fast member", shown, c.Of("a").Delays)
+	}
+	for round := range 100 {
+		c.b.syncTime = time.Duration(15+round%2*20) * time.Millisecond
+		if c.play(Interval); c.Of("b").Delays.LogSync != shown.LogSync {
+			t.Fatalf("%s becomes %s", shown.LogSync, c.Of("b").Delays.LogSync)
+		}
+	}
+	c.b.syncTime = time.Millisecond
+	if c.play(20 * time.Minute); c.Of("b").Delays != (Delays{}) {
+		t.Errorf("still %+v", c.Of("b").Delays)
+	}
+}
+
+func TestAClusterAtRestIsRarelyMeasured(t *testing.T) {
+	const pass = 30 * time.Second
+	for name, tc := range map[string]struct {
+		after time.Duration
+		probe Probe
+		want  Urgency
+	}{
+		"at rest":                   {pass, Probe{Serves: true}, NotDue},
+		"after a long time":         {restInterval, Probe{Serves: true}, Routine},
+		"a slow read":               {pass, Probe{Serves: true, ReadTook: slowRead}, Routine},
+		"a member starts":           {pass, Probe{Unready: true}, NotDue},
+		"a member fails":            {pass, Probe{Answers: true}, Urgent},
+		"the round has just passed": {time.Second, Probe{Answers: true}, NotDue},
+	} {
+		c := newCluster()
+		if got := c.Due(c.now.Add(tc.after), []Probe{tc.probe}); got != tc.want {
+			t.Errorf("%s: got %d, want %d", name, got, tc.want)
+		}
+	}
+}
+
+func TestASlowReadGetsOneMoreRound(t *testing.T) {
+	c := newCluster()
+	c.now = c.now.Add(time.Minute)
+	c.a.ReadTook = time.Second
+	for _, want := range []bool{true, false} {
+		if c.play(Interval); c.IsOpen() != want {
+			t.Errorf("another round follows: %t", !want)
+		}
+	}
+}

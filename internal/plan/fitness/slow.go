@@ -1,0 +1,117 @@
+package fitness
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/quorum"
+)
+
+// Why a member is slow.
+const (
+	SlowDisk    Cause = "SlowDisk"
+	SlowNetwork Cause = "SlowNetwork"
+)
+
+const (
+	// SlowAfter is how long a member has to be slow for that verdict.
+	SlowAfter = 20 * time.Second
+	// StaysSlow is how long a member has to be far slower than the others before that counts as lasting.
+	StaysSlow = time.Minute
+	// calmAfter is how long it has to be fast again until the verdict ends.
+	calmAfter = 2 * time.Minute
+
+	// slowSync is five times what etcd recommends for the slowest writes to the log.
+	slowSync = 50 * time.Millisecond
+	// slowTrip is more than a round trip across an ocean takes: a member may be far away on purpose.
+	slowTrip = 250 * time.Millisecond
+	// farSlower is the factor between an outlier and a majority of the voters.
+	farSlower = 5
+)
+
+// work is a number of operations, with their total time.
+type work struct {
+	count uint64
+	took  time.Duration
+}
+
+func (w work) mean() time.Duration {
+	if w.count == 0 || w.count > math.MaxInt32 { // no member does that much: its counter has gone back
+		return 0
+	}
+	return w.took / time.Duration(w.count)
+}
+
+// noticed is the mean, or 0 if the member was so idle that hardly a client has waited.
+func (w work) noticed() time.Duration {
+	const few = 10
+	if w.count < few && w.took < time.Second {
+		return 0
+	}
+	return w.mean()
+}
+
+func (v reading) syncs() work {
+	return work{v.Sample.Syncs - v.before.Syncs, v.Sample.SyncTime - v.before.SyncTime}
+}
+
+func (v reading) commits() work {
+	return work{v.Sample.Commits - v.before.Commits, v.Sample.CommitTime - v.before.CommitTime}
+}
+
+// roundTrip is the time to the nearest voter and back. Only a member whose own network is slow has no near one.
+func (v reading) roundTrip() time.Duration {
+	if len(v.trips) == 0 {
+		return 0
+	}
+	return slices.Min(slices.Collect(maps.Values(v.trips)))
+}
+
+// isTypical reports whether v was measured, and had no maintenance that slows a healthy disk.
+func (v reading) isTypical() bool {
+	return v.before != nil && !v.Sample.Occupied && !v.Sample.Scanning && !v.before.Occupied && !v.before.Scanning
+}
+
+// judgeSpeed counts for how long v has been slow, or fast again.
+func (t *track) judgeSpeed(r round, v reading) {
+	cause, isOutlier := r.whySlow(v)
+	t.slowFor = extendIf(cause != "", t.slowFor, r.weight())
+	t.OutlierFor = extendIf(isOutlier, t.OutlierFor, r.weight())
+	if v.isTypical() {
+		t.calmFor = extendIf(cause == "", t.calmFor, r.span)
+	}
+	switch {
+	case t.slowFor >= SlowAfter:
+		t.Slow = cause
+	case t.calmFor >= calmAfter:
+		t.Slow = ""
+	}
+}
+
+func extendIf(goesOn bool, streak, by time.Duration) time.Duration {
+	if !goesOn {
+		return 0
+	}
+	return streak + by
+}
+
+// whySlow returns why v was slow in this round, if it was, and whether a majority of the voters was far faster.
+func (r round) whySlow(v reading) (cause Cause, isOutlier bool) {
+	var delay func(reading) time.Duration
+	switch {
+	case !v.isTypical():
+		return "", false
+	case v.syncs().noticed() >= slowSync:
+		cause, delay = SlowDisk, func(o reading) time.Duration { return o.syncs().mean() }
+	case v.roundTrip() >= slowTrip:
+		cause, delay = SlowNetwork, reading.roundTrip
+	default:
+		return "", false
+	}
+	faster := r.countOthers(v, func(o reading) bool {
+		return o.Serves && o.before != nil && delay(o) > 0 && farSlower*delay(o) <= delay(v)
+	})
+	return cause, faster >= quorum.Size(len(r.voters))
+}

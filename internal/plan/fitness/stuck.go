@@ -1,0 +1,115 @@
+package fitness
+
+import (
+	"slices"
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/quorum"
+)
+
+// Why a member runs without serving.
+const (
+	NoLeader     Cause = "NoLeader"
+	Unheard      Cause = "Unheard"
+	LogStands    Cause = "LogStands"
+	LosesPackets Cause = "LosesPackets"
+	Hangs        Cause = "Hangs"
+)
+
+// Explain returns the cause in words, for a sentence about its member.
+func (c Cause) Explain() string {
+	return map[Cause]string{
+		NoLeader:     "it has no leader, so it is cut off from the others",
+		Unheard:      "the leader does not hear from it, so its disk hangs or its messages are lost",
+		LogStands:    "it stores no new entries, so its disk hangs or messages to it are lost",
+		LosesPackets: "the leader does not confirm its reads in time, so messages are lost or its disk stalls",
+		Hangs:        "it answers neither the operator nor the leader",
+		SlowDisk:     "a slow disk",
+		SlowNetwork:  "a slow network",
+	}[c]
+}
+
+const (
+	// stuckAfter is by how much the rounds that accuse a member have to outweigh the others. An election takes two seconds.
+	stuckAfter = 20 * time.Second
+	// mostEvidence limits that balance. So a member that loses packets stays stuck after a lucky round, and one that recovers does not.
+	mostEvidence = 30 * time.Second
+	// promptRead is how fast a majority has to answer before one member is blamed for being late. Otherwise the cluster is only busy.
+	promptRead = 200 * time.Millisecond
+)
+
+// judgeService weighs a round for or against v. A round in which its process is down, or cannot be measured, counts neither way.
+func (t *track) judgeService(r round, v reading) {
+	var cause Cause
+	if v.isSuspect() || t.Stuck != "" && !v.Serves {
+		cause = r.whyStuck(v)
+	}
+	switch {
+	case cause != "":
+		t.stuckFor = min(t.stuckFor+r.weight(), mostEvidence)
+	case v.Serves || v.before != nil:
+		t.stuckFor = max(t.stuckFor-r.span, 0)
+		if t.stuckFor == 0 {
+			t.Stuck = ""
+		}
+	case t.Stuck == "":
+		t.stuckFor = 0
+	}
+	t.StuckNow = cause != "" && t.stuckFor >= stuckAfter
+	if t.StuckNow && t.Stuck == "" {
+		t.Stuck = cause
+	}
+}
+
+// whyStuck returns what keeps v from serving, or "" if it may only be busy.
+//
+// A member whose database is blocked, by a hash or a large transaction, still takes part in raft: none of the causes applies to it.
+func (r round) whyStuck(v reading) Cause {
+	leader, isKnown := r.leader()
+	isUnheard := isKnown && leader.Sample.Received[v.ID] == leader.before.Received[v.ID]
+	switch {
+	case v.Sample == nil && v.Unready && isUnheard:
+		return Hangs
+	case v.Sample == nil, v.Sample.Occupied:
+		return ""
+	case !v.Sample.HasLeader:
+		return NoLeader
+	case isUnheard:
+		return Unheard
+	case isKnown:
+		return r.whyLate(v, leader)
+	}
+	return ""
+}
+
+// whyLate returns why v fails although it is in touch with the leader, or "" if it catches up or the cluster is busy.
+func (r round) whyLate(v, leader reading) Cause {
+	isPrompt := func(o reading) bool { return o.Serves && o.ReadTook < promptRead }
+	switch {
+	case v.before == nil, v.before.Occupied, v.catchesUpWith(leader), r.countOthers(v, isPrompt) < quorum.Size(len(r.voters)):
+		return ""
+	case v.Sample.Logged == v.before.Logged && v.Sample.Logged < leader.before.Logged:
+		return LogStands
+	case v.Sample.LateReads > v.before.LateReads:
+		return LosesPackets
+	}
+	return ""
+}
+
+// catchesUpWith reports whether v is more than a round behind the leader, and has come closer: in its log or in its database.
+func (v reading) catchesUpWith(leader reading) bool {
+	gains := func(index func(*Sample) uint64) bool {
+		isBehind := index(v.Sample) < index(leader.before)
+		return isBehind && index(v.Sample)-index(v.before) > index(leader.Sample)-index(leader.before)
+	}
+	return gains(func(s *Sample) uint64 { return s.Logged }) || gains(func(s *Sample) uint64 { return s.Applied })
+}
+
+// leader returns the reading of the leader, if that serves and has two samples.
+func (r round) leader() (reading, bool) {
+	i := slices.IndexFunc(r.voters, func(v reading) bool { return v.Leads && v.before != nil })
+	if i < 0 {
+		return reading{}, false
+	}
+	return r.voters[i], true
+}
