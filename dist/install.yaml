@@ -3863,6 +3863,21 @@ spec:
                     format: int64
                     type: integer
                 type: object
+              lastHandover:
+                description: LastHandover is the last attempt to take the lead from
+                  a slow member.
+                properties:
+                  from:
+                    description: From is the name of that member.
+                    type: string
+                  time:
+                    description: Time of the attempt.
+                    format: date-time
+                    type: string
+                required:
+                - from
+                - time
+                type: object
               lastOrdinal:
                 description: LastOrdinal is the highest member number that was assigned.
                   Numbers are never reused.
@@ -3944,6 +3959,31 @@ spec:
                         data.
                       pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                       x-kubernetes-int-or-string: true
+                    delays:
+                      description: Delays are set while a voter's disk or network
+                        takes longer than is recommended.
+                      properties:
+                        databaseMilliseconds:
+                          description: DatabaseMilliseconds is the time of a write
+                            to the database, from 25 on.
+                          format: int64
+                          type: integer
+                        elections:
+                          description: Elections counts the changes of the leader
+                            in about a quarter of an hour, from 5 on.
+                          format: int64
+                          type: integer
+                        logMilliseconds:
+                          description: LogMilliseconds is the time of a write to the
+                            log, from 10 on.
+                          format: int64
+                          type: integer
+                        networkMilliseconds:
+                          description: NetworkMilliseconds is the time to the nearest
+                            voter and back, from 50 on.
+                          format: int64
+                          type: integer
+                      type: object
                     healthy:
                       description: 'Healthy is true if the member has just answered
                         a linearizable read (a learner: any read).'
@@ -3963,6 +4003,22 @@ spec:
                     name:
                       description: Name of the member.
                       type: string
+                    notServing:
+                      description: NotServing is set while a voter runs without serving.
+                      properties:
+                        cause:
+                          description: Cause is NoLeader, Unheard, LogStands, LosesPackets
+                            or Hangs.
+                          type: string
+                        since:
+                          description: Since is when the operator found that. A restart
+                            of the member does not change it.
+                          format: date-time
+                          type: string
+                      required:
+                      - cause
+                      - since
+                      type: object
                     raftIndexLag:
                       description: RaftIndexLag is how many log entries the member
                         is behind the leader.
@@ -3974,6 +4030,10 @@ spec:
                       type: string
                     role:
                       description: Role is voter, learner or unlisted.
+                      type: string
+                    slow:
+                      description: Slow is SlowDisk or SlowNetwork while a voter is
+                        slow.
                       type: string
                     unhealthySince:
                       description: UnhealthySince is when a voter stopped being healthy.
@@ -4754,8 +4814,16 @@ spec:
                       description: GivenUp says why the operator gave up moving the
                         member to another node. The member then stays where it is.
                       type: string
+                    lastOrdinal:
+                      description: 'LastOrdinal is status.lastOrdinal at that time:
+                        the new member gets the next one.'
+                      format: int64
+                      type: integer
                     member:
                       description: Member is the name of the replaced member.
+                      type: string
+                    node:
+                      description: Node is where the member ran.
                       type: string
                     reason:
                       description: Reason is the failure that led to it, or why the
@@ -4944,6 +5012,31 @@ spec:
                       data.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
+                  delays:
+                    description: Delays are set while a voter's disk or network takes
+                      longer than is recommended.
+                    properties:
+                      databaseMilliseconds:
+                        description: DatabaseMilliseconds is the time of a write to
+                          the database, from 25 on.
+                        format: int64
+                        type: integer
+                      elections:
+                        description: Elections counts the changes of the leader in
+                          about a quarter of an hour, from 5 on.
+                        format: int64
+                        type: integer
+                      logMilliseconds:
+                        description: LogMilliseconds is the time of a write to the
+                          log, from 10 on.
+                        format: int64
+                        type: integer
+                      networkMilliseconds:
+                        description: NetworkMilliseconds is the time to the nearest
+                          voter and back, from 50 on.
+                        format: int64
+                        type: integer
+                    type: object
                   healthy:
                     description: 'Healthy is true if the member has just answered
                       a linearizable read (a learner: any read).'
@@ -4963,6 +5056,22 @@ spec:
                   name:
                     description: Name of the member.
                     type: string
+                  notServing:
+                    description: NotServing is set while a voter runs without serving.
+                    properties:
+                      cause:
+                        description: Cause is NoLeader, Unheard, LogStands, LosesPackets
+                          or Hangs.
+                        type: string
+                      since:
+                        description: Since is when the operator found that. A restart
+                          of the member does not change it.
+                        format: date-time
+                        type: string
+                    required:
+                    - cause
+                    - since
+                    type: object
                   raftIndexLag:
                     description: RaftIndexLag is how many log entries the member is
                       behind the leader.
@@ -4974,6 +5083,10 @@ spec:
                     type: string
                   role:
                     description: Role is voter, learner or unlisted.
+                    type: string
+                  slow:
+                    description: Slow is SlowDisk or SlowNetwork while a voter is
+                      slow.
                     type: string
                   unhealthySince:
                     description: UnhealthySince is when a voter stopped being healthy.
@@ -8917,6 +9030,23 @@ spec:
                   another operator keep their volumes, whose names differ.
                 maxLength: 253
                 type: string
+              clientsFreed:
+                description: ClientsFreed says when the operator has restarted the
+                  member, so that its clients connect to others.
+                properties:
+                  time:
+                    description: Time of the last one.
+                    format: date-time
+                    type: string
+                  times:
+                    description: Times counts those that followed each other within
+                      an hour.
+                    format: int32
+                    type: integer
+                required:
+                - time
+                - times
+                type: object
               clusterName:
                 description: ClusterName is the name of the EtcdCluster, in the same
                   namespace.
@@ -10387,6 +10517,22 @@ spec:
                 required:
                 - reached
                 - requested
+                type: object
+              withoutClients:
+                description: WithoutClients takes the member out of the client Service.
+                  It keeps its vote.
+                properties:
+                  reason:
+                    description: Reason is SlowDisk or SlowNetwork.
+                    minLength: 1
+                    type: string
+                  since:
+                    description: Since is when the operator decided that.
+                    format: date-time
+                    type: string
+                required:
+                - reason
+                - since
                 type: object
             required:
             - clusterName

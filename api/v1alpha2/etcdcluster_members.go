@@ -41,6 +41,15 @@ type MemberSummary struct {
 	// MissedSince is when both the operator and the leader lost contact with the member.
 	// +optional
 	MissedSince *metav1.Time `json:"missedSince,omitempty"`
+	// NotServing is set while a voter runs without serving.
+	// +optional
+	NotServing *NotServing `json:"notServing,omitempty"`
+	// Slow is SlowDisk or SlowNetwork while a voter is slow.
+	// +optional
+	Slow string `json:"slow,omitempty"`
+	// Delays are set while a voter's disk or network takes longer than is recommended.
+	// +optional
+	Delays *MemberDelays `json:"delays,omitempty"`
 	// DBSize is the size of the member's database on disk.
 	// +optional
 	DBSize *resource.Quantity `json:"dbSize,omitempty"`

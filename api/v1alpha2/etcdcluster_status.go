@@ -137,6 +137,10 @@ type EtcdClusterStatus struct {
 	// +optional
 	Replacements []ReplacementRecord `json:"replacements,omitempty"`
 
+	// LastHandover is the last attempt to take the lead from a slow member.
+	// +optional
+	LastHandover *Handover `json:"lastHandover,omitempty"`
+
 	// Consistency is the result of the last comparison of the members' data.
 	// +optional
 	Consistency *ConsistencyCheck `json:"consistency,omitempty"`
@@ -337,6 +341,12 @@ type ReplacementRecord struct {
 	Reason string `json:"reason"`
 	// Time is when the operator decided on the replacement.
 	Time metav1.Time `json:"time"`
+	// Node is where the member ran.
+	// +optional
+	Node string `json:"node,omitempty"`
+	// LastOrdinal is status.lastOrdinal at that time: the new member gets the next one.
+	// +optional
+	LastOrdinal int64 `json:"lastOrdinal,omitempty"`
 	// GivenUp says why the operator gave up moving the member to another node. The member then stays where it is.
 	// +optional
 	GivenUp string `json:"givenUp,omitempty"`

@@ -185,6 +185,13 @@ type EtcdMemberSpec struct {
 	// +optional
 	Dormant bool `json:"dormant,omitempty"`
 
+	// WithoutClients takes the member out of the client Service. It keeps its vote.
+	// +optional
+	WithoutClients *WithoutClients `json:"withoutClients,omitempty"`
+	// ClientsFreed says when the operator has restarted the member, so that its clients connect to others.
+	// +optional
+	ClientsFreed *ClientsFreed `json:"clientsFreed,omitempty"`
+
 	// Removal is set when the member has to leave the cluster permanently.
 	// +optional
 	Removal *MemberRemoval `json:"removal,omitempty"`

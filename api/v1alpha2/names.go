@@ -12,6 +12,8 @@ const (
 	LabelOrdinal = "etcd-operator.cozystack.io/ordinal"
 	// LabelRole on the Pod of a member is RoleVoter or RoleLearner. The client Service uses it to select voters.
 	LabelRole = "etcd-operator.cozystack.io/role"
+	// LabelTakesClients on the Pod of a member is "false" while the operator keeps clients away from it, and otherwise "true".
+	LabelTakesClients = "etcd-operator.cozystack.io/takes-clients"
 
 	// RoleVoter marks the Pod of a member that votes, once the operator has recorded its member ID and its volume.
 	RoleVoter = "voter"
@@ -112,6 +114,8 @@ const (
 	ConditionRollingOut = "RollingOut"
 	// ConditionSpareReady is True when the spare could take the place of a lost voter at once. It needs memberReplacement.spare.
 	ConditionSpareReady = "SpareReady"
+	// ConditionMembersSlow is present while the disk or the network of a member is slow. It names the worst member.
+	ConditionMembersSlow = "MembersSlow"
 	// ConditionEvenSize is True when spec.replicas is even and above 0. Such a cluster tolerates no more failures than one
 	// with one member less.
 	ConditionEvenSize = "EvenSize"
@@ -241,6 +245,8 @@ const (
 	FailureNodeDown = "NodeDown"
 	// FailureUnreachable: etcd runs, but neither the operator nor the other members can reach it.
 	FailureUnreachable = "Unreachable"
+	// FailureNotServing: etcd runs, but fails the requests of its clients while a quorum serves without it.
+	FailureNotServing = "NotServing"
 	// FailureCrashing: etcd ends repeatedly for another reason.
 	FailureCrashing = "Crashing"
 	// FailureDiskFull: the volume is full.

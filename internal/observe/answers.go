@@ -213,10 +213,11 @@ func (o *Observer) queryTarget(ctx context.Context, s *State, m *Member, target 
 		ctx, cancel = context.WithTimeout(ctx, leaderlessTimeout)
 		defer cancel()
 	}
+	began := o.Now()
 	if a.Err = read(ctx); errors.Is(a.Err, etcd.ErrAuthChanged) {
 		a.Err = nil // users or roles changed at that moment; etcd checks that only after a quorum has confirmed the read
 	}
-	a.Healthy = a.Err == nil
+	a.Healthy, a.ReadTook = a.Err == nil, o.Now().Sub(began)
 	return a
 }
 

@@ -45,6 +45,9 @@ func BuildCluster(s *State, now time.Time) plan.Cluster {
 		Copies:      s.remainingCopies(),
 		Autoscaling: s.buildAutoscaling(now),
 
+		Measuring:    s.fitness.IsOpen(),
+		LastHandover: s.lastHandover(now),
+
 		OrdinalsRecorded: s.Cluster.Status.LastOrdinal >= s.LastOrdinal,
 		SinceLastStep:    timeSince(lastStepTime(s.Cluster), now),
 		ProgressDeadline: progressDeadline(s.Cluster),

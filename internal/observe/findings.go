@@ -93,6 +93,9 @@ func (s *State) findingsOf(m *Member, p *plan.Member, now time.Time) (all plan.F
 			SeenFor: min(s.unheardFor(m, now), runningFor(m.Pod, runningEtcdOf(m.Pod), now)),
 		}
 	}
+	if p.Stuck != "" && !p.Healthy() {
+		all.Rounds = plan.Finding{Reason: v1alpha2.FailureNotServing, Message: p.Stuck.Explain()}
+	}
 	return all
 }
 
@@ -183,6 +186,7 @@ func (s *State) setOtherRecords(m *Member, p *plan.Member) {
 func (s *State) setReplacementPolicy(c *plan.Cluster, now time.Time) {
 	policy := s.Cluster.Spec.MemberReplacement
 	c.ManualReplacement = policy.Mode == v1alpha2.ReplacementManual
+	c.NodeLossGrace = resource.NodeLossGracePeriod(s.Cluster)
 	c.MaxReplacementsPerHour = 5
 	if policy.MaxPerHour != nil {
 		c.MaxReplacementsPerHour = int(*policy.MaxPerHour)

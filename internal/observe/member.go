@@ -31,6 +31,7 @@ func (s *State) buildMember(a rolloutTarget, m *Member, now time.Time) plan.Memb
 		},
 		Process:  plan.Process{Down: runningEtcdOf(m.Pod) == nil, EndOverdueFor: endOverdueFor(m, now)},
 		Settings: plan.Settings{PodOutdated: m.Pod != nil && resource.IsStale(o, m.Pod), LacksCertificate: m.lacksCertificate},
+		Clients:  s.buildClients(m, now),
 		Storage:  plan.Storage{Defragmentation: buildDefragmentation(m, now)},
 	}
 	s.setMembership(m, &p)
@@ -41,6 +42,7 @@ func (s *State) buildMember(a rolloutTarget, m *Member, now time.Time) plan.Memb
 	if etcd := runningEtcdOf(m.Pod); etcd != nil && isSilent(&p) {
 		p.SilentFor = runningFor(m.Pod, etcd, now)
 	}
+	s.setFitness(m, &p, now)
 	s.setProblem(m, &p, now)
 	s.setOtherRecords(m, &p)
 	s.setInheritance(m, &p)

@@ -27,6 +27,8 @@ type Observer struct {
 	Recent *cache.Expiring
 	// Peers reads from which peers a member receives raft messages. It is nil if the members' metrics cannot be read.
 	Peers etcd.PeerReader
+	// Histories keeps what was measured through Peers. If it is nil, the verdicts on slow and stuck members come from the status.
+	Histories *Histories
 	// ReadFetch queries the container that fetches data, at the address of its Pod. It is nil if Pods cannot be reached.
 	ReadFetch func(ctx context.Context, ip string) (task.FetchState, error)
 	// ClientURL returns the URL where a member is reached.
@@ -86,6 +88,7 @@ func (o *Observer) observe(ctx context.Context, from, unwatched client.Reader, k
 	o.findMissingCertificates(ctx, s)
 	o.readCredentials(ctx, from, s)
 	o.queryMembers(ctx, s)
+	o.measure(ctx, s)
 	o.readSparePlaces(ctx, unwatched, s)
 	o.matchOutside(ctx, s)
 	o.readStandby(ctx, s)

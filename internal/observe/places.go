@@ -134,6 +134,7 @@ func (s *State) AvoidedPlaces() *v1alpha2.AvoidedPlaces {
 func (s *State) recentReplacements(now time.Time) (recent []plan.RecentReplacement) {
 	for _, r := range s.Cluster.Status.Replacements {
 		if known := Replacement(r, now); known.IsRecent() {
+			known.Node, known.HasSuccessor = r.Node, s.LastOrdinal > r.LastOrdinal
 			recent = append(recent, known)
 		}
 	}

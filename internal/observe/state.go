@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/fitness"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -103,6 +104,7 @@ type State struct {
 	QueriedAt  time.Time        // just before the members were queried
 	MemberList *etcd.MemberList // nil if no voter could be queried
 	join       joinState
+	fitness    fitness.History
 }
 
 // Member is one member with its Kubernetes objects, its answer and its entry in etcd's member list.
@@ -133,6 +135,8 @@ type Answer struct {
 	Status  *etcd.Status // nil if the member did not answer
 	Healthy bool         // it answered a linearizable read, or as a learner a serializable one
 	Err     error        // why Status is nil or Healthy is false
+
+	ReadTook time.Duration // of the read
 }
 
 // VolumeUID identifies the volume with the member's data. For a member in memory that is its Pod. It is empty if there
@@ -239,7 +243,7 @@ func (s *State) Desired(kind plan.ObjectKind) client.Object {
 	case plan.HeadlessService:
 		return resource.HeadlessService(s.Cluster)
 	case plan.ClientService:
-		return resource.ClientService(s.Cluster)
+		return s.clientService()
 	default:
 		if resource.IsJoining(s.Cluster) {
 			return resource.JoinBudget(s.Cluster, int32(max(s.wantedMembers(), len(s.Members))))

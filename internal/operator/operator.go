@@ -69,7 +69,7 @@ func newObserver(s Settings, a Surroundings) *observe.Observer {
 	observer := &observe.Observer{
 		Cached: a.Client, Live: a.Live, Recent: utilcache.NewExpiringWithClock(a.Clock), Now: a.Clock.Now,
 		Dialer: a.Dialer, Peers: a.Peers, Certificates: a.Certificates, Locator: a.Locator, ReadFetch: a.ReadFetch,
-		ClientURL: observe.ClientURL, AllowCustomization: s.AllowCustomization,
+		Histories: observe.NewHistories(a.Clock), ClientURL: observe.ClientURL, AllowCustomization: s.AllowCustomization,
 	}
 	if s.CanWatchNodes() {
 		observer.Global = a.Client

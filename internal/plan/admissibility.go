@@ -133,6 +133,7 @@ var ReplacementInvariants = []Invariant{
 		"If the member is a learner, or its environment may be at fault, no other failed member was replaced within a minute.",
 		withinPace,
 	},
+	{"OneStuckAnHour", "If the member is `NotServing`, no other one was replaced for that within an hour.", oneStuckAnHour},
 }
 
 func memberListKnown(c Cluster, _ Member) string {

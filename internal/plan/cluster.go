@@ -46,10 +46,14 @@ type Cluster struct {
 
 	ManualReplacement      bool                // spec.memberReplacement.mode is Manual: voters are replaced only on request
 	MaxReplacementsPerHour int                 // how many replacements may begin within an hour
+	NodeLossGrace          time.Duration       // spec.memberReplacement.nodeLossGracePeriodSeconds
 	RecentReplacements     []RecentReplacement // replacements that were recorded within the last hour, and moves that were given up
 	NoTurn                 map[Turn]string     // the lines in which other clusters come first, and why
 	FreePlaces             []Place             // nodes that could take a new member; only known if a member may have to move
 	DBSize                 int64               // size of the largest database, in bytes
+
+	Measuring    bool // a member may be slow or stuck, and the next measurement tells more
+	LastHandover Handover
 
 	TrustUnknown     bool // spec.tls asks for certificates, and the CAs that the first members have to trust are not known yet
 	RootUnprepared   bool // the first members have to start with authentication on, and root's credentials are not recorded yet
@@ -200,6 +204,8 @@ type RecentReplacement struct {
 	Member, Reason string
 	Ago            time.Duration
 	GivenUp        string // why the member stays; empty if it is replaced
+	Node           string // where the member ran
+	HasSuccessor   bool   // a member has been created since
 }
 
 // SetAsideVolume is a volume that was taken out of use.

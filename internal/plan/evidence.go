@@ -30,6 +30,8 @@ type Evidence struct {
 	ByNode bool
 	// Times is how many times in a row etcd has to exit for this reason before the member is replaced, unless one exit is proof.
 	Times int
+	// RestartFirst means that the member is replaced only if a restart has not helped. stuck.go decides that.
+	RestartFirst bool
 	// Compared means that a comparison of the data has to find, after the failure, that a majority of the voters agrees.
 	Compared bool
 	// Unheard means that the member is replaced only if the leader cannot reach it either.
@@ -102,6 +104,10 @@ var EvidenceClasses = []Evidence{
 	{
 		Reason: "Unreachable", Remedy: Replace, External: true, ByNode: true, Unheard: true, MaybeEnvironment: true,
 		Doc: "etcd runs, but neither the operator nor the leader can reach it.",
+	},
+	{
+		Reason: reasonNotServing, Remedy: Replace, ByNode: true, RestartFirst: true, WhileServing: true, MaybeEnvironment: true,
+		Doc: "etcd runs and has had clients, but fails their requests while a quorum serves: it is cut off, loses packets, or its disk hangs.",
 	},
 	{
 		Reason: "Crashing", Remedy: Replace, Definite: true, Grace: 5 * time.Minute, Times: 5, MaybeEnvironment: true,
@@ -194,6 +200,8 @@ func Judge(f Finding) Judgement {
 		grace = f.ByNode
 	}
 	switch {
+	case j.Class.RestartFirst:
+		j.AwaitsFirst = "is replaced if a restart does not help"
 	case f.Times < j.Class.Times && !f.Proven:
 		j.AwaitsFirst = fmt.Sprintf("is replaced if this happens %d times in a row", j.Class.Times)
 	case j.Class.Unheard && !f.Unheard:
@@ -214,12 +222,13 @@ type Findings struct {
 	Record     Finding // the member controller has recorded a failure
 	Volume     Finding // its volume is being deleted, or none is known
 	Leader     Finding // neither the operator nor the leader hears it
+	Rounds     Finding // measurements show that it is stuck
 }
 
 // WithFindings returns m with the consequences of its strongest finding. A recorded failure explains why the leader does not hear a
 // member, so it wins: a full disk must not lead to a replacement as Unreachable.
 func (m Member) WithFindings(all Findings) Member {
-	f := cmp.Or(all.Comparison, all.Record, all.Volume, all.Leader)
+	f := cmp.Or(all.Comparison, all.Record, all.Volume, all.Leader, all.Rounds)
 	j := Judge(f)
 	if f.Reason == "" || m.RemovalConfirmed() || isAnswering(m) && !j.Class.WhileServing {
 		return m

@@ -73,9 +73,10 @@ func removeMember(c Cluster, m Member) (Decision, bool) {
 const settleTimeout = 30 * time.Second
 
 // NextLeader finds the member that leads after m: a healthy voter that stays, preferably a settled one, otherwise any healthy voter.
+// A slow one leads only if no fast one stays.
 func NextLeader(c Cluster, m Member) (Member, bool) {
 	isSettled := func(o Member) bool { return isStaying(o) && !isSettling(o) }
-	return healthyVoterExcept(c, m, isSettled, isStaying, func(Member) bool { return true })
+	return healthyVoterExcept(c, m, andFast(isSettled), andFast(isStaying), isSettled, isStaying, func(Member) bool { return true })
 }
 
 // healthyVoterExcept finds a healthy voter other than m. It tries the filters in kinds in order, and uses the first that any voter passes.

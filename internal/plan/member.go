@@ -1,6 +1,10 @@
 package plan
 
-import "time"
+import (
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/plan/fitness"
+)
 
 // Member is one member, combined from its EtcdMember, its Pod, its volume, its answers and its entry in etcd's member list.
 type Member struct {
@@ -22,6 +26,8 @@ type Member struct {
 	Inheritance
 	Process
 	Silence
+	Fitness
+	Clients
 	Placement
 	Settings
 	PeerURLs
@@ -65,6 +71,12 @@ type Process struct {
 
 // WasReady reports whether the present process has made its Pod ready before. If it is silent now, it hangs.
 func (p Process) WasReady() bool { return p.UnreadyFor > 0 && p.UpFor > p.UnreadyFor+time.Second }
+
+// Fitness says whether a voter is slow or stuck.
+type Fitness struct {
+	fitness.Verdict
+	StuckFor time.Duration // since the status records that it is stuck
+}
 
 // Placement says where a member runs, and whether it stays there.
 type Placement struct {

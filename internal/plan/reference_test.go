@@ -183,6 +183,9 @@ func remedyText(class Evidence) string {
 	if class.ByNode {
 		when = append(when, "after `nodeLossGracePeriodSeconds`")
 	}
+	if class.RestartFirst {
+		when = append(when, "if a restart has not helped")
+	}
 	if class.Compared {
 		when = append(when, "once the others are found to hold the same data")
 	}

@@ -103,7 +103,7 @@ func reconnectLearner(c Cluster) (Decision, bool) {
 	trustsNewCA := func(m Member) bool { return !m.Urgent && !m.PodOutdated && isStaying(m) }
 	leader, hasLeader := c.firstMember(isLeader)
 	learner, waits := c.firstMember(func(m Member) bool { return isLearner(m) && !m.Down && !m.CaughtUp })
-	to, ok := healthyVoterExcept(c, leader, trustsNewCA)
+	to, ok := healthyVoterExcept(c, leader, andFast(trustsNewCA), trustsNewCA)
 	if !hasLeader || !waits || !ok || trustsNewCA(leader) {
 		return noDecision()
 	}
@@ -198,7 +198,7 @@ func rollMembers(c Cluster) (Decision, bool) {
 
 // leaderDuringRoll finds the member that leads while m restarts: preferably one that does not need a restart itself.
 func leaderDuringRoll(c Cluster, m Member) (Member, bool) {
-	if to, ok := healthyVoterExcept(c, m, func(o Member) bool { return isStaying(o) && !c.needsRoll(o) }); ok {
+	if to, ok := healthyVoterExcept(c, m, func(o Member) bool { return isStaying(o) && isFast(o) && !c.needsRoll(o) }); ok {
 		return to, true
 	}
 	return NextLeader(c, m)

@@ -76,6 +76,8 @@ var recordRules = []rule{
 }
 
 var urgentRules = []rule{
+	{name: "return-clients", decide: returnClients, does: records, mayFail: true,
+		doc: "A slow member gets clients again when it has recovered, or when less than a majority of the voters would take them."},
 	{name: "add-memory", decide: addMemory, does: room, interrupts: Restart, mayFail: true, join: alsoInJoin,
 		doc: "A member that was killed or hangs gets the memory that the spec or an autoscaler asks for. No rollback takes it away."},
 	{name: "unmark-memory", decide: alsoForSpares(unmarkMemory), does: records, mayFail: true, join: alsoInJoin,
@@ -122,6 +124,10 @@ var urgentRules = []rule{
 var repairRules = []rule{
 	{name: "readdress", decide: updatePeerURLs, does: repairs, join: alsoInJoin,
 		doc: "If etcd lists a voter under a wrong peer URL, the list is corrected to the URL where the voter listens."},
+	{name: "restart-stuck", decide: restartStuck, does: repairs, interrupts: Restart, mayFail: true,
+		doc: "A voter that runs without serving is restarted once, so that its clients connect to the others."},
+	{name: "relieve-leader", decide: relieveLeader, does: repairs, mayFail: true,
+		doc: "A leader that is far slower than a majority of the voters hands over to a fast one."},
 	{name: "stranger", decide: removeUnknownMember, does: repairs, holds: memberWork, join: alsoInJoin,
 		doc: "If etcd lists a member without an EtcdMember, no member changes until it is removed. The operator removes it only if it " +
 			"once added it, its volume is gone, and so is the Pod of a voter."},
@@ -201,6 +207,8 @@ var waitingRules = []rule{
 }
 
 var changeRules = []rule{
+	{name: "relieve-follower", decide: relieveFollower, does: upkeep, interrupts: Restart, mayFail: true,
+		doc: "A follower that stays far slower than a majority leaves the client Service. Then it restarts, which closes its connections."},
 	{name: "downgrade", decide: runDowngrade, does: rollouts, holds: plannedWork,
 		doc: "For a downgrade, etcd prepares the data, then every member restarts with the older version, then etcd ends the downgrade."},
 	{name: "record-template", decide: recordTemplate, does: rollouts, holds: plannedWork,

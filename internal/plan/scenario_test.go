@@ -31,7 +31,8 @@ func TestScenarios(t *testing.T) {
 				d.Fatalf(t, "%s", why)
 			}
 			return fmt.Sprintf("%s %s: %s\n%s\n", got.Rule, got.Status, describe(got.Step), got.Reason+": "+got.Message) +
-				describeRecovering(c, got) + describeNewMember(c, got) + describeGrowth(c) + describeJoin(c) + describeSpare(c, got, d)
+				describeRecovering(c, got) + describeNewMember(c, got) + describeGrowth(c) + describeJoin(c) + describeSpare(c, got, d) +
+				describeFitness(c, got)
 		})
 	})
 }
@@ -49,7 +50,7 @@ func parseCluster(t *testing.T, d *datadriven.TestData) Cluster {
 	t.Helper()
 	c := Cluster{
 		Want: 3, ClusterID: 0xc1, Listed: true, OrdinalsRecorded: true, ProgressDeadline: 10 * time.Minute, MaxReplacementsPerHour: 5,
-		KeepSetAsideFor: 24 * time.Hour, Activities: Activities{SnapshotRunning: No},
+		KeepSetAsideFor: 24 * time.Hour, NodeLossGrace: 5 * time.Minute, Activities: Activities{SnapshotRunning: No},
 	}
 	for _, a := range d.CmdArgs {
 		parseArg(t, d, &c, a)
@@ -74,7 +75,7 @@ func parseCluster(t *testing.T, d *datadriven.TestData) Cluster {
 
 func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.CmdArg) {
 	t.Helper()
-	if parseRecovery(t, d, c, a) || parseHealing(t, d, c, a) || parseStartupCheck(t, d, c, a) || c.parseSpare(a) ||
+	if parseRecovery(t, d, c, a) || parseHealing(t, d, c, a) || parseStartupCheck(t, d, c, a) || c.parseSpare(a) || c.parseFitness(a) ||
 		c.parseVersions(a) || c.parseMoves(a) || c.parseOrigin(a) || c.parseAutoscaling(a) || c.parseGrowth(a) || c.parseJoin(a) {
 		return
 	}
@@ -461,6 +462,9 @@ func parseMember(t *testing.T, d *datadriven.TestData, i int, line string) Membe
 			continue
 		}
 		set, ok := words[w]
+		if !ok {
+			set, ok = fitnessWords[w]
+		}
 		if !ok {
 			set = lookUp(t, d, spareWords, w)
 		}

@@ -55,6 +55,14 @@ type (
 	Promote struct{ Member Ref }
 	// MoveLeader moves leadership from a member that is about to stop to another one.
 	MoveLeader struct{ From, To Ref }
+	// RelieveLeader does the same for a slow member, and first records the attempt in status.
+	RelieveLeader struct{ From, To Ref }
+	// WithholdClients records in an EtcdMember that the client Service has to leave it out.
+	WithholdClients struct{ Name, Reason string }
+	// ReturnClients deletes that record.
+	ReturnClients struct{ Name string }
+	// FreeClients restarts a member with the settings that it has, so that its clients connect again.
+	FreeClients struct{ Name string }
 	// UpdatePeerURL changes the peer URL of a member in etcd's member list. The other members then connect to it there.
 	UpdatePeerURL struct {
 		Member Ref
@@ -217,6 +225,10 @@ func (AdmitMember) step()           {}
 func (Nudge) step()                 {}
 func (Promote) step()               {}
 func (MoveLeader) step()            {}
+func (RelieveLeader) step()         {}
+func (WithholdClients) step()       {}
+func (ReturnClients) step()         {}
+func (FreeClients) step()           {}
 func (UpdatePeerURL) step()         {}
 func (RecordReplacement) step()     {}
 func (GiveUpMove) step()            {}

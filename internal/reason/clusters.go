@@ -130,6 +130,16 @@ var clusters = []Reason{
 	},
 	{"RemovingStranger", "etcd lists a member without an EtcdMember and without a volume. The operator removes it.", ""},
 
+	// Members are slow, or run without serving.
+	{"SlowDisk", "Writes to the log of a member take 50 ms or more.",
+		"Look at the disk and the node of that member. `kubectl etcd top` shows the figures."},
+	{"SlowNetwork", "A member needs 250 ms or more to reach any other one and back.", "Look at the network of that member's node."},
+	{"RelievingLeader", "A fast member takes the lead from a slow one.", "See the condition `MembersSlow`."},
+	{"WithholdingClients", "A slow member leaves the client Service. It keeps its vote.", "See the condition `MembersSlow`."},
+	{"FreeingClients", "A member that is slow or does not serve restarts, so that its clients connect to the others.",
+		"Look for the cause that the message names."},
+	{"ReturningClients", "A member is in the client Service again.", ""},
+
 	// Members are replaced.
 	{"ReplacingMember", "A new member replaces one that is lost, or whose replacement was requested.", ""},
 	{"ReplacementRefused", "The lost member cannot be replaced safely now.", seeObstacle},

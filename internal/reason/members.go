@@ -4,8 +4,9 @@ package reason
 var members = []Reason{
 	// Conditions.
 	{"Serving", "The member serves clients.", ""},
-	{"NotServing", "etcd runs, but cannot answer reads that need a majority.",
-		"See the condition `Available` of the EtcdCluster. Usually too few members are healthy."},
+	{"NotServing", "etcd runs, but cannot answer reads that need a majority. If a majority serves without the member, the operator " +
+		"restarts it, and replaces it if that does not help.",
+		"See the conditions `Available` and `Ready` of the EtcdCluster. They name the cause."},
 	{"Starting", "The member is starting.", ""},
 	{"Dormant", "The cluster is paused, and the member's Pod is stopped.", ""},
 	{"Leaving", "The member is being removed.", ""},

@@ -84,6 +84,7 @@ type PodIntent struct {
 func Pod(m *v1alpha2.EtcdMember, in PodIntent) *corev1.Pod {
 	own := labelsOf(m)
 	own[v1alpha2.LabelRole] = roleLabelValue(m)
+	own[v1alpha2.LabelTakesClients] = clientsLabelValue(m)
 	pod := &corev1.Pod{
 		ObjectMeta: objectMeta(m.Namespace, m.Name, own, m.Spec.AdditionalMetadata),
 		Spec: corev1.PodSpec{

@@ -86,7 +86,10 @@ func (r *Reconciler) recordCluster(ctx context.Context, s *observe.State, step p
 }
 
 func (r *Reconciler) recordReplacement(ctx context.Context, s *observe.State, step plan.RecordReplacement) error {
-	record := v1alpha2.ReplacementRecord{Member: step.Name, Reason: step.Reason, Time: metav1.NewTime(r.Now())}
+	record := v1alpha2.ReplacementRecord{
+		Member: step.Name, Reason: step.Reason, Time: metav1.NewTime(r.Now()),
+		Node: s.Find(step.Name).Object.Status.NodeName, LastOrdinal: s.LastOrdinal,
+	}
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.Replacements = append(st.Replacements, record) })
 }
 

@@ -52,9 +52,10 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, observe
 // recordStepEvent records an Event for a step.
 func (r *Reconciler) recordStepEvent(c *v1alpha2.EtcdCluster, d plan.Decision) {
 	eventType := corev1.EventTypeNormal
-	_, withdrawn := d.Step.(plan.WithdrawRecommendation)
-	if _, failed := d.Step.(plan.RecordFailure); failed || withdrawn {
+	switch d.Step.(type) {
+	case plan.RecordFailure, plan.WithdrawRecommendation, plan.RelieveLeader, plan.WithholdClients, plan.FreeClients:
 		eventType = corev1.EventTypeWarning
+	default:
 	}
 	r.Recorder.Eventf(c, nil, eventType, d.Reason, plan.StepName(d.Step), "%s", d.Message)
 }
@@ -193,6 +194,9 @@ func correctFutureTimes(st *v1alpha2.EtcdClusterStatus, now metav1.Time) {
 	if st.Compaction != nil {
 		resource.ClampFuture(now, &st.Compaction.Time)
 	}
+	if st.LastHandover != nil {
+		resource.ClampFuture(now, &st.LastHandover.Time)
+	}
 	for i := range st.Replacements {
 		resource.ClampFuture(now, &st.Replacements[i].Time)
 	}
@@ -257,6 +261,8 @@ func setConditions(st *v1alpha2.EtcdClusterStatus, observed plan.Cluster, d plan
 	}
 	quota := plan.QuotaNearVolumeSize(observed.Space)
 	conditions.SetWhile(v1alpha2.ConditionQuotaNearVolumeSize, quota.Holds, quota.Reason, quota.Message)
+	slow := plan.MembersSlow(observed)
+	conditions.SetWhile(v1alpha2.ConditionMembersSlow, slow.Holds, slow.Reason, slow.Message)
 	ignored := observed.StartupCheck.Ignored
 	conditions.SetWhile(v1alpha2.ConditionCustomizationIgnored, ignored.Holds, ignored.Reason, ignored.Message)
 	growth := plan.VolumeGrowthBlocked(observed)

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -144,6 +146,13 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.Dormant = true })
 	case plan.ResumeMember:
 		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.Dormant = false })
+	case plan.WithholdClients:
+		without := &v1alpha2.WithoutClients{Reason: step.Reason, Since: metav1.NewTime(r.Now())}
+		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.WithoutClients = without })
+	case plan.ReturnClients:
+		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.WithoutClients = nil })
+	case plan.FreeClients:
+		return r.patchMember(ctx, s.Find(step.Name).Object, func(m *v1alpha2.EtcdMember) { resource.FreeClients(m, r.Now()) })
 	case plan.ExpandVolumeOf:
 		size := s.Target().Spec.Storage.Size
 		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.Storage.Size = size })
@@ -197,6 +206,8 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 		return updatePeerURL(ctx, s, step.Member, step.URL)
 	case plan.MoveLeader:
 		return moveLeader(ctx, s, step.From, step.To)
+	case plan.RelieveLeader:
+		return r.relieveLeader(ctx, s, step)
 	case plan.Remove:
 		return removeMember(ctx, s, step.Member.ID, step.Member.Name)
 	case plan.RemoveUnknownMember:

@@ -42,6 +42,7 @@ func memberSummary(
 	out.VolumeSize = volumeCapacity(m)
 	out.UnhealthySince = unhealthySince(p, before.UnhealthySince, now)
 	out.MissedSince = unheardSince(m, p, before.MissedSince, now)
+	setFitness(&out, p.Verdict, before, now)
 	if !p.Answered() {
 		return out
 	}

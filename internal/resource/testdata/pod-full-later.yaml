@@ -15,6 +15,7 @@ metadata:
     etcd-operator.cozystack.io/member: db-m5gq6
     etcd-operator.cozystack.io/ordinal: "1"
     etcd-operator.cozystack.io/role: voter
+    etcd-operator.cozystack.io/takes-clients: "true"
     team: storage
   name: db-m5gq6
   namespace: prod

@@ -14,6 +14,7 @@ metadata:
     etcd-operator.cozystack.io/member: db-x7k2p
     etcd-operator.cozystack.io/ordinal: ""
     etcd-operator.cozystack.io/role: voter
+    etcd-operator.cozystack.io/takes-clients: "true"
   name: db-x7k2p
   namespace: prod
   ownerReferences:

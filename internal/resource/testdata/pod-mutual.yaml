@@ -13,6 +13,7 @@ metadata:
     etcd-operator.cozystack.io/member: db-m5gq6
     etcd-operator.cozystack.io/ordinal: "1"
     etcd-operator.cozystack.io/role: learner
+    etcd-operator.cozystack.io/takes-clients: "true"
   name: db-m5gq6
   namespace: prod
   ownerReferences:

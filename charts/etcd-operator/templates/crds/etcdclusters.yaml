@@ -3818,6 +3818,21 @@ spec:
                     format: int64
                     type: integer
                 type: object
+              lastHandover:
+                description: LastHandover is the last attempt to take the lead from
+                  a slow member.
+                properties:
+                  from:
+                    description: From is the name of that member.
+                    type: string
+                  time:
+                    description: Time of the attempt.
+                    format: date-time
+                    type: string
+                required:
+                - from
+                - time
+                type: object
               lastOrdinal:
                 description: LastOrdinal is the highest member number that was assigned.
                   Numbers are never reused.
@@ -3899,6 +3914,31 @@ spec:
                         data.
                       pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                       x-kubernetes-int-or-string: true
+                    delays:
+                      description: Delays are set while a voter's disk or network
+                        takes longer than is recommended.
+                      properties:
+                        databaseMilliseconds:
+                          description: DatabaseMilliseconds is the time of a write
+                            to the database, from 25 on.
+                          format: int64
+                          type: integer
+                        elections:
+                          description: Elections counts the changes of the leader
+                            in about a quarter of an hour, from 5 on.
+                          format: int64
+                          type: integer
+                        logMilliseconds:
+                          description: LogMilliseconds is the time of a write to the
+                            log, from 10 on.
+                          format: int64
+                          type: integer
+                        networkMilliseconds:
+                          description: NetworkMilliseconds is the time to the nearest
+                            voter and back, from 50 on.
+                          format: int64
+                          type: integer
+                      type: object
                     healthy:
                       description: 'Healthy is true if the member has just answered
                         a linearizable read (a learner: any read).'
@@ -3918,6 +3958,22 @@ spec:
                     name:
                       description: Name of the member.
                       type: string
+                    notServing:
+                      description: NotServing is set while a voter runs without serving.
+                      properties:
+                        cause:
+                          description: Cause is NoLeader, Unheard, LogStands, LosesPackets
+                            or Hangs.
+                          type: string
+                        since:
+                          description: Since is when the operator found that. A restart
+                            of the member does not change it.
+                          format: date-time
+                          type: string
+                      required:
+                      - cause
+                      - since
+                      type: object
                     raftIndexLag:
                       description: RaftIndexLag is how many log entries the member
                         is behind the leader.
@@ -3929,6 +3985,10 @@ spec:
                       type: string
                     role:
                       description: Role is voter, learner or unlisted.
+                      type: string
+                    slow:
+                      description: Slow is SlowDisk or SlowNetwork while a voter is
+                        slow.
                       type: string
                     unhealthySince:
                       description: UnhealthySince is when a voter stopped being healthy.
@@ -4709,8 +4769,16 @@ spec:
                       description: GivenUp says why the operator gave up moving the
                         member to another node. The member then stays where it is.
                       type: string
+                    lastOrdinal:
+                      description: 'LastOrdinal is status.lastOrdinal at that time:
+                        the new member gets the next one.'
+                      format: int64
+                      type: integer
                     member:
                       description: Member is the name of the replaced member.
+                      type: string
+                    node:
+                      description: Node is where the member ran.
                       type: string
                     reason:
                       description: Reason is the failure that led to it, or why the
@@ -4899,6 +4967,31 @@ spec:
                       data.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
+                  delays:
+                    description: Delays are set while a voter's disk or network takes
+                      longer than is recommended.
+                    properties:
+                      databaseMilliseconds:
+                        description: DatabaseMilliseconds is the time of a write to
+                          the database, from 25 on.
+                        format: int64
+                        type: integer
+                      elections:
+                        description: Elections counts the changes of the leader in
+                          about a quarter of an hour, from 5 on.
+                        format: int64
+                        type: integer
+                      logMilliseconds:
+                        description: LogMilliseconds is the time of a write to the
+                          log, from 10 on.
+                        format: int64
+                        type: integer
+                      networkMilliseconds:
+                        description: NetworkMilliseconds is the time to the nearest
+                          voter and back, from 50 on.
+                        format: int64
+                        type: integer
+                    type: object
                   healthy:
                     description: 'Healthy is true if the member has just answered
                       a linearizable read (a learner: any read).'
@@ -4918,6 +5011,22 @@ spec:
                   name:
                     description: Name of the member.
                     type: string
+                  notServing:
+                    description: NotServing is set while a voter runs without serving.
+                    properties:
+                      cause:
+                        description: Cause is NoLeader, Unheard, LogStands, LosesPackets
+                          or Hangs.
+                        type: string
+                      since:
+                        description: Since is when the operator found that. A restart
+                          of the member does not change it.
+                        format: date-time
+                        type: string
+                    required:
+                    - cause
+                    - since
+                    type: object
                   raftIndexLag:
                     description: RaftIndexLag is how many log entries the member is
                       behind the leader.
@@ -4929,6 +5038,10 @@ spec:
                     type: string
                   role:
                     description: Role is voter, learner or unlisted.
+                    type: string
+                  slow:
+                    description: Slow is SlowDisk or SlowNetwork while a voter is
+                      slow.
                     type: string
                   unhealthySince:
                     description: UnhealthySince is when a voter stopped being healthy.

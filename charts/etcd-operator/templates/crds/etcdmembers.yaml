@@ -1034,6 +1034,23 @@ spec:
                   another operator keep their volumes, whose names differ.
                 maxLength: 253
                 type: string
+              clientsFreed:
+                description: ClientsFreed says when the operator has restarted the
+                  member, so that its clients connect to others.
+                properties:
+                  time:
+                    description: Time of the last one.
+                    format: date-time
+                    type: string
+                  times:
+                    description: Times counts those that followed each other within
+                      an hour.
+                    format: int32
+                    type: integer
+                required:
+                - time
+                - times
+                type: object
               clusterName:
                 description: ClusterName is the name of the EtcdCluster, in the same
                   namespace.
@@ -2504,6 +2521,22 @@ spec:
                 required:
                 - reached
                 - requested
+                type: object
+              withoutClients:
+                description: WithoutClients takes the member out of the client Service.
+                  It keeps its vote.
+                properties:
+                  reason:
+                    description: Reason is SlowDisk or SlowNetwork.
+                    minLength: 1
+                    type: string
+                  since:
+                    description: Since is when the operator decided that.
+                    format: date-time
+                    type: string
+                required:
+                - reason
+                - since
                 type: object
             required:
             - clusterName

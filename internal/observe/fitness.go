@@ -1,0 +1,159 @@
+package observe
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/sourcegraph/conc"
+	"golang.org/x/time/rate"
+	"k8s.io/apimachinery/pkg/util/cache"
+	"k8s.io/utils/clock"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/fitness"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+const (
+	// sampleTimeout limits the wait for the metrics of a member.
+	sampleTimeout = time.Second
+	// routineRounds is how many clusters are measured in a second without a suspicion. To a busy operator, all reads look slow.
+	routineRounds = 10
+	// historyLifetime is how long the measurements of a cluster outlast its last pass.
+	historyLifetime = 15 * time.Minute
+)
+
+// Histories keeps the recent measurements of all clusters.
+type Histories struct {
+	mu        sync.Mutex
+	byCluster *cache.Expiring
+	routine   *rate.Limiter
+}
+
+// keptHistory is the history of one cluster. Several controllers observe it at once, and one of them measures.
+type keptHistory struct {
+	measuring sync.Mutex
+	latest    atomic.Pointer[fitness.History]
+}
+
+// NewHistories returns Histories without measurements.
+func NewHistories(c clock.Clock) *Histories {
+	return &Histories{byCluster: cache.NewExpiringWithClock(c), routine: rate.NewLimiter(routineRounds, routineRounds)}
+}
+
+// of returns the history of a cluster. After a start of the operator, it goes on from the status.
+func (h *Histories) of(c *v1alpha2.EtcdCluster) *keptHistory {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	stored, _ := h.byCluster.Get(c.UID)
+	kept, found := stored.(*keptHistory)
+	if !found {
+		kept = &keptHistory{}
+		kept.latest.Store(new(recordedHistory(c)))
+	}
+	h.byCluster.Set(c.UID, kept, historyLifetime)
+	return kept
+}
+
+// measure reads the metrics of the voters if a round is due, and sets s.fitness. Without Histories, the verdicts are those of the status.
+func (o *Observer) measure(ctx context.Context, s *State) {
+	if o.Histories == nil || o.Peers == nil {
+		s.fitness = recordedHistory(s.Cluster)
+		return
+	}
+	kept := o.Histories.of(s.Cluster)
+	if kept.measuring.TryLock() {
+		defer kept.measuring.Unlock()
+		kept.latest.Store(new(o.nextHistory(ctx, s, *kept.latest.Load())))
+	}
+	s.fitness = *kept.latest.Load()
+}
+
+func (o *Observer) nextHistory(ctx context.Context, s *State, history fitness.History) fitness.History {
+	if s.MemberList == nil || s.Cluster.Status.ClusterID == "" || resource.IsJoining(s.Cluster) || s.isTakeOverOpen {
+		return history.WithoutQuorum()
+	}
+	now := o.Now()
+	voters, probes := s.probeVoters(now)
+	if due := history.Due(now, probes); due == fitness.NotDue || due == fitness.Routine && !o.Histories.routine.AllowN(now, 1) {
+		return history
+	}
+	ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
+	defer cancel()
+	var wg conc.WaitGroup
+	for i, m := range voters {
+		if p := &probes[i]; p.Answers || p.Unready { // the others are down or out of reach, and would delay the pass
+			wg.Go(func() {
+				if sample, err := o.Peers.Sample(ctx, MetricsPort(m.Object)); err == nil {
+					p.Sample = new(fitness.Sample(sample))
+				}
+			})
+		}
+	}
+	wg.Wait()
+	return history.Next(now, probes)
+}
+
+// probeVoters returns the voters, and how each has answered.
+func (s *State) probeVoters(now time.Time) (voters []*Member, probes []fitness.Probe) {
+	for _, m := range s.Members {
+		if m.Entry == nil || m.Entry.Learner {
+			continue
+		}
+		var p plan.Member
+		s.setMembership(m, &p)
+		s.setHealth(m, &p)
+		s.setTimes(m, &p, now)
+		probe := fitness.Probe{Name: m.Object.Name, ID: p.ID, Serves: p.Healthy(), Leads: p.Leader(), ReadTook: m.Answer.ReadTook}
+		if isRunning(m.Pod) && !m.Answer.leadsElsewhere() {
+			probe.Answers = p.Answered() || m.Answer.IsLoginUnanswered()
+			probe.Unready, probe.WasReady = !resource.EtcdStatus(m.Pod).Ready, p.WasReady()
+		}
+		voters, probes = append(voters, m), append(probes, probe)
+	}
+	return voters, probes
+}
+
+// leadsElsewhere reports whether another etcd has answered in place of the member. Its metrics would be that one's too.
+func (a Answer) leadsElsewhere() bool { return errors.Is(a.Err, errForeignEtcd) }
+
+// recordedHistory returns the verdicts that the status has.
+func recordedHistory(c *v1alpha2.EtcdCluster) fitness.History {
+	verdicts := map[string]fitness.Verdict{}
+	for _, m := range c.Status.Members {
+		v := fitness.Verdict{Slow: fitness.Cause(m.Slow)}
+		if m.NotServing != nil {
+			v.Stuck = fitness.Cause(m.NotServing.Cause)
+		}
+		if d := m.Delays; d != nil {
+			v.Delays = fitness.Delays{
+				LogSync:   time.Duration(d.LogMilliseconds) * time.Millisecond,
+				Commit:    time.Duration(d.DatabaseMilliseconds) * time.Millisecond,
+				RoundTrip: time.Duration(d.NetworkMilliseconds) * time.Millisecond,
+				Elections: int(d.Elections),
+			}
+		}
+		verdicts[m.Name] = v
+	}
+	return fitness.Resume(verdicts)
+}
+
+// setFitness sets the verdict on m, and for how long the status has had it as stuck.
+func (s *State) setFitness(m *Member, p *plan.Member, now time.Time) {
+	p.Verdict = s.fitness.Of(p.Name)
+	if recorded := s.summaryOf(m).NotServing; recorded != nil && p.Stuck != "" {
+		p.StuckFor = timeSince(recorded.Since.Time, now)
+	}
+}
+
+func (s *State) lastHandover(now time.Time) plan.Handover {
+	last := s.Cluster.Status.LastHandover
+	if last == nil {
+		return plan.Handover{}
+	}
+	return plan.Handover{From: last.From, Ago: timeSince(last.Time.Time, now)}
+}

@@ -1,0 +1,76 @@
+package plan
+
+import (
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/quorum"
+)
+
+// Clients says whether a member takes clients. This file has the one way to take them away, in two steps:
+//
+//  1. WithholdClients: the client Service leads no new connections to the member.
+//  2. FreeClients: the member restarts. Nothing else closes its open connections, and clients of a Service keep theirs.
+//
+// The member votes all the while. At most a minority is without clients, so every quorum has a member in the Service.
+type Clients struct {
+	Withheld     string        // why its EtcdMember says that it gets no clients; empty if it gets them
+	WithheldFor  time.Duration // since that was recorded
+	OutOfService bool          // the client Service does not select its Pod any more
+
+	Freed    int           // how often it was restarted to free its clients, with less than an hour in between
+	FreedAgo time.Duration // since the last time
+}
+
+// restartPatience is how long another voter may be away, as for a restart, before it counts as failed.
+const restartPatience = 30 * time.Second
+
+func isWithheld(m Member) bool { return m.Withheld != "" && isStaying(m) }
+
+// mayWithhold reports whether a majority of the voters takes clients without m.
+func mayWithhold(c Cluster, m Member) bool {
+	others := c.count(func(o Member) bool { return o.Name != m.Name && takesClients(o) })
+	return others >= quorum.Size(c.Voters())
+}
+
+func takesClients(m Member) bool { return isVoter(m) && isStaying(m) && m.Ready && !isWithheld(m) }
+
+// needsAllForClients reports whether so many voters have failed that none can be spared. A short absence does not count: clients would
+// settle on the member that they have just left. Only the Pods matter, because the operator may be the one that is cut off.
+func needsAllForClients(c Cluster) bool {
+	willTakeClients := func(m Member) bool {
+		isBrieflyAway := isVoter(m) && isStaying(m) && !isWithheld(m) && max(m.UnreadyFor, m.UnhealthyFor) < restartPatience
+		return takesClients(m) || isBrieflyAway
+	}
+	return c.count(takesClients) == 0 || c.count(willTakeClients) < quorum.Size(c.Voters())
+}
+
+// returnClients lets a member take clients again. It needs no quorum.
+func returnClients(c Cluster) (Decision, bool) {
+	for _, m := range c.membersThat(isWithheld) {
+		var why string
+		switch {
+		case needsAllForClients(c):
+			why = "too few other members take them"
+		case c.ManualReplacement:
+			why = "spec.memberReplacement.mode is Manual"
+		case m.Slow == "":
+			why = "it is not slow any more"
+		default:
+			continue
+		}
+		return takeStep(ReturnClients{m.Name}, "ReturningClients", m.Name+" gets clients again: "+why)
+	}
+	return noDecision()
+}
+
+// hasLingeringClients reports whether m has left the Service, but its process is older than that, and so may still have clients.
+func hasLingeringClients(m Member) bool {
+	return isWithheld(m) && m.OutOfService && m.UpFor > m.WithheldFor
+}
+
+// mayFreeClients reports whether the operator may restart m of its own accord. A restart must neither lose data, nor apply settings
+// that wait for a person.
+func mayFreeClients(c Cluster, m Member) bool {
+	isWithinBudget := m.Freed < c.MaxReplacementsPerHour || m.FreedAgo >= time.Hour
+	return isWithinBudget && !c.ManualReplacement && !m.CannotRestart && !m.LacksCertificate && !awaitsPodDeletion(m)
+}

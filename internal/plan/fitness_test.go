@@ -1,0 +1,69 @@
+package plan
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/cockroachdb/datadriven"
+
+	"github.com/cozystack/etcd-operator/internal/plan/fitness"
+)
+
+func (c *Cluster) parseFitness(a datadriven.CmdArg) bool {
+	switch a.Key {
+	case "handover": // from which member, and how long ago
+		c.LastHandover.From = a.Vals[0]
+		c.LastHandover.Ago, _ = time.ParseDuration(a.Vals[1])
+	case "replaced-stuck": // on which node, and "followed" if a member was created since
+		c.RecentReplacements = append(c.RecentReplacements, RecentReplacement{
+			Member: "x", Reason: reasonNotServing, Ago: 10 * time.Minute, Node: a.Vals[0], HasSuccessor: len(a.Vals) > 1,
+		})
+	default:
+		return false
+	}
+	return true
+}
+
+func stuckFor(d time.Duration) func(*Member) {
+	return func(m *Member) {
+		m.Health, m.Ready, m.UpFor = Answers, false, time.Hour
+		m.Stuck, m.StuckNow, m.StuckFor = fitness.NoLeader, true, d
+	}
+}
+
+func slowFor(d time.Duration) func(*Member) {
+	return func(m *Member) { m.Slow, m.OutlierFor, m.Delays.LogSync = fitness.SlowDisk, d, 60*time.Millisecond }
+}
+
+func freed(ago time.Duration) func(*Member) {
+	return func(m *Member) { m.Freed, m.FreedAgo, m.UpFor = 1, ago, ago }
+}
+
+// fitnessWords are the words for a member that is slow or stuck.
+var fitnessWords = map[string]func(*Member){
+	"just-stuck":    stuckFor(time.Second),
+	"stuck-2m":      stuckFor(2 * time.Minute),
+	"stuck-5m":      stuckFor(5 * time.Minute),
+	"excused":       func(m *Member) { m.StuckNow = false },
+	"freed-30s":     freed(30 * time.Second),
+	"freed-90s":     freed(90 * time.Second),
+	"freed-10m":     freed(10 * time.Minute),
+	"freed-5-times": func(m *Member) { m.Freed = 5 },
+	"slow":          slowFor(0),
+	"slowest":       func(m *Member) { m.Delays.LogSync = time.Second },
+	"outlier-20s":   slowFor(fitness.SlowAfter),
+	"outlier-1m":    slowFor(fitness.StaysSlow),
+	"withheld":      func(m *Member) { m.Withheld, m.WithheldFor = string(fitness.SlowDisk), time.Second },
+	"withheld-1h":   func(m *Member) { m.Withheld, m.WithheldFor = string(fitness.SlowDisk), time.Hour },
+	"left-out":      func(m *Member) { m.OutOfService = true },
+}
+
+func describeFitness(c Cluster, d Decision) (text string) {
+	if slow := MembersSlow(c); slow.Holds {
+		text = slow.Reason + ": " + slow.Message + "\n"
+	}
+	if _, ok := nodeOfStuck(c); ok && d.Step == Step(CreateMember{}) {
+		text += fmt.Sprintf("avoids %+v\n", PlacesToAvoid(c))
+	}
+	return text
+}

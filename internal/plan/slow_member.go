@@ -1,0 +1,94 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/plan/fitness"
+)
+
+const (
+	// handoverPace is the time between two handovers from different members. If the new leader is slow too, the lead itself may be the cause.
+	handoverPace = 15 * time.Minute
+	// handoverRetry applies if the same member leads again, or still. Writes wait during each attempt.
+	handoverRetry = 30 * time.Second
+)
+
+// Handover is the last attempt to take the lead from a slow member.
+type Handover struct {
+	From string // empty if there was none
+	Ago  time.Duration
+}
+
+func (h Handover) allowsNext(from Member) bool {
+	return h.From == "" || h.Ago >= handoverPace || h.From == from.Name && h.Ago >= handoverRetry
+}
+
+// isFast reports whether nothing speaks against m as the leader. Every write waits for the leader's disk and network.
+func isFast(m Member) bool { return m.Slow == "" && m.Stuck == "" && m.Withheld == "" }
+
+func andFast(is func(Member) bool) func(Member) bool {
+	return func(m Member) bool { return is(m) && isFast(m) }
+}
+
+// relieveLeader takes the lead from a member that is far slower than a majority.
+func relieveLeader(c Cluster) (Decision, bool) {
+	m, ok := c.firstMember(func(m Member) bool { return m.Leader() && m.OutlierFor >= fitness.SlowAfter })
+	if !ok || c.ManualReplacement || !c.LastHandover.allowsNext(m) {
+		return noDecision()
+	}
+	to, ok := NextLeader(c, m)
+	if !ok || !isFast(to) || !isStaying(to) || isSettling(to) {
+		return noDecision()
+	}
+	return askEtcd(RelieveLeader{m.Ref(), to.Ref()}, "RelievingLeader",
+		fmt.Sprintf("moving leadership from %[1]s to %[2]s, because %[1]s has %[3]s", m.Name, to.Name, m.Slow.Explain()))
+}
+
+// relieveFollower takes the clients from a follower that stays far slower than a majority: see Clients. This rule is reached only
+// while every member is healthy and ready.
+func relieveFollower(c Cluster) (Decision, bool) {
+	for _, m := range c.membersThat(func(m Member) bool { return m.OutlierFor >= fitness.StaysSlow && isStaying(m) && !m.Leader() }) {
+		switch {
+		case c.ManualReplacement || !mayWithhold(c, m):
+		case !isWithheld(m):
+			return takeStep(WithholdClients{m.Name, string(m.Slow)}, "WithholdingClients",
+				fmt.Sprintf("taking %s out of the client Service, because it has %s; it keeps its vote", m.Name, m.Slow.Explain()))
+		case hasLingeringClients(m) && mayRestartSlow(c, m):
+			return takeStep(FreeClients{m.Name}, "FreeingClients",
+				fmt.Sprintf("restarting %s, so that its clients connect to other members: it has %s", m.Name, m.Slow.Explain()))
+		}
+	}
+	return noDecision()
+}
+
+// mayRestartSlow is stricter than mayFreeClients, because m still votes. On a cordoned node, its next Pod might not start.
+func mayRestartSlow(c Cluster, m Member) bool {
+	wasRestarted := m.Freed > 0 && m.FreedAgo < time.Hour
+	othersSettled := c.count(func(o Member) bool { return o.Name != m.Name && isSettling(o) }) == 0
+	return mayFreeClients(c, m) && !wasRestarted && othersSettled && m.Cordoned != Yes
+}
+
+// MembersSlow reports the slow members, beginning with the worst.
+func MembersSlow(c Cluster) Verdict {
+	slow := c.membersThat(func(m Member) bool { return m.Slow != "" && isStaying(m) })
+	if len(slow) == 0 {
+		return Verdict{}
+	}
+	worst := slices.MaxFunc(slow, func(a, b Member) int {
+		return cmp.Compare(a.Delays.LogSync+a.Delays.RoundTrip, b.Delays.LogSync+b.Delays.RoundTrip)
+	})
+	message := fmt.Sprintf("%s has %s", worst.Name, worst.Slow.Explain())
+	if len(slow) > 1 {
+		message = fmt.Sprintf("%d of %d members are slow; the worst is %s, with %s", len(slow), len(c.Members), worst.Name, worst.Slow.Explain())
+	}
+	if out := c.membersThat(func(m Member) bool { return isWithheld(m) && m.OutOfService }); len(out) > 0 {
+		message += "; the client Service leaves out " + memberNames(out)
+	}
+	if c.ManualReplacement {
+		message += "; the operator only reports that, because spec.memberReplacement.mode is Manual"
+	}
+	return Verdict{true, string(worst.Slow), message}
+}

@@ -1,0 +1,109 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// reasonNotServing is the failure of a voter that runs, but is stuck: see package fitness. It is restarted once, and then replaced.
+const reasonNotServing = "NotServing"
+
+const (
+	// restartTrial is how long the new process of a stuck member gets to serve, and the old one to end after it was killed.
+	restartTrial = time.Minute
+	// relapseTime is how long after its restart a member may get stuck again for the restart to count as failed.
+	relapseTime = 2 * time.Minute
+)
+
+// isStuck reports whether the status records that m does not serve, and no other failure explains that. A process that hangs or is cut
+// off from its start is also Unreachable.
+func isStuck(m Member) bool {
+	isUnexplained := slices.Contains([]string{"", reasonNotServing, "Unreachable"}, m.LossReason)
+	return isVoter(m) && isStaying(m) && m.StuckFor > 0 && isUnexplained
+}
+
+// hasRestartAhead reports whether the stuck member m gets a restart before its replacement.
+func hasRestartAhead(c Cluster, m Member) bool {
+	wasRestarted := m.Freed > 0 && m.FreedAgo <= m.StuckFor+relapseTime
+	return !wasRestarted && mayFreeClients(c, m)
+}
+
+// restartStuck restarts a stuck member. That may repair it. In any case, its clients connect to the others.
+func restartStuck(c Cluster) (Decision, bool) {
+	m, ok := c.firstMember(func(m Member) bool {
+		isRunning := m.Presence == PodPresent && !m.Down && !isRestarting(m)
+		return isStuck(m) && m.StuckNow && !m.Healthy() && isRunning && hasRestartAhead(c, m) && MayInterrupt(c, m, Restart).Allowed()
+	})
+	if !ok {
+		return noDecision()
+	}
+	return takeStep(FreeClients{m.Name}, "FreeingClients",
+		fmt.Sprintf("restarting %s, so that its clients connect to other members: %s", m.Name, m.Stuck.Explain()))
+}
+
+// withStuckJudged returns the members, with the stuck ones as lost if their time is up.
+func withStuckJudged(c Cluster) []Member {
+	if c.count(isStuck) == 0 {
+		return c.Members
+	}
+	members := slices.Clone(c.Members)
+	for i := range members {
+		m := &members[i]
+		if !isStuck(*m) {
+			continue
+		}
+		grace, isLost := stuckGrace(c, *m), false
+		switch {
+		case m.Healthy() && !m.ReplacementRecorded:
+			m.AwaitsFirst = "has served again, but not for long"
+		case hasRestartAhead(c, *m):
+			m.AwaitsFirst = "is restarted, and replaced if that does not help"
+		case m.StuckFor < grace || !hasHadItsTrial(*m):
+			m.AwaitsFirst = fmt.Sprintf("is replaced if this lasts %s", max(grace, restartTrial))
+		default:
+			m.AwaitsFirst, isLost = "", true
+		}
+		m.Lost, m.LossReason, m.MaybeEnvironment = isLost, reasonNotServing, true
+		m.Problem = reasonNotServing + ": " + m.Stuck.Explain()
+	}
+	return members
+}
+
+// stuckGrace returns how long m may be stuck. That is short if a spare is ready, or if only the replacement can free the clients.
+func stuckGrace(c Cluster, m Member) time.Duration {
+	if c.Spare.IsReady() && maySpareOust(c, m) || m.CannotRestart {
+		return min(c.NodeLossGrace, restartTrial)
+	}
+	return c.NodeLossGrace
+}
+
+// hasHadItsTrial reports whether the process of m has failed for long enough, or does not end. A lucky read stops no replacement that
+// has begun.
+func hasHadItsTrial(m Member) bool {
+	stillFails := m.StuckNow && !m.Healthy() || m.ReplacementRecorded
+	return stillFails && m.UpFor >= restartTrial && !isRestarting(m) || m.EndOverdueFor >= restartTrial
+}
+
+// oneStuckAnHour stops after one replacement: a wrong NetworkPolicy or a failing storage system would hit every member in turn.
+func oneStuckAnHour(c Cluster, m Member) string {
+	if m.LossReason != reasonNotServing || m.ReplacementRequested {
+		return ""
+	}
+	for _, r := range c.RecentReplacements {
+		if r.Reason == reasonNotServing && r.Member != m.Name {
+			return r.Member + " was replaced for the same failure within the last hour, so the cause may be in the network or the storage"
+		}
+	}
+	return ""
+}
+
+// nodeOfStuck returns the node that the next new member has to avoid, because it replaces a member that was stuck there.
+func nodeOfStuck(c Cluster) (string, bool) {
+	for _, r := range c.RecentReplacements {
+		if r.Reason == reasonNotServing && r.Node != "" && !r.HasSuccessor {
+			return r.Node, true
+		}
+	}
+	return "", false
+}

@@ -1,0 +1,39 @@
+package resource
+
+import (
+	"strconv"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+)
+
+func clientsLabelValue(m *v1alpha2.EtcdMember) string {
+	return strconv.FormatBool(m.Spec.WithoutClients == nil)
+}
+
+// TakesClients reports whether a member's Pod has the label that LeaveOutWithheld selects.
+func TakesClients(pod *corev1.Pod) bool { return pod.Labels[v1alpha2.LabelTakesClients] == "true" }
+
+// LeaveOutWithheld narrows the client Service to the Pods that take clients.
+func LeaveOutWithheld(service *corev1.Service) {
+	service.Spec.Selector[v1alpha2.LabelTakesClients] = "true"
+}
+
+// Selects reports whether a Service leads to a Pod while that is ready.
+func Selects(service *corev1.Service, pod *corev1.Pod) bool {
+	return labels.SelectorFromSet(service.Spec.Selector).Matches(labels.Set(pod.Labels))
+}
+
+// FreeClients requests a restart of m with the settings that it has, and records it.
+func FreeClients(m *v1alpha2.EtcdMember, now time.Time) {
+	freed := &v1alpha2.ClientsFreed{Time: metav1.NewTime(now), Times: 1}
+	if last := m.Spec.ClientsFreed; last != nil && now.Sub(last.Time.Time) < time.Hour {
+		freed.Times += last.Times
+	}
+	m.Spec.ClientsFreed = freed
+	requestRestart(m, StartHash(TemplateOf(m)))
+}
