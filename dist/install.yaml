@@ -138,8 +138,9 @@ spec:
                 type: object
               affinity:
                 description: |-
-                  Affinity defines on which nodes the Pods of members can run. If affinity and topologySpreadConstraints are both
-                  unset, members are spread over nodes and zones where possible.
+                  Affinity defines on which nodes the Pods of members can run. Members are spread over nodes and zones where
+                  possible, unless podAffinity, podAntiAffinity or topologySpreadConstraints is set. In a cluster without
+                  status.spreadWithNodeAffinity, any affinity turns that off.
                 properties:
                   nodeAffinity:
                     properties:
@@ -3133,8 +3134,9 @@ spec:
                 maxItems: 64
                 type: array
               topologySpreadConstraints:
-                description: TopologySpreadConstraints define how the Pods of members
-                  are spread over nodes and zones.
+                description: |-
+                  TopologySpreadConstraints define how the Pods of members are spread over nodes and zones. They replace the
+                  default spreading.
                 items:
                   description: TopologySpreadConstraint specifies how to spread matching
                     pods among the given topology.
@@ -5106,6 +5108,11 @@ spec:
                 - healthy
                 - name
                 type: object
+              spreadWithNodeAffinity:
+                description: |-
+                  SpreadWithNodeAffinity is true if a node affinity alone keeps the default spreading of members. It is set when the cluster
+                  is created. Clusters that an earlier operator created do not have it.
+                type: boolean
               standby:
                 description: Standby says how far a standby has followed its archive.
                 properties:
@@ -10065,6 +10072,10 @@ spec:
               spare:
                 description: Spare keeps the member a learner, until the cluster needs
                   a voter.
+                type: boolean
+              spreadWithNodeAffinity:
+                description: SpreadWithNodeAffinity is true if a node affinity alone
+                  keeps the default spreading. It comes from the cluster's status.
                 type: boolean
               start:
                 description: |-

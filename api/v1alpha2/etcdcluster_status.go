@@ -58,6 +58,11 @@ type EtcdClusterStatus struct {
 	// +optional
 	InitialMembers []string `json:"initialMembers,omitempty"`
 
+	// SpreadWithNodeAffinity is true if a node affinity alone keeps the default spreading of members. It is set when the cluster
+	// is created. Clusters that an earlier operator created do not have it.
+	// +optional
+	SpreadWithNodeAffinity bool `json:"spreadWithNodeAffinity,omitempty"`
+
 	// LastOrdinal is the highest member number that was assigned. Numbers are never reused.
 	// +optional
 	LastOrdinal int64 `json:"lastOrdinal,omitempty"`

@@ -175,12 +175,14 @@ type EtcdClusterSpec struct {
 	// +optional
 	AdditionalMetadata *AdditionalMetadata `json:"additionalMetadata,omitempty"`
 
-	// Affinity defines on which nodes the Pods of members can run. If affinity and topologySpreadConstraints are both
-	// unset, members are spread over nodes and zones where possible.
+	// Affinity defines on which nodes the Pods of members can run. Members are spread over nodes and zones where
+	// possible, unless podAffinity, podAntiAffinity or topologySpreadConstraints is set. In a cluster without
+	// status.spreadWithNodeAffinity, any affinity turns that off.
 	// +optional
 	Affinity *corev1.Affinity `json:"affinity,omitempty"`
 
-	// TopologySpreadConstraints define how the Pods of members are spread over nodes and zones.
+	// TopologySpreadConstraints define how the Pods of members are spread over nodes and zones. They replace the
+	// default spreading.
 	// +optional
 	TopologySpreadConstraints []corev1.TopologySpreadConstraint `json:"topologySpreadConstraints,omitempty"`
 

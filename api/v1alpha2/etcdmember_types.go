@@ -76,6 +76,9 @@ type EtcdMemberSpec struct {
 	// Affinity of the member's Pod.
 	// +optional
 	Affinity *corev1.Affinity `json:"affinity,omitempty"`
+	// SpreadWithNodeAffinity is true if a node affinity alone keeps the default spreading. It comes from the cluster's status.
+	// +optional
+	SpreadWithNodeAffinity bool `json:"spreadWithNodeAffinity,omitempty"`
 	// TopologySpreadConstraints of the member's Pod.
 	// +optional
 	TopologySpreadConstraints []corev1.TopologySpreadConstraint `json:"topologySpreadConstraints,omitempty"`

@@ -63,6 +63,7 @@ func Member(c *v1alpha2.EtcdCluster, in MemberIntent) *v1alpha2.EtcdMember {
 		},
 	}
 	m.Spec.PeerURL = WantedPeerURLOf(c, m)
+	m.Spec.SpreadWithNodeAffinity = c.Status.SpreadWithNodeAffinity
 	m.OwnerReferences = clusterOwner(c)
 	for _, field := range MemberFields {
 		field.apply(m, c)

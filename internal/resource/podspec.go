@@ -62,10 +62,16 @@ func resources(m *v1alpha2.EtcdMember) corev1.ResourceRequirements {
 	}}
 }
 
-// affinity returns the affinity that users set. If they set no placement at all, members prefer different nodes and
-// zones.
+// spreadsByDefault reports whether users leave the distance between members to the operator.
+func spreadsByDefault(m *v1alpha2.EtcdMember) bool {
+	own := m.Spec.Affinity
+	onlyNodes := own == nil || m.Spec.SpreadWithNodeAffinity && own.PodAffinity == nil && own.PodAntiAffinity == nil
+	return onlyNodes && len(m.Spec.TopologySpreadConstraints) == 0
+}
+
+// affinity returns the affinity that users set. By default, members also prefer different nodes and zones.
 func affinity(m *v1alpha2.EtcdMember) *corev1.Affinity {
-	if m.Spec.Affinity != nil || len(m.Spec.TopologySpreadConstraints) > 0 {
+	if !spreadsByDefault(m) {
 		return m.Spec.Affinity
 	}
 	apart := func(weight int32, topologyKey string) corev1.WeightedPodAffinityTerm {
@@ -74,7 +80,7 @@ func affinity(m *v1alpha2.EtcdMember) *corev1.Affinity {
 			TopologyKey:   topologyKey,
 		}}
 	}
-	return &corev1.Affinity{PodAntiAffinity: &corev1.PodAntiAffinity{
+	return &corev1.Affinity{NodeAffinity: nodeAffinity(m.Spec.Affinity), PodAntiAffinity: &corev1.PodAntiAffinity{
 		PreferredDuringSchedulingIgnoredDuringExecution: []corev1.WeightedPodAffinityTerm{
 			apart(100, corev1.LabelHostname),
 			apart(50, corev1.LabelTopologyZone),

@@ -16,11 +16,11 @@ import (
 
 // beginJoin records the running cluster. With its ID in the status, no Pod may ever form a cluster. The token only marks the volumes.
 func (r *Reconciler) beginJoin(ctx context.Context, s *observe.State) error {
-	c := s.Cluster
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
-		st.ClusterID, st.ClusterToken = observe.FormatID(s.MemberList.ClusterID), resource.ClusterToken(c.Namespace, c.Name, c.UID)
+		st.ClusterID = observe.FormatID(s.MemberList.ClusterID)
+		setToken(s, st)
 		st.Join = &v1alpha2.JoinStatus{Members: s.OutsideStatus(), Revision: s.CommonRevision()}
-		if c.Spec.Join.PeerAutoTLS {
+		if s.Cluster.Spec.Join.PeerAutoTLS {
 			st.TLS = new(ptr.Deref(st.TLS, v1alpha2.TLSStatus{}))
 			st.TLS.Peer = &v1alpha2.PlaneTLSStatus{Stage: v1alpha2.TLSSelfSigned}
 		}

@@ -53,9 +53,17 @@ func (r *Reconciler) nameInitialMembers(ctx context.Context, s *observe.State, c
 			st.InitialMembers = append(st.InitialMembers, resource.MemberName(s.Cluster.Name, s.Cluster.UID, s.LastOrdinal))
 		}
 		st.LastOrdinal, st.WantedVersion = s.LastOrdinal, s.Cluster.Spec.Version
-		st.ClusterToken = resource.ClusterToken(s.Cluster.Namespace, s.Cluster.Name, s.Cluster.UID)
+		setToken(s, st)
 		st.FirstDataChosen = s.Cluster.Annotations[v1alpha2.AnnotationStartWith] == plan.StartDecision(string(s.Cluster.UID), true)
 	})
+}
+
+// setToken gives a cluster its token. A cluster without a token and without members is new, so it also gets today's default spreading.
+func setToken(s *observe.State, st *v1alpha2.EtcdClusterStatus) {
+	if st.ClusterToken == "" && len(s.Members) == 0 {
+		st.SpreadWithNodeAffinity = true
+	}
+	st.ClusterToken = resource.ClusterToken(s.Cluster.Namespace, s.Cluster.Name, s.Cluster.UID)
 }
 
 func (r *Reconciler) recordStandbyMember(ctx context.Context, s *observe.State, m *v1alpha2.EtcdMember) error {

@@ -93,8 +93,9 @@ spec:
                 type: object
               affinity:
                 description: |-
-                  Affinity defines on which nodes the Pods of members can run. If affinity and topologySpreadConstraints are both
-                  unset, members are spread over nodes and zones where possible.
+                  Affinity defines on which nodes the Pods of members can run. Members are spread over nodes and zones where
+                  possible, unless podAffinity, podAntiAffinity or topologySpreadConstraints is set. In a cluster without
+                  status.spreadWithNodeAffinity, any affinity turns that off.
                 properties:
                   nodeAffinity:
                     properties:
@@ -3088,8 +3089,9 @@ spec:
                 maxItems: 64
                 type: array
               topologySpreadConstraints:
-                description: TopologySpreadConstraints define how the Pods of members
-                  are spread over nodes and zones.
+                description: |-
+                  TopologySpreadConstraints define how the Pods of members are spread over nodes and zones. They replace the
+                  default spreading.
                 items:
                   description: TopologySpreadConstraint specifies how to spread matching
                     pods among the given topology.
@@ -5061,6 +5063,11 @@ spec:
                 - healthy
                 - name
                 type: object
+              spreadWithNodeAffinity:
+                description: |-
+                  SpreadWithNodeAffinity is true if a node affinity alone keeps the default spreading of members. It is set when the cluster
+                  is created. Clusters that an earlier operator created do not have it.
+                type: boolean
               standby:
                 description: Standby says how far a standby has followed its archive.
                 properties:

@@ -2070,6 +2070,10 @@ spec:
                 description: Spare keeps the member a learner, until the cluster needs
                   a voter.
                 type: boolean
+              spreadWithNodeAffinity:
+                description: SpreadWithNodeAffinity is true if a node affinity alone
+                  keeps the default spreading. It comes from the cluster's status.
+                type: boolean
               start:
                 description: |-
                   Start counts how often the member got settings that need a new Pod. A Pod with a lower number is outdated, and is
