@@ -62,6 +62,16 @@ func (a Adapter) DialFeed(t Target, clusterID uint64) (Feed, error) {
 	return feed{c, clusterID}, nil
 }
 
+// FeedOf returns c as a Feed of the cluster with this ID, also if c comes from a Pool. It returns false if c cannot watch.
+func FeedOf(c Client, clusterID uint64) (Feed, bool) {
+	saver, _ := SaverOf(c)
+	if plain, ok := saver.(*client); ok {
+		return feed{plain, clusterID}, true
+	}
+	f, ok := saver.(Feed)
+	return f, ok
+}
+
 // checkAnswer returns the error of a call, or ErrOtherCluster.
 func (f feed) checkAnswer(header *etcdserverpb.ResponseHeader, err error) error {
 	if err == nil && header.GetClusterId() != f.clusterID {

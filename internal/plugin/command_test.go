@@ -107,6 +107,8 @@ type testEnv struct {
 	operatorLog    string               // replaces the log of the operator
 	onGet          func(client.Object)  // changes each object that was read
 	folder         stores.Folder        // the content of every bucket; without it, stores cannot be reached
+	readLog        func(*corev1.Pod, *corev1.PodLogOptions) ([]byte, error)
+	onlyNamespace  bool // the user may list nothing in other namespaces
 	attach         func(*corev1.Pod, *corev1.PodExecOptions) (remotecommand.Executor, error)
 }
 
@@ -174,7 +176,10 @@ func (st testEnv) run(t *testing.T, args ...string) (stdout string, err error) {
 	}
 	s.ReadCounters = func(context.Context, etcd.Target) (etcd.Counters, error) { return etcd.Counters{}, nil }
 	s.ReadMetrics = func(context.Context, etcd.Target) ([]byte, error) { return []byte("etcd_server_has_leader 1\n"), nil }
-	s.ReadLog = func(_ context.Context, pod *corev1.Pod, _ *corev1.PodLogOptions) ([]byte, error) {
+	s.ReadLog = func(_ context.Context, pod *corev1.Pod, options *corev1.PodLogOptions) ([]byte, error) {
+		if st.readLog != nil {
+			return st.readLog(pod, options)
+		}
 		if pod.Name == "operator" {
 			return []byte(cmp.Or(st.operatorLog, `{"EtcdCluster":{"name":"demo","namespace":"default"}}`) + "\n"), nil
 		}
@@ -186,6 +191,9 @@ func (st testEnv) run(t *testing.T, args ...string) (stdout string, err error) {
 	s.Connect = func() (client.Client, etcd.Dialer, func(string) error, error) {
 		if st.onConnect != nil {
 			st.onConnect()
+		}
+		if st.onlyNamespace {
+			return namespaceReader{reader}, nil, nil, nil
 		}
 		if st.dialer != nil {
 			return reader, st.dialer, func(string) error { return st.unreachable }, nil

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/observe"
 )
 
 // keyedDialer connects to members that have these keys, with values of the given sizes.
@@ -59,4 +60,62 @@ func TestUsageNamesTheLargestDirectories(t *testing.T) {
 			t.Errorf("a key changes the colour: %q", out)
 		}
 	}
+}
+
+// privateValue is the value of keys. No command may print it.
+const privateValue = "private-value"
+
+// busyClient is a member with these keys, whose watch gets these changes.
+type busyClient struct {
+	keyedClient
+	present  []etcd.KeyValue
+	changes  []etcd.Event // one for each revision
+	missed   int64        // revisions that the watch does not get in time
+	failure  error        // ends the watch
+	revision int64
+}
+
+func (c *busyClient) in(s *observe.State) testEnv {
+	return testEnv{state: s, dialer: dialFunc(func(to etcd.Target) (etcd.Client, error) {
+		member, err := stateDialer{State: s}.Dial(to)
+		own := *c
+		own.Client, own.revision = member, 7
+		return &own, err
+	})}
+}
+
+func (c *busyClient) ReadKeys(_ context.Context, _ int64, visit func(etcd.KeyValue)) error {
+	for _, kv := range c.present {
+		visit(kv)
+	}
+	return nil
+}
+
+func TestUsageShowsHistoryFreeSpaceAndRewrittenKeys(t *testing.T) {
+	value := []byte(privateValue)
+	member := busyClient{present: []etcd.KeyValue{
+		{Key: []byte("/shop/carts/a"), Value: value, Version: 2},
+		{Key: []byte("/shop/carts/b"), Value: value, Version: 3},
+		{Key: []byte("/shop/items/large"), Value: make([]byte, 30*mib), Version: 1},
+		{Key: []byte("/shop/items/\x1b[31m\n\xff\""), Value: value, Version: 40},
+		{Key: []byte("/shop/locks/hot"), Value: value, Version: 1_200_000},
+	}}
+	for name, member := range map[string]*busyClient{"usage": &member, "usage-empty": {}} {
+		out, err := member.in(demoState(3)).run(t, "usage", "demo", "--top", "3")
+		if err != nil {
+			t.Fatal(err)
+		}
+		golden(t, name, out)
+	}
+}
+
+func TestUsageShowsNoNegativeSizeIfTheDataGrowsMeanwhile(t *testing.T) {
+	s := demoState(1)
+	s.Members[0].Answer.Status.DBSize, s.Members[0].Answer.Status.DBSizeInUse = 20, 10
+	member := busyClient{present: []etcd.KeyValue{{Key: []byte("a"), Value: make([]byte, 99)}}}
+	out, err := member.in(s).run(t, "usage", "demo")
+	if err != nil {
+		t.Fatal(err)
+	}
+	contains(t, out, "100 B   100%  present", "0 B     0%  history", "0 B     0%  free")
 }

@@ -35,7 +35,7 @@ func TestNetworkPolicyIsTurnedOnAndOffUnderLoad(t *testing.T) {
 	c := newCluster(t)
 	testbed.EnforcePolicies(t, c.namespace)
 	c.awaitReady(3)
-	c.startClientPods()
+	c.startClientPods("shop", "stranger")
 	before, load := c.identity(), c.startLoad()
 	c.awaitWriteFrom("stranger", true)
 
@@ -77,7 +77,7 @@ func TestNetworkPolicyLetsAClusterLiveUnderDefaultDeny(t *testing.T) {
 	denyByDefault(t, namespace)
 	c := newClusterIn(t, namespace, "main", withNetworkPolicy)
 	c.awaitReady(3)
-	c.startClientPods()
+	c.startClientPods("shop", "stranger")
 	c.awaitWriteFrom("shop", true)
 	c.awaitWriteFrom("stranger", false)
 
@@ -125,11 +125,11 @@ func denyByDefault(t *testing.T, namespace string) {
 	}
 }
 
-// startClientPods starts the Pods shop and stranger. The image has no shell, so an idle gateway keeps them running.
-func (c *cluster) startClientPods() {
+// startClientPods starts Pods with etcdctl. The image has no shell, so an idle gateway keeps them running.
+func (c *cluster) startClientPods(names ...string) {
 	c.t.Helper()
 	like := c.pods()[0].Spec
-	for _, name := range []string{"shop", "stranger"} {
+	for _, name := range names {
 		c.Expect(testbed.Create(c.ctx, &corev1.Pod{
 			ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: name, Labels: map[string]string{"app": name, "tier": "client"}},
 			Spec: corev1.PodSpec{SecurityContext: like.SecurityContext, Containers: []corev1.Container{{

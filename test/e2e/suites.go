@@ -113,6 +113,7 @@ var suites = map[string][]string{
 	},
 	"spare": {"TestSpareTakesThePlaceOfALostVoter", "TestClusterIsRecoveredFromItsSpare"},
 	"storage": {
+		"TestCommandsNameTheRewrittenKeyAndThePodThatListsEverything",
 		"TestFullClusterAcceptsWritesAfterItsVolumeGrows",
 		"TestFullClusterAcceptsWritesAfterKeysAreDeleted",
 		"TestFullClusterThatCompactsByRevisionAcceptsWritesAgain",

@@ -46,14 +46,7 @@ type ClusterLoad struct {
 	Members         []MemberLoad `json:"members"`
 }
 
-func topCommand(s *cli.Session) *cobra.Command {
-	m := &cli.Target{Session: s}
-	var output string
-	var once bool
-	cmd := &cobra.Command{
-		Use:   "top CLUSTER",
-		Short: "Show what the members do now: requests, writes, slow disks and networks",
-		Long: `Show what the members do now: requests, writes, slow disks and networks. The figures are those of the last two
+const topHelp = `Show what the members do now: requests, writes, slow disks and networks. The figures are those of the last two
 seconds. Until you stop it, the command updates them; without a terminal, or with --once, it shows them once.
 
 Columns:
@@ -65,24 +58,94 @@ Columns:
   LOG         duration of a write to the write-ahead log; etcd recommends at most 10 ms
   DATABASE    duration of a write to the database; etcd recommends at most 25 ms
   NETWORK     duration of a round trip to another member
-The durations are 99th percentiles: one operation in a hundred takes longer. "-" means that there was no such operation.`,
+The durations are 99th percentiles: one operation in a hundred takes longer. "-" means that there was no such operation.
+
+With --keys, it watches a follower for 10 seconds, and shows the writes by directory and by key. It stops early after 64 MiB.
+
+With --clients, it shows who sent the slow requests of the last 10 minutes, the client with the most data first. It reads the
+logs of the members, also those from before a crash. etcd logs only requests that took more than 300 ms (or more than
+spec.options.warningUnaryRequestDuration), and no watches.
+
+Both show their result once, and print no values.`
+
+// topFlags are the flags of "top".
+type topFlags struct {
+	grouping
+	output              string
+	once, keys, clients bool
+	duration, since     time.Duration
+}
+
+func topCommand(s *cli.Session) *cobra.Command {
+	m := &cli.Target{Session: s}
+	var f topFlags
+	cmd := &cobra.Command{
+		Use:   "top CLUSTER",
+		Short: "Show what the members do now: requests, writes, slow disks and networks",
+		Long:  topHelp,
 		Example: `  kubectl etcd top demo
-  kubectl etcd top demo -o json`,
-		Annotations: cli.RequiresRights(cli.ReadRights), Args: cobra.ExactArgs(1), ValidArgsFunction: s.CompleteCluster,
+  kubectl etcd top demo -o json
+  kubectl etcd top demo --keys --depth 3
+  kubectl etcd top demo --clients --since 1h`,
+		Annotations: cli.RequiresRights(cli.ReadRights + ". With `--clients`: `get` on `etcdclusters` and core `pods/log`, and `list` on " +
+			"core `pods`, in all namespaces to name clients there"),
+		Args: cobra.ExactArgs(1), ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			switch err := f.check(cmd); {
+			case err != nil:
+				return err
+			case f.keys:
+				return showWrites(cmd.Context(), m, args, f)
+			case f.clients:
+				return showClients(cmd.Context(), s, args[0], f)
+			}
 			view, err := loadView(cmd.Context(), m, args)
 			if err != nil {
 				return err
 			}
-			if _, _, tty := ui.TerminalSize(s.Out); tty && !once && output == "table" {
-				return s.Watch(cmd.Context(), view, output)
+			if _, _, tty := ui.TerminalSize(s.Out); tty && !f.once && f.output == "table" {
+				return s.Watch(cmd.Context(), view, f.output)
 			}
-			return s.Show(cmd.Context(), view, output)
+			return s.Show(cmd.Context(), view, f.output)
 		},
 	}
-	cli.OutputFlag(cmd, &output, "table", "json", "yaml")
-	cmd.Flags().BoolVar(&once, "once", false, "Show the figures once")
+	cli.OutputFlag(cmd, &f.output, "table", "json", "yaml")
+	cmd.Flags().BoolVar(&f.once, "once", false, "Show the figures once")
+	cmd.Flags().BoolVar(&f.keys, "keys", false, "Show which keys are written now")
+	cmd.Flags().BoolVar(&f.clients, "clients", false, "Show which Pods sent slow requests")
+	cmd.Flags().DurationVar(&f.duration, "duration", 10*time.Second, "With --keys: how long to watch")
+	cmd.Flags().DurationVar(&f.since, "since", 10*time.Minute, "With --clients: how far back to read the logs")
+	f.addFlags(cmd)
+	cli.ExclusiveFlags(cmd, "keys", "clients")
 	return cmd
+}
+
+// check refuses bad values, and flags that would have no effect.
+func (f *topFlags) check(cmd *cobra.Command) error {
+	isSet := cmd.Flags().Changed
+	switch {
+	case !f.keys && (isSet("depth") || isSet("duration")):
+		return errors.New("--depth and --duration need --keys")
+	case !f.clients && isSet("since"):
+		return errors.New("--since needs --clients")
+	case !f.keys && !f.clients && isSet("top"):
+		return errors.New("--top needs --keys or --clients")
+	case min(f.duration, f.since) < time.Second:
+		return errors.New("--duration and --since must be at least 1s")
+	}
+	return f.grouping.check()
+}
+
+// notesText renders what the reader has to know about a result.
+func notesText(notes []string, p ui.Page) string {
+	if len(notes) == 0 {
+		return ""
+	}
+	text := "\n"
+	for _, note := range notes {
+		text += p.Field("Note", note, ui.Yellow)
+	}
+	return text
 }
 
 // loadView reads the counters of the members, waits for one RefreshInterval, and returns a function. Each call of that function reads the
