@@ -64,11 +64,9 @@ func healthy() *Subject {
 		pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "etcd", RestartCount: 1}}
 		object := &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Name: name}}
 		s.State.Members = append(s.State.Members, &observe.Member{Object: object, Pod: pod})
-		s.Cluster.Status.Members = append(s.Cluster.Status.Members, v1alpha2.MemberSummary{Name: name, Version: plan.NewestVersion()})
-		s.Measurements[name] = etcd.Measurements{
-			LogSync: 4 * time.Millisecond, Commit: 8 * time.Millisecond, RoundTrip: time.Millisecond, LeaderChanges: 2,
-			Started: now.Add(-day), Clock: now,
-		}
+		summary := v1alpha2.MemberSummary{Name: name, Role: v1alpha2.MemberRoleVoter, Version: plan.NewestVersion()}
+		s.Cluster.Status.Members = append(s.Cluster.Status.Members, summary)
+		s.Measurements[name] = etcd.Measurements{Started: now.Add(-day), Clock: now}
 	}
 	s.Planned.Members[0].Health = plan.Leads
 	return s
@@ -182,10 +180,10 @@ var risks = map[string]func(*Subject){
 	"Fragmented":        func(s *Subject) { s.Planned.Members[0].DBInUse = 50 << 20 },
 	"NoMemoryRequest":   func(s *Subject) { s.Cluster.Spec.Resources = corev1.ResourceRequirements{} },
 	"NoCompaction":      func(s *Subject) { s.measure(func(m *etcd.Measurements) { m.History = 5000 }) },
-	"SlowDisk":          func(s *Subject) { s.measure(func(m *etcd.Measurements) { m.LogSync = 16 * time.Millisecond }) },
-	"SlowDatabase":      func(s *Subject) { s.measure(func(m *etcd.Measurements) { m.Commit = 64 * time.Millisecond }) },
-	"SlowNetwork":       func(s *Subject) { s.measure(func(m *etcd.Measurements) { m.RoundTrip = 100 * time.Millisecond }) },
-	"LeaderChanges":     func(s *Subject) { s.measure(func(m *etcd.Measurements) { m.LeaderChanges = 30 }) },
+	"SlowDisk":          func(s *Subject) { s.delay(delays{LogMilliseconds: 16}) },
+	"SlowDatabase":      func(s *Subject) { s.delay(delays{DatabaseMilliseconds: 64}) },
+	"SlowNetwork":       func(s *Subject) { s.delay(delays{NetworkMilliseconds: 100}) },
+	"LeaderChanges":     func(s *Subject) { s.delay(delays{Elections: 7}) },
 	"ClocksApart":       func(s *Subject) { s.measure(func(m *etcd.Measurements) { m.Clock = now.Add(time.Minute) }) },
 	"Restarts":          func(s *Subject) { s.State.Members[2].Pod.Status.ContainerStatuses[0].RestartCount = 7 },
 	"FaultyVersion":     func(s *Subject) { s.Cluster.Status.Members[0].Version = "3.5.1" },

@@ -15,6 +15,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/fitness"
 	"github.com/cozystack/etcd-operator/internal/quorum"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -43,19 +44,33 @@ func availabilityUnknown(s *Subject) string {
 func memberDown(s *Subject) string {
 	var found []string
 	for _, m := range s.Planned.Members {
-		restarts := m.Stopping() || m.PodOutdated || m.Starting && !m.WasReady()
 		switch {
-		case !s.isRunning() || m.Role != plan.Voter || m.Healthy():
+		case !s.isRunning() || m.Role != plan.Voter:
+		case m.Stuck != "" && m.LossReason == "": // it has answered this read by luck
+			found = append(found, whyNotServing(m.Name, m.Stuck))
+		case m.Healthy():
 		case m.Problem != "":
 			found = append(found, m.Name+" ("+m.Problem+")")
-		case !restarts:
+		case !isRestarting(m):
 			found = append(found, m.Name)
 		}
 	}
-	if len(found) == 0 {
+	return notHealthy(found)
+}
+
+func isRestarting(m plan.Member) bool {
+	return m.Stopping() || m.PodOutdated || m.Starting && !m.WasReady()
+}
+
+func notHealthy(members []string) string {
+	if len(members) == 0 {
 		return ""
 	}
-	return "these members are not healthy: " + strings.Join(found, ", ")
+	return "these members are not healthy: " + strings.Join(members, ", ")
+}
+
+func whyNotServing(member string, cause fitness.Cause) string {
+	return fmt.Sprintf("%s (%s: %s)", member, v1alpha2.FailureNotServing, cause.Explain())
 }
 
 func noReadySpare(s *Subject) string {

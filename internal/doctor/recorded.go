@@ -35,10 +35,7 @@ func ExamineRecorded(s *Subject) []Finding {
 	case available.Status == metav1.ConditionFalse:
 		recorded["Unavailable"] = available.Message
 	}
-	if degraded := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionDegraded); degraded != nil &&
-		degraded.Status == metav1.ConditionTrue {
-		recorded["MemberDown"] = degraded.Message
-	}
+	recorded["MemberDown"] = recordedMemberDown(s)
 	var alarms []string
 	for i := range st.Members {
 		alarms = append(alarms, st.Members[i].Alarms...)
@@ -46,6 +43,24 @@ func ExamineRecorded(s *Subject) []Finding {
 	slices.Sort(alarms)
 	recorded["AlarmRaised"] = strings.Join(slices.Compact(alarms), ", ")
 	return examine(s, recorded)
+}
+
+// recordedMemberDown returns the message of the condition Degraded, and why members do not serve.
+func recordedMemberDown(s *Subject) string {
+	var parts, stuck []string
+	degraded := meta.FindStatusCondition(s.Cluster.Status.Conditions, v1alpha2.ConditionDegraded)
+	if degraded != nil && degraded.Status == metav1.ConditionTrue {
+		parts = append(parts, degraded.Message)
+	}
+	for _, m := range s.measuredVoters() {
+		if m.Stuck != "" {
+			stuck = append(stuck, whyNotServing(m.name, m.Stuck))
+		}
+	}
+	if len(stuck) > 0 {
+		parts = append(parts, notHealthy(stuck))
+	}
+	return strings.Join(parts, "; ")
 }
 
 // Rank orders clusters by their first finding. The worst one has the lowest rank.

@@ -1,56 +1,98 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/plan/fitness"
 )
 
-const (
-	// maxLogSync and maxCommit are the limits that etcd recommends for 99 % of the writes (see the FAQ of etcd).
-	maxLogSync = 10 * time.Millisecond
-	maxCommit  = 25 * time.Millisecond
-	// maxRoundTrip is half of the usual interval between two heartbeats.
-	maxRoundTrip = 50 * time.Millisecond
-	// maxClockDifference leaves room for imprecision: members report their time in whole seconds, and not at the same moment.
-	maxClockDifference = 5 * time.Second
-	// maxLeaderChanges is how many changes of the leader in a day are not reported.
-	maxLeaderChanges = 10
-)
+// maxClockDifference leaves room for imprecision: members report their time in whole seconds, and not at the same moment.
+const maxClockDifference = 5 * time.Second
 
-// slowMember describes the first member whose 99th percentile of a duration reaches the limit. It returns "" if there is none.
-func (s *Subject) slowMember(what string, limit time.Duration, value func(etcd.Measurements) time.Duration) string {
-	for _, name := range slices.Sorted(maps.Keys(s.Measurements)) {
-		if took := value(s.Measurements[name]); took >= limit {
-			return fmt.Sprintf("in %s, 1 %% of the %s take more than %s; at most %s is recommended", name, what, took, limit)
+// measuredMember is a voter, with what the operator has measured in the last minutes.
+type measuredMember struct {
+	name string
+	fitness.Verdict
+}
+
+// measuredVoters returns the voters in the status. A paused cluster has none, because its figures are old.
+func (s *Subject) measuredVoters() (voters []measuredMember) {
+	for _, m := range s.Cluster.Status.Members {
+		if m.Role == v1alpha2.MemberRoleVoter && s.Planned.Want > 0 {
+			voters = append(voters, measuredMember{m.Name, observe.RecordedVerdict(m)})
 		}
 	}
-	return ""
+	return voters
+}
+
+// slowMembers describes the voters that have a delay, or are slow for the cause. It begins with the worst one.
+func (s *Subject) slowMembers(what string, cause fitness.Cause, delay func(fitness.Delays) time.Duration) string {
+	hasCause := func(m measuredMember) bool { return cause != "" && m.Slow == cause }
+	slow := s.measuredVoters()
+	voters := len(slow)
+	if slow = slices.DeleteFunc(slow, func(m measuredMember) bool { return delay(m.Delays) == 0 && !hasCause(m) }); len(slow) == 0 {
+		return ""
+	}
+	weight := func(m measuredMember) time.Duration {
+		if hasCause(m) {
+			return cmp.Or(delay(m.Delays), 5*delay(fitness.Recommended)) // the verdict needs that much
+		}
+		return delay(m.Delays)
+	}
+	slices.SortStableFunc(slow, func(a, b measuredMember) int { return cmp.Compare(weight(b), weight(a)) })
+	figure := "are slow"
+	if took := delay(slow[0].Delays); took > 0 {
+		figure = fmt.Sprintf("took %s in the last minutes", took)
+	}
+	worst := fmt.Sprintf("%s of %s %s; at most %s is recommended", what, slow[0].name, figure, delay(fitness.Recommended))
+	return worst + alsoSlow(slow[1:], voters)
+}
+
+func alsoSlow(others []measuredMember, voters int) string {
+	switch len(others) {
+	case 0:
+		return ""
+	case voters - 1:
+		return fmt.Sprintf("; all %d voters are slow", voters)
+	}
+	var names []string
+	for _, m := range others {
+		names = append(names, m.name)
+	}
+	return "; also slow: " + strings.Join(names, ", ")
 }
 
 func slowDisk(s *Subject) string {
-	return s.slowMember("writes to the log", maxLogSync, func(m etcd.Measurements) time.Duration { return m.LogSync })
+	return s.slowMembers("writes to the log", fitness.SlowDisk, func(d fitness.Delays) time.Duration { return d.LogSync })
 }
 
 func slowDatabase(s *Subject) string {
-	return s.slowMember("writes to the database", maxCommit, func(m etcd.Measurements) time.Duration { return m.Commit })
+	return s.slowMembers("writes to the database", "", func(d fitness.Delays) time.Duration { return d.Commit })
 }
 
 func slowNetwork(s *Subject) string {
-	return s.slowMember("round trips to another member", maxRoundTrip, func(m etcd.Measurements) time.Duration { return m.RoundTrip })
+	return s.slowMembers("the shortest round trips", fitness.SlowNetwork, func(d fitness.Delays) time.Duration { return d.RoundTrip })
 }
 
 func leaderChanges(s *Subject) string {
-	for _, name := range slices.Sorted(maps.Keys(s.Measurements)) {
-		m := s.Measurements[name]
-		if days := max(s.Now.Sub(m.Started), day).Hours() / 24; float64(m.LeaderChanges)/days > maxLeaderChanges {
-			return fmt.Sprintf("%s has seen %d changes of the leader since %s", name, m.LeaderChanges, m.Started.UTC().Format(time.DateTime))
+	var worst measuredMember
+	for _, m := range s.measuredVoters() {
+		if m.Delays.Elections > worst.Delays.Elections {
+			worst = m
 		}
 	}
-	return ""
+	if worst.name == "" {
+		return ""
+	}
+	return fmt.Sprintf("%s has seen %d changes of the leader in about a quarter of an hour; fewer than %d are normal",
+		worst.name, worst.Delays.Elections, fitness.Recommended.Elections)
 }
 
 func clocksApart(s *Subject) string {

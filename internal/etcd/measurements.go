@@ -17,30 +17,18 @@ import (
 
 // The metrics that Measure reads.
 const (
-	logSyncMetric       = "etcd_disk_wal_fsync_duration_seconds"
-	commitMetric        = "etcd_disk_backend_commit_duration_seconds"
-	roundTripMetric     = "etcd_network_peer_round_trip_time_seconds"
-	leaderChangesMetric = "etcd_server_leader_changes_seen_total"
-	startTimeMetric     = "process_start_time_seconds"
-	revisionMetric      = "etcd_debugging_mvcc_current_revision"
-	compactedMetric     = "etcd_debugging_mvcc_compact_revision"
-	compactedAtMetric   = "etcd_debugging_mvcc_db_compaction_last"
+	startTimeMetric   = "process_start_time_seconds"
+	revisionMetric    = "etcd_debugging_mvcc_current_revision"
+	compactedMetric   = "etcd_debugging_mvcc_compact_revision"
+	compactedAtMetric = "etcd_debugging_mvcc_db_compaction_last"
 )
 
-// minSamples is how many operations a percentile needs. The first ones after a start are slow, and not typical.
-const minSamples = 1000
-
-// Measurements are what a member has measured since it started. The durations are 99th percentiles, rounded down to the bound of a bucket
-// of etcd's histogram. A duration is 0 while there are fewer than minSamples operations.
+// Measurements are what a member reports about its clock and its history.
 type Measurements struct {
-	LogSync       time.Duration // writing to the log, before each acknowledged change
-	Commit        time.Duration // writing to the database
-	RoundTrip     time.Duration // to the slowest other member and back
-	LeaderChanges int
-	Started       time.Time
-	Clock         time.Time // time of the member's machine, in whole seconds
-	History       int64     // revisions since the last compaction
-	Compacted     time.Time // of the last compaction; before Started if this process has made none
+	Started   time.Time
+	Clock     time.Time // time of the member's machine, in whole seconds
+	History   int64     // revisions since the last compaction
+	Compacted time.Time // of the last compaction; before Started if this process has made none
 }
 
 // Measure reads the measurements of a member.
@@ -83,14 +71,12 @@ func (m *Metrics) read(ctx context.Context, port Target, parse func(*http.Respon
 }
 
 func parseMeasurements(body io.Reader) (Measurements, error) {
-	families, err := parseFamilies(body, logSyncMetric, commitMetric, roundTripMetric, leaderChangesMetric, startTimeMetric,
-		revisionMetric, compactedMetric, compactedAtMetric)
+	families, err := parseFamilies(body, startTimeMetric, revisionMetric, compactedMetric, compactedAtMetric)
 	if err != nil {
 		return Measurements{}, err
 	}
 	measured := Measurements{
-		LogSync: slowest(families[logSyncMetric]), Commit: slowest(families[commitMetric]), RoundTrip: slowest(families[roundTripMetric]),
-		LeaderChanges: int(sum(families[leaderChangesMetric])), Started: time.Unix(int64(sum(families[startTimeMetric])), 0),
+		Started:   time.Unix(int64(sum(families[startTimeMetric])), 0),
 		History:   int64(sum(families[revisionMetric]) - max(sum(families[compactedMetric]), 0)), // etcd reports -1 for never
 		Compacted: time.Unix(int64(sum(families[compactedAtMetric])), 0),
 	}
@@ -120,18 +106,4 @@ func sum(family *dto.MetricFamily) (total float64) {
 		total += metric.GetCounter().GetValue() + metric.GetGauge().GetValue()
 	}
 	return total
-}
-
-// slowest returns the highest 99th percentile of the histograms in a family.
-func slowest(family *dto.MetricFamily) (highest time.Duration) {
-	for _, metric := range family.GetMetric() {
-		histogram := metric.GetHistogram()
-		for _, bucket := range histogram.GetBucket() {
-			if histogram.GetSampleCount() < minSamples || float64(bucket.GetCumulativeCount()) >= 0.99*float64(histogram.GetSampleCount()) {
-				break
-			}
-			highest = max(highest, time.Duration(bucket.GetUpperBound()*float64(time.Second)))
-		}
-	}
-	return highest
 }

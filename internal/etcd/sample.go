@@ -11,14 +11,18 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// The metrics that only Sample reads.
+// The metrics that Sample reads.
 const (
-	loggedMetric      = "etcd_server_proposals_committed_total"
-	lateReadsMetric   = "etcd_server_slow_read_indexes_total"
-	defragMetric      = "etcd_disk_defrag_inflight"
-	receivingMetric   = "etcd_network_snapshot_receive_inflights_total"
-	installingMetric  = "etcd_server_snapshot_apply_in_progress_total"
-	startedRPCsMetric = "grpc_server_started_total"
+	logSyncMetric       = "etcd_disk_wal_fsync_duration_seconds"
+	commitMetric        = "etcd_disk_backend_commit_duration_seconds"
+	roundTripMetric     = "etcd_network_peer_round_trip_time_seconds"
+	leaderChangesMetric = "etcd_server_leader_changes_seen_total"
+	loggedMetric        = "etcd_server_proposals_committed_total"
+	lateReadsMetric     = "etcd_server_slow_read_indexes_total"
+	defragMetric        = "etcd_disk_defrag_inflight"
+	receivingMetric     = "etcd_network_snapshot_receive_inflights_total"
+	installingMetric    = "etcd_server_snapshot_apply_in_progress_total"
+	startedRPCsMetric   = "grpc_server_started_total"
 )
 
 // Sample is what a member has counted since it started. Only the difference between two samples says how it does now.

@@ -125,21 +125,26 @@ func (a Answer) leadsElsewhere() bool { return errors.Is(a.Err, errForeignEtcd) 
 func recordedHistory(c *v1alpha2.EtcdCluster) fitness.History {
 	verdicts := map[string]fitness.Verdict{}
 	for _, m := range c.Status.Members {
-		v := fitness.Verdict{Slow: fitness.Cause(m.Slow)}
-		if m.NotServing != nil {
-			v.Stuck = fitness.Cause(m.NotServing.Cause)
-		}
-		if d := m.Delays; d != nil {
-			v.Delays = fitness.Delays{
-				LogSync:   time.Duration(d.LogMilliseconds) * time.Millisecond,
-				Commit:    time.Duration(d.DatabaseMilliseconds) * time.Millisecond,
-				RoundTrip: time.Duration(d.NetworkMilliseconds) * time.Millisecond,
-				Elections: int(d.Elections),
-			}
-		}
-		verdicts[m.Name] = v
+		verdicts[m.Name] = RecordedVerdict(m)
 	}
 	return fitness.Resume(verdicts)
+}
+
+// RecordedVerdict returns the verdict on a member, as far as the status has it.
+func RecordedVerdict(m v1alpha2.MemberSummary) fitness.Verdict {
+	v := fitness.Verdict{Slow: fitness.Cause(m.Slow)}
+	if m.NotServing != nil {
+		v.Stuck = fitness.Cause(m.NotServing.Cause)
+	}
+	if d := m.Delays; d != nil {
+		v.Delays = fitness.Delays{
+			LogSync:   time.Duration(d.LogMilliseconds) * time.Millisecond,
+			Commit:    time.Duration(d.DatabaseMilliseconds) * time.Millisecond,
+			RoundTrip: time.Duration(d.NetworkMilliseconds) * time.Millisecond,
+			Elections: int(d.Elections),
+		}
+	}
+	return v
 }
 
 // setFitness sets the verdict on m, and for how long the status has had it as stuck.

@@ -171,9 +171,7 @@ func (st testEnv) run(t *testing.T, args ...string) (stdout string, err error) {
 		}
 		return st.folder, nil
 	}
-	s.Measure = func(context.Context, etcd.Target) (etcd.Measurements, error) {
-		return etcd.Measurements{LogSync: 64 * time.Millisecond}, nil
-	}
+	s.Measure = func(context.Context, etcd.Target) (etcd.Measurements, error) { return etcd.Measurements{}, nil }
 	s.ReadCounters = func(context.Context, etcd.Target) (etcd.Counters, error) { return etcd.Counters{}, nil }
 	s.ReadMetrics = func(context.Context, etcd.Target) ([]byte, error) { return []byte("etcd_server_has_leader 1\n"), nil }
 	s.ReadLog = func(_ context.Context, pod *corev1.Pod, options *corev1.PodLogOptions) ([]byte, error) {

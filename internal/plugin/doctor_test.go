@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/doctor"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/diagnose"
@@ -15,6 +16,7 @@ import (
 func TestDoctorReportsFindingsAndWhatItCouldNotRead(t *testing.T) {
 	s := demoState(3)
 	publishStatus(s, time.Minute)
+	s.Cluster.Status.Members[1].Delays = &v1alpha2.MemberDelays{LogMilliseconds: 64}
 	out, err := testEnv{state: s, forbidden: []string{"NodeList"}}.run(t, "doctor", "demo")
 	if exit := cli.Exit(0); !errors.As(err, &exit) || exit != cli.ExitDegraded {
 		t.Errorf("the exit code is %v", err)

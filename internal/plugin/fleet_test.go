@@ -79,7 +79,7 @@ func TestDoctorLeavesOutAClusterThatVanishes(t *testing.T) {
 		requests++
 		return gone
 	}
-	if out, _ := env.run(t, "doctor", "-A"); requests == 0 || strings.Contains(out, "down (") || !strings.Contains(out, "SlowDisk") {
+	if out, _ := env.run(t, "doctor", "-A"); requests == 0 || strings.Contains(out, "down (") || !strings.Contains(out, "demo (default)") {
 		t.Errorf("got %s", out)
 	}
 }

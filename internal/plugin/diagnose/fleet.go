@@ -97,7 +97,7 @@ func (d *Report) fail(err error) {
 // addRecorded asks no member, and needs no request for any single cluster.
 func (l *ReportList) addRecorded(ctx context.Context, lists client.Reader, clusters []v1alpha2.EtcdCluster, now time.Time) {
 	l.Note = fmt.Sprintf("the state of these %d clusters is the one that the operator has recorded. To ask the members, and to check "+
-		"their disks, network, clocks, history and zones, name a cluster or add --live", len(clusters))
+		"their clocks, history and zones, name a cluster or add --live", len(clusters))
 	for i := range clusters {
 		c := &clusters[i]
 		d := Report{Name: c.Name, Namespace: c.Namespace}
