@@ -16,6 +16,7 @@ type Meter struct {
 	available *prometheus.GaugeVec
 	spare     *prometheus.GaugeVec
 	standbys  standbys
+	verdicts  *verdicts
 	failed    *prometheus.GaugeVec
 	risks     *prometheus.GaugeVec
 	steps     *prometheus.CounterVec
@@ -59,6 +60,7 @@ func New(r prometheus.Registerer) *Meter {
 			Help: "1 if the spare of a cluster could take the place of a lost voter at once, else 0. Absent unless the spec asks for one.",
 		}, clusterLabels()),
 		standbys: newStandbys(r),
+		verdicts: newVerdicts(r),
 		failed: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "etcd_operator_cluster_rollout_failed",
 			Help: "1 if a member failed to start with the settings of the spec, else 0.",
@@ -117,11 +119,12 @@ func (m *Meter) CountRefusal(rule, invariant string) {
 	m.refusals.WithLabelValues(rule, invariant).Inc()
 }
 
-// SetCluster sets the gauges for the numbers of a cluster's members and for its availability.
+// SetCluster sets the gauges for the numbers of a cluster's members, for those that are slow or do not serve, and for its availability.
 func (m *Meter) SetCluster(key types.NamespacedName, c plan.Cluster) {
 	if m.setStandby(key, c.Standby); c.Standby.Wanted {
 		c.Want = 0 // as in a pause, so that alerts about missing members stay silent
 	}
+	m.verdicts.set(key, c)
 	ready, broken := 0, 0
 	for _, member := range c.Members {
 		if member.Ready && member.Role == plan.Voter {
@@ -203,6 +206,7 @@ func (m *Meter) Forget(key types.NamespacedName) {
 	m.available.DeletePartialMatch(of)
 	m.spare.DeletePartialMatch(of)
 	m.setStandby(key, plan.Standby{})
+	m.verdicts.set(key, plan.Cluster{})
 	m.ForgetTwoPrimaries(key)
 	m.failed.DeletePartialMatch(of)
 	m.risks.DeletePartialMatch(of)

@@ -74,6 +74,9 @@ func TestAlertsFireForTheirReason(t *testing.T) {
 			etcd_operator_cluster_available{$cluster} 0x60
 			etcd_operator_cluster_available{namespace="b", cluster="demo", etcd_cluster="demo"} 1x60
 			etcd_operator_cluster_members{namespace="b", cluster="demo", etcd_cluster="demo", state="wanted"} 3x60`, "EtcdClusterUnavailable"},
+		{"a member is slow", `etcd_operator_member_slow{$cluster, member="demo-x", cause="SlowDisk"} 1x60`, "EtcdMemberSlow"},
+		{"a member was slow", `etcd_operator_member_slow{$cluster, member="demo-x", cause="SlowDisk"} 1x30`, ""},
+		{"a member is cut off", `etcd_operator_member_not_serving{$cluster, member="demo-x", cause="NoLeader"} 1x60`, "EtcdMemberNotServing"},
 		{"the spare finds no node", `etcd_operator_cluster_spare_ready{$cluster} 0x60`, "EtcdSpareNotReady"},
 		{"a standby follows", `etcd_operator_standby_lag_seconds{$cluster} 5x60`, ""},
 		{"a standby cannot follow", `etcd_operator_standby_lag_seconds{$cluster} 0+60x60`, "EtcdStandbyBehind"},

@@ -3,6 +3,8 @@
 {{- $manual := trimSuffix "/" .Values.alerts.manual }}
 {{- $cluster := "{{ $labels.namespace }}/{{ $labels.etcd_cluster }}" }}
 {{- $member := "{{ $labels.namespace }}/{{ $labels.instance }}" }}
+{{- $voter := "{{ $labels.namespace }}/{{ $labels.member }}" }}
+{{- $cause := "{{ $labels.cause }}" }}
 {{- $which := "{{ $labels.namespace }}/{{ $labels.schedule }}" }}
 {{- $value := "{{ $value }}" }}
 {{- $duration := "{{ $value | humanizeDuration }}" }}
@@ -46,6 +48,26 @@
         description: >-
           The operator replaces failed members by itself, but something has kept it from that for 30 minutes. The condition Ready of the
           EtcdCluster names the cause.
+    - alert: EtcdMemberNotServing
+      expr: max by (namespace, etcd_cluster, member, cause) (etcd_operator_member_not_serving) == 1
+      for: 2m
+      labels: {severity: warning}
+      annotations:
+        runbook_url: {{ printf "%s/healing.md#slow-and-half-dead-members" $manual | quote }}
+        summary: "Member {{ $voter }} runs, but fails the requests of its clients: {{ $cause }}"
+        description: >-
+          The other members serve. Look at the network and the disk of its node. The condition Ready of the EtcdCluster explains the
+          cause, and says what the operator does next.
+    - alert: EtcdMemberSlow
+      expr: max by (namespace, etcd_cluster, member, cause) (etcd_operator_member_slow) == 1
+      for: 10m
+      labels: {severity: warning}
+      annotations:
+        runbook_url: {{ printf "%s/healing.md#slow-and-half-dead-members" $manual | quote }}
+        summary: "Member {{ $voter }} is slow: {{ $cause }}"
+        description: >-
+          The operator does not replace a slow member. The condition MembersSlow of the EtcdCluster names the worst one, and kubectl etcd
+          doctor has the figures.
     - alert: EtcdSpareNotReady
       expr: max by (namespace, etcd_cluster) (etcd_operator_cluster_spare_ready) == 0
       for: 30m

@@ -1,0 +1,65 @@
+package metrics
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/fitness"
+)
+
+// verdicts are the gauges of members that are slow or do not serve.
+type verdicts struct {
+	slow, notServing *prometheus.GaugeVec
+
+	mu    sync.Mutex
+	shown map[types.NamespacedName][]verdict // spares each pass a search through the series of all clusters
+}
+
+// verdict is one series of a cluster.
+type verdict struct {
+	gauge  *prometheus.GaugeVec
+	member string
+	cause  fitness.Cause
+}
+
+func newVerdicts(r prometheus.Registerer) *verdicts {
+	gauge := func(name, help string) *prometheus.GaugeVec {
+		g := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: name, Help: help}, clusterLabels("member", "cause"))
+		r.MustRegister(g)
+		return g
+	}
+	return &verdicts{
+		slow:       gauge("etcd_operator_member_slow", "1 while a voter has a slow disk or network. Absent otherwise."),
+		notServing: gauge("etcd_operator_member_not_serving", "1 while a voter runs without serving. Absent otherwise."),
+		shown:      map[types.NamespacedName][]verdict{},
+	}
+}
+
+// set replaces the series of a cluster. A paused cluster has none.
+func (v *verdicts) set(key types.NamespacedName, c plan.Cluster) {
+	var current []verdict
+	for _, m := range c.Members {
+		for _, one := range []verdict{{v.slow, m.Name, m.Slow}, {v.notServing, m.Name, m.Stuck}} {
+			if one.cause != "" && c.Want > 0 {
+				current = append(current, one)
+			}
+		}
+	}
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	for _, old := range v.shown[key] {
+		if !slices.Contains(current, old) {
+			old.gauge.DeleteLabelValues(valuesOf(key, old.member, string(old.cause))...)
+		}
+	}
+	for _, one := range current {
+		one.gauge.WithLabelValues(valuesOf(key, one.member, string(one.cause))...).Set(1)
+	}
+	if v.shown[key] = current; len(current) == 0 {
+		delete(v.shown, key)
+	}
+}
