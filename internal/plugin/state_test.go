@@ -92,7 +92,7 @@ func addMember(s *observe.State, i int) {
 			Phase:      corev1.PodRunning,
 			Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}},
 			ContainerStatuses: []corev1.ContainerStatus{
-				{Name: "etcd", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}},
+				{Name: "etcd", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: timeAgo(24 * time.Hour)}}},
 			},
 		},
 	}

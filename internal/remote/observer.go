@@ -73,6 +73,7 @@ func (obs *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Ob
 	obs.last = state
 	o.Unreadable = lenient.unreadable
 	o.AssumeCorrect(&seen)
+	assumeStillStuck(seen.Members)
 	seen.NoTurn = awaitedTurn(c)
 	if o.State = state; obs.checkUser(o) != nil {
 		return nil, obs.checkUser(o)
@@ -81,6 +82,15 @@ func (obs *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Ob
 	o.Decision = plan.Next(seen)
 	o.Unreachable = obs.unreachableReason(o)
 	return o, nil
+}
+
+// assumeStillStuck lets a failed read confirm the operator's verdict, in place of its measurements. Otherwise the rules would never get
+// to the restart or the replacement of a stuck member.
+func assumeStillStuck(members []plan.Member) {
+	for i := range members {
+		m := &members[i]
+		m.StuckNow = m.Stuck != "" && !m.Healthy() && !m.Down
+	}
 }
 
 // unreachableReason returns why no member could be reached, although some are running. It returns nil if at least one

@@ -46,7 +46,7 @@ func Of(o *remote.Observation) Cluster {
 		available: plan.Available(o.Planned), degraded: plan.Degraded(o.Planned).Holds || len(s.Alarms) > 0,
 		status: o.Decision.Status, reason: o.Decision.Reason, paused: o.Planned.Want == 0, unknown: o.Planned.IsQuorumUnknown(),
 	})
-	s.Health = stalledIfSecretMissing(s.Health, o.Cluster)
+	s.Health = degradedIfUnfit(stalledIfSecretMissing(s.Health, o.Cluster), o.Cluster)
 	s.Quorum = quorumOf(o.Planned.Voters(), o.Planned.HealthyVoters())
 	s.MembersReady = 0
 	for _, m := range o.Planned.Members {
@@ -58,11 +58,17 @@ func Of(o *remote.Observation) Cluster {
 		s.Leader = o.State.Leader().Object.Name
 	}
 	s.setFigures(o)
-	if here := answerOf(o.Decision); here.Reason != s.Operator.Reason || here.Outlook != s.Operator.Outlook {
-		s.FromHere = &here // the operator has reported something else
-	}
+	s.FromHere = expectedInstead(s.Operator.Answer, answerOf(o.Decision))
 	s.Notes = append(s.Notes, buildNotes(o, s.StatusAgeSeconds)...)
 	return s
+}
+
+// expectedInstead returns here if the operator should have reported that, and has not.
+func expectedInstead(reported, here Answer) *Answer {
+	if reported.followsFromMeasurements() || here.Reason == reported.Reason && here.Outlook == reported.Outlook {
+		return nil
+	}
+	return &here
 }
 
 // Recorded returns the status that the operator has recorded in the EtcdCluster.
@@ -112,6 +118,7 @@ func Recorded(c *v1alpha2.EtcdCluster, now time.Time) Cluster {
 	s.Quorum = quorumOf(voters, healthy)
 	s.Rollout = recordedRollout(c, s.Operator)
 	s.Health = stalledIfSecretMissing(recordedHealth(c, len(s.Alarms) > 0, s.Operator.Answer), c)
+	s.Health, s.Slow = degradedIfUnfit(s.Health, c), recordedSlowness(c)
 	s.setJoin(c)
 	return s
 }

@@ -35,6 +35,9 @@ func (s Cluster) Text(p ui.Page) string {
 		alarms, with = strings.Join(s.Alarms, ", "), ui.Red
 	}
 	out.WriteString(p.Field("Alarms", alarms, with))
+	if s.Slow != "" {
+		out.WriteString(p.Field("Slow", s.Slow, ui.Yellow))
+	}
 	out.WriteString(s.Spare.text(p))
 	out.WriteString(s.Join.text(p))
 	out.WriteString(standbyText(s.Standby, p) + promotedText(&s, p))
@@ -233,8 +236,19 @@ func memberRow(m Member, live, wide bool) []ui.Cell {
 		{Text: m.Name}, {Text: ui.OrDash(id), Paint: figures}, {Text: ui.OrDash(m.Role)}, {Text: ui.OrDash(m.Version), Paint: figures},
 		{Text: index, Paint: figures}, {Text: lag, Paint: figures}, {Text: term, Paint: figures},
 		{Text: size, Paint: figures}, {Text: inUse, Paint: figures},
-		{Text: ui.OrDash(node)}, {Text: restarts, Paint: with}, {Text: state, Paint: statePaint(state)},
+		{Text: ui.OrDash(node)}, {Text: restarts, Paint: with}, {Text: state + stateDetails(m), Paint: statePaint(state)},
 	}
+}
+
+// stateDetails returns what follows the state of m in a table.
+func stateDetails(m Member) (details string) {
+	if m.State == notServing && m.NotServing != "" {
+		details = " (" + m.NotServing + ")"
+	}
+	if m.WithoutClients {
+		details += ", no clients"
+	}
+	return details
 }
 
 // shortID returns the beginning of an ID, which is enough to distinguish members.
@@ -249,7 +263,8 @@ func statePaint(state string) ui.Paint {
 		return ui.Green
 	case "paused":
 		return ui.Plain
-	case "starting", "joining", "catching up", "caught up", "leaving", "pausing", "not ready", "new", "no Pod", "removed", "being replaced":
+	case "starting", "joining", "catching up", "caught up", "leaving", "pausing", "not ready", "new", "no Pod", "removed", "being replaced",
+		"slow disk", "slow network":
 		return ui.Yellow
 	}
 	return ui.Red
@@ -325,6 +340,8 @@ func messageCell(s Cluster) string {
 		return s.Operator.Behind
 	case s.Recovery != nil && (s.Recovery.CanCancel || s.Health == Healthy):
 		return "recovery " + requestStates[s.Recovery.State].Text + ": " + s.Recovery.Message
+	case s.Slow != "" && s.Operator.Outlook == pass.Ready.String():
+		return s.Slow
 	case s.Health == Healthy && s.Operator.Outlook == pass.Ready.String():
 		return ""
 	}

@@ -27,7 +27,7 @@ func Commands(s *cli.Session) []*cobra.Command {
 const exitCodes = `Exit codes:
   0  healthy, or paused or a standby as requested
   1  error
-  2  degraded: it serves, but a member has failed, an alarm is raised, or the spec needs your attention
+  2  degraded: it serves, but a member has failed or is slow, an alarm is raised, or the spec needs your attention
   3  unavailable: it does not serve linearizable reads and writes; or unknown: too few members can be asked
 With several clusters, the worst one counts.`
 

@@ -33,7 +33,7 @@ func Explain(o *remote.Observation) Explanation {
 		e.Notes = append(e.Notes, "cannot reach the members, so the rules cannot be evaluated: "+remote.ShortError(o.Unreachable))
 		return e
 	}
-	e.Notes = buildNotes(o, e.OperatorAgeSeconds)
+	e.Notes = append(measurementNotes(o.Planned), buildNotes(o, e.OperatorAgeSeconds)...)
 	e.Decision = DecisionOf(o.Decision)
 	e.Verdicts = buildVerdicts(o.Planned)
 	here := answerOf(o.Decision)
@@ -56,6 +56,8 @@ func DecisionOf(d plan.Decision) *Decision {
 // explainDifference returns the likely causes why the operator's last reported decision differs from the one that the plugin has made.
 func explainDifference(e Explanation) string {
 	switch {
+	case e.Operator.followsFromMeasurements():
+		return "that step follows from the operator's measurements, which this command does not have"
 	case e.OperatorAgeSeconds == nil:
 		return "the operator has not reported anything yet: it is starting, not running, or not responsible for this namespace"
 	case e.Decision.Step != "" && *e.OperatorAgeSeconds > overdueSeconds:

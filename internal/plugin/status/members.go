@@ -30,9 +30,10 @@ func buildMembers(o *remote.Observation) []Member {
 		}
 		if o.Unreachable == nil {
 			setLiveFigures(&out[i], o, m, p)
+			out[i].showVerdict()
 		}
 		out[i].Name, out[i].Endpoint = p.Name, observe.ClientURL(m.Object)
-		out[i].Ready = p.Ready
+		out[i].Ready, out[i].WithoutClients = p.Ready, p.OutOfService
 		setPodFigures(&out[i], m)
 	}
 	return out
@@ -50,7 +51,10 @@ func memberSummary(c *v1alpha2.EtcdCluster, member string) *v1alpha2.MemberSumma
 func recordedMember(summary *v1alpha2.MemberSummary, leader string) Member {
 	m := Member{
 		Name: summary.Name, ID: summary.MemberID, Role: string(summary.Role), Healthy: summary.Healthy, Version: summary.Version,
-		Lag: summary.RaftIndexLag, Alarms: summary.Alarms, Trouble: summary.Message, Source: FromStatus, State: "ok",
+		Lag: summary.RaftIndexLag, Alarms: summary.Alarms, Trouble: summary.Message, Source: FromStatus, State: "ok", Slow: summary.Slow,
+	}
+	if summary.NotServing != nil {
+		m.NotServing = summary.NotServing.Cause
 	}
 	switch {
 	case summary.Name == leader:
@@ -66,6 +70,7 @@ func recordedMember(summary *v1alpha2.MemberSummary, leader string) Member {
 	case len(summary.Alarms) > 0:
 		m.State = strings.Join(summary.Alarms, ", ")
 	}
+	m.showVerdict()
 	if summary.DBSize != nil {
 		m.Database = &Database{SizeBytes: summary.DBSize.Value()}
 		if summary.DBSizeInUse != nil {
@@ -79,7 +84,7 @@ func recordedMember(summary *v1alpha2.MemberSummary, leader string) Member {
 // setLiveFigures replaces recorded figures by those that were just observed.
 func setLiveFigures(m *Member, o *remote.Observation, from *observe.Member, p plan.Member) {
 	m.Healthy, m.Trouble = p.Healthy(), p.Problem
-	m.State, m.Role = memberState(p, from), MemberRole(p, o)
+	m.State, m.Role = memberState(p, from, o.Planned.HealthyVoters() > 0), MemberRole(p, o)
 	if p.ID != 0 {
 		m.ID = observe.FormatID(p.ID)
 	}
@@ -87,6 +92,9 @@ func setLiveFigures(m *Member, o *remote.Observation, from *observe.Member, p pl
 		return
 	}
 	st := from.Answer.Status
+	if m.State == notServing && st.Leader == 0 {
+		m.Trouble = "it has no leader"
+	}
 	m.Source, m.Version, m.StorageVersion = Live, st.Version, st.StorageVersion
 	m.RaftIndex, m.RaftAppliedIndex, m.Term = st.RaftIndex, st.RaftAppliedIndex, st.RaftTerm
 	m.Database = &Database{SizeBytes: st.DBSize, InUseBytes: st.DBSizeInUse, QuotaBytes: st.DBSizeQuota}
@@ -123,7 +131,7 @@ func MemberRole(p plan.Member, o *remote.Observation) string {
 
 // memberState describes a member in one or two words. A planned change, such as a removal, takes precedence over a
 // failure. Scripts compare these words, so they stay as they were released; tables show clearer ones (stateTexts).
-func memberState(p plan.Member, from *observe.Member) string {
+func memberState(p plan.Member, from *observe.Member, quorumServes bool) string {
 	switch {
 	case p.RemovalConfirmed():
 		return "removed"
@@ -135,8 +143,8 @@ func memberState(p plan.Member, from *observe.Member) string {
 		return "parking"
 	case failureReason(p, from) != "":
 		return failureReason(p, from)
-	case p.Answered() && !p.Healthy():
-		return "no quorum"
+	case failingState(p, quorumServes) != "":
+		return failingState(p, quorumServes)
 	case p.Problem == plan.ProblemRequested:
 		return "being replaced"
 	case p.Problem != "" && !p.Answered():
@@ -169,9 +177,9 @@ func progressState(p plan.Member) string {
 	switch {
 	case p.Role == plan.Unlisted:
 		return "joining"
-	case p.Answered() && p.Role == plan.Learner && p.CaughtUp:
+	case p.Healthy() && p.Role == plan.Learner && p.CaughtUp:
 		return "caught up"
-	case p.Answered() && p.Role == plan.Learner:
+	case p.Healthy() && p.Role == plan.Learner:
 		return "catching up"
 	case p.Stopped():
 		return "no Pod"

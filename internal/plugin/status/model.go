@@ -16,7 +16,7 @@ const (
 	Healthy     Health = "Healthy"     // all voters answer
 	Paused      Health = "Paused"      // its members are stopped, because the spec has replicas 0
 	Standby     Health = "Standby"     // it follows an archive, and serves after its promotion
-	Degraded    Health = "Degraded"    // it serves, but a member has failed, or an alarm is raised
+	Degraded    Health = "Degraded"    // it serves, but a member has failed or is slow, or an alarm is raised
 	Stalled     Health = "Stalled"     // it serves, but the spec cannot be met without help
 	Forming     Health = "Forming"     // it has not formed yet
 	Starting    Health = "Starting"    // its members are starting
@@ -69,6 +69,8 @@ type Cluster struct {
 	BackupMissing bool `json:"backupMissing,omitempty"`
 	// Archives are the continuous backups of the cluster.
 	Archives []backup.Archive `json:"archives,omitempty"`
+	// Slow names the worst member and the cause, while members are slow.
+	Slow string `json:"slow,omitempty"`
 	// Alarms that members have raised, for example "NOSPACE on demo-abc12".
 	Alarms   []string `json:"alarms,omitempty"`
 	Operator Operator `json:"operator"`
@@ -157,6 +159,11 @@ type Member struct {
 	// Trouble describes the problem of the member.
 	Trouble string `json:"trouble,omitempty"`
 	Healthy bool   `json:"healthy"`
+	// Slow and NotServing are the causes that the operator has found, for example SlowDisk and NoLeader.
+	Slow       string `json:"slow,omitempty"`
+	NotServing string `json:"notServing,omitempty"`
+	// WithoutClients is true if the client Service leaves the member out. It is absent if the Pods could not be read.
+	WithoutClients bool `json:"withoutClients,omitempty"`
 	// Ready is true if the Pod of the member is ready.
 	Ready bool `json:"ready"`
 	// Source of the figures below.
