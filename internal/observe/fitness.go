@@ -74,6 +74,9 @@ func (o *Observer) measure(ctx context.Context, s *State) {
 }
 
 func (o *Observer) nextHistory(ctx context.Context, s *State, history fitness.History) fitness.History {
+	if s.MemberList == nil && s.wantedMembers() == 0 { // after a pause, the members may run elsewhere
+		return fitness.History{}
+	}
 	if s.MemberList == nil || s.Cluster.Status.ClusterID == "" || resource.IsJoining(s.Cluster) || s.isTakeOverOpen {
 		return history.WithoutQuorum()
 	}
