@@ -94,9 +94,9 @@ func (r *Reconciler) recordCluster(ctx context.Context, s *observe.State, step p
 }
 
 func (r *Reconciler) recordReplacement(ctx context.Context, s *observe.State, step plan.RecordReplacement) error {
-	record := v1alpha2.ReplacementRecord{
-		Member: step.Name, Reason: step.Reason, Time: metav1.NewTime(r.Now()),
-		Node: s.Find(step.Name).Object.Status.NodeName, LastOrdinal: s.LastOrdinal,
+	record := v1alpha2.ReplacementRecord{Member: step.Name, Reason: step.Reason, Time: metav1.NewTime(r.Now()), LastOrdinal: s.LastOrdinal}
+	if pod := s.Find(step.Name).Pod; pod != nil {
+		record.Node = pod.Spec.NodeName
 	}
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.Replacements = append(st.Replacements, record) })
 }
