@@ -98,7 +98,7 @@ func catalogue() []fault {
 			fits: threeOrMore, inject: scaleUnderFire},
 		{name: "pause-under-fire", doc: "the cluster is paused and resumed, and a member is killed each time",
 			fits: onVolumes, inject: keepsAll(pauseUnderFire)},
-	}, spareFaults(), operatorFaults())
+	}, spareFaults(), lastingFaults(), operatorFaults())
 }
 
 // deleteClaimThenPod deletes a claim first. Kubernetes keeps it until the Pod is deleted, too.

@@ -40,6 +40,8 @@ type process struct {
 	ended   chan struct{}
 	end     time.Time   // valid after ended is closed
 	frozen  atomic.Bool // stopped by a signal or disconnected, so queries skip it
+
+	tracer atomic.Pointer[os.Process] // delays its syncs
 }
 
 func (p *process) hasEnded() bool {
@@ -147,6 +149,7 @@ func (r *podRunner) runContainer(ctx context.Context) {
 			r.k.w.logf("kubelet: start %s: %v", r.name, err)
 			return
 		}
+		r.catchAilment()
 		r.reportStatus(ctx)
 		r.probeContainer(ctx, p)
 		if !p.hasEnded() {

@@ -55,6 +55,14 @@ func (p peers) ConnectedPeers(ctx context.Context, port etcd.Target) ([]uint64, 
 	return p.PeerReader.ConnectedPeers(ctx, port)
 }
 
+// Sample implements etcd.PeerReader.
+func (p peers) Sample(ctx context.Context, port etcd.Target) (etcd.Sample, error) {
+	if err := p.checkReachable(ctx, hostOf(port.Endpoint)); err != nil {
+		return etcd.Sample{}, err
+	}
+	return p.PeerReader.Sample(ctx, port)
+}
+
 // hostOf returns the name of the member in a URL.
 func hostOf(url string) string {
 	_, host, _ := strings.Cut(url, "://")

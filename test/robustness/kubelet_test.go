@@ -39,6 +39,8 @@ type nodeFaults struct {
 	imageGone     bool            // no image can be pulled
 	unschedulable bool            // no node accepts Pods
 	heldPods      map[string]bool // Pods whose containers do not start
+
+	ailments map[string]ailment // by node
 }
 
 // node is a machine. If it is off, its processes end immediately, and their status is not reported.
@@ -60,7 +62,7 @@ const nobodyUser = 65532
 func newKubelet(w *world, nodes int) *kubelet {
 	k := &kubelet{
 		w: w, pods: map[types.UID]*podRunner{}, claims: map[string]*corev1.PersistentVolumeClaim{}, volumes: map[types.UID]*volume{},
-		faults: nodeFaults{heldPods: map[string]bool{}},
+		faults: nodeFaults{heldPods: map[string]bool{}, ailments: map[string]ailment{}},
 	}
 	for i := range nodes {
 		k.nodes = append(k.nodes, &node{name: fmt.Sprintf("%s-n%d", w.ns, i+1)})
@@ -81,7 +83,7 @@ func (k *kubelet) start(ctx context.Context) error {
 
 // addNode creates the object of a node.
 func (k *kubelet) addNode(ctx context.Context, name string) error {
-	o := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{corev1.LabelHostname: name}}}
+	o := nodeObject(name)
 	if err := k.w.h.kube.Create(ctx, o); err != nil {
 		return fmt.Errorf("create Node: %w", err)
 	}
@@ -213,42 +215,6 @@ func (k *kubelet) switchNode(name string, off bool) {
 			r.signal(syscall.SIGKILL)
 		}
 	}
-}
-
-// chooseNode returns the node with the volume of a Pod. Without a volume, it returns the node with the fewest Pods.
-func (k *kubelet) chooseNode(pod *corev1.Pod) (string, bool) {
-	pinned := ""
-	for _, v := range pod.Spec.Volumes {
-		if v.PersistentVolumeClaim == nil {
-			continue
-		}
-		k.mu.Lock()
-		claim := k.claims[v.PersistentVolumeClaim.ClaimName]
-		if claim == nil || claim.DeletionTimestamp != nil {
-			k.mu.Unlock()
-			return "", false
-		}
-		if volume := k.volumes[claim.UID]; volume != nil {
-			pinned = volume.node
-		}
-		k.mu.Unlock()
-	}
-	count := map[string]int{}
-	for _, r := range k.all() {
-		count[r.node()]++
-	}
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	best := ""
-	for _, n := range k.nodes {
-		if n.off || k.faults.unschedulable || pinned != "" && n.name != pinned {
-			continue
-		}
-		if best == "" || count[n.name] < count[best] {
-			best = n.name
-		}
-	}
-	return best, best != ""
 }
 
 // provision returns the volume of a claim. If there is none, it creates one on the node, and binds the claim to it.

@@ -128,6 +128,9 @@ func (r *podRunner) signal(s syscall.Signal) {
 		_ = p.cmd.Process.Signal(s)
 	default:
 		_ = syscall.Kill(-p.cmd.Process.Pid, s)
+		if tracer := p.tracer.Load(); tracer != nil && s == syscall.SIGKILL {
+			_ = tracer.Kill() // strace would delay the end too
+		}
 	}
 }
 
