@@ -12,6 +12,7 @@ func FuzzAPageOfMetricsIsReadOrRefused(f *testing.F) {
 		"", receivedMetric + `{From="a1"} NaN`, receivedMetric + `{From="-"} 1`,
 		"# TYPE " + logSyncMetric + " histogram\n" + logSyncMetric + " 1",
 		"# TYPE " + commitMetric + " histogram\n" + commitMetric + `_bucket{le="+Inf"} -1e300`,
+		"# TYPE " + roundTripMetric + " histogram\n" + roundTripMetric + `_sum{To="-"} NaN`, startedRPCsMetric + `{grpc_method="Hash"} +Inf`,
 	} {
 		f.Add(leaderMetric + " 1\n" + lines + "\n")
 	}
@@ -19,7 +20,8 @@ func FuzzAPageOfMetricsIsReadOrRefused(f *testing.F) {
 		_, received := parseReceived(strings.NewReader(page))
 		_, measured := parseMeasurements(strings.NewReader(page))
 		_, counted := parseCounters(strings.NewReader(page), time.Time{})
-		for _, err := range []error{received, measured, counted} {
+		_, sampled := parseSample(strings.NewReader(page))
+		for _, err := range []error{received, measured, counted, sampled} {
 			if err != nil && !errors.Is(err, ErrNoMetrics) {
 				t.Error(err)
 			}

@@ -160,7 +160,7 @@ func (c *client) MoveLeader(ctx context.Context, to uint64) error {
 		if next == p {
 			return nil
 		}
-		if next == nil || !c.world.linked(p, next) || c.world.stalled[next.args.PeerURL] {
+		if next == nil || !c.world.linked(p, next) || next.isStalled() || !next.mayLead() {
 			return errNoAnswer
 		}
 		c.world.makeLeader(next)

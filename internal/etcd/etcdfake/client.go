@@ -114,7 +114,7 @@ func (w *World) checkAnswers(p *Process) error {
 // checkRead returns an error if p cannot read linearizably: in v3_server.go, linearizableReadLoop asks the leader, and waits until p has
 // applied the leader's entries.
 func (w *World) checkRead(p *Process) error {
-	if !w.canCommit(w.leaderOf(p)) || w.stalled[p.args.PeerURL] {
+	if !w.canCommit(w.leaderOf(p)) || p.isStalled() || p.ailment().LosesPackets {
 		return errNoAnswer
 	}
 	return nil
@@ -123,7 +123,7 @@ func (w *World) checkRead(p *Process) error {
 // commit appends an entry with the new state s to the log, through the leader of p; the entry also writes key unless it is empty. It
 // returns errNoAnswer if there is no quorum, or if p is stalled (etcd: server.go, configure).
 func (w *World) commit(p *Process, s *state, key string) error {
-	if w.stalled[p.args.PeerURL] || !w.propose(w.leaderOf(p), s, key) {
+	if p.isStalled() || !w.propose(w.leaderOf(p), s, key) {
 		return errNoAnswer
 	}
 	return nil

@@ -16,7 +16,7 @@ func (w *World) Fork(clock clock.PassiveClock) *World {
 	f.hidesLogins = w.hidesLogins
 	maps.Copy(f.firstLogs, w.firstLogs)
 	maps.Copy(f.cuts, w.cuts)
-	maps.Copy(f.syncTimes, w.syncTimes)
+	maps.Copy(f.ailments, w.ailments)
 	maps.Copy(f.stalled, w.stalled)
 	maps.Copy(f.hidden, w.hidden)
 	maps.Copy(f.presented, w.presented)

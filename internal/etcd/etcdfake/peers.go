@@ -25,7 +25,7 @@ func (r peerReader) ConnectedPeers(ctx context.Context, port etcd.Target) ([]uin
 	}
 	var heard []uint64
 	for id, q := range p.peers {
-		if !p.leads() || !r.world.stalled[q.process.args.PeerURL] {
+		if !p.leads() || !q.process.isStalled() {
 			heard = append(heard, id)
 		}
 	}

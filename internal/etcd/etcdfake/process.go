@@ -23,8 +23,9 @@ type Process struct {
 	dbSize, dbSizeInUse int64
 	defragmentsUntil    time.Time // it answers no calls until then
 
-	started  time.Time
-	counters counters
+	started    time.Time
+	countedFor time.Duration // from its start to its last sample
+	counted    etcd.Sample
 }
 
 type peer struct {
@@ -50,6 +51,16 @@ func (p *Process) Ready() bool {
 	defer p.world.mu.Unlock()
 	answers := p.serving && !p.isDefragmenting() && p.world.checkRead(p) == nil
 	return answers && p.state().votes(p.data.memberID) && !p.hasAlarm(etcd.AlarmCorrupt)
+}
+
+// Started returns when the process has started.
+func (p *Process) Started() time.Time { return p.started }
+
+// Leads reports whether the member is a leader.
+func (p *Process) Leads() bool {
+	p.world.mu.Lock()
+	defer p.world.mu.Unlock()
+	return p.leads()
 }
 
 // Put writes a key through this member, as a client of the cluster does. If it returns no error, the write is acknowledged.

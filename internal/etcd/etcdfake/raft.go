@@ -61,7 +61,7 @@ func (w *World) stopRemoved() bool {
 // raft.Config.CheckQuorum).
 func (w *World) dropLostLeaders() {
 	for _, p := range w.processes {
-		if p.leads() && w.countSupporters(p) < p.state().majority() {
+		if p.leads() && (!p.mayLead() || w.countSupporters(p) < p.state().majority()) {
 			p.leader, p.match = 0, nil
 		}
 	}
@@ -92,7 +92,7 @@ func (w *World) countSupporters(p *Process) int {
 	count := 0
 	for _, v := range p.state().voters() {
 		q := w.member(p.data.clusterID, v.ID)
-		if q != nil && w.linked(p, q) && (q.leader == 0 || q.leader == p.data.memberID) {
+		if q != nil && w.linked(p, q) && !q.isSilent() && (q.leader == 0 || q.leader == p.data.memberID) {
 			count++
 		}
 	}
@@ -103,7 +103,7 @@ func (w *World) countSupporters(p *Process) int {
 // connected voters without a leader whose logs are not newer than its own (etcd: raft.(*raft).campaign).
 func (w *World) electLeader() bool {
 	candidates := slices.DeleteFunc(slices.Clone(w.processes), func(p *Process) bool {
-		return p.leader != 0 || !p.state().votes(p.data.memberID)
+		return p.leader != 0 || !p.state().votes(p.data.memberID) || !p.mayLead()
 	})
 	slices.SortStableFunc(candidates, func(a, b *Process) int {
 		switch {
@@ -113,19 +113,22 @@ func (w *World) electLeader() bool {
 		return 1
 	})
 	for _, c := range candidates {
-		votes := 0
-		for _, v := range c.state().voters() {
-			q := w.member(c.data.clusterID, v.ID)
-			if q != nil && w.linked(c, q) && q.leader == 0 && !q.data.log.newer(c.data.log) {
-				votes++
-			}
-		}
-		if votes >= c.state().majority() {
+		if w.countVotes(c) >= c.state().majority() {
 			w.makeLeader(c)
 			return true
 		}
 	}
 	return false
+}
+
+func (w *World) countVotes(c *Process) (votes int) {
+	for _, v := range c.state().voters() {
+		q := w.member(c.data.clusterID, v.ID)
+		if q != nil && w.linked(c, q) && !q.isSilent() && q.leader == 0 && !q.data.log.newer(c.data.log) {
+			votes++
+		}
+	}
+	return votes
 }
 
 // makeLeader makes p the leader of all members that it is connected to.
@@ -139,7 +142,8 @@ func (w *World) makeLeader(p *Process) {
 		}
 	}
 	for _, q := range followers {
-		q.leader, q.match, q.data.term = p.data.memberID, nil, term+1
+		q.setLeader(p.data.memberID)
+		q.match, q.data.term = nil, term+1
 	}
 	p.match = map[uint64]uint64{p.data.memberID: p.data.log.lastIndex()}
 	w.propose(p, p.state(), "")
@@ -164,7 +168,7 @@ func (w *World) canCommit(l *Process) bool {
 	}
 	count := 0
 	for _, v := range l.state().voters() {
-		if q := w.member(l.data.clusterID, v.ID); q != nil && w.leaderOf(q) == l && !w.stalled[q.args.PeerURL] {
+		if q := w.member(l.data.clusterID, v.ID); q != nil && w.leaderOf(q) == l && !q.isStalled() {
 			count++
 		}
 	}
@@ -194,12 +198,13 @@ func (w *World) follow(p, l *Process) bool {
 		return false
 	}
 	changed := p.leader == 0
-	p.leader, p.data.term = l.data.memberID, max(p.data.term, l.data.term)
+	p.setLeader(l.data.memberID)
+	p.data.term = max(p.data.term, l.data.term)
 	switch {
 	case p.data.log.lastIndex() < l.match[p.data.memberID]:
 		p.end(2, lostLogMessage)
 		return true
-	case w.stalled[p.args.PeerURL]:
+	case p.isStalled():
 		return changed
 	case !l.data.log.continues(p.data.log):
 		p.end(2, "entry conflict with committed entry")
@@ -219,7 +224,7 @@ func (w *World) follow(p, l *Process) bool {
 func (w *World) publishMembers() bool {
 	for _, p := range w.processes {
 		l := w.leaderOf(p)
-		if p.serving || w.stalled[p.args.PeerURL] || !w.canCommit(l) {
+		if p.serving || p.isStalled() || !w.canCommit(l) {
 			continue
 		}
 		m, _ := l.state().member(p.data.memberID)

@@ -4,24 +4,14 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
 )
 
-// Samples look as if clients wrote all the time: each member syncs its log once in a syncPeriod.
-const syncPeriod, usualSyncTime = 100 * time.Millisecond, 2 * time.Millisecond
-
-// counters are those of a process at its last sample.
-type counters struct {
-	syncs    uint64
-	syncTime time.Duration
-}
-
-// SlowDisk sets how long the member with this peer URL takes to sync its log. With 0, it is fast again. Only its samples show that.
-func (w *World) SlowDisk(peerURL string, syncTime time.Duration) {
-	w.change(func() { w.syncTimes[peerURL] = syncTime })
-}
+// Samples look as if clients wrote and read all the time: each member does each thing once in a period.
+const period, usualSyncTime, usualRoundTrip = 100 * time.Millisecond, 2 * time.Millisecond, time.Millisecond
 
 // Sample implements etcd.PeerReader. etcd serves its metrics before it serves clients, and during a defragmentation.
 func (r peerReader) Sample(ctx context.Context, port etcd.Target) (etcd.Sample, error) {
@@ -35,20 +25,46 @@ func (r peerReader) Sample(ctx context.Context, port etcd.Target) (etcd.Sample, 
 	if p == nil || w.hidden[p.args.ClientURL] {
 		return etcd.Sample{}, fmt.Errorf("%w: %w", etcd.ErrUnreachable, errNoAnswer)
 	}
-	periods := uint64(max(w.clock.Since(p.started), 0) / syncPeriod)
-	if periods > p.counters.syncs {
-		p.counters.syncTime += time.Duration(periods-p.counters.syncs) * cmp.Or(w.syncTimes[p.args.PeerURL], usualSyncTime)
-		p.counters.syncs = periods
-	}
-	s := etcd.Sample{
-		Started: p.started, HasLeader: p.leader != 0, Occupied: p.isDefragmenting(),
-		Logged: p.data.log.lastIndex(), Applied: p.data.log.lastIndex(),
-		Syncs: p.counters.syncs, SyncTime: p.counters.syncTime, Received: map[uint64]uint64{},
-	}
-	for id, q := range p.peers {
-		if !w.stalled[q.process.args.PeerURL] {
-			s.Received[id] = periods
-		}
-	}
+	p.count()
+	s := p.counted
+	s.Started, s.HasLeader, s.Occupied = p.started, p.leader != 0, p.isDefragmenting()
+	s.Logged, s.Applied = p.data.log.lastIndex(), p.data.log.lastIndex()
 	return s, nil
+}
+
+// count adds the periods since the last sample, as if p had been in its present state all the while.
+func (p *Process) count() {
+	passed := max(p.world.clock.Since(p.started)-p.countedFor, 0) / period
+	p.countedFor += passed * period
+	s, n := &p.counted, uint64(passed)
+	if !p.ailment().DiskHangs {
+		s.Syncs, s.Commits = s.Syncs+n, s.Commits+n
+		s.SyncTime += passed * cmp.Or(p.ailment().SyncTime, usualSyncTime)
+		s.CommitTime += passed * cmp.Or(p.ailment().SyncTime, usualSyncTime)
+	}
+	if p.world.checkRead(p) != nil {
+		s.LateReads += n
+	}
+	s.Received, s.Trips, s.TripTime = cloneMap(s.Received), cloneMap(s.Trips), cloneMap(s.TripTime) // earlier samples and forks keep theirs
+	for id, peer := range p.peers {
+		if !peer.process.isStalled() {
+			s.Received[id] += n
+		}
+		s.Trips[id] += n
+		s.TripTime[id] += passed * max(p.ailment().RoundTrip, peer.process.ailment().RoundTrip, usualRoundTrip)
+	}
+}
+
+func cloneMap[V any](from map[uint64]V) map[uint64]V {
+	to := map[uint64]V{}
+	maps.Copy(to, from)
+	return to
+}
+
+// setLeader also counts the changes of the leader (etcd: raft.go, leaderChanges).
+func (p *Process) setLeader(id uint64) {
+	if p.leader != id {
+		p.counted.Elections++
+	}
+	p.leader = id
 }

@@ -19,12 +19,12 @@ type World struct {
 
 	mu              sync.Mutex
 	volumes         map[string]*volume
-	processes       []*Process               // the running ones, in the order of their start
-	firstLogs       map[string]*entry        // first log of each cluster, by its initial members
-	cuts            map[[2]string]bool       // pairs of peer URLs without a connection
-	syncTimes       map[string]time.Duration // by peer URL; see SlowDisk
-	stalled         map[string]bool          // by peer URL
-	hidden          map[string]bool          // by client URL
+	processes       []*Process         // the running ones, in the order of their start
+	firstLogs       map[string]*entry  // first log of each cluster, by its initial members
+	cuts            map[[2]string]bool // pairs of peer URLs without a connection
+	ailments        map[string]Ailment // by peer URL
+	stalled         map[string]bool    // by peer URL
+	hidden          map[string]bool    // by client URL
 	presented       map[string]*x509.Certificate
 	hidesLogins     bool
 	corruptions     uint64    // number of calls of Corrupt
@@ -52,7 +52,7 @@ func New(clock clock.PassiveClock) *World {
 		volumes:   map[string]*volume{},
 		firstLogs: map[string]*entry{},
 		cuts:      map[[2]string]bool{},
-		syncTimes: map[string]time.Duration{},
+		ailments:  map[string]Ailment{},
 		stalled:   map[string]bool{},
 		hidden:    map[string]bool{},
 
@@ -174,6 +174,5 @@ func (w *World) member(clusterID, memberID uint64) *Process {
 
 // linked reports whether two running members can exchange messages. rafthttp rejects members of another cluster.
 func (w *World) linked(p, q *Process) bool {
-	a, b := p.args.PeerURL, q.args.PeerURL
-	return p.data.clusterID == q.data.clusterID && !w.cuts[[2]string{a, b}] && !w.cuts[[2]string{b, a}]
+	return p.data.clusterID == q.data.clusterID && !p.isCutFrom(q) && !q.isCutFrom(p)
 }

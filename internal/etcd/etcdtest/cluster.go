@@ -31,6 +31,7 @@ type cluster struct {
 	nextVersion string // version of etcd for new processes; empty means that of the harness
 
 	checkAtStart, checkAtCompaction bool // enable etcd's corruption checks in new processes
+	syncs                           bool // new processes sync their files
 
 	emptyVolumes int // number of empty volumes that restartEmpty has used
 
@@ -64,7 +65,7 @@ func (c *cluster) start(t testing.TB, name, initial string, existing bool) {
 	peerURL, clientURL := c.h.Address(name)
 	c.args[name] = etcdfake.Args{
 		Name: name, PeerURL: peerURL, ClientURL: clientURL, InitialCluster: initial, Token: c.token, Existing: existing,
-		Volume: name, Version: c.version(), CheckAtStart: c.checkAtStart, CheckAtCompaction: c.checkAtCompaction,
+		Volume: name, Version: c.version(), CheckAtStart: c.checkAtStart, CheckAtCompaction: c.checkAtCompaction, Syncs: c.syncs,
 	}
 	c.h.Start(t, c.args[name])
 }

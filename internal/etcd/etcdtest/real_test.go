@@ -127,7 +127,7 @@ func (r *processes) Start(t testing.TB, args etcdfake.Args) {
 		"--listen-client-urls="+r.scheme()+p.client, "--advertise-client-urls="+args.ClientURL,
 		"--listen-metrics-urls="+r.MetricsAddress(args.Name),
 		"--initial-cluster="+args.InitialCluster, "--initial-cluster-token="+args.Token, "--initial-cluster-state="+state,
-		"--unsafe-no-fsync", "--bcrypt-cost=4", "--log-level=warn")
+		fmt.Sprintf("--unsafe-no-fsync=%t", !args.Syncs), "--bcrypt-cost=4", "--log-level=warn")
 	p.command.Args = append(append(p.command.Args, dataChecks(args)...), r.files...)
 	p.command.Args = append(p.command.Args, r.flags...)
 	p.command.Stdout, p.command.Stderr = log, log

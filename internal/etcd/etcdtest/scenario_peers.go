@@ -19,7 +19,7 @@ func connectedPeers(t *testing.T, c *cluster) {
 
 	_, followers := c.roles(t, names...)
 	victim := followers[0]
-	rest := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == victim })
+	rest := without(names, victim)
 
 	step(t, "the leader is connected to all other members", func(t *testing.T) { c.waitHeard(t, ids, names...) })
 	step(t, "a killed member is missing until it serves again", func(t *testing.T) {
