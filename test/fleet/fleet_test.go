@@ -181,9 +181,10 @@ func (o *operator) measureStart() {
 	o.awaitReady()
 }
 
-// measureRest watches two whole rounds of checks, and one scrape of the metrics.
+// measureRest watches until each cluster has had its turn of all routine work. The operator reads the metrics of members in the first
+// check after five minutes, so a shorter time would have the turns of all clusters, or of none.
 func (o *operator) measureRest() cost {
-	const seconds = int(2 * pass.IdleDelay / time.Second)
+	const seconds = int((5*time.Minute + pass.IdleDelay) / time.Second)
 	before, c := o.usage(), cost{Clusters: o.clusters}
 	for range seconds {
 		time.Sleep(time.Second)
@@ -200,6 +201,7 @@ func (o *operator) measureRest() cost {
 		strings.Fields(string(load))[0])
 	o.Logf("%d, each second: %.2f reads, %.2f writes, %.0f calls to members",
 		o.clusters, (after.reads-before.reads)/took, (after.writes-before.writes)/took, (after.calls-before.calls)/took)
+	o.Logf("%d, in %.0f s: %.2f pages of metrics from each member", o.clusters, took, (after.pages-before.pages)/float64(replicas*o.clusters))
 	if o.has("profiles") {
 		o.saveProfile("cpu", "profile?seconds=30")
 		o.saveProfile("heap", "heap?gc=1")

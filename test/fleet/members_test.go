@@ -35,7 +35,8 @@ const rootPassword = "simulated"
 type members struct {
 	world   *world
 	calls   atomic.Int64
-	secrets sync.Map // data of the Secrets of copies, by name: reading them from the API server would delay handshakes
+	pages   atomic.Int64 // of metrics
+	secrets sync.Map     // data of the Secrets of copies, by name: reading them from the API server would delay handshakes
 
 	mu       sync.Mutex
 	clusters map[string]*cluster // by name
@@ -78,6 +79,7 @@ func serveMembers(w *world) *members {
 		go func() { _ = server.Serve(listener) }()
 		w.Cleanup(server.Stop)
 	}
+	all.serveMetrics()
 	return all
 }
 
@@ -99,17 +101,24 @@ type memberKey struct{}
 
 func memberOf(ctx context.Context) *member { return ctx.Value(memberKey{}).(*member) }
 
+// find returns the member with a host name, or nil.
+func (all *members) find(host string) (m *member, hangs bool) {
+	name, _, _ := strings.Cut(host, ".")
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	m = all.running[name]
+	return m, m != nil && m.cluster.hangs
+}
+
 // route finds the member of a request.
 func (all *members) route(ctx context.Context, request any, info *grpc.UnaryServerInfo, answer grpc.UnaryHandler) (any, error) {
 	all.calls.Add(1)
-	name, _, _ := strings.Cut(metadata.ValueFromIncomingContext(ctx, ":authority")[0], ".")
-	all.mu.Lock()
-	m := all.running[name]
-	hangs := m != nil && m.cluster.hangs
+	m, hangs := all.find(metadata.ValueFromIncomingContext(ctx, ":authority")[0])
 	if m != nil && info.FullMethod == pb.Cluster_MemberList_FullMethodName {
+		all.mu.Lock()
 		m.cluster.gap, m.cluster.checked = max(m.cluster.gap, time.Since(m.cluster.checked)), time.Now()
+		all.mu.Unlock()
 	}
-	all.mu.Unlock()
 	switch {
 	case m == nil:
 		return nil, status.Error(codes.Unavailable, "connection refused")

@@ -79,9 +79,9 @@ func (o *operator) saveProfile(name, path string) {
 
 // usage is what the operator has used since its start.
 type usage struct {
-	at                        time.Time
-	cpu, reads, writes, calls float64
-	metrics                   map[string]float64 // sums by name
+	at                               time.Time
+	cpu, reads, writes, calls, pages float64
+	metrics                          map[string]float64 // sums by name
 }
 
 func (o *operator) usage() usage {
@@ -89,6 +89,7 @@ func (o *operator) usage() usage {
 	families, err := parser.TextToMetricFamilies(bytes.NewReader(o.fetch("https://" + o.ip + ":8443/metrics")))
 	o.must(err)
 	u := usage{at: time.Now(), calls: float64(o.members.calls.Load()), metrics: map[string]float64{}}
+	u.pages = float64(o.members.pages.Load())
 	for name, family := range families {
 		for _, m := range family.Metric {
 			u.metrics[name] += m.GetCounter().GetValue() + m.GetGauge().GetValue()
