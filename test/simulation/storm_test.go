@@ -26,7 +26,8 @@ func (r *randomHistory) commonEvents() []event {
 // laterEvents happen to every cluster once it has come into being.
 func (r *randomHistory) laterEvents() []event {
 	return append(r.openChanges(),
-		r.changeMemory, r.downgrade, r.enlargeVolumes, r.fillDatabase, r.requestDefrag, r.limitClaims, r.drain, r.loseNode, r.rebootNode)
+		r.changeMemory, r.downgrade, r.enlargeVolumes, r.fillDatabase, r.requestDefrag, r.limitClaims, r.drain, r.loseNode, r.rebootNode,
+		r.ail, r.ail)
 }
 
 func (r *randomHistory) joinEvents() []event {
@@ -78,6 +79,7 @@ func (r *randomHistory) runStorm() {
 	}
 	r.runEvents(slices.Concat(r.commonEvents(), r.laterEvents(), r.featureEvents(), r.featureEvents()))
 	r.allowRepairs()
+	r.cure(true) // a slow member prevents no repair
 	r.checkRepair(stormBound)
 	r.checkRest()
 	r.closeChanges()

@@ -13,8 +13,8 @@ import (
 	"github.com/cozystack/etcd-operator/test/features"
 )
 
-// trialsPerHistory is how many faults are measured, one after the other.
-const trialsPerHistory = 2
+// trialsPerHistory is how many faults are measured, one after the other. The last one is an ailment.
+const trialsPerHistory = 3
 
 // compareTrials runs the trials. If they have done harm, a twin gets the same faults, with only those features that have a price.
 func (r *randomHistory) compareTrials() {
@@ -40,13 +40,13 @@ func (r *randomHistory) runTrials() (harms []harm) {
 			r.within(repairBound, r.hasSpareCondition)
 		}
 		r.logf("trial %d, with the Pods %s", i+1, r.placesOfPods())
-		harms = append(harms, r.runTrial())
+		harms = append(harms, r.runTrial(i == trialsPerHistory-1))
 	}
 	return harms
 }
 
 // runTrial opens up to two changes, and lets one fault hit the whole cluster. No person ends either of them.
-func (r *randomHistory) runTrial() harm {
+func (r *randomHistory) runTrial(isAilment bool) harm {
 	r.harm = &harm{at: r.clock.Now(), hadZones: r.storage.kind != zonalImmediate && r.toleratesZoneLoss()}
 	for range r.script.IntN(3) {
 		oneOf(r.script, r.openChanges()...)(nil)
@@ -55,6 +55,9 @@ func (r *randomHistory) runTrial() harm {
 	r.checkRepair(repairBound)
 	fault := oneOf(r.script, r.deletePodOf, r.deleteVolumeAndPod, r.deleteVolumeAndPod, r.loseNode, r.rebootBriefly, r.rebootBriefly,
 		r.exhaustMemory, r.exhaustMemory, r.loseQuorum)
+	if isAilment {
+		fault = r.ailUntilHealed()
+	}
 	fault(r.voterNear(oneOf(r.script, "zone-a", "zone-b", "zone-c", "zone-c")))
 	r.runTurns(10)
 	if r.set.Has(features.ByHand) {
@@ -62,6 +65,7 @@ func (r *randomHistory) runTrial() harm {
 		r.allowRepairs()
 	}
 	r.checkRepair(repairBound)
+	r.cure(true) // only the successor avoids the node of a stuck member, and later members would fail there
 	r.checkRest()
 	r.logf("at rest: %s; replacements: %v", r.message(), r.status().Replacements)
 	return *r.harm
