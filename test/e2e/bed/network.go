@@ -9,8 +9,10 @@ import (
 	"os/exec"
 	"strconv"
 	"strings"
+	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/rand"
 )
 
 const (
@@ -18,6 +20,9 @@ const (
 	podNet   = "10.244.0.0/16"
 	hostIP   = "172.30.0.1"
 	peerPort = 2380
+
+	incoming = `iifname != "lo"`
+	outgoing = `oifname != "lo"`
 )
 
 // cutRules is an nftables script that drops packets of a Pod. The rules are in the Pod's network namespace, before connection tracking. So
@@ -30,11 +35,53 @@ table inet %[1]s {
 }
 `
 
+const healRules = "add table inet %[1]s\ndelete table inet %[1]s\n"
+
 // CutPeers drops all traffic between a member and its peers. Clients, the operator and the kubelet still reach the member.
 func CutPeers(ctx context.Context, pod *corev1.Pod) error {
-	port := strconv.Itoa(peerPort)
-	both := "iifname != \"lo\" tcp dport " + port + " drop; iifname != \"lo\" tcp sport " + port + " drop;"
-	return cut(ctx, pod, both, strings.ReplaceAll(both, "iifname", "oifname"))
+	return cut(ctx, pod, dropPeerPackets(incoming), dropPeerPackets(outgoing))
+}
+
+// CutIncoming is CutPeers for the packets to the member only.
+func CutIncoming(ctx context.Context, pod *corev1.Pod) error {
+	return cut(ctx, pod, dropPeerPackets(incoming), "")
+}
+
+// CutOutgoing is CutPeers for the packets from the member only.
+func CutOutgoing(ctx context.Context, pod *corev1.Pod) error {
+	return cut(ctx, pod, "", dropPeerPackets(outgoing))
+}
+
+// CutBetween is CutPeers for one peer only.
+func CutBetween(ctx context.Context, pod, peer *corev1.Pod) error {
+	return cut(ctx, pod, dropPeerPackets("ip saddr "+peer.Status.PodIP), dropPeerPackets("ip daddr "+peer.Status.PodIP))
+}
+
+// LosePackets is CutPeers for a random share of the packets in each direction.
+func LosePackets(ctx context.Context, pod *corev1.Pod, percent int) error {
+	share := fmt.Sprintf(" numgen random mod 100 < %d", percent)
+	return cut(ctx, pod, dropPeerPackets(incoming+share), dropPeerPackets(outgoing+share))
+}
+
+// CutPeersOnNode drops the traffic between all Pods of a node and some members on other nodes, until heal is called or the test ends.
+// The rules are on the node, so a new Pod there is cut off too. Other clusters are not affected.
+func (b *Bed) CutPeersOnNode(t testing.TB, node string, peers []string) (heal func()) {
+	t.Helper()
+	table, set := cutTable+"-"+rand.String(5), "{ "+strings.Join(peers, ", ")+" }"
+	load := func(rules string) {
+		if err := b.OnNode(context.Background(), node, `printf %s "$1" | nft -f -`, rules); err != nil {
+			t.Fatalf("change the network of %s: %v", node, err)
+		}
+	}
+	load(fmt.Sprintf(cutRules, table, dropPeerPackets("ip saddr "+set), dropPeerPackets("ip daddr "+set)))
+	heal = func() { load(fmt.Sprintf(healRules, table)) }
+	t.Cleanup(heal)
+	return heal
+}
+
+// dropPeerPackets returns rules for the packets that match, on connections between members.
+func dropPeerPackets(match string) string {
+	return fmt.Sprintf("%[1]s tcp dport %[2]d drop; %[1]s tcp sport %[2]d drop;", match, peerPort)
 }
 
 // CutPods drops all traffic between a Pod and other Pods, except those with the addresses in keep. The kubelet and this program
@@ -62,9 +109,9 @@ func CutAll(ctx context.Context, pod *corev1.Pod) error {
 	return nft(ctx, pod, rules)
 }
 
-// Heal removes the rules of CutPeers, CutPods and CutAll from a Pod. A recreated Pod needs no call, because it starts without rules.
+// Heal removes the rules that cut a Pod off or lose its packets. A recreated Pod needs no call, because it starts without rules.
 func Heal(ctx context.Context, pod *corev1.Pod) error {
-	return nft(ctx, pod, fmt.Sprintf("add table inet %[1]s\ndelete table inet %[1]s\n", cutTable))
+	return nft(ctx, pod, fmt.Sprintf(healRules, cutTable))
 }
 
 func cut(ctx context.Context, pod *corev1.Pod, in, out string) error {

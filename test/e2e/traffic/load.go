@@ -1,6 +1,7 @@
 package traffic
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -24,6 +25,10 @@ const (
 	writeTimeout = time.Second
 	// failoverTimeout is the timeout of one write of clients that soon turn to another member.
 	failoverTimeout = 200 * time.Millisecond
+	// LastingClients is the number of writers of StartLasting. They pause for lastingPause, and give a write lastingTimeout.
+	LastingClients = 12
+	lastingPause   = 100 * time.Millisecond
+	lastingTimeout = 5 * time.Second
 	// endpointRefresh is the interval at which the endpoints are looked up again.
 	endpointRefresh = 500 * time.Millisecond
 )
@@ -42,12 +47,22 @@ type Load struct {
 	find    Endpoints
 	dial    Dialer
 	timeout time.Duration // of one write
+	writers int           // 0 means Writers
+	pause   time.Duration // 0 means writePause
 	// failsOver makes each writer use one member at a time.
 	failsOver bool
 	cancel    context.CancelFunc
 	running   sync.WaitGroup
 	mu        sync.Mutex
 	errs      []error // errors of the test itself, not of etcd
+	clients   []Client
+}
+
+// Client is how one writer has done so far.
+type Client struct {
+	Acks        int
+	Member      uint64    // ID of the member that acknowledged its last write
+	LastFailure time.Time // when its last failed write ended
 }
 
 // Dial creates a client for members without TLS.
@@ -66,7 +81,7 @@ func dial(config *tls.Config, endpoints []string) (*clientv3.Client, error) {
 	return c, nil
 }
 
-// Starter is Start or StartFailingOver.
+// Starter is Start, StartFailingOver or StartLasting.
 type Starter func(context.Context, *Journal, string, Endpoints, Dialer) *Load
 
 // Start starts to write keys below prefix. Nothing else may write there.
@@ -79,19 +94,29 @@ func StartFailingOver(ctx context.Context, j *Journal, prefix string, find Endpo
 	return start(ctx, &Load{Journal: j, prefix: prefix, keys: prefix, find: find, dial: dial, timeout: failoverTimeout, failsOver: true})
 }
 
+// StartLasting is Start with the clients of an application. If find returns the address of a Service, each keeps one connection, to one
+// member, until that member closes it.
+func StartLasting(ctx context.Context, j *Journal, prefix string, find Endpoints, dial Dialer) *Load {
+	return start(ctx, &Load{
+		Journal: j, prefix: prefix, keys: prefix, find: find, dial: dial, timeout: lastingTimeout, writers: LastingClients, pause: lastingPause,
+	})
+}
+
 // Moved starts new writers that connect with another Dialer, for example with TLS, and record in the journal of l. The writers of l may
 // still be running.
 func (l *Load) Moved(ctx context.Context, dial Dialer) *Load {
 	return start(ctx, &Load{
 		Journal: l.Journal, prefix: l.prefix, keys: l.keys + "moved/", find: l.find, dial: dial, timeout: l.timeout, failsOver: l.failsOver,
+		writers: l.writers, pause: l.pause,
 	})
 }
 
 func start(ctx context.Context, l *Load) *Load {
 	ctx, l.cancel = context.WithCancel(ctx)
-	for n := range Writers {
+	l.clients = make([]Client, cmp.Or(l.writers, Writers))
+	for n := range l.clients {
 		l.running.Go(func() {
-			if err := l.runWriter(ctx, l.keys+strconv.Itoa(n)+"/"); err != nil {
+			if err := l.runWriter(ctx, n); err != nil {
 				l.mu.Lock()
 				defer l.mu.Unlock()
 				l.errs = append(l.errs, err)
@@ -108,7 +133,14 @@ func (l *Load) Stop() error {
 	return errors.Join(l.errs...)
 }
 
-func (l *Load) runWriter(ctx context.Context, prefix string) error {
+// Clients returns how each writer has done so far.
+func (l *Load) Clients() []Client {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.Clone(l.clients)
+}
+
+func (l *Load) runWriter(ctx context.Context, writer int) error {
 	var (
 		client    *clientv3.Client
 		endpoints []string
@@ -133,7 +165,7 @@ func (l *Load) runWriter(ctx context.Context, prefix string) error {
 			return err
 		}
 		if client != nil {
-			stored, err := l.put(ctx, client, fmt.Sprintf("%s%06d", prefix, n))
+			stored, err := l.put(ctx, client, writer, fmt.Sprintf("%s%d/%06d", l.keys, writer, n))
 			if err != nil {
 				return err
 			}
@@ -144,7 +176,7 @@ func (l *Load) runWriter(ctx context.Context, prefix string) error {
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(writePause):
+		case <-time.After(cmp.Or(l.pause, writePause)):
 		}
 	}
 	return nil
@@ -173,15 +205,21 @@ func (l *Load) connect(client *clientv3.Client, endpoints []string) (*clientv3.C
 }
 
 // put writes a new key, and returns whether etcd acknowledged it. It never retries, because a failed request may still have been written.
-func (l *Load) put(ctx context.Context, client *clientv3.Client, key string) (acknowledged bool, err error) {
+func (l *Load) put(ctx context.Context, client *clientv3.Client, writer int, key string) (acknowledged bool, err error) {
 	value := key + "@" + strconv.FormatInt(time.Now().UnixNano(), 36)
 	if err := l.Journal.Sending(key, value); err != nil {
 		return false, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, l.timeout)
 	defer cancel()
-	if _, err := client.Put(ctx, key, value); err != nil {
+	answer, err := client.Put(ctx, key, value)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	own := &l.clients[writer]
+	if err != nil {
+		own.LastFailure = time.Now()
 		return false, nil // the write may or may not be stored
 	}
+	own.Acks, own.Member = own.Acks+1, answer.Header.MemberId
 	return true, l.Journal.Acknowledged(key, time.Now())
 }

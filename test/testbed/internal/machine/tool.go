@@ -28,6 +28,7 @@ var needs = []need{
 	{"containerd", "containerd"}, {"containerd-shim-runc-v2", "containerd"}, {"ctr", "containerd"},
 	{"runc", "runc"}, {"ip", "iproute2"}, {"nft", "nftables"}, {"nsenter", "util-linux"},
 	{"mount", "mount"}, {"umount", "mount"},
+	{"strace", "strace"}, // end-to-end tests slow down disks with it
 }
 
 var cniFolders = []string{"/usr/lib/cni", "/opt/cni/bin", "/usr/libexec/cni"}

@@ -1,0 +1,67 @@
+package bed
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os/exec"
+	"slices"
+	"strconv"
+	"sync"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// HangDisk lets no sync of a Pod's etcd return, until that process or the test ends.
+func HangDisk(t testing.TB, pod *corev1.Pod) error {
+	t.Helper()
+	pids, err := Processes(pod, "etcd")
+	if err != nil || len(pids) == 0 {
+		return fmt.Errorf("hang the disk of Pod %s: %w", pod.Name, cmp.Or(err, errNotRunning))
+	}
+	inBackground(t, func(ctx context.Context) { delaySyncs(ctx, t, pod, pids[0], time.Hour) })
+	return nil
+}
+
+// SlowDisk delays each sync of a member, also in its later processes and Pods, until repair is called or the test ends.
+func (b *Bed) SlowDisk(t testing.TB, member client.ObjectKey, delay time.Duration) (repair func()) {
+	t.Helper()
+	slowProcess := func(ctx context.Context) {
+		var pod corev1.Pod
+		if b.Get(ctx, member, &pod) != nil {
+			return // it is being restarted
+		}
+		if pids, _ := Processes(&pod, "etcd"); len(pids) > 0 {
+			delaySyncs(ctx, t, &pod, pids[0], delay)
+		}
+	}
+	return inBackground(t, func(ctx context.Context) { wait.UntilWithContext(ctx, slowProcess, 250*time.Millisecond) })
+}
+
+// delaySyncs returns when the process or the context has ended. All volumes share one disk, so it delays system calls and not the device.
+func delaySyncs(ctx context.Context, t testing.TB, pod *corev1.Pod, pid int, delay time.Duration) {
+	inject := fmt.Sprintf("--inject=fdatasync:delay_enter=%dms", delay.Milliseconds())
+	out, err := exec.CommandContext(ctx, "setpriv", "--pdeathsig=KILL", "nice", "--adjustment=-20", // every system call waits for strace
+		"strace", "--follow-forks", "--output=/dev/null", "--trace=fdatasync", inject, "--attach="+strconv.Itoa(pid)).CombinedOutput()
+	if running, _ := Processes(pod, "etcd"); err != nil && ctx.Err() == nil && slices.Contains(running, pid) {
+		t.Errorf("delay the syncs of Pod %s: %v: %s", pod.Name, err, out)
+		<-ctx.Done() // another attempt would fail too
+	}
+}
+
+// inBackground runs do until stop is called or the test ends.
+func inBackground(t testing.TB, do func(context.Context)) (stop func()) {
+	ctx, cancel := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	running.Go(func() { do(ctx) })
+	stop = func() {
+		cancel()
+		running.Wait()
+	}
+	t.Cleanup(stop)
+	return stop
+}
