@@ -39,7 +39,8 @@ type cluster struct {
 	ctx       context.Context
 	namespace string
 	name      string
-	secured   atomic.Bool // clients use TLS
+	secured   atomic.Bool             // clients use TLS
+	login     atomic.Pointer[account] // of clients, if they need a password
 }
 
 // option changes an EtcdCluster, before its creation or in a later patch.

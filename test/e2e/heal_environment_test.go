@@ -154,46 +154,24 @@ func (w *busyCluster) withoutPod(name string, do func()) {
 	w.change(func(o *v1alpha2.EtcdCluster) { delete(o.Annotations, v1alpha2.AnnotationReconcile) })
 }
 
-// TestMemberReachableFromOneSideIsNotReplaced disconnects members either from the operator or from their peers. As long as one
-// side still reaches a member, it must not be replaced.
+// TestMemberReachableFromOneSideIsNotReplaced disconnects members either from the operator or from their peers. The first kind serves,
+// and is left alone. The second kind is restarted, which ends this fault.
 func TestMemberReachableFromOneSideIsNotReplaced(t *testing.T) {
 	parallel(t, 3)
 	w := newBusyCluster(t, 3, nodeGrace(shortGrace))
-	for name, harm := range map[string]func(victim string) error{
-		"from the operator": func(victim string) error { return bed.CutPods(w.ctx, w.pod(victim), w.otherAddresses(victim)...) },
-		"from its peers":    func(victim string) error { return bed.CutPeers(w.ctx, w.pod(victim)) },
-	} {
-		for _, victim := range []string{follower(w.cluster), w.leader()} {
-			t.Logf("disconnecting %s %s", victim, name)
-			w.expectKeptFor(pastShortGrace, func() func() {
-				w.Expect(harm(victim)).To(gomega.Succeed())
-				w.await(victim+" is reported as not ready", func() {
-					w.Expect(condition(w.get(), v1alpha2.ConditionReady)).To(gomega.HavePrefix("False"))
-				})
-				w.awaitCondition(v1alpha2.ConditionAvailable, "True") // if the victim was the leader, this waits for an election
-				return func() { w.Expect(bed.Heal(w.ctx, w.pod(victim))).To(gomega.Succeed()) }
-			})
-		}
+	for _, victim := range []string{follower(w.cluster), w.leader()} {
+		t.Logf("disconnecting %s from the operator", victim)
+		w.expectLeftAlone(pastShortGrace, func() func() {
+			w.Expect(bed.CutPods(w.ctx, w.pod(victim), w.otherAddresses(victim)...)).To(gomega.Succeed())
+			w.awaitCondition(v1alpha2.ConditionReady, "False")
+			w.awaitCondition(v1alpha2.ConditionAvailable, "True")
+			return func() { w.Expect(bed.Heal(w.ctx, w.pod(victim))).To(gomega.Succeed()) }
+		})
 	}
-	w.stopAndVerify(w.load)
-}
-
-// TestNoMemberIsReplacedWhileTheOperatorIsDisconnected disconnects the operator from all members, which continue to serve.
-func TestNoMemberIsReplacedWhileTheOperatorIsDisconnected(t *testing.T) {
-	parallel(t, 3)
-	w := newBusyCluster(t, 3, nodeGrace(shortGrace))
-	w.expectKeptFor(pastShortGrace, func() func() {
-		for _, name := range w.memberNames() {
-			w.Expect(bed.CutPods(w.ctx, w.pod(name), w.otherAddresses(name)...)).To(gomega.Succeed())
-		}
-		w.awaitCondition(v1alpha2.ConditionReady, "False")
-		w.awaitAcks(w.load, 100)
-		return func() {
-			for _, name := range w.memberNames() {
-				w.Expect(bed.Heal(w.ctx, w.pod(name))).To(gomega.Succeed())
-			}
-		}
-	})
+	for _, victim := range []string{follower(w.cluster), w.leader()} {
+		t.Logf("disconnecting %s from its peers", victim)
+		w.expectOneRestart(victim, bed.CutPeers)
+	}
 	w.stopAndVerify(w.load)
 }
 

@@ -50,7 +50,6 @@ var suites = map[string][]string{
 		"TestMemberWithDataOfAnotherVersionIsNotReplaced",
 		"TestMembersThatHangOrCrashTogetherAreNotReplaced",
 		"TestMembersWithSwappedVolumesDoNotStart",
-		"TestNoMemberIsReplacedWhileTheOperatorIsDisconnected",
 		"TestNoMemberIsReplacedWhileWritesConflict",
 		"TestOperatorWaitsForALostQuorum",
 		"TestPermanentLossOfQuorumIsReportedAndNothingElseIsDeleted",
@@ -61,6 +60,17 @@ var suites = map[string][]string{
 		"TestUnreachableMemberIsReplaced",
 		"TestVolumeEmptiedDuringTheFirstStartIsRefused",
 		"TestVolumeOfAReplacedMemberStaysUntilTheReplacementVotes",
+	},
+	"sick": {
+		"TestManualModeOnlyReportsSickMembers",
+		"TestMemberThatDoesNotServeIsRestartedOnce",
+		"TestMemberWithTLSAndPasswordsIsRestartedOnceAfterACut",
+		"TestMemberOnACutNodeIsRestartedAndThenReplacedElsewhere",
+		"TestMembersAreLeftAloneIfAllAreCutOff",
+		"TestMembersAreLeftAloneIfAllDisksAreSlow",
+		"TestMembersAreLeftAloneWhileTheOperatorIsDisconnected",
+		"TestSlowLeaderLosesTheLeadAndItsClientsUntilItRecovers",
+		"TestSpareReplacesAMemberOnACutNode",
 	},
 	"resources": {
 		"TestOneMemberGetsMoreMemoryWhileItRuns",
@@ -232,6 +242,7 @@ var suites = map[string][]string{
 	"slow": {
 		"TestCertificatesOfMinutesAreRenewedManyTimes",
 		"TestMemberThatKeepsCrashingIsReplacedEventually",
+		"TestMembersAreLeftAloneUnderFullLoadWithoutFreeCPU",
 		"TestOperatorOutlastsASlowAPIServer",
 		"TestScheduledSnapshotsSurviveFaultsUnderLoad",
 		"TestStuckLearnerIsReplacedUnderANewName",

@@ -86,6 +86,9 @@ func selfSigned() (*tls.Certificate, error) {
 
 // dialer returns a Dialer with the cluster's current TLS settings.
 func (c *cluster) dialer() traffic.Dialer {
+	if who := c.login.Load(); who != nil {
+		return c.dialerAs(*who)
+	}
 	if !c.secured.Load() {
 		return traffic.Dial
 	}
