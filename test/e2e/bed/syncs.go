@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"os"
 	"os/exec"
-	"slices"
 	"strconv"
 	"sync"
 	"testing"
@@ -16,6 +16,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
+// processPoll is how soon the start or the end of a process is noticed.
+const processPoll = 250 * time.Millisecond
+
 // HangDisk lets no sync of a Pod's etcd return, until that process or the test ends.
 func HangDisk(t testing.TB, pod *corev1.Pod) error {
 	t.Helper()
@@ -23,7 +26,7 @@ func HangDisk(t testing.TB, pod *corev1.Pod) error {
 	if err != nil || len(pids) == 0 {
 		return fmt.Errorf("hang the disk of Pod %s: %w", pod.Name, cmp.Or(err, errNotRunning))
 	}
-	inBackground(t, func(ctx context.Context) { delaySyncs(ctx, t, pod, pids[0], time.Hour) })
+	inBackground(t, func(ctx context.Context) { delaySyncs(ctx, t, pids[0], time.Hour) })
 	return nil
 }
 
@@ -36,19 +39,30 @@ func (b *Bed) SlowDisk(t testing.TB, member client.ObjectKey, delay time.Duratio
 			return // it is being restarted
 		}
 		if pids, _ := Processes(&pod, "etcd"); len(pids) > 0 {
-			delaySyncs(ctx, t, &pod, pids[0], delay)
+			delaySyncs(ctx, t, pids[0], delay)
 		}
 	}
-	return inBackground(t, func(ctx context.Context) { wait.UntilWithContext(ctx, slowProcess, 250*time.Millisecond) })
+	return inBackground(t, func(ctx context.Context) { wait.UntilWithContext(ctx, slowProcess, processPoll) })
 }
 
 // delaySyncs returns when the process or the context has ended. All volumes share one disk, so it delays system calls and not the device.
-func delaySyncs(ctx context.Context, t testing.TB, pod *corev1.Pod, pid int, delay time.Duration) {
+func delaySyncs(ctx context.Context, t testing.TB, pid int, delay time.Duration) {
+	tracing, detach := context.WithCancel(ctx)
+	defer detach()
+	hasEnded := func() bool {
+		_, err := os.Readlink(fmt.Sprintf("/proc/%d/exe", pid))
+		return err != nil
+	}
+	go wait.Until(func() {
+		if hasEnded() { // strace would hold the delayed threads of a killed process, and so keep its Pod from ending
+			detach()
+		}
+	}, processPoll, tracing.Done())
 	inject := fmt.Sprintf("--inject=fdatasync:delay_enter=%dms", delay.Milliseconds())
-	out, err := exec.CommandContext(ctx, "setpriv", "--pdeathsig=KILL", "nice", "--adjustment=-20", // every system call waits for strace
+	out, err := exec.CommandContext(tracing, "setpriv", "--pdeathsig=KILL", "nice", "--adjustment=-20", // every system call waits for strace
 		"strace", "--follow-forks", "--output=/dev/null", "--trace=fdatasync", inject, "--attach="+strconv.Itoa(pid)).CombinedOutput()
-	if running, _ := Processes(pod, "etcd"); err != nil && ctx.Err() == nil && slices.Contains(running, pid) {
-		t.Errorf("delay the syncs of Pod %s: %v: %s", pod.Name, err, out)
+	if err != nil && ctx.Err() == nil && !hasEnded() {
+		t.Errorf("delay the syncs of process %d: %v: %s", pid, err, out)
 		<-ctx.Done() // another attempt would fail too
 	}
 }
