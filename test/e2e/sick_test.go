@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 	"github.com/cozystack/etcd-operator/test/e2e/traffic"
 )
@@ -196,7 +197,7 @@ func TestSlowLeaderLosesTheLeadAndItsClientsUntilItRecovers(t *testing.T) {
 	t.Log("it leaves the Service, and its clients leave it")
 	w.awaitClientsFreed(pod)
 	restarted := w.pod(victim).UID
-	w.awaitReady(3)
+	w.await(victim+" runs again", func() { w.Expect(resource.EtcdStatus(w.pod(victim)).Ready).To(gomega.BeTrue()) })
 	w.awaitInService(victim, false)
 	w.awaitAllClients()
 	for _, c := range w.load.Clients() {
