@@ -128,6 +128,8 @@ var repairRules = []rule{
 		doc: "A voter that runs without serving is restarted once, so that its clients connect to the others."},
 	{name: "relieve-leader", decide: relieveLeader, does: repairs, mayFail: true,
 		doc: "A leader that is far slower than a majority of the voters hands over to a fast one."},
+	{name: "relieve-late-follower", decide: relieveLateFollower, does: repairs, interrupts: Restart, mayFail: true,
+		doc: "A follower that is too slow to count as healthy loses its clients as in relieve-follower, while all other members are healthy."},
 	{name: "stranger", decide: removeUnknownMember, does: repairs, holds: memberWork, join: alsoInJoin,
 		doc: "If etcd lists a member without an EtcdMember, no member changes until it is removed. The operator removes it only if it " +
 			"once added it, its volume is gone, and so is the Pod of a voter."},

@@ -50,16 +50,33 @@ func relieveLeader(c Cluster) (Decision, bool) {
 // relieveFollower takes the clients from a follower that stays far slower than a majority: see Clients. This rule is reached only
 // while every member is healthy and ready.
 func relieveFollower(c Cluster) (Decision, bool) {
-	for _, m := range c.membersThat(func(m Member) bool { return m.OutlierFor >= fitness.StaysSlow && isStaying(m) && !m.Leader() }) {
-		switch {
-		case c.ManualReplacement || !mayWithhold(c, m):
-		case !isWithheld(m):
-			return takeStep(WithholdClients{m.Name, string(m.Slow)}, "WithholdingClients",
-				fmt.Sprintf("taking %s out of the client Service, because it has %s; it keeps its vote", m.Name, m.Slow.Explain()))
-		case hasLingeringClients(m) && mayRestartSlow(c, m):
-			return takeStep(FreeClients{m.Name}, "FreeingClients",
-				fmt.Sprintf("restarting %s, so that its clients connect to other members: it has %s", m.Name, m.Slow.Explain()))
+	for _, m := range c.Members {
+		if d, ok := takeClientsIfSlow(c, m); ok {
+			return d, true
 		}
+	}
+	return noDecision()
+}
+
+// relieveLateFollower does the same for a follower that is too slow to count as healthy, if all other members are. Under load, syncs
+// of 300 ms let a read take more than two seconds.
+func relieveLateFollower(c Cluster) (Decision, bool) {
+	late := c.membersThat(func(m Member) bool { return !m.Healthy() || !m.Ready })
+	if len(late) != 1 || !isVoter(late[0]) || isRestarting(late[0]) || !MayInterrupt(c, late[0], Restart).Allowed() {
+		return noDecision()
+	}
+	return takeClientsIfSlow(c, late[0])
+}
+
+func takeClientsIfSlow(c Cluster, m Member) (Decision, bool) {
+	switch {
+	case m.OutlierFor < fitness.StaysSlow, !isStaying(m), m.Leader(), c.ManualReplacement, !mayWithhold(c, m):
+	case !isWithheld(m):
+		return takeStep(WithholdClients{m.Name, string(m.Slow)}, "WithholdingClients",
+			fmt.Sprintf("taking %s out of the client Service, because it has %s; it keeps its vote", m.Name, m.Slow.Explain()))
+	case hasLingeringClients(m) && mayRestartSlow(c, m):
+		return takeStep(FreeClients{m.Name}, "FreeingClients",
+			fmt.Sprintf("restarting %s, so that its clients connect to other members: it has %s", m.Name, m.Slow.Explain()))
 	}
 	return noDecision()
 }

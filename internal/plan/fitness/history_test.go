@@ -107,6 +107,7 @@ func TestOnlyEvidenceFromRaftMakesAFailingMemberStuck(t *testing.T) {
 			c.a.counted.Applied += 1e6
 			c.b.entries, c.b.isLate = 1000, true
 		}, ""},
+		"its disk is slow":    {func(c *cluster) { c.b.isLate, c.b.syncTime = true, 300*time.Millisecond }, ""},
 		"the cluster is busy": {func(c *cluster) { c.b.isLate, c.b.entries, c.c.ReadTook = true, 0, time.Second }, ""},
 	} {
 		c := newCluster()
