@@ -103,17 +103,17 @@ func TestMembersAreLeftAloneWhileTheOperatorIsDisconnected(t *testing.T) {
 func TestManualModeOnlyReportsSickMembers(t *testing.T) {
 	parallel(t, sickSlots)
 	w := newCluster(t, manualReplacement, nodeGrace(shortGrace)).withServiceClients()
-	w.expectLeftAlone(pastShortGrace, func() func() {
-		victim := follower(w.cluster)
-		w.Expect(bed.CutPeers(w.ctx, w.pod(victim))).To(gomega.Succeed())
-		w.awaitNotServing(victim)
-		return w.healPods
-	})
 	w.expectLeftAlone(pastRemedies, func() func() {
 		victim := w.leader()
 		repair := w.slowDisk(victim)
 		w.awaitCondition(v1alpha2.ConditionMembersSlow, "True SlowDisk: "+victim)
 		return repair
+	})
+	w.expectLeftAlone(pastShortGrace, func() func() {
+		victim := follower(w.cluster)
+		w.Expect(bed.CutPeers(w.ctx, w.pod(victim))).To(gomega.Succeed())
+		w.awaitNotServing(victim)
+		return w.healPods
 	})
 	w.stopAndVerify(w.load)
 }

@@ -197,7 +197,7 @@ func TestSlowLeaderLosesTheLeadAndItsClientsUntilItRecovers(t *testing.T) {
 	t.Log("it leaves the Service, and its clients leave it")
 	w.awaitClientsFreed(pod)
 	restarted := w.pod(victim).UID
-	w.await(victim+" runs again", func() { w.Expect(resource.EtcdStatus(w.pod(victim)).Ready).To(gomega.BeTrue()) })
+	w.await(victim+" runs again", func() { w.Expect(resource.EtcdStatus(w.pod(victim)).Started).To(gomega.HaveValue(gomega.BeTrue())) })
 	w.awaitInService(victim, false)
 	w.awaitAllClients()
 	for _, c := range w.load.Clients() {
