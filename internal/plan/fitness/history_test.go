@@ -179,11 +179,12 @@ func TestOnlyAMemberThatIsFarSlowerThanAMajorityIsAnOutlier(t *testing.T) {
 		isOutlier bool
 	}{
 		"its disk":              {func(c *cluster) { c.a.syncTime = slow }, SlowDisk, true},
-		"its network":           {func(c *cluster) { c.a.tripTime = slow }, SlowNetwork, true},
+		"its network":           {func(c *cluster) { c.a.tripTime, c.a.ReadTook = slow, slow }, SlowNetwork, true},
+		"a cut has ended":       {func(c *cluster) { c.a.tripTime = slow }, "", false},
 		"one more disk":         {func(c *cluster) { c.a.syncTime, c.b.syncTime = slow, slow }, SlowDisk, false},
 		"the others are close":  {func(c *cluster) { c.a.syncTime, c.b.syncTime = 60*time.Millisecond, 20*time.Millisecond }, SlowDisk, false},
 		"another member fails":  {func(c *cluster) { c.a.syncTime, c.b.Serves = slow, false }, SlowDisk, false},
-		"another one's network": {func(c *cluster) { c.b.tripTime = slow }, "", false},
+		"another one's network": {func(c *cluster) { c.b.tripTime, c.b.ReadTook = slow, slow }, "", false},
 		"it is far away":        {func(c *cluster) { c.a.tripTime = 150 * time.Millisecond }, "", false},
 		"it is nearly idle":     {func(c *cluster) { c.a.syncTime, c.a.syncs = slow, 1 }, "", false},
 		"it sends a snapshot":   {func(c *cluster) { c.a.syncTime, c.a.counted.Scanning = slow, true }, "", false},

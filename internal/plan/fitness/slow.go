@@ -69,6 +69,11 @@ func (v reading) roundTrip() time.Duration {
 	return slices.Min(slices.Collect(maps.Values(v.trips)))
 }
 
+// hasSlowTrips also needs a slow read, which takes one round trip. etcd's average stays high for minutes after a cut has ended.
+func (v reading) hasSlowTrips() bool {
+	return v.roundTrip() >= slowTrip && (!v.Serves || v.ReadTook >= slowTrip)
+}
+
 // isTypical reports whether v was measured, and had no maintenance that slows a healthy disk.
 func (v reading) isTypical() bool {
 	return v.before != nil && !v.Sample.Occupied && !v.Sample.Scanning && !v.before.Occupied && !v.before.Scanning
@@ -105,7 +110,7 @@ func (r round) whySlow(v reading) (cause Cause, isOutlier bool) {
 		return "", false
 	case v.syncs().noticed() >= slowSync:
 		cause, delay = SlowDisk, func(o reading) time.Duration { return o.syncs().mean() }
-	case v.roundTrip() >= slowTrip:
+	case v.hasSlowTrips():
 		cause, delay = SlowNetwork, reading.roundTrip
 	default:
 		return "", false
