@@ -111,7 +111,7 @@ func (p *sickCluster) busiestFollower() *corev1.Pod {
 	return p.pod(busiest.Name)
 }
 
-// sickTimes count from a fault. What did not happen while the clients were watched has the time sickWatch.
+// sickTimes count from a fault. An event that does not happen while the clients are watched gets the time sickWatch.
 type sickTimes struct {
 	lastFailure time.Duration // 0 if no write failed
 	leadMoved   time.Duration // until the status names another leader
