@@ -119,9 +119,11 @@ func mayStillStart(m Member) bool {
 }
 
 // mayComeBack reports whether the unhealthy member m may still recover with its current settings, which have worked before. If so, m does
-// not get the new settings yet: these are untested, and go to a healthy member first.
+// not get the new settings yet: these are untested, and go to a healthy member first. Urgent ones wait only while another member is trying
+// them.
 func mayComeBack(c Cluster, m Member) bool {
-	return c.Rollout.IsNew && m.HasRecordedTemplate && !c.Versions.needsNewerEtcd() && !m.Urgent && !isUnreadyTooLong(c, m)
+	canWait := !m.Urgent || c.count(func(o Member) bool { return isOnTrial(o) && (!o.Healthy() || o.PodOutdated) }) > 0
+	return c.Rollout.IsNew && m.HasRecordedTemplate && !c.Versions.needsNewerEtcd() && canWait && !isUnreadyTooLong(c, m)
 }
 
 // isListed reports whether m is a voter with a known peer URL in etcd's member list.
