@@ -90,7 +90,7 @@ type Verdict struct {
 	StuckNow bool  // the last round confirms that
 
 	Slow       Cause         // why it is slow; it stays until the member has been fast for a while
-	OutlierFor time.Duration // for how long it has been far slower than a majority, up to the last round
+	OutlierFor time.Duration // for how long it has been far slower than a majority, up to StaysSlow; 0 unless the last round confirms that
 
 	Delays Delays
 }
@@ -98,12 +98,12 @@ type Verdict struct {
 // track is what the rounds so far say about one member.
 type track struct {
 	Verdict
-	last *Sample // of the last round
+	last *Sample // the last one that was read
 
-	stuckFor, slowFor, calmFor time.Duration
-	trips                      map[uint64]time.Duration // the last round trip to each voter
-	average                    Delays
-	elections                  float64
+	stuckFor, slowFor, outlierFor, calmFor time.Duration
+	trips                                  map[uint64]time.Duration // the last round trip to each voter
+	average                                Delays
+	elections                              float64
 }
 
 // History is what the rounds so far say about the voters of a cluster. Its methods leave it unchanged.
@@ -151,7 +151,7 @@ func (h History) Due(now time.Time, probes []Probe) Urgency {
 
 // IsOpen reports whether the next round should follow within Interval, because a step may depend on it.
 func (h History) IsOpen() bool {
-	return h.needsMore || h.has(func(t track) bool { return t.stuckFor > 0 || t.OutlierFor > 0 && t.OutlierFor < StaysSlow })
+	return h.needsMore || h.has(func(t track) bool { return t.stuckFor > 0 || t.outlierFor > 0 && t.outlierFor < StaysSlow })
 }
 
 func (h History) has(is func(track) bool) bool {
@@ -166,7 +166,7 @@ func hasSlowRead(probes []Probe) bool {
 	return slices.ContainsFunc(probes, func(p Probe) bool { return p.Serves && p.ReadTook >= slowRead })
 }
 
-// WithoutQuorum returns h for a cluster in which no quorum serves. No member is to blame then, so all evidence begins anew.
+// WithoutQuorum returns h for a cluster in which no quorum serves. No member is to blame then, so all evidence begins again.
 func (h History) WithoutQuorum() History {
 	verdicts := map[string]Verdict{}
 	for name, t := range h.tracks {
@@ -187,7 +187,9 @@ func (h History) Next(now time.Time, probes []Probe) History {
 		t.judgeService(r, v)
 		t.judgeSpeed(r, v)
 		t.noteDelays(r, v)
-		t.last, t.trips = v.Sample.about(probes), v.trips
+		if v.Sample != nil {
+			t.last, t.trips = v.Sample.about(probes), v.trips
+		}
 		next.tracks[v.Name] = t
 	}
 	return next

@@ -202,6 +202,22 @@ func TestOnlyAMemberThatIsFarSlowerThanAMajorityIsAnOutlier(t *testing.T) {
 	}
 }
 
+func TestMissingSamplesDoNotHideASlowMember(t *testing.T) {
+	c := newCluster()
+	c.b.syncTime = time.Second
+	for round := range 40 {
+		c.b.hasNoMetrics, c.c.hasNoMetrics = round%8 == 1, round%8 == 3
+		c.play(Interval)
+	}
+	if got := c.Of("b"); got.OutlierFor < StaysSlow {
+		t.Errorf("got %+v", got)
+	}
+	c.a.syncTime = time.Second
+	if c.play(Interval); c.Of("b").OutlierFor != 0 {
+		t.Errorf("beside another slow member: %+v", c.Of("b"))
+	}
+}
+
 func TestASlowMemberRecoversOnlyAfterItWasMeasuredAsFast(t *testing.T) {
 	c := newCluster()
 	c.b.syncTime = time.Second
@@ -209,6 +225,7 @@ func TestASlowMemberRecoversOnlyAfterItWasMeasuredAsFast(t *testing.T) {
 	c.b.syncTime, c.b.hasNoMetrics = time.Millisecond, true
 	c.play(2 * calmAfter)
 	c.b.hasNoMetrics = false
+	c.b.counted.Started = c.now
 	if c.play(calmAfter); c.Of("b").Slow != SlowDisk || c.Of("b").OutlierFor != 0 {
 		t.Errorf("got %+v", c.Of("b"))
 	}

@@ -82,24 +82,25 @@ func (v reading) isTypical() bool {
 // judgeSpeed counts for how long v has been slow, or fast again.
 func (t *track) judgeSpeed(r round, v reading) {
 	cause, isOutlier := r.whySlow(v)
-	t.slowFor = extendIf(cause != "", t.slowFor, r.weight())
-	t.OutlierFor = extendIf(isOutlier, t.OutlierFor, r.weight())
-	if v.isTypical() {
-		t.calmFor = extendIf(cause == "", t.calmFor, r.span)
+	switch {
+	case cause != "":
+		t.slowFor, t.calmFor = t.slowFor+r.weight(), 0
+	case v.isTypical():
+		t.slowFor, t.outlierFor, t.calmFor = 0, 0, t.calmFor+r.span
+	}
+	if isOutlier {
+		t.outlierFor = min(t.outlierFor+r.weight(), StaysSlow)
+		t.OutlierFor = t.outlierFor
+	} else { // a round that misses a sample must not undo all before it
+		t.outlierFor = max(t.outlierFor-r.weight(), 0)
+		t.OutlierFor = 0
 	}
 	switch {
-	case t.slowFor >= SlowAfter:
+	case cause != "" && t.slowFor >= SlowAfter:
 		t.Slow = cause
 	case t.calmFor >= calmAfter:
 		t.Slow = ""
 	}
-}
-
-func extendIf(goesOn bool, streak, by time.Duration) time.Duration {
-	if !goesOn {
-		return 0
-	}
-	return streak + by
 }
 
 // whySlow returns why v was slow in this round, if it was, and whether a majority of the voters was far faster.
