@@ -63,6 +63,9 @@ func silenceMessage(m *Member) string {
 	if errors.Is(m.Answer.Err, errForeignEtcd) {
 		return m.Answer.Err.Error()
 	}
+	if m.Answer.Status != nil {
+		return "does not finish a read in time"
+	}
 	return "does not answer"
 }
 

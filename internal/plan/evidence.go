@@ -201,7 +201,7 @@ func Judge(f Finding) Judgement {
 	}
 	switch {
 	case j.Class.RestartFirst:
-		j.AwaitsFirst = "is replaced if a restart does not help"
+		j.AwaitsFirst = "is restarted or replaced if this lasts"
 	case f.Times < j.Class.Times && !f.Proven:
 		j.AwaitsFirst = fmt.Sprintf("is replaced if this happens %d times in a row", j.Class.Times)
 	case j.Class.Unheard && !f.Unheard:

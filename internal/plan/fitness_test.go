@@ -18,6 +18,8 @@ func (c *Cluster) parseFitness(a datadriven.CmdArg) bool {
 		c.RecentReplacements = append(c.RecentReplacements, RecentReplacement{
 			Member: "x", Reason: reasonNotServing, Ago: 10 * time.Minute, Node: a.Vals[0], HasSuccessor: len(a.Vals) > 1,
 		})
+	case "learner-failed-on":
+		c.RecentReplacements = append(c.RecentReplacements, RecentReplacement{Reason: reasonLearnerStuck, Ago: time.Minute, Node: a.Vals[0]})
 	default:
 		return false
 	}
@@ -62,7 +64,7 @@ func describeFitness(c Cluster, d Decision) (text string) {
 	if slow := MembersSlow(c); slow.Holds {
 		text = slow.Reason + ": " + slow.Message + "\n"
 	}
-	if _, ok := nodeOfStuck(c); ok && d.Step == Step(CreateMember{}) {
+	if len(suspectNodes(c)) > 0 && d.Step == Step(CreateMember{}) {
 		text += fmt.Sprintf("avoids %+v\n", PlacesToAvoid(c))
 	}
 	return text

@@ -24,8 +24,9 @@ func (a CrowdedPlaces) has(p Place) bool {
 // PlacesToAvoid returns where the next new member should not run. While the old member still occupies its node, all nodes can look equally
 // full to the scheduler. It could then choose the node of a member that stays.
 func PlacesToAvoid(c Cluster) (avoid CrowdedPlaces) {
-	if node, ok := nodeOfStuck(c); ok { // if no other node takes the member, endMove removes it, and the next one may run anywhere
-		return CrowdedPlaces{Nodes: []string{node}, Strict: true}
+	if nodes := suspectNodes(c); len(nodes) > 0 {
+		// If no other node takes the member, endMove removes it, and the next one may run anywhere.
+		return CrowdedPlaces{Nodes: nodes, Strict: true}
 	}
 	leaving, ok := c.firstMember(func(m Member) bool { return m.Leaving() || isReplacementPending(m) })
 	if !ok {

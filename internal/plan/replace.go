@@ -248,7 +248,7 @@ func replacementReason(c Cluster, m Member) string {
 	switch {
 	case m.Problem != "" && m.Problem != ProblemRequested:
 		return m.Problem
-	case isLearnerStuck(c, m):
+	case isLearnerStuck(c, m), isLearner(m) && m.ReplacementRecorded && m.LossReason == "" && !m.ReplacementRequested:
 		return "the learner has not caught up in time"
 	case m.ReplacementRequested:
 		return "its EtcdMember has the annotation etcd-operator.cozystack.io/replace"

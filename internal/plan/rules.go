@@ -128,8 +128,6 @@ var repairRules = []rule{
 		doc: "A voter that runs without serving is restarted once, so that its clients connect to the others."},
 	{name: "relieve-leader", decide: relieveLeader, does: repairs, mayFail: true,
 		doc: "A leader that is far slower than a majority of the voters hands over to a fast one."},
-	{name: "relieve-late-follower", decide: relieveLateFollower, does: repairs, interrupts: Restart, mayFail: true,
-		doc: "A follower that is too slow to count as healthy loses its clients as in relieve-follower, while all other members are healthy."},
 	{name: "stranger", decide: removeUnknownMember, does: repairs, holds: memberWork, join: alsoInJoin,
 		doc: "If etcd lists a member without an EtcdMember, no member changes until it is removed. The operator removes it only if it " +
 			"once added it, its volume is gone, and so is the Pod of a voter."},
@@ -193,6 +191,8 @@ var waitingRules = []rule{
 		doc: "If a volume is full and cannot be expanded, the message names its member and how to have it replaced."},
 	{name: "await-defragmentation", decide: awaitDefragmentation, does: records, holds: plannedWork,
 		doc: "While a member is defragmented for an EtcdDefrag, it does not answer, and the operator waits. Then it records the result."},
+	{name: "relieve-follower", decide: relieveFollower, does: upkeep, interrupts: Restart, mayFail: true,
+		doc: "A follower that stays far slower than a majority leaves the client Service. Then it restarts, which closes its connections."},
 	{name: "await-health", decide: awaitHealth, holds: plannedWork, join: alsoInJoin,
 		doc: "Every member has to be healthy and ready."},
 	{name: "await-recovery", decide: awaitRecovery, holds: plannedWork,
@@ -209,8 +209,6 @@ var waitingRules = []rule{
 }
 
 var changeRules = []rule{
-	{name: "relieve-follower", decide: relieveFollower, does: upkeep, interrupts: Restart, mayFail: true,
-		doc: "A follower that stays far slower than a majority leaves the client Service. Then it restarts, which closes its connections."},
 	{name: "downgrade", decide: runDowngrade, does: rollouts, holds: plannedWork,
 		doc: "For a downgrade, etcd prepares the data, then every member restarts with the older version, then etcd ends the downgrade."},
 	{name: "record-template", decide: recordTemplate, does: rollouts, holds: plannedWork,

@@ -47,45 +47,37 @@ func relieveLeader(c Cluster) (Decision, bool) {
 		fmt.Sprintf("moving leadership from %[1]s to %[2]s, because %[1]s has %[3]s", m.Name, to.Name, m.Slow.Explain()))
 }
 
-// relieveFollower takes the clients from a follower that stays far slower than a majority: see Clients. This rule is reached only
-// while every member is healthy and ready.
+// relieveFollower takes the clients from a follower that stays far slower than a majority: see Clients. It need not be healthy itself:
+// under load, syncs of 300 ms let a read take more than two seconds.
 func relieveFollower(c Cluster) (Decision, bool) {
-	for _, m := range c.Members {
-		if d, ok := takeClientsIfSlow(c, m); ok {
-			return d, true
+	for _, m := range c.membersThat(func(m Member) bool { return m.OutlierFor >= fitness.StaysSlow && isStaying(m) && !m.Leader() }) {
+		switch {
+		case c.ManualReplacement || !areOthersWell(c, m) || !mayWithhold(c, m):
+		case !isWithheld(m):
+			return takeStep(WithholdClients{m.Name, string(m.Slow)}, "WithholdingClients",
+				fmt.Sprintf("taking %s out of the client Service, because it has %s; it keeps its vote", m.Name, m.Slow.Explain()))
+		case hasLingeringClients(m) && mayRestartSlow(c, m):
+			return takeStep(FreeClients{m.Name}, "FreeingClients",
+				fmt.Sprintf("restarting %s, so that its clients connect to other members: it has %s", m.Name, m.Slow.Explain()))
 		}
 	}
 	return noDecision()
 }
 
-// relieveLateFollower does the same for a follower that is too slow to count as healthy, if all other members are. Under load, syncs
-// of 300 ms let a read take more than two seconds.
-func relieveLateFollower(c Cluster) (Decision, bool) {
-	late := c.membersThat(func(m Member) bool { return !m.Healthy() || !m.Ready })
-	if len(late) != 1 || !isVoter(late[0]) || isRestarting(late[0]) || !MayInterrupt(c, late[0], Restart).Allowed() {
-		return noDecision()
-	}
-	return takeClientsIfSlow(c, late[0])
+// areOthersWell reports whether all other members serve, apart from those that are out of the Service already.
+func areOthersWell(c Cluster, m Member) bool {
+	return c.count(func(o Member) bool {
+		return o.Name != m.Name && isStaying(o) && !isWithheld(o) && (!o.Healthy() || !o.Ready)
+	}) == 0
 }
 
-func takeClientsIfSlow(c Cluster, m Member) (Decision, bool) {
-	switch {
-	case m.OutlierFor < fitness.StaysSlow, !isStaying(m), m.Leader(), c.ManualReplacement, !mayWithhold(c, m):
-	case !isWithheld(m):
-		return takeStep(WithholdClients{m.Name, string(m.Slow)}, "WithholdingClients",
-			fmt.Sprintf("taking %s out of the client Service, because it has %s; it keeps its vote", m.Name, m.Slow.Explain()))
-	case hasLingeringClients(m) && mayRestartSlow(c, m):
-		return takeStep(FreeClients{m.Name}, "FreeingClients",
-			fmt.Sprintf("restarting %s, so that its clients connect to other members: it has %s", m.Name, m.Slow.Explain()))
-	}
-	return noDecision()
-}
-
-// mayRestartSlow is stricter than mayFreeClients, because m still votes. On a cordoned node, its next Pod might not start.
+// mayRestartSlow is stricter than mayFreeClients, because m still votes. On a cordoned node, its next Pod might not start, and a
+// recovery may be reading its data.
 func mayRestartSlow(c Cluster, m Member) bool {
 	wasRestarted := m.Freed > 0 && m.FreedAgo < time.Hour
 	othersSettled := c.count(func(o Member) bool { return o.Name != m.Name && isSettling(o) }) == 0
-	return mayFreeClients(c, m) && !wasRestarted && othersSettled && m.Cordoned != Yes
+	isGoodTime := m.Cordoned != Yes && c.Recovery.Phase != RecoveryChecking
+	return mayFreeClients(c, m) && !wasRestarted && othersSettled && isGoodTime && MayInterrupt(c, m, Restart).Allowed()
 }
 
 // MembersSlow reports the slow members, beginning with the worst.

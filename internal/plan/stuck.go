@@ -98,12 +98,24 @@ func oneStuckAnHour(c Cluster, m Member) string {
 	return ""
 }
 
-// nodeOfStuck returns the node that the next new member has to avoid, because it replaces a member that was stuck there.
-func nodeOfStuck(c Cluster) (string, bool) {
+// suspectNodes returns the nodes on which a voter was stuck, or more than one learner. The next new member avoids them if it replaces a
+// stuck one. The scheduler would choose such a node again, because it has no member.
+func suspectNodes(c Cluster) (suspects []string) {
+	var failedOn []string
+	isNextDue := false
 	for _, r := range c.RecentReplacements {
-		if r.Reason == reasonNotServing && r.Node != "" && !r.HasSuccessor {
-			return r.Node, true
+		if r.Node == "" || r.Reason != reasonNotServing && r.Reason != reasonLearnerStuck {
+			continue
 		}
+		if r.Reason == reasonNotServing || slices.Contains(failedOn, r.Node) {
+			suspects = append(suspects, r.Node)
+		}
+		failedOn = append(failedOn, r.Node)
+		isNextDue = !r.HasSuccessor
 	}
-	return "", false
+	if !isNextDue {
+		return nil
+	}
+	slices.Sort(suspects)
+	return slices.Compact(suspects)
 }

@@ -115,7 +115,7 @@ func TestSpareReplacesAStuckMemberAMinuteAfterItsRestart(t *testing.T) {
 	if !slices.Contains(p.stayingVoters(), spare) {
 		t.Fatalf("the spare does not vote: %s", p.summary())
 	}
-	p.cure(false) // only the successor of a voter avoids the node
+	p.cure(false) // a spare does not avoid the node
 	p.waitFor("another spare is ready", p.hasReadySpare)
 	p.requireRemedies(1, 1)
 }
@@ -150,7 +150,6 @@ func TestOnlyOneStuckMemberIsReplacedInAnHour(t *testing.T) {
 	}
 	p.afflict(p.name, cutFromPeers, ofNode)
 	p.awaitSuccessor(repairBound)
-	p.cure(false) // only the next member avoids the node
 	p.name = slices.DeleteFunc(p.stayingVoters(), func(m string) bool { return !slices.Contains(p.first, m) })[0]
 	p.afflict(p.name, cutFromPeers, ofNode)
 	p.within(30*time.Minute, never)

@@ -65,7 +65,7 @@ func (r *randomHistory) runTrial(isAilment bool) harm {
 		r.allowRepairs()
 	}
 	r.checkRepair(repairBound)
-	r.cure(true) // only the successor avoids the node of a stuck member, and later members would fail there
+	r.cure(true) // a spare or a move would try the node of a stuck member again
 	r.checkRest()
 	r.logf("at rest: %s; replacements: %v", r.message(), r.status().Replacements)
 	return *r.harm

@@ -202,7 +202,7 @@ func restartOutdatedPod(p Objects) Decision {
 		return Decision{Message: "not restarting the Pod: waiting until " + p.awaitedObjects(), Recheck: pass.RetryDelay}
 	case p.PodOutdated:
 		return Decision{
-			Step: RestartPod, Message: "the member has new settings", Recheck: pass.RetryDelay,
+			Step: RestartPod, Message: "the member has to restart", Recheck: pass.RetryDelay,
 		}
 	default:
 		return retryPod(p)
