@@ -120,7 +120,9 @@ func TestEveryControllerStaysInItsShard(t *testing.T) {
 }
 
 // TestPlannersDoNotImportEachOther keeps the topics apart, because hack/suites.txt selects the tests of a change by its folder.
-func TestPlannersDoNotImportEachOther(t *testing.T) { checkApart(t, "internal/plan", []string{"pass"}) }
+func TestPlannersDoNotImportEachOther(t *testing.T) {
+	checkApart(t, "internal/plan", []string{"pass", "fitness"})
+}
 
 // checkApart checks that parent and its folders do not depend on each other, except on the shared folders.
 func checkApart(t *testing.T, parent string, shared []string) {

@@ -41,7 +41,7 @@ func TestReadWaitsForALeaderOnlyIfOneCanCome(t *testing.T) {
 		"the members all stop": {status: v1alpha2.EtcdClusterStatus{Recovery: &v1alpha2.RecoveryStatus{Phase: v1alpha2.RecoveryStopping}}},
 	} {
 		voter := &timedVoter{leader: c.leader}
-		o := Observer{Dialer: voter, Timeout: 24 * time.Hour}
+		o := Observer{Dialer: voter, Now: time.Now, Timeout: 24 * time.Hour}
 		s := &State{Cluster: &v1alpha2.EtcdCluster{Status: c.status}}
 		o.queryTarget(t.Context(), s, &Member{Object: &v1alpha2.EtcdMember{}}, etcd.Target{})
 		if waits := time.Until(voter.deadline) > time.Hour; waits != c.waits {

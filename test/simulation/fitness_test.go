@@ -179,7 +179,7 @@ func TestSlowMemberTakesClientsAgainWhenOthersFail(t *testing.T) {
 	for name, failing := range map[string]int{"one": 1, "both": 2} {
 		t.Run(name, func(t *testing.T) {
 			p := newPatient(t)
-			p.afflict(p.name, slowNetwork, ofNode)
+			p.afflict(p.name, slowFollower, ofNode)
 			p.awaitRelief()
 			for _, other := range slices.DeleteFunc(p.stayingVoters(), func(m string) bool { return m == p.name })[:failing] {
 				p.powerOffNodeOf(other)
