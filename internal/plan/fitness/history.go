@@ -100,6 +100,7 @@ type track struct {
 	Verdict
 	last *Sample // the last one that was read
 
+	leads                                  bool
 	stuckFor, slowFor, outlierFor, calmFor time.Duration
 	trips                                  map[uint64]time.Duration // the last round trip to each voter
 	average                                Delays

@@ -196,9 +196,24 @@ func TestOnlyAMemberThatIsFarSlowerThanAMajorityIsAnOutlier(t *testing.T) {
 			t.Errorf("%s: too early, %+v; open: %t", name, c.Of("a"), c.IsOpen())
 		}
 		c.play(StaysSlow)
-		if got := c.Of("a"); got.Slow != tc.want || (got.OutlierFor >= StaysSlow) != tc.isOutlier || c.IsOpen() {
+		if got := c.Of("a"); got.Slow != tc.want || (got.OutlierFor >= SlowAfter) != tc.isOutlier || c.IsOpen() {
 			t.Errorf("%s: got %+v; open: %t", name, got, c.IsOpen())
 		}
+	}
+}
+
+func TestAFormerLeaderIsMeasuredAsAFollowerBeforeItStaysSlow(t *testing.T) {
+	c := newCluster()
+	c.a.syncTime = time.Second
+	if c.play(15 * time.Minute); c.Of("a").OutlierFor != SlowAfter {
+		t.Errorf("until the first round after a handover: %+v", c.Of("a"))
+	}
+	c.a.Leads, c.b.Leads = false, true
+	if c.play(StaysSlow - SlowAfter - Interval); c.Of("a").OutlierFor >= StaysSlow || !c.IsOpen() {
+		t.Errorf("too early, %+v; open: %t", c.Of("a"), c.IsOpen())
+	}
+	if c.play(Interval); c.Of("a").OutlierFor != StaysSlow {
+		t.Errorf("got %+v", c.Of("a"))
 	}
 }
 

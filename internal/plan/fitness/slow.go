@@ -81,6 +81,7 @@ func (v reading) isTypical() bool {
 
 // judgeSpeed counts for how long v has been slow, or fast again.
 func (t *track) judgeSpeed(r round, v reading) {
+	t.noteLead(v)
 	cause, isOutlier := r.whySlow(v)
 	switch {
 	case cause != "":
@@ -90,7 +91,7 @@ func (t *track) judgeSpeed(r round, v reading) {
 	}
 	if isOutlier {
 		t.outlierFor = min(t.outlierFor+r.weight(), StaysSlow)
-		t.OutlierFor = t.outlierFor
+		t.OutlierFor = t.provenOutlierFor()
 	} else { // a round that misses a sample must not undo all before it
 		t.outlierFor = max(t.outlierFor-r.weight(), 0)
 		t.OutlierFor = 0
@@ -101,6 +102,22 @@ func (t *track) judgeSpeed(r round, v reading) {
 	case t.calmFor >= calmAfter:
 		t.Slow = ""
 	}
+}
+
+// provenOutlierFor counts at most SlowAfter for a leader: the lead itself may make it slow.
+func (t *track) provenOutlierFor() time.Duration {
+	if t.leads {
+		return min(t.outlierFor, SlowAfter)
+	}
+	return t.outlierFor
+}
+
+// noteLead lets a former leader go on with what was proven.
+func (t *track) noteLead(v reading) {
+	if !v.Leads {
+		t.outlierFor = t.provenOutlierFor()
+	}
+	t.leads = v.Leads
 }
 
 // whySlow returns why v was slow in this round, if it was, and whether a majority of the voters was far faster.
