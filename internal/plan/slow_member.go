@@ -67,7 +67,7 @@ func relieveFollower(c Cluster) (Decision, bool) {
 // areOthersWell reports whether all other members serve, apart from those that are out of the Service already.
 func areOthersWell(c Cluster, m Member) bool {
 	return c.count(func(o Member) bool {
-		return o.Name != m.Name && isStaying(o) && !isWithheld(o) && (!o.Healthy() || !o.Ready)
+		return o.Name != m.Name && isStaying(o) && !isWithheld(o) && (!o.Healthy() || !o.Ready || o.Stuck != "")
 	}) == 0
 }
 
