@@ -98,8 +98,8 @@ func concentration(c Cluster) string {
 	return ""
 }
 
-// leastNeeded returns the member that the cluster needs least: one that does not vote, then an unhealthy one, then one that has to be
-// replaced anyway, then one that shares its node with the most others, then a follower, then the youngest.
+// leastNeeded returns the member that the cluster needs least: one that does not vote, then an unhealthy or stuck one, then one that has
+// to be replaced anyway, then one that shares its node with the most others, then a slow one, then a follower, then the youngest.
 func leastNeeded(ms []Member) Member {
 	nodes := countPlaces(Cluster{Members: ms}, nodeOf)
 	best := ms[0]
@@ -116,8 +116,10 @@ func compareNeed(a, b Member, nodes map[string]int) int {
 	return cmp.Or(
 		cmp.Compare(a.Role, b.Role),
 		compareBools(a.Healthy(), b.Healthy()),
+		compareBools(a.Stuck == "", b.Stuck == ""),
 		compareBools(!needsReplacement(a), !needsReplacement(b)),
 		cmp.Compare(nodes[b.Place.Node], nodes[a.Place.Node]),
+		compareBools(isFast(a), isFast(b)),
 		compareBools(a.Leader(), b.Leader()),
 	)
 }
