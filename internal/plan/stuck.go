@@ -53,6 +53,7 @@ func withStuckJudged(c Cluster) []Member {
 		if !isStuck(*m) {
 			continue
 		}
+		m.StuckNow = m.StuckNow || m.Lost // it has been Unreachable for long, perhaps without any metrics
 		grace, isLost := stuckGrace(c, *m), false
 		switch {
 		case m.Healthy() && !m.ReplacementRecorded:
