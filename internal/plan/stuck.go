@@ -60,7 +60,7 @@ func withStuckJudged(c Cluster) []Member {
 			m.AwaitsFirst = "has served again, but not for long"
 		case hasRestartAhead(c, *m):
 			m.AwaitsFirst = "is restarted, and replaced if that does not help"
-		case m.StuckFor < grace || !hasHadItsTrial(*m):
+		case m.StuckFor < grace || !hasHadItsTrial(c, *m):
 			m.AwaitsFirst = fmt.Sprintf("is replaced if this lasts %s", max(grace, restartTrial))
 		default:
 			m.AwaitsFirst, isLost = "", true
@@ -81,9 +81,10 @@ func stuckGrace(c Cluster, m Member) time.Duration {
 
 // hasHadItsTrial reports whether the process of m has failed for long enough, or does not end. A lucky read stops no replacement that
 // has begun.
-func hasHadItsTrial(m Member) bool {
+func hasHadItsTrial(c Cluster, m Member) bool {
 	stillFails := m.StuckNow && !m.Healthy() || m.ReplacementRecorded
-	return stillFails && m.UpFor >= restartTrial && !isRestarting(m) || m.EndOverdueFor >= restartTrial
+	restartsSoon := isRestarting(m) && (m.Stopping() || c.SinceLastStep < restartTrial) // Kubernetes may refuse to delete its Pod
+	return stillFails && m.UpFor >= restartTrial && !restartsSoon || m.EndOverdueFor >= restartTrial
 }
 
 // oneStuckAnHour stops after one replacement: a wrong NetworkPolicy or a failing storage system would hit every member in turn.
