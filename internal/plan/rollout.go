@@ -81,8 +81,11 @@ func isMerelySlow(m Member) bool { return m.Pending && m.UnreadyFor < pendingTim
 
 // isTooLong reports whether a member that is unready for this time will not become ready by itself.
 func (c Cluster) isTooLong(unready time.Duration) bool {
-	return unready >= unreadyTimeout+time.Duration(c.DBSize/startRate)*time.Second
+	return unready >= unreadyTimeout+c.readTime()
 }
+
+// readTime is how long a starting member may need to read its database.
+func (c Cluster) readTime() time.Duration { return time.Duration(c.DBSize/startRate) * time.Second }
 
 // excusedByOthers reports whether m cannot serve because too many other members are down: etcd answers only once it has a leader. The
 // template of m is then not to blame. Members that fail with the same new template do not count as down here. Those that have

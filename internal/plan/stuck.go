@@ -61,7 +61,7 @@ func withStuckJudged(c Cluster) []Member {
 		case hasRestartAhead(c, *m):
 			m.AwaitsFirst = "is restarted, and replaced if that does not help"
 		case m.StuckFor < grace || !hasHadItsTrial(c, *m):
-			m.AwaitsFirst = fmt.Sprintf("is replaced if this lasts %s", max(grace, restartTrial))
+			m.AwaitsFirst = fmt.Sprintf("is replaced if this lasts %s", max(grace, trialTime(c)))
 		default:
 			m.AwaitsFirst, isLost = "", true
 		}
@@ -84,8 +84,11 @@ func stuckGrace(c Cluster, m Member) time.Duration {
 func hasHadItsTrial(c Cluster, m Member) bool {
 	stillFails := m.StuckNow && !m.Healthy() || m.ReplacementRecorded
 	restartsSoon := isRestarting(m) && (m.Stopping() || c.SinceLastStep < restartTrial) // Kubernetes may refuse to delete its Pod
-	return stillFails && m.UpFor >= restartTrial && !restartsSoon || m.EndOverdueFor >= restartTrial
+	return stillFails && m.UpFor >= trialTime(c) && !restartsSoon || m.EndOverdueFor >= restartTrial
 }
+
+// trialTime is longer for a large database: a process that reads it looks like one that hangs.
+func trialTime(c Cluster) time.Duration { return max(restartTrial, min(c.readTime(), c.NodeLossGrace)) }
 
 // oneStuckAnHour stops after one replacement: a wrong NetworkPolicy or a failing storage system would hit every member in turn.
 func oneStuckAnHour(c Cluster, m Member) string {
