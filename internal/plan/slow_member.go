@@ -40,7 +40,8 @@ func relieveLeader(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	to, ok := NextLeader(c, m)
-	if !ok || !isFast(to) || !isStaying(to) || isSettling(to) {
+	stopsSoon := isRestarting(to) || to.Presence != PodPresent
+	if !ok || !isFast(to) || !isStaying(to) || isSettling(to) || stopsSoon {
 		return noDecision()
 	}
 	return askEtcd(RelieveLeader{m.Ref(), to.Ref()}, "RelievingLeader",
