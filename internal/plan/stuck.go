@@ -20,14 +20,19 @@ const (
 // off from its start is also Unreachable.
 func isStuck(m Member) bool {
 	isUnexplained := slices.Contains([]string{"", reasonNotServing, "Unreachable"}, m.LossReason)
-	return isVoter(m) && isStaying(m) && m.StuckFor > 0 && isUnexplained
+	return isVoter(m) && isStaying(m) && m.StuckFor > 0 && (isUnexplained || hasLostItsNode(m))
+}
+
+// hasHadItsRestart reports whether m was restarted since it got stuck, or shortly before.
+func hasHadItsRestart(m Member) bool { return m.Freed > 0 && m.FreedAgo <= m.StuckFor+relapseTime }
+
+// hasLostItsNode reports whether no node takes m after that restart. Its volume may be on a node that was cordoned for the same fault.
+func hasLostItsNode(m Member) bool {
+	return hasHadItsRestart(m) && m.LossReason == "Unschedulable" && !m.Pending && m.UnreadyFor >= roomTimeout
 }
 
 // hasRestartAhead reports whether the stuck member m gets a restart before its replacement.
-func hasRestartAhead(c Cluster, m Member) bool {
-	wasRestarted := m.Freed > 0 && m.FreedAgo <= m.StuckFor+relapseTime
-	return !wasRestarted && mayFreeClients(c, m)
-}
+func hasRestartAhead(c Cluster, m Member) bool { return !hasHadItsRestart(m) && mayFreeClients(c, m) }
 
 // restartStuck restarts a stuck member. That may repair it. In any case, its clients connect to the others.
 func restartStuck(c Cluster) (Decision, bool) {
@@ -79,12 +84,12 @@ func stuckGrace(c Cluster, m Member) time.Duration {
 	return c.NodeLossGrace
 }
 
-// hasHadItsTrial reports whether the process of m has failed for long enough, or does not end. A lucky read stops no replacement that
-// has begun.
+// hasHadItsTrial reports whether the process of m has failed for long enough, does not end, or finds no node. A lucky read stops no
+// replacement that has begun.
 func hasHadItsTrial(c Cluster, m Member) bool {
 	stillFails := m.StuckNow && !m.Healthy() || m.ReplacementRecorded
 	restartsSoon := isRestarting(m) && (m.Stopping() || c.SinceLastStep < restartTrial) // Kubernetes may refuse to delete its Pod
-	return stillFails && m.UpFor >= trialTime(c) && !restartsSoon || m.EndOverdueFor >= restartTrial
+	return stillFails && m.UpFor >= trialTime(c) && !restartsSoon || m.EndOverdueFor >= restartTrial || hasLostItsNode(m)
 }
 
 // trialTime is longer for a large database: a process that reads it looks like one that hangs.
