@@ -159,7 +159,7 @@ func notTheLastVoter(c Cluster, m Member) string {
 
 // votersWithout counts the voters that would remain without m, and the healthy ones among them.
 func votersWithout(c Cluster, m Member) (n, healthy int) {
-	n, healthy = c.Voters(), c.HealthyVoters()
+	n, healthy = c.Voters(), c.HealthyVoters()-countLucky(c, m)
 	if m.Role != Voter {
 		return n, healthy
 	}
@@ -167,6 +167,11 @@ func votersWithout(c Cluster, m Member) (n, healthy int) {
 		healthy--
 	}
 	return n - 1, healthy
+}
+
+// countLucky counts the stuck voters other than m that have just served a read. They will fail the next one.
+func countLucky(c Cluster, m Member) int {
+	return c.count(func(o Member) bool { return o.Name != m.Name && isHealthyVoter(o) && o.Stuck != "" })
 }
 
 func quorumAfterRemoval(c Cluster, m Member) string {
