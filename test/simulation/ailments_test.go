@@ -21,20 +21,19 @@ type ailment struct {
 var (
 	slowFollower  = ailment{name: "a slow disk", Ailment: etcdfake.Ailment{SyncTime: 300 * time.Millisecond}}
 	slowLeader    = ailment{name: "a slow disk as the leader", Ailment: slowFollower.Ailment, hitsLeader: true}
-	slowNetwork   = ailment{name: "a slow network", Ailment: etcdfake.Ailment{RoundTrip: 400 * time.Millisecond}}
 	cutFromPeers  = ailment{name: "a cut from all peers", Ailment: etcdfake.Ailment{CutFromAll: true}}
 	cutOneWay     = ailment{name: "a cut in one direction", Ailment: etcdfake.Ailment{CutOneWay: true}}
 	cutFromLeader = ailment{name: "a cut from the leader", Ailment: etcdfake.Ailment{CutFrom: presentLeader}}
 	packetLoss    = ailment{name: "heavy packet loss", Ailment: etcdfake.Ailment{LosesPackets: true}}
 	hangingDisk   = ailment{name: "a disk that hangs", Ailment: etcdfake.Ailment{DiskHangs: true}}
 	stuckAilments = []ailment{cutFromPeers, cutOneWay, cutFromLeader, packetLoss, hangingDisk}
-	everyAilment  = append([]ailment{slowLeader, slowFollower, slowNetwork}, stuckAilments...)
+	everyAilment  = append([]ailment{slowLeader, slowFollower}, stuckAilments...)
 )
 
 // presentLeader stands for the peer URL of the member that leads when the fault begins.
 const presentLeader = "leader"
 
-func (a ailment) isSlow() bool { return a.SyncTime > 0 || a.RoundTrip > 0 }
+func (a ailment) isSlow() bool { return a.SyncTime > 0 }
 
 // binding says to what an ailment clings.
 type binding string

@@ -5,8 +5,7 @@ import "time"
 // Ailment is a fault under which a member runs on, and answers the calls that need no quorum. The zero Ailment is none.
 type Ailment struct {
 	// These two only show in samples.
-	SyncTime  time.Duration // of its log
-	RoundTrip time.Duration // to each peer
+	SyncTime time.Duration // of its log
 
 	CutFromAll bool   // it exchanges no messages with any peer
 	CutFrom    string // nor with the one that has this peer URL

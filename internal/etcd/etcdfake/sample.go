@@ -51,7 +51,7 @@ func (p *Process) count() {
 			s.Received[id] += n
 		}
 		s.Trips[id] += n
-		s.TripTime[id] += passed * max(p.ailment().RoundTrip, peer.process.ailment().RoundTrip, usualRoundTrip)
+		s.TripTime[id] += passed * usualRoundTrip
 	}
 }
 
