@@ -153,7 +153,8 @@ linters:
           list-mode: strict
           files: ["**/internal/plan/*.go", "**/internal/plan/**/*.go", "**/internal/quorum/*.go", "!$test"]
           allow: [cmp, errors, fmt, iter, maps, math, slices, sort, strconv, strings, time,
-            github.com/cozystack/etcd-operator/internal/quorum, github.com/cozystack/etcd-operator/internal/plan/pass]
+            github.com/cozystack/etcd-operator/internal/quorum, github.com/cozystack/etcd-operator/internal/plan/pass,
+            github.com/cozystack/etcd-operator/internal/plan/fitness]
         pki:
           list-mode: strict
           files: ["**/internal/pki/*.go", "!$test"]

@@ -85,6 +85,11 @@ func (o *Observer) nextHistory(ctx context.Context, s *State, history fitness.Hi
 	if due := history.Due(now, probes); due == fitness.NotDue || due == fitness.Routine && !o.Histories.routine.AllowN(now, 1) {
 		return history
 	}
+	o.addSamples(ctx, voters, probes)
+	return history.Next(now, probes)
+}
+
+func (o *Observer) addSamples(ctx context.Context, voters []*Member, probes []fitness.Probe) {
 	ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
 	defer cancel()
 	var wg conc.WaitGroup
@@ -98,7 +103,6 @@ func (o *Observer) nextHistory(ctx context.Context, s *State, history fitness.Hi
 		}
 	}
 	wg.Wait()
-	return history.Next(now, probes)
 }
 
 // probeVoters returns the voters, and how each has answered.

@@ -34,13 +34,12 @@ func (r peerReader) Sample(ctx context.Context, port etcd.Target) (etcd.Sample, 
 
 // count adds the periods since the last sample, as if p had been in its present state all the while.
 func (p *Process) count() {
-	passed := max(p.world.clock.Since(p.started)-p.countedFor, 0) / period
-	p.countedFor += passed * period
-	s, n := &p.counted, uint64(passed)
+	s, n := &p.counted, uint64(max(p.world.clock.Since(p.started)-p.countedFor, 0)/period)
+	p.countedFor += time.Duration(n) * period
 	if !p.ailment().DiskHangs {
 		s.Syncs, s.Commits = s.Syncs+n, s.Commits+n
-		s.SyncTime += passed * cmp.Or(p.ailment().SyncTime, usualSyncTime)
-		s.CommitTime += passed * cmp.Or(p.ailment().SyncTime, usualSyncTime)
+		s.SyncTime += time.Duration(n) * cmp.Or(p.ailment().SyncTime, usualSyncTime)
+		s.CommitTime += time.Duration(n) * cmp.Or(p.ailment().SyncTime, usualSyncTime)
 	}
 	if p.world.checkRead(p) != nil {
 		s.LateReads += n
@@ -51,7 +50,7 @@ func (p *Process) count() {
 			s.Received[id] += n
 		}
 		s.Trips[id] += n
-		s.TripTime[id] += passed * usualRoundTrip
+		s.TripTime[id] += time.Duration(n) * usualRoundTrip
 	}
 }
 

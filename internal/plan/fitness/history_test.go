@@ -94,11 +94,11 @@ func TestOnlyEvidenceFromRaftMakesAFailingMemberStuck(t *testing.T) {
 			c.b.Answers, c.b.hasNoMetrics, c.b.isUnheard, c.b.Unready, c.b.WasReady = false, true, true, true, true
 		}, Hangs},
 
-		"its database is blocked, or only the operator loses packets": {func(*cluster) {}, ""},
-		"only the operator is cut off":                                {func(c *cluster) { c.b.Answers, c.b.hasNoMetrics = false, true }, ""},
-		"its node is off":                                             {func(c *cluster) { c.b.Answers, c.b.hasNoMetrics, c.b.isUnheard = false, true, true }, ""},
-		"it has never served":                                         {func(c *cluster) { c.b.Answers, c.b.Unready, c.b.counted.HasLeader = false, true, false }, ""},
-		"it is defragmented, or gets a snapshot":                      {func(c *cluster) { c.b.counted.Occupied, c.b.entries, c.b.isLate = true, 0, true }, ""},
+		"its database is blocked":      {func(*cluster) {}, ""},
+		"only the operator is cut off": {func(c *cluster) { c.b.Answers, c.b.hasNoMetrics = false, true }, ""},
+		"its node is off":              {func(c *cluster) { c.b.Answers, c.b.hasNoMetrics, c.b.isUnheard = false, true, true }, ""},
+		"it has never served":          {func(c *cluster) { c.b.Answers, c.b.Unready, c.b.counted.HasLeader = false, true, false }, ""},
+		"it is maintained":             {func(c *cluster) { c.b.counted.Occupied, c.b.entries, c.b.isLate = true, 0, true }, ""},
 		"it catches up": {func(c *cluster) {
 			c.a.counted.Logged += 1e6
 			c.b.entries, c.b.isLate = 1000, true
