@@ -126,17 +126,12 @@ func parseReceived(body io.Reader) (map[uint64]float64, error) {
 	}
 	received := map[uint64]float64{}
 	for _, metric := range families[receivedMetric].GetMetric() {
-		for _, label := range metric.GetLabel() {
-			if label.GetName() != "From" {
-				continue
-			}
-			id, err := strconv.ParseUint(label.GetValue(), 16, 64)
-			if err != nil {
-				return nil, fmt.Errorf("parse the sender in %s: %w: %w", receivedMetric, ErrNoMetrics, err)
-			}
-			if id != 0 {
-				received[id] = metric.GetCounter().GetValue()
-			}
+		id, err := strconv.ParseUint(labelOf(metric, "From"), 16, 64)
+		if err != nil {
+			return nil, fmt.Errorf("parse the sender in %s: %w: %w", receivedMetric, ErrNoMetrics, err)
+		}
+		if id != 0 {
+			received[id] = metric.GetCounter().GetValue()
 		}
 	}
 	return received, nil

@@ -26,9 +26,7 @@ func (m *Metrics) Progress(ctx context.Context, port Target) (p Progress, err er
 		}
 		var id string
 		for _, metric := range families[idMetric].GetMetric() {
-			for _, label := range metric.GetLabel() {
-				id = label.GetValue()
-			}
+			id = labelOf(metric, "server_id")
 		}
 		if p.MemberID, err = strconv.ParseUint(id, 16, 64); err != nil {
 			return fmt.Errorf("parse %s: %w: %w", idMetric, ErrNoMetrics, err)
