@@ -3,6 +3,7 @@
 package bench
 
 import (
+	"context"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -75,7 +76,7 @@ func newSickCluster(t *testing.T, b *bed.Bed) *sickCluster {
 	var service corev1.Service
 	p.must(p.Get(t.Context(), client.ObjectKey{Namespace: p.cluster.Namespace, Name: p.cluster.Name + "-client"}, &service))
 	p.service = service.Spec.ClusterIP + ":2379"
-	time.Sleep(5 * time.Second) // so that the Service leads to all three members
+	p.await("the Service leads to all members", func() bool { return len(p.reachedMembers()) == 3 })
 	journal, err := traffic.NewJournal(filepath.Join(t.TempDir(), "journal"))
 	p.must(err)
 	load := traffic.StartLasting(t.Context(), journal, "journal/", p.endpoints, dialWithPings)
@@ -87,6 +88,22 @@ func newSickCluster(t *testing.T, b *bed.Bed) *sickCluster {
 		return !slices.ContainsFunc(load.Clients(), func(c traffic.Client) bool { return c.Acks == 0 })
 	})
 	return &sickCluster{p, load}
+}
+
+// reachedMembers returns the IDs of the members at which some new connections to the Service end.
+func (p *benchCluster) reachedMembers() map[uint64]bool {
+	reached := map[uint64]bool{}
+	for range 20 {
+		etcd, err := dialWithPings(p.service)
+		p.must(err)
+		ctx, cancel := context.WithTimeout(p.t.Context(), time.Second)
+		if answer, err := etcd.Get(ctx, "any"); err == nil {
+			reached[answer.Header.MemberId] = true
+		}
+		cancel()
+		p.must(etcd.Close())
+	}
+	return reached
 }
 
 func dialWithPings(endpoints ...string) (*clientv3.Client, error) {
