@@ -11,8 +11,8 @@ import (
 // cluster waits for.
 func awaitHealth(c Cluster) (Decision, bool) {
 	if failing := c.membersThat(func(m Member) bool { return m.AwaitsFirst != "" }); len(failing) > 0 {
-		return waitFor("MemberFailing", fmt.Sprintf("%d of %d members have failed%s; %s %s", len(failing), len(c.Members),
-			memberProblems(failing), failing[0].Name, failing[0].AwaitsFirst), pass.RetryDelay)
+		return waitFor("MemberFailing", fmt.Sprintf("%d of %d members have failed%s; %s", len(failing), len(c.Members),
+			memberProblems(failing), outlook(c, failing[0])), pass.RetryDelay)
 	}
 	if broken := c.membersThat(func(m Member) bool { return m.DataUnusable() && !m.Lost }); len(broken) > 0 {
 		return stall("MemberBroken", fmt.Sprintf("%d of %d members are lost or cannot use their data%s", len(broken), len(c.Members),
@@ -28,6 +28,17 @@ func awaitHealth(c Cluster) (Decision, bool) {
 	}
 	return waitFor("MemberNotReady", fmt.Sprintf("%d of %d members are not ready: %s%s%s", len(unready), len(c.Members),
 		memberNames(unready), memberProblems(unready), c.Rollout.rollbackMessage())+spaceWaitsFor(c), every)
+}
+
+// onlyReports ends a message about a member that the operator would heal in the other mode.
+const onlyReports = "the operator only reports that, because spec.memberReplacement.mode is Manual"
+
+// outlook says what becomes of a failing member.
+func outlook(c Cluster, m Member) string {
+	if c.ManualReplacement && isVoter(m) && !m.Healthy() {
+		return onlyReports
+	}
+	return m.Name + " " + m.AwaitsFirst
 }
 
 // awaitDeletion names the members that get new settings only when a person deletes their Pods or has them replaced (update strategy

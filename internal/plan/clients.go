@@ -21,6 +21,14 @@ type Clients struct {
 	FreedAgo time.Duration // since the last time
 }
 
+// timesInARow counts the restarts that freed its clients. An hour without one ends the row.
+func (c Clients) timesInARow() int {
+	if c.FreedAgo >= time.Hour {
+		return 0
+	}
+	return c.Freed
+}
+
 // restartPatience is how long another voter may be away, as for a restart, before it counts as failed.
 const restartPatience = 30 * time.Second
 
@@ -71,6 +79,11 @@ func hasLingeringClients(m Member) bool {
 // mayFreeClients reports whether the operator may restart m of its own accord. A restart must neither lose data, nor apply settings
 // that wait for a person.
 func mayFreeClients(c Cluster, m Member) bool {
-	isWithinBudget := m.Freed < c.MaxReplacementsPerHour || m.FreedAgo >= time.Hour
+	isWithinBudget := m.timesInARow() < c.MaxReplacementsPerHour
 	return isWithinBudget && !c.ManualReplacement && !m.CannotRestart && !m.LacksCertificate && !awaitsPodDeletion(m)
+}
+
+func freeClients(m Member, why string) (Decision, bool) {
+	return takeStep(FreeClients{m.Name, m.timesInARow() + 1}, "FreeingClients",
+		"restarting "+m.Name+", so that its clients connect to other members: "+why)
 }

@@ -250,7 +250,7 @@ var unreachedRules = map[string][]string{
 	"failed rollouts":                   {"go-back", "change-learner", "try-again", "await-trial", "rollout-failed"},
 	"other ways to change settings":     {"record-template", "adapt", "renew", "await-node", "await-deletion"},
 	"late starts, ends and pauses":      {"grant-late", "await-end", "await-pause"},
-	"slow and stuck members":            {"return-clients", "restart-stuck", "relieve-leader", "relieve-follower"},
+	"slow and stuck members":            {"return-clients", "restart-stuck", "relieve-leader", "relieve-follower"}, // see TestNoRemedyIsUnsafe
 }
 
 // checkReach requires that each rule is either reached or listed in unreachedRules.

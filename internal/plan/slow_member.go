@@ -58,8 +58,7 @@ func relieveFollower(c Cluster) (Decision, bool) {
 			return takeStep(WithholdClients{m.Name, string(m.Slow)}, "WithholdingClients",
 				fmt.Sprintf("taking %s out of the client Service, because it has %s; it keeps its vote", m.Name, m.Slow.Explain()))
 		case hasLingeringClients(m) && mayRestartSlow(c, m):
-			return takeStep(FreeClients{m.Name}, "FreeingClients",
-				fmt.Sprintf("restarting %s, so that its clients connect to other members: it has %s", m.Name, m.Slow.Explain()))
+			return freeClients(m, "it has "+m.Slow.Explain())
 		}
 	}
 	return noDecision()
@@ -75,7 +74,7 @@ func areOthersWell(c Cluster, m Member) bool {
 // mayRestartSlow is stricter than mayFreeClients, because m still votes. On a cordoned node, its next Pod might not start, and a
 // recovery may be reading its data.
 func mayRestartSlow(c Cluster, m Member) bool {
-	wasRestarted := m.Freed > 0 && m.FreedAgo < time.Hour
+	wasRestarted := m.timesInARow() > 0
 	othersSettled := c.count(func(o Member) bool { return o.Name != m.Name && isSettling(o) }) == 0
 	isGoodTime := m.Cordoned != Yes && c.Recovery.Phase != RecoveryChecking
 	return mayFreeClients(c, m) && !wasRestarted && othersSettled && isGoodTime && MayInterrupt(c, m, Restart).Allowed()
@@ -98,7 +97,7 @@ func MembersSlow(c Cluster) Verdict {
 		message += "; the client Service leaves out " + memberNames(out)
 	}
 	if c.ManualReplacement {
-		message += "; the operator only reports that, because spec.memberReplacement.mode is Manual"
+		message += "; " + onlyReports
 	}
 	return Verdict{true, string(worst.Slow), message}
 }

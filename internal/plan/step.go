@@ -62,7 +62,10 @@ type (
 	// ReturnClients deletes that record.
 	ReturnClients struct{ Name string }
 	// FreeClients restarts a member with the settings that it has, so that its clients connect again.
-	FreeClients struct{ Name string }
+	FreeClients struct {
+		Name  string
+		Times int // for the record: such restarts in a row, with this one
+	}
 	// UpdatePeerURL changes the peer URL of a member in etcd's member list. The other members then connect to it there.
 	UpdatePeerURL struct {
 		Member Ref

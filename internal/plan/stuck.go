@@ -32,7 +32,9 @@ func hasLostItsNode(m Member) bool {
 }
 
 // hasRestartAhead reports whether the stuck member m gets a restart before its replacement.
-func hasRestartAhead(c Cluster, m Member) bool { return !hasHadItsRestart(m) && mayFreeClients(c, m) }
+func hasRestartAhead(c Cluster, m Member) bool {
+	return !hasHadItsRestart(m) && !neverStarts(c, m) && mayFreeClients(c, m)
+}
 
 // restartStuck restarts a stuck member. That may repair it. In any case, its clients connect to the others.
 func restartStuck(c Cluster) (Decision, bool) {
@@ -43,8 +45,7 @@ func restartStuck(c Cluster) (Decision, bool) {
 	if !ok {
 		return noDecision()
 	}
-	return takeStep(FreeClients{m.Name}, "FreeingClients",
-		fmt.Sprintf("restarting %s, so that its clients connect to other members: %s", m.Name, m.Stuck.Explain()))
+	return freeClients(m, m.Stuck.Explain())
 }
 
 // withStuckJudged returns the members, with the stuck ones as lost if their time is up.
@@ -60,9 +61,10 @@ func withStuckJudged(c Cluster) []Member {
 		}
 		m.StuckNow = m.StuckNow || m.Lost // it has been Unreachable for long, perhaps without any metrics
 		grace, isLost := stuckGrace(c, *m), false
+		m.Problem = reasonNotServing + ": " + m.Stuck.Explain()
 		switch {
 		case m.Healthy() && !m.ReplacementRecorded:
-			m.AwaitsFirst = "has served again, but not for long"
+			m.Problem, m.AwaitsFirst = reasonNotServing+": it serves again", "counts as healthy if this lasts half a minute"
 		case hasRestartAhead(c, *m):
 			m.AwaitsFirst = "is restarted, and replaced if that does not help"
 		case m.StuckFor < grace || !hasHadItsTrial(c, *m):
@@ -71,7 +73,6 @@ func withStuckJudged(c Cluster) []Member {
 			m.AwaitsFirst, isLost = "", true
 		}
 		m.Lost, m.LossReason, m.MaybeEnvironment = isLost, reasonNotServing, true
-		m.Problem = reasonNotServing + ": " + m.Stuck.Explain()
 	}
 	return members
 }
@@ -84,12 +85,19 @@ func stuckGrace(c Cluster, m Member) time.Duration {
 	return c.NodeLossGrace
 }
 
-// hasHadItsTrial reports whether the process of m has failed for long enough, does not end, or finds no node. A lucky read stops no
-// replacement that has begun.
+// hasHadItsTrial reports whether the process of m has failed for long enough, does not end, or does not start again. A lucky read stops
+// no replacement that has begun.
 func hasHadItsTrial(c Cluster, m Member) bool {
 	stillFails := m.StuckNow && !m.Healthy() || m.ReplacementRecorded
 	restartsSoon := isRestarting(m) && (m.Stopping() || c.SinceLastStep < restartTrial) // Kubernetes may refuse to delete its Pod
-	return stillFails && m.UpFor >= trialTime(c) && !restartsSoon || m.EndOverdueFor >= restartTrial || hasLostItsNode(m)
+	failsAgain := stillFails && m.UpFor >= trialTime(c) && !restartsSoon
+	neverEnds := m.EndOverdueFor >= restartTrial
+	return failsAgain || neverEnds || neverStarts(c, m) || hasLostItsNode(m)
+}
+
+// neverStarts reports whether the next Pod of the stuck member m has had its time to start etcd. Its volume may hang.
+func neverStarts(c Cluster, m Member) bool {
+	return m.Down && !isRestarting(m) && m.UnreadyFor >= max(stuckGrace(c, m), trialTime(c))
 }
 
 // trialTime is longer for a large database: a process that reads it looks like one that hangs.

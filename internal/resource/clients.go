@@ -29,11 +29,7 @@ func Selects(service *corev1.Service, pod *corev1.Pod) bool {
 }
 
 // FreeClients requests a restart of m with the settings that it has, and records it.
-func FreeClients(m *v1alpha2.EtcdMember, now time.Time) {
-	freed := &v1alpha2.ClientsFreed{Time: metav1.NewTime(now), Times: 1}
-	if last := m.Spec.ClientsFreed; last != nil && now.Sub(last.Time.Time) < time.Hour {
-		freed.Times += last.Times
-	}
-	m.Spec.ClientsFreed = freed
+func FreeClients(m *v1alpha2.EtcdMember, times int, now time.Time) {
+	m.Spec.ClientsFreed = &v1alpha2.ClientsFreed{Time: metav1.NewTime(now), Times: int32(times)}
 	requestRestart(m, StartHash(TemplateOf(m)))
 }

@@ -104,6 +104,18 @@ func TestMemberThatStaysStuckIsReplacedOnAnotherNode(t *testing.T) {
 	p.requireRemedies(1, 1)
 }
 
+func TestStuckMemberIsReplacedIfItsNextPodNeverGetsItsVolume(t *testing.T) {
+	p := newPatient(t)
+	p.withhold(p.claimNameOf(p.name))
+	p.afflict(p.name, hangingDisk, ofProcess)
+	p.runFor(5 * time.Minute)
+	p.requireRemedies(1, 0)
+	p.runFor(time.Minute)
+	p.requireRemedies(1, 1)
+	p.awaitSuccessor(repairBound)
+	p.verify()
+}
+
 func TestSpareReplacesAStuckMemberAMinuteAfterItsRestart(t *testing.T) {
 	p := newPatient(t)
 	p.addNode("node-d", "zone-a")

@@ -152,7 +152,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 	case plan.ReturnClients:
 		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.WithoutClients = nil })
 	case plan.FreeClients:
-		return r.patchMember(ctx, s.Find(step.Name).Object, func(m *v1alpha2.EtcdMember) { resource.FreeClients(m, r.Now()) })
+		return r.patchMember(ctx, s.Find(step.Name).Object, func(m *v1alpha2.EtcdMember) { resource.FreeClients(m, step.Times, r.Now()) })
 	case plan.ExpandVolumeOf:
 		size := s.Target().Spec.Storage.Size
 		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.Storage.Size = size })
