@@ -46,6 +46,9 @@ func describeAnswer(m *Member, p *plan.Member) {
 		p.Starting = true
 	default:
 		p.Problem = silenceMessage(m)
+		if p.Slow != "" {
+			p.Problem += ", and has " + p.Slow.Explain()
+		}
 	}
 }
 

@@ -20,7 +20,7 @@ import (
 
 const (
 	// sampleTimeout limits the wait for the metrics of a member.
-	sampleTimeout = time.Second
+	sampleTimeout = readyTimeout
 	// routineRounds is how many clusters are measured in a second without a suspicion. To a busy operator, all reads look slow.
 	routineRounds = 10
 	// historyLifetime is how long the measurements of a cluster outlast its last pass.

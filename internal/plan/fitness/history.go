@@ -167,13 +167,15 @@ func hasSlowRead(probes []Probe) bool {
 	return slices.ContainsFunc(probes, func(p Probe) bool { return p.Serves && p.ReadTook >= slowRead })
 }
 
-// WithoutQuorum returns h for a cluster in which no quorum serves. No member is to blame then, so all evidence begins again.
+// WithoutQuorum returns h for a cluster in which no quorum serves. No member is to blame then, so all evidence for a step begins
+// again. What says that a member is slow stays: if all are, the operator's reads fail now and then.
 func (h History) WithoutQuorum() History {
-	verdicts := map[string]Verdict{}
+	next := History{tracks: map[string]track{}}
 	for name, t := range h.tracks {
-		verdicts[name] = Verdict{Slow: t.Slow, Delays: t.Delays}
+		kept := Verdict{Slow: t.Slow, Delays: t.Delays}
+		next.tracks[name] = track{Verdict: kept, slowFor: t.slowFor, average: t.average, elections: t.elections}
 	}
-	return Resume(verdicts)
+	return next
 }
 
 // Next returns h after a round in which a quorum has served.

@@ -186,7 +186,8 @@ func TestOnlyAMemberThatIsFarSlowerThanAMajorityIsAnOutlier(t *testing.T) {
 		"another member fails":  {func(c *cluster) { c.a.syncTime, c.b.Serves = slow, false }, SlowDisk, false},
 		"another one's network": {func(c *cluster) { c.b.tripTime, c.b.ReadTook = slow, slow }, "", false},
 		"it is far away":        {func(c *cluster) { c.a.tripTime = 150 * time.Millisecond }, "", false},
-		"it is nearly idle":     {func(c *cluster) { c.a.syncTime, c.a.syncs = slow, 1 }, "", false},
+		"it has few writes":     {func(c *cluster) { c.a.syncTime, c.a.syncs = slow, 1 }, SlowDisk, true},
+		"it is idle":            {func(c *cluster) { c.a.syncTime, c.a.syncs = slow, 0 }, "", false},
 		"it sends a snapshot":   {func(c *cluster) { c.a.syncTime, c.a.counted.Scanning = slow, true }, "", false},
 		"it is defragmented":    {func(c *cluster) { c.a.syncTime, c.a.counted.Occupied = slow, true }, "", false},
 	} {
@@ -199,6 +200,29 @@ func TestOnlyAMemberThatIsFarSlowerThanAMajorityIsAnOutlier(t *testing.T) {
 		if got := c.Of("a"); got.Slow != tc.want || (got.OutlierFor >= SlowAfter) != tc.isOutlier || c.IsOpen() {
 			t.Errorf("%s: got %+v; open: %t", name, got, c.IsOpen())
 		}
+	}
+}
+
+func TestRareSlowSyncsOfAnIdleMemberLeadToNoVerdict(t *testing.T) {
+	c := newCluster()
+	c.a.syncTime = 300 * time.Millisecond
+	for round := range uint64(100) {
+		c.a.syncs = round % 2
+		if c.play(Interval); c.Of("a").Slow != "" || c.Of("a").OutlierFor > Interval {
+			t.Fatalf("in round %d: %+v", round, c.Of("a"))
+		}
+	}
+}
+
+func TestSlowMembersAreReportedAlthoughReadsFailInBetween(t *testing.T) {
+	c := newCluster()
+	c.a.syncTime = time.Second
+	for range 3 {
+		c.History = c.WithoutQuorum()
+		c.play(3 * Interval)
+	}
+	if got := c.Of("a"); got.Slow != SlowDisk || got.OutlierFor >= SlowAfter {
+		t.Errorf("got %+v", got)
 	}
 }
 

@@ -44,7 +44,7 @@ func (w work) mean() time.Duration {
 	return w.took / time.Duration(w.count)
 }
 
-// noticed is the mean, or 0 if the member was so idle that hardly a client has waited.
+// noticed is the mean, or 0 if it rests on too few operations to be shown.
 func (w work) noticed() time.Duration {
 	const few = 10
 	if w.count < few && w.took < time.Second {
@@ -52,6 +52,9 @@ func (w work) noticed() time.Duration {
 	}
 	return w.mean()
 }
+
+// hasSlowSyncs needs no more than one sync, because a verdict takes several such rounds in a row.
+func (v reading) hasSlowSyncs() bool { return v.syncs().mean() >= slowSync }
 
 func (v reading) syncs() work {
 	return work{v.Sample.Syncs - v.before.Syncs, v.Sample.SyncTime - v.before.SyncTime}
@@ -126,7 +129,7 @@ func (r round) whySlow(v reading) (cause Cause, isOutlier bool) {
 	switch {
 	case !v.isTypical():
 		return "", false
-	case v.syncs().noticed() >= slowSync:
+	case v.hasSlowSyncs():
 		cause, delay = SlowDisk, func(o reading) time.Duration { return o.syncs().mean() }
 	case v.hasSlowTrips():
 		cause, delay = SlowNetwork, reading.roundTrip

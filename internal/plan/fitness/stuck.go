@@ -90,7 +90,7 @@ func (r round) whyLate(v, leader reading) Cause {
 		return ""
 	case v.Sample.Logged == v.before.Logged && v.Sample.Logged < leader.before.Logged:
 		return LogStands
-	case v.Sample.LateReads > v.before.LateReads && v.syncs().noticed() < slowSync: // a slow disk has its own remedy
+	case v.Sample.LateReads > v.before.LateReads && !v.hasSlowSyncs(): // a slow disk has its own remedy
 		return LosesPackets
 	}
 	return ""
