@@ -49,7 +49,7 @@ func (s *Subject) slowMembers(what string, cause fitness.Cause, delay func(fitne
 	slices.SortStableFunc(slow, func(a, b measuredMember) int { return cmp.Compare(weight(b), weight(a)) })
 	figure := "are slow"
 	if took := delay(slow[0].Delays); took > 0 {
-		figure = fmt.Sprintf("took %s in the last minutes", took)
+		figure = fmt.Sprintf("took about %s in the last minutes", took)
 	}
 	worst := fmt.Sprintf("%s of %s %s; at most %s is recommended", what, slow[0].name, figure, delay(fitness.Recommended))
 	return worst + alsoSlow(slow[1:], voters)

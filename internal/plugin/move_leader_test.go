@@ -55,6 +55,7 @@ func TestMoveLeaderRefusesAMemberThatCannotLead(t *testing.T) {
 		`"" is not a member`: {demoState(3), ""},
 		"is a learner":       {observations["growing"]().State, names[3]},
 		"is not healthy":     {down, names[1]},
+		"has a slow disk":    {withSlowFollower(), names[2]},
 	} {
 		_, calls, err := recordRun(t, c.state, nil, "move-leader", "demo", "--to", c.to)
 		if err == nil || !strings.Contains(err.Error(), want) || len(calls) > 0 {

@@ -39,6 +39,16 @@ func (c keyedClient) ReadKeys(_ context.Context, _ int64, visit func(etcd.KeyVal
 	return nil
 }
 
+func TestUsageShortensLongKeys(t *testing.T) {
+	s := demoState(3)
+	keys := map[string]int{strings.Repeat("k", 3000) + "/a": 1}
+	out, err := testEnv{state: s, dialer: keyedDialer{stateDialer{State: s}, keys}}.run(t, "usage", "demo")
+	if err != nil {
+		t.Fatal(err)
+	}
+	contains(t, out, " "+strings.Repeat("k", 100)+"...\n")
+}
+
 // The expected rows have the size of keys and values, the number of keys, and the directory. One key has control characters, which must
 // not reach the terminal.
 func TestUsageNamesTheLargestDirectories(t *testing.T) {

@@ -37,7 +37,7 @@ The operator may move the lead again later, for example before it restarts the l
 			}
 			return moveLeaderAway(ctx, s, o)
 		})
-	cmd.Flags().StringVar(&to, "to", "", "Name of the member that is to lead. It must be a healthy voter")
+	cmd.Flags().StringVar(&to, "to", "", "Name of the member that is to lead. It must be a healthy voter, and not slow unless the leader is")
 	cmd.Flags().Lookup("pod").Usage = "Name of a member's Pod: do nothing unless this member is the leader. " +
 		"The name of the cluster can then be left out"
 	cmd.Aliases = []string{"forfeit-leadership"}
@@ -86,6 +86,7 @@ func whyUnfitToLead(o *remote.Observation, m *observe.Member) string {
 	if i < 0 {
 		return "is the spare, which has no vote"
 	}
+	leader := o.Planned.Members[slices.Index(o.State.Members, o.State.Leader())]
 	switch planned := o.Planned.Members[i]; {
 	case planned.Role == plan.Learner:
 		return "is a learner, which has no vote yet"
@@ -93,8 +94,10 @@ func whyUnfitToLead(o *remote.Observation, m *observe.Member) string {
 		return "is leaving the cluster"
 	case planned.Stopping():
 		return "is stopping"
-	case !slices.Contains(o.UsableVoters(), m):
+	case !slices.Contains(o.UsableVoters(), m), planned.Stuck != "":
 		return "is not healthy"
+	case planned.Slow != "" && leader.Slow == "":
+		return "has " + planned.Slow.Explain()
 	}
 	return ""
 }

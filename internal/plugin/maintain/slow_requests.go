@@ -92,9 +92,9 @@ func (r SlowRequest) text() string {
 	case r.Key == `\x00` && r.RangeEnd == `\x00`:
 		return r.Method + " of all keys"
 	case r.RangeEnd != "":
-		return r.Method + " from " + r.Key
+		return r.Method + " from " + shortKey(r.Key)
 	}
-	return strings.TrimSpace(r.Method + " " + r.Key)
+	return strings.TrimSpace(r.Method + " " + shortKey(r.Key))
 }
 
 // slowThreshold returns how long a request of the cluster may take before etcd logs it.

@@ -130,8 +130,10 @@ func (f *topFlags) check(cmd *cobra.Command) error {
 		return errors.New("--since needs --clients")
 	case !f.keys && !f.clients && isSet("top"):
 		return errors.New("--top needs --keys or --clients")
-	case min(f.duration, f.since) < time.Second:
-		return errors.New("--duration and --since must be at least 1s")
+	case f.duration < time.Second:
+		return errors.New("--duration must be at least 1s")
+	case f.since < time.Second:
+		return errors.New("--since must be at least 1s")
 	}
 	return f.grouping.check()
 }

@@ -194,7 +194,7 @@ func writesText(head string, rows []Writes, p ui.Page) string {
 	t := ui.Table{Columns: []ui.Column{{Head: "PUTS", Right: true}, {Head: "DELETES", Right: true}, {Head: "SIZE", Right: true}, {Head: head}}}
 	for _, w := range rows {
 		t.Add(ui.Cell{Text: ui.Number(w.Puts)}, ui.Cell{Text: ui.Number(w.Deletes)}, ui.Cell{Text: bytesize.Format(w.Bytes)},
-			ui.Cell{Text: cmp.Or(w.Name, noDirectory)})
+			ui.Cell{Text: cmp.Or(shortKey(w.Name), noDirectory)})
 	}
 	return t.Render(p)
 }

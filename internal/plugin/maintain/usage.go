@@ -26,10 +26,10 @@ func usageCommand(s *cli.Session) *cobra.Command {
 		`Show which keys take the most space, grouped by the directories in their names. The command reads all keys from a follower,
 page by page, and prints no values. It has three tables:
 
-  1. The sizes of the present keys and values, by directory.
-  2. The parts of the member's database: present data, history and free space. "kubectl etcd compact" turns the history into
-     free space, and "kubectl etcd defrag" gives that back to the volume.
-  3. The keys that were written most often since they were created. Each write adds to the history.`,
+1. The sizes of the present keys and values, by directory.
+2. The parts of the member's database: present data, history and free space. "kubectl etcd compact" turns the history into
+free space, and "kubectl etcd defrag" gives that back to the volume.
+3. The keys that were written most often since they were created. Each write adds to the history.`,
 		`  kubectl etcd usage demo
   kubectl etcd usage demo --depth 3`, func(ctx context.Context, o *remote.Observation) error {
 			if err := by.check(); err != nil {
@@ -60,8 +60,11 @@ func (g *grouping) addFlags(cmd *cobra.Command) {
 }
 
 func (g *grouping) check() error {
-	if g.depth < 1 || g.most < 1 {
-		return errors.New("--depth and --top must be at least 1")
+	switch {
+	case g.depth < 1:
+		return errors.New("--depth must be at least 1")
+	case g.most < 1:
+		return errors.New("--top must be at least 1")
 	}
 	return nil
 }
@@ -69,10 +72,13 @@ func (g *grouping) check() error {
 // memberToRead returns the member in --pod, or else a follower if one is healthy: load on the leader would slow all writes.
 func memberToRead(m *cli.Target, o *remote.Observation) (*observe.Member, error) {
 	members := m.Answering(o)
-	if len(members) == 0 {
-		return nil, fmt.Errorf("no member answers: see kubectl etcd status %s", o.Cluster.Name)
+	switch {
+	case len(members) > 0:
+		return members[0], nil
+	case m.Pod != "":
+		return nil, fmt.Errorf("%s is not a healthy voter: see kubectl etcd status %s", m.Pod, o.Cluster.Name)
 	}
-	return members[0], nil
+	return nil, fmt.Errorf("no member answers: see kubectl etcd status %s", o.Cluster.Name)
 }
 
 // keyGroup is the keys in one directory.
@@ -151,6 +157,15 @@ func escapeKey(key string) string {
 	return quoted[1 : len(quoted)-1]
 }
 
+// shortKey cuts an escaped key to the length that a table has room for.
+func shortKey(key string) string {
+	const longest = 100
+	if letters := []rune(key); len(letters) > longest {
+		return string(letters[:longest]) + "..."
+	}
+	return key
+}
+
 func usageText(groups []*keyGroup, most int, p ui.Page) string {
 	t := ui.Table{Columns: []ui.Column{{Head: "SIZE", Right: true}, {Head: "KEYS", Right: true}, {Head: "KEYS BELOW"}}}
 	var rest, all keyGroup
@@ -161,7 +176,7 @@ func usageText(groups []*keyGroup, most int, p ui.Page) string {
 			continue
 		}
 		t.Add(ui.Cell{Text: bytesize.Format(group.bytes)}, ui.Cell{Text: ui.Number(group.keys)},
-			ui.Cell{Text: cmp.Or(escapeKey(group.directory), noDirectory)})
+			ui.Cell{Text: cmp.Or(shortKey(escapeKey(group.directory)), noDirectory)})
 	}
 	if rest.keys > 0 {
 		t.Add(ui.Cell{Text: bytesize.Format(rest.bytes)}, ui.Cell{Text: ui.Number(rest.keys)}, ui.Cell{Text: "(all others)"})
@@ -191,7 +206,7 @@ func rewrittenText(keys []rewrittenKey, p ui.Page) string {
 	}
 	t := ui.Table{Columns: []ui.Column{{Head: "SIZE", Right: true}, {Head: "WRITES", Right: true}, {Head: "MOST REWRITTEN KEYS"}}}
 	for _, key := range keys {
-		t.Add(ui.Cell{Text: bytesize.Format(key.bytes)}, ui.Cell{Text: ui.Number(key.writes)}, ui.Cell{Text: escapeKey(key.name)})
+		t.Add(ui.Cell{Text: bytesize.Format(key.bytes)}, ui.Cell{Text: ui.Number(key.writes)}, ui.Cell{Text: shortKey(escapeKey(key.name))})
 	}
 	return t.Render(p)
 }
