@@ -56,7 +56,7 @@ func (w *busyCluster) healPods() {
 }
 
 func TestMembersAreLeftAloneIfAllDisksAreSlow(t *testing.T) {
-	parallel(t, sickSlots)
+	parallel(t, 3)
 	w := newCluster(t, nodeGrace(shortGrace)).withServiceClients()
 	w.expectLeftAlone(pastRemedies, func() func() {
 		var repairs []func()
@@ -74,7 +74,7 @@ func TestMembersAreLeftAloneIfAllDisksAreSlow(t *testing.T) {
 }
 
 func TestMembersAreLeftAloneIfAllAreCutOff(t *testing.T) {
-	parallel(t, sickSlots)
+	parallel(t, 3)
 	w := newCluster(t, nodeGrace(shortGrace)).withServiceClients()
 	w.expectLeftAlone(pastRemedies, func() func() {
 		for _, p := range w.pods() {
@@ -87,7 +87,7 @@ func TestMembersAreLeftAloneIfAllAreCutOff(t *testing.T) {
 }
 
 func TestMembersAreLeftAloneWhileTheOperatorIsDisconnected(t *testing.T) {
-	parallel(t, sickSlots)
+	parallel(t, 3)
 	w := newCluster(t, nodeGrace(shortGrace)).withServiceClients()
 	w.expectLeftAlone(pastRemedies, func() func() {
 		for _, name := range w.memberNames() {
@@ -101,7 +101,7 @@ func TestMembersAreLeftAloneWhileTheOperatorIsDisconnected(t *testing.T) {
 }
 
 func TestManualModeOnlyReportsSickMembers(t *testing.T) {
-	parallel(t, sickSlots)
+	parallel(t, 3)
 	w := newCluster(t, manualReplacement, nodeGrace(shortGrace)).withServiceClients()
 	w.expectLeftAlone(pastRemedies, func() func() {
 		victim := w.leader()

@@ -20,11 +20,7 @@ import (
 	"github.com/cozystack/etcd-operator/test/e2e/traffic"
 )
 
-const (
-	// sickSlots is the room that a cluster of three takes in these tests. They mostly wait, so more of them fit on a machine.
-	sickSlots = 2
-	slowSync  = 300 * time.Millisecond
-)
+const slowSync = 300 * time.Millisecond
 
 // withServiceClients waits for the cluster, and starts clients that each keep one connection to its client Service.
 func (c *cluster) withServiceClients() *busyCluster {
@@ -109,7 +105,7 @@ func TestMemberThatDoesNotServeIsRestartedOnce(t *testing.T) {
 		"the disk hangs":            func(w *busyCluster, p *corev1.Pod) error { return bed.HangDisk(w.t, p) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			parallel(t, sickSlots)
+			parallel(t, 3)
 			w := newCluster(t).withServiceClients()
 			w.expectOneRestart(follower(w.cluster), func(_ context.Context, p *corev1.Pod) error { return harm(w, p) })
 			w.stopAndVerify(w.load)
@@ -120,7 +116,7 @@ func TestMemberThatDoesNotServeIsRestartedOnce(t *testing.T) {
 // TestMemberWithTLSAndPasswordsIsRestartedOnceAfterACut has no client certificates. So the operator has to log in, which a member
 // without a leader never answers.
 func TestMemberWithTLSAndPasswordsIsRestartedOnceAfterACut(t *testing.T) {
-	parallel(t, sickSlots)
+	parallel(t, 3)
 	c := newClusterWithAuth(t, encryptedOnly, authenticated)
 	c.awaitAuth("True")
 	c.login.Store(&account{"root", "root-first"})
@@ -130,7 +126,7 @@ func TestMemberWithTLSAndPasswordsIsRestartedOnceAfterACut(t *testing.T) {
 }
 
 func TestMemberOnACutNodeIsRestartedAndThenReplacedElsewhere(t *testing.T) {
-	parallel(t, sickSlots)
+	parallel(t, 3)
 	w := newCluster(t, nodeGrace(shortGrace)).withServiceClients()
 	heal := w.expectReplacementAfterACutOnTheNode()
 	heal()
@@ -180,7 +176,7 @@ func (w *busyCluster) expectReplacementAfterACutOnTheNode() (heal func()) {
 }
 
 func TestSlowLeaderLosesTheLeadAndItsClientsUntilItRecovers(t *testing.T) {
-	parallel(t, sickSlots)
+	parallel(t, 3)
 	w := newCluster(t).withServiceClients()
 	before, victim := w.identity(), w.leader()
 	pod := w.pod(victim)
