@@ -22,6 +22,8 @@ import (
 const (
 	readyTimeout    = 2 * time.Second
 	startingTimeout = 400 * time.Millisecond
+	// Under load, each read waits for several syncs of the leader. If these take 300 ms, that is about two seconds.
+	patientTimeout = 6 * time.Second
 	// A member without a leader holds a read back. That outlasts an election, but after a loss of quorum it delays each step of a recovery.
 	leaderlessTimeout = 50 * time.Millisecond
 )
@@ -35,7 +37,7 @@ func (o *Observer) queryMembers(ctx context.Context, s *State) {
 	o.queryEach(ctx, s, slices.DeleteFunc(slices.Clone(s.Members), isLeaving))
 	o.queryOutside(ctx, s)
 	o.queryEach(ctx, s, s.listedLeavers(ctx))
-	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
+	ctx, cancel := context.WithTimeout(ctx, s.readTimeout())
 	defer cancel()
 	voter := s.VoterClient()
 	if voter != nil {
@@ -238,9 +240,17 @@ func (o *Observer) answerTimeout(s *State, m *Member, target etcd.Target) time.D
 	case last.MissedSince != nil && s.Cluster.Status.Leader != "": // the Pod on a dead node stays ready, and would delay each step
 		return startingTimeout
 	case isPodReady(m.Pod), len(target.LoginAt) > 0: // a learner is never ready, and a busy voter checks a password slowly
-		return readyTimeout
+		return s.readTimeout()
 	}
 	return startingTimeout
+}
+
+// readTimeout is longer beside a slow member. Otherwise a slow leader would look like a failed one, and could not be asked to hand over.
+func (s *State) readTimeout() time.Duration {
+	if s.fitness.SuspectsSlowness() {
+		return patientTimeout
+	}
+	return readyTimeout
 }
 
 // matchListEntries finds the entry of each member in etcd's member list. It compares peer URLs, because an entry has no

@@ -59,10 +59,19 @@ func (h *Histories) of(c *v1alpha2.EtcdCluster) *keptHistory {
 	return kept
 }
 
-// measure reads the metrics of the voters if a round is due, and sets s.fitness. Without Histories, the verdicts are those of the status.
+func (o *Observer) measures() bool { return o.Histories != nil && o.Peers != nil }
+
+// earlierHistory returns what is known before the members are queried. Without Histories, the verdicts are those of the status.
+func (o *Observer) earlierHistory(c *v1alpha2.EtcdCluster) fitness.History {
+	if !o.measures() {
+		return recordedHistory(c)
+	}
+	return *o.Histories.of(c).latest.Load()
+}
+
+// measure reads the metrics of the voters if a round is due, and updates s.fitness.
 func (o *Observer) measure(ctx context.Context, s *State) {
-	if o.Histories == nil || o.Peers == nil {
-		s.fitness = recordedHistory(s.Cluster)
+	if !o.measures() {
 		return
 	}
 	kept := o.Histories.of(s.Cluster)

@@ -87,6 +87,7 @@ func (o *Observer) observe(ctx context.Context, from, unwatched client.Reader, k
 	o.readTLS(ctx, from, s)
 	o.findMissingCertificates(ctx, s)
 	o.readCredentials(ctx, from, s)
+	s.fitness = o.earlierHistory(s.Cluster)
 	o.queryMembers(ctx, s)
 	o.measure(ctx, s)
 	o.readSparePlaces(ctx, unwatched, s)

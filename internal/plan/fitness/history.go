@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// Interval is the time between two rounds while a verdict is open. No round weighs more, however long ago the last one was.
+	// Interval is the time between two rounds while a verdict is open.
 	Interval = 5 * time.Second
 	// shortestInterval leaves the members time to do some work between two rounds.
 	shortestInterval = 4 * time.Second
@@ -155,6 +155,11 @@ func (h History) IsOpen() bool {
 	return h.needsMore || h.has(func(t track) bool { return t.stuckFor > 0 || t.outlierFor > 0 && t.outlierFor < StaysSlow })
 }
 
+// SuspectsSlowness reports whether a member is slow, or was in the last round.
+func (h History) SuspectsSlowness() bool {
+	return h.has(func(t track) bool { return t.Slow != "" || t.slowFor > 0 })
+}
+
 func (h History) has(is func(track) bool) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(h.tracks)), is)
 }
@@ -204,7 +209,11 @@ type round struct {
 	voters []reading
 }
 
+// weight is for how long one read speaks, however long ago the last one was.
 func (r round) weight() time.Duration { return min(r.span, Interval) }
+
+// averageWeight is the same for an average over the whole span. A slow leader doubles the span, because the operator's reads wait too.
+func (r round) averageWeight() time.Duration { return min(r.span, 2*Interval) }
 
 // countOthers counts the voters other than v that pass a test.
 func (r round) countOthers(v reading, is func(reading) bool) (n int) {

@@ -226,6 +226,18 @@ func TestSlowMembersAreReportedAlthoughReadsFailInBetween(t *testing.T) {
 	}
 }
 
+func TestSlowPassesDoNotDelayTheVerdictOnASlowLeader(t *testing.T) {
+	c := newCluster()
+	c.a.syncTime = time.Second
+	for range SlowAfter / (2 * Interval) {
+		c.now = c.now.Add(Interval)
+		c.play(Interval)
+	}
+	if got := c.Of("a"); got.OutlierFor != SlowAfter {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestAFormerLeaderIsMeasuredAsAFollowerBeforeItStaysSlow(t *testing.T) {
 	c := newCluster()
 	c.a.syncTime = time.Second

@@ -88,15 +88,15 @@ func (t *track) judgeSpeed(r round, v reading) {
 	cause, isOutlier := r.whySlow(v)
 	switch {
 	case cause != "":
-		t.slowFor, t.calmFor = t.slowFor+r.weight(), 0
+		t.slowFor, t.calmFor = t.slowFor+r.averageWeight(), 0
 	case v.isTypical():
 		t.slowFor, t.outlierFor, t.calmFor = 0, 0, t.calmFor+r.span
 	}
 	if isOutlier {
-		t.outlierFor = min(t.outlierFor+r.weight(), StaysSlow)
+		t.outlierFor = min(t.outlierFor+r.averageWeight(), StaysSlow)
 		t.OutlierFor = t.provenOutlierFor()
 	} else { // a round that misses a sample must not undo all before it
-		t.outlierFor = max(t.outlierFor-r.weight(), 0)
+		t.outlierFor = max(t.outlierFor-r.averageWeight(), 0)
 		t.OutlierFor = 0
 	}
 	switch {
