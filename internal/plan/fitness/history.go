@@ -173,7 +173,7 @@ func hasSlowRead(probes []Probe) bool {
 }
 
 // WithoutQuorum returns h for a cluster in which no quorum serves. No member is to blame then, so all evidence for a step begins
-// again. What says that a member is slow stays: if all are, the operator's reads fail now and then.
+// again. The evidence of slowness stays: with only slow members, the operator's reads fail now and then.
 func (h History) WithoutQuorum() History {
 	next := History{tracks: map[string]track{}}
 	for name, t := range h.tracks {
