@@ -22,6 +22,8 @@ type Adapter struct {
 	ConnectPod func(ctx context.Context, pod Pod, port string) (net.Conn, error)
 	// Connect opens a connection to a host and port; nil means TCP.
 	Connect func(ctx context.Context, address string) (net.Conn, error)
+	// SmallWindow saves memory in a program with thousands of connections. It is too slow for snapshots and other large answers.
+	SmallWindow bool
 }
 
 var _ Dialer = Adapter{}

@@ -393,3 +393,28 @@ func TestAdapterRejectsInvalidEndpoints(t *testing.T) {
 		}
 	}
 }
+
+// Snapshot sends 2 MiB, and calls answer when all of it is on its way.
+func (m *fakeServer) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenance_SnapshotServer) error {
+	const chunk = 32 << 10
+	for left := uint64(2 << 20); left > 0; left -= chunk {
+		if err := stream.Send(&pb.SnapshotResponse{Blob: make([]byte, chunk), RemainingBytes: left - chunk}); err != nil {
+			return err
+		}
+	}
+	return m.answer(stream.Context())
+}
+
+// The commands reach members through a distant API server. With 64 KiB for each round trip of 50 ms, 1 GB would take 13 minutes.
+func TestMemberSendsMegabytesInOneRoundTrip(t *testing.T) {
+	ctx, sent := context.WithTimeout(t.Context(), time.Minute)
+	defer sent()
+	server := &fakeServer{answer: func(context.Context) error { sent(); return nil }}
+	saver, _ := etcd.SaverOf(connect(t, etcd.Target{Endpoint: "http://" + server.serve(t, "127.0.0.1:0")}))
+	if _, err := saver.Snapshot(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if <-ctx.Done(); !errors.Is(ctx.Err(), context.Canceled) {
+		t.Error("the member waits until the client reads")
+	}
+}

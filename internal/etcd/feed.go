@@ -55,7 +55,7 @@ type feed struct {
 
 // DialFeed connects to a member of the cluster with this ID.
 func (a Adapter) DialFeed(t Target, clusterID uint64) (Feed, error) {
-	c, err := a.dial(t, grpc.WithStaticStreamWindowSize(streamWindowBytes))
+	c, err := a.dial(t)
 	if err != nil {
 		return nil, err
 	}

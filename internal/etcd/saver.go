@@ -49,7 +49,7 @@ const (
 
 // DialSaver connects to a member as Dial does, with a buffer that suits snapshots.
 func (a Adapter) DialSaver(t Target) (Saver, error) {
-	return a.dial(t, grpc.WithReadBufferSize(readBuffer), grpc.WithStaticStreamWindowSize(streamWindowBytes))
+	return a.dial(t, grpc.WithReadBufferSize(readBuffer))
 }
 
 // SaverOf returns c as a Saver, also if c comes from a Pool. It returns false if c cannot download snapshots.

@@ -27,14 +27,18 @@ const (
 	readPause    = 25 * time.Millisecond
 	// idleTimeout closes the transport of an unused connection.
 	idleTimeout = 5 * time.Minute
-	// windowBytes is how much a member may send ahead of an answer that is being read, and streamWindowBytes the same for snapshots and
-	// watches. With a window that is not fixed, gRPC would ping the member after each message.
-	windowBytes       = 64 << 10
-	streamWindowBytes = 4 << 20
+	// windowBytes is how much a member may send ahead of an answer that is being read, and so the most that arrives in one round trip.
+	// With a window that is not fixed, gRPC would ping the member after each message.
+	windowBytes      = 4 << 20
+	smallWindowBytes = 64 << 10
 )
 
 // dialOptions describe the connections of all programs. The operator keeps thousands open, so an idle one holds no buffer of gRPC.
 func dialOptions(scheme string, s *session) []grpc.DialOption {
+	window := int32(windowBytes)
+	if s.adapter.SmallWindow {
+		window = smallWindowBytes
+	}
 	options := []grpc.DialOption{
 		grpc.WithContextDialer(s.connect),
 		grpc.WithNoProxy(),
@@ -47,8 +51,8 @@ func dialOptions(scheme string, s *session) []grpc.DialOption {
 			Timeout: keepaliveTimeout,
 		}),
 		grpc.WithIdleTimeout(idleTimeout),
-		grpc.WithStaticStreamWindowSize(windowBytes),
-		grpc.WithStaticConnWindowSize(streamWindowBytes),
+		grpc.WithStaticStreamWindowSize(window),
+		grpc.WithStaticConnWindowSize(windowBytes),
 		grpc.WithMaxHeaderListSize(maxHeaderBytes),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxDataBytes)),
 		grpc.WithDisableRetry(), // gRPC still resends a request that the member has provably not processed

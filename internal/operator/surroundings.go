@@ -73,7 +73,7 @@ type Process struct {
 func (p Process) Surroundings() Surroundings {
 	now := clock.RealClock{}
 	pods := &podDialer{pods: p.Manager.GetClient(), tcp: net.Dialer{Timeout: dialTimeout}}
-	members := etcd.Adapter{ConnectPod: pods.connectPod, Connect: pods.connectAddress}
+	members := etcd.Adapter{ConnectPod: pods.connectPod, Connect: pods.connectAddress, SmallWindow: true}
 	gate := &consent.Gate{Rules: p.JoinRules, Live: p.Manager.GetAPIReader(), Resolver: net.DefaultResolver}
 	archivers := &schedule.Monitor{Clock: now, Ask: schedule.AskArchiver}
 	return Surroundings{
