@@ -20,6 +20,17 @@ import (
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
 
+// timedLines prints the output of a command with the time, and with the longest gap so far.
+type timedLines struct {
+	began  time.Time
+	writer *writer
+}
+
+func (l timedLines) Write(text []byte) (int, error) {
+	_, err := fmt.Printf("%4.0f s, gap %.2f s %s", time.Since(l.began).Seconds(), time.Duration(l.writer.longest.Load()).Seconds(), text)
+	return len(text), err
+}
+
 // TestJoin moves a StatefulSet of three members under the operator, and then restarts the new members. Both times, a client writes
 // through the old Service. BENCH_DATA_MB is the size of the data.
 func TestJoin(t *testing.T) {
@@ -43,7 +54,7 @@ func TestJoin(t *testing.T) {
 	w, began := p.startWriter(), time.Now()
 	for _, arg := range []string{ns + "/statefulset/bench", "--finish"} {
 		ctx, end := context.WithTimeout(t.Context(), 10*time.Minute)
-		cmd := migrate.Command(genericiooptions.IOStreams{Out: os.Stdout, ErrOut: os.Stdout}, time.Now)
+		cmd := migrate.Command(genericiooptions.IOStreams{Out: timedLines{began, w}, ErrOut: os.Stdout}, time.Now)
 		cmd.SetArgs([]string{
 			"join", arg, "--to=" + ns + "/main", "--apply", "--dns-wait=0s", "--backup-dir=" + t.TempDir(), "--kubeconfig=" + b.Kubeconfig(),
 		})
@@ -55,7 +66,7 @@ func TestJoin(t *testing.T) {
 	p.await("writes", w.moreAcks(100))
 	longest, err := w.stop()
 	p.must(err)
-	fmt.Printf("\n3 members with %d MB, --dns-wait=0s; goals: 180 s, and no longer gap than in a restart\n", megabytes)
+	fmt.Printf("\n3 members with %d MB, --dns-wait=0s; goals: 180 s, and no gap above 1 s\n", megabytes)
 	fmt.Printf("  %-20s %6.1f s, longest gap %.2f s\n", "join, with snapshot", took.Seconds(), longest.Seconds())
 
 	p.await("ready", p.ready)

@@ -40,7 +40,7 @@ type writer struct {
 	end     context.CancelFunc
 	ended   chan struct{}
 	acks    atomic.Int64
-	longest time.Duration
+	longest atomic.Int64 // a time.Duration
 	err     error
 }
 
@@ -89,7 +89,7 @@ func (w *writer) run(ctx context.Context, etcd *clientv3.Client, writing chan st
 			last = now
 		}
 		if acknowledged > warmUp {
-			w.longest = max(w.longest, now.Sub(last))
+			w.longest.Store(max(w.longest.Load(), int64(now.Sub(last))))
 			last = now
 		}
 	}
@@ -105,10 +105,10 @@ func (w *writer) moreAcks(more int64) func() bool {
 func (w *writer) stop() (time.Duration, error) {
 	w.end()
 	<-w.ended
-	if w.longest == 0 {
+	if w.longest.Load() == 0 {
 		return 0, fmt.Errorf("write: %w", w.err)
 	}
-	return w.longest, nil
+	return time.Duration(w.longest.Load()), nil
 }
 
 // followEndpoints keeps the endpoints of the client up to date, because a restarted member gets a new Pod with a new address.
