@@ -23,7 +23,7 @@ var Checks = []Check{
 	{"Recovering", Problem, "The operator replaces the members. Follow it: `kubectl etcd status CLUSTER -w`",
 		requestIs(observe.RequestRunning)},
 
-	{"OldServiceAstray", Warning, "Stop the tool that has changed it, and run `etcd-migrate join --to NAMESPACE/CLUSTER --finish --apply`",
+	{OldServiceAstray, Warning, "Stop the tool that has changed it, and run `etcd-migrate join --to NAMESPACE/CLUSTER --finish --apply`",
 		oldServiceAstray},
 	{"RecoveryPending", Warning, "A request will replace the data. If you do not want that: `kubectl etcd recover CLUSTER --cancel`",
 		requestIs(observe.RequestWaiting)},

@@ -27,6 +27,9 @@ func (s *Subject) isRunning() bool {
 
 // unavailable finds a cluster that does not serve. Like each function in Checks, it returns a description of what it has found, or "".
 func unavailable(s *Subject) string {
+	if s.Planned.ServesOldClients() {
+		return ""
+	}
 	if available := plan.Available(s.Planned); s.isRunning() && !available.Holds && availabilityUnknown(s) == "" {
 		return available.Message
 	}

@@ -7,6 +7,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
+// OldServiceAstray names the check of the Services that a join has moved.
+const OldServiceAstray = "OldServiceAstray"
+
 func joinOpen(s *Subject) string {
 	if !resource.IsJoining(s.Cluster) {
 		return ""
@@ -23,6 +26,9 @@ func outsideMemberDown(s *Subject) string {
 	}
 	if len(down) == 0 {
 		return ""
+	}
+	if s.Cluster.Status.QuorumLoss != nil {
+		return "etcd has no quorum, and these outside members are not healthy: " + strings.Join(down, ", ")
 	}
 	return "these outside members are not healthy: " + strings.Join(down, ", ")
 }

@@ -178,6 +178,8 @@ func (j *joining) resumeAfterJoin(ctx context.Context, args []string) error {
 	switch {
 	case resource.IsJoinGivenUp(j.cluster) && j.mode() != "":
 		return j.reopen(ctx, args)
+	case j.undo && resource.HasJoined(j.cluster):
+		return fmt.Errorf("the move to %s is complete, and its members have the only current data: there is no way back", j.to)
 	case !j.finish:
 		return j.noOpenJoin()
 	case j.recordText() == "" || !resource.HasJoined(j.cluster):

@@ -25,6 +25,8 @@ func (j *joining) removalAdvice() string {
 	switch {
 	case j.old.release != nil:
 		return j.releaseAdvice() + "\n" + volumes
+	case source.Kind == kindStatefulSet && j.old.set == nil:
+		return "The old StatefulSet is gone, so you can delete its volumes."
 	case source.Kind == kindStatefulSet:
 		return fmt.Sprintf(`Remove the old etcd with "kubectl delete statefulset %s -n %s". %s`,
 			printable.ShellWord(source.Name), source.Namespace, volumes)

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -38,6 +39,17 @@ func withPreUpgradeJob(s *scene) {
 func withStopHook(s *scene) {
 	hook := &corev1.LifecycleHandler{Exec: &corev1.ExecAction{Command: []string{"/scripts/etcd/prestop.sh"}}}
 	s.pod.Spec.Containers[0].Lifecycle = &corev1.Lifecycle{PreStop: hook}
+}
+
+func withVolume(size string) func(*scene) {
+	return func(s *scene) {
+		s.addArgs("--data-dir=/volume/data")
+		pod := &s.pod.Spec
+		pod.Volumes = append(pod.Volumes, *parsed[corev1.Volume](s.t, `{name: data, persistentVolumeClaim: {claimName: data}}`))
+		pod.Containers[0].VolumeMounts = append(pod.Containers[0].VolumeMounts, corev1.VolumeMount{Name: "data", MountPath: "/volume"})
+		s.more = append(s.more, parsed[corev1.PersistentVolumeClaim](s.t,
+			`{metadata: {name: data, namespace: shop}, spec: {resources: {requests: {storage: `+size+`}}}}`))
+	}
 }
 
 func useSelfSignedMembers(s *scene) {
@@ -210,6 +222,14 @@ func TestPlanSpeaksOfPasswordsOnlyWhereThereAreSome(t *testing.T) {
 	}
 }
 
+func TestPlanNamesLargerVolumes(t *testing.T) {
+	for size, isLarger := range map[string]bool{"2Gi": true, "8Gi": false} {
+		w := newJoinWorld(t, withVolume(size))
+		w.must(w.run("plan"))
+		expectEqual(t, "note for "+size, strings.Contains(w.out.String(), "the volumes grow from "+size+" to 4Gi"), isLarger)
+	}
+}
+
 func TestOldMemberThatIsOnlyDownKeepsItsData(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newJoinWorld(t)
@@ -242,4 +262,26 @@ func TestJoinIsOpenedAgainAfterItsSpecWasRemoved(t *testing.T) {
 		w.must(w.run("finish"))
 		expectEqual(t, "removed members", len(w.removed), 3)
 	})
+}
+
+func TestJoinIsNotOpenedAgainWithoutOldMembers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newJoinWorld(t)
+		w.must(w.run("begin"))
+		w.must(w.api.DeleteAllOf(t.Context(), &corev1.Pod{}, client.InNamespace("shop"), client.MatchingLabels{"app": "etcd"}))
+		w.editCluster(func(o *v1alpha2.EtcdCluster) { o.Spec.Join = nil })
+		w.writesLeft = 0
+		expectText(t, w.run("finish"), "kubectl etcd recover main -n shop --force")
+	})
+}
+
+func TestMembersOfAnotherJoinAreNotToBeRemoved(t *testing.T) {
+	w := newJoinWorld(t, func(s *scene) {
+		s.clients.Annotations[annotationLockedFor] = "shop/first"
+		s.extraMembers = []etcd.Member{{ID: 255, PeerURLs: []string{"http://first-a:2380"}}}
+	})
+	expectText(t, w.run("plan"), errObstacles.Error())
+	if expectText(t, &w.out, "is part of another join"); strings.Contains(w.out.String(), "member remove") {
+		t.Error(&w.out)
+	}
 }

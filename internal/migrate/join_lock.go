@@ -34,6 +34,7 @@ const (
 // checkUnlocked refuses a Service that another join has locked.
 func (j *joining) checkUnlocked(service *corev1.Service) {
 	if other := service.Annotations[annotationLockedFor]; other != "" && other != j.to {
+		j.old.isInOtherJoin = true
 		j.refuse(`Service %s is part of another join: finish that, or run "etcd-migrate join %s --to %s --undo --apply"`,
 			service.Name, j.record.Source.word(), printable.ShellWord(other))
 	}
@@ -202,7 +203,8 @@ func (j *joining) undoWithoutCluster(ctx context.Context, args []string) (err er
 	}
 	if len(locked) == 0 {
 		_, err := fmt.Fprintf(j.Out, "EtcdCluster %s does not exist, and nothing in namespace %s is locked for it. If its source was in "+
-			"another one, name the source.\n", j.to, j.lockedNamespace())
+			"another one, name the source. After a complete move, the old Services stay protected until you remove their label %s.\n",
+			j.to, j.lockedNamespace(), v1alpha2.LabelJoinedInto)
 		return err
 	}
 	for i := range locked {
@@ -212,5 +214,7 @@ func (j *joining) undoWithoutCluster(ctx context.Context, args []string) (err er
 				"former selector and type, and run the command again", locked[i].Name, v1alpha2.LabelJoinedInto)
 		}
 	}
-	return j.perform(ctx, j.unlockStep(locked), "The EtcdCluster was gone. If etcd still lists one of its members, remove that with etcdctl.")
+	return j.perform(ctx, j.unlockStep(locked), fmt.Sprintf(`The EtcdCluster was gone, so its learner may be left: find it with "etcdctl `+
+		`member list", remove it, and then run "kubectl delete pvc -n %s -l %s=%s".`,
+		j.cluster.Namespace, v1alpha2.LabelClusterUID, printable.ShellWord(j.lockedBy(locked))))
 }

@@ -31,6 +31,7 @@ type oldEtcd struct {
 	answers        []etcd.Status // in the order of the endpoints
 	authentication bool
 	planes         map[resource.Plane]*oldPlane
+	isInOtherJoin  bool
 	release        *helmRelease // nil unless Helm has installed the source
 }
 
@@ -186,8 +187,10 @@ func (j *joining) checkMembers() {
 	old := &j.old
 	for _, m := range old.list.Members {
 		switch {
+		case old.isInOtherJoin: // the unknown members are its healthy new ones
 		case m.Learner:
-			j.refuse("%s is a learner, and etcd allows only one: wait until it votes, or remove it; turn off a spare", cmp.Or(m.Name, m.PeerURLs[0]))
+			j.refuse(`%s is a learner, and etcd allows only one: turn off a spare, or wait until it votes. If nothing runs it, run `+
+				`"etcdctl member remove %x"`, cmp.Or(m.Name, m.PeerURLs[0]), m.ID)
 		case !old.hasAnswered(m.ID):
 			j.refuse(`etcd lists the member %s, which the source lacks: start it, or run "etcdctl member remove %x"`, m.PeerURLs[0], m.ID)
 		}

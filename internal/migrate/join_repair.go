@@ -166,6 +166,10 @@ func (j *joining) reopen(ctx context.Context, args []string) error {
 	if err := j.loadRecord(ctx, args); err != nil {
 		return err
 	}
+	if j.record.Source.Kind != kindMachines && len(j.old.pods) == 0 {
+		return fmt.Errorf(`spec.join was removed, and no old member runs: start them again with their data, or run "kubectl etcd recover %s `+
+			`-n %s --force" and the command that it prints. Then run this one again`, j.cluster.Name, j.cluster.Namespace)
+	}
 	stage, err := j.formerStage(ctx)
 	if err != nil {
 		return err

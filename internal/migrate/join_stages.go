@@ -322,7 +322,7 @@ func (j *joining) reachStage(ctx context.Context, stage v1alpha2.JoinStage) erro
 const obstaclePatience = time.Minute
 
 // manualReasons have messages that ask a person for what this command does. Someone who followed them would stop a second member.
-var manualReasons = []string{"Learning", "Voting", "AwaitingStop", "Joined", "Left"}
+var manualReasons = []string{"Learning", "Voting", "AwaitingStop", "Joined", "Left", "ReconcilingDisabled"}
 
 // await shows the operator's progress until isDone. It calls isDone only with a status for the present spec.
 func (j *joining) await(ctx context.Context, isDone func() (bool, error)) error {

@@ -58,7 +58,7 @@ func TestKilledJoinHasTheSameEnd(t *testing.T) {
 				expectEqual(t, "objects after "+mode, killed.objects(), whole.objects())
 			}
 			expectEqual(t, "removed members", len(killed.removed), 3)
-			expectText(t, whole.run("undo"), "no unfinished join")
+			expectText(t, whole.run("undo"), "there is no way back")
 		})
 	}
 }
@@ -90,7 +90,8 @@ func TestPlanOfAJoinHasTheOldSettingsAndChangesNothing(t *testing.T) {
 	w.writesLeft = 0
 	w.must(w.run("plan"))
 	expectText(t, &w.out, "version: 3.6.16", "quotaBackendBytes: 2147483648", "autoCompactionRetention: 1h", "size: 4Gi", "clusterID: c1",
-		"acceptPlaintext: true", "- http://etcd-1.etcd-headless.shop.svc.cluster.local:2379", "have to log in again", "main-root-credentials")
+		"acceptPlaintext: true", "- http://etcd-1.etcd-headless.shop.svc.cluster.local:2379", "have to log in again", "main-root-credentials",
+		"leave out --cluster of etcdctl")
 	if strings.Contains(w.out.String(), w.password) {
 		t.Error("the plan shows the password")
 	}

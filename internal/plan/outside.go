@@ -53,6 +53,12 @@ type Join struct {
 
 func (c Cluster) isInStage(s JoinStage) bool { return c.Join != nil && c.Join.Stage == s }
 
+// ServesOldClients reports whether etcd serves at its old addresses. The cluster's own Service comes late in a join.
+func (c Cluster) ServesOldClients() bool {
+	isBeforeStops := c.Join != nil && c.Join.Stage != JoinOwn
+	return isBeforeStops && c.HealthyVoters() >= quorum.Size(c.Voters()) && len(c.Alarms) == 0
+}
+
 // outside returns a cluster of only the outside members.
 func (c Cluster) outside() Cluster { return Cluster{Members: c.Join.Outside} }
 

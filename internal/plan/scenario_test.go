@@ -276,6 +276,8 @@ func parseUnknownMember(f []string) UnknownMember {
 			s.Learner = true
 		case "started":
 			s.Name = "someone"
+		case "outside":
+			s.Outside = true
 		}
 	}
 	return s

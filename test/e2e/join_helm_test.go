@@ -15,7 +15,9 @@ import (
 	"time"
 
 	"github.com/onsi/gomega"
+	admissionv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -51,8 +53,7 @@ func joinSubchart(t *testing.T) {
 	m.Expect(m.get().Spec.Auth.SignedTokens.Lifetime.Duration).To(gomega.Equal(time.Hour))
 	members := m.memberNames()
 	upgrade()
-	m.Expect(m.helm("upgrade", "old", m.chart, "--reuse-values", "--take-ownership", "--force-conflicts", "--no-hooks")).
-		To(gomega.MatchError(gomega.ContainSubstring("etcd-migrate join")))
+	m.Expect(m.takeOwnership("--no-hooks")).To(gomega.MatchError(gomega.ContainSubstring("etcd-migrate join")))
 
 	m.runPrinted("helm upgrade")
 	m.expectApplicationServed()
@@ -63,12 +64,68 @@ func joinSubchart(t *testing.T) {
 	m.expectMembers(3)
 }
 
-// expectUpgradesRefused tries an ordinary upgrade, and one as Flux makes it.
+// joinWithoutPolicy lets an upgrade by Helm 3 take the Services back, just after the command has moved them.
+func joinWithoutPolicy(t *testing.T) {
+	m := newMove(t, testbed.Namespace(t))
+	m.helmProgram = helm3
+	m.installScripted(3)
+	m.writeOnNewConnections()
+	m.run()
+	m.expectUpgradesRefused()
+	m.exemptFromPolicies()
+	m.onOutput = func(text string) {
+		if strings.Contains(text, "stop and remove one") {
+			m.await("the upgrade passes", func() { m.Expect(m.takeOwnership()).To(gomega.Succeed()) })
+			m.Expect(m.oldService().Spec.Selector).To(gomega.HaveKey("app.kubernetes.io/component"))
+		}
+	}
+	m.run("--finish", noDNSWait)
+	m.uninstall(3)
+	m.expectMembers(3)
+	m.expectClientsUnharmed()
+}
+
+func (m *move) exemptFromPolicies() {
+	m.t.Helper()
+	match := func(resources string) {
+		for _, name := range []string{"etcd-operator-old-etcd", "etcd-operator-old-release"} {
+			binding := &admissionv1.ValidatingAdmissionPolicyBinding{ObjectMeta: metav1.ObjectMeta{Name: name}}
+			patch := client.RawPatch(types.MergePatchType, []byte(`{"spec":{"matchResources":`+resources+`}}`))
+			m.Expect(testbed.Patch(context.Background(), binding, patch)).To(gomega.Succeed())
+		}
+	}
+	m.t.Cleanup(func() { match("null") })
+	match(fmt.Sprintf(`{"namespaceSelector":{"matchExpressions":[{"key":%q,"operator":"NotIn","values":[%q]}]}}`,
+		corev1.LabelMetadataName, m.namespace))
+}
+
+// joinAfterRemedy removes the preStop hook with the command that the plan prints.
+func joinAfterRemedy(t *testing.T) {
+	m := newScriptedMove(t, 3, "removeMemberOnContainerTermination=true")
+	m.expectObstacle("preStop hook")
+	m.runPrinted("helm upgrade")
+	m.Expect(testbed.Kubectl(t, "rollout", "status", "statefulset/etcd", "--namespace="+m.namespace, "--timeout="+waitLimit.String())).
+		Error().NotTo(gomega.HaveOccurred())
+	m.run()
+	m.Expect(testbed.Delete(m.ctx, &corev1.Pod{ObjectMeta: m.objectNamed("etcd-2")})).To(gomega.Succeed())
+	m.awaitOldPods(3)
+	m.expectReachable(m.podNames(3)...)
+	m.expectMembers(4)
+	m.expectClientsUnharmed()
+}
+
+// takeOwnership upgrades the release as Flux does.
+func (m *move) takeOwnership(flags ...string) error {
+	if m.helmProgram == helm4 {
+		flags = append(flags, "--force-conflicts")
+	}
+	return m.helm(append([]string{"upgrade", "old", m.chart, "--reuse-values", "--take-ownership"}, flags...)...)
+}
+
 func (m *move) expectUpgradesRefused() {
 	m.t.Helper()
 	m.Expect(m.helm("upgrade", "old", m.chart, "--reuse-values")).To(gomega.MatchError(gomega.ContainSubstring("invalid ownership")))
-	m.Expect(m.helm("upgrade", "old", m.chart, "--reuse-values", "--take-ownership", "--force-conflicts")).
-		To(gomega.MatchError(gomega.ContainSubstring("etcd-migrate join")))
+	m.Expect(m.takeOwnership()).To(gomega.MatchError(gomega.ContainSubstring("etcd-migrate join")))
 }
 
 // runPrinted runs the last printed command that begins with these words. A shell runs those of Helm.
@@ -82,7 +139,7 @@ func (m *move) runPrinted(words string, more ...string) {
 		m.Expect(m.migrate(m.ctx, append(strings.Fields(args), more...))).To(gomega.Succeed())
 		return
 	}
-	programs, err := filepath.Abs("../../" + filepath.Dir(helmProgram))
+	programs, err := filepath.Abs("../../" + filepath.Dir(m.helmProgram))
 	m.Expect(err).NotTo(gomega.HaveOccurred())
 	shell := exec.CommandContext(m.ctx, "bash", "-c", strings.Replace(command, "CHART", m.chart, 1))
 	shell.Env = append(os.Environ(), "KUBECONFIG="+testbed.Kubeconfig(), "PATH="+programs+":"+os.Getenv("PATH"))

@@ -33,14 +33,15 @@ const noDNSWait = "--dns-wait=0s"
 // move is an old etcd with its clients, and the cluster that joins it.
 type move struct {
 	*cluster
-	source    string
-	chart     string
-	login     account
-	trust     *tls.Config
-	addresses atomic.Pointer[[]string] // that the clients know
-	onOutput  func(string)
-	output    strings.Builder
-	killedIn  []v1alpha2.JoinStage
+	source      string
+	chart       string
+	helmProgram string
+	login       account
+	trust       *tls.Config
+	addresses   atomic.Pointer[[]string] // that the clients know
+	onOutput    func(string)
+	output      strings.Builder
+	killedIn    []v1alpha2.JoinStage
 
 	clusterID uint64
 	load      *traffic.Load
@@ -51,7 +52,8 @@ type move struct {
 
 func newMove(t *testing.T, namespace string) *move {
 	t.Helper()
-	m := &move{cluster: &cluster{Gomega: gomega.NewWithT(t), t: t, ctx: t.Context(), namespace: namespace, name: "main"}, chart: oldChart}
+	c := &cluster{Gomega: gomega.NewWithT(t), t: t, ctx: t.Context(), namespace: namespace, name: "main"}
+	m := &move{cluster: c, chart: oldChart, helmProgram: helm4}
 	_, err := testbed.Kubectl(t, "label", "namespace", namespace, "pod-security.kubernetes.io/enforce=baseline", "--overwrite")
 	m.Expect(err).NotTo(gomega.HaveOccurred()) // old members run as root
 	return m

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -24,6 +25,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
@@ -32,12 +34,13 @@ const (
 	oldChart      = "testdata/old-etcd"
 	parentChart   = "testdata/old-app"
 	scriptedImage = "localhost/scripted-etcd:v" + etcdVersion
-	helmProgram   = "bin/tools/helm4/bin/helm"
+	helm3         = "bin/tools/helm"
+	helm4         = "bin/tools/helm4/bin/helm"
 	hostAddress   = "172.30.0.1" // of this machine, in the testbed's network
 )
 
 var (
-	installHelm      = sync.OnceValue(func() error { return runProgram(exec.Command("make", "-C", "../..", helmProgram)) })
+	installHelm      = sync.OnceValue(func() error { return runProgram(exec.Command("make", "-C", "../..", helm3, helm4)) })
 	scriptedLoaded   sync.Once
 	errScriptedImage error
 )
@@ -53,7 +56,7 @@ func (m *move) helm(args ...string) error {
 	m.t.Helper()
 	m.Expect(installHelm()).To(gomega.Succeed())
 	args = append(args, "--kubeconfig="+testbed.Kubeconfig(), "--namespace="+m.namespace)
-	return runProgram(exec.CommandContext(m.ctx, "../../"+helmProgram, args...))
+	return runProgram(exec.CommandContext(m.ctx, "../../"+m.helmProgram, args...))
 }
 
 func loadScriptedImage(t *testing.T) error {
@@ -133,8 +136,10 @@ func (m *move) awaitOldPods(size int) {
 	m.await("the old members are ready", func() {
 		var pods corev1.PodList
 		m.Expect(testbed.List(m.ctx, &pods, client.InNamespace(m.namespace))).To(gomega.Succeed())
+		pods.Items = slices.DeleteFunc(pods.Items, func(pod corev1.Pod) bool { return pod.Labels[v1alpha2.LabelMember] != "" })
 		m.Expect(pods.Items).To(gomega.HaveLen(size))
 		for _, pod := range pods.Items {
+			m.Expect(pod.DeletionTimestamp).To(gomega.BeNil(), pod.Name)
 			m.Expect(pod.Status.ContainerStatuses).To(gomega.ConsistOf(gomega.HaveField("Ready", true)), pod.Name)
 		}
 	})

@@ -29,10 +29,12 @@ func TestRunningEtcdIsJoined(t *testing.T) {
 	allowJoins(t, ofMachines+"="+hostAddress+"/32,"+to+"="+from)
 	for name, test := range map[string]func(*testing.T){
 		"single": joinSingleMember, "killed": joinWithKills, "undone": undoEachStage, "certificates": joinUnderAPIServer, "pods": joinBarePods,
-		"subchart":  joinSubchart,
-		"lost":      recoverFromLearner,
-		"machines":  func(t *testing.T) { joinMachines(newMove(t, ofMachines)) },
-		"namespace": func(t *testing.T) { joinOwnCluster(newMove(t, to), from) },
+		"subchart":    joinSubchart,
+		"unprotected": joinWithoutPolicy,
+		"remedy":      joinAfterRemedy,
+		"lost":        recoverFromLearner,
+		"machines":    func(t *testing.T) { joinMachines(newMove(t, ofMachines)) },
+		"namespace":   func(t *testing.T) { joinOwnCluster(newMove(t, to), from) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			parallel(t, 4) // they all run only for a short time
@@ -45,8 +47,13 @@ func joinSingleMember(t *testing.T) {
 	m := newScriptedMove(t, 1, "preUpgradeJob.enabled=true")
 	m.run()
 	m.expectUpgradesRefused()
+	m.Expect(m.helm("uninstall", "old")).To(gomega.HaveOccurred())
+	m.awaitOldPods(1)
 	m.run("--finish")
-	m.uninstall(1)
+	m.runPrinted("helm uninstall")
+	m.expectReachable(m.podNames(1)...)
+	m.Expect(m.helm("install", "old", m.chart, "--take-ownership", "--set=image="+scriptedImage)).
+		To(gomega.MatchError(gomega.ContainSubstring("would start the etcd again")))
 	m.expectManaged()
 }
 
@@ -98,6 +105,7 @@ func recoverFromLearner(t *testing.T) {
 	kubectl("scale", "statefulset", "etcd", "--replicas=1")
 	m.await("the loss is recorded", func() { m.Expect(m.get().Status.QuorumLoss).NotTo(gomega.BeNil()) })
 	m.Expect(m.try(m.ctx, testbed.Kubeconfig(), "--undo")).To(gomega.MatchError(gomega.ContainSubstring("If the quorum is lost")))
+	m.Expect(m.tryPlugin("recover", m.name, "--force")).Error().To(gomega.MatchError(gomega.ContainSubstring(`"join":null`)))
 
 	kubectl("scale", "statefulset", "etcd", "--replicas=0")
 	kubectl("patch", "etcdclusters.etcd-operator.cozystack.io", m.name, "--type=merge", "-p", `{"spec":{"join":null}}`)

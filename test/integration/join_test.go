@@ -2,13 +2,21 @@ package integration_test
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
 
 	. "github.com/onsi/gomega"
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 const validJoin = `{version: 3.6.16, join: {clusterID: c1, endpoints: ["http://etcd-0.etcd:2379", "https://[2001:db8::1]:2379"]}}`
@@ -80,6 +88,49 @@ func TestJoinPreventsDeletionWhileMembersVote(t *testing.T) {
 		}
 		g.Eventually(func() error { return kube.Delete(t.Context(), o, client.DryRunAll) }, patience).Should(want, "%v", step)
 	}
+}
+
+func TestOnlyTheJobThatWouldRemoveNewMembersIsRefused(t *testing.T) {
+	g, ns := NewWithT(t), newNamespace(t)
+	g.Expect(kube.Create(t.Context(), &corev1.Service{
+		ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "peers", Labels: map[string]string{v1alpha2.LabelJoinedInto: "uid"}},
+		Spec:       corev1.ServiceSpec{ClusterIP: corev1.ClusterIPNone},
+	})).To(Succeed())
+	createJob := func(script, host string) error {
+		job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "hook"}}
+		job.Spec.Template.Spec = corev1.PodSpec{RestartPolicy: corev1.RestartPolicyNever, Containers: []corev1.Container{{
+			Name: "job", Image: "etcd", Command: []string{script}, Env: []corev1.EnvVar{{Name: "MEMBERS", Value: "http://etcd-0." + host}},
+		}}}
+		return kube.Create(t.Context(), job, client.DryRunAll)
+	}
+	const hook = "/scripts/etcd/preupgrade.sh"
+	g.Eventually(func() error { return createJob(hook, "peers."+ns+".svc") }, patience).Should(MatchError(ContainSubstring("would remove")))
+	g.Expect(createJob("/scripts/etcd/snapshot.sh", "peers."+ns+".svc")).To(Succeed())
+	g.Expect(createJob(hook, "others."+ns+".svc")).To(Succeed())
+	g.Expect(createJob(hook, "others.peers.svc")).To(Succeed(), "a namespace with the name of the Service")
+}
+
+func TestOldStatefulSetStaysWhileItVotesAndDoesNotReturn(t *testing.T) {
+	g, ns, joined := NewWithT(t), newNamespace(t), map[string]string{v1alpha2.LabelJoinedInto: "uid"}
+	service := &corev1.Service{
+		ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "peers", Labels: joined},
+		Spec:       corev1.ServiceSpec{ClusterIP: corev1.ClusterIPNone, Selector: joined},
+	}
+	set := &appsv1.StatefulSet{ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "etcd", Labels: joined}}
+	set.Spec.ServiceName, set.Spec.Selector, set.Spec.Template.Labels = "peers", &metav1.LabelSelector{MatchLabels: joined}, joined
+	set.Spec.Template.Spec.Containers = []corev1.Container{{Name: "etcd", Image: "etcd"}}
+	g.Expect(errors.Join(kube.Create(t.Context(), service), kube.Create(t.Context(), set.DeepCopy()))).To(Succeed())
+	g.Eventually(func() error { return kube.Delete(t.Context(), set, client.DryRunAll) }, patience).
+		Should(MatchError(ContainSubstring("still vote")))
+
+	g.Expect(kube.Patch(t.Context(), set.DeepCopy(), client.RawPatch(types.MergePatchType, []byte(`{"spec":{"replicas":0}}`)))).To(Succeed())
+	g.Expect(kube.Delete(t.Context(), set)).To(Succeed())
+	service.Spec.Selector = map[string]string{resource.LabelMovedTo: "main"}
+	g.Expect(kube.Update(t.Context(), service, client.FieldOwner("etcd-migrate"))).To(Succeed())
+	g.Eventually(func() error { return kube.Create(t.Context(), set.DeepCopy(), client.DryRunAll) }, patience).
+		Should(MatchError(ContainSubstring("would start the etcd again")))
+	set.Spec.ServiceName = "others"
+	g.Expect(kube.Create(t.Context(), set)).To(Succeed())
 }
 
 func TestJoinRulesReachTheOperator(t *testing.T) {

@@ -21,11 +21,25 @@ func (w *world) loseQuorumOutside() (removed *v1alpha2.JoinSpec) {
 	return removed
 }
 
+var openStages = []v1alpha2.JoinStage{v1alpha2.JoinLearn, v1alpha2.JoinVote, v1alpha2.JoinOwn}
+
+// restingIn returns a join in a stage, with all three outside members.
+func restingIn(t *testing.T, stage v1alpha2.JoinStage) *world {
+	t.Helper()
+	reached := stage
+	if stage == v1alpha2.JoinOwn {
+		reached = v1alpha2.JoinVote
+	}
+	w := joinedUpTo(t, 3, reached)
+	w.setStage(stage)
+	w.runTurns(200)
+	return w
+}
+
 func TestClusterIsRecoveredAfterTheOutsideMembersAreLost(t *testing.T) {
-	for _, stage := range []v1alpha2.JoinStage{v1alpha2.JoinLearn, v1alpha2.JoinVote} {
+	for _, stage := range openStages {
 		t.Run(string(stage), func(t *testing.T) {
-			w := joinedUpTo(t, 3, stage)
-			w.runTurns(200)
+			w := restingIn(t, stage)
 			w.loseQuorumOutside()
 			w.recoverWithForce()
 		})
@@ -41,17 +55,16 @@ func (w *world) recoverWithForce() {
 }
 
 func TestLearnerThatRestartsDuringTheLossIsRecovered(t *testing.T) {
-	w := joinedUpTo(t, 3, v1alpha2.JoinLearn)
-	w.runTurns(200)
+	w := restingIn(t, v1alpha2.JoinLearn)
 	w.kubelet.processes[0].Stop()
 	w.loseQuorumOutside()
 	w.recoverWithForce()
 }
 
 func TestJoinGoesOnAfterTheOutsideMembersReturn(t *testing.T) {
-	for _, stage := range []v1alpha2.JoinStage{v1alpha2.JoinLearn, v1alpha2.JoinVote} {
+	for _, stage := range openStages {
 		t.Run(string(stage), func(t *testing.T) {
-			w := joinedUpTo(t, 3, stage)
+			w := restingIn(t, stage)
 			removed := w.loseQuorumOutside()
 			w.startOutside()
 			w.waitFor("the status names the way on", func() bool { return strings.Contains(w.message(), "spec.join was removed: set it again") })

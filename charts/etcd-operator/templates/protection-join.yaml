@@ -17,7 +17,7 @@ spec:
       matchExpressions: [{key: {{ $label }}, operator: Exists}]
     resourceRules:
       - {apiGroups: [""], apiVersions: [v1], resources: [services], operations: [UPDATE, DELETE]}
-      - {apiGroups: [apps], apiVersions: [v1], resources: [statefulsets], operations: [UPDATE]}
+      - {apiGroups: [apps], apiVersions: [v1], resources: [statefulsets], operations: [UPDATE, DELETE]}
   matchConditions:
     - name: was-labelled
       expression: oldObject.metadata.?labels[?"{{ $label }}"].hasValue()
@@ -43,7 +43,12 @@ spec:
         "etcd-migrate join has taken Service " + oldObject.metadata.name + " over, and this change could cut its clients off." +
         (request.operation == "DELETE" ? " If a failed upgrade has put it back into its release, repeat etcd-migrate join --finish." : "") +
         variables.instead
-    - expression: request.resource.resource != "statefulsets" || object.spec.replicas <= oldObject.spec.replicas
+    - expression: request.resource.resource != "statefulsets" || request.operation != "DELETE" || oldObject.spec.replicas == 0
+      reason: Forbidden
+      messageExpression: >-
+        "the members of StatefulSet " + oldObject.metadata.name + " still vote, so this could stop etcd. " +
+        "Run etcd-migrate join with --finish first. To delete it anyway, scale it to 0."
+    - expression: request.resource.resource != "statefulsets" || request.operation != "UPDATE" || object.spec.replicas <= oldObject.spec.replicas
       reason: Forbidden
       messageExpression: >-
         "etcd-migrate join retires the members of StatefulSet " + oldObject.metadata.name + ", and this change would start them again." +
@@ -59,7 +64,7 @@ spec:
   policyName: {{ $name }}-old-etcd
   validationActions: [Deny]
 ---
-# Helm records a revision and runs its hooks before it writes a Service. So this policy compares both with the labelled Services in
+# Helm records a revision and runs its hooks before it writes a Service. So this policy compares new objects with the labelled Services in
 # their namespace. Without such a Service, or after an error, it admits everything.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -74,6 +79,7 @@ spec:
     resourceRules:
       - {apiGroups: [""], apiVersions: [v1], resources: [secrets], operations: [CREATE]}
       - {apiGroups: [batch], apiVersions: [v1], resources: [jobs], operations: [CREATE]}
+      - {apiGroups: [apps], apiVersions: [v1], resources: [statefulsets], operations: [CREATE]}
   validations:
     - expression: >-
         request.resource.resource != "secrets" || dyn(object).?type.orValue("") != "helm.sh/release.v1" ||
@@ -91,6 +97,14 @@ spec:
       messageExpression: >-
         "this Job would remove the members that etcd-migrate join has added behind Service " + params.metadata.name +
         ". Turn the old etcd off in the values of its release."
+    # After the move, the old headless Service selects this label.
+    - expression: >-
+        request.resource.resource != "statefulsets" || dyn(object).spec.?serviceName.orValue("") != params.metadata.name ||
+        !dyn(params).spec.?selector[?"etcd-operator.cozystack.io/moved-to"].hasValue()
+      reason: Forbidden
+      messageExpression: >-
+        "this StatefulSet would start the etcd again that etcd-migrate join has replaced. Turn the old etcd off in the values of its " +
+        "release. To create it anyway, remove the label {{ $label }} from Service " + params.metadata.name + "."
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -25,8 +25,12 @@ func (r *Reconciler) setRisks(ctx context.Context, s *observe.State, observed pl
 			subject.Schedules = append(subject.Schedules, schedules.Items[i])
 		}
 	}
-	subject.MovedServices, _ = observe.MovedServices(ctx, r.Observer.Live, s.Cluster, s.Cluster.Namespace) // the next pass tries again
 	var risks []string
+	var err error
+	subject.MovedServices, err = observe.MovedServices(ctx, r.Observer.Live, s.Cluster, s.Cluster.Namespace)
+	if err != nil && slices.Contains(s.Cluster.Status.Risks, doctor.OldServiceAstray) { // an alert must not end for a failed request
+		risks = append(risks, doctor.OldServiceAstray)
+	}
 	if s.Cluster.Status.ClusterID != "" && observed.Want > 0 {
 		for _, finding := range doctor.Examine(subject) {
 			if finding.Severity == doctor.Warning {

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -12,6 +13,7 @@ import (
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/doctor"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/metrics"
 	"github.com/cozystack/etcd-operator/internal/observe"
@@ -36,6 +38,22 @@ func TestAnOrdinaryMemoryLimitIsNoRiskButNamesTheWritesThatFit(t *testing.T) {
 		if says(v1alpha2.ConditionAtRisk, "LogNearMemory") != want.risk || slices.Contains(c.Status.Risks, "LogNearMemory") != want.risk ||
 			says(v1alpha2.ConditionWriteSizeLimited, "options.snapshotCatchUpEntries") != want.limited {
 			t.Errorf("%s: want %+v, got %+v", limit, want, c.Status.Conditions)
+		}
+	}
+}
+
+func TestFailedListOfServicesEndsNoRisk(t *testing.T) {
+	api, refusal := kubetest.NewClientBuilder().Build(), errors.New("too many requests")
+	r := &Reconciler{
+		Client: api, Meter: metrics.New(prometheus.NewRegistry()), Now: func() time.Time { return noon },
+		Observer: &observe.Observer{Live: kubetest.Intercept(api, func(kubetest.Request, func() error) error { return refusal })},
+	}
+	c := etcdCluster(unchanged)
+	c.Status.Join, c.Status.Risks = &v1alpha2.JoinStatus{Reached: v1alpha2.JoinOwn}, []string{doctor.OldServiceAstray}
+	for _, refusal = range []error{refusal, nil} {
+		r.setRisks(t.Context(), &observe.State{Cluster: c}, healthyCluster(1))
+		if slices.Contains(c.Status.Risks, doctor.OldServiceAstray) != (refusal != nil) {
+			t.Errorf("with the error %v, the risks are %v", refusal, c.Status.Risks)
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/remote"
+	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -43,6 +44,11 @@ func (r *recoverRequest) run(ctx context.Context) error {
 	}
 	if c.Status.QuorumLoss == nil && openRequest(c) == nil {
 		return r.Print(cli.Result{Text: func(p ui.Page) string { return p.ScopeCommands(noLossText(c)) }, Object: c.Status.Recovery}, r.output)
+	}
+	if resource.IsJoining(c) {
+		return fmt.Errorf(`%s is joining another etcd: start its old members again. If their data is gone, make sure that none can start, `+
+			`and first run: kubectl patch etcdclusters.%s %[1]s -n %[3]s --type=merge -p '{"spec":{"join":null}}'`,
+			c.Name, v1alpha2.GroupVersion.Group, c.Namespace)
 	}
 	plan, err := r.plan(ctx, c)
 	if err != nil {

@@ -37,17 +37,17 @@ func (s *Cluster) setJoin(c *v1alpha2.EtcdCluster) {
 		}
 	}
 	s.Quorum = quorumOf(voters, healthy)
-	if s.Health == Unavailable && healthy >= s.Quorum.MustAgree && s.MembersReady == 0 {
-		s.Health = Healthy // etcd serves, but not through this cluster yet
-		if voters == 0 {
-			s.Health = Forming
-		}
+	if s.Health == Unavailable && voters == 0 {
+		s.Health = Forming
 	}
 	s.showJoin()
 }
 
 // showJoin turns the health Healthy into that of a join.
 func (s *Cluster) showJoin() {
+	if s.Health == Unavailable && s.servesOldClients() {
+		s.Health = Healthy
+	}
 	switch {
 	case s.Join == nil, s.Health != Healthy:
 	case s.Quorum.Healthy < s.Quorum.Voters:
@@ -57,6 +57,12 @@ func (s *Cluster) showJoin() {
 	default:
 		s.Health = Joining
 	}
+}
+
+// servesOldClients reports whether etcd serves at its old addresses. The cluster's own Service comes late in a join.
+func (s *Cluster) servesOldClients() bool {
+	isBeforeStops := s.Join != nil && s.Join.Stage != string(v1alpha2.JoinOwn)
+	return isBeforeStops && s.Quorum.Healthy >= s.Quorum.MustAgree && len(s.Alarms) == 0
 }
 
 // isLearning reports whether the cluster has no voter of its own, and should have none.

@@ -46,3 +46,13 @@ func TestStatusShowsTheLagOfALearner(t *testing.T) {
 		t.Errorf("exit code %d:\n%s", s.Health.ExitCode(), text)
 	}
 }
+
+func TestJoinIsAvailableBeforeItsClientServiceExists(t *testing.T) {
+	c := &v1alpha2.EtcdCluster{Spec: v1alpha2.EtcdClusterSpec{Join: &v1alpha2.JoinSpec{Stage: v1alpha2.JoinVote}}}
+	c.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionAvailable, Status: metav1.ConditionFalse}}
+	c.Status.Join = &v1alpha2.JoinStatus{Members: []v1alpha2.OutsideMember{{Name: "a", Role: v1alpha2.MemberRoleVoter, Healthy: true}}}
+	c.Status.ReadyMembers, c.Status.Members = 1, []v1alpha2.MemberSummary{{Name: "b", Role: v1alpha2.MemberRoleVoter, Healthy: true}}
+	if s := Recorded(c, time.Time{}); s.Health != Joining {
+		t.Error(s.Text(ui.Page{}))
+	}
+}

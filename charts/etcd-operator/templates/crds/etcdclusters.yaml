@@ -7298,7 +7298,8 @@ spec:
             && oldSelf.spec.version.startsWith(''3.7.''))))'
         - fieldPath: .spec.join
           message: join can be set only at creation, and removed only once status.join.reached
-            is Own. To give up, set join.stage to Leave
+            is Own or status.quorumLoss is set. To give up while etcd serves, set
+            join.stage to Leave
           rule: has(self.spec.join) == has(oldSelf.spec.join) || !has(self.spec.join)
             && (oldSelf.?status.?join.?reached.orValue('-') == 'Own' || oldSelf.?status.?quorumLoss.hasValue())
             || has(self.spec.join) && oldSelf.?status.?join.hasValue() && oldSelf.status.join.?reached.orValue('-')
