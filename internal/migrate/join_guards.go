@@ -152,14 +152,15 @@ func (j *joining) checkStopHook() {
 		return
 	}
 	const danger = "an old member that restarts during the move would not come back, because its preStop hook removes it from etcd"
+	const cost = "which restarts the members one at a time. Writes may pause if the restarts are less than 30 s apart"
 	switch release := j.old.release; {
 	case j.force:
 		j.note("%s: drain no node, and finish soon", danger)
 	case release == nil:
-		j.refuse("%s: remove that hook, which restarts the members one at a time. Or add --force, and finish soon", danger)
+		j.refuse("%s: remove that hook, %s. Or add --force, and finish soon", danger, cost)
 	default:
-		j.refuse(`%s: run "%s", which restarts the members one at a time. Or add --force, and finish soon`, danger,
-			j.upgradeCommand(chartValue{release.valuePath(j.record.Source, "removeMemberOnContainerTermination"), false}))
+		j.refuse(`%s: run "%s", %s. Or add --force, and finish soon`, danger,
+			j.upgradeCommand(chartValue{release.valuePath(j.record.Source, "removeMemberOnContainerTermination"), false}), cost)
 	}
 }
 

@@ -99,9 +99,10 @@ func (m *move) exemptFromPolicies() {
 		corev1.LabelMetadataName, m.namespace))
 }
 
-// joinAfterRemedy removes the preStop hook with the command that the plan prints.
+// joinAfterRemedy removes the preStop hook with the command that the plan prints. The restarts outlast the DNS cache, as
+// they do with the probes of the Bitnami chart.
 func joinAfterRemedy(t *testing.T) {
-	m := newScriptedMove(t, 3, "removeMemberOnContainerTermination=true")
+	m := newScriptedMove(t, 3, "removeMemberOnContainerTermination=true", "readinessDelay=35")
 	m.expectObstacle("preStop hook")
 	m.runPrinted("helm upgrade")
 	m.Expect(testbed.Kubectl(t, "rollout", "status", "statefulset/etcd", "--namespace="+m.namespace, "--timeout="+waitLimit.String())).
@@ -111,7 +112,10 @@ func joinAfterRemedy(t *testing.T) {
 	m.awaitOldPods(3)
 	m.expectReachable(m.podNames(3)...)
 	m.expectMembers(4)
-	m.expectClientsUnharmed()
+	m.awaitAcks(m.load, 10)
+	// The watch may have ended: the hook has removed the leader, and a client whose login meets an election gives its watches up.
+	m.await("every write is there", func() { m.failOnVerdict(m.load.Verify(m.ctx, (*m.addresses.Load())[0]), "journal") })
+	t.Logf("longest gap %s", m.load.Journal.TakeGap().Took)
 }
 
 // takeOwnership upgrades the release as Flux does.

@@ -4,3 +4,4 @@ password: ""
 certificates: false # from the Secret etcd-certs
 removeMemberOnContainerTermination: false
 preUpgradeJob: {enabled: false}
+readinessDelay: 0

@@ -56,7 +56,12 @@ spec:
           image: {{ .Values.image }}
           resources: {requests: {cpu: 10m, memory: 32Mi}}
           ports: [{name: client, containerPort: 2379}, {name: peer, containerPort: 2380}]
-          readinessProbe: {httpGet: {path: /readyz, port: 2381}, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 10}
+          readinessProbe:
+            httpGet: {path: /readyz, port: 2381}
+            initialDelaySeconds: {{ .Values.readinessDelay }}
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 10
           volumeMounts: [{name: data, mountPath: /volume}, {name: secrets, mountPath: /secrets}]
           {{- if .Values.removeMemberOnContainerTermination }}
           lifecycle: {preStop: {exec: {command: [/scripted, etcd/prestop.sh]}}}
