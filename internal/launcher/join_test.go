@@ -176,3 +176,20 @@ func TestNeverStartedIsTrueFromAdmissionUntilEtcdHasRun(t *testing.T) {
 		t.Error("true for a volume with a log")
 	}
 }
+
+func TestEtcdServesOnUntilTheServiceHasLetGo(t *testing.T) {
+	t.Parallel()
+	ctx, stop := context.WithCancel(t.Context())
+	command, begun := shellCommand(t, forever)
+	stopped := make(chan time.Time, 1)
+	go func() {
+		for _, err := os.Stat(begun); err != nil; _, err = os.Stat(begun) {
+			time.Sleep(time.Millisecond)
+		}
+		stopped <- time.Now()
+		stop()
+	}()
+	if err := Run(ctx, command); err != nil || time.Since(<-stopped) < serveOn {
+		t.Errorf("etcd got the signal at once: %v", err)
+	}
+}

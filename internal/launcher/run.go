@@ -7,7 +7,12 @@ import (
 	"os/exec"
 	"runtime"
 	"syscall"
+	"time"
 )
+
+// serveOn is how long etcd serves after its Pod has begun to stop. The nodes take that long to lead no more connections to it. A client
+// that reconnects at once could reach the address of a Pod that is gone, and gRPC would wait 20 s for an answer.
+const serveOn = 3 * time.Second
 
 // Run runs etcd until etcd or ctx ends.
 func Run(ctx context.Context, command []string) error {
@@ -23,7 +28,12 @@ func runUntil(ctx context.Context, command []string, shouldEnd func(context.Cont
 	etcd := exec.CommandContext(running, command[0], command[1:]...)
 	etcd.Stdin, etcd.Stdout, etcd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	etcd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	etcd.Cancel = func() error { return etcd.Process.Signal(syscall.SIGTERM) }
+	etcd.Cancel = func() error {
+		if ctx.Err() != nil {
+			time.Sleep(serveOn) //nolint:forbidigo // nothing in a Pod shows when all nodes have let go
+		}
+		return etcd.Process.Signal(syscall.SIGTERM)
+	}
 	if err := etcd.Start(); err != nil {
 		return false, fmt.Errorf("start %s: %w", command[0], err)
 	}
