@@ -1727,7 +1727,8 @@ spec:
                   autoCompactionRetention:
                     description: |-
                       AutoCompactionRetention is how much history etcd keeps. With mode periodic, it is a duration such as 30m, or a
-                      number of hours; with mode revision, it is a number of revisions. Unset or "0" turns automatic compaction off.
+                      number of hours; with mode revision, it is a number of revisions. Unset or "0" turns etcd's compaction off.
+                      If it is unset, the operator drops the older history when 70 % of the quota are in use.
                     maxLength: 64
                     type: string
                   backendBatchInterval:
@@ -3626,9 +3627,14 @@ spec:
                 type: string
               compaction:
                 description: |-
-                  Compaction is the last compaction that the operator has planned or done to free space in a full database. It is unset
-                  while the database has room.
+                  Compaction is the last compaction that the operator has planned or done to free space in the database. It is unset
+                  while the database has much room.
                 properties:
+                  bytesInUse:
+                    description: BytesInUse is how much of the database was in use
+                      at that revision.
+                    format: int64
+                    type: integer
                   done:
                     description: Done is true once the history is gone.
                     type: boolean
@@ -5255,7 +5261,8 @@ spec:
                       autoCompactionRetention:
                         description: |-
                           AutoCompactionRetention is how much history etcd keeps. With mode periodic, it is a duration such as 30m, or a
-                          number of hours; with mode revision, it is a number of revisions. Unset or "0" turns automatic compaction off.
+                          number of hours; with mode revision, it is a number of revisions. Unset or "0" turns etcd's compaction off.
+                          If it is unset, the operator drops the older history when 70 % of the quota are in use.
                         maxLength: 64
                         type: string
                       backendBatchInterval:
@@ -6495,7 +6502,8 @@ spec:
                       autoCompactionRetention:
                         description: |-
                           AutoCompactionRetention is how much history etcd keeps. With mode periodic, it is a duration such as 30m, or a
-                          number of hours; with mode revision, it is a number of revisions. Unset or "0" turns automatic compaction off.
+                          number of hours; with mode revision, it is a number of revisions. Unset or "0" turns etcd's compaction off.
+                          If it is unset, the operator drops the older history when 70 % of the quota are in use.
                         maxLength: 64
                         type: string
                       backendBatchInterval:
@@ -7783,6 +7791,17 @@ spec:
                   optionalOldSelf: true
                   rule: (has(self.name) && self.name.size() > 0) || oldSelf.hasValue()
                     && self == oldSelf.value()
+              members:
+                description: Members limits the rule to the members with these names.
+                items:
+                  maxLength: 253
+                  type: string
+                maxItems: 32
+                type: array
+                x-kubernetes-list-type: set
+                x-kubernetes-validations:
+                - message: members cannot be changed
+                  rule: self == oldSelf
               rule:
                 description: Rule selects the members. Unset selects those with more
                   than 200 MiB of free space in their database.
@@ -9257,7 +9276,8 @@ spec:
                   autoCompactionRetention:
                     description: |-
                       AutoCompactionRetention is how much history etcd keeps. With mode periodic, it is a duration such as 30m, or a
-                      number of hours; with mode revision, it is a number of revisions. Unset or "0" turns automatic compaction off.
+                      number of hours; with mode revision, it is a number of revisions. Unset or "0" turns etcd's compaction off.
+                      If it is unset, the operator drops the older history when 70 % of the quota are in use.
                     maxLength: 64
                     type: string
                   backendBatchInterval:
@@ -10537,7 +10557,7 @@ spec:
                   It keeps its vote.
                 properties:
                   reason:
-                    description: Reason is SlowDisk or SlowNetwork.
+                    description: Reason is SlowDisk, SlowNetwork or Defragmentation.
                     minLength: 1
                     type: string
                   since:

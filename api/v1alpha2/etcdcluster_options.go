@@ -66,7 +66,8 @@ type EtcdOptions struct {
 	AutoCompactionMode CompactionMode `json:"autoCompactionMode,omitempty"`
 
 	// AutoCompactionRetention is how much history etcd keeps. With mode periodic, it is a duration such as 30m, or a
-	// number of hours; with mode revision, it is a number of revisions. Unset or "0" turns automatic compaction off.
+	// number of hours; with mode revision, it is a number of revisions. Unset or "0" turns etcd's compaction off.
+	// If it is unset, the operator drops the older history when 70 % of the quota are in use.
 	//
 	// +kubebuilder:validation:MaxLength=64
 	// +optional

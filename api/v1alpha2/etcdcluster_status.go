@@ -155,8 +155,8 @@ type EtcdClusterStatus struct {
 	// +optional
 	CorruptSince *metav1.Time `json:"corruptSince,omitempty"`
 
-	// Compaction is the last compaction that the operator has planned or done to free space in a full database. It is unset
-	// while the database has room.
+	// Compaction is the last compaction that the operator has planned or done to free space in the database. It is unset
+	// while the database has much room.
 	// +optional
 	Compaction *HistoryCompaction `json:"compaction,omitempty"`
 
@@ -263,6 +263,9 @@ type HistoryCompaction struct {
 	Revision int64 `json:"revision"`
 	// Time is when the compaction was planned or done.
 	Time metav1.Time `json:"time"`
+	// BytesInUse is how much of the database was in use at that revision.
+	// +optional
+	BytesInUse int64 `json:"bytesInUse,omitempty"`
 	// Done is true once the history is gone.
 	// +optional
 	Done bool `json:"done,omitempty"`

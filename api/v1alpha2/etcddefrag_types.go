@@ -52,6 +52,15 @@ type EtcdDefragSpec struct {
 	// +optional
 	Rule *DefragRule `json:"rule,omitempty"`
 
+	// Members limits the rule to the members with these names.
+	//
+	// +kubebuilder:validation:MaxItems=32
+	// +kubebuilder:validation:items:MaxLength=253
+	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="members cannot be changed"
+	// +listType=set
+	// +optional
+	Members []string `json:"members,omitempty"`
+
 	// StartingDeadlineSeconds is how long after its creation the EtcdDefrag may begin to defragment a member. Members whose
 	// turn comes later are skipped. Unset means no limit.
 	//

@@ -37,7 +37,7 @@ type Handover struct {
 
 // WithoutClients says why the client Service leaves out a voter.
 type WithoutClients struct {
-	// Reason is SlowDisk or SlowNetwork.
+	// Reason is SlowDisk, SlowNetwork or Defragmentation.
 	// +kubebuilder:validation:MinLength=1
 	Reason string `json:"reason"`
 	// Since is when the operator decided that.

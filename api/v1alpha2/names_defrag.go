@@ -15,6 +15,7 @@ const (
 	ReasonDefragmenting  = "Defragmenting"
 	ReasonDefragFailed   = "DefragFailed"
 	ReasonBelowThreshold = "BelowThreshold" // the rule does not select the member
+	ReasonNotNamed       = "NotNamed"       // spec.members does not name the member
 	ReasonMemberGone     = "MemberGone"     // the member left the cluster in the meantime
 	ReasonInterrupted    = "Interrupted"    // the container of the member restarted
 	ReasonRefusedByEtcd  = "RefusedByEtcd"

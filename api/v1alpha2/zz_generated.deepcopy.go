@@ -1365,6 +1365,11 @@ func (in *EtcdDefragSpec) DeepCopyInto(out *EtcdDefragSpec) {
 		*out = new(DefragRule)
 		(*in).DeepCopyInto(*out)
 	}
+	if in.Members != nil {
+		in, out := &in.Members, &out.Members
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
 	if in.StartingDeadlineSeconds != nil {
 		in, out := &in.StartingDeadlineSeconds, &out.StartingDeadlineSeconds
 		*out = new(int64)

@@ -75,7 +75,7 @@ limits:
   maxTurn: null
 
 # How often the operator compares the data of all members of a cluster, for example 6h. Default: 1h. With "0", and for databases of more than
-# 2 GiB, it compares them only if etcd reports damage.
+# 64 MiB, it compares them only if etcd reports damage.
 consistencyCheckInterval: ""
 
 log:

@@ -56,7 +56,7 @@ var Checks = []Check{
 	{"DataNearMemory", Warning, "Raise `resources.limits.memory` above `storage.size`.", dataNearMemory},
 	{"DatabaseNearQuota", Warning, "Raise `options.quotaBackendBytes`, set `options.autoCompactionRetention`, or find large keys: " +
 		"`kubectl etcd usage CLUSTER`", databaseNearQuota},
-	{"NoCompaction", Warning, "Set `options.autoCompactionRetention`. Old values fill the database until etcd stops writes.", noCompaction},
+	{"NoCompaction", Warning, "Set `options.autoCompactionRetention`. Old values fill the quota, and etcd compares no data.", noCompaction},
 	{"SlowDisk", Warning, "Use faster storage, or nodes whose disks are less busy. Each write waits for the disks of a majority.", slowDisk},
 	{"SlowDatabase", Warning, "Use faster storage, or write less at a time.", slowDatabase},
 	{"SlowNetwork", Warning, "Keep members in one region, or raise `options.electionTimeoutMilliseconds`.", slowNetwork},

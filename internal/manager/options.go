@@ -85,7 +85,7 @@ func (o *Options) AddFlags(fs *pflag.FlagSet, getenv func(string) string) {
 	fs.IntVar(&o.Workers, "max-concurrent-reconciles", o.Workers, "number of clusters, and of members, to reconcile at the same time")
 
 	fs.DurationVar(&o.ConsistencyInterval, "consistency-check-interval", o.ConsistencyInterval,
-		"time between comparisons of the data of a cluster's members; databases larger than 256 MiB are compared less often; "+
+		"time between comparisons of the data of a cluster's members; only for databases of up to 64 MiB; "+
 			"0 compares the data only when etcd reports an inconsistency")
 
 	fs.StringVar(&o.NetworkPolicyOperator, "network-policy-operator", getenv("NETWORK_POLICY_OPERATOR"),

@@ -83,7 +83,9 @@ func buildDefragmentation(m *Member, now time.Time) plan.Defragmentation {
 
 // needsLongerProbe reports whether m needs a new Pod before its requested defragmentation: the liveness probe of its current Pod would
 // restart it meanwhile, and that of a new Pod would wait longer.
-func needsLongerProbe(m *Member) bool {
+func needsLongerProbe(m *Member) bool { return m.defragRequested && isProbeTooShort(m) }
+
+func isProbeTooShort(m *Member) bool {
 	st := m.Answer.Status
-	return m.defragRequested && st != nil && m.Pod != nil && resource.NeedsLongerProbe(m.Object, m.Pod, st.DBSizeInUse)
+	return st != nil && m.Pod != nil && resource.NeedsLongerProbe(m.Object, m.Pod, st.DBSizeInUse)
 }

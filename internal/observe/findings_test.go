@@ -179,8 +179,8 @@ func TestDataAgreesOnlyIfAllVotersWereCompared(t *testing.T) {
 
 // An upgrade to the next minor version waits for a comparison of the members' data. None was made here, so the condition Compared
 // holds only if the database is so large that the comparison is skipped.
-func TestVeryLargeDatabaseIsNotComparedBeforeUpgrade(t *testing.T) {
-	for size, holds := range map[int64]bool{1 << 30: false, 8 << 30: true} {
+func TestLargeDatabaseIsNotComparedBeforeUpgrade(t *testing.T) {
+	for size, holds := range map[int64]bool{64 << 20: false, 1 << 30: true} {
 		s := healthyState()
 		s.Cluster.Spec.Version = "3.7.3"
 		s.Members[0].Answer.Status.DBSize = size

@@ -13,9 +13,11 @@ import (
 const (
 	// maxRounds limits the attempts to get hashes that can all be compared.
 	maxRounds = 4
-	// statusTimeout and hashTimeout limit one request. For a hash, etcd reads the whole database.
-	statusTimeout = 2 * time.Second
-	hashTimeout   = time.Minute
+	// statusTimeout and hashTimeout limit one request. For a hash, etcd reads the whole database, so each bytesPerTimeout adds another
+	// hashTimeout.
+	bytesPerTimeout = 1 << 30
+	statusTimeout   = 2 * time.Second
+	hashTimeout     = time.Minute
 	// latestRevision requests the hash of the latest revision. etcd always computes that hash from the current data. For a revision
 	// at which it has compacted, it would return a stored hash.
 	latestRevision = 0
@@ -26,6 +28,7 @@ type voter struct {
 	id      uint64
 	client  etcd.Client
 	problem string
+	dbSize  int64
 }
 
 // listVoters returns the voters in etcd's member list, including those without an EtcdMember.
@@ -36,7 +39,7 @@ func listVoters(s *State, observed plan.Cluster) []voter {
 		if entry.Learner {
 			continue
 		}
-		v := voter{id: entry.ID, problem: "it has no EtcdMember"}
+		v := voter{id: entry.ID, problem: "it has no EtcdMember", dbSize: s.databaseSize()}
 		if c := s.join.contactOf(entry.ID); c != nil && s.join.has(entry) {
 			v.client = c.Client
 		}
@@ -140,7 +143,7 @@ func lowestRevision(all []plan.Hash) int64 {
 // readHash reads the hash of one voter. If the revision was compacted meanwhile, the voter counts as answering, but
 // its hash cannot be compared.
 func readHash(ctx context.Context, v voter, at int64) plan.Hash {
-	ctx, cancel := context.WithTimeout(ctx, hashTimeout)
+	ctx, cancel := context.WithTimeout(ctx, hashTimeout*time.Duration(1+v.dbSize/bytesPerTimeout))
 	defer cancel()
 	answer, err := v.client.HashKV(ctx, at)
 	switch {

@@ -32,7 +32,7 @@ func (s *State) buildMember(a rolloutTarget, m *Member, now time.Time) plan.Memb
 		Process:  plan.Process{Down: runningEtcdOf(m.Pod) == nil, EndOverdueFor: endOverdueFor(m, now)},
 		Settings: plan.Settings{PodOutdated: m.Pod != nil && resource.IsStale(o, m.Pod), LacksCertificate: m.lacksCertificate},
 		Clients:  s.buildClients(m, now),
-		Storage:  plan.Storage{Defragmentation: buildDefragmentation(m, now)},
+		Storage:  plan.Storage{Defragmentation: buildDefragmentation(m, now), ProbeTooShort: isProbeTooShort(m)},
 	}
 	s.setMembership(m, &p)
 	s.setDifferences(a, m, &p, now)

@@ -30,9 +30,14 @@ func (s *State) buildSpace() (space plan.Space) {
 
 // buildHistory returns the newest revision, and the compaction that the operator has planned.
 func (s *State) buildHistory(now time.Time) plan.History {
-	h := plan.History{Revision: s.Revision()}
+	h, options := plan.History{Revision: s.Revision()}, resource.OptionsOf(s.Cluster)
+	h.HasRetention = options != nil && options.AutoCompactionRetention != ""
+	if limit := s.Cluster.Spec.Storage.MaxSize; limit != nil {
+		h.LargestQuota = resource.Quota(options, *limit)
+	}
 	if planned := s.Cluster.Status.Compaction; planned != nil {
 		h.Planned, h.Since, h.Dropped = planned.Revision, timeSince(planned.Time.Time, now), planned.Done
+		h.UsedAtMark = planned.BytesInUse
 	}
 	return h
 }

@@ -187,8 +187,8 @@ func (s *State) setUpgradeConditions(v *plan.Versions, now time.Time) {
 			v.Compared.Message = "the data is compared again first, because the last comparison does not cover all current members: " + check.Message
 		}
 	}
-	if !v.Compared.Holds && v.Compared.Reason != "Diverged" && !plan.Comparable(s.databaseSize()) {
-		v.Compared = plan.Verdict{Holds: true, Message: "the database is too large to be compared; etcd itself has found no difference"}
+	if !v.Compared.Holds && v.Compared.Reason != "Diverged" && !plan.IsReadQuickly(s.databaseSize()) {
+		v.Compared = plan.Verdict{Holds: true, Message: "not compared, because clients would wait; etcd has raised no alarm"}
 	}
 	for _, m := range s.Members {
 		if st := m.Answer.Status; st != nil {

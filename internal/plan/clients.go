@@ -59,6 +59,10 @@ func returnClients(c Cluster) (Decision, bool) {
 		switch {
 		case needsAllForClients(c):
 			why = "too few other members take them"
+		case m.Defragmentation.Running, m.Defragmentation.Requested && len(c.Alarms) == 0:
+			continue
+		case m.Withheld == forDefragmentation:
+			why = "its defragmentation is over"
 		case c.ManualReplacement:
 			why = "spec.memberReplacement.mode is Manual"
 		case m.Slow == "":

@@ -18,9 +18,13 @@ const (
 	Unclear  Agreement = "Unclear"
 )
 
-// Comparable reports whether a database of this size, in bytes, is small enough to be hashed regularly. While a member computes the hash,
-// the writes of its clients wait for up to 2 s for each GiB. For larger databases, etcd itself compares the changes between compactions.
-func Comparable(database int64) bool { return database <= 2<<30 }
+// quicklyRead is the most data that a member hashes or copies unasked, in bytes. The writes of its clients wait meanwhile: 2 s for each GiB
+// in the page cache, and half a minute for each one that comes from the disk. Nothing shows beforehand which of the two applies.
+const quicklyRead = 64 << 20
+
+// IsReadQuickly reports whether clients hardly notice that a member reads this many bytes. Larger databases stay checked: etcd hashes all
+// data during each compaction, without blocking writes, and raises CORRUPT if the members differ.
+func IsReadQuickly(data int64) bool { return data <= quicklyRead }
 
 // Hash is the answer of a listed voter to a request for the hash of its data.
 type Hash struct {

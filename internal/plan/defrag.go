@@ -14,6 +14,8 @@ type DefragRule struct {
 	All                   bool
 	FreeSpace, MinReclaim int64 // bytes
 	FreeShare, QuotaUsage int64 // percent; 0 means not set
+
+	Only []string // names of members; empty means any
 }
 
 // Selects reports whether the rule selects m, whose database holds inUse bytes.
@@ -76,6 +78,8 @@ func SelectDefragTargets(c Cluster, rule DefragRule) ([]DefragTarget, pass.Stand
 	for _, m := range members {
 		target := DefragTarget{Member: m}
 		switch {
+		case len(rule.Only) > 0 && !slices.Contains(rule.Only, m.Name):
+			target.Skip, target.Message = "NotNamed", "spec.members does not name it"
 		case !rule.Selects(m, dataSize(c)):
 			target.Skip, target.Message = "BelowThreshold", fmt.Sprintf("only %d of %d MiB are free, too little for a defragmentation",
 				(m.DBSize-dataSize(c))>>20, m.DBSize>>20)

@@ -10,9 +10,6 @@ const (
 	// maxUsedShare is how much of its quota the data may use for a defragmentation to be worthwhile, in percent. It is lower than
 	// maxQuotaShare, above which a database counts as full, so that a database is not defragmented again and again.
 	maxUsedShare = 80
-	// maxCopied is the most data that the operator defragments on its own, in bytes. A member answers no reads during a defragmentation, and
-	// Kubernetes restarts it after two minutes of that.
-	maxCopied = 2 << 30
 	// logSize is the usual size of a member's write-ahead log, in bytes: six files of 64 MiB.
 	logSize = 6 * 64 << 20
 	// shortLogSize applies to Member.ShortLog: two files, the one that etcd prepares, and the size of one for the file system.
@@ -36,9 +33,9 @@ func usedSpace(c Cluster, m Member) int64 {
 	return m.DBInUse
 }
 
-// canDefragment reports whether a defragmentation gives m enough room, ends in time, and has space for its copy of the data.
+// canDefragment reports whether a defragmentation gives m enough room, and has space for its copy of the data.
 func canDefragment(c Cluster, m Member) bool {
-	return hasFreeSpace(c, m) && usedSpace(c, m) <= maxCopied && hasRoomForCopy(c, m)
+	return hasFreeSpace(c, m) && hasRoomForCopy(c, m)
 }
 
 // hasRoomForCopy reports whether the volume of m has room for a copy of its data, beside the database and the log.
@@ -65,6 +62,11 @@ func needsShorterLog(c Cluster, m Member) bool {
 	return !isCorrupt(c) && isFull(m) && !canDefragment(c, m) && canDefragment(c, afterRestart(m))
 }
 
+// needsLongerProbe reports whether the liveness probe of m would end the defragmentation of its full database.
+func needsLongerProbe(c Cluster, m Member) bool {
+	return m.ProbeTooShort && len(c.Alarms) > 0 && !isCorrupt(c) && isFull(m) && canDefragment(c, m)
+}
+
 // getsMoreSpace reports whether m is about to get a quota or a volume with more room. That comes first, because a defragmentation that
 // fails again and again would hold it up.
 func getsMoreSpace(c Cluster, m Member) bool {
@@ -78,8 +80,11 @@ func nextFullMember(c Cluster) (Member, bool) {
 		return Member{}, false
 	}
 	full := c.membersThat(isFull)
+	isInTheWay := func(m Member) bool {
+		return !isVoter(m) || !canDefragment(c, m) || getsMoreSpace(c, m) || m.ProbeTooShort
+	}
 	switch {
-	case len(full) == 0, slices.ContainsFunc(full, func(m Member) bool { return !isVoter(m) || !canDefragment(c, m) || getsMoreSpace(c, m) }):
+	case len(full) == 0, slices.ContainsFunc(full, isInTheWay):
 		return Member{}, false
 	case full[0].Leader() && len(full) > 1:
 		return full[1], true

@@ -47,11 +47,41 @@ func defragmentOnRequest(c Cluster) (Decision, bool) {
 		return askEtcd(MoveLeader{m.Ref(), to.Ref()}, "MovingLeader",
 			fmt.Sprintf("moving leadership from %[1]s to %[2]s, because %[1]s is defragmented next", m.Name, to.Name))
 	}
+	if d, ok := clearOfClients(c, m); ok {
+		return d, ok
+	}
 	d, ok := askEtcd(DefragmentOnRequest{m.Ref()}, "Defragmenting", "defragmenting the database of "+m.Name)
 	if d.CausesOutage = c.Voters() == 1; d.CausesOutage {
 		d.Message += "; the cluster does not serve until that is done"
 	}
 	return d, ok
+}
+
+const (
+	// forDefragmentation is the reason why such a member gets no clients.
+	forDefragmentation = "Defragmentation"
+	// narrowingPatience limits the wait until the client Service leaves a member out. A policy may refuse that.
+	narrowingPatience = 30 * time.Second
+)
+
+// clearOfClients takes the clients from a member that would keep them waiting for long: see Clients. Where that is impossible or
+// helps nobody, the member is defragmented with its clients.
+func clearOfClients(c Cluster, m Member) (Decision, bool) {
+	mayRestart := mayFreeClients(c, m) && m.Cordoned != Yes // its next Pod might not start
+	if IsReadQuickly(dataSize(c)) || len(c.Alarms) > 0 || !mayRestart || !mayWithhold(c, m) {
+		return noDecision()
+	}
+	switch {
+	case !isWithheld(m):
+		return takeStep(WithholdClients{m.Name, forDefragmentation}, "Defragmenting",
+			fmt.Sprintf("taking %s out of the client Service, because it is defragmented next", m.Name))
+	case !m.OutOfService && m.WithheldFor < narrowingPatience:
+		return waitFor("Defragmenting", "waiting until the client Service leaves out "+m.Name, pass.RetryDelay)
+	case hasLingeringClients(m):
+		return takeStep(FreeClients{m.Name, m.timesInARow()}, "Defragmenting",
+			"restarting "+m.Name+", so that its clients use other members during its defragmentation")
+	}
+	return noDecision()
 }
 
 // Reasons why a requested defragmentation has left the database unchanged.

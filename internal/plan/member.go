@@ -127,6 +127,7 @@ type Storage struct {
 	DBInUse       int64 // the part of it that is not free
 	Quota         int64 // database size in bytes at which it raises NOSPACE
 	ShortLog      bool  // its etcd keeps at most two files of the write-ahead log that it no longer needs
+	ProbeTooShort bool  // its liveness probe would end a defragmentation, and that of a new Pod would not
 	CanShortenLog bool  // ShortLog is true after a restart
 
 	Disk            Disk

@@ -236,15 +236,11 @@ func outsideCanServe(c Cluster, m Member) string {
 	return fmt.Sprintf("%d of %d outside voters are healthy; alone they need %d", healthy, n, quorum.Size(n))
 }
 
-// maxComparedInJoin is small, because an outside member keeps its clients waiting while it reads its whole database. Without that in
-// the page cache, 1 GB takes half a minute, and leases expire.
-const maxComparedInJoin = 64 << 20
-
 func smallDatabase(c Cluster, _ Member) string {
-	if c.DBSize <= maxComparedInJoin {
+	if IsReadQuickly(c.DBSize) {
 		return ""
 	}
-	return fmt.Sprintf("the database has more than %d MiB, so it is compared after the join", maxComparedInJoin>>20)
+	return fmt.Sprintf("the database has more than %d MiB, so a comparison would keep clients waiting", quicklyRead>>20)
 }
 
 // SidesAgree reports whether the data of both sides counts as compared. A large database is exempt.

@@ -27,7 +27,7 @@ type work uint8
 
 const (
 	records  work = 1 << iota // statuses, owners, labels and annotations
-	room                      // more memory and larger volumes
+	room                      // more memory, larger volumes, and less history
 	repairs                   // all that gives the cluster its wanted members, and makes them serve
 	rollouts                  // new settings and versions for members that serve
 	upkeep                    // moves, requested defragmentations, and the deletion of old volumes

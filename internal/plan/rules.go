@@ -77,7 +77,7 @@ var recordRules = []rule{
 
 var urgentRules = []rule{
 	{name: "return-clients", decide: returnClients, does: records, mayFail: true,
-		doc: "A slow member gets clients again when it has recovered, or when less than a majority of the voters would take them."},
+		doc: "A member gets clients again when it is no longer slow or defragmented, or when less than a majority would take them."},
 	{name: "add-memory", decide: addMemory, does: room, interrupts: Restart, mayFail: true, join: alsoInJoin,
 		doc: "A member that was killed or hangs gets the memory that the spec or an autoscaler asks for. No rollback takes it away."},
 	{name: "unmark-memory", decide: alsoForSpares(unmarkMemory), does: records, mayFail: true, join: alsoInJoin,
@@ -157,6 +157,8 @@ var repairRules = []rule{
 	{name: "compact", decide: compactHistory, does: repairs,
 		doc: "If a database is full, its history is dropped, whatever the options say about compaction. Until then, deleted keys use space. " +
 			"Every half hour, members count their free space again."},
+	{name: "compact-early", decide: compactEarly, does: room, mayFail: true,
+		doc: "Without options.autoCompactionRetention, the older part of the history is dropped when 70 % of the quota are in use."},
 	{name: "defragment", decide: defragment, does: repairs, interrupts: FullDefrag,
 		doc: "If databases were full and keys have been deleted since, their space is freed in one member at a time, the leader last."},
 	{name: "shrink", decide: removeSurplus, does: repairs, holds: memberWork, join: alsoInJoin,
@@ -228,9 +230,9 @@ var changeRules = []rule{
 	{name: "move", decide: moveMembers, does: upkeep, turn: MoveTurn,
 		doc: "A member moves if its node cannot be drained otherwise, or if too many members share a node or zone while another one is free."},
 	{name: "defragment-on-request", decide: defragmentOnRequest, does: upkeep, holds: plannedWork,
-		interrupts: RequestedDefrag, mayFail: true,
+		interrupts: RequestedDefrag | Restart, mayFail: true,
 		doc: "The member that an EtcdDefrag names is defragmented, while all members are healthy and none sends a snapshot. A leader hands " +
-			"over first."},
+			"over first. With more than 64 MiB of data, the member leaves the client Service and restarts before that."},
 	{name: "preflight", decide: prepareVersionChange, does: rollouts, holds: rollouts, turn: RolloutTurn,
 		doc: "Before a change of the minor version, all checks have to pass. A snapshot is taken if a destination is known."},
 	{name: "expire-volumes", decide: deleteExpiredVolumes, does: upkeep,

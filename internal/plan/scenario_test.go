@@ -32,7 +32,7 @@ func TestScenarios(t *testing.T) {
 			}
 			return fmt.Sprintf("%s %s: %s\n%s\n", got.Rule, got.Status, describe(got.Step), got.Reason+": "+got.Message) +
 				describeRecovering(c, got) + describeNewMember(c, got) + describeGrowth(c) + describeJoin(c) + describeSpare(c, got, d) +
-				describeFitness(c, got)
+				describeFitness(c, got) + describeMark(c, d)
 		})
 	})
 }
@@ -76,7 +76,8 @@ func parseCluster(t *testing.T, d *datadriven.TestData) Cluster {
 func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.CmdArg) {
 	t.Helper()
 	if parseRecovery(t, d, c, a) || parseHealing(t, d, c, a) || parseStartupCheck(t, d, c, a) || c.parseSpare(a) || c.parseFitness(a) ||
-		c.parseVersions(a) || c.parseMoves(a) || c.parseOrigin(a) || c.parseAutoscaling(a) || c.parseGrowth(a) || c.parseJoin(a) {
+		c.parseVersions(a) || c.parseMoves(a) || c.parseOrigin(a) || c.parseAutoscaling(a) || c.parseGrowth(a) || c.parseJoin(a) ||
+		c.parseHistory(a) {
 		return
 	}
 	switch a.Key {

@@ -53,6 +53,7 @@ func relieveLeader(c Cluster) (Decision, bool) {
 func relieveFollower(c Cluster) (Decision, bool) {
 	for _, m := range c.membersThat(func(m Member) bool { return m.OutlierFor >= fitness.StaysSlow && isStaying(m) && !m.Leader() }) {
 		switch {
+		case m.Withheld == forDefragmentation:
 		case c.ManualReplacement || !areOthersWell(c, m) || !mayWithhold(c, m):
 		case !isWithheld(m):
 			return takeStep(WithholdClients{m.Name, string(m.Slow)}, "WithholdingClients",

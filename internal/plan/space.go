@@ -84,7 +84,7 @@ func fullMembers(c Cluster) string {
 
 // spaceRemedy says what gives the full database of m room again.
 func spaceRemedy(c Cluster, m Member) string {
-	most := min(m.Quota/100*maxUsedShare, maxCopied)
+	most := m.Quota / 100 * maxUsedShare
 	if c.Space.Volume > 0 {
 		most = min(most, roomForCopy(c, m))
 	}
@@ -98,10 +98,8 @@ func spaceRemedy(c Cluster, m Member) string {
 			"and options.quotaBackendBytes if it is set"
 	case !hasFreeSpace(c, m):
 		return "; raise options.quotaBackendBytes, or " + deleteKeys
-	case !hasRoomForCopy(c, m):
-		return free + "; its volume has no room for the copy that a defragmentation makes: raise spec.storage.size, or " + deleteKeys
 	}
-	return free + fmt.Sprintf(": run kubectl exec %s -- etcdctl defrag --command-timeout=15m", m.Name)
+	return free + "; its volume has no room for the copy that a defragmentation makes: raise spec.storage.size, or " + deleteKeys
 }
 
 // spaceWaitsFor names the voters without which the alarm NOSPACE cannot end, to be appended to a message.

@@ -69,12 +69,11 @@ func TestClusterWithNoSpaceAlarmIsNotAvailable(t *testing.T) {
 	}
 }
 
-// TestNoAutomaticDefragmentationWithTooMuchDataOrTooLittleRoom has a full database of 8000 MiB. The operator defragments it only if at most
-// 2 GiB are in use, and if the volume has room for a copy of these beside the database and the log. Otherwise it names the remedy.
-func TestNoAutomaticDefragmentationWithTooMuchDataOrTooLittleRoom(t *testing.T) {
+// TestNoAutomaticDefragmentationWithTooLittleRoom has a full database of 8000 MiB. The operator defragments it only if the volume has room
+// for a copy of the data beside the database and the log. Otherwise it names the remedy.
+func TestNoAutomaticDefragmentationWithTooLittleRoom(t *testing.T) {
 	const mib = 1 << 20
 	for name, change := range map[string]func(*Cluster){
-		"run kubectl exec a -- etcdctl defrag": func(*Cluster) {},
 		"raise spec.storage.size, or delete keys until at most 616 MiB": func(c *Cluster) {
 			c.Members[0].DBInUse, c.Space.Volume = 1000*mib, 9000*mib
 		},

@@ -22,6 +22,8 @@ func restartForRoom(c Cluster, m Member) string {
 	case m.NeedsRestart != "", m.PodOutdated: // it restarts anyway
 	case needsShorterLog(c, m):
 		return "write-ahead log (too long for a defragmentation)"
+	case needsLongerProbe(c, m):
+		return "liveness probe (too short for a defragmentation)"
 	case hasGrown && (mayRestartForGrowth(c) || isIdle):
 		return "volume (has grown)"
 	}

@@ -1,6 +1,9 @@
 package plugin
 
 import (
+	"context"
+	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -9,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
@@ -44,5 +48,48 @@ func TestLeadershipMovesToAMemberThatStays(t *testing.T) {
 	out, err := testEnv{state: s, dialer: changeRecorder{stateDialer{State: s}, new([]string), nil}}.run(t, "move-leader", "demo")
 	if want := s.Members[2].Object.Name + " leads now"; err != nil || !strings.Contains(out, want) {
 		t.Errorf("got %q, %v; want %q", out, err, want)
+	}
+}
+
+func TestDefragLeavesTheWorkToTheOperator(t *testing.T) {
+	for phase, want := range map[v1alpha2.EtcdDefragPhase]string{v1alpha2.EtcdDefragPhaseComplete: "", v1alpha2.EtcdDefragPhaseFailed: "why"} {
+		s, calls := roomyState(3), []string{}
+		name := s.Members[1].Object.Name
+		env := testEnv{state: s, dialer: changeRecorder{stateDialer{State: s}, &calls, nil}, onGet: func(o client.Object) {
+			if d, is := o.(*v1alpha2.EtcdDefrag); is && slices.Equal(d.Spec.Members, []string{name}) {
+				d.Status.Phase, d.Status.CompletedAt = phase, &metav1.Time{Time: now}
+				d.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionReady, Message: "why"}}
+				d.Status.Members = []v1alpha2.MemberDefragStatus{
+					{Name: name, Outcome: v1alpha2.DefragOutcomeDefragmented, DBSizeBefore: 300 * mib, DBSizeAfter: 200 * mib},
+				}
+			}
+		}}
+		out, err := env.run(t, "defrag", "-p", name)
+		if len(calls) > 0 || !strings.Contains(out, name+": 300 MiB -> 200 MiB") || (err == nil) != (want == "") {
+			t.Errorf("%s: got %v after %q:\n%s", phase, err, calls, out)
+		}
+	}
+}
+
+func TestDefragWithdrawsItsRequestWhenItGivesUp(t *testing.T) {
+	var left v1alpha2.EtcdDefragList
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	env := testEnv{state: roomyState(3), ctx: ctx, operator: func(client.Client) { interrupt() }}
+	env.inspect = func(c client.Client) { kubetest.Must(t, c.List(t.Context(), &left)) }
+	if _, err := env.run(t, "defrag", "demo"); !errors.Is(err, context.Canceled) || len(left.Items) > 0 {
+		t.Errorf("got %v, and %d EtcdDefrags are left", err, len(left.Items))
+	}
+}
+
+func TestVerifySaysWhatItCosts(t *testing.T) {
+	for inUse, want := range map[int64]bool{10 * mib: false, 1300 * mib: true} {
+		s := roomyState(3)
+		for _, m := range s.Members {
+			m.Answer.Status.DBSizeInUse = inUse
+		}
+		if out, _ := (testEnv{state: s}).run(t, "verify", "demo"); strings.HasPrefix(out, "Warning: each member reads 1.3 GiB") != want {
+			t.Errorf("with %d bytes:\n%s", inUse, out)
+		}
 	}
 }

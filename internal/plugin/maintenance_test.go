@@ -56,10 +56,13 @@ func (c recordedClient) MoveLeader(context.Context, uint64) error {
 func (c recordedClient) Disarm(context.Context, etcd.Alarm) error { return c.record("disarm at") }
 func (c recordedClient) Compact(_ context.Context, _ int64) error { return c.record("compact at") }
 
+// noEtcdDefrag makes the command defrag call the members itself.
+var noEtcdDefrag = []string{"EtcdDefrag"}
+
 // recordRun runs a command, and returns its output and the changes that it requested from members.
 func recordRun(t *testing.T, s *observe.State, snapshots []*v1alpha2.EtcdSnapshot, args ...string) (out string, calls []string, err error) {
 	t.Helper()
-	env := testEnv{state: s, dialer: changeRecorder{stateDialer{State: s}, &calls, nil}}
+	env := testEnv{state: s, forbidden: noEtcdDefrag, dialer: changeRecorder{stateDialer{State: s}, &calls, nil}}
 	for _, o := range snapshots {
 		env.objects = append(env.objects, o)
 	}
@@ -98,7 +101,7 @@ func TestDefragmentationStopsIfAMemberFailsMeanwhile(t *testing.T) {
 	s, calls := roomyState(3), []string{}
 	leader := s.Leader()
 	fail := func() { leader.Answer = observe.Answer{Err: etcd.ErrUnreachable} }
-	_, err := testEnv{state: s, dialer: changeRecorder{stateDialer{State: s}, &calls, fail}}.run(t, "defrag", "demo")
+	_, err := testEnv{state: s, forbidden: noEtcdDefrag, dialer: changeRecorder{stateDialer{State: s}, &calls, fail}}.run(t, "defrag", "demo")
 	if err == nil || !strings.Contains(err.Error(), "2 of 3 members are healthy voters") || len(calls) != 1 {
 		t.Errorf("got %v after %q", err, calls)
 	}
@@ -233,7 +236,7 @@ func TestTheWaitForADefragmentedMemberNamesItsLastAnswer(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	s := roomyState(3)
-	env := testEnv{state: s, ctx: ctx, dialer: dialFunc(func(to etcd.Target) (etcd.Client, error) {
+	env := testEnv{state: s, ctx: ctx, forbidden: noEtcdDefrag, dialer: dialFunc(func(to etcd.Target) (etcd.Client, error) {
 		c, err := stateDialer{State: s}.Dial(to)
 		return &lostMember{Client: c, stop: stop}, err
 	})}

@@ -229,8 +229,8 @@ var clusters = []Reason{
 	{"DisarmingAlarm", "The cause of an alarm is gone, and the operator disarms it.", ""},
 	{
 		"DroppingHistory",
-		"The database is full, and old values and deleted keys still use space. The operator compacts the history, " +
-			"and finds out how much space is free. Current keys stay.", "",
+		"The database is full or nearly so, and old values and deleted keys still use space. The operator compacts the history. " +
+			"Current keys stay.", "",
 	},
 	{"Defragmenting", "The operator returns the free space of the databases to the volumes, one member at a time. Either an EtcdDefrag " +
 		"has requested this, or a database was full and keys have been deleted since.", ""},

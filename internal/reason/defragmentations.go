@@ -24,9 +24,10 @@ var defragmentations = []Reason{
 	// Members.
 	{"BelowThreshold", "`rule` of the EtcdDefrag does not select the member. Without a rule, members with more than 200 MiB of free " +
 		"space are selected.", ""},
+	{"NotNamed", "`members` of the EtcdDefrag does not name the member.", ""},
 	{"MemberGone", "The member has left the cluster in the meantime.", ""},
 	{"Interrupted", "The container of etcd restarted before the defragmentation was done. The database is as before.",
-		"See why it restarted, then create another EtcdDefrag."},
+		"See why it restarted, then create another EtcdDefrag. With large values, it may need more memory."},
 	{"RefusedByEtcd", "etcd returned an error, and the database is as before.", "See the message."},
 	{"FaultyVersion", "etcd before 3.5.6 can damage its data if it crashes while it is defragmented.", "Update `spec.version`."},
 	{"NoRoomForCopy", "The volume has no room for a copy of the data, which a defragmentation needs.", "Raise `spec.storage.size`."},

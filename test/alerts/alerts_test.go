@@ -115,6 +115,8 @@ func TestAlertsFireForTheirReason(t *testing.T) {
 		{"a database is nearly full and half empty", `
 			etcd_mvcc_db_total_size_in_bytes{$member} 1900000000x60`,
 			"EtcdDatabaseFragmented EtcdDatabaseNearlyFull"},
+		{"the data grows", `
+			etcd_mvcc_db_total_size_in_use_in_bytes{$member} 1550000000+1000000x60`, "EtcdDatabaseFillingUp"},
 		{"a few writes are large", `
 			etcd_disk_wal_write_bytes_total{$member} 0+60000000x60
 			etcd_server_proposals_committed_total{$member} 0+60x60`, "EtcdWritesLarge"},

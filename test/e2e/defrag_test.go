@@ -14,7 +14,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/test/e2e/traffic"
 )
 
 // fragmentDatabase writes 1 GB into the database, deletes half of it, and compacts. The database files keep their size, so half of each is
@@ -56,8 +55,8 @@ func TestPolicyDefragmentsALargeDatabaseUnderLoad(t *testing.T) {
 	c := newCluster(t, replicas(3), withSize("8Gi"))
 	c.awaitReady(3)
 	c.fragmentDatabase()
-	w := &busyCluster{c, c.startLoadWith(traffic.StartFailingOver)}
-	before, starts := w.identity(), w.podUIDs()
+	w := c.withServiceClients()
+	before := w.identity()
 	policy := &v1alpha2.EtcdDefragPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, Name: "tidy"}}
 	policy.Spec.ClusterRef.Name, policy.Spec.Rule = w.name, &v1alpha2.DefragRule{FreeShareAbove: "45%"}
 	w.Expect(testbed.Create(w.ctx, policy)).To(gomega.Succeed())
@@ -65,6 +64,7 @@ func TestPolicyDefragmentsALargeDatabaseUnderLoad(t *testing.T) {
 		var defrags v1alpha2.EtcdDefragList
 		w.Expect(testbed.List(w.ctx, &defrags, client.InNamespace(w.namespace))).To(gomega.Succeed())
 		w.Expect(defrags.Items).To(gomega.HaveLen(1))
+		w.expectNoClientAtASilentMember()
 		status := defrags.Items[0].Status
 		w.Expect(status.Phase).To(gomega.Equal(v1alpha2.EtcdDefragPhaseComplete), "%+v", status)
 		w.Expect(status.Defragmented).To(gomega.BeEquivalentTo(3), "%+v", status)
@@ -76,6 +76,19 @@ func TestPolicyDefragmentsALargeDatabaseUnderLoad(t *testing.T) {
 	w.awaitReady(3)
 	w.awaitAcks(w.load, 20)
 	w.expectSurvivors(before)
-	w.Expect(w.podUIDs()).To(gomega.Equal(starts), "a Pod was recreated")
+	for _, name := range w.memberNames() {
+		w.awaitInService(name, true)
+		w.Expect(w.member(name).Spec.ClientsFreed).NotTo(gomega.BeNil(), name)
+	}
 	w.stopAndVerify(w.load)
+}
+
+// expectNoClientAtASilentMember fails the test if a member is defragmented while the Service leads to it.
+func (w *busyCluster) expectNoClientAtASilentMember() {
+	for _, name := range w.memberNames() {
+		m := w.member(name)
+		if d := m.Status.Defragmentation; d != nil && d.StartedAt != nil && d.FinishedAt == nil && m.Spec.WithoutClients == nil {
+			w.t.Fatalf("%s is defragmented with its clients", name)
+		}
+	}
 }

@@ -127,6 +127,7 @@ var suites = map[string][]string{
 		"TestFullClusterAcceptsWritesAfterItsVolumeGrows",
 		"TestFullClusterAcceptsWritesAfterKeysAreDeleted",
 		"TestFullClusterThatCompactsByRevisionAcceptsWritesAgain",
+		"TestHistoryIsDroppedBeforeTheDatabaseIsFull",
 		"TestMemberWaitsForItsVolumeOnEveryKindOfStorage",
 		"TestMemberWithAFullVolumeIsNotReplaced",
 		"TestMembersAreReplacedIfTheirVolumesCannotChange",

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 var defragKey = types.NamespacedName{Namespace: namespace, Name: "tidy"}
@@ -69,6 +70,27 @@ func TestNoEvictionIsAllowedDuringADefragmentation(t *testing.T) {
 		}
 		return isDefragmented(w) && needed() == 2
 	})
+}
+
+func TestClientsLeaveBeforeALongDefragmentation(t *testing.T) {
+	w := newWorld(t, 1)
+	runningRecorded(w)
+	before := w.members()
+	defragment(w)
+	w.waitFor("the members are defragmented", func() bool {
+		for _, p := range w.kubelet.processes {
+			if pod := (&history{world: w}).podByUID(p.pod); p.IsDefragmenting() && resource.TakesClients(pod) {
+				t.Fatalf("%s is silent, and takes clients", pod.Name)
+			}
+		}
+		return isDefragmented(w)
+	})
+	for i, m := range w.members() {
+		if restarts := m.Spec.Start - before[i].Spec.Start; restarts != 1 || m.Spec.WithoutClients != nil {
+			t.Errorf("%s has restarted %d times, and is without clients: %+v", m.Name, restarts, m.Spec.WithoutClients)
+		}
+	}
+	w.verify()
 }
 
 func (w *world) runDefrags(ctx context.Context) {

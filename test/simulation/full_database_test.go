@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -8,6 +9,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 func (w *world) fillDatabases(inUse int64) {
@@ -49,15 +51,33 @@ func TestAFullMemberWithALongLogRestartsOnceAndIsDefragmented(t *testing.T) {
 	}
 	w.must(w.kubelet.processes[0].RaiseAlarm(etcd.AlarmNoSpace))
 	w.fillDatabases(170 << 20)
-	w.waitFor("the defragmentation begins", func() bool {
-		w.fillDatabases(170 << 20) // the fake forgets the sizes in a restart
-		return w.reason() == v1alpha2.ReasonDefragmenting
-	})
+	w.waitFor("the defragmentation begins", func() bool { return w.reason() == v1alpha2.ReasonDefragmenting })
 	w.waitFor("etcd accepts writes", func() bool { return isAvailable(w) })
 	for i, m := range w.members() {
 		if restarts := m.Spec.Start - before[i].Spec.Start; restarts != 1 {
 			t.Errorf("%s has restarted %d times", m.Name, restarts)
 		}
 	}
+	w.verify()
+}
+
+func TestHistoryIsDroppedEarlyWhileTheClusterStaysReady(t *testing.T) {
+	w := newWorld(t, 1)
+	runningRecorded(w)
+	quota := resource.QuotaOfPod((&history{world: w}).findPod(w.members()[0].Name))
+	use := func(percent int64, isDone func(*v1alpha2.HistoryCompaction) bool) {
+		for _, p := range w.kubelet.processes {
+			p.SetDBSize(quota/100*percent, quota/100*percent)
+		}
+		w.waitFor(fmt.Sprintf("the operator acts at %d %%", percent), func() bool {
+			if !w.ready() {
+				t.Fatal(w.describe())
+			}
+			return isDone(w.cluster().Status.Compaction)
+		})
+	}
+	use(55, func(mark *v1alpha2.HistoryCompaction) bool { return mark != nil })
+	use(72, func(mark *v1alpha2.HistoryCompaction) bool { return mark.Done || mark.BytesInUse > quota/100*70 })
+	use(20, func(mark *v1alpha2.HistoryCompaction) bool { return mark == nil })
 	w.verify()
 }

@@ -25,6 +25,7 @@ var unreachedRules = map[string]string{
 	"await-pause":     needsImpossibleSpec,
 
 	"restore":       "Restores name a claim, which the planner need not wait for.",
+	"compact-early": "The fake's databases do not grow with writes. full_database_test.go has that.",
 	"grant-late":    "No event keeps an initial member down while the others form the cluster.",
 	"readdress":     "It takes a change of peer TLS that stops halfway, or a person who edits the member list.",
 	"reconnect":     "It takes the loss of a CA and of certificates at once. lost_certificate_test.go has that.",

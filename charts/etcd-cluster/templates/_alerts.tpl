@@ -268,6 +268,21 @@
         runbook_url: {{ printf "%s/tuning.md#quota-and-volume" $manual | quote }}
         summary: "The database of member {{ $member }} has reached {{ $percentage }} of its quota"
         description: "At 100 %, etcd rejects writes. Raise options.quotaBackendBytes of the EtcdCluster, or compact and defragment."
+    # The least use of each hour leaves out the history, which comes and goes.
+    - alert: EtcdDatabaseFillingUp
+      expr: |-
+        (max by (namespace, etcd_cluster) (etcd_server_quota_backend_bytes{etcd_cluster!=""})
+          - max by (namespace, etcd_cluster) (min_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{etcd_cluster!=""}[1h])))
+          / max by (namespace, etcd_cluster)
+            (deriv(min_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{etcd_cluster!=""}[1h])[6h:5m]) > 0) < 86400
+        and max by (namespace, etcd_cluster) (min_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{etcd_cluster!=""}[1h])
+          / etcd_server_quota_backend_bytes{etcd_cluster!=""}) > 0.75
+      for: 15m
+      labels: {severity: warning}
+      annotations:
+        runbook_url: {{ printf "%s/tuning.md#quota-and-volume" $manual | quote }}
+        summary: "The data of {{ $cluster }} fills its quota in {{ $duration }}"
+        description: "Then etcd rejects writes. Raise options.quotaBackendBytes, delete keys, or keep less history."
     # At this rate, 150 MB of log pile up between two of etcd's deletions. That is what a volume of 1Gi can spare.
     - alert: EtcdLogGrowsFast
       expr: max by (namespace, etcd_cluster) (rate(etcd_disk_wal_write_bytes_total{etcd_cluster!=""}[5m])) > 5000000

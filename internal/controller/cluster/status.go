@@ -32,6 +32,9 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, observe
 	if d.Advances() && stepErr == nil && !d.CausesOutage {
 		r.recordStepEvent(s.Cluster, d)
 	}
+	if _, staysReady := d.Step.(plan.CompactEarly); staysReady && stepErr == nil {
+		return nil // the next pass follows at once
+	}
 	before := s.Cluster.DeepCopy()
 	s.Cluster.Status = buildStatus(s, observed, d, r.Now())
 	r.sightings.record(s)
@@ -53,8 +56,12 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, observe
 func (r *Reconciler) recordStepEvent(c *v1alpha2.EtcdCluster, d plan.Decision) {
 	eventType := corev1.EventTypeNormal
 	switch d.Step.(type) {
-	case plan.RecordFailure, plan.WithdrawRecommendation, plan.RelieveLeader, plan.WithholdClients, plan.FreeClients:
+	case plan.RecordFailure, plan.WithdrawRecommendation, plan.RelieveLeader:
 		eventType = corev1.EventTypeWarning
+	case plan.WithholdClients, plan.FreeClients:
+		if d.Reason != v1alpha2.ReasonDefragmenting {
+			eventType = corev1.EventTypeWarning
+		}
 	default:
 	}
 	r.Recorder.Eventf(c, nil, eventType, d.Reason, plan.StepName(d.Step), "%s", d.Message)
@@ -130,7 +137,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 		st.LastReplicas = int32(observed.Want)
 	}
 	st.CorruptSince = corruptSince(s, observed, old.CorruptSince, now)
-	st.Compaction = currentCompaction(observed, old.Compaction)
+	st.Compaction = currentCompaction(observed, old.Compaction, now)
 	st.GrownVolumeSize = s.GrownVolumeSize()
 	st.Standby = s.Standby
 	st.Leader, st.Version, st.DBSize, st.VolumeSize = "", "", nil, nil
@@ -178,13 +185,18 @@ func corruptSince(s *observe.State, observed plan.Cluster, before *metav1.Time, 
 	return before
 }
 
-// currentCompaction returns status.compaction. The operator compacts to clear a NOSPACE alarm, so the record is removed once the cluster
-// answers and has no alarm.
-func currentCompaction(observed plan.Cluster, before *v1alpha2.HistoryCompaction) *v1alpha2.HistoryCompaction {
-	if observed.ObservedID != 0 && len(observed.Alarms) == 0 {
+// currentCompaction returns status.compaction.
+func currentCompaction(observed plan.Cluster, before *v1alpha2.HistoryCompaction, now time.Time) *v1alpha2.HistoryCompaction {
+	switch plan.NextMark(observed) {
+	case plan.SetMark:
+		return &v1alpha2.HistoryCompaction{
+			Revision: observed.History.Revision, Time: metav1.NewTime(now.Truncate(time.Second)), BytesInUse: observed.MostInUse(),
+		}
+	case plan.DropMark:
 		return nil
+	default:
+		return before
 	}
-	return before
 }
 
 // correctFutureTimes replaces times in the future with the current time. A wrong clock may have written them, and

@@ -220,6 +220,8 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 		return r.defragmentOnRequest(ctx, s, step.Member)
 	case plan.RecordDefragmentation:
 		return r.recordDefragmentation(ctx, s.Find(step.Member.Name), step.Reason)
+	case plan.CompactEarly:
+		return r.compactHistory(ctx, s, step.Revision)
 	case plan.ScheduleCompaction:
 		return r.planCompaction(ctx, s)
 	case plan.Compact:

@@ -200,17 +200,12 @@ func inconsistentSince(members []v1alpha2.EtcdMember) (since time.Time) {
 	return since
 }
 
-// comparisonPeriod returns the time between regular comparisons. It grows with the size of the database, and is 0 for
-// very large ones, which are not compared regularly.
+// comparisonPeriod returns the time between regular comparisons, or 0 if there are none.
 func (r *Reconciler) comparisonPeriod(c *v1alpha2.EtcdCluster) time.Duration {
-	const small = 256 << 20 // bytes
-	switch {
-	case c.Status.DBSize == nil:
-		return r.Period
-	case !plan.Comparable(c.Status.DBSize.Value()):
+	if c.Status.DBSize != nil && !plan.IsReadQuickly(c.Status.DBSize.Value()) {
 		return 0
 	}
-	return r.Period * time.Duration(max(1, (c.Status.DBSize.Value()+small-1)/small))
+	return r.Period
 }
 
 // comparisonPhase returns a cluster's fixed offset within the period, which spreads the comparisons of all clusters evenly.

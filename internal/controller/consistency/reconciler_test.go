@@ -220,11 +220,10 @@ func TestARegularComparisonRunsOnce(t *testing.T) {
 	}
 }
 
-// TestAVeryLargeDatabaseIsComparedOnlyAfterASignOfCorruption uses a database whose comparison would delay the writes of a member
-// for a quarter of a minute.
-func TestAVeryLargeDatabaseIsComparedOnlyAfterASignOfCorruption(t *testing.T) {
+// From the disk, a member reads these 100 MiB for three seconds, and the writes of its clients wait.
+func TestALargeDatabaseIsComparedOnlyAfterASignOfCorruption(t *testing.T) {
 	w := newWorld(t, "a", "b", "c")
-	w.changeCluster(func(c *v1alpha2.EtcdCluster) { c.Status.DBSize = new(resource.MustParse("8Gi")) })
+	w.changeCluster(func(c *v1alpha2.EtcdCluster) { c.Status.DBSize = new(resource.MustParse("100Mi")) })
 	w.clock.Step(1000 * time.Hour)
 	if result := w.reconcileOnce(); len(w.hashCalls) > 0 || result.RequeueAfter != 0 {
 		t.Errorf("hash requests to %v, next pass after %s", w.hashCalls, result.RequeueAfter)
@@ -233,31 +232,6 @@ func TestAVeryLargeDatabaseIsComparedOnlyAfterASignOfCorruption(t *testing.T) {
 	w.clock.Step(time.Minute)
 	if w.reconcileOnce(); len(w.hashCalls) != 3 {
 		t.Errorf("etcd has raised CORRUPT, but hash requests went only to %v", w.hashCalls)
-	}
-}
-
-// The period, one hour here, is multiplied by the size of the database in units of 256Mi, rounded up.
-func TestLargeDatabasesAreComparedLessOften(t *testing.T) {
-	for size, hours := range map[string]int{"1Mi": 1, "256Mi": 1, "1Gi": 4, "2Gi": 8} {
-		w := newWorld(t, "a", "b", "c")
-		w.changeCluster(func(c *v1alpha2.EtcdCluster) { c.Status.DBSize = new(resource.MustParse(size)) })
-		w.compareWhenDue()
-		w.clock.Step(1000 * time.Hour)
-		w.reconcileOnce()
-		if at := w.cluster().Status.Consistency.CheckedAt; !at.Time.Equal(w.clock.Now()) {
-			t.Fatalf("%s: last compared at %s", size, at)
-		}
-		limit := time.Duration(hours) * time.Hour
-		if next := w.reconcileOnce().RequeueAfter; next <= 0 || next > limit {
-			t.Errorf("%s: compared again in %s, want it within %s", size, next, limit)
-		}
-		w.clock.Step(limit - time.Second)
-		if next := w.reconcileOnce().RequeueAfter; next <= 0 || next > limit {
-			t.Errorf("%s: then again in %s", size, next)
-		}
-		if w.writes > 3 {
-			t.Errorf("%s: compared %d times within %s", size, w.writes, limit)
-		}
 	}
 }
 

@@ -26,6 +26,7 @@ type defragState struct {
 func (r *Reconciler) readState(ctx context.Context, defrag *v1alpha2.EtcdDefrag) (s *defragState, err error) {
 	key := client.ObjectKey{Namespace: defrag.Namespace, Name: defrag.Spec.ClusterRef.Name}
 	s = &defragState{run: plan.DefragRun{DefragRef: refOf(defrag), Now: r.Now(), Rule: ruleOf(defrag.Spec.Rule), ClusterName: key.Name}}
+	s.run.Rule.Only = defrag.Spec.Members
 	if seconds := defrag.Spec.StartingDeadlineSeconds; seconds != nil {
 		s.run.Deadline = s.run.Created.Add(time.Duration(*seconds) * time.Second)
 	}

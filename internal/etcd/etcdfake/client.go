@@ -167,8 +167,8 @@ func (p *Process) status() etcd.Status {
 		RaftIndex:        p.data.log.reportedIndex(),
 		RaftAppliedIndex: p.data.log.reportedIndex(),
 		Revision:         p.data.log.revision(),
-		DBSize:           p.dbSize,
-		DBSizeInUse:      p.dbSizeInUse,
+		DBSize:           p.data.dbSize,
+		DBSizeInUse:      p.data.dbSizeInUse,
 		Alarms:           slices.Clone(p.state().alarms),
 	}
 	if !before36(s.Version) {

@@ -20,8 +20,7 @@ type Process struct {
 	match            map[uint64]uint64 // while it leads: how many entries of its log each member has
 	peers            map[uint64]peer   // the members that it is connected to
 
-	dbSize, dbSizeInUse int64
-	defragmentsUntil    time.Time // it answers no calls until then
+	defragmentsUntil time.Time // it answers no calls until then
 
 	started    time.Time
 	countedFor time.Duration // from its start to its last sample
@@ -94,7 +93,7 @@ func (p *Process) Keys() []string {
 
 // SetDBSize sets the size of the database that the member reports, in bytes.
 func (p *Process) SetDBSize(total, inUse int64) {
-	p.world.change(func() { p.dbSize, p.dbSizeInUse = total, inUse })
+	p.world.change(func() { p.data.dbSize, p.data.dbSizeInUse = total, inUse })
 }
 
 // IsDefragmenting reports whether the member does not answer because it is being defragmented.

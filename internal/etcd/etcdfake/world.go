@@ -43,6 +43,8 @@ type volume struct {
 	log       *entry
 	damage    uint64 // 0 while the data matches the log, otherwise different for each call of Corrupt
 	storage   string // version of the database, MAJOR.MINOR; empty before 3.6
+
+	dbSize, dbSizeInUse int64
 }
 
 // New returns an empty World that uses clock.

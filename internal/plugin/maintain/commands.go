@@ -1,4 +1,4 @@
-// Package maintain has the commands that work on the members directly, without the operator, such as "defrag", "compact" and "top".
+// Package maintain has the commands that work on the members directly, such as "compact" and "top".
 package maintain
 
 import (

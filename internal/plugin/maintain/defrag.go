@@ -9,12 +9,10 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/util/wait"
 
-	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
-	"github.com/cozystack/etcd-operator/internal/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/remote"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -29,17 +27,20 @@ func defragCommand(s *cli.Session) *cobra.Command {
 	m := &defragRequest{Target: cli.Target{Session: s}}
 	cmd := m.Command("defrag CLUSTER", "Return the free space of the databases to the volumes",
 		`Return the free space of the databases to the volumes: one member after the other, and the leader last, after another
-member has taken over. A member answers no requests meanwhile, for a time that grows with its data. Clients that know
-several members use the others.
+member has taken over. A member answers no requests meanwhile, for a time that grows with its data.
 
-Before each member, the command checks that all members are healthy, that none is being evicted or has to restart with
-new settings, that no snapshot is being taken, and that the operator defragments none. Otherwise it stops.
-Each volume needs room for a copy of the data.`,
+The command creates an EtcdDefrag, and follows it. The operator then makes drains wait. In a cluster of three or more with
+over 64 MiB of data, it also takes each member out of the client Service first, and restarts it, so that clients use the others.
+If no operator runs, or you may not create that object, the command warns, and defragments the members itself.
+
+The command begins only if all members are healthy, none is being evicted or has to restart with new settings, no
+snapshot is being taken, and the operator defragments none. Each volume needs room for a copy of the data.`,
 		`  kubectl etcd defrag demo
   kubectl etcd defrag -p demo-x7k2b`, m.defragment)
 	cmd.Flags().BoolVarP(&m.yes, "yes", "y", false,
 		"Skip the confirmation for clusters of one or two members, which are unavailable during the command")
-	cmd.Annotations = cli.RequiresRights(cli.ReadRights + "; also `list` on `etcdsnapshots`, and `get` on `etcddefrags` to notice them")
+	cmd.Annotations = cli.RequiresRights(cli.ReadRights +
+		"; also `list` on `etcdsnapshots`, and `create`, `get` and `delete` on `etcddefrags`")
 	return cmd
 }
 
@@ -52,6 +53,22 @@ func (m *defragRequest) defragment(ctx context.Context, o *remote.Observation) e
 			return err
 		}
 	}
+	kube, err := m.Kubernetes()
+	if err != nil {
+		return err
+	}
+	defrag, obstacle := m.askOperator(ctx, kube, o)
+	if obstacle == nil {
+		return m.carryOut(ctx, kube, defrag)
+	}
+	if err := m.checkProbes(o); err != nil {
+		return err
+	}
+	_, _ = fmt.Fprintf(m.ErrOut, "Warning: %v. So clients of the Service wait for each member, and you must drain no node.\n", obstacle)
+	return m.defragmentDirectly(ctx, o)
+}
+
+func (m *defragRequest) defragmentDirectly(ctx context.Context, o *remote.Observation) error {
 	for i, member := range m.Answering(o) {
 		name := member.Object.Name
 		if i > 0 { // observe again: a member may have failed, or the leader may have changed
@@ -92,15 +109,18 @@ func (m *defragRequest) defragObstacle(o *remote.Observation) error {
 		return errors.New(standing.Message)
 	}
 	for _, t := range targets {
-		member := o.State.Find(t.Name)
-		switch {
-		case m.Pod != "" && m.Pod != t.Name:
-			continue
-		case t.Fail != "":
+		if t.Fail != "" && (m.Pod == "" || m.Pod == t.Name) {
 			return fmt.Errorf("%s is not defragmented: %s", t.Name, t.Message)
-		case resource.NeedsLongerProbe(member.Object, member.Pod, member.Answer.Status.DBSizeInUse):
+		}
+	}
+	return nil
+}
+
+func (m *defragRequest) checkProbes(o *remote.Observation) error {
+	for _, member := range m.Answering(o) {
+		if resource.NeedsLongerProbe(member.Object, member.Pod, member.Answer.Status.DBSizeInUse) {
 			return fmt.Errorf("the liveness probe of %s would restart it during the defragmentation: to give its Pod a longer probe, "+
-				"run \"kubectl etcd restart %s\" first", t.Name, o.Cluster.Name)
+				"run \"kubectl etcd restart %s\" first", member.Object.Name, o.Cluster.Name)
 		}
 	}
 	return nil
@@ -121,9 +141,7 @@ func (m *defragRequest) defragmentOne(ctx context.Context, o *remote.Observation
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(m.Out, "%s: %s -> %s in %s\n", member.Object.Name,
-		bytesize.Format(before), bytesize.Format(after.DBSize), ui.Duration(took))
-	return err
+	return m.printResult(member.Object.Name, before, after.DBSize, took)
 }
 
 // awaitAnswer waits until a member serves linearizable reads again. Only then may the next member be defragmented.

@@ -1682,7 +1682,8 @@ spec:
                   autoCompactionRetention:
                     description: |-
                       AutoCompactionRetention is how much history etcd keeps. With mode periodic, it is a duration such as 30m, or a
-                      number of hours; with mode revision, it is a number of revisions. Unset or "0" turns automatic compaction off.
+                      number of hours; with mode revision, it is a number of revisions. Unset or "0" turns etcd's compaction off.
+                      If it is unset, the operator drops the older history when 70 % of the quota are in use.
                     maxLength: 64
                     type: string
                   backendBatchInterval:
@@ -3581,9 +3582,14 @@ spec:
                 type: string
               compaction:
                 description: |-
-                  Compaction is the last compaction that the operator has planned or done to free space in a full database. It is unset
-                  while the database has room.
+                  Compaction is the last compaction that the operator has planned or done to free space in the database. It is unset
+                  while the database has much room.
                 properties:
+                  bytesInUse:
+                    description: BytesInUse is how much of the database was in use
+                      at that revision.
+                    format: int64
+                    type: integer
                   done:
                     description: Done is true once the history is gone.
                     type: boolean
@@ -5210,7 +5216,8 @@ spec:
                       autoCompactionRetention:
                         description: |-
                           AutoCompactionRetention is how much history etcd keeps. With mode periodic, it is a duration such as 30m, or a
-                          number of hours; with mode revision, it is a number of revisions. Unset or "0" turns automatic compaction off.
+                          number of hours; with mode revision, it is a number of revisions. Unset or "0" turns etcd's compaction off.
+                          If it is unset, the operator drops the older history when 70 % of the quota are in use.
                         maxLength: 64
                         type: string
                       backendBatchInterval:
@@ -6450,7 +6457,8 @@ spec:
                       autoCompactionRetention:
                         description: |-
                           AutoCompactionRetention is how much history etcd keeps. With mode periodic, it is a duration such as 30m, or a
-                          number of hours; with mode revision, it is a number of revisions. Unset or "0" turns automatic compaction off.
+                          number of hours; with mode revision, it is a number of revisions. Unset or "0" turns etcd's compaction off.
+                          If it is unset, the operator drops the older history when 70 % of the quota are in use.
                         maxLength: 64
                         type: string
                       backendBatchInterval:

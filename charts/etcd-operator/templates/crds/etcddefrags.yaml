@@ -85,6 +85,17 @@ spec:
                   optionalOldSelf: true
                   rule: (has(self.name) && self.name.size() > 0) || oldSelf.hasValue()
                     && self == oldSelf.value()
+              members:
+                description: Members limits the rule to the members with these names.
+                items:
+                  maxLength: 253
+                  type: string
+                maxItems: 32
+                type: array
+                x-kubernetes-list-type: set
+                x-kubernetes-validations:
+                - message: members cannot be changed
+                  rule: self == oldSelf
               rule:
                 description: Rule selects the members. Unset selects those with more
                   than 200 MiB of free space in their database.

@@ -1251,7 +1251,8 @@ spec:
                   autoCompactionRetention:
                     description: |-
                       AutoCompactionRetention is how much history etcd keeps. With mode periodic, it is a duration such as 30m, or a
-                      number of hours; with mode revision, it is a number of revisions. Unset or "0" turns automatic compaction off.
+                      number of hours; with mode revision, it is a number of revisions. Unset or "0" turns etcd's compaction off.
+                      If it is unset, the operator drops the older history when 70 % of the quota are in use.
                     maxLength: 64
                     type: string
                   backendBatchInterval:
@@ -2531,7 +2532,7 @@ spec:
                   It keeps its vote.
                 properties:
                   reason:
-                    description: Reason is SlowDisk or SlowNetwork.
+                    description: Reason is SlowDisk, SlowNetwork or Defragmentation.
                     minLength: 1
                     type: string
                   since:
