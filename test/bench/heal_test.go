@@ -217,7 +217,8 @@ func (p *benchCluster) refresh() *v1alpha2.EtcdCluster {
 func (p *benchCluster) ready() bool {
 	c := p.refresh()
 	is := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady)
-	return is != nil && is.Status == metav1.ConditionTrue && is.ObservedGeneration == c.Generation && c.Status.ReadyMembers == 3
+	hasAll := c.Status.ReadyMembers == *c.Spec.Replicas
+	return is != nil && is.Status == metav1.ConditionTrue && is.ObservedGeneration == c.Generation && hasAll
 }
 
 func (p *benchCluster) leader() string { return p.refresh().Status.Leader }

@@ -72,7 +72,12 @@ type sickCluster struct {
 
 func newSickCluster(t *testing.T, b *bed.Bed) *sickCluster {
 	t.Helper()
-	p := newBenchCluster(t, b, v1alpha2.StorageMediumDefault, 0)
+	return newBenchCluster(t, b, v1alpha2.StorageMediumDefault, 0).withServiceClients()
+}
+
+func (p *benchCluster) withServiceClients() *sickCluster {
+	t := p.t
+	t.Helper()
 	var service corev1.Service
 	p.must(p.Get(t.Context(), client.ObjectKey{Namespace: p.cluster.Namespace, Name: p.cluster.Name + "-client"}, &service))
 	p.service = service.Spec.ClusterIP + ":2379"

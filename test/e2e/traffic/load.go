@@ -56,11 +56,13 @@ type Load struct {
 	mu        sync.Mutex
 	errs      []error // errors of the test itself, not of etcd
 	clients   []Client
+	slowest   time.Duration
 }
 
 // Client is how one writer has done so far.
 type Client struct {
 	Acks        int
+	Failures    int
 	Member      uint64    // ID of the member that acknowledged its last write
 	LastFailure time.Time // when its last failed write ended
 }
@@ -140,6 +142,14 @@ func (l *Load) Clients() []Client {
 	return slices.Clone(l.clients)
 }
 
+// TakeSlowest returns how long the slowest write since the last call took, whether or not it failed.
+func (l *Load) TakeSlowest() (slowest time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	slowest, l.slowest = l.slowest, 0
+	return slowest
+}
+
 func (l *Load) runWriter(ctx context.Context, writer int) error {
 	var (
 		client    *clientv3.Client
@@ -212,12 +222,14 @@ func (l *Load) put(ctx context.Context, client *clientv3.Client, writer int, key
 	}
 	ctx, cancel := context.WithTimeout(ctx, l.timeout)
 	defer cancel()
+	began := time.Now()
 	answer, err := client.Put(ctx, key, value)
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.slowest = max(l.slowest, time.Since(began))
 	own := &l.clients[writer]
 	if err != nil {
-		own.LastFailure = time.Now()
+		own.Failures, own.LastFailure = own.Failures+1, time.Now()
 		return false, nil // the write may or may not be stored
 	}
 	own.Acks, own.Member = own.Acks+1, answer.Header.MemberId

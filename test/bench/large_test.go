@@ -1,0 +1,230 @@
+//go:build bench
+
+package bench
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/go-logr/logr"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	apiresource "k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/cli-runtime/pkg/genericiooptions"
+	"k8s.io/utils/clock"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plugin"
+	"github.com/cozystack/etcd-operator/internal/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/test/e2e/bed"
+)
+
+// TestLargeDatabase runs each operation once on three members whose memory limit is three quarters of their data. BENCH_DATA_MB is the size
+// of the data, and BENCH_ONLY may list operations. A standby is promoted in TestRestoreAndStandbyFromAnArchive.
+func TestLargeDatabase(t *testing.T) {
+	megabytes, only := intFromEnv(t, "BENCH_DATA_MB", 500), os.Getenv("BENCH_ONLY")
+	b, err := bed.Connect()
+	if err != nil {
+		t.Fatal(err)
+	}
+	log.SetLogger(logr.Discard()) // the plugin's client would complain
+	p := newLargeCluster(t, b, megabytes)
+	fmt.Printf("\n%d MB of data, in files of %s\n\n", megabytes, p.refresh().Status.DBSize)
+	fmt.Printf("%-12s %8s %14s %12s %12s %10s\n", "OPERATION", "SECONDS", "FAILED WRITES", "SLOWEST", "OPERATOR MB", "AGENT MB")
+	for _, o := range []struct {
+		name string
+		run  func()
+	}{
+		{"idle", func() { time.Sleep(time.Minute) }},
+		{"verify", func() { p.runPlugin("verify") }},
+		{"defragment", func() { p.runPlugin("defrag") }},
+		{"restart", p.restart},
+		{"add", func() { p.resize(4) }},
+		{"remove", func() { p.resize(3) }},
+		{"heal", p.heal},
+		{"upgrade", p.upgrade},
+		{"snapshot", func() { p.store.takeSnapshot(p.store.bucket.Location("", false)) }},
+		{"restore", p.restore},
+		{"recover", p.recover},
+	} {
+		if only == "" || strings.Contains(only, o.name) {
+			p.measure(o.name, o.run)
+		}
+	}
+}
+
+type largeCluster struct {
+	*sickCluster
+	store *snapshotBench
+}
+
+func newLargeCluster(t *testing.T, b *bed.Bed, megabytes int) *largeCluster {
+	t.Helper()
+	size := func(megabytes int) apiresource.Quantity {
+		return *apiresource.NewQuantity(int64(megabytes)<<20, apiresource.BinarySI)
+	}
+	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: b.Namespace(t), Name: "bench"}}
+	c.Spec.Version, c.Spec.Storage = etcdVersion, v1alpha2.StorageSpec{Size: size(4 * megabytes), ReplacedVolumeTTLSeconds: new(int64(0))}
+	c.Spec.Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: size(megabytes * 3 / 4)}
+	p := &benchCluster{t: t, Bed: b, cluster: c}
+	p.must(p.Create(t.Context(), c))
+	p.await("ready", p.ready)
+	p.writeSmallValues(megabytes)
+	store := &snapshotBench{benchCluster: p}
+	store.prepareStore()
+	return &largeCluster{p.withServiceClients(), store}
+}
+
+// writeSmallValues writes values of 4 KB, as Kubernetes does. With those of writeData, etcd would need more memory than it has data.
+func (p *benchCluster) writeSmallValues(megabytes int) {
+	const writers, bytes, perWrite = 32, 3900, 4
+	etcd, value := p.dial(), strings.Repeat("x", bytes)
+	defer etcd.Close()
+	var all sync.WaitGroup
+	for writer := range writers {
+		all.Go(func() {
+			for n := 0; n < megabytes*1_000_000/bytes/writers && p.t.Context().Err() == nil; {
+				var puts []clientv3.Op
+				for i := range perWrite {
+					puts = append(puts, clientv3.OpPut(fmt.Sprintf("fill/%d/%d", writer, n+i), value))
+				}
+				if _, err := etcd.Txn(p.t.Context()).Then(puts...).Commit(); err == nil {
+					n += perWrite
+				}
+			}
+		})
+	}
+	all.Wait()
+	p.await("ready", p.ready)
+}
+
+// measure prints what an operation costs until the cluster is ready again.
+func (p *largeCluster) measure(name string, run func()) {
+	journal := p.load.Journal
+	failed, began := p.failedWrites(), time.Now()
+	p.load.TakeSlowest()
+	peaks := p.watchMemory()
+	run()
+	p.await(name, p.ready)
+	took := time.Since(began)
+	acks := journal.Acks()
+	p.await("writes", func() bool { return journal.Acks() > acks+100 })
+	operator, agent := peaks()
+	fmt.Printf("%-12s %8.1f %14d %12.2f %12d %10d\n", name, took.Seconds(), p.failedWrites()-failed,
+		p.load.TakeSlowest().Seconds(), operator/1e6, agent/1e6)
+}
+
+func (p *largeCluster) failedWrites() (n int) {
+	for _, c := range p.load.Clients() {
+		n += c.Failures
+	}
+	return n
+}
+
+// watchMemory samples the operator and its programs in the cluster's namespace. The figure of those leaves out the page cache.
+func (p *largeCluster) watchMemory() (stop func() (operator, agent int64)) {
+	ctx, end := context.WithCancel(p.t.Context())
+	namespace := p.cluster.Namespace
+	var operator, agent int64
+	var sampling sync.WaitGroup
+	sampling.Go(func() {
+		for ; ctx.Err() == nil; time.Sleep(time.Second) {
+			bytes, _ := p.OperatorResident(ctx) // a sample may be missing
+			operator = max(operator, bytes)
+			var pods corev1.PodList
+			_ = p.List(ctx, &pods, client.InNamespace(namespace))
+			for i := range pods.Items {
+				_, own, _ := bed.Memory(&pods.Items[i], "etcd-operator")
+				agent = max(agent, own)
+			}
+		}
+	})
+	return func() (int64, int64) {
+		end()
+		sampling.Wait()
+		return operator, agent
+	}
+}
+
+func (p *largeCluster) runPlugin(command string) {
+	var out strings.Builder
+	cmd := plugin.Command(cli.NewSession(cli.Environment{
+		IOStreams: genericiooptions.IOStreams{In: strings.NewReader(""), Out: &out, ErrOut: &out},
+		Clock:     clock.RealClock{}, Getenv: func(string) string { return "" },
+	}))
+	cmd.SetArgs([]string{command, p.cluster.Name, "--kubeconfig=" + p.Kubeconfig(), "--namespace=" + p.cluster.Namespace})
+	err := cmd.ExecuteContext(p.t.Context())
+	p.t.Cleanup(func() { p.t.Log(out.String()) })
+	p.must(err)
+}
+
+func (p *largeCluster) change(edit func(*v1alpha2.EtcdCluster)) *v1alpha2.EtcdCluster {
+	wanted := p.refresh().DeepCopy()
+	edit(wanted)
+	p.must(p.Patch(p.t.Context(), wanted, client.MergeFrom(p.cluster)))
+	return wanted
+}
+
+func (p *largeCluster) roll(edit func(*v1alpha2.EtcdCluster)) {
+	wanted := p.change(edit)
+	p.await("the rollout", func() bool { return p.ready() && p.hasSettings(wanted) })
+}
+
+func (p *largeCluster) restart() {
+	p.roll(func(o *v1alpha2.EtcdCluster) {
+		metav1.SetMetaDataAnnotation(&o.ObjectMeta, v1alpha2.AnnotationRestartedAt, "now")
+	})
+}
+
+func (p *largeCluster) upgrade() {
+	p.roll(func(o *v1alpha2.EtcdCluster) { o.Spec.Version = nextVersion })
+}
+
+func (p *largeCluster) resize(members int32) {
+	p.change(func(o *v1alpha2.EtcdCluster) { o.Spec.Replicas = &members })
+	p.await("the new size", func() bool { return len(p.refresh().Status.Members) == int(members) && p.ready() })
+}
+
+func (p *largeCluster) heal() {
+	victim := p.follower()
+	p.must(p.deleteClaim(victim))
+	p.await("the replacement", func() bool { return p.isGone(victim) })
+}
+
+// restore takes the cluster back to the snapshot.
+func (p *largeCluster) restore() {
+	if p.store.last == nil {
+		p.t.Fatal("a restore needs the operation snapshot")
+	}
+	before := p.refresh().Status.ClusterID
+	p.request(v1alpha2.RecoverySpec{
+		Token:       resource.RecoveryToken(resource.RestoreToken, p.cluster.UID, time.Now().Unix()),
+		SnapshotRef: &corev1.LocalObjectReference{Name: p.store.last.Name},
+	})
+	p.awaitNewCluster(before)
+}
+
+// recover includes the time in which the operator finds the loss, and reads the volumes.
+func (p *largeCluster) recover() {
+	before := p.refresh().Status.ClusterID
+	p.loseQuorum()
+	p.request(v1alpha2.RecoverySpec{Token: p.refresh().Status.QuorumLoss.Token})
+	p.awaitNewCluster(before)
+}
+
+func (p *largeCluster) awaitNewCluster(before string) {
+	p.await("the new cluster", func() bool {
+		status := p.refresh().Status
+		return status.ClusterID != before && meta.IsStatusConditionTrue(status.Conditions, v1alpha2.ConditionAvailable)
+	})
+}
