@@ -268,14 +268,14 @@
         runbook_url: {{ printf "%s/tuning.md#quota-and-volume" $manual | quote }}
         summary: "The database of member {{ $member }} has reached {{ $percentage }} of its quota"
         description: "At 100 %, etcd rejects writes. Raise options.quotaBackendBytes of the EtcdCluster, or compact and defragment."
-    # The least use of each hour leaves out the history, which comes and goes.
+    # The least use of half an hour leaves out the history, which comes and goes.
     - alert: EtcdDatabaseFillingUp
       expr: |-
         (max by (namespace, etcd_cluster) (etcd_server_quota_backend_bytes{etcd_cluster!=""})
-          - max by (namespace, etcd_cluster) (min_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{etcd_cluster!=""}[1h])))
+          - max by (namespace, etcd_cluster) (min_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{etcd_cluster!=""}[30m])))
           / max by (namespace, etcd_cluster)
-            (deriv(min_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{etcd_cluster!=""}[1h])[6h:5m]) > 0) < 86400
-        and max by (namespace, etcd_cluster) (min_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{etcd_cluster!=""}[1h])
+            (deriv(min_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{etcd_cluster!=""}[30m])[6h:5m]) > 0) < 86400
+        and max by (namespace, etcd_cluster) (min_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{etcd_cluster!=""}[30m])
           / etcd_server_quota_backend_bytes{etcd_cluster!=""}) > 0.75
       for: 15m
       labels: {severity: warning}
