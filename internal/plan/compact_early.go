@@ -93,7 +93,7 @@ func compactEarly(c Cluster) (Decision, bool) {
 	if !c.Listed || len(c.Alarms) > 0 || !h.hasMark() || !c.wouldLoseHistory() {
 		return noDecision()
 	}
-	// What was written since the mark is the history that stays: at least a fifth of the room that was left then.
+	// The history since the mark stays. It takes at least a fifth of the room that was left then.
 	leastGrowth := max((u.quota-h.UsedAtMark)/5, u.share(1))
 	isDue := u.used >= max(u.share(compactShare), h.UsedAtMark+leastGrowth)
 	awaitsArchiver := c.Archiving.Unsynced && h.Since < c.compactionDelay()
