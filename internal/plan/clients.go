@@ -62,7 +62,7 @@ func returnClients(c Cluster) (Decision, bool) {
 		case m.Defragmentation.Running, m.Defragmentation.Requested && len(c.Alarms) == 0:
 			continue
 		case m.Withheld == forDefragmentation:
-			why = "its defragmentation is over"
+			why = "no defragmentation is due"
 		case c.ManualReplacement:
 			why = "spec.memberReplacement.mode is Manual"
 		case m.Slow == "":

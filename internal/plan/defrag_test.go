@@ -167,3 +167,14 @@ func TestAVolumeWithoutRoomForACopyIsToldASizeThatIsEnough(t *testing.T) {
 		t.Errorf("that size is not enough: %s", targets[0].Message)
 	}
 }
+
+func TestOnlyNamedMembersAreDefragmented(t *testing.T) {
+	c := Cluster{Want: 2, ClusterID: 1, Listed: true, Members: []Member{{Name: "a"}, {Name: "b"}}}
+	for i := range c.Members {
+		words["well"](&c.Members[i])
+	}
+	targets, _ := SelectDefragTargets(c, DefragRule{All: true, Only: []string{"b"}})
+	if len(targets) != 2 || targets[0].Skip != "NotNamed" || targets[1].Skip != "" {
+		t.Errorf("got %+v", targets)
+	}
+}
