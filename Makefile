@@ -294,7 +294,7 @@ test-release: $(TESTBED) $(TOOLS)/helm ## Install, upgrade and remove the operat
 .PHONY: bench
 bench: $(TESTBED) ## Measure the operator on the testbed, and compare it with a plain StatefulSet (make testbed-up deploy first)
 	[ -n "$${KUBECONFIG:-}" ] || $(TESTBED) up --etcd 3.5.35,3.6.16,3.7.4 --with s3
-	go test -tags=$(TAGS),bench -count=1 -timeout 60m -v ./test/bench/ $(ARGS)
+	go test -tags=$(TAGS),bench -count=1 -timeout 3h -v ./test/bench/ $(ARGS)
 
 .PHONY: bench-fleet
 bench-fleet: $(TESTBED) ## Measure the operator with many simulated clusters; CLUSTERS=200,1000,2000 WITH=tls,auth,schedules,one-namespace,hanging,plugin,profiles,only-forming RELEASE=commit

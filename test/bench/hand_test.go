@@ -93,45 +93,62 @@ func (s *snapshotBench) restoreByHand() outcome {
 // restoreWithoutPods runs the steps of restoreByHand on this machine, without Kubernetes.
 func (s *snapshotBench) restoreWithoutPods() outcome {
 	s.t.Helper()
+	download := func(file string) *exec.Cmd {
+		do := exec.CommandContext(s.t.Context(), s.plain, append([]string{"download"}, s.storeArgs(file)...)...)
+		do.Env = append(os.Environ(), s.credentials...)
+		return do
+	}
+	return outcome{done: s.restoreLocally(download)}
+}
+
+// recoverByHand copies the database of a member on this machine, and restores it. That drops the end of the log, and checks nothing.
+func (p *benchCluster) recoverByHand(member string) time.Duration {
+	p.t.Helper()
+	volume, err := p.VolumeDir(p.t.Context(), p.cluster.Namespace, "data-"+member)
+	p.must(err)
+	return p.restoreLocally(func(file string) *exec.Cmd {
+		return exec.CommandContext(p.t.Context(), "cp", filepath.Join(volume, "data", "member", "snap", "db"), file)
+	}, "--skip-hash-check")
+}
+
+// restoreLocally fetches a file, runs etcdutl with these flags, and then etcd. It returns the time until etcd serves.
+func (p *benchCluster) restoreLocally(fetch func(file string) *exec.Cmd, flags ...string) time.Duration {
+	p.t.Helper()
 	const address = "127.0.0.1:24379"
-	dir, err := os.MkdirTemp(s.t.TempDir(), "")
-	s.must(err)
+	dir, err := os.MkdirTemp(p.t.TempDir(), "")
+	p.must(err)
 	defer os.RemoveAll(dir) // also frees the page cache for the next round
 	file, data := filepath.Join(dir, "snapshot.db"), "--data-dir="+filepath.Join(dir, "data")
-	tools := filepath.Join(filepath.Dir(s.Kubeconfig()), "bin", "etcd-v"+etcdVersion)
+	tools := filepath.Join(filepath.Dir(p.Kubeconfig()), "bin", "etcd-v"+etcdVersion)
 	began := time.Now()
-	for _, step := range [][]string{
-		append([]string{s.plain, "download"}, s.storeArgs(file)...),
-		{filepath.Join(tools, "etcdutl"), "snapshot", "restore", file, data, revisionBump, "--mark-compacted"},
-	} {
-		do := exec.CommandContext(s.t.Context(), step[0], step[1:]...)
-		do.Env = append(os.Environ(), s.credentials...)
-		if out, err := do.CombinedOutput(); err != nil {
-			s.t.Fatalf("%q: %v: %s", step, err, out)
+	restore := append([]string{"snapshot", "restore", file, data, revisionBump, "--mark-compacted"}, flags...)
+	for _, step := range []*exec.Cmd{fetch(file), exec.CommandContext(p.t.Context(), filepath.Join(tools, "etcdutl"), restore...)} {
+		if out, err := step.CombinedOutput(); err != nil {
+			p.t.Fatalf("%s: %v: %s", step, err, out)
 		}
 	}
-	etcd := exec.CommandContext(s.t.Context(), filepath.Join(tools, "etcd"), data,
+	etcd := exec.CommandContext(p.t.Context(), filepath.Join(tools, "etcd"), data,
 		"--listen-client-urls=http://"+address, "--advertise-client-urls=http://"+address, "--listen-peer-urls=http://127.0.0.1:24380")
-	s.must(etcd.Start())
+	p.must(etcd.Start())
 	defer func() { _ = errors.Join(etcd.Process.Kill(), etcd.Wait()) }()
-	s.awaitServing(address)
-	return outcome{done: time.Since(began)}
+	p.awaitServing(address)
+	return time.Since(began)
 }
 
 // awaitServing waits until etcd answers a linearizable read.
-func (s *snapshotBench) awaitServing(address string) {
-	s.t.Helper()
+func (p *benchCluster) awaitServing(address string) {
+	p.t.Helper()
 	etcd, err := traffic.Dial(address)
-	s.must(err)
+	p.must(err)
 	defer etcd.Close()
 	for {
-		soon, end := context.WithTimeout(s.t.Context(), time.Second)
+		soon, end := context.WithTimeout(p.t.Context(), time.Second)
 		_, err := etcd.Get(soon, "any")
 		end()
 		if err == nil {
 			return
 		}
-		s.must(s.t.Context().Err())
+		p.must(p.t.Context().Err())
 	}
 }
 

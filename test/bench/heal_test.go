@@ -261,7 +261,7 @@ func (p *benchCluster) restarts(member string) (n int32) {
 
 func (p *benchCluster) await(what string, done func() bool) {
 	p.t.Helper()
-	const limit, every = 10 * time.Minute, 20 * time.Millisecond
+	const limit, every = 30 * time.Minute, 20 * time.Millisecond
 	for began := time.Now(); !done(); time.Sleep(every) {
 		if time.Since(began) > limit {
 			p.t.Fatalf("%s: not done after %s", what, limit)

@@ -40,7 +40,10 @@ func TestLargeDatabase(t *testing.T) {
 	log.SetLogger(logr.Discard()) // the plugin's client would complain
 	p := newLargeCluster(t, b, megabytes)
 	fmt.Printf("\n%d MB of data, in files of %s\n\n", megabytes, p.refresh().Status.DBSize)
-	fmt.Printf("%-12s %8s %14s %12s %12s %10s\n", "OPERATION", "SECONDS", "FAILED WRITES", "SLOWEST", "OPERATOR MB", "AGENT MB")
+	defer func() {
+		fmt.Printf("\n%-12s %8s %14s %12s %12s %10s\n", "OPERATION", "SECONDS", "FAILED WRITES", "SLOWEST", "OPERATOR MB", "AGENT MB")
+		fmt.Print(strings.Join(p.rows, ""))
+	}()
 	for _, o := range []struct {
 		name string
 		run  func()
@@ -66,6 +69,8 @@ func TestLargeDatabase(t *testing.T) {
 type largeCluster struct {
 	*sickCluster
 	store *snapshotBench
+	line  *timeline
+	rows  []string
 }
 
 func newLargeCluster(t *testing.T, b *bed.Bed, megabytes int) *largeCluster {
@@ -75,6 +80,7 @@ func newLargeCluster(t *testing.T, b *bed.Bed, megabytes int) *largeCluster {
 	}
 	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: b.Namespace(t), Name: "bench"}}
 	c.Spec.Version, c.Spec.Storage = etcdVersion, v1alpha2.StorageSpec{Size: size(4 * megabytes), ReplacedVolumeTTLSeconds: new(int64(0))}
+	c.Spec.Options = &v1alpha2.EtcdOptions{QuotaBackendBytes: new(min(2*int64(megabytes)<<20, 8<<30))}
 	c.Spec.Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: size(megabytes * 3 / 4)}
 	p := &benchCluster{t: t, Bed: b, cluster: c}
 	p.must(p.Create(t.Context(), c))
@@ -82,7 +88,7 @@ func newLargeCluster(t *testing.T, b *bed.Bed, megabytes int) *largeCluster {
 	p.writeSmallValues(megabytes)
 	store := &snapshotBench{benchCluster: p}
 	store.prepareStore()
-	return &largeCluster{p.withServiceClients(), store}
+	return &largeCluster{sickCluster: p.withServiceClients(), store: store, line: watchTimeline(t, b, c.Namespace)}
 }
 
 // writeSmallValues writes values of 4 KB, as Kubernetes does. With those of writeData, etcd would need more memory than it has data.
@@ -120,8 +126,11 @@ func (p *largeCluster) measure(name string, run func()) {
 	acks := journal.Acks()
 	p.await("writes", func() bool { return journal.Acks() > acks+100 })
 	operator, agent := peaks()
-	fmt.Printf("%-12s %8.1f %14d %12.2f %12d %10d\n", name, took.Seconds(), p.failedWrites()-failed,
+	row := fmt.Sprintf("%-12s %8.1f %14d %12.2f %12d %10d\n", name, took.Seconds(), p.failedWrites()-failed,
 		p.load.TakeSlowest().Seconds(), operator/1e6, agent/1e6)
+	p.rows = append(p.rows, row)
+	fmt.Print(row)
+	p.line.show(began)
 }
 
 func (p *largeCluster) failedWrites() (n int) {

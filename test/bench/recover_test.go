@@ -24,11 +24,15 @@ func TestRecovery(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	serving := &harmCase{name: "until writes are accepted", goal: "60 s with 2 GB"}
+	serving := &harmCase{name: "until writes are accepted", goal: "15 s; with 2 GB, twice the time by hand"}
+	byHand := &harmCase{name: "by hand, without Kubernetes"}
 	whole := &harmCase{name: "until all members are ready"}
 	p := newBenchCluster(t, b, v1alpha2.StorageMediumDefault, megabytes)
+	line := watchTimeline(t, b, p.cluster.Namespace)
 	for range count {
+		survivor := p.refresh().Status.Members[2].Name
 		p.loseQuorum()
+		byHand.record(p.recoverByHand(survivor))
 		began := time.Now()
 		p.request(v1alpha2.RecoverySpec{Token: p.refresh().Status.QuorumLoss.Token})
 		p.await(serving.name, func() bool {
@@ -40,9 +44,10 @@ func TestRecovery(t *testing.T) {
 		serving.record(time.Since(began))
 		p.await(whole.name, p.ready)
 		whole.record(time.Since(began))
+		line.show(began)
 	}
 	fmt.Printf("\n%d rounds, %d MB of data; seconds since the recovery was requested\n\n", count, megabytes)
-	printTable("RECOVERY", []*harmCase{serving, whole})
+	printTable("RECOVERY", []*harmCase{byHand, serving, whole})
 }
 
 // TestRestoreInPlace takes a cluster back to a snapshot in S3 while a client writes. BENCH_DATA_MB is the size of the data.

@@ -85,6 +85,11 @@ func podStage(p *corev1.Pod) string {
 	case containers[0].State.Running != nil:
 		return "running"
 	}
+	for _, c := range p.Status.InitContainerStatuses {
+		if c.State.Running != nil {
+			return "runs " + c.Name
+		}
+	}
 	return "has an address, and etcd does not run"
 }
 
