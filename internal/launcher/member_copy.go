@@ -23,8 +23,8 @@ func (s Snapshot) isMemberCopy() bool {
 	return err == nil && info.IsDir()
 }
 
-// DatabaseAheadFile marks the copy of a data directory whose database has applied more than its log has, as after a crash of etcd 3.6.
-// That database has all data, and etcd would not start from it beside this log.
+// DatabaseAheadFile marks the copy of a data directory whose database has applied the whole log, and so has all data. After a crash of
+// etcd 3.6 it may have applied even more, and etcd would not start from it beside this log.
 const DatabaseAheadFile = "database-ahead"
 
 // replayLog lets etcd apply the whole log of the copy, and returns the path of its database, which then has all data. etcd runs alone for
@@ -55,6 +55,7 @@ func onLoopback(etcd, dataDir string, flags ...string) (StartupCheck, error) {
 	return StartupCheck{
 		Command: append([]string{
 			etcd, "--data-dir=" + dataDir, "--unsafe-no-fsync", "--name=copy", "--log-level=warn",
+			"--heartbeat-interval=10", "--election-timeout=100", // it waits for its own election
 			"--listen-client-urls=" + client, "--advertise-client-urls=" + client,
 			"--listen-peer-urls=" + peer, "--initial-advertise-peer-urls=" + peer, "--initial-cluster=copy=" + peer,
 		}, flags...),

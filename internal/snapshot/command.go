@@ -66,6 +66,16 @@ func tuneRuntime(kind task.Kind) {
 	debug.SetGCPercent(gcPercent)
 }
 
+func tuneForTask(t task.Task) {
+	switch {
+	case t.Until != nil: // a merge remembers each key, and has the memory of the etcd that will hold them all
+		debug.SetMemoryLimit(math.MaxInt64)
+		debug.SetGCPercent(100)
+	case t.MemberData: // each entry of a log is garbage at once, so gcPercent would mean a collection for every megabyte
+		debug.SetGCPercent(-1)
+	}
+}
+
 func taskCommand(kind task.Kind, short string, getenv func(string) string) *cobra.Command {
 	var text string
 	cmd := &cobra.Command{
@@ -91,10 +101,7 @@ func (a *Agent) runText(cmd *cobra.Command, kind task.Kind, text string) task.Re
 	if err := json.Unmarshal([]byte(text), &t); err != nil {
 		return task.Report{Reason: task.BadTask, Message: fmt.Sprintf("parse --task: %v", err), EndedAt: a.Now()}
 	}
-	if t.Until != nil { // a merge remembers each key, and has the memory of the etcd that will hold them all
-		debug.SetMemoryLimit(math.MaxInt64)
-		debug.SetGCPercent(100)
-	}
+	tuneForTask(t)
 	// The progress is only for information, so the agent continues without the port.
 	if listener, err := net.Listen("tcp", ":"+strconv.Itoa(task.ProgressPort)); kind == task.Archive {
 		a.Listener = listener

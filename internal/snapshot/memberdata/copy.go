@@ -100,10 +100,11 @@ func prepareReplay(dir string) error {
 	if err != nil {
 		return err
 	}
-	if facts, err := database.InspectHeader(DatabasePath(dir)); err == nil && facts.AppliedIndex > end.index { // etcd reports any damage
+	facts, err := database.InspectHeader(DatabasePath(dir))
+	if err == nil && facts.AppliedIndex >= end.index { // etcd reports any damage
 		return os.WriteFile(filepath.Join(dir, launcher.DatabaseAheadFile), nil, 0o600)
 	}
-	return commitWholeLog(dir)
+	return commitWholeLog(dir, end)
 }
 
 func unpackFile(content io.Reader, dir, name string) error {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -33,6 +34,11 @@ type logEnd struct {
 	bytes                            int64
 	files                            int      // how many files of the log were read
 	keyless                          []uint64 // the indexes of the entries that cannot change a key, in order
+
+	state *raftpb.HardState // the last one
+	// resumesAt is the index with which etcd would go on. It is below index after a crash between a snapshot's record and the state that
+	// commits it: etcd ignores such a snapshot.
+	resumesAt uint64
 }
 
 func logDir(dir string) string { return filepath.Join(dir, "member", "wal") }
@@ -122,17 +128,16 @@ func (e *logEnd) add(log wal.Decoder, record *walpb.Record) error {
 	case wal.EntryType:
 		entry := wal.MustUnmarshalEntry(record.Data)
 		e.term, e.index = entry.GetTerm(), entry.GetIndex()
+		e.resumesAt = e.index
 		kept, _ := slices.BinarySearch(e.keyless, e.index)
 		if e.keyless = e.keyless[:kept]; !mayChangeKeys(entry) {
 			e.keyless = append(e.keyless, e.index)
 		}
-	case wal.SnapshotType: // if the member received its data as a snapshot, the log continues there
-		var at walpb.Snapshot
-		if err := proto.Unmarshal(record.Data, &at); err != nil {
-			return fmt.Errorf("%w: read the write-ahead log: %w", ErrDamaged, err)
-		}
-		if at.GetIndex() > e.index {
-			e.term, e.index, e.keyless = at.GetTerm(), at.GetIndex(), nil
+	case wal.StateType:
+		e.state = wal.MustUnmarshalState(record.Data)
+	case wal.SnapshotType:
+		if err := e.addSnapshot(record.Data); err != nil {
+			return err
 		}
 	case wal.CrcType: // the first record of each file
 		e.files++
@@ -140,6 +145,21 @@ func (e *logEnd) add(log wal.Decoder, record *walpb.Record) error {
 			return fmt.Errorf("%w: a checksum in the write-ahead log is wrong", ErrDamaged)
 		}
 		log.UpdateCRC(record.GetCrc())
+	}
+	if e.index <= e.state.GetCommit() {
+		e.resumesAt = e.index
+	}
+	return nil
+}
+
+// addSnapshot moves the end if the member has received its data as a snapshot: the log continues there.
+func (e *logEnd) addSnapshot(record []byte) error {
+	var at walpb.Snapshot
+	if err := proto.Unmarshal(record, &at); err != nil {
+		return fmt.Errorf("%w: read the write-ahead log: %w", ErrDamaged, err)
+	}
+	if at.GetIndex() > e.index {
+		e.term, e.index, e.keyless = at.GetTerm(), at.GetIndex(), nil
 	}
 	return nil
 }
@@ -162,61 +182,42 @@ func (e *logEnd) revisionsAfter(index uint64) int64 {
 // A member learns with a delay which entries are committed, and stores that even later. A cluster that is formed from
 // this log would drop the last entries, although clients may have got an acknowledgement for them. Committing all
 // entries may also keep unacknowledged writes. That is safe, because their clients cannot know the outcome.
-func commitWholeLog(dir string) error {
-	log, repaired := zap.NewNop(), false
-	for {
-		start, err := newestSnapshot(log, logDir(dir))
-		if err != nil {
-			return err
+func commitWholeLog(dir string, end logEnd) error {
+	w, err := openAtEnd(dir)
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		if !wal.Repair(zap.NewNop(), logDir(dir)) {
+			return fmt.Errorf("%w: the last record of the write-ahead log is incomplete and cannot be repaired", ErrDamaged)
 		}
-		w, err := wal.Open(log, logDir(dir), start)
-		if err != nil {
-			return fmt.Errorf("open the write-ahead log: %w", err)
-		}
-		owner, state, entries, err := w.ReadAll()
-		if errors.Is(err, io.ErrUnexpectedEOF) && !repaired {
-			repaired = true
-			if err := w.Close(); err != nil {
-				return fmt.Errorf("close the write-ahead log: %w", err)
-			}
-			if !wal.Repair(log, logDir(dir)) {
-				return fmt.Errorf("%w: the last record of the write-ahead log is incomplete and cannot be repaired", ErrDamaged)
-			}
-			continue
-		}
-		if err != nil {
-			return errors.Join(fmt.Errorf("%w: read the write-ahead log: %w", ErrDamaged, err), w.Close())
-		}
-		state.Commit = new(start.GetIndex() + uint64(len(entries)) + 1)
-		return errors.Join(savePromotion(w, owner, state), w.Close())
+		w, err = openAtEnd(dir)
 	}
+	if err != nil {
+		return err
+	}
+	state := &raftpb.HardState{Term: new(max(end.state.GetTerm(), end.term)), Vote: new(end.state.GetVote()), Commit: new(end.resumesAt + 1)}
+	return errors.Join(savePromotion(w, end.memberID, state), w.Close())
+}
+
+// openAtEnd opens a log for appending. The library reads from a snapshot on, and keeps all later entries in memory. So it gets one that
+// lies after every entry, and reads only the last file.
+func openAtEnd(dir string) (*wal.WAL, error) {
+	w, err := wal.Open(zap.NewNop(), logDir(dir), &walpb.Snapshot{Index: new(uint64(math.MaxUint64))})
+	if err != nil {
+		return nil, fmt.Errorf("open the write-ahead log: %w", err)
+	}
+	if _, _, _, err := w.ReadAll(); err != nil && !errors.Is(err, wal.ErrSnapshotNotFound) {
+		return nil, errors.Join(fmt.Errorf("%w: read the write-ahead log: %w", ErrDamaged, err), w.Close())
+	}
+	return w, nil
 }
 
 // savePromotion appends the committed entry that makes the owner of a log a voter. etcd cannot form a cluster from the data of a learner
 // without it, and rejects it without harm if the owner votes already.
-func savePromotion(w *wal.WAL, metadata []byte, state *raftpb.HardState) error {
-	var owner etcdserverpb.Metadata
-	if err := proto.Unmarshal(metadata, &owner); err != nil {
-		return fmt.Errorf("%w: read the member ID in the write-ahead log: %w", ErrDamaged, err)
-	}
+func savePromotion(w *wal.WAL, owner uint64, state *raftpb.HardState) error {
 	change, err := proto.Marshal(&raftpb.ConfChange{
-		Type: raftpb.ConfChangeAddNode.Enum(), NodeId: new(owner.GetNodeID()),
-		Context: fmt.Appendf(nil, `{"id":%d,"isPromote":true}`, owner.GetNodeID()),
+		Type: raftpb.ConfChangeAddNode.Enum(), NodeId: &owner, Context: fmt.Appendf(nil, `{"id":%d,"isPromote":true}`, owner),
 	})
 	if err != nil {
 		return fmt.Errorf("encode the promotion: %w", err)
 	}
 	return w.Save(state, []*raftpb.Entry{{Type: raftpb.EntryConfChange.Enum(), Term: state.Term, Index: state.Commit, Data: change}})
-}
-
-// newestSnapshot returns the last Raft snapshot that a log records. etcd reads the log from there on.
-func newestSnapshot(log *zap.Logger, dir string) (*walpb.Snapshot, error) {
-	all, err := wal.ValidSnapshotEntries(log, dir)
-	if err != nil {
-		return nil, fmt.Errorf("%w: read the write-ahead log: %w", ErrDamaged, err)
-	}
-	if len(all) == 0 {
-		return &walpb.Snapshot{}, nil
-	}
-	return all[len(all)-1], nil
 }

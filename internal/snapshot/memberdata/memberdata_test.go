@@ -1,17 +1,22 @@
 package memberdata
 
 import (
+	"encoding/binary"
 	"errors"
 	"os"
 	"path/filepath"
 	"slices"
 	"testing"
 
+	"go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/server/v3/storage/wal"
+	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/cozystack/etcd-operator/internal/launcher"
 )
 
 // writeLog creates a data directory whose log has entries of these terms, of which the first three are committed.
@@ -143,14 +148,7 @@ func TestCopyMarksTheWholeLogAsCommitted(t *testing.T) {
 			if err := Copy(t.Context(), dir, to); err != nil {
 				t.Fatal(err)
 			}
-			start, err := newestSnapshot(zap.NewNop(), logDir(to))
-			if err != nil {
-				t.Fatal(err)
-			}
-			state, err := wal.Verify(zap.NewNop(), logDir(to), start)
-			if err != nil || state.GetCommit() != end.index+1 { // with the promotion
-				t.Errorf("%d of %d entries are committed, with error %v", state.GetCommit(), end.index+1, err)
-			}
+			wantCommitted(t, to, end.index)
 			changeLog(t, dir, func(log []byte) []byte {
 				if !slices.Equal(log, before) {
 					t.Error("the original was changed")
@@ -158,5 +156,89 @@ func TestCopyMarksTheWholeLogAsCommitted(t *testing.T) {
 				return log
 			})
 		})
+	}
+}
+
+// wantCommitted reads a log as etcd does at its start. The entries up to last have to be committed, and then the promotion.
+func wantCommitted(t *testing.T, dir string, last uint64) {
+	t.Helper()
+	snapshots, err := wal.ValidSnapshotEntries(zap.NewNop(), logDir(dir))
+	if err != nil {
+		t.Fatal(err)
+	}
+	start := snapshots[len(snapshots)-1]
+	w, err := wal.OpenForRead(zap.NewNop(), logDir(dir), start)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer w.Close()
+	_, state, entries, err := w.ReadAll()
+	if end := start.GetIndex() + uint64(len(entries)); err != nil || end != last+1 || state.GetCommit() != end {
+		t.Fatalf("%d of %d entries are committed, with error %v; want %d", state.GetCommit(), end, err, last+1)
+	}
+	if promotion := entries[len(entries)-1]; promotion.GetType() != raftpb.EntryConfChange || promotion.GetTerm() < 2 {
+		t.Errorf("the last entry is %v, want a promotion", promotion)
+	}
+}
+
+func TestACopyGoesOnWhereEtcdWould(t *testing.T) {
+	defer func(size int64) { wal.SegmentSizeBytes = size }(wal.SegmentSizeBytes)
+	wal.SegmentSizeBytes = 4096
+	write := func(w *wal.WAL, term, from, to uint64) (err error) {
+		for i := from; i <= to; i++ {
+			entry := &raftpb.Entry{Term: &term, Index: &i, Data: make([]byte, 100)}
+			err = errors.Join(err, w.Save(&raftpb.HardState{Term: &term, Commit: new(min(i, 10))}, []*raftpb.Entry{entry}))
+		}
+		return err
+	}
+	snapshot := &walpb.Snapshot{Term: new(uint64(2)), Index: new(uint64(500)), ConfState: &raftpb.ConfState{}}
+	for claim, c := range map[string]struct {
+		then func(*wal.WAL) error
+		last uint64
+	}{
+		"after the last of several files": {func(*wal.WAL) error { return nil }, 70},
+		"after the entries of a new leader, which replace those of earlier files": {
+			func(w *wal.WAL) error { return write(w, 3, 20, 21) }, 21,
+		},
+		"after a snapshot that the member has received": {
+			func(w *wal.WAL) error {
+				return errors.Join(w.SaveSnapshot(snapshot), w.Save(&raftpb.HardState{Term: snapshot.Term, Commit: snapshot.Index}, nil))
+			}, 500,
+		},
+		"before a snapshot that no state commits": {func(w *wal.WAL) error { return w.SaveSnapshot(snapshot) }, 70},
+	} {
+		t.Run(claim, func(t *testing.T) {
+			dir, to := t.TempDir(), filepath.Join(t.TempDir(), "copy")
+			w, err := wal.Create(zap.NewNop(), logDir(dir), nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			err = errors.Join(write(w, 2, 1, 70), c.then(w), w.Close(), os.MkdirAll(filepath.Dir(DatabasePath(dir)), 0o700))
+			if err := errors.Join(err, Copy(t.Context(), dir, to)); err != nil {
+				t.Fatal(err)
+			}
+			wantCommitted(t, to, c.last)
+		})
+	}
+}
+
+func TestOnlyADatabaseThatLacksEntriesNeedsItsLog(t *testing.T) {
+	for applied, needsLog := range map[uint64]bool{4: true, 5: false, 6: false} {
+		dir, to := writeLog(t, 2, 2, 2, 3, 3), filepath.Join(t.TempDir(), "copy")
+		db, err := bbolt.Open(DatabasePath(dir), 0o600, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		err = db.Update(func(tx *bbolt.Tx) error {
+			_, _ = tx.CreateBucket([]byte("key"))
+			meta, _ := tx.CreateBucket([]byte("meta"))
+			return meta.Put([]byte("consistent_index"), binary.BigEndian.AppendUint64(nil, applied))
+		})
+		if err := errors.Join(err, db.Close(), Copy(t.Context(), dir, to)); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := os.Stat(filepath.Join(to, launcher.DatabaseAheadFile)); (err != nil) != needsLog {
+			t.Errorf("with %d of 5 entries applied: looking for the mark: %v", applied, err)
+		}
 	}
 }
