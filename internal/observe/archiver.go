@@ -34,6 +34,8 @@ func (s *State) buildArchiving(now time.Time) (a plan.Archiving) {
 			notes := resource.NotesOf(pod)
 			a.Sealed = a.Sealed || notes.Sealed
 			a.Unsynced = a.Unsynced || request != "" && notes.Synced != request
+		case resource.IsArchiver(pod):
+			a.Down = true
 		}
 	}
 	if (a.Sealed || a.Unsynced) && s.Cluster.Status.ObservedGeneration == s.Cluster.Generation {

@@ -23,7 +23,7 @@ func TestPauseWaitsForARunningArchiverFromTheChangeOfTheSpecOn(t *testing.T) {
 		"the pause is new":              {corev1.PodRunning, "", 3, plan.Archiving{Unsynced: true}},
 		"it has met an earlier request": {corev1.PodRunning, "pause-2", 4, plan.Archiving{Unsynced: true, Waited: time.Hour}},
 		"it has met this request":       {corev1.PodRunning, "pause-4", 4, plan.Archiving{}},
-		"it does not run":               {corev1.PodPending, "", 4, plan.Archiving{}},
+		"it does not run":               {corev1.PodPending, "", 4, plan.Archiving{Down: true}},
 	} {
 		named := metav1.ObjectMeta{Namespace: "ns", Name: "demo", UID: "1", Generation: 4}
 		s := &State{Cluster: &v1alpha2.EtcdCluster{ObjectMeta: named}}

@@ -11,6 +11,7 @@ const archiverPatience = 15 * time.Second
 // Archiving is what the archivers of a cluster still have to do. It is empty without continuous backup.
 type Archiving struct {
 	Unsynced bool          // one has yet to store the present data, before members stop or the history is dropped
+	Down     bool          // one does not run
 	Sealed   bool          // an archive may say that the paused cluster has ended, or the volumes are being read to prove that
 	Waited   time.Duration // time since the last step, or since the spec has changed
 }

@@ -75,9 +75,11 @@ func returnClients(c Cluster) (Decision, bool) {
 	return noDecision()
 }
 
-// hasLingeringClients reports whether m has left the Service, but its process is older than that, and so may still have clients.
+// hasLingeringClients reports whether m has left the Service, but its process is older than that, and so may still have clients. The
+// age of a process comes from the clock of its node, which may be behind. So one restart is enough.
 func hasLingeringClients(m Member) bool {
-	return isWithheld(m) && m.OutOfService && m.UpFor > m.WithheldFor
+	wasFreed := m.FreedAgo > 0 && m.FreedAgo <= m.WithheldFor
+	return isWithheld(m) && m.OutOfService && m.UpFor > m.WithheldFor && !wasFreed
 }
 
 // mayFreeClients reports whether the operator may restart m of its own accord. A restart must neither lose data, nor apply settings

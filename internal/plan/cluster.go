@@ -261,10 +261,24 @@ type RefusedStep struct {
 
 // firstRefusal returns why a step was refused: one for a new spare, or any other. It is empty if none was.
 func (c Cluster) firstRefusal(forSpare bool) string {
-	if i := slices.IndexFunc(c.RefusedSteps, func(s RefusedStep) bool { return s.ForSpare == forSpare }); i >= 0 {
-		return c.RefusedSteps[i].Why
+	for _, s := range c.RefusedSteps {
+		if s.ForSpare == forSpare && !c.canDoWithout(s.Step) {
+			return s.Why
+		}
 	}
 	return ""
+}
+
+// canDoWithout reports whether nothing has to wait for a step that has failed.
+func (c Cluster) canDoWithout(step Step) bool {
+	switch step.(type) {
+	case CompactEarly: // in a large database, etcd takes longer than a call may
+		return true
+	case Apply: // the member is defragmented with its clients, and the Service is right again afterwards
+		isCleared := func(m Member) bool { return m.Withheld == forDefragmentation }
+		return step == Apply{ClientService} && !c.Lacks(ClientService) && c.count(isCleared) > 0
+	}
+	return false
 }
 
 func (c Cluster) wasRefused(s Step) bool {

@@ -19,9 +19,10 @@ import (
 
 // Shares of the quota that are in use, in percent.
 const (
-	markShare    = 50
-	compactShare = 70 // below maxShareForSpare, and below the share at which an upgrade waits
-	noticedShare = 2  // a smaller change may come from the pages of open transactions
+	markShare     = 50
+	compactShare  = 70 // below maxShareForSpare, and below the share at which an upgrade waits
+	archiverShare = 85 // up to here, an archiver that is behind keeps the history; afterwards its archive gets a gap
+	noticedShare  = 2  // a smaller change may come from the pages of open transactions
 )
 
 // CompactEarly drops the history up to a revision while etcd still accepts writes.
@@ -62,26 +63,35 @@ func (c Cluster) MostInUse() int64 { return c.databaseUse().used }
 // wouldLoseHistory reports whether the operator would drop the history later anyway, and nobody has said how much to keep.
 func (c Cluster) wouldLoseHistory() bool {
 	quota := c.databaseUse().quota
-	quotaWillGrow := c.History.LargestQuota > quota && c.VolumeGrowth.Limit > c.Space.Volume && !VolumeGrowthBlocked(c).Holds
-	return quota > 0 && !c.History.HasRetention && !quotaWillGrow && c.Join == nil && !c.Disabled
+	return quota > 0 && !c.History.HasRetention && !c.willOutgrow(quota) && c.Join == nil && !c.Disabled
 }
 
-func (h History) hasMark() bool { return h.Planned > 0 && !h.Dropped }
+// willOutgrow reports whether the members get more than this quota by themselves, when their databases are almost full.
+func (c Cluster) willOutgrow(quota int64) bool {
+	volumesWillGrow := c.VolumeGrowth.Limit > c.Space.Volume && !VolumeGrowthBlocked(c).Holds
+	volumesHaveGrown := c.VolumeGrowth.Limit > 0 && c.Space.Quota > quota && mayRestartForGrowth(c)
+	return c.History.LargestQuota > quota && (volumesWillGrow || volumesHaveGrown)
+}
+
+// hasMark is false for a record without the use. That one was made for an alarm, or an older CustomResourceDefinition has dropped the field.
+func (h History) hasMark() bool { return h.Planned > 0 && !h.Dropped && h.UsedAtMark > 0 }
 
 // NextMark decides about the mark. It is no step, because a cluster that gets one stays ready. During an alarm, compactHistory decides.
 func NextMark(c Cluster) MarkChange {
 	h, u := c.History, c.databaseUse()
 	hasShrunk := u.used < h.UsedAtMark-u.share(noticedShare) // by a compaction, perhaps that of a client
+	isYoung := h.Since < 2*pass.IdleDelay
+	lacksUse := h.Planned > 0 && !h.Dropped && h.UsedAtMark == 0
 	switch {
 	case c.ObservedID == 0, len(c.Alarms) > 0:
 		return KeepMark
 	case !c.wouldLoseHistory():
 		return DropMark
-	case h.hasMark() && !hasShrunk:
+	case h.hasMark() && !hasShrunk, lacksUse && isYoung:
 		return KeepMark
 	case u.used >= u.share(markShare) && h.Revision > 0:
 		return SetMark
-	case h.Since < 2*pass.IdleDelay: // a young record keeps the passes frequent
+	case isYoung: // it keeps the passes frequent
 		return KeepMark
 	}
 	return DropMark
@@ -96,7 +106,7 @@ func compactEarly(c Cluster) (Decision, bool) {
 	// The history since the mark stays. It takes at least a fifth of the room that was left then.
 	leastGrowth := max((u.quota-h.UsedAtMark)/5, u.share(1))
 	isDue := u.used >= max(u.share(compactShare), h.UsedAtMark+leastGrowth)
-	awaitsArchiver := c.Archiving.Unsynced && h.Since < c.compactionDelay()
+	awaitsArchiver := (c.Archiving.Unsynced || c.Archiving.Down) && u.used < u.share(archiverShare)
 	if !isDue || awaitsArchiver {
 		return noDecision()
 	}

@@ -17,7 +17,7 @@ func usingShare(percent int64) func(*Member) {
 }
 
 func init() {
-	for _, percent := range []int64{30, 50, 60, 70, 75, 80} {
+	for _, percent := range []int64{30, 50, 60, 70, 75, 80, 85} {
 		words[fmt.Sprint("uses-", percent)] = usingShare(percent)
 	}
 	words["large-and-fragmented"] = func(m *Member) { m.DBSize, m.DBInUse, m.Quota = 8000<<20, 5000<<20, 8192<<20 }
@@ -35,6 +35,8 @@ func (c *Cluster) parseHistory(a datadriven.CmdArg) bool {
 		c.History.HasRetention = true
 	case "quota-can-grow":
 		c.History.LargestQuota, c.VolumeGrowth.Limit = 2*testQuota, 4*testQuota
+	case "quota-has-room":
+		c.History.LargestQuota, c.VolumeGrowth.Limit, c.Space = 2*testQuota, 4*testQuota, Space{Quota: 2 * testQuota, Volume: 4 * testQuota}
 	default:
 		return false
 	}

@@ -143,10 +143,14 @@ func NeedsLongerProbe(m *v1alpha2.EtcdMember, pod *corev1.Pod, inUse int64) bool
 		return false
 	}
 	i := slices.IndexFunc(pod.Spec.Containers, func(c corev1.Container) bool { return c.Name == EtcdContainer })
-	if i < 0 || pod.Spec.Containers[i].LivenessProbe == nil {
+	if i < 0 {
 		return false
 	}
-	given := pod.Spec.Containers[i].LivenessProbe.FailureThreshold
+	probe := pod.Spec.Containers[i].LivenessProbe
+	if probe == nil || probe.TCPSocket != nil { // etcd accepts connections while it defragments
+		return false
+	}
+	given := probe.FailureThreshold
 	return given < livenessProbe(m).FailureThreshold && int64(given)*defragmentedPerProbe < inUse
 }
 

@@ -22,6 +22,22 @@ func TestLivenessProbeAllowsForADefragmentation(t *testing.T) {
 	}
 }
 
+// Pods of version 0.5 of the operator are unready during NOSPACE, so no rollout would reach them.
+func TestOnlyAProbeThatADefragmentationBlocksCanBeTooShort(t *testing.T) {
+	c := plainCluster()
+	c.Spec.Options = &v1alpha2.EtcdOptions{QuotaBackendBytes: new(int64(8 << 30))}
+	pod := resource.Pod(member(c), resource.PodIntent{})
+	probe := pod.Spec.Containers[0].LivenessProbe
+	probe.FailureThreshold = 3
+	if !resource.NeedsLongerProbe(member(c), pod, 2<<30) {
+		t.Error("three failures of /livez count as enough for 2 GiB")
+	}
+	probe.ProbeHandler = corev1.ProbeHandler{TCPSocket: &corev1.TCPSocketAction{}}
+	if resource.NeedsLongerProbe(member(c), pod, 2<<30) {
+		t.Error("a probe that only connects counts as too short")
+	}
+}
+
 func TestQuotaFitsVolume(t *testing.T) {
 	const gib = 1 << 30
 	for name, tc := range map[string]struct {
