@@ -8,6 +8,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
@@ -97,6 +98,9 @@ func (s *State) findingsOf(m *Member, p *plan.Member, now time.Time) (all plan.F
 			Unheard: true, ByNode: resource.NodeLossGracePeriod(s.Cluster),
 			// Count at most the time since etcd started: the member may just have left a node that was down.
 			SeenFor: min(s.unheardFor(m, now), runningFor(m.Pod, runningEtcdOf(m.Pod), now)),
+		}
+		if !ptr.Deref(resource.EtcdStatus(m.Pod).Started, true) { // its startup probe has not passed
+			all.Leader.Opening = s.databaseSize()
 		}
 	}
 	if p.Stuck != "" && !p.Healthy() {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apiresource "k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -122,6 +123,9 @@ func TestFailureDecidesAboutReplacement(t *testing.T) {
 		"unreachable for five minutes: replace":         {unheardByLeader(silentFor(5 * minute)), replaceForOutage},
 		"unreachable only for the operator: no failure": {silentFor(60 * minute), plan.Member{}},
 		"unreachable, but etcd has just started: wait":  {unheardByLeader(allOf(silentFor(60*minute), justStarted)), waitForOutage},
+		"silent while it opens 5 GB: no failure":        {unheardByLeader(allOf(silentFor(12*minute), opening5GB)), plan.Member{}},
+		"still silent after that: wait":                 {unheardByLeader(allOf(silentFor(15*minute), opening5GB)), waitForOutage},
+		"still silent five minutes later: replace":      {unheardByLeader(allOf(silentFor(18*minute), opening5GB)), replaceForOutage},
 
 		// A member that crashes because its data differs is replaced only after a later comparison finds the same data on the others.
 		"inconsistent data: wait for a comparison": {withFailure("DataInconsistent", minute, 2), waitForData},
@@ -199,6 +203,11 @@ func TestARecentComparisonThatMissesAVoterIsReportedAsIncomplete(t *testing.T) {
 	if got.Holds || got.Reason != plan.NotCompared || !strings.Contains(got.Message, "the last comparison does not cover all") {
 		t.Errorf("got %+v", got)
 	}
+}
+
+func opening5GB(s *State) {
+	s.Cluster.Status.DBSize = new(apiresource.MustParse("5G"))
+	s.Members[0].Pod.Status.ContainerStatuses[0].Started = new(false)
 }
 
 func runningEtcd() []corev1.ContainerStatus {

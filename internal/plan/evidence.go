@@ -103,7 +103,7 @@ var EvidenceClasses = []Evidence{
 	},
 	{
 		Reason: "Unreachable", Remedy: Replace, External: true, ByNode: true, Unheard: true, MaybeEnvironment: true,
-		Doc: "etcd runs, but neither the operator nor the leader can reach it.",
+		Doc: "etcd runs, but neither the operator nor the leader can reach it. At its start, it first gets 150 s for each GB to open its database.",
 	},
 	{
 		Reason: reasonNotServing, Remedy: Replace, ByNode: true, RestartFirst: true, WhileServing: true, MaybeEnvironment: true,
@@ -176,6 +176,7 @@ type Finding struct {
 	Agreed  bool          // a comparison since then found a majority of the voters with the same data
 	Unheard bool          // the leader cannot reach the member, or the member has no running process
 	ByNode  time.Duration // spec.memberReplacement.nodeLossGracePeriodSeconds
+	Opening int64         // size of the database, if etcd has yet to open it; it is silent until then
 
 	LacksRoom bool // no node takes its Pod, or a quota for Pods is full
 }
@@ -197,7 +198,7 @@ func Judge(f Finding) Judgement {
 	}
 	grace := j.Class.Grace
 	if j.Class.ByNode {
-		grace = f.ByNode
+		grace = f.ByNode + timeToRead(f.Opening)
 	}
 	switch {
 	case j.Class.RestartFirst:
@@ -230,7 +231,8 @@ type Findings struct {
 func (m Member) WithFindings(all Findings) Member {
 	f := cmp.Or(all.Comparison, all.Record, all.Volume, all.Leader, all.Rounds)
 	j := Judge(f)
-	if f.Reason == "" || m.RemovalConfirmed() || isAnswering(m) && !j.Class.WhileServing {
+	isStarting := f.SeenFor < timeToRead(f.Opening)
+	if f.Reason == "" || isStarting || m.RemovalConfirmed() || isAnswering(m) && !j.Class.WhileServing {
 		return m
 	}
 	m.LossReason, m.Problem = f.Reason, f.Reason

@@ -85,7 +85,9 @@ func (c Cluster) isTooLong(unready time.Duration) bool {
 }
 
 // readTime is how long a starting member may need to read its database.
-func (c Cluster) readTime() time.Duration { return time.Duration(c.DBSize/startRate) * time.Second }
+func (c Cluster) readTime() time.Duration { return timeToRead(c.DBSize) }
+
+func timeToRead(bytes int64) time.Duration { return time.Duration(bytes/startRate) * time.Second }
 
 // excusedByOthers reports whether m cannot serve because too many other members are down: etcd answers only once it has a leader. The
 // template of m is then not to blame. Members that fail with the same new template do not count as down here. Those that have
