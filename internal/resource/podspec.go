@@ -113,14 +113,17 @@ func containerSecurity() *corev1.SecurityContext {
 // startupProbe gives etcd 30 minutes to open a large database. etcd does not listen until the database is open.
 func startupProbe(m *v1alpha2.EtcdMember) *corev1.Probe { return aliveProbe(m, 1, 5, 1800) }
 
-// defragmentedPerProbe is how much data even a slow disk copies in 15 seconds, in bytes.
-const defragmentedPerProbe = 300_000_000
+// How many bytes even a slow disk allows for in the 15 seconds of a probe.
+const (
+	defragmentedPerProbe = 300_000_000
+	indexedPerProbe      = 100_000_000 // page by page, if the previous database still takes the memory
+)
 
-// livenessProbe uses kubeadm's numbers for etcd. /livez needs neither a quorum nor credentials, but a defragmentation blocks it. So a
-// large quota allows more failed probes: one of 15 s for each 300 MB, at most a quarter of an hour in total.
+// livenessProbe uses kubeadm's numbers for etcd. /livez needs neither a quorum nor credentials, but it is blocked while etcd defragments,
+// or indexes a database that the leader has sent. So a large quota allows more failed probes, for at most half an hour.
 func livenessProbe(m *v1alpha2.EtcdMember) *corev1.Probe {
-	defragmentation := Quota(m.Spec.Options, m.Spec.Storage.Size) / defragmentedPerProbe
-	return aliveProbe(m, 10, 15, int32(min(max(8, defragmentation), 60)))
+	indexing := Quota(m.Spec.Options, m.Spec.Storage.Size) / indexedPerProbe
+	return aliveProbe(m, 10, 15, int32(min(max(8, indexing), 120)))
 }
 
 // probedSince is the first patch of etcd 3.5 that has /livez and /readyz. Only members that were taken over run older patches. Their

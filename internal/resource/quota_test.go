@@ -10,10 +10,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// A defragmentation blocks the liveness probe, and takes longer for a larger database. So a larger quota must allow more failed
-// probes: one for each 300 MB, but at least 8 and at most 60.
-func TestLivenessProbeAllowsForADefragmentation(t *testing.T) {
-	for quota, want := range map[int64]int32{2 << 30: 8, 8 << 30: 28, 100 << 30: 60} {
+// etcd does not answer the liveness probe while it reads its database: 5 GB that a learner has received took more than seven minutes.
+func TestLivenessProbeAllowsForALargeDatabase(t *testing.T) {
+	for quota, want := range map[int64]int32{512 << 20: 8, 2 << 30: 21, 8 << 30: 85, 100 << 30: 120} {
 		c := plainCluster()
 		c.Spec.Options = &v1alpha2.EtcdOptions{QuotaBackendBytes: &quota}
 		if got := resource.Pod(member(c), resource.PodIntent{}).Spec.Containers[0].LivenessProbe.FailureThreshold; got != want {

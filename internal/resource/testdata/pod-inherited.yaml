@@ -123,7 +123,7 @@ spec:
     image: registry.example/etcd:v3.6.16
     imagePullPolicy: IfNotPresent
     livenessProbe:
-      failureThreshold: 8
+      failureThreshold: 10
       httpGet:
         path: /livez
         port: metrics

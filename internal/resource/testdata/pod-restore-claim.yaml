@@ -104,7 +104,7 @@ spec:
     image: registry.example/etcd:v3.5.35
     imagePullPolicy: IfNotPresent
     livenessProbe:
-      failureThreshold: 14
+      failureThreshold: 42
       httpGet:
         path: /livez
         port: metrics
