@@ -80,7 +80,10 @@ func newLargeCluster(t *testing.T, b *bed.Bed, megabytes int) *largeCluster {
 	}
 	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: b.Namespace(t), Name: "bench"}}
 	c.Spec.Version, c.Spec.Storage = etcdVersion, v1alpha2.StorageSpec{Size: size(4 * megabytes), ReplacedVolumeTTLSeconds: new(int64(0))}
-	c.Spec.Options = &v1alpha2.EtcdOptions{QuotaBackendBytes: new(min(2*int64(megabytes)<<20, 8<<30))}
+	c.Spec.Options = &v1alpha2.EtcdOptions{
+		QuotaBackendBytes:      new(min(2*int64(megabytes)<<20, 8<<30)),
+		SnapshotCatchUpEntries: new(10 * int64(megabytes)), // more than the writes during a start, as the manual advises
+	}
 	c.Spec.Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: size(megabytes * 3 / 4)}
 	p := &benchCluster{t: t, Bed: b, cluster: c}
 	p.must(p.Create(t.Context(), c))
