@@ -271,14 +271,12 @@ func (c Cluster) firstRefusal(forSpare bool) string {
 
 // canDoWithout reports whether nothing has to wait for a step that has failed.
 func (c Cluster) canDoWithout(step Step) bool {
-	switch step.(type) {
-	case CompactEarly: // in a large database, etcd takes longer than a call may
+	if _, compacts := step.(CompactEarly); compacts { // in a large database, etcd takes longer than a call may
 		return true
-	case Apply: // the member is defragmented with its clients, and the Service is right again afterwards
-		isCleared := func(m Member) bool { return m.Withheld == forDefragmentation }
-		return step == Apply{ClientService} && !c.Lacks(ClientService) && c.count(isCleared) > 0
 	}
-	return false
+	// The member is defragmented with its clients, and the Service is right again afterwards.
+	isCleared := func(m Member) bool { return m.Withheld == forDefragmentation }
+	return step == Apply{ClientService} && !c.Lacks(ClientService) && c.count(isCleared) > 0
 }
 
 func (c Cluster) wasRefused(s Step) bool {

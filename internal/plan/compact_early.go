@@ -73,7 +73,7 @@ func (c Cluster) willOutgrow(quota int64) bool {
 	return c.History.LargestQuota > quota && (volumesWillGrow || volumesHaveGrown)
 }
 
-// hasMark is false for a record without the use. That one was made for an alarm, or an older CustomResourceDefinition has dropped the field.
+// hasMark is false for a record without the use. That one was made for an alarm, or an older definition has dropped the field.
 func (h History) hasMark() bool { return h.Planned > 0 && !h.Dropped && h.UsedAtMark > 0 }
 
 // NextMark decides about the mark. It is no step, because a cluster that gets one stays ready. During an alarm, compactHistory decides.

@@ -103,7 +103,7 @@ var EvidenceClasses = []Evidence{
 	},
 	{
 		Reason: "Unreachable", Remedy: Replace, External: true, ByNode: true, Unheard: true, MaybeEnvironment: true,
-		Doc: "etcd runs, but neither the operator nor the leader can reach it. At its start, it first gets 150 s for each GB to open its database.",
+		Doc: "etcd runs, but neither the operator nor the leader can reach it. A start first gets 150 s for each GB of its database.",
 	},
 	{
 		Reason: reasonNotServing, Remedy: Replace, ByNode: true, RestartFirst: true, WhileServing: true, MaybeEnvironment: true,
