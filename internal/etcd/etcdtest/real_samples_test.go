@@ -59,6 +59,8 @@ func (r *processes) pageAfterSnapshot(t *testing.T) (page string) {
 		s, err := r.metrics.Sample(t.Context(), etcd.Target{Endpoint: r.MetricsAddress("c")})
 		return err == nil && s.Applied > keptEntries && !s.Occupied
 	})
+	// etcd has the metrics of its calls only once it serves them, which can be a moment later.
+	r.waitUntil(t, "serve", func() bool { return r.Put(t, "c", 1) == nil })
 	answer, err := http.Get(r.MetricsAddress("c") + "/metrics")
 	if err != nil {
 		t.Fatal(err)
