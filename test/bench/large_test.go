@@ -117,14 +117,14 @@ func (p *benchCluster) writeSmallValues(megabytes int) {
 	p.await("ready", p.ready)
 }
 
-// measure prints what an operation costs until the cluster is ready again.
+// measure prints what an operation costs.
 func (p *largeCluster) measure(name string, run func()) {
+	p.await("ready", p.ready)
 	journal := p.load.Journal
 	failed, began := p.failedWrites(), time.Now()
 	p.load.TakeSlowest()
 	peaks := p.watchMemory()
 	run()
-	p.await(name, p.ready)
 	took := time.Since(began)
 	acks := journal.Acks()
 	p.await("writes", func() bool { return journal.Acks() > acks+100 })
@@ -178,6 +178,7 @@ func (p *largeCluster) runPlugin(command string) {
 	err := cmd.ExecuteContext(p.t.Context())
 	p.t.Cleanup(func() { p.t.Log(out.String()) })
 	p.must(err)
+	p.await(command, p.ready)
 }
 
 func (p *largeCluster) change(edit func(*v1alpha2.EtcdCluster)) *v1alpha2.EtcdCluster {
@@ -210,7 +211,7 @@ func (p *largeCluster) resize(members int32) {
 func (p *largeCluster) heal() {
 	victim := p.follower()
 	p.must(p.deleteClaim(victim))
-	p.await("the replacement", func() bool { return p.isGone(victim) })
+	p.await("the replacement", func() bool { return p.isGone(victim) && p.ready() })
 }
 
 // restore takes the cluster back to the snapshot.
@@ -234,6 +235,7 @@ func (p *largeCluster) recover() {
 	p.awaitNewCluster(before)
 }
 
+// awaitNewCluster waits until the first member serves. Each further one takes as long as the operation "add".
 func (p *largeCluster) awaitNewCluster(before string) {
 	p.await("the new cluster", func() bool {
 		status := p.refresh().Status
