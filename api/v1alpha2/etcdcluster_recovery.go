@@ -61,7 +61,8 @@ type RecoverySpec struct {
 	// +optional
 	Force bool `json:"force,omitempty"`
 
-	// TimeoutSeconds is how long the request is valid until the members begin to stop. If unset, it is 1800.
+	// TimeoutSeconds is how long the request is valid until the members begin to stop. If unset, it is 1800, and 900 more for
+	// each GiB of quota above 2 GiB.
 	//
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=86400

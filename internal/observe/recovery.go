@@ -99,6 +99,14 @@ func (s *State) tokenProblem(asked *v1alpha2.RecoverySpec, now time.Time) string
 	return ""
 }
 
+// ValidityOf returns how long a request is valid.
+func ValidityOf(c *v1alpha2.EtcdCluster, request v1alpha2.RecoverySpec) time.Duration {
+	if seconds := request.TimeoutSeconds; seconds != nil {
+		return time.Duration(*seconds) * time.Second
+	}
+	return plan.ConsentTimeout + resource.ExtraRestoreTime(c)
+}
+
 func (s *State) buildConsent(r *v1alpha2.RecoveryStatus, now time.Time) plan.Consent {
 	kind, _, _ := resource.ParseRecoveryToken(r.Request.Token, s.Cluster.UID)
 	c := plan.Consent{

@@ -76,7 +76,7 @@ type Saving struct {
 type Leftover struct{ Kind, Name string }
 
 const (
-	// ConsentTimeout is how long a request is valid by default. That is enough for a slow attachment, and to restore gigabytes.
+	// ConsentTimeout is how long a request is valid by default: enough for a slow attachment, and to restore 2 GiB.
 	ConsentTimeout = 30 * time.Minute
 	// StopTimeout is how long the members of a cluster that served stay paused for a recovery, unless its progress deadline is longer.
 	StopTimeout = 10 * time.Minute

@@ -176,11 +176,23 @@ func TestAnUnansweredWithdrawalStaysAndIsNotCalledASuccess(t *testing.T) {
 
 func TestARequestHasTheFlagsAndNothingOfAnEarlierOne(t *testing.T) {
 	env := lossEnv(secondVolume)
+	env.state.Cluster.Spec.Options = nil
 	env.state.Cluster.Spec.Recovery = &v1alpha2.RecoverySpec{Token: earlierToken, Force: true, Cancel: true}
 	_, c := env.play(t, "recover demo --yes --from data-other --node-off a --node-off a", acceptsRequest, endsRequest)
 	r := c.Status.Recovery.Request
 	if r.Force || r.Cancel || *r.TimeoutSeconds != 1800 || len(r.NodesOff) != 1 || r.Volumes[0] != "data-other" {
 		t.Errorf("got %+v", r)
+	}
+}
+
+// The cluster has a quota of 8 GiB.
+func TestOnlyTheDefaultTimesGrowWithTheQuota(t *testing.T) {
+	for flags, want := range map[string][]string{
+		"":                              {"has not ended after 1h40m0s", "until 120m after"},
+		" --timeout 2s --valid-for 30m": {"has not ended after 2s", "until 30m after"},
+	} {
+		out, _ := lossEnv(nil).play(t, "recover demo --yes"+flags)
+		contains(t, out, want...)
 	}
 }
 
@@ -215,7 +227,7 @@ func TestAnInterruptedCommandSaysThatTheRequestStays(t *testing.T) {
 	env := lossEnv(nil)
 	env.readError = func() error { return interrupted }
 	env.operator = func(client.Client) { interrupted = context.Canceled }
-	contains(t, env.transcript(t, "recover demo --yes"), "context canceled", "The request stays", "valid until 30m", "recover demo --cancel")
+	contains(t, env.transcript(t, "recover demo --yes"), "context canceled", "The request stays", "valid until", "recover demo --cancel")
 }
 
 func TestStatusAndDoctorShowARequest(t *testing.T) {

@@ -20,9 +20,9 @@ import (
 
 const (
 	temporaryName = "drill" // of the temporary member and its directory; drill is the API's word for a verification
-	// serveTimeout is long enough for etcd to read gigabytes. compareTimeout is too, because the comparison reads them again.
-	serveTimeout   = 5 * time.Minute
-	compareTimeout = 5 * time.Minute
+	// etcd gets baseTimeout to start and again to answer, plus the time to read its database at slowestRead.
+	baseTimeout = 5 * time.Minute
+	slowestRead = 20_000_000 / 3 // bytes per second, if the database is larger than the memory
 	// stopTimeout is how long etcd may take to stop after SIGTERM.
 	stopTimeout = 5 * time.Second
 	pollEvery   = 100 * time.Millisecond
@@ -80,6 +80,17 @@ type temporaryMember struct {
 	ended              chan struct{}
 }
 
+func (d *temporaryMember) database() string { return filepath.Join(d.data, "member", "snap", "db") }
+
+// timeout returns how long etcd may take for a step that reads the whole database.
+func (d *temporaryMember) timeout() time.Duration {
+	file, err := os.Stat(d.database())
+	if err != nil {
+		return baseTimeout
+	}
+	return baseTimeout + time.Duration(file.Size()/slowestRead)*time.Second
+}
+
 func (a *Agent) newTemporaryMember(dir string) (*temporaryMember, error) {
 	client, err := freePort()
 	if err != nil {
@@ -129,7 +140,7 @@ func (d *temporaryMember) restore(ctx context.Context, file string) error {
 	if err := cmd.Wait(); err != nil {
 		return withReason(d.endReason(), fmt.Errorf("etcdutl cannot restore the snapshot: %w: %s", err, d.lastOutput()))
 	}
-	if err := database.DisableAuth(filepath.Join(d.data, "member", "snap", "db")); err != nil {
+	if err := database.DisableAuth(d.database()); err != nil {
 		return withReason(task.Interrupted, err)
 	}
 	return nil
@@ -215,7 +226,7 @@ func (a *Agent) compareData(ctx context.Context, t task.Task, d *temporaryMember
 	if err := d.awaitReady(ctx, member); err != nil {
 		return err
 	}
-	ctx, end := context.WithTimeout(ctx, compareTimeout)
+	ctx, end := context.WithTimeout(ctx, d.timeout())
 	defer end()
 	status, err := member.Status(ctx)
 	if err != nil {
@@ -250,7 +261,7 @@ func (a *Agent) compareData(ctx context.Context, t task.Task, d *temporaryMember
 
 // awaitReady waits until the member serves.
 func (d *temporaryMember) awaitReady(ctx context.Context, member etcd.Saver) error {
-	ctx, end := context.WithTimeout(ctx, serveTimeout)
+	ctx, end := context.WithTimeout(ctx, d.timeout())
 	defer end()
 	tick := time.NewTicker(pollEvery)
 	defer tick.Stop()

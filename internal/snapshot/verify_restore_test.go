@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -171,6 +172,14 @@ func TestOnlyDifferingDataFailsAVerification(t *testing.T) {
 				t.Errorf("got reason %s: %v", got, err)
 			}
 		})
+	}
+}
+
+func TestEtcdGetsTimeToReadALargeDatabasePageByPage(t *testing.T) {
+	d := &temporaryMember{data: t.TempDir()}
+	err := errors.Join(os.MkdirAll(filepath.Dir(d.database()), 0o700), os.WriteFile(d.database(), nil, 0o600), os.Truncate(d.database(), 5e9))
+	if got := d.timeout(); err != nil || got < 15*time.Minute {
+		t.Errorf("got %s and %v, but two readings of 5 GB take up to 14 minutes", got, err)
 	}
 }
 

@@ -29,7 +29,7 @@ func (r *Reconciler) beginRecovery(ctx context.Context, s *observe.State, phase 
 		ProvenSettings: plan.MayRecoverWithProven(observe.BuildCluster(s, r.Now())),
 	}
 	if phase == plan.RecoveryChecking {
-		recovery.ExpiresAt = &metav1.Time{Time: askedAt.Add(consentTimeout(recovery))}
+		recovery.ExpiresAt = &metav1.Time{Time: askedAt.Add(observe.ValidityOf(c, recovery.Request))}
 	}
 	if before := c.Status.Recovery; before != nil && recovery.PreviousClusterID == "" { // the last recovery formed no cluster
 		recovery.PreviousClusterID = before.PreviousClusterID
@@ -40,13 +40,6 @@ func (r *Reconciler) beginRecovery(ctx context.Context, s *observe.State, phase 
 		}
 	}
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.Recovery = recovery })
-}
-
-func consentTimeout(r *v1alpha2.RecoveryStatus) time.Duration {
-	if seconds := r.Request.TimeoutSeconds; seconds != nil {
-		return time.Duration(*seconds) * time.Second
-	}
-	return plan.ConsentTimeout
 }
 
 // beginStop records that the members pause. The newest data so far becomes the agreed one, so that a volume that is slow to be read again
@@ -60,7 +53,7 @@ func (r *Reconciler) beginStop(ctx context.Context, s *observe.State) error {
 		}
 		limit := max(plan.StopTimeout, observed.ProgressDeadline)
 		if recovery.LostSince = nil; st.QuorumLoss != nil && !observed.Listed {
-			recovery.LostSince, limit = &st.QuorumLoss.Since, max(limit, consentTimeout(recovery))
+			recovery.LostSince, limit = &st.QuorumLoss.Since, max(limit, observe.ValidityOf(s.Cluster, recovery.Request))
 		}
 		recovery.Phase, recovery.ExpiresAt, st.QuorumLoss = v1alpha2.RecoveryStopping, &metav1.Time{Time: r.Now().Add(limit)}, nil
 	})

@@ -136,8 +136,8 @@ the volumes of a majority, recovers it, compares its data, and deletes it. This 
 			if !drill {
 				return r.run(cmd.Context())
 			}
-			if !cmd.Flags().Changed("timeout") {
-				r.timeout = drillTimeout
+			if !r.timeout.isSet {
+				r.timeout.Duration = drillTimeout
 			}
 			return r.drill(cmd.Context())
 		},
@@ -147,8 +147,9 @@ the volumes of a majority, recovers it, compares its data, and deletes it. This 
 	flags.BoolVarP(&r.yes, "yes", "y", false, "Recover the cluster")
 	flags.StringVar(&r.from, "from", "", "EtcdSnapshot, or volume or archive that the plan lists, to use instead of the newest data")
 	r.addFlags(cmd)
-	flags.DurationVar(&r.timeout, "timeout", 10*time.Minute,
-		"How long to wait until the cluster serves again; with --drill, the limit for each wait, 30m unless set")
+	r.timeout.Duration = 10 * time.Minute
+	flags.Var(&r.timeout, "timeout",
+		"How long to wait until the cluster serves again; with --drill, the limit for each wait, 30m unless set"+growsWithQuota)
 	cli.OutputFlag(cmd, &r.output, "text", "json", "yaml")
 	_ = cmd.RegisterFlagCompletionFunc("from", backup.CompleteSnapshot(s))
 	return cmd

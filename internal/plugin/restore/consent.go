@@ -8,7 +8,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // consentFlags are the flags that "recover" and "restore --in-place" share.
@@ -16,11 +18,36 @@ type consentFlags struct {
 	force, cancel bool
 	nodesOff      []string
 	expect        string
-	validFor      time.Duration
+	validFor      optionalDuration
 }
 
-// defaultValidity is the API's default for spec.recovery.timeoutSeconds.
-const defaultValidity = 30 * time.Minute
+// optionalDuration is the value of a flag whose default grows with the quota of the cluster.
+type optionalDuration struct {
+	time.Duration
+	isSet bool
+}
+
+func (d *optionalDuration) Set(text string) (err error) {
+	d.Duration, err = time.ParseDuration(text)
+	d.isSet = true
+	return err
+}
+
+func (d *optionalDuration) Type() string { return "duration" }
+
+// of returns the value for a cluster.
+func (d *optionalDuration) of(c *v1alpha2.EtcdCluster) time.Duration {
+	if d.isSet {
+		return d.Duration
+	}
+	return d.Duration + resource.ExtraRestoreTime(c)
+}
+
+// usualValidity is the API's default for spec.recovery.timeoutSeconds.
+var usualValidity = optionalDuration{Duration: plan.ConsentTimeout}
+
+// growsWithQuota ends the help of such a flag.
+const growsWithQuota = "; the default grows with a quota above 2 GiB"
 
 func (f *consentFlags) addFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
@@ -28,7 +55,8 @@ func (f *consentFlags) addFlags(cmd *cobra.Command) {
 	flags.BoolVar(&f.force, "force", false,
 		"Give up members that could come back and data in memory that cannot be saved, and stop members early if no node has room")
 	flags.StringVar(&f.expect, "expect", "", "Change nothing unless the source of the plan has this name")
-	flags.DurationVar(&f.validFor, "valid-for", defaultValidity, "Time after which the request expires, unless members have begun to stop")
+	f.validFor = usualValidity
+	flags.Var(&f.validFor, "valid-for", "Time after which the request expires, unless members have begun to stop"+growsWithQuota)
 	flags.BoolVar(&f.cancel, "cancel", false, "Withdraw the recovery or restore that waits or runs")
 }
 
@@ -40,7 +68,7 @@ func (f *consentFlags) text() (out string) {
 	for _, node := range f.nodesOff {
 		out += " --node-off " + ui.ShellWord(node)
 	}
-	if f.validFor != defaultValidity {
+	if f.validFor.isSet {
 		out += " --valid-for " + f.validFor.String()
 	}
 	return out
@@ -52,7 +80,7 @@ func (f *consentFlags) check(from string) error {
 	switch {
 	case f.cancel && from+f.expect+f.text() != "":
 		return errors.New("--cancel withdraws whichever request is open: remove --from, --expect, --force, --node-off and --valid-for")
-	case f.validFor < time.Second || f.validFor > 24*time.Hour:
+	case f.validFor.Duration < time.Second || f.validFor.Duration > 24*time.Hour:
 		return errors.New("--valid-for must be between 1s and 24h")
 	}
 	return nil

@@ -98,6 +98,7 @@ func (r *recoverRequest) copyCluster(ctx context.Context, original types.Namespa
 	if remote.WantedMembers(o.Cluster) < 2 {
 		return fmt.Errorf("--drill needs at least two members, but %s has fewer: none would be left after the loss of a majority", original.Name)
 	}
+	r.timeout = optionalDuration{Duration: r.timeout.of(o.Cluster), isSet: true}
 	restore := &restoreRequest{
 		Session: r.Session, kube: r.kube, from: filepath.Join(dir, "drill.db"), likeCluster: original.Name, apply: true,
 		cluster: &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: r.key.Namespace, Name: r.key.Name}},
@@ -117,11 +118,11 @@ func (r *recoverRequest) copyCluster(ctx context.Context, original types.Namespa
 }
 
 func (r *recoverRequest) awaitCopy(ctx context.Context, what string, done func(*v1alpha2.EtcdCluster) bool) error {
-	return r.Await(ctx, r.timeout, func() (bool, error) {
+	return r.Await(ctx, r.timeout.Duration, func() (bool, error) {
 		c, err := r.get(ctx)
 		return err == nil && done(c), err
 	}, func() error {
-		return fmt.Errorf("wait until %s %s: timed out after %s", r.key.Name, what, r.timeout)
+		return fmt.Errorf("wait until %s %s: timed out after %s", r.key.Name, what, r.timeout.Duration)
 	})
 }
 

@@ -49,7 +49,7 @@ func (r *restoreRequest) checkFlags() error {
 func (r *restoreRequest) restoreInPlace(ctx context.Context) error {
 	recovery := &recoverRequest{
 		Session: r.Session, consentFlags: r.consent, kube: r.kube, key: client.ObjectKeyFromObject(r.cluster), yes: r.apply,
-		timeout: time.Hour, output: "text",
+		timeout: optionalDuration{Duration: time.Hour}, output: "text",
 	}
 	if recovery.cancel {
 		return recovery.cancelRequests(ctx)

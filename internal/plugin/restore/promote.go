@@ -33,7 +33,7 @@ type promoteRequest struct {
 	key           types.NamespacedName
 	force, dryRun bool
 	overwrite     string
-	timeout       time.Duration
+	timeout       optionalDuration
 }
 
 func promoteCommand(s *cli.Session) *cobra.Command {
@@ -71,7 +71,8 @@ The spec stays as it is, so the manifest of the standby remains valid. Users and
 	flags.BoolVar(&r.force, "force", false, "Promote without proof that no write is lost, and give up the writes that the standby lacks")
 	flags.BoolVar(&r.dryRun, "dry-run", false, "Say what a promotion would do, and change nothing")
 	flags.StringVar(&r.overwrite, "overwrite", "", "Replace the primary's access by spec.auth and its Secrets: the password of root, or all")
-	flags.DurationVar(&r.timeout, "timeout", 10*time.Minute, "How long to wait until the cluster serves")
+	r.timeout.Duration = 10 * time.Minute
+	flags.Var(&r.timeout, "timeout", "How long to wait until the cluster serves"+growsWithQuota)
 	return cmd
 }
 
@@ -203,8 +204,8 @@ func (p promotion) accessText() string {
 
 func (r *promoteRequest) follow(ctx context.Context, c *v1alpha2.EtcdCluster) error {
 	line, began, text := ui.NewProgress(r.ErrOut), r.Clock.Now(), "waiting for the operator"
-	before := status.PublishedAnswer(c).Message
-	err := r.Await(ctx, r.timeout, func() (done bool, err error) {
+	before, timeout := status.PublishedAnswer(c).Message, r.timeout.of(c)
+	err := r.Await(ctx, timeout, func() (done bool, err error) {
 		if c, err = remote.GetCluster(ctx, r.kube, r.key); err != nil {
 			return false, err
 		}
@@ -216,7 +217,7 @@ func (r *promoteRequest) follow(ctx context.Context, c *v1alpha2.EtcdCluster) er
 		}
 		line.Update(text, "")
 		return serves(c), nil
-	}, func() error { return fmt.Errorf("%s does not serve after %s: %s", r.key.Name, r.timeout, text) })
+	}, func() error { return fmt.Errorf("%s does not serve after %s: %s", r.key.Name, timeout, text) })
 	line.End()
 	switch {
 	case errors.Is(err, errWithdrawn):

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -26,7 +25,7 @@ type recoverRequest struct {
 	kube    client.Client
 	key     types.NamespacedName
 	yes     bool
-	timeout time.Duration
+	timeout optionalDuration
 	output  string
 	from    string
 }
@@ -107,9 +106,9 @@ func (r *recoverRequest) planToJoin(c *v1alpha2.EtcdCluster, open *v1alpha2.Reco
 		return nil, fmt.Errorf("a %s is requested already, and does not use %s: follow it without --from, or first withdraw it with: %s",
 			requestName(open), r.from, cancelCommand(c.Name, open.Token))
 	}
-	if r.validFor != defaultValidity {
+	if r.validFor.isSet {
 		plan.notes = append(plan.notes, "--valid-for does not change a request that was made before")
-		r.validFor = defaultValidity
+		r.validFor = usualValidity
 	}
 	return plan, nil
 }

@@ -72,7 +72,7 @@ func (r *recoverRequest) edit(ctx context.Context, change func(*v1alpha2.EtcdClu
 		}
 		// The operator takes a request without timeoutSeconds for one of an earlier plugin, whose removal is no withdrawal.
 		if asked := changed.Spec.Recovery; asked != nil && asked.TimeoutSeconds == nil {
-			asked.TimeoutSeconds = new(int32(r.validFor / time.Second))
+			asked.TimeoutSeconds = new(int32(r.validFor.of(c) / time.Second))
 		}
 		return r.kube.Patch(ctx, changed, client.MergeFromWithOptions(c, client.MergeFromWithOptimisticLock{}))
 	})
@@ -134,7 +134,8 @@ func (r *recoverRequest) awaitOutcome(
 ) (last *v1alpha2.EtcdCluster, refusal string, err error) {
 	line, text, notRefusedAt := ui.NewProgress(r.ErrOut), "waiting for the operator", r.Clock.Now()
 	line.Keep = true
-	err = r.Await(ctx, r.timeout, func() (bool, error) {
+	timeout := r.timeout.of(c)
+	err = r.Await(ctx, timeout, func() (bool, error) {
 		read, err := r.get(ctx)
 		if err != nil {
 			return false, err
@@ -152,7 +153,7 @@ func (r *recoverRequest) awaitOutcome(
 		}
 		return refusal != "", nil
 	}, func() error {
-		return fmt.Errorf("the recovery of %s has not ended after %s: %s", r.key.Name, r.timeout, text)
+		return fmt.Errorf("the recovery of %s has not ended after %s: %s", r.key.Name, timeout, text)
 	})
 	return c, refusal, err
 }
@@ -246,7 +247,7 @@ func setCancel(c *v1alpha2.EtcdCluster, token string) error {
 }
 
 func (r *recoverRequest) awaitAnswer(ctx context.Context, answered func(*v1alpha2.EtcdCluster) bool) (c *v1alpha2.EtcdCluster, err error) {
-	line, patience := ui.NewProgress(r.ErrOut), min(r.timeout, answerPatience)
+	line, patience := ui.NewProgress(r.ErrOut), min(r.timeout.Duration, answerPatience)
 	defer line.End()
 	err = r.Await(ctx, patience, func() (done bool, err error) {
 		if c, err = r.get(ctx); err != nil {

@@ -8,7 +8,6 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
@@ -138,11 +137,11 @@ func requestName(request *v1alpha2.RecoverySpec) string {
 // staysText says what becomes of a request that the command no longer follows.
 func (r *recoverRequest) staysText(c *v1alpha2.EtcdCluster, token string) string {
 	follow := "Follow it with: kubectl etcd status " + c.Name + " -w"
-	seconds := int64(r.validFor / time.Second)
+	validity := r.validFor.of(c)
 	if isInSpec(c, token) {
-		seconds = int64(ptr.Deref(c.Spec.Recovery.TimeoutSeconds, int32(defaultValidity/time.Second)))
+		validity = observe.ValidityOf(c, *c.Spec.Recovery)
 	}
-	until := ui.Seconds(seconds) + " after the operator has accepted it"
+	until := ui.Seconds(int64(validity/time.Second)) + " after the operator has accepted it"
 	switch recovery := recorded(c, token); {
 	case recovery == nil:
 	case !observe.CanCancel(recovery):

@@ -2360,8 +2360,9 @@ spec:
                         || has(self.encryptionSecretRef)) || oldSelf.hasValue() &&
                         self == oldSelf.value()
                   timeoutSeconds:
-                    description: TimeoutSeconds is how long the request is valid until
-                      the members begin to stop. If unset, it is 1800.
+                    description: |-
+                      TimeoutSeconds is how long the request is valid until the members begin to stop. If unset, it is 1800, and 900 more for
+                      each GiB of quota above 2 GiB.
                     format: int32
                     maximum: 86400
                     minimum: 1
