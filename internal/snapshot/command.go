@@ -51,6 +51,8 @@ const (
 	// memoryTarget is the memory limit of the garbage collector. Buffers take 18 MiB, and data in transit 8 MiB. The program itself (34 MiB)
 	// and the mapped part of a database (up to 10 MiB) do not count here.
 	memoryTarget = 48 << 20
+	// savingTarget has room for the larger parts of a large snapshot. Near its limit, the collector would run all the time.
+	savingTarget = 72 << 20
 	// gcPercent is low, so that little garbage accumulates between two collections.
 	gcPercent = 30
 )
@@ -63,6 +65,9 @@ func tuneRuntime(kind task.Kind) {
 		return
 	}
 	debug.SetMemoryLimit(memoryTarget)
+	if kind == task.Save {
+		debug.SetMemoryLimit(savingTarget)
+	}
 	debug.SetGCPercent(gcPercent)
 }
 

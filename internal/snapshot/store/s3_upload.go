@@ -17,11 +17,14 @@ import (
 )
 
 const (
-	// partBytes is the size of a part, unless the object would need more than maxParts. S3 accepts up to 10,000 parts of at least 5 MiB.
+	// partBytes is the usual size of a part. S3 accepts up to maxParts of at least 5 MiB.
 	partBytes = 6 << 20
-	// uploads is how many parts are sent at the same time. Another one is being filled, so they take 18 MiB in total.
-	uploads  = 2
-	maxParts = 10000
+	maxParts  = 10000
+	// Above fewParts, the parts grow up to largePartBytes. Scaleway accepts only 1,000 parts, and Versity on ext4 fails with 850.
+	fewParts       = 512
+	largePartBytes = 12 << 20
+	// uploads is how many parts are sent at the same time. Another one is being filled, so they take 18 to 36 MiB in total.
+	uploads = 2
 
 	// headerAlgorithm announces the checksum of the parts.
 	headerAlgorithm = "x-amz-checksum-algorithm"
@@ -29,10 +32,13 @@ const (
 
 // partSize returns the size of the parts of data. All except the last have the same size, because some stores require that.
 func partSize(data Data) int {
-	if sized, ok := data.(Sized); ok {
-		return max(partBytes, int(sized.MaxSize()/maxParts)+1)
+	sized, ok := data.(Sized)
+	if !ok {
+		return partBytes
 	}
-	return partBytes
+	wanted := (sized.MaxSize()/fewParts>>20 + 1) << 20 // whole MiB
+	needed := sized.MaxSize()/maxParts + 1
+	return int(max(partBytes, min(wanted, largePartBytes), needed))
 }
 
 // errTooBig: the data is larger than announced.

@@ -97,7 +97,9 @@ type sizedData struct {
 func (d sizedData) MaxSize() int64 { return d.size }
 
 func TestLargeSnapshotsGetLargerPartsToStayWithinTheLimitOfS3(t *testing.T) {
-	for size, want := range map[int64]int{0: partBytes, 50 << 30: partBytes, 200 << 30: 200<<30/maxParts + 1} {
+	for size, want := range map[int64]int{
+		0: partBytes, 2 << 30: partBytes, 5_340_000_000: 10 << 20, 50 << 30: largePartBytes, 200 << 30: 200<<30/maxParts + 1,
+	} {
 		part := partSize(sizedData{size: size})
 		if part != want || int64(part)*maxParts < size {
 			t.Errorf("%d bytes are sent in parts of %d", size, part)
