@@ -4,6 +4,7 @@ package bench
 
 import (
 	"fmt"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -77,7 +78,9 @@ func (s *pointBench) generate(megabytes, events int) {
 	}
 	s.primary.Flush()
 	s.primary.Snapshot()
+	s.primary.Forget()
 	s.primary.Generate(events, generatedKeys, generatedBytes)
+	debug.FreeOSMemory() // the restore needs the page cache
 }
 
 func (s *pointBench) createFromArchive(name string, standby bool) {
