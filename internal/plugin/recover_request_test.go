@@ -188,10 +188,10 @@ func TestARequestHasTheFlagsAndNothingOfAnEarlierOne(t *testing.T) {
 // The cluster has a quota of 8 GiB.
 func TestOnlyTheDefaultTimesGrowWithTheQuota(t *testing.T) {
 	for flags, want := range map[string][]string{
-		"":                              {"has not ended after 1h40m0s", "until 120m after"},
-		" --timeout 2s --valid-for 30m": {"has not ended after 2s", "until 30m after"},
+		"":                             {"has not ended after 1h40m0s", "until 120m after"},
+		"--timeout 2s --valid-for 30m": {"has not ended after 2s", "until 30m after"},
 	} {
-		out, _ := lossEnv(nil).play(t, "recover demo --yes"+flags)
+		out, _ := lossEnv(nil).play(t, strings.TrimSpace("recover demo --yes "+flags))
 		contains(t, out, want...)
 	}
 }
