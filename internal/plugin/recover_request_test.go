@@ -174,6 +174,10 @@ func TestAnUnansweredWithdrawalStaysAndIsNotCalledASuccess(t *testing.T) {
 	}
 }
 
+func TestAWithdrawalAcceptsTheUsualValidity(t *testing.T) {
+	contains(t, lossEnv(nil).transcript(t, "recover demo --cancel --valid-for 30m"), "has no request")
+}
+
 func TestARequestHasTheFlagsAndNothingOfAnEarlierOne(t *testing.T) {
 	env := lossEnv(secondVolume)
 	env.state.Cluster.Spec.Options = nil

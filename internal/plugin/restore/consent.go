@@ -74,11 +74,16 @@ func (f *consentFlags) text() (out string) {
 	return out
 }
 
-func (f *consentFlags) isSet() bool { return f.cancel || f.expect+f.text() != "" }
+func (f *consentFlags) isSet() bool { return f.cancel || f.shapesRequest() }
+
+// shapesRequest reports whether a flag for a new request differs from its default. Scripts may pass the default to any command.
+func (f *consentFlags) shapesRequest() bool {
+	return f.force || len(f.nodesOff) > 0 || f.expect != "" || f.validFor.Duration != plan.ConsentTimeout
+}
 
 func (f *consentFlags) check(from string) error {
 	switch {
-	case f.cancel && from+f.expect+f.text() != "":
+	case f.cancel && (from != "" || f.shapesRequest()):
 		return errors.New("--cancel withdraws whichever request is open: remove --from, --expect, --force, --node-off and --valid-for")
 	case f.validFor.Duration < time.Second || f.validFor.Duration > 24*time.Hour:
 		return errors.New("--valid-for must be between 1s and 24h")
