@@ -10,7 +10,6 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // consentFlags are the flags that "recover" and "restore --in-place" share.
@@ -21,33 +20,8 @@ type consentFlags struct {
 	validFor      optionalDuration
 }
 
-// optionalDuration is the value of a flag whose default grows with the quota of the cluster.
-type optionalDuration struct {
-	time.Duration
-	isSet bool
-}
-
-func (d *optionalDuration) Set(text string) (err error) {
-	d.Duration, err = time.ParseDuration(text)
-	d.isSet = true
-	return err
-}
-
-func (d *optionalDuration) Type() string { return "duration" }
-
-// of returns the value for a cluster.
-func (d *optionalDuration) of(c *v1alpha2.EtcdCluster) time.Duration {
-	if d.isSet {
-		return d.Duration
-	}
-	return d.Duration + resource.ExtraRestoreTime(c)
-}
-
 // usualValidity is the API's default for spec.recovery.timeoutSeconds.
 var usualValidity = optionalDuration{Duration: plan.ConsentTimeout}
-
-// growsWithQuota ends the help of such a flag.
-const growsWithQuota = "; the default grows with a quota above 2 GiB"
 
 func (f *consentFlags) addFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()

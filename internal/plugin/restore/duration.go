@@ -1,0 +1,33 @@
+package restore
+
+import (
+	"time"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// optionalDuration is the value of a flag whose default grows with the quota of the cluster.
+type optionalDuration struct {
+	time.Duration
+	isSet bool
+}
+
+func (d *optionalDuration) Set(text string) (err error) {
+	d.Duration, err = time.ParseDuration(text)
+	d.isSet = true
+	return err
+}
+
+func (d *optionalDuration) Type() string { return "duration" }
+
+// of returns the value for a cluster.
+func (d *optionalDuration) of(c *v1alpha2.EtcdCluster) time.Duration {
+	if d.isSet {
+		return d.Duration
+	}
+	return d.Duration + resource.ExtraRestoreTime(c)
+}
+
+// growsWithQuota ends the help of such a flag.
+const growsWithQuota = "; the default grows with a quota above 2 GiB"
