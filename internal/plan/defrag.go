@@ -65,6 +65,12 @@ func SelectDefragTargets(c Cluster, rule DefragRule) ([]DefragTarget, pass.Stand
 	case !c.isFormed(), !c.Listed, len(members) == 0, slices.ContainsFunc(members, func(m Member) bool { return !m.Healthy() }):
 		return nil, pass.Waiting.Because("ClusterNotReady", "waiting until all members are healthy")
 	}
+	for _, name := range rule.Only {
+		if !slices.ContainsFunc(members, func(m Member) bool { return m.Name == name }) {
+			return nil, pass.Stalled.Because("DefragFailed",
+				fmt.Sprintf("nothing was defragmented: spec.members names %q, but the members are %s", name, memberNames(members)))
+		}
+	}
 	slices.SortStableFunc(members, func(a, b Member) int {
 		switch {
 		case a.Leader() == b.Leader():

@@ -30,6 +30,7 @@ func TestWhenAnEtcdDefragStarts(t *testing.T) {
 		"waiting ClusterMissing next=:":                    func(r *DefragRun) { r.Cluster = nil },
 		"waiting ClusterNotReady next=:":                   func(r *DefragRun) { r.Cluster.Members[1].Health = Silent },
 		"fulfilled NothingToReclaim b=Skipped a=Skipped":   func(r *DefragRun) { r.Rule.FreeSpace = 4 << 30 },
+		`names "c", but the members are a, b`:              func(r *DefragRun) { r.Rule.Only = []string{"a", "c"} },
 		"stuck DefragFailed b=Failed a=Failed":             func(r *DefragRun) { r.Cluster.Space.Volume = 2 << 30 },
 	} {
 		r := DefragRun{DefragRef: DefragRef{"tidy", defragNow}, Now: defragNow, Cluster: &Cluster{Want: 2, ClusterID: 1, Listed: true}}
