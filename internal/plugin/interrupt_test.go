@@ -77,9 +77,11 @@ func TestDefragWithdrawsItsRequestWhenItGivesUp(t *testing.T) {
 	defer interrupt()
 	env := testEnv{state: roomyState(3), ctx: ctx, operator: func(client.Client) { interrupt() }}
 	env.inspect = func(c client.Client) { kubetest.Must(t, c.List(t.Context(), &left)) }
-	if _, err := env.run(t, "defrag", "demo"); !errors.Is(err, context.Canceled) || len(left.Items) > 0 {
+	out, err := env.run(t, "defrag", "demo")
+	if !errors.Is(err, context.Canceled) || len(left.Items) > 0 {
 		t.Errorf("got %v, and %d EtcdDefrags are left", err, len(left.Items))
 	}
+	contains(t, out, "is withdrawn")
 }
 
 func TestVerifySaysWhatItCosts(t *testing.T) {

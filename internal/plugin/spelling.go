@@ -1,6 +1,7 @@
 package plugin
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -46,6 +47,9 @@ func (v lenientValue) Set(text string) error {
 		d, err := timetable.ParseDuration(text)
 		if err != nil {
 			return err
+		}
+		if d < 0 && v.flag == "timeout" {
+			return errors.New("a timeout cannot be negative")
 		}
 		text = d.String()
 	case v.flag == "version":

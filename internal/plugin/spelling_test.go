@@ -38,3 +38,9 @@ func TestStatusFindsAClusterByEachName(t *testing.T) {
 		}
 	}
 }
+
+func TestNegativeTimeoutsAreRefusedBeforeAnythingHappens(t *testing.T) {
+	for _, command := range []string{"restart demo --watch --yes --timeout=-5m", "recover demo --yes --timeout=-1s"} {
+		contains(t, testEnv{state: roomyState(3)}.transcript(t, command), "cannot be negative")
+	}
+}

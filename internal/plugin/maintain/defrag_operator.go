@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -24,6 +25,8 @@ const (
 	defragPatience = 3 * time.Hour
 	// quietFor is how long a message has to stand to be printed. Many pass within a second while a member restarts.
 	quietFor = 30 * time.Second
+
+	noFurtherMember = "A member that has begun is finished, and no other begins"
 )
 
 // askOperator creates an EtcdDefrag. It returns an error if the operator cannot do the work.
@@ -61,21 +64,24 @@ func (m *defragRequest) carryOut(ctx context.Context, kube client.Client, defrag
 		progress.report(defrag.Status)
 		return defrag.Status.CompletedAt != nil, nil
 	}, func() error { return errors.New(progress.message) })
-	if err != nil {
-		return errors.Join(fmt.Errorf("wait for EtcdDefrag %s: %w", defrag.Name, err), withdraw(ctx, kube, defrag))
-	}
-	if defrag.Status.Phase != v1alpha2.EtcdDefragPhaseComplete {
+	switch {
+	case apierrors.IsNotFound(err):
+		return fmt.Errorf("EtcdDefrag %s was deleted. %s", defrag.Name, noFurtherMember)
+	case err != nil:
+		return errors.Join(fmt.Errorf("wait for EtcdDefrag %s: %w", defrag.Name, err), m.withdraw(ctx, kube, defrag))
+	case defrag.Status.Phase != v1alpha2.EtcdDefragPhaseComplete:
 		return errors.New(progress.message)
 	}
 	return nil
 }
 
-func withdraw(ctx context.Context, kube client.Client, defrag *v1alpha2.EtcdDefrag) error {
+func (m *defragRequest) withdraw(ctx context.Context, kube client.Client, defrag *v1alpha2.EtcdDefrag) error {
 	ctx, end := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer end()
 	if err := client.IgnoreNotFound(kube.Delete(ctx, defrag)); err != nil {
 		return fmt.Errorf("it goes on until you delete it: %w", err)
 	}
+	_, _ = fmt.Fprintf(m.ErrOut, "EtcdDefrag %s is withdrawn. %s.\n", defrag.Name, noFurtherMember)
 	return nil
 }
 
