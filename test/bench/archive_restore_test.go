@@ -63,6 +63,7 @@ type pointBench struct {
 const generatedKeys, generatedBytes = 100_000, 1024
 
 func (s *pointBench) generate(megabytes, events int) {
+	defer debug.SetGCPercent(debug.SetGCPercent(10)) // the model has the data in memory, and for a moment its snapshot too
 	s.at = s.bucket.Location("primary/", false)
 	secret, err := s.bucket.Secret("")
 	s.must(err)

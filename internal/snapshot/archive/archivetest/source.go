@@ -217,9 +217,14 @@ func (s *Source) Lose() {
 // File writes a snapshot to a file, and stores nothing.
 func (s *Source) File() string {
 	file := filepath.Join(s.t.TempDir(), "snapshot.db")
-	_, err := database.WriteSnapshot(file, database.Content{
-		OtherBuckets: s.buckets, Compacted: s.compacted, Rows: func(yield func([]database.Row, error) bool) { yield(s.history, nil) },
-	})
+	batches := func(yield func([]database.Row, error) bool) {
+		for rows := range slices.Chunk(s.history, 1000) { // bbolt keeps a whole batch in memory
+			if !yield(rows, nil) {
+				return
+			}
+		}
+	}
+	_, err := database.WriteSnapshot(file, database.Content{OtherBuckets: s.buckets, Compacted: s.compacted, Rows: batches})
 	s.check(err)
 	return file
 }
