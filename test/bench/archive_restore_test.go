@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -28,15 +29,7 @@ import (
 // BENCH_DATA_MB is the size of the snapshot, 1024 by default, and BENCH_EVENTS the number of later writes of 1 KiB, a million.
 func TestRestoreAndStandbyFromAnArchive(t *testing.T) {
 	megabytes, events := intFromEnv(t, "BENCH_DATA_MB", 1024), intFromEnv(t, "BENCH_EVENTS", 1_000_000)
-	b, err := bed.Connect()
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := &pointBench{snapshotBench: snapshotBench{benchCluster: &benchCluster{t: t, Bed: b, cluster: &v1alpha2.EtcdCluster{}}}}
-	s.cluster.Namespace = b.Namespace(t)
-	s.prepareStore()
-	s.generate(megabytes, events)
-
+	s := newPointBench(t, megabytes, events)
 	fmt.Printf("\n%d MB and %d events\n", megabytes, events)
 	restored := s.timeUntilServing(func() { s.createFromArchive("restored", false) })
 	fmt.Printf("  the restore serves after %.1f s (goal: 45)\n", restored.Seconds())
@@ -47,17 +40,42 @@ func TestRestoreAndStandbyFromAnArchive(t *testing.T) {
 	s.approachMerge()
 	lags := s.measureLag()
 	fmt.Printf("  at 100 writes/s, with a merge, the status is %.1f s behind, at most %.1f s (goal: 10)\n", median(lags), slices.Max(lags))
-	promoted := s.timeUntilServing(func() {
-		s.must(s.Patch(t.Context(), s.cluster, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"standby":null}}`))))
-	})
-	fmt.Printf("  it serves %.1f s after the promotion (goal: 30)\n", promoted.Seconds())
+	fmt.Printf("  it serves %.1f s after the promotion (goal: 30)\n", s.timeUntilServing(s.promote).Seconds())
+}
+
+// TestLargeStandby adds the promotion to the operations of TestLargeDatabase, with the same memory limit.
+func TestLargeStandby(t *testing.T) {
+	megabytes := intFromEnv(t, "BENCH_DATA_MB", 500)
+	s := newPointBench(t, megabytes, 10_000)
+	s.resources = withLessMemoryThan(megabytes)
+	s.createFromArchive("standby", true)
+	s.await("the standby", func() bool { return s.holds(v1alpha2.ConditionReady) })
+	peaks := s.watchMemory()
+	took := s.timeUntilServing(s.promote)
+	operator, agent := peaks()
+	fmt.Printf("\n%d MB: the promotion takes %.1f s; the operator uses %d MB, and the agent %d\n",
+		megabytes, took.Seconds(), operator/1e6, agent/1e6)
 }
 
 // pointBench has a model of a primary, which writes into a real bucket.
 type pointBench struct {
 	snapshotBench
-	at      v1alpha2.SnapshotLocation
-	primary *archivetest.Source
+	at        v1alpha2.SnapshotLocation
+	primary   *archivetest.Source
+	resources corev1.ResourceRequirements // of the next cluster
+}
+
+func newPointBench(t *testing.T, megabytes, events int) *pointBench {
+	t.Helper()
+	b, err := bed.Connect()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &pointBench{snapshotBench: snapshotBench{benchCluster: &benchCluster{t: t, Bed: b, cluster: &v1alpha2.EtcdCluster{}}}}
+	s.cluster.Namespace = b.Namespace(t)
+	s.prepareStore()
+	s.generate(megabytes, events)
+	return s
 }
 
 const generatedKeys, generatedBytes = 100_000, 1024
@@ -91,11 +109,15 @@ func (s *pointBench) createFromArchive(name string, standby bool) {
 		ObjectMeta: metav1.ObjectMeta{Namespace: s.cluster.Namespace, Name: name},
 		Spec: v1alpha2.EtcdClusterSpec{
 			Replicas: new(int32(1)), Version: etcdVersion, Storage: v1alpha2.StorageSpec{Size: resource.MustParse("16Gi")},
-			Options: &v1alpha2.EtcdOptions{QuotaBackendBytes: new(int64(6 << 30))}, Standby: standby,
+			Options: &v1alpha2.EtcdOptions{QuotaBackendBytes: new(int64(6 << 30))}, Standby: standby, Resources: s.resources,
 			Bootstrap: &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Source: &s.at, Until: &v1alpha2.ArchiveTarget{}}},
 		},
 	}
 	s.must(s.Create(s.t.Context(), s.cluster))
+}
+
+func (s *pointBench) promote() {
+	s.must(s.Patch(s.t.Context(), s.cluster, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"standby":null}}`))))
 }
 
 // holds reads the cluster, and reports whether a condition is true.

@@ -30,7 +30,7 @@ import (
 )
 
 // TestLargeDatabase runs each operation once on three members whose memory limit is three quarters of their data. BENCH_DATA_MB is the size
-// of the data, and BENCH_ONLY may list operations. A standby is promoted in TestRestoreAndStandbyFromAnArchive.
+// of the data, and BENCH_ONLY may list operations. A standby is promoted in TestLargeStandby.
 func TestLargeDatabase(t *testing.T) {
 	megabytes, only := intFromEnv(t, "BENCH_DATA_MB", 500), os.Getenv("BENCH_ONLY")
 	b, err := bed.Connect()
@@ -75,16 +75,13 @@ type largeCluster struct {
 
 func newLargeCluster(t *testing.T, b *bed.Bed, megabytes int) *largeCluster {
 	t.Helper()
-	size := func(megabytes int) apiresource.Quantity {
-		return *apiresource.NewQuantity(int64(megabytes)<<20, apiresource.BinarySI)
-	}
 	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: b.Namespace(t), Name: "bench"}}
-	c.Spec.Version, c.Spec.Storage = etcdVersion, v1alpha2.StorageSpec{Size: size(4 * megabytes), ReplacedVolumeTTLSeconds: new(int64(0))}
+	c.Spec.Version, c.Spec.Storage = etcdVersion, v1alpha2.StorageSpec{Size: mebibytes(4 * megabytes), ReplacedVolumeTTLSeconds: new(int64(0))}
 	c.Spec.Options = &v1alpha2.EtcdOptions{
 		QuotaBackendBytes:      new(min(2*int64(megabytes)<<20, 8<<30)),
 		SnapshotCatchUpEntries: new(10 * int64(megabytes)), // more than the writes during a start, as the manual advises
 	}
-	c.Spec.Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: size(megabytes * 3 / 4)}
+	c.Spec.Resources = withLessMemoryThan(megabytes)
 	p := &benchCluster{t: t, Bed: b, cluster: c}
 	p.must(p.Create(t.Context(), c))
 	p.await("ready", p.ready)
@@ -92,6 +89,14 @@ func newLargeCluster(t *testing.T, b *bed.Bed, megabytes int) *largeCluster {
 	store := &snapshotBench{benchCluster: p}
 	store.prepareStore()
 	return &largeCluster{sickCluster: p.withServiceClients(), store: store, line: watchTimeline(t, b, c.Namespace)}
+}
+
+func mebibytes(n int) apiresource.Quantity {
+	return *apiresource.NewQuantity(int64(n)<<20, apiresource.BinarySI)
+}
+
+func withLessMemoryThan(megabytes int) corev1.ResourceRequirements {
+	return corev1.ResourceRequirements{Limits: corev1.ResourceList{corev1.ResourceMemory: mebibytes(megabytes * 3 / 4)}}
 }
 
 // writeSmallValues writes values of 4 KB, as Kubernetes does. With those of writeData, etcd would need more memory than it has data.
@@ -144,7 +149,7 @@ func (p *largeCluster) failedWrites() (n int) {
 }
 
 // watchMemory samples the operator and its programs in the cluster's namespace. The figure of those leaves out the page cache.
-func (p *largeCluster) watchMemory() (stop func() (operator, agent int64)) {
+func (p *benchCluster) watchMemory() (stop func() (operator, agent int64)) {
 	ctx, end := context.WithCancel(p.t.Context())
 	namespace := p.cluster.Namespace
 	var operator, agent int64
