@@ -57,19 +57,8 @@ type DefragTarget struct {
 // is not in a state for a defragmentation, it returns no members, and the Standing says why.
 func SelectDefragTargets(c Cluster, rule DefragRule) ([]DefragTarget, pass.Standing) {
 	members := c.membersThat(isStaying)
-	switch {
-	case c.Want == 0:
-		return nil, pass.Waiting.Because("Paused", "the cluster is paused")
-	case isCorrupt(c):
-		return nil, pass.Stalled.Because("CorruptAlarm", "etcd has raised CORRUPT, so no member is defragmented")
-	case !c.isFormed(), !c.Listed, len(members) == 0, slices.ContainsFunc(members, func(m Member) bool { return !m.Healthy() }):
-		return nil, pass.Waiting.Because("ClusterNotReady", "waiting until all members are healthy")
-	}
-	for _, name := range rule.Only {
-		if !slices.ContainsFunc(members, func(m Member) bool { return m.Name == name }) {
-			return nil, pass.Stalled.Because("DefragFailed",
-				fmt.Sprintf("nothing was defragmented: spec.members names %q, but the members are %s", name, memberNames(members)))
-		}
+	if obstacle := defragObstacle(c, members, rule.Only); obstacle.Reason != "" {
+		return nil, obstacle
 	}
 	slices.SortStableFunc(members, func(a, b Member) int {
 		switch {
@@ -99,6 +88,25 @@ func SelectDefragTargets(c Cluster, rule DefragRule) ([]DefragTarget, pass.Stand
 		targets = append(targets, target)
 	}
 	return targets, pass.Standing{}
+}
+
+// defragObstacle returns why no member is defragmented, or the zero Standing.
+func defragObstacle(c Cluster, members []Member, named []string) pass.Standing {
+	switch {
+	case c.Want == 0:
+		return pass.Waiting.Because("Paused", "the cluster is paused")
+	case isCorrupt(c):
+		return pass.Stalled.Because("CorruptAlarm", "etcd has raised CORRUPT, so no member is defragmented")
+	case !c.isFormed(), !c.Listed, len(members) == 0, slices.ContainsFunc(members, func(m Member) bool { return !m.Healthy() }):
+		return pass.Waiting.Because("ClusterNotReady", "waiting until all members are healthy")
+	}
+	for _, name := range named {
+		if !slices.ContainsFunc(members, func(m Member) bool { return m.Name == name }) {
+			return pass.Stalled.Because("DefragFailed",
+				fmt.Sprintf("nothing was defragmented: spec.members names %q, but the members are %s", name, memberNames(members)))
+		}
+	}
+	return pass.Standing{}
 }
 
 // defragmentationRisk returns why a defragmentation could damage the data of m, or "" if it could not. If etcd before 3.5.6 crashes
