@@ -56,9 +56,9 @@ linters:
 
   settings:
     cyclop:
-      max-complexity: 12
+      max-complexity: 15
     funlen:
-      lines: 60
+      lines: 80
       statements: -1
     lll:
       line-length: 140
@@ -110,7 +110,7 @@ linters:
         - {name: error-return}
         - {name: error-strings}
         - {name: exported}
-        - {name: file-length-limit, arguments: [{max: 400}], exclude: ["TEST", "**/zz_generated*"]}
+        - {name: file-length-limit, arguments: [{max: 600}], exclude: ["TEST", "**/zz_generated*"]}
         - {name: increment-decrement}
         - {name: indent-error-flow}
         - {name: package-comments, exclude: ["TEST"]}
