@@ -2,107 +2,270 @@ package plan
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
-// bringUpJoining takes the next step for a new member. It is added to etcd as a learner, gets the permission to start on an empty volume,
-// gets the member list, starts, and is promoted once it has caught up. etcd accepts only one learner, so an existing learner comes first.
-func bringUpJoining(c Cluster) (Decision, bool) {
-	if m, ok := c.firstMember(func(m Member) bool { return isJoiner(m) && m.Role == Learner }); ok {
-		return bringUpMember(c, m)
+// JoinStage says how far the operator's members go into a running cluster. The values are those of spec.join.stage.
+type JoinStage string
+
+// The stages of a join.
+const (
+	JoinLearn JoinStage = "Learn"
+	JoinVote  JoinStage = "Vote"
+	JoinOwn   JoinStage = "Own"
+	JoinLeave JoinStage = "Leave"
+)
+
+// minJoinVoters is how many members join at least. With fewer, no outside member could stop without a risk to the quorum.
+const minJoinVoters = 3
+
+// Want returns how many of the replicas the stage asks for. The stage Leave has a rule of its own, because 0 means paused.
+func (s JoinStage) Want(replicas int) int {
+	if s == JoinLearn {
+		return 1
 	}
-	m, ok := c.firstMember(isJoiner)
-	if !ok {
-		return noDecision()
-	}
-	if refusal := MayAdd(c, m); !refusal.Allowed() {
-		return waitForInvariant("JoinRefused", fmt.Sprintf("cannot add %s yet: %s", m.Name, refusal), refusal, pass.RetryDelay)
-	}
-	return askEtcd(AddLearner{m.Name}, "AddingLearner", fmt.Sprintf("adding %s to etcd as a learner", m.Name))
+	return max(replicas, minJoinVoters)
 }
 
-// bringUpMember takes the next step for the learner m, from the permission to start up to its promotion.
-func bringUpMember(c Cluster, m Member) (Decision, bool) {
-	if !m.StartGranted && !m.Recorded {
-		return takeStep(GrantEmptyStart{m.Ref()}, "AdmittingMember",
-			fmt.Sprintf("etcd lists %s as a learner with ID %x: permitting it to start on an empty volume, once", m.Name, m.ID))
+// Join describes the running cluster that the operator's members join. This file has its invariants; the rules are in join_rules.go.
+type Join struct {
+	Stage JoinStage
+	// Outside are the members that others run. They have Name, ID, Role, Health, ListedPeerURL, Quota and Problem. Down means that neither
+	// the operator nor the leader hears from one.
+	Outside  []Member
+	Versions []string // that they run
+
+	Version     string // that a new member gets
+	Quota       int64  // that a new member gets
+	SecurePeers bool   // a new member listens for its peers with TLS
+
+	Contact  Verdict // why no outside member returned the member list; it holds if a person has to act
+	CutOff   bool    // without a member list: a learner has data, and is not known to hear from another member
+	Barred   string  // why new members must not connect to a peer URL in the member list
+	Mismatch string  // how certificates or authentication differ from the spec; checked only before the first change
+
+	Compared bool   // status records that the voters of both sides had the same data
+	Diverged string // result of the last comparison, if the data of an outside member differs
+}
+
+func (c Cluster) isInStage(s JoinStage) bool { return c.Join != nil && c.Join.Stage == s }
+
+// ServesOldClients reports whether etcd serves at its old addresses. The cluster's own Service comes late in a join.
+func (c Cluster) ServesOldClients() bool {
+	isBeforeStops := c.Join != nil && c.Join.Stage != JoinOwn
+	return isBeforeStops && c.HealthyVoters() >= quorum.Size(c.Voters()) && len(c.Alarms) == 0
+}
+
+// outside returns a cluster of only the outside members.
+func (c Cluster) outside() Cluster { return Cluster{Members: c.Join.Outside} }
+
+func (c Cluster) countOutside(is func(Member) bool) int {
+	if c.Join == nil {
+		return 0
 	}
-	if !m.Admitted {
-		return takeStep(AdmitMember{m.Ref()}, "AdmittingMember",
-			fmt.Sprintf("etcd lists %s as a learner with ID %x: letting it start", m.Name, m.ID))
-	}
-	if d, ok := updateMemberList(c); ok {
-		return d, ok
-	}
-	if !m.Answered() {
-		return awaitStart(c, m)
-	}
-	if refusal := MayPromote(c, m); !refusal.Allowed() {
-		reason := "LearnerCatchingUp"
-		if m.CaughtUp {
-			reason = "PromotionRefused"
+	return c.outside().count(is)
+}
+
+func isLeader(m Member) bool     { return m.Leader() }
+func isNotHealthy(m Member) bool { return !m.Healthy() }
+
+// isProvenVoter reports whether m serves, stays, and would return with its data after a restart.
+func isProvenVoter(m Member) bool {
+	return isHealthyVoter(m) && m.Presence == PodPresent && m.Ready && isStaying(m) && !isLost(m) && !isRestarting(m) &&
+		m.Recorded && m.RecordedVoter && m.VolumeMarked
+}
+
+// ofJoin returns an invariant that holds in every cluster that joins none.
+func ofJoin(name, doc string, broken func(Cluster, Member) string) Invariant {
+	return Invariant{name, "During a join: " + doc, func(c Cluster, m Member) string {
+		if c.Join == nil {
+			return ""
 		}
-		message := fmt.Sprintf("cannot promote %s yet: %s", m.Name, refusal)
-		down := c.membersThat(func(o Member) bool { return isVoter(o) && !isHealthyVoter(o) })
-		if refusal.Invariant == "QuorumWithoutLearner" && len(down) > 0 { // this may last, and hides the later rules that would name the voter
-			return waitForInvariant(reason, fmt.Sprintf("%s; repair %s, or have it replaced with the annotation "+
-				"etcd-operator.cozystack.io/replace%s", message, memberNames(down), memberProblems(down)), refusal, pass.RetryDelay)
+		return broken(c, m)
+	}}
+}
+
+const invariantAddresses = "AddressesAllowed"
+
+// fitInvariants have to hold before a new member meets outside members.
+var fitInvariants = []Invariant{
+	ofJoin("QuotaFits", "the member's quota has room for the database, and is not below that of the outside members. Even a learner "+
+		"raises NOSPACE for the whole cluster.", quotaFits),
+	ofJoin("SameMinor", "the member has the minor version of the outside members. They could not return after a newer one.", sameMinor),
+	ofJoin("SamePeerScheme", "the member uses TLS for its peers exactly if the outside members do. With a connection in only one direction, "+
+		"it would seem healthy until it needs a snapshot.", samePeerScheme),
+	ofJoin("NoAlarm", "etcd has raised no alarm.", noAlarm),
+	ofJoin(invariantAddresses, "each outside member is a Pod in the namespace of the cluster, or an administrator allows its address.",
+		func(c Cluster, _ Member) string { return c.Join.Barred }),
+}
+
+// ownInvariants are common to the stop and the removal of an outside member.
+var ownInvariants = []Invariant{
+	{"MemberListKnown", "etcd's member list was read linearizably in this pass.", memberListKnown},
+	{"StageAllows", "The stage is Own.", stageIsOneOf(JoinOwn)},
+	{"OursHaveTheData", "Both sides were found to have the same data, and a majority of the operator's members serves.", oursHaveTheData},
+}
+
+// stopInvariants have to hold before people may stop an outside member.
+var stopInvariants = append(slices.Clone(ownInvariants), []Invariant{
+	{"OursAreWhole", "All wanted members are healthy and recorded voters, and the client Service exists.", oursAreWhole},
+	{"OursLead", "One of them leads, so that the stop causes no election.", oursLead},
+	{"OneAtATime", "All other members of etcd are healthy.", othersAreHealthy},
+	{"NoAlarm", "etcd has raised no alarm.", noAlarm},
+}...)
+
+// retirementInvariants have to hold before an outside member is removed.
+var retirementInvariants = append(slices.Clone(ownInvariants), []Invariant{
+	{"QuorumToAgree", "A majority of the voters is healthy, so that etcd can agree to the change.", quorumToAgree},
+	{"HasStopped", "Neither the operator nor the leader hears from it. The start script of a member that is removed while it runs may " +
+		"erase its data, and add it again.", hasStopped},
+}...)
+
+// MayStop decides whether people may stop the outside member m now.
+func MayStop(c Cluster, m Member) Refusal { return checkInvariants(stopInvariants, c, m) }
+
+func mayRetire(c Cluster, m Member) Refusal { return checkInvariants(retirementInvariants, c, m) }
+
+func checkFit(c Cluster) Refusal { return checkInvariants(fitInvariants, c, Member{}) }
+
+// quotaFits compares with the lowest quota outside, which stops writes first. etcd 3.5 reports none.
+func quotaFits(c Cluster, _ Member) string {
+	var theirs int64
+	for _, m := range c.Join.Outside {
+		if m.Quota > 0 && (theirs == 0 || m.Quota < theirs) {
+			theirs = m.Quota
 		}
-		return waitForInvariant(reason, message, refusal, etcdDelay)
 	}
-	return askEtcd(Promote{m.Ref()}, "PromotingLearner", fmt.Sprintf("promoting %s, which has caught up", m.Name))
+	if c.Join.Quota >= theirs && FitsQuota(c.DBSize, c.Join.Quota) {
+		return ""
+	}
+	const gib = 1 << 30 // so that the message does not change with each write
+	least := (leastQuotaFor(c.DBSize) + gib - 1) / gib * gib
+	return fmt.Sprintf("a member with a quota of %d MiB could stop all writes: set options.quotaBackendBytes to %d, and storage.size to "+
+		"twice as much", c.Join.Quota>>20, max(theirs, least))
 }
 
-// updateMemberList gives a learner that has not started the current member list. With the old one, etcd would not let it join.
-func updateMemberList(c Cluster) (Decision, bool) {
-	m, ok := c.firstMember(func(m Member) bool { return isLearner(m) && isStaying(m) && m.Admitted && m.ListOutdated })
-	if !ok {
-		return noDecision()
+func sameMinor(c Cluster, _ Member) string {
+	ours, _ := ParseVersion(c.Join.Version)
+	for _, version := range c.Join.Versions {
+		if theirs, _ := ParseVersion(version); theirs.withoutPatch() != ours.withoutPatch() {
+			return fmt.Sprintf("an outside member runs etcd %s, and spec.version is %s: use the same minor version, and upgrade after the join",
+				version, c.Join.Version)
+		}
 	}
-	return takeStep(AdmitMember{m.Ref()}, "AdmittingMember",
-		fmt.Sprintf("%s has not started yet: giving it the current member list", m.Name))
+	return ""
 }
 
-// awaitStart waits for a learner to start. If its process runs without answering, the operator writes one more log entry (Nudge). A learner
-// that has received more than 5000 entries in a snapshot counts them as applied, and serves, only after it sees another entry (etcd:
-// maxGapBetweenApplyAndCommitIndex).
-func awaitStart(c Cluster, m Member) (Decision, bool) {
-	message := fmt.Sprintf("waiting until the learner %s has started%s%s", m.Name, memberProblems([]Member{m}), c.quotaAdvice(m))
-	if m.SilentFor < pass.RepairDelay {
-		return waitFor("LearnerStarting", message, etcdDelay)
+func samePeerScheme(c Cluster, _ Member) string {
+	other, advice := "https://", "set tls.peer with their CA or, if they use --peer-auto-tls, create the EtcdCluster with join.peerAutoTLS"
+	if c.Join.SecurePeers {
+		other, advice = "http://", "create the EtcdCluster without tls.peer and join.peerAutoTLS, and turn TLS on after the join"
 	}
-	d, ok := askEtcd(Nudge{m.Ref()}, "LearnerStarting", message)
-	d.Recheck = pass.RetryDelay
-	return d, ok
+	if m, ok := c.outside().firstMember(func(m Member) bool { return strings.Contains(m.ListedPeerURL, other) }); ok {
+		return fmt.Sprintf("%s has the peer URL %s: %s", m.Name, m.ListedPeerURL, advice)
+	}
+	return ""
 }
 
-// addMembers creates an EtcdMember if the cluster has fewer members than wanted, not counting those that leave or are being replaced.
-func addMembers(c Cluster) (Decision, bool) {
-	pending := c.count(isReplacementPending)
-	have := c.count(isStaying) - pending
-	refusal := MayAdd(c, Member{})
-	if have >= c.Want || pending > 0 && !refusal.Allowed() || pending == 0 && isOnlyVoterRestarting(c) {
-		return noDecision()
+func noAlarm(c Cluster, _ Member) string {
+	if len(c.Alarms) == 0 {
+		return ""
 	}
-	if !refusal.Allowed() {
-		return waitForInvariant("GrowRefused",
-			fmt.Sprintf("the cluster has %d of %d members, but cannot add one yet: %s", have, c.Want, refusal), refusal, pass.RetryDelay)
-	}
-	if m, ok := c.firstMember(isReplacementPending); ok {
-		return takeStep(c.newMember(), "ReplacingMember", fmt.Sprintf("creating a member to replace %s", m.Name))
-	}
-	return takeStep(c.newMember(), "Growing", fmt.Sprintf("the cluster has %d of %d members: creating one", have, c.Want))
+	return "etcd has raised an alarm: remove its cause, and run etcdctl alarm disarm"
 }
 
-// isOnlyVoterRestarting reports whether the only voter is about to restart. No member is added until then: a learner could not reach the
-// voter under a new peer URL, and the voter must not stop while a learner joins.
-func isOnlyVoterRestarting(c Cluster) bool {
-	return c.Voters() == 1 && c.count(func(m Member) bool { return isPeerURLChanging(m) || isRestarting(m) && m.Healthy() }) > 0
+func stageIsOneOf(allowed ...JoinStage) func(Cluster, Member) string {
+	return func(c Cluster, _ Member) string {
+		if slices.Contains(allowed, c.Join.Stage) {
+			return ""
+		}
+		return fmt.Sprintf("spec.join.stage is %s", c.Join.Stage)
+	}
 }
 
-// IsCaughtUp reports whether a learner that has applied the log up to an index is close enough to the leader's last index to be promoted.
-// It is stricter than etcd, which requires 90 % of the leader's index (isLearnerReady).
-func IsCaughtUp(applied, leader uint64) bool {
-	return applied+maxLag >= leader && applied*10 >= leader*9
+// oursHaveTheData does not ask for all wanted members: an older etcd adds no replacement while a stopped member is listed.
+func oursHaveTheData(c Cluster, _ Member) string {
+	switch n := c.count(isProvenVoter); {
+	case !c.Join.Compared:
+		return "the data of both sides has not been compared"
+	case n < quorum.Size(c.Want):
+		return fmt.Sprintf("%d of the operator's %d members serve", n, c.Want)
+	}
+	return ""
+}
+
+func oursAreWhole(c Cluster, _ Member) string {
+	switch n := c.count(isProvenVoter); {
+	case n != c.Want || c.countPresent() != c.Want:
+		return fmt.Sprintf("%d of the operator's %d members serve, and %d are wanted", n, c.countPresent(), c.Want)
+	case c.Lacks(ClientService) || len(c.NameConflicts) > 0:
+		return "a Service of the cluster is missing"
+	}
+	return ""
+}
+
+func oursLead(c Cluster, _ Member) string {
+	if c.count(isLeader) == 0 {
+		return "none of the operator's members leads"
+	}
+	return ""
+}
+
+func othersAreHealthy(c Cluster, m Member) string {
+	if len(c.UnknownMembers) > 0 {
+		return "etcd lists an unknown member"
+	}
+	return c.outside().blame("is not healthy", func(o Member) bool { return o.ID != m.ID && isVoter(o) && !o.Healthy() })
+}
+
+func hasStopped(_ Cluster, m Member) string {
+	if m.Down {
+		return ""
+	}
+	return "it may still run"
+}
+
+func outsideCanServe(c Cluster, m Member) string {
+	n, healthy := c.countOutside(isVoter), c.countOutside(isHealthyVoter)
+	if c.Join.Stage != JoinLeave || !isHealthyVoter(m) || healthy >= quorum.Size(n) {
+		return ""
+	}
+	return fmt.Sprintf("%d of %d outside voters are healthy; alone they need %d", healthy, n, quorum.Size(n))
+}
+
+func smallDatabase(c Cluster, _ Member) string {
+	if IsReadQuickly(c.DBSize) {
+		return ""
+	}
+	return fmt.Sprintf("the database has more than %d MiB, so a comparison would keep clients waiting", quicklyRead>>20)
+}
+
+// SidesAgree reports whether the data of both sides counts as compared. A large database is exempt.
+func SidesAgree(c Cluster) bool {
+	if !c.Listed {
+		return c.Join.Compared
+	}
+	return c.Join.Compared && c.count(isVoter) > 0 || oursAreWhole(c, Member{}) == "" && (c.DataAgrees || smallDatabase(c, Member{}) != "")
+}
+
+// HasReachedStage reports whether all work of the stage is done. The stage Own ends with the step FinishJoin instead.
+func HasReachedStage(c Cluster) bool {
+	switch c.Join.Stage {
+	case JoinLearn:
+		return c.Listed && checkFit(c).Allowed() && c.count(isFollowing) > 0
+	case JoinVote:
+		return c.Listed && c.Join.Compared && oursAreWhole(c, Member{}) == "" && othersAreHealthy(c, Member{}) == ""
+	case JoinLeave:
+		return c.countPresent()+len(c.Orphans)+len(c.UnknownMembers) == 0
+	default:
+		return false
+	}
+}
+
+// isFollowing reports whether m keeps up with the leader. A person may have promoted it.
+func isFollowing(m Member) bool {
+	return isStaying(m) && m.Recorded && m.Healthy() && (m.CaughtUp || isVoter(m)) && !needsRestart(m) && !isRestarting(m)
 }

@@ -1,25 +1,178 @@
 package plan
 
-import "testing"
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
 
-// A learner has caught up if it is at most 1000 entries, and at most a tenth of the log, behind the leader.
-func TestLearnerIsCaughtUpWithNearlyWholeLog(t *testing.T) {
-	for name, tc := range map[string]struct {
-		learner, leader uint64 // the index that the learner has applied, and the last index of the leader
-		want            bool
-	}{
-		"equal":                       {5000, 5000, true},
-		"999 entries of 20000 behind": {19001, 20000, true},
-		"1001 entries behind":         {18999, 20000, false},
-		"less than a tenth behind in a short log": {91, 100, true},
-		"more than a tenth behind in a short log": {89, 100, false},
-		"nothing applied yet":                     {0, 12, false},
-	} {
-		t.Run(name, func(t *testing.T) {
-			got := IsCaughtUp(tc.learner, tc.leader)
-			if got != tc.want {
-				t.Errorf("got %v", got)
+	"github.com/cockroachdb/datadriven"
+)
+
+// outsidePrefix begins the names of outside members in scenarios.
+const outsidePrefix = "outside-"
+
+func newJoin(stage JoinStage) *Join {
+	return &Join{Stage: stage, Version: "3.6.16", Versions: []string{"3.6.4"}, Quota: 2 << 30}
+}
+
+func (c *Cluster) addOutside(m Member) {
+	m.ListedPeerURL = "http://" + m.Name + ":2380"
+	c.Join.Outside = append(c.Join.Outside, m)
+}
+
+// parseJoin parses the argument join=STAGE, and those that may follow it.
+func (c *Cluster) parseJoin(a datadriven.CmdArg) bool {
+	switch a.Key {
+	case "join":
+		c.Join = newJoin(JoinStage(a.Vals[0]))
+		c.Want = c.Join.Stage.Want(c.Want)
+	case "before-entry":
+		c.ClusterID = 0
+	case "join-given-up":
+		c.JoinGivenUp = true
+	case "cut-off":
+		c.Join.CutOff = true
+	case "sides-agree":
+		c.Join.Compared = true
+	case "outside-diverged":
+		c.Join.Diverged = "member 1 differs"
+	case "outside-version":
+		c.Join.Versions = a.Vals
+	case "new-quota":
+		c.Join.Quota, _ = strconv.ParseInt(a.Vals[0], 10, 64)
+	case "secure-peers":
+		c.Join.SecurePeers = true
+	case "peer-barred":
+		c.Join.Barred = "the peer URL http://outside-0:2380 is not allowed"
+	default:
+		return false
+	}
+	return true
+}
+
+func describeJoin(c Cluster) string {
+	if c.Join == nil {
+		return ""
+	}
+	stoppable := c.outside().membersThat(func(m Member) bool { return MayStop(c, m).Allowed() })
+	return fmt.Sprintf("reached: %t, may stop: [%s]\n", HasReachedStage(c), memberNames(stoppable))
+}
+
+func TestAJoinAwaitsTheComparisonOnlyOfASmallDatabase(t *testing.T) {
+	for size, awaits := range map[int64]bool{64 << 20: true, 1 << 30: false} {
+		c := Cluster{ClusterID: 1, Listed: true, Want: 3, DBSize: size, Join: newJoin(JoinVote)}
+		for _, c.Members = range groupsOf(1, "well") {
+			if len(c.Members) == c.Want {
+				break
 			}
-		})
+		}
+		if SidesAgree(c) == awaits || MayInterrupt(c, Member{}, Comparison).Allowed() != awaits {
+			t.Errorf("with %d bytes, the join awaits a comparison: want %t; %s", size, awaits, oursAreWhole(c, Member{}))
+		}
+	}
+}
+
+// groupsOf returns all groups of up to three members in the given states, in which order does not matter.
+func groupsOf(firstID uint64, states ...string) [][]Member {
+	var groups [][]Member
+	var extend func(group []Member, from int)
+	extend = func(group []Member, from int) {
+		groups = append(groups, group)
+		for i := from; i < len(states) && len(group) < 3; i++ {
+			id := firstID + uint64(len(group))
+			m := Member{Name: fmt.Sprintf("%d (%s)", id, states[i]), ID: id}
+			for _, word := range strings.Fields(states[i]) {
+				words[word](&m)
+			}
+			extend(append(slices.Clone(group), m), i)
+		}
+	}
+	extend(nil, 0)
+	return groups
+}
+
+// TestNoStepOfAJoinIsUnsafe covers outside members that serve, hang, have stopped or only added themselves, or have removed themselves
+// or the operator's members.
+func TestNoStepOfAJoinIsUnsafe(t *testing.T) {
+	own := groupsOf(1, "well", "well leader", "well leaving", "well leader leaving", "well needs-restart defrag-requested",
+		"voter down needs-restart", "voter lost replacement-recorded", "up-to-date", "unlisted", "voter unlisted")
+	seen := map[string]bool{}
+	for _, outside := range groupsOf(11, "well", "well leader", "voter", "voter down", "learner down") {
+		for _, members := range own {
+			if (Cluster{Members: slices.Concat(outside, members)}).count(isLeader) > 1 {
+				continue
+			}
+			for i := range 16 {
+				c := Cluster{ClusterID: 1, Listed: true, Members: members, Join: newJoin([]JoinStage{JoinLearn, JoinVote, JoinOwn, JoinLeave}[i%4])}
+				c.Want, c.Spare.Wanted, c.Join.Outside, c.Join.Compared, c.DBSize = c.Join.Stage.Want(0), true, outside, i&4 > 0, int64(i&8)<<30
+				d := Next(c)
+				if seen[StepName(d.Step)] = true; !isSafeInJoin(c, d.Step) || d.Rule == "steady" {
+					t.Fatalf("%s in case %d with [%s] beside [%s]: %s", describe(d.Step), i, memberNames(members), memberNames(outside), d.Message)
+				}
+				checkStops(t, c)
+			}
+		}
+	}
+	for _, step := range []string{"AddLearner", "Promote", "MoveLeader", "Remove", "FinishJoin", "Update"} {
+		if !seen[step] {
+			t.Errorf("no cluster leads to the step %s", step)
+		}
+	}
+}
+
+// servesWithout reports whether a majority of the voters is healthy if one stops, and another one is removed.
+func servesWithout(members []Member, stopped, removed uint64) bool {
+	balance := 0
+	for _, m := range members {
+		switch {
+		case m.Role != Voter || m.ID == removed:
+		case m.Healthy() && m.ID != stopped:
+			balance++
+		default:
+			balance--
+		}
+	}
+	return balance > 0
+}
+
+func isSafeInJoin(c Cluster, step Step) bool {
+	all, stage, fits := slices.Concat(c.Members, c.Join.Outside), c.Join.Stage, c.DBSize == 0
+	switch s := step.(type) {
+	case Nothing, MarkLeaving:
+		return true
+	case CreateMember, AddLearner:
+		return fits && stage != JoinLeave && !slices.ContainsFunc(all, isLearner)
+	case Promote:
+		return fits && (stage == JoinVote || stage == JoinOwn) && servesWithout(all, 0, 0)
+	case UpdateMember:
+		m, _ := c.findMember(s.Name)
+		return fits && !isHealthyVoter(m)
+	case MoveLeader:
+		return slices.ContainsFunc(all, func(m Member) bool { return m.ID == s.To.ID && isHealthyVoter(m) })
+	case FinishJoin:
+		return stage == JoinOwn && len(c.Join.Outside) == 0
+	case Remove:
+		return servesWithout(all, 0, 0) && servesWithout(all, 0, s.Member.ID) && isSafeRemoval(c, s.Member.Name)
+	}
+	return false
+}
+
+func isSafeRemoval(c Cluster, name string) bool {
+	if m, isOutside := c.outside().findMember(name); isOutside {
+		return m.Down && c.Join.Stage == JoinOwn && c.Join.Compared && c.count(isHealthyVoter) >= 2
+	}
+	m, _ := c.findMember(name)
+	return !m.Leader() && (c.Join.Stage != JoinLeave || servesWithout(c.Join.Outside, 0, 0))
+}
+
+func checkStops(t *testing.T, c Cluster) {
+	t.Helper()
+	for _, m := range c.Join.Outside {
+		if MayStop(c, m).Allowed() &&
+			(m.Leader() || !c.Join.Compared || c.count(isHealthyVoter) < 3 || !servesWithout(slices.Concat(c.Members, c.Join.Outside), m.ID, 0)) {
+			t.Fatalf("%s may stop, with [%s] beside [%s]", m.Name, memberNames(c.Members), memberNames(c.Join.Outside))
+		}
 	}
 }

@@ -58,7 +58,7 @@ var bugs = []bug{
 	{
 		name:   "confirm-unseen",
 		breaks: "A removal is confirmed although etcd's member list was not read. The Pod and the volume of a voter are deleted.",
-		edits: []edit{{planner + "leave.go",
+		edits: []edit{{planner + "member_remove.go",
 			`!m.RemovalConfirmed() && c.Listed && m.Role == Unlisted }`, `!m.RemovalConfirmed() && m.Role == Unlisted }`}},
 		suite: unsafeSteps, caughtBy: "internal/plan: no step is unsafe in any cluster",
 		message: `(?m)^\s*--- FAIL: .*`,
@@ -66,7 +66,7 @@ var bugs = []bug{
 	{
 		name:   "leader-last-word",
 		breaks: "A leader is removed without handing over leadership first. Writes have to wait for an election.",
-		edits: []edit{{planner + "leave.go",
+		edits: []edit{{planner + "member_remove.go",
 			`if to, ok := NextLeader(c, m); ok && m.Leader() {`, `if to, ok := NextLeader(c, m); ok && m.Leader() && false {`}},
 		suite: scripted, caughtBy: "internal/plan: scenarios",
 		message: `(?m)^\s*--- FAIL: .*`,
@@ -75,7 +75,7 @@ var bugs = []bug{
 		name:   "add-first-at-three",
 		breaks: "If one of three voters is lost, the new member is added first. etcd refuses this every time.",
 		edits: []edit{
-			{planner + "replace.go", `addFirstFrom = 5`, `addFirstFrom = 3`},
+			{planner + "member_replace.go", `addFirstFrom = 5`, `addFirstFrom = 3`},
 			{planner + "admissibility.go", `if n == 1 || healthy >= need {`, `if n >= 1 || healthy >= need {`},
 		},
 		suite: converging, caughtBy: "internal/plan: every cluster comes to rest",
@@ -94,7 +94,7 @@ var bugs = []bug{
 	{
 		name:   "unbudgeted",
 		breaks: "Replacements are started without being recorded, so their limit per hour is never reached.",
-		edits: []edit{{planner + "replace.go", `return takeStep(RecordReplacement{m.Name, reason}, "ReplacingMember",`,
+		edits: []edit{{planner + "member_replace.go", `return takeStep(RecordReplacement{m.Name, reason}, "ReplacingMember",`,
 			`return takeStep(MarkLeaving{m.Name, reason, m.RecordedVoter}, "ReplacingMember",`}},
 		suite: scripted, caughtBy: "internal/plan: scenarios",
 		message: `(?m)^\s*--- FAIL: .*`,
@@ -123,7 +123,7 @@ var bugs = []bug{
 	{
 		name:   "two-at-once",
 		breaks: "A second voter is replaced before the replacement of the first one has joined.",
-		edits: []edit{{planner + "replace.go",
+		edits: []edit{{planner + "member_replace.go",
 			"isLost(m) && (m.Role != Voter || !joining)", "isLost(m) && (m.Role != Voter || !joining || true)"}},
 		suite: scripted, caughtBy: "internal/plan: scenarios",
 		message: `(?m)^\s*--- FAIL: .*`,
@@ -174,7 +174,7 @@ var bugs = []bug{
 		name:   "memory-awaits-changes",
 		breaks: "A member that ran out of memory gets no more while another change is open.",
 		edits: []edit{
-			{planner + "autoscale.go", "if c.count(c.mayLackMemory) > 0 {",
+			{planner + "resize_autoscaling.go", "if c.count(c.mayLackMemory) > 0 {",
 				"if c.count(c.mayLackMemory) > 0 && c.count(func(m Member) bool { return !m.HasRequested }) == 0 {"},
 		},
 		suite: trials("46"), caughtBy: "test/simulation: a property of random histories",
@@ -204,9 +204,9 @@ var bugs = []bug{
 		name:   "repair-with-untried-settings",
 		breaks: "A replacement gets a mistyped StorageClass, and is waited for.",
 		edits: []edit{
-			{planner + "proven.go", "return !IsTargetProven(c) && c.count(isStaying)",
+			{planner + "rollout_proven.go", "return !IsTargetProven(c) && c.count(isStaying)",
 				"return false && c.count(isStaying)"},
-			{planner + "proven.go", "if reason == \"\" || !mayStart",
+			{planner + "rollout_proven.go", "if reason == \"\" || !mayStart",
 				"if true || !mayStart"},
 		},
 		suite: trials("17"), caughtBy: "test/simulation: a property of random histories",

@@ -33,7 +33,7 @@ type History struct {
 	Dropped bool          // the operator has dropped the history up to Planned
 	Since   time.Duration // time since the compaction was planned or, once it is done, since it was done
 
-	// These concern compactions before the database is full: see compact_early.go.
+	// These concern compactions before the database is full: see space_compact_early.go.
 	UsedAtMark   int64 // bytes in use when the compaction was planned
 	HasRetention bool  // the spec says how much history stays
 	LargestQuota int64 // the quota on volumes of spec.storage.maxSize

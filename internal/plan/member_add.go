@@ -1,0 +1,108 @@
+package plan
+
+import (
+	"fmt"
+
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
+)
+
+// bringUpJoining takes the next step for a new member. It is added to etcd as a learner, gets the permission to start on an empty volume,
+// gets the member list, starts, and is promoted once it has caught up. etcd accepts only one learner, so an existing learner comes first.
+func bringUpJoining(c Cluster) (Decision, bool) {
+	if m, ok := c.firstMember(func(m Member) bool { return isJoiner(m) && m.Role == Learner }); ok {
+		return bringUpMember(c, m)
+	}
+	m, ok := c.firstMember(isJoiner)
+	if !ok {
+		return noDecision()
+	}
+	if refusal := MayAdd(c, m); !refusal.Allowed() {
+		return waitForInvariant("JoinRefused", fmt.Sprintf("cannot add %s yet: %s", m.Name, refusal), refusal, pass.RetryDelay)
+	}
+	return askEtcd(AddLearner{m.Name}, "AddingLearner", fmt.Sprintf("adding %s to etcd as a learner", m.Name))
+}
+
+// bringUpMember takes the next step for the learner m, from the permission to start up to its promotion.
+func bringUpMember(c Cluster, m Member) (Decision, bool) {
+	if !m.StartGranted && !m.Recorded {
+		return takeStep(GrantEmptyStart{m.Ref()}, "AdmittingMember",
+			fmt.Sprintf("etcd lists %s as a learner with ID %x: permitting it to start on an empty volume, once", m.Name, m.ID))
+	}
+	if !m.Admitted {
+		return takeStep(AdmitMember{m.Ref()}, "AdmittingMember",
+			fmt.Sprintf("etcd lists %s as a learner with ID %x: letting it start", m.Name, m.ID))
+	}
+	if d, ok := updateMemberList(c); ok {
+		return d, ok
+	}
+	if !m.Answered() {
+		return awaitStart(c, m)
+	}
+	if refusal := MayPromote(c, m); !refusal.Allowed() {
+		reason := "LearnerCatchingUp"
+		if m.CaughtUp {
+			reason = "PromotionRefused"
+		}
+		message := fmt.Sprintf("cannot promote %s yet: %s", m.Name, refusal)
+		down := c.membersThat(func(o Member) bool { return isVoter(o) && !isHealthyVoter(o) })
+		if refusal.Invariant == "QuorumWithoutLearner" && len(down) > 0 { // this may last, and hides the later rules that would name the voter
+			return waitForInvariant(reason, fmt.Sprintf("%s; repair %s, or have it replaced with the annotation "+
+				"etcd-operator.cozystack.io/replace%s", message, memberNames(down), memberProblems(down)), refusal, pass.RetryDelay)
+		}
+		return waitForInvariant(reason, message, refusal, etcdDelay)
+	}
+	return askEtcd(Promote{m.Ref()}, "PromotingLearner", fmt.Sprintf("promoting %s, which has caught up", m.Name))
+}
+
+// updateMemberList gives a learner that has not started the current member list. With the old one, etcd would not let it join.
+func updateMemberList(c Cluster) (Decision, bool) {
+	m, ok := c.firstMember(func(m Member) bool { return isLearner(m) && isStaying(m) && m.Admitted && m.ListOutdated })
+	if !ok {
+		return noDecision()
+	}
+	return takeStep(AdmitMember{m.Ref()}, "AdmittingMember",
+		fmt.Sprintf("%s has not started yet: giving it the current member list", m.Name))
+}
+
+// awaitStart waits for a learner to start. If its process runs without answering, the operator writes one more log entry (Nudge). A learner
+// that has received more than 5000 entries in a snapshot counts them as applied, and serves, only after it sees another entry (etcd:
+// maxGapBetweenApplyAndCommitIndex).
+func awaitStart(c Cluster, m Member) (Decision, bool) {
+	message := fmt.Sprintf("waiting until the learner %s has started%s%s", m.Name, memberProblems([]Member{m}), c.quotaAdvice(m))
+	if m.SilentFor < pass.RepairDelay {
+		return waitFor("LearnerStarting", message, etcdDelay)
+	}
+	d, ok := askEtcd(Nudge{m.Ref()}, "LearnerStarting", message)
+	d.Recheck = pass.RetryDelay
+	return d, ok
+}
+
+// addMembers creates an EtcdMember if the cluster has fewer members than wanted, not counting those that leave or are being replaced.
+func addMembers(c Cluster) (Decision, bool) {
+	pending := c.count(isReplacementPending)
+	have := c.count(isStaying) - pending
+	refusal := MayAdd(c, Member{})
+	if have >= c.Want || pending > 0 && !refusal.Allowed() || pending == 0 && isOnlyVoterRestarting(c) {
+		return noDecision()
+	}
+	if !refusal.Allowed() {
+		return waitForInvariant("GrowRefused",
+			fmt.Sprintf("the cluster has %d of %d members, but cannot add one yet: %s", have, c.Want, refusal), refusal, pass.RetryDelay)
+	}
+	if m, ok := c.firstMember(isReplacementPending); ok {
+		return takeStep(c.newMember(), "ReplacingMember", fmt.Sprintf("creating a member to replace %s", m.Name))
+	}
+	return takeStep(c.newMember(), "Growing", fmt.Sprintf("the cluster has %d of %d members: creating one", have, c.Want))
+}
+
+// isOnlyVoterRestarting reports whether the only voter is about to restart. No member is added until then: a learner could not reach the
+// voter under a new peer URL, and the voter must not stop while a learner joins.
+func isOnlyVoterRestarting(c Cluster) bool {
+	return c.Voters() == 1 && c.count(func(m Member) bool { return isPeerURLChanging(m) || isRestarting(m) && m.Healthy() }) > 0
+}
+
+// IsCaughtUp reports whether a learner that has applied the log up to an index is close enough to the leader's last index to be promoted.
+// It is stricter than etcd, which requires 90 % of the leader's index (isLearnerReady).
+func IsCaughtUp(applied, leader uint64) bool {
+	return applied+maxLag >= leader && applied*10 >= leader*9
+}
