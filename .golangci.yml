@@ -151,10 +151,10 @@ linters:
         # Decisions are pure functions of the observed state. With list-mode strict, a package may import only the listed packages.
         planner:
           list-mode: strict
-          files: ["**/internal/plan/*.go", "**/internal/plan/**/*.go", "**/internal/quorum/*.go", "!$test"]
+          files: ["**/internal/plan/*.go", "**/internal/plan/**/*.go", "**/internal/quorum/*.go", "**/internal/etcdversion/*.go", "!$test"]
           allow: [cmp, errors, fmt, iter, maps, math, slices, sort, strconv, strings, time,
             github.com/cozystack/etcd-operator/internal/quorum, github.com/cozystack/etcd-operator/internal/plan/pass,
-            github.com/cozystack/etcd-operator/internal/plan/fitness]
+            github.com/cozystack/etcd-operator/internal/plan/fitness, github.com/cozystack/etcd-operator/internal/etcdversion]
         pki:
           list-mode: strict
           files: ["**/internal/pki/*.go", "!$test"]

@@ -31,8 +31,8 @@ func TestDependencyRule(t *testing.T) {
 		also    []string // allowed in any case
 	}{
 		{claim: "quorum uses only the standard library", from: "internal/quorum", onlyStd: true, never: []string{"context", "net"}},
-		{claim: "plan uses only quorum and the standard library", from: "internal/plan", onlyStd: true,
-			also: []string{"internal/quorum"}, never: []string{"context", "net"}},
+		{claim: "plan uses only quorum, etcdversion and the standard library", from: "internal/plan", onlyStd: true,
+			also: []string{"internal/quorum", "internal/etcdversion"}, never: []string{"context", "net"}},
 		{claim: "pki uses only the standard library", from: "internal/pki", onlyStd: true},
 		{claim: "the launcher uses only the standard library", from: "internal/launcher", onlyStd: true, also: []string{"internal/permission"}},
 		{claim: "etcd-launcher uses only the launcher", from: "cmd/etcd-launcher", onlyStd: true,

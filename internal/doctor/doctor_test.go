@@ -12,6 +12,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
@@ -64,7 +65,7 @@ func healthy() *Subject {
 		pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "etcd", RestartCount: 1}}
 		object := &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Name: name}}
 		s.State.Members = append(s.State.Members, &observe.Member{Object: object, Pod: pod})
-		summary := v1alpha2.MemberSummary{Name: name, Role: v1alpha2.MemberRoleVoter, Version: plan.NewestVersion()}
+		summary := v1alpha2.MemberSummary{Name: name, Role: v1alpha2.MemberRoleVoter, Version: etcdversion.Newest()}
 		s.Cluster.Status.Members = append(s.Cluster.Status.Members, summary)
 		s.Measurements[name] = etcd.Measurements{Started: now.Add(-day), Clock: now}
 	}

@@ -14,6 +14,7 @@ import (
 	apiduration "k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
 	"github.com/cozystack/etcd-operator/internal/quorum"
@@ -250,11 +251,11 @@ func faultyVersion(s *Subject) string {
 // advisedPatch returns the version of a member that lacks important fixes, and the one that has them.
 func advisedPatch(s *Subject) (faulty, better string) {
 	for _, m := range s.Cluster.Status.Members {
-		v, ok := plan.ParseVersion(m.Version)
+		v, ok := etcdversion.Parse(m.Version)
 		if !ok {
 			continue
 		}
-		for _, minor := range plan.Minors {
+		for _, minor := range etcdversion.Minors {
 			if minor.Of.MinorString() == v.MinorString() && v.Patch < minor.AdvisedPatch {
 				return v.String(), fmt.Sprintf("%s.%d", v.MinorString(), minor.AdvisedPatch)
 			}

@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -73,17 +73,17 @@ func (s *Source) runningVersion() string {
 // checkWantedVersion returns why the new cluster cannot have the version in --version or, without that flag, the
 // running version. It returns an empty string if the version is acceptable.
 func checkWantedVersion(s *Source) string {
-	from, known := plan.ParseVersion(s.runningVersion())
-	to, wanted := plan.ParseVersion(s.Version)
+	from, known := etcdversion.Parse(s.runningVersion())
+	to, wanted := etcdversion.Parse(s.Version)
 	if known && wanted {
-		if refusal := plan.CheckVersionChange(from, to, false).Refusal; refusal != "" {
+		if refusal := etcdversion.CheckChange(from, to, false).Refusal; refusal != "" {
 			return refusal
 		}
 	}
 	if version := cmp.Or(s.Version, s.runningVersion()); versionWithoutProbes.MatchString(version) {
 		return fmt.Sprintf("the operator does not accept etcd %s, because this version does not answer readiness probes: add --version %s; "+
 			"the take-over still restarts no member, but the operator then restarts them one at a time with that version", version,
-			plan.Minors[0].Newest())
+			etcdversion.Minors[0].Newest())
 	}
 	return ""
 }

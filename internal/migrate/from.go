@@ -19,9 +19,9 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/remote"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/upload"
@@ -116,11 +116,11 @@ func (f *copying) findSource(ctx context.Context, endpoints []string) error {
 		}
 		failures = append(failures, fmt.Errorf("%s: %w", endpoint, err))
 	}
-	version, known := plan.ParseVersion(f.status.Version)
+	version, known := etcdversion.Parse(f.status.Version)
 	switch {
 	case f.source.Endpoint == "":
 		return explainFailure(errors.Join(failures...))
-	case !known || version.LessMinor(plan.Version{Major: 3, Minor: 2}):
+	case !known || version.LessMinor(etcdversion.Version{Major: 3, Minor: 2}):
 		return fmt.Errorf("%s runs etcd %q, but only the data of 3.2 and later can be copied", f.source.Endpoint, f.status.Version)
 	case f.status.Learner || f.status.Leader == 0:
 		return fmt.Errorf("%s has no leader or is a learner, so its data may be old: use another endpoint", f.source.Endpoint)

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/etcd-operator/internal/bytesize"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/upload"
@@ -55,8 +56,8 @@ func (f *copying) readSourcePod(ctx context.Context) *settings {
 }
 
 func (f *copying) compareSettings(oldQuota int64) {
-	wanted, known := plan.ParseVersion(f.cluster.Spec.Version)
-	if old, _ := plan.ParseVersion(f.status.Version); known && wanted.LessMinor(old) {
+	wanted, known := etcdversion.Parse(f.cluster.Spec.Version)
+	if old, _ := etcdversion.Parse(f.status.Version); known && wanted.LessMinor(old) {
 		f.refuse("etcd %s cannot read the data of %s: use a version of at least %s", wanted, old, old.MinorString())
 	}
 	switch {

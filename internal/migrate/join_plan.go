@@ -15,6 +15,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -344,10 +345,10 @@ func (j *joining) inheritOwnSpec(ctx context.Context) error {
 // checkSpec checks what has to be equal on both sides. --file may have changed it.
 func (j *joining) checkSpec() {
 	spec := &j.cluster.Spec
-	wanted, _ := plan.ParseVersion(spec.Version)
+	wanted, _ := etcdversion.Parse(spec.Version)
 	for _, status := range j.old.answers {
-		switch running, _ := plan.ParseVersion(status.Version); {
-		case running.LessMinor(plan.Minors[0].Of):
+		switch running, _ := etcdversion.Parse(status.Version); {
+		case running.LessMinor(etcdversion.Minors[0].Of):
 			j.refuse(`no member of the operator can join etcd %s: upgrade it to 3.5, or use "etcd-migrate from"`, status.Version)
 		case running.MinorString() != wanted.MinorString():
 			j.refuse("an old member runs etcd %s, and the new ones would run %s: use one minor version, and upgrade later", running, wanted)

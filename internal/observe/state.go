@@ -11,6 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/autoscaler"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
@@ -225,12 +226,12 @@ func (s *State) VoterClient() etcd.Client {
 // NewestClient returns a connection to the healthy voter with the newest version. The end of a downgrade is requested
 // there, because etcd 3.5 does not always answer that request before the downgrade is over.
 func (s *State) NewestClient() etcd.Client {
-	best, newest := s.VoterClient(), plan.Version{}
+	best, newest := s.VoterClient(), etcdversion.Version{}
 	for _, m := range s.Members {
 		if !m.Answer.Healthy || m.Answer.Status.Learner {
 			continue
 		}
-		if v, ok := plan.ParseVersion(m.Answer.Status.Version); ok && newest.LessMinor(v) {
+		if v, ok := etcdversion.Parse(m.Answer.Status.Version); ok && newest.LessMinor(v) {
 			best, newest = m.Answer.Client, v
 		}
 	}

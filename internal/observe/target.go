@@ -8,6 +8,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -143,10 +144,10 @@ func (s *State) newestTemplate() *v1alpha2.MemberTemplate {
 		if m.Object.Spec.Removal != nil {
 			continue
 		}
-		version, _ := plan.ParseVersion(m.Object.Spec.Version)
+		version, _ := etcdversion.Parse(m.Object.Spec.Version)
 		if newest == nil {
 			newest = m
-		} else if highest, _ := plan.ParseVersion(newest.Object.Spec.Version); highest.Less(version) {
+		} else if highest, _ := etcdversion.Parse(newest.Object.Spec.Version); highest.Less(version) {
 			newest = m
 		}
 	}
@@ -159,8 +160,8 @@ func (s *State) newestTemplate() *v1alpha2.MemberTemplate {
 
 // downgradesTo returns the minor version to which target downgrades m, or an empty string.
 func downgradesTo(target *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) string {
-	to, known := plan.ParseVersion(target.Spec.Version)
-	given, ok := plan.ParseVersion(m.Spec.Version)
+	to, known := etcdversion.Parse(target.Spec.Version)
+	given, ok := etcdversion.Parse(m.Spec.Version)
 	if !known || !ok || !to.LessMinor(given) {
 		return ""
 	}

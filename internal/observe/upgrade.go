@@ -14,6 +14,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -37,7 +38,7 @@ func (o *Observer) queryVersions(ctx context.Context, s *State, voter etcd.Clien
 		return
 	}
 	// etcd 3.5 shows that a downgrade is enabled only by refusing to validate another one.
-	lowest := plan.Minors[0].Of
+	lowest := etcdversion.Minors[0].Of
 	lowest.Minor--
 	switch err := voter.ValidateDowngrade(ctx, lowest.String()); {
 	case err == nil:
@@ -59,7 +60,7 @@ func (s *State) settledMinor() string {
 	}
 	for _, m := range s.Members {
 		st := m.Answer.Status
-		oldest := settled == plan.Minors[0].Of.MinorString()
+		oldest := settled == etcdversion.Minors[0].Of.MinorString()
 		if st == nil || minorOf(st.Version) != settled || minorOf(m.Object.Spec.Version) != settled || st.Downgrade != "" ||
 			!oldest && minorOf(st.StorageVersion) != settled {
 			return ""
@@ -70,7 +71,7 @@ func (s *State) settledMinor() string {
 
 // minorOf returns MAJOR.MINOR of a version, or an empty string if it is not valid.
 func minorOf(version string) string {
-	v, ok := plan.ParseVersion(version)
+	v, ok := etcdversion.Parse(version)
 	if !ok {
 		return ""
 	}
@@ -90,7 +91,7 @@ func (s *State) readDowngrade() bool {
 	canTell := false
 	for _, m := range s.Members {
 		st := m.Answer.Status
-		if st == nil || minorOf(st.Version) == plan.Minors[0].Of.MinorString() {
+		if st == nil || minorOf(st.Version) == etcdversion.Minors[0].Of.MinorString() {
 			continue
 		}
 		if canTell = true; st.Downgrade != "" {
@@ -144,7 +145,7 @@ func (s *State) setDefaultVersion() {
 	if newest := s.newestTemplate(); c.Spec.Version == "" && newest != nil {
 		c.Spec.Version = newest.Version
 	}
-	c.Spec.Version = cmp.Or(c.Spec.Version, plan.NewestVersion())
+	c.Spec.Version = cmp.Or(c.Spec.Version, etcdversion.Newest())
 }
 
 // needsNewerEtcd reports whether a member refuses its own data although it has the template that all members ran well

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -239,7 +240,7 @@ func TestUnsetVersionStaysUnchanged(t *testing.T) {
 		given          []string // the versions of the members
 		want           string
 	}{
-		"a new cluster gets the newest version":                   {want: plan.NewestVersion()},
+		"a new cluster gets the newest version":                   {want: etcdversion.Newest()},
 		"the version in the spec counts first":                    {spec: "3.6.16", recorded: "3.6.11", want: "3.6.16"},
 		"the recorded version stays":                              {recorded: "3.6.11", given: []string{"3.7.3"}, want: "3.6.11"},
 		"without a record, the newest version of a member counts": {given: []string{"3.6.11", "3.6.16", "3.6.12"}, want: "3.6.16"},

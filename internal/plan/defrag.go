@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 )
 
@@ -114,8 +115,9 @@ func defragObstacle(c Cluster, members []Member, named []string) pass.Standing {
 // database is defragmented anyway: it accepts no writes.
 func defragmentationRisk(c Cluster, m Member) string {
 	runs, known := c.Versions.runningOn(m.Name)
-	if !known || !runs.Less(Version{Major: 3, Minor: 5, Patch: 6}) {
+	if !known || !runs.Less(etcdversion.New(3, 5, 6)) {
 		return ""
 	}
-	return fmt.Sprintf("etcd %s can damage its data if it crashes while it is defragmented; update it to %s first", runs, Minors[0].Newest())
+	fixed := etcdversion.Minors[0].Newest()
+	return fmt.Sprintf("etcd %s can damage its data if it crashes while it is defragmented; update it to %s first", runs, fixed)
 }

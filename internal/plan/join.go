@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
@@ -149,9 +150,9 @@ func quotaFits(c Cluster, _ Member) string {
 }
 
 func sameMinor(c Cluster, _ Member) string {
-	ours, _ := ParseVersion(c.Join.Version)
+	ours, _ := etcdversion.Parse(c.Join.Version)
 	for _, version := range c.Join.Versions {
-		if theirs, _ := ParseVersion(version); theirs.withoutPatch() != ours.withoutPatch() {
+		if theirs, _ := etcdversion.Parse(version); theirs.WithoutPatch() != ours.WithoutPatch() {
 			return fmt.Sprintf("an outside member runs etcd %s, and spec.version is %s: use the same minor version, and upgrade after the join",
 				version, c.Join.Version)
 		}

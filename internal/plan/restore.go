@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 )
 
@@ -82,8 +83,8 @@ func (s Source) RecoveryObstacle(etcdVersion string, quota int64) string {
 // isNewerMinor reports whether the etcd that wrote some data has a newer minor version than the etcd that has to read it. The older etcd
 // cannot read such data.
 func isNewerMinor(writer, reader string) bool {
-	w, writerKnown := ParseVersion(writer)
-	r, readerKnown := ParseVersion(reader)
+	w, writerKnown := etcdversion.Parse(writer)
+	r, readerKnown := etcdversion.Parse(reader)
 	return writerKnown && readerKnown && r.LessMinor(w)
 }
 

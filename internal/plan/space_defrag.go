@@ -3,6 +3,8 @@ package plan
 import (
 	"fmt"
 	"slices"
+
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 )
 
 // Limits for the defragmentation that the operator begins by itself, when a full database has raised the alarm NOSPACE.
@@ -27,7 +29,7 @@ func hasFreeSpace(c Cluster, m Member) bool {
 // countFreeSpace causes such a write. Before 3.5.20, etcd skips that write (unsafeSaveMemberToBackend), so the number may be too high. For
 // such a member, the smallest number that any member reports applies.
 func usedSpace(c Cluster, m Member) int64 {
-	if runs, known := c.Versions.runningOn(m.Name); known && runs.Less(Version{3, 5, 20}) {
+	if runs, known := c.Versions.runningOn(m.Name); known && runs.Less(etcdversion.New(3, 5, 20)) {
 		return dataSize(c)
 	}
 	return m.DBInUse

@@ -3,6 +3,7 @@ package plan
 import (
 	"slices"
 
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
@@ -74,7 +75,7 @@ func hasLimitedRollout(c Cluster) bool {
 
 func isChangingMinor(c Cluster) bool {
 	r := ChooseRoute(c)
-	return r.Kind != SameMinor && r.Refusal == "" && !needsPeople(Preflight(c))
+	return r.Kind != etcdversion.SameMinor && r.Refusal == "" && !needsPeople(Preflight(c))
 }
 
 func hasRolloutBegun(c Cluster) bool {

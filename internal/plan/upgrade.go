@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 )
 
@@ -96,7 +97,7 @@ const (
 type Route struct {
 	Target    VersionTarget
 	NoWayBack bool // a rollback to the last common settings is impossible; the settings of the newest member replace them
-	Kind      VersionChange
+	Kind      etcdversion.Change
 	Refusal   string // why the version is impossible, with the next possible one; empty if it is possible
 	Pending   bool   // the version is possible, but the change has not begun
 	First     string // patch that members get before the next minor version; empty if they keep theirs until then
@@ -111,13 +112,13 @@ func ChooseRoute(c Cluster) Route {
 		return Route{}
 	}
 	r := v.chooseRoute(c, low, high)
-	base, recorded := ParseVersion(v.LastCommon)
+	base, recorded := etcdversion.Parse(v.LastCommon)
 	r.NoWayBack = !recorded || v.needsNewerEtcd() || !v.Failed && base.LessMinor(low)
 	return r
 }
 
-func (v Versions) chooseRoute(c Cluster, low, high Version) Route {
-	wanted, ok := ParseVersion(v.Wanted)
+func (v Versions) chooseRoute(c Cluster, low, high etcdversion.Version) Route {
+	wanted, ok := etcdversion.Parse(v.Wanted)
 	base, oldest := v.lastCommonVersion(low), v.OldestUsable()
 	switch {
 	case !ok:
@@ -127,11 +128,11 @@ func (v Versions) chooseRoute(c Cluster, low, high Version) Route {
 	case v.Failed && (!v.needsNewerEtcd() || !base.LessMinor(wanted)):
 		return Route{Target: TargetLastCommon}
 	case v.KnownCrash() != "":
-		return Route{Target: TargetSpecWithoutVersion, Kind: CheckVersionChange(low, wanted, false).Kind, Refusal: v.KnownCrash()}
-	case low.withoutPatch() != high.withoutPatch():
+		return Route{Target: TargetSpecWithoutVersion, Kind: etcdversion.CheckChange(low, wanted, false).Kind, Refusal: v.KnownCrash()}
+	case low.WithoutPatch() != high.WithoutPatch():
 		return v.routeWhileMixed(wanted, base, low, high, c.InMemory)
 	case wanted.LessMinor(high) && base.LessMinor(high): // the last upgrade has to be recorded before a downgrade begins
-		return Route{Target: TargetSpecWithoutVersion, Kind: DowngradeToMinor, Pending: true}
+		return Route{Target: TargetSpecWithoutVersion, Kind: etcdversion.Downgrade, Pending: true}
 	}
 	return v.routeToStart(c, wanted, low)
 }
@@ -139,21 +140,21 @@ func (v Versions) chooseRoute(c Cluster, low, high Version) Route {
 // KnownCrash explains why members could crash with the wanted version, or returns an empty string. It does not hold up a change that has
 // begun, and leaves changes that are impossible anyway to CheckVersionChange.
 func (v Versions) KnownCrash() string {
-	wanted, _ := ParseVersion(v.Wanted)
+	wanted, _ := etcdversion.Parse(v.Wanted)
 	low, high, known := v.givenRange()
-	if !known || !wanted.crashesOnLogOf(v.OldestCluster) || high.crashesOnLogOf(v.OldestCluster) || low.crashesOnLogOf(v.OldestCluster) ||
-		CheckVersionChange(low, wanted, false).Refusal != "" {
+	if !known || !wanted.CrashesOnLogOf(v.OldestCluster) || high.CrashesOnLogOf(v.OldestCluster) || low.CrashesOnLogOf(v.OldestCluster) ||
+		etcdversion.CheckChange(low, wanted, false).Refusal != "" {
 		return ""
 	}
-	i, _ := minorOf(wanted)
+	i, _ := etcdversion.FindMinor(wanted)
 	return fmt.Sprintf("etcd %s crashes on log entries of etcd %s, which this cluster has run: set version to %s",
-		wanted, v.OldestCluster, Minors[i].Newest())
+		wanted, v.OldestCluster, etcdversion.Minors[i].Newest())
 }
 
 // OldestSoFar returns the next value of OldestCluster.
 func (v Versions) OldestSoFar() string {
-	oldest, recorded := ParseVersion(v.OldestCluster)
-	if now, known := ParseVersion(v.Cluster); known && !now.LessMinor(Minors[0].Of) && (!recorded || now.LessMinor(oldest)) {
+	oldest, recorded := etcdversion.Parse(v.OldestCluster)
+	if now, known := etcdversion.Parse(v.Cluster); known && !now.LessMinor(etcdversion.Minors[0].Of) && (!recorded || now.LessMinor(oldest)) {
 		return now.MinorString() // etcd reports 3.0 until the members have agreed on a version
 	}
 	return v.OldestCluster
@@ -161,29 +162,30 @@ func (v Versions) OldestSoFar() string {
 
 // routeForNewerData returns the route if the data is newer than the version of every member, so that none can start. Only the minor
 // version of the data works, so members get it without any checks.
-func routeForNewerData(wanted, oldest Version) Route {
-	if wanted.withoutPatch() == oldest {
-		return Route{Kind: Upgrade}
+func routeForNewerData(wanted, oldest etcdversion.Version) Route {
+	if wanted.WithoutPatch() == oldest {
+		return Route{Kind: etcdversion.Upgrade}
 	}
 	next := oldest.MinorString()
-	if i, known := minorOf(oldest); known {
-		next = Minors[i].Newest().String()
+	if i, known := etcdversion.FindMinor(oldest); known {
+		next = etcdversion.Minors[i].Newest().String()
 	}
-	return Route{Target: TargetSpecWithoutVersion, Kind: Upgrade, Refusal: fmt.Sprintf("the data of the members has the format of etcd %s, "+
-		"which older versions cannot read: set version to %s first", oldest.MinorString(), next)}
+	refusal := fmt.Sprintf("the data of the members has the format of etcd %s, which older versions cannot read: set version to %s first",
+		oldest.MinorString(), next)
+	return Route{Target: TargetSpecWithoutVersion, Kind: etcdversion.Upgrade, Refusal: refusal}
 }
 
 // routeToStart returns the route while no member has another minor version yet.
-func (v Versions) routeToStart(c Cluster, wanted, low Version) Route {
-	way := CheckVersionChange(low, wanted, c.InMemory)
+func (v Versions) routeToStart(c Cluster, wanted, low etcdversion.Version) Route {
+	way := etcdversion.CheckChange(low, wanted, c.InMemory)
 	switch first := v.patchBefore(wanted); {
 	case way.Refusal != "":
 		return Route{Target: TargetSpecWithoutVersion, Kind: way.Kind, Refusal: way.Refusal}
 	case first != "":
 		return Route{Target: TargetSpecWithoutVersion, Kind: way.Kind, Pending: true, First: first}
-	case way.Kind == SameMinor,
-		way.Kind == Upgrade && v.Downgrade.Target == "" && allOK(Preflight(c)),
-		way.Kind == DowngradeToMinor && v.Downgrade == (Downgrade{wanted.MinorString(), Lowering}):
+	case way.Kind == etcdversion.SameMinor,
+		way.Kind == etcdversion.Upgrade && v.Downgrade.Target == "" && allOK(Preflight(c)),
+		way.Kind == etcdversion.Downgrade && v.Downgrade == (Downgrade{wanted.MinorString(), Lowering}):
 		return Route{Kind: way.Kind}
 	case v.Downgrade.Target == "" && (needsPeople(Preflight(c)) || takesLong(c)):
 		return Route{Target: TargetSpecWithoutVersion, Kind: way.Kind, Pending: true}
@@ -193,69 +195,69 @@ func (v Versions) routeToStart(c Cluster, wanted, low Version) Route {
 
 // patchBefore returns the patch that members need before they can be upgraded to the wanted minor version, or an empty string. It keeps
 // returning that patch until the status records it, because members would otherwise go back to the recorded, older patch.
-func (v Versions) patchBefore(wanted Version) string {
+func (v Versions) patchBefore(wanted etcdversion.Version) string {
 	low, high, known := v.givenRange()
-	if !known || low.withoutPatch() != high.withoutPatch() {
+	if !known || low.WithoutPatch() != high.WithoutPatch() {
 		return ""
 	}
 	from := low
-	if base := v.lastCommonVersion(low); base.Less(low) && base.withoutPatch() == low.withoutPatch() {
+	if base := v.lastCommonVersion(low); base.Less(low) && base.WithoutPatch() == low.WithoutPatch() {
 		from = base
 	}
-	first := CheckVersionChange(from, wanted, false).First
-	if first != "" && CheckVersionChange(high, wanted, false).First == "" {
+	first := etcdversion.CheckChange(from, wanted, false).First
+	if first != "" && etcdversion.CheckChange(high, wanted, false).First == "" {
 		return high.String() // a member has a patch that is new enough
 	}
 	return first
 }
 
 // lastCommonVersion returns the recorded version that all members had last. Without a record, it returns the lowest version of a member.
-func (v Versions) lastCommonVersion(low Version) Version {
-	if base, recorded := ParseVersion(v.LastCommon); recorded {
+func (v Versions) lastCommonVersion(low etcdversion.Version) etcdversion.Version {
+	if base, recorded := etcdversion.Parse(v.LastCommon); recorded {
 		return base
 	}
 	return low
 }
 
 // OldestUsable returns the oldest minor version of etcd that can start with the data of the members. It is zero if unknown.
-func (v Versions) OldestUsable() Version {
-	cluster, _ := ParseVersion(v.Cluster)
-	base, _ := ParseVersion(v.LastCommon)
-	if i, known := minorOf(base); known && i+1 < len(Minors) && v.NeedsNewerEtcd && !base.LessMinor(cluster) {
-		return Minors[i+1].Of
+func (v Versions) OldestUsable() etcdversion.Version {
+	cluster, _ := etcdversion.Parse(v.Cluster)
+	base, _ := etcdversion.Parse(v.LastCommon)
+	if i, known := etcdversion.FindMinor(base); known && i+1 < len(etcdversion.Minors) && v.NeedsNewerEtcd && !base.LessMinor(cluster) {
+		return etcdversion.Minors[i+1].Of
 	}
-	return cluster.withoutPatch()
+	return cluster.WithoutPatch()
 }
 
 // needsNewerEtcd reports whether the version that all members had last (LastCommon) can no longer read their data.
 func (v Versions) needsNewerEtcd() bool {
-	base, recorded := ParseVersion(v.LastCommon)
+	base, recorded := etcdversion.Parse(v.LastCommon)
 	return recorded && base.LessMinor(v.OldestUsable())
 }
 
 // routeWhileMixed returns the route while members have two minor versions.
-func (v Versions) routeWhileMixed(wanted, base, low, high Version, memory bool) Route {
-	kind := Upgrade
-	if base.withoutPatch() == high.withoutPatch() {
-		kind = DowngradeToMinor
+func (v Versions) routeWhileMixed(wanted, base, low, high etcdversion.Version, memory bool) Route {
+	kind := etcdversion.Upgrade
+	if base.WithoutPatch() == high.WithoutPatch() {
+		kind = etcdversion.Downgrade
 	}
-	toLow, toHigh := wanted.withoutPatch() == low.withoutPatch(), wanted.withoutPatch() == high.withoutPatch()
+	toLow, toHigh := wanted.WithoutPatch() == low.WithoutPatch(), wanted.WithoutPatch() == high.WithoutPatch()
 	lowering := v.Downgrade == Downgrade{low.MinorString(), Lowering}
 	switch {
-	case toLow && (lowering || kind == Upgrade && v.Downgrade.Target == ""), toHigh && v.Downgrade.Target == "":
+	case toLow && (lowering || kind == etcdversion.Upgrade && v.Downgrade.Target == ""), toHigh && v.Downgrade.Target == "":
 		return Route{Kind: kind}
 	case toLow || v.Downgrade.Target != "":
 		return Route{Target: TargetCurrent, Kind: kind, Pending: true}
 	}
-	return Route{Target: TargetSpecWithoutVersion, Kind: kind, Refusal: CheckVersionChange(base, wanted, memory).Refusal}
+	return Route{Target: TargetSpecWithoutVersion, Kind: kind, Refusal: etcdversion.CheckChange(base, wanted, memory).Refusal}
 }
 
 // givenRange returns the lowest and the highest version that members have, or that their outdated Pods still run. It returns false if there
 // are none.
-func (v Versions) givenRange() (low, high Version, known bool) {
+func (v Versions) givenRange() (low, high etcdversion.Version, known bool) {
 	for _, m := range v.Members {
 		for _, text := range []string{m.Given, m.KeepsUntilDeleted} {
-			version, ok := ParseVersion(text)
+			version, ok := etcdversion.Parse(text)
 			if !ok {
 				continue
 			}
@@ -271,21 +273,17 @@ func (v Versions) givenRange() (low, high Version, known bool) {
 	return low, high, known
 }
 
-// isOfMinor reports whether version has this minor version. It is false if version is empty or invalid.
-func isOfMinor(version string, minor Version) bool {
-	v, ok := ParseVersion(version)
-	return ok && v.withoutPatch() == minor.withoutPatch()
-}
-
 // awaitClusterVersion waits for etcd after the last member has got another minor version. Within some seconds, etcd agrees on the new
 // cluster version and converts the databases.
 func awaitClusterVersion(c Cluster) (Decision, bool) {
 	v := c.Versions
 	low, high, known := v.givenRange()
-	if !known || low.withoutPatch() != high.withoutPatch() || v.LastCommon == "" || isOfMinor(v.LastCommon, low) || v.Downgrade.Target != "" {
+	shareMinor := known && low.WithoutPatch() == high.WithoutPatch()
+	isNewMinor := v.LastCommon != "" && !etcdversion.IsOfMinor(v.LastCommon, low)
+	if !shareMinor || !isNewMinor || v.Downgrade.Target != "" {
 		return noDecision()
 	}
-	if !isOfMinor(v.Cluster, low) {
+	if !etcdversion.IsOfMinor(v.Cluster, low) {
 		return waitFor("AwaitingClusterVersion", fmt.Sprintf("all members run etcd %s; waiting until the cluster version is %s, too",
 			low.MinorString(), low.MinorString()), pass.RetryDelay)
 	}
@@ -297,30 +295,32 @@ func awaitClusterVersion(c Cluster) (Decision, bool) {
 }
 
 // runningOn returns the version that a member runs, or false if it is unknown.
-func (v Versions) runningOn(member string) (Version, bool) {
+func (v Versions) runningOn(member string) (etcdversion.Version, bool) {
 	i := slices.IndexFunc(v.Members, func(m MemberVersion) bool { return m.Name == member })
 	if i < 0 {
-		return Version{}, false
+		return etcdversion.Version{}, false
 	}
-	return ParseVersion(v.Members[i].Runs)
+	return etcdversion.Parse(v.Members[i].Runs)
 }
 
 // addsOnlyToWhole reports whether any member runs an etcd that adds a member only while all voters are up (etcd: mayAddMember before 3.5.30
 // and 3.6.11). Later versions need only a majority.
 func (v Versions) addsOnlyToWhole() bool {
 	return slices.ContainsFunc(v.Members, func(m MemberVersion) bool {
-		runs, known := ParseVersion(m.Runs)
-		return known && (runs.Less(Version{3, 5, 30}) || !runs.LessMinor(Version{Major: 3, Minor: 6}) && runs.Less(Version{3, 6, 11}))
+		runs, known := etcdversion.Parse(m.Runs)
+		isEarly35 := runs.Less(etcdversion.New(3, 5, 30))
+		isEarly36 := !runs.LessMinor(etcdversion.New(3, 6, 0)) && runs.Less(etcdversion.New(3, 6, 11))
+		return known && (isEarly35 || isEarly36)
 	})
 }
 
 // memberNotOnStorage returns the name of a member whose data is not known to have the format of this minor version, or an empty string.
 // etcd 3.5 does not report the format, so a member that runs 3.5 counts as having the format of 3.5.
-func (v Versions) memberNotOnStorage(minor Version) string {
+func (v Versions) memberNotOnStorage(minor etcdversion.Version) string {
 	for _, m := range v.Members {
-		runs, ok := ParseVersion(m.Runs)
-		isOldest := runs.withoutPatch() == Minors[0].Of && runs.withoutPatch() == minor.withoutPatch()
-		if !ok || !isOfMinor(m.Storage, minor) && (m.Storage != "" || !isOldest) {
+		runs, ok := etcdversion.Parse(m.Runs)
+		isOldest := runs.WithoutPatch() == etcdversion.Minors[0].Of && runs.WithoutPatch() == minor.WithoutPatch()
+		if !ok || !etcdversion.IsOfMinor(m.Storage, minor) && (m.Storage != "" || !isOldest) {
 			return m.Name
 		}
 	}

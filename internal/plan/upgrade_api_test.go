@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 )
 
 // TestRulesOfTheAPIFollowTheVersionTable compares the validation rules of EtcdCluster with the table Minors. The rules are CEL
@@ -17,11 +19,11 @@ func TestRulesOfTheAPIFollowTheVersionTable(t *testing.T) {
 		t.Fatal(err)
 	}
 	newest := map[string]bool{}
-	for _, m := range Minors {
+	for _, m := range etcdversion.Minors {
 		newest[m.Newest().String()] = true
 	}
 	suggestions := regexp.MustCompile(`set version to ([0-9.]+[0-9])`).FindAllStringSubmatch(string(source), -1)
-	if len(suggestions) < len(Minors) {
+	if len(suggestions) < len(etcdversion.Minors) {
 		t.Errorf("only %d messages suggest a version", len(suggestions))
 	}
 	for _, s := range suggestions {
@@ -29,7 +31,7 @@ func TestRulesOfTheAPIFollowTheVersionTable(t *testing.T) {
 			t.Errorf("a message suggests %s, which is not the newest patch", s[1])
 		}
 	}
-	for _, m := range Minors {
+	for _, m := range etcdversion.Minors {
 		message := fmt.Sprintf("cannot change to a patch of etcd %s before %s.%d: set version to %s",
 			m.Of.MinorString(), m.Of.MinorString(), m.MinimumPatch, m.Newest())
 		rule, _, found := strings.Cut(string(source), message)
@@ -40,7 +42,7 @@ func TestRulesOfTheAPIFollowTheVersionTable(t *testing.T) {
 		rule = rule[strings.LastIndex(rule, "\n"):]
 		for _, pattern := range regexp.MustCompile(`matches\('([^']+)'\)`).FindAllStringSubmatch(rule, -1) {
 			for patch := range 100 {
-				v := Version{m.Of.Major, m.Of.Minor, patch}
+				v := etcdversion.New(m.Of.Major, m.Of.Minor, patch)
 				if matched, err := regexp.MatchString(pattern[1], v.String()); err != nil || matched != (patch < m.MinimumPatch) {
 					t.Errorf("%s: %s matches: %t, %v", pattern[1], v, matched, err)
 				}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 )
 
@@ -39,11 +40,11 @@ func (c Cluster) hasToAddMembers() bool {
 // downgradeObstacle returns why the current downgrade has to be cancelled, or an empty string if it can continue.
 func (c Cluster) downgradeObstacle() string {
 	v := c.Versions
-	target, _ := ParseVersion(v.Downgrade.Target)
+	target, _ := etcdversion.Parse(v.Downgrade.Target)
 	switch {
 	case v.Failed:
 		return "a member failed to start with the older version"
-	case !isOfMinor(v.Wanted, target):
+	case !etcdversion.IsOfMinor(v.Wanted, target):
 		return fmt.Sprintf("the spec asks for etcd %s", v.Wanted)
 	}
 	return cmp.Or(c.joinReason(), c.moveAfterDowngrade())
@@ -80,14 +81,14 @@ func runDowngrade(c Cluster) (Decision, bool) {
 // enableDowngrade handles the phase Enabling: it enables the downgrade in etcd, and waits until all data has the older format.
 func enableDowngrade(c Cluster) (Decision, bool) {
 	v := c.Versions
-	target, _ := ParseVersion(v.Downgrade.Target)
+	target, _ := etcdversion.Parse(v.Downgrade.Target)
 	switch behind := v.memberNotOnStorage(target); {
 	case v.Enabled == No:
 		return askEtcd(EnableDowngrade{v.Downgrade.Target}, "EnablingDowngrade",
 			fmt.Sprintf("enabling the downgrade to %s in etcd", v.Downgrade.Target))
 	case v.Enabled == Unknown:
 		return waitFor("EnablingDowngrade", "waiting until a member reports whether the downgrade is enabled", pass.RetryDelay)
-	case !isOfMinor(v.Cluster, target):
+	case !etcdversion.IsOfMinor(v.Cluster, target):
 		return waitFor("EnablingDowngrade", fmt.Sprintf("waiting until the cluster version is %s", v.Downgrade.Target), pass.RetryDelay)
 	case behind != "":
 		return waitFor("EnablingDowngrade",
@@ -101,15 +102,15 @@ func enableDowngrade(c Cluster) (Decision, bool) {
 // all members have that version and etcd has ended the downgrade.
 func lowerMembers(c Cluster) (Decision, bool) {
 	v := c.Versions
-	target, _ := ParseVersion(v.Downgrade.Target)
+	target, _ := etcdversion.Parse(v.Downgrade.Target)
 	_, high, known := v.givenRange()
-	isLowered := func(m MemberVersion) bool { return isOfMinor(cmp.Or(m.KeepsUntilDeleted, m.Given), target) }
+	isLowered := func(m MemberVersion) bool { return etcdversion.IsOfMinor(cmp.Or(m.KeepsUntilDeleted, m.Given), target) }
 	switch {
 	case !known:
 		return noDecision()
-	case high.withoutPatch() == target.withoutPatch() && v.Enabled == No:
+	case high.WithoutPatch() == target.WithoutPatch() && v.Enabled == No:
 		return finishDowngrade(v)
-	case high.withoutPatch() == target.withoutPatch():
+	case high.WithoutPatch() == target.WithoutPatch():
 		return waitFor("AwaitingDowngrade", "all members run the older version; waiting until etcd ends the downgrade", pass.RetryDelay)
 	case v.Enabled == No && !slices.ContainsFunc(v.Members, isLowered):
 		return takeStep(RecordDowngrade{Downgrade{v.Downgrade.Target, Enabling}}, "EnablingDowngrade",
@@ -126,17 +127,17 @@ func finishDowngrade(v Versions) (Decision, bool) {
 // when all of them have it. If all had the older version already, and keep it, the downgrade counts as finished instead.
 func raiseMembers(c Cluster) (Decision, bool) {
 	v := c.Versions
-	target, _ := ParseVersion(v.Downgrade.Target)
+	target, _ := etcdversion.Parse(v.Downgrade.Target)
 	low, high, known := v.givenRange()
-	stays := isOfMinor(v.LastCommon, target) || isOfMinor(v.Wanted, target) && !v.Failed
+	stays := etcdversion.IsOfMinor(v.LastCommon, target) || etcdversion.IsOfMinor(v.Wanted, target) && !v.Failed
 	switch {
 	case !known:
 		return noDecision()
-	case high.withoutPatch() == target.withoutPatch() && stays:
+	case high.WithoutPatch() == target.WithoutPatch() && stays:
 		return finishDowngrade(v)
-	case low.withoutPatch() == target.withoutPatch():
+	case low.WithoutPatch() == target.WithoutPatch():
 		return noDecision()
-	case !isOfMinor(v.Cluster, low) || v.memberNotOnStorage(low) != "":
+	case !etcdversion.IsOfMinor(v.Cluster, low) || v.memberNotOnStorage(low) != "":
 		return waitFor("CancellingDowngrade",
 			fmt.Sprintf("waiting until the cluster version is %s again", low.MinorString()), pass.RetryDelay)
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 )
 
@@ -89,7 +90,7 @@ func checkNodes(c Cluster, check Check) Check {
 func checkVersions(c Cluster) Check {
 	low, _, _ := c.Versions.givenRange()
 	why := c.Versions.unfinishedChange()
-	if wanted, ok := ParseVersion(c.Versions.Wanted); ok && c.Versions.patchBefore(wanted) != "" {
+	if wanted, ok := etcdversion.Parse(c.Versions.Wanted); ok && c.Versions.patchBefore(wanted) != "" {
 		why = fmt.Sprintf("members are updated to etcd %s first: from an older patch, an upgrade to %s is impossible",
 			c.Versions.patchBefore(wanted), wanted.MinorString())
 	}
@@ -113,7 +114,7 @@ func (v Versions) unfinishedChange() string {
 	switch {
 	case !known || low != high:
 		return fmt.Sprintf("members have different versions, from etcd %s to %s", low, high)
-	case !isOfMinor(v.Cluster, low):
+	case !etcdversion.IsOfMinor(v.Cluster, low):
 		return fmt.Sprintf("the members do not report the cluster version %s yet", low.MinorString())
 	case v.memberNotOnStorage(low) != "":
 		return fmt.Sprintf("%s does not report yet that its data has the format of etcd %s", v.memberNotOnStorage(low), low.MinorString())
@@ -184,7 +185,7 @@ func takesLong(c Cluster) bool {
 // comes late among the rules, after everything that has to be finished first.
 func prepareVersionChange(c Cluster) (Decision, bool) {
 	r, v := ChooseRoute(c), c.Versions
-	if !r.Pending || r.Kind == SameMinor || r.First != "" || v.Downgrade.Target != "" {
+	if !r.Pending || r.Kind == etcdversion.SameMinor || r.First != "" || v.Downgrade.Target != "" {
 		return noDecision()
 	}
 	checks := Preflight(c)
@@ -200,7 +201,7 @@ func prepareVersionChange(c Cluster) (Decision, bool) {
 	case !snapshot.OK:
 		return takeUpgradeSnapshot(v)
 	}
-	if wanted, _ := ParseVersion(v.Wanted); r.Kind == DowngradeToMinor && !isOfMinor(v.LastCommon, wanted) {
+	if wanted, _ := etcdversion.Parse(v.Wanted); r.Kind == etcdversion.Downgrade && !etcdversion.IsOfMinor(v.LastCommon, wanted) {
 		return takeStep(RecordDowngrade{Downgrade{wanted.MinorString(), Enabling}}, "EnablingDowngrade",
 			fmt.Sprintf("starting the downgrade to etcd %s", v.Wanted))
 	}
@@ -248,7 +249,7 @@ func UpgradeReady(c Cluster) (Verdict, []Check) {
 		return Verdict{Reason: "PreflightFailed", Message: failing}, checks
 	case route.Pending:
 		return Verdict{true, "Ready", "all checks pass"}, checks
-	case route.Kind != SameMinor:
+	case route.Kind != etcdversion.SameMinor:
 		return Verdict{true, "Changing", fmt.Sprintf("members are changing to etcd %s", v.Wanted)}, nil
 	}
 	return Verdict{}, nil

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/datadriven"
+
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 )
 
 // parseVersions parses two arguments of the scenarios in testdata/next. versions=(wanted,recorded,cluster) are the version of the spec, the
@@ -17,7 +19,7 @@ func (c *Cluster) parseVersions(a datadriven.CmdArg) bool {
 	case "snapshot-failed":
 		c.Versions.UpgradeSnapshot = UpgradeSnapshot{Wanted: true, Failed: "the store is down"}
 	case "downgrade":
-		wanted, _ := ParseVersion(c.Versions.Wanted)
+		wanted, _ := etcdversion.Parse(c.Versions.Wanted)
 		c.Versions.Downgrade = Downgrade{wanted.MinorString(), DowngradePhase(a.Vals[0])}
 	default:
 		return false
@@ -52,7 +54,7 @@ func healthyCluster(wanted, recorded string, given ...string) Cluster {
 	}}
 	for i, v := range given {
 		name := string(rune('a' + i))
-		minor, _ := ParseVersion(v)
+		minor, _ := etcdversion.Parse(v)
 		storage := minor.MinorString() + ".0"
 		if minor.Minor == 5 {
 			storage = ""

@@ -4,7 +4,7 @@ import (
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -21,16 +21,16 @@ func MakeRoom(spec *v1alpha2.EtcdClusterSpec, databaseBytes int64) {
 }
 
 // oldestRestored is the minor version of etcd that gets snapshots from before the oldest supported version.
-var oldestRestored = plan.Version{Major: 3, Minor: 6}
+var oldestRestored = etcdversion.Version{Major: 3, Minor: 6}
 
 // VersionFor returns the version of etcd for a new cluster that gets the data of clusterVersion, such as 3.5. If the operator supports that
 // minor version, it returns its newest patch. Older data gets the newest patch of oldestRestored, and any other the newest known version.
 func VersionFor(clusterVersion string) string {
-	taken, _ := plan.ParseVersion(clusterVersion)
-	for _, minor := range plan.Minors {
-		if minor.Of.MinorString() == taken.MinorString() || taken.LessMinor(plan.Minors[0].Of) && minor.Of == oldestRestored {
+	taken, _ := etcdversion.Parse(clusterVersion)
+	for _, minor := range etcdversion.Minors {
+		if minor.Of.MinorString() == taken.MinorString() || taken.LessMinor(etcdversion.Minors[0].Of) && minor.Of == oldestRestored {
 			return minor.Newest().String()
 		}
 	}
-	return plan.NewestVersion()
+	return etcdversion.Newest()
 }

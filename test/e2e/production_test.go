@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
 
@@ -20,7 +20,7 @@ import (
 func TestDefaultClusterIsCreatedHealedAndRolled(t *testing.T) {
 	parallel(t, 4)
 	w := newBusyCluster(t, 3, withVersion(""))
-	w.await("the default version runs", func() { w.Expect(w.get().Status.Version).To(gomega.Equal(plan.NewestVersion())) })
+	w.await("the default version runs", func() { w.Expect(w.get().Status.Version).To(gomega.Equal(etcdversion.Newest())) })
 	w.expectSlowVolumes()
 
 	victim := w.memberNames()[0]

@@ -6,7 +6,7 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 )
 
 // TestUnsupportedVersionChangeIsRefusedWithTheNextVersion requires that the API server and the planner reject the same changes, and name
@@ -50,9 +50,9 @@ func TestUnsupportedVersionChangeIsRefusedWithTheNextVersion(t *testing.T) {
 				return
 			}
 			expectRefusal(t, err, tc.want)
-			from, known := plan.ParseVersion(tc.running)
-			to, _ := plan.ParseVersion(tc.wanted)
-			refusal := plan.CheckVersionChange(from, to, false).Refusal
+			from, known := etcdversion.Parse(tc.running)
+			to, _ := etcdversion.Parse(tc.wanted)
+			refusal := etcdversion.CheckChange(from, to, false).Refusal
 			if known && strings.HasPrefix(tc.want, "set version") && !strings.Contains(refusal, tc.want) {
 				t.Errorf("the planner rejects it with %q", refusal)
 			}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
@@ -226,7 +227,7 @@ func TestUnsetVersionIsChosenOnce(t *testing.T) {
 		ObjectMeta: metav1.ObjectMeta{Namespace: demo.Namespace, Name: demo.Name}, Spec: v1alpha2.EtcdClusterSpec{Replicas: new(int32(3))},
 	}))
 	w.waitFor("the cluster is ready", func() bool { return w.cluster().Status.Template != nil && w.ready() })
-	if n, wanted := w.countAtVersion(plan.NewestVersion()), w.cluster().Status.WantedVersion; n != 3 || wanted != plan.NewestVersion() {
+	if n, wanted := w.countAtVersion(etcdversion.Newest()), w.cluster().Status.WantedVersion; n != 3 || wanted != etcdversion.Newest() {
 		t.Errorf("%d of 3 members have the newest version, and the status has %q", n, wanted)
 	}
 	w.setVersion("3.7.3")

@@ -16,6 +16,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/condition"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -130,7 +131,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 	clearOutdatedFailure(s.Cluster, &st)
 	st.Autoscaling = autoscalingStatus(s, now)
 	st.OldestClusterVersion = observed.Versions.OldestSoFar()
-	if oldest := observed.Versions.OldestUsable(); oldest != (plan.Version{}) {
+	if oldest := observed.Versions.OldestUsable(); oldest != (etcdversion.Version{}) {
 		st.ClusterVersion = oldest.MinorString()
 	}
 	if observed.Want > 0 {
@@ -146,7 +147,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 	}
 	st.Members = memberSummaries(s, observed, old.Members, now)
 	for _, m := range st.Members {
-		if m.Version != "" && (st.Version == "" || plan.IsOlderVersion(m.Version, st.Version)) {
+		if m.Version != "" && (st.Version == "" || etcdversion.IsOlder(m.Version, st.Version)) {
 			st.Version = m.Version
 		}
 		st.DBSize, st.VolumeSize = largerQuantity(st.DBSize, m.DBSize), largerQuantity(st.VolumeSize, m.VolumeSize)

@@ -18,7 +18,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/bytesize"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/plugin/backup"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
@@ -329,13 +329,13 @@ func (r *restoreRequest) checkVersion() error {
 	case r.snapshot != nil && r.snapshot.Status.Artifact != nil:
 		of = r.snapshot.Status.Artifact.EtcdVersion
 	}
-	taken, known := plan.ParseVersion(of)
+	taken, known := etcdversion.Parse(of)
 	if !known {
 		return nil // the operator checks the snapshot itself
 	}
-	runs, known := plan.ParseVersion(r.cluster.Spec.Version)
+	runs, known := etcdversion.Parse(r.cluster.Spec.Version)
 	if !known || runs.String() != r.cluster.Spec.Version {
-		return fmt.Errorf("%q is not a version of etcd, such as %s", r.cluster.Spec.Version, plan.NewestVersion())
+		return fmt.Errorf("%q is not a version of etcd, such as %s", r.cluster.Spec.Version, etcdversion.Newest())
 	}
 	if runs.LessMinor(taken) {
 		return fmt.Errorf("etcd %s cannot read a snapshot of etcd %s: use --version %s or newer", runs, taken, taken)

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -198,10 +199,10 @@ func (s *Cluster) setFigures(o *remote.Observation) {
 		if m.Source != Live {
 			continue
 		}
-		if s.Version == "" || plan.IsOlderVersion(m.Version, s.Version) {
+		if s.Version == "" || etcdversion.IsOlder(m.Version, s.Version) {
 			s.Version = m.Version
 		}
-		if s.StorageVersion == "" || plan.IsOlderVersion(m.StorageVersion, s.StorageVersion) {
+		if s.StorageVersion == "" || etcdversion.IsOlder(m.StorageVersion, s.StorageVersion) {
 			s.StorageVersion = m.StorageVersion
 		}
 		if d := m.Database; d != nil && (s.Database == nil || d.SizeBytes > s.Database.SizeBytes) {

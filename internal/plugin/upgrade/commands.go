@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 )
 
@@ -60,8 +60,8 @@ Exit codes with --plan:
 
 // newestVersions returns the newest known version of each minor version.
 func newestVersions() []string {
-	all := make([]string, len(plan.Minors))
-	for i, r := range plan.Minors {
+	all := make([]string, len(etcdversion.Minors))
+	for i, r := range etcdversion.Minors {
 		all[i] = fmt.Sprintf("%s.%d", r.Of.MinorString(), r.NewestPatch)
 	}
 	return all

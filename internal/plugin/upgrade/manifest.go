@@ -8,7 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 )
 
 // checkManifest looks at what happens when the manifest of a cluster is applied again, with its earlier version. The API refuses some ways
@@ -40,10 +40,10 @@ func isGitOps(manager string) bool {
 }
 
 func hasWayBack(c *v1alpha2.EtcdCluster, next, earlier string) bool {
-	from, knowsNext := plan.ParseVersion(next)
-	to, knowsEarlier := plan.ParseVersion(earlier)
+	from, knowsNext := etcdversion.Parse(next)
+	to, knowsEarlier := etcdversion.Parse(earlier)
 	inMemory := c.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
-	return !knowsNext || !knowsEarlier || plan.CheckVersionChange(from, to, inMemory).Refusal == ""
+	return !knowsNext || !knowsEarlier || etcdversion.CheckChange(from, to, inMemory).Refusal == ""
 }
 
 // appliedVersion returns the version in the last "kubectl apply", or an empty string.

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
@@ -102,7 +103,7 @@ func Propose(o *remote.Observation, change func(*v1alpha2.EtcdCluster)) Proposal
 	p.orderMembers(&state, seen)
 	kind := p.checkVersions(&state)
 	p.Refused = cmp.Or(p.Refused, seen.Versions.KnownCrash())
-	if kind != plan.SameMinor && p.Refused == "" && o.Unreachable == nil {
+	if kind != etcdversion.SameMinor && p.Refused == "" && o.Unreachable == nil {
 		for _, c := range plan.Preflight(seen) {
 			p.Checks = append(p.Checks, Check(c))
 		}
@@ -122,25 +123,25 @@ func Propose(o *remote.Observation, change func(*v1alpha2.EtcdCluster)) Proposal
 
 // checkVersions checks whether etcd supports the change from the current version of each member, and sets Refused, Down and ViaVersion
 // accordingly. It returns whether the minor version changes, and in which direction.
-func (p *Proposal) checkVersions(s *observe.State) (kind plan.VersionChange) {
-	to, ok := plan.ParseVersion(p.ToVersion)
+func (p *Proposal) checkVersions(s *observe.State) (kind etcdversion.Change) {
+	to, ok := etcdversion.Parse(p.ToVersion)
 	if !ok {
 		p.Refused = fmt.Sprintf("%q is not a version of etcd: use MAJOR.MINOR.PATCH, for example 3.6.16", p.ToVersion)
-		return plan.SameMinor
+		return etcdversion.SameMinor
 	}
 	for _, m := range s.Members {
-		from, _ := plan.ParseVersion(m.Object.Spec.Version)
-		path := plan.CheckVersionChange(from, to, s.Cluster.Spec.Storage.Medium == v1alpha2.StorageMediumMemory)
-		if path.Kind != plan.SameMinor {
+		from, _ := etcdversion.Parse(m.Object.Spec.Version)
+		path := etcdversion.CheckChange(from, to, s.Cluster.Spec.Storage.Medium == v1alpha2.StorageMediumMemory)
+		if path.Kind != etcdversion.SameMinor {
 			kind = path.Kind
 		}
-		p.Down = p.Down || path.Kind == plan.DowngradeToMinor
+		p.Down = p.Down || path.Kind == etcdversion.Downgrade
 		if p.Refused = path.Refusal; p.Refused != "" {
 			return kind
 		}
 		p.ViaVersion = cmp.Or(p.ViaVersion, path.First)
 	}
-	if advice := plan.VersionAdvice(to); advice != "" {
+	if advice := etcdversion.Advice(to); advice != "" {
 		p.Notes = append(p.Notes, advice)
 	}
 	return kind

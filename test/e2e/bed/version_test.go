@@ -6,17 +6,17 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 )
 
 func TestTestbedHasTheVersionThatClustersGetByDefault(t *testing.T) {
-	minor := plan.Minors[len(plan.Minors)-1].Of
+	minor := etcdversion.Minors[len(etcdversion.Minors)-1].Of
 	file := fmt.Sprintf("../../testbed/modules/etcd%d%d/go.mod", minor.Major, minor.Minor)
 	module, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(string(module), "go.etcd.io/etcd/server/v3 v"+plan.NewestVersion()+" ") {
-		t.Errorf("a cluster without spec.version gets etcd %s, but %s has another version", plan.NewestVersion(), file)
+	if !strings.Contains(string(module), "go.etcd.io/etcd/server/v3 v"+etcdversion.Newest()+" ") {
+		t.Errorf("a cluster without spec.version gets etcd %s, but %s has another version", etcdversion.Newest(), file)
 	}
 }

@@ -1,4 +1,5 @@
-package plan
+// Package etcdversion reads and compares versions of etcd, and knows which are supported, and how a cluster gets from one to another.
+package etcdversion
 
 import (
 	"fmt"
@@ -9,8 +10,11 @@ import (
 // Version is a version of etcd. In a cluster version, Patch is 0.
 type Version struct{ Major, Minor, Patch int }
 
-// ParseVersion reads MAJOR.MINOR.PATCH or MAJOR.MINOR.
-func ParseVersion(s string) (Version, bool) {
+// New returns the version with these numbers.
+func New(major, minor, patch int) Version { return Version{major, minor, patch} }
+
+// Parse reads MAJOR.MINOR.PATCH or MAJOR.MINOR.
+func Parse(s string) (Version, bool) {
 	parts := strings.Count(s, ".") + 1
 	if parts != 2 && parts != 3 {
 		return Version{}, false
@@ -27,10 +31,10 @@ func ParseVersion(s string) (Version, bool) {
 	return Version{n[0], n[1], n[2]}, true
 }
 
-// IsOlderVersion reports whether a and b are versions, and a is the older one.
-func IsOlderVersion(a, b string) bool {
-	first, knowsFirst := ParseVersion(a)
-	second, knowsSecond := ParseVersion(b)
+// IsOlder reports whether a and b are versions, and a is the older one.
+func IsOlder(a, b string) bool {
+	first, knowsFirst := Parse(a)
+	second, knowsSecond := Parse(b)
 	return knowsFirst && knowsSecond && first.Less(second)
 }
 
@@ -41,17 +45,24 @@ func (v Version) MinorString() string { return fmt.Sprintf("%d.%d", v.Major, v.M
 
 // Less reports whether v is older than other.
 func (v Version) Less(other Version) bool {
-	if v.withoutPatch() != other.withoutPatch() {
+	if v.WithoutPatch() != other.WithoutPatch() {
 		return v.LessMinor(other)
 	}
 	return v.Patch < other.Patch
 }
 
-func (v Version) withoutPatch() Version { return Version{Major: v.Major, Minor: v.Minor} }
+// WithoutPatch returns the first version of the minor version.
+func (v Version) WithoutPatch() Version { return Version{Major: v.Major, Minor: v.Minor} }
 
 // LessMinor reports whether v has an older minor version than other.
 func (v Version) LessMinor(other Version) bool {
 	return v.Major < other.Major || v.Major == other.Major && v.Minor < other.Minor
+}
+
+// IsOfMinor reports whether version has this minor version. It is false if version is empty or invalid.
+func IsOfMinor(version string, minor Version) bool {
+	v, ok := Parse(version)
+	return ok && v.WithoutPatch() == minor.WithoutPatch()
 }
 
 // Minor describes a supported minor version of etcd.
@@ -74,15 +85,16 @@ var Minors = []Minor{
 	{Of: Version{Major: 3, Minor: 7}, NewestPatch: 4, AdvisedPatch: 4, MinimumPatch: 2},
 }
 
-// crashesOnLogOf reports whether v crashes on log entries that another minor version wrote. These remain in the log of a cluster that has
+// CrashesOnLogOf reports whether v crashes on log entries that another minor version wrote. These remain in the log of a cluster that has
 // written fewer than 10000 entries since. Other clusters can still choose such a patch.
-func (v Version) crashesOnLogOf(writer string) bool {
-	return isOfMinor(writer, Version{3, 5, 0}) && v.withoutPatch() == Version{3, 7, 0} && v.Patch < 4
+func (v Version) CrashesOnLogOf(writer string) bool {
+	return IsOfMinor(writer, Version{3, 5, 0}) && v.WithoutPatch() == Version{3, 7, 0} && v.Patch < 4
 }
 
-func minorOf(v Version) (int, bool) {
+// FindMinor returns the index in Minors of the minor version of v, if that is supported.
+func FindMinor(v Version) (int, bool) {
 	for i, r := range Minors {
-		if r.Of == v.withoutPatch() {
+		if r.Of == v.WithoutPatch() {
 			return i, true
 		}
 	}
@@ -92,8 +104,8 @@ func minorOf(v Version) (int, bool) {
 // Newest returns the newest known patch of a minor version.
 func (r Minor) Newest() Version { return Version{r.Of.Major, r.Of.Minor, r.NewestPatch} }
 
-// NewestVersion returns the newest known version.
-func NewestVersion() string { return Minors[len(Minors)-1].Newest().String() }
+// Newest returns the newest known version.
+func Newest() string { return Minors[len(Minors)-1].Newest().String() }
 
 func supportedMinors() string {
 	names := make([]string, len(Minors))
@@ -103,43 +115,43 @@ func supportedMinors() string {
 	return strings.Join(names[:len(names)-1], ", ") + " and " + names[len(names)-1]
 }
 
-// VersionChange is the kind of a change of the version.
-type VersionChange int
+// Change is the kind of a change of the version.
+type Change int
 
 // The kinds of changes.
 const (
 	// SameMinor: at most the patch changes.
-	SameMinor VersionChange = iota
+	SameMinor Change = iota
 	// Upgrade: to the next minor version.
 	Upgrade
-	// DowngradeToMinor: to the previous minor version.
-	DowngradeToMinor
+	// Downgrade: to the previous minor version.
+	Downgrade
 )
 
-// VersionPath says whether a cluster can change from one version to another.
-type VersionPath struct {
-	Kind    VersionChange
+// Path says whether a cluster can change from one version to another.
+type Path struct {
+	Kind    Change
 	Refusal string // why it cannot, with the next version that it can change to; empty if it can
 	First   string // patch of the current minor version that members need first; empty if they need none
 }
 
-// CheckVersionChange decides whether a cluster whose members all run one version can change to another one. If memory is true, members keep
+// CheckChange decides whether a cluster whose members all run one version can change to another one. If memory is true, members keep
 // their data in memory.
-func CheckVersionChange(from, to Version, memory bool) VersionPath {
-	if from.withoutPatch() == to.withoutPatch() {
+func CheckChange(from, to Version, memory bool) Path {
+	if from.WithoutPatch() == to.WithoutPatch() {
 		if to.Less(from) {
-			return VersionPath{Refusal: patchObstacle(to)}
+			return Path{Refusal: patchObstacle(to)}
 		}
-		return VersionPath{}
+		return Path{}
 	}
-	target, known := minorOf(to)
+	target, known := FindMinor(to)
 	if !known {
-		return VersionPath{Refusal: fmt.Sprintf("etcd %s is not supported: %s are%s", to, supportedMinors(), nextStepTowards(from, to))}
+		return Path{Refusal: fmt.Sprintf("etcd %s is not supported: %s are%s", to, supportedMinors(), nextStepTowards(from, to))}
 	}
-	start, known := minorOf(from)
+	start, known := FindMinor(from)
 	switch {
 	case !known:
-		return VersionPath{Refusal: fmt.Sprintf(
+		return Path{Refusal: fmt.Sprintf(
 			"members run etcd %s, which is not supported, so whether they can change to %s is unknown", from, to)}
 	case target > start:
 		return upgradePath(start, target, from, to)
@@ -150,7 +162,7 @@ func CheckVersionChange(from, to Version, memory bool) VersionPath {
 // patchObstacle returns an explanation if the patch of v is too old for members to change to. It returns an empty string if the patch is
 // new enough, or if the minor version is unknown.
 func patchObstacle(v Version) string {
-	i, known := minorOf(v)
+	i, known := FindMinor(v)
 	if !known || v.Patch >= Minors[i].MinimumPatch {
 		return ""
 	}
@@ -160,15 +172,15 @@ func patchObstacle(v Version) string {
 
 // nextStepTowards names the next known version on the way to an unknown one, to be appended to a message.
 func nextStepTowards(from, to Version) string {
-	start, known := minorOf(from)
+	start, known := FindMinor(from)
 	if !known || start+1 == len(Minors) || !from.LessMinor(to) {
 		return ""
 	}
 	return fmt.Sprintf("; the next one after %s is %s", from.MinorString(), Minors[start+1].Newest())
 }
 
-func upgradePath(start, target int, from, to Version) VersionPath {
-	path := VersionPath{Kind: Upgrade}
+func upgradePath(start, target int, from, to Version) Path {
+	path := Path{Kind: Upgrade}
 	switch here, next := Minors[start], Minors[start+1]; {
 	case target > start+1:
 		path.Refusal = fmt.Sprintf("etcd is upgraded one minor version at a time, and %s to %s takes %d steps: "+
@@ -181,8 +193,8 @@ func upgradePath(start, target int, from, to Version) VersionPath {
 	return path
 }
 
-func downgradePath(start, target int, from, to Version, memory bool) VersionPath {
-	path := VersionPath{Kind: DowngradeToMinor}
+func downgradePath(start, target int, from, to Version, memory bool) Path {
+	path := Path{Kind: Downgrade}
 	switch before := Minors[start-1]; {
 	case target < start-1:
 		path.Refusal = fmt.Sprintf("etcd is downgraded one minor version at a time, and %s to %s takes %d steps: "+
@@ -196,9 +208,9 @@ func downgradePath(start, target int, from, to Version, memory bool) VersionPath
 	return path
 }
 
-// VersionAdvice returns a warning if v is older than the advised patch of its minor version, and otherwise an empty string.
-func VersionAdvice(v Version) string {
-	i, known := minorOf(v)
+// Advice returns a warning if v is older than the advised patch of its minor version, and otherwise an empty string.
+func Advice(v Version) string {
+	i, known := FindMinor(v)
 	if !known || v.Patch >= Minors[i].AdvisedPatch {
 		return ""
 	}

@@ -1,4 +1,4 @@
-package plan
+package etcdversion
 
 import (
 	"strings"
@@ -7,7 +7,7 @@ import (
 
 func version(t *testing.T, s string) Version {
 	t.Helper()
-	v, ok := ParseVersion(s)
+	v, ok := Parse(s)
 	if !ok {
 		t.Fatalf("%q is not a version", s)
 	}
@@ -20,7 +20,7 @@ func TestWhichVersionChangesArePossible(t *testing.T) {
 	for _, c := range []struct {
 		name, from, to string
 		memory         bool // members keep their data in memory
-		kind           VersionChange
+		kind           Change
 		refused        string // part of the refusal; empty if the change is possible
 	}{
 		{"nothing changes", "3.6.16", "3.6.16", false, SameMinor, ""},
@@ -43,14 +43,14 @@ func TestWhichVersionChangesArePossible(t *testing.T) {
 		{"an unknown minor version, two steps away", "3.6.16", "3.8.0", false, SameMinor, "are; the next one after 3.6 is 3.7.4"},
 		{"a minor version that is no longer supported", "3.5.35", "3.4.37", false, SameMinor, "etcd 3.4.37 is not supported"},
 		{"from an unknown minor version", "3.4.37", "3.5.35", false, SameMinor, "is unknown"},
-		{"one minor down", "3.6.16", "3.5.35", false, DowngradeToMinor, ""},
-		{"one minor down to the oldest possible patch", "3.7.3", "3.6.11", false, DowngradeToMinor, ""},
-		{"one minor down to too old a patch", "3.6.16", "3.5.31", false, DowngradeToMinor, "set version to 3.5.36"},
-		{"two minors down", "3.7.3", "3.5.35", false, DowngradeToMinor, "set version to 3.6.17 first"},
-		{"one minor down in memory", "3.7.3", "3.6.16", true, DowngradeToMinor, "storage.medium"},
+		{"one minor down", "3.6.16", "3.5.35", false, Downgrade, ""},
+		{"one minor down to the oldest possible patch", "3.7.3", "3.6.11", false, Downgrade, ""},
+		{"one minor down to too old a patch", "3.6.16", "3.5.31", false, Downgrade, "set version to 3.5.36"},
+		{"two minors down", "3.7.3", "3.5.35", false, Downgrade, "set version to 3.6.17 first"},
+		{"one minor down in memory", "3.7.3", "3.6.16", true, Downgrade, "storage.medium"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			path := CheckVersionChange(version(t, c.from), version(t, c.to), c.memory)
+			path := CheckChange(version(t, c.from), version(t, c.to), c.memory)
 			if path.Kind != c.kind || (path.Refusal == "") != (c.refused == "") || !strings.Contains(path.Refusal, c.refused) {
 				t.Errorf("%s to %s: %+v, want %v and %q", c.from, c.to, path, c.kind, c.refused)
 			}
@@ -65,7 +65,7 @@ func TestOldPatchesAreUpdatedBeforeAnUpgrade(t *testing.T) {
 		{"3.5.10", "3.6.16", "3.5.36"}, {"3.5.31", "3.6.16", "3.5.36"}, {"3.5.32", "3.6.16", ""},
 		{"3.6.10", "3.7.3", "3.6.17"}, {"3.6.11", "3.7.3", ""}, {"3.5.10", "3.5.20", ""}, {"3.6.4", "3.5.36", ""},
 	} {
-		if path := CheckVersionChange(version(t, c.from), version(t, c.to), false); path.First != c.first || path.Refusal != "" {
+		if path := CheckChange(version(t, c.from), version(t, c.to), false); path.First != c.first || path.Refusal != "" {
 			t.Errorf("%s to %s: %+v, want %q first", c.from, c.to, path, c.first)
 		}
 	}
@@ -77,14 +77,14 @@ func TestSuggestedVersionsLeadToTheGoal(t *testing.T) {
 		for _, r := range Minors {
 			here, to := version(t, from), r.Newest()
 			for steps := 0; ; steps++ {
-				path := CheckVersionChange(here, to, false)
+				path := CheckChange(here, to, false)
 				if path.Refusal == "" {
 					break
 				}
 				_, next, _ := strings.Cut(path.Refusal, "set version to ")
 				next, _, _ = strings.Cut(next, " ")
-				v, ok := ParseVersion(next)
-				if !ok || CheckVersionChange(here, v, false).Refusal != "" || steps > 4 {
+				v, ok := Parse(next)
+				if !ok || CheckChange(here, v, false).Refusal != "" || steps > 4 {
 					t.Fatalf("%s to %s: the suggestion in %q is not possible", here, to, path.Refusal)
 				}
 				here = v
@@ -95,12 +95,12 @@ func TestSuggestedVersionsLeadToTheGoal(t *testing.T) {
 
 func TestVersionsAreReadStrictly(t *testing.T) {
 	for s, want := range map[string]Version{"3.6.16": {3, 6, 16}, "3.5": {3, 5, 0}, "3.5.0": {3, 5, 0}} {
-		if got, ok := ParseVersion(s); !ok || got != want {
+		if got, ok := Parse(s); !ok || got != want {
 			t.Errorf("%s: %v %v", s, got, ok)
 		}
 	}
 	for _, s := range []string{"", "3", "v3.6.1", "3.6.1.2", "3.-6.1", "3.6.x", "not_decided"} {
-		if got, ok := ParseVersion(s); ok {
+		if got, ok := Parse(s); ok {
 			t.Errorf("%q was read as %v", s, got)
 		}
 	}
@@ -113,7 +113,7 @@ func TestOldPatchesAreAdvisedAgainst(t *testing.T) {
 	for s, old := range map[string]bool{
 		"3.5.35": true, "3.5.36": false, "3.6.16": true, "3.6.17": false, "3.7.3": true, "3.7.4": false, "3.9.0": false,
 	} {
-		if got := VersionAdvice(version(t, s)); (got != "") != old {
+		if got := Advice(version(t, s)); (got != "") != old {
 			t.Errorf("%s: %q", s, got)
 		}
 	}
