@@ -154,6 +154,7 @@ linters:
           files: ["**/internal/plan/*.go", "**/internal/plan/**/*.go", "**/internal/quorum/*.go", "**/internal/etcdversion/*.go", "!$test"]
           allow: [cmp, errors, fmt, iter, maps, math, slices, sort, strconv, strings, time,
             github.com/cozystack/etcd-operator/internal/quorum, github.com/cozystack/etcd-operator/internal/plan/pass,
+            github.com/cozystack/etcd-operator/internal/plan$,
             github.com/cozystack/etcd-operator/internal/plan/fitness, github.com/cozystack/etcd-operator/internal/etcdversion]
         pki:
           list-mode: strict

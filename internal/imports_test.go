@@ -121,11 +121,12 @@ func TestEveryControllerStaysInItsShard(t *testing.T) {
 
 // TestPlannersDoNotImportEachOther keeps the topics apart, because hack/suites.txt selects the tests of a change by its folder.
 func TestPlannersDoNotImportEachOther(t *testing.T) {
-	checkApart(t, "internal/plan", []string{"pass", "fitness"})
+	checkApart(t, "internal/plan", []string{"pass", "fitness"}, "defrag")
 }
 
-// checkApart checks that parent and its folders do not depend on each other, except on the shared folders.
-func checkApart(t *testing.T, parent string, shared []string) {
+// checkApart checks that parent and its folders do not depend on each other, except on the shared folders. Those in mayUseParent may
+// depend on parent too.
+func checkApart(t *testing.T, parent string, shared []string, mayUseParent ...string) {
 	t.Helper()
 	folder := func(pkg string) string { return strings.Split(strings.TrimPrefix(pkg, module+parent)+"/", "/")[1] }
 	seen := map[string]bool{}
@@ -135,6 +136,9 @@ func checkApart(t *testing.T, parent string, shared []string) {
 		}
 		seen[folder(pkg)] = true
 		for _, dep := range deps {
+			if dep == module+parent && slices.Contains(mayUseParent, folder(pkg)) {
+				continue
+			}
 			if isBelow(dep, module+parent) && folder(dep) != folder(pkg) && !slices.Contains(shared, folder(dep)) {
 				t.Errorf("%s depends on %s", pkg, dep)
 			}

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 )
 
 // Meter holds the metrics. All methods are safe for concurrent use.
@@ -172,7 +173,7 @@ func (m *Meter) SetRisk(key types.NamespacedName, check string, warns bool) {
 }
 
 // SetComparison sets the result and the time of the last comparison of data. A zero time removes the gauges.
-func (m *Meter) SetComparison(key types.NamespacedName, agreement plan.Agreement, at time.Time) {
+func (m *Meter) SetComparison(key types.NamespacedName, agreement consistency.Agreement, at time.Time) {
 	if at.IsZero() {
 		if m.compared.DeleteLabelValues(valuesOf(key)...) { // a partial match goes through the series of all clusters
 			m.agreement.DeletePartialMatch(prometheus.Labels{"namespace": key.Namespace, "cluster": key.Name})
@@ -180,7 +181,7 @@ func (m *Meter) SetComparison(key types.NamespacedName, agreement plan.Agreement
 		return
 	}
 	m.compared.WithLabelValues(valuesOf(key)...).Set(float64(at.Unix()))
-	for _, a := range []plan.Agreement{plan.Agreed, plan.Diverged, plan.Unclear} {
+	for _, a := range []consistency.Agreement{consistency.Agreed, consistency.Diverged, consistency.Unclear} {
 		value := 0.0
 		if a == agreement {
 			value = 1

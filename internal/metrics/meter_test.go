@@ -12,6 +12,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/metrics"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 )
 
 var (
@@ -99,9 +100,9 @@ etcd_operator_certificate_expiration_timestamp_seconds{cluster="demo",etcd_clust
 func TestOnlyTheLastComparisonIsMeasured(t *testing.T) {
 	r := prometheus.NewPedanticRegistry()
 	m := metrics.New(r)
-	m.SetComparison(demo, plan.Diverged, time.Unix(1000, 0))
-	m.SetComparison(demo, plan.Agreed, time.Unix(2000, 0))
-	m.SetComparison(other, plan.Diverged, time.Unix(1000, 0))
+	m.SetComparison(demo, consistency.Diverged, time.Unix(1000, 0))
+	m.SetComparison(demo, consistency.Agreed, time.Unix(2000, 0))
+	m.SetComparison(other, consistency.Diverged, time.Unix(1000, 0))
 	m.SetComparison(other, "", time.Time{}) // a zero time removes the series
 	if n, err := testutil.GatherAndCount(r); err != nil || n != 4 {
 		t.Errorf("want three verdicts and the time of one comparison, got %d series (%v)", n, err)

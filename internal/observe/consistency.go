@@ -8,6 +8,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 )
 
 const (
@@ -63,20 +64,20 @@ func listVoters(s *State, observed plan.Cluster) []voter {
 
 // CompareData compares the data of all voters in etcd's member list, which must be known. A difference counts only if a second comparison
 // confirms it.
-func (s *State) CompareData(ctx context.Context, observed plan.Cluster) plan.Consistency {
+func (s *State) CompareData(ctx context.Context, observed plan.Cluster) consistency.Result {
 	voters := listVoters(s, observed)
 	outcome := compareVoters(ctx, voters)
-	if outcome.Agreement == plan.Diverged {
+	if outcome.Agreement == consistency.Diverged {
 		outcome = outcome.Repeated(compareVoters(ctx, voters))
 	}
 	return outcome
 }
 
 // compareVoters repeats the comparison until all hashes can be compared, at most maxRounds times.
-func compareVoters(ctx context.Context, voters []voter) plan.Consistency {
-	var outcome plan.Consistency
+func compareVoters(ctx context.Context, voters []voter) consistency.Result {
+	var outcome consistency.Result
 	for range maxRounds {
-		outcome = plan.Compare(readHashes(ctx, voters))
+		outcome = consistency.Compare(readHashes(ctx, voters))
 		if !outcome.Incomparable || ctx.Err() != nil {
 			break
 		}
@@ -86,7 +87,7 @@ func compareVoters(ctx context.Context, voters []voter) plan.Consistency {
 
 // readHashes reads the hashes of all voters at a common revision. It queries one voter after the other, because a
 // member delays writes while it computes a hash.
-func readHashes(ctx context.Context, voters []voter) []plan.Hash {
+func readHashes(ctx context.Context, voters []voter) []consistency.Hash {
 	at, all := commonRevision(ctx, voters)
 	for i := range all {
 		if all[i].Missing == "" {
@@ -94,7 +95,8 @@ func readHashes(ctx context.Context, voters []voter) []plan.Hash {
 		}
 	}
 	// If a client wrote in between, the voters had different latest revisions. Those with a later one are read again, at the lowest.
-	if at == latestRevision && slices.ContainsFunc(all, func(h plan.Hash) bool { return h.Missing == "" && h.Revision != all[0].Revision }) {
+	hasOtherRevision := func(h consistency.Hash) bool { return h.Missing == "" && h.Revision != all[0].Revision }
+	if at == latestRevision && slices.ContainsFunc(all, hasOtherRevision) {
 		at = lowestRevision(all)
 		for i := range all {
 			if all[i].Missing == "" && all[i].Revision != at {
@@ -107,10 +109,10 @@ func readHashes(ctx context.Context, voters []voter) []plan.Hash {
 
 // commonRevision returns a revision that all answering voters have reached, and an entry for each voter, with Missing set
 // if the voter does not answer. If all voters have the same revision, it returns latestRevision.
-func commonRevision(ctx context.Context, voters []voter) (int64, []plan.Hash) {
-	all := make([]plan.Hash, len(voters))
+func commonRevision(ctx context.Context, voters []voter) (int64, []consistency.Hash) {
+	all := make([]consistency.Hash, len(voters))
 	for i, v := range voters {
-		all[i] = plan.Hash{ID: v.id, Missing: v.problem}
+		all[i] = consistency.Hash{ID: v.id, Missing: v.problem}
 		if v.client == nil {
 			continue
 		}
@@ -124,13 +126,13 @@ func commonRevision(ctx context.Context, voters []voter) (int64, []plan.Hash) {
 		all[i].Missing, all[i].Revision = "", status.Revision
 	}
 	at := lowestRevision(all)
-	if !slices.ContainsFunc(all, func(h plan.Hash) bool { return h.Missing == "" && h.Revision != at }) {
+	if !slices.ContainsFunc(all, func(h consistency.Hash) bool { return h.Missing == "" && h.Revision != at }) {
 		at = latestRevision
 	}
 	return at, all
 }
 
-func lowestRevision(all []plan.Hash) int64 {
+func lowestRevision(all []consistency.Hash) int64 {
 	var lowest int64
 	for _, h := range all {
 		if h.Missing == "" && (lowest == 0 || h.Revision < lowest) {
@@ -142,15 +144,15 @@ func lowestRevision(all []plan.Hash) int64 {
 
 // readHash reads the hash of one voter. If the revision was compacted meanwhile, the voter counts as answering, but
 // its hash cannot be compared.
-func readHash(ctx context.Context, v voter, at int64) plan.Hash {
+func readHash(ctx context.Context, v voter, at int64) consistency.Hash {
 	ctx, cancel := context.WithTimeout(ctx, hashTimeout*time.Duration(1+v.dbSize/bytesPerTimeout))
 	defer cancel()
 	answer, err := v.client.HashKV(ctx, at)
 	switch {
 	case errors.Is(err, etcd.ErrCompacted), errors.Is(err, etcd.ErrFutureRevision):
-		return plan.Hash{ID: v.id}
+		return consistency.Hash{ID: v.id}
 	case err != nil:
-		return plan.Hash{ID: v.id, Missing: err.Error()}
+		return consistency.Hash{ID: v.id, Missing: err.Error()}
 	}
-	return plan.Hash{ID: v.id, Hash: answer.Hash, Revision: answer.Revision, Compact: answer.CompactRevision}
+	return consistency.Hash{ID: v.id, Hash: answer.Hash, Revision: answer.Revision, Compact: answer.CompactRevision}
 }

@@ -25,6 +25,6 @@
 //	turn       clusters wait in a line, so that only some do the same work at once
 //
 // The packages below decide about one member's Pod and volume (provision), certificates (trust), users (auth), keys for tokens (signing),
-// snapshots (backup), which installation owns a cluster (ownership), and which cluster goes first (precedence). fitness judges
-// measurements, and pass has the words that all share.
+// snapshots (backup), comparisons of the data (consistency), the course of an EtcdDefrag (defrag), which installation owns a cluster
+// (ownership), and which cluster goes first (precedence). fitness judges measurements, and pass has the words that all share.
 package plan

@@ -21,6 +21,10 @@ type Check struct {
 // DataAgree is the name of the check that the data of all members was compared recently. Another controller compares them.
 const DataAgree = "DataAgree"
 
+// MembersHealthy is the name of the preflight check that all members are healthy voters. The comparison before a change of the minor
+// version has to include every member, so it comes after this check has passed.
+const MembersHealthy = "MembersHealthy"
+
 const startupCheckName = "Rehearsal"
 
 // Reasons why the check DataAgree fails for now. In both cases, the data is compared again.

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -449,6 +450,16 @@ func TestDowngradeInvariants(t *testing.T) {
 		c.Versions.Cluster, c.Members[0].DowngradesTo = cluster, "3.5"
 		if no := MayInterrupt(c, c.Members[0], Restart); no.Invariant != want {
 			t.Errorf("with cluster version %q: %v", cluster, no)
+		}
+	}
+}
+
+// TestPreflightHasTheChecksThatComparisonsLookFor makes sure that Preflight returns the checks DataAgree and MembersHealthy. The
+// controller that compares the data looks for these names in the status of a cluster.
+func TestPreflightHasTheChecksThatComparisonsLookFor(t *testing.T) {
+	for _, name := range []string{DataAgree, MembersHealthy} {
+		if !slices.ContainsFunc(Preflight(Cluster{}), func(c Check) bool { return c.Name == name }) {
+			t.Errorf("there is no check %s", name)
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -152,7 +152,7 @@ func TestJoinComparesTheDataOfOutsideMembers(t *testing.T) {
 	s, observed, err := w.operator.Cluster.Observer.ObserveLive(t.Context(), demo)
 	w.must(err)
 	defer s.Close()
-	if result := s.CompareData(t.Context(), observed); result.Agreement != plan.Diverged || len(result.Compared) != 6 {
+	if result := s.CompareData(t.Context(), observed); result.Agreement != consistency.Diverged || len(result.Compared) != 6 {
 		t.Errorf("%+v", result)
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/hang"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -27,7 +28,7 @@ import (
 // Meter receives the result of the last comparison of each cluster. A zero time means that there is no result. All methods are safe for
 // concurrent use.
 type Meter interface {
-	SetComparison(key types.NamespacedName, agreement plan.Agreement, at time.Time)
+	SetComparison(key types.NamespacedName, agreement consistency.Agreement, at time.Time)
 }
 
 // Reconciler compares the data of a cluster's voters when a comparison is due.
@@ -52,7 +53,7 @@ type Reconciler struct {
 // Reconcile runs a comparison if one is due. It decides that from Kubernetes objects alone, and queries etcd only for the comparison
 // itself.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
-	var known plan.Comparisons
+	var known consistency.Comparisons
 	for _, from := range []client.Reader{r.Client, r.Observer.Live} { // the cache may not show the last comparison yet
 		var err error
 		if known, err = r.readComparisons(ctx, from, req.NamespacedName); apierrors.IsNotFound(err) {
@@ -71,23 +72,23 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 }
 
 // readComparisons reads the objects that show whether a comparison is due, and sets the metrics to the last recorded result.
-func (r *Reconciler) readComparisons(ctx context.Context, from client.Reader, key types.NamespacedName) (plan.Comparisons, error) {
+func (r *Reconciler) readComparisons(ctx context.Context, from client.Reader, key types.NamespacedName) (consistency.Comparisons, error) {
 	cluster := &v1alpha2.EtcdCluster{}
 	if err := from.Get(ctx, key, cluster); err != nil {
-		return plan.Comparisons{}, fmt.Errorf("get EtcdCluster: %w", err)
+		return consistency.Comparisons{}, fmt.Errorf("get EtcdCluster: %w", err)
 	}
 	// The metrics follow the status, so that an operator that has just started reports what an earlier one has found.
 	last := ptr.Deref(cluster.Status.Consistency, v1alpha2.ConsistencyCheck{})
-	r.Meter.SetComparison(key, plan.Agreement(last.Verdict), last.CheckedAt.Time)
+	r.Meter.SetComparison(key, consistency.Agreement(last.Verdict), last.CheckedAt.Time)
 	var members v1alpha2.EtcdMemberList
 	if err := from.List(ctx, &members, client.InNamespace(key.Namespace), client.MatchingLabels{v1alpha2.LabelCluster: key.Name}); err != nil {
-		return plan.Comparisons{}, fmt.Errorf("list EtcdMembers: %w", err)
+		return consistency.Comparisons{}, fmt.Errorf("list EtcdMembers: %w", err)
 	}
 	return r.knownComparisons(cluster, members.Items), nil
 }
 
 // runComparison observes the cluster, compares its voters, and records the result.
-func (r *Reconciler) runComparison(ctx context.Context, key types.NamespacedName, known plan.Comparisons) (reconcile.Result, error) {
+func (r *Reconciler) runComparison(ctx context.Context, key types.NamespacedName, known consistency.Comparisons) (reconcile.Result, error) {
 	state, observed, err := r.Observer.Observe(ctx, key)
 	if apierrors.IsNotFound(err) {
 		return reconcile.Result{}, nil
@@ -97,7 +98,7 @@ func (r *Reconciler) runComparison(ctx context.Context, key types.NamespacedName
 	}
 	defer state.Close()
 	if !plan.MayInterrupt(observed, plan.Member{}, plan.Comparison).Allowed() {
-		return reconcile.Result{RequeueAfter: plan.CompareRetry}, nil
+		return reconcile.Result{RequeueAfter: consistency.CompareRetry}, nil
 	}
 	begun := r.Now()
 	outcome := state.CompareData(hang.Ignore(ctx), observed) // the workers limit how many databases are read at once
@@ -114,8 +115,8 @@ func (r *Reconciler) runComparison(ctx context.Context, key types.NamespacedName
 }
 
 // knownComparisons collects what Kubernetes objects show about the comparisons of a cluster.
-func (r *Reconciler) knownComparisons(c *v1alpha2.EtcdCluster, members []v1alpha2.EtcdMember) plan.Comparisons {
-	known := plan.Comparisons{
+func (r *Reconciler) knownComparisons(c *v1alpha2.EtcdCluster, members []v1alpha2.EtcdMember) consistency.Comparisons {
+	known := consistency.Comparisons{
 		Off: c.Status.ClusterID == "" || ptr.Deref(c.Spec.Replicas, 1) == 0 && c.Status.ReadyMembers == 0 || !c.DeletionTimestamp.IsZero() ||
 			resource.IsDisabled(c) || resource.IsLearning(c),
 		Period: r.comparisonPeriod(c),

@@ -14,6 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdfake"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 )
 
@@ -72,7 +73,7 @@ func TestTheDataOfAllVotersIsCompared(t *testing.T) {
 			if e := w.event(); !strings.HasPrefix(e, tc.event) || (e == "") != (tc.event == "") {
 				t.Errorf("the event is %q, want %q", e, tc.event)
 			}
-			if w.reconcileOnce(); w.writes != 1 || w.measured != plan.Agreement(tc.want) {
+			if w.reconcileOnce(); w.writes != 1 || w.measured != consistency.Agreement(tc.want) {
 				t.Errorf("wrote %d times, measured %q", w.writes, w.measured)
 			}
 		})
@@ -186,7 +187,7 @@ func TestWithoutAQuorumNothingIsWritten(t *testing.T) {
 	w.etcd.Process(clientURL("a")).Stop()
 	w.etcd.Process(clientURL("b")).Stop()
 	w.clock.Step(2 * time.Hour)
-	if result := w.reconcileOnce(); result.RequeueAfter != plan.CompareRetry || w.writes > 0 {
+	if result := w.reconcileOnce(); result.RequeueAfter != consistency.CompareRetry || w.writes > 0 {
 		t.Errorf("wrote %d times, next pass after %s", w.writes, result.RequeueAfter)
 	}
 }
@@ -279,7 +280,7 @@ func TestASignOfCorruptionTriggersOneComparisonInTheNextSecond(t *testing.T) {
 func TestAComparisonIsMadeWhenAMinorUpgradeWaitsForIt(t *testing.T) {
 	w := newWorld(t, "a", "b", "c")
 	w.compareWhenDue()
-	w.clock.Step(plan.CompareRetry)
+	w.clock.Step(consistency.CompareRetry)
 	for _, waits := range []bool{false, true} {
 		w.changeCluster(func(c *v1alpha2.EtcdCluster) {
 			c.Status.Rollout = &v1alpha2.RolloutStatus{Checks: []v1alpha2.RolloutCheck{{Name: plan.DataAgree, OK: !waits}}}
@@ -294,7 +295,7 @@ func TestAComparisonIsMadeWhenAMinorUpgradeWaitsForIt(t *testing.T) {
 func TestAComparisonIsMadeWhenTheDeletionOfAnEmptyVolumeWaitsForIt(t *testing.T) {
 	w := newWorld(t, "a", "b", "c")
 	w.compareWhenDue()
-	w.clock.Step(plan.CompareRetry)
+	w.clock.Step(consistency.CompareRetry)
 	for _, reason := range []string{"LearnerStarting", plan.AwaitingComparison} {
 		w.changeCluster(func(c *v1alpha2.EtcdCluster) {
 			c.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionReady, Status: metav1.ConditionFalse, Reason: reason}}

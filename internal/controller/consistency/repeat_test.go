@@ -10,6 +10,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdfake"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 )
 
 // TestNoComparisonIsMadeForAnUpgradeThatWaitsForAMember: an upgrade needs a comparison of all voters, which is impossible while one is
@@ -19,7 +20,7 @@ func TestNoComparisonIsMadeForAnUpgradeThatWaitsForAMember(t *testing.T) {
 	w.etcd.Process(clientURL("c")).Stop()
 	w.compareWhenDue()
 	w.Period = 0 // no regular comparisons
-	w.clock.Step(plan.CompareRetry)
+	w.clock.Step(consistency.CompareRetry)
 	for _, healthy := range []bool{false, true} {
 		w.changeCluster(func(c *v1alpha2.EtcdCluster) {
 			c.Status.Rollout = &v1alpha2.RolloutStatus{Checks: []v1alpha2.RolloutCheck{
@@ -57,7 +58,7 @@ func TestAComparisonAfterAnAlarmIsRepeatedOnlyWhenTheMissingMemberReturns(t *tes
 			w.start("c")
 		}
 		setHealthy(tc.healthy...)
-		w.clock.Step(plan.CompareRetry)
+		w.clock.Step(consistency.CompareRetry)
 		w.hashCalls = nil
 		if w.reconcileOnce(); len(w.hashCalls) != tc.wantHashCalls {
 			t.Errorf("%s: hash requests to %v", tc.name, w.hashCalls)
@@ -65,7 +66,7 @@ func TestAComparisonAfterAnAlarmIsRepeatedOnlyWhenTheMissingMemberReturns(t *tes
 	}
 }
 
-// TestASlowComparisonIsFollowedByAPause uses a comparison that takes longer than plan.CompareRetry. The next one must not begin at once.
+// TestASlowComparisonIsFollowedByAPause uses a comparison that takes longer than CompareRetry. The next one must not begin at once.
 func TestASlowComparisonIsFollowedByAPause(t *testing.T) {
 	w := newWorld(t, "a", "b", "c")
 	w.Period = 0 // no regular comparisons
@@ -74,13 +75,13 @@ func TestASlowComparisonIsFollowedByAPause(t *testing.T) {
 	})
 	w.fault = func(c etcdfake.Call) (f etcdfake.Fault) {
 		if c.Method == "HashKV" {
-			w.clock.Step(plan.CompareRetry)
+			w.clock.Step(consistency.CompareRetry)
 		}
 		return f
 	}
 	w.compareWhenDue()
 	w.hashCalls = nil
-	if result := w.reconcileOnce(); len(w.hashCalls) > 0 || result.RequeueAfter < plan.CompareRetry {
+	if result := w.reconcileOnce(); len(w.hashCalls) > 0 || result.RequeueAfter < consistency.CompareRetry {
 		t.Errorf("hash requests to %v, next pass after %s", w.hashCalls, result.RequeueAfter)
 	}
 }
@@ -103,7 +104,7 @@ func TestMetricsShowTheRecordedVerdict(t *testing.T) {
 	w.etcd.Corrupt("c")
 	w.compareWhenDue()
 	w.measured = "" // the operator has restarted
-	if w.reconcileOnce(); w.measured != plan.Diverged {
+	if w.reconcileOnce(); w.measured != consistency.Diverged {
 		t.Errorf("after a restart, the metrics show %q", w.measured)
 	}
 	if err := w.store.Delete(t.Context(), w.cluster()); err != nil {
@@ -120,7 +121,7 @@ func TestTheRemovalOfADivergedMemberTriggersOneComparison(t *testing.T) {
 	w.etcd.Corrupt("c")
 	w.compareWhenDue()
 	w.Period = 0 // no regular comparisons
-	w.clock.Step(plan.CompareRetry)
+	w.clock.Step(consistency.CompareRetry)
 	w.hashCalls = nil
 	if w.reconcileOnce(); len(w.hashCalls) > 0 {
 		t.Errorf("hash requests to %v, although the member is still there", w.hashCalls)
@@ -128,10 +129,10 @@ func TestTheRemovalOfADivergedMemberTriggersOneComparison(t *testing.T) {
 	w.removeC()
 	for range 3 {
 		w.reconcileOnce()
-		w.clock.Step(plan.CompareRetry)
+		w.clock.Step(consistency.CompareRetry)
 	}
 	check := w.cluster().Status.Consistency
-	if check.Verdict != v1alpha2.ConsistencyAgreed || w.measured != plan.Agreed || len(w.hashCalls) != 2 {
+	if check.Verdict != v1alpha2.ConsistencyAgreed || w.measured != consistency.Agreed || len(w.hashCalls) != 2 {
 		t.Errorf("got %+v after hash requests to %v, and the metrics show %q", check, w.hashCalls, w.measured)
 	}
 }

@@ -13,13 +13,13 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 )
 
 // updateStatus writes only status.consistency. The cluster controller owns the rest of the status and may write at
 // the same time. After a conflict, updateStatus reads the object again. It records an Event if the verdict changes to one other than
 // Agreed.
-func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, found plan.Consistency, begun time.Time) error {
+func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, found consistency.Result, begun time.Time) error {
 	var before *v1alpha2.ConsistencyCheck
 	outcome := found
 	err := kube.ChangeStatus(ctx, r.Client, r.Observer.Live, s.Cluster, func(cluster *v1alpha2.EtcdCluster) {

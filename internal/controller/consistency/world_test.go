@@ -24,7 +24,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdfake"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 )
 
 var (
@@ -41,15 +41,15 @@ type world struct {
 	clock          *testingclock.FakeClock
 	recorder       *events.FakeRecorder
 	initialMembers []string
-	writes         int            // attempts to patch the status
-	hashCalls      []string       // endpoints of the calls of HashKV
-	conflicts      int            // number of status updates that fail with a conflict
-	measured       plan.Agreement // the verdict in the metrics
+	writes         int                   // attempts to patch the status
+	hashCalls      []string              // endpoints of the calls of HashKV
+	conflicts      int                   // number of status updates that fail with a conflict
+	measured       consistency.Agreement // the verdict in the metrics
 	fault          func(etcdfake.Call) etcdfake.Fault
 }
 
 // SetComparison makes the world the Meter of the Reconciler. A verdict and its time must be both set or both empty.
-func (w *world) SetComparison(_ types.NamespacedName, a plan.Agreement, at time.Time) {
+func (w *world) SetComparison(_ types.NamespacedName, a consistency.Agreement, at time.Time) {
 	if w.measured = a; at.IsZero() != (a == "") {
 		w.t.Errorf("the Meter received %q at %s", a, at)
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/defrag"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 )
 
@@ -38,37 +39,37 @@ type Reconciler struct {
 
 // Reconcile updates the status of an EtcdDefrag, or requests the defragmentation of its next member.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
-	defrag := &v1alpha2.EtcdDefrag{}
-	if err := r.Client.Get(ctx, req.NamespacedName, defrag); err != nil {
+	etcdDefrag := &v1alpha2.EtcdDefrag{}
+	if err := r.Client.Get(ctx, req.NamespacedName, etcdDefrag); err != nil {
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
-	if !defrag.DeletionTimestamp.IsZero() {
+	if !etcdDefrag.DeletionTimestamp.IsZero() {
 		return reconcile.Result{}, nil
 	}
-	if hasEnded(defrag) {
-		return r.deleteExpired(ctx, defrag)
+	if hasEnded(etcdDefrag) {
+		return r.deleteExpired(ctx, etcdDefrag)
 	}
-	next, err := r.advance(ctx, defrag)
+	next, err := r.advance(ctx, etcdDefrag)
 	return reconcile.Result{RequeueAfter: next}, client.IgnoreNotFound(err)
 }
 
-func hasEnded(defrag *v1alpha2.EtcdDefrag) bool {
-	return defrag.Status.Phase == v1alpha2.EtcdDefragPhaseComplete || defrag.Status.Phase == v1alpha2.EtcdDefragPhaseFailed
+func hasEnded(etcdDefrag *v1alpha2.EtcdDefrag) bool {
+	return etcdDefrag.Status.Phase == v1alpha2.EtcdDefragPhaseComplete || etcdDefrag.Status.Phase == v1alpha2.EtcdDefragPhaseFailed
 }
 
 // deleteExpired deletes an EtcdDefrag once its ttlSecondsAfterFinished has passed.
-func (r *Reconciler) deleteExpired(ctx context.Context, defrag *v1alpha2.EtcdDefrag) (reconcile.Result, error) {
-	ttl, ended := defrag.Spec.TTLSecondsAfterFinished, defrag.Status.CompletedAt
+func (r *Reconciler) deleteExpired(ctx context.Context, etcdDefrag *v1alpha2.EtcdDefrag) (reconcile.Result, error) {
+	ttl, ended := etcdDefrag.Spec.TTLSecondsAfterFinished, etcdDefrag.Status.CompletedAt
 	if ttl == nil || ended == nil {
 		return reconcile.Result{}, nil
 	}
-	owner := metav1.GetControllerOf(defrag)
-	failedForPolicy := defrag.Status.Phase == v1alpha2.EtcdDefragPhaseFailed && owner != nil && owner.Kind == policyKind
-	keep := plan.DefragLifetime(time.Duration(*ttl)*time.Second, failedForPolicy)
+	owner := metav1.GetControllerOf(etcdDefrag)
+	failedForPolicy := etcdDefrag.Status.Phase == v1alpha2.EtcdDefragPhaseFailed && owner != nil && owner.Kind == policyKind
+	keep := defrag.Lifetime(time.Duration(*ttl)*time.Second, failedForPolicy)
 	if left := ended.Add(keep).Sub(r.Now()); left > 0 {
 		return reconcile.Result{RequeueAfter: left}, nil
 	}
-	return reconcile.Result{}, client.IgnoreNotFound(r.Client.Delete(ctx, defrag, client.Preconditions{UID: ptr.To(defrag.UID)}))
+	return reconcile.Result{}, client.IgnoreNotFound(r.Client.Delete(ctx, etcdDefrag, client.Preconditions{UID: ptr.To(etcdDefrag.UID)}))
 }
 
 // advance takes the next step, and returns when to look again.
@@ -77,26 +78,28 @@ func (r *Reconciler) advance(ctx context.Context, before *v1alpha2.EtcdDefrag) (
 	if err != nil {
 		return 0, err
 	}
-	next, after := plan.NextDefrag(s.run), before.DeepCopy()
+	next, after := defrag.Next(s.run), before.DeepCopy()
 	if r.setStatus(after, next); !equality.Semantic.DeepEqual(before.Status, after.Status) {
 		return pass.CacheDelay, r.publish(ctx, before, after, next.Standing)
 	}
 	if next.Request != "" {
 		err = r.request(ctx, before, s.members[next.Request])
 	}
-	return plan.DefragRunRecheck, err
+	return defrag.RunRecheck, err
 }
 
 // requestOf returns the value that identifies an EtcdDefrag in the annotation and in the status of an EtcdMember.
-func requestOf(defrag *v1alpha2.EtcdDefrag) string { return defrag.Name + "/" + string(defrag.UID) }
+func requestOf(etcdDefrag *v1alpha2.EtcdDefrag) string {
+	return etcdDefrag.Name + "/" + string(etcdDefrag.UID)
+}
 
 // request annotates an EtcdMember with the EtcdDefrag, so that the cluster controller defragments this member next.
-func (r *Reconciler) request(ctx context.Context, defrag *v1alpha2.EtcdDefrag, m *v1alpha2.EtcdMember) error {
-	if m.Annotations[v1alpha2.AnnotationDefrag] == requestOf(defrag) {
+func (r *Reconciler) request(ctx context.Context, etcdDefrag *v1alpha2.EtcdDefrag, m *v1alpha2.EtcdMember) error {
+	if m.Annotations[v1alpha2.AnnotationDefrag] == requestOf(etcdDefrag) {
 		return nil
 	}
 	changed := m.DeepCopy()
-	metav1.SetMetaDataAnnotation(&changed.ObjectMeta, v1alpha2.AnnotationDefrag, requestOf(defrag))
+	metav1.SetMetaDataAnnotation(&changed.ObjectMeta, v1alpha2.AnnotationDefrag, requestOf(etcdDefrag))
 	if err := r.Client.Patch(ctx, changed, client.MergeFromWithOptions(m, client.MergeFromWithOptimisticLock{})); err != nil {
 		return fmt.Errorf("request the defragmentation of %s: %w", m.Name, err)
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/controller/condition"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/defrag"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 	"github.com/cozystack/etcd-operator/internal/timetable"
 )
@@ -120,13 +121,13 @@ func (r *PolicyReconciler) runIfDue(
 	key := client.ObjectKey{Namespace: policy.Namespace, Name: policy.Spec.ClusterRef.Name}
 	cluster, err := r.ObserveCluster(ctx, key)
 	if apierrors.IsNotFound(err) {
-		return pass.Waiting.Because(v1alpha2.ReasonClusterMissing, "there is no EtcdCluster "+key.Name), plan.DefragRecheck, nil
+		return pass.Waiting.Because(v1alpha2.ReasonClusterMissing, "there is no EtcdCluster "+key.Name), defrag.PolicyRecheck, nil
 	}
 	if err != nil {
 		return pass.Standing{}, 0, fmt.Errorf("observe EtcdCluster %s: %w", key.Name, err)
 	}
 	if !ruleOf(policy.Spec.Rule).SelectsAny(cluster) {
-		return plan.NothingToReclaim, state.UntilNextWindow(), nil
+		return defrag.NothingToReclaim, state.UntilNextWindow(), nil
 	}
 	created := buildDefrag(policy, due)
 	if state.Next != nil {
@@ -135,21 +136,21 @@ func (r *PolicyReconciler) runIfDue(
 	}
 	err = r.Client.Create(ctx, created)
 	if kube.IsBlocked(err) {
-		return pass.Waiting.Because(v1alpha2.ReasonDefragFailed, "Kubernetes refuses new EtcdDefrags: "+err.Error()), plan.DefragRecheck, nil
+		return pass.Waiting.Because(v1alpha2.ReasonDefragFailed, "Kubernetes refuses new EtcdDefrags: "+err.Error()), defrag.PolicyRecheck, nil
 	}
 	if err != nil && !apierrors.IsAlreadyExists(err) {
 		return pass.Standing{}, 0, fmt.Errorf("create EtcdDefrag %s: %w", created.Name, err)
 	}
 	policy.Status.LastScheduleTime = &metav1.Time{Time: due}
 	return pass.Ready.Because(v1alpha2.ReasonDefragmenting, "EtcdDefrag "+created.Name+" was created and has not finished yet"),
-		plan.DefragRecheck, nil
+		defrag.PolicyRecheck, nil
 }
 
 // stateOf describes a policy for package plan, or returns why its schedule is invalid.
-func (r *PolicyReconciler) stateOf(policy *v1alpha2.EtcdDefragPolicy) (state plan.DefragPolicy, problem string) {
+func (r *PolicyReconciler) stateOf(policy *v1alpha2.EtcdDefragPolicy) (state defrag.Policy, problem string) {
 	const longest = math.MaxInt32 // seconds; a much longer window would overflow
 	window := cmp.Or(time.Duration(min(ptr.Deref(policy.Spec.StartingDeadlineSeconds, 0), longest))*time.Second, time.Hour)
-	state = plan.DefragPolicy{
+	state = defrag.Policy{
 		Now: r.Now(), Created: policy.CreationTimestamp.Time, Window: window, Suspended: policy.Spec.Suspend,
 		MayOverlap: policy.Spec.ConcurrencyPolicy == string(v1alpha2.ConcurrencyAllow),
 	}

@@ -15,22 +15,23 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/defrag"
 )
 
 // defragState is what one pass has read about an EtcdDefrag.
 type defragState struct {
-	run     plan.DefragRun
+	run     defrag.Run
 	members map[string]*v1alpha2.EtcdMember // those of run.Members
 }
 
-func (r *Reconciler) readState(ctx context.Context, defrag *v1alpha2.EtcdDefrag) (s *defragState, err error) {
-	key := client.ObjectKey{Namespace: defrag.Namespace, Name: defrag.Spec.ClusterRef.Name}
-	s = &defragState{run: plan.DefragRun{DefragRef: refOf(defrag), Now: r.Now(), Rule: ruleOf(defrag.Spec.Rule), ClusterName: key.Name}}
-	s.run.Rule.Only = defrag.Spec.Members
-	if seconds := defrag.Spec.StartingDeadlineSeconds; seconds != nil {
+func (r *Reconciler) readState(ctx context.Context, etcdDefrag *v1alpha2.EtcdDefrag) (s *defragState, err error) {
+	key := client.ObjectKey{Namespace: etcdDefrag.Namespace, Name: etcdDefrag.Spec.ClusterRef.Name}
+	s = &defragState{run: defrag.Run{Ref: refOf(etcdDefrag), Now: r.Now(), Rule: ruleOf(etcdDefrag.Spec.Rule), ClusterName: key.Name}}
+	s.run.Rule.Only = etcdDefrag.Spec.Members
+	if seconds := etcdDefrag.Spec.StartingDeadlineSeconds; seconds != nil {
 		s.run.Deadline = s.run.Created.Add(time.Duration(*seconds) * time.Second)
 	}
-	for _, m := range defrag.Status.Members {
+	for _, m := range etcdDefrag.Status.Members {
 		s.run.Turns = append(s.run.Turns, turnOf(m))
 	}
 	if s.run.Unfinished, err = r.readUnfinished(ctx, key); err != nil {
@@ -39,18 +40,18 @@ func (r *Reconciler) readState(ctx context.Context, defrag *v1alpha2.EtcdDefrag)
 	switch {
 	case s.run.HasStarted():
 		r.readObstacles(ctx, key, &s.run)
-		err = r.readMembers(ctx, key, requestOf(defrag), s)
+		err = r.readMembers(ctx, key, requestOf(etcdDefrag), s)
 	case s.run.MayStart():
 		s.run.Cluster, err = r.readCluster(ctx, key)
 	}
 	return s, err
 }
 
-func refOf(o *v1alpha2.EtcdDefrag) plan.DefragRef {
-	return plan.DefragRef{Name: o.Name, Created: o.CreationTimestamp.Time}
+func refOf(o *v1alpha2.EtcdDefrag) defrag.Ref {
+	return defrag.Ref{Name: o.Name, Created: o.CreationTimestamp.Time}
 }
 
-func (r *Reconciler) readUnfinished(ctx context.Context, cluster client.ObjectKey) (unfinished []plan.DefragRef, err error) {
+func (r *Reconciler) readUnfinished(ctx context.Context, cluster client.ObjectKey) (unfinished []defrag.Ref, err error) {
 	var all v1alpha2.EtcdDefragList
 	if err := r.Client.List(ctx, &all, client.InNamespace(cluster.Namespace)); err != nil {
 		return nil, fmt.Errorf("list EtcdDefrags: %w", err)
@@ -78,7 +79,7 @@ func (r *Reconciler) readMembers(ctx context.Context, cluster client.ObjectKey, 
 	if err != nil {
 		return fmt.Errorf("list EtcdMembers: %w", err)
 	}
-	s.members, s.run.Members = map[string]*v1alpha2.EtcdMember{}, map[string]plan.DefragProgress{}
+	s.members, s.run.Members = map[string]*v1alpha2.EtcdMember{}, map[string]defrag.Progress{}
 	for i := range all.Items {
 		if m := &all.Items[i]; m.Spec.Removal == nil {
 			s.members[m.Name], s.run.Members[m.Name] = m, progressOf(m.Status.Defragmentation, request)
@@ -87,18 +88,18 @@ func (r *Reconciler) readMembers(ctx context.Context, cluster client.ObjectKey, 
 	return nil
 }
 
-func progressOf(record *v1alpha2.MemberDefragmentation, request string) plan.DefragProgress {
+func progressOf(record *v1alpha2.MemberDefragmentation, request string) defrag.Progress {
 	if record == nil || record.Request != request {
-		return plan.DefragProgress{}
+		return defrag.Progress{}
 	}
-	return plan.DefragProgress{Begun: record.StartedAt != nil, DefragResult: plan.DefragResult{
+	return defrag.Progress{Begun: record.StartedAt != nil, Result: defrag.Result{
 		Reason: record.Reason, Message: record.Message, SizeBefore: record.DBSizeBefore, SizeAfter: record.DBSizeAfter,
 		Finished: ptr.Deref(record.FinishedAt, metav1.Time{}).Time,
 	}}
 }
 
 // readObstacles reads what the next member may wait for. Only the message needs that, so errors do not count.
-func (r *Reconciler) readObstacles(ctx context.Context, key client.ObjectKey, run *plan.DefragRun) {
+func (r *Reconciler) readObstacles(ctx context.Context, key client.ObjectKey, run *defrag.Run) {
 	cluster := &v1alpha2.EtcdCluster{}
 	if r.Client.Get(ctx, key, cluster) != nil {
 		return

@@ -10,16 +10,16 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/condition"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/defrag"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 )
 
-func (r *Reconciler) setStatus(defrag *v1alpha2.EtcdDefrag, d plan.DefragDecision) {
-	st := &defrag.Status
-	st.ObservedGeneration, st.Members, st.Defragmented = defrag.Generation, nil, 0
+func (r *Reconciler) setStatus(etcdDefrag *v1alpha2.EtcdDefrag, d defrag.Decision) {
+	st := &etcdDefrag.Status
+	st.ObservedGeneration, st.Members, st.Defragmented = etcdDefrag.Generation, nil, 0
 	for _, t := range d.Turns {
 		st.Members = append(st.Members, entryOf(t))
-		if t.Outcome == plan.DefragDone {
+		if t.Outcome == defrag.Done {
 			st.Defragmented++
 		}
 	}
@@ -36,10 +36,10 @@ func (r *Reconciler) setStatus(defrag *v1alpha2.EtcdDefrag, d plan.DefragDecisio
 	default:
 		st.Phase = v1alpha2.EtcdDefragPhasePending
 	}
-	if hasEnded(defrag) && st.CompletedAt == nil {
+	if hasEnded(etcdDefrag) && st.CompletedAt == nil {
 		st.CompletedAt = &metav1.Time{Time: r.Now()}
 	}
-	condition.NewWriter(&st.Conditions, defrag.Generation, r.Now()).SetStanding(d.Standing)
+	condition.NewWriter(&st.Conditions, etcdDefrag.Generation, r.Now()).SetStanding(d.Standing)
 }
 
 func (r *Reconciler) publish(ctx context.Context, before, after *v1alpha2.EtcdDefrag, standing pass.Standing) error {
@@ -59,7 +59,7 @@ func (r *Reconciler) publish(ctx context.Context, before, after *v1alpha2.EtcdDe
 const roleLeader, roleFollower = "leader", "follower"
 
 // entryOf returns a turn as the status records it.
-func entryOf(t plan.DefragTurn) v1alpha2.MemberDefragStatus {
+func entryOf(t defrag.Turn) v1alpha2.MemberDefragStatus {
 	m := v1alpha2.MemberDefragStatus{
 		Name: t.Member, Role: roleFollower, Outcome: v1alpha2.DefragOutcome(t.Outcome), Reason: t.Reason, Message: t.Message,
 		DBSizeBefore: t.SizeBefore, DBSizeAfter: t.SizeAfter, ReclaimedBytes: t.Reclaimed(),
@@ -74,10 +74,10 @@ func entryOf(t plan.DefragTurn) v1alpha2.MemberDefragStatus {
 }
 
 // turnOf is the reverse of entryOf.
-func turnOf(m v1alpha2.MemberDefragStatus) plan.DefragTurn {
-	return plan.DefragTurn{
-		Member: m.Name, Leader: m.Role == roleLeader, Outcome: plan.DefragOutcome(m.Outcome),
-		DefragResult: plan.DefragResult{
+func turnOf(m v1alpha2.MemberDefragStatus) defrag.Turn {
+	return defrag.Turn{
+		Member: m.Name, Leader: m.Role == roleLeader, Outcome: defrag.Outcome(m.Outcome),
+		Result: defrag.Result{
 			Reason: m.Reason, Message: m.Message, SizeBefore: m.DBSizeBefore, SizeAfter: m.DBSizeAfter,
 			Finished: ptr.Deref(m.FinishedAt, metav1.Time{}).Time,
 		},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/remote"
@@ -59,9 +60,9 @@ func compareData(ctx context.Context, o *remote.Observation, out io.Writer) erro
 		return err
 	}
 	switch {
-	case outcome.Agreement == plan.Diverged:
+	case outcome.Agreement == consistency.Diverged:
 		return cli.Exit(cli.ExitDegraded)
-	case outcome.Agreement != plan.Agreed || len(outcome.Compared) < o.Planned.Voters():
+	case outcome.Agreement != consistency.Agreed || len(outcome.Compared) < o.Planned.Voters():
 		return cli.Exit(cli.ExitError)
 	}
 	return nil

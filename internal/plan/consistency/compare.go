@@ -1,4 +1,5 @@
-package plan
+// Package consistency judges the hashes of the voters' data, and decides when they are compared next.
+package consistency
 
 import (
 	"fmt"
@@ -18,14 +19,6 @@ const (
 	Unclear  Agreement = "Unclear"
 )
 
-// quicklyRead is the most data that a member hashes or copies unasked, in bytes. The writes of its clients wait meanwhile: 2 s for each GiB
-// in the page cache, and half a minute for each one that comes from the disk. Nothing shows beforehand which of the two applies.
-const quicklyRead = 64 << 20
-
-// IsReadQuickly reports whether clients hardly notice that a member reads this many bytes. Larger databases stay checked: etcd hashes all
-// data during each compaction, without blocking writes, and raises CORRUPT if the members differ.
-func IsReadQuickly(data int64) bool { return data <= quicklyRead }
-
 // Hash is the answer of a listed voter to a request for the hash of its data.
 type Hash struct {
 	ID       uint64
@@ -35,8 +28,8 @@ type Hash struct {
 	Compact  int64 // first revision in the hash
 }
 
-// Consistency is the outcome of a comparison, with its details.
-type Consistency struct {
+// Result is the outcome of a comparison, with its details.
+type Result struct {
 	Agreement Agreement
 	Revision  int64
 	Compared  []uint64 // IDs of the members whose hashes were comparable, sorted
@@ -48,11 +41,11 @@ type Consistency struct {
 }
 
 // Compare compares the hashes of all listed voters. Only hashes over the same revisions are comparable.
-func Compare(hashes []Hash) Consistency {
+func Compare(hashes []Hash) Result {
 	answers := slices.DeleteFunc(slices.Clone(hashes), func(h Hash) bool { return h.Missing != "" })
 	group := largestGroup(answers, func(h Hash) [2]int64 { return [2]int64{h.Revision, h.Compact} })
 	same := largestGroup(group, func(h Hash) uint32 { return h.Hash })
-	c := Consistency{Agreement: Unclear, Compared: hashIDs(group), Incomparable: len(group) < len(answers), Answers: answers}
+	c := Result{Agreement: Unclear, Compared: hashIDs(group), Incomparable: len(group) < len(answers), Answers: answers}
 	if len(group) > 0 {
 		c.Revision = group[0].Revision
 	}
@@ -102,7 +95,7 @@ func hashIDs(hashes []Hash) []uint64 {
 
 // WithEarlier adds the members whose data differed in earlier comparisons, unless c has compared them again. A member that does not answer
 // now still has its wrong data. Such members turn the result Agreed into Diverged, but Unclear stays Unclear.
-func (c Consistency) WithEarlier(diverged []uint64) Consistency {
+func (c Result) WithEarlier(diverged []uint64) Result {
 	missed := slices.DeleteFunc(slices.Clone(diverged), func(id uint64) bool { return slices.Contains(c.Compared, id) })
 	if len(missed) == 0 {
 		return c
@@ -118,7 +111,7 @@ func (c Consistency) WithEarlier(diverged []uint64) Consistency {
 // Repeated combines c with a second comparison. A diverged member gets replaced, so a divergence in c counts only if the second comparison
 // finds the same members. It does not count if a member's hash of the same revisions has changed in between: that member was only busy with
 // a compaction.
-func (c Consistency) Repeated(second Consistency) Consistency {
+func (c Result) Repeated(second Result) Result {
 	if c.Agreement != Diverged || second.Agreement == Diverged && slices.Equal(c.Diverged, second.Diverged) && !c.isUnsettled(second) {
 		return second
 	}
@@ -128,7 +121,7 @@ func (c Consistency) Repeated(second Consistency) Consistency {
 }
 
 // isUnsettled reports whether a diverged member returned two different hashes of the same revisions.
-func (c Consistency) isUnsettled(second Consistency) bool {
+func (c Result) isUnsettled(second Result) bool {
 	return slices.ContainsFunc(c.Answers, func(a Hash) bool {
 		return slices.Contains(c.Diverged, a.ID) && slices.ContainsFunc(second.Answers, func(b Hash) bool {
 			return b.ID == a.ID && b.Revision == a.Revision && b.Compact == a.Compact && b.Hash != a.Hash
@@ -145,10 +138,6 @@ const (
 	// clockResolution is the resolution of the times in status. Within it, the order of a comparison and another event is unknown.
 	clockResolution = time.Second
 )
-
-// MembersHealthy is the name of the preflight check that all members are healthy voters. The comparison before a change of the minor
-// version has to include every member, so it comes after this check has passed.
-const MembersHealthy = "MembersHealthy"
 
 // Comparisons is the state that decides when the data of a cluster is compared next.
 type Comparisons struct {

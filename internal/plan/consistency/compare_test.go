@@ -1,4 +1,4 @@
-package plan
+package consistency
 
 import (
 	"slices"
@@ -71,7 +71,7 @@ func TestADivergenceCountsOnlyIfTwoComparisonsFindIt(t *testing.T) {
 	secondDiffers := Compare([]Hash{hashOf(1, 7), hashOf(2, 6), hashOf(3, 7)})
 	for _, tc := range []struct {
 		claim       string
-		first, then Consistency
+		first, then Result
 		want        Agreement
 	}{
 		{"both find the same member", thirdDiffers, thirdDiffers, Diverged},
@@ -103,16 +103,6 @@ func TestADivergedMemberIsRemembered(t *testing.T) {
 	} {
 		if got := Compare(tc.now).WithEarlier([]uint64{3}); got.Agreement != tc.want || !slices.Equal(got.Diverged, tc.diverged) {
 			t.Errorf("%s: got %+v", tc.claim, got)
-		}
-	}
-}
-
-// TestPreflightHasTheChecksThatComparisonsLookFor makes sure that Preflight returns the checks DataAgree and MembersHealthy. The
-// controller that compares the data looks for these names in the status of a cluster.
-func TestPreflightHasTheChecksThatComparisonsLookFor(t *testing.T) {
-	for _, name := range []string{DataAgree, MembersHealthy} {
-		if !slices.ContainsFunc(Preflight(Cluster{}), func(c Check) bool { return c.Name == name }) {
-			t.Errorf("there is no check %s", name)
 		}
 	}
 }
@@ -173,7 +163,7 @@ func TestWhenComparisonsAreDue(t *testing.T) {
 // TestARunningCompactionIsNoDivergence uses the answers of three members with the same data. One of them was still busy with a compaction
 // that left no keys, so its hash changes from one comparison to the next. Only a hash that stays different shows other data.
 func TestARunningCompactionIsNoDivergence(t *testing.T) {
-	answers := func(third uint32) Consistency {
+	answers := func(third uint32) Result {
 		return Compare([]Hash{
 			{ID: 1, Hash: 0x40a4756d, Revision: 5002, Compact: 5002}, {ID: 2, Hash: 0x40a4756d, Revision: 5002, Compact: 5002},
 			{ID: 3, Hash: third, Revision: 5002, Compact: 5002},

@@ -1,4 +1,4 @@
-package plan
+package defrag
 
 import (
 	"time"
@@ -6,8 +6,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 )
 
-// DefragPolicy is the state of an EtcdDefragPolicy in one pass.
-type DefragPolicy struct {
+// Policy is the state of an EtcdDefragPolicy in one pass.
+type Policy struct {
 	Now, Created time.Time
 	LastRun      time.Time                       // scheduled time of the last EtcdDefrag; zero if there was none
 	Next         func(after time.Time) time.Time // next scheduled time; nil if there is no schedule
@@ -19,26 +19,26 @@ type DefragPolicy struct {
 }
 
 const (
-	// minDefragInterval is the time between two EtcdDefrags of a policy without a schedule.
-	minDefragInterval = time.Hour
-	// DefragRetry replaces minDefragInterval after a failure. The next EtcdDefrag may fail in the same way, and each attempt keeps a member
+	// minInterval is the time between two EtcdDefrags of a policy without a schedule.
+	minInterval = time.Hour
+	// RetryAfterFailure replaces minInterval after a failure. The next EtcdDefrag may fail in the same way, and each attempt keeps a member
 	// from answering.
-	DefragRetry = 24 * time.Hour
-	// DefragRecheck is how often a policy looks at the databases.
-	DefragRecheck = 5 * time.Minute
+	RetryAfterFailure = 24 * time.Hour
+	// PolicyRecheck is how often a policy looks at the databases.
+	PolicyRecheck = 5 * time.Minute
 )
 
 // OpenWindow returns the scheduled time whose EtcdDefrag may be created now, or zero if there is none. Without a schedule, it returns the
 // present time once the last EtcdDefrag is old enough.
-func (p DefragPolicy) OpenWindow() time.Time {
+func (p Policy) OpenWindow() time.Time {
 	last := p.LastRun
 	if last.After(p.Now.Add(pass.ClockSkew)) { // the clock was set back
 		last = time.Time{}
 	}
 	if p.Next == nil {
-		interval := minDefragInterval
+		interval := minInterval
 		if p.LastFailed {
-			interval = DefragRetry
+			interval = RetryAfterFailure
 		}
 		if p.Now.Sub(last) < interval {
 			return time.Time{}
@@ -57,7 +57,7 @@ func (p DefragPolicy) OpenWindow() time.Time {
 
 // WhyNotNow returns why no EtcdDefrag is created now, whatever the databases look like, or false if one may be created. due is the result
 // of OpenWindow.
-func (p DefragPolicy) WhyNotNow(due time.Time) (pass.Standing, bool) {
+func (p Policy) WhyNotNow(due time.Time) (pass.Standing, bool) {
 	switch {
 	case p.Suspended:
 		return pass.Ready.Because("Suspended", "spec.suspend is true"), true
@@ -73,25 +73,25 @@ func (p DefragPolicy) WhyNotNow(due time.Time) (pass.Standing, bool) {
 }
 
 // UntilNextWindow returns how long to wait before OpenWindow may have another result, or 0 to wait for a change of the policy.
-func (p DefragPolicy) UntilNextWindow() time.Duration {
+func (p Policy) UntilNextWindow() time.Duration {
 	switch {
 	case p.Suspended:
 		return 0
 	case p.Next == nil:
-		return DefragRecheck
+		return PolicyRecheck
 	}
 	next := p.Next(p.Now)
 	if next.IsZero() {
 		return pass.IdleDelay
 	}
-	return min(next.Sub(p.Now), DefragRecheck)
+	return min(next.Sub(p.Now), PolicyRecheck)
 }
 
-// DefragLifetime returns how long an ended EtcdDefrag with this time to live stays. A failed one of a policy is the policy's only record of
+// Lifetime returns how long an ended EtcdDefrag with this time to live stays. A failed one of a policy is the policy's only record of
 // the failure, and without it the policy would try again too soon.
-func DefragLifetime(ttl time.Duration, failedForPolicy bool) time.Duration {
+func Lifetime(ttl time.Duration, failedForPolicy bool) time.Duration {
 	if failedForPolicy {
-		return max(ttl, DefragRetry)
+		return max(ttl, RetryAfterFailure)
 	}
 	return ttl
 }

@@ -1,0 +1,207 @@
+// Package defrag decides when a policy creates an EtcdDefrag, and whose turn it is in an EtcdDefrag. Package plan selects the members, and
+// decides when each may go silent.
+package defrag
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
+)
+
+// Run is the state of an unfinished EtcdDefrag in one pass.
+type Run struct {
+	Ref
+	Now        time.Time
+	Deadline   time.Time // no member begins after it; zero if there is none
+	Rule       plan.DefragRule
+	Unfinished []Ref  // all unfinished EtcdDefrags of the cluster
+	Turns      []Turn // as recorded; empty until it has started
+
+	ClusterName string
+	Cluster     *plan.Cluster // observed only if MayStart; nil if it does not exist
+
+	// These are read once it has started.
+	Members    map[string]Progress // the members that are not leaving, by name
+	Unready    string              // reason of the cluster's condition Ready, unless that is true
+	Activities plan.Activities
+}
+
+// Ref identifies an EtcdDefrag. Those of one cluster run in the order of their creation.
+type Ref struct {
+	Name    string
+	Created time.Time
+}
+
+// Outcome says how the turn of a member has ended.
+type Outcome string
+
+// The outcomes, with the same values as in package v1alpha2.
+const (
+	Pending Outcome = "Pending"
+	Skipped Outcome = "Skipped"
+	Done    Outcome = "Defragmented"
+	Failed  Outcome = "Failed"
+)
+
+// Turn is the entry of one member in the status of an EtcdDefrag.
+type Turn struct {
+	Member  string
+	Leader  bool // it led when the EtcdDefrag started
+	Outcome Outcome
+	Result
+}
+
+// Result has the details of a turn.
+type Result struct {
+	Reason, Message       string    // why the database is unchanged
+	SizeBefore, SizeAfter int64     // bytes; 0 if unknown
+	Finished              time.Time // zero until then
+}
+
+// Reclaimed returns how many bytes the turn has freed.
+func (r Result) Reclaimed() int64 {
+	if r.SizeAfter == 0 {
+		return 0
+	}
+	return max(r.SizeBefore-r.SizeAfter, 0)
+}
+
+// Progress is what an EtcdMember records about its turn in this EtcdDefrag.
+type Progress struct {
+	Begun bool
+	Result
+}
+
+// Decision is the new status of an EtcdDefrag. It is complete with pass.Ready, and has failed with pass.Stalled.
+type Decision struct {
+	pass.Standing
+	Turns   []Turn
+	Request string // the member whose turn it is; empty if there is none
+}
+
+// RunRecheck is the time between two passes of an EtcdDefrag if no watch reports a change.
+const RunRecheck = 10 * time.Second
+
+const reasonMemberGone = "MemberGone"
+
+// NothingToReclaim is the standing of an EtcdDefrag or a policy whose rule selects no member.
+var NothingToReclaim = pass.Ready.Because("NothingToReclaim",
+	"nothing to defragment: spec.rule selects no member; deleted keys count as free space only after a compaction")
+
+// HasStarted reports whether the members are selected.
+func (r Run) HasStarted() bool { return len(r.Turns) > 0 }
+
+// MayStart reports whether the start depends only on the cluster.
+func (r Run) MayStart() bool { return !r.HasStarted() && !r.isTooLate() && r.earlierRun() == "" }
+
+func (r Run) isTooLate() bool { return !r.Deadline.IsZero() && r.Now.After(r.Deadline) }
+
+func (r Run) earlierRun() string {
+	for _, o := range r.Unfinished {
+		if cmp.Or(o.Created.Compare(r.Created), cmp.Compare(o.Name, r.Name)) < 0 {
+			return o.Name
+		}
+	}
+	return ""
+}
+
+// Next decides how an EtcdDefrag goes on. It waits for earlier ones, selects the members once, and gives them their turns in order.
+func Next(r Run) Decision {
+	d := Decision{Turns: r.Turns}
+	switch {
+	case !r.HasStarted() && r.isTooLate():
+		d.Standing = pass.Stalled.Because("DeadlineExceeded", "the defragmentation could not begin within spec.startingDeadlineSeconds")
+	case r.earlierRun() != "":
+		d.Standing = pass.Waiting.Because("AwaitingDefrag", "waiting for the end of EtcdDefrag "+r.earlierRun())
+	case r.HasStarted():
+		return r.followTurns()
+	case r.Cluster == nil:
+		d.Standing = pass.Waiting.Because("ClusterMissing", "there is no EtcdCluster "+r.ClusterName)
+	default:
+		return r.selectTurns()
+	}
+	return d
+}
+
+// selectTurns lists the members, and decides by the sizes of their databases which of them are defragmented.
+func (r Run) selectTurns() Decision {
+	targets, standing := plan.SelectDefragTargets(*r.Cluster, r.Rule)
+	if standing.Reason != "" {
+		return Decision{Standing: standing}
+	}
+	var turns []Turn
+	for _, m := range targets {
+		t := Turn{m.Name, m.Leader(), Pending, Result{Message: m.Message, SizeBefore: m.DBSize}}
+		switch {
+		case m.Skip != "":
+			t.Outcome, t.Reason, t.Finished = Skipped, m.Skip, r.Now
+		case m.Fail != "":
+			t.Outcome, t.Reason, t.Finished = Failed, m.Fail, r.Now
+		}
+		turns = append(turns, t)
+	}
+	return Decision{Standing: summarizeTurns(turns), Turns: turns}
+}
+
+// followTurns ends the turns that are over, up to the first one that is not.
+func (r Run) followTurns() Decision {
+	d := Decision{Turns: slices.Clone(r.Turns)}
+	for i, t := range d.Turns {
+		if d.Turns[i] = r.updatedTurn(t); d.Turns[i].Outcome == Pending {
+			d.Request = t.Member
+			break
+		}
+	}
+	d.Standing = summarizeTurns(d.Turns)
+	switch {
+	case d.Request == "" || r.Members[d.Request].Begun:
+	case r.Unready != "" && r.Unready != "Defragmenting":
+		d.Message += "; the next member waits until the EtcdCluster is ready; its condition Ready has the reason " + r.Unready
+	case r.Activities.SnapshotRunning == plan.Yes:
+		d.Message += "; the next member waits for the end of EtcdSnapshot " + r.Activities.Snapshot
+	}
+	return d
+}
+
+func (r Run) updatedTurn(t Turn) Turn {
+	switch m, stays := r.Members[t.Member]; {
+	case t.Outcome != Pending:
+	case !stays:
+		t.Outcome, t.Reason, t.Finished = Skipped, reasonMemberGone, r.Now
+	case !m.Finished.IsZero() && m.Reason != "":
+		t.Outcome, t.Result = Failed, m.Result
+	case !m.Finished.IsZero():
+		t.Outcome, t.Result = Done, m.Result
+	case !m.Begun && r.isTooLate():
+		t.Outcome, t.Reason, t.Finished = Failed, "DeadlineExceeded", r.Now
+		t.Message = "the defragmentation of this member could not begin within spec.startingDeadlineSeconds"
+	}
+	return t
+}
+
+func summarizeTurns(turns []Turn) pass.Standing {
+	count, reclaimed, failure := map[Outcome]int{}, int64(0), ""
+	for _, t := range turns {
+		count[t.Outcome]++
+		reclaimed += t.Reclaimed()
+		if t.Outcome == Failed {
+			failure = t.Member + ": " + t.Message
+		}
+	}
+	summary := fmt.Sprintf("%d of %d members defragmented, which freed %d MiB", count[Done], len(turns), reclaimed>>20)
+	switch {
+	case count[Pending] > 0:
+		return pass.Progressing.Because("Defragmenting", summary+" so far")
+	case failure != "":
+		return pass.Stalled.Because("DefragFailed", summary+"; "+failure)
+	case count[Done] > 0:
+		return pass.Ready.Because("Defragmented", summary)
+	case slices.ContainsFunc(turns, func(t Turn) bool { return t.Reason == reasonMemberGone }):
+		return pass.Ready.Because(reasonMemberGone, "nothing was defragmented: the members that spec.rule selected have left the cluster")
+	}
+	return NothingToReclaim
+}
