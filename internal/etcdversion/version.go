@@ -26,7 +26,8 @@ func Parse(s string) (Version, bool) {
 		if err != nil || number < 0 {
 			return Version{}, false
 		}
-		n[i], s = number, rest
+		n[i] = number
+		s = rest
 	}
 	return Version{n[0], n[1], n[2]}, true
 }
@@ -56,7 +57,7 @@ func (v Version) WithoutPatch() Version { return Version{Major: v.Major, Minor: 
 
 // LessMinor reports whether v has an older minor version than other.
 func (v Version) LessMinor(other Version) bool {
-	return v.Major < other.Major || v.Major == other.Major && v.Minor < other.Minor
+	return v.Major < other.Major || (v.Major == other.Major && v.Minor < other.Minor)
 }
 
 // IsOfMinor reports whether version has this minor version. It is false if version is empty or invalid.

@@ -23,7 +23,7 @@ import (
 func (s *State) readDefragRequests(ctx context.Context, live client.Reader) error {
 	for _, m := range s.Members {
 		request := m.Object.Annotations[v1alpha2.AnnotationDefrag]
-		if last := m.Object.Status.Defragmentation; request == "" || last != nil && last.Request == request && last.StartedAt != nil {
+		if last := m.Object.Status.Defragmentation; request == "" || (last != nil && last.Request == request && last.StartedAt != nil) {
 			continue
 		}
 		name, uid, _ := strings.Cut(request, "/")
@@ -76,7 +76,8 @@ func (s *State) isEvicted(m *Member) bool {
 func buildDefragmentation(m *Member, now time.Time) plan.Defragmentation {
 	d := plan.Defragmentation{Requested: m.defragRequested}
 	if last := m.Object.Status.Defragmentation; last != nil && last.StartedAt != nil && last.FinishedAt == nil {
-		d.Running, d.Since = true, timeSince(last.StartedAt.Time, now)
+		d.Running = true
+		d.Since = timeSince(last.StartedAt.Time, now)
 	}
 	return d
 }

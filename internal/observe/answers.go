@@ -107,7 +107,7 @@ var errForeignEtcd = errors.New("another etcd answers at its address")
 // instead. A DNS name may still lead to the previous address of a Pod, and an etcd without TLS answers every client.
 func (s *State) dropForeignAnswer(m *Member, a Answer) Answer {
 	st := a.Status
-	if st == nil || s.isThisCluster(st.ClusterID) && (s.Cluster.Status.ClusterID != "" || st.MemberID == expectedID(m)) {
+	if st == nil || (s.isThisCluster(st.ClusterID) && (s.Cluster.Status.ClusterID != "" || st.MemberID == expectedID(m))) {
 		return a
 	}
 	return Answer{Client: a.Client, Err: fmt.Errorf("%w: member %x of cluster %x", errForeignEtcd, st.MemberID, st.ClusterID)}
@@ -187,7 +187,8 @@ func (o *Observer) queryMember(ctx context.Context, s *State, m *Member) (a Answ
 		if a.Client != nil {
 			_ = a.Client.Close()
 		}
-		if a = o.queryTarget(ctx, s, m, target); !errors.Is(a.Err, etcd.ErrAuthFailed) {
+		a = o.queryTarget(ctx, s, m, target)
+		if !errors.Is(a.Err, etcd.ErrAuthFailed) {
 			break
 		}
 	}
@@ -216,17 +217,20 @@ func (o *Observer) queryTarget(ctx context.Context, s *State, m *Member, target 
 		defer cancel()
 	}
 	began := o.Now()
-	if a.Err = read(ctx); errors.Is(a.Err, etcd.ErrAuthChanged) {
+	a.Err = read(ctx)
+	if errors.Is(a.Err, etcd.ErrAuthChanged) {
 		a.Err = nil // users or roles changed at that moment; etcd checks that only after a quorum has confirmed the read
 	}
-	a.Healthy, a.ReadTook = a.Err == nil, o.Now().Sub(began)
+	a.Healthy = a.Err == nil
+	a.ReadTook = o.Now().Sub(began)
 	return a
 }
 
 // expectsNoLeader reports whether the quorum is lost permanently, or a recovery stops the members.
 func (s *State) expectsNoLeader() bool {
-	loss, recovery := s.Cluster.Status.QuorumLoss, s.Cluster.Status.Recovery
-	return loss != nil && loss.Permanent || recovery != nil && recovery.Phase == v1alpha2.RecoveryStopping
+	loss := s.Cluster.Status.QuorumLoss
+	recovery := s.Cluster.Status.Recovery
+	return (loss != nil && loss.Permanent) || (recovery != nil && recovery.Phase == v1alpha2.RecoveryStopping)
 }
 
 func (o *Observer) answerTimeout(s *State, m *Member, target etcd.Target) time.Duration {
@@ -283,7 +287,7 @@ func isRunning(p *corev1.Pod) bool { return runningEtcdOf(p) != nil }
 
 // runningEtcdOf returns the state of the running etcd container in p, or nil if etcd does not run.
 func runningEtcdOf(p *corev1.Pod) *corev1.ContainerStateRunning {
-	if p == nil || p.DeletionTimestamp != nil && p.Status.Phase != corev1.PodRunning {
+	if p == nil || (p.DeletionTimestamp != nil && p.Status.Phase != corev1.PodRunning) {
 		return nil
 	}
 	if c := resource.EtcdStatus(p); c != nil {

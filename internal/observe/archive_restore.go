@@ -37,7 +37,8 @@ func (s *State) addArchives() {
 		return slices.ContainsFunc(known, func(other v1alpha2.SnapshotLocation) bool { return task.SamePlace(at, other) })
 	}
 	for _, schedule := range s.schedules {
-		st, at := schedule.Status.Continuous, schedule.Spec.Destination
+		st := schedule.Status.Continuous
+		at := schedule.Spec.Destination
 		isRestorable := st != nil && st.Timeline == id && st.RestorableSince != nil
 		if isRestorable && task.InBucket(at) && !isKnown(at) {
 			known = append(known, at)
@@ -56,13 +57,16 @@ func (s *State) addArchives() {
 // addEnd adds the end of an archive. It reaches its newest snapshot at least, which matters until a schedule has reported more.
 func (s *State) addEnd(at v1alpha2.SnapshotLocation, reported *v1alpha2.ArchivePoint) {
 	source := s.addArchive(at, v1alpha2.ArchiveTarget{Timeline: s.Cluster.Status.ClusterID})
-	if source.ClusterID = s.Cluster.Status.ClusterID; reported != nil {
-		source.Revision, source.CurrentAt = reported.Revision, reported.Time.Time
+	source.ClusterID = s.Cluster.Status.ClusterID
+	if reported != nil {
+		source.Revision = reported.Revision
+		source.CurrentAt = reported.Time.Time
 	}
 	for _, o := range s.snapshots {
 		data := resource.SnapshotData(s.Cluster, o)
 		if s.isUsableBase(o) && task.SamePlace(o.Spec.Destination, at) && data.Revision > source.Revision {
-			source.Revision, source.CurrentAt = data.Revision, PromiseOf(&data).CurrentAt
+			source.Revision = data.Revision
+			source.CurrentAt = PromiseOf(&data).CurrentAt
 		}
 	}
 }
@@ -89,7 +93,8 @@ func FetchedOrigin(pod *corev1.Pod) (point *v1alpha2.ArchivePoint, ancestors []v
 // RestoredFrom returns the point from which the members form the cluster, or nil, and its ancestors.
 func (s *State) RestoredFrom() (point *v1alpha2.ArchivePoint, ancestors []v1alpha2.ArchivePoint) {
 	for _, m := range s.Members {
-		if point, ancestors = FetchedOrigin(m.Pod); point != nil && !isRemoved(m.Object) {
+		point, ancestors = FetchedOrigin(m.Pod)
+		if point != nil && !isRemoved(m.Object) {
 			return point, ancestors
 		}
 	}

@@ -33,7 +33,7 @@ func (s *State) buildArchiving(now time.Time) (a plan.Archiving) {
 		case isRunningArchiver(pod):
 			notes := resource.NotesOf(pod)
 			a.Sealed = a.Sealed || notes.Sealed
-			a.Unsynced = a.Unsynced || request != "" && notes.Synced != request
+			a.Unsynced = a.Unsynced || (request != "" && notes.Synced != request)
 		case resource.IsArchiver(pod):
 			a.Down = true
 		}

@@ -57,7 +57,9 @@ func BuildCluster(s *State, now time.Time) plan.Cluster {
 	s.setVolumes(&c, now)
 	s.setAlarms(&c)
 	c.FreePlaces = s.freePlaces
-	c.Versions, c.Space, c.History = s.buildVersions(now), s.buildSpace(), s.buildHistory(now)
+	c.Versions = s.buildVersions(now)
+	c.Space = s.buildSpace()
+	c.History = s.buildHistory(now)
 	s.chooseRoute(&c, now)
 	a := s.newRolloutTarget(s.Target())
 	c.Rollout = s.buildRollout(a, now)
@@ -75,7 +77,8 @@ func BuildCluster(s *State, now time.Time) plan.Cluster {
 	s.setVolumeGrowth(&c, now)
 	c = c.WithRestartsForRoom()
 	c.UnknownMembers = s.unknownMembers()
-	s.avoid, s.expectsSilence = plan.PlacesToAvoid(c), plan.ExpectsSilence(c)
+	s.avoid = plan.PlacesToAvoid(c)
+	s.expectsSilence = plan.ExpectsSilence(c)
 	s.setObjects(&c)
 	return c
 }

@@ -14,11 +14,13 @@ import (
 func (s *State) buildClients(m *Member, now time.Time) (c plan.Clients) {
 	if without := m.Object.Spec.WithoutClients; without != nil {
 		service, _ := s.Objects[plan.ClientService].(*corev1.Service)
-		c.Withheld, c.WithheldFor = without.Reason, timeSince(without.Since.Time, now)
+		c.Withheld = without.Reason
+		c.WithheldFor = timeSince(without.Since.Time, now)
 		c.OutOfService = service != nil && m.Pod != nil && !resource.Selects(service, m.Pod)
 	}
 	if freed := m.Object.Spec.ClientsFreed; freed != nil {
-		c.Freed, c.FreedAgo = int(freed.Times), timeSince(freed.Time.Time, now)
+		c.Freed = int(freed.Times)
+		c.FreedAgo = timeSince(freed.Time.Time, now)
 	}
 	return c
 }

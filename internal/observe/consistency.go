@@ -123,7 +123,8 @@ func commonRevision(ctx context.Context, voters []voter) (int64, []consistency.H
 			all[i].Missing = err.Error()
 			continue
 		}
-		all[i].Missing, all[i].Revision = "", status.Revision
+		all[i].Missing = ""
+		all[i].Revision = status.Revision
 	}
 	at := lowestRevision(all)
 	if !slices.ContainsFunc(all, func(h consistency.Hash) bool { return h.Missing == "" && h.Revision != at }) {

@@ -34,7 +34,8 @@ func (o *Observer) readCredentials(ctx context.Context, from client.Reader, s *S
 		s.loginError = client.IgnoreNotFound(err)
 	case secret.Labels[v1alpha2.LabelClusterUID] == string(s.Cluster.UID):
 		root := resource.ParseRoot(&secret)
-		if s.passwords = root.Passwords(); root.Password != "" {
+		s.passwords = root.Passwords()
+		if root.Password != "" {
 			s.rootVersion = secret.ResourceVersion
 		}
 	}
@@ -131,7 +132,7 @@ func (o *Observer) VoterTargets(s *State) (all []etcd.Target) {
 	for _, healthy := range []bool{true, false} {
 		for _, m := range s.Members {
 			votes := m.Object.Status.IsVoter || m.Object.Spec.Bootstrap
-			if !votes || m.Answer.Healthy != healthy || !healthy && !m.Answer.AccessDenied() {
+			if !votes || m.Answer.Healthy != healthy || (!healthy && !m.Answer.AccessDenied()) {
 				continue
 			}
 			if t, err := o.memberTarget(s, m); err == nil {

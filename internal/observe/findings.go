@@ -18,13 +18,15 @@ import (
 
 // setProblem sets what is wrong with m, and whether a user requested its replacement.
 func (s *State) setProblem(m *Member, p *plan.Member, now time.Time) {
-	if *p = p.WithFindings(s.findingsOf(m, p, now)); p.LossReason == "" {
+	*p = p.WithFindings(s.findingsOf(m, p, now))
+	if p.LossReason == "" {
 		describeAnswer(m, p)
 	}
 	setPending(m, p)
 	p.Silence = s.silenceOf(m, now)
 	asked := m.Object.Annotations[v1alpha2.AnnotationReplace]
-	if p.ReplacementRequested = !p.RemovalConfirmed() && !meansNo(asked); p.ReplacementRequested && p.Problem == "" {
+	p.ReplacementRequested = !p.RemovalConfirmed() && !meansNo(asked)
+	if p.ReplacementRequested && p.Problem == "" {
 		p.Problem = plan.ProblemRequested
 	}
 }
@@ -117,7 +119,7 @@ func isQuotaFull(f *v1alpha2.MemberFailure) bool {
 // lacksRoom reports whether a member could start if another one left. A quota for PersistentVolumeClaims does not count, because the volume
 // of that member is kept for a while (set aside).
 func lacksRoom(f *v1alpha2.MemberFailure) bool {
-	return f.Reason == v1alpha2.FailureUnschedulable || isQuotaFull(f) && !strings.Contains(f.Message, "persistentvolumeclaims")
+	return f.Reason == v1alpha2.FailureUnschedulable || (isQuotaFull(f) && !strings.Contains(f.Message, "persistentvolumeclaims"))
 }
 
 // isUnrecordedVoter reports whether only etcd's member list says that m votes. This happens when a user applies a
@@ -138,7 +140,8 @@ func (s *State) recordedFinding(m *Member, now time.Time) plan.Finding {
 	}
 	isOfOlderSpec := failure.Reason == v1alpha2.FailurePodRefused && m.Object.Status.ObservedGeneration != m.Object.Generation
 	if failure.Since != nil && !isOfOlderSpec {
-		f.SeenFor, f.Agreed = timeSince(failure.Since.Time, now), s.dataAgreedSince(failure.Since.Time)
+		f.SeenFor = timeSince(failure.Since.Time, now)
+		f.Agreed = s.dataAgreedSince(failure.Since.Time)
 	}
 	return f
 }
@@ -164,9 +167,10 @@ func (s *State) dataAgreedSince(since time.Time) bool {
 // dataAgrees reports whether a comparison covered exactly the voters that are listed now, and found the same data on
 // all of them. While a CORRUPT alarm is active, only a comparison that began after the alarm was seen counts.
 func (s *State) dataAgrees() bool {
-	check, since := s.Cluster.Status.Consistency, s.Cluster.Status.CorruptSince
+	check := s.Cluster.Status.Consistency
+	since := s.Cluster.Status.CorruptSince
 	if check == nil || s.MemberList == nil || check.Verdict != v1alpha2.ConsistencyAgreed ||
-		s.hasCorruptAlarm() && (since == nil || !check.CheckedAt.After(since.Time)) {
+		(s.hasCorruptAlarm() && (since == nil || !check.CheckedAt.After(since.Time))) {
 		return false
 	}
 	voters := 0

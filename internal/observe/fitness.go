@@ -91,7 +91,7 @@ func (o *Observer) nextHistory(ctx context.Context, s *State, history fitness.Hi
 	}
 	now := o.Now()
 	voters, probes := s.probeVoters(now)
-	if due := history.Due(now, probes); due == fitness.NotDue || due == fitness.Routine && !o.Histories.routine.AllowN(now, 1) {
+	if due := history.Due(now, probes); due == fitness.NotDue || (due == fitness.Routine && !o.Histories.routine.AllowN(now, 1)) {
 		return history
 	}
 	o.addSamples(ctx, voters, probes)
@@ -127,9 +127,11 @@ func (s *State) probeVoters(now time.Time) (voters []*Member, probes []fitness.P
 		probe := fitness.Probe{Name: m.Object.Name, ID: p.ID, Serves: p.Healthy(), Leads: p.Leader(), ReadTook: m.Answer.ReadTook}
 		if isRunning(m.Pod) && !m.Answer.leadsElsewhere() {
 			probe.Answers = p.Answered() || m.Answer.IsLoginUnanswered()
-			probe.Unready, probe.WasReady = !resource.EtcdStatus(m.Pod).Ready, p.WasReady()
+			probe.Unready = !resource.EtcdStatus(m.Pod).Ready
+			probe.WasReady = p.WasReady()
 		}
-		voters, probes = append(voters, m), append(probes, probe)
+		voters = append(voters, m)
+		probes = append(probes, probe)
 	}
 	return voters, probes
 }

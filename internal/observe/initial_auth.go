@@ -19,7 +19,8 @@ func (s *State) InitialAuth() v1alpha2.RootLogin {
 
 // isRootUnprepared reports whether the first member needs authentication, and the operator has not recorded its access yet.
 func (s *State) isRootUnprepared() bool {
-	login, record := s.InitialAuth(), s.Cluster.Status.Auth
+	login := s.InitialAuth()
+	record := s.Cluster.Status.Auth
 	return login != "" && len(s.Members) == 0 &&
-		(record == nil || !record.KeptOn || login == v1alpha2.RootWithPassword && s.rootVersion == "")
+		(record == nil || !record.KeptOn || (login == v1alpha2.RootWithPassword && s.rootVersion == ""))
 }

@@ -39,7 +39,8 @@ func (s *State) setJoin(c *plan.Cluster) {
 	if !resource.IsJoining(s.Cluster) {
 		return
 	}
-	spec, record := s.Cluster.Spec.Join, s.joinRecord()
+	spec := s.Cluster.Spec.Join
+	record := s.joinRecord()
 	c.Join = &plan.Join{
 		Stage: plan.JoinStage(spec.Stage), Outside: s.buildOutside(),
 		Version:     s.Cluster.Spec.Version,
@@ -47,13 +48,14 @@ func (s *State) setJoin(c *plan.Cluster) {
 		SecurePeers: spec.PeerAutoTLS || resource.IsSecure(resource.WantedPeerURL(s.Cluster, "")),
 		Barred:      s.join.barred, Mismatch: s.join.mismatch, Compared: record.ComparedAt != nil, CutOff: s.join.isCutOff,
 	}
-	if c.Want = c.Join.Stage.Want(c.Want); record.Reached != "" {
+	c.Want = c.Join.Stage.Want(c.Want)
+	if record.Reached != "" {
 		c.SinceLastStep = 0 // a stage may last for days, and timeouts must not count them
 	}
 	for _, answer := range s.join.contacts {
 		if answer.Healthy {
 			c.Join.Versions = append(c.Join.Versions, answer.Status.Version)
-		} else if c.Join.Contact.Message == "" || !c.Join.Contact.Holds && s.problemAt(answer).Holds {
+		} else if c.Join.Contact.Message == "" || (!c.Join.Contact.Holds && s.problemAt(answer).Holds) {
 			c.Join.Contact = s.problemAt(answer)
 		}
 	}
@@ -79,20 +81,24 @@ func (s *State) buildOutside() (all []plan.Member) {
 }
 
 func (s *State) buildOutsideMember(m outsideMember) plan.Member {
-	e, record := m.entry, s.recordOf(m.entry)
+	e := m.entry
+	record := s.recordOf(m.entry)
 	p := plan.Member{Name: cmp.Or(e.Name, record.Name, FormatID(e.ID)), ID: e.ID, Role: plan.Voter}
-	if p.ListedPeerURL = peerURLOf(e); e.Learner {
+	p.ListedPeerURL = peerURLOf(e)
+	if e.Learner {
 		p.Role = plan.Learner
 	}
 	switch answer := s.join.contactOf(e.ID); {
 	case answer != nil && answer.Status.Learner && !e.Learner:
 		p.Health = plan.Answers
 	case answer != nil:
-		p.Health, p.Quota = plan.Serves, answer.Status.DBSizeQuota
+		p.Health = plan.Serves
+		p.Quota = answer.Status.DBSizeQuota
 	case !s.join.queried && record.Healthy:
 		p.Health = plan.Serves
 	default:
-		p.Down, p.Problem = m.unheard, s.problemOf(e)
+		p.Down = m.unheard
+		p.Problem = s.problemOf(e)
 	}
 	if p.Healthy() && s.leaderID() == e.ID {
 		p.Health = plan.Leads
@@ -163,13 +169,18 @@ func (s *State) OutsideStatus() []v1alpha2.OutsideMember {
 	listed := s.buildOutside()
 	for i := range all {
 		m := &all[i]
-		m.Role, m.Healthy, m.MayStop = v1alpha2.MemberRoleUnlisted, false, false
+		m.Role = v1alpha2.MemberRoleUnlisted
+		m.Healthy = false
+		m.MayStop = false
 		at := slices.IndexFunc(listed, func(p plan.Member) bool { return p.ListedPeerURL == m.PeerURL })
 		if at < 0 {
 			continue
 		}
 		p := listed[at]
-		m.Name, m.MemberID, m.Role, m.Healthy = p.Name, FormatID(p.ID), v1alpha2.MemberRoleVoter, p.Healthy()
+		m.Name = p.Name
+		m.MemberID = FormatID(p.ID)
+		m.Role = v1alpha2.MemberRoleVoter
+		m.Healthy = p.Healthy()
 		if p.Role == plan.Learner {
 			m.Role = v1alpha2.MemberRoleLearner
 		}
@@ -203,7 +214,7 @@ func (s *State) peerName(e etcd.Member) string {
 // usesDeclaredPassword reports whether root's password comes from the user's Secret: the operator records its own only after a join.
 func (s *State) usesDeclaredPassword() bool {
 	c := s.Cluster
-	return resource.IsJoining(c) || c.Status.Join != nil && (c.Status.Auth == nil || !c.Status.Auth.Adopted)
+	return resource.IsJoining(c) || (c.Status.Join != nil && (c.Status.Auth == nil || !c.Status.Auth.Adopted))
 }
 
 // MovedServices returns the old Services that etcd-migrate has led to the members of c. The namespace may be empty, for all of them.

@@ -52,7 +52,7 @@ type outsideMember struct {
 // queryOutside queries the known client URLs of the running cluster that the members join.
 func (o *Observer) queryOutside(ctx context.Context, s *State) {
 	c := s.Cluster
-	if o.Locator == nil || !resource.IsJoining(c) || c.Status.ClusterID == "" && !resource.CanSecure(c) {
+	if o.Locator == nil || !resource.IsJoining(c) || (c.Status.ClusterID == "" && !resource.CanSecure(c)) {
 		return
 	}
 	urls := slices.Clone(c.Spec.Join.Endpoints)
@@ -64,7 +64,8 @@ func (o *Observer) queryOutside(ctx context.Context, s *State) {
 	for _, m := range resource.ListedOutside(c) {
 		urls = append(urls, m.ClientURL)
 	}
-	s.join.queried, s.join.locate = true, o.Locator(c.Namespace)
+	s.join.queried = true
+	s.join.locate = o.Locator(c.Namespace)
 	o.queryURLs(ctx, s, urls)
 }
 
@@ -81,7 +82,8 @@ func (o *Observer) queryURLs(ctx context.Context, s *State, urls []string) {
 		c := &contact{url: u}
 		s.join.contacts = append(s.join.contacts, c)
 		wg.Go(func() {
-			if c.Err = o.queryContact(ctx, s, c); c.Err != nil {
+			c.Err = o.queryContact(ctx, s, c)
+			if c.Err != nil {
 				c.Status = nil
 			}
 			c.Healthy = c.Err == nil
@@ -109,7 +111,8 @@ func (o *Observer) queryContact(ctx context.Context, s *State, c *contact) error
 	if status.ClusterID != ParseID(s.Cluster.Spec.Join.ClusterID) {
 		return fmt.Errorf("%w: cluster %x", errForeignEtcd, status.ClusterID)
 	}
-	if c.Status = &status; status.Learner {
+	c.Status = &status
+	if status.Learner {
 		return nil
 	}
 	if err := client.Read(ctx); err != nil && !errors.Is(err, etcd.ErrAuthChanged) {
@@ -130,12 +133,14 @@ func (s *State) outsideTarget(ctx context.Context, endpoint string) (t etcd.Targ
 	}
 	t = etcd.Target{Endpoint: endpoint, Address: place.Address, Group: string(s.Cluster.UID)}
 	if resource.IsSecure(endpoint) {
-		if t.TLS = s.ClientTLS; t.TLS == nil {
+		t.TLS = s.ClientTLS
+		if t.TLS == nil {
 			return t, cmp.Or(s.tlsError, errNoCertificates)
 		}
 	}
 	if len(s.passwords) > 0 {
-		t.Username, t.Password = etcd.Root, etcd.NewSecret(s.passwords[0])
+		t.Username = etcd.Root
+		t.Password = etcd.NewSecret(s.passwords[0])
 	}
 	return t, nil
 }

@@ -35,17 +35,20 @@ func (o *Observer) checkPeers(ctx context.Context, s *State) {
 			peers = append(peers, &peerURL{url: u, member: &s.join.members[i]})
 		}
 	}
-	if s.join.barred = s.excessOutside(len(peers)); s.join.barred != "" {
+	s.join.barred = s.excessOutside(len(peers))
+	if s.join.barred != "" {
 		return
 	}
 	s.locatePeers(ctx, peers)
 	for i := range s.join.members {
-		s.join.members[i].located, s.join.members[i].remote = true, true
+		s.join.members[i].located = true
+		s.join.members[i].remote = true
 	}
 	for _, p := range peers {
 		isStopped := errors.Is(p.err, consent.ErrNoAddress) && s.recordOf(p.member.entry).PeerURL != ""
 		if p.err != nil && !isStopped {
-			p.member.located, s.join.barred = false, cmp.Or(s.join.barred, "the peer URL "+p.err.Error())
+			p.member.located = false
+			s.join.barred = cmp.Or(s.join.barred, "the peer URL "+p.err.Error())
 		}
 		if p.Local {
 			p.member.remote = false

@@ -99,7 +99,7 @@ func endOverdueFor(m *Member, now time.Time) time.Duration {
 
 // hasOutdatedList reports whether m has not started yet and was given a member list that has changed since.
 func (s *State) hasOutdatedList(m *Member) bool {
-	hasStarted := m.Object.Status.Incarnation != nil || m.Pod != nil && m.Pod.Spec.NodeName != ""
+	hasStarted := m.Object.Status.Incarnation != nil || (m.Pod != nil && m.Pod.Spec.NodeName != "")
 	given := m.Object.Spec.InitialCluster
 	return !hasStarted && m.Entry != nil && m.Entry.Learner && given != "" && given != s.InitialCluster()
 }
@@ -109,19 +109,22 @@ func (s *State) hasOutdatedList(m *Member) bool {
 func carriesMemberID(m *Member) bool {
 	marked := func(o metav1.Object) bool { return o.GetAnnotations()[v1alpha2.AnnotationMemberID] != "" }
 	memory := m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
-	return m.Pod != nil && marked(m.Pod) && (memory || m.Claim != nil && marked(m.Claim))
+	return m.Pod != nil && marked(m.Pod) && (memory || (m.Claim != nil && marked(m.Claim)))
 }
 
 // setMembership sets role and ID from etcd's member list, or from the records while the list cannot be read.
 func (s *State) setMembership(m *Member, p *plan.Member) {
 	switch {
 	case s.MemberList == nil && !p.RemovalConfirmed() && (p.RecordedVoter || p.InitialMember):
-		p.Role, p.ID = plan.Voter, ParseID(m.Object.Status.MemberID)
+		p.Role = plan.Voter
+		p.ID = ParseID(m.Object.Status.MemberID)
 	case m.Entry == nil:
 	case m.Entry.Learner:
-		p.Role, p.ID = plan.Learner, m.Entry.ID
+		p.Role = plan.Learner
+		p.ID = m.Entry.ID
 	default:
-		p.Role, p.ID = plan.Voter, m.Entry.ID
+		p.Role = plan.Voter
+		p.ID = m.Entry.ID
 		p.ListedPeerURL = strings.Join(m.Entry.PeerURLs, ",")
 	}
 }
@@ -141,7 +144,9 @@ func (s *State) setHealth(m *Member, p *plan.Member) {
 	default:
 		p.Health = plan.Serves
 	}
-	p.DBSize, p.DBInUse, p.Quota = st.DBSize, st.DBSizeInUse, quotaOf(m)
+	p.DBSize = st.DBSize
+	p.DBInUse = st.DBSizeInUse
+	p.Quota = quotaOf(m)
 	if l := s.leaderAnswer().Status; l != nil && st.Learner {
 		p.CaughtUp = plan.IsCaughtUp(st.RaftAppliedIndex, l.RaftIndex)
 	}

@@ -38,7 +38,8 @@ func (s *State) listedLeavers(ctx context.Context) []*Member {
 
 // isQuorumPaused reports whether a pause has stopped so many voters that the others cannot answer a read.
 func (s *State) isQuorumPaused() bool {
-	voters, stopped := 0, 0
+	voters := 0
+	stopped := 0
 	for _, m := range s.Members {
 		if m.Object.Status.IsVoter && m.Object.Spec.Removal == nil {
 			voters++

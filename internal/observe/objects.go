@@ -46,7 +46,8 @@ func readCluster(ctx context.Context, from, live client.Reader, key types.Namesp
 	slices.SortFunc(s.Members, func(a, b *Member) int {
 		return cmp.Or(cmp.Compare(Ordinal(a.Object), Ordinal(b.Object)), cmp.Compare(a.Object.Name, b.Object.Name))
 	})
-	s.recoveryPods, s.successorClaims = ofCluster(s.Cluster, s.recoveryPods), ofCluster(s.Cluster, s.successorClaims)
+	s.recoveryPods = ofCluster(s.Cluster, s.recoveryPods)
+	s.successorClaims = ofCluster(s.Cluster, s.successorClaims)
 	slices.Sort(s.CopiedVolumes)
 	slices.Sort(s.UnusedVolumes)
 	slices.SortFunc(s.Copies, func(a, b client.Object) int { return cmp.Compare(a.GetUID(), b.GetUID()) })
@@ -157,7 +158,7 @@ func (s *State) readPods(ctx context.Context, from client.Reader) error {
 			s.recoveryPods = append(s.recoveryPods, p)
 			continue
 		}
-		if isCheck := resource.IsStartupCheck(p); isCheck && p.Name != resource.StartupCheckName(s.Cluster.Name) || !s.isOurs("Pod", p) {
+		if isCheck := resource.IsStartupCheck(p); (isCheck && p.Name != resource.StartupCheckName(s.Cluster.Name)) || !s.isOurs("Pod", p) {
 			continue
 		} else if isCheck {
 			s.StartupCheck = p
@@ -184,13 +185,14 @@ func (s *State) readClaims(ctx context.Context, from client.Reader) error {
 			s.successorClaims = append(s.successorClaims, c)
 			continue
 		}
-		member, owner := c.Labels[v1alpha2.LabelMember], s.inheritedOwner(c)
+		member := c.Labels[v1alpha2.LabelMember]
+		owner := s.inheritedOwner(c)
 		m := cmp.Or(s.Find(member), owner)
 		if m == nil && resource.IsCopy(c) {
 			s.CopiedVolumes = append(s.CopiedVolumes, c.Name)
 			continue
 		}
-		if !s.isOwnClaim(c) || owner == nil && !resource.IsClaimOf(member, c) {
+		if !s.isOwnClaim(c) || (owner == nil && !resource.IsClaimOf(member, c)) {
 			continue
 		}
 		switch {

@@ -16,6 +16,7 @@ func setPending(m *Member, p *plan.Member) {
 	p.Pending = kube.IsBeingPrepared(m.Pod)
 	c := meta.FindStatusCondition(m.Object.Status.Conditions, v1alpha2.ConditionPodPending)
 	if c != nil && p.Down && m.Pod != nil && string(m.Pod.UID) == m.Object.Status.PodUID {
-		p.Pending, p.Problem = c.Reason != v1alpha2.ReasonSandboxFailed, cmp.Or(p.Problem, c.Message)
+		p.Pending = c.Reason != v1alpha2.ReasonSandboxFailed
+		p.Problem = cmp.Or(p.Problem, c.Message)
 	}
 }

@@ -40,7 +40,8 @@ func (o *Observer) readPlaces(ctx context.Context, s *State) {
 
 // mayNeedMove reports whether a member's node is cordoned, a node has several members, or a zone has the majority of the members.
 func (s *State) mayNeedMove() bool {
-	onNode, inZone := map[string]int{}, map[string]int{}
+	onNode := map[string]int{}
+	inZone := map[string]int{}
 	members := s.withoutSpares()
 	for _, m := range members {
 		if m.Node == nil {
@@ -50,7 +51,7 @@ func (s *State) mayNeedMove() bool {
 		if zone := zoneOf(m.Node); zone != "" {
 			inZone[zone]++
 		}
-		if kube.IsCordoned(m.Node) || onNode[m.Node.Name] > 1 || len(members) > 2 && 2*inZone[zoneOf(m.Node)] > len(members) {
+		if kube.IsCordoned(m.Node) || onNode[m.Node.Name] > 1 || (len(members) > 2 && 2*inZone[zoneOf(m.Node)] > len(members)) {
 			return true
 		}
 	}
@@ -107,7 +108,8 @@ func (s *State) setPlace(m *Member, p *plan.Member) {
 	p.HinderedBySpare = m.hinderedBySpare
 	p.Confined = m.Object.Spec.Avoid != nil && m.Object.Spec.Avoid.Strict
 	if m.Node != nil {
-		p.Place.Zone, p.Cordoned = zoneOf(m.Node), plan.No
+		p.Place.Zone = zoneOf(m.Node)
+		p.Cordoned = plan.No
 		if kube.IsCordoned(m.Node) {
 			p.Cordoned = plan.Yes
 		}
@@ -134,7 +136,8 @@ func (s *State) AvoidedPlaces() *v1alpha2.AvoidedPlaces {
 func (s *State) recentReplacements(now time.Time) (recent []plan.RecentReplacement) {
 	for _, r := range s.Cluster.Status.Replacements {
 		if known := Replacement(r, now); known.IsRecent() {
-			known.Node, known.HasSuccessor = r.Node, s.LastOrdinal > r.LastOrdinal
+			known.Node = r.Node
+			known.HasSuccessor = s.LastOrdinal > r.LastOrdinal
 			recent = append(recent, known)
 		}
 	}

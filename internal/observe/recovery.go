@@ -51,7 +51,10 @@ func (s *State) buildRecovery(now time.Time) plan.Recovery {
 	if active == nil {
 		return r
 	}
-	r.Consent, r.Served, r.Successor, r.Saving = s.buildConsent(active, now), active.LostSince == nil, s.buildSuccessor(now), s.buildSaving()
+	r.Consent = s.buildConsent(active, now)
+	r.Served = active.LostSince == nil
+	r.Successor = s.buildSuccessor(now)
+	r.Saving = s.buildSaving()
 	r.StrayPods = slices.DeleteFunc(slices.Sorted(slices.Values(s.Pods)), func(name string) bool { return s.Find(name) != nil })
 	return r
 }
@@ -59,7 +62,8 @@ func (s *State) buildRecovery(now time.Time) plan.Recovery {
 // judgeRequest reports whether the spec has a valid token that was not used yet. If it has another one, inactive may say why that does
 // nothing.
 func (s *State) judgeRequest(now time.Time) (requested bool, inactive plan.Verdict) {
-	asked, last := s.Cluster.Spec.Recovery, s.Cluster.Status.Recovery
+	asked := s.Cluster.Spec.Recovery
+	last := s.Cluster.Status.Recovery
 	switch {
 	case asked == nil:
 		return false, plan.Verdict{}
@@ -135,7 +139,8 @@ func PromiseOf(data *v1alpha2.RecoveryData) (p plan.Promise) {
 	if data.WrittenAt != nil {
 		p.CurrentAt = data.WrittenAt.Time
 	}
-	p.Name, p.Complete = data.Name, data.Complete
+	p.Name = data.Name
+	p.Complete = data.Complete
 	return p
 }
 
@@ -176,7 +181,7 @@ func wasVoter(m *Member) bool { return m.Object.Status.IsVoter || m.Object.Spec.
 
 // cannotPause reports whether m loses its data with its Pod: it is in memory, or its claim was deleted.
 func cannotPause(m *Member) bool {
-	return m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory || m.Pod != nil && m.Claim != nil && m.Claim.DeletionTimestamp != nil
+	return m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory || (m.Pod != nil && m.Claim != nil && m.Claim.DeletionTimestamp != nil)
 }
 
 func (s *State) buildSaving() plan.Saving {

@@ -40,7 +40,7 @@ func (s *State) FindRecoverySource(name string) *RecoverySource {
 // readRecoverySources finds the copies of the data, if a recovery may need them.
 func (s *State) readRecoverySources(ctx context.Context, from client.Reader) (err error) {
 	r := resource.ActiveRecovery(s.Cluster)
-	if r == nil && (s.MemberList != nil || s.Cluster.Status.ClusterID == "") || resource.IsFormingAgain(s.Cluster) {
+	if (r == nil && (s.MemberList != nil || s.Cluster.Status.ClusterID == "")) || resource.IsFormingAgain(s.Cluster) {
 		return nil
 	}
 	if err = s.ReadSnapshots(ctx, from); err == nil {
@@ -90,7 +90,11 @@ func (s *State) addSource(name string, kind plan.SourceKind, at *v1alpha2.Member
 	return source
 }
 
-func (s *RecoverySource) reject(why string) { s.State, s.Why, s.Restore = plan.Unreadable, why, nil }
+func (s *RecoverySource) reject(why string) {
+	s.State = plan.Unreadable
+	s.Why = why
+	s.Restore = nil
+}
 
 // addChosenData adds the copy that the status records after the point of no return. The data of a running member is gone by then.
 func (s *State) addChosenData(r *v1alpha2.RecoveryStatus) {
@@ -146,10 +150,12 @@ func (s *State) addSurvivor(m *Member) {
 }
 
 func (s *State) describeMember(source *RecoverySource, m *Member) {
-	source.Member, source.ClusterID = m.Object.Name, s.Cluster.Status.ClusterID
+	source.Member = m.Object.Name
+	source.ClusterID = s.Cluster.Status.ClusterID
 	source.Voter = wasVoter(m) && m.Object.Spec.Removal == nil // etcd may have removed a leaving member, whose log then proves nothing
 	if st := cmp.Or(m.Answer.Status, m.survivorStatus); st != nil {
-		source.Revision, source.Bytes = st.Revision, st.DBSize
+		source.Revision = st.Revision
+		source.Bytes = st.DBSize
 	}
 	if at := s.summaryOf(m).CurrentAt; at != nil {
 		source.CurrentAt = at.Time
@@ -188,7 +194,8 @@ func (s *State) describeOwner(source *RecoverySource, claim *corev1.PersistentVo
 	if resource.IsAside(claim) {
 		return
 	}
-	r, name := resource.ActiveRecovery(s.Cluster), claim.Labels[v1alpha2.LabelMember]
+	r := resource.ActiveRecovery(s.Cluster)
+	name := claim.Labels[v1alpha2.LabelMember]
 	source.InUse = r == nil || r.Phase == v1alpha2.RecoveryChecking || slices.Contains(s.Pods, name)
 	if m := s.Find(name); m != nil {
 		s.describeMember(source, m)
@@ -213,14 +220,18 @@ const offeredSnapshots = 5
 
 // addSnapshots adds the newest snapshots. Those with other data than the cluster had are only offered: a person has to name them.
 func (s *State) addSnapshots() {
-	count, hasUsable := 0, false
+	count := 0
+	hasUsable := false
 	for _, o := range s.snapshots {
-		problem, isAncestor := SnapshotObstacle(s.Cluster, o), resource.IsAncestor(s.Cluster, o)
+		problem := SnapshotObstacle(s.Cluster, o)
+		isAncestor := resource.IsAncestor(s.Cluster, o)
 		isUsable := problem == "" && isAncestor
-		if o.Status.Phase != v1alpha2.SnapshotComplete || count >= offeredSnapshots && (hasUsable || !isUsable) {
+		if o.Status.Phase != v1alpha2.SnapshotComplete || (count >= offeredSnapshots && (hasUsable || !isUsable)) {
 			continue
 		}
-		if count, hasUsable = count+1, hasUsable || isUsable; isAncestor {
+		count = count + 1
+		hasUsable = hasUsable || isUsable
+		if isAncestor {
 			s.addSnapshot(o)
 			continue
 		}
@@ -232,8 +243,11 @@ func (s *State) addSnapshots() {
 
 func (s *State) addSnapshot(o *v1alpha2.EtcdSnapshot) {
 	at := &v1alpha2.MemberRestore{Snapshot: o.Name, Source: task.Exact(o), Artifact: o.Status.Artifact.DeepCopy()}
-	source, data := s.addSource(o.Name, plan.InSnapshot, at), resource.SnapshotData(s.Cluster, o)
-	source.ClusterID, source.Revision, source.CurrentAt = data.ClusterID, data.Revision, PromiseOf(&data).CurrentAt
+	source := s.addSource(o.Name, plan.InSnapshot, at)
+	data := resource.SnapshotData(s.Cluster, o)
+	source.ClusterID = data.ClusterID
+	source.Revision = data.Revision
+	source.CurrentAt = PromiseOf(&data).CurrentAt
 	if why := SnapshotObstacle(s.Cluster, o); why != "" {
 		source.reject(why)
 	}
@@ -249,7 +263,8 @@ func (s *State) findReader(source *RecoverySource) {
 	if pod == nil {
 		return
 	}
-	source.reader, source.Sender = pod, plan.SenderStarting
+	source.reader = pod
+	source.Sender = plan.SenderStarting
 	if why := podDelay(pod, resource.ReaderContainer(pod)); why != "" {
 		source.Why = ": " + why
 	}
@@ -259,7 +274,8 @@ func (s *State) findReader(source *RecoverySource) {
 	if kube.ResultOf(pod, resource.SenderContainer).State != kube.Running || pod.Status.PodIP == "" || pod.DeletionTimestamp != nil {
 		return
 	}
-	source.Sender, source.Address = plan.SenderReady, task.Sender{
+	source.Sender = plan.SenderReady
+	source.Address = task.Sender{
 		Name: pod.Name, Address: net.JoinHostPort(pod.Status.PodIP, strconv.Itoa(resource.PeerPort)), Source: source.Name, InUse: source.InUse,
 	}
 	if to := s.SuccessorPod(); to != nil && resource.SenderOf(to) == source.Address {
@@ -275,8 +291,13 @@ func (s *RecoverySource) setInspection(pod *corev1.Pod) {
 		s.reject(OneLine(fmt.Sprintf("%s: %s", report.Reason, report.Message)))
 	default:
 		m := report.Member
-		s.State, s.ClusterID, s.Term, s.Index = plan.Read, m.ClusterID, m.Term, m.Index
-		s.Revision, s.Bytes, s.LogBytes = max(s.Revision, m.Revision), max(s.Bytes, m.Bytes), m.LogBytes
+		s.State = plan.Read
+		s.ClusterID = m.ClusterID
+		s.Term = m.Term
+		s.Index = m.Index
+		s.Revision = max(s.Revision, m.Revision)
+		s.Bytes = max(s.Bytes, m.Bytes)
+		s.LogBytes = m.LogBytes
 	}
 }
 

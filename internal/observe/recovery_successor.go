@@ -92,7 +92,8 @@ func (s *State) buildSuccessor(now time.Time) plan.Successor {
 	if record == nil {
 		return plan.Successor{}
 	}
-	m, pod := s.SuccessorMember(), s.SuccessorPod()
+	m := s.SuccessorMember()
+	pod := s.SuccessorPod()
 	n := plan.Successor{State: plan.SuccessorNamed, Name: m.Name, Age: timeSince(record.Since.Time, now), Beside: record.Beside}
 	n.GetsProven = s.Cluster.Status.Recovery.ProvenSettings
 	n.HasAlternative = s.hasUnprovenSettings()
@@ -102,15 +103,19 @@ func (s *State) buildSuccessor(now time.Time) plan.Successor {
 	}
 	switch lost := s.lostPart(record); {
 	case lost != "":
-		n.State, n.Problem = plan.SuccessorLost, "the new member "+n.Name+" has lost its "+lost
+		n.State = plan.SuccessorLost
+		n.Problem = "the new member " + n.Name + " has lost its " + lost
 	case pod != nil:
 		n.Source, n.Outdated = s.judgePlan(pod, m)
-		if n.State = plan.SuccessorHasPod; record.Grant != nil {
+		n.State = plan.SuccessorHasPod
+		if record.Grant != nil {
 			setProgress(&n, pod)
 			n.Problem = cmp.Or(n.Problem, s.successor.progress)
 		}
 	case inMemory, s.hasSuccessorVolume(record):
-		n.State, n.Problem, n.Outdated = plan.SuccessorHasVolume, s.successor.missingMount, inMemory && n.Beside != ""
+		n.State = plan.SuccessorHasVolume
+		n.Problem = s.successor.missingMount
+		n.Outdated = inMemory && n.Beside != ""
 	}
 	return n
 }
@@ -129,8 +134,9 @@ func (s *State) hasSuccessorVolume(record *v1alpha2.RecoverySuccessor) bool {
 
 // lostPart names what the successor had and has no longer, or returns an empty string.
 func (s *State) lostPart(record *v1alpha2.RecoverySuccessor) string {
-	pod, claim := s.SuccessorPod(), s.SuccessorClaim()
-	hadVolume := record.Beside != "" || pod != nil && len(resource.ClaimsOf(pod)) > 0
+	pod := s.SuccessorPod()
+	claim := s.SuccessorClaim()
+	hadVolume := record.Beside != "" || (pod != nil && len(resource.ClaimsOf(pod)) > 0)
 	switch {
 	case claim == nil && hadVolume, claim != nil && claim.DeletionTimestamp != nil:
 		return "volume"
@@ -165,15 +171,17 @@ func (s *State) judgePlan(pod *corev1.Pod, wanted *v1alpha2.EtcdMember) (source 
 	isSettled := isRunning(pod) && s.Cluster.Status.Recovery.Phase != v1alpha2.RecoveryChecking
 	return p.Source, access != given.Spec.Restore.Access || root != p.Root || !p.Describes(wanted) ||
 		!equality.Semantic.DeepEqual(given.Spec.TLS, wanted.Spec.TLS) ||
-		!isSettled && !equality.Semantic.DeepEqual(resource.TemplateOf(given), resource.TemplateOf(wanted))
+		(!isSettled && !equality.Semantic.DeepEqual(resource.TemplateOf(given), resource.TemplateOf(wanted)))
 }
 
 // setProgress sets how far the containers of a successor are.
 func setProgress(n *plan.Successor, pod *corev1.Pod) {
-	n.Problem, n.Lacks = podDelay(pod, resource.EtcdContainer), shortageOf(pod)
+	n.Problem = podDelay(pod, resource.EtcdContainer)
+	n.Lacks = shortageOf(pod)
 	switch {
 	case resource.HasEnded(pod):
-		n.State, n.Problem = plan.SuccessorFailed, OneLine("the Pod "+pod.Name+" has ended: "+pod.Status.Reason+" "+pod.Status.Message)
+		n.State = plan.SuccessorFailed
+		n.Problem = OneLine("the Pod " + pod.Name + " has ended: " + pod.Status.Reason + " " + pod.Status.Message)
 		return
 	case isRunning(pod):
 		n.State = plan.SuccessorProven
@@ -194,7 +202,8 @@ func setProgress(n *plan.Successor, pod *corev1.Pod) {
 func setbackOf(c corev1.ContainerStatus, end *corev1.ContainerStateTerminated) plan.Setback {
 	var report struct{ Reason, Message string } // of the launcher, or of an agent
 	if json.Unmarshal([]byte(end.Message), &report) != nil {
-		report.Reason, report.Message = string(task.Interrupted), fmt.Sprintf("%s ended with %d (%s)", c.Name, end.ExitCode, end.Reason)
+		report.Reason = string(task.Interrupted)
+		report.Message = fmt.Sprintf("%s ended with %d (%s)", c.Name, end.ExitCode, end.Reason)
 	}
 	return plan.Setback{Reason: report.Reason, Message: OneLine(report.Message), Restarts: int(c.RestartCount)}
 }

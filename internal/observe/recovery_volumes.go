@@ -107,9 +107,13 @@ func (s *State) describePod(pod *corev1.Pod, now time.Time) plan.RecoveryPod {
 	case resource.IsSuccessor(pod):
 		p.HasWork = pod.Name == resource.SuccessorName(s.Cluster) || s.Find(pod.Name) != nil
 	case resource.IsReader(pod):
-		p.HasWork, p.Displaced, p.Broken = s.needsReader(pod), s.isDisplaced(pod), isBrokenReader(pod)
+		p.HasWork = s.needsReader(pod)
+		p.Displaced = s.isDisplaced(pod)
+		p.Broken = isBrokenReader(pod)
 	default:
-		p.HasWork, p.Displaced, p.Sweeping = s.needsSweeper(pod), s.isDisplaced(pod), !hasSwept(pod)
+		p.HasWork = s.needsSweeper(pod)
+		p.Displaced = s.isDisplaced(pod)
+		p.Sweeping = !hasSwept(pod)
 	}
 	return p
 }
@@ -128,7 +132,7 @@ func hasSwept(pod *corev1.Pod) bool { return kube.ResultOf(pod, resource.AgentCo
 func isBrokenReader(pod *corev1.Pod) bool {
 	last := resource.ReaderContainer(pod)
 	report, hasResult := inspectionOf(pod)
-	return kube.ResultOf(pod, last).IsOver() && (!hasResult || report.Succeeded && last == resource.SenderContainer)
+	return kube.ResultOf(pod, last).IsOver() && (!hasResult || (report.Succeeded && last == resource.SenderContainer))
 }
 
 // needsReader reports whether a Pod reads a source, or keeps its volume attached until the next reader has it. The volume of a snapshot is
@@ -236,11 +240,13 @@ func commonPlace(nodes []*corev1.Node) (place plan.Place) {
 }
 
 func (s *State) buildReuse() (r plan.Reuse) {
-	last, storage := s.Cluster.Status.Recovery, s.Cluster.Spec.Storage
+	last := s.Cluster.Status.Recovery
+	storage := s.Cluster.Spec.Storage
 	if last == nil || storage.Medium == v1alpha2.StorageMediumMemory {
 		return r
 	}
-	r.Recorded, r.Volumes = last.ReusesVolumes, plan.RankBequests(s.bequests())
+	r.Recorded = last.ReusesVolumes
+	r.Volumes = plan.RankBequests(s.bequests())
 	r.Places = s.volumePlaces
 	for _, m := range s.Members {
 		switch {
@@ -254,7 +260,8 @@ func (s *State) buildReuse() (r plan.Reuse) {
 }
 
 func (s *State) bequests() (all []plan.Bequest) {
-	nodes, zones := map[string]bool{}, map[string]bool{}
+	nodes := map[string]bool{}
+	zones := map[string]bool{}
 	for _, m := range s.Members {
 		if m.Claim != nil && m.Object.Spec.Removal == nil {
 			place := s.volumePlaces[m.Claim.Name]

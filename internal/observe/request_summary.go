@@ -32,12 +32,14 @@ type RequestSummary struct {
 
 // UnrecordedRequest returns spec.recovery if its token is still unused and can start a recovery. Otherwise it returns nil.
 func UnrecordedRequest(c *v1alpha2.EtcdCluster) *v1alpha2.RecoverySpec {
-	asked, last, loss := c.Spec.Recovery, c.Status.Recovery, c.Status.QuorumLoss
-	if asked == nil || asked.Cancel || last != nil && last.Request.Token == asked.Token {
+	asked := c.Spec.Recovery
+	last := c.Status.Recovery
+	loss := c.Status.QuorumLoss
+	if asked == nil || asked.Cancel || (last != nil && last.Request.Token == asked.Token) {
 		return nil
 	}
 	kind, number, _ := resource.ParseRecoveryToken(asked.Token, c.UID)
-	if loss != nil && loss.Token == asked.Token || kind == resource.RestoreToken && number > resource.LastRecoveryNumber(c) {
+	if (loss != nil && loss.Token == asked.Token) || (kind == resource.RestoreToken && number > resource.LastRecoveryNumber(c)) {
 		return asked
 	}
 	return nil
@@ -57,7 +59,8 @@ func AwaitsOtherData(c *v1alpha2.EtcdCluster) bool {
 
 // SummarizeRequest describes the request of a cluster, also if the operator has not seen it. It returns nil if there is none.
 func SummarizeRequest(c *v1alpha2.EtcdCluster) *RequestSummary {
-	active, unrecorded := resource.ActiveRecovery(c), UnrecordedRequest(c) != nil
+	active := resource.ActiveRecovery(c)
+	unrecorded := UnrecordedRequest(c) != nil
 	s := &RequestSummary{State: RequestWaiting, Message: "the operator has not answered yet", CanCancel: unrecorded || CanCancel(active)}
 	if CanCancel(active) {
 		s.ExpiresAt = active.ExpiresAt
@@ -82,7 +85,8 @@ func (s *RequestSummary) setAnswer(c *v1alpha2.EtcdCluster, condition *metav1.Co
 	switch seen := condition.ObservedGeneration; {
 	case s.CanCancel && seen != 0 && seen < c.Generation: // the answer to an earlier spec
 	case condition.Reason == v1alpha2.ReasonRecoveryFailed:
-		s.State, s.Message = RequestFailed, condition.Message
+		s.State = RequestFailed
+		s.Message = condition.Message
 	case condition.Reason == v1alpha2.ReasonRecoveryRefused, recoveryObstacle(c, condition.Message) == v1alpha2.RecoveryHasNoEffect:
 		s.State = RequestNoEffect
 		s.Message = causeOfNoEffect(condition.Message)

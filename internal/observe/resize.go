@@ -20,11 +20,11 @@ func (s *State) setResize(a rolloutTarget, m *Member, p *plan.Member, d *resourc
 	_, p.ResizeOpen = resource.ResizeOf(m.Object, m.Pod)
 	lacking := slices.Concat(d.Restart, d.Replace)
 	begun := p.ResizeOpen && len(lacking) == 0
-	if !begun && !slices.Equal(lacking, []string{fieldResources}) || !keepsPod(m, p) {
+	if (!begun && !slices.Equal(lacking, []string{fieldResources})) || !keepsPod(m, p) {
 		return
 	}
 	wanted := resource.ResourcesOf(a.target)
-	if p.Down && !begun || !resource.DiffersOnlyInSize(m.Object.Spec.Resources, wanted) {
+	if (p.Down && !begun) || !resource.DiffersOnlyInSize(m.Object.Spec.Resources, wanted) {
 		return
 	}
 	p.Resize = plan.ChooseResize(s.resizeFacts(m, wanted, begun, now))
@@ -34,7 +34,8 @@ func (s *State) setResize(a rolloutTarget, m *Member, p *plan.Member, d *resourc
 // excuseUntriedSize keeps a failure of m from counting against resources that its Pod never got. They may be the cure.
 func excuseUntriedSize(m *Member, p *plan.Member) {
 	if p.ResizeOpen && !p.PodOutdated && !resource.AsksForSize(m.Object, m.Pod) {
-		p.HasNewTemplate, p.HasPartOfNew = false, false
+		p.HasNewTemplate = false
+		p.HasPartOfNew = false
 	}
 }
 
@@ -71,10 +72,15 @@ func (s *State) resizeFacts(m *Member, wanted corev1.ResourceRequirements, begun
 	}
 	if r, _ := resource.ResizeOf(m.Object, m.Pod); !r.Asked.IsZero() && r.Asked.Sub(now) < pass.ClockSkew {
 		refusal, delay := answerOfNode(m.Pod)
-		f.Asked, f.AskedAgo, f.Refusal, f.Delay = true, timeSince(r.Asked, now), cmp.Or(f.Refusal, r.Refusal, refusal), delay
+		f.Asked = true
+		f.AskedAgo = timeSince(r.Asked, now)
+		f.Refusal = cmp.Or(f.Refusal, r.Refusal, refusal)
+		f.Delay = delay
 	}
-	if f.Applied = resource.IsResized(m.Object, m.Pod); f.Applied {
-		f.Refusal, f.UnreadyFor = "", 0 // a new Pod would be the same
+	f.Applied = resource.IsResized(m.Object, m.Pod)
+	if f.Applied { // a new Pod would be the same
+		f.Refusal = ""
+		f.UnreadyFor = 0
 	}
 	return f
 }

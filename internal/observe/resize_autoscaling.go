@@ -48,7 +48,8 @@ func (s *State) buildAutoscaling(now time.Time) *plan.Autoscaling {
 		a.DataMemory = c.Spec.Storage.Size.Value()
 	}
 	if st := c.Status.Autoscaling; st != nil && st.Time != nil {
-		a.Taken, a.SinceChange = amountsOf(st.Current.Requests), timeSince(st.Time.Time, now)
+		a.Taken = amountsOf(st.Current.Requests)
+		a.SinceChange = timeSince(st.Time.Time, now)
 		a.NewPolicy = st.PolicyHash != s.Autoscaler.PolicyHash
 		a.Untried = !resource.HasProvenResources(c) && !equality.Semantic.DeepEqual(st.Current, st.Previous)
 		if f := resource.FailedRollout(c); f != nil {

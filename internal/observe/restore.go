@@ -24,14 +24,16 @@ const defaultRevisionBump = 1_000_000_000
 // the snapshot, and findSnapshot does not look again.
 func (o *Observer) findSnapshot(ctx context.Context, from client.Reader, s *State) error {
 	if resource.IsFormingAgain(s.Cluster) {
-		s.restoreSource.Wanted, s.restoreSource.Name = true, s.Cluster.Status.Recovery.Data.Name
+		s.restoreSource.Wanted = true
+		s.restoreSource.Name = s.Cluster.Status.Recovery.Data.Name
 		return nil
 	}
 	spec := resource.RestoreOf(s.Cluster)
 	if !resource.IsRestored(s.Cluster) {
 		return nil
 	}
-	if s.restoreSource.Wanted = true; spec.Until != nil {
+	s.restoreSource.Wanted = true
+	if spec.Until != nil {
 		s.restoreSource.Name = "the archive"
 	}
 	if s.Cluster.Status.ClusterID != "" || len(s.Members) > 0 {
@@ -45,12 +47,15 @@ func (o *Observer) findSnapshot(ctx context.Context, from client.Reader, s *Stat
 		found.MinRevision = revision.Floor(o.Now())
 	}
 	if up := spec.Upload; up != nil {
-		found.Upload, found.Artifact = up.File, &v1alpha2.SnapshotArtifact{Checksum: up.Checksum, StoredBytes: up.SizeBytes}
+		found.Upload = up.File
+		found.Artifact = &v1alpha2.SnapshotArtifact{Checksum: up.Checksum, StoredBytes: up.SizeBytes}
 		s.Restore = found
 		return nil
 	}
 	if spec.Source != nil {
-		found.Source, found.Until, found.Standby = task.Source(*spec.Source), spec.Until, resource.IsStandby(s.Cluster)
+		found.Source = task.Source(*spec.Source)
+		found.Until = spec.Until
+		found.Standby = resource.IsStandby(s.Cluster)
 		found.OrEmpty = spec.OrEmpty
 		s.Restore = found
 		return nil
@@ -83,7 +88,9 @@ func (s *State) findUsableSnapshot(
 	quota := resource.Quota(resource.OptionsOf(s.Cluster), resource.NewVolumeSize(s.Cluster))
 	usable := source.Usable(s.Cluster.Spec.Version, quota)
 	if usable.Obstacle == "" {
-		found.Snapshot, found.Source, found.Artifact = name, task.Exact(&snapshot), snapshot.Status.Artifact.DeepCopy()
+		found.Snapshot = name
+		found.Source = task.Exact(&snapshot)
+		found.Artifact = snapshot.Status.Artifact.DeepCopy()
 		if taken := snapshot.CreationTimestamp; found.MinRevision > 0 && !taken.IsZero() {
 			found.MinRevision += revision.Lead(found.Artifact.Revision+found.RevisionBump, taken.Time)
 		}
@@ -97,10 +104,12 @@ func snapshotSource(s *v1alpha2.EtcdSnapshot) plan.Source {
 		Complete: s.Status.Phase == v1alpha2.SnapshotComplete && s.Status.Artifact != nil,
 	}
 	if s.Status.Artifact != nil {
-		source.EtcdVersion, source.SizeBytes = s.Status.Artifact.EtcdVersion, s.Status.Artifact.SizeBytes
+		source.EtcdVersion = s.Status.Artifact.EtcdVersion
+		source.SizeBytes = s.Status.Artifact.SizeBytes
 	}
 	if c := meta.FindStatusCondition(s.Status.Conditions, v1alpha2.ConditionVerified); c != nil {
-		source.VerificationFailed, source.Finding = c.Status == metav1.ConditionFalse, c.Message
+		source.VerificationFailed = c.Status == metav1.ConditionFalse
+		source.Finding = c.Message
 	}
 	if c := meta.FindStatusCondition(s.Status.Conditions, v1alpha2.ConditionReady); c != nil {
 		source.Message = c.Message

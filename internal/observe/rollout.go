@@ -67,7 +67,8 @@ func (s *State) buildRollout(a rolloutTarget, now time.Time) plan.Rollout {
 	}
 	if f := resource.FailedRollout(s.Cluster); f != nil && s.hasTemplateFailed() {
 		r.Failed = describeFailure(f)
-		if r.WillRetry = f.RetryTime != nil; r.WillRetry {
+		r.WillRetry = f.RetryTime != nil
+		if r.WillRetry {
 			wait := f.RetryTime.Sub(now) // a longer wait than RefusedRetry comes from a clock that was ahead
 			r.RetryDue = wait <= 0 || wait > plan.RefusedRetry
 			r.RetryAddsMember = r.RetryDue && slices.ContainsFunc(s.Members, s.lacksRequestedForGood)
@@ -97,7 +98,8 @@ func (s *State) setDifferences(a rolloutTarget, m *Member, p *plan.Member, now t
 	o := m.Object
 	a = a.forMember(o)
 	p.Memory = s.extraMemory(m)
-	p.NextPeerURL, p.WantedPeerURL = o.Spec.PeerURL, resource.WantedPeerURLOf(s.Cluster, o)
+	p.NextPeerURL = o.Spec.PeerURL
+	p.WantedPeerURL = resource.WantedPeerURLOf(s.Cluster, o)
 	p.OldPeerURL = m.Pod != nil && resource.HasOldPeerURL(m.Pod, o)
 	d := resource.Differences(a.target, o, s.canExpand(a.target, m))
 	p.OnDelete = resource.IsOnDelete(o)
@@ -108,7 +110,8 @@ func (s *State) setDifferences(a rolloutTarget, m *Member, p *plan.Member, now t
 	} else {
 		d.Restart = append(d.Restart, urgent...)
 	}
-	if p.Disk = s.diskState(a.target, m, now); !p.PodOutdated { // else it restarts anyway
+	p.Disk = s.diskState(a.target, m, now)
+	if !p.PodOutdated { // else it restarts anyway
 		d.Restart = append(d.Restart, restartOnlyChanges(m, p.Disk)...)
 	}
 	s.setResize(a, m, p, &d, now)
@@ -119,7 +122,7 @@ func (s *State) setDifferences(a rolloutTarget, m *Member, p *plan.Member, now t
 // urgentChanges returns why m needs a new Pod, apart from its settings.
 func (s *State) urgentChanges(m *Member, p *plan.Member) (fields []string) {
 	memory := m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
-	if s.NextPeerURL(m) != p.NextPeerURL || memory && p.NextPeerURL != p.WantedPeerURL {
+	if s.NextPeerURL(m) != p.NextPeerURL || (memory && p.NextPeerURL != p.WantedPeerURL) {
 		fields = append(fields, "peerURL")
 	}
 	if s.needsNewTokenKey(m) {
@@ -136,13 +139,15 @@ func (s *State) urgentChanges(m *Member, p *plan.Member) (fields []string) {
 
 // setChanges sets the differences d of o in p, and how the settings of o compare with the requested, the wanted and the recorded template.
 func (a rolloutTarget) setChanges(o *v1alpha2.EtcdMember, d resource.Changes, p *plan.Member) {
-	if p.CannotRestart = resource.CannotRestart(o); p.CannotRestart && p.PodOutdated {
+	p.CannotRestart = resource.CannotRestart(o)
+	if p.CannotRestart && p.PodOutdated {
 		d.Replace = append(d.Replace, "Pod settings")
 	}
 	if p.Disk.Fixed && p.Disk.Obstacle == "" && len(d.Replace) == 0 {
 		d.Replace = append(d.Replace, "storage.size")
 	}
-	p.NeedsReplacement, p.NeedsRestart = strings.Join(d.Replace, ", "), strings.Join(d.Restart, ", ")
+	p.NeedsReplacement = strings.Join(d.Replace, ", ")
+	p.NeedsRestart = strings.Join(d.Restart, ", ")
 	p.DowngradesTo = downgradesTo(a.target, o)
 	p.NeedsLiveUpdate = strings.Join(d.Live, ", ")
 	p.HasRequested = p.NeedsReplacement+p.NeedsRestart+p.NeedsLiveUpdate == "" && p.NextPeerURL == p.WantedPeerURL &&

@@ -22,7 +22,8 @@ func (s *State) buildSpace() (space plan.Space) {
 			}
 		}
 		if bytes := size.Value(); space.Volume == 0 || bytes < space.Volume {
-			space.Volume, space.Quota = bytes, resource.Quota(resource.OptionsOf(s.Cluster), size)
+			space.Volume = bytes
+			space.Quota = resource.Quota(resource.OptionsOf(s.Cluster), size)
 		}
 	}
 	return space
@@ -30,13 +31,16 @@ func (s *State) buildSpace() (space plan.Space) {
 
 // buildHistory returns the newest revision, and the compaction that the operator has planned.
 func (s *State) buildHistory(now time.Time) plan.History {
-	h, options := plan.History{Revision: s.Revision()}, resource.OptionsOf(s.Cluster)
+	h := plan.History{Revision: s.Revision()}
+	options := resource.OptionsOf(s.Cluster)
 	h.HasRetention = options != nil && options.AutoCompactionRetention != ""
 	if limit := s.Cluster.Spec.Storage.MaxSize; limit != nil {
 		h.LargestQuota = resource.Quota(options, *limit)
 	}
 	if planned := s.Cluster.Status.Compaction; planned != nil {
-		h.Planned, h.Since, h.Dropped = planned.Revision, timeSince(planned.Time.Time, now), planned.Done
+		h.Planned = planned.Revision
+		h.Since = timeSince(planned.Time.Time, now)
+		h.Dropped = planned.Done
 		h.UsedAtMark = planned.BytesInUse
 	}
 	return h
@@ -110,7 +114,8 @@ func outgrewQuota(m *Member, d plan.Disk) bool {
 
 // needsQuotaOf reports whether the database of m is near its quota, and a volume of this size gives a larger one.
 func needsQuotaOf(m *Member, volume apiresource.Quantity) bool {
-	st, quota := m.Answer.Status, quotaOf(m)
+	st := m.Answer.Status
+	quota := quotaOf(m)
 	possible := resource.Quota(m.Object.Spec.Options, volume)
 	return st != nil && !plan.FitsQuota(st.DBSize, quota) && quota < possible
 }

@@ -26,7 +26,8 @@ func (o *Observer) readStandby(ctx context.Context, s *State) {
 	if !resource.IsStandby(s.Cluster) {
 		return
 	}
-	if s.Standby = s.Cluster.Status.Standby; o.ReadFetch == nil {
+	s.Standby = s.Cluster.Status.Standby
+	if o.ReadFetch == nil {
 		return
 	}
 	var answer task.FetchState
@@ -118,7 +119,8 @@ func standbyStatus(before *v1alpha2.StandbyStatus, answer task.FetchState, now t
 	if lag > time.Minute {
 		lag = lag.Truncate(time.Minute)
 	}
-	st.LagSeconds, st.Ended = int64(lag.Truncate(lagStep)/time.Second), state.Ended && lag < 2*lagStep
+	st.LagSeconds = int64(lag.Truncate(lagStep) / time.Second)
+	st.Ended = state.Ended && lag < 2*lagStep
 	return st
 }
 
@@ -133,7 +135,8 @@ func (s *State) buildStandby() plan.Standby {
 	}
 	if standby.Unstarted {
 		standby.Lacks = strings.Join(resource.FirstStartChanges(s.Cluster, s.Members[0].Object), ", ")
-		standby.Unsecured, standby.OldPod = !resource.CanSecure(s.Cluster), s.hasOldStandbyPod()
+		standby.Unsecured = !resource.CanSecure(s.Cluster)
+		standby.OldPod = s.hasOldStandbyPod()
 	}
 	answer := s.standbyAnswer
 	standby.Loading = !standby.HasData && answer != task.FetchState{}

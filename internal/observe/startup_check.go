@@ -34,7 +34,7 @@ func (s *State) needsStartupCheck() bool {
 // passedStartupCheck reports whether the settings of the spec (its "template") have passed the startup check, or need none.
 func (s *State) passedStartupCheck() bool {
 	record := s.startupCheckRecord()
-	return !s.needsStartupCheck() || record != nil && record.Result == v1alpha2.RehearsalPassed
+	return !s.needsStartupCheck() || (record != nil && record.Result == v1alpha2.RehearsalPassed)
 }
 
 // startupCheckRecord returns the recorded result for the template of the spec, or nil.
@@ -55,7 +55,9 @@ func (s *State) buildStartupCheck(now time.Time) plan.StartupCheck {
 		Ignored:  s.ignored,
 	}
 	if record := s.startupCheckRecord(); record != nil {
-		r.Result, r.Message, r.Ago = startupResults[record.Result], record.Message, timeSince(record.Time.Time, now)
+		r.Result = startupResults[record.Result]
+		r.Message = record.Message
+		r.Ago = timeSince(record.Time.Time, now)
 	}
 	return r
 }
@@ -127,7 +129,9 @@ func (s *State) startupCheckPod(now time.Time) plan.StartupCheckPod {
 	p.Result, p.Message = startupCheckEnd(check)
 	p.EndedByNode = p.Result != plan.StartupPassed && p.Result != plan.StartupRefused && isEndedByNode(pod)
 	if p.Result == plan.StartupUnknown {
-		p.Obstacle, p.Unscheduled, p.Repelled = waitingReason(check), OneLine(kube.Unscheduled(pod)), repelsOtherPods(s.Cluster)
+		p.Obstacle = waitingReason(check)
+		p.Unscheduled = OneLine(kube.Unscheduled(pod))
+		p.Repelled = repelsOtherPods(s.Cluster)
 	}
 	return p
 }
@@ -138,7 +142,7 @@ func repelsOtherPods(c *v1alpha2.EtcdCluster) bool {
 	requires := func(a *corev1.Affinity) bool {
 		return a != nil && a.PodAntiAffinity != nil && len(a.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution) > 0
 	}
-	return requires(c.Spec.Affinity) || c.Status.Template != nil && requires(c.Status.Template.Affinity)
+	return requires(c.Spec.Affinity) || (c.Status.Template != nil && requires(c.Status.Template.Affinity))
 }
 
 // isEndedByNode reports whether a Pod was ended from outside: evicted, preempted, or not admitted by its node.

@@ -204,7 +204,8 @@ func (s *State) leaderID() (id uint64) {
 	var term uint64
 	for a := range s.answers {
 		if st := a.Status; st != nil && a.Healthy && st.RaftTerm >= term && st.Leader != 0 {
-			id, term = st.Leader, st.RaftTerm
+			id = st.Leader
+			term = st.RaftTerm
 		}
 	}
 	return id
@@ -226,13 +227,15 @@ func (s *State) VoterClient() etcd.Client {
 // NewestClient returns a connection to the healthy voter with the newest version. The end of a downgrade is requested
 // there, because etcd 3.5 does not always answer that request before the downgrade is over.
 func (s *State) NewestClient() etcd.Client {
-	best, newest := s.VoterClient(), etcdversion.Version{}
+	best := s.VoterClient()
+	newest := etcdversion.Version{}
 	for _, m := range s.Members {
 		if !m.Answer.Healthy || m.Answer.Status.Learner {
 			continue
 		}
 		if v, ok := etcdversion.Parse(m.Answer.Status.Version); ok && newest.LessMinor(v) {
-			best, newest = m.Answer.Client, v
+			best = m.Answer.Client
+			newest = v
 		}
 	}
 	return best
@@ -249,7 +252,8 @@ func (s *State) Desired(kind plan.ObjectKind) client.Object {
 		if resource.IsJoining(s.Cluster) {
 			return resource.JoinBudget(s.Cluster, int32(max(s.wantedMembers(), len(s.Members))))
 		}
-		voters, idle := s.countVoters()+s.countPromotable(), s.countReadyLearners()
+		voters := s.countVoters() + s.countPromotable()
+		idle := s.countReadyLearners()
 		if s.expectsSilence {
 			idle++
 		}

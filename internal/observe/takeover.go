@@ -34,7 +34,8 @@ func (s *State) buildTakeOver(now time.Time) plan.TakeOver {
 	}
 	t := plan.TakeOver{Open: true, Unstarted: s.isUnstarted(), Secured: resource.CanSecure(s.Cluster), Conflict: s.takeOverConflict()}
 	if record := s.Cluster.Status.TakeOver; record != nil {
-		t.Phase, t.PhaseFor = plan.TakeOverPhase(record.Phase), timeSince(record.Since.Time, now)
+		t.Phase = plan.TakeOverPhase(record.Phase)
+		t.PhaseFor = timeSince(record.Since.Time, now)
 	}
 	return t
 }
@@ -72,7 +73,8 @@ func (s *State) setInheritance(m *Member, p *plan.Member) {
 	isLabelled := func(o metav1.Object) bool { return o.GetLabels()[v1alpha2.LabelClusterUID] == string(s.Cluster.UID) }
 	p.Inherited = resource.IsInherited(m.Object)
 	if p.Inherited && s.MemberList == nil && len(s.Members) == 1 { // a paused cluster keeps its last voter, even if status.isVoter is unset
-		p.Role, p.ID = plan.Voter, ParseID(m.Object.Status.MemberID)
+		p.Role = plan.Voter
+		p.ID = ParseID(m.Object.Status.MemberID)
 	}
 	p.BeingDeleted = p.Inherited && !m.Object.DeletionTimestamp.IsZero()
 	p.VolumeShared = m.Claim == nil || resource.IsClaimShared(s.Cluster, m.Claim) || resource.IsRetained(m.Claim)

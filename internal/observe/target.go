@@ -88,7 +88,8 @@ func (s *State) withoutCheckedSettings() *v1alpha2.EtcdCluster {
 
 // withRequestedSize gives c the volume size of the spec if volumes can grow before the other changes.
 func (s *State) withRequestedSize(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster {
-	has, asked := &c.Spec.Storage, s.Cluster.Spec.Storage.DeepCopy()
+	has := &c.Spec.Storage
+	asked := s.Cluster.Spec.Storage.DeepCopy()
 	if plan.CanGrowAhead(plan.Growth{
 		Larger: has.Size.Cmp(asked.Size) < 0,
 		Moves:  has.Medium != asked.Medium || !ptr.Equal(has.StorageClassName, asked.StorageClassName),

@@ -29,7 +29,7 @@ func (o *Observer) readTLS(ctx context.Context, from client.Reader, s *State) {
 		return
 	}
 	mutual := slices.ContainsFunc(s.Members, requiresClientCertificates) ||
-		resource.IsJoining(s.Cluster) && resource.StageOf(s.Cluster, resource.ClientPlane) == v1alpha2.TLSMutual
+		(resource.IsJoining(s.Cluster) && resource.StageOf(s.Cluster, resource.ClientPlane) == v1alpha2.TLSMutual)
 	s.ClientTLS, s.tlsError = o.clientTLS(ctx, from, s, bundle, mutual)
 }
 
@@ -39,7 +39,7 @@ func (o *Observer) findMissingCertificates(ctx context.Context, s *State) {
 	settled := func(p *v1alpha2.PlaneTLSStatus) bool {
 		return p == nil || p.Phase == v1alpha2.TLSPhase(trust.PhaseSettled)
 	}
-	if tls := s.Cluster.Status.TLS; tls == nil || settled(tls.Client) && settled(tls.Peer) {
+	if tls := s.Cluster.Status.TLS; tls == nil || (settled(tls.Client) && settled(tls.Peer)) {
 		return
 	}
 	for _, m := range s.Members {
@@ -89,7 +89,7 @@ func readPlaneTrust(ctx context.Context, from client.Reader, c *v1alpha2.EtcdClu
 // requiresClientCertificates reports whether a member requires client certificates, now or after its next start.
 func requiresClientCertificates(m *Member) bool {
 	hash, _ := resource.PodTrust(m.Pod, m.Object.Spec.ClusterName, resource.ClientPlane)
-	return hash != "" || m.Object.Spec.TLS != nil && m.Object.Spec.TLS.ClientMTLS
+	return hash != "" || (m.Object.Spec.TLS != nil && m.Object.Spec.TLS.ClientMTLS)
 }
 
 // memberTarget returns how to connect to a member.
@@ -99,7 +99,8 @@ func (o *Observer) memberTarget(s *State, m *Member) (etcd.Target, error) {
 	if !speaksTLS(object) {
 		return t, nil
 	}
-	if t.TLS = s.ClientTLS; t.TLS == nil {
+	t.TLS = s.ClientTLS
+	if t.TLS == nil {
 		return t, cmp.Or(s.tlsError, errNoCertificates)
 	}
 	return t, nil
@@ -113,7 +114,8 @@ func asRunning(m *Member) *v1alpha2.EtcdMember {
 		return m.Object
 	}
 	object := m.Object.DeepCopy()
-	if object.Spec.TLS = nil; runs {
+	object.Spec.TLS = nil
+	if runs {
 		object.Spec.TLS = &v1alpha2.EtcdMemberTLS{ClientServerSecretRef: &corev1.LocalObjectReference{}}
 	}
 	return object
@@ -174,6 +176,7 @@ func (o *Observer) clientTLS(ctx context.Context, from client.Reader, s *State, 
 	if err != nil {
 		return nil, fmt.Errorf("read the operator's client certificate in Secret %s: %w", name, err)
 	}
-	config.Certificates, s.operatorCertificate = []tls.Certificate{material.TLS()}, material
+	config.Certificates = []tls.Certificate{material.TLS()}
+	s.operatorCertificate = material
 	return config, nil
 }

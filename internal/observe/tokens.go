@@ -30,7 +30,7 @@ func (o *Observer) queryLockedLearners(ctx context.Context, s *State) {
 // hasOtherTokens reports whether m may reject the tokens of another member.
 func (s *State) hasOtherTokens(m *Member) bool {
 	return resource.IsJoining(s.Cluster) || slices.ContainsFunc(s.Members, func(o *Member) bool {
-		return o.Pod != nil && resource.TokenKeyOf(o.Pod) != resource.TokenKeyOf(m.Pod) || resource.HasLostTokenKey(o.Pod)
+		return (o.Pod != nil && resource.TokenKeyOf(o.Pod) != resource.TokenKeyOf(m.Pod)) || resource.HasLostTokenKey(o.Pod)
 	})
 }
 

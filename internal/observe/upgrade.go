@@ -62,7 +62,7 @@ func (s *State) settledMinor() string {
 		st := m.Answer.Status
 		oldest := settled == etcdversion.Minors[0].Of.MinorString()
 		if st == nil || minorOf(st.Version) != settled || minorOf(m.Object.Spec.Version) != settled || st.Downgrade != "" ||
-			!oldest && minorOf(st.StorageVersion) != settled {
+			(!oldest && minorOf(st.StorageVersion) != settled) {
 			return ""
 		}
 	}
@@ -94,7 +94,8 @@ func (s *State) readDowngrade() bool {
 		if st == nil || minorOf(st.Version) == etcdversion.Minors[0].Of.MinorString() {
 			continue
 		}
-		if canTell = true; st.Downgrade != "" {
+		canTell = true
+		if st.Downgrade != "" {
 			s.downgrading = plan.Yes
 		}
 	}
@@ -124,7 +125,8 @@ func (s *State) buildVersions(now time.Time) plan.Versions {
 		}
 		one := plan.MemberVersion{Name: m.Object.Name, Given: m.Object.Spec.Version}
 		if st := m.Answer.Status; st != nil {
-			one.Runs, one.Storage = st.Version, st.StorageVersion
+			one.Runs = st.Version
+			one.Storage = st.StorageVersion
 		}
 		if m.Pod != nil && resource.IsOnDelete(m.Object) && resource.IsStale(m.Object, m.Pod) {
 			one.KeepsUntilDeleted = cmp.Or(resource.VersionOf(m.Pod), one.Runs)
@@ -153,7 +155,8 @@ func (s *State) setDefaultVersion() {
 func (s *State) needsNewerEtcd() bool {
 	t := s.Cluster.Status.Template
 	return t != nil && slices.ContainsFunc(s.Members, func(m *Member) bool {
-		o, f := m.Object, m.Object.Status.Failure
+		o := m.Object
+		f := m.Object.Status.Failure
 		return f != nil && f.Reason == v1alpha2.FailureVersionRefused && f.RestartCount >= 0 && m.Pod != nil &&
 			string(m.Pod.UID) == o.Status.PodUID && !resource.IsStale(o, m.Pod) &&
 			resource.StartHash(resource.TemplateOf(o)) == resource.StartHash(*t)
@@ -201,13 +204,15 @@ func (s *State) setUpgradeConditions(v *plan.Versions, now time.Time) {
 
 // expiringCertificates returns a message if server or peer certificates may expire while members are restarted.
 func (s *State) expiringCertificates(now time.Time) string {
-	tls, wanted := s.Cluster.Status.TLS, s.Cluster.Spec.TLS
+	tls := s.Cluster.Status.TLS
+	wanted := s.Cluster.Spec.TLS
 	if wanted == nil {
 		return ""
 	}
 	var client, peer *v1alpha2.PlaneTLSStatus
 	if tls != nil {
-		client, peer = tls.Client, tls.Peer
+		client = tls.Client
+		peer = tls.Peer
 	}
 	if wanted.Client != nil && expiresSoon(client, now) {
 		return "the members' server certificates expire within an hour or at an unknown time: see the condition TLSReady"
@@ -237,7 +242,8 @@ func (s *State) listSnapshots(ctx context.Context, from client.Reader) error {
 	if err := from.List(ctx, &snapshots, client.InNamespace(s.Cluster.Namespace), kube.OfCluster(s.Cluster.Name)); err != nil {
 		return listError(&snapshots, err)
 	}
-	s.snapshots, s.snapshotsRead = nil, true
+	s.snapshots = nil
+	s.snapshotsRead = true
 	for i := range snapshots.Items {
 		if o := &snapshots.Items[i]; o.Spec.ClusterRef.Name == s.Cluster.Name && o.DeletionTimestamp.IsZero() {
 			s.snapshots = append(s.snapshots, o)
@@ -302,7 +308,9 @@ func (s *State) buildUpgradeSnapshot(now time.Time) (g plan.UpgradeSnapshot) {
 		}
 	}
 	if taking != nil {
-		g.Taking, g.TakingFor, g.Progress = taking.Name, timeSince(taking.CreationTimestamp.Time, now), readyMessage(taking)
+		g.Taking = taking.Name
+		g.TakingFor = timeSince(taking.CreationTimestamp.Time, now)
+		g.Progress = readyMessage(taking)
 	}
 	return g
 }
@@ -332,11 +340,15 @@ func (s *State) usualSnapshotSpec() (spec v1alpha2.EtcdSnapshotSpec, ok bool) {
 		active := max(0, slices.IndexFunc(s.schedules, func(o *v1alpha2.EtcdSnapshotSchedule) bool { return !o.Spec.Suspend }))
 		from := s.schedules[active].DeepCopy()
 		spec.Destination, _ = task.DestinationOf(from)
-		spec.Compression, spec.Resources, spec.ActiveDeadlineSeconds = from.Spec.Compression, from.Spec.Resources, from.Spec.ActiveDeadlineSeconds
+		spec.Compression = from.Spec.Compression
+		spec.Resources = from.Spec.Resources
+		spec.ActiveDeadlineSeconds = from.Spec.ActiveDeadlineSeconds
 	case len(s.snapshots) > 0:
 		last := max(0, slices.IndexFunc(s.snapshots, func(o *v1alpha2.EtcdSnapshot) bool { return o.Status.Phase == v1alpha2.SnapshotComplete }))
 		from := s.snapshots[last].Spec.DeepCopy()
-		spec.Destination, spec.Compression, spec.Resources = from.Destination, from.Compression, from.Resources
+		spec.Destination = from.Destination
+		spec.Compression = from.Compression
+		spec.Resources = from.Resources
 		spec.ActiveDeadlineSeconds = from.ActiveDeadlineSeconds
 	default:
 		return spec, false

@@ -92,7 +92,7 @@ func (s *State) canExpand(target *v1alpha2.EtcdCluster, m *Member) bool {
 	name := className(m.Claim)
 	c := expansionCondition(m)
 	refused := c != nil && c.Reason == v1alpha2.ReasonExpansionRefused && (strings.Contains(c.Message, shrinkUnsupported) ||
-		s.classes[name] == classUnknown && strings.Contains(c.Message, resizeUnsupported))
+		(s.classes[name] == classUnknown && strings.Contains(c.Message, resizeUnsupported)))
 	return name != "" && s.classes[name] != classFixed && !refused && !resource.Infeasible(m.Claim)
 }
 
@@ -113,7 +113,7 @@ func needsOtherSize(m *Member, volume resource.VolumeSize, wanted apiresource.Qu
 	case -1:
 		return true
 	case 1:
-		return m.Claim == nil || !volume.Wanted.IsZero() && volume.Has.Cmp(requested) < 0
+		return m.Claim == nil || (!volume.Wanted.IsZero() && volume.Has.Cmp(requested) < 0)
 	}
 	return false
 }

@@ -20,10 +20,11 @@ func (s *State) setVolumeGrowth(c *plan.Cluster, now time.Time) {
 		c.VolumeGrowth.Limit = limit.Value()
 	}
 	for i, m := range s.Members {
-		if m.Object.Spec.Removal != nil || c.VolumeGrowth.Limit == 0 && m.Object.Spec.VolumeGrowth == nil {
+		if m.Object.Spec.Removal != nil || (c.VolumeGrowth.Limit == 0 && m.Object.Spec.VolumeGrowth == nil) {
 			continue
 		}
-		v, p := s.growingVolume(m, now), &c.Members[i]
+		v := s.growingVolume(m, now)
+		p := &c.Members[i]
 		if v.Capacity == 0 {
 			continue
 		}
@@ -35,7 +36,8 @@ func (s *State) setVolumeGrowth(c *plan.Cluster, now time.Time) {
 }
 
 func (s *State) growingVolume(m *Member, now time.Time) plan.GrowingVolume {
-	size, usable := resource.SizeOf(m.Claim, resource.RequestedSize(m.Object)), resource.UsableSize(m.Object)
+	size := resource.SizeOf(m.Claim, resource.RequestedSize(m.Object))
+	usable := resource.UsableSize(m.Object)
 	if size.Has.IsZero() {
 		return plan.GrowingVolume{}
 	}
@@ -62,7 +64,7 @@ func (s *State) needsGrownQuota(m *Member) bool {
 
 func growthRefusal(m *Member, now time.Time) string {
 	c := expansionCondition(m)
-	if c == nil || !isExpansionRefused(c) && timeSince(c.LastTransitionTime.Time, now) < growthTimeout {
+	if c == nil || (!isExpansionRefused(c) && timeSince(c.LastTransitionTime.Time, now) < growthTimeout) {
 		return ""
 	}
 	if c.Message == "" {

@@ -159,7 +159,8 @@ func notTheLastVoter(c Cluster, m Member) string {
 
 // votersWithout counts the voters that would remain without m, and the healthy ones among them.
 func votersWithout(c Cluster, m Member) (n, healthy int) {
-	n, healthy = c.Voters(), c.HealthyVoters()-countLucky(c, m)
+	n = c.Voters()
+	healthy = c.HealthyVoters() - countLucky(c, m)
 	if m.Role != Voter {
 		return n, healthy
 	}
@@ -217,7 +218,8 @@ func oneLearner(c Cluster, m Member) string {
 }
 
 func quorumWithOneMore(c Cluster, _ Member) string {
-	n, healthy := c.Voters(), c.HealthyVoters()
+	n := c.Voters()
+	healthy := c.HealthyVoters()
 	need := quorum.Size(n + 1)
 	if c.Versions.addsOnlyToWhole() {
 		need = n
@@ -262,7 +264,8 @@ func learnerCaughtUp(c Cluster, m Member) string {
 }
 
 func quorumAfterPromotion(c Cluster, _ Member) string {
-	n, healthy := c.Voters()+1, c.HealthyVoters()+1
+	n := c.Voters() + 1
+	healthy := c.HealthyVoters() + 1
 	if healthy < quorum.Size(n) {
 		return fmt.Sprintf("with it %d of %d voters would be healthy; a quorum needs %d", healthy, n, quorum.Size(n))
 	}
@@ -298,7 +301,7 @@ func withinBudget(c Cluster, m Member) string {
 }
 
 func withinPace(c Cluster, m Member) string {
-	isPaced := m.MaybeEnvironment && !m.ReplacementRequested || m.Role == Learner
+	isPaced := (m.MaybeEnvironment && !m.ReplacementRequested) || m.Role == Learner
 	isRecent := func(r RecentReplacement) bool { return r.isFailure() && r.Ago < replacementPace }
 	if isPaced && slices.ContainsFunc(c.RecentReplacements, isRecent) {
 		return fmt.Sprintf("another replacement has started within the last %s", replacementPace)

@@ -23,7 +23,7 @@ func awaitHealth(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	every := pass.RepairDelay
-	if _, starting := c.firstMember(func(m Member) bool { return m.Starting || m.Healthy() && !m.Ready }); starting {
+	if _, starting := c.firstMember(func(m Member) bool { return m.Starting || (m.Healthy() && !m.Ready) }); starting {
 		every = etcdDelay
 	}
 	return waitFor("MemberNotReady", fmt.Sprintf("%d of %d members are not ready: %s%s%s", len(unready), len(c.Members),

@@ -39,7 +39,8 @@ func (c Cluster) Lacks(kind ObjectKind) bool { return slices.Contains(c.Objects,
 // applyObjects creates or corrects a Service or the PodDisruptionBudget. The client Service is created only once MayServeClients allows it.
 func applyObjects(c Cluster) (Decision, bool) {
 	for _, o := range c.Objects {
-		if o.Current || c.wasRefused(Apply{o.Kind}) || o.Kind == ClientService && !o.Exists && !MayServeClients(c) {
+		isTooEarly := o.Kind == ClientService && !o.Exists && !MayServeClients(c)
+		if o.Current || c.wasRefused(Apply{o.Kind}) || isTooEarly {
 			continue
 		}
 		verb := "creating"
@@ -187,7 +188,9 @@ func (c Cluster) frozenSettings() string {
 // recordMembers writes the member ID and the volume of a member that answers into its EtcdMember's status, and later also that it votes.
 func recordMembers(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(func(m Member) bool {
-		return c.Listed && m.Answered() && m.Role != Unlisted && !m.Leaving() && (!m.Recorded || m.Role == Voter && !m.RecordedVoter)
+		isConfirmed := c.Listed && m.Answered() && m.Role != Unlisted
+		isNewVoter := m.Role == Voter && !m.RecordedVoter
+		return isConfirmed && !m.Leaving() && (!m.Recorded || isNewVoter)
 	})
 	if !ok {
 		return noDecision()

@@ -22,7 +22,8 @@ const (
 
 // Available reports whether the cluster serves linearizable reads and writes.
 func Available(c Cluster) Verdict {
-	n, healthy := c.Voters(), c.HealthyVoters()
+	n := c.Voters()
+	healthy := c.HealthyVoters()
 	counts := fmt.Sprintf("%d of %d voters are healthy; a quorum needs %d", healthy, n, quorum.Size(n))
 	switch {
 	case c.Want == 0 && c.count(func(m Member) bool { return !m.Stopped() }) == 0:
@@ -46,7 +47,7 @@ func Available(c Cluster) Verdict {
 // ExplainedBy returns cause instead of v if the cluster has not formed and cert-manager is missing: no member starts without certificates,
 // so that is the better explanation. cause is the verdict of the condition TLSReady.
 func (v Verdict) ExplainedBy(cause Verdict) Verdict {
-	if cause.Reason != "CertManagerNotInstalled" || v.Reason != reasonBootstrapping && v.Reason != reasonBootstrapFailed {
+	if cause.Reason != "CertManagerNotInstalled" || (v.Reason != reasonBootstrapping && v.Reason != reasonBootstrapFailed) {
 		return v
 	}
 	return Verdict{false, cause.Reason, cause.Message}
@@ -86,7 +87,8 @@ func formingVerdict(c Cluster) Verdict {
 
 // Degraded reports whether a member is broken, or whether the cluster has fewer healthy voters than it should have.
 func Degraded(c Cluster) Verdict {
-	n, healthy := c.Voters(), c.HealthyVoters()
+	n := c.Voters()
+	healthy := c.HealthyVoters()
 	broken := c.membersThat(IsDataUnusable)
 	switch {
 	case len(broken) > 0:
@@ -96,7 +98,7 @@ func Degraded(c Cluster) Verdict {
 		return degradedWhileForming(c)
 	case c.Recovery.Phase == RecoveryGrowing && n == 1 && c.Want > 1:
 		return Verdict{true, "SingleCopy", "after the recovery, only one member has the data, until another one has joined"}
-	case c.Want == 0 || healthy == n && (n >= c.Want || isGrowing(c)):
+	case c.Want == 0 || (healthy == n && (n >= c.Want || isGrowing(c))):
 		return Verdict{false, "AllMembersHealthy", "no member is known to be broken"}
 	}
 	size := max(n, c.Want)
@@ -111,7 +113,8 @@ func Degraded(c Cluster) Verdict {
 func degradedWhileForming(c Cluster) Verdict {
 	v := formingVerdict(c)
 	refused := c.membersThat(func(m Member) bool { return m.LossReason == podRefused })
-	if v.Holds = c.isOverdue() || len(refused) > 0; !c.isOverdue() {
+	v.Holds = c.isOverdue() || len(refused) > 0
+	if !c.isOverdue() {
 		v.Message += memberProblems(refused)
 	}
 	return v

@@ -28,7 +28,9 @@ func (r DefragRule) Selects(m Member, inUse int64) bool {
 	case free < r.MinReclaim:
 		return false
 	}
-	return r.FreeShare > 0 && free > m.DBSize/100*r.FreeShare || r.QuotaUsage > 0 && m.Quota > 0 && m.DBSize > m.Quota/100*r.QuotaUsage
+	isSparse := r.FreeShare > 0 && free > m.DBSize/100*r.FreeShare
+	isNearQuota := r.QuotaUsage > 0 && m.Quota > 0 && m.DBSize > m.Quota/100*r.QuotaUsage
+	return isSparse || isNearQuota
 }
 
 // SelectsAny reports whether the rule selects any member of c.
@@ -75,16 +77,20 @@ func SelectDefragTargets(c Cluster, rule DefragRule) ([]DefragTarget, pass.Stand
 		target := DefragTarget{Member: m}
 		switch {
 		case len(rule.Only) > 0 && !slices.Contains(rule.Only, m.Name):
-			target.Skip, target.Message = "NotNamed", "spec.members does not name it"
+			target.Skip = "NotNamed"
+			target.Message = "spec.members does not name it"
 		case !rule.Selects(m, dataSize(c)):
-			target.Skip, target.Message = "BelowThreshold", fmt.Sprintf("only %d of %d MiB are free, too little for a defragmentation",
+			target.Skip = "BelowThreshold"
+			target.Message = fmt.Sprintf("only %d of %d MiB are free, too little for a defragmentation",
 				(m.DBSize-dataSize(c))>>20, m.DBSize>>20)
 		case !hasRoomForCopy(c, m):
-			target.Fail, target.Message = noRoomForCopy, fmt.Sprintf("the volume has no room for a copy of %d MiB, which a "+
+			target.Fail = noRoomForCopy
+			target.Message = fmt.Sprintf("the volume has no room for a copy of %d MiB, which a "+
 				"defragmentation needs beside the database and the write-ahead log; raise spec.storage.size to at least %s",
 				max(dataSize(c)>>20, 1), sizeText(m.DBSize+dataSize(c)+logSize))
 		case defragmentationRisk(c, m) != "":
-			target.Fail, target.Message = "FaultyVersion", defragmentationRisk(c, m)
+			target.Fail = "FaultyVersion"
+			target.Message = defragmentationRisk(c, m)
 		}
 		targets = append(targets, target)
 	}

@@ -51,7 +51,8 @@ func defragmentOnRequest(c Cluster) (Decision, bool) {
 		return d, ok
 	}
 	d, ok := askEtcd(DefragmentOnRequest{m.Ref()}, "Defragmenting", "defragmenting the database of "+m.Name)
-	if d.CausesOutage = c.Voters() == 1; d.CausesOutage {
+	d.CausesOutage = c.Voters() == 1
+	if d.CausesOutage {
 		d.Message += "; the cluster does not serve until that is done"
 	}
 	return d, ok

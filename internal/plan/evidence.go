@@ -232,15 +232,21 @@ func (m Member) WithFindings(all Findings) Member {
 	f := cmp.Or(all.Comparison, all.Record, all.Volume, all.Leader, all.Rounds)
 	j := Judge(f)
 	isStarting := f.SeenFor < timeToRead(f.Opening)
-	if f.Reason == "" || isStarting || m.RemovalConfirmed() || isAnswering(m) && !j.Class.WhileServing {
+	isDisproved := isAnswering(m) && !j.Class.WhileServing
+	if f.Reason == "" || isStarting || m.RemovalConfirmed() || isDisproved {
 		return m
 	}
-	m.LossReason, m.Problem = f.Reason, f.Reason
+	m.LossReason = f.Reason
+	m.Problem = f.Reason
 	if f.Message != "" {
 		m.Problem += ": " + strings.TrimSuffix(f.Message, ".")
 	}
-	m.Lost, m.AwaitsFirst, m.LacksRoom = j.Lost, j.AwaitsFirst, f.LacksRoom
-	m.Damage, m.MaybeEnvironment, m.RecoversItself = j.Class.Damage, j.Class.MaybeEnvironment, j.Class.Remedy == Heals
+	m.Lost = j.Lost
+	m.AwaitsFirst = j.AwaitsFirst
+	m.LacksRoom = f.LacksRoom
+	m.Damage = j.Class.Damage
+	m.MaybeEnvironment = j.Class.MaybeEnvironment
+	m.RecoversItself = j.Class.Remedy == Heals
 	if f.Reason == podRefused {
 		m.PodRefusedFor = f.SeenFor
 	}

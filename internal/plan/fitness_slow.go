@@ -23,7 +23,7 @@ type Handover struct {
 }
 
 func (h Handover) allowsNext(from Member) bool {
-	return h.From == "" || h.Ago >= handoverPace || h.From == from.Name && h.Ago >= handoverRetry
+	return h.From == "" || h.Ago >= handoverPace || (h.From == from.Name && h.Ago >= handoverRetry)
 }
 
 // isFast reports whether nothing speaks against m as the leader. Every write waits for the leader's disk and network.

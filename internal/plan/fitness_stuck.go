@@ -60,26 +60,31 @@ func withStuckJudged(c Cluster) []Member {
 			continue
 		}
 		m.StuckNow = m.StuckNow || m.Lost // it has been Unreachable for long, perhaps without any metrics
-		grace, isLost := stuckGrace(c, *m), false
+		grace := stuckGrace(c, *m)
+		isLost := false
 		m.Problem = reasonNotServing + ": " + m.Stuck.Explain()
 		switch {
 		case m.Healthy() && !m.ReplacementRecorded:
-			m.Problem, m.AwaitsFirst = reasonNotServing+": it serves again", "counts as healthy if this lasts half a minute"
+			m.Problem = reasonNotServing + ": it serves again"
+			m.AwaitsFirst = "counts as healthy if this lasts half a minute"
 		case hasRestartAhead(c, *m):
 			m.AwaitsFirst = "is restarted, and replaced if that does not help"
 		case m.StuckFor < grace || !hasHadItsTrial(c, *m):
 			m.AwaitsFirst = fmt.Sprintf("is replaced if this lasts %s", max(grace, trialTime(c)))
 		default:
-			m.AwaitsFirst, isLost = "", true
+			m.AwaitsFirst = ""
+			isLost = true
 		}
-		m.Lost, m.LossReason, m.MaybeEnvironment = isLost, reasonNotServing, true
+		m.Lost = isLost
+		m.LossReason = reasonNotServing
+		m.MaybeEnvironment = true
 	}
 	return members
 }
 
 // stuckGrace returns how long m may be stuck. That is short if a spare is ready, or if only the replacement can free the clients.
 func stuckGrace(c Cluster, m Member) time.Duration {
-	if c.Spare.IsReady() && maySpareOust(c, m) || m.CannotRestart {
+	if (c.Spare.IsReady() && maySpareOust(c, m)) || m.CannotRestart {
 		return min(c.NodeLossGrace, restartTrial)
 	}
 	return c.NodeLossGrace
@@ -88,7 +93,7 @@ func stuckGrace(c Cluster, m Member) time.Duration {
 // hasHadItsTrial reports whether the process of m has failed for long enough, does not end, or does not start again. A lucky read stops
 // no replacement that has begun.
 func hasHadItsTrial(c Cluster, m Member) bool {
-	stillFails := m.StuckNow && !m.Healthy() || m.ReplacementRecorded
+	stillFails := (m.StuckNow && !m.Healthy()) || m.ReplacementRecorded
 	restartsSoon := isRestarting(m) && (m.Stopping() || c.SinceLastStep < restartTrial) // Kubernetes may refuse to delete its Pod
 	failsAgain := stillFails && m.UpFor >= trialTime(c) && !restartsSoon
 	neverEnds := m.EndOverdueFor >= restartTrial
@@ -122,7 +127,7 @@ func suspectNodes(c Cluster) (suspects []string) {
 	var failedOn []string
 	isNextDue := false
 	for _, r := range c.RecentReplacements {
-		if r.Node == "" || r.Reason != reasonNotServing && r.Reason != reasonLearnerStuck {
+		if r.Node == "" || (r.Reason != reasonNotServing && r.Reason != reasonLearnerStuck) {
 			continue
 		}
 		if r.Reason == reasonNotServing || slices.Contains(failedOn, r.Node) {

@@ -161,9 +161,11 @@ func sameMinor(c Cluster, _ Member) string {
 }
 
 func samePeerScheme(c Cluster, _ Member) string {
-	other, advice := "https://", "set tls.peer with their CA or, if they use --peer-auto-tls, create the EtcdCluster with join.peerAutoTLS"
+	other := "https://"
+	advice := "set tls.peer with their CA or, if they use --peer-auto-tls, create the EtcdCluster with join.peerAutoTLS"
 	if c.Join.SecurePeers {
-		other, advice = "http://", "create the EtcdCluster without tls.peer and join.peerAutoTLS, and turn TLS on after the join"
+		other = "http://"
+		advice = "create the EtcdCluster without tls.peer and join.peerAutoTLS, and turn TLS on after the join"
 	}
 	if m, ok := c.outside().firstMember(func(m Member) bool { return strings.Contains(m.ListedPeerURL, other) }); ok {
 		return fmt.Sprintf("%s has the peer URL %s: %s", m.Name, m.ListedPeerURL, advice)
@@ -230,7 +232,8 @@ func hasStopped(_ Cluster, m Member) string {
 }
 
 func outsideCanServe(c Cluster, m Member) string {
-	n, healthy := c.countOutside(isVoter), c.countOutside(isHealthyVoter)
+	n := c.countOutside(isVoter)
+	healthy := c.countOutside(isHealthyVoter)
 	if c.Join.Stage != JoinLeave || !isHealthyVoter(m) || healthy >= quorum.Size(n) {
 		return ""
 	}
@@ -249,7 +252,11 @@ func SidesAgree(c Cluster) bool {
 	if !c.Listed {
 		return c.Join.Compared
 	}
-	return c.Join.Compared && c.count(isVoter) > 0 || oursAreWhole(c, Member{}) == "" && (c.DataAgrees || smallDatabase(c, Member{}) != "")
+	if c.Join.Compared && c.count(isVoter) > 0 {
+		return true
+	}
+	isTooLarge := smallDatabase(c, Member{}) != ""
+	return oursAreWhole(c, Member{}) == "" && (c.DataAgrees || isTooLarge)
 }
 
 // HasReachedStage reports whether all work of the stage is done. The stage Own ends with the step FinishJoin instead.

@@ -55,7 +55,8 @@ func enterCluster(c Cluster) (Decision, bool) {
 
 func stallForFit(refusal Refusal) (Decision, bool) {
 	d, ok := stall("JoinUnsafe", "no member joins: "+refusal.String())
-	if d.Refusal = refusal; refusal.Invariant == invariantAddresses {
+	d.Refusal = refusal
+	if refusal.Invariant == invariantAddresses {
 		d.Reason = "JoinNotAllowed"
 	}
 	return d, ok
@@ -118,7 +119,7 @@ func giveLeadBack(c Cluster) (Decision, bool) {
 	outside := c.outside()
 	outside.SinceLastStep = c.SinceLastStep
 	to, ok := NextLeader(outside, Member{})
-	if !leads || !ok || !c.isInStage(JoinLeave) && (isStaying(m) || hasSuccessor) {
+	if !leads || !ok || (!c.isInStage(JoinLeave) && (isStaying(m) || hasSuccessor)) {
 		return noDecision()
 	}
 	return askEtcd(MoveLeader{m.Ref(), to.Ref()}, "MovingLeader",
@@ -172,7 +173,7 @@ func keepLearner(c Cluster) (Decision, bool) {
 	switch {
 	case c.isInStage(JoinLearn) && HasReachedStage(c):
 		return waitFor("Learning", "a learner follows the running cluster: "+adviceAfterLearning(c), pass.RepairDelay)
-	case refusal.Allowed() || c.count(isJoiner) == 0 && c.count(isStaying) >= c.Want:
+	case refusal.Allowed() || (c.count(isJoiner) == 0 && c.count(isStaying) >= c.Want):
 		return noDecision()
 	case refusal.Invariant == invariantAddresses: // DNS may still have the address of a Pod that has just restarted
 		return waitForInvariant("JoinNotAllowed", "no member joins: "+refusal.String(), refusal, pass.RetryDelay)

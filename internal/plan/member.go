@@ -176,7 +176,8 @@ func isHealthyVoter(m Member) bool { return m.Role == Voter && m.Healthy() && !m
 // isServing reports whether m is a voter that seems to serve clients. If m rejects the operator's credentials, its health cannot be
 // checked, so a ready Pod counts instead.
 func isServing(m Member) bool {
-	return m.Presence == PodPresent && (isHealthyVoter(m) || m.Role == Voter && m.AccessDenied() && m.Ready)
+	servesOthers := m.Role == Voter && m.AccessDenied() && m.Ready
+	return m.Presence == PodPresent && (isHealthyVoter(m) || servesOthers)
 }
 
 // isReplacementPending reports whether the replacement of m is recorded, but m is not leaving yet. The replacement of a voter is no longer

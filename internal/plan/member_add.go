@@ -82,7 +82,9 @@ func addMembers(c Cluster) (Decision, bool) {
 	pending := c.count(isReplacementPending)
 	have := c.count(isStaying) - pending
 	refusal := MayAdd(c, Member{})
-	if have >= c.Want || pending > 0 && !refusal.Allowed() || pending == 0 && isOnlyVoterRestarting(c) {
+	awaitsRemoval := pending > 0 && !refusal.Allowed()
+	awaitsRestart := pending == 0 && isOnlyVoterRestarting(c)
+	if have >= c.Want || awaitsRemoval || awaitsRestart {
 		return noDecision()
 	}
 	if !refusal.Allowed() {
@@ -98,7 +100,7 @@ func addMembers(c Cluster) (Decision, bool) {
 // isOnlyVoterRestarting reports whether the only voter is about to restart. No member is added until then: a learner could not reach the
 // voter under a new peer URL, and the voter must not stop while a learner joins.
 func isOnlyVoterRestarting(c Cluster) bool {
-	return c.Voters() == 1 && c.count(func(m Member) bool { return isPeerURLChanging(m) || isRestarting(m) && m.Healthy() }) > 0
+	return c.Voters() == 1 && c.count(func(m Member) bool { return isPeerURLChanging(m) || (isRestarting(m) && m.Healthy()) }) > 0
 }
 
 // IsCaughtUp reports whether a learner that has applied the log up to an index is close enough to the leader's last index to be promoted.

@@ -33,7 +33,9 @@ func adoptVolumes(c Cluster) (Decision, bool) {
 
 // isOfVoter reports whether a volume is a voter's. A member that has formed the cluster alone votes before its volume says so.
 func (c Cluster) isOfVoter(o Orphan) bool {
-	return o.Voter || len(c.Members) == 0 && len(c.Orphans) == 1 && slices.Equal(c.InitialMembers, []string{o.Member})
+	isOnlyVolume := len(c.Members) == 0 && len(c.Orphans) == 1
+	wasOnlyMember := slices.Equal(c.InitialMembers, []string{o.Member})
+	return o.Voter || (isOnlyVolume && wasOnlyMember)
 }
 
 // restoreRecords fills in the status of a voter that lacks its member ID, from the annotation of its volume. This is needed, for example,

@@ -30,7 +30,7 @@ func IsMove(reason string) bool { return reason == reasonNodeCordoned || reason 
 
 // IsRecent reports whether r still limits new replacements: for an hour, or for crowdedRetry if it is a given-up move off a crowded node.
 func (r RecentReplacement) IsRecent() bool {
-	return r.Ago <= time.Hour || r.Reason == reasonNodeCrowded && r.GivenUp != "" && r.Ago <= crowdedRetry
+	return r.Ago <= time.Hour || (r.Reason == reasonNodeCrowded && r.GivenUp != "" && r.Ago <= crowdedRetry)
 }
 
 // isFailure reports whether r replaces a failed member.
@@ -70,7 +70,7 @@ func nextMove(c Cluster) (Member, string, bool) {
 func triedWithin(c Cluster, pace, retry time.Duration, reason string) bool {
 	for _, r := range c.RecentReplacements {
 		failed := r.GivenUp != "" && r.GivenUp != uncordoned
-		if r.Reason == reason && (r.Ago < pace || failed && r.Ago < retry) {
+		if r.Reason == reason && (r.Ago < pace || (failed && r.Ago < retry)) {
 			return true
 		}
 	}
@@ -90,7 +90,8 @@ func cordonedMember(c Cluster) (Member, bool) {
 // that moves come to an end. Example: with three members on node a and none on b, one moves to b. With two on a and one on b, none moves,
 // because that would only swap the counts. A zone counts as crowded only if it has a majority of the members.
 func crowdedMember(c Cluster) (Member, bool) {
-	nodes, zones := countPlaces(c, nodeOf), countPlaces(c, zoneOf)
+	nodes := countPlaces(c, nodeOf)
+	zones := countPlaces(c, zoneOf)
 	node, onNode := fullestPlace(nodes)
 	zone, inZone := fullestPlace(zones)
 	for _, free := range c.FreePlaces {

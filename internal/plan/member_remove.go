@@ -104,7 +104,8 @@ func awaitRemoval(c Cluster) (Decision, bool) {
 // removeSurplus marks the least needed member as leaving if there are more members than wanted. One extra member is allowed while it joins
 // to replace a voter with old settings.
 func removeSurplus(c Cluster) (Decision, bool) {
-	staying, pending := c.membersThat(isStaying), c.count(isReplacementPending)
+	staying := c.membersThat(isStaying)
+	pending := c.count(isReplacementPending)
 	_, busy := c.firstMember(func(m Member) bool { return m.Leaving() && !m.RemovalConfirmed() })
 	surplus := len(staying) - pending - c.Want
 	if isRenewing(c) {

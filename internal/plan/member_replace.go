@@ -49,7 +49,7 @@ func replaceLost(c Cluster) (Decision, bool) {
 
 // startRemoval marks a member with a recorded replacement as leaving, unless the new member has to join first.
 func startRemoval(c Cluster, m Member) (Decision, bool) {
-	if m.Role != Unlisted && !MayRemove(c, m).Allowed() || replacementFirst(c, m) {
+	if (m.Role != Unlisted && !MayRemove(c, m).Allowed()) || replacementFirst(c, m) {
 		return noDecision()
 	}
 	reason := cmp.Or(lossReason(c, m), reasonLearnerStuck)
@@ -78,9 +78,9 @@ func keepsTolerance(c Cluster, m Member) bool {
 func awaitsSuccessor(c Cluster, m Member) bool {
 	_, leaving := c.firstMember(isListedAsLeaving)
 	switch {
-	case isMoving(m) && (leaving || !isUseful(m) && !enoughVotersRemain(c)):
+	case isMoving(m) && (leaving || (!isUseful(m) && !enoughVotersRemain(c))):
 		return true
-	case m.Role != Voter || !c.addsBesideBroken() && !isUseful(m) || leaving:
+	case m.Role != Voter || (!c.addsBesideBroken() && !isUseful(m)) || leaving:
 		return false
 	}
 	joiner, ok := c.firstMember(isSuccessor)
@@ -113,7 +113,7 @@ func shouldAwaitJoiner(c Cluster, joiner, m Member) bool {
 	case joiner.Lost, isLearnerStuck(c, joiner):
 		return isUseful(m) // the joiner itself is replaced first
 	case joiner.Role == Learner && isUseful(m):
-		return c.Voters() <= 2 || !MayPromote(c, joiner).Allowed() && !mustMakeRoom(c, joiner, m)
+		return c.Voters() <= 2 || (!MayPromote(c, joiner).Allowed() && !mustMakeRoom(c, joiner, m))
 	case joiner.Role == Learner:
 		return !MayPromote(c, joiner).Allowed() && joiner.LossReason == "" && !lacksPodForLong(c, joiner)
 	}
@@ -126,7 +126,7 @@ func shouldAwaitJoiner(c Cluster, joiner, m Member) bool {
 //
 // An unscheduled Pod counts only after roomTimeout, and not while a node or its volume is on the way.
 func mustMakeRoom(c Cluster, joiner, m Member) bool {
-	lasts := joiner.UnreadyFor >= roomTimeout && !joiner.Pending || joiner.PodRefusedFor > 0
+	lasts := (joiner.UnreadyFor >= roomTimeout && !joiner.Pending) || joiner.PodRefusedFor > 0
 	return joiner.LacksRoom && !joiner.LacksVolumeQuota && lasts && c.Voters() >= 3 && !isMoving(m) && m.Cordoned != Yes
 }
 
@@ -139,7 +139,11 @@ func nextLost(c Cluster) (Member, string, bool) {
 	isAwaited := c.count(func(m Member) bool { return isReplacementPending(m) && replacementFirst(c, m) }) > 0
 	joining := (isJoinProgressing(c) || isAwaited) && quorumWithoutLearner(c, Member{}) == ""
 	lost := c.membersThat(func(m Member) bool {
-		return !m.Leaving() && !isReplacementPending(m) && (isLearnerStuck(c, m) || isLost(m) && (m.Role != Voter || !joining))
+		if m.Leaving() || isReplacementPending(m) {
+			return false
+		}
+		awaitsJoiner := m.Role == Voter && joining
+		return isLearnerStuck(c, m) || (isLost(m) && !awaitsJoiner)
 	})
 	for _, m := range lost {
 		if mayStartReplacement(c, m).Allowed() {
@@ -188,8 +192,8 @@ func lacksPodForLong(c Cluster, m Member) bool {
 // isLearnerStuck reports whether a learner has failed to start or to catch up for longer than the size of the database explains. The time
 // before it could start does not count.
 func isLearnerStuck(c Cluster, m Member) bool {
-	if m.Role != Learner || m.Leaving() || !m.Admitted || isWorthWaitingFor(m) ||
-		m.Healthy() && m.CaughtUp && m.EndOverdueFor < endTimeout {
+	isReadyToVote := m.Healthy() && m.CaughtUp && m.EndOverdueFor < endTimeout
+	if m.Role != Learner || m.Leaving() || !m.Admitted || isWorthWaitingFor(m) || isReadyToVote {
 		return false
 	}
 	timeout := learnerTimeout + time.Duration(c.DBSize/learnerRate)*time.Second
@@ -201,7 +205,7 @@ func isLearnerStuck(c Cluster, m Member) bool {
 
 // isWorthWaitingFor reports whether another learner would meet the same obstacle as m. It would not get a node that is down.
 func isWorthWaitingFor(m Member) bool {
-	return m.RecoversItself && !isOnSilentNode(m) || isMerelySlow(m) || m.AccessDenied()
+	return (m.RecoversItself && !isOnSilentNode(m)) || isMerelySlow(m) || m.AccessDenied()
 }
 
 // mayStartReplacement decides whether the replacement of m may be recorded now.

@@ -74,8 +74,9 @@ func countPlaces(c Cluster, of func(Place) string) map[string]int {
 // fullestPlace returns the place with the most members, and their number.
 func fullestPlace(counts map[string]int) (place string, most int) {
 	for p, n := range counts {
-		if n > most || n == most && p < place {
-			place, most = p, n
+		if n > most || (n == most && p < place) {
+			place = p
+			most = n
 		}
 	}
 	return place, most

@@ -22,7 +22,7 @@ const (
 // RemainsOf returns the state of the voter m after a loss of quorum. Data on a node that does not respond counts as gone only if the node
 // was deleted or is shut down, or if a person has declared that it is off.
 func (c Cluster) RemainsOf(m Member) Remains {
-	isOff := m.NodeOff || m.LossReason == reasonNodeLost && slices.Contains(c.Recovery.NodesOff, m.Place.Node)
+	isOff := m.NodeOff || (m.LossReason == reasonNodeLost && slices.Contains(c.Recovery.NodesOff, m.Place.Node))
 	switch {
 	case isAnswering(m):
 		return Running
@@ -52,7 +52,7 @@ func (c Cluster) HasLostQuorum() bool {
 func (c Cluster) IsQuorumUnknown() bool {
 	need := quorum.Size(c.Voters())
 	ready := c.count(func(m Member) bool {
-		return isHealthyVoter(m) || isVoter(m) && m.Ready && !m.Down && m.LossReason == ""
+		return isHealthyVoter(m) || (isVoter(m) && m.Ready && !m.Down && m.LossReason == "")
 	})
 	return c.isFormed() && c.HealthyVoters() < need && ready >= need && !c.IsAccessDenied() && !c.Recovery.HasStopped()
 }
@@ -71,7 +71,8 @@ func IsDataComplete(voters, logs int) bool { return voters > 0 && logs >= voters
 func memberStandings(c Cluster) string {
 	names := map[Remains][]string{}
 	for _, m := range c.membersThat(isVoter) {
-		name, remains := m.Name, c.RemainsOf(m)
+		name := m.Name
+		remains := c.RemainsOf(m)
 		if m.Problem != "" && remains != Running {
 			name += " (" + m.Problem + ")"
 		}

@@ -106,7 +106,7 @@ func ReachedPhase(c Cluster) RecoveryPhase {
 // members were retired already.
 func (c Cluster) hasWayBack() bool {
 	isForming := !c.isFormed() && len(c.InitialMembers) > 0 && len(c.SetAside) > 0
-	return c.Recovery.Phase == RecoveryChecking || c.Recovery.Phase == RecoveryStopping && !isForming
+	return c.Recovery.Phase == RecoveryChecking || (c.Recovery.Phase == RecoveryStopping && !isForming)
 }
 
 // recoverCluster carries out a recovery until the cluster can form again. While it only waits, and no member has stopped, the later rules
@@ -236,9 +236,11 @@ func recoveryObstacle(c Cluster) string {
 // If they serve, that needs force.
 func (c Cluster) needsRoomOfMembers(d Decision) bool {
 	_, isVolume := d.Step.(CreateSuccessorVolume)
-	lacksRoom := !d.Advances() && c.Recovery.Successor.Lacks == LacksNodeRoom ||
-		!isVolume && strings.Contains(c.refusalOf(d.Step), "exceeded quota")
-	return lacksRoom && !c.InMemory && (c.Recovery.Force || c.HasLostQuorum() && !c.isInterrupted())
+	lacksNode := !d.Advances() && c.Recovery.Successor.Lacks == LacksNodeRoom
+	lacksQuota := !isVolume && strings.Contains(c.refusalOf(d.Step), "exceeded quota")
+	isDownAnyway := c.HasLostQuorum() && !c.isInterrupted()
+	mayPause := !c.InMemory && (c.Recovery.Force || isDownAnyway)
+	return (lacksNode || lacksQuota) && mayPause
 }
 
 // isInterrupted reports whether a cluster that served at the request does not answer now, but may again: for example, after an election.
@@ -323,7 +325,8 @@ func replaceAllMembers(c Cluster) (Decision, bool) {
 	if d, ok := forgetRemoved(c); ok {
 		return d, ok
 	}
-	r, left := c.Recovery, c.membersThat(func(m Member) bool { return !m.Stopped() || !isEndOverdue(m) })
+	r := c.Recovery
+	left := c.membersThat(func(m Member) bool { return !m.Stopped() || !isEndOverdue(m) })
 	if len(left)+len(r.StrayPods) > 0 {
 		names := strings.TrimSpace(memberNames(left) + " " + pass.JoinNames(r.StrayPods))
 		return c.awaitInRecovery("waiting until the previous members are gone: " + names)
@@ -336,7 +339,7 @@ func replaceAllMembers(c Cluster) (Decision, bool) {
 func finishSuccessor(c Cluster) (Decision, bool) {
 	r := c.Recovery
 	_, hasSource := c.PlannedData()
-	if r.Successor.State != SuccessorProven || r.Agreed.Name == "" || r.Successor.Outdated && hasSource {
+	if r.Successor.State != SuccessorProven || r.Agreed.Name == "" || (r.Successor.Outdated && hasSource) {
 		source, d, ok := prepareSuccessor(c)
 		if ok {
 			return d, ok
@@ -365,8 +368,8 @@ func startOver(c Cluster) (Decision, bool) {
 
 func (c Cluster) cannotForm(m Member) bool {
 	isUnproven := c.Recovery.Successor.State == NoSuccessor
-	isStuck := m.LacksVolumeQuota || m.LacksRoom && m.UnreadyFor >= lastingFailureTimeout
-	return !m.RemovalConfirmed() && (c.RemainsOf(m) == Gone || isUnproven && isStuck)
+	isStuck := m.LacksVolumeQuota || (m.LacksRoom && m.UnreadyFor >= lastingFailureTimeout)
+	return !m.RemovalConfirmed() && (c.RemainsOf(m) == Gone || (isUnproven && isStuck))
 }
 
 // failRecovery ends a recovery that has a way back: the rule "resume" then starts paused members. Any other one waits for a person.

@@ -106,7 +106,8 @@ func (s DataSource) isNewerThan(other DataSource) bool {
 func (r Recovery) newest(counts func(DataSource) bool) (newest DataSource, ok bool) {
 	for _, s := range r.Sources {
 		if counts(s) && (!ok || s.isNewerThan(newest)) {
-			newest, ok = s, true
+			newest = s
+			ok = true
 		}
 	}
 	return newest, ok
@@ -137,7 +138,7 @@ func (r Recovery) NewestData() (DataSource, bool) {
 func (c Cluster) PlannedData() (DataSource, bool) {
 	return c.Recovery.newest(func(s DataSource) bool {
 		m, _ := c.withSpares().findMember(s.Member)
-		return s.State == Read || s.isPending() && !m.DataUnusable() && m.LossReason != reasonNodeLost
+		return s.State == Read || (s.isPending() && !m.DataUnusable() && m.LossReason != reasonNodeLost)
 	})
 }
 

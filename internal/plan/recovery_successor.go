@@ -74,11 +74,13 @@ const maxRestarts = 3
 func (n Successor) After(s Setback) Successor {
 	switch {
 	case n.Beside != "" && (s.Reason == "NoRoom" || s.Reason == "DataUnreadable"):
-		n.Lacks, n.Problem = LacksSpace, n.Beside+": "+s.Message
+		n.Lacks = LacksSpace
+		n.Problem = n.Beside + ": " + s.Message
 	case slices.Contains(passingSetbacks, s.Reason) && s.Restarts <= maxRestarts:
 		n.Problem = s.Message
 	default:
-		n.State, n.Problem = SuccessorFailed, "the new member cannot start with the data: "+s.Reason+": "+s.Message
+		n.State = SuccessorFailed
+		n.Problem = "the new member cannot start with the data: " + s.Reason + ": " + s.Message
 	}
 	return n
 }
@@ -118,7 +120,8 @@ func renewSuccessor(c Cluster, source DataSource) (Decision, bool) {
 func moveSuccessor(c Cluster) (Decision, bool) {
 	n := c.Recovery.Successor
 	if why := c.refusalOf(CreateSuccessorVolume{}); why != "" {
-		n.Lacks, n.Problem = LacksVolume, why
+		n.Lacks = LacksVolume
+		n.Problem = why
 	}
 	patience, isShort := map[Shortage]time.Duration{LacksNode: placeTimeout, LacksVolume: volumeTimeout, LacksSpace: 0}[n.Lacks]
 	switch {

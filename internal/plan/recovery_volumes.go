@@ -76,7 +76,7 @@ func (p RecoveryPod) IsLeftover() bool {
 	if p.Deleting {
 		return p.EndOverdueFor > podRetry
 	}
-	return !p.HasWork || p.Displaced || p.Broken && p.Age >= podRetry || p.Sweeping && p.Age >= sweepTimeout
+	return !p.HasWork || p.Displaced || (p.Broken && p.Age >= podRetry) || (p.Sweeping && p.Age >= sweepTimeout)
 }
 
 // UnusedData is a data directory that no member uses, on a volume that has another member's.
@@ -119,7 +119,9 @@ func tidyUp(c Cluster) (Decision, bool) {
 // sweepData deletes unused data, which takes room from a member. One complete copy of the previous data stays as long as a volume that was
 // set aside.
 func sweepData(c Cluster, u UnusedData) (Decision, bool) {
-	isDue := u.Abandoned || c.Listed && !c.Recovery.isActive() && !c.Recovery.Requested && (u.Redundant || u.Since >= c.KeepSetAsideFor)
+	isCalm := c.Listed && !c.Recovery.isActive() && !c.Recovery.Requested
+	isDispensable := u.Redundant || u.Since >= c.KeepSetAsideFor
+	isDue := u.Abandoned || (isCalm && isDispensable)
 	switch where := fmt.Sprintf("the unused data in %s/%s", u.Volume, u.Directory); {
 	case u.Sweep == Swept:
 		return takeStep(ForgetData{u.Volume, u.Directory}, "CleaningUp", "recording that "+where+" is deleted")
@@ -157,6 +159,7 @@ func (c Cluster) newMember() Step {
 
 // reusableVolumes leaves out the volumes with which a move would improve nothing.
 func (c Cluster) reusableVolumes() []string {
-	r, avoid := c.Recovery.Reuse, PlacesToAvoid(c)
+	r := c.Recovery.Reuse
+	avoid := PlacesToAvoid(c)
 	return slices.DeleteFunc(slices.Clone(r.Volumes), func(volume string) bool { return avoid.Strict && avoid.has(r.Places[volume]) })
 }

@@ -113,13 +113,15 @@ func takeRecommendation(c Cluster) (Decision, bool) {
 	if a == nil || a.Method == "" || !isFreeToAutoscale(c) {
 		return noDecision()
 	}
-	step, after := TakeRecommendation{a.Taken, a.ScalesLimits, a.Method}, a.Requests
+	step := TakeRecommendation{a.Taken, a.ScalesLimits, a.Method}
+	after := a.Requests
 	for i := range after {
 		if to := c.recommended(i); c.isChangeDue(i, to) {
-			step.Requests[i], after[i] = to, to
+			step.Requests[i] = to
+			after[i] = to
 		}
 	}
-	if after == a.Requests && (!a.NewPolicy || a.Taken == Amounts{}) || !c.allowsRequests(after) {
+	if (after == a.Requests && (!a.NewPolicy || a.Taken == Amounts{})) || !c.allowsRequests(after) {
 		return noDecision()
 	}
 	return takeStep(step, "Autoscaling", fmt.Sprintf("following the VerticalPodAutoscaler %s: members request %dm CPU and %d MiB of memory",

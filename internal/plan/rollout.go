@@ -57,7 +57,7 @@ func awaitSettled(c Cluster, prefix string) (Decision, bool) {
 // isNotTemplateFault reports whether the failure of m comes from its environment or its data. Settings are not rolled back for that.
 func isNotTemplateFault(c Cluster, m Member) bool {
 	class := evidenceFor(m.LossReason)
-	return class.External || class.Damage == DataLost || class.ByPlacement && !c.Rollout.ChangesPlacement
+	return class.External || class.Damage == DataLost || (class.ByPlacement && !c.Rollout.ChangesPlacement)
 }
 
 // isUnreadyTooLong reports whether m has been unready for so long that this will not pass by itself.
@@ -97,7 +97,7 @@ func excusedByOthers(c Cluster, m Member) bool {
 		isLate := o.UpFor < lastingFailureTimeout && m.UpFor > o.UpFor && m.LossReason == ""
 		awaitsIt := m.Down && !o.Down && o.UpFor >= lastingFailureTimeout // after its own restart, o answers only once m is back
 		isUp := (isAnswering(o) && !isLate) || awaitsIt
-		return o.Role != Learner && (isUp || isOnTrial(o) && hasFailedToStart(c, o)) && o.Name != m.Name
+		return o.Role != Learner && (isUp || (isOnTrial(o) && hasFailedToStart(c, o))) && o.Name != m.Name
 	})
 	return m.Role == Voter && others+1 < quorum.Size(c.Voters())
 }
@@ -110,8 +110,10 @@ func failedWithNewTemplate(c Cluster) (Member, bool) {
 		if isOutOfMemory(m) && !c.Rollout.MayExhaustMemory {
 			return false
 		}
-		return isOnTrial(m) && (m.PodRefusedFor >= lastingFailureTimeout || hasFailedToStart(c, m) && !excusedByOthers(c, m) ||
-			(isLearnerStuck(c, m) || isMissedWithoutNode(c, m)) && !isNotTemplateFault(c, m))
+		isRefused := m.PodRefusedFor >= lastingFailureTimeout
+		failsAlone := hasFailedToStart(c, m) && !excusedByOthers(c, m)
+		isStuck := (isLearnerStuck(c, m) || isMissedWithoutNode(c, m)) && !isNotTemplateFault(c, m)
+		return isOnTrial(m) && (isRefused || failsAlone || isStuck)
 	})
 }
 

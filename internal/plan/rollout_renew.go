@@ -12,7 +12,7 @@ func needsReplacement(m Member) bool { return m.NeedsReplacement != "" && !m.Lea
 // mayRenew reports whether the operator may renew m, that is, replace it by a new member to apply settings. With the update strategy
 // OnDelete, a person decides that, except for urgent settings that a restart cannot apply.
 func (c Cluster) mayRenew(m Member) bool {
-	return needsReplacement(m) && (!c.Rollout.OnDelete || m.Urgent && m.NeedsRestart == "")
+	return needsReplacement(m) && (!c.Rollout.OnDelete || (m.Urgent && m.NeedsRestart == ""))
 }
 
 // isRenewing reports whether a member joins that will replace a voter because of its settings.

@@ -37,7 +37,7 @@ func awaitTrustedCAs(c Cluster) (Decision, bool) {
 
 // hasWrongTemplate reports whether m has settings that Kubernetes refuses, or that were rolled back before it restarted with them.
 func hasWrongTemplate(c Cluster, m Member) bool {
-	return (m.PodRefusedFor > 0 || isRestarting(m) && !c.Rollout.IsNew) && versionAllows(c, m) == ""
+	return (m.PodRefusedFor > 0 || (isRestarting(m) && !c.Rollout.IsNew)) && versionAllows(c, m) == ""
 }
 
 // correctTemplates gives new settings at once to members that a restart does not interrupt: members that have not restarted with the
@@ -115,7 +115,7 @@ func reconnectLearner(c Cluster) (Decision, bool) {
 // not waited for.
 func mayStillStart(m Member) bool {
 	return isStaying(m) && m.LossReason == "" &&
-		(m.Stopping() || m.Down || isRestarting(m) || !isAnswering(m) && m.UpFor < lastingFailureTimeout)
+		(m.Stopping() || m.Down || isRestarting(m) || (!isAnswering(m) && m.UpFor < lastingFailureTimeout))
 }
 
 // mayComeBack reports whether the unhealthy member m may still recover with its current settings, which have worked before. If so, m does
@@ -148,7 +148,7 @@ func isHiddenFromJoiner(c Cluster, m Member) bool {
 
 // needsRoll reports whether m needs a restart, or another peer URL, and will not be replaced anyway.
 func (c Cluster) needsRoll(m Member) bool {
-	return !c.mayRenew(m) && (needsRestart(m) || isListed(m) && m.NextPeerURL != m.WantedPeerURL)
+	return !c.mayRenew(m) && (needsRestart(m) || (isListed(m) && m.NextPeerURL != m.WantedPeerURL))
 }
 
 // updatePeerURLs corrects a wrong peer URL in etcd's member list. It comes before all rules that wait for a member, because the other
@@ -167,7 +167,8 @@ func updatePeerURLs(c Cluster) (Decision, bool) {
 func rollMembers(c Cluster) (Decision, bool) {
 	old := c.membersThat(c.needsRoll)
 	done := fmt.Sprintf("%d of %d members are up to date", len(c.Members)-len(old)-c.count(awaitsResize), len(c.Members))
-	if old = slices.DeleteFunc(old, func(m Member) bool { return mayNotReturn(c, m) }); len(old) == 0 {
+	old = slices.DeleteFunc(old, func(m Member) bool { return mayNotReturn(c, m) })
+	if len(old) == 0 {
 		return noDecision()
 	}
 	m := nextToRoll(old)
@@ -192,7 +193,8 @@ func rollMembers(c Cluster) (Decision, bool) {
 	}
 	d, ok := takeStep(UpdateMember{Name: m.Name}, "UpdatingMember",
 		fmt.Sprintf("%s; restarting %s to update its %s", done, m.Name, m.NeedsRestart))
-	if d.CausesOutage = c.Voters() <= 2; d.CausesOutage { // one or two voters cannot avoid it
+	d.CausesOutage = c.Voters() <= 2
+	if d.CausesOutage { // one or two voters cannot avoid it
 		d.Message += "; the cluster does not serve until it is ready again"
 	}
 	return d, ok

@@ -41,7 +41,7 @@ type History struct {
 
 // isDue reports whether the history has to be dropped, or the free space counted again.
 func (h History) isDue() bool {
-	return h.Planned == 0 || h.Dropped && (h.Since >= recountInterval || h.Revision > h.Planned)
+	return h.Planned == 0 || (h.Dropped && (h.Since >= recountInterval || h.Revision > h.Planned))
 }
 
 // compactHistory compacts a full database, because deleted keys use space until then. etcd's own compaction is no help: it waits for hours,

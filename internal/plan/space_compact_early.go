@@ -78,7 +78,8 @@ func (h History) hasMark() bool { return h.Planned > 0 && !h.Dropped && h.UsedAt
 
 // NextMark decides about the mark. It is no step, because a cluster that gets one stays ready. During an alarm, compactHistory decides.
 func NextMark(c Cluster) MarkChange {
-	h, u := c.History, c.databaseUse()
+	h := c.History
+	u := c.databaseUse()
 	hasShrunk := u.used < h.UsedAtMark-u.share(noticedShare) // by a compaction, perhaps that of a client
 	isYoung := h.Since < 2*pass.IdleDelay
 	lacksUse := h.Planned > 0 && !h.Dropped && h.UsedAtMark == 0
@@ -99,7 +100,8 @@ func NextMark(c Cluster) MarkChange {
 
 // compactEarly drops the history before the mark.
 func compactEarly(c Cluster) (Decision, bool) {
-	h, u := c.History, c.databaseUse()
+	h := c.History
+	u := c.databaseUse()
 	if !c.Listed || len(c.Alarms) > 0 || !h.hasMark() || !c.wouldLoseHistory() {
 		return noDecision()
 	}

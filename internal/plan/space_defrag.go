@@ -72,7 +72,7 @@ func needsLongerProbe(c Cluster, m Member) bool {
 // getsMoreSpace reports whether m is about to get a quota or a volume with more room. That comes first, because a defragmentation that
 // fails again and again would hold it up.
 func getsMoreSpace(c Cluster, m Member) bool {
-	return needsRestart(m) && FitsQuota(m.DBSize, c.Space.Quota) || c.mayRenew(m) && m.Disk.TooSmall
+	return (needsRestart(m) && FitsQuota(m.DBSize, c.Space.Quota)) || (c.mayRenew(m) && m.Disk.TooSmall)
 }
 
 // nextFullMember finds the member whose full database is defragmented next, the leader last. etcd refuses writes until every member has

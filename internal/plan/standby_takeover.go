@@ -67,7 +67,8 @@ func (t Takeover) Differences() (all []string) {
 	if need := t.clientsNeed(); need != "" {
 		all = append(all, need)
 	}
-	own, primary := t.Own, t.Primary
+	own := t.Own
+	primary := t.Primary
 	if primary == nil {
 		return all
 	}
@@ -84,7 +85,8 @@ func (t Takeover) Differences() (all []string) {
 }
 
 func (t Takeover) clientsNeed() string {
-	own, primary := t.Own, t.Own
+	own := t.Own
+	primary := t.Own
 	if t.Primary != nil {
 		primary = *t.Primary
 	}

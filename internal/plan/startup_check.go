@@ -70,7 +70,7 @@ const reasonStartupCheck, reasonStartupCheckFailed = "Rehearsing", "RehearsalFai
 
 // isSettled reports whether no check is needed now.
 func (r StartupCheck) isSettled() bool {
-	return !r.Required || r.Result == StartupPassed || r.Result == StartupRefused || r.Result == StartupPrevented && r.Ago < preventedRetry
+	return !r.Required || r.Result == StartupPassed || r.Result == StartupRefused || (r.Result == StartupPrevented && r.Ago < preventedRetry)
 }
 
 // outcome returns the result of the check as far as the Pod shows it.

@@ -67,7 +67,7 @@ func canRolloutWait(c Cluster) bool {
 // hasLimitedRollout reports whether the operator has a new template or minor version of the spec to roll out. Restarts for certificates
 // and volumes change no template, so they have no limit.
 func hasLimitedRollout(c Cluster) bool {
-	if c.Rollout.OnDelete || c.Rollout.Failed != "" || c.Autoscaling != nil && c.Autoscaling.Untried {
+	if c.Rollout.OnDelete || c.Rollout.Failed != "" || (c.Autoscaling != nil && c.Autoscaling.Untried) {
 		return false
 	}
 	return c.Rollout.IsNew || c.Versions.Downgrade.Target != "" || isChangingMinor(c)

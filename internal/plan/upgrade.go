@@ -113,13 +113,14 @@ func ChooseRoute(c Cluster) Route {
 	}
 	r := v.chooseRoute(c, low, high)
 	base, recorded := etcdversion.Parse(v.LastCommon)
-	r.NoWayBack = !recorded || v.needsNewerEtcd() || !v.Failed && base.LessMinor(low)
+	r.NoWayBack = !recorded || v.needsNewerEtcd() || (!v.Failed && base.LessMinor(low))
 	return r
 }
 
 func (v Versions) chooseRoute(c Cluster, low, high etcdversion.Version) Route {
 	wanted, ok := etcdversion.Parse(v.Wanted)
-	base, oldest := v.lastCommonVersion(low), v.OldestUsable()
+	base := v.lastCommonVersion(low)
+	oldest := v.OldestUsable()
 	switch {
 	case !ok:
 		return Route{Target: TargetSpecWithoutVersion, Refusal: fmt.Sprintf("%q is not a version of etcd", v.Wanted)}
@@ -241,10 +242,11 @@ func (v Versions) routeWhileMixed(wanted, base, low, high etcdversion.Version, m
 	if base.WithoutPatch() == high.WithoutPatch() {
 		kind = etcdversion.Downgrade
 	}
-	toLow, toHigh := wanted.WithoutPatch() == low.WithoutPatch(), wanted.WithoutPatch() == high.WithoutPatch()
+	toLow := wanted.WithoutPatch() == low.WithoutPatch()
+	toHigh := wanted.WithoutPatch() == high.WithoutPatch()
 	lowering := v.Downgrade == Downgrade{low.MinorString(), Lowering}
 	switch {
-	case toLow && (lowering || kind == etcdversion.Upgrade && v.Downgrade.Target == ""), toHigh && v.Downgrade.Target == "":
+	case toLow && (lowering || (kind == etcdversion.Upgrade && v.Downgrade.Target == "")), toHigh && v.Downgrade.Target == "":
 		return Route{Kind: kind}
 	case toLow || v.Downgrade.Target != "":
 		return Route{Target: TargetCurrent, Kind: kind, Pending: true}
@@ -320,7 +322,7 @@ func (v Versions) memberNotOnStorage(minor etcdversion.Version) string {
 	for _, m := range v.Members {
 		runs, ok := etcdversion.Parse(m.Runs)
 		isOldest := runs.WithoutPatch() == etcdversion.Minors[0].Of && runs.WithoutPatch() == minor.WithoutPatch()
-		if !ok || !etcdversion.IsOfMinor(m.Storage, minor) && (m.Storage != "" || !isOldest) {
+		if !ok || (!etcdversion.IsOfMinor(m.Storage, minor) && (m.Storage != "" || !isOldest)) {
 			return m.Name
 		}
 	}

@@ -34,7 +34,7 @@ func cancelDowngrade(c Cluster) (Decision, bool) {
 // hasToAddMembers reports whether a member has to join, now or once all others are healthy. It is also true for a restored cluster that has
 // only one voter so far, because a snapshot may contain an enabled downgrade.
 func (c Cluster) hasToAddMembers() bool {
-	return c.Restore.Wanted && c.Voters() == 1 || c.joinReason() != "" || c.moveAfterDowngrade() != "" || c.count(c.mayRenew) > 0
+	return (c.Restore.Wanted && c.Voters() == 1) || c.joinReason() != "" || c.moveAfterDowngrade() != "" || c.count(c.mayRenew) > 0
 }
 
 // downgradeObstacle returns why the current downgrade has to be cancelled, or an empty string if it can continue.
@@ -129,7 +129,7 @@ func raiseMembers(c Cluster) (Decision, bool) {
 	v := c.Versions
 	target, _ := etcdversion.Parse(v.Downgrade.Target)
 	low, high, known := v.givenRange()
-	stays := etcdversion.IsOfMinor(v.LastCommon, target) || etcdversion.IsOfMinor(v.Wanted, target) && !v.Failed
+	stays := etcdversion.IsOfMinor(v.LastCommon, target) || (etcdversion.IsOfMinor(v.Wanted, target) && !v.Failed)
 	switch {
 	case !known:
 		return noDecision()

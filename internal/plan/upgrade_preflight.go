@@ -85,7 +85,8 @@ func checkMembers(c Cluster) Check {
 // checkNodes makes check fail if a member might find no node after its restart. Otherwise it returns check unchanged.
 func checkNodes(c Cluster, check Check) Check {
 	if m, cordoned := c.firstMember(func(m Member) bool { return mayFindNoNode(c, m) }); cordoned {
-		check.OK, check.Message = false, m.Name+" cannot restart: it might find no node, and the cluster would not serve"+cordonNote(c)
+		check.OK = false
+		check.Message = m.Name + " cannot restart: it might find no node, and the cluster would not serve" + cordonNote(c)
 	}
 	return check
 }
@@ -181,20 +182,23 @@ func needsPeople(checks []Check) bool {
 // the new version, because the check may need these settings to pass.
 func takesLong(c Cluster) bool {
 	snapshot := c.Versions.UpgradeSnapshot
-	return snapshot.Taken == "" && snapshot.TakingFor >= snapshotHold || c.Versions.Compared.Reason == ComparedUnclear ||
+	return (snapshot.Taken == "" && snapshot.TakingFor >= snapshotHold) || c.Versions.Compared.Reason == ComparedUnclear ||
 		c.count(func(m Member) bool { return !m.Leaving() && isUnreadyTooLong(c, m) }) > 0
 }
 
 // prepareVersionChange prepares a change of the minor version: it reports failing checks, takes the snapshot, and begins a downgrade. It
 // comes late among the rules, after everything that has to be finished first.
 func prepareVersionChange(c Cluster) (Decision, bool) {
-	r, v := ChooseRoute(c), c.Versions
+	r := ChooseRoute(c)
+	v := c.Versions
 	if !r.Pending || r.Kind == etcdversion.SameMinor || r.First != "" || v.Downgrade.Target != "" {
 		return noDecision()
 	}
 	checks := Preflight(c)
 	last := len(checks) - 1
-	conditions, startup, snapshot := checks[:last-1], checks[last-1], checks[last]
+	conditions := checks[:last-1]
+	startup := checks[last-1]
+	snapshot := checks[last]
 	if FailingChecks(conditions) != "" {
 		return waitFor("PreflightFailed", fmt.Sprintf("cannot change etcd to %s yet: %s", v.Wanted, FailingChecks(checks[:last])),
 			pass.RetryDelay)
@@ -238,7 +242,8 @@ func FailingChecks(checks []Check) string {
 // UpgradeReady reports whether members may get the minor version that the spec asks for. Until they do, it also returns the checks. If the
 // spec asks for no other minor version, the verdict has no reason.
 func UpgradeReady(c Cluster) (Verdict, []Check) {
-	route, v := ChooseRoute(c), c.Versions
+	route := ChooseRoute(c)
+	v := c.Versions
 	var checks []Check
 	if route.Pending {
 		checks = Preflight(c)

@@ -14,7 +14,8 @@ import (
 // confirmingReader returns the reader for the second observation. A step that is not listed here reads everything from the API server.
 // None of the listed ones changes etcd's member list, stops a member or deletes anything.
 func (r *Reconciler) confirmingReader(c *v1alpha2.EtcdCluster, step plan.Step) client.Reader {
-	live, cached := r.Observer.Live, r.Observer.Cached
+	live := r.Observer.Live
+	cached := r.Observer.Cached
 	if followsFromSpec(c, step) {
 		return kube.Mix(cached, live, &v1alpha2.EtcdCluster{})
 	}
@@ -38,5 +39,5 @@ func (r *Reconciler) confirmingReader(c *v1alpha2.EtcdCluster, step plan.Step) c
 // followsFromSpec reports whether a step applies the headless Service, or the budget of a cluster that has never had a member.
 func followsFromSpec(c *v1alpha2.EtcdCluster, step plan.Step) bool {
 	apply, ok := step.(plan.Apply)
-	return ok && (apply.Object == plan.HeadlessService || c.Status.ClusterID == "" && c.Status.LastOrdinal == 0)
+	return ok && (apply.Object == plan.HeadlessService || (c.Status.ClusterID == "" && c.Status.LastOrdinal == 0))
 }

@@ -34,7 +34,8 @@ func (r *Reconciler) defragmentOnRequest(ctx context.Context, s *observe.State, 
 	if err := r.recordDefrag(ctx, m, record); err != nil {
 		return err
 	}
-	record.Message, record.StartedAt = "", &metav1.Time{Time: r.Now()}
+	record.Message = ""
+	record.StartedAt = &metav1.Time{Time: r.Now()}
 	err := defragment(ctx, s, ref)
 	if retryReason(err) != "" && !errors.Is(err, etcd.ErrAmbiguous) {
 		return err
@@ -71,15 +72,17 @@ var endReasons = map[string]string{
 func (r *Reconciler) recordDefragmentation(ctx context.Context, m *observe.Member, reason string) error {
 	now := metav1.NewTime(r.Now())
 	record := m.Object.Status.Defragmentation.DeepCopy()
-	if request := m.Object.Annotations[v1alpha2.AnnotationDefrag]; record == nil || record.FinishedAt != nil && record.Request != request {
+	if request := m.Object.Annotations[v1alpha2.AnnotationDefrag]; record == nil || (record.FinishedAt != nil && record.Request != request) {
 		record = &v1alpha2.MemberDefragmentation{Request: request, StartedAt: &now, DBSizeBefore: m.Answer.Status.DBSize}
 	}
 	if record.StartedAt == nil {
 		record.StartedAt = &now
 	}
-	record.FinishedAt, record.DBSizeAfter = &now, record.DBSizeBefore
+	record.FinishedAt = &now
+	record.DBSizeAfter = record.DBSizeBefore
 	if reason != "" {
-		record.Reason, record.Message = reason, endReasons[reason]
+		record.Reason = reason
+		record.Message = endReasons[reason]
 		return r.recordDefrag(ctx, m, record)
 	}
 	record.DBSizeAfter = m.Answer.Status.DBSize

@@ -40,10 +40,11 @@ func setJoin(s *observe.State, observed plan.Cluster, d plan.Decision, st *v1alp
 	switch c := s.Cluster; {
 	case resource.IsJoining(c):
 		before := ptr.Deref(st.Join, v1alpha2.JoinStatus{})
-		if st.Join = joinProgress(s, observed, d, before, now); st.Join.Reached != before.Reached {
+		st.Join = joinProgress(s, observed, d, before, now)
+		if st.Join.Reached != before.Reached {
 			st.LastProgressTime = &now
 		}
-	case c.Spec.Join == nil && st.Join != nil && (observed.Listed && !hasOutside || st.ClusterID == ""):
+	case c.Spec.Join == nil && st.Join != nil && ((observed.Listed && !hasOutside) || st.ClusterID == ""):
 		st.Join = &v1alpha2.JoinStatus{Reached: v1alpha2.JoinOwn}
 	}
 }

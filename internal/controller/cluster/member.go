@@ -119,7 +119,8 @@ func (r *Reconciler) patchMember(ctx context.Context, m *v1alpha2.EtcdMember, ch
 // grantEmptyStart records that the member may start once on an empty volume. The first member of a recovery has done that already.
 func (r *Reconciler) grantEmptyStart(ctx context.Context, s *observe.State, m *observe.Member) error {
 	return r.patchMemberStatus(ctx, m, func(st *v1alpha2.EtcdMemberStatus) {
-		if st.Grant = (&v1alpha2.StartGrant{State: v1alpha2.GrantOpen}); m.Object.Name == resource.SuccessorName(s.Cluster) {
+		st.Grant = (&v1alpha2.StartGrant{State: v1alpha2.GrantOpen})
+		if m.Object.Name == resource.SuccessorName(s.Cluster) {
 			st.Grant = s.Cluster.Status.Recovery.Successor.Grant
 		}
 	})
@@ -128,7 +129,8 @@ func (r *Reconciler) grantEmptyStart(ctx context.Context, s *observe.State, m *o
 // recordMember records the ID of a member, whether it votes, and the volume that holds its data.
 func (r *Reconciler) recordMember(ctx context.Context, m *observe.Member, step plan.RecordMember) error {
 	return r.patchMemberStatus(ctx, m, func(st *v1alpha2.EtcdMemberStatus) {
-		st.MemberID, st.IsVoter = observe.FormatID(step.Member.ID), step.Voter
+		st.MemberID = observe.FormatID(step.Member.ID)
+		st.IsVoter = step.Voter
 		if st.Incarnation == nil {
 			st.Incarnation = &v1alpha2.MemberIncarnation{MemberID: st.MemberID, VolumeUID: m.VolumeUID()}
 		}
@@ -139,7 +141,8 @@ func (r *Reconciler) recordMember(ctx context.Context, m *observe.Member, step p
 // and created again.
 func (r *Reconciler) restoreRecord(ctx context.Context, m *observe.Member) error {
 	return r.patchMemberStatus(ctx, m, func(st *v1alpha2.EtcdMemberStatus) {
-		st.MemberID, st.IsVoter = m.Claim.Annotations[v1alpha2.AnnotationMemberID], true
+		st.MemberID = m.Claim.Annotations[v1alpha2.AnnotationMemberID]
+		st.IsVoter = true
 		st.Incarnation = &v1alpha2.MemberIncarnation{MemberID: st.MemberID, VolumeUID: m.VolumeUID()}
 	})
 }

@@ -103,7 +103,8 @@ func (r *Reconciler) compactHistory(ctx context.Context, s *observe.State, revis
 		return err
 	}
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
-		st.Compaction.Done, st.Compaction.Time = true, metav1.NewTime(r.Now())
+		st.Compaction.Done = true
+		st.Compaction.Time = metav1.NewTime(r.Now())
 	})
 }
 

@@ -52,7 +52,8 @@ func (r *Reconciler) nameInitialMembers(ctx context.Context, s *observe.State, c
 			s.LastOrdinal++
 			st.InitialMembers = append(st.InitialMembers, resource.MemberName(s.Cluster.Name, s.Cluster.UID, s.LastOrdinal))
 		}
-		st.LastOrdinal, st.WantedVersion = s.LastOrdinal, s.Cluster.Spec.Version
+		st.LastOrdinal = s.LastOrdinal
+		st.WantedVersion = s.Cluster.Spec.Version
 		setToken(s, st)
 		st.FirstDataChosen = s.Cluster.Annotations[v1alpha2.AnnotationStartWith] == plan.StartDecision(string(s.Cluster.UID), true)
 	})
@@ -68,7 +69,8 @@ func setToken(s *observe.State, st *v1alpha2.EtcdClusterStatus) {
 
 func (r *Reconciler) recordStandbyMember(ctx context.Context, s *observe.State, m *v1alpha2.EtcdMember) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
-		st.InitialMembers, st.ClusterToken = []string{m.Name}, m.Spec.ClusterToken
+		st.InitialMembers = []string{m.Name}
+		st.ClusterToken = m.Spec.ClusterToken
 	})
 }
 
@@ -167,7 +169,8 @@ func (r *Reconciler) recordStartupCheck(ctx context.Context, s *observe.State, s
 
 func (r *Reconciler) recordDowngrade(ctx context.Context, s *observe.State, d plan.Downgrade) error {
 	return r.recordRollout(ctx, s, func(rollout *v1alpha2.RolloutStatus) {
-		if rollout.Downgrade = nil; d.Target != "" {
+		rollout.Downgrade = nil
+		if d.Target != "" {
 			rollout.Downgrade = &v1alpha2.DowngradeStatus{Target: d.Target, Phase: v1alpha2.DowngradePhase(d.Phase)}
 		}
 	})
@@ -185,7 +188,7 @@ func clearEmptyRollout(st *v1alpha2.EtcdClusterStatus) {
 func clearOutdatedFailure(c *v1alpha2.EtcdCluster, st *v1alpha2.EtcdClusterStatus) {
 	f := resource.FailedRollout(c)
 	succeeded := f != nil && st.Template != nil && f.Template == resource.TemplateHash(*st.Template)
-	if f == nil || !succeeded && f.Template == resource.TemplateHash(resource.Template(c)) {
+	if f == nil || (!succeeded && f.Template == resource.TemplateHash(resource.Template(c))) {
 		return
 	}
 	st.Rollout.Failed = nil

@@ -35,7 +35,8 @@ func (r *Reconciler) beginRecovery(ctx context.Context, s *observe.State, phase 
 		recovery.PreviousClusterID = before.PreviousClusterID
 	}
 	if loss := c.Status.QuorumLoss; loss != nil {
-		if recovery.LostSince = &loss.Since; !resource.NamesData(recovery.Request) {
+		recovery.LostSince = &loss.Since
+		if !resource.NamesData(recovery.Request) {
 			recovery.Data = loss.Data
 		}
 	}
@@ -47,33 +48,44 @@ func (r *Reconciler) beginRecovery(ctx context.Context, s *observe.State, phase 
 func (r *Reconciler) beginStop(ctx context.Context, s *observe.State) error {
 	observed := observe.BuildCluster(s, r.Now())
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
-		recovery, seen := st.Recovery, observed.Recovery
+		recovery := st.Recovery
+		seen := observed.Recovery
 		if planned, ok := observed.PlannedData(); ok && seen.Keeps(seen.Agreed, planned) {
 			recovery.Data = observe.DescribeData(planned, seen.PromiseOf(planned).Complete)
 		}
 		limit := max(plan.StopTimeout, observed.ProgressDeadline)
-		if recovery.LostSince = nil; st.QuorumLoss != nil && !observed.Listed {
-			recovery.LostSince, limit = &st.QuorumLoss.Since, max(limit, observe.ValidityOf(s.Cluster, recovery.Request))
+		recovery.LostSince = nil
+		if st.QuorumLoss != nil && !observed.Listed {
+			recovery.LostSince = &st.QuorumLoss.Since
+			limit = max(limit, observe.ValidityOf(s.Cluster, recovery.Request))
 		}
-		recovery.Phase, recovery.ExpiresAt, st.QuorumLoss = v1alpha2.RecoveryStopping, &metav1.Time{Time: r.Now().Add(limit)}, nil
+		recovery.Phase = v1alpha2.RecoveryStopping
+		recovery.ExpiresAt = &metav1.Time{Time: r.Now().Add(limit)}
+		st.QuorumLoss = nil
 	})
 }
 
 // recordRecovery records that a recovery has failed, or starts over. Both give up its successor.
 func (r *Reconciler) recordRecovery(ctx context.Context, s *observe.State, step plan.RecordRecovery) error {
 	return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) {
-		recovery.Phase, recovery.Message, recovery.Successor, recovery.ExpiresAt = v1alpha2.RecoveryPhase(step.Phase), step.Why, nil, nil
+		recovery.Phase = v1alpha2.RecoveryPhase(step.Phase)
+		recovery.Message = step.Why
+		recovery.Successor = nil
+		recovery.ExpiresAt = nil
 	})
 }
 
 // chooseData records the point of no return, and the data that the successor has.
 func (r *Reconciler) chooseData(ctx context.Context, s *observe.State, name string) error {
-	source, observed := s.FindRecoverySource(name), observe.BuildCluster(s, r.Now())
+	source := s.FindRecoverySource(name)
+	observed := observe.BuildCluster(s, r.Now())
 	given, _ := resource.SuccessorPlanOf(s.SuccessorPod())
 	restore := given.Member.Restore
 	restore.Source = source.Restore.Source // the Pod may have been created before the newest volume was known
 	return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) {
-		recovery.Phase, recovery.Restore, recovery.ExpiresAt = v1alpha2.RecoveryReplacing, restore, nil
+		recovery.Phase = v1alpha2.RecoveryReplacing
+		recovery.Restore = restore
+		recovery.ExpiresAt = nil
 		recovery.Data = observe.DescribeData(source.DataSource, observed.Recovery.PromiseOf(source.DataSource).Complete)
 		if point := observe.FetchedPoint(s.SuccessorPod()); point != nil && restore.Until != nil {
 			pinPoint(recovery, point)
@@ -86,10 +98,12 @@ func (r *Reconciler) chooseData(ctx context.Context, s *observe.State, name stri
 // pinPoint records what the successor has found in an archive. If it is lost, the next one gets the same data.
 func pinPoint(r *v1alpha2.RecoveryStatus, point *v1alpha2.ArchivePoint) {
 	until := r.Restore.Until
-	if until.Timeline = point.Timeline; until.Time == nil { // a time is exact too, and also selects the users
+	until.Timeline = point.Timeline
+	if until.Time == nil { // a time is exact too, and also selects the users
 		until.Revision = point.Revision
 	}
-	r.Data.ClusterID, r.Data.Revision = point.Timeline, point.Revision
+	r.Data.ClusterID = point.Timeline
+	r.Data.Revision = point.Revision
 	if point.Timeline == r.PreviousClusterID && (r.Data.WrittenAt == nil || r.Data.WrittenAt.Before(&point.Time)) {
 		r.Data.WrittenAt = &point.Time
 	}
@@ -108,14 +122,21 @@ func (r *Reconciler) formAgain(ctx context.Context, s *observe.State) error {
 	pod := s.SuccessorPod()
 	given, _ := resource.SuccessorPlanOf(pod)
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
-		st.ClusterID, st.ClusterToken, st.InitialMembers = "", given.Member.ClusterToken, []string{pod.Name}
+		st.ClusterID = ""
+		st.ClusterToken = given.Member.ClusterToken
+		st.InitialMembers = []string{pod.Name}
 		st.HighestRevision = max(st.HighestRevision, given.Member.Restore.MinRevision)
 		st.RestoredFrom, st.Ancestors = observe.FetchedOrigin(pod)
 		recovery := st.Recovery
-		recovery.Phase, recovery.ReusesVolumes = v1alpha2.RecoveryForming, recovery.Successor.Beside != ""
+		recovery.Phase = v1alpha2.RecoveryForming
+		recovery.ReusesVolumes = recovery.Successor.Beside != ""
 		recovery.StoppedAt = &metav1.Time{Time: r.Now().Truncate(time.Second).Add(time.Second)} // the status has whole seconds
 		// These describe the previous members.
-		st.Auth, st.Consistency, st.CorruptSince, st.Compaction, st.Replacements = onlyHeld(st.Auth), nil, nil, nil, nil
+		st.Auth = onlyHeld(st.Auth)
+		st.Consistency = nil
+		st.CorruptSince = nil
+		st.Compaction = nil
+		st.Replacements = nil
 		if st.Promotion != nil {
 			st.Promotion.KeepsAccess = false // all else in the spec is at least as new as the restored data
 		}

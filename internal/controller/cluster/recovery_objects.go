@@ -42,7 +42,8 @@ func (r *Reconciler) nameSuccessor(ctx context.Context, s *observe.State, beside
 		if before := st.Recovery.Successor; before != nil && before.Beside != "" && beside != "" {
 			next.Tried = append(slices.Clone(before.Tried), before.Beside)
 		}
-		st.LastOrdinal, st.Recovery.Successor = next.Ordinal, next
+		st.LastOrdinal = next.Ordinal
+		st.Recovery.Successor = next
 	})
 }
 
@@ -59,15 +60,18 @@ func (r *Reconciler) createSuccessorVolume(ctx context.Context, s *observe.State
 }
 
 func (r *Reconciler) createSuccessorPod(ctx context.Context, s *observe.State, name string) error {
-	source, m := s.FindRecoverySource(name), s.SuccessorMember()
+	source := s.FindRecoverySource(name)
+	m := s.SuccessorMember()
 	restore := source.Restore.DeepCopy()
-	m.Spec.Restore, restore.Prepared, restore.RevisionBump = restore, true, revisionGap
+	m.Spec.Restore = restore
+	restore.Prepared = true
+	restore.RevisionBump = revisionGap
 	restore.MinRevision = max(s.Cluster.Status.HighestRevision+revisionGap, revision.Floor(r.Now()))
 	p := resource.SuccessorPlan{Member: m.Spec, Source: name}
 	restore.Access, p.Root = s.RestoredAccess(restore)
 	in := resource.SuccessorIntent{Bytes: source.Bytes, Revision: source.Revision, PodIntent: r.podIntent()}
 	for _, other := range s.RecoverySources { // another volume may turn out to be the newest
-		if other == source || other.Kind == plan.OnVolume && source.Kind == plan.OnVolume {
+		if other == source || (other.Kind == plan.OnVolume && source.Kind == plan.OnVolume) {
 			in.CopyBytes = max(in.CopyBytes, other.Bytes+other.LogBytes)
 		}
 	}
@@ -78,7 +82,8 @@ func (r *Reconciler) createSuccessorPod(ctx context.Context, s *observe.State, n
 	case plan.OnVolume:
 		p.Source = ""
 	case plan.InMember:
-		in.Survivor, in.Proxy = resource.SurvivorAccess(s.Cluster, s.Find(source.Member).Object), nil
+		in.Survivor = resource.SurvivorAccess(s.Cluster, s.Find(source.Member).Object)
+		in.Proxy = nil
 	case plan.InSnapshot, plan.InArchive:
 		if err := r.checkStoreAccess(ctx, m); err != nil {
 			return err
@@ -193,7 +198,8 @@ func (r *Reconciler) createOnce(ctx context.Context, o client.Object) error {
 // deleteLeftover deletes a Pod or a volume of a recovery. It no longer waits for the node of a Pod that was deleted before.
 func (r *Reconciler) deleteLeftover(ctx context.Context, o client.Object) error {
 	options := []client.DeleteOption{client.Preconditions{UID: new(o.GetUID()), ResourceVersion: new(o.GetResourceVersion())}}
-	if options = append(options, client.GracePeriodSeconds(1)); o.GetDeletionTimestamp() != nil {
+	options = append(options, client.GracePeriodSeconds(1))
+	if o.GetDeletionTimestamp() != nil {
 		options = append(options, client.GracePeriodSeconds(0))
 	}
 	if err := r.Client.Delete(ctx, o, options...); client.IgnoreNotFound(err) != nil {

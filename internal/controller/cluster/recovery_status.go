@@ -89,14 +89,15 @@ func quorumLoss(
 	s *observe.State, observed plan.Cluster, d plan.Decision, st *v1alpha2.EtcdClusterStatus, now metav1.Time,
 ) *v1alpha2.QuorumLossStatus {
 	active := resource.ActiveRecovery(s.Cluster)
-	if !isQuorumLost(observed, d, st) || active != nil && active.Phase != v1alpha2.RecoveryChecking {
+	if !isQuorumLost(observed, d, st) || (active != nil && active.Phase != v1alpha2.RecoveryChecking) {
 		return nil
 	}
 	loss := &v1alpha2.QuorumLossStatus{Since: now}
 	if st.QuorumLoss != nil {
 		loss = st.QuorumLoss.DeepCopy()
 	}
-	loss.Permanent, loss.Members = observed.IsQuorumGone(), nil
+	loss.Permanent = observed.IsQuorumGone()
+	loss.Members = nil
 	for _, m := range observed.Members {
 		if m.Role == plan.Voter {
 			loss.Members = append(loss.Members, v1alpha2.RemainingMember{
@@ -117,15 +118,17 @@ func quorumLoss(
 
 func isQuorumLost(observed plan.Cluster, d plan.Decision, st *v1alpha2.EtcdClusterStatus) bool {
 	// The planner gives another reason while the members are just starting, and while it takes a step.
-	isReported := slices.Contains(quorumLossReasons, d.Reason) && !observed.IsQuorumUnknown() || st.QuorumLoss != nil && observed.Want > 0
-	return !observed.Recovery.HasStopped() && (observed.IsQuorumGone() || observed.HasLostQuorum() && isReported)
+	isReported := (slices.Contains(quorumLossReasons, d.Reason) && !observed.IsQuorumUnknown()) || (st.QuorumLoss != nil && observed.Want > 0)
+	return !observed.Recovery.HasStopped() && (observed.IsQuorumGone() || (observed.HasLostQuorum() && isReported))
 }
 
 // setPlannedData sets the copies of the data, and reports whether a consent to the previous plan covers the new one.
 func setPlannedData(s *observe.State, observed plan.Cluster, loss *v1alpha2.QuorumLossStatus) bool {
 	shown := observe.PromiseOf(loss.Data)
 	planned, ok := observed.PlannedData()
-	if loss.Data, loss.Others = nil, nil; ok {
+	loss.Data = nil
+	loss.Others = nil
+	if ok {
 		loss.Data = observe.DescribeData(planned, observed.Recovery.PromiseOf(planned).Complete)
 	}
 	for _, source := range observed.Recovery.Sources {

@@ -29,7 +29,9 @@ func (r *Reconciler) resizePod(ctx context.Context, m *observe.Member) error {
 		err = r.Client.SubResource("resize").Patch(ctx, pod, patch)
 	}
 	record, _ := resource.ResizeOf(m.Object, m.Pod)
-	switch record.Asked, record.Refusal = r.Now(), ""; {
+	record.Asked = r.Now()
+	record.Refusal = ""
+	switch {
 	case apierrors.IsNotFound(err), apierrors.IsMethodNotSupported(err): // if the Pod itself is gone, the record has no effect
 		record.Refusal = "Kubernetes does not resize Pods"
 	case kube.IsRefusal(err):
@@ -60,8 +62,11 @@ func (r *Reconciler) takeRecommendation(ctx context.Context, s *observe.State, s
 			a.Current.Requests[name] = resource.Quantity(name, step.Requests[i])
 		}
 	}
-	a.Method, a.Time, a.Failure = string(step.Method), &metav1.Time{Time: r.Now()}, ""
-	a.PolicyHash, a.ResourcesHash = s.Autoscaler.PolicyHash, resource.ResourcesHash(s.Cluster.Spec.Resources)
+	a.Method = string(step.Method)
+	a.Time = &metav1.Time{Time: r.Now()}
+	a.Failure = ""
+	a.PolicyHash = s.Autoscaler.PolicyHash
+	a.ResourcesHash = resource.ResourcesHash(s.Cluster.Spec.Resources)
 	after := s.Cluster.DeepCopy()
 	after.Status.Autoscaling = a
 	if f := resource.FailedRollout(after); f != nil && f.Template == resource.TemplateHash(resource.Template(s.Cluster)) {
@@ -74,7 +79,10 @@ func (r *Reconciler) withdrawRecommendation(ctx context.Context, s *observe.Stat
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		a := st.Autoscaling
 		keepProvenMemory(a, st.Template)
-		a.Current, a.Time, a.Failure, a.Failures = *a.Previous.DeepCopy(), &metav1.Time{Time: r.Now()}, why, a.Failures+1
+		a.Current = *a.Previous.DeepCopy()
+		a.Time = &metav1.Time{Time: r.Now()}
+		a.Failure = why
+		a.Failures = a.Failures + 1
 	})
 }
 
@@ -103,9 +111,12 @@ func autoscalingStatus(s *observe.State, now time.Time) *v1alpha2.AutoscalingSta
 		a.ResourcesHash = ""
 	}
 	if resource.HasProvenResources(s.Cluster) && a.Failure == "" {
-		a.Previous, a.Failures = *a.Current.DeepCopy(), 0
+		a.Previous = *a.Current.DeepCopy()
+		a.Failures = 0
 	}
-	if a.Autoscaler, a.Message = "", s.Autoscaler.Message(); s.Autoscaler.Obstacle == "" {
+	a.Autoscaler = ""
+	a.Message = s.Autoscaler.Message()
+	if s.Autoscaler.Obstacle == "" {
 		a.Autoscaler = s.Autoscaler.Name
 	}
 	resource.ClampFuture(metav1.NewTime(now), a.Time)
@@ -118,8 +129,11 @@ func firstAutoscalingStatus(s *observe.State, now time.Time) *v1alpha2.Autoscali
 	if s.Cluster.Status.Template != nil || len(s.Members) == 0 {
 		return a
 	}
-	if a.Current = resource.RecommendationIn(s.Cluster, s.Members[0].Object); len(a.Current.Requests) > 0 {
-		a.Previous, a.Method, a.Time = *a.Current.DeepCopy(), string(plan.InPlaceOnly), &metav1.Time{Time: now}
+	a.Current = resource.RecommendationIn(s.Cluster, s.Members[0].Object)
+	if len(a.Current.Requests) > 0 {
+		a.Previous = *a.Current.DeepCopy()
+		a.Method = string(plan.InPlaceOnly)
+		a.Time = &metav1.Time{Time: now}
 		a.ResourcesHash = resource.ResourcesHash(s.Cluster.Spec.Resources)
 	}
 	return a

@@ -72,8 +72,9 @@ func (r *Reconciler) recordStepEvent(c *v1alpha2.EtcdCluster, d plan.Decision) {
 // of space.
 func (r *Reconciler) recordSpaceEvents(before, after *v1alpha2.EtcdCluster) {
 	newMessage := func(kind, reason string) (string, bool) {
-		now, was := meta.FindStatusCondition(after.Status.Conditions, kind), meta.FindStatusCondition(before.Status.Conditions, kind)
-		if now == nil || now.Reason != reason || was != nil && was.Reason == reason {
+		now := meta.FindStatusCondition(after.Status.Conditions, kind)
+		was := meta.FindStatusCondition(before.Status.Conditions, kind)
+		if now == nil || now.Reason != reason || (was != nil && was.Reason == reason) {
 			return "", false
 		}
 		return now.Message, true
@@ -141,7 +142,10 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 	st.Compaction = currentCompaction(observed, old.Compaction, now)
 	st.GrownVolumeSize = s.GrownVolumeSize()
 	st.Standby = s.Standby
-	st.Leader, st.Version, st.DBSize, st.VolumeSize = "", "", nil, nil
+	st.Leader = ""
+	st.Version = ""
+	st.DBSize = nil
+	st.VolumeSize = nil
 	if l := s.Leader(); l != nil {
 		st.Leader = l.Object.Name
 	}
@@ -150,7 +154,8 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 		if m.Version != "" && (st.Version == "" || etcdversion.IsOlder(m.Version, st.Version)) {
 			st.Version = m.Version
 		}
-		st.DBSize, st.VolumeSize = largerQuantity(st.DBSize, m.DBSize), largerQuantity(st.VolumeSize, m.VolumeSize)
+		st.DBSize = largerQuantity(st.DBSize, m.DBSize)
+		st.VolumeSize = largerQuantity(st.VolumeSize, m.VolumeSize)
 	}
 	if d.Advances() || old.ObservedGeneration != st.ObservedGeneration {
 		st.LastProgressTime = &metav1.Time{Time: now.Truncate(time.Second)}
@@ -224,7 +229,7 @@ func correctFutureTimes(st *v1alpha2.EtcdClusterStatus, now metav1.Time) {
 
 // largerQuantity returns the larger of two sizes, where nil means unknown.
 func largerQuantity(a, b *apiresource.Quantity) *apiresource.Quantity {
-	if a == nil || b != nil && b.Cmp(*a) > 0 {
+	if a == nil || (b != nil && b.Cmp(*a) > 0) {
 		return b
 	}
 	return a

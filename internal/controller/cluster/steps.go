@@ -235,7 +235,8 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 }
 
 func (r *Reconciler) applyObject(ctx context.Context, s *observe.State, kind plan.ObjectKind) error {
-	want, have := s.Desired(kind), s.Objects[kind]
+	want := s.Desired(kind)
+	have := s.Objects[kind]
 	if have == nil {
 		if err := r.Client.Create(ctx, want); err != nil {
 			return fmt.Errorf("create %s: %w", kind, err)

@@ -82,7 +82,8 @@ func setRollingOut(st *v1alpha2.EtcdClusterStatus, observed *plan.Cluster, d pla
 	conditions.SetWhile(v1alpha2.ConditionRollingOut, is, "RolloutBegun", "members get new settings")
 	last := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionProgressing)
 	if is && !was && last != nil && last.Reason == pass.AwaitingTurn {
-		st.LastProgressTime, observed.SinceLastStep = &metav1.Time{Time: now.Truncate(time.Second)}, 0
+		st.LastProgressTime = &metav1.Time{Time: now.Truncate(time.Second)}
+		observed.SinceLastStep = 0
 	}
 }
 

@@ -19,11 +19,13 @@ func (s *memberState) readBackOff(now time.Time) (b provision.BackOff) {
 		return b
 	}
 	for _, c := range slices.Concat(s.pod.Status.InitContainerStatuses, s.pod.Status.ContainerStatuses) {
-		repair, end := s.repairOf(containerFailure(c)), lastEnd(c)
+		repair := s.repairOf(containerFailure(c))
+		end := lastEnd(c)
 		if repair == provision.NoRepair || end == nil || c.State.Running != nil || !resource.IsOwnContainer(c.Name) {
 			continue
 		}
-		b.Awaits, b.Debugged = repair, len(s.pod.Spec.EphemeralContainers) > 0
+		b.Awaits = repair
+		b.Debugged = len(s.pod.Spec.EphemeralContainers) > 0
 		b.VolumeGrown = meta.IsStatusConditionTrue(s.member.Status.Conditions, v1alpha2.ConditionVolumeExpanding) && !s.volumeSize().Short()
 		if !end.FinishedAt.IsZero() { // the age of the Pod counts too, because the node's clock may be behind
 			b.For = min(now.Sub(end.FinishedAt.Time), now.Sub(s.pod.CreationTimestamp.Time))

@@ -21,7 +21,7 @@ func (r *Reconciler) confirmLightly(
 		return nil, next
 	}
 	s, confirmed, err := r.decide(ctx, from, req)
-	if err != nil || s.isTroubled(confirmed) || confirmed.Step != next.Step && confirmed.Step != provision.Nothing {
+	if err != nil || s.isTroubled(confirmed) || (confirmed.Step != next.Step && confirmed.Step != provision.Nothing) {
 		return nil, next
 	}
 	s.isPartlyCached = true

@@ -33,7 +33,7 @@ func exitFailure(c corev1.ContainerStatus) *finding {
 		return nil
 	}
 	reason, message := classifyExit(c.Name, last)
-	if reason == "" || reason == v1alpha2.FailureCrashing && c.RestartCount < crashLoopRestarts {
+	if reason == "" || (reason == v1alpha2.FailureCrashing && c.RestartCount < crashLoopRestarts) {
 		return nil
 	}
 	f := &finding{MemberFailure: v1alpha2.MemberFailure{
@@ -53,13 +53,15 @@ func exitFailure(c corev1.ContainerStatus) *finding {
 // lastExits returns the last exit of a container and, if it is known, the one before. Both are nil if the container
 // is up or has finished its work. restarts is the number of restarts before the last exit.
 func lastExits(c corev1.ContainerStatus) (last, previous *corev1.ContainerStateTerminated, restarts int32) {
-	if c.Ready || c.Started != nil && *c.Started {
+	if c.Ready || (c.Started != nil && *c.Started) {
 		return nil, nil, 0
 	}
-	last, previous = c.State.Terminated, c.LastTerminationState.Terminated // State holds the newest exit until the container restarts
+	last = c.State.Terminated // State holds the newest exit until the container restarts
+	previous = c.LastTerminationState.Terminated
 	restarts = c.RestartCount
 	if last == nil {
-		last, previous = previous, nil
+		last = previous
+		previous = nil
 	}
 	if c.State.Running != nil {
 		restarts--
@@ -102,7 +104,8 @@ func classifyExit(container string, end *corev1.ContainerStateTerminated) (reaso
 // readLog returns the failure and the error that the end of a log shows. A file that is closed to etcd counts only if etcd says so too.
 func readLog(tail string) (reason, logged string) {
 	tail, closed, found := strings.Cut(tail, permission.LogPrefix)
-	reason, logged = reasonInLog(tail), lastError(tail)
+	reason = reasonInLog(tail)
+	logged = lastError(tail)
 	if found && reason == v1alpha2.FailureDataUnreadable {
 		logged = strings.TrimPrefix(logged+"; "+strings.TrimSpace(closed), "; ")
 	}

@@ -32,7 +32,8 @@ func (s *memberState) blameCustomization(f *finding) *finding {
 		s.cluster == nil || !resource.HasUnprovenCustomization(s.cluster, s.pod) {
 		return f
 	}
-	f.Reason, f.Proven = v1alpha2.FailureConfigurationRefused, false
+	f.Reason = v1alpha2.FailureConfigurationRefused
+	f.Proven = false
 	f.Message = "with the new image, flags or variables, " + f.Message
 	return f
 }

@@ -32,7 +32,8 @@ func (r *Reconciler) updateFetchProgress(ctx context.Context, s *memberState) {
 
 // describeFetch returns a message for users that says how far the fetch of the snapshot is, or that it waits for an upload.
 func (r *Reconciler) describeFetch(ctx context.Context, s *memberState) string {
-	text, file := "fetching the snapshot", s.member.Spec.Restore.Upload
+	text := "fetching the snapshot"
+	file := s.member.Spec.Restore.Upload
 	if r.FetchProgress == nil || s.pod.Status.PodIP == "" {
 		return text
 	}

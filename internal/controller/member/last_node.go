@@ -25,7 +25,9 @@ func (s *memberState) lastNodeName() string {
 
 // readLastNode returns the zero value for a node or a volume that it cannot read: a preference must not delay the Pod.
 func (r *Reconciler) readLastNode(ctx context.Context, s *memberState) provision.LastNode {
-	name, node, volume := s.member.Status.NodeName, &corev1.Node{}, &corev1.PersistentVolume{}
+	name := s.member.Status.NodeName
+	node := &corev1.Node{}
+	volume := &corev1.PersistentVolume{}
 	if name == "" || s.member.Status.Incarnation == nil || !s.ownsClaim() || s.claim.Spec.VolumeName == "" ||
 		r.Client.Get(ctx, types.NamespacedName{Name: name}, node) != nil ||
 		r.Live.Get(ctx, types.NamespacedName{Name: s.claim.Spec.VolumeName}, volume) != nil {

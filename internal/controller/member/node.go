@@ -89,9 +89,11 @@ func (s *memberState) nodeFailure() *finding {
 	f.NodeOff = s.placement.dataOff
 	switch {
 	case s.placement.dataUnreachable:
-		f.Reason, f.Message = v1alpha2.FailureNodeLost, s.nodeLostMessage(cause)
+		f.Reason = v1alpha2.FailureNodeLost
+		f.Message = s.nodeLostMessage(cause)
 	case s.placement.isNodeDead():
-		f.Reason, f.Message = v1alpha2.FailureNodeDown, cause+": the member continues on another node"
+		f.Reason = v1alpha2.FailureNodeDown
+		f.Message = cause + ": the member continues on another node"
 	case s.placement.state == nodeGone:
 		f.Reason = v1alpha2.FailureNodeDown
 		f.Message = fmt.Sprintf("%s: the member continues on another node once the node has been gone for %s", cause, nodeQuarantine)
@@ -159,13 +161,14 @@ func (s *memberState) waitsForNode() bool {
 		return false
 	}
 	before := s.member.Status.Failure
-	return before != nil && before.Reason == v1alpha2.FailureNodeLost || s.pod != nil && unscheduledCondition(s.pod) != nil
+	return (before != nil && before.Reason == v1alpha2.FailureNodeLost) || (s.pod != nil && unscheduledCondition(s.pod) != nil)
 }
 
 // readDataPlacement sets whether a node can reach the member's data.
 func (r *Reconciler) readDataPlacement(ctx context.Context, s *memberState) error {
 	if s.inMemory() {
-		s.placement.dataUnreachable, s.placement.dataOff = s.placement.state != nodeUp, s.placement.isNodeDead()
+		s.placement.dataUnreachable = s.placement.state != nodeUp
+		s.placement.dataOff = s.placement.isNodeDead()
 		return nil
 	}
 	if !s.ownsClaim() || s.claim.Spec.VolumeName == "" {
@@ -186,7 +189,8 @@ func (r *Reconciler) readDataPlacement(ctx context.Context, s *memberState) erro
 	reaches := func(state nodeState) bool {
 		return slices.ContainsFunc(nodes.Items, func(n corev1.Node) bool { return s.stateOf(&n) == state && isReachable(&n, volume) })
 	}
-	s.placement.zonal, s.placement.dataUnreachable = !isPinned(volume), !reaches(nodeUp)
+	s.placement.zonal = !isPinned(volume)
+	s.placement.dataUnreachable = !reaches(nodeUp)
 	s.placement.dataOff = s.placement.dataUnreachable && s.isVolumeOff(reaches, r.Now())
 	return nil
 }

@@ -48,5 +48,5 @@ func (r *Reconciler) releaseMember(ctx context.Context, key types.NamespacedName
 // mayRelease reports whether a deleted member may lose the finalizer now. It may if its cluster is deleted too. Otherwise this
 // operator must have created the member or taken it over, and the member must not be waiting for its removal from etcd.
 func (s *memberState) mayRelease() bool {
-	return s.isClusterGone() || !resource.IsInherited(s.member) && !resource.AwaitsRemoval(s.member)
+	return s.isClusterGone() || (!resource.IsInherited(s.member) && !resource.AwaitsRemoval(s.member))
 }

@@ -89,7 +89,7 @@ func (r *Reconciler) evictPod(ctx context.Context, pod *corev1.Pod) error {
 func isRefusedEviction(err error) bool {
 	var status apierrors.APIStatus
 	return errors.Is(err, context.DeadlineExceeded) ||
-		errors.As(err, &status) && !kube.IsConflict(err) && !apierrors.IsNotFound(err)
+		(errors.As(err, &status) && !kube.IsConflict(err) && !apierrors.IsNotFound(err))
 }
 
 // deleteLostPod deletes the Pod of a node that is gone or shut down, without waiting for the node. If etcd still

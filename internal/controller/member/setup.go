@@ -174,7 +174,7 @@ type neverStartedPods struct {
 // running Pod whose label is removed.
 func (s *neverStartedPods) record(pod *corev1.Pod) {
 	unscheduled := pod.DeletionTimestamp != nil && pod.Spec.NodeName == ""
-	if !resource.HoldsGrant(pod) || !unscheduled && !resource.NeverRan(pod) {
+	if !resource.HoldsGrant(pod) || (!unscheduled && !resource.NeverRan(pod)) {
 		return
 	}
 	s.mu.Lock()

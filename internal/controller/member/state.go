@@ -59,7 +59,9 @@ func readState(ctx context.Context, from client.Reader, key types.NamespacedName
 	if err := from.Get(ctx, key, s.member); err != nil {
 		return nil, fmt.Errorf("get EtcdMember: %w", err)
 	}
-	cluster, pod, claim := &v1alpha2.EtcdCluster{}, &corev1.Pod{}, &corev1.PersistentVolumeClaim{}
+	cluster := &v1alpha2.EtcdCluster{}
+	pod := &corev1.Pod{}
+	claim := &corev1.PersistentVolumeClaim{}
 	for _, o := range []struct {
 		into client.Object
 		name string
@@ -87,7 +89,8 @@ func readState(ctx context.Context, from client.Reader, key types.NamespacedName
 
 // readPeers finds the addresses of the other members.
 func (s *memberState) readPeers(ctx context.Context, from client.Reader) error {
-	pods, m := &corev1.PodList{}, s.member
+	pods := &corev1.PodList{}
+	m := s.member
 	of := client.MatchingLabels(resource.MemberPodLabels(resource.ClusterUID(m)))
 	if err := from.List(ctx, pods, client.InNamespace(m.Namespace), of, client.UnsafeDisableDeepCopy); err != nil {
 		return fmt.Errorf("list the Pods of the other members: %w", err)
@@ -160,11 +163,12 @@ func (s *memberState) awaitsDeletion() bool { return s.hasStalePod() && resource
 // earlier member, or the claim is a copy, such as a backup tool restores.
 func (s *memberState) keepsVolume() bool {
 	removal := s.member.Spec.Removal
-	return removal != nil && (removal.KeepVolume || s.claim != nil && (resource.IsCopy(s.claim) || resource.HasPreviousData(s.claim)))
+	return removal != nil && (removal.KeepVolume || (s.claim != nil && (resource.IsCopy(s.claim) || resource.HasPreviousData(s.claim))))
 }
 
 func (s *memberState) planVolume() provision.Volume {
-	m, c := s.member, s.claim
+	m := s.member
+	c := s.claim
 	p := provision.Volume{Name: resource.ClaimNameOf(m)}
 	if c == nil || s.inMemory() {
 		return p
@@ -183,7 +187,8 @@ func (s *memberState) planVolume() provision.Volume {
 }
 
 func (s *memberState) planPod() provision.Pod {
-	m, pod := s.member, s.pod
+	m := s.member
+	pod := s.pod
 	p := provision.Pod{Name: m.Name}
 	if pod == nil {
 		return p
@@ -191,7 +196,7 @@ func (s *memberState) planPod() provision.Pod {
 	p.Exists = true
 	p.Ours = s.ownsPod()
 	p.OfPreviousMember = !p.Ours && s.previousOwnsPod()
-	p.Orphaned = resource.IsPreparedFor(m, pod) || s.ownsClaim() && isEtcdRunning(pod) && resource.IsOrphaned(m, pod, s.claim.UID)
+	p.Orphaned = resource.IsPreparedFor(m, pod) || (s.ownsClaim() && isEtcdRunning(pod) && resource.IsOrphaned(m, pod, s.claim.UID))
 	p.NodeDead = s.placement.isNodeDead()
 	p.NodeDown = s.placement.state == nodeDown
 	p.Deleting = !pod.DeletionTimestamp.IsZero()
@@ -200,7 +205,7 @@ func (s *memberState) planPod() provision.Pod {
 	p.Gated = resource.IsGated(pod)
 	p.HasGrant = resource.HoldsGrant(pod)
 	p.UsedGrant = s.grantUsed() && m.Status.Grant.PodUID == string(pod.UID)
-	p.OnVolume = s.inMemory() || s.claim != nil && resource.StartsOn(pod, s.claim.UID)
+	p.OnVolume = s.inMemory() || (s.claim != nil && resource.StartsOn(pod, s.claim.UID))
 	p.HasOldList = resource.HasOldMemberList(m, pod)
 	p.Labelled = resource.IsFresh(s.refreshedPod(), pod) || s.labelsRefused[provision.LabelPod] != ""
 	return p
@@ -223,7 +228,8 @@ func (s *memberState) refreshedPod() *corev1.Pod {
 // needsConfirmingExit reports whether etcd should start once more to confirm a failure. Some failures count as proven only after the
 // second exit. It is true if the first such exit is recorded, and the kubelet has not restarted the container yet.
 func (s *memberState) needsConfirmingExit() bool {
-	f, end := s.member.Status.Failure, podFailure(s.pod)
+	f := s.member.Status.Failure
+	end := podFailure(s.pod)
 	if f == nil || end == nil || !s.isRecordedPod() || isEtcdRunning(s.pod) {
 		return false
 	}

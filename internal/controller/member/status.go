@@ -66,13 +66,20 @@ func (s *memberState) setFacts(st *v1alpha2.EtcdMemberStatus) {
 	st.ObservedGeneration = s.member.Generation
 	st.Selector = resource.MemberSelector(s.member)
 	st.NodeName = s.lastNodeName()
-	st.PVCName, st.VolumeUID = "", string(s.volumeUID())
+	st.PVCName = ""
+	st.VolumeUID = string(s.volumeUID())
 	if s.ownsClaim() && !s.inMemory() {
 		st.PVCName = s.claim.Name
 	}
-	st.PodName, st.PodUID, st.Version, st.Replicas = "", "", "", 0
+	st.PodName = ""
+	st.PodUID = ""
+	st.Version = ""
+	st.Replicas = 0
 	if s.ownsPod() {
-		st.PodName, st.PodUID, st.Version, st.Replicas = s.pod.Name, string(s.pod.UID), resource.VersionOf(s.pod), 1
+		st.PodName = s.pod.Name
+		st.PodUID = string(s.pod.UID)
+		st.Version = resource.VersionOf(s.pod)
+		st.Replicas = 1
 	}
 }
 
@@ -81,23 +88,33 @@ func (s *memberState) readyCondition(st *v1alpha2.EtcdMemberStatus, next provisi
 	spec := s.member.Spec
 	switch {
 	case spec.Removal != nil:
-		c.Reason, c.Message = v1alpha2.ReasonMemberLeaving, "the member is being removed from the cluster, for the reason "+spec.Removal.Reason
+		c.Reason = v1alpha2.ReasonMemberLeaving
+		c.Message = "the member is being removed from the cluster, for the reason " + spec.Removal.Reason
 	case spec.Dormant:
-		c.Reason, c.Message = v1alpha2.ReasonMemberDormant, "the member is paused and keeps its volume"
+		c.Reason = v1alpha2.ReasonMemberDormant
+		c.Message = "the member is paused and keeps its volume"
 	case s.isServing(st):
-		c.Status, c.Reason, c.Message = metav1.ConditionTrue, v1alpha2.ReasonMemberServing, s.servingMessage()
+		c.Status = metav1.ConditionTrue
+		c.Reason = v1alpha2.ReasonMemberServing
+		c.Message = s.servingMessage()
 	case st.Failure != nil:
-		c.Reason, c.Message = st.Failure.Reason, strings.TrimSuffix(st.Failure.Message+"; "+s.deletionWithheld, "; ")
+		c.Reason = st.Failure.Reason
+		c.Message = strings.TrimSuffix(st.Failure.Message+"; "+s.deletionWithheld, "; ")
 	case stepErr != nil:
-		c.Reason, c.Message = v1alpha2.ReasonMemberStarting, stepErr.Error()
+		c.Reason = v1alpha2.ReasonMemberStarting
+		c.Message = stepErr.Error()
 	case next.Message != "":
-		c.Reason, c.Message = v1alpha2.ReasonMemberStarting, cmp.Or(s.deletionWithheld, next.Message)
+		c.Reason = v1alpha2.ReasonMemberStarting
+		c.Message = cmp.Or(s.deletionWithheld, next.Message)
 	case !hasEtcdStarted(s.pod):
-		c.Reason, c.Message = v1alpha2.ReasonMemberStarting, cmp.Or(s.wait.Message, s.fetchProgress, "etcd is starting")
+		c.Reason = v1alpha2.ReasonMemberStarting
+		c.Message = cmp.Or(s.wait.Message, s.fetchProgress, "etcd is starting")
 	case !s.member.Status.IsVoter:
-		c.Reason, c.Message = v1alpha2.ReasonMemberStarting, "etcd is running, but the member is not a voter yet"
+		c.Reason = v1alpha2.ReasonMemberStarting
+		c.Message = "etcd is running, but the member is not a voter yet"
 	default:
-		c.Reason, c.Message = v1alpha2.ReasonMemberNotServing, "etcd is running, but does not serve linearizable reads"
+		c.Reason = v1alpha2.ReasonMemberNotServing
+		c.Message = "etcd is running, but does not serve linearizable reads"
 	}
 	if len(s.labelsRefused) > 0 {
 		c.Message += "; Kubernetes refuses to correct labels or annotations: " + strings.Join(slices.Sorted(maps.Values(s.labelsRefused)), "; ")

@@ -139,7 +139,7 @@ func (s *memberState) recordMissingWebhook(err error) {
 // recordRefusedLabels reports whether err means that Kubernetes refuses to correct labels, and records the refusal. The planner then
 // treats the labels as correct for the rest of this pass.
 func (s *memberState) recordRefusedLabels(step provision.Step, err error) bool {
-	if step != provision.LabelPod && step != provision.LabelVolume || !kube.IsBlocked(err) {
+	if (step != provision.LabelPod && step != provision.LabelVolume) || !kube.IsBlocked(err) {
 		return false
 	}
 	if s.labelsRefused == nil {

@@ -46,11 +46,14 @@ func (s *memberState) setExpanding(conditions condition.Writer) {
 	c := metav1.Condition{Type: v1alpha2.ConditionVolumeExpanding, Status: metav1.ConditionTrue}
 	switch { // Unasked: the claim does not request the wanted size yet
 	case s.expansionRefused != "":
-		c.Reason, c.Message = v1alpha2.ReasonExpansionRefused, s.expansionRefused
+		c.Reason = v1alpha2.ReasonExpansionRefused
+		c.Message = s.expansionRefused
 	case size.Unasked() && before != nil && before.Reason == v1alpha2.ReasonExpansionRefused:
-		c.Reason, c.Message = before.Reason, before.Message
+		c.Reason = before.Reason
+		c.Message = before.Message
 	case size.Unasked():
-		c.Reason, c.Message = v1alpha2.ReasonExpansionRequested, "the PersistentVolumeClaim is about to request "+size.Wanted.String()
+		c.Reason = v1alpha2.ReasonExpansionRequested
+		c.Message = "the PersistentVolumeClaim is about to request " + size.Wanted.String()
 	default:
 		c.Reason, c.Message = resource.Expansion(s.claim)
 	}
@@ -66,7 +69,7 @@ func (r *Reconciler) recordExpansionEvent(s *memberState, changed *v1alpha2.Etcd
 		capacity := s.claim.Status.Capacity[corev1.ResourceStorage]
 		r.Recorder.Eventf(s.member, s.claim, corev1.EventTypeNormal, "VolumeExpanded", "Observe",
 			"PersistentVolumeClaim %s now has %s", s.claim.Name, capacity.String())
-	case after == nil || before != nil && before.Reason == after.Reason:
+	case after == nil || (before != nil && before.Reason == after.Reason):
 	case after.Reason == v1alpha2.ReasonExpansionRefused || after.Reason == v1alpha2.ReasonExpansionFailed:
 		r.Recorder.Eventf(s.member, s.claim, corev1.EventTypeWarning, "VolumeExpansion"+after.Reason, "Observe", "%s",
 			fmt.Sprintf("PersistentVolumeClaim %s: %s", s.claim.Name, after.Message))

@@ -74,7 +74,7 @@ func permissionsText(permissions []Permission) string {
 func (a State) differences() []Difference {
 	all := Differences(a.Want, a.Observed, func(u User) bool {
 		present, _ := a.Observed.user(u.Name)
-		return a.holds(passwordItem(u.Name)) || a.NextPassword(u.Name) != "" && present.Password != u.Password
+		return a.holds(passwordItem(u.Name)) || (a.NextPassword(u.Name) != "" && present.Password != u.Password)
 	})
 	for i, d := range all {
 		if isPassword(d.Item) {

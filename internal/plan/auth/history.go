@@ -50,7 +50,7 @@ func (a State) NextHistory() History {
 // others, and is forgotten.
 func (h History) nextNames(known, managed []string, exists func(string) bool) []string {
 	removed := slices.DeleteFunc(slices.Clone(known), func(name string) bool {
-		return slices.Contains(managed, name) || !h.DataReplaced && exists(name)
+		return slices.Contains(managed, name) || (!h.DataReplaced && exists(name))
 	})
 	if !h.DataReplaced { // otherwise the record is incomplete, and managed names would count as removed
 		removed = removed[max(0, len(removed)-maxRemovedNames):]

@@ -244,7 +244,7 @@ func disableAuth(a State) (Decision, bool) {
 // without waiting for the declared users.
 func enableAuth(a State) (Decision, bool) {
 	switch {
-	case !a.Want.Enabled || a.Observed.Enabled || !a.isRootReady() || !a.Record.Enabled && len(a.missing())+len(a.conflicts()) > 0:
+	case !a.Want.Enabled || a.Observed.Enabled || !a.isRootReady() || (!a.Record.Enabled && len(a.missing())+len(a.conflicts()) > 0):
 		return Decision{}, false
 	case !a.AllHealthy:
 		return authWait(pass.Waiting, "AwaitingWholeCluster", "waiting for all members to be healthy before authentication is enabled")

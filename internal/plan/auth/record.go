@@ -9,7 +9,8 @@ import (
 // It returns false if s changes etcd instead of the record.
 func (r Record) With(s Step) (Record, bool) {
 	next := r
-	next.Users, next.Roles = maps.Clone(r.Users), slices.Clone(r.Roles)
+	next.Users = maps.Clone(r.Users)
+	next.Roles = slices.Clone(r.Roles)
 	if next.Users == nil {
 		next.Users = map[string]string{}
 	}
@@ -68,12 +69,15 @@ func (r Record) forgetPassword(user string) {
 // Acknowledged returns the password to record once etcd has acknowledged a step, and false if there is none. While authentication
 // is on, root's new password is recorded only after a login with it.
 func (s Observed) Acknowledged(step Step) (RecordPassword, bool) {
-	user, password := "", ""
+	user := ""
+	password := ""
 	switch step := step.(type) {
 	case AddUser:
-		user, password = step.User, step.Password
+		user = step.User
+		password = step.Password
 	case SetPassword:
-		user, password = step.User, step.Password
+		user = step.User
+		password = step.Password
 	default:
 	}
 	return RecordPassword{user, password}, user != "" && (user != rootName || !s.Enabled)

@@ -44,7 +44,8 @@ func (a State) wantedRootPassword() string {
 // root is recorded, so that the operator keeps its access. While authentication is off, others can change that password, so it is dropped
 // from the record.
 func recordRootPassword(a State) (Decision, bool) {
-	known, accepted := a.Record.Users[rootName], a.Observed.Password
+	known := a.Record.Users[rootName]
+	accepted := a.Observed.Password
 	switch {
 	case a.Want.Enabled:
 		return Decision{}, false
@@ -59,7 +60,9 @@ func recordRootPassword(a State) (Decision, bool) {
 
 // changeRootPassword changes root's password while authentication is on. In that state, a login shows which password root has.
 func (a State) changeRootPassword() (Decision, bool) {
-	known, next, accepted := a.Record.Users[rootName], a.Record.Next, a.Observed.Password
+	known := a.Record.Users[rootName]
+	next := a.Record.Next
+	accepted := a.Observed.Password
 	switch {
 	case next != "" && accepted == next:
 		return takeAuthStep(RecordPassword{rootName, next}, "ChangingRootPassword", "recording that root has its new password")
@@ -113,7 +116,8 @@ func (a State) recordNextPassword() (Decision, bool) {
 // password of root to the operator, root is deleted and created again: it may belong to others, or may have been created
 // without a password, which cannot be added later.
 func (a State) prepareRootUser() (Decision, bool) {
-	known, next := a.Record.Users[rootName], a.Record.Next
+	known := a.Record.Users[rootName]
+	next := a.Record.Next
 	u, exists := a.Observed.user(rootName)
 	switch {
 	case exists && known == "":

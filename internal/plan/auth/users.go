@@ -9,14 +9,14 @@ import (
 // isForeignRole reports whether the operator must leave a declared role unchanged: it is etcd's role root, or it exists in etcd and the
 // operator did not create it. Just after a restore from a snapshot (isAdopting), existing roles count as the operator's own.
 func (a State) isForeignRole(name string) bool {
-	return name == rootName || !a.adoptsExisting() && a.Observed.hasRole(name) && !slices.Contains(a.Record.Roles, name)
+	return name == rootName || (!a.adoptsExisting() && a.Observed.hasRole(name) && !slices.Contains(a.Record.Roles, name))
 }
 
 // isForeignUser is like isForeignRole, for a declared user.
 func (a State) isForeignUser(name string) bool {
 	_, exists := a.Observed.user(name)
 	_, ours := a.Record.Users[name]
-	return name == rootName || !a.adoptsExisting() && exists && !ours
+	return name == rootName || (!a.adoptsExisting() && exists && !ours)
 }
 
 func (a State) adoptsExisting() bool { return a.isAdopting() || a.Promoted }
@@ -25,7 +25,7 @@ func (a State) adoptsExisting() bool { return a.isAdopting() || a.Promoted }
 // grants role root even if it does not exist.
 func (a State) canGrant(role string) bool {
 	declared := slices.ContainsFunc(a.Want.Roles, func(r Role) bool { return r.Name == role })
-	return role == rootName || a.Observed.hasRole(role) && (!declared || !a.isForeignRole(role))
+	return role == rootName || (a.Observed.hasRole(role) && (!declared || !a.isForeignRole(role)))
 }
 
 // ensureRoles records and creates the declared roles, and grants the permissions that they lack. It revokes nothing.
@@ -167,7 +167,7 @@ func (a State) ensureUser(want, have User, exists bool) (Decision, bool) {
 	switch {
 	case !ours && exists: // it came with a snapshot, and is kept even before its Secret exists
 		return takeAuthStep(RecordUser{want.Name}, "KeepingUsers", "recording that the operator manages user %s", want.Name)
-	case want.Password == "" || exists && known == want.Password || have.NoPassword:
+	case want.Password == "" || (exists && known == want.Password) || have.NoPassword:
 		return Decision{}, false
 	case !ours:
 		return takeAuthStep(RecordUser{want.Name}, "KeepingUsers", "recording that the operator manages user %s", want.Name)

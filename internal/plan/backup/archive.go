@@ -103,11 +103,11 @@ func (p Archiver) isSealed() bool { return p.answers() && p.Ended && p.Obstacle.
 func (p Archiver) isUnknown() bool { return p.Running && !p.Answered && !p.isSilent() }
 
 // mayHoldChanges reports whether changes could be lost with the Pod.
-func (p Archiver) mayHoldChanges() bool { return p.isUnknown() || p.answers() && p.Spooling }
+func (p Archiver) mayHoldChanges() bool { return p.isUnknown() || (p.answers() && p.Spooling) }
 
 // follows reports whether an archiver keeps the archive up to date.
 func (a Archive) follows(p Archiver) bool {
-	return p.isSealed() || p.answers() && p.CaughtUp && p.Lag <= a.Period+lagAllowance
+	return p.isSealed() || (p.answers() && p.CaughtUp && p.Lag <= a.Period+lagAllowance)
 }
 
 // isOn reports whether the schedule asks for an archiver.
@@ -204,7 +204,7 @@ func (a Archive) nextLook() time.Duration {
 }
 
 func (a Archive) awaits(p Archiver) bool {
-	return !p.isSilent() && p.SilentFor > 0 || p.answers() && (a.Serves && p.Orders.Synced != a.Sync || p.Orders.Sealed && !a.Stopped)
+	return (!p.isSilent() && p.SilentFor > 0) || (p.answers() && ((a.Serves && p.Orders.Synced != a.Sync) || (p.Orders.Sealed && !a.Stopped)))
 }
 
 func (a Archive) ordersFor(p Archiver) Orders {
@@ -212,7 +212,7 @@ func (a Archive) ordersFor(p Archiver) Orders {
 	if p.Synced == a.Sync || p.Orders.Synced == a.Sync {
 		orders.Synced = a.Sync
 	}
-	orders.Sealed = orders.EndAt != 0 || p.Orders.EndAt != 0 || p.Ended || p.Orders.Sealed && (!p.answers() || p.TooEarly)
+	orders.Sealed = orders.EndAt != 0 || p.Orders.EndAt != 0 || p.Ended || (p.Orders.Sealed && (!p.answers() || p.TooEarly))
 	return orders
 }
 

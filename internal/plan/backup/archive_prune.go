@@ -33,7 +33,7 @@ func (a Archive) isEnding() bool {
 func (a Archive) IsOver() bool {
 	hasPods := a.Pruner != nil || len(a.Archivers) > 0
 	hasWork := a.HasArchive && a.Recorded.PrunedFor != erased && !a.NoBucket
-	return a.isEnding() && (a.NamespaceEnding || !hasPods && !hasWork)
+	return a.isEnding() && (a.NamespaceEnding || (!hasPods && !hasWork))
 }
 
 // pruning returns the work of the next pruner, or nothing. That work changes only when a base is gone, and not with each new one.

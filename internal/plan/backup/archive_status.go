@@ -65,15 +65,20 @@ func (r ArchiveRecord) OpenGap() (Gap, bool) {
 // NextRecord returns the record that follows from the previous one.
 func (a Archive) NextRecord() ArchiveRecord {
 	r := a.Recorded
-	r.Keys, r.Proof, r.PrunedFor = a.usedKeys(), a.lastProof(), a.prunedFor()
+	r.Keys = a.usedKeys()
+	r.Proof = a.lastProof()
+	r.PrunedFor = a.prunedFor()
 	if !a.hasTimeline() {
 		return r // a recovery may need the end of the previous timeline
 	}
 	if r.Timeline != a.ClusterID {
-		r.Timeline, r.Since, r.Gaps, r.End = a.ClusterID, time.Time{}, nil, Point{}
+		r.Timeline = a.ClusterID
+		r.Since = time.Time{}
+		r.Gaps = nil
+		r.End = Point{}
 	}
 	r.Since, r.Gaps = a.restorable(r)
-	r.Sealed = a.isSealed() || r.Sealed && a.Stopped && !a.best().answers()
+	r.Sealed = a.isSealed() || (r.Sealed && a.Stopped && !a.best().answers())
 	r.End = a.restorableEnd(r)
 	return r
 }
@@ -84,7 +89,8 @@ func (a Archive) restorable(last ArchiveRecord) (since time.Time, gaps []Gap) {
 	best := a.best()
 	oldest, hasBase := a.firstBase(0)
 	if a.isNewestBaseUnreadable() { // only a survey shows whether segments lead from an older one to the end
-		oldest, hasBase = ScheduledSnapshot{}, false
+		oldest = ScheduledSnapshot{}
+		hasBase = false
 	}
 	isOlderVersion := best.answers() && best.CaughtUp && !best.Surveyed
 	hasExpired := !last.Since.IsZero() && last.Since.Before(oldest.Created)

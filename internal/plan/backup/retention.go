@@ -37,7 +37,7 @@ func deleteExpiredSnapshot(s Schedule) (ScheduleDecision, bool) {
 	}
 	busy := map[string]bool{}
 	for _, o := range s.Snapshots {
-		busy[o.Store] = busy[o.Store] || o.isDeleting() && o.DeletesData && o.Complete
+		busy[o.Store] = busy[o.Store] || (o.isDeleting() && o.DeletesData && o.Complete)
 	}
 	for _, old := range s.Expired() {
 		if !busy[old.Store] {
@@ -92,7 +92,8 @@ func (s Schedule) Expired() (expired []ScheduledSnapshot) {
 		return nil
 	}
 	complete := s.Completed()
-	always, kept := alwaysKept(complete), 0
+	always := alwaysKept(complete)
+	kept := 0
 	always[newestSound(complete)] = true
 	always[s.windowBase(complete, ScheduledSnapshot.isGoodBase)] = true
 	always[s.windowBase(complete, ScheduledSnapshot.isIntactBase)] = true // its key may be missing only for a moment
@@ -158,8 +159,9 @@ func (s Schedule) windowBase(complete []ScheduledSnapshot, fits func(ScheduledSn
 func alwaysKept(complete []ScheduledSnapshot) map[string]bool {
 	always, intact, verified := map[string]bool{}, map[string]bool{}, false // intact is by cluster ID
 	for _, snapshot := range slices.Backward(complete) {
-		whole, passed := snapshot.Finding != VerificationFailed, snapshot.Finding == VerificationPassed
-		always[snapshot.Name] = len(always) == 0 || whole && !intact[snapshot.ClusterID] || passed && !verified
+		whole := snapshot.Finding != VerificationFailed
+		passed := snapshot.Finding == VerificationPassed
+		always[snapshot.Name] = len(always) == 0 || (whole && !intact[snapshot.ClusterID]) || (passed && !verified)
 		intact[snapshot.ClusterID] = intact[snapshot.ClusterID] || whole
 		verified = verified || passed
 	}

@@ -281,7 +281,8 @@ func (s Schedule) takesRuns() bool { return s.Next != nil && !s.Suspended && !s.
 
 // runObstacle returns why no snapshot is taken for a run, empty if one is.
 func (s Schedule) runObstacle(due time.Time) string {
-	late, active := s.Now.Sub(due).Truncate(time.Second), s.activeSnapshots()
+	late := s.Now.Sub(due).Truncate(time.Second)
+	active := s.activeSnapshots()
 	switch {
 	case s.Deadline > 0 && late > s.Deadline:
 		return fmt.Sprintf("it is %s late, more than startingDeadlineSeconds (%d)", late, int64(s.Deadline.Seconds()))

@@ -34,12 +34,14 @@ func (s Schedule) Record(before ScheduleRecord) ScheduleRecord {
 	var success, verified Milestone
 	var since time.Time // by the clock of the API server
 	for _, snapshot := range s.Completed() {
-		success, since = Milestone{snapshot.Name, snapshot.EndedAt}, snapshot.Created
+		success = Milestone{snapshot.Name, snapshot.EndedAt}
+		since = snapshot.Created
 		if snapshot.Finding == VerificationPassed {
 			verified = success
 		}
 	}
-	after.Success, after.Verified = s.laterMilestone(before.Success, success), s.laterMilestone(before.Verified, verified)
+	after.Success = s.laterMilestone(before.Success, success)
+	after.Verified = s.laterMilestone(before.Verified, verified)
 	s.countFailures(before, &after, since)
 	return after
 }
@@ -62,7 +64,8 @@ func (s Schedule) Due(r ScheduleRecord) (complete, verified time.Time) {
 	if r.Since.IsZero() || s.Deleting {
 		return complete, verified
 	}
-	lastSuccess, lastVerified := s.laterUnlessFuture(r.Since, r.Success.At), s.laterUnlessFuture(r.Since, r.Verified.At)
+	lastSuccess := s.laterUnlessFuture(r.Since, r.Success.At)
+	lastVerified := s.laterUnlessFuture(r.Since, r.Verified.At)
 	for _, snapshot := range s.Completed() {
 		lastSuccess = s.laterUnlessFuture(lastSuccess, snapshot.EndedAt)
 		if snapshot.Finding == VerificationPassed {
@@ -110,7 +113,8 @@ func (s Schedule) laterMilestone(before, now Milestone) Milestone {
 // since is the creation time of the newest complete snapshot.
 func (s Schedule) countFailures(before ScheduleRecord, after *ScheduleRecord, since time.Time) {
 	var last ScheduledSnapshot
-	existing, deleted := 0, s.deletedNames(before.Active)
+	existing := 0
+	deleted := s.deletedNames(before.Active)
 	fresh := len(deleted)
 	if fresh > 0 {
 		after.Failure = deleted[fresh-1] + ": it was deleted before it was complete"

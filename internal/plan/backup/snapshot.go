@@ -221,7 +221,9 @@ func decideSnapshot(s Snapshot) SnapshotDecision {
 		}
 	}
 	d := s.run(SaveAgent, s.countAttempts()+1, "")
-	d.Rule, d.Reason, d.Message = "begin", "Saving", fmt.Sprintf("%s: attempt %d begins", s.activity(), s.countAttempts()+1)
+	d.Rule = "begin"
+	d.Reason = "Saving"
+	d.Message = fmt.Sprintf("%s: attempt %d begins", s.activity(), s.countAttempts()+1)
 	d.Record = SnapshotRecord{Phase: SnapshotStarted, Attempts: s.countAttempts() + 1, AnsweredRequest: s.Record.AnsweredRequest}
 	return d
 }
@@ -267,7 +269,8 @@ func retryDelayAfter(number int) time.Duration { return doubledDelay(number, max
 func doubledDelay(number int, longest time.Duration) time.Duration {
 	wait := firstRetryDelay
 	for range number - 1 {
-		if wait *= 2; wait >= longest {
+		wait *= 2
+		if wait >= longest {
 			return longest
 		}
 	}

@@ -126,7 +126,8 @@ func (s Snapshot) runDelete(number int) SnapshotDecision {
 	}
 	d := s.run(DeleteAgent, number, "")
 	if number == 1 {
-		d.Reason, d.Message = "Deleting", "deleting the stored data"
+		d.Reason = "Deleting"
+		d.Message = "deleting the stored data"
 	}
 	return d
 }
@@ -136,7 +137,8 @@ func (s Snapshot) runDelete(number int) SnapshotDecision {
 func (s Snapshot) reportDeleting(t *Attempt) SnapshotDecision {
 	d := s.report(pass.Progressing, "", "", AgentRecheck)
 	if t.Number == 1 {
-		d.Reason, d.Message = "Deleting", fmt.Sprintf("deleting the stored data in Job %s", t.Job)
+		d.Reason = "Deleting"
+		d.Message = fmt.Sprintf("deleting the stored data in Job %s", t.Job)
 		if t.Message != "" {
 			d.Message += ", which waits: " + t.Message
 		}

@@ -40,7 +40,10 @@ func (s Snapshot) currentSave() *Attempt {
 		return nil
 	case last.State == AttemptRunning && s.isHanging(last):
 		failed := *last
-		failed.State, failed.Reason, failed.Message, failed.Ended = AttemptFailed, "Interrupted", "Job "+last.Job+" does not end", s.Now
+		failed.State = AttemptFailed
+		failed.Reason = "Interrupted"
+		failed.Message = "Job " + last.Job + " does not end"
+		failed.Ended = s.Now
 		return &failed
 	}
 	return last
@@ -90,7 +93,7 @@ func saveSucceeded(s Snapshot) (SnapshotDecision, bool) {
 
 // saveFailed records that an attempt has failed. An attempt without a Job has failed too.
 func saveFailed(s Snapshot) (SnapshotDecision, bool) {
-	if s.countAttempts() == 0 || !s.Record.Ended.IsZero() && s.Record.Attempts == s.countAttempts() {
+	if s.countAttempts() == 0 || (!s.Record.Ended.IsZero() && s.Record.Attempts == s.countAttempts()) {
 		return SnapshotDecision{}, false
 	}
 	t := s.currentSave()
@@ -106,11 +109,17 @@ func saveFailed(s Snapshot) (SnapshotDecision, bool) {
 	d.Message = fmt.Sprintf("attempt %d failed: %s; the next one begins %s later", t.Number, t.Message, retryDelayAfter(t.Number))
 	switch {
 	case t.Final, s.Adopts && t.ConcernsStored:
-		d.Status, d.Record.Phase, d.Recheck = pass.Stalled, SnapshotFailed, 0
+		d.Status = pass.Stalled
+		d.Record.Phase = SnapshotFailed
+		d.Recheck = 0
 		d.Message = fmt.Sprintf("attempt %d failed, and another one would fail too: %s", t.Number, t.Message)
 	case !d.Record.Ended.Add(retryDelayAfter(t.Number)).Before(s.end()):
 		over := s.giveUp(fmt.Sprintf("attempt %d failed: %s", t.Number, t.failure()))
-		d.Status, d.Record.Phase, d.Recheck, d.Reason, d.Message = over.Status, over.Record.Phase, 0, over.Reason, over.Message
+		d.Status = over.Status
+		d.Record.Phase = over.Record.Phase
+		d.Recheck = 0
+		d.Reason = over.Reason
+		d.Message = over.Message
 	}
 	return d, true
 }

@@ -78,7 +78,9 @@ func (s Snapshot) runVerification(number int) SnapshotDecision {
 
 func (s Snapshot) endVerification(outcome VerificationOutcome, t *Attempt) SnapshotDecision {
 	d := s.report(pass.Ready, "", "", AgentRecheck)
-	d.Record.AnsweredRequest, d.Outcome, d.Basis = s.Request, outcome, t
+	d.Record.AnsweredRequest = s.Request
+	d.Outcome = outcome
+	d.Basis = t
 	return d
 }
 

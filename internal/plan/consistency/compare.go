@@ -49,7 +49,8 @@ func Compare(hashes []Hash) Result {
 	if len(group) > 0 {
 		c.Revision = group[0].Revision
 	}
-	n, need := len(hashes), quorum.Size(len(hashes))
+	n := len(hashes)
+	need := quorum.Size(len(hashes))
 	switch {
 	case n == 0 || len(same) < need:
 		c.Message = fmt.Sprintf("%d of %d voters hold the same data at revision %d; a majority needs %d", len(same), n, c.Revision, need)
@@ -112,10 +113,11 @@ func (c Result) WithEarlier(diverged []uint64) Result {
 // finds the same members. It does not count if a member's hash of the same revisions has changed in between: that member was only busy with
 // a compaction.
 func (c Result) Repeated(second Result) Result {
-	if c.Agreement != Diverged || second.Agreement == Diverged && slices.Equal(c.Diverged, second.Diverged) && !c.isUnsettled(second) {
+	if c.Agreement != Diverged || (second.Agreement == Diverged && slices.Equal(c.Diverged, second.Diverged) && !c.isUnsettled(second)) {
 		return second
 	}
-	second.Agreement, second.Diverged = Unclear, nil
+	second.Agreement = Unclear
+	second.Diverged = nil
 	second.Message = "two comparisons had different results: " + c.Message + "; then: " + second.Message
 	return second
 }

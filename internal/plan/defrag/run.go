@@ -138,9 +138,13 @@ func (r Run) selectTurns() Decision {
 		t := Turn{m.Name, m.Leader(), Pending, Result{Message: m.Message, SizeBefore: m.DBSize}}
 		switch {
 		case m.Skip != "":
-			t.Outcome, t.Reason, t.Finished = Skipped, m.Skip, r.Now
+			t.Outcome = Skipped
+			t.Reason = m.Skip
+			t.Finished = r.Now
 		case m.Fail != "":
-			t.Outcome, t.Reason, t.Finished = Failed, m.Fail, r.Now
+			t.Outcome = Failed
+			t.Reason = m.Fail
+			t.Finished = r.Now
 		}
 		turns = append(turns, t)
 	}
@@ -151,7 +155,8 @@ func (r Run) selectTurns() Decision {
 func (r Run) followTurns() Decision {
 	d := Decision{Turns: slices.Clone(r.Turns)}
 	for i, t := range d.Turns {
-		if d.Turns[i] = r.updatedTurn(t); d.Turns[i].Outcome == Pending {
+		d.Turns[i] = r.updatedTurn(t)
+		if d.Turns[i].Outcome == Pending {
 			d.Request = t.Member
 			break
 		}
@@ -171,20 +176,28 @@ func (r Run) updatedTurn(t Turn) Turn {
 	switch m, stays := r.Members[t.Member]; {
 	case t.Outcome != Pending:
 	case !stays:
-		t.Outcome, t.Reason, t.Finished = Skipped, reasonMemberGone, r.Now
+		t.Outcome = Skipped
+		t.Reason = reasonMemberGone
+		t.Finished = r.Now
 	case !m.Finished.IsZero() && m.Reason != "":
-		t.Outcome, t.Result = Failed, m.Result
+		t.Outcome = Failed
+		t.Result = m.Result
 	case !m.Finished.IsZero():
-		t.Outcome, t.Result = Done, m.Result
+		t.Outcome = Done
+		t.Result = m.Result
 	case !m.Begun && r.isTooLate():
-		t.Outcome, t.Reason, t.Finished = Failed, "DeadlineExceeded", r.Now
+		t.Outcome = Failed
+		t.Reason = "DeadlineExceeded"
+		t.Finished = r.Now
 		t.Message = "the defragmentation of this member could not begin within spec.startingDeadlineSeconds"
 	}
 	return t
 }
 
 func summarizeTurns(turns []Turn) pass.Standing {
-	count, reclaimed, failure := map[Outcome]int{}, int64(0), ""
+	count := map[Outcome]int{}
+	reclaimed := int64(0)
+	failure := ""
 	for _, t := range turns {
 		count[t.Outcome]++
 		reclaimed += t.Reclaimed()

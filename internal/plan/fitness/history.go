@@ -52,9 +52,13 @@ func (s *Sample) about(voters []Probe) *Sample {
 		return nil
 	}
 	kept := *s
-	kept.Received, kept.Trips, kept.TripTime = map[uint64]uint64{}, map[uint64]uint64{}, map[uint64]time.Duration{}
+	kept.Received = map[uint64]uint64{}
+	kept.Trips = map[uint64]uint64{}
+	kept.TripTime = map[uint64]time.Duration{}
 	for _, v := range voters {
-		kept.Received[v.ID], kept.Trips[v.ID], kept.TripTime[v.ID] = s.Received[v.ID], s.Trips[v.ID], s.TripTime[v.ID]
+		kept.Received[v.ID] = s.Received[v.ID]
+		kept.Trips[v.ID] = s.Trips[v.ID]
+		kept.TripTime[v.ID] = s.TripTime[v.ID]
 	}
 	return &kept
 }
@@ -79,7 +83,7 @@ type Probe struct {
 }
 
 // isSuspect reports whether p fails although it may have clients. A process that has never served has none.
-func (p Probe) isSuspect() bool { return !p.Serves && (p.Answers || p.Unready && p.WasReady) }
+func (p Probe) isSuspect() bool { return !p.Serves && (p.Answers || (p.Unready && p.WasReady)) }
 
 // Cause says why a member is stuck or slow. Its values appear in the status.
 type Cause string
@@ -152,7 +156,7 @@ func (h History) Due(now time.Time, probes []Probe) Urgency {
 
 // IsOpen reports whether the next round should follow within Interval, because a step may depend on it.
 func (h History) IsOpen() bool {
-	return h.needsMore || h.has(func(t track) bool { return t.stuckFor > 0 || t.outlierFor > 0 && t.outlierFor < StaysSlow })
+	return h.needsMore || h.has(func(t track) bool { return t.stuckFor > 0 || (t.outlierFor > 0 && t.outlierFor < StaysSlow) })
 }
 
 // SuspectsSlowness reports whether a member is slow, or was in the last round.
@@ -196,7 +200,8 @@ func (h History) Next(now time.Time, probes []Probe) History {
 		t.judgeSpeed(r, v)
 		t.noteDelays(r, v)
 		if v.Sample != nil {
-			t.last, t.trips = v.Sample.about(probes), v.trips
+			t.last = v.Sample.about(probes)
+			t.trips = v.trips
 		}
 		next.tracks[v.Name] = t
 	}
@@ -237,7 +242,8 @@ func newReading(p Probe, t track, all []Probe) reading {
 	if !p.Sample.continues(t.last) {
 		return v
 	}
-	v.before, v.trips = t.last, map[uint64]time.Duration{}
+	v.before = t.last
+	v.trips = map[uint64]time.Duration{}
 	for _, to := range all {
 		if to.Name == p.Name {
 			continue

@@ -88,9 +88,12 @@ func (t *track) judgeSpeed(r round, v reading) {
 	cause, isOutlier := r.whySlow(v)
 	switch {
 	case cause != "":
-		t.slowFor, t.calmFor = t.slowFor+r.averageWeight(), 0
+		t.slowFor = t.slowFor + r.averageWeight()
+		t.calmFor = 0
 	case v.isTypical():
-		t.slowFor, t.outlierFor, t.calmFor = 0, 0, t.calmFor+r.span
+		t.slowFor = 0
+		t.outlierFor = 0
+		t.calmFor = t.calmFor + r.span
 	}
 	if isOutlier {
 		t.outlierFor = min(t.outlierFor+r.averageWeight(), StaysSlow)
@@ -130,9 +133,11 @@ func (r round) whySlow(v reading) (cause Cause, isOutlier bool) {
 	case !v.isTypical():
 		return "", false
 	case v.hasSlowSyncs():
-		cause, delay = SlowDisk, func(o reading) time.Duration { return o.syncs().mean() }
+		cause = SlowDisk
+		delay = func(o reading) time.Duration { return o.syncs().mean() }
 	case v.hasSlowTrips():
-		cause, delay = SlowNetwork, reading.roundTrip
+		cause = SlowNetwork
+		delay = reading.roundTrip
 	default:
 		return "", false
 	}

@@ -41,7 +41,7 @@ const (
 // judgeService weighs a round for or against v. A round in which its process is down, or cannot be measured, counts neither way.
 func (t *track) judgeService(r round, v reading) {
 	var cause Cause
-	if v.isSuspect() || t.Stuck != "" && !v.Serves {
+	if v.isSuspect() || (t.Stuck != "" && !v.Serves) {
 		cause = r.whyStuck(v)
 	}
 	switch {

@@ -28,7 +28,8 @@ const (
 // by one. Beyond that, a binary search finds the run, and missed is only a lower bound.
 func LastRun(next func(time.Time) time.Time, from, now time.Time) (due time.Time, missed int64, found bool) {
 	over := func(t time.Time) bool { return !t.IsZero() && !t.After(now) }
-	if due = next(from); !over(due) {
+	due = next(from)
+	if !over(due) {
 		return time.Time{}, 0, false
 	}
 	for missed < MaxCountedRuns {

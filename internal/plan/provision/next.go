@@ -289,7 +289,7 @@ func (p Objects) awaitedObjects() string {
 // mayStartEmpty reports whether the member may start without data. The volume of an earlier EtcdMember with this name is never assumed to
 // be empty.
 func (p Objects) mayStartEmpty() bool {
-	return p.GrantOpen && !p.GrantUsed && !p.Recorded && !p.Adopted && (p.Memory || p.Volume.Exists && p.Volume.MadeForMember)
+	return p.GrantOpen && !p.GrantUsed && !p.Recorded && !p.Adopted && (p.Memory || (p.Volume.Exists && p.Volume.MadeForMember))
 }
 
 // mayReopen reports whether a used grant may be opened again after its Pod is gone. The other members count on the vote of an initial
@@ -315,8 +315,9 @@ func (p Objects) isVolumeReplaced() bool {
 
 // isVolumeLost reports whether the volume with the member's data is gone, or will certainly be.
 func (p Objects) isVolumeLost() bool {
-	gone := !p.Volume.Exists || p.Volume.Deleting && !p.Pod.Exists
-	return !p.Memory && (p.Volume.isUnusable() || p.isVolumeReplaced() || (p.GrantUsed || p.Recorded || p.Adopted) && gone)
+	gone := !p.Volume.Exists || (p.Volume.Deleting && !p.Pod.Exists)
+	hadData := p.GrantUsed || p.Recorded || p.Adopted
+	return !p.Memory && (p.Volume.isUnusable() || p.isVolumeReplaced() || (hadData && gone))
 }
 
 func (p Objects) reportMissingVolume() Decision {

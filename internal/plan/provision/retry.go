@@ -25,7 +25,7 @@ type BackOff struct {
 
 // isRetryDue reports whether a new Pod should find out whether this repair is done.
 func (b BackOff) isRetryDue(repair Repair) bool {
-	return b.Awaits == repair && !b.Debugged && (b.For >= MaxBackOff || repair == VolumeRepair && b.VolumeGrown)
+	return b.Awaits == repair && !b.Debugged && (b.For >= MaxBackOff || (repair == VolumeRepair && b.VolumeGrown))
 }
 
 // retryReason returns why a Pod that does not work should make way for a new one, or an empty string.

@@ -10,7 +10,7 @@ func (t Plane) vouchesForMembers(ca string) bool {
 		published = append(published, p.Fingerprint)
 	}
 	has := slices.Contains(published, ca)
-	if t.Peers || slices.Contains(t.Want, ca) || has && !slices.Contains(t.ClientCAs, ca) {
+	if t.Peers || slices.Contains(t.Want, ca) || (has && !slices.Contains(t.ClientCAs, ca)) {
 		return true
 	}
 	depends := func(l Leaf) bool {

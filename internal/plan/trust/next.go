@@ -210,14 +210,14 @@ func (t Plane) clientInGracePeriod() (Client, bool) {
 // showsGiven reports whether m was seen to present the certificate that it was given, or follows the source anyway. A member without a Pod
 // is no exception: a Pod with the previous certificate may have been created a moment ago.
 func (m Member) showsGiven() bool {
-	return m.FollowsSource || m.Spare && !m.Answers || m.Has.Leaf.Serial == m.Given.Leaf.Serial
+	return m.FollowsSource || (m.Spare && !m.Answers) || m.Has.Leaf.Serial == m.Given.Leaf.Serial
 }
 
 // isTrustedByAll reports whether every member accepts l: with the bundle that it runs with, with the one of its next start, and
 // with the one that it gets after that.
 func (t Plane) isTrustedByAll(l Leaf) bool {
 	return t.nextBundle().accepts(l) && !slices.ContainsFunc(t.Members, func(m Member) bool {
-		return t.Mutual && (!m.Given.Bundle.accepts(l) || m.InUse && !m.Has.Bundle.accepts(l))
+		return t.Mutual && (!m.Given.Bundle.accepts(l) || (m.InUse && !m.Has.Bundle.accepts(l)))
 	})
 }
 
@@ -255,7 +255,7 @@ func (t Plane) chooseOffer(m Member) int {
 		if !t.isUsable(l) {
 			continue
 		}
-		if t.isRenewalOf(m.Given.Leaf, l) || m.showsGiven() && t.isTrustedByAll(l) && t.isTrustedByClients(l) || t.canReplaceLost(m, l) {
+		if t.isRenewalOf(m.Given.Leaf, l) || (m.showsGiven() && t.isTrustedByAll(l) && t.isTrustedByClients(l)) || t.canReplaceLost(m, l) {
 			return i
 		}
 	}
@@ -283,16 +283,16 @@ func (t Plane) canReplaceLost(m Member, l Leaf) bool {
 // memory never goes first: the others would reject its certificate, and no restart could end that.
 func (t Plane) cannotWait(m Member) bool {
 	bundle := t.nextBundle()
-	return !m.Has.Leaf.exists() || t.Peers && !m.Memory && !slices.ContainsFunc(t.Members, func(o Member) bool {
+	return !m.Has.Leaf.exists() || (t.Peers && !m.Memory && !slices.ContainsFunc(t.Members, func(o Member) bool {
 		return o.InUse && !o.Has.Bundle.equal(bundle) && !o.SecretLost
-	})
+	}))
 }
 
 // chooseClientOffer returns the index of the best offer that c may get now, -1 if there is none. An operator without a certificate does
 // not wait until all members trust the CA: access to some of them is better than none.
 func (t Plane) chooseClientOffer(c Client) int {
 	best := slices.IndexFunc(c.Offers, func(l Leaf) bool {
-		return t.isUsable(l) && (t.isTrustedByAll(l) || t.isRenewalOf(c.Given, l) || c.Given.exists() && !t.isAccepted(c.Given))
+		return t.isUsable(l) && (t.isTrustedByAll(l) || t.isRenewalOf(c.Given, l) || (c.Given.exists() && !t.isAccepted(c.Given)))
 	})
 	if best < 0 && c.Operator && !c.Given.exists() {
 		return slices.IndexFunc(c.Offers, t.isUsable)
@@ -311,7 +311,7 @@ func (t Plane) isOfferDue(given Leaf, offers []Leaf, i int) bool {
 	case offer.exists():
 		return i == 0 && offer.Serial != given.Serial
 	}
-	return !t.Now.Before(given.Renew) || t.Want.accepts(offer) && !t.Want.accepts(given)
+	return !t.Now.Before(given.Renew) || (t.Want.accepts(offer) && !t.Want.accepts(given))
 }
 
 // isUrgent reports whether half of the time for renewing l has passed. Then its renewal no longer waits for other members.

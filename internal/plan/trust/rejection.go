@@ -31,13 +31,14 @@ func (t Plane) decideUrgentRestarts(d *Decision) {
 			outdated = append(outdated, m.Name)
 		}
 	}
-	if len(outdated) == 0 || len(d.Give) > 0 || len(d.Publish) > 0 && !t.isPublished(d.Bundle) {
+	if len(outdated) == 0 || len(d.Give) > 0 || (len(d.Publish) > 0 && !t.isPublished(d.Bundle)) {
 		return
 	}
 	d.RestartTogether = t.lacksMutualTrust()
 	d.Reconnect = !d.RestartTogether && t.rejectsRestartedMember()
 	if d.RestartTogether || d.Reconnect {
-		d.Publish, d.Restart = nil, outdated
+		d.Publish = nil
+		d.Restart = outdated
 	}
 }
 
@@ -77,10 +78,10 @@ func (t Plane) canFormQuorum(in, candidates []Member, size int) bool {
 // accepts reports whether the running process of m accepts the certificate of other. An unknown bundle counts as accepting it.
 func (t Plane) accepts(m, other Member) bool {
 	l := other.Given.Leaf
-	if !t.isAccepted(l) || other.FollowsSource && other.Has.Leaf.exists() {
+	if !t.isAccepted(l) || (other.FollowsSource && other.Has.Leaf.exists()) {
 		l = other.Has.Leaf
 	}
-	return len(m.Has.Bundle) == 0 || t.isAccepted(l) && m.Has.Bundle.accepts(l)
+	return len(m.Has.Bundle) == 0 || (t.isAccepted(l) && m.Has.Bundle.accepts(l))
 }
 
 // isOperatorRejected reports whether all running members reject the operator's certificate although it is the right one for the published

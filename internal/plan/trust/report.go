@@ -11,7 +11,8 @@ import (
 
 // explain fills in the phase, status and message of a decision about certificates: how far the change is, and what it waits for.
 func (t Plane) explain(d *Decision) {
-	d.Status, d.Recheck = pass.Progressing, pass.RetryDelay
+	d.Status = pass.Progressing
+	d.Recheck = pass.RetryDelay
 	if len(d.Publish)+len(d.Give) > 0 {
 		d.Recheck = pass.Immediately
 	}
@@ -24,13 +25,16 @@ func (t Plane) explain(d *Decision) {
 	case !d.Bundle.equal(t.Want.with(t.ClientCAs)):
 		t.explainRotation(d)
 	case len(d.Publish)+len(d.Restart) > 0 && len(retired) > 0:
-		d.Phase, d.Reason = PhaseDropping, "DroppingOldCA"
+		d.Phase = PhaseDropping
+		d.Reason = "DroppingOldCA"
 		d.Message = fmt.Sprintf("no certificate in use needs CA %s any more: %s", retired.Short(), t.bundleMessage(d))
 	case len(d.Publish)+len(d.Restart) > 0:
-		d.Phase, d.Reason = PhaseBundle, "PublishingBundle"
+		d.Phase = PhaseBundle
+		d.Reason = "PublishingBundle"
 		d.Message = t.bundleMessage(d)
 	case len(d.Give) > 0, len(t.awaitedMembers()) > 0, len(t.membersLacking()) > 0:
-		d.Phase, d.Reason = PhaseRenewing, "RenewingCertificates"
+		d.Phase = PhaseRenewing
+		d.Reason = "RenewingCertificates"
 		d.Message = t.certificatesMessage(d)
 	default:
 		t.reportSettled(d)
@@ -44,7 +48,7 @@ func (t Plane) explain(d *Decision) {
 func (t Plane) allExpired() bool {
 	ever := false
 	for _, m := range t.Members {
-		if t.isAccepted(m.Given.Leaf) || m.InUse && t.isAccepted(m.Has.Leaf) {
+		if t.isAccepted(m.Given.Leaf) || (m.InUse && t.isAccepted(m.Has.Leaf)) {
 			return false
 		}
 		ever = ever || m.Given.Leaf.exists()
@@ -53,7 +57,8 @@ func (t Plane) allExpired() bool {
 }
 
 func (t Plane) explainExpired(d *Decision) {
-	d.Phase, d.Reason = PhaseExpired, "CertificatesExpired"
+	d.Phase = PhaseExpired
+	d.Reason = "CertificatesExpired"
 	var helpless []string
 	for _, m := range t.Members {
 		if !t.isAccepted(m.Given.Leaf) && t.chooseOffer(m) < 0 {
@@ -65,7 +70,8 @@ func (t Plane) explainExpired(d *Decision) {
 		d.Message = fmt.Sprintf("no quorum of the %d members accepts each other's certificates: restarting %s together",
 			len(t.Members), pass.JoinNames(d.Restart))
 	case len(helpless) > 0:
-		d.Status, d.Recheck = pass.Stalled, pass.RepairDelay
+		d.Status = pass.Stalled
+		d.Recheck = pass.RepairDelay
 		d.Message = fmt.Sprintf("the certificates of all %d members have expired, and there is no valid one for %s",
 			len(t.Members), pass.JoinNames(helpless))
 	case len(d.Give) > 0:
@@ -81,7 +87,8 @@ func (t Plane) explainExpired(d *Decision) {
 
 // explainRotation describes a change of the CA while certificates of the old one may still be in use.
 func (t Plane) explainRotation(d *Decision) {
-	d.Phase, d.Reason = PhaseBundle, "TrustingBothCAs"
+	d.Phase = PhaseBundle
+	d.Reason = "TrustingBothCAs"
 	fresh, left := t.newCAs()
 	switch {
 	case t.hasMemoryMember() && t.rejectsRestartedMember():
@@ -94,7 +101,9 @@ func (t Plane) explainRotation(d *Decision) {
 			d.Bundle.Short(), t.formatTimeIn(left), fresh.Short())
 		d.Recheck = min(left, pass.RepairDelay)
 	default:
-		d.Phase, d.Reason, d.Message = PhaseLeaves, "ReplacingCertificates", t.certificatesMessage(d)
+		d.Phase = PhaseLeaves
+		d.Reason = "ReplacingCertificates"
+		d.Message = t.certificatesMessage(d)
 		if c, waiting := t.clientInGracePeriod(); waiting && len(d.Give)+len(t.awaitedMembers())+len(t.membersLacking()) == 0 {
 			d.Message += fmt.Sprintf("; client %s has until %s to use its new certificate", c.Name, t.formatTimeIn(t.Grace-c.For))
 		}
@@ -150,7 +159,8 @@ func (t Plane) bundleMessage(d *Decision) string {
 // certificatesMessage says how many members present the right certificate, which ones get theirs now, and which ones it waits
 // for.
 func (t Plane) certificatesMessage(d *Decision) string {
-	done, behind := 0, slices.Concat(t.membersLacking(), t.membersOfFormerSource())
+	done := 0
+	behind := slices.Concat(t.membersLacking(), t.membersOfFormerSource())
 	for _, m := range t.Members {
 		if m.showsGiven() && t.isAccepted(m.Given.Leaf) && t.Want.accepts(m.Given.Leaf) && !slices.Contains(behind, m.Name) {
 			done++
@@ -172,7 +182,7 @@ func (t Plane) certificatesMessage(d *Decision) string {
 // membersLacking returns the members that need another certificate: theirs is invalid, or a better one is due.
 func (t Plane) membersLacking() (names []string) {
 	for _, m := range t.Members {
-		if !t.isAccepted(m.Given.Leaf) || len(m.Offers) > 0 && t.isOfferDue(m.Given.Leaf, m.Offers, 0) {
+		if !t.isAccepted(m.Given.Leaf) || (len(m.Offers) > 0 && t.isOfferDue(m.Given.Leaf, m.Offers, 0)) {
 			names = append(names, m.Name)
 		}
 	}
@@ -223,7 +233,10 @@ func (t Plane) retiredCAs(bundle TrustedCAs) (old TrustedCAs) {
 }
 
 func (t Plane) reportSettled(d *Decision) {
-	d.Phase, d.Status, d.Reason, d.Recheck = PhaseSettled, pass.Ready, "CertificatesValid", pass.IdleDelay
+	d.Phase = PhaseSettled
+	d.Status = pass.Ready
+	d.Reason = "CertificatesValid"
+	d.Recheck = pass.IdleDelay
 	var first, renew time.Time
 	for _, m := range t.Members {
 		if l := m.Given.Leaf; first.IsZero() || l.Expires.Before(first) {

@@ -65,7 +65,7 @@ func (t Transport) nextClientStage() Stage {
 		return StagePlain
 	case !t.Mutual && (secured || t.allHaveCertificates()):
 		return StageSecured
-	case t.Mutual && (t.Now == StageMutual || t.OperatorAccepted && t.allHaveCertificates()):
+	case t.Mutual && (t.Now == StageMutual || (t.OperatorAccepted && t.allHaveCertificates())):
 		return StageMutual
 	case secured:
 		return StageSecured
