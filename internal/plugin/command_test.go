@@ -91,22 +91,23 @@ type testEnv struct {
 	noCRDs         bool         // the CRDs are not installed
 	noOperator     bool         // the operator is not installed
 	objects        []client.Object
-	dialer         etcd.Dialer          // replaces the default dialer
-	clientTLS      *bool                // members use TLS; true if clients need certificates
-	onCreateSecret func(*corev1.Secret) // changes a Secret when it is created, as the operator does
-	operator       func(client.Client)  // called before each poll
-	inspect        func(client.Client)  // called at the end
-	patchError     error                // error for each patch
-	readError      func() error         // error for each get and list
-	getError       func(string) error   // error for a get of this name
-	onConnect      func()               // called for each connection to Kubernetes
-	stream         cli.Streamer         // replaces the stream of a member's data
-	in             io.Reader            // standard input
-	ctx            context.Context      // replaces the context of the test
-	memberLog      string               // replaces the log of each member
-	operatorLog    string               // replaces the log of the operator
-	onGet          func(client.Object)  // changes each object that was read
-	folder         stores.Folder        // the content of every bucket; without it, stores cannot be reached
+	dialer         etcd.Dialer            // replaces the default dialer
+	clientTLS      *bool                  // members use TLS; true if clients need certificates
+	onCreateSecret func(*corev1.Secret)   // changes a Secret when it is created, as the operator does
+	operator       func(client.Client)    // called before each poll
+	inspect        func(client.Client)    // called at the end
+	patchError     error                  // error for each patch
+	readError      func() error           // error for each get and list
+	getError       func(string) error     // error for a get of this name
+	onConnect      func()                 // called for each connection to Kubernetes
+	stream         cli.Streamer           // replaces the stream of a member's data
+	in             io.Reader              // standard input
+	ctx            context.Context        // replaces the context of the test
+	memberLog      string                 // replaces the log of each member
+	operatorLog    string                 // replaces the log of the operator
+	onWrite        func(kubetest.Request) // called for each write that is no dry run
+	onGet          func(client.Object)    // changes each object that was read
+	folder         stores.Folder          // the content of every bucket; without it, stores cannot be reached
 	readLog        func(*corev1.Pod, *corev1.PodLogOptions) ([]byte, error)
 	onlyNamespace  bool // the user may list nothing in other namespaces
 	attach         func(*corev1.Pod, *corev1.PodExecOptions) (remotecommand.Executor, error)
@@ -152,6 +153,9 @@ func (st testEnv) run(t *testing.T, args ...string) (stdout string, err error) {
 		}
 		if secret, ok := r.Object.(*corev1.Secret); ok && r.Verb == kubetest.Create && st.onCreateSecret != nil {
 			st.onCreateSecret(secret)
+		}
+		if r.IsWrite && st.onWrite != nil {
+			st.onWrite(r)
 		}
 		if r.Verb == kubetest.Get && st.onGet != nil {
 			defer st.onGet(r.Object.(client.Object))

@@ -51,7 +51,8 @@ func TestOnlyMissingKeysAreCopied(t *testing.T) {
 		written, says string
 	}{
 		"with a prefix": {"--prefix /app/", nil, "/app/b",
-			"1 copied; 1 exists already and stays as it is; 1 with a lease is left out"},
+			"demo-old to demo: 1 copied; 1 exists already and stays as it is; 1 with a lease is left out"},
+		"in a dry run":       {"--prefix /app/ --overwrite --dry-run", nil, "", "1 new, 1 overwritten, 1 left out"},
 		"with --overwrite":   {"--prefix /app/ --overwrite", nil, "/app/a /app/b", "2 copied; 1 with a lease is left out"},
 		"without a prefix":   {"--prefix=", nil, "/app/b /other", "2 copied; 1 exists already"},
 		"a write is refused": {"--prefix=", etcd.ErrPermission, "", "0 copied"},
@@ -70,7 +71,7 @@ func TestOnlyMissingKeysAreCopied(t *testing.T) {
 			if got := strings.Join(to.written, " "); got != c.written {
 				t.Errorf("copied %s", got)
 			}
-			contains(t, out, "Keys from demo-old to demo: "+c.says)
+			contains(t, out, c.says)
 		})
 	}
 }

@@ -27,6 +27,9 @@ and restore them. Defragment databases, and run etcdctl.
 
 The argument is the name of a cluster, not of a Pod: NAME or etcdcluster/NAME.
 
+Every command that changes a cluster takes --dry-run, which outranks --yes and --apply. Only exec and shell pass their
+commands on unseen. --yes works wherever --apply does. Commands that may take long have --timeout.
+
 The plugin connects to members through the port forwarding of the API server. For that, you need get on
 etcdclusters, list on etcdmembers and pods, and create on pods/portforward.
 

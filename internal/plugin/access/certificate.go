@@ -74,6 +74,7 @@ You can run the command again: it then uses the existing Secret. The output cont
 	cmd.Flags().StringVar(&secret, "secret", "", "Name of the Secret (default CLUSTER-client-NAME)")
 	cmd.Flags().BoolVar(&noCommonName, "no-common-name", false, "Leave the common name out, for a client of the HTTP/JSON API")
 	cmd.Flags().DurationVar(&timeout, "timeout", time.Minute, "How long to wait for the certificate")
+	s.DryRunFlag(cmd)
 	return cmd
 }
 
@@ -96,6 +97,9 @@ func (a *certificateRequest) run(ctx context.Context, cluster types.NamespacedNa
 	}
 	if err := a.createSecret(ctx); err != nil {
 		return err
+	}
+	if a.DryRun {
+		return a.Would("ask for a certificate in Secret %s", a.key.Name)
 	}
 	secret, err := a.awaitCertificate(ctx)
 	if err != nil {
@@ -146,7 +150,7 @@ func (a *certificateRequest) createSecret(ctx context.Context) error {
 			Annotations: map[string]string{v1alpha2.AnnotationCommonName: a.name},
 		},
 	}
-	err := a.kube.Create(ctx, secret)
+	err := a.Writer(a.kube).Create(ctx, secret)
 	if !apierrors.IsAlreadyExists(err) {
 		if err != nil {
 			return fmt.Errorf("create Secret %s: %w", a.key.Name, err)

@@ -99,7 +99,10 @@ The help of "archive" describes times and the access to the store.`,
   kubectl etcd restore-keys demo --prefix /app/ --until-revision 48210 --only-missing --apply`,
 		Annotations: cli.RequiresRights("those of `archive` and `copy-keys`"),
 		Args:        cobra.ExactArgs(1), ValidArgsFunction: s.CompleteCluster,
-		RunE: func(cmd *cobra.Command, args []string) error { return r.addHint(r.run(cmd.Context(), args[0])) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			r.apply = r.apply && !s.DryRun
+			return r.addHint(r.run(cmd.Context(), args[0]))
+		},
 	}
 	r.addFlags(cmd)
 	flags := cmd.Flags()
@@ -113,6 +116,9 @@ The help of "archive" describes times and the access to the store.`,
 	flags.Int64Var(&r.plannedAt, "planned-at", 0, "Revision of the plan that you have read: keys that were written later stay as they are")
 	flags.BoolVar(&r.listAll, "list-all", false, "List each key, instead of the first ten of each kind")
 	flags.BoolVar(&r.apply, "apply", false, "Change the keys")
+	flags.BoolVarP(&r.apply, "yes", "y", false, "The same as --apply")
+	s.DryRunFlag(cmd)
+	s.TimeoutFlag(cmd)
 	_ = cmd.MarkFlagRequired("prefix") // fails only for a flag that does not exist
 	cli.ExclusiveFlags(cmd, "until", "until-revision")
 	return cmd

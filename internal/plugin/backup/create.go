@@ -73,6 +73,7 @@ code is 1.`,
 	flags.DurationVar(&c.timeout, "timeout", time.Hour, "How long to wait with --wait")
 	cli.OutputFlag(cmd, &c.output, "text", "json", "yaml")
 	cli.ExclusiveFlags(cmd, "to", "like")
+	s.DryRunFlag(cmd)
 	return cmd
 }
 
@@ -91,8 +92,11 @@ func (c *createRequest) run(ctx context.Context) error {
 	if c.compress {
 		o.Spec.Compression = v1alpha2.CompressionZstd
 	}
-	if err := c.kube.Create(ctx, o); err != nil {
+	if err := c.Writer(c.kube).Create(ctx, o); err != nil {
 		return fmt.Errorf("create EtcdSnapshot %s: %w", o.Name, err)
+	}
+	if c.DryRun {
+		return c.Would("store %s at %s", o.Name, printable.Line(SnapshotOf(o).URI))
 	}
 	if c.wait {
 		if o, err = AwaitSnapshot(ctx, c.Session, c.kube, o, c.timeout); err != nil {

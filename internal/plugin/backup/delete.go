@@ -47,8 +47,9 @@ Without --yes, the command only shows what it would delete.`,
 		},
 	}
 	cmd.Flags().BoolVar(&d.withData, "with-data", false, "Also delete the stored data")
-	cmd.Flags().BoolVar(&d.yes, "yes", false, "Confirm the deletion")
+	cmd.Flags().BoolVarP(&d.yes, "yes", "y", false, "Confirm the deletion")
 	cmd.Flags().DurationVar(&d.timeout, "timeout", 5*time.Minute, "How long to wait for the deletion")
+	s.DryRunFlag(cmd)
 	return cmd
 }
 
@@ -58,7 +59,7 @@ func (d *deleteRequest) run(ctx context.Context, o *v1alpha2.EtcdSnapshot) error
 		return fmt.Errorf("the deletionPolicy of %s is Delete, so %s would be deleted too: add --with-data, or set the policy to Retain first",
 			s.Name, printable.Line(s.URI))
 	}
-	if !d.yes {
+	if !d.yes || d.DryRun {
 		data := "its data at " + s.URI + " would stay"
 		switch {
 		case d.withData:
@@ -66,7 +67,11 @@ func (d *deleteRequest) run(ctx context.Context, o *v1alpha2.EtcdSnapshot) error
 		case s.Artifact == nil:
 			data = "it has no complete data"
 		}
-		return fmt.Errorf("%s (%s, %s) would be deleted, and %s: add --yes to confirm", s.Name, s.Cluster, s.Phase, data)
+		effect := fmt.Sprintf("%s (%s, %s) would be deleted, and %s", s.Name, s.Cluster, s.Phase, data)
+		if d.DryRun {
+			return d.Say(d.Out, "%s. Nothing was changed.\n", printable.Line(effect))
+		}
+		return fmt.Errorf("%s: add --yes to confirm", effect)
 	}
 	if err := d.markForDeletion(ctx, o); err != nil {
 		return err

@@ -73,6 +73,7 @@ The file has all keys and values unencrypted. Only you can read it.`,
 	}
 	cmd.Flags().BoolVar(&force, "force", false, "Overwrite an existing file")
 	cmd.Flags().StringVar(&member, "member", "", "Member whose data is saved, even if it is not healthy")
+	s.TimeoutFlag(cmd)
 	return cmd
 }
 

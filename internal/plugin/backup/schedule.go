@@ -85,6 +85,7 @@ of the whole Kubernetes cluster, store them elsewhere, in a bucket.`,
 	flags.StringVar(&r.to, "to", "",
 		"Where to store them: s3://bucket/prefix, az://container/prefix, gs://bucket/prefix or pvc://claim/directory")
 	cli.ExclusiveFlags(cmd, "every", "cron")
+	s.DryRunFlag(cmd)
 	return cmd
 }
 
@@ -111,9 +112,9 @@ func (r *scheduleRequest) run(ctx context.Context) error {
 		return err
 	}
 	if schedule.ResourceVersion == "" {
-		err = kube.Create(ctx, schedule)
+		err = r.Writer(kube).Create(ctx, schedule)
 	} else {
-		err = kube.Patch(ctx, schedule, client.MergeFrom(before))
+		err = r.Writer(kube).Patch(ctx, schedule, client.MergeFrom(before))
 	}
 	if err != nil {
 		return fmt.Errorf("write EtcdSnapshotSchedule %s: %w", schedule.Name, err)
@@ -124,6 +125,10 @@ func (r *scheduleRequest) run(ctx context.Context) error {
 // report says what the schedule does from now on.
 func (r *scheduleRequest) report(schedule *v1alpha2.EtcdSnapshotSchedule) error {
 	at, _ := task.DestinationOf(schedule)
+	if r.DryRun {
+		return r.Would("let schedule %s take snapshots: %s, stored at %s",
+			schedule.Name, schedule.Spec.Schedule, strings.TrimSuffix(task.URI(at), "/"))
+	}
 	next := "The schedule is suspended"
 	if due := NextRun(schedule, r.Clock.Now()); !due.IsZero() {
 		next = "The next snapshot is due in " + ui.Between(r.Clock.Now(), due)

@@ -39,8 +39,11 @@ compares the data with what was recorded. With --wait, the exit code is 1 unless
 			request := s.Clock.Now().UTC().Format(time.RFC3339Nano)
 			before := o.DeepCopy()
 			metav1.SetMetaDataAnnotation(&o.ObjectMeta, v1alpha2.AnnotationVerify, request)
-			if err := kube.Patch(cmd.Context(), o, client.MergeFrom(before)); err != nil {
+			if err := s.Writer(kube).Patch(cmd.Context(), o, client.MergeFrom(before)); err != nil {
 				return fmt.Errorf("request the verification: %w", err)
+			}
+			if s.DryRun {
+				return s.Would("verify %s", o.Name)
 			}
 			if !wait {
 				return s.Say(s.Out, "The verification of %[1]s is requested. See its result with: kubectl etcd snapshot describe %[1]s\n", o.Name)
@@ -50,6 +53,7 @@ compares the data with what was recorded. With --wait, the exit code is 1 unless
 	}
 	cmd.Flags().BoolVar(&wait, "wait", false, "Wait for the result")
 	cmd.Flags().DurationVar(&timeout, "timeout", time.Hour, "How long to wait with --wait")
+	s.DryRunFlag(cmd)
 	return cmd
 }
 

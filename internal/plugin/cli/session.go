@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -30,6 +31,9 @@ type Environment struct {
 // Session has what all commands share: the environment, the common flags, and the connections to Kubernetes and etcd.
 type Session struct {
 	Environment
+	DryRun  bool          // the command changes nothing
+	Timeout time.Duration // of the whole command; 0 means none
+
 	flags  *genericclioptions.ConfigFlags
 	colour string
 	// credentials is the name of the Secret with a user of etcd. If it is empty, the plugin logs in like the operator.

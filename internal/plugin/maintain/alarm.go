@@ -3,7 +3,6 @@ package maintain
 import (
 	"context"
 	"fmt"
-	"io"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -31,13 +30,15 @@ func alarmCommand(s *cli.Session) *cobra.Command {
 					fmt.Fprintln(s.Out, "No alarm is raised.")
 				}
 				return nil
-			}),
-		disarm.Command("disarm CLUSTER", "Disarm the alarm NOSPACE",
-			`Disarm the alarm NOSPACE, so that etcd accepts writes again. The operator does that by itself as soon as every member
+			}))
+	disarmCmd := disarm.Command("disarm CLUSTER", "Disarm the alarm NOSPACE",
+		`Disarm the alarm NOSPACE, so that etcd accepts writes again. The operator does that by itself as soon as every member
 has room. Free some space first, or the alarm comes back: see "kubectl etcd defrag" and "kubectl etcd compact".
 
 The alarm CORRUPT is not disarmed: the operator compares the data, and replaces the member that differs.`,
-			"  kubectl etcd alarm disarm demo", func(ctx context.Context, o *remote.Observation) error { return disarmAlarms(ctx, o, s.Out) }))
+		"  kubectl etcd alarm disarm demo", func(ctx context.Context, o *remote.Observation) error { return disarmAlarms(ctx, s, o) })
+	s.DryRunFlag(disarmCmd)
+	cmd.AddCommand(disarmCmd)
 	return cmd
 }
 
@@ -64,7 +65,7 @@ func memberWithID(o *remote.Observation, id uint64) string {
 	return observe.FormatID(id)
 }
 
-func disarmAlarms(ctx context.Context, o *remote.Observation, out io.Writer) error {
+func disarmAlarms(ctx context.Context, s *cli.Session, o *remote.Observation) error {
 	to, err := o.AnyVoter()
 	if err != nil {
 		return err
@@ -75,11 +76,17 @@ func disarmAlarms(ctx context.Context, o *remote.Observation, out io.Writer) err
 			return fmt.Errorf("this command does not disarm the alarm %s on %s: the operator compares the data of the members first; "+
 				"see kubectl etcd explain %s", a.Type, memberWithID(o, a.MemberID), o.Cluster.Name)
 		}
+		disarmed++
+		if s.DryRun {
+			continue
+		}
 		if err := to.Disarm(ctx, a); err != nil {
 			return fmt.Errorf("disarm %s: %w", a.Type, err)
 		}
-		disarmed++
 	}
-	_, err = fmt.Fprintf(out, "Alarms disarmed: %d.\n", disarmed)
+	if s.DryRun {
+		return s.Would("disarm alarms: %d", disarmed)
+	}
+	_, err = fmt.Fprintf(s.Out, "Alarms disarmed: %d.\n", disarmed)
 	return err
 }

@@ -44,7 +44,11 @@ To let etcd do this regularly, set spec.options.autoCompactionRetention.`,
 				_, err := fmt.Fprintf(m.Out, "There are only %s revisions: nothing to drop.\n", ui.Number(status.Revision))
 				return err
 			}
-			if warnOfGaps(ctx, m, o.Cluster, revision) && !yes && m.IsInteractive() { // a script that stops here lets the database fill
+			risksGap := warnOfGaps(ctx, m, o.Cluster, revision)
+			if m.DryRun {
+				return m.Would("drop the history before revision %s", ui.Number(revision))
+			}
+			if risksGap && !yes && m.IsInteractive() { // a script that stops here lets the database fill
 				if err := m.Confirm("Drop the history anyway?"); err != nil {
 					return err
 				}
@@ -57,6 +61,7 @@ To let etcd do this regularly, set spec.options.autoCompactionRetention.`,
 		})
 	cmd.Flags().Int64Var(&keep, "keep", 0, "How many of the newest revisions to keep")
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "Confirm, even if an archive may get a gap")
+	s.DryRunFlag(cmd)
 	return cmd
 }
 

@@ -47,6 +47,9 @@ would never expire.`,
 			if err != nil {
 				return err
 			}
+			if s.DryRun {
+				return k.preview(cmd.Context(), from, to)
+			}
 			err = k.run(cmd.Context(), from, to)
 			return errors.Join(err, k.Say(k.Out, "%s\n", k.summary(args[0], args[1])))
 		},
@@ -54,6 +57,8 @@ would never expire.`,
 	cmd.Flags().StringVar(&k.prefix, "prefix", "", `Beginning of the names of the keys; "" copies all keys`)
 	cmd.Flags().BoolVar(&k.overwrite, "overwrite", false, "Replace the values of keys that exist")
 	_ = cmd.MarkFlagRequired("prefix") // fails only for a flag that does not exist
+	s.DryRunFlag(cmd)
+	s.TimeoutFlag(cmd)
 	return cmd
 }
 
@@ -107,6 +112,31 @@ func (k *keyCopy) run(ctx context.Context, from, to etcd.KeyCopier) error {
 		return failed
 	}
 	return err
+}
+
+// preview counts the keys that run would write.
+func (k *keyCopy) preview(ctx context.Context, from, to etcd.KeyCopier) error {
+	exists := map[string]bool{}
+	if err := to.ReadPrefix(ctx, k.prefix, func(kv etcd.KeyValue) { exists[string(kv.Key)] = true }); err != nil {
+		return err
+	}
+	var added, replaced, leftOut int64
+	err := from.ReadPrefix(ctx, k.prefix, func(kv etcd.KeyValue) {
+		switch {
+		case kv.Lease != 0:
+			leftOut++
+		case !exists[string(kv.Key)]:
+			added++
+		case k.overwrite:
+			replaced++
+		default:
+			leftOut++
+		}
+	})
+	if err != nil {
+		return err
+	}
+	return k.Would("copy keys: %s new, %s overwritten, %s left out", ui.Number(added), ui.Number(replaced), ui.Number(leftOut))
 }
 
 // summary says how many keys were copied.

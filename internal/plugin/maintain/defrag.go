@@ -1,9 +1,11 @@
 package maintain
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -41,12 +43,17 @@ snapshot is being taken, and the operator defragments none. Each volume needs ro
 		"Skip the confirmation for clusters of one or two members, which are unavailable during the command")
 	cmd.Annotations = cli.RequiresRights(cli.ReadRights +
 		"; also `list` on `etcdsnapshots`, and `create`, `get` and `delete` on `etcddefrags`")
+	s.DryRunFlag(cmd)
+	s.TimeoutFlag(cmd)
 	return cmd
 }
 
 func (m *defragRequest) defragment(ctx context.Context, o *remote.Observation) error {
 	if err := m.mayDefragment(ctx, o); err != nil {
 		return err
+	}
+	if m.DryRun {
+		return m.Would("defragment %s", cmp.Or(m.Pod, strings.Join(o.MemberNames(), ", ")))
 	}
 	if o.Planned.Voters() < 3 && !m.yes {
 		if err := m.Confirm("The cluster does not serve while its databases are defragmented. Continue?"); err != nil {

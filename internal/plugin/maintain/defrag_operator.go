@@ -57,7 +57,7 @@ func (m *defragRequest) carryOut(ctx context.Context, kube client.Client, defrag
 	}
 	_, _ = fmt.Fprintf(m.ErrOut, "The operator carries out EtcdDefrag %s.\n", defrag.Name)
 	progress := &defragProgress{defragRequest: m, since: m.Clock.Now()}
-	err := m.Await(ctx, defragPatience, func() (bool, error) {
+	err := m.Await(ctx, max(m.Timeout, defragPatience), func() (bool, error) {
 		if err := kube.Get(ctx, client.ObjectKeyFromObject(defrag), defrag); err != nil {
 			return false, err
 		}

@@ -41,26 +41,42 @@ The operator may move the lead again later, for example before it restarts the l
 	cmd.Flags().Lookup("pod").Usage = "Name of a member's Pod: do nothing unless this member is the leader. " +
 		"The name of the cluster can then be left out"
 	cmd.Aliases = []string{"forfeit-leadership"}
+	s.DryRunFlag(cmd)
 	return cmd
 }
 
-const leadMoved = "%s leads now, instead of %s.\n"
+const (
+	leadMoved     = "%s leads now, instead of %s.\n"
+	leadWouldMove = "move the lead from %s to %s"
+)
 
 func moveLeaderAway(ctx context.Context, s *cli.Session, o *remote.Observation) error {
 	if o.Planned.Voters() < 2 {
 		return errors.New("the leader is the only voter, so no other member can lead")
 	}
 	leader := o.State.Leader()
+	if s.DryRun {
+		to, ok := nextLeader(o, leader)
+		if !ok {
+			return noOtherLeader(o)
+		}
+		return s.Would(leadWouldMove, leader.Object.Name, to.Name)
+	}
 	switch next, err := handOver(ctx, o, leader); {
 	case errors.Is(err, etcd.ErrNotLeader):
 		return s.Say(s.Out, "%s no longer leads: nothing to do.\n", leader.Object.Name)
 	case err != nil:
 		return err
 	case next == "":
-		return fmt.Errorf("%s still leads, because no other voter is healthy: see kubectl etcd status %s", leader.Object.Name, o.Cluster.Name)
+		return noOtherLeader(o)
 	default:
 		return s.Say(s.Out, leadMoved, next, leader.Object.Name)
 	}
+}
+
+func noOtherLeader(o *remote.Observation) error {
+	return fmt.Errorf("%s still leads, because no other voter is healthy: see kubectl etcd status %s",
+		o.State.Leader().Object.Name, o.Cluster.Name)
 }
 
 func moveLeaderTo(ctx context.Context, s *cli.Session, o *remote.Observation, to *observe.Member) error {
@@ -70,6 +86,9 @@ func moveLeaderTo(ctx context.Context, s *cli.Session, o *remote.Observation, to
 	}
 	if why := whyUnfitToLead(o, to); why != "" {
 		return fmt.Errorf("%s cannot lead, because it %s: see kubectl etcd status %s", name, why, o.Cluster.Name)
+	}
+	if s.DryRun {
+		return s.Would(leadWouldMove, leader.Object.Name, name)
 	}
 	switch err := transfer(ctx, leader, to); {
 	case errors.Is(err, etcd.ErrNotLeader):
@@ -104,7 +123,7 @@ func whyUnfitToLead(o *remote.Observation, m *observe.Member) string {
 
 // handOver transfers leadership to the voter that the operator would choose, and returns its name. If there is none, it returns "".
 func handOver(ctx context.Context, o *remote.Observation, from *observe.Member) (next string, err error) {
-	to, ok := plan.NextLeader(o.Planned, o.Planned.Members[slices.Index(o.State.Members, from)])
+	to, ok := nextLeader(o, from)
 	if !ok {
 		return "", nil
 	}
@@ -112,6 +131,10 @@ func handOver(ctx context.Context, o *remote.Observation, from *observe.Member) 
 		return "", err
 	}
 	return to.Name, nil
+}
+
+func nextLeader(o *remote.Observation, from *observe.Member) (plan.Member, bool) {
+	return plan.NextLeader(o.Planned, o.Planned.Members[slices.Index(o.State.Members, from)])
 }
 
 func transfer(ctx context.Context, from, to *observe.Member) error {

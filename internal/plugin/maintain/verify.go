@@ -39,6 +39,7 @@ Exit codes:
 		})
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "Confirm, even if clients have to wait")
 	cmd.Flags().Lookup("pod").Usage = "Find the cluster by the name of a member's Pod; all members are compared"
+	s.TimeoutFlag(cmd)
 	return cmd
 }
 

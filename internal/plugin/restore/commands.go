@@ -43,6 +43,7 @@ its spec and starts from the snapshot.
 			"for an archive the rights of `archive`, and `create` on core `secrets` for passwords that are gone"),
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			r.apply = (r.apply || r.yes) && !s.DryRun
 			if err := cmp.Or(r.point.check(cmd), r.checkFlags()); err != nil {
 				return err
 			}
@@ -67,7 +68,9 @@ its spec and starts from the snapshot.
 	flags.StringVar(&r.likeCluster, "like", "", "EtcdCluster whose spec is copied (default: the one that the snapshot was taken from)")
 	flags.StringVar(&r.version, "version", "", "Version of etcd (default: that of the copied spec, or of the snapshot)")
 	flags.BoolVar(&r.apply, "apply", false, "Create the cluster instead of printing its manifest; with --in-place, replace the data")
-	flags.BoolVarP(&r.yes, "yes", "y", false, "Do not ask before --apply creates a cluster with the spec that an archive has recorded")
+	flags.BoolVarP(&r.yes, "yes", "y", false, "Like --apply, and do not ask before a cluster gets the spec that an archive has recorded")
+	s.DryRunFlag(cmd)
+	s.TimeoutFlag(cmd)
 	cli.OutputFlag(cmd, &r.output, "yaml", "json")
 	r.consent.addFlags(cmd)
 	r.point.addFlags(cmd)
@@ -133,6 +136,7 @@ the volumes of a majority, recovers it, compares its data, and deletes it. This 
 			if r.kube, err = s.Kubernetes(); err != nil {
 				return err
 			}
+			r.yes = r.yes && !s.DryRun
 			if !drill {
 				return r.run(cmd.Context())
 			}
@@ -145,6 +149,7 @@ the volumes of a majority, recovers it, compares its data, and deletes it. This 
 	flags := cmd.Flags()
 	flags.BoolVar(&drill, "drill", false, "Try a recovery on a copy of the cluster")
 	flags.BoolVarP(&r.yes, "yes", "y", false, "Recover the cluster")
+	s.DryRunFlag(cmd)
 	flags.StringVar(&r.from, "from", "", "EtcdSnapshot, or volume or archive that the plan lists, to use instead of the newest data")
 	r.addFlags(cmd)
 	r.timeout.Duration = 10 * time.Minute

@@ -51,6 +51,9 @@ func (r *restoreRequest) restoreInPlace(ctx context.Context) error {
 		Session: r.Session, consentFlags: r.consent, kube: r.kube, key: client.ObjectKeyFromObject(r.cluster), yes: r.apply,
 		timeout: optionalDuration{Duration: time.Hour}, output: "text",
 	}
+	if r.Timeout > 0 {
+		recovery.timeout = optionalDuration{Duration: r.Timeout, isSet: true}
+	}
 	if recovery.cancel {
 		return recovery.cancelRequests(ctx)
 	}

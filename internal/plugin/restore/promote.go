@@ -29,11 +29,11 @@ const decisionOwner = client.FieldOwner("etcd-plugin")
 // promoteRequest is a call of the command "promote".
 type promoteRequest struct {
 	*cli.Session
-	kube          client.Client
-	key           types.NamespacedName
-	force, dryRun bool
-	overwrite     string
-	timeout       optionalDuration
+	kube      client.Client
+	key       types.NamespacedName
+	force     bool
+	overwrite string
+	timeout   optionalDuration
 }
 
 func promoteCommand(s *cli.Session) *cobra.Command {
@@ -69,7 +69,7 @@ The spec stays as it is, so the manifest of the standby remains valid. Users and
 	}
 	flags := cmd.Flags()
 	flags.BoolVar(&r.force, "force", false, "Promote without proof that no write is lost, and give up the writes that the standby lacks")
-	flags.BoolVar(&r.dryRun, "dry-run", false, "Say what a promotion would do, and change nothing")
+	s.DryRunFlag(cmd)
 	flags.StringVar(&r.overwrite, "overwrite", "", "Replace the primary's access by spec.auth and its Secrets: the password of root, or all")
 	r.timeout.Duration = 10 * time.Minute
 	flags.Var(&r.timeout, "timeout", "How long to wait until the cluster serves"+growsWithQuota)
@@ -110,7 +110,7 @@ func (r *promoteRequest) run(ctx context.Context) error {
 	if err := r.refusal(p); err != nil {
 		return err
 	}
-	if r.dryRun {
+	if r.DryRun {
 		return r.Say(r.Out, "Nothing was changed. Without --dry-run, %s is promoted.\n", c.Name)
 	}
 	if err := r.ask(ctx, c); err != nil {

@@ -173,6 +173,9 @@ func (r *recoverRequest) cancelRequests(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if r.DryRun && (openRequest(c) != nil || c.Spec.Recovery != nil) {
+		return r.Would("withdraw the request of %s", c.Name)
+	}
 	if openRequest(c) != nil {
 		_, err := r.withdrawAll(ctx, c)
 		return err

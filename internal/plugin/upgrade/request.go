@@ -23,13 +23,12 @@ import (
 // rolloutRequest is a call of the command "upgrade" or "restart".
 type rolloutRequest struct {
 	*cli.Session
-	kube     client.Client
-	key      types.NamespacedName
-	planOnly bool
-	yes      bool
-	watch    bool
-	timeout  time.Duration
-	output   string
+	kube    client.Client
+	key     types.NamespacedName
+	yes     bool
+	watch   bool
+	timeout time.Duration
+	output  string
 
 	change   func(*v1alpha2.EtcdCluster) // applies the requested change to the cluster
 	question string                      // asked before the change; empty if no confirmation is needed
@@ -53,9 +52,9 @@ func (r *rolloutRequest) run(ctx context.Context, arg string) error {
 	switch {
 	case p.Refused != "":
 		return cli.Exit(cli.ExitError)
-	case r.planOnly && p.mustWait():
+	case r.DryRun && p.mustWait():
 		return cli.Exit(cli.ExitDegraded)
-	case r.planOnly, changesNothing:
+	case r.DryRun, changesNothing:
 		return nil
 	}
 	return r.apply(ctx, o.Cluster, p)

@@ -1,0 +1,117 @@
+package plugin
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/kubetest"
+	"github.com/cozystack/etcd-operator/internal/plugin/cli"
+)
+
+// A command that is in no list has to take --dry-run and --timeout.
+func TestEveryCommandFollowsTheRulesForFlags(t *testing.T) {
+	changeNothing := []string{
+		"alarm list", "archive", "doctor", "explain", "members", "snapshot describe", "snapshot list", "snapshot save", "status",
+		"support-bundle", "top", "usage", "verify",
+	}
+	runEtcdctl := []string{"exec", "shell"}
+	endByThemselves := []string{
+		"alarm disarm", "alarm list", "archive", "compact", "doctor", "explain", "members", "move-leader", "schedule set",
+		"snapshot describe", "snapshot list", "status", "support-bundle", "top", "usage",
+	}
+	var check func(*cobra.Command)
+	check = func(cmd *cobra.Command) {
+		for _, sub := range cmd.Commands() {
+			check(sub)
+		}
+		name := strings.TrimPrefix(cmd.CommandPath(), "kubectl etcd ")
+		if cmd.HasSubCommands() || cmd.Hidden || slices.Contains(runEtcdctl, name) {
+			return
+		}
+		has := func(flag string) bool { return cmd.Flags().Lookup(flag) != nil }
+		if has("dry-run") == slices.Contains(changeNothing, name) {
+			t.Errorf("%s: --dry-run belongs to the commands that change a cluster, and only to these", name)
+		}
+		if !has("timeout") && !slices.Contains(endByThemselves, name) {
+			t.Errorf("%s lacks --timeout", name)
+		}
+		if (has("apply") || has("yes")) && cmd.Flags().ShorthandLookup("y") == nil {
+			t.Errorf("%s lacks -y or --yes", name)
+		}
+	}
+	check(Command(cli.NewSession(cli.Environment{})))
+}
+
+// Each line runs twice, to show that it is --dry-run that holds the change back.
+func TestADryRunChangesNothing(t *testing.T) {
+	roomy := func() testEnv { return testEnv{state: roomyState(3)} }
+	full := func() testEnv {
+		env := roomy()
+		env.state.Members[0].Answer.Status.Alarms = []etcd.Alarm{{Type: etcd.AlarmNoSpace}}
+		return env
+	}
+	secured := func() testEnv {
+		env := roomy()
+		env.clientTLS = new(true)
+		env.state.Cluster.Spec.TLS = &v1alpha2.EtcdClusterTLS{Client: &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{}}}
+		return env
+	}
+	serving := func() testEnv { return servingEnv(v1alpha2.StorageMediumDefault) }
+	asked := func() testEnv {
+		return lossEnv(func(c *v1alpha2.EtcdCluster) {
+			c.Spec.Recovery = &v1alpha2.RecoverySpec{Token: c.Status.QuorumLoss.Token}
+		})
+	}
+	for line, newEnv := range map[string]func() testEnv{
+		"alarm disarm demo":     full,
+		"certificate demo shop": secured,
+		"compact demo":          roomy,
+		"defrag demo":           roomy,
+		"move-leader demo":      roomy,
+		"recover demo --yes":    func() testEnv { return lossEnv(nil) },
+		"recover demo --cancel": asked,
+		"restart demo --yes":    roomy,
+		"restore demo --in-place --from last-week --yes":                            serving,
+		"restore demo --in-place --from last-week --apply":                          serving,
+		"restore other --from last-week --yes":                                      serving,
+		"schedule set demo --every 1h":                                              roomy,
+		"snapshot create demo --to s3://backup/demo --region here --credentials s3": roomy,
+		"snapshot delete last-week --yes":                                           serving,
+		"snapshot verify last-week":                                                 serving,
+	} {
+		if out, changes := changesOf(t, newEnv(), line); len(changes) == 0 {
+			t.Errorf("%s changes nothing anyway:\n%s", line, out)
+		}
+		if out, changes := changesOf(t, newEnv(), line+" --dry-run"); len(changes) > 0 || strings.Contains(out, "error: ") {
+			t.Errorf("%s --dry-run has changed %q:\n%s", line, changes, out)
+		}
+	}
+}
+
+// changesOf runs a command up to its first wait. It returns the output, and the writes to Kubernetes and etcd.
+func changesOf(t *testing.T, env testEnv, line string) (out string, changes []string) {
+	t.Helper()
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	env.ctx = ctx
+	env.operator = func(client.Client) { interrupt() }
+	env.dialer = changeRecorder{stateDialer{State: env.state}, &changes, nil}
+	env.onWrite = func(r kubetest.Request) { changes = append(changes, r.String()) }
+	out, err := env.run(t, strings.Fields(line)...)
+	if err != nil {
+		out += "error: " + err.Error()
+	}
+	return out, changes
+}
+
+func TestATimeoutEndsALongCommand(t *testing.T) {
+	env := testEnv{state: roomyState(3)}
+	contains(t, env.transcript(t, "defrag demo --timeout 1ns"), "not finished within 1ns", "deadline exceeded")
+}
