@@ -229,7 +229,7 @@ func (s *State) addSnapshots() {
 		if o.Status.Phase != v1alpha2.SnapshotComplete || (count >= offeredSnapshots && (hasUsable || !isUsable)) {
 			continue
 		}
-		count = count + 1
+		count++
 		hasUsable = hasUsable || isUsable
 		if isAncestor {
 			s.addSnapshot(o)

@@ -82,7 +82,7 @@ func (r *Reconciler) withdrawRecommendation(ctx context.Context, s *observe.Stat
 		a.Current = *a.Previous.DeepCopy()
 		a.Time = &metav1.Time{Time: r.Now()}
 		a.Failure = why
-		a.Failures = a.Failures + 1
+		a.Failures++
 	})
 }
 

@@ -58,6 +58,7 @@ func TestMembersTakeTurnsInAnEtcdDefrag(t *testing.T) {
 	done := Progress{true, Result{SizeBefore: 9 << 20, SizeAfter: 2 << 20, Finished: testNow}}
 	failed := Progress{true, Result{Reason: "Interrupted", Finished: testNow}}
 	past := testNow.Add(-1)
+	saving := plan.Activities{SnapshotRunning: plan.Yes, Snapshot: "nightly"}
 	for want, r := range map[string]Run{
 		"a=Defragmented b=Pending next=b": {Members: members{"a": done, "b": {}}},
 		"a=Failed b=Pending next=b":       {Members: members{"a": failed, "b": {}}},
@@ -68,7 +69,7 @@ func TestMembersTakeTurnsInAnEtcdDefrag(t *testing.T) {
 		"a=Pending b=Pending next=a":      {Members: members{"a": {Begun: true}, "b": {}}, Deadline: past},
 		"a=Defragmented b=Failed next=:":  {Members: members{"a": done, "b": {}}, Deadline: past},
 		"has the reason QuorumLost":       {Members: members{"a": {}}, Unready: "QuorumLost"},
-		"the end of EtcdSnapshot nightly": {Members: members{"a": {}}, Unready: "Defragmenting", Activities: plan.Activities{plan.Yes, "nightly"}},
+		"the end of EtcdSnapshot nightly": {Members: members{"a": {}}, Unready: "Defragmenting", Activities: saving},
 	} {
 		r.Now = testNow
 		for _, name := range []string{"a", "b"} {

@@ -88,12 +88,12 @@ func (t *track) judgeSpeed(r round, v reading) {
 	cause, isOutlier := r.whySlow(v)
 	switch {
 	case cause != "":
-		t.slowFor = t.slowFor + r.averageWeight()
+		t.slowFor += r.averageWeight()
 		t.calmFor = 0
 	case v.isTypical():
 		t.slowFor = 0
 		t.outlierFor = 0
-		t.calmFor = t.calmFor + r.span
+		t.calmFor += r.span
 	}
 	if isOutlier {
 		t.outlierFor = min(t.outlierFor+r.averageWeight(), StaysSlow)
