@@ -1,18 +1,25 @@
 package plugin
 
 import (
+	"bytes"
 	"context"
 	"errors"
+	"io"
+	"os"
 	"strings"
 	"testing"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
 )
 
@@ -120,8 +127,26 @@ func TestADrillSaysThatItsCopyExistsOnlyIfItDoes(t *testing.T) {
 	}
 }
 
+// drillEnv lets a drill save its snapshot. The creation of its copy then fails with refusal.
+func drillEnv(t *testing.T, refusal error) testEnv {
+	t.Helper()
+	data, err := os.ReadFile(writeSnapshot(t, "3.6.0", 0))
+	kubetest.Must(t, err)
+	env := testEnv{state: roomyState(3), stream: func(context.Context, etcd.Client) (io.Reader, int64, error) {
+		return bytes.NewReader(data), int64(len(data)), nil
+	}}
+	env.intercept.Create = func(context.Context, client.WithWatch, client.Object, ...client.CreateOption) error { return refusal }
+	return env
+}
+
+func TestADrillLeavesAClusterThatAppearsDuringItsSnapshot(t *testing.T) {
+	env := drillEnv(t, apierrors.NewAlreadyExists(schema.GroupResource{}, "demo-drill"))
+	env.onWrite = func(r kubetest.Request) { t.Errorf("it has sent: %s", r) }
+	contains(t, env.transcript(t, "recover demo --drill"), "demo-drill already exists")
+}
+
 func TestADrillSaysThatItsCopyMayBeLeft(t *testing.T) {
-	env := testEnv{state: demoState(3), forbidden: []string{"PodList"}}
+	env := drillEnv(t, io.ErrUnexpectedEOF)
 	env.intercept.Delete = func(context.Context, client.WithWatch, client.Object, ...client.DeleteOption) error {
 		return errors.New("the API server is down")
 	}

@@ -41,16 +41,13 @@ func (r *recoverRequest) drill(ctx context.Context) (err error) {
 	if r.DryRun {
 		return r.Would("copy %s to %s, destroy a majority of the copy, recover it, and delete it", original.Name, r.key.Name)
 	}
-	defer func() { // also after Ctrl-C
-		copied := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: r.key.Namespace, Name: r.key.Name}}
-		switch refusal := client.IgnoreNotFound(r.kube.Delete(context.WithoutCancel(ctx), copied)); {
-		case refusal != nil:
-			err = errors.Join(err, fmt.Errorf("the copy may be left: delete EtcdCluster %s: %w", r.key.Name, refusal))
-		case err != nil:
-			err = fmt.Errorf("the drill ends, and leaves no copy: %w", err)
+	restore := r.restoreOfCopy(original.Name)
+	defer func() {
+		if restore.mayHaveCreated { // otherwise, a cluster of that name belongs to someone else
+			err = r.deleteCopy(context.WithoutCancel(ctx), err) // also after Ctrl-C
 		}
 	}()
-	if err := r.copyCluster(ctx, original); err != nil {
+	if err := r.copyCluster(ctx, original, restore); err != nil {
 		return err
 	}
 	before, err := r.digestKeys(ctx)
@@ -78,7 +75,7 @@ func (r *recoverRequest) drill(ctx context.Context) (err error) {
 		original.Name, ui.Duration(took), ui.Number(after.Keys))
 }
 
-// checkNoCopy returns an error unless the name of the copy is known to be free. The drill deletes that cluster at its end.
+// checkNoCopy returns an error unless the name of the copy is known to be free.
 func (r *recoverRequest) checkNoCopy(ctx context.Context) error {
 	err := r.kube.Get(ctx, r.key, &v1alpha2.EtcdCluster{})
 	switch {
@@ -98,8 +95,30 @@ func (r *recoverRequest) checkOriginal(ctx context.Context, original types.Names
 	return err
 }
 
+func (r *recoverRequest) restoreOfCopy(original string) *restoreRequest {
+	return &restoreRequest{
+		Session: r.Session, kube: r.kube, likeCluster: original, apply: true,
+		cluster: &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: r.key.Namespace, Name: r.key.Name}},
+		adjust: func(spec *v1alpha2.EtcdClusterSpec) { // the copy has no clients, and leaves nothing behind
+			spec.ClientService, spec.Storage.PersistentVolumeClaimRetentionPolicy, spec.DeletionProtection = nil, nil, false
+		},
+	}
+}
+
+// deleteCopy ends a drill, and adds the fate of the copy to its error.
+func (r *recoverRequest) deleteCopy(ctx context.Context, failure error) error {
+	copied := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: r.key.Namespace, Name: r.key.Name}}
+	if err := client.IgnoreNotFound(r.kube.Delete(ctx, copied)); err != nil {
+		return errors.Join(failure, fmt.Errorf("the copy may be left: delete EtcdCluster %s: %w", r.key.Name, err))
+	}
+	if failure != nil {
+		return fmt.Errorf("the drill ends, and leaves no copy: %w", failure)
+	}
+	return nil
+}
+
 // copyCluster creates the copy from a snapshot, and waits until it is ready.
-func (r *recoverRequest) copyCluster(ctx context.Context, original types.NamespacedName) error {
+func (r *recoverRequest) copyCluster(ctx context.Context, original types.NamespacedName, restore *restoreRequest) error {
 	dir, err := os.MkdirTemp("", "etcd-drill-")
 	if err != nil {
 		return fmt.Errorf("create a folder for the snapshot: %w", err)
@@ -114,13 +133,7 @@ func (r *recoverRequest) copyCluster(ctx context.Context, original types.Namespa
 		return err
 	}
 	r.timeout = optionalDuration{Duration: r.timeout.of(o.Cluster), isSet: true}
-	restore := &restoreRequest{
-		Session: r.Session, kube: r.kube, from: filepath.Join(dir, "drill.db"), likeCluster: original.Name, apply: true,
-		cluster: &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: r.key.Namespace, Name: r.key.Name}},
-		adjust: func(spec *v1alpha2.EtcdClusterSpec) { // the copy has no clients, and leaves nothing behind
-			spec.ClientService, spec.Storage.PersistentVolumeClaimRetentionPolicy, spec.DeletionProtection = nil, nil, false
-		},
-	}
+	restore.from = filepath.Join(dir, "drill.db")
 	if err := backup.SaveToFile(ctx, r.Session, o, o.UsableVoters(), restore.from, false); err != nil {
 		return err
 	}

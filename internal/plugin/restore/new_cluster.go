@@ -19,6 +19,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plugin/backup"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
@@ -50,7 +51,8 @@ type restoreRequest struct {
 
 	archived       *archivedPoint   // nil unless an archive was read
 	passwords      []*corev1.Secret // to create with the cluster
-	isSpecRecorded bool             // the bucket has chosen the spec
+	mayHaveCreated bool
+	isSpecRecorded bool // the bucket has chosen the spec
 
 	isListed func(v1alpha2.SnapshotLocation) bool // finds the archive that the status lists; nil unless --from names one
 }
@@ -123,6 +125,7 @@ func (r *restoreRequest) tryCreation(ctx context.Context) error {
 
 func (r *restoreRequest) createCluster(ctx context.Context) error {
 	err := r.Writer(r.kube).Create(ctx, r.cluster.DeepCopy())
+	r.mayHaveCreated = !apierrors.IsAlreadyExists(err) && !kube.IsBlocked(err) // the answer to a successful request can get lost
 	switch {
 	case apierrors.IsAlreadyExists(err):
 		return fmt.Errorf("EtcdCluster %s already exists: %s", r.cluster.Name, r.adviseForExisting())
