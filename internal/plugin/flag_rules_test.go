@@ -184,7 +184,8 @@ func TestATimeoutOfZeroNeverMeansNoLimit(t *testing.T) {
 func TestAScriptRestartsAPausedClusterWithoutConsent(t *testing.T) {
 	env := testEnv{state: roomyState(3)}
 	env.state.Cluster.Spec.Replicas = new(int32(0))
-	if out, changes := changesOf(t, env, "restart demo"); len(changes) == 0 || strings.Contains(out, "Outage") {
+	out, changes := changesOf(t, env, "restart demo")
+	if len(changes) == 0 || strings.Contains(out, "Outage") || strings.Contains(out, "available") {
 		t.Errorf("it has changed %q:\n%s", changes, out)
 	}
 }

@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -56,13 +57,14 @@ func impactText(r Proposal, p ui.Page) string {
 	if r.ByHand {
 		return p.Field("By hand", "members are updated when you delete their Pods (spec.updateStrategy is OnDelete)", ui.Yellow)
 	}
-	impact := p.Field("Impact", "one member at a time; the cluster stays available", ui.Plain)
+	impact := ""
 	if r.Outage != "" {
 		impact = p.Field("Outage", r.Outage, ui.Yellow)
 	}
-	if r.EstimateSeconds == 0 {
+	if r.EstimateSeconds == 0 { // the cluster is paused
 		return impact
 	}
+	impact = cmp.Or(impact, p.Field("Impact", "one member at a time; the cluster stays available", ui.Plain))
 	return impact + p.Field("Estimate", fmt.Sprintf("about %s, plus any wait for volumes, images or the rollouts of other clusters",
 		ui.Seconds(r.EstimateSeconds)), ui.Plain)
 }
