@@ -246,7 +246,7 @@ robustness-report: ## Inject faults for half an hour, and print the table for do
 
 .PHONY: test-race
 test-race: $(GOTESTSUM) ## Run the unit tests and the simulation under the race detector (needs a C compiler)
-	CGO_ENABLED=1 $(TEST) -race $(UNIT_PACKAGES) ./test/simulation/...
+	CGO_ENABLED=1 $(TEST) -race -timeout 3h $(UNIT_PACKAGES) ./test/simulation/...
 
 ##@ On a real Kubernetes
 
