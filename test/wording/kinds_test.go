@@ -30,7 +30,7 @@ func TestCommandsOfKubectlNameTheKindInFull(t *testing.T) {
 		switch {
 		case err != nil:
 			return err
-		case d.IsDir() && skipped.MatchString(d.Name()):
+		case d.IsDir() && skipped.MatchString(path):
 			return fs.SkipDir
 		case d.Name() != "CHANGELOG.md" && withCommands.MatchString(path): // the changelog tells what earlier releases printed
 			checkKinds(t, path)

@@ -20,7 +20,7 @@ func TestLinksOfTheManualResolve(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		if d.IsDir() && skipped.MatchString(d.Name()) {
+		if d.IsDir() && skipped.MatchString(path) {
 			return fs.SkipDir
 		}
 		if filepath.Ext(path) != ".md" {

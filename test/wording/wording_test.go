@@ -57,8 +57,8 @@ func excepted(sentence string) bool {
 	return false
 }
 
-// skipped are folders without text for people.
-var skipped = regexp.MustCompile(`^(\.[^.].*|bin|dist)$`)
+// skipped matches the paths of folders that are hidden, or that a build writes.
+var skipped = regexp.MustCompile(`/(\.[^./][^/]*|bin|dist)$|^\.\./\.\./release$`)
 
 // scenarios matches the scenario files of the planner. They are the only test data that is checked.
 var scenarios = regexp.MustCompile(`/internal/plan/(\w+/)?testdata/.*\.txt$`)
@@ -76,7 +76,7 @@ func collect(t *testing.T) (all []text) {
 		switch {
 		case err != nil:
 			return err
-		case d.IsDir() && skipped.MatchString(d.Name()):
+		case d.IsDir() && skipped.MatchString(path):
 			return fs.SkipDir
 		case !strings.Contains(path, only) || strings.Contains(path, "zz_generated") || strings.Contains(path, "test/wording"):
 			return nil
