@@ -139,10 +139,17 @@ func drillEnv(t *testing.T, refusal error) testEnv {
 	return env
 }
 
-func TestADrillLeavesAClusterThatAppearsDuringItsSnapshot(t *testing.T) {
-	env := drillEnv(t, apierrors.NewAlreadyExists(schema.GroupResource{}, "demo-drill"))
-	env.onWrite = func(r kubetest.Request) { t.Errorf("it has sent: %s", r) }
-	contains(t, env.transcript(t, "recover demo --drill"), "demo-drill already exists")
+// A cluster with the name of the copy, which may appear during the snapshot, is somebody else's.
+func TestADrillDeletesNothingIfItsCopyIsRefused(t *testing.T) {
+	for want, refusal := range map[string]error{
+		"demo-drill already exists": apierrors.NewAlreadyExists(schema.GroupResource{}, "demo-drill"),
+		"exceeded quota":            apierrors.NewForbidden(schema.GroupResource{}, "demo-drill", errors.New("exceeded quota")),
+		"failed calling webhook":    apierrors.NewInternalError(errors.New("failed calling webhook")),
+	} {
+		env := drillEnv(t, refusal)
+		env.onWrite = func(r kubetest.Request) { t.Errorf("%s: it has sent: %s", want, r) }
+		contains(t, env.transcript(t, "recover demo --drill"), want)
+	}
 }
 
 func TestADrillSaysThatItsCopyMayBeLeft(t *testing.T) {
