@@ -84,6 +84,25 @@ func TestDefragWithdrawsItsRequestWhenItGivesUp(t *testing.T) {
 	contains(t, out, "is withdrawn")
 }
 
+// The API server has stored the request when the user presses Ctrl-C, and only its answer has the generated name.
+func TestDefragWithdrawsARequestThatIsOnItsWay(t *testing.T) {
+	var left v1alpha2.EtcdDefragList
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	env := testEnv{state: roomyState(3), ctx: ctx}
+	env.intercept.Create = func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption) error {
+		kubetest.Must(t, c.Create(ctx, o, opts...))
+		if !slices.Contains(opts, client.CreateOption(client.DryRunAll)) {
+			interrupt()
+		}
+		return ctx.Err()
+	}
+	env.inspect = func(c client.Client) { kubetest.Must(t, c.List(t.Context(), &left)) }
+	if _, err := env.run(t, "defrag", "demo"); !errors.Is(err, context.Canceled) || len(left.Items) > 0 {
+		t.Errorf("got %v, and %d EtcdDefrags are left", err, len(left.Items))
+	}
+}
+
 func TestVerifySaysWhatItCosts(t *testing.T) {
 	for inUse, want := range map[int64]bool{10 * mib: false, 1300 * mib: true} {
 		s := roomyState(3)

@@ -52,7 +52,7 @@ func (m *defragRequest) askOperator(ctx context.Context, kube client.Client, o *
 
 // carryOut creates an EtcdDefrag and reports its progress. If the command ends first, it begins with no further member.
 func (m *defragRequest) carryOut(ctx context.Context, kube client.Client, defrag *v1alpha2.EtcdDefrag) error {
-	if err := kube.Create(ctx, defrag); err != nil {
+	if err := createDefrag(ctx, kube, defrag); err != nil {
 		return fmt.Errorf("create an EtcdDefrag: %w", err)
 	}
 	_, _ = fmt.Fprintf(m.ErrOut, "The operator carries out EtcdDefrag %s.\n", defrag.Name)
@@ -73,6 +73,16 @@ func (m *defragRequest) carryOut(ctx context.Context, kube client.Client, defrag
 		return errors.New(progress.message)
 	}
 	return nil
+}
+
+// createDefrag waits for the answer even if the command ends, because withdraw needs the generated name.
+func createDefrag(ctx context.Context, kube client.Client, defrag *v1alpha2.EtcdDefrag) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	ctx, end := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
+	defer end()
+	return kube.Create(ctx, defrag)
 }
 
 func (m *defragRequest) withdraw(ctx context.Context, kube client.Client, defrag *v1alpha2.EtcdDefrag) error {
