@@ -323,6 +323,9 @@ func (w world) randomized(dice *dice) world {
 	w.leader = leader
 	if w.clientService = dice.roll(8) > 0; !w.clientService && w.formed {
 		w.initialMembers = dice.roll(maxSize + 1)
+		if i := slices.IndexFunc(w.members[:w.n], func(m realMember) bool { return m.role == Learner }); i >= 0 {
+			w.initialMembers = min(w.initialMembers, i) // an initial member votes from its first start
+		}
 	}
 	w.oldEtcd = dice.roll(4) == 0
 	w.memory = dice.roll(4) == 0 && !w.any(func(m realMember) bool { return m.paused })

@@ -156,9 +156,7 @@ func stepViolation(w *world, s Step) string {
 		return unless(w.memberNamed(s.Name).moving, "gives up a move that has not begun")()
 	case AdoptVolume:
 		m := w.memberNamed(s.Name)
-		formedAlone := w.initialMembers == 1 && w.index(s.Name) == 0
-		knownToVote := m.volumeRecordsVote || (m.role == Voter && (w.answers() || formedAlone))
-		return unless(m.orphaned && !m.lost && knownToVote,
+		return unless(m.orphaned && !m.lost && (m.volumeRecordsVote || m.role == Voter && w.answers()),
 			"adopts a volume that no voter needs, or that is gone")()
 	case RestoreRecord:
 		m := w.memberNamed(s.Name)
