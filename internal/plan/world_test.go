@@ -342,7 +342,11 @@ func (w *world) createJoiner() error {
 	return err
 }
 
+// drop removes member i. Names are positions here, so the later members get other names.
 func (w *world) drop(i int) {
+	if w.formed && i < w.initialMembers {
+		w.initialMembers--
+	}
 	copy(w.members[i:], w.members[i+1:w.n])
 	w.n--
 	w.members[w.n] = realMember{}
