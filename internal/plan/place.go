@@ -21,13 +21,29 @@ func (a CrowdedPlaces) has(p Place) bool {
 	return slices.Contains(a.Nodes, p.Node) || slices.Contains(a.Zones, p.Zone)
 }
 
-// PlacesToAvoid returns where the next new member should not run. While the old member still occupies its node, all nodes can look equally
-// full to the scheduler. It could then choose the node of a member that stays.
-func PlacesToAvoid(c Cluster) (avoid CrowdedPlaces) {
-	if nodes := suspectNodes(c); len(nodes) > 0 {
-		// If no other node takes the member, endMove removes it, and the next one may run anywhere.
-		return CrowdedPlaces{Nodes: nodes, Strict: true}
+// PlacesToAvoid returns where the next new member should not run. Suspect nodes are forbidden: if no other node takes the member, endMove
+// removes it, and the next one may run anywhere.
+func PlacesToAvoid(c Cluster) CrowdedPlaces {
+	crowded := crowdedPlaces(c)
+	suspects := suspectNodes(c)
+	switch {
+	case len(suspects) == 0:
+		return crowded
+	case !crowded.Strict: // a preference must not become a ban
+		return CrowdedPlaces{Nodes: suspects, Strict: true}
 	}
+	nodes := slices.Concat(crowded.Nodes, suspects)
+	slices.Sort(nodes)
+	both := CrowdedPlaces{Nodes: slices.Compact(nodes), Zones: crowded.Zones, Strict: true}
+	if slices.ContainsFunc(c.FreePlaces, func(p Place) bool { return !both.has(p) }) {
+		return both
+	}
+	return crowded // a move may try a suspect node, because the old member stays until the new one votes
+}
+
+// crowdedPlaces returns where a successor would be no better off. While the old member still occupies its node, all nodes can look equally
+// full to the scheduler. It could then choose the node of a member that stays.
+func crowdedPlaces(c Cluster) (avoid CrowdedPlaces) {
 	leaving, ok := c.firstMember(func(m Member) bool { return m.Leaving() || isReplacementPending(m) })
 	if !ok {
 		return avoid
