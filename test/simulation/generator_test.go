@@ -33,8 +33,17 @@ func TestRandomHistories(t *testing.T) {
 		return
 	}
 	t.Cleanup(func() { rules.report(t, first == 1 && count >= usual && rules.lives == 2*count && !t.Failed()) })
-	runHistories(t, first, count, &rules)
+	if count <= largestBatch {
+		runHistories(t, first, count, &rules)
+		return
+	}
+	for from := first; from < first+count; from += largestBatch {
+		t.Run(fmt.Sprint("from ", from), func(t *testing.T) { runHistories(t, from, min(largestBatch, first+count-from), &rules) })
+	}
 }
+
+// largestBatch limits the memory: a test holds the worlds of its parallel subtests until the last one has ended.
+const largestBatch = 25
 
 func runHistories(t *testing.T, first, count int, rules *ruleCount) {
 	lives := map[string]func(*randomHistory){"storm": (*randomHistory).runStorm, "trials": (*randomHistory).compareTrials}
