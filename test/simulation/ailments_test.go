@@ -98,7 +98,7 @@ const routineRound = 5 * time.Minute
 
 // whileMeasured is like within, but the clock jumps only to the next routine round: a verdict takes many rounds in a row.
 func (x *mixed) whileMeasured(done func() bool) bool {
-	for range 3 { // a process that is new has no earlier sample
+	for range 4 { // a process that is new has no earlier sample, and a move that was due starts another one
 		for began := x.clock.Now(); x.clock.Since(began) < 10*time.Second || x.isMeasuring(began); x.turn() {
 			if done() {
 				return true
