@@ -101,10 +101,7 @@ func (r *randomHistory) beginStandby(size int32, disturb func([]event)) {
 			s.TLS.Peer.Auto.CADuration, s.TLS.Peer.Auto.CertificateDuration = days(90), days(30)
 		})
 	}
-	r.waitFor("the standby has a Pod", func() bool { return len(r.livePods()) == 1 })
-	c := r.cluster()
-	c.Status.Standby = &v1alpha2.StandbyStatus{Reached: &v1alpha2.ArchivePoint{Revision: 1}}
-	r.must(r.store.Status().Update(r.t.Context(), c))
+	r.waitFor("the standby has data", func() bool { return r.status().Standby != nil && r.status().Standby.Reached != nil })
 	disturb([]event{r.deletePodOf, r.failWrite, r.restartOperator, r.advanceOneHour, r.changeSettings})
 	if r.tls != nil {
 		r.outliveCA()
@@ -114,7 +111,7 @@ func (r *randomHistory) beginStandby(size int32, disturb func([]event)) {
 		r.change(func(s *clusterSpec) { s.Standby = false })
 		return
 	}
-	c = r.cluster()
+	c := r.cluster()
 	metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha2.AnnotationPromote, string(c.UID))
 	r.must(r.store.Update(r.t.Context(), c))
 }
