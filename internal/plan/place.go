@@ -21,8 +21,8 @@ func (a CrowdedPlaces) has(p Place) bool {
 	return slices.Contains(a.Nodes, p.Node) || slices.Contains(a.Zones, p.Zone)
 }
 
-// PlacesToAvoid returns where the next new member should not run. Suspect nodes are forbidden: if no other node takes the member, endMove
-// removes it, and the next one may run anywhere.
+// PlacesToAvoid returns where the next new member should not run. The successor of a stuck member must avoid suspect nodes. If no other
+// node takes it, endMove removes it, and the next one may run anywhere.
 func PlacesToAvoid(c Cluster) CrowdedPlaces {
 	crowded := crowdedPlaces(c)
 	suspects := suspectNodes(c)
