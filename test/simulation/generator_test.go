@@ -25,9 +25,8 @@ func TestRandomHistories(t *testing.T) {
 		if err != nil {
 			t.Fatalf("SIMULATION_MINUTES: %v", err)
 		}
-		const batch = 10
-		for began := time.Now(); time.Since(began) < duration; first += batch {
-			t.Run(fmt.Sprint("from ", first), func(t *testing.T) { runHistories(t, first, batch, &rules) })
+		for began := time.Now(); time.Since(began) < duration; first += largestBatch {
+			runBatch(t, first, largestBatch, &rules)
 		}
 		rules.report(t, false)
 		return
@@ -38,12 +37,16 @@ func TestRandomHistories(t *testing.T) {
 		return
 	}
 	for from := first; from < first+count; from += largestBatch {
-		t.Run(fmt.Sprint("from ", from), func(t *testing.T) { runHistories(t, from, min(largestBatch, first+count-from), &rules) })
+		runBatch(t, from, min(largestBatch, first+count-from), &rules)
 	}
 }
 
 // largestBatch limits the memory: a test holds the worlds of its parallel subtests until the last one has ended.
 const largestBatch = 25
+
+func runBatch(t *testing.T, first, count int, rules *ruleCount) {
+	t.Run(fmt.Sprint("from ", first), func(t *testing.T) { runHistories(t, first, count, rules) })
+}
 
 func runHistories(t *testing.T, first, count int, rules *ruleCount) {
 	lives := map[string]func(*randomHistory){"storm": (*randomHistory).runStorm, "trials": (*randomHistory).compareTrials}
