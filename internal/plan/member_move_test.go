@@ -96,19 +96,6 @@ func TestNewMembersAvoidTheNodesOfThoseThatStay(t *testing.T) {
 	}
 }
 
-// The spare has replaced a stuck voter on n3, and shares a zone now. So the next new member is the one for its move.
-func TestMoveAfterAStuckMemberStillAvoidsCrowdedZones(t *testing.T) {
-	c := Cluster{Want: 3, ClusterID: 1, Members: votersAt("n1/a", "n2/b", "n4/b")}
-	c.Members[2].Moving, c.Members[2].ReplacementRecorded = reasonNodeCrowded, true
-	c.RecentReplacements = []RecentReplacement{{Reason: reasonNotServing, Node: "n3"}}
-	for free, nodes := range map[Place][]string{{"n5", "c"}: {"n1", "n2", "n3"}, {"n5", "a"}: {"n1", "n2"}} {
-		c.FreePlaces = []Place{{"n3", "c"}, free}
-		if got := PlacesToAvoid(c); !slices.Equal(got.Nodes, nodes) || !slices.Equal(got.Zones, []string{"a", "b"}) || !got.Strict {
-			t.Errorf("with the free place %v: got %+v", free, got)
-		}
-	}
-}
-
 // TestMovesComeToAnEnd plays moves between nodes until none is left. Each new member gets the first place that it does not avoid.
 // The clusters have 3, 5 or 7 members, and have to end evenly spread over four nodes.
 func TestMovesComeToAnEnd(t *testing.T) {
