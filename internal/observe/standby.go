@@ -35,6 +35,7 @@ func (o *Observer) readStandby(ctx context.Context, s *State) {
 		answer = o.askFetch(ctx, s.Members[0].Pod)
 	}
 	s.standbyAnswer = answer
+	s.standbyDistrusts = s.IsUnstarted() && resource.CannotRestart(s.Members[0].Object) && o.rejectsOperatorCertificate(ctx, s, s.Members[0])
 	if answer.Standby != nil {
 		s.standbySize = min(max(answer.Standby.Bytes, 0), resource.MaxAmount)
 	}
@@ -137,6 +138,7 @@ func (s *State) buildStandby() plan.Standby {
 		standby.Lacks = strings.Join(resource.FirstStartChanges(s.Cluster, s.Members[0].Object), ", ")
 		standby.Unsecured = !resource.CanSecure(s.Cluster)
 		standby.OldPod = s.hasOldStandbyPod()
+		standby.Distrusts = s.standbyDistrusts
 	}
 	answer := s.standbyAnswer
 	standby.Loading = !standby.HasData && answer != task.FetchState{}

@@ -71,9 +71,10 @@ type State struct {
 	Restore       *v1alpha2.MemberRestore
 	restoreSource plan.Restore
 	// Standby is how far a standby has followed its archive. It is nil for other clusters.
-	Standby       *v1alpha2.StandbyStatus
-	standbySize   int64 // of its database; 0 if it has not answered
-	standbyAnswer task.FetchState
+	Standby          *v1alpha2.StandbyStatus
+	standbySize      int64 // of its database; 0 if it has not answered
+	standbyAnswer    task.FetchState
+	standbyDistrusts bool // see plan.Standby
 
 	// RecoverySources are the copies of the data from which the cluster can form again, if it may have to. OtherSnapshots are used only if
 	// a person names them.

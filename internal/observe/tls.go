@@ -57,8 +57,7 @@ var errOperatorDistrusted = errors.New("it rejects the operator's client certifi
 // errNoOperatorCertificate means that the operator has no certificate, and members would reject a connection without one.
 var errNoOperatorCertificate = errors.New("the operator's client certificate is missing")
 
-// rejectsOperatorCertificate reports whether errOperatorDistrusted is why a member does not answer. The Pod shows which
-// CAs the member was started with.
+// rejectsOperatorCertificate reports whether none of the CAs in the Pod of m has issued the operator's certificate.
 func (o *Observer) rejectsOperatorCertificate(ctx context.Context, s *State, m *Member) bool {
 	hash, _ := resource.PodTrust(m.Pod, s.Cluster.Name, resource.ClientPlane)
 	if hash == "" || s.ClientTLS == nil || len(s.ClientTLS.Certificates) == 0 {

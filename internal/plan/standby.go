@@ -28,6 +28,7 @@ type Standby struct {
 	Lacks     string // the settings that only an unstarted member can take
 	Unsecured bool   // the certificates of spec.tls are not ready
 	OldPod    bool   // its Pod is of an older operator, and would replace the password of root
+	Distrusts bool   // its Pod holds the copy in memory, and its CAs would reject the operator
 
 	Compared bool   // its Pod has compared it with the primary
 	Obstacle string // see Takeover
@@ -55,6 +56,8 @@ func (s Standby) Unfit() string {
 		return s.Obstacle
 	case s.Lacks != "":
 		return "a standby in memory needs the archive to take the current " + s.Lacks + " of the spec: repair the store, or undo the edit"
+	case s.Distrusts:
+		return "a standby in memory needs the archive to trust the new CA: repair the store"
 	case s.Paused:
 		return "spec.replicas is 0, so it would pause at once: set it as on the running primary"
 	}
@@ -137,7 +140,7 @@ func dropReplacedStandby(c Cluster) (Decision, bool) {
 func promoteStandby(c Cluster) (Decision, bool) {
 	s := c.Standby
 	switch locksOut := s.Obstacle != "" && !s.AuthOff; {
-	case s.Unsecured, s.Lacks != "", locksOut:
+	case s.Unsecured, s.Lacks != "", s.Distrusts, locksOut:
 		return waitFor(reasonStandbyUnfit, "the promotion waits: "+s.Unfit(), pass.RetryDelay)
 	case s.Loading:
 		return waitFor(reasonRestoring, "the promotion waits for the first data: "+s.Problem, pass.RetryDelay)

@@ -51,7 +51,7 @@ func (w *world) surroundings() operator.Surroundings {
 		Client: w.faults.wrapClient(w.store, w.cache), Cache: fleet{w.cache, w}, Live: w.store, SecretNames: w.cache,
 		Clock: w.clock, Random: rand.NewChaCha8(seed), Recorder: &events.FakeRecorder{}, Meter: meter,
 		Dialer: w.dialer, Peers: w.etcd.Peers(), Certificates: w.etcd.CertificateReader(),
-		Locator: func(string) consent.Locator { return w.locate }, ReadFetch: readFetch,
+		Locator: func(string) consent.Locator { return w.locate }, ReadFetch: w.readFetch,
 	}
 	if w.sizes != nil {
 		around.Client = interceptor.NewClient(around.Client.(client.WithWatch), interceptor.Funcs{SubResourcePatch: w.sizes.patchSubresource})

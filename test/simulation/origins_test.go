@@ -88,6 +88,15 @@ func (r *randomHistory) beginInherited(size int32, disturb func([]event)) {
 }
 
 func (r *randomHistory) beginStandby(size int32, disturb func([]event)) {
+	r.createStandby(size)
+	disturb([]event{r.deletePodOf, r.failWrite, r.restartOperator, r.advanceOneHour, r.changeSettings})
+	if r.tls != nil {
+		r.outliveCA()
+	}
+	r.promote()
+}
+
+func (r *randomHistory) createStandby(size int32) {
 	r.create(size, "")
 	r.change(func(s *clusterSpec) {
 		archive := &v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{Endpoint: "https://store", Bucket: "etcd", Key: "demo"}}
@@ -102,10 +111,9 @@ func (r *randomHistory) beginStandby(size int32, disturb func([]event)) {
 		})
 	}
 	r.waitFor("the standby has data", func() bool { return r.status().Standby != nil && r.status().Standby.Reached != nil })
-	disturb([]event{r.deletePodOf, r.failWrite, r.restartOperator, r.advanceOneHour, r.changeSettings})
-	if r.tls != nil {
-		r.outliveCA()
-	}
+}
+
+func (r *randomHistory) promote() {
 	r.logf("the standby is promoted")
 	if r.script.IntN(2) == 0 {
 		r.change(func(s *clusterSpec) { s.Standby = false })
