@@ -75,17 +75,28 @@ func (s *State) buildRollout(a rolloutTarget, now time.Time) plan.Rollout {
 			r.RetryAddsMember = r.RetryDue && slices.ContainsFunc(s.Members, s.lacksRequestedForGood)
 		}
 	}
-	var given []string
-	for _, m := range s.Members {
-		if isRemoved(m.Object) {
-			continue
-		}
-		given = append(given, resource.TemplateHash(resource.TemplateOf(m.Object)))
-	}
-	slices.Sort(given)
-	given = slices.Compact(given)
-	r.Unrecorded = len(given) == 1 && (a.recorded == nil || given[0] != resource.TemplateHash(*a.recorded)) && !s.hasForbiddenCustomization()
+	shared, isShared := s.SharedTemplate()
+	isRecorded := a.recorded != nil && resource.TemplateHash(shared) == resource.TemplateHash(*a.recorded)
+	r.Unrecorded = isShared && !isRecorded && !s.hasForbiddenCustomization()
 	return r
+}
+
+// SharedTemplate returns the template that all members have, or false. Some may keep more memory, which can last for good.
+func (s *State) SharedTemplate() (shared v1alpha2.MemberTemplate, ok bool) {
+	members := slices.DeleteFunc(slices.Clone(s.Members), func(m *Member) bool { return isRemoved(m.Object) })
+	for i, m := range members {
+		if i == 0 || resource.HasMoreMemory(shared.Resources, m.Object.Spec.Resources) {
+			shared = resource.TemplateOf(m.Object)
+		}
+	}
+	differs := func(m *Member) bool {
+		expected := shared
+		if resource.KeepsMemory(m.Object) {
+			expected.Resources = resource.RaiseMemory(shared.Resources, m.Object.Spec.Resources)
+		}
+		return resource.TemplateHash(resource.TemplateOf(m.Object)) != resource.TemplateHash(expected)
+	}
+	return shared, len(members) > 0 && !slices.ContainsFunc(members, differs)
 }
 
 // lacksRequestedForGood reports whether the spec has settings that m can never get.

@@ -74,6 +74,23 @@ func TestMembersGetMemoryWhateverElseIsOpen(t *testing.T) {
 	}
 }
 
+// Without that record, no later change could be rolled back: etcd cannot return to the version before.
+func TestNewVersionIsRecordedWhileOneMemberKeepsMoreMemory(t *testing.T) {
+	t.Parallel()
+	x := newSequence(t, zonalImmediate)
+	x.startThree(autoscaled)
+	x.change(func(s *clusterSpec) { s.Storage.StorageClassName = new("mistyped") })
+	x.runTurns(60)
+	x.runOutOfMemory(1)
+	x.sizes.recommend("InPlaceOrRecreate", "1Gi")
+	x.expectWithin(time.Hour, "the recommendation is withdrawn", func() bool { return x.cluster().Status.Autoscaling.Failure != "" })
+	x.change(func(s *clusterSpec) { s.Storage.StorageClassName, s.Version = nil, "3.7.3" })
+	x.expectWithin(10*time.Minute, "the version is recorded", func() bool { return x.cluster().Status.Template.Version == "3.7.3" })
+	if n := x.sizes.countWith("1Gi"); n != 1 {
+		t.Errorf("%d members have more memory: %s", n, x.summary())
+	}
+}
+
 func TestChangeOfTheCAGoesOnAfterALackOfMemory(t *testing.T) {
 	t.Parallel()
 	x := newSequence(t, networkDisks)

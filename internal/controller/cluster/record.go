@@ -125,8 +125,7 @@ func (r *Reconciler) planCompaction(ctx context.Context, s *observe.State) error
 
 // recordTemplate records the settings that all members have now, so that a failed rollout can be rolled back to them.
 func (r *Reconciler) recordTemplate(ctx context.Context, s *observe.State) error {
-	staying := s.Members[slices.IndexFunc(s.Members, func(m *observe.Member) bool { return m.Object.Spec.Removal == nil })]
-	template := resource.TemplateOf(staying.Object)
+	template, _ := s.SharedTemplate()
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		st.Template = &template
 		clearEmptyRollout(st)
