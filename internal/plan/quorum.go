@@ -15,7 +15,18 @@ func reportAccessDenied(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	reason, message := c.accessProblem()
-	return waitFor(reason, message, pass.RetryDelay)
+	return waitFor(reason, message+adviseOutage(c), pass.RetryDelay)
+}
+
+// adviseOutage names the way out if the operator needs a restart to get access, and access to replace the voter that prevents the restart.
+func adviseOutage(c Cluster) string {
+	lost := c.membersThat(func(m Member) bool { return isVoter(m) && m.Lost && !m.AccessDenied() })
+	isHeld := func(m Member) bool { return m.DistrustsOperator() && needsRestart(m) && quorumWithout(c, m) != "" }
+	if len(lost) == 0 || c.count(isHeld) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; without %s, a restart with the new CA costs the quorum: to accept a short outage, set replicas to 0, "+
+		"and back when the cluster is paused%s", memberNames(lost), memberProblems(lost))
 }
 
 // restartDeniedMembers restarts members that reject the operator's credentials, if new certificates or TLS would change that. The operator

@@ -3,6 +3,7 @@ package simulation
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -101,9 +102,24 @@ func (r *randomHistory) isWhole() bool {
 
 func (r *randomHistory) checkRepair(bound time.Duration) {
 	r.t.Helper()
-	r.expectWithin(bound, "a possible repair ends", r.isWhole)
+	r.expectWithin(bound, "a possible repair ends", func() bool { return r.isWhole() || r.asksForOutage() })
+	if r.asksForOutage() {
+		r.pauseAndResume()
+		r.expectWithin(bound, "the repair ends after the advised outage", r.isWhole)
+	}
 	r.logf("the cluster is whole")
 	r.verify()
+}
+
+func (r *randomHistory) asksForOutage() bool {
+	return strings.Contains(r.message(), "to accept a short outage, set replicas to 0")
+}
+
+func (r *randomHistory) pauseAndResume() {
+	size := *r.cluster().Spec.Replicas
+	r.pause(nil)
+	r.expectWithin(repairBound, "the cluster is paused", func() bool { return r.reason() == "Paused" })
+	r.scale(size)
 }
 
 // checkRest requires a restTime without a new member. A member counts once it starts, and so copies the data: one that gets no Pod is how
