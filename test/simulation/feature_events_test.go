@@ -143,7 +143,7 @@ func (r *randomHistory) drain(m *v1alpha2.EtcdMember) {
 // loseNode destroys a node that has only m, and adds another one to its zone.
 func (r *randomHistory) loseNode(m *v1alpha2.EtcdMember) {
 	pod := r.findPod(m.Name)
-	if pod == nil || !r.canLoseData(m.Name) || resource.ActiveRecovery(r.cluster()) != nil {
+	if pod == nil || !r.keepsData(m.Name) || !r.canLoseData(m.Name) || resource.ActiveRecovery(r.cluster()) != nil {
 		return
 	}
 	node := r.nodeNamed(pod.Spec.NodeName)

@@ -86,13 +86,13 @@ func (h *history) deleteVolumeAndPod(m *v1alpha2.EtcdMember) {
 	h.deleteUnusedClaimOf(m.Name)
 }
 
-// deleteClaimUnderPod deletes a claim while the Pod continues to use it. It skips a deleted EtcdMember: the user has asked for the end of
-// that Pod too, so the watchdog would blame the operator for the loss of the volume.
+// deleteClaimUnderPod deletes a claim while the Pod continues to use it. It skips a deleted EtcdMember or node: those
+// end that Pod too, so the watchdog would blame the operator for the loss of the volume.
 func (h *history) deleteClaimUnderPod(m *v1alpha2.EtcdMember) {
 	if h.inMemory || h.isBeingDeleted(m.Name) || !h.keepsData(m.Name) || !h.canLoseData(m.Name) {
 		return
 	}
-	if pod := h.findPod(m.Name); pod == nil || pod.Spec.NodeName == "" {
+	if pod := h.findPod(m.Name); pod == nil || h.nodeNamed(pod.Spec.NodeName) == nil {
 		return
 	}
 	h.logf("the claim of %s is deleted while its Pod runs", m.Name)

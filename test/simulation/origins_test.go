@@ -128,10 +128,10 @@ func days(n int) *metav1.Duration {
 	return &metav1.Duration{Duration: time.Duration(n) * 24 * time.Hour}
 }
 
-// outliveCA lets a standby wait until its first CAs have expired. It must take the next ones by itself.
+// outliveCA lets a standby wait until its first CAs have expired, and the second ones are being replaced. No jump skips a renewal.
 func (r *randomHistory) outliveCA() {
-	for range 8 {
-		r.jump(days(15).Duration)
+	for range 18 {
+		r.jump(days(7).Duration)
 		r.runTurns(20)
 	}
 }
