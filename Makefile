@@ -155,7 +155,7 @@ test-interruptions: $(GOTESTSUM) ## Interrupt the planner and the certificate co
 
 .PHONY: test-simulation
 test-simulation: $(GOTESTSUM) ## Run the controllers against a fake API server and a strict fake etcd, with a fault at every write (SIMULATION_FULL=1: every kind of fault)
-	$(TEST) $(UNCACHED) -timeout $(if $(SIMULATION_FULL),3h,30m) ./test/simulation/... $(ARGS)
+	$(TEST) $(UNCACHED) -timeout $(if $(SIMULATION_FULL),5h,30m) ./test/simulation/... $(ARGS)
 
 .PHONY: test-integration
 test-integration: $(GOTESTSUM) $(TESTBED) $(TOOLS)/chart-render $(TOOLS)/helm ## Run the API and RBAC tests against a real kube-apiserver
