@@ -138,11 +138,17 @@ func (p *plane) hasLostSecret(m *member) bool {
 	if !secured || m.object.Spec.InitialCluster == "" || p.certificates[m.name].usable {
 		return false
 	}
-	if _, runs := resource.PodTrust(m.pod, p.cluster.Name, p.kind); !runs || !isRunning(m.pod) {
+	if _, runs := resource.PodTrust(m.pod, p.cluster.Name, p.kind); !runs || !isRunning(m.pod) || m.crashesUntilRestart() {
 		return true
 	}
 	isKnown := m.shownCertificates[p.kind] != nil || p.kind == resource.PeerPlane && !m.listensSecured()
 	return isKnown && !p.awaitsClientCertificate(m)
+}
+
+// crashesUntilRestart reports whether etcd is down in a Pod that has to be replaced. Such a Pod may never answer a handshake again.
+func (m *member) crashesUntilRestart() bool {
+	etcd := resource.EtcdStatus(m.pod)
+	return etcd != nil && etcd.State.Running == nil && resource.IsStale(m.object, m.pod)
 }
 
 // awaitsClientCertificate reports whether the peer certificate of m has to wait, because the Secret of its certificate for clients is
