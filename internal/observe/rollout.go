@@ -81,7 +81,7 @@ func (s *State) buildRollout(a rolloutTarget, now time.Time) plan.Rollout {
 	return r
 }
 
-// SharedTemplate returns the template that all members have, or false. Some may keep more memory, which can last for good.
+// SharedTemplate returns the template that all members have, or false. Some may permanently keep more memory.
 func (s *State) SharedTemplate() (shared v1alpha2.MemberTemplate, ok bool) {
 	members := slices.DeleteFunc(slices.Clone(s.Members), func(m *Member) bool { return isRemoved(m.Object) })
 	for i, m := range members {
