@@ -14,6 +14,7 @@ type entry struct {
 	index, term uint64
 	state       *state // after this entry was applied
 	key         string // the key that this entry writes; empty if it writes none
+	writes      int64  // entries with a key, up to this one
 }
 
 // state is the result of applying a log, apart from the keys. It is never modified.
@@ -39,13 +40,10 @@ func (e *entry) lastIndex() uint64 {
 
 // revision returns the revision of the key space: 1 if it is empty, plus one for each write.
 func (e *entry) revision() int64 {
-	count := int64(1)
-	for ; e != nil; e = e.prev {
-		if e.key != "" {
-			count++
-		}
+	if e == nil {
+		return 1
 	}
-	return count
+	return 1 + e.writes
 }
 
 // reportedIndex returns the index that callers get to see.
@@ -76,7 +74,11 @@ func (e *entry) continues(other *entry) bool {
 }
 
 func (e *entry) append(term uint64, s *state, key string) *entry {
-	return &entry{prev: e, index: e.lastIndex() + 1, term: term, state: s, key: key}
+	next := &entry{prev: e, index: e.lastIndex() + 1, term: term, state: s, key: key, writes: e.revision() - 1}
+	if key != "" {
+		next.writes++
+	}
+	return next
 }
 
 // initialLog returns the log that all initial members start with (etcd: bootstrap.go, bootstrapRaftFromCluster).
