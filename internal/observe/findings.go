@@ -194,7 +194,11 @@ func (s *State) setOtherRecords(m *Member, p *plan.Member) {
 	f := m.Object.Status.Failure
 	p.NodeOff = f != nil && f.NodeOff
 	p.LacksVolumeQuota = m.Claim == nil && m.Object.Spec.Storage.Medium != v1alpha2.StorageMediumMemory && isQuotaFull(f)
-	p.VolumeRecordsVote = m.Claim != nil && m.Claim.Annotations[v1alpha2.AnnotationMemberID] != ""
+	p.VolumeRecordsVote = isClaimMarked(m)
+}
+
+func isClaimMarked(m *Member) bool {
+	return m.Claim != nil && m.Claim.Annotations[v1alpha2.AnnotationMemberID] != ""
 }
 
 // setReplacementPolicy sets the limits for replacements, and the replacements of the last hour.

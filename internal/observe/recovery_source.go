@@ -129,9 +129,17 @@ func (s *State) addPresentData() {
 	}
 }
 
+// hasPresentData does not need a record of m: a learner gets writes from its start on, but its record only while there is a quorum.
 func hasPresentData(m *Member) bool {
-	f := m.Object.Status.Failure
-	return (m.Object.Status.Incarnation != nil || m.Object.Spec.Bootstrap) && (f == nil || !f.NodeOff) && !isRemoved(m.Object)
+	st := m.Object.Status
+	hasStarted := isRecorded(m) || st.NodeName != "" || cmp.Or(m.Answer.Status, m.survivorStatus) != nil
+	isNodeOff := st.Failure != nil && st.Failure.NodeOff
+	return hasStarted && !isNodeOff && !isRemoved(m.Object)
+}
+
+// isRecorded reports whether m has formed the cluster, or its status or its volume shows that it has served.
+func isRecorded(m *Member) bool {
+	return m.Object.Spec.Bootstrap || m.Object.Status.Incarnation != nil || isClaimMarked(m)
 }
 
 // addSurvivor adds a member that cannot pause, if it runs. Its data has to come through etcd's Snapshot call, which learners serve too.
@@ -141,11 +149,16 @@ func (s *State) addSurvivor(m *Member) {
 	}
 	source := s.addSource(m.Object.Name, plan.InMember, &v1alpha2.MemberRestore{})
 	s.describeMember(source, m)
+	if r := resource.ActiveRecovery(s.Cluster); r != nil && r.Data != nil && r.Data.Name == source.Name {
+		source.Revision = cmp.Or(source.Revision, r.Data.Revision) // a missed answer does not make its data older
+	}
 	switch tls := m.Object.Spec.TLS; {
 	case s.Cluster.Status.AuthEnabled && (tls == nil || !tls.ClientMTLS):
 		source.reject("etcd checks no password without a quorum, and the cluster takes no client certificates")
 	case m.Answer.Status == nil && m.survivorStatus == nil && m.Object.Status.Failure != nil:
 		source.reject(m.Object.Status.Failure.Message)
+	case source.Revision == 0 && !isRecorded(m):
+		source.reject("it is new and does not answer, so it may have no data yet")
 	}
 }
 

@@ -71,6 +71,9 @@ const readingTimeout = time.Minute
 
 func (s DataSource) isPending() bool { return s.State == NotRead || s.State == Reading }
 
+// isSilent reports whether s is a member that has not told its revision. It may be ahead of all other copies.
+func (s DataSource) isSilent() bool { return s.Kind == InMember && s.Revision == 0 }
+
 // describe names s. Which of the volumes in use is the newest is open until their members have stopped.
 func (s DataSource) describe() string {
 	if s.InUse || s.Name == "" {
@@ -159,7 +162,7 @@ func (r Recovery) Keeps(agreed Promise, s DataSource) bool {
 	if complete := r.PromiseOf(s).Complete; complete || agreed.Complete {
 		return complete
 	}
-	isNewer := slices.ContainsFunc(r.Sources, func(o DataSource) bool { return o.Name == agreed.Name && o.State == Read })
+	isNewer := slices.ContainsFunc(r.Sources, func(o DataSource) bool { return o.Name == agreed.Name && o.State == Read && !o.isSilent() })
 	isLater := !agreed.CurrentAt.IsZero() && !s.CurrentAt.Before(agreed.CurrentAt)
 	return agreed.Name == "" || agreed.Name == s.Name || isNewer || isLater
 }
@@ -258,8 +261,11 @@ func (c Cluster) maySkip(s DataSource) bool {
 func sourceProblems(all []DataSource) string {
 	var problems []string
 	for _, s := range all {
-		if s.State == Unreadable {
+		switch {
+		case s.State == Unreadable:
 			problems = append(problems, s.Name+": "+s.Why)
+		case s.isSilent():
+			problems = append(problems, s.Name+" does not answer")
 		}
 	}
 	if len(problems) == 0 {

@@ -4,20 +4,26 @@ import (
 	"slices"
 	"testing"
 	"time"
-
-	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
 // recoverWith agrees to the recovery that the status offers, and requires that it keeps these writes.
 func (x *mixed) recoverWith(acked []string) {
 	x.t.Helper()
 	x.waitFor("a recovery is offered", x.acceptLoss)
+	x.requireRecovered(acked)
+	if data := x.status().Recovery.Data; data.WrittenAt == nil {
+		x.t.Errorf("the status does not say how new the data is: %+v", data)
+	}
+}
+
+func (x *mixed) requireRecovered(acked []string) {
+	x.t.Helper()
 	x.waitFor("the cluster serves again", func() bool {
 		r := x.cluster().Status.Recovery
 		return r != nil && r.ServingSince != nil
 	})
 	data := x.cluster().Status.Recovery.Data
-	if n := x.countMissing(acked); n > 0 || data.WrittenAt == nil {
+	if n := x.countMissing(acked); n > 0 {
 		x.t.Errorf("%d of %d writes are lost with %+v", n, len(acked), data)
 	}
 }
@@ -44,7 +50,7 @@ func TestRecoveryPrefersTheSpareToAVoterThatLags(t *testing.T) {
 
 func TestRecoveryPrefersASpareInMemoryToASnapshot(t *testing.T) {
 	x := newSequence(t, zonalFirstConsumer)
-	x.startThree(func(s *clusterSpec) { s.Storage.Medium = v1alpha2.StorageMediumMemory })
+	x.startThree(inMemory)
 	x.addSpare()
 	x.requestSnapshot("saved")
 	x.runFor(20 * time.Second)

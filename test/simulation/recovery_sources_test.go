@@ -1,0 +1,72 @@
+package simulation
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/observe"
+)
+
+func (x *mixed) memberNamed(name string) *v1alpha2.EtcdMember {
+	all := x.members()
+	return &all[slices.IndexFunc(all, func(m v1alpha2.EtcdMember) bool { return m.Name == name })]
+}
+
+// loseQuorumBehind lets one voter miss some writes, and destroys the data of the others. The operator does not run meanwhile.
+func (x *mixed) loseQuorumBehind(survivor string) (acked []string) {
+	x.t.Helper()
+	x.isolate(x.memberNamed(survivor))
+	for missed := len(x.writer.acked) + 10; len(x.writer.acked) < missed; {
+		x.clock.Step(100 * time.Millisecond)
+		x.writer.write(x.world)
+	}
+	for _, m := range x.members() {
+		if m.Name == survivor || !m.Status.IsVoter {
+			continue
+		}
+		x.stopPod(m.Name)
+		if x.findClaim(m.Name) != nil {
+			x.deleteUnusedClaimOf(m.Name)
+		}
+	}
+	x.healNetwork(nil)
+	return slices.Clone(x.writer.acked)
+}
+
+func TestRecoveryUsesALearnerThatWasNeverRecorded(t *testing.T) {
+	learners := map[string]func(*clusterSpec){
+		"new member": func(s *clusterSpec) { s.Replicas = new(int32(4)) },
+		"spare":      func(s *clusterSpec) { s.MemberReplacement.Spare = true },
+	}
+	for learner, ask := range learners {
+		for where, medium := range map[string]func(*clusterSpec){"on a disk": func(*clusterSpec) {}, "in memory": inMemory} {
+			t.Run(fmt.Sprint(learner, " ", where), func(t *testing.T) {
+				t.Parallel()
+				x := newSequence(t, zonalFirstConsumer)
+				x.startThree(medium)
+				survivor := x.follower()
+				x.change(ask)
+				x.waitFor("the learner runs", func() bool { return len(x.kubelet.processes) == 4 })
+				acked := x.loseQuorumBehind(survivor)
+				x.waitFor("a recovery is offered", x.acceptLoss)
+				x.requireRecovered(acked)
+			})
+		}
+	}
+}
+
+func TestRecoveryKeepsToTheAgreedMemberInMemoryWhileThatIsSilent(t *testing.T) {
+	t.Parallel()
+	x := newSequence(t, zonalFirstConsumer)
+	x.startThree(inMemory)
+	x.addSpare()
+	spare := x.memberNamed(x.status().Spare.Name)
+	acked := x.loseQuorumBehind(x.follower())
+	x.waitFor("a recovery is offered", x.acceptLoss)
+	x.waitFor("it begins", func() bool { return x.status().Recovery != nil })
+	x.etcd.Hide(observe.ClientURL(spare), true)
+	x.requireRecovered(acked)
+}
