@@ -159,7 +159,9 @@ func (r *randomHistory) checkFeatures() {
 	}
 	mayBeFull := r.database > 0 // a full database gets no spare
 	if s.MemberReplacement.Spare && *s.Replicas >= 3 && !mayBeFull {
-		r.addNode("node-for-spare", "zone-a")
+		for _, zone := range r.zones() { // with immediate binding, its volume may be in any zone
+			r.addNode("for-spare-in-"+zone, zone)
+		}
 		r.expectWithin(stormBound, "the spare is ready", r.hasReadySpare)
 	}
 }
