@@ -133,6 +133,10 @@ func awaitFormation(c Cluster) (Decision, bool) {
 		return takeStep(UpdateMember{Name: m.Name}, "Bootstrapping",
 			fmt.Sprintf("%s cannot start: giving it the current %s of the spec", m.Name, m.NeedsRestart))
 	}
+	if m, ok := c.firstMember(lacksOperatorCA); ok {
+		return takeStep(UpdateMember{Name: m.Name}, "Bootstrapping",
+			fmt.Sprintf("restarting %s, which rejects the operator's certificate, to update its %s", m.Name, m.NeedsRestart))
+	}
 	if c.Restore.Wanted {
 		return awaitRestore(c)
 	}
@@ -173,6 +177,9 @@ func (c Cluster) cannotStart(m Member) bool {
 	losesNoData := !c.InMemory || m.Stopped()
 	return m.InitialMember && isFailing && isOutdated && losesNoData
 }
+
+// lacksOperatorCA reports whether m needs a restart to accept the operator, which cannot see the cluster form until then.
+func lacksOperatorCA(m Member) bool { return m.DistrustsOperator() && mayRestartForAccess(m) }
 
 // frozenSettings returns a note for a message if the spec has changed settings that only a new member can get. No member can be replaced
 // before the cluster has formed. Without such a change, it returns an empty string.

@@ -20,19 +20,24 @@ func reportAccessDenied(c Cluster) (Decision, bool) {
 
 // adviseOutage names the way out if the operator needs a restart to get access, and access to replace the voter that prevents the restart.
 func adviseOutage(c Cluster) string {
-	lost := c.membersThat(func(m Member) bool { return isVoter(m) && m.Lost && !m.AccessDenied() })
+	lost := c.membersThat(func(m Member) bool { return isVoter(m) && m.Lost && !isServing(m) })
 	isHeld := func(m Member) bool { return m.DistrustsOperator() && needsRestart(m) && quorumWithout(c, m) != "" }
 	if len(lost) == 0 || c.count(isHeld) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("; without %s, a restart with the new CA costs the quorum: to accept a short outage, set replicas to 0, "+
-		"and back when the cluster is paused%s", memberNames(lost), memberProblems(lost))
+	steps := "set replicas to 0, and back when the cluster is paused"
+	hasQuorum := c.count(isServing) >= quorum.Size(c.Voters()) // then the others have every write
+	if i := slices.IndexFunc(lost, holdsDeletedVolume); i >= 0 && hasQuorum {
+		steps = "delete the Pod " + lost[i].Name + ", " + steps
+	}
+	return fmt.Sprintf("; without %s, a restart with the new CA costs the quorum: to accept a short outage, %s%s",
+		memberNames(lost), steps, memberProblems(lost))
 }
 
 // restartDeniedMembers restarts members that reject the operator's credentials, if new certificates or TLS would change that. The operator
 // cannot check their health, so it restarts one at a time and relies on the readiness of their Pods.
 func restartDeniedMembers(c Cluster) (Decision, bool) {
-	denied := c.membersThat(func(m Member) bool { return m.AccessDenied() && m.Urgent && needsRestart(m) && !m.LacksCertificate })
+	denied := c.membersThat(mayRestartForAccess)
 	if len(denied) == 0 || c.LacksMutualTrust {
 		return noDecision()
 	}
@@ -52,11 +57,17 @@ func restartDeniedMembers(c Cluster) (Decision, bool) {
 		fmt.Sprintf("restarting %s, which rejects the operator's credentials, to update its %s", next.Name, next.NeedsRestart))
 }
 
+func mayRestartForAccess(m Member) bool {
+	canRestart := !m.LacksCertificate && !holdsDeletedVolume(m)
+	return m.AccessDenied() && m.Urgent && needsRestart(m) && canRestart
+}
+
 // mayBeMissedVoter reports whether m may vote and does not serve. A new member is recorded before its promotion, and cannot get further
 // while the voters reject the operator.
 func mayBeMissedVoter(m Member) bool {
 	mayVote := (isVoter(m) || m.Recorded) && !m.RemovalConfirmed()
-	return mayVote && (!m.Ready || isRestarting(m))
+	stopsSoon := isRestarting(m) && !holdsDeletedVolume(m)
+	return mayVote && (!m.Ready || stopsSoon)
 }
 
 // reportNoMemberList reports why etcd's member list cannot be read. Without it, the operator changes nothing, because it does not know

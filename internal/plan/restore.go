@@ -115,7 +115,7 @@ func awaitRestore(c Cluster) (Decision, bool) {
 		memberProblems(c.Members), c.frozenSettings())
 	is := func(reason string) bool { return c.count(func(m Member) bool { return m.LossReason == reason }) > 0 }
 	switch {
-	case c.IsAccessDenied():
+	case c.IsAccessDenied() && c.count(Member.DistrustsOperator) == 0:
 		return waitFor("AuthRequiredNotConfigured", snapshotAuthMessage, pass.RepairDelay)
 	case is(reasonSnapshotTooNew):
 		return stall(reasonSnapshotTooNew, message)

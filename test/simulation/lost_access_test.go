@@ -1,22 +1,40 @@
 package simulation
 
 import (
+	"fmt"
 	"testing"
+	"time"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/test/features"
 )
 
-func TestAdvisedPauseGivesTheOperatorAccessToReplaceALostVoter(t *testing.T) {
-	t.Parallel()
-	r := newRandomHistory(t, 1, features.Set{features.New, features.TLS})
-	r.begin(features.New, 3, nil)
-	r.loseSecret(resource.AuthorityName(demo.Name, resource.ClientPlane))
-	r.loseSecret(resource.OperatorClientName(demo.Name))
-	r.deleteVolumeAndPod(&r.members()[0])
-	r.expectWithin(repairBound, "the status gives the advice", r.asksForOutage)
-	r.checkRepair(repairBound)
-	r.awaitSpec()
+func TestOperatorRegainsAccessToReplaceALostVoter(t *testing.T) {
+	losses := map[string]func(*history, *v1alpha2.EtcdMember){
+		"volume gone":   (*history).deleteVolumeAndPod,
+		"claim deleted": (*history).deleteClaimUnderPod,
+		"claim deleted and cut off": func(h *history, m *v1alpha2.EtcdMember) {
+			h.deleteClaimUnderPod(m)
+			h.isolate(m)
+		},
+	}
+	for _, with := range []features.Name{features.Spare, features.Auth} {
+		for loss, lose := range losses {
+			t.Run(fmt.Sprint(with, ", ", loss), func(t *testing.T) {
+				t.Parallel()
+				r := newRandomHistory(t, 1, features.Set{features.New, features.TLS, with})
+				r.begin(features.New, 3, nil)
+				r.within(time.Minute, never)
+				r.loseSecret(resource.AuthorityName(demo.Name, resource.ClientPlane))
+				r.loseSecret(resource.OperatorClientName(demo.Name))
+				lose(r.history, r.memberNamed(r.follower()))
+				r.within(time.Minute, never)
+				r.checkRepair(repairBound)
+				r.awaitSpec()
+			})
+		}
+	}
 }
 
 func TestCrashingMemberIsRolledBackWithoutItsCertificateAndCA(t *testing.T) {

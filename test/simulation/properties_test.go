@@ -112,10 +112,17 @@ func (r *randomHistory) checkRepair(bound time.Duration) {
 }
 
 func (r *randomHistory) asksForOutage() bool {
-	return strings.Contains(r.message(), "to accept a short outage, set replicas to 0")
+	return strings.Contains(r.message(), "to accept a short outage")
 }
 
 func (r *randomHistory) pauseAndResume() {
+	for _, m := range r.members() {
+		if strings.Contains(r.message(), "delete the Pod "+m.Name) {
+			r.watchdog.disabled = true // the deleted volume goes with the Pod
+			r.stopPod(m.Name)
+			r.watchdog.disabled = false
+		}
+	}
 	size := *r.cluster().Spec.Replicas
 	r.pause(nil)
 	r.expectWithin(repairBound, "the cluster is paused", func() bool { return r.reason() == "Paused" })
