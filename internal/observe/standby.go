@@ -35,7 +35,9 @@ func (o *Observer) readStandby(ctx context.Context, s *State) {
 		answer = o.askFetch(ctx, s.Members[0].Pod)
 	}
 	s.standbyAnswer = answer
-	s.standbyDistrusts = s.IsUnstarted() && resource.CannotRestart(s.Members[0].Object) && o.rejectsOperatorCertificate(ctx, s, s.Members[0])
+	if s.IsUnstarted() && resource.CannotRestart(s.Members[0].Object) {
+		s.standbyDistrusts = o.rejectsOperatorCertificate(ctx, s, s.Members[0]) || o.rejectsAllPeers(ctx, s, s.Members[0])
+	}
 	if answer.Standby != nil {
 		s.standbySize = min(max(answer.Standby.Bytes, 0), resource.MaxAmount)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"slices"
@@ -65,6 +66,17 @@ func (o *Observer) rejectsOperatorCertificate(ctx context.Context, s *State, m *
 	}
 	trusted, err := readTrust(ctx, o.Cached, s.Cluster, hash)
 	return err == nil && len(pki.TrustedBy(s.operatorCertificate.Chain, trusted, pki.ClientUsages(), o.Now())) == 0
+}
+
+// rejectsAllPeers reports whether all CAs for peers in the Pod of m have expired.
+func (o *Observer) rejectsAllPeers(ctx context.Context, s *State, m *Member) bool {
+	hash, _ := resource.PodTrust(m.Pod, s.Cluster.Name, resource.PeerPlane)
+	if hash == "" {
+		return false
+	}
+	trusted, err := readPlaneTrust(ctx, o.Cached, s.Cluster, resource.PeerPlane, hash)
+	isValid := func(ca *x509.Certificate) bool { return o.Now().Before(ca.NotAfter) }
+	return err == nil && !slices.ContainsFunc(trusted.Certificates(), isValid)
 }
 
 // readTrust reads the CA bundle with this hash, which members trust on their client ports.

@@ -28,7 +28,7 @@ type Standby struct {
 	Lacks     string // the settings that only an unstarted member can take
 	Unsecured bool   // the certificates of spec.tls are not ready
 	OldPod    bool   // its Pod is of an older operator, and would replace the password of root
-	Distrusts bool   // its Pod holds the copy in memory, and its CAs would reject the operator
+	Distrusts bool   // its Pod holds the copy in memory, and its CAs would reject the operator or new members
 
 	Compared bool   // its Pod has compared it with the primary
 	Obstacle string // see Takeover
@@ -56,8 +56,10 @@ func (s Standby) Unfit() string {
 		return s.Obstacle
 	case s.Lacks != "":
 		return "a standby in memory needs the archive to take the current " + s.Lacks + " of the spec: repair the store, or undo the edit"
+	case s.Distrusts && s.ReachesStore:
+		return "its Pod would reject the operator or new members: see the condition TLSReady"
 	case s.Distrusts:
-		return "a standby in memory needs the archive to trust the new CA: repair the store"
+		return "its Pod would reject the operator or new members, and a new Pod has to load the archive again: repair the store"
 	case s.Paused:
 		return "spec.replicas is 0, so it would pause at once: set it as on the running primary"
 	}

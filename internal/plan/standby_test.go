@@ -13,6 +13,7 @@ var standbyStates = map[string]Standby{
 	"too-new":    {Wanted: true, HasData: true, ReachesStore: true, Lag: time.Hour, Problem: "give it the version of its primary"},
 	"lacking":    {Wanted: true, HasData: true, Lacks: "auth"},
 	"old-ca":     {Wanted: true, HasData: true, Distrusts: true},
+	"expired":    {Wanted: true, HasData: true, ReachesStore: true, Distrusts: true},
 	"paused":     {Wanted: true, HasData: true, Paused: true},
 	"unsecured":  {Wanted: true, HasData: true, Unsecured: true},
 	"unfit":      {Wanted: true, HasData: true, Compared: true, Obstacle: "set spec.tls.client"},

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -23,7 +24,7 @@ func TestStandbyThatWouldRejectTheOperatorWaitsForItsBucket(t *testing.T) {
 	r.outliveCA()
 	r.promote()
 	r.within(10*time.Minute, never)
-	if r.status().Promotion != nil || !strings.Contains(r.message(), "to trust the new CA") {
+	if r.status().Promotion != nil || !strings.Contains(r.message(), "would reject the operator") {
 		t.Fatalf("the promotion does not wait: %s: %s", r.reason(), r.message())
 	}
 	r.bucketAway = false
@@ -39,4 +40,28 @@ func TestStandbyIsPromotedWithoutItsBucketWhileThePreviousCAIsValid(t *testing.T
 	}
 	r.promote()
 	r.awaitSpec()
+}
+
+// The controllers come back in any order, so the promotion may be the first thing that the operator sees.
+func TestStandbyIsPromotedAfterItsCAsExpiredWithoutTheOperator(t *testing.T) {
+	onDisk := features.Set{features.Standby, features.TLS}
+	for _, set := range []features.Set{onDisk, append(onDisk, features.InMemory)} {
+		for seed := 1; seed <= 2; seed++ {
+			t.Run(fmt.Sprint(set, seed), func(t *testing.T) {
+				t.Parallel()
+				r := newRandomHistory(t, seed, set)
+				r.createStandby(3)
+				if seed%2 == 0 {
+					r.change(func(s *clusterSpec) { s.TLS.Client = nil })
+				}
+				r.within(time.Minute, never)
+				r.jump(days(100).Duration)
+				r.eachTurn = r.tls.acceptExpiry
+				r.promote()
+				r.syncCache()
+				r.runIfDue("cluster", demo)
+				r.awaitSpec()
+			})
+		}
+	}
 }
