@@ -215,9 +215,13 @@ FAULT_FLAGS = -faults='$(FAULTS)' -seed=$(or $(SEED),1) $(if $(WORLDS),-worlds=$
 
 robustness robustness-each: FORMAT := $(or $(FORMAT),standard-verbose)
 
-.PHONY: robustness
-robustness: $(GOTESTSUM) $(TESTBED) ## Inject random faults into clusters of etcd processes, and check that they heal; FAULTS="kind,..." SEED=1 N=40 (or MINUTES=30) WORLDS=5 ARGS=-v
+.PHONY: robustness-programs
+robustness-programs: $(TESTBED)
+	$(TESTBED) install
 	$(TESTBED) build kube etcd-3.5.35 etcd-3.6.16 etcd-3.7.4
+
+.PHONY: robustness
+robustness: $(GOTESTSUM) robustness-programs ## Inject random faults into clusters of etcd processes, and check that they heal; FAULTS="kind,..." SEED=1 N=40 (or MINUTES=30) WORLDS=5 ARGS=-v
 	$(ROBUSTNESS) $(ARGS) -args $(FAULT_FLAGS) -n=$(or $(N),40) -minutes=$(or $(MINUTES),0)
 
 .PHONY: robustness-testbed
@@ -225,8 +229,7 @@ robustness-testbed: ## Like "make robustness", but on real kubelets (make testbe
 	$(MAKE) --no-print-directory e2e SUITE=faults MORE="$(FAULT_FLAGS) -n=$(or $(N),30)"
 
 .PHONY: robustness-each
-robustness-each: $(GOTESTSUM) $(TESTBED) ## Like "make robustness", but with every kind of fault once; lists their names at the end
-	$(TESTBED) build kube etcd-3.5.35 etcd-3.6.16 etcd-3.7.4
+robustness-each: $(GOTESTSUM) robustness-programs ## Like "make robustness", but with every kind of fault once; lists their names at the end
 	$(ROBUSTNESS) -args -each $(FAULT_FLAGS)
 
 # Earlier names of two suites, which still work.
@@ -236,8 +239,7 @@ e2e-lasting:
 	$(MAKE) --no-print-directory e2e ARGS="-run TestCertificatesOfMinutes $(ARGS)"
 
 .PHONY: robustness-bugs
-robustness-bugs: $(TESTBED) ## Put bugs into the operator, one at a time, and check that the tests catch each
-	$(TESTBED) build kube etcd-3.5.35 etcd-3.6.16 etcd-3.7.4
+robustness-bugs: robustness-programs ## Put bugs into the operator, one at a time, and check that the tests catch each
 	PLAN_FULL=1 go test -tags=$(TAGS),bugs -count=1 -timeout 3h -v ./test/robustness/bugs/ $(ARGS)
 
 .PHONY: robustness-report

@@ -103,7 +103,7 @@ func (c *Cluster) takeOver(ctx context.Context, wanted profile.Profile) error {
 
 func (c *Cluster) start(ctx context.Context, o UpOptions) error {
 	c.Out.Expect(2 + len(o.With))
-	if err := c.installTools(ctx); err != nil {
+	if err := c.InstallTools(ctx); err != nil {
 		return err
 	}
 	if err := c.State.SetOwner(c.Layout.Root); err != nil {
@@ -128,7 +128,8 @@ func (c *Cluster) start(ctx context.Context, o UpOptions) error {
 	return c.startAddOns(ctx, o.With)
 }
 
-func (c *Cluster) installTools(ctx context.Context) error {
+// InstallTools installs the Debian packages whose programs are missing.
+func (c *Cluster) InstallTools(ctx context.Context) error {
 	_, missing := machine.FindTools()
 	if len(missing) == 0 {
 		return nil

@@ -132,3 +132,20 @@ func newBuild(o *options) *cobra.Command {
 		},
 	}
 }
+
+func newInstall(o *options) *cobra.Command {
+	return &cobra.Command{
+		Use: "install", Short: "Install missing Debian packages without starting anything",
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, err := o.cluster()
+			if err != nil {
+				return err
+			}
+			if err := c.Layout.Make(); err != nil {
+				return err
+			}
+			return c.InstallTools(cmd.Context())
+		},
+	}
+}

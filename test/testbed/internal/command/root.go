@@ -60,7 +60,7 @@ func newRoot() *cobra.Command {
 	}
 	root.PersistentFlags().StringVar(&o.dir, "dir", "",
 		"folder for all files of the testbed (default: $"+layout.EnvDir+", or "+layout.DirName+" of the repository)")
-	root.AddCommand(newUp(o), newDown(o), newStatus(o), newBuild(o), newImage(), newLoadImage(o),
+	root.AddCommand(newUp(o), newDown(o), newStatus(o), newBuild(o), newInstall(o), newImage(), newLoadImage(o),
 		newKillNode(o), newRestoreNode(o), newPartition(o), newHeal(o), newStop(o), newStart(o), newNodeExec(o), newLogs(o), newNodeInit())
 	return root
 }
