@@ -133,7 +133,7 @@ func awaitFormation(c Cluster) (Decision, bool) {
 		return takeStep(UpdateMember{Name: m.Name}, "Bootstrapping",
 			fmt.Sprintf("%s cannot start: giving it the current %s of the spec", m.Name, m.NeedsRestart))
 	}
-	if m, ok := c.firstMember(lacksOperatorCA); ok {
+	if m, ok := c.firstMember(c.restartsForOperator); ok {
 		return takeStep(UpdateMember{Name: m.Name}, "Bootstrapping",
 			fmt.Sprintf("restarting %s, which rejects the operator's certificate, to update its %s", m.Name, m.NeedsRestart))
 	}
@@ -178,8 +178,12 @@ func (c Cluster) cannotStart(m Member) bool {
 	return m.InitialMember && isFailing && isOutdated && losesNoData
 }
 
-// lacksOperatorCA reports whether m needs a restart to accept the operator, which cannot see the cluster form until then.
-func lacksOperatorCA(m Member) bool { return m.DistrustsOperator() && mayRestartForAccess(m) }
+// restartsForOperator reports whether m restarts now to accept the operator, which cannot see the cluster form until then. Ready members
+// take turns: if the status was lost, they have clients.
+func (c Cluster) restartsForOperator(m Member) bool {
+	hasTurn := !m.Ready || c.count(mayBeMissedVoter) == 0
+	return m.DistrustsOperator() && mayRestartForAccess(m) && hasTurn
+}
 
 // frozenSettings returns a note for a message if the spec has changed settings that only a new member can get. No member can be replaced
 // before the cluster has formed. Without such a change, it returns an empty string.
