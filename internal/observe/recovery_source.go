@@ -113,7 +113,7 @@ func (s *State) addChosenData(r *v1alpha2.RecoveryStatus) {
 func (s *State) addPresentData() {
 	for _, m := range s.membersAndSpares() {
 		switch {
-		case !hasPresentData(m):
+		case !s.hasPresentData(m):
 		case cannotPause(m):
 			s.addSurvivor(m)
 		case m.Claim != nil:
@@ -130,11 +130,30 @@ func (s *State) addPresentData() {
 }
 
 // hasPresentData does not need a record of m: a learner gets writes from its start on, but its record only while there is a quorum.
-func hasPresentData(m *Member) bool {
+func (s *State) hasPresentData(m *Member) bool {
 	st := m.Object.Status
-	hasStarted := isRecorded(m) || st.NodeName != "" || cmp.Or(m.Answer.Status, m.survivorStatus) != nil
+	answers := cmp.Or(m.Answer.Status, m.survivorStatus) != nil
+	isAgreed := m.Claim != nil && s.agreedData().Name == m.Claim.Name // the recovery deletes the Pod
+	hasStarted := isRecorded(m) || st.NodeName != "" || answers || hasRun(m.Pod) || isAgreed
 	isNodeOff := st.Failure != nil && st.Failure.NodeOff
 	return hasStarted && !isNodeOff && !isRemoved(m.Object)
+}
+
+// agreedData returns the copy that the active recovery has recorded, or the zero value.
+func (s *State) agreedData() v1alpha2.RecoveryData {
+	if r := resource.ActiveRecovery(s.Cluster); r != nil && r.Data != nil {
+		return *r.Data
+	}
+	return v1alpha2.RecoveryData{}
+}
+
+// hasRun reports whether the container of etcd runs in pod, or did so.
+func hasRun(pod *corev1.Pod) bool {
+	etcd := resource.EtcdStatus(pod)
+	if etcd == nil {
+		return false
+	}
+	return etcd.State.Running != nil || etcd.State.Terminated != nil || etcd.LastTerminationState.Terminated != nil
 }
 
 // isRecorded reports whether m has formed the cluster, or its status or its volume shows that it has served.
@@ -149,8 +168,8 @@ func (s *State) addSurvivor(m *Member) {
 	}
 	source := s.addSource(m.Object.Name, plan.InMember, &v1alpha2.MemberRestore{})
 	s.describeMember(source, m)
-	if r := resource.ActiveRecovery(s.Cluster); r != nil && r.Data != nil && r.Data.Name == source.Name {
-		source.Revision = cmp.Or(source.Revision, r.Data.Revision) // a missed answer does not make its data older
+	if agreed := s.agreedData(); agreed.Name == source.Name {
+		source.Revision = cmp.Or(source.Revision, agreed.Revision) // a missed answer does not make its data older
 	}
 	switch tls := m.Object.Spec.TLS; {
 	case s.Cluster.Status.AuthEnabled && (tls == nil || !tls.ClientMTLS):

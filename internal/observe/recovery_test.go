@@ -95,6 +95,36 @@ func TestVolumesWithoutMembersCountAsPresentData(t *testing.T) {
 	}
 }
 
+func TestSilentMemberWithoutARecordIsASourceOnlyIfItMayHaveData(t *testing.T) {
+	ended := corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{}}
+	hasStatus := func(etcd corev1.ContainerStatus) *corev1.Pod {
+		etcd.Name = resource.EtcdContainer
+		return &corev1.Pod{Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{etcd}}}
+	}
+	for name, c := range map[string]struct {
+		change func(*Member)
+		want   bool
+	}{
+		"it has never started": {func(m *Member) { m.Pod = hasStatus(corev1.ContainerStatus{}) }, false},
+		"it has crashed":       {func(m *Member) { m.Pod = hasStatus(corev1.ContainerStatus{LastTerminationState: ended}) }, true},
+		"its claim is marked":  {func(m *Member) { m.Claim.Annotations = map[string]string{v1alpha2.AnnotationMemberID: "1f"} }, true},
+		"it runs in memory": {func(m *Member) {
+			m.Object.Spec.Storage.Medium = v1alpha2.StorageMediumMemory
+			m.Pod = hasStatus(corev1.ContainerStatus{State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}})
+		}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := &Member{Object: &v1alpha2.EtcdMember{}, Claim: &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: "data-a"}}}
+			c.change(m)
+			s := &State{Cluster: &v1alpha2.EtcdCluster{}, Members: []*Member{m}}
+			s.addPresentData()
+			if got := len(s.RecoverySources) == 1 && s.RecoverySources[0].Restore != nil; got != c.want {
+				t.Errorf("is a source: %v", got)
+			}
+		})
+	}
+}
+
 // A snapshot of another cluster may have authentication on. Without spec.auth, the operator could not log in afterwards.
 func TestSnapshotIsOpenedForAClusterWithoutAuthentication(t *testing.T) {
 	s := &State{Cluster: &v1alpha2.EtcdCluster{}}

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
 )
@@ -56,6 +58,41 @@ func TestRecoveryUsesALearnerThatWasNeverRecorded(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestRecoveryUsesTheVolumeOfANewLearnerThatCrashes(t *testing.T) {
+	t.Parallel()
+	x := newSequence(t, zonalFirstConsumer)
+	x.startThree()
+	survivor := x.follower()
+	x.scale(4)
+	x.waitFor("the learner runs", func() bool { return len(x.kubelet.processes) == 4 })
+	learner := x.kubelet.processes[3]
+	acked := x.loseQuorumBehind(survivor)
+	x.kubelet.lacksMemory = func(p *corev1.Pod) bool { return p.UID == learner.pod }
+	learner.Stop()
+	x.waitFor("a recovery is offered", x.acceptLoss)
+	x.requireRecovered(acked)
+}
+
+func TestEmptyVolumeOfANewLearnerDoesNotHoldARecoveryBack(t *testing.T) {
+	t.Parallel()
+	x := newSequence(t, zonalFirstConsumer)
+	x.startThree()
+	survivor := x.follower()
+	var learner string
+	x.kubelet.lacksMemory = func(p *corev1.Pod) bool {
+		if learner == "" && x.kubelet.find(p.UID) == nil {
+			learner = p.Name
+		}
+		return p.Name == learner
+	}
+	x.scale(4)
+	x.waitFor("the learner crashes", func() bool { return learner != "" })
+	acked := slices.Clone(x.writer.acked)
+	x.loseQuorumBehind(survivor)
+	x.waitFor("a recovery is offered", x.acceptLoss)
+	x.requireRecovered(acked)
 }
 
 func TestRecoveryKeepsToTheAgreedMemberInMemoryWhileThatIsSilent(t *testing.T) {
