@@ -3,6 +3,7 @@ package plan
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 	"github.com/cozystack/etcd-operator/internal/quorum"
@@ -25,13 +26,22 @@ func adviseOutage(c Cluster) string {
 	if len(lost) == 0 || c.count(isHeld) == 0 {
 		return ""
 	}
-	steps := "set replicas to 0, and back when the cluster is paused"
-	hasQuorum := c.count(isServing) >= quorum.Size(c.Voters()) // then the others have every write
-	if i := slices.IndexFunc(lost, holdsDeletedVolume); i >= 0 && hasQuorum {
-		steps = "delete the Pod " + lost[i].Name + ", " + steps
+	return fmt.Sprintf("; without %s, a restart with the new CA costs the quorum: %s%s",
+		memberNames(lost), advisePause(c), memberProblems(lost))
+}
+
+// advisePause says how to restart all members at once. A Pod that holds a deleted volume prevents that, and its data ends with it.
+func advisePause(c Cluster) string {
+	holders := c.membersThat(holdsDeletedVolume)
+	others := c.count(func(m Member) bool { return isServing(m) && !holdsDeletedVolume(m) })
+	if len(holders) > 0 && others < quorum.Size(c.Voters()) {
+		return "keep " + memberNames(holders) + " running, because the quorum may need data whose claim is deleted"
 	}
-	return fmt.Sprintf("; without %s, a restart with the new CA costs the quorum: to accept a short outage, %s%s",
-		memberNames(lost), steps, memberProblems(lost))
+	steps := []string{"to accept a short outage"}
+	for _, m := range holders {
+		steps = append(steps, "delete the Pod "+m.Name)
+	}
+	return strings.Join(steps, ", ") + ", set replicas to 0, and back when the cluster is paused"
 }
 
 // restartDeniedMembers restarts members that reject the operator's credentials, if new certificates or TLS would change that. The operator

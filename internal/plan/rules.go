@@ -57,7 +57,8 @@ var formingRules = []rule{
 	{name: "protect", decide: awaitRoot, holds: allWork,
 		doc: "A new cluster with authentication gets no member until the operator has root's credentials."},
 	{name: "form", decide: awaitFormation, does: repairs, holds: allWork &^ room, interrupts: Restart,
-		doc: "All initial members start at once. One that cannot start gets corrected settings. The cluster ID is recorded once."},
+		doc: "All initial members start at once. One that cannot start, or that rejects the operator, restarts with corrected settings. " +
+			"The cluster ID is recorded once."},
 }
 
 var recordRules = []rule{
