@@ -19,18 +19,20 @@ func trials(seed string) []string {
 	return []string{"-exec=env HISTORIES=1 SIMULATION_SEED=" + seed, "./test/simulation/", "-run=TestRandomHistories/trials"}
 }
 
+// buildTags are those of the Makefile. With others, Go would compile the libraries again.
+const buildTags = "-tags=grpcnotrace,kustomize_disable_go_plugin_support,disable_grpc_modules,"
+
 // processes runs faults of one kind on real etcd processes. The cluster has no features, because one could hide the bug.
 func processes(kind, seed, count string) []string {
 	return []string{
-		"-tags=grpcnotrace,robustness", "-timeout=14m", "./test/robustness/", "-run=TestRobustness",
+		buildTags + "robustness", "-timeout=14m", "./test/robustness/", "-run=TestRobustness",
 		"-args", "-plain", "-worlds=1", "-faults=" + kind, "-seed=" + seed, "-n=" + count,
 	}
 }
 
 // testbed runs an end-to-end test against the deployed operator.
 func testbed(test string) []string {
-	return []string{"-tags=grpcnotrace,kustomize_disable_go_plugin_support,disable_grpc_modules,e2e",
-		"-timeout=14m", "./test/e2e/", "-run=" + test + "$"}
+	return []string{buildTags + "e2e", "-timeout=14m", "./test/e2e/", "-run=" + test + "$"}
 }
 
 const (
