@@ -1,0 +1,73 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"testing"
+
+	"github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/test/e2e/bed"
+)
+
+func (c *cluster) loseSecrets(names ...string) {
+	c.t.Helper()
+	for _, name := range names {
+		secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: name}}
+		c.Expect(testbed.DeleteByHand(c.ctx, secret)).To(gomega.Succeed())
+	}
+}
+
+// This test is not parallel, because it stops the operator, whose open connections would outlast the CA.
+func TestAdvisedPauseRegainsAccessAfterTheClientCAAndAVoterAreLost(t *testing.T) {
+	d := newBucketCluster(t, autoTLS)
+	d.awaitReady(3)
+	d.archiveTo(d.bucket.Location("main", true))
+	load := d.startLoad()
+	d.awaitTimeline()
+	victim := d.memberNames()[0]
+
+	d.scaleOperator(0)
+	t.Cleanup(func() { d.scaleOperator(2) })
+	d.await("the operator has stopped", func() { d.Expect(testbed.OperatorPods(d.ctx)).To(gomega.BeEmpty()) })
+	d.Expect(bed.CutPeers(d.ctx, d.pod(victim))).To(gomega.Succeed())
+	d.Expect(testbed.DeleteByHand(d.ctx, d.claim(victim))).To(gomega.Succeed())
+	d.await("the victim has left the Service", func() { d.Expect(d.serviceAddresses()).To(gomega.HaveLen(2)) })
+	d.loseSecrets(resource.AuthorityName(d.name, resource.ClientPlane), resource.OperatorClientName(d.name))
+	d.scaleOperator(2)
+
+	d.awaitNotReady("CertificateRefused", "delete the Pod "+victim+", set replicas to 0")
+	d.deletePod(victim, false)
+	d.scale(0)
+	d.awaitCondition(v1alpha2.ConditionReady, "True Paused")
+	d.scale(3)
+	d.awaitReady(3)
+	d.Expect(d.memberNames()).NotTo(gomega.ContainElement(victim))
+	d.awaitAcks(load, 20)
+	d.stopAndVerify(load)
+	d.awaitTimeline()
+}
+
+func TestCrashingVersionIsRolledBackAfterThePeerCAIsLost(t *testing.T) {
+	parallel(t, 3)
+	w := newBusyCluster(t, 3, autoTLS)
+	w.Expect(testbed.Break(t, "3.7.4", "3.7.8")).To(gomega.Succeed())
+	w.change(withVersion("3.7.8"))
+	var victim string
+	w.await("a member crashes", func() {
+		for _, p := range w.pods() {
+			if etcd := resource.EtcdStatus(&p); etcd != nil && etcd.RestartCount > 0 {
+				victim = p.Name
+			}
+		}
+		w.Expect(victim).NotTo(gomega.BeEmpty())
+	})
+	w.loseSecrets(resource.AuthorityName(w.name, resource.PeerPlane), resource.LeafName(victim, resource.PeerPlane))
+	w.Expect(w.awaitRolledBack(v1alpha2.FailureCrashing)).To(gomega.Equal(victim))
+	w.awaitAcks(w.load, 20)
+	w.stopAndVerify(w.load)
+}
