@@ -67,7 +67,7 @@ func TestCrashingVersionIsRolledBackAfterThePeerCAIsLost(t *testing.T) {
 		w.Expect(victim).NotTo(gomega.BeEmpty())
 	})
 	w.loseSecrets(resource.AuthorityName(w.name, resource.PeerPlane), resource.LeafName(victim, resource.PeerPlane))
-	w.Expect(w.awaitRolledBack(v1alpha2.FailureCrashing)).To(gomega.Equal(victim))
+	w.awaitRolledBack(v1alpha2.FailureCrashing) // the new CA comes first, so another member may try the version again
 	w.awaitAcks(w.load, 20)
 	w.stopAndVerify(w.load)
 }
