@@ -167,6 +167,9 @@ func (c *cluster) awaitRefusal(name string, code int32, reason, words string) {
 	c.await("the refusal is reported", func() {
 		p := c.pod(name)
 		got, message := exitCode(p)
+		if isOfEtcd := got == 1 || got == 2; isOfEtcd {
+			gomega.StopTrying("etcd has started on a wrong volume: " + message).Now()
+		}
 		c.Expect(got).To(gomega.Equal(code))
 		c.Expect(message).To(gomega.ContainSubstring(words))
 		c.Expect(bed.Processes(p, "etcd")).To(gomega.BeEmpty())

@@ -45,8 +45,11 @@ var bugs = []bug{
 	{
 		name:   "promote-unrecorded",
 		breaks: "A learner is promoted before its member ID and volume are recorded. Later it could vote from another volume.",
-		edits:  []edit{{planner + "admissibility.go", `return "its member ID and volume are not recorded yet"`, `return ""`}},
-		suite:  admissible, caughtBy: "internal/plan: permitted steps are safe",
+		edits: []edit{
+			{planner + "admissibility.go", `return "its member ID and volume are not recorded yet"`, `return ""`},
+			{planner + "admissibility.go", `return "its volume or its Pod is not annotated with its member ID yet"`, `return ""`},
+		},
+		suite: admissible, caughtBy: "internal/plan: permitted steps are safe",
 		message: `(?m)^\s*--- FAIL: .*`,
 	},
 	{
@@ -157,8 +160,8 @@ var bugs = []bug{
 	},
 	{
 		name: "open-launcher, deployed", breaks: anyVolume, edits: openLauncher, deployed: true,
-		suite: testbed("TestMemberWithAnEmptiedVolumeIsReplaced"), caughtBy: "testbed: a member without its data is replaced",
-		message: `is replaced for DataLost`,
+		suite: testbed("TestMemberDoesNotStartOnAForeignVolume"), caughtBy: "testbed: etcd does not start without its data",
+		message: `etcd has started on a wrong volume`,
 	},
 	{
 		name: "own-eyes-only, deployed", breaks: ownEyes, edits: ownEyesOnly, deployed: true,
@@ -223,6 +226,5 @@ const (
 
 var (
 	openLauncher = []edit{{"internal/launcher/launcher.go", "err = l.checkAndRecord()", "_ = l.checkAndRecord()"}}
-	ownEyesOnly  = []edit{{"internal/observe/answers.go", `isSilentVoter(m) && !m.HeardByLeader`,
-		`isSilentVoter(m) && (len(heard) >= 0 || !m.HeardByLeader)`}}
+	ownEyesOnly  = []edit{{"internal/observe/answers.go", `slices.Contains(heard, m.Entry.ID)`, `slices.Contains(heard, 0)`}}
 )
