@@ -28,7 +28,8 @@ func awaitsPodDeletion(m Member) bool { return needsNewPod(m) && m.OnDelete }
 
 // awaitTrustedCAs keeps the later rules from creating or changing members until the CAs that they have to trust are known.
 func awaitTrustedCAs(c Cluster) (Decision, bool) {
-	if !c.TrustUnknown {
+	hasSuccessor := c.Recovery.Phase == RecoveryForming // its Pod has its CAs, and a rollout brings those of a newer spec
+	if !c.TrustUnknown || hasSuccessor {
 		return noDecision()
 	}
 	return waitFor("AwaitingCertificates", "waiting for the certificates of spec.tls; see the condition TLSReady",

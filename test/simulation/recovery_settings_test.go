@@ -1,14 +1,9 @@
 package simulation
 
 import (
-	"errors"
 	"slices"
 	"testing"
 	"time"
-
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/runtime/schema"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -114,25 +109,4 @@ func TestSuccessorKeepsItsSettingsWhileItStartsAgain(t *testing.T) {
 	x.stopPod(x.members()[0].Name)
 	x.setVersion(crashingVersion)
 	x.expectWithin(repairBound, "the cluster serves", func() bool { return x.countServing() > 0 })
-}
-
-// For a while, the successor is a Pod without an EtcdMember, and no other member is left whose CAs would count.
-func TestOperatorKeepsACertificateThatTheSuccessorAccepts(t *testing.T) {
-	t.Parallel()
-	r := newRandomHistory(t, 1, features.Set{features.TLS, features.Auth})
-	r.begin(features.New, 2, nil)
-	r.restorePresent(nil)
-	r.awaitPhase(v1alpha2.RecoveryReplacing)
-	successor, usual := resource.SuccessorName(r.cluster()), r.validate
-	r.validate = func(o client.Object) error {
-		if _, isMember := o.(*v1alpha2.EtcdMember); isMember && o.GetName() == successor {
-			return apierrors.NewForbidden(schema.GroupResource{Resource: "etcdmembers"}, successor, errors.New("exceeded quota"))
-		}
-		return nil
-	}
-	r.awaitPhase(v1alpha2.RecoveryForming)
-	r.user.deleteSecret(resource.AuthorityName(demo.Name, resource.ClientPlane))
-	r.within(time.Minute, never)
-	r.validate = usual
-	r.awaitSpec()
 }

@@ -115,7 +115,7 @@ func (s *clusterState) readSuccessor(ctx context.Context, from client.Reader) er
 	switch err := from.Get(ctx, types.NamespacedName{Namespace: s.cluster.Namespace, Name: m.name}, &pod); {
 	case err == nil:
 		s.pods = append(s.pods, pod)
-		if resource.IsFormingAgain(s.cluster) { // until then, a successor with other CAs is replaced
+		if resource.IsFinal(s.cluster.Status.Recovery) { // until then, a successor with other CAs is replaced
 			m.pod = &pod
 		}
 	case !apierrors.IsNotFound(err):

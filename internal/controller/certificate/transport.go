@@ -59,11 +59,15 @@ func (p *plane) isOperatorAccepted() bool {
 }
 
 // isPrepared reports whether a member runs with a certificate and will also have one after its next start. A member that is not created yet
-// counts as prepared.
+// counts as prepared, unless it is the successor of a recovery and its Pod has no certificate.
 func (p *plane) isPrepared(m *member) bool {
 	_, next := resource.MemberTrust(m.object, p.kind)
 	_, runs := resource.PodTrust(m.pod, p.cluster.Name, p.kind)
-	return m.object == nil || next && (runs || m.pod == nil)
+	isPodPrepared := runs || m.pod == nil
+	if m.object == nil {
+		return isPodPrepared || m.name != resource.SuccessorName(p.cluster)
+	}
+	return next && isPodPrepared
 }
 
 func (m *member) inMemory() bool {

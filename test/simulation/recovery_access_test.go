@@ -1,0 +1,123 @@
+package simulation
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/test/features"
+)
+
+// A source in memory is gone by then. So its successor has the only copy, and can neither restart nor be replaced for the new settings.
+func TestAccessChangesLateInARecovery(t *testing.T) {
+	auto := &v1alpha2.EtcdClusterTLS{
+		Client: &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{}}, Peer: &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}},
+	}
+	theirs := &v1alpha2.EtcdClusterTLS{
+		Client: &v1alpha2.ClientTLS{ServerSecretRef: secretRef("theirs"), OperatorClientSecretRef: secretRef("theirs-operator")},
+		Peer:   &v1alpha2.PeerTLS{SecretRef: secretRef("theirs-peer")},
+	}
+	serverOnly := &v1alpha2.EtcdClusterTLS{Client: &v1alpha2.ClientTLS{ServerSecretRef: secretRef("theirs")}}
+	auth := &v1alpha2.AuthSpec{Enabled: true, RootCredentialsSecretRef: secretRef("root")}
+	holds := map[string]func(*mixed) func(){"Replacing": (*mixed).holdReplacing, "Forming": (*mixed).holdForming}
+	for name, c := range map[string]struct{ before, after clusterSpec }{
+		"other CAs":               {clusterSpec{TLS: auto}, clusterSpec{TLS: theirs}},
+		"TLS on":                  {clusterSpec{}, clusterSpec{TLS: auto}},
+		"TLS off":                 {clusterSpec{TLS: auto}, clusterSpec{}},
+		"client certificates on":  {clusterSpec{TLS: serverOnly}, clusterSpec{TLS: auto}},
+		"client certificates off": {clusterSpec{TLS: auto}, clusterSpec{TLS: serverOnly}},
+		"TLS for clients off":     {clusterSpec{TLS: serverOnly}, clusterSpec{}},
+		"authentication on":       {clusterSpec{TLS: auto}, clusterSpec{TLS: auto, Auth: auth}},
+		"authentication off":      {clusterSpec{TLS: auto, Auth: auth}, clusterSpec{TLS: auto}},
+	} {
+		for _, set := range []features.Set{{features.TLS}, {features.TLS, features.InMemory}} {
+			for phase, hold := range holds {
+				t.Run(fmt.Sprint(name, " ", set, " ", phase), func(t *testing.T) {
+					t.Parallel()
+					r := newRandomHistory(t, 1, set)
+					r.create(3, "")
+					r.turnOn(set)
+					r.changeSpec(accessOf(c.before))
+					r.awaitSpec()
+					acked := slices.Clone(r.writer.acked)
+					r.loseQuorumBehind(r.follower())
+					r.waitFor("a recovery is offered", r.acceptLoss)
+					release := hold(r.mixed)
+					r.changeSpec(accessOf(c.after))
+					r.within(20*time.Second, never)
+					release()
+					r.requireRecovered(acked)
+					r.requirePeerCertificates()
+					r.awaitSpec()
+				})
+			}
+		}
+	}
+}
+
+// For a while, the successor is a Pod without an EtcdMember, and no other member is left whose CAs would count.
+func TestOperatorKeepsACertificateThatTheSuccessorAccepts(t *testing.T) {
+	t.Parallel()
+	r := newRandomHistory(t, 1, features.Set{features.TLS, features.Auth})
+	r.begin(features.New, 2, nil)
+	r.restorePresent(nil)
+	release := r.holdForming()
+	r.user.deleteSecret(resource.AuthorityName(demo.Name, resource.ClientPlane))
+	r.within(time.Minute, never)
+	release()
+	r.awaitSpec()
+}
+
+// requirePeerCertificates requires that new members listen with TLS only if the present ones can connect to them, to send them the data.
+func (x *mixed) requirePeerCertificates() {
+	x.t.Helper()
+	for _, m := range x.members() {
+		_, isPrepared := resource.MemberTrust(&m, resource.PeerPlane)
+		if !isPrepared && resource.StageOf(x.cluster(), resource.PeerPlane) == v1alpha2.TLSSecured {
+			x.t.Errorf("new members listen with TLS, but %s has no certificate for peers", m.Name)
+		}
+	}
+}
+
+func accessOf(from clusterSpec) func(*clusterSpec) {
+	return func(s *clusterSpec) {
+		s.TLS = from.TLS.DeepCopy()
+		s.Auth = from.Auth.DeepCopy()
+	}
+}
+
+// holdReplacing keeps a recovery in that phase: the EtcdMember of a previous member stays.
+func (x *mixed) holdReplacing() (release func()) {
+	const finalizer = "example.com/slow"
+	x.awaitPhase(v1alpha2.RecoveryReplacing)
+	m := &x.members()[0]
+	m.Finalizers = append(m.Finalizers, finalizer)
+	x.must(x.store.Update(x.t.Context(), m))
+	return func() {
+		m = x.memberNamed(m.Name)
+		m.Finalizers = slices.DeleteFunc(m.Finalizers, func(f string) bool { return f == finalizer })
+		x.must(x.store.Update(x.t.Context(), m))
+	}
+}
+
+// holdForming keeps a recovery in that phase: a quota refuses the EtcdMember of the successor.
+func (x *mixed) holdForming() (release func()) {
+	x.awaitPhase(v1alpha2.RecoveryReplacing)
+	successor, usual := resource.SuccessorName(x.cluster()), x.validate
+	x.validate = func(o client.Object) error {
+		if _, isMember := o.(*v1alpha2.EtcdMember); isMember && o.GetName() == successor {
+			return apierrors.NewForbidden(schema.GroupResource{Resource: "etcdmembers"}, successor, errors.New("exceeded quota"))
+		}
+		return nil
+	}
+	x.awaitPhase(v1alpha2.RecoveryForming)
+	return func() { x.validate = usual }
+}
