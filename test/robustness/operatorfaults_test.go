@@ -110,18 +110,22 @@ func operatorFaults() []fault {
 			})},
 		{name: "cut-operator-from-one",
 			doc:  "the operator cannot reach one member for 14 to 20 s, longer than the grace period; the other members can",
-			fits: threeOrMore, inject: keepsAll(onMember((*faultRun).anyMember, func(s *faultRun, r *podRunner) error {
-				o := s.world.operator()
-				o.update(func(m *interference) { m.cutOffFrom = r.name })
-				err := s.shortenGracePeriod()
-				s.sleepBetween(14*time.Second, 20*time.Second)
-				o.update(func(m *interference) { m.cutOffFrom = "" })
-				s.endCause()
-				return err
-			}))},
+			fits: threeOrMore, inject: keepsAll(onMember((*faultRun).anyMember, cutOperatorFrom))},
+		{name: "cut-operator-from-follower", doc: "the same for a follower, so that the operator can ask the leader about it",
+			fits: threeOrMore, inject: keepsAll(onMember((*faultRun).follower, cutOperatorFrom))},
 		{name: "two-operators", doc: "the operator hangs during another fault, a second one continues, and then both run",
 			inject: twoOperators},
 	}
+}
+
+func cutOperatorFrom(s *faultRun, r *podRunner) error {
+	o := s.world.operator()
+	o.update(func(m *interference) { m.cutOffFrom = r.name })
+	err := s.shortenGracePeriod()
+	s.sleepBetween(14*time.Second, 20*time.Second)
+	o.update(func(m *interference) { m.cutOffFrom = "" })
+	s.endCause()
+	return err
 }
 
 // apiErrors lets calls fail while the cluster recovers, for two minutes at most. Reading the state of a cluster takes many calls, so

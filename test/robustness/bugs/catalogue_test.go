@@ -155,7 +155,7 @@ var bugs = []bug{
 	},
 	{
 		name: "own-eyes-only", breaks: ownEyes, edits: ownEyesOnly,
-		suite: processes("cut-operator-from-one", "8", "2"), caughtBy: "processes: member IDs with the fault cut-operator-from-one",
+		suite: processes("cut-operator-from-follower", "8", "1"), caughtBy: "processes: member IDs with the fault cut-operator-from-follower",
 		message: `REPLACEMENT: .* was replaced without need`,
 	},
 	{
