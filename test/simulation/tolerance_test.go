@@ -33,7 +33,7 @@ func (d *watchdog) checkTolerance(w *world, before []string) {
 	c := w.cluster()
 	list, known := w.memberList()
 	voters := len(slices.DeleteFunc(list.Members, func(m etcd.Member) bool { return m.Learner }))
-	allServe := known && voters == len(before) && int(c.Status.ReadyMembers) == voters
+	allServe := known && voters == len(before) && int(c.Status.ReadyMembers) == voters && !slices.ContainsFunc(before, w.failsClients)
 	isExempt := slices.ContainsFunc(w.members(), func(m v1alpha2.EtcdMember) bool {
 		f := m.Status.Failure
 		return m.DeletionTimestamp != nil || // version 0.5 of the operator may have begun to remove it
@@ -42,6 +42,13 @@ func (d *watchdog) checkTolerance(w *world, before []string) {
 	if allServe && !isExempt && quorum.Tolerance(len(after)) < quorum.Tolerance(min(voters, int(*c.Spec.Replicas))) {
 		d.t.Fatalf("the voters %v serve, and only %v stay: %s", before, after, w.describe())
 	}
+}
+
+// failsClients asks the process of a member, because a failed write leaves the status behind.
+func (w *world) failsClients(member string) bool {
+	return !slices.ContainsFunc(w.kubelet.processes, func(p *process) bool {
+		return p.Exited() == nil && p.Ready() && w.podByUID(p.pod).Name == member
+	})
 }
 
 func (w *world) requestAnyReplacement() {
