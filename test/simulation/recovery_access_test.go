@@ -1,42 +1,40 @@
 package simulation
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"testing"
 	"time"
-
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/runtime/schema"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/test/features"
 )
 
-// A source in memory is gone by then. So its successor has the only copy, and can neither restart nor be replaced for the new settings.
-func TestAccessChangesLateInARecovery(t *testing.T) {
-	auto := &v1alpha2.EtcdClusterTLS{
+var (
+	ownCAs = &v1alpha2.EtcdClusterTLS{
 		Client: &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{}}, Peer: &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}},
 	}
-	theirs := &v1alpha2.EtcdClusterTLS{
+	theirCAs = &v1alpha2.EtcdClusterTLS{
 		Client: &v1alpha2.ClientTLS{ServerSecretRef: secretRef("theirs"), OperatorClientSecretRef: secretRef("theirs-operator")},
 		Peer:   &v1alpha2.PeerTLS{SecretRef: secretRef("theirs-peer")},
 	}
+)
+
+// A source in memory is gone by then. So its successor has the only copy, and can neither restart nor be replaced for the new settings.
+func TestAccessChangesLateInARecovery(t *testing.T) {
 	serverOnly := &v1alpha2.EtcdClusterTLS{Client: &v1alpha2.ClientTLS{ServerSecretRef: secretRef("theirs")}}
 	auth := &v1alpha2.AuthSpec{Enabled: true, RootCredentialsSecretRef: secretRef("root")}
 	holds := map[string]func(*mixed) func(){"Replacing": (*mixed).holdReplacing, "Forming": (*mixed).holdForming}
 	for name, c := range map[string]struct{ before, after clusterSpec }{
-		"other CAs":               {clusterSpec{TLS: auto}, clusterSpec{TLS: theirs}},
-		"TLS on":                  {clusterSpec{}, clusterSpec{TLS: auto}},
-		"TLS off":                 {clusterSpec{TLS: auto}, clusterSpec{}},
-		"client certificates on":  {clusterSpec{TLS: serverOnly}, clusterSpec{TLS: auto}},
-		"client certificates off": {clusterSpec{TLS: auto}, clusterSpec{TLS: serverOnly}},
+		"other CAs":               {clusterSpec{TLS: ownCAs}, clusterSpec{TLS: theirCAs}},
+		"TLS on":                  {clusterSpec{}, clusterSpec{TLS: ownCAs}},
+		"TLS off":                 {clusterSpec{TLS: ownCAs}, clusterSpec{}},
+		"client certificates on":  {clusterSpec{TLS: serverOnly}, clusterSpec{TLS: ownCAs}},
+		"client certificates off": {clusterSpec{TLS: ownCAs}, clusterSpec{TLS: serverOnly}},
 		"TLS for clients off":     {clusterSpec{TLS: serverOnly}, clusterSpec{}},
-		"authentication on":       {clusterSpec{TLS: auto}, clusterSpec{TLS: auto, Auth: auth}},
-		"authentication off":      {clusterSpec{TLS: auto, Auth: auth}, clusterSpec{TLS: auto}},
+		"authentication on":       {clusterSpec{TLS: ownCAs}, clusterSpec{TLS: ownCAs, Auth: auth}},
+		"authentication off":      {clusterSpec{TLS: ownCAs, Auth: auth}, clusterSpec{TLS: ownCAs}},
 	} {
 		for _, set := range []features.Set{{features.TLS}, {features.TLS, features.InMemory}} {
 			for phase, hold := range holds {
@@ -111,13 +109,7 @@ func (x *mixed) holdReplacing() (release func()) {
 // holdForming keeps a recovery in that phase: a quota refuses the EtcdMember of the successor.
 func (x *mixed) holdForming() (release func()) {
 	x.awaitPhase(v1alpha2.RecoveryReplacing)
-	successor, usual := resource.SuccessorName(x.cluster()), x.validate
-	x.validate = func(o client.Object) error {
-		if _, isMember := o.(*v1alpha2.EtcdMember); isMember && o.GetName() == successor {
-			return apierrors.NewForbidden(schema.GroupResource{Resource: "etcdmembers"}, successor, errors.New("exceeded quota"))
-		}
-		return nil
-	}
+	release = x.refuseMembers(resource.SuccessorName(x.cluster()))
 	x.awaitPhase(v1alpha2.RecoveryForming)
-	return func() { x.validate = usual }
+	return release
 }

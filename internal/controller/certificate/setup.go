@@ -30,7 +30,9 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int, allSecrets 
 		For(&v1alpha2.EtcdCluster{}).
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()}).
 		WatchesRawSource(source.Kind(allSecrets, SecretMetadata(), handler.TypedEnqueueRequestsFromMapFunc(r.clustersReferencing)))
-	for _, o := range []client.Object{&v1alpha2.EtcdMember{}, &corev1.Pod{}, &corev1.Secret{}, &corev1.ConfigMap{}, &corev1.Service{}} {
+	for _, o := range []client.Object{
+		&v1alpha2.EtcdMember{}, &corev1.Pod{}, &corev1.Secret{}, &corev1.ConfigMap{}, &corev1.Service{}, &corev1.PersistentVolumeClaim{},
+	} {
 		b = b.Watches(o, handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelCluster)))
 	}
 	if err := shard.Complete(mgr, b, &v1alpha2.EtcdCluster{}, r.AwaitingTakeOver()); err != nil {

@@ -39,7 +39,7 @@ type clusterState struct {
 	balancerAddresses []string // names and IP addresses that a load balancer has given the Service for clients
 }
 
-// member is a member, or an initial member that is not created yet.
+// member is a member, whose EtcdMember may have yet to be created.
 type member struct {
 	name              string
 	object            *v1alpha2.EtcdMember                 // nil if it is not created yet
@@ -57,7 +57,7 @@ func (r *Reconciler) readState(ctx context.Context, from, names client.Reader, k
 	if s.isIdle() {
 		return s, nil
 	}
-	return s, errors.Join(s.readMembers(ctx, from), s.readOwnObjects(ctx, from), s.readSpecSecrets(ctx, r.Live),
+	return s, errors.Join(s.readOwnObjects(ctx, from), s.readMembers(ctx, from), s.readSpecSecrets(ctx, r.Live),
 		s.readCertificates(ctx, r.Live), s.readApplications(ctx, names, r.Live), s.readBalancer(ctx, from))
 }
 
@@ -96,6 +96,9 @@ func (s *clusterState) readMembers(ctx context.Context, from client.Reader) erro
 	if name := resource.SuccessorName(s.cluster); name != "" && s.findMember(name) == nil { // so does the first new member of a recovery
 		s.members = append(s.members, &member{name: name})
 	}
+	if err := s.addAdoptable(ctx, from); err != nil {
+		return err
+	}
 	for i := range s.pods {
 		if m := s.findMember(s.pods[i].Name); m != nil {
 			m.pod = &s.pods[i]
@@ -103,6 +106,33 @@ func (s *clusterState) readMembers(ctx context.Context, from client.Reader) erro
 	}
 	slices.SortFunc(s.members, func(a, b *member) int { return strings.Compare(a.name, b.name) })
 	return s.readSuccessor(ctx, from)
+}
+
+// addAdoptable adds the members that have lost their EtcdMember, but may return with their volume. They need their certificates then:
+// during a change of CA, the others would reject new ones.
+func (s *clusterState) addAdoptable(ctx context.Context, from client.Reader) error {
+	missing := map[string]bool{}
+	for _, secret := range s.secrets {
+		if holder := secret.Labels[v1alpha2.LabelMember]; holder != "" && s.findMember(holder) == nil {
+			missing[holder] = true
+		}
+	}
+	if len(missing) == 0 || s.cluster.Status.ClusterID == "" {
+		return nil
+	}
+	var claims corev1.PersistentVolumeClaimList
+	if err := s.list(ctx, from, &claims); err != nil {
+		return err
+	}
+	for name := range missing {
+		hasVolume := slices.ContainsFunc(claims.Items, func(c corev1.PersistentVolumeClaim) bool {
+			return resource.IsClaimOf(name, &c) && !resource.IsAside(&c) && c.DeletionTimestamp == nil
+		})
+		if hasVolume {
+			s.members = append(s.members, &member{name: name})
+		}
+	}
+	return nil
 }
 
 // readSuccessor adds the Pod of the first new member of a recovery. It lacks the labels of a member, but all that it mounts has to stay.
