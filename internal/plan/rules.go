@@ -51,7 +51,7 @@ var formingRules = []rule{
 		doc: "The names of the initial members are recorded before the first one is created. None is created if there are members or volumes " +
 			"that the status does not record."},
 	{name: "secure", decide: awaitTrustedCAs, holds: allWork, join: alsoInJoin,
-		doc: "No member is created or changed until the CAs that it has to trust are known."},
+		doc: "A new cluster gets no member until the CAs that members have to trust are known."},
 	{name: "enter", decide: enterCluster, does: repairs, holds: allWork, join: onlyInJoin,
 		doc: "With spec.join, no cluster is formed. The running one is checked, and recorded with its members."},
 	{name: "protect", decide: awaitRoot, holds: allWork,
