@@ -130,16 +130,10 @@ func (h *history) servingVoters() map[string]bool {
 	if !known {
 		return nil
 	}
-	serves := map[string]bool{}
-	for _, p := range h.kubelet.processes {
-		if p.Exited() == nil && p.Ready() {
-			serves[h.podByUID(p.pod).Name] = true
-		}
-	}
 	all := map[string]bool{}
 	for _, e := range list.Members {
 		if !e.Learner {
-			all[e.Name] = serves[e.Name]
+			all[e.Name] = !h.failsClients(e.Name)
 		}
 	}
 	return all
