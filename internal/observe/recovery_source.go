@@ -129,14 +129,21 @@ func (s *State) addPresentData() {
 	}
 }
 
-// hasPresentData does not need a record of m: a learner gets writes from its start on, but its record only while there is a quorum.
+// hasPresentData also counts a volume whose member shows no sign of a start, because the signs go with a deleted Pod.
 func (s *State) hasPresentData(m *Member) bool {
-	st := m.Object.Status
+	failure := m.Object.Status.Failure
+	isNodeOff := failure != nil && failure.NodeOff
+	isAdmitted := m.Object.Spec.InitialCluster != ""
+	hasVolume := m.Claim != nil && m.Claim.Spec.VolumeName != ""
+	mayHaveData := s.hasStarted(m) || (isAdmitted && hasVolume)
+	return mayHaveData && !isNodeOff && !isRemoved(m.Object)
+}
+
+// hasStarted does not need a record of m: a learner gets writes from its start on, but its record only while there is a quorum.
+func (s *State) hasStarted(m *Member) bool {
 	answers := cmp.Or(m.Answer.Status, m.survivorStatus) != nil
 	isAgreed := m.Claim != nil && s.agreedData().Name == m.Claim.Name // the recovery deletes the Pod
-	hasStarted := isRecorded(m) || st.NodeName != "" || answers || hasRun(m.Pod) || isAgreed
-	isNodeOff := st.Failure != nil && st.Failure.NodeOff
-	return hasStarted && !isNodeOff && !isRemoved(m.Object)
+	return isRecorded(m) || m.Object.Status.NodeName != "" || answers || hasRun(m.Pod) || isAgreed
 }
 
 // agreedData returns the copy that the active recovery has recorded, or the zero value.
@@ -183,6 +190,7 @@ func (s *State) addSurvivor(m *Member) {
 
 func (s *State) describeMember(source *RecoverySource, m *Member) {
 	source.Member = m.Object.Name
+	source.MayBeEmpty = !s.hasStarted(m)
 	source.ClusterID = s.Cluster.Status.ClusterID
 	source.Voter = wasVoter(m) && m.Object.Spec.Removal == nil // etcd may have removed a leaving member, whose log then proves nothing
 	if st := cmp.Or(m.Answer.Status, m.survivorStatus); st != nil {

@@ -47,6 +47,7 @@ type DataSource struct {
 	Kind       SourceKind
 	Member     string // the present member that has it; empty if there is none
 	Voter      bool   // that member votes
+	MayBeEmpty bool   // nothing shows that this member has ever started
 	InUse      bool   // it is a volume, and a member may still write to it
 	State      ReadingState
 	ReadingFor time.Duration
@@ -141,7 +142,8 @@ func (r Recovery) NewestData() (DataSource, bool) {
 func (c Cluster) PlannedData() (DataSource, bool) {
 	return c.Recovery.newest(func(s DataSource) bool {
 		m, _ := c.withSpares().findMember(s.Member)
-		return s.State == Read || (s.isPending() && !m.DataUnusable() && m.LossReason != reasonNodeLost)
+		isPromising := !s.MayBeEmpty && !m.DataUnusable() && m.LossReason != reasonNodeLost
+		return s.State == Read || (s.isPending() && isPromising)
 	})
 }
 
@@ -218,7 +220,7 @@ func chooseSource(c Cluster) (DataSource, Decision, bool) {
 }
 
 // awaitReading waits for a volume that may have newer data than the others. If these suffice for what was agreed, it does not wait long
-// for the volume of a member that has lost its data, of a spare that does not answer, or that force gives up.
+// for the volume of a member that has lost its data or may have none, of a spare that does not answer, or that force gives up.
 func awaitReading(c Cluster, suffices bool) (Decision, bool) {
 	for _, s := range c.Recovery.Sources {
 		isLate := s.ReadingFor >= readingTimeout
@@ -255,7 +257,7 @@ func (c Cluster) maySkip(s DataSource) bool {
 	case c.isSpare(s.Member):
 		return !isAnswering(m) || c.Recovery.Force
 	}
-	return !isAnswering(m) && (m.DataLost() || c.Recovery.Force)
+	return !isAnswering(m) && (m.DataLost() || s.MayBeEmpty || c.Recovery.Force)
 }
 
 func sourceProblems(all []DataSource) string {

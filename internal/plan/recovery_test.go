@@ -32,6 +32,8 @@ var (
 		"unread":     {State: NotRead, Sender: NoSender},
 		"reading":    {State: Reading, Sender: SenderStarting},
 		"reading-1m": {State: Reading, Sender: SenderStarting, ReadingFor: time.Minute},
+		"new":        {State: Reading, Sender: SenderStarting, MayBeEmpty: true},
+		"new-1m":     {State: Reading, Sender: SenderStarting, MayBeEmpty: true, ReadingFor: time.Minute},
 		"read":       {State: Read, Sender: SenderReady},
 		"connected":  {State: Read, Sender: SenderKnown},
 		"unreadable": {State: Unreadable, Why: "a checksum is wrong"},

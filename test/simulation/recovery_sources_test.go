@@ -10,6 +10,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 func (x *mixed) memberNamed(name string) *v1alpha2.EtcdMember {
@@ -71,6 +72,36 @@ func TestRecoveryUsesTheVolumeOfANewLearnerThatCrashes(t *testing.T) {
 	acked := x.loseQuorumBehind(survivor)
 	x.kubelet.lacksMemory = func(p *corev1.Pod) bool { return p.UID == learner.pod }
 	learner.Stop()
+	x.waitFor("a recovery is offered", x.acceptLoss)
+	x.requireRecovered(acked)
+}
+
+func TestRecoveryUsesTheVolumeOfANewLearnerWhoseNextPodDoesNotStart(t *testing.T) {
+	t.Parallel()
+	x := newSequence(t, zonalFirstConsumer)
+	x.startThree()
+	survivor := x.follower()
+	x.scale(4)
+	x.waitFor("the learner runs", func() bool { return len(x.kubelet.processes) == 4 })
+	learner := x.podByUID(x.kubelet.processes[3].pod).Name
+	acked := x.loseQuorumBehind(survivor)
+	x.kubelet.stoppedMember = learner
+	x.stopPod(learner)
+	x.waitFor("a recovery is offered", x.acceptLoss)
+	x.requireRecovered(acked)
+}
+
+func TestVolumeOfANewLearnerThatNeverAttachesDoesNotHoldARecoveryBack(t *testing.T) {
+	t.Parallel()
+	x := newSequence(t, zonalFirstConsumer)
+	x.startThree()
+	survivor := x.follower()
+	learner := resource.MemberName(demo.Name, x.cluster().UID, 4)
+	x.storage.withheld = map[string]bool{resource.ClaimName(learner): true}
+	x.scale(4)
+	x.waitFor("the learner has a volume", func() bool { return x.findClaim(learner) != nil && x.findClaim(learner).Spec.VolumeName != "" })
+	acked := slices.Clone(x.writer.acked)
+	x.loseQuorumBehind(survivor)
 	x.waitFor("a recovery is offered", x.acceptLoss)
 	x.requireRecovered(acked)
 }
