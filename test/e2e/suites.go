@@ -156,6 +156,7 @@ var suites = map[string][]string{
 		"TestCertificateSourcesChangeUnderLoad",
 		"TestClusterWithItsOwnCAServesOnlyTrustedClients",
 		"TestCrashingVersionIsRolledBackAfterThePeerCAIsLost",
+		"TestDeletedEtcdMembersReturnWhilePeerTLSChanges",
 		"TestFurtherCAIssuesUsersWithoutPasswords",
 		"TestHTTPClientLogsInWithACertificateWithoutACommonName",
 		"TestNewClusterNeverTakesAnAnonymousWrite",

@@ -22,6 +22,13 @@ func (c *cluster) loseSecrets(names ...string) {
 	}
 }
 
+func (c *cluster) stopOperator() {
+	c.t.Helper()
+	c.scaleOperator(0)
+	c.t.Cleanup(func() { c.scaleOperator(2) })
+	c.await("the operator has stopped", func() { c.Expect(testbed.OperatorPods(c.ctx)).To(gomega.BeEmpty()) })
+}
+
 // This test is not parallel, because it stops the operator, whose open connections would outlast the CA.
 func TestAdvisedPauseRegainsAccessAfterTheClientCAAndAVoterAreLost(t *testing.T) {
 	d := newBucketCluster(t, autoTLS)
@@ -31,9 +38,7 @@ func TestAdvisedPauseRegainsAccessAfterTheClientCAAndAVoterAreLost(t *testing.T)
 	d.awaitTimeline()
 	victim := d.memberNames()[0]
 
-	d.scaleOperator(0)
-	t.Cleanup(func() { d.scaleOperator(2) })
-	d.await("the operator has stopped", func() { d.Expect(testbed.OperatorPods(d.ctx)).To(gomega.BeEmpty()) })
+	d.stopOperator()
 	d.Expect(bed.CutPeers(d.ctx, d.pod(victim))).To(gomega.Succeed())
 	d.Expect(testbed.DeleteByHand(d.ctx, d.claim(victim))).To(gomega.Succeed())
 	d.await("the victim has left the Service", func() { d.Expect(d.serviceAddresses()).To(gomega.HaveLen(2)) })
@@ -68,6 +73,38 @@ func TestCrashingVersionIsRolledBackAfterThePeerCAIsLost(t *testing.T) {
 	})
 	w.loseSecrets(resource.AuthorityName(w.name, resource.PeerPlane), resource.LeafName(victim, resource.PeerPlane))
 	w.awaitRolledBack(v1alpha2.FailureCrashing) // the new CA comes first, so another member may try the version again
+	w.awaitAcks(w.load, 20)
+	w.stopAndVerify(w.load)
+}
+
+// loseMembersWith makes a change and deletes n EtcdMembers while the operator is stopped. It returns their UIDs.
+func (c *cluster) loseMembersWith(n int, change func()) map[string]bool {
+	c.t.Helper()
+	c.stopOperator()
+	change()
+	gone := map[string]bool{}
+	for _, m := range c.members()[:n] {
+		gone[string(m.UID)] = true
+		c.Expect(testbed.DeleteByHand(c.ctx, &m)).To(gomega.Succeed())
+	}
+	c.await("their Pods are gone", func() { c.Expect(c.pods()).To(gomega.HaveLen(len(c.members()))) })
+	c.scaleOperator(2)
+	return gone
+}
+
+// This test is not parallel, because it stops the operator.
+func TestDeletedEtcdMembersReturnWhilePeerTLSChanges(t *testing.T) {
+	peerTLS := func(o *v1alpha2.EtcdCluster) {
+		o.Spec.TLS = &v1alpha2.EtcdClusterTLS{Peer: &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}}}
+	}
+	noTLS := func(o *v1alpha2.EtcdCluster) { o.Spec.TLS = nil }
+	w := newBusyCluster(t, 3, peerTLS)
+	before := w.identity()
+	w.awaitAdopted(before, w.loseMembersWith(3, func() { w.change(noTLS) }))
+	w.await("TLS is off", func() { w.Expect(w.get().Status.TLS).To(gomega.BeNil()) })
+	w.awaitAdopted(before, w.loseMembersWith(3, func() { w.change(peerTLS) }))
+	w.awaitTLSStages(v1alpha2.TLSPlain, v1alpha2.TLSSecured)
+	w.awaitAdopted(before, w.loseMembersWith(2, func() { w.loseSecrets(resource.AuthorityName(w.name, resource.PeerPlane)) }))
 	w.awaitAcks(w.load, 20)
 	w.stopAndVerify(w.load)
 }
