@@ -45,6 +45,9 @@ const (
 	AnnotationClaimName = "etcd-operator.cozystack.io/claim-name"
 	// AnnotationHeadlessService on a volume is EtcdMemberSpec.HeadlessService, if that is set.
 	AnnotationHeadlessService = "etcd-operator.cozystack.io/headless-service"
+	// AnnotationPeerScheme on a volume is the scheme of its member's peer URL: http or https. A deleted EtcdMember returns with it, because
+	// etcd learns another URL only while it has a quorum.
+	AnnotationPeerScheme = "etcd-operator.cozystack.io/peer-scheme"
 	// AnnotationUID on a Pod or a volume of a member repeats the UID of that object. A copy, for example from a backup tool, gets
 	// a new UID but keeps the annotation, and so can be recognized. etcd never starts in a copied Pod, and no member uses a copied
 	// volume, because its data may be old. An EtcdCluster gets it once it has formed, and its copies wait for AnnotationStartWith.

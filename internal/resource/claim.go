@@ -46,6 +46,7 @@ func MarkClaim(m *v1alpha2.EtcdMember, claim *corev1.PersistentVolumeClaim) {
 		}
 	}
 	if in := m.Status.Incarnation; in != nil && in.VolumeUID == string(claim.UID) { // etcd has run on this claim
+		metav1.SetMetaDataAnnotation(&claim.ObjectMeta, v1alpha2.AnnotationPeerScheme, schemeOf(PeerURLOf(m)))
 		if !IsSpare(m) { // without its EtcdMember, a volume with an ID passes for that of a voter
 			metav1.SetMetaDataAnnotation(&claim.ObjectMeta, v1alpha2.AnnotationMemberID, in.MemberID)
 		}

@@ -63,6 +63,9 @@ func Member(c *v1alpha2.EtcdCluster, in MemberIntent) *v1alpha2.EtcdMember {
 		},
 	}
 	m.Spec.PeerURL = WantedPeerURLOf(c, m)
+	if in.Volume != nil {
+		m.Spec.PeerURL = formerPeerURL(c, m, in.Volume)
+	}
 	m.Spec.SpreadWithNodeAffinity = c.Status.SpreadWithNodeAffinity
 	m.OwnerReferences = clusterOwner(c)
 	for _, field := range MemberFields {

@@ -154,10 +154,28 @@ func peersListenSecured(c *v1alpha2.EtcdCluster) bool {
 
 // WantedPeerURLOf returns the URL at which m should listen for other members. Only its scheme ever changes, never its host and port.
 func WantedPeerURLOf(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) string {
-	if _, address, known := strings.Cut(m.Spec.PeerURL, "://"); known {
-		return scheme(peersListenSecured(c)) + "://" + address
+	return peerURLWith(m, peersListenSecured(c))
+}
+
+// formerPeerURL returns the URL at which m listened before it lost its EtcdMember, or the wanted one if its volume does not tell.
+func formerPeerURL(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, claim *corev1.PersistentVolumeClaim) string {
+	hasCertificate := StageOf(c, PeerPlane) != v1alpha2.TLSPlain
+	if claim.Annotations[v1alpha2.AnnotationPeerScheme] == "" || !hasCertificate {
+		return WantedPeerURLOf(c, m)
 	}
-	return fmt.Sprintf("%s://%s:%d", scheme(peersListenSecured(c)), HostOf(m), PeerPort)
+	return peerURLWith(m, ListenedSecured(claim))
+}
+
+// ListenedSecured reports whether the member of a volume accepted only TLS connections from other members.
+func ListenedSecured(claim *corev1.PersistentVolumeClaim) bool {
+	return claim.Annotations[v1alpha2.AnnotationPeerScheme] == "https"
+}
+
+func peerURLWith(m *v1alpha2.EtcdMember, secured bool) string {
+	if _, address, known := strings.Cut(m.Spec.PeerURL, "://"); known {
+		return scheme(secured) + "://" + address
+	}
+	return fmt.Sprintf("%s://%s:%d", scheme(secured), HostOf(m), PeerPort)
 }
 
 // memberTLS returns the TLS settings for the start of a member, or nil if both planes are without TLS.

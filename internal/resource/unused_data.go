@@ -71,7 +71,7 @@ func HandOver(m *v1alpha2.EtcdMember, claim *corev1.PersistentVolumeClaim) {
 	delete(claim.Labels, v1alpha2.LabelSetAside)
 	for _, key := range []string{
 		v1alpha2.AnnotationSetAsideAt, v1alpha2.AnnotationClusterToken, v1alpha2.AnnotationEmpty, v1alpha2.AnnotationMemberID,
-		v1alpha2.AnnotationDataDirectory, v1alpha2.AnnotationHeadlessService,
+		v1alpha2.AnnotationDataDirectory, v1alpha2.AnnotationHeadlessService, v1alpha2.AnnotationPeerScheme,
 	} {
 		delete(claim.Annotations, key)
 	}

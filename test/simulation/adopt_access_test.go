@@ -3,6 +3,7 @@ package simulation
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"testing"
 	"time"
@@ -45,9 +46,11 @@ func TestVotersLoseTheirEtcdMembersWhileTLSChanges(t *testing.T) {
 					r.awaitSpec()
 					c.change(r)
 					r.runTurns(turns)
-					release := r.refuseMembers(r.deleteEtcdMembers(lost)...)
+					urls := r.deleteEtcdMembers(lost)
+					release := r.refuseMembers(slices.Collect(maps.Keys(urls))...)
 					r.within(20*time.Second, never)
 					release()
+					r.requireReturnAt(urls)
 					r.awaitSpec()
 				})
 			}
@@ -55,12 +58,25 @@ func TestVotersLoseTheirEtcdMembersWhileTLSChanges(t *testing.T) {
 	}
 }
 
-func (h *history) deleteEtcdMembers(n int) (names []string) {
+// deleteEtcdMembers returns the peer URLs of the deleted members, by name.
+func (h *history) deleteEtcdMembers(n int) map[string]string {
+	urls := map[string]string{}
 	for _, m := range h.members()[:n] {
 		h.deleteEtcdMember(&m)
-		names = append(names, m.Name)
+		urls[m.Name] = m.Spec.PeerURL
 	}
-	return names
+	return urls
+}
+
+// requireReturnAt compares the URLs, because simulated members find each other under any scheme. Real ones do not.
+func (x *mixed) requireReturnAt(urls map[string]string) {
+	x.t.Helper()
+	x.waitFor("the EtcdMembers return", func() bool { return len(x.members()) == 3 })
+	for name, want := range urls {
+		if got := x.memberNamed(name).Spec.PeerURL; got != want {
+			x.t.Errorf("%s returns at %s, want %s", name, got, want)
+		}
+	}
 }
 
 // refuseMembers lets a quota refuse these EtcdMembers.

@@ -44,6 +44,7 @@ type member struct {
 	name              string
 	object            *v1alpha2.EtcdMember                 // nil if it is not created yet
 	pod               *corev1.Pod                          // nil if there is none
+	returnsSecured    bool                                 // it has lost its EtcdMember, and will listen for peers with TLS again
 	shownCertificates map[resource.Plane]*x509.Certificate // from handshakes in this pass; absent if the member did not answer
 }
 
@@ -124,12 +125,12 @@ func (s *clusterState) addAdoptable(ctx context.Context, from client.Reader) err
 	if err := s.list(ctx, from, &claims); err != nil {
 		return err
 	}
-	for name := range missing {
-		hasVolume := slices.ContainsFunc(claims.Items, func(c corev1.PersistentVolumeClaim) bool {
-			return resource.IsClaimOf(name, &c) && !resource.IsAside(&c) && c.DeletionTimestamp == nil
-		})
-		if hasVolume {
-			s.members = append(s.members, &member{name: name})
+	for i := range claims.Items {
+		claim := &claims.Items[i]
+		name := claim.Labels[v1alpha2.LabelMember]
+		isKept := !resource.IsAside(claim) && claim.DeletionTimestamp == nil
+		if missing[name] && resource.IsClaimOf(name, claim) && isKept {
+			s.members = append(s.members, &member{name: name, returnsSecured: resource.ListenedSecured(claim)})
 		}
 	}
 	return nil
@@ -246,7 +247,8 @@ func (s *clusterState) recordedStatus(kind resource.Plane) *v1alpha2.PlaneTLSSta
 // isPlaneInUse reports whether a member uses TLS on the plane, or will with its next start. The spec may already say otherwise.
 func (s *clusterState) isPlaneInUse(kind resource.Plane) bool {
 	for _, m := range s.members {
-		if _, secured := resource.MemberTrust(m.object, kind); secured {
+		_, secured := resource.MemberTrust(m.object, kind)
+		if secured || (m.returnsSecured && kind == resource.PeerPlane) {
 			return true
 		}
 	}

@@ -78,7 +78,8 @@ func (m *member) isSpare() bool { return m.object != nil && resource.IsSpare(m.o
 
 // listensSecured reports whether other members need TLS to connect to m, now or after its next start.
 func (m *member) listensSecured() bool {
-	return m.object != nil && resource.IsSecure(m.object.Spec.PeerURL) || resource.RequiresTLSFromPeers(m.pod)
+	hasSecureURL := m.object != nil && resource.IsSecure(m.object.Spec.PeerURL)
+	return hasSecureURL || m.returnsSecured || resource.RequiresTLSFromPeers(m.pod)
 }
 
 // countAtStage returns how many members run at a stage, and how many have a Pod at all.
