@@ -118,9 +118,10 @@ func (s *State) describePod(pod *corev1.Pod, now time.Time) plan.RecoveryPod {
 	return p
 }
 
+// needsSweeper is false for a deleted volume: even a Pod that has ended would keep it.
 func (s *State) needsSweeper(pod *corev1.Pod) bool {
 	return slices.ContainsFunc(s.claims(), func(claim *corev1.PersistentVolumeClaim) bool {
-		return slices.ContainsFunc(resource.UnusedDataOf(claim), func(d resource.UnusedData) bool {
+		return claim.DeletionTimestamp == nil && slices.ContainsFunc(resource.UnusedDataOf(claim), func(d resource.UnusedData) bool {
 			return pod.Name == resource.SweeperName(s.Cluster.Name, claim.Name, d.Directory)
 		})
 	})

@@ -138,3 +138,20 @@ func TestRecoveryKeepsToTheAgreedMemberInMemoryWhileThatIsSilent(t *testing.T) {
 	x.etcd.Hide(observe.ClientURL(spare), true)
 	x.requireRecovered(acked)
 }
+
+func TestSweeperDoesNotKeepADeletedVolume(t *testing.T) {
+	t.Parallel()
+	x := newSequence(t, zonalFirstConsumer)
+	x.startThree()
+	victim := x.follower()
+	claim := x.claimOf(victim)
+	directory := resource.SharedDirectory(9)
+	resource.SetUnusedData(claim, []resource.UnusedData{{Directory: directory}})
+	x.must(x.store.Update(t.Context(), claim))
+	x.waitFor("a sweeper has the volume", func() bool {
+		pod := x.findPod(resource.SweeperName(demo.Name, claim.Name, directory))
+		return pod != nil && pod.Spec.NodeName != ""
+	})
+	x.deleteClaimUnderPod(x.memberNamed(victim))
+	x.waitFor("the volume is gone", func() bool { return x.findClaim(victim) == nil && x.ready() })
+}
