@@ -38,12 +38,7 @@ func TestVotersLoseTheirEtcdMembersWhileTLSChanges(t *testing.T) {
 			for _, turns := range []int{0, 100} {
 				t.Run(fmt.Sprintf("%s, %d after %d turns", name, lost, turns), func(t *testing.T) {
 					t.Parallel()
-					set := features.Set{features.TLS}
-					r := newRandomHistory(t, 1, set)
-					r.create(3, "")
-					r.turnOn(set)
-					askFor(c.before)(r)
-					r.awaitSpec()
+					r := newHistoryWith(t, features.Set{features.TLS}, clusterSpec{TLS: c.before})
 					c.change(r)
 					r.runTurns(turns)
 					urls := r.deleteEtcdMembers(lost)

@@ -40,11 +40,7 @@ func TestAccessChangesLateInARecovery(t *testing.T) {
 			for phase, hold := range holds {
 				t.Run(fmt.Sprint(name, " ", set, " ", phase), func(t *testing.T) {
 					t.Parallel()
-					r := newRandomHistory(t, 1, set)
-					r.create(3, "")
-					r.turnOn(set)
-					r.changeSpec(accessOf(c.before))
-					r.awaitSpec()
+					r := newHistoryWith(t, set, c.before)
 					acked := slices.Clone(r.writer.acked)
 					r.loseQuorumBehind(r.follower())
 					r.waitFor("a recovery is offered", r.acceptLoss)
@@ -112,4 +108,37 @@ func (x *mixed) holdForming() (release func()) {
 	release = x.refuseMembers(resource.SuccessorName(x.cluster()))
 	x.awaitPhase(v1alpha2.RecoveryForming)
 	return release
+}
+
+// Until the last member has restarted, members need certificates, although the spec no longer names a source for them.
+func TestDeletedCAIsReplacedWhileTLSIsTurnedOff(t *testing.T) {
+	for name, needCertificate := range map[string]func(*randomHistory){
+		"running member": func(r *randomHistory) { r.loseSecret(resource.LeafName(r.follower(), resource.PeerPlane)) },
+		"successor": func(r *randomHistory) {
+			acked := slices.Clone(r.writer.acked)
+			r.loseQuorumBehind(r.follower())
+			r.waitFor("a recovery is offered", r.acceptLoss)
+			r.requireRecovered(acked)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := newHistoryWith(t, features.Set{features.TLS}, clusterSpec{TLS: ownCAs})
+			r.changeSpec(accessOf(clusterSpec{TLS: &v1alpha2.EtcdClusterTLS{Client: theirCAs.Client}}))
+			r.loseSecret(resource.AuthorityName(demo.Name, resource.PeerPlane))
+			needCertificate(r)
+			r.awaitSpec()
+		})
+	}
+}
+
+// newHistoryWith starts three members with the TLS and the authentication of access.
+func newHistoryWith(t *testing.T, set features.Set, access clusterSpec) *randomHistory {
+	t.Helper()
+	r := newRandomHistory(t, 1, set)
+	r.create(3, "")
+	r.turnOn(set)
+	r.changeSpec(accessOf(access))
+	r.awaitSpec()
+	return r
 }

@@ -93,7 +93,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	decideAll(planes)
 	if unsettled := slices.DeleteFunc(slices.Clone(planes), (*plane).isSettled); len(unsettled) > 0 {
 		r.readShownCertificates(ctx, s, unsettled)
-		decideAll(unsettled)
+		planes = r.buildPlanes(s) // as in confirmStep: a source can depend on the handshakes too
+		decideAll(planes)
 	}
 	step := nextStep(s, planes)
 	if step == nil {

@@ -83,7 +83,10 @@ func (r *Reconciler) formerSource(p *plane) certificateSource {
 // missesDeletedAuthority reports whether a member cannot start without a new certificate, in a cluster that had a CA of the operator.
 func (p *plane) missesDeletedAuthority() bool {
 	isOwn := func(ca *x509.Certificate) bool { return pki.IsAuthorityOf(p.cluster.Name, ca) }
-	return slices.ContainsFunc(p.publishedCAs().Certificates(), isOwn) && slices.ContainsFunc(p.members, p.hasLostSecret)
+	successor := resource.SuccessorName(p.cluster)
+	successorWaits := successor != "" && !p.certificates[successor].usable && resource.StageOf(p.cluster, p.kind) != v1alpha2.TLSPlain
+	isNeeded := successorWaits || slices.ContainsFunc(p.members, p.hasLostSecret)
+	return isNeeded && slices.ContainsFunc(p.publishedCAs().Certificates(), isOwn)
 }
 
 // keepFormerClientCAs returns the wanted CAs together with the published ones that the operator did not create. Clients may still have
