@@ -288,13 +288,14 @@ func (t Plane) cannotWait(m Member) bool {
 	}))
 }
 
-// chooseClientOffer returns the index of the best offer that c may get now, -1 if there is none. An operator without a certificate does
-// not wait until all members trust the CA: access to some of them is better than none.
+// chooseClientOffer returns the index of the best offer that c may get now, -1 if there is none. A client with an invalid certificate,
+// or an operator without any, does not wait until all members trust the CA: access to some of them is better than none.
 func (t Plane) chooseClientOffer(c Client) int {
 	best := slices.IndexFunc(c.Offers, func(l Leaf) bool {
-		return t.isUsable(l) && (t.isTrustedByAll(l) || t.isRenewalOf(c.Given, l) || (c.Given.exists() && !t.isAccepted(c.Given)))
+		return t.isUsable(l) && (t.isTrustedByAll(l) || t.isRenewalOf(c.Given, l))
 	})
-	if best < 0 && c.Operator && !c.Given.exists() {
+	isLockedOut := !t.isAccepted(c.Given) && (c.Given.exists() || c.Operator)
+	if best < 0 && isLockedOut {
 		return slices.IndexFunc(c.Offers, t.isUsable)
 	}
 	return best
