@@ -249,8 +249,11 @@ func (t Plane) isUsable(l Leaf) bool {
 }
 
 // chooseOffer returns the index of the best offer that m may get now, -1 if there is none. A member without a valid certificate
-// gets the first usable offer, because that cannot make things worse.
+// gets one that works at once, or else the first usable one, because that cannot make things worse.
 func (t Plane) chooseOffer(m Member) int {
+	if i := slices.IndexFunc(m.Offers, t.worksAtOnce); i >= 0 && !t.isAccepted(m.Given.Leaf) {
+		return i
+	}
 	for i, l := range m.Offers {
 		if !t.isUsable(l) {
 			continue
@@ -263,6 +266,11 @@ func (t Plane) chooseOffer(m Member) int {
 		return slices.IndexFunc(m.Offers, t.isUsable)
 	}
 	return -1
+}
+
+// worksAtOnce reports whether clients and members already accept l. Clients can know a CA before any member serves, as with a standby.
+func (t Plane) worksAtOnce(l Leaf) bool {
+	return !t.Peers && t.isUsable(l) && t.knownToClients().accepts(l) && t.isTrustedByAll(l)
 }
 
 // hasInvalidLeaf counts a missing certificate only for the successor of a recovery, which need not be accepted by the previous members.
