@@ -3,8 +3,6 @@ package launcher
 import (
 	"context"
 	"errors"
-	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"time"
@@ -47,7 +45,7 @@ func (s Snapshot) replayLog(ctx context.Context, etcd string) (string, error) {
 
 // onLoopback returns a run of etcd that prepares a data directory, without peers and without clients from outside.
 func onLoopback(etcd, dataDir string, flags ...string) (StartupCheck, error) {
-	urls, err := freeURLs(2)
+	urls, err := ReserveURLs(2)
 	if err != nil {
 		return StartupCheck{}, err
 	}
@@ -61,17 +59,4 @@ func onLoopback(etcd, dataDir string, flags ...string) (StartupCheck, error) {
 		}, flags...),
 		URL: client, Limit: replayTimeout, StopWithin: commitTimeout,
 	}, nil
-}
-
-// freeURLs returns different URLs on loopback that nothing listens on.
-func freeURLs(count int) (urls []string, err error) {
-	for range count {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			return nil, fmt.Errorf("find a free port: %w", err)
-		}
-		defer func() { _ = l.Close() }()
-		urls = append(urls, "http://"+l.Addr().String())
-	}
-	return urls, nil
 }

@@ -94,7 +94,7 @@ func (s Successor) checkRoom(v Volume, size int64) error {
 
 // startAlone runs a check with the member's own command, but on free ports of loopback. etcd uses the last value of a flag.
 func startAlone(ctx context.Context, command []string, check StartupCheck) error {
-	urls, err := freeURLs(3)
+	urls, err := ReserveURLs(3)
 	if err != nil {
 		return err
 	}

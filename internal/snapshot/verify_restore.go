@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/launcher"
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -92,26 +92,14 @@ func (d *temporaryMember) timeout() time.Duration {
 }
 
 func (a *Agent) newTemporaryMember(dir string) (*temporaryMember, error) {
-	client, err := freePort()
-	if err != nil {
-		return nil, withReason(task.BadTask, err)
-	}
-	peer, err := freePort()
+	urls, err := launcher.ReserveURLs(2)
 	if err != nil {
 		return nil, withReason(task.BadTask, err)
 	}
 	return &temporaryMember{
-		programs: a.Roots.Programs, data: filepath.Join(dir, "data"), clientURL: "http://" + client, peerURL: "http://" + peer,
+		programs: a.Roots.Programs, data: filepath.Join(dir, "data"), clientURL: urls[0], peerURL: urls[1],
 		log: filepath.Join(dir, "log"), ended: make(chan struct{}),
 	}, nil
-}
-
-func freePort() (string, error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return "", fmt.Errorf("find a free port: %w", err)
-	}
-	return l.Addr().String(), l.Close()
 }
 
 // command returns a command for one of etcd's programs, without the environment: etcd would use the variables ETCD_… as settings, and log
