@@ -105,6 +105,14 @@ func TestDeletedEtcdMembersReturnWhilePeerTLSChanges(t *testing.T) {
 	w.awaitAdopted(before, w.loseMembersWith(3, func() { w.change(peerTLS) }))
 	w.awaitTLSStages(v1alpha2.TLSPlain, v1alpha2.TLSSecured)
 	w.awaitAdopted(before, w.loseMembersWith(2, func() { w.loseSecrets(resource.AuthorityName(w.name, resource.PeerPlane)) }))
+	w.awaitAdopted(before, w.loseMembersWith(3, func() {
+		w.change(noTLS)
+		w.loseSecrets(resource.AuthorityName(w.name, resource.PeerPlane))
+		for _, m := range w.members() {
+			w.loseSecrets(resource.LeafName(m.Name, resource.PeerPlane))
+		}
+	}))
+	w.await("TLS is off", func() { w.Expect(w.get().Status.TLS).To(gomega.BeNil()) })
 	w.awaitAcks(w.load, 20)
 	w.stopAndVerify(w.load)
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -41,14 +42,74 @@ func TestVotersLoseTheirEtcdMembersWhileTLSChanges(t *testing.T) {
 					r := newHistoryWith(t, features.Set{features.TLS}, clusterSpec{TLS: c.before})
 					c.change(r)
 					r.runTurns(turns)
-					urls := r.deleteEtcdMembers(lost)
-					release := r.refuseMembers(slices.Collect(maps.Keys(urls))...)
-					r.within(20*time.Second, never)
-					release()
-					r.requireReturnAt(urls)
+					r.requireLateReturnAt(r.deleteEtcdMembers(lost))
 					r.awaitSpec()
 				})
 			}
+		}
+	}
+}
+
+func TestVotersLoseTheirEtcdMembersAndSecrets(t *testing.T) {
+	for name, c := range map[string]struct {
+		after   *v1alpha2.EtcdClusterTLS
+		withCAs bool
+	}{
+		"TLS stays":           {ownCAs, false},
+		"TLS stays, CAs lost": {ownCAs, true},
+		"TLS off":             {nil, false},
+		"TLS off, CAs lost":   {nil, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := newHistoryWith(t, features.Set{features.TLS}, clusterSpec{TLS: ownCAs})
+			r.changeSpec(accessOf(clusterSpec{TLS: c.after}))
+			urls := r.deleteEtcdMembers(3)
+			r.loseCertificatesOf(urls)
+			if c.withCAs {
+				r.loseSecret(resource.AuthorityName(demo.Name, resource.ClientPlane))
+				r.loseSecret(resource.AuthorityName(demo.Name, resource.PeerPlane))
+			}
+			r.requireLateReturnAt(urls)
+			r.awaitSpec()
+		})
+	}
+}
+
+// Without spec.tls, nothing names the user's Secrets, so the operator cannot copy them again.
+func TestVotersWithoutCertificatesReturnWithSpecTLS(t *testing.T) {
+	t.Parallel()
+	r := newHistoryWith(t, features.Set{features.TLS}, clusterSpec{TLS: theirCAs})
+	r.changeSpec(accessOf(clusterSpec{}))
+	urls := r.deleteEtcdMembers(3)
+	r.loseCertificatesOf(urls)
+	r.requireLateReturnAt(urls)
+	r.waitFor("the status has advice", func() bool { return strings.Contains(r.cluster().Status.TLS.Peer.Message, "set spec.tls.peer again") })
+	r.changeSpec(accessOf(clusterSpec{TLS: &v1alpha2.EtcdClusterTLS{Peer: theirCAs.Peer}}))
+	r.awaitSpec()
+	r.changeSpec(accessOf(clusterSpec{}))
+	r.awaitSpec()
+}
+
+func TestSelfSignedVotersLoseTheirEtcdMembers(t *testing.T) {
+	for name, after := range map[string]*v1alpha2.EtcdClusterTLS{"they stay so": nil, "they get certificates": ownCAs} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := newHistoryWith(t, features.Set{features.TLS}, clusterSpec{})
+			r.signOwnCertificates()
+			r.changeSpec(accessOf(clusterSpec{TLS: after}))
+			r.requireLateReturnAt(r.deleteEtcdMembers(3))
+			r.waitFor("the cluster is ready", r.ready)
+			r.changeSpec(accessOf(clusterSpec{TLS: ownCAs}))
+			r.awaitSpec()
+		})
+	}
+}
+
+func (h *history) loseCertificatesOf(urls map[string]string) {
+	for member := range urls {
+		for _, plane := range planes {
+			h.loseSecret(resource.LeafName(member, plane))
 		}
 	}
 }
@@ -61,6 +122,15 @@ func (h *history) deleteEtcdMembers(n int) map[string]string {
 		urls[m.Name] = m.Spec.PeerURL
 	}
 	return urls
+}
+
+// requireLateReturnAt first lets the certificate controller act without these EtcdMembers.
+func (r *randomHistory) requireLateReturnAt(urls map[string]string) {
+	r.t.Helper()
+	release := r.refuseMembers(slices.Collect(maps.Keys(urls))...)
+	r.within(20*time.Second, never)
+	release()
+	r.requireReturnAt(urls)
 }
 
 // requireReturnAt compares the URLs, because simulated members find each other under any scheme. Real ones do not.

@@ -124,17 +124,21 @@ func TestSelfSignedMembersGoOnUntilTheyGetCertificates(t *testing.T) {
 	w.verify()
 }
 
+func (w *world) signOwnCertificates() {
+	c := w.cluster()
+	c.Status.TLS = &v1alpha2.TLSStatus{Peer: &v1alpha2.PlaneTLSStatus{Stage: v1alpha2.TLSSelfSigned}}
+	w.must(w.store.Status().Update(w.t.Context(), c))
+	w.waitFor("the members sign their own certificates", func() bool {
+		return w.ready() && !slices.ContainsFunc(w.members(), func(m v1alpha2.EtcdMember) bool { return !resource.IsSecure(m.Spec.PeerURL) })
+	})
+}
+
 // The status of a cluster with self-signed members is lost, as after a restore of its objects from a backup.
 func TestSelfSignedMembersGoOnWithoutTheStatus(t *testing.T) {
 	for _, paused := range []bool{false, true} {
 		w := newWorld(t, 1)
 		w.createAndSettle(3, "")
-		c := w.cluster()
-		c.Status.TLS = &v1alpha2.TLSStatus{Peer: &v1alpha2.PlaneTLSStatus{Stage: v1alpha2.TLSSelfSigned}}
-		w.must(w.store.Status().Update(t.Context(), c))
-		w.waitFor("the members sign their own certificates", func() bool {
-			return w.ready() && !slices.ContainsFunc(w.members(), func(m v1alpha2.EtcdMember) bool { return !resource.IsSecure(m.Spec.PeerURL) })
-		})
+		w.signOwnCertificates()
 		inheritCluster(w)
 		w.waitFor("the cluster is taken over", func() bool { return isTakenOver(w) })
 		w.simulateTLS()
@@ -142,7 +146,7 @@ func TestSelfSignedMembersGoOnWithoutTheStatus(t *testing.T) {
 			w.scale(0)
 			w.waitFor("the cluster is paused", w.ready)
 		}
-		c = w.cluster()
+		c := w.cluster()
 		c.Status = v1alpha2.EtcdClusterStatus{}
 		w.must(w.store.Status().Update(t.Context(), c))
 		w.scale(3)

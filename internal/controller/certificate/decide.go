@@ -51,6 +51,10 @@ func (p *plane) decide() {
 		p.copyForInherited()
 	}
 	p.decision.Message += p.formerClientsMessage()
+	isStranded := func(m trust.Member) bool { return m.SecretLost && len(m.Offers) == 0 }
+	if !p.wanted && slices.ContainsFunc(p.trustInput.Members, isStranded) {
+		p.decision.Message += fmt.Sprintf("; set spec.tls.%s again until all members are ready", p.kind)
+	}
 }
 
 // formerClientsMessage returns the end of a status message: whether members accept client certificates of replaced CAs, and how users can

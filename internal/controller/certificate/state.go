@@ -112,13 +112,7 @@ func (s *clusterState) readMembers(ctx context.Context, from client.Reader) erro
 // addAdoptable adds the members that have lost their EtcdMember, but may return with their volume. They need their certificates then:
 // during a change of CA, the others would reject new ones.
 func (s *clusterState) addAdoptable(ctx context.Context, from client.Reader) error {
-	missing := map[string]bool{}
-	for _, secret := range s.secrets {
-		if holder := secret.Labels[v1alpha2.LabelMember]; holder != "" && s.findMember(holder) == nil {
-			missing[holder] = true
-		}
-	}
-	if len(missing) == 0 || s.cluster.Status.ClusterID == "" {
+	if s.cluster.Status.ClusterID == "" {
 		return nil
 	}
 	var claims corev1.PersistentVolumeClaimList
@@ -129,7 +123,7 @@ func (s *clusterState) addAdoptable(ctx context.Context, from client.Reader) err
 		claim := &claims.Items[i]
 		name := claim.Labels[v1alpha2.LabelMember]
 		isKept := !resource.IsAside(claim) && claim.DeletionTimestamp == nil
-		if missing[name] && resource.IsClaimOf(name, claim) && isKept {
+		if resource.IsClaimOf(name, claim) && isKept && s.findMember(name) == nil {
 			s.members = append(s.members, &member{name: name, returnsSecured: resource.ListenedSecured(claim)})
 		}
 	}
@@ -246,9 +240,10 @@ func (s *clusterState) recordedStatus(kind resource.Plane) *v1alpha2.PlaneTLSSta
 
 // isPlaneInUse reports whether a member uses TLS on the plane, or will with its next start. The spec may already say otherwise.
 func (s *clusterState) isPlaneInUse(kind resource.Plane) bool {
+	certifiesPeers := kind == resource.PeerPlane && resource.StageOf(s.cluster, kind) != v1alpha2.TLSSelfSigned
 	for _, m := range s.members {
 		_, secured := resource.MemberTrust(m.object, kind)
-		if secured || (m.returnsSecured && kind == resource.PeerPlane) {
+		if secured || (m.returnsSecured && certifiesPeers) {
 			return true
 		}
 	}
