@@ -16,9 +16,10 @@ func TestARecheckAsksKubernetesOnlyIfEtcdHasChangedOrAfterAnHour(t *testing.T) {
 		}
 		return send()
 	})
-	w.Observer.Live, w.calls = w.Live, 0
-	if w.advance(); requests > 0 || w.calls == 0 {
-		t.Errorf("%d requests to Kubernetes and %d to etcd", requests, w.calls)
+	w.Observer.Live = w.Live
+	w.calls.Store(0)
+	if w.advance(); requests > 0 || w.calls.Load() == 0 {
+		t.Errorf("%d requests to Kubernetes and %d to etcd", requests, w.calls.Load())
 	}
 	w.clock.Step(2 * quickCheckLifetime)
 	if w.advance(); requests == 0 {

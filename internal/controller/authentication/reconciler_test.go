@@ -54,9 +54,9 @@ func TestAuthenticationIsEnabledAsDeclared(t *testing.T) {
 		t.Errorf("a client without a login can read: %v", err)
 	}
 	w.mustNotLeak("first-secret", "apps-secret")
-	w.calls = 0
-	if w.settle(); w.calls > 0 {
-		t.Errorf("%d calls to etcd although nothing has changed", w.calls)
+	w.calls.Store(0)
+	if w.settle(); w.calls.Load() > 0 {
+		t.Errorf("%d calls to etcd although nothing has changed", w.calls.Load())
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -43,7 +44,7 @@ type world struct {
 	clock       *testingclock.FakeClock
 	recorder    *events.FakeRecorder
 	writes      kubetest.Writes // to the API server and to etcd
-	calls       int             // to etcd, by the reconciler
+	calls       atomic.Int64    // to etcd, by the reconciler
 	inPass      bool            // the operator writes; otherwise the test does
 	secrets     int             // number of Secrets that the test has created
 	mayBeDenied bool            // the test expects that etcd rejects the operator's login for a while
@@ -55,7 +56,7 @@ func newWorld(t *testing.T, auth *v1alpha2.AuthSpec) *world {
 	w.etcd = etcdfake.New(w.clock)
 	w.etcd.Inject(func(c etcdfake.Call) etcdfake.Fault {
 		if w.inPass {
-			w.calls++
+			w.calls.Add(1)
 		}
 		if !c.Changes || !w.inPass {
 			return etcdfake.Fault{}
