@@ -110,9 +110,20 @@ func (c *leaseClient) write(record resourcelock.LeaderElectionRecord) (version i
 	return c.stored.version, nil
 }
 
-func (c *leaseClient) RecordEvent(text string) { c.events = append(c.events, text) }
-func (c *leaseClient) Identity() string        { return c.identity }
-func (c *leaseClient) Describe() string        { return "lease" }
+func (c *leaseClient) RecordEvent(text string) {
+	c.stored.mu.Lock()
+	defer c.stored.mu.Unlock()
+	c.events = append(c.events, text)
+}
+
+func (c *leaseClient) recordedEvents() string {
+	c.stored.mu.Lock()
+	defer c.stored.mu.Unlock()
+	return strings.Join(c.events, "; ")
+}
+
+func (c *leaseClient) Identity() string { return c.identity }
+func (c *leaseClient) Describe() string { return "lease" }
 
 // world is a simulated API server with two Leases for leader election: this operator's own, and the former one that its version 0.5 uses.
 // It records which processes lead.
@@ -345,7 +356,7 @@ func TestEventsNameTheOperatorOfVersion05ThatKeepsThisOneFromLeading(t *testing.
 		synctest.Wait()
 		lock := w.both("a", new(atomic.Bool))
 		w.elect(t, "ours", "a", lock, &process{})
-		events := func(l *optionalLease) string { return strings.Join(l.Interface.(*leaseClient).events, "; ") }
+		events := func(l *optionalLease) string { return l.Interface.(*leaseClient).recordedEvents() }
 
 		time.Sleep(time.Hour)
 		if got := events(lock.former); got != "waits for old-leader, which holds the leader election Lease of operator version 0.5" {
