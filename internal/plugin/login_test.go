@@ -3,6 +3,7 @@ package plugin
 import (
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -85,7 +86,12 @@ func TestCredentialsSecretSelectsTheEtcdUser(t *testing.T) {
 	}
 	// The Secret demo-app has only a password. The user name comes from the entry of spec.auth.users that refers to this Secret.
 	logins := []string{}
-	st.dialer = dialed(func(to etcd.Target) { logins = append(logins, to.Username) })
+	var mu sync.Mutex
+	st.dialer = dialed(func(to etcd.Target) {
+		mu.Lock()
+		defer mu.Unlock()
+		logins = append(logins, to.Username)
+	})
 	if _, err := st.run(t, "members", "demo", "--credentials-secret", "demo-app"); !slices.Contains(logins, "app") {
 		t.Errorf("with the password of a declared user: logins of %q, %v", logins, err)
 	}
