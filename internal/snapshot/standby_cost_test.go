@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"iter"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -21,11 +22,14 @@ const (
 type oldBucket struct {
 	store.Folder
 	before                 time.Time
+	mu                     sync.Mutex // hours are listed in parallel
 	pages, bytes, segments int
 }
 
 func (b *oldBucket) List(ctx context.Context, l store.Listing) iter.Seq2[store.Object, error] {
 	return func(yield func(store.Object, error) bool) {
+		b.mu.Lock()
+		defer b.mu.Unlock()
 		listed := 0
 		send := func(o store.Object, err error) bool {
 			listed++
