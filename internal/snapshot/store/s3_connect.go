@@ -123,7 +123,7 @@ func transport(access Access) (http.RoundTripper, error) {
 			return nil, fmt.Errorf("%w: ca.crt of the store contains no certificate", ErrBadLocation)
 		}
 	}
-	return notingTransport{listingGuard{t}}, nil
+	return notingTransport{listingGuard{bodyGuard{t}}}, nil
 }
 
 // stallGuard is a connection that fails if it stalls: after stallTimeout in a write, and after answerTimeout without an answer.
