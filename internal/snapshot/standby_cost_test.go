@@ -89,7 +89,7 @@ func TestAStandbyListsLittle(t *testing.T) {
 		s.primary.Now = s.primary.Now.Add(surveyInterval)
 		*bucket = oldBucket{Folder: s.memory, before: bucket.before}
 		s.standby.followOnce(t.Context())
-		daily := *bucket
+		dailyPages, dailyBytes := bucket.pages, bucket.bytes
 		*bucket = oldBucket{Folder: s.memory, before: bucket.before}
 		for end, flushed := s.primary.Now.Add(measured), s.primary.Now.Add(-period); s.primary.Now.Before(end); {
 			if s.primary.Now.Sub(flushed) >= period {
@@ -100,7 +100,7 @@ func TestAStandbyListsLittle(t *testing.T) {
 			}
 			s.primary.Now = s.primary.Now.Add(s.standby.followOnce(t.Context()))
 		}
-		pages, bytes := bucket.pages*int(month/measured)+30*daily.pages, bucket.bytes*int(month/measured)+30*daily.bytes
+		pages, bytes := bucket.pages*int(month/measured)+30*dailyPages, bucket.bytes*int(month/measured)+30*dailyBytes
 		t.Logf("%s: %.2f million listings a month, with %.1f GB", name, float64(pages)/1e6, float64(bytes)/1e9)
 		if pages > 1_500_000 || bytes > 5e9 || s.standby.kept.Reached.Revision != s.primary.Revision {
 			t.Errorf("%s: that is too much, or %s is not the end", name, s.standby.kept.Reached)
