@@ -91,6 +91,24 @@ func TestVotersWithoutCertificatesReturnWithSpecTLS(t *testing.T) {
 	r.awaitSpec()
 }
 
+func TestClientTLSEndsWithoutCertificates(t *testing.T) {
+	t.Parallel()
+	r := newHistoryWith(t, features.Set{features.TLS}, clusterSpec{TLS: &v1alpha2.EtcdClusterTLS{Client: theirCAs.Client}})
+	r.changeSpec(accessOf(clusterSpec{}))
+	for _, m := range r.members() {
+		r.loseSecret(resource.LeafName(m.Name, resource.ClientPlane))
+		r.deletePodOf(&m)
+	}
+	r.waitFor("TLS is off", func() bool {
+		status := r.cluster().Status.TLS
+		if status != nil && strings.Contains(status.Client.Message, "set spec.tls") {
+			t.Fatalf("needless advice: %s", status.Client.Message)
+		}
+		return status == nil
+	})
+	r.awaitSpec()
+}
+
 func TestSelfSignedVotersLoseTheirEtcdMembers(t *testing.T) {
 	for name, after := range map[string]*v1alpha2.EtcdClusterTLS{"they stay so": nil, "they get certificates": ownCAs} {
 		t.Run(name, func(t *testing.T) {
@@ -103,6 +121,18 @@ func TestSelfSignedVotersLoseTheirEtcdMembers(t *testing.T) {
 			r.changeSpec(accessOf(clusterSpec{TLS: ownCAs}))
 			r.awaitSpec()
 		})
+	}
+}
+
+func TestSelfSignedVotersWaitForNoCA(t *testing.T) {
+	t.Parallel()
+	r := newHistoryWith(t, features.Set{features.TLS}, clusterSpec{})
+	r.signOwnCertificates()
+	urls := r.deleteEtcdMembers(3)
+	r.refuseMembers(slices.Collect(maps.Keys(urls))...)
+	r.within(20*time.Second, never)
+	if c := r.conditionOf(v1alpha2.ConditionTLSReady); c != nil && c.Reason == v1alpha2.ReasonCertificatePending {
+		t.Errorf("TLSReady says: %s", c.Message)
 	}
 }
 

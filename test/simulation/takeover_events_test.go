@@ -105,10 +105,7 @@ func TestSelfSignedMembersGoOnUntilTheyGetCertificates(t *testing.T) {
 				})
 		}
 	}
-	c := w.cluster()
-	c.Status.TLS = &v1alpha2.TLSStatus{Peer: &v1alpha2.PlaneTLSStatus{Stage: v1alpha2.TLSSelfSigned}}
-	w.must(w.store.Status().Update(t.Context(), c))
-	w.waitFor("the members sign their own certificates", stageIs(v1alpha2.TLSSelfSigned))
+	w.signOwnCertificates()
 	inheritCluster(w)
 	w.waitFor("the cluster is taken over", func() bool { return isTakenOver(w) })
 	w.simulateTLS()

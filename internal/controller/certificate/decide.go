@@ -52,8 +52,9 @@ func (p *plane) decide() {
 	}
 	p.decision.Message += p.formerClientsMessage()
 	isStranded := func(m trust.Member) bool { return m.SecretLost && len(m.Offers) == 0 }
-	if !p.wanted && slices.ContainsFunc(p.trustInput.Members, isStranded) {
-		p.decision.Message += fmt.Sprintf("; set spec.tls.%s again until all members are ready", p.kind)
+	endsPeerTLS := p.kind == resource.PeerPlane && !p.wanted // client TLS ends with the next start, which needs no certificate
+	if endsPeerTLS && slices.ContainsFunc(p.trustInput.Members, isStranded) {
+		p.decision.Message += "; set spec.tls.peer again until all members are ready"
 	}
 }
 
