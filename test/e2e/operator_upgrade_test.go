@@ -18,6 +18,7 @@ const (
 	firstReleased          = "29af9e0"
 	releasedWithRecoveries = "c1fecffa"
 	releasedWithArchives   = "24e735b6"
+	releasedWithPromotions = "dc88e3a7"
 )
 
 // deploy installs the operator of this tree, or that of a commit if settings contain RELEASE.
@@ -44,7 +45,7 @@ func deployRelease(t *testing.T, commit string, settings ...string) {
 // TestOperatorUpgradeRestartsNoMember creates clusters with each released operator and upgrades the operator. Members
 // must not restart, and everything that clusters need from the operator must continue to work.
 func TestOperatorUpgradeRestartsNoMember(t *testing.T) {
-	for _, commit := range []string{firstReleased, releasedWithRecoveries, releasedWithArchives} {
+	for _, commit := range []string{firstReleased, releasedWithRecoveries, releasedWithArchives, releasedWithPromotions} {
 		t.Run(commit, func(t *testing.T) {
 			deployRelease(t, commit)
 			upgradeUnderClusters(t)
