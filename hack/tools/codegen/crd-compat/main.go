@@ -41,8 +41,9 @@ func rewrite(file string) error {
 		dropRules(at(fields, "status"))
 		switch at(crd, "spec", "names")["kind"] {
 		case "EtcdCluster":
-			recovery := at(fields, "status", "properties", "recovery", "properties")
-			for _, copied := range []node{at(fields, "status", "properties", "observed"), at(recovery, "request"), at(recovery, "restore")} {
+			status := at(fields, "status", "properties")
+			recovery := at(status, "recovery", "properties")
+			for _, copied := range []node{at(status, "observed"), at(status, "template"), at(recovery, "request"), at(recovery, "restore")} {
 				dropDescriptions(copied)
 			}
 			dropDescriptions(at(fields, "spec", "properties", "affinity")) // "kubectl explain pod.spec.affinity" has them
