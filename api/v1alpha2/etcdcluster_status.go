@@ -142,6 +142,10 @@ type EtcdClusterStatus struct {
 	// +optional
 	Replacements []ReplacementRecord `json:"replacements,omitempty"`
 
+	// ContainerRestart is set while the operator restarts the container of a member, until that is ready again.
+	// +optional
+	ContainerRestart *ContainerRestart `json:"containerRestart,omitempty"`
+
 	// LastHandover is the last attempt to take the lead from a slow member.
 	// +optional
 	LastHandover *Handover `json:"lastHandover,omitempty"`

@@ -48,6 +48,12 @@ type WithoutClients struct {
 type ClientsFreed struct {
 	// Time of the last one.
 	Time metav1.Time `json:"time"`
-	// Times counts those that followed each other within an hour.
+	// Times counts those that took a new Pod, and followed each other within an hour.
 	Times int32 `json:"times"`
+	// Start is the value of spec.start that asked for the last of these Pods.
+	// +optional
+	Start int64 `json:"start,omitempty"`
+	// Withdrawn is true if the member served again before its Pod was replaced. That Pod stays.
+	// +optional
+	Withdrawn bool `json:"withdrawn,omitempty"`
 }

@@ -36,7 +36,7 @@ func main() {
 		return
 	}
 	if refusal := (*launcher.Refusal)(nil); errors.As(err, &refusal) {
-		reportRefusal(refusal)
+		reportExit(refusal.Line())
 		os.Exit(refusal.Reason.ExitCode())
 	}
 	if end := (*exec.ExitError)(nil); errors.As(err, &end) { // etcd has logged the reason
@@ -103,7 +103,12 @@ func start(o options) error {
 		}
 		go o.hosts.Follow(context.Background(), o.peers, known)
 	}
-	return startMember(o)
+	ctx := launcher.UntilRestart(context.Background(), o.restart)
+	err := startMember(ctx, o)
+	if err == nil && errors.Is(context.Cause(ctx), launcher.ErrRestart) {
+		reportExit([]byte(launcher.RestartMessage + "\n"))
+	}
+	return err
 }
 
 // install copies the launcher, and creates the file that is mounted as /etc/hosts.
@@ -129,6 +134,7 @@ type options struct {
 	install     string // path for a copy of the launcher
 	hosts       launcher.Hosts
 	peers       string // file with the addresses of other members, for hosts
+	restart     string // file with the request for a restart
 	command     []string
 }
 
@@ -164,6 +170,7 @@ func parseArgs(args []string) (options, error) {
 	flags.StringVar(&o.hosts.Path, "hosts", "", "file that is mounted as /etc/hosts; empty if none is")
 	address := flags.String("address", "", "address of the member, for its /etc/hosts")
 	flags.StringVar(&o.peers, "peers", "", "file with the lines of the other members for /etc/hosts; the operator keeps it up to date")
+	flags.StringVar(&o.restart, "restart-request", "", "file in which the operator requests a restart of the container; needs --peers")
 	if err := flags.Parse(args); err != nil {
 		return options{}, fmt.Errorf("parse the flags: %w", err)
 	}
@@ -177,7 +184,7 @@ func parseArgs(args []string) (options, error) {
 
 // startMember prepares a first start, if this is one, and then runs the command. With --peers, the command runs as a child, because the
 // launcher has to keep /etc/hosts up to date. Otherwise the command replaces the launcher's process.
-func startMember(o options) error {
+func startMember(ctx context.Context, o options) error {
 	if proceed, err := restoreData(o, o.snapshot); !proceed {
 		return err
 	}
@@ -188,12 +195,12 @@ func startMember(o options) error {
 		return err
 	}
 	if o.joining != "" && o.launcher.Volume.NeverStarted() {
-		if again, err := joinCluster(o.command, o.joining); !again {
+		if again, err := joinCluster(ctx, o.command, o.joining); !again {
 			return err
 		}
 	}
 	if o.peers != "" {
-		ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
+		ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGINT)
 		defer stop()
 		return launcher.Run(ctx, o.command)
 	}
@@ -253,8 +260,8 @@ func awaitNames(o options) bool {
 }
 
 // joinCluster runs etcd for the first time, and reports whether it must be started again.
-func joinCluster(command []string, metrics string) (bool, error) {
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
+func joinCluster(ctx context.Context, command []string, metrics string) (bool, error) {
+	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
 	again, err := launcher.Join(ctx, command, metrics)
 	if again {
@@ -271,11 +278,11 @@ func exitCodeOf(end *exec.ExitError) int {
 	return end.ExitCode()
 }
 
-// reportRefusal writes the reason to the termination log and to the log. The kubelet reads the termination log first.
-func reportRefusal(r *launcher.Refusal) {
-	fmt.Fprintf(os.Stderr, "%s", r.Line())
+// reportExit writes the reason to the termination log and to the log. The kubelet reads the termination log first.
+func reportExit(line []byte) {
+	fmt.Fprintf(os.Stderr, "%s", line)
 	if f, err := os.OpenFile(terminationLog, os.O_WRONLY, 0); err == nil {
-		_, _ = f.Write(r.Line()) // if this fails the kubelet reads the log instead
+		_, _ = f.Write(line) // if this fails the kubelet reads the log instead
 		_ = f.Close()
 	}
 }

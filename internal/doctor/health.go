@@ -232,8 +232,8 @@ func manyRestarts(s *Subject) string {
 			continue
 		}
 		for _, c := range m.Pod.Status.ContainerStatuses {
-			if c.RestartCount >= 5 {
-				found = append(found, fmt.Sprintf("the container %s of %s has restarted %d times", c.Name, m.Object.Name, c.RestartCount))
+			if crashes := resource.Crashes(m.Pod, c); crashes >= 5 {
+				found = append(found, fmt.Sprintf("the container %s of %s has restarted %d times", c.Name, m.Object.Name, crashes))
 			}
 		}
 	}

@@ -14,6 +14,9 @@ import (
 // that reconnects at once could reach the address of a Pod that is gone, and gRPC would wait 20 s for an answer.
 const serveOn = 3 * time.Second
 
+// stopTimeout is how long etcd gets to stop before it is killed. The kubelet allows as much, but only counts if the Pod stops.
+const stopTimeout = time.Minute
+
 // Run runs etcd until etcd or ctx ends.
 func Run(ctx context.Context, command []string) error {
 	_, err := runUntil(ctx, command, func(context.Context) bool { return false })
@@ -28,6 +31,7 @@ func runUntil(ctx context.Context, command []string, shouldEnd func(context.Cont
 	etcd := exec.CommandContext(running, command[0], command[1:]...)
 	etcd.Stdin, etcd.Stdout, etcd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	etcd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	etcd.WaitDelay = stopTimeout
 	etcd.Cancel = func() error {
 		if ctx.Err() != nil {
 			time.Sleep(serveOn) //nolint:forbidigo // nothing in a Pod shows when all nodes have let go

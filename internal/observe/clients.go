@@ -19,6 +19,7 @@ func (s *State) buildClients(m *Member, now time.Time) (c plan.Clients) {
 		c.OutOfService = service != nil && m.Pod != nil && !resource.Selects(service, m.Pod)
 	}
 	if freed := m.Object.Spec.ClientsFreed; freed != nil {
+		c.IsLastRestart = resource.RestartsOnlyForClients(m.Object)
 		c.Freed = int(freed.Times)
 		c.FreedAgo = timeSince(freed.Time.Time, now)
 	}

@@ -35,6 +35,7 @@ func (s *State) buildMember(a rolloutTarget, m *Member, now time.Time) plan.Memb
 		Clients:  s.buildClients(m, now),
 		Storage:  plan.Storage{Defragmentation: buildDefragmentation(m, now), ProbeTooShort: isProbeTooShort(m)},
 	}
+	p.Container = s.buildContainer(m, now)
 	s.setMembership(m, &p)
 	s.setDifferences(a, m, &p, now)
 	s.setTimes(m, &p, now)

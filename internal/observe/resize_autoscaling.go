@@ -79,7 +79,7 @@ func (s *State) extraMemory(m *Member) plan.ExtraMemory {
 	asksForLess := resource.HasMoreMemory(has, asked) && !isWithdrawn
 	e.Lowered = e.Marked && asksForLess && st.Template != nil && resource.HasMoreMemory(asked, st.Template.Resources)
 	e.Outdated = isRecorded || asksForLess
-	e.Relapsed = restartsOf(m.Pod) > 1
+	e.Relapsed = crashesOf(m.Pod) > 1
 	e.Unasked = isOpen && resize.Asked.IsZero()
 	return e
 }
@@ -91,9 +91,9 @@ func amountsOf(list corev1.ResourceList) (a plan.Amounts) {
 	return a
 }
 
-func restartsOf(pod *corev1.Pod) int32 {
+func crashesOf(pod *corev1.Pod) int32 {
 	if status := resource.EtcdStatus(pod); status != nil {
-		return status.RestartCount
+		return resource.Crashes(pod, *status)
 	}
 	return 0
 }

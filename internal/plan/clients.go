@@ -9,7 +9,7 @@ import (
 // Clients says whether a member takes clients. This file has the one way to take them away, in two steps:
 //
 //  1. WithholdClients: the client Service leads no new connections to the member.
-//  2. FreeClients: the member restarts. Nothing else closes its open connections, and clients of a Service keep theirs.
+//  2. PlanRestart: its container restarts. Nothing else closes its open connections, and clients of a Service keep theirs.
 //
 // The member votes all the while. At most a minority is without clients, so every quorum has a member in the Service.
 type Clients struct {
@@ -17,8 +17,9 @@ type Clients struct {
 	WithheldFor  time.Duration // since that was recorded
 	OutOfService bool          // the client Service does not select its Pod any more
 
-	Freed    int           // how often it was restarted to free its clients, with less than an hour in between
-	FreedAgo time.Duration // since the last time
+	Freed         int           // how often it got a new Pod because it was stuck, with less than an hour in between
+	FreedAgo      time.Duration // since the last restart of its Pod or its container for its clients
+	IsLastRestart bool          // nothing else has asked for a new Pod since
 }
 
 // timesInARow counts the restarts that freed its clients. An hour without one ends the row.
@@ -80,16 +81,4 @@ func returnClients(c Cluster) (Decision, bool) {
 func hasLingeringClients(m Member) bool {
 	wasFreed := m.FreedAgo > 0 && m.FreedAgo <= m.WithheldFor
 	return isWithheld(m) && m.OutOfService && m.UpFor > m.WithheldFor && !wasFreed
-}
-
-// mayFreeClients reports whether the operator may restart m of its own accord. A restart must neither lose data, nor apply settings
-// that wait for a person.
-func mayFreeClients(c Cluster, m Member) bool {
-	isWithinBudget := m.timesInARow() < c.MaxReplacementsPerHour
-	return isWithinBudget && !c.ManualReplacement && !m.CannotRestart && !m.LacksCertificate && !awaitsPodDeletion(m)
-}
-
-func freeClients(m Member, why string) (Decision, bool) {
-	return takeStep(FreeClients{m.Name, m.timesInARow() + 1}, "FreeingClients",
-		"restarting "+m.Name+", so that its clients connect to other members: "+why)
 }

@@ -19,12 +19,13 @@ func isDefragmenting(m Member) bool {
 	return m.Defragmentation.Running && m.UpFor >= m.Defragmentation.Since
 }
 
-// ExpectsSilence reports whether a member is defragmented on request, now or next. Its Pod stays ready for some seconds, so the
-// PodDisruptionBudget has to ask for one more. It does not while a member is about to restart, because that needs an eviction too.
+// ExpectsSilence reports whether a member stops without an eviction, now or next: for an optional restart or a requested defragmentation.
+// Its Pod stays ready for some seconds, so the PodDisruptionBudget has to ask for one more. That must not block the eviction of a rollout.
 func ExpectsSilence(c Cluster) bool {
 	return c.Voters() > 2 && c.count(func(m Member) bool {
-		isNext := m.Defragmentation.Requested && c.count(isRestarting) == 0 && MayInterrupt(c, m, RequestedDefrag).Allowed()
-		return isNext || isDefragmenting(m)
+		isDue := m.Defragmentation.Requested && !awaitsClearing(c, m)
+		isNext := isDue && c.count(isRestarting) == 0 && MayInterrupt(c, m, RequestedDefrag).Allowed()
+		return isNext || isDefragmenting(m) || m.Container.endsSoon()
 	}) > 0
 }
 
@@ -47,13 +48,16 @@ func defragmentOnRequest(c Cluster) (Decision, bool) {
 		return askEtcd(MoveLeader{m.Ref(), to.Ref()}, "MovingLeader",
 			fmt.Sprintf("moving leadership from %[1]s to %[2]s, because %[1]s is defragmented next", m.Name, to.Name))
 	}
-	if d, ok := clearOfClients(c, m); ok {
-		return d, ok
+	if awaitsClearing(c, m) {
+		return clearOfClients(c, m)
 	}
 	d, ok := askEtcd(DefragmentOnRequest{m.Ref()}, "Defragmenting", "defragmenting the database of "+m.Name)
 	d.CausesOutage = c.Voters() == 1
 	if d.CausesOutage {
 		d.Message += "; the cluster does not serve until that is done"
+	}
+	if why := restartObstacle(c, m); why != "" && isWorthClearing(c, m) {
+		d.Message += "; it is not restarted first, so its clients wait: " + why
 	}
 	return d, ok
 }
@@ -65,24 +69,32 @@ const (
 	narrowingPatience = 30 * time.Second
 )
 
-// clearOfClients takes the clients from a member that would keep them waiting for long: see Clients. Where that is impossible or
-// helps nobody, the member is defragmented with its clients.
-func clearOfClients(c Cluster, m Member) (Decision, bool) {
-	mayRestart := mayFreeClients(c, m) && m.Cordoned != Yes // its next Pod might not start
-	if IsReadQuickly(dataSize(c)) || len(c.Alarms) > 0 || !mayRestart || !mayWithhold(c, m) {
-		return noDecision()
+// isWorthClearing reports whether m would keep its clients waiting for long, and the others can serve them.
+func isWorthClearing(c Cluster, m Member) bool {
+	return !IsReadQuickly(dataSize(c)) && len(c.Alarms) == 0 && mayWithhold(c, m)
+}
+
+// awaitsClearing reports whether m has yet to lose its clients before its defragmentation. If that is impossible, it keeps them.
+func awaitsClearing(c Cluster, m Member) bool {
+	if !m.Defragmentation.Requested || !isWorthClearing(c, m) || restartObstacle(c, m) != "" {
+		return false
 	}
+	isLeavingService := !m.OutOfService && m.WithheldFor < narrowingPatience
+	return !isWithheld(m) || isLeavingService || hasLingeringClients(m)
+}
+
+// clearOfClients takes the clients from m: see Clients. It stays in the Service while its restart would have to wait.
+func clearOfClients(c Cluster, m Member) (Decision, bool) {
 	switch {
+	case !mayRestartOptionally(c, m):
+		return noDecision()
 	case !isWithheld(m):
 		return takeStep(WithholdClients{m.Name, forDefragmentation}, "Defragmenting",
 			fmt.Sprintf("taking %s out of the client Service, because it is defragmented next", m.Name))
-	case !m.OutOfService && m.WithheldFor < narrowingPatience:
+	case !m.OutOfService:
 		return waitFor("Defragmenting", "waiting until the client Service leaves out "+m.Name, pass.RetryDelay)
-	case hasLingeringClients(m):
-		return takeStep(FreeClients{m.Name, m.timesInARow()}, "Defragmenting",
-			"restarting "+m.Name+", so that its clients use other members during its defragmentation")
 	}
-	return noDecision()
+	return planRestart(c, m, "it is defragmented next")
 }
 
 // Reasons why a requested defragmentation has left the database unchanged.

@@ -250,6 +250,7 @@ var unreachedRules = map[string][]string{
 	"failed rollouts":                   {"go-back", "change-learner", "try-again", "await-trial", "rollout-failed"},
 	"other ways to change settings":     {"record-template", "adapt", "renew", "await-node", "await-deletion"},
 	"late starts, ends and pauses":      {"grant-late", "await-end", "await-pause"},
+	"optional restarts":                 {"restart-container"},                                                     // see TestNoRemedyIsUnsafe
 	"slow and stuck members":            {"return-clients", "restart-stuck", "relieve-leader", "relieve-follower"}, // see TestNoRemedyIsUnsafe
 }
 

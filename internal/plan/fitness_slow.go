@@ -58,8 +58,8 @@ func relieveFollower(c Cluster) (Decision, bool) {
 		case !isWithheld(m):
 			return takeStep(WithholdClients{m.Name, string(m.Slow)}, "WithholdingClients",
 				fmt.Sprintf("taking %s out of the client Service, because it has %s; it keeps its vote", m.Name, m.Slow.Explain()))
-		case hasLingeringClients(m) && mayRestartSlow(c, m):
-			return freeClients(m, "it has "+m.Slow.Explain())
+		case hasLingeringClients(m) && mayRestartOptionally(c, m):
+			return planRestart(c, m, "it has "+m.Slow.Explain())
 		}
 	}
 	return noDecision()
@@ -70,15 +70,6 @@ func areOthersWell(c Cluster, m Member) bool {
 	return c.count(func(o Member) bool {
 		return o.Name != m.Name && isStaying(o) && !isWithheld(o) && (!o.Healthy() || !o.Ready || o.Stuck != "")
 	}) == 0
-}
-
-// mayRestartSlow is stricter than mayFreeClients, because m still votes. On a cordoned node, its next Pod might not start, and a
-// recovery may be reading its data.
-func mayRestartSlow(c Cluster, m Member) bool {
-	wasRestarted := m.timesInARow() > 0
-	othersSettled := c.count(func(o Member) bool { return o.Name != m.Name && isSettling(o) }) == 0
-	isGoodTime := m.Cordoned != Yes && c.Recovery.Phase != RecoveryChecking
-	return mayFreeClients(c, m) && !wasRestarted && othersSettled && isGoodTime && MayInterrupt(c, m, Restart).Allowed()
 }
 
 // MembersSlow reports the slow members, beginning with the worst.
@@ -95,7 +86,7 @@ func MembersSlow(c Cluster) Verdict {
 		message = fmt.Sprintf("%d of %d members are slow; the worst is %s, with %s", len(slow), len(c.Members), worst.Name, worst.Slow.Explain())
 	}
 	if out := c.membersThat(func(m Member) bool { return isWithheld(m) && m.OutOfService }); len(out) > 0 {
-		message += "; the client Service leaves out " + memberNames(out)
+		message += "; the client Service leaves out " + memberNames(out) + restartNote(c)
 	}
 	if c.ManualReplacement {
 		message += "; " + onlyReports

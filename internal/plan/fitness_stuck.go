@@ -36,8 +36,23 @@ func hasRestartAhead(c Cluster, m Member) bool {
 	return !hasHadItsRestart(m) && !neverStarts(c, m) && mayFreeClients(c, m)
 }
 
-// restartStuck restarts a stuck member. That may repair it. In any case, its clients connect to the others.
+// mayFreeClients reports whether the stuck member m may get a new Pod. That must neither lose data, nor apply settings that wait for a
+// person.
+func mayFreeClients(c Cluster, m Member) bool {
+	isWithinBudget := m.timesInARow() < c.MaxReplacementsPerHour
+	return isWithinBudget && !c.ManualReplacement && !m.CannotRestart && !m.LacksCertificate && !awaitsPodDeletion(m)
+}
+
+// hasRecoveredInItsPod reports whether m serves again before its restart. Kubernetes may have refused its next Pod.
+func hasRecoveredInItsPod(m Member) bool {
+	return m.IsLastRestart && needsNewPod(m) && m.Stuck == "" && isServing(m)
+}
+
+// restartStuck gives a stuck member a new Pod. That may repair its network or its mount. In any case, its clients connect to the others.
 func restartStuck(c Cluster) (Decision, bool) {
+	if m, ok := c.firstMember(hasRecoveredInItsPod); ok {
+		return takeStep(KeepPod{m.Name}, "FreeingClients", "withdrawing the restart of "+m.Name+": it serves again")
+	}
 	m, ok := c.firstMember(func(m Member) bool {
 		isRunning := m.Presence == PodPresent && !m.Down && !isRestarting(m)
 		isStillStuck := isStuck(m) && m.StuckNow && !m.Healthy()
@@ -46,7 +61,8 @@ func restartStuck(c Cluster) (Decision, bool) {
 	if !ok {
 		return noDecision()
 	}
-	return freeClients(m, m.Stuck.Explain())
+	return takeStep(FreeClients{m.Name, m.timesInARow() + 1}, "FreeingClients",
+		"restarting "+m.Name+", so that its clients connect to other members: "+m.Stuck.Explain())
 }
 
 // withStuckJudged returns the members, with the stuck ones as lost if their time is up.

@@ -33,6 +33,8 @@ type Member struct {
 	PeerURLs
 	Storage
 	Failure
+
+	Container Container
 }
 
 // Records say how far a member has joined, and where that is written down.

@@ -20,6 +20,7 @@ var patientStates = []string{
 	"well slow",
 	"well outlier-1m",
 	"well outlier-1m withheld left-out",
+	"well outlier-1m withheld left-out restart-planned",
 	"well withheld-1h left-out",
 	"well just-stuck",
 	"well just-stuck cannot-restart",
@@ -63,7 +64,9 @@ func TestNoRemedyIsUnsafe(t *testing.T) {
 			}
 		}
 	})
-	want := []string{"FreeClients", "Nothing", "RecordReplacement", "RelieveLeader", "ReturnClients", "WithholdClients"}
+	want := []string{
+		"FreeClients", "Nothing", "PlanRestart", "RecordReplacement", "RelieveLeader", "RequestRestart", "ReturnClients", "WithholdClients",
+	}
 	if got := slices.Sorted(maps.Keys(taken)); !slices.Equal(got, want) {
 		t.Errorf("got the steps %v, want %v", got, want)
 	}
@@ -73,7 +76,7 @@ func TestNoRemedyIsUnsafe(t *testing.T) {
 func remedyViolation(c Cluster, step Step) string {
 	n := len(c.Members)
 	isSound := func(m Member) bool { return m.Healthy() && m.Stuck == "" }
-	staysUp := func(m Member) bool { return isSound(m) && m.Presence == PodPresent }
+	staysUp := func(m Member) bool { return isSound(m) && m.Presence == PodPresent && m.Container.Phase == NoRestart }
 	isInService := func(m Member) bool { return m.Ready && m.Withheld == "" }
 	others := func(name string, is func(Member) bool) int {
 		return c.count(func(m Member) bool { return m.Name != name && is(m) })
@@ -83,9 +86,14 @@ func remedyViolation(c Cluster, step Step) string {
 	case FreeClients:
 		m, _ := c.findMember(s.Name)
 		return first(isAutomatic,
-			unless(m.Stuck != "" || m.OutOfService && !m.Leader(), "restarts a leader, or a member that new clients still reach"),
+			unless(m.Stuck != "", "replaces the Pod of a member that serves"),
 			unless(!m.CannotRestart, "restarts a member whose data is in memory"),
 			unless(m.Freed == 0, "restarts a member twice"),
+			unless(others(m.Name, staysUp) >= majority(n), "restarts a member that the quorum needs"))
+	case RequestRestart:
+		m, _ := c.findMember(s.Name)
+		return first(isAutomatic,
+			unless(m.OutOfService && !m.Leader(), "restarts a leader, or a member that new clients still reach"),
 			unless(others(m.Name, staysUp) >= majority(n), "restarts a member that the quorum needs"))
 	case WithholdClients:
 		return first(isAutomatic, unless(others(s.Name, isInService) >= majority(n), "leaves less than a majority in the Service"))

@@ -11,10 +11,13 @@ import (
 // settings ("roll" them). A template is the set of settings that a member was given; see Rollout.
 func needsRestart(m Member) bool { return m.NeedsRestart != "" && !m.Leaving() }
 
-// isRestarting reports whether the operator is about to restart m with new settings. A running member whose certificate was deleted does
+// isRestarting reports whether the operator is about to restart the Pod or the container of m.
+func isRestarting(m Member) bool { return getsNewPod(m) || m.Container.endsSoon() }
+
+// getsNewPod reports whether the operator is about to restart m with new settings. A running member whose certificate was deleted does
 // not count, because it keeps its Pod until it has a new certificate. That may take until the other members have restarted to trust the CA
 // of that certificate.
-func isRestarting(m Member) bool {
+func getsNewPod(m Member) bool {
 	return needsNewPod(m) && !m.OnDelete && (!m.LacksCertificate || m.Stopping())
 }
 
@@ -38,7 +41,7 @@ func awaitTrustedCAs(c Cluster) (Decision, bool) {
 
 // hasWrongTemplate reports whether m has settings that Kubernetes refuses, or that were rolled back before it restarted with them.
 func hasWrongTemplate(c Cluster, m Member) bool {
-	return (m.PodRefusedFor > 0 || (isRestarting(m) && !c.Rollout.IsNew)) && versionAllows(c, m) == ""
+	return (m.PodRefusedFor > 0 || (getsNewPod(m) && !c.Rollout.IsNew)) && versionAllows(c, m) == ""
 }
 
 // correctTemplates gives new settings at once to members that a restart does not interrupt: members that have not restarted with the
@@ -232,6 +235,9 @@ func awaitRestart(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	m := restarting[0]
+	if !getsNewPod(m) {
+		return waitFor(restartReason(m), "waiting until the container of "+m.Name+" restarts, or that request expires", pass.RetryDelay)
+	}
 	if m.LossReason == podRefused && m.Healthy() {
 		return waitFor("RestartingMember", fmt.Sprintf("%s keeps its current Pod, because Kubernetes refuses the next one%s", m.Name,
 			memberProblems(restarting)), etcdDelay)

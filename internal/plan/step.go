@@ -61,7 +61,9 @@ type (
 	WithholdClients struct{ Name, Reason string }
 	// ReturnClients deletes that record.
 	ReturnClients struct{ Name string }
-	// FreeClients restarts a member with the settings that it has, so that its clients connect again.
+	// KeepPod withdraws FreeClients.
+	KeepPod struct{ Name string }
+	// FreeClients gives a stuck member a new Pod with the settings that it has, so that its clients connect again.
 	FreeClients struct {
 		Name  string
 		Times int // for the record: such restarts in a row, with this one
@@ -231,6 +233,7 @@ func (MoveLeader) step()            {}
 func (RelieveLeader) step()         {}
 func (WithholdClients) step()       {}
 func (ReturnClients) step()         {}
+func (KeepPod) step()               {}
 func (FreeClients) step()           {}
 func (UpdatePeerURL) step()         {}
 func (RecordReplacement) step()     {}

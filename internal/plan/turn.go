@@ -29,15 +29,30 @@ func (t Turn) isNeeded(c Cluster, d Decision) bool {
 		m, _ := c.findMember(step.Name)
 		return begins && needsTurn(c, m)
 	case RolloutTurn:
-		return canRolloutWait(c)
+		if isRollout(d) {
+			return canRolloutWait(c)
+		}
+		return leadsToOptionalRestart(d.Step)
 	default:
 		return t == MoveTurn
 	}
 }
 
-// awaitTurn returns the decision to wait instead of d, and what it holds back. Later rules report a replacement or a move that waits.
+func isRollout(d Decision) bool {
+	r := ruleNamed(d.Rule)
+	return r.turn == RolloutTurn && r.does == rollouts
+}
+
+// leadsToOptionalRestart leaves out the step that takes a slow member out of the Service: that helps without a restart, too.
+func leadsToOptionalRestart(step Step) bool {
+	withhold, _ := step.(WithholdClients)
+	_, plans := step.(PlanRestart)
+	return plans || withhold.Reason == forDefragmentation
+}
+
+// awaitTurn returns the decision to wait instead of d, and what it holds back. Later rules report other work than a rollout.
 func awaitTurn(d Decision, why string) (Decision, work) {
-	if d.Turn != RolloutTurn {
+	if !isRollout(d) {
 		return Decision{}, 0
 	}
 	refusal := Refusal{fleetLimit, why}
@@ -97,7 +112,7 @@ func IsRollingOut(c Cluster, d Decision, was bool) bool {
 	if d.Status == pass.Ready || d.Status == pass.Stalled || !hasLimitedRollout(c) {
 		return false
 	}
-	return was || hasRolloutBegun(c) || (ruleNamed(d.Rule).turn == RolloutTurn && d.Reason != pass.AwaitingTurn)
+	return was || hasRolloutBegun(c) || (isRollout(d) && d.Reason != pass.AwaitingTurn)
 }
 
 // Rank orders the clusters in a line. The lowest comes first, and 0 is for a cluster that a wait endangers.

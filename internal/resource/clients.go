@@ -28,8 +28,22 @@ func Selects(service *corev1.Service, pod *corev1.Pod) bool {
 	return labels.SelectorFromSet(service.Spec.Selector).Matches(labels.Set(pod.Labels))
 }
 
-// FreeClients requests a restart of m with the settings that it has, and records it.
+// FreeClients requests a new Pod for m with the settings that it has, and records it.
 func FreeClients(m *v1alpha2.EtcdMember, times int, now time.Time) {
-	m.Spec.ClientsFreed = &v1alpha2.ClientsFreed{Time: metav1.NewTime(now), Times: int32(times)}
 	requestRestart(m, StartHash(TemplateOf(m)))
+	m.Spec.ClientsFreed = &v1alpha2.ClientsFreed{Time: metav1.NewTime(now), Times: int32(times), Start: m.Spec.Start}
+}
+
+// RecordContainerRestart records a restart that keeps the Pod. A member that gets stuck afterwards may still need a new one.
+func RecordContainerRestart(m *v1alpha2.EtcdMember, now time.Time) {
+	if m.Spec.ClientsFreed == nil {
+		m.Spec.ClientsFreed = &v1alpha2.ClientsFreed{}
+	}
+	m.Spec.ClientsFreed.Time = metav1.NewTime(now)
+	m.Spec.ClientsFreed.Times = 0
+}
+
+// RestartsOnlyForClients reports whether the last request for a new Pod came from FreeClients.
+func RestartsOnlyForClients(m *v1alpha2.EtcdMember) bool {
+	return m.Spec.Start > 0 && m.Spec.ClientsFreed != nil && m.Spec.ClientsFreed.Start == m.Spec.Start
 }

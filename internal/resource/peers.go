@@ -23,10 +23,16 @@ const (
 	addressesFile   = "hosts"
 )
 
+// addressesVolume also carries the request for a restart: see restart.go.
 func addressesVolume() corev1.Volume {
-	annotation := &corev1.ObjectFieldSelector{APIVersion: "v1", FieldPath: "metadata.annotations['" + v1alpha2.AnnotationPeerAddresses + "']"}
+	file := func(name, annotation string) corev1.DownwardAPIVolumeFile {
+		field := &corev1.ObjectFieldSelector{APIVersion: "v1", FieldPath: "metadata.annotations['" + annotation + "']"}
+		return corev1.DownwardAPIVolumeFile{Path: name, FieldRef: field}
+	}
 	return corev1.Volume{Name: volumeAddresses, VolumeSource: corev1.VolumeSource{DownwardAPI: &corev1.DownwardAPIVolumeSource{
-		Items: []corev1.DownwardAPIVolumeFile{{Path: addressesFile, FieldRef: annotation}},
+		Items: []corev1.DownwardAPIVolumeFile{
+			file(addressesFile, v1alpha2.AnnotationPeerAddresses), file(restartFile, v1alpha2.AnnotationRestartBefore),
+		},
 	}}}
 }
 

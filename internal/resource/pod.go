@@ -283,7 +283,7 @@ func launcherArgs(m *v1alpha2.EtcdMember, in PodIntent) []string {
 // etcdArgs returns the arguments of the launcher. The command that it then executes follows after "--".
 func etcdArgs(m *v1alpha2.EtcdMember, in PodIntent) []string {
 	args := append(launcherArgs(m, in), "--peers="+addressesDir+"/"+addressesFile, "--address=$(POD_IP)",
-		"--await-host="+HostOf(m))
+		"--await-host="+HostOf(m), restartArg)
 	if in.Grant != GrantNone && !m.Spec.Bootstrap {
 		args = append(args, fmt.Sprintf("--watch-join=http://127.0.0.1:%d/metrics", MetricsPort))
 	}

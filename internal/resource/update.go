@@ -80,6 +80,9 @@ func applyFields(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, class Class) {
 
 // IsStale reports whether a member's Pod is older than the last requested restart and does not have all settings of m.
 func IsStale(m *v1alpha2.EtcdMember, pod *corev1.Pod) bool {
+	if RestartsOnlyForClients(m) && m.Spec.ClientsFreed.Withdrawn {
+		return false
+	}
 	created, err := strconv.ParseInt(pod.Annotations[v1alpha2.AnnotationStart], 10, 64)
 	return m.Spec.Start > 0 && (err != nil || created < m.Spec.Start) && !hasAllSettings(m, pod)
 }

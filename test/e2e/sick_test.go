@@ -191,9 +191,12 @@ func TestSlowLeaderLosesTheLeadAndItsClientsUntilItRecovers(t *testing.T) {
 	w.awaitCondition(v1alpha2.ConditionMembersSlow, "True SlowDisk: "+victim)
 
 	t.Log("it leaves the Service, and its clients leave it")
-	w.awaitClientsFreed(pod)
-	restarted := w.pod(victim).UID
-	w.await(victim+" runs again", func() { w.Expect(resource.EtcdStatus(w.pod(victim)).Started).To(gomega.HaveValue(gomega.BeTrue())) })
+	w.await(victim+" runs again in its Pod", func() {
+		container := resource.EtcdStatus(w.pod(victim))
+		w.Expect(container.LastTerminationState.Terminated).NotTo(gomega.BeNil())
+		w.Expect(container.LastTerminationState.Terminated).To(gomega.Satisfy(resource.IsRequestedExit))
+		w.Expect(container.Started).To(gomega.HaveValue(gomega.BeTrue()))
+	})
 	w.awaitInService(victim, false)
 	w.awaitAllClients()
 	for _, c := range w.load.Clients() {
@@ -214,7 +217,7 @@ func TestSlowLeaderLosesTheLeadAndItsClientsUntilItRecovers(t *testing.T) {
 	w.awaitInService(victim, true)
 	w.Expect(w.summary(victim).Slow).To(gomega.BeEmpty())
 	w.Expect(w.awaitReady(3).Status.LastHandover).To(gomega.Equal(handover))
-	w.Expect(w.pod(victim).UID).To(gomega.Equal(restarted))
+	w.Expect(w.pod(victim).UID).To(gomega.Equal(pod.UID))
 	w.Expect(w.identity()).To(gomega.Equal(before))
 	w.stopAndVerify(w.load)
 }

@@ -207,19 +207,23 @@ func slowLeader(s *faultRun, r *podRunner) error {
 func slowFollower(s *faultRun, r *podRunner) error {
 	ctx, cure := context.WithCancel(s.ctx)
 	defer cure()
+	before := r.process()
+	wouldBackOff := resource.EtcdStatus(r.currentPod()).RestartCount > 1 // after earlier faults, the restart waits for ten minutes
 	err := s.harmNode(r, slowDisk(ctx))
 	if err == nil {
-		err = s.awaitRestart(r)
-	}
-	if err == nil {
-		err = s.checkClients(r.name, false)
+		err = s.world.await(func(context.Context) error {
+			if r.process() == before && !wouldBackOff {
+				return fmt.Errorf("%s has not been restarted in its Pod", r.name)
+			}
+			return s.checkClients(r.name, false)
+		})
 	}
 	s.cureNode(r)
 	if cure(); err != nil {
 		return err
 	}
 	s.endCause()
-	return errors.Join(s.world.await(func(context.Context) error { return s.checkClients(r.name, true) }), s.checkRestartedOnce(r))
+	return s.world.await(func(context.Context) error { return s.checkClients(r.name, true) })
 }
 
 // checkClients returns an error unless the client Service selects all other voters, and the named one only if it takes clients.

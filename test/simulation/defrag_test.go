@@ -75,7 +75,6 @@ func TestNoEvictionIsAllowedDuringADefragmentation(t *testing.T) {
 func TestClientsLeaveBeforeALongDefragmentation(t *testing.T) {
 	w := newWorld(t, 1)
 	runningRecorded(w)
-	before := w.members()
 	defragment(w)
 	w.waitFor("the members are defragmented", func() bool {
 		for _, p := range w.kubelet.processes {
@@ -85,10 +84,9 @@ func TestClientsLeaveBeforeALongDefragmentation(t *testing.T) {
 		}
 		return isDefragmented(w)
 	})
-	for i, m := range w.members() {
-		if restarts := m.Spec.Start - before[i].Spec.Start; restarts != 1 || m.Spec.WithoutClients != nil {
-			t.Errorf("%s has restarted %d times, and is without clients: %+v", m.Name, restarts, m.Spec.WithoutClients)
-		}
+	w.requireRestarts(0, 3)
+	if out := w.leftOutVoters(); len(out) > 0 {
+		t.Errorf("the Service still leaves out %v", out)
 	}
 	w.verify()
 }

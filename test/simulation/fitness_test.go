@@ -20,8 +20,13 @@ type patient struct {
 
 func newPatient(t *testing.T, with ...func(*clusterSpec)) *patient {
 	t.Helper()
+	return newPatientOn(t, networkDisks, with...)
+}
+
+func newPatientOn(t *testing.T, kind storageKind, with ...func(*clusterSpec)) *patient {
+	t.Helper()
 	t.Parallel()
-	p := &patient{mixed: newSequence(t, networkDisks), pods: map[types.UID]bool{}}
+	p := &patient{mixed: newSequence(t, kind), pods: map[types.UID]bool{}}
 	p.waitsForRequeue = true
 	p.startThree(with...)
 	p.runTurns(50)
@@ -47,11 +52,16 @@ func (p *patient) requireRemedies(restarts, replacements int) {
 	records := slices.DeleteFunc(p.cluster().Status.Replacements, func(r v1alpha2.ReplacementRecord) bool {
 		return r.Reason != v1alpha2.FailureNotServing
 	})
-	if got := len(p.pods) - len(p.first); got != restarts || len(records) != replacements {
+	if got := p.restarts(); got != restarts || len(records) != replacements {
 		p.t.Fatalf("got %d restarts and the replacements %+v, want %d and %d: %s",
 			got, p.status().Replacements, restarts, replacements, p.summary())
 	}
 	p.verify()
+}
+
+func (p *patient) restarts() int {
+	_, containers := p.countRestarts()
+	return len(p.pods) - len(p.first) + containers
 }
 
 func (p *patient) isHealed() bool { return p.threeServe() && p.ready() && len(p.stayingVoters()) == 3 }
@@ -76,7 +86,7 @@ func (p *patient) isLeftOut() bool { return slices.Equal(p.leftOutVoters(), []st
 func (p *patient) awaitRelief() {
 	p.t.Helper()
 	p.expectMeasured("the member leaves the Service", p.isLeftOut)
-	p.waitFor("it has restarted", func() bool { return len(p.pods) > 3 && p.isHealed() && p.isLeftOut() })
+	p.waitFor("it has restarted", func() bool { return p.restarts() > 0 && p.isHealed() && p.isLeftOut() })
 }
 
 func TestOneRestartHealsAStuckProcess(t *testing.T) {

@@ -59,7 +59,7 @@ func (r *Reconciler) recordStepEvent(c *v1alpha2.EtcdCluster, d plan.Decision) {
 	switch d.Step.(type) {
 	case plan.RecordFailure, plan.WithdrawRecommendation, plan.RelieveLeader:
 		eventType = corev1.EventTypeWarning
-	case plan.WithholdClients, plan.FreeClients:
+	case plan.WithholdClients, plan.FreeClients, plan.PlanRestart:
 		if d.Reason != v1alpha2.ReasonDefragmenting {
 			eventType = corev1.EventTypeWarning
 		}
@@ -142,6 +142,9 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 	st.Compaction = currentCompaction(observed, old.Compaction, now)
 	st.GrownVolumeSize = s.GrownVolumeSize()
 	st.Standby = s.Standby
+	if st.ContainerRestart != nil && s.Find(st.ContainerRestart.Member) == nil {
+		st.ContainerRestart = nil
+	}
 	st.Leader = ""
 	st.Version = ""
 	st.DBSize = nil

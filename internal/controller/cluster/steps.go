@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -153,6 +154,8 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.WithoutClients = nil })
 	case plan.FreeClients:
 		return r.patchMember(ctx, s.Find(step.Name).Object, func(m *v1alpha2.EtcdMember) { resource.FreeClients(m, step.Times, r.Now()) })
+	case plan.KeepPod:
+		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.ClientsFreed.Withdrawn = true })
 	case plan.ExpandVolumeOf:
 		size := s.Target().Spec.Storage.Size
 		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.Storage.Size = size })
@@ -180,6 +183,16 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 		return r.finishResize(ctx, s.Find(step.Name))
 	case plan.UpdateLiveFields:
 		return r.patchMember(ctx, s.Find(step.Name).Object, func(m *v1alpha2.EtcdMember) { resource.UpdateLive(s.Cluster, m) })
+
+	// Restarts of containers.
+	case plan.PlanRestart:
+		return r.planRestart(ctx, s, s.Find(step.Name))
+	case plan.RequestRestart:
+		return r.annotatePod(ctx, s.Find(step.Name).Pod, func(pod *corev1.Pod) { resource.RequestContainerRestart(pod, s.RestartDeadline()) })
+	case plan.WithdrawRestart:
+		return r.annotatePod(ctx, s.Find(step.Name).Pod, resource.WithdrawContainerRestart)
+	case plan.EndRestart:
+		return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.ContainerRestart = nil })
 
 	// Volumes.
 	case plan.ShareVolume:

@@ -87,11 +87,14 @@ func setRollingOut(st *v1alpha2.EtcdClusterStatus, observed *plan.Cluster, d pla
 	}
 }
 
-// RunningRollouts returns the clusters of a shard that are rolling out settings.
+// RunningRollouts returns the clusters of a shard that are rolling out settings, or restarting a container.
 func RunningRollouts(ctx context.Context, cached client.Reader, shard string) (turn.Work, error) {
 	return runningWork(ctx, cached, shard, func(st *v1alpha2.EtcdClusterStatus) time.Time {
 		if rolling := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionRollingOut); rolling != nil {
 			return rolling.LastTransitionTime.Time
+		}
+		if st.ContainerRestart != nil {
+			return st.ContainerRestart.Time.Time
 		}
 		return time.Time{}
 	})

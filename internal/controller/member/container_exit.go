@@ -26,14 +26,14 @@ const (
 )
 
 // exitFailure returns the failure that the last exit of a container shows. It is nil if the container is up, has not exited yet, or has
-// exited for an unknown cause and restarted fewer than crashLoopRestarts times.
+// exited at the operator's request.
 func exitFailure(c corev1.ContainerStatus) *finding {
 	last, previous, restarts := lastExits(c)
-	if last == nil {
+	if last == nil || resource.IsRequestedExit(last) {
 		return nil
 	}
 	reason, message := classifyExit(c.Name, last)
-	if reason == "" || (reason == v1alpha2.FailureCrashing && c.RestartCount < crashLoopRestarts) {
+	if reason == "" {
 		return nil
 	}
 	f := &finding{MemberFailure: v1alpha2.MemberFailure{
@@ -42,7 +42,7 @@ func exitFailure(c corev1.ContainerStatus) *finding {
 	}}
 	if previous != nil {
 		previousReason, _ := classifyExit(c.Name, previous)
-		f.previousDiffers = previousReason != reason
+		f.previousDiffers = previousReason != reason || resource.IsRequestedExit(previous)
 		if !f.previousDiffers {
 			f.Times++
 		}

@@ -122,6 +122,9 @@ func podFailure(pod *corev1.Pod) *finding {
 	all := slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses)
 	for _, c := range all {
 		if f := containerFailure(c); f != nil && resource.IsOwnContainer(c.Name) {
+			if f.Reason == v1alpha2.FailureCrashing && resource.Crashes(pod, c) < crashLoopRestarts {
+				continue
+			}
 			if f.Reason == v1alpha2.FailureCrashing && resource.HidesFailures(pod) {
 				f.Times = 0 // this Pod does not show the cause, which may be a full volume: do not replace the member for it
 			}

@@ -1,0 +1,36 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// planRestart records the restart in the status, and then in the EtcdMember. The second record outlasts a restart that never takes
+// place, so that it is not planned again.
+func (r *Reconciler) planRestart(ctx context.Context, s *observe.State, m *observe.Member) error {
+	record := &v1alpha2.ContainerRestart{
+		Member: m.Object.Name, Time: metav1.NewTime(r.Now()), PodUID: string(m.Pod.UID), RestartCount: resource.EtcdStatus(m.Pod).RestartCount,
+	}
+	if err := r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.ContainerRestart = record }); err != nil {
+		return err
+	}
+	return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) { resource.RecordContainerRestart(o, r.Now()) })
+}
+
+// annotatePod fails with a conflict if the Pod has changed since it was observed.
+func (r *Reconciler) annotatePod(ctx context.Context, pod *corev1.Pod, annotate func(*corev1.Pod)) error {
+	changed := pod.DeepCopy()
+	annotate(changed)
+	if err := kube.Patch(ctx, r.Client, pod, changed); err != nil {
+		return fmt.Errorf("annotate Pod %s: %w", pod.Name, err)
+	}
+	return nil
+}

@@ -1,0 +1,41 @@
+package observe
+
+import (
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// buildContainer returns whether the container of m can restart, and how far its restart is.
+func (s *State) buildContainer(m *Member, now time.Time) (c plan.Container) {
+	if status := resource.EtcdStatus(m.Pod); status != nil {
+		c.Obstacle = resource.ContainerRestartObstacle(m.Pod)
+		c.Restarts = int(status.RestartCount)
+	}
+	if record := s.Cluster.Status.ContainerRestart; record != nil && record.Member == m.Object.Name {
+		c.Phase = s.restartPhase(m)
+		c.Since = now.Sub(record.Time.Time).Abs()
+	}
+	return c
+}
+
+// restartPhase compares no times of the node, whose clock may differ.
+func (s *State) restartPhase(m *Member) plan.RestartPhase {
+	record := s.Cluster.Status.ContainerRestart
+	if !isRunning(m.Pod) || string(m.Pod.UID) != record.PodUID || resource.EtcdStatus(m.Pod).RestartCount != record.RestartCount {
+		return plan.ContainerEnded
+	}
+	switch deadline, isWithdrawn := resource.ContainerRestartRequest(m.Pod); {
+	case !deadline.Equal(s.RestartDeadline()):
+		return plan.RestartPlanned
+	case isWithdrawn:
+		return plan.RestartWithdrawn
+	}
+	return plan.RestartRequested
+}
+
+// RestartDeadline returns until when the launcher may begin the restart in status.containerRestart.
+func (s *State) RestartDeadline() time.Time {
+	return s.Cluster.Status.ContainerRestart.Time.Add(plan.RestartWindow).Truncate(time.Second)
+}

@@ -1,0 +1,162 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// An optional restart only closes the connections of a member that serves. It restarts the container, so the member keeps its Pod, its
+// node and its volume. Nothing is evicted, so the PodDisruptionBudget has to hold drains back first:
+//
+//	PlanRestart      The status records the restart. It counts towards the fleet's limit of rollouts.
+//	Apply            The PodDisruptionBudget needs one more member.
+//	RequestRestart   The launcher stops etcd. If the reason ends or another member fails before that: WithdrawRestart.
+//	EndRestart       The member is ready again, or the request has expired.
+type (
+	// PlanRestart records in status that the container of a member restarts next.
+	PlanRestart struct{ Name string }
+	// RequestRestart asks the member's launcher for that restart.
+	RequestRestart struct{ Name string }
+	// WithdrawRestart takes the request back.
+	WithdrawRestart struct{ Name string }
+	// EndRestart deletes the record.
+	EndRestart struct{}
+)
+
+func (PlanRestart) step()     {}
+func (RequestRestart) step()  {}
+func (WithdrawRestart) step() {}
+func (EndRestart) step()      {}
+
+const (
+	// RestartWindow is how long after PlanRestart the launcher may begin. A later restart would rest on an old view of the cluster.
+	RestartWindow = 30 * time.Second
+	// restartExpiry adds the time until the Pod shows that etcd stops.
+	restartExpiry = RestartWindow + 15*time.Second
+	// backOffReset is how long a container has to run until the kubelet restarts it at once again. Before that, its second restart waits
+	// for 10 s, and each later one twice as long.
+	backOffReset = 10 * time.Minute
+)
+
+// Container is the container of a member's etcd.
+type Container struct {
+	Obstacle string // why its Pod allows no optional restart; empty if it does
+	Restarts int    // in this Pod, for any cause
+
+	Phase RestartPhase
+	Since time.Duration // since PlanRestart
+}
+
+// RestartPhase says how far an optional restart is.
+type RestartPhase uint8
+
+// The phases.
+const (
+	NoRestart RestartPhase = iota
+	RestartPlanned
+	RestartRequested
+	RestartWithdrawn // the launcher may have read the request before
+	ContainerEnded   // the next one may run already
+)
+
+// endsSoon reports whether the container may end for an optional restart at any moment.
+func (c Container) endsSoon() bool {
+	return c.Phase != NoRestart && c.Phase != ContainerEnded && c.Since < restartExpiry
+}
+
+func hasOptionalRestart(m Member) bool { return m.Container.Phase != NoRestart }
+
+// restartObstacle returns why m gets no optional restart, however long the operator waits. It returns "" if there is no such reason.
+func restartObstacle(c Cluster, m Member) string {
+	switch {
+	case c.ManualReplacement:
+		return "spec.memberReplacement.mode is Manual"
+	case c.Rollout.OnDelete, awaitsPodDeletion(m):
+		return "spec.updateStrategy.type is OnDelete"
+	case m.CannotRestart:
+		return "its data is in memory"
+	case m.LacksCertificate:
+		return "its certificate was deleted"
+	}
+	return m.Container.Obstacle
+}
+
+func wouldBackOff(m Member) bool { return m.Container.Restarts > 1 && m.UpFor < backOffReset }
+
+// mayRestartOptionally is the gate for all optional restarts. It has to hold until the container ends. The rules add the fleet's limit.
+func mayRestartOptionally(c Cluster, m Member) bool {
+	isUnsteady := func(o Member) bool {
+		return o.Name != m.Name && (isSettling(o) || isRestarting(o) || hasOptionalRestart(o) || isDefragmenting(o))
+	}
+	isFollower := m.Presence == PodPresent && !m.Down && !m.Leader()
+	isGoodTime := c.Listed && c.count(isUnsteady) == 0 && c.Recovery.Phase != RecoveryChecking // a recovery may be reading its data
+	keepsQuorum := mayWithhold(c, m) && MayInterrupt(c, m, Restart).Allowed()
+	return restartObstacle(c, m) == "" && !wouldBackOff(m) && isFollower && isGoodTime && keepsQuorum
+}
+
+func planRestart(c Cluster, m Member, why string) (Decision, bool) {
+	if hasOptionalRestart(m) || !mayRestartOptionally(c, m) {
+		return noDecision()
+	}
+	return takeStep(PlanRestart{m.Name}, restartReason(m),
+		fmt.Sprintf("restarting the container of %s, so that its clients connect to other members: %s", m.Name, why))
+}
+
+func restartReason(m Member) string {
+	if m.Withheld == forDefragmentation {
+		return "Defragmenting"
+	}
+	return "FreeingClients"
+}
+
+// followRestart takes the steps after PlanRestart.
+func followRestart(c Cluster) (Decision, bool) {
+	m, ok := c.firstMember(hasOptionalRestart)
+	if !ok {
+		return noDecision()
+	}
+	isWanted := isWithheld(m) && m.Container.Since < RestartWindow
+	mayGoOn := isWanted && mayRestartOptionally(c, m)
+	switch m.Container.Phase {
+	case RestartPlanned:
+		holdsDrains := !slices.ContainsFunc(c.Objects, func(o Object) bool { return o.Kind == DisruptionBudget && !o.Current })
+		if mayGoOn && holdsDrains {
+			return takeStep(RequestRestart{m.Name}, restartReason(m), "stopping etcd in the Pod of "+m.Name)
+		}
+	case RestartRequested:
+		if withdrawal := (WithdrawRestart{m.Name}); !mayGoOn && !c.wasRefused(withdrawal) {
+			return takeStep(withdrawal, restartReason(m), "withdrawing the restart of "+m.Name+": it is late, or no longer needed or safe")
+		}
+	default:
+	}
+	return endRestart(m, isWanted)
+}
+
+// endRestart leaves a member that does not return to the rules for failures.
+func endRestart(m Member, isWanted bool) (Decision, bool) {
+	switch {
+	case m.Container.Phase == ContainerEnded:
+		if m.Ready || m.LossReason != "" || !isWithheld(m) {
+			return takeStep(EndRestart{}, restartReason(m), "the container of "+m.Name+" has restarted")
+		}
+	case !m.Container.endsSoon(), m.Container.Phase == RestartPlanned && !isWanted:
+		return takeStep(EndRestart{}, restartReason(m), m.Name+" has not restarted, and keeps its open connections")
+	}
+	return noDecision()
+}
+
+// restartNote says why an optional restart does not begin, to be appended to a message.
+func restartNote(c Cluster) string {
+	m, ok := c.firstMember(func(m Member) bool { return hasLingeringClients(m) || awaitsClearing(c, m) })
+	switch {
+	case !ok:
+	case restartObstacle(c, m) != "":
+		return fmt.Sprintf("; %s is not restarted, and keeps its open connections: %s", m.Name, restartObstacle(c, m))
+	case wouldBackOff(m):
+		return fmt.Sprintf("; the restart of %s waits until it has run for %s, which ends the kubelet's back-off", m.Name, backOffReset)
+	case c.NoTurn[RolloutTurn] != "":
+		return fmt.Sprintf("; the restart of %s waits: %s", m.Name, c.NoTurn[RolloutTurn])
+	}
+	return ""
+}

@@ -1,0 +1,17 @@
+package plan
+
+import "maps"
+
+func init() {
+	inPhase := func(p RestartPhase) func(*Member) { return func(m *Member) { m.Container.Phase = p } }
+	maps.Copy(words, map[string]func(*Member){
+		"restart-planned":   inPhase(RestartPlanned),
+		"restart-requested": inPhase(RestartRequested),
+		"restart-withdrawn": inPhase(RestartWithdrawn),
+		"container-ended":   inPhase(ContainerEnded),
+		"restart-expired":   func(m *Member) { m.Container.Since = restartExpiry },
+		"restarted-twice":   func(m *Member) { m.Container.Restarts = 2 },
+		"earlier-pod":       func(m *Member) { m.Container.Obstacle = "its Pod is from an earlier release" },
+		"only-for-clients":  func(m *Member) { m.IsLastRestart = true },
+	})
+}

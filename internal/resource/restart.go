@@ -1,0 +1,70 @@
+package resource
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+)
+
+// The operator writes a deadline into an annotation of the Pod, and the kubelet copies it to restartFile. The launcher then stops etcd,
+// and exits with restartMessage. The kubelet starts the container again, with its startup probe.
+const (
+	restartFile     = "restart-before"
+	restartArg      = "--restart-request=" + addressesDir + "/" + restartFile
+	restartMessage  = "the operator has restarted etcd"
+	withdrawnPrefix = "withdrawn: "
+)
+
+// ContainerRestartObstacle returns why the container of etcd must not restart in this Pod, or "".
+func ContainerRestartObstacle(pod *corev1.Pod) string {
+	i := slices.IndexFunc(pod.Spec.Containers, func(c corev1.Container) bool { return slices.Contains(c.Args, restartArg) })
+	switch {
+	case i < 0:
+		return "its Pod is from an earlier release of the operator, and cannot restart in place"
+	case pod.Spec.Containers[i].ImagePullPolicy == corev1.PullAlways:
+		return "its Pod has imagePullPolicy Always, so a restart would depend on the registry"
+	}
+	return ""
+}
+
+// RequestContainerRestart asks the launcher of a Pod to end its container before the deadline.
+func RequestContainerRestart(pod *corev1.Pod, deadline time.Time) {
+	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, v1alpha2.AnnotationRestartBefore, deadline.UTC().Format(time.RFC3339))
+	pod.Annotations[v1alpha2.AnnotationRestartRequests] = strconv.Itoa(int(restartRequests(pod)) + 1)
+}
+
+// WithdrawContainerRestart takes that request back. The launcher may have read it already.
+func WithdrawContainerRestart(pod *corev1.Pod) {
+	pod.Annotations[v1alpha2.AnnotationRestartBefore] = withdrawnPrefix + pod.Annotations[v1alpha2.AnnotationRestartBefore]
+}
+
+// ContainerRestartRequest returns the deadline of a Pod's last request, or the zero time.
+func ContainerRestartRequest(pod *corev1.Pod) (deadline time.Time, isWithdrawn bool) {
+	text, isWithdrawn := strings.CutPrefix(pod.Annotations[v1alpha2.AnnotationRestartBefore], withdrawnPrefix)
+	deadline, _ = time.Parse(time.RFC3339, text)
+	return deadline, isWithdrawn
+}
+
+// IsRequestedExit reports whether a container has ended for such a request.
+func IsRequestedExit(end *corev1.ContainerStateTerminated) bool {
+	return end.ExitCode == 0 && strings.HasPrefix(end.Message, restartMessage)
+}
+
+// Crashes counts the restarts of a container that the operator has not requested.
+func Crashes(pod *corev1.Pod, c corev1.ContainerStatus) int32 {
+	if c.Name != EtcdContainer {
+		return c.RestartCount
+	}
+	return max(c.RestartCount-restartRequests(pod), 0)
+}
+
+func restartRequests(pod *corev1.Pod) int32 {
+	n, _ := strconv.ParseUint(pod.Annotations[v1alpha2.AnnotationRestartRequests], 10, 31)
+	return int32(n)
+}
