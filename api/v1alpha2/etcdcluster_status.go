@@ -142,6 +142,10 @@ type EtcdClusterStatus struct {
 	// +optional
 	Replacements []ReplacementRecord `json:"replacements,omitempty"`
 
+	// Remedies has the last step of each kind against slowness or a lack of space, and whether it has helped.
+	// +optional
+	Remedies []RemedyRecord `json:"remedies,omitempty"`
+
 	// ContainerRestart is set while the operator restarts the container of a member, until that is ready again.
 	// +optional
 	ContainerRestart *ContainerRestart `json:"containerRestart,omitempty"`

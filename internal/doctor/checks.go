@@ -62,6 +62,7 @@ var Checks = []Check{
 	{"SlowNetwork", Warning, "Keep members in one region, or raise `options.electionTimeoutMilliseconds`.", slowNetwork},
 	{"LeaderChanges", Warning, "Look for slow disks, a slow network, or too little CPU. Writes wait during each change.", leaderChanges},
 	{"ClocksApart", Warning, "Synchronize the clocks of the nodes. Certificates may count as expired, or as not valid yet.", clocksApart},
+	{RemedyFailed, Warning, "The operator tries again when limits, quota, members or data have changed.", remedyFailed},
 	{"Restarts", Warning, "See why the container ended: `kubectl describe pod`", manyRestarts},
 	{"FaultyVersion", Warning, "Update to the newest patch: `kubectl etcd upgrade CLUSTER --to VERSION`", faultyVersion},
 	{"NetworkPolicyNotReady", Warning, "See the condition `NetworkPolicyReady`.", networkPolicyNotReady},

@@ -222,6 +222,11 @@ func needsOfMember(c *v1alpha2.EtcdCluster) corev1.ResourceList {
 	return needs
 }
 
+// RemedyFailed is the name of a check, and the reason of an Event.
+const RemedyFailed = "RemedyFailed"
+
+func remedyFailed(s *Subject) string { return strings.Join(plan.FailedRemedies(s.Planned), "; ") }
+
 func manyRestarts(s *Subject) string {
 	if s.State == nil {
 		return ""

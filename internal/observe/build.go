@@ -45,8 +45,9 @@ func BuildCluster(s *State, now time.Time) plan.Cluster {
 		Copies:      s.remainingCopies(),
 		Autoscaling: s.buildAutoscaling(now),
 
-		Measuring:    s.fitness.IsOpen(),
-		LastHandover: s.lastHandover(now),
+		Measuring: s.fitness.IsOpen(),
+		Remedies:  s.buildRemedies(now),
+		Limits:    s.hashLimits(),
 
 		OrdinalsRecorded: s.Cluster.Status.LastOrdinal >= s.LastOrdinal,
 		SinceLastStep:    timeSince(lastStepTime(s.Cluster), now),
@@ -73,6 +74,7 @@ func BuildCluster(s *State, now time.Time) plan.Cluster {
 		}
 	}
 	c.Spare = s.buildSpare(s.spareTarget(a, c), now)
+	c = c.WithRemediesJudged()
 	s.setLogs(&c)
 	s.setVolumeGrowth(&c, now)
 	c = c.WithRestartsForRoom()

@@ -172,11 +172,3 @@ func (s *State) setFitness(m *Member, p *plan.Member, now time.Time) {
 		p.StuckFor = timeSince(recorded.Since.Time, now)
 	}
 }
-
-func (s *State) lastHandover(now time.Time) plan.Handover {
-	last := s.Cluster.Status.LastHandover
-	if last == nil {
-		return plan.Handover{}
-	}
-	return plan.Handover{From: last.From, Ago: timeSince(last.Time.Time, now)}
-}

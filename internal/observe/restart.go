@@ -12,6 +12,8 @@ func (s *State) buildContainer(m *Member, now time.Time) (c plan.Container) {
 	if status := resource.EtcdStatus(m.Pod); status != nil {
 		c.Obstacle = resource.ContainerRestartObstacle(m.Pod)
 		c.Restarts = int(status.RestartCount)
+		last := status.LastTerminationState.Terminated
+		c.WasOOMKilled = last != nil && last.Reason == "OOMKilled"
 	}
 	if record := s.Cluster.Status.ContainerRestart; record != nil && record.Member == m.Object.Name {
 		c.Phase = s.restartPhase(m)

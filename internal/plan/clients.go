@@ -55,6 +55,7 @@ func needsAllForClients(c Cluster) bool {
 
 // returnClients lets a member take clients again. It needs no quorum.
 func returnClients(c Cluster) (Decision, bool) {
+	moved := c.lastAttempt(clientsRemedy)
 	for _, m := range c.membersThat(isWithheld) {
 		var why string
 		switch {
@@ -66,6 +67,8 @@ func returnClients(c Cluster) (Decision, bool) {
 			why = "no defragmentation is due"
 		case c.ManualReplacement:
 			why = "spec.memberReplacement.mode is Manual"
+		case moved.HasFailed() && moved.Member == m.Name:
+			why = "taking them away has not helped"
 		case m.Slow == "":
 			why = "it is not slow any more"
 		default:

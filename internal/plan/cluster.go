@@ -54,8 +54,9 @@ type Cluster struct {
 	FreePlaces             []Place             // nodes that could take a new member; only known if a member may have to move
 	DBSize                 int64               // size of the largest database, in bytes
 
-	Measuring    bool // a member may be slow or stuck, and the next measurement tells more
-	LastHandover Handover
+	Measuring bool // a member may be slow or stuck, and the next measurement tells more
+	Remedies  []Attempt
+	Limits    string // hash of the members with their CPU, memory, quota and volume size
 
 	TrustUnknown     bool // spec.tls asks for certificates, and the CAs that the first members have to trust are not known yet
 	RootUnprepared   bool // the first members have to start with authentication on, and root's credentials are not recorded yet

@@ -4,27 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
 )
-
-const (
-	// handoverPace is the time between two handovers from different members. If the new leader is slow too, the lead itself may be the cause.
-	handoverPace = 15 * time.Minute
-	// handoverRetry applies if the same member leads again, or still. Writes wait during each attempt.
-	handoverRetry = 30 * time.Second
-)
-
-// Handover is the last attempt to take the lead from a slow member.
-type Handover struct {
-	From string // empty if there was none
-	Ago  time.Duration
-}
-
-func (h Handover) allowsNext(from Member) bool {
-	return h.From == "" || h.Ago >= handoverPace || (h.From == from.Name && h.Ago >= handoverRetry)
-}
 
 // isFast reports whether nothing speaks against m as the leader. Every write waits for the leader's disk and network.
 func isFast(m Member) bool { return m.Slow == "" && m.Stuck == "" && m.Withheld == "" }
@@ -36,7 +18,7 @@ func andFast(is func(Member) bool) func(Member) bool {
 // relieveLeader takes the lead from a member that is far slower than a majority.
 func relieveLeader(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(func(m Member) bool { return m.Leader() && m.OutlierFor >= fitness.SlowAfter })
-	if !ok || c.ManualReplacement || !c.LastHandover.allowsNext(m) {
+	if !ok || c.ManualReplacement || !c.mayTry(leaderRemedy) {
 		return noDecision()
 	}
 	to, ok := NextLeader(c, m)
@@ -54,7 +36,7 @@ func relieveFollower(c Cluster) (Decision, bool) {
 	for _, m := range c.membersThat(func(m Member) bool { return m.OutlierFor >= fitness.StaysSlow && isStaying(m) && !m.Leader() }) {
 		switch {
 		case m.Withheld == forDefragmentation:
-		case c.ManualReplacement || !areOthersWell(c, m) || !mayWithhold(c, m):
+		case c.ManualReplacement || !c.mayTry(clientsRemedy) || !areOthersWell(c, m) || !mayWithhold(c, m):
 		case !isWithheld(m):
 			return takeStep(WithholdClients{m.Name, string(m.Slow)}, "WithholdingClients",
 				fmt.Sprintf("taking %s out of the client Service, because it has %s; it keeps its vote", m.Name, m.Slow.Explain()))
@@ -91,5 +73,5 @@ func MembersSlow(c Cluster) Verdict {
 	if c.ManualReplacement {
 		message += "; " + onlyReports
 	}
-	return Verdict{true, string(worst.Slow), message}
+	return Verdict{true, string(worst.Slow), message + c.failureNote(leaderRemedy, clientsRemedy)}
 }

@@ -11,9 +11,10 @@ import (
 
 func (c *Cluster) parseFitness(a datadriven.CmdArg) bool {
 	switch a.Key {
-	case "handover": // from which member, and how long ago
-		c.LastHandover.From = a.Vals[0]
-		c.LastHandover.Ago, _ = time.ParseDuration(a.Vals[1])
+	case "tried":
+		c.Remedies = append(c.Remedies, parseAttempt(a.Vals))
+	case "new-limits":
+		c.Limits = "new"
 	case "replaced-stuck": // on which node, and "followed" if a member was created since
 		c.RecentReplacements = append(c.RecentReplacements, RecentReplacement{
 			Member: "x", Reason: reasonNotServing, Ago: 10 * time.Minute, Node: a.Vals[0], HasSuccessor: len(a.Vals) > 1,
@@ -67,5 +68,5 @@ func describeFitness(c Cluster, d Decision) (text string) {
 	if len(suspectNodes(c)) > 0 && d.Step == Step(CreateMember{}) {
 		text += fmt.Sprintf("avoids %+v\n", PlacesToAvoid(c))
 	}
-	return text
+	return text + describeRemedies(c)
 }

@@ -41,8 +41,9 @@ const (
 
 // Container is the container of a member's etcd.
 type Container struct {
-	Obstacle string // why its Pod allows no optional restart; empty if it does
-	Restarts int    // in this Pod, for any cause
+	Obstacle     string // why its Pod allows no optional restart; empty if it does
+	Restarts     int    // in this Pod, for any cause
+	WasOOMKilled bool   // the one before it was
 
 	Phase RestartPhase
 	Since time.Duration // since PlanRestart

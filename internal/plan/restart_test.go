@@ -10,6 +10,7 @@ func init() {
 		"restart-withdrawn": inPhase(RestartWithdrawn),
 		"container-ended":   inPhase(ContainerEnded),
 		"restart-expired":   func(m *Member) { m.Container.Since = restartExpiry },
+		"after-oom-kill":    func(m *Member) { m.Container.WasOOMKilled = true },
 		"restarted-twice":   func(m *Member) { m.Container.Restarts = 2 },
 		"earlier-pod":       func(m *Member) { m.Container.Obstacle = "its Pod is from an earlier release" },
 		"only-for-clients":  func(m *Member) { m.IsLastRestart = true },

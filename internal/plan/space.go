@@ -91,6 +91,8 @@ func spaceRemedy(c Cluster, m Member) string {
 	deleteKeys := fmt.Sprintf("delete keys until at most %d MiB are in use: the operator then frees their space", most>>20)
 	free := fmt.Sprintf(", of which %d MiB are free", (m.DBSize-usedSpace(c, m))>>20)
 	switch {
+	case c.lastAttempt(defragRemedy).HasFailed():
+		return free + c.failureNote(defragRemedy)
 	case canDefragment(c, m):
 		return free + "; the operator defragments it as soon as all members are healthy"
 	case most < 1<<20:

@@ -19,10 +19,10 @@ const (
 )
 
 // hasFreeSpace reports whether a defragmentation would bring the database of m well below its quota. Every database holds some data, so a
-// used space of 0 means that it is unknown.
+// used space of 0 means that it is unknown. After a failure, compactions go on, and so show whether keys were deleted.
 func hasFreeSpace(c Cluster, m Member) bool {
 	used := usedSpace(c, m)
-	return used > 0 && used <= m.Quota/100*maxUsedShare
+	return used > 0 && used <= m.Quota/100*maxUsedShare && !c.lastAttempt(defragRemedy).HasFailed()
 }
 
 // usedSpace returns how much data the database of m holds. A member updates this number only when it writes to its database, and
@@ -97,7 +97,7 @@ func nextFullMember(c Cluster) (Member, bool) {
 // defragment frees the space of deleted data, so that a database that was full accepts writes again.
 func defragment(c Cluster) (Decision, bool) {
 	next, ok := nextFullMember(c)
-	if !ok || !MayInterrupt(c, next, FullDefrag).Allowed() {
+	if !ok || !c.mayTry(defragRemedy) || !MayInterrupt(c, next, FullDefrag).Allowed() {
 		return noDecision()
 	}
 	return askEtcd(Defragment{next.Ref()}, "Defragmenting", fmt.Sprintf("defragmenting the database of %s, which frees %d of %d MiB",

@@ -111,7 +111,7 @@ func anHourLater(inject func(*faultRun) error) func(*faultRun) error {
 			err = errors.Join(err, patch(s.ctx, s.world.h.kube, &members[i], map[string]any{"spec": map[string]any{"clientsFreed": nil}}))
 		}
 		c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: s.world.ns, Name: clusterName}}
-		if err = errors.Join(err, patchStatus(s.ctx, s.world.h.kube, c, map[string]any{"replacements": nil, "lastHandover": nil})); err != nil {
+		if err = errors.Join(err, patchStatus(s.ctx, s.world.h.kube, c, map[string]any{"replacements": nil, "remedies": nil})); err != nil {
 			return err
 		}
 		return inject(s)

@@ -74,6 +74,8 @@ type randomHistory struct {
 	lostClusterID string // of the cluster whose quorum an event has destroyed; no other may need a recovery
 	promise       *promise
 	harm          *harm // nil outside trials
+	optional      optionalSteps
+	shrinksByHand bool
 }
 
 // event is something that happens. It gets a member, which it may ignore.
@@ -87,6 +89,7 @@ func newRandomHistory(t *testing.T, seed int, set features.Set) *randomHistory {
 	r.etcd.HideLogins()
 	r.comparesData = true
 	r.waitsForRequeue = true
+	r.afterStep = r.noteStep
 	r.eachTurn = r.afterTurn
 	r.addNode("node-d", "zone-a")
 	r.addNode("node-e", "zone-b")
@@ -103,4 +106,6 @@ func (r *randomHistory) afterTurn() {
 	}
 	r.checkPromise()
 	r.measureHarm()
+	r.checkVoters()
+	r.shrinkByHand()
 }

@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"time"
@@ -17,6 +18,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/consent"
 	"github.com/cozystack/etcd-operator/internal/controller/cluster"
+	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/metrics"
 	"github.com/cozystack/etcd-operator/internal/operator"
@@ -95,8 +97,11 @@ type ruleMeter struct {
 	w *world
 }
 
-func (m ruleMeter) CountStep(rule, _ string, _ time.Duration, err error) {
+func (m ruleMeter) CountStep(rule, step string, _ time.Duration, err error) {
 	m.note(rule)
+	if m.w.afterStep != nil && (err == nil || errors.Is(err, etcd.ErrAmbiguous)) {
+		m.w.afterStep(rule, step)
+	}
 	if err == nil {
 		m.w.objects.changes++
 	}

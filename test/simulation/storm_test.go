@@ -27,7 +27,7 @@ func (r *randomHistory) commonEvents() []event {
 func (r *randomHistory) laterEvents() []event {
 	return append(r.openChanges(),
 		r.changeMemory, r.downgrade, r.enlargeVolumes, r.fillDatabase, r.requestDefrag, r.limitClaims, r.drain, r.loseNode, r.rebootNode,
-		r.ail, r.ail)
+		r.ail, r.ail, r.defragmentAmongRivals, r.fillBeyondMemory)
 }
 
 func (r *randomHistory) joinEvents() []event {

@@ -124,7 +124,7 @@ func (r *Reconciler) takeStep(
 		r.recordStepEvent(state.Cluster, next)
 	}
 	started := r.Now()
-	err := r.applyStep(ctx, state, next.Step)
+	err := r.recordAndApply(ctx, state, &observed, next.Step)
 	r.Meter.CountStep(next.Rule, plan.StepName(next.Step), r.Now().Sub(started), err)
 	log.FromContext(ctx).Info(next.Message, "rule", next.Rule, "step", plan.StepName(next.Step), "error", err)
 	if err == nil || kube.IsConflict(err) {

@@ -137,6 +137,7 @@ func (r *Reconciler) formAgain(ctx context.Context, s *observe.State) error {
 		st.CorruptSince = nil
 		st.Compaction = nil
 		st.Replacements = nil
+		st.Remedies = nil
 		if st.Promotion != nil {
 			st.Promotion.KeepsAccess = false // all else in the spec is at least as new as the restored data
 		}

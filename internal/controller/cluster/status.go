@@ -47,6 +47,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, observe
 		return err
 	}
 	r.recordSpaceEvents(before, s.Cluster)
+	r.recordRemedyEvents(before, observed)
 	if !d.Advances() {
 		r.recordTransition(ctx, before, s.Cluster, d)
 	}
@@ -142,6 +143,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 	st.Compaction = currentCompaction(observed, old.Compaction, now)
 	st.GrownVolumeSize = s.GrownVolumeSize()
 	st.Standby = s.Standby
+	st.Remedies = remedyRecords(observed.Remedies)
 	if st.ContainerRestart != nil && s.Find(st.ContainerRestart.Member) == nil {
 		st.ContainerRestart = nil
 	}
@@ -217,6 +219,9 @@ func correctFutureTimes(st *v1alpha2.EtcdClusterStatus, now metav1.Time) {
 	}
 	if st.LastHandover != nil {
 		resource.ClampFuture(now, &st.LastHandover.Time)
+	}
+	for i := range st.Remedies {
+		resource.ClampFuture(now, &st.Remedies[i].Time)
 	}
 	for i := range st.Replacements {
 		resource.ClampFuture(now, &st.Replacements[i].Time)

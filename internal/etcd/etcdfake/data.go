@@ -25,6 +25,7 @@ func (c *client) HashKV(ctx context.Context, revision int64) (etcd.HashKV, error
 // Defragment implements etcd.Changer.
 func (c *client) Defragment(ctx context.Context) error {
 	return c.call(ctx, "Defragment", true, refusedByLearner(c.asRoot(func(p *Process) error {
+		p.fragmentedSize = p.data.dbSize
 		p.data.dbSize = p.data.dbSizeInUse
 		if c.world.defragmentationTime > 0 {
 			p.defragmentsUntil = c.world.clock.Now().Add(c.world.defragmentationTime)

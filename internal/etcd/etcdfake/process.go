@@ -21,6 +21,7 @@ type Process struct {
 	peers            map[uint64]peer   // the members that it is connected to
 
 	defragmentsUntil time.Time // it answers no calls until then
+	fragmentedSize   int64     // of its database, if it ends before that
 
 	started    time.Time
 	countedFor time.Duration // from its start to its last sample
@@ -113,6 +114,9 @@ func (p *Process) leads() bool { return p.exit == nil && p.match != nil && p.lea
 func (p *Process) end(code int, message string) {
 	if p.exit != nil {
 		return
+	}
+	if p.isDefragmenting() {
+		p.data.dbSize = p.fragmentedSize
 	}
 	p.exit = &Exit{Code: code, Message: message}
 	p.serving, p.leader, p.match = false, 0, nil

@@ -1,0 +1,50 @@
+package cluster
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/doctor"
+	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/plan"
+)
+
+// recordAndApply records a remedy before its step, so that a crash cannot hide an attempt. It adds the record to observed.
+func (r *Reconciler) recordAndApply(ctx context.Context, s *observe.State, observed *plan.Cluster, step plan.Step) error {
+	if attempts, isRemedy := plan.WithAttempt(*observed, step, r.Now()); isRemedy {
+		if err := r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.Remedies = remedyRecords(attempts) }); err != nil {
+			return err
+		}
+		observed.Remedies = attempts
+	}
+	return r.applyStep(ctx, s, step)
+}
+
+func remedyRecords(attempts []plan.Attempt) (records []v1alpha2.RemedyRecord) {
+	for _, a := range attempts {
+		record := v1alpha2.RemedyRecord{
+			Step: string(a.Step), Member: a.Member, Time: metav1.NewTime(a.At.Truncate(time.Second)), Attempts: int32(a.Times),
+			Figure: a.Step.Figure(), Before: a.Before, Outcome: string(a.Outcome), LimitsHash: a.Limits, BytesInUse: a.Data,
+		}
+		if a.Outcome != plan.OutcomePending {
+			record.After = &a.After
+		}
+		records = append(records, record)
+	}
+	return records
+}
+
+// recordRemedyEvents records an Event for each remedy that has just failed.
+func (r *Reconciler) recordRemedyEvents(before *v1alpha2.EtcdCluster, observed plan.Cluster) {
+	for _, a := range observed.Remedies {
+		isSame := func(o v1alpha2.RemedyRecord) bool { return o.Step == string(a.Step) && o.Outcome == string(a.Outcome) }
+		if a.HasFailed() && !slices.ContainsFunc(before.Status.Remedies, isSame) {
+			r.Recorder.Eventf(before, nil, corev1.EventTypeWarning, doctor.RemedyFailed, string(a.Step), "%s", a.Report())
+		}
+	}
+}

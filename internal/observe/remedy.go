@@ -1,0 +1,34 @@
+package observe
+
+import (
+	"fmt"
+	"hash/fnv"
+	"strconv"
+	"time"
+
+	"k8s.io/utils/ptr"
+
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+func (s *State) buildRemedies(now time.Time) (attempts []plan.Attempt) {
+	for _, r := range s.Cluster.Status.Remedies {
+		attempts = append(attempts, plan.Attempt{
+			Step: plan.RemedyStep(r.Step), Member: r.Member, At: r.Time.Time, Ago: timeSince(r.Time.Time, now), Times: int(r.Attempts),
+			Before: r.Before, After: ptr.Deref(r.After, 0), Outcome: plan.Outcome(r.Outcome), Limits: r.LimitsHash, Data: r.BytesInUse,
+		})
+	}
+	return attempts
+}
+
+// hashLimits covers what may let a remedy succeed after it has failed. A new member may have a better node or disk.
+func (s *State) hashLimits() string {
+	hash := fnv.New32a()
+	for _, m := range s.Members {
+		spec := &m.Object.Spec
+		_, _ = fmt.Fprintln(hash, m.Object.Name, amountsOf(spec.Resources.Requests), amountsOf(spec.Resources.Limits),
+			resource.Quota(spec.Options, spec.Storage.Size), spec.Storage.Size.Value())
+	}
+	return strconv.FormatUint(uint64(hash.Sum32()), 16)
+}

@@ -1,0 +1,129 @@
+package plan
+
+import (
+	"slices"
+	"time"
+)
+
+// Each step against slowness or a lack of space has a figure that it should lower. The status keeps the last attempt of each kind, for
+// the whole cluster, because a fault may move between members. For example, a client slows down whichever member serves it:
+//
+//	slow in the Service   outcome
+//	b                     Pending    b leaves the Service, and restarts.
+//	c                     NoEffect   b returns. c is left alone, and the status says what was tried.
+//	c                     -          A person raises the CPU limit. The record goes, so the operator may try again.
+
+// Attempt is the last use of a remedy.
+type Attempt struct {
+	Step   RemedyStep
+	Member string
+	At     time.Time
+	Ago    time.Duration
+	Times  int // since the last outcome
+
+	Before, After int64
+	Outcome       Outcome
+
+	Limits string // Cluster.Limits at the time
+	Data   int64  // bytes in use at the time
+}
+
+// Outcome says whether a remedy has helped. Its values appear in the status.
+type Outcome string
+
+// The outcomes.
+const (
+	OutcomePending Outcome = "Pending"
+	Helped         Outcome = "Helped"
+	NoEffect       Outcome = "NoEffect"
+	OOMKilled      Outcome = "OOMKilled"
+)
+
+const (
+	// maxAttempts covers calls that etcd never got, and members that were drained meanwhile.
+	maxAttempts = 3
+	// changedShare is by how much the data has to change for another attempt, in percent of the quota.
+	changedShare = 5
+)
+
+// HasFailed reports whether the operator has stopped taking this step.
+func (a Attempt) HasFailed() bool { return a.Outcome == NoEffect || a.Outcome == OOMKilled }
+
+func (c Cluster) lastAttempt(step RemedyStep) Attempt {
+	if i := slices.IndexFunc(c.Remedies, func(a Attempt) bool { return a.Step == step }); i >= 0 {
+		return c.Remedies[i]
+	}
+	return Attempt{}
+}
+
+// mayTry reports whether a rule may use a remedy now.
+func (c Cluster) mayTry(step RemedyStep) bool {
+	a := c.lastAttempt(step)
+	return !a.HasFailed() && (a.Outcome != OutcomePending || a.Ago >= step.pause())
+}
+
+// WithAttempt returns the records that the status has to have before a step is taken. It returns false if the step needs none.
+func WithAttempt(c Cluster, step Step, now time.Time) ([]Attempt, bool) {
+	a := attemptOf(c, step)
+	last := c.lastAttempt(a.Step)
+	if a.Step == "" || last.HasFailed() {
+		return nil, false
+	}
+	a.At = now
+	a.Times = 1
+	if last.Outcome == OutcomePending {
+		a.Times += last.Times
+	}
+	a.Outcome = OutcomePending
+	a.Limits = c.Limits
+	a.Data = dataSize(c)
+	others := slices.DeleteFunc(slices.Clone(c.Remedies), func(o Attempt) bool { return o.Step == a.Step })
+	return append(others, a), true
+}
+
+// WithRemediesJudged returns c with the outcomes that are known by now, and without the failures that no longer count.
+func (c Cluster) WithRemediesJudged() Cluster {
+	if !c.Listed || len(c.Remedies) == 0 {
+		return c
+	}
+	var judged []Attempt
+	for _, a := range c.Remedies {
+		if a.Outcome == OutcomePending {
+			a.After, a.Outcome = judgeAttempt(c, a)
+		}
+		if !a.HasFailed() || !isWorthAnotherTry(c, a) {
+			judged = append(judged, a)
+		}
+	}
+	c.Remedies = judged
+	return c
+}
+
+// isWorthAnotherTry waits until all members have their new limits. Otherwise the step would fail on the next one.
+func isWorthAnotherTry(c Cluster, a Attempt) bool {
+	isChanging := func(m Member) bool { return lacksSettings(m) || m.ResizeOpen || awaitsResize(m) || !isVoter(m) }
+	hasNewLimits := c.Limits != a.Limits && c.count(isChanging) == 0
+	change := max(dataSize(c)-a.Data, a.Data-dataSize(c))
+	hasNewData := dataSize(c) > 0 && change > c.databaseUse().share(changedShare)
+	return hasNewLimits || (a.Ago >= a.Step.rest() && (hasNewData || hasTroubleEnded(c, a)))
+}
+
+// FailedRemedies says which steps have not helped, and what a person can do.
+func FailedRemedies(c Cluster) (reports []string) {
+	for _, a := range c.Remedies {
+		if a.HasFailed() && !hasTroubleEnded(c, a) {
+			reports = append(reports, a.Report())
+		}
+	}
+	return reports
+}
+
+// failureNote is the same for some steps, to be appended to a message.
+func (c Cluster) failureNote(steps ...RemedyStep) (note string) {
+	for _, step := range steps {
+		if a := c.lastAttempt(step); a.HasFailed() {
+			note += "; " + a.Report()
+		}
+	}
+	return note
+}

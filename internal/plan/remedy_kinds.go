@@ -1,0 +1,141 @@
+package plan
+
+import (
+	"fmt"
+	"time"
+)
+
+// RemedyStep names a remedy. Its values appear in the status.
+type RemedyStep string
+
+const (
+	leaderRemedy     RemedyStep = "MoveLeader"
+	clientsRemedy    RemedyStep = "MoveClients"
+	defragRemedy     RemedyStep = "Defragment"
+	compactionRemedy RemedyStep = "Compact"
+)
+
+// slownessTrial is how long slowness has to stay away from the other members. A routine measurement may take a third of that.
+const slownessTrial = 15 * time.Minute
+
+// remedyKinds says what differs between the remedies.
+var remedyKinds = map[RemedyStep]struct {
+	figure string
+	pause  time.Duration // between attempts without an outcome
+	rest   time.Duration // after a failure, unless limits change: load comes and goes
+}{
+	leaderRemedy:     {figure: "SlowLeaders", pause: 30 * time.Second, rest: time.Hour},
+	clientsRemedy:    {figure: "SlowMembersInService", rest: time.Hour},
+	defragRemedy:     {figure: "DatabaseBytes", pause: 10 * time.Second},
+	compactionRemedy: {figure: "BytesInUse"},
+}
+
+// Figure names what the step should lower.
+func (s RemedyStep) Figure() string       { return remedyKinds[s].figure }
+func (s RemedyStep) pause() time.Duration { return remedyKinds[s].pause }
+func (s RemedyStep) rest() time.Duration  { return remedyKinds[s].rest }
+
+// attemptOf returns the remedy that a step is part of, with its figure. It is zero for other steps.
+func attemptOf(c Cluster, step Step) Attempt {
+	moveClients := func(name, reason string) Attempt {
+		if reason == forDefragmentation {
+			return Attempt{}
+		}
+		return Attempt{Step: clientsRemedy, Member: name, Before: 1 + countSlowInService(c, name)}
+	}
+	switch s := step.(type) {
+	case RelieveLeader:
+		return Attempt{Step: leaderRemedy, Member: s.From.Name, Before: 1}
+	case WithholdClients:
+		return moveClients(s.Name, s.Reason)
+	case PlanRestart: // it may have waited for long, and most clients move only now
+		m, _ := c.findMember(s.Name)
+		return moveClients(s.Name, m.Withheld)
+	case Defragment:
+		m, _ := c.findMember(s.Member.Name)
+		return Attempt{Step: defragRemedy, Member: m.Name, Before: m.DBSize}
+	case Compact, CompactEarly:
+		return Attempt{Step: compactionRemedy, Before: dataSize(c)}
+	default:
+		return Attempt{}
+	}
+}
+
+// countSlowInService leaves out one member. If that one is slow again after its return, it has still helped to take it out.
+func countSlowInService(c Cluster, except string) int64 {
+	return int64(c.count(func(m Member) bool { return m.Name != except && m.Slow != "" && isStaying(m) && !isWithheld(m) }))
+}
+
+// judgeAttempt returns the present figure, and the outcome.
+func judgeAttempt(c Cluster, a Attempt) (int64, Outcome) {
+	isLastAttempt := a.Times >= maxAttempts && a.Ago >= a.Step.pause()
+	switch a.Step {
+	case leaderRemedy:
+		leader, _ := c.firstMember(isLeader)
+		if leader.Slow == "" {
+			return 0, outcomeIf(leader.Leader() && a.Ago >= slownessTrial, Helped)
+		}
+		return 1, outcomeIf(leader.Name != a.Member || isLastAttempt, NoEffect)
+	case clientsRemedy:
+		slow := countSlowInService(c, a.Member)
+		if slow < a.Before {
+			return slow, outcomeIf(a.Ago >= slownessTrial, Helped)
+		}
+		return slow, NoEffect
+	case defragRemedy:
+		return judgeDefragmentation(c, a, isLastAttempt)
+	default:
+		if used := dataSize(c); used < a.Before {
+			return used, outcomeIf(used > 0, Helped)
+		}
+		return dataSize(c), outcomeIf(a.Ago >= countingTimeout+timeToRead(a.Before), NoEffect)
+	}
+}
+
+// judgeDefragmentation waits until the member serves again.
+func judgeDefragmentation(c Cluster, a Attempt, isLastAttempt bool) (int64, Outcome) {
+	m, exists := c.findMember(a.Member)
+	switch {
+	case exists && !m.Healthy():
+		return 0, OutcomePending
+	case exists && m.DBSize < a.Before:
+		return m.DBSize, Helped
+	case m.Container.WasOOMKilled && m.UpFor < a.Ago:
+		return m.DBSize, OOMKilled
+	}
+	return m.DBSize, outcomeIf(isLastAttempt || len(c.Alarms) == 0, NoEffect)
+}
+
+func outcomeIf(isKnown bool, o Outcome) Outcome {
+	if isKnown {
+		return o
+	}
+	return OutcomePending
+}
+
+// hasTroubleEnded reports whether the figure of a failed attempt has improved by other means.
+func hasTroubleEnded(c Cluster, a Attempt) bool {
+	if a.Step == defragRemedy && len(c.Alarms) == 0 {
+		return true
+	}
+	_, now := judgeAttempt(c, a)
+	return now == Helped
+}
+
+// Report says what has not helped, and what a person can do.
+func (a Attempt) Report() string {
+	const findLoad = "look for a busy client with kubectl etcd top, or give the members more CPU or faster disks"
+	switch {
+	case a.Step == leaderRemedy:
+		return fmt.Sprintf("moving leadership away from %s did not help, so the operator leaves it where it is: %s", a.Member, findLoad)
+	case a.Step == clientsRemedy:
+		return fmt.Sprintf("another member became slow after the clients had left %s, so the operator moves no more: %s", a.Member, findLoad)
+	case a.Outcome == OOMKilled:
+		return fmt.Sprintf("the defragmentation of %s ended with an OOM kill, so the operator does not repeat it: "+
+			"raise spec.resources.limits.memory, or delete keys", a.Member)
+	case a.Step == defragRemedy:
+		return fmt.Sprintf("%d defragmentations of %s freed no space, so the operator does not repeat them: see the log of etcd, and "+
+			"raise spec.storage.size or options.quotaBackendBytes, or delete keys", a.Times, a.Member)
+	}
+	return fmt.Sprintf("a compaction freed none of %d MiB: delete keys, or raise options.quotaBackendBytes", a.Before>>20)
+}

@@ -1,0 +1,36 @@
+package plan
+
+import (
+	"fmt"
+	"time"
+)
+
+// parseAttempt takes the step, the member, how long ago it was, and further words. Sizes are those of "database-fragmented".
+func parseAttempt(values []string) Attempt {
+	a := Attempt{Step: RemedyStep(values[0]), Member: values[1], Times: 1, Before: 1, Outcome: OutcomePending}
+	a.Ago, _ = time.ParseDuration(values[2])
+	if a.Step == defragRemedy {
+		a.Before, a.Data = 2000<<20, 100<<20
+	}
+	for _, word := range values[3:] {
+		switch word {
+		case "thrice":
+			a.Times = maxAttempts
+		case "with-more-data":
+			a.Data = 300 << 20
+		default:
+			a.Outcome = Outcome(word)
+		}
+	}
+	return a
+}
+
+func describeRemedies(c Cluster) (text string) {
+	for _, a := range c.Remedies {
+		text += fmt.Sprintf("%s: %s\n", a.Step, a.Outcome)
+	}
+	if c.lastAttempt(defragRemedy).HasFailed() {
+		text += Available(c).Message + "\n"
+	}
+	return text
+}

@@ -1,0 +1,63 @@
+package simulation
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// The member's metrics show no load, so only the result of the restart reveals the client.
+func TestOneRestartIsTheLastIfSlownessFollowsTheClients(t *testing.T) {
+	p := newPatient(t)
+	host := p.kubelet.find(p.podOf(p.name).UID)
+	p.afflict(p.name, slowFollower, ofProcess)
+	p.eachTurn = func() {
+		if host.Exited() != nil {
+			selected, _ := p.votersByService()
+			next := selected[slices.IndexFunc(selected, func(pod *corev1.Pod) bool { return pod.Name != p.leader() })]
+			host = p.kubelet.find(next.UID)
+			p.kubelet.setAilment(next, slowFollower.Ailment)
+		}
+	}
+	p.awaitRelief()
+	for range 3 {
+		p.runFor(3 * time.Minute)
+		p.jump(time.Hour)
+	}
+	p.requireRestarts(0, 1)
+	slow := p.conditionOf(v1alpha2.ConditionMembersSlow).Message
+	if len(p.leftOutVoters()) > 0 || !strings.Contains(slow, "moves no more") || !slices.Contains(p.status().Risks, "RemedyFailed") {
+		t.Errorf("the Service leaves out %v, and the risks are %v: %s", p.leftOutVoters(), p.status().Risks, slow)
+	}
+}
+
+func TestDefragmentationAfterAnOOMKillWaitsForMoreMemory(t *testing.T) {
+	p := newPatient(t)
+	p.sizes.setMemory("1Gi", "1Gi")
+	p.waitFor("the members have the limit", p.isHealed)
+	pods, _ := p.countRestarts()
+	p.kubelet.defragNeeds = 2 << 30
+	p.etcd.SetDefragmentationTime(8 * time.Second)
+	for _, process := range p.kubelet.processes {
+		process.SetDBSize(resource.QuotaOfPod(p.podOf(p.name)), 100<<20)
+	}
+	p.must(p.kubelet.processes[0].RaiseAlarm(etcd.AlarmNoSpace))
+	p.runFor(time.Minute)
+	p.startOperator()
+	p.within(time.Hour, never)
+	p.requireRestarts(pods, 1)
+	if advice := p.conditionOf(v1alpha2.ConditionAvailable).Message; !strings.Contains(advice, "raise spec.resources.limits.memory") {
+		t.Fatal(advice)
+	}
+	p.sizes.setMemory("1Gi", "2Gi")
+	p.expectWithin(10*time.Minute, "etcd accepts writes", func() bool { return isAvailable(p.world) })
+	p.requireRestarts(pods, 1)
+	p.verify()
+}
