@@ -67,7 +67,7 @@ limits:
   startRate: null
   # Clusters that replace a member at the same time. Default: 20. 0 means no limit.
   replacements: null
-  # Clusters that roll out new settings at the same time. Default: 20. 0 means no limit.
+  # Clusters that roll out new settings, or restart a container to free its clients, at the same time. Default: 20. 0 means no limit.
   rollouts: null
   # Snapshots that are saved or verified at the same time. Default: 20. 0 means no limit.
   snapshots: null
