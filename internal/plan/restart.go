@@ -147,6 +147,9 @@ func endRestart(m Member, isWanted bool) (Decision, bool) {
 	return noDecision()
 }
 
+// RestartWaitPrefix begins the last part of the message of a ready cluster, if a restart waits. An EtcdDefrag quotes that part.
+const RestartWaitPrefix = "; the restart of "
+
 // restartNote says why an optional restart does not begin, to be appended to a message.
 func restartNote(c Cluster) string {
 	m, ok := c.firstMember(func(m Member) bool { return hasLingeringClients(m) || awaitsClearing(c, m) })
@@ -155,9 +158,9 @@ func restartNote(c Cluster) string {
 	case restartObstacle(c, m) != "":
 		return fmt.Sprintf("; %s is not restarted, and keeps its open connections: %s", m.Name, restartObstacle(c, m))
 	case wouldBackOff(m):
-		return fmt.Sprintf("; the restart of %s waits until it has run for %s, which ends the kubelet's back-off", m.Name, backOffReset)
+		return RestartWaitPrefix + fmt.Sprintf("%s waits until it has run for %s, which ends the kubelet's back-off", m.Name, backOffReset)
 	case c.NoTurn[RolloutTurn] != "":
-		return fmt.Sprintf("; the restart of %s waits: %s", m.Name, c.NoTurn[RolloutTurn])
+		return RestartWaitPrefix + fmt.Sprintf("%s waits: %s", m.Name, c.NoTurn[RolloutTurn])
 	}
 	return ""
 }

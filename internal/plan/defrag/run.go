@@ -25,9 +25,10 @@ type Run struct {
 	Cluster     *plan.Cluster // observed only if MayStart; nil if it does not exist
 
 	// These are read once it has started.
-	Members    map[string]Progress // the members that are not leaving, by name
-	Unready    string              // reason of the cluster's condition Ready, unless that is true
-	Activities plan.Activities
+	Members     map[string]Progress // the members that are not leaving, by name
+	Unready     string              // reason of the cluster's condition Ready, unless that is true
+	RestartWait string              // why the restart of a member waits, from the message of that condition
+	Activities  plan.Activities
 }
 
 // Ref identifies an EtcdDefrag. Those of one cluster run in the order of their creation.
@@ -168,6 +169,8 @@ func (r Run) followTurns() Decision {
 		d.Message += "; the next member waits until the EtcdCluster is ready; its condition Ready has the reason " + r.Unready
 	case r.Activities.SnapshotRunning == plan.Yes:
 		d.Message += "; the next member waits for the end of EtcdSnapshot " + r.Activities.Snapshot
+	case r.RestartWait != "":
+		d.Message += plan.RestartWaitPrefix + r.RestartWait
 	}
 	return d
 }

@@ -45,6 +45,7 @@ spec:
     - --peers=/run/peer-addresses/hosts
     - --address=$(POD_IP)
     - --await-host=db-m5gq6.db.prod.svc
+    - --restart-request=/run/peer-addresses/restart-before
     - --
     - /usr/local/bin/etcd
     - --name=db-m5gq6
@@ -220,5 +221,9 @@ spec:
           apiVersion: v1
           fieldPath: metadata.annotations['etcd-operator.cozystack.io/peer-addresses']
         path: hosts
+      - fieldRef:
+          apiVersion: v1
+          fieldPath: metadata.annotations['etcd-operator.cozystack.io/restart-before']
+        path: restart-before
     name: peer-addresses
 status: {}

@@ -60,6 +60,7 @@ spec:
     - --peers=/run/peer-addresses/hosts
     - --address=$(POD_IP)
     - --await-host=db-x7k2p.db.prod.svc
+    - --restart-request=/run/peer-addresses/restart-before
     - --
     - /usr/local/bin/etcd
     - --name=db-x7k2p
@@ -240,6 +241,10 @@ spec:
           apiVersion: v1
           fieldPath: metadata.annotations['etcd-operator.cozystack.io/peer-addresses']
         path: hosts
+      - fieldRef:
+          apiVersion: v1
+          fieldPath: metadata.annotations['etcd-operator.cozystack.io/restart-before']
+        path: restart-before
     name: peer-addresses
   - name: client-tls
     projected:

@@ -60,6 +60,7 @@ spec:
     - --peers=/run/peer-addresses/hosts
     - --address=$(POD_IP)
     - --await-host=db-m5gq6.db.prod.svc
+    - --restart-request=/run/peer-addresses/restart-before
     - --restore=/scratch/snapshot.db
     - --revision-bump=1000
     - --min-revision=50
@@ -296,6 +297,10 @@ spec:
           apiVersion: v1
           fieldPath: metadata.annotations['etcd-operator.cozystack.io/peer-addresses']
         path: hosts
+      - fieldRef:
+          apiVersion: v1
+          fieldPath: metadata.annotations['etcd-operator.cozystack.io/restart-before']
+        path: restart-before
     name: peer-addresses
   - emptyDir: {}
     name: scratch

@@ -65,6 +65,7 @@ spec:
     - --peers=/run/peer-addresses/hosts
     - --address=$(POD_IP)
     - --await-host=db-q5t85.db.prod.svc
+    - --restart-request=/run/peer-addresses/restart-before
     - --
     - /usr/local/bin/etcd
     - --name=db-q5t85
@@ -282,6 +283,7 @@ spec:
     - --peers=/run/peer-addresses/hosts
     - --address=$(POD_IP)
     - --await-host=db-q5t85.db.prod.svc
+    - --restart-request=/run/peer-addresses/restart-before
     - --
     - /usr/local/bin/etcd
     - --name=db-q5t85
@@ -463,6 +465,7 @@ spec:
     - --peers=/run/peer-addresses/hosts
     - --address=$(POD_IP)
     - --await-host=db-q5t85.db.prod.svc
+    - --restart-request=/run/peer-addresses/restart-before
     - --
     - /usr/local/bin/etcd
     - --name=db-q5t85
@@ -580,6 +583,10 @@ spec:
           apiVersion: v1
           fieldPath: metadata.annotations['etcd-operator.cozystack.io/peer-addresses']
         path: hosts
+      - fieldRef:
+          apiVersion: v1
+          fieldPath: metadata.annotations['etcd-operator.cozystack.io/restart-before']
+        path: restart-before
     name: peer-addresses
   - emptyDir: {}
     name: scratch

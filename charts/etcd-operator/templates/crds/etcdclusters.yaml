@@ -3705,6 +3705,31 @@ spec:
                 - revision
                 - verdict
                 type: object
+              containerRestart:
+                description: ContainerRestart is set while the operator restarts the
+                  container of a member, until that is ready again.
+                properties:
+                  member:
+                    description: Member is the name of the member.
+                    type: string
+                  podUID:
+                    description: PodUID is the UID of the member's Pod.
+                    type: string
+                  restartCount:
+                    description: RestartCount is that of the container before this
+                      restart.
+                    format: int32
+                    type: integer
+                  time:
+                    description: Time of the decision.
+                    format: date-time
+                    type: string
+                required:
+                - member
+                - podUID
+                - restartCount
+                - time
+                type: object
               corruptSince:
                 description: |-
                   CorruptSince is when the operator first saw etcd's alarm CORRUPT. It is unset while the alarm is not raised. Only a
@@ -4767,6 +4792,65 @@ spec:
                 - request
                 - startedAt
                 type: object
+              remedies:
+                description: Remedies has the last step of each kind against slowness
+                  or a lack of space, and whether it has helped.
+                items:
+                  description: RemedyRecord is a step that the operator has taken
+                    against slowness or a lack of space, with its result.
+                  properties:
+                    after:
+                      description: After is that figure at the outcome.
+                      format: int64
+                      type: integer
+                    attempts:
+                      description: Attempts counts those since the last outcome.
+                      format: int32
+                      type: integer
+                    before:
+                      description: Before is that figure before the step.
+                      format: int64
+                      type: integer
+                    bytesInUse:
+                      description: BytesInUse is how much data the database held then.
+                      format: int64
+                      type: integer
+                    figure:
+                      description: 'Figure names what the step should lower: SlowLeaders,
+                        SlowMembersInService, DatabaseBytes or BytesInUse.'
+                      type: string
+                    limitsHash:
+                      description: LimitsHash covers the members with their CPU, memory,
+                        quota and volume size, at the time of the step.
+                      type: string
+                    member:
+                      description: Member is the name of the member that it concerned,
+                        if any.
+                      type: string
+                    outcome:
+                      description: Outcome is Pending, Helped, NoEffect or OOMKilled.
+                        After the last two, the step waits until limitsHash or bytesInUse
+                        have changed.
+                      type: string
+                    step:
+                      description: Step is MoveLeader, MoveClients, Defragment or
+                        Compact.
+                      type: string
+                    time:
+                      description: Time of the last attempt.
+                      format: date-time
+                      type: string
+                  required:
+                  - attempts
+                  - before
+                  - bytesInUse
+                  - figure
+                  - limitsHash
+                  - outcome
+                  - step
+                  - time
+                  type: object
+                type: array
               replacements:
                 description: |-
                   Replacements are the replacements of members that began within the last hour. Each is recorded before its first

@@ -1038,15 +1038,24 @@ spec:
                 description: ClientsFreed says when the operator has restarted the
                   member, so that its clients connect to others.
                 properties:
+                  start:
+                    description: Start is the value of spec.start that asked for the
+                      last of these Pods.
+                    format: int64
+                    type: integer
                   time:
                     description: Time of the last one.
                     format: date-time
                     type: string
                   times:
-                    description: Times counts those that followed each other within
-                      an hour.
+                    description: Times counts those that took a new Pod, and followed
+                      each other within an hour.
                     format: int32
                     type: integer
+                  withdrawn:
+                    description: Withdrawn is true if the member served again before
+                      its Pod was replaced. That Pod stays.
+                    type: boolean
                 required:
                 - time
                 - times
