@@ -231,6 +231,9 @@ type AvoidedPlaces struct {
 	// other node has room.
 	// +optional
 	Strict bool `json:"strict,omitempty"`
+	// CrowdedZones take the Pod only if no other zone has room, even with Strict.
+	// +optional
+	CrowdedZones []string `json:"crowdedZones,omitempty"`
 }
 
 // MemberRemoval records the decision to remove a member.

@@ -129,7 +129,7 @@ func (s *State) AvoidedPlaces() *v1alpha2.AvoidedPlaces {
 	if len(s.avoid.Nodes)+len(s.avoid.Zones) == 0 {
 		return nil
 	}
-	return &v1alpha2.AvoidedPlaces{Nodes: s.avoid.Nodes, Zones: s.avoid.Zones, Strict: s.avoid.Strict}
+	return new(v1alpha2.AvoidedPlaces(s.avoid))
 }
 
 // recentReplacements returns the replacements in the status that are recent enough to matter to the planner.

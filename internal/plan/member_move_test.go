@@ -81,8 +81,8 @@ func TestNewMembersAvoidTheNodesOfThoseThatStay(t *testing.T) {
 			members: votersAt("n1", "n3", "n2", "n2", "n2"), nodes: []string{"n2"}, strict: true,
 			change: func(m *Member) { m.Moving, m.ReplacementRecorded = reasonNodeCrowded, true },
 		},
-		"once the moved member is leaving, used nodes are avoided but no longer forbidden": {
-			members: votersAt("n1", "n2", "n3", "n1"), nodes: []string{"n1", "n2", "n3"},
+		"once the moved member is leaving, fuller nodes are avoided but no longer forbidden": {
+			members: votersAt("n1", "n2", "n2", "n3", "n1"), nodes: []string{"n2"},
 			change: func(m *Member) { m.Moving, m.Removal = reasonNodeCrowded, RemovalWanted },
 		},
 	} {

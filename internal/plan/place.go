@@ -15,6 +15,8 @@ type Place struct{ Node, Zone string }
 type CrowdedPlaces struct {
 	Nodes, Zones []string
 	Strict       bool // the new member stays unscheduled rather than run there, because the move would then improve nothing
+
+	CrowdedZones []string // it only prefers other zones, even with Strict
 }
 
 func (a CrowdedPlaces) has(p Place) bool {
@@ -30,7 +32,7 @@ func PlacesToAvoid(c Cluster) CrowdedPlaces {
 	case len(suspects) == 0:
 		return crowded
 	case !crowded.Strict: // a preference must not become a ban
-		return CrowdedPlaces{Nodes: suspects, Strict: true}
+		return CrowdedPlaces{Nodes: suspects, Strict: true, CrowdedZones: crowded.Zones}
 	}
 	nodes := slices.Concat(crowded.Nodes, suspects)
 	slices.Sort(nodes)
@@ -41,31 +43,58 @@ func PlacesToAvoid(c Cluster) CrowdedPlaces {
 	return crowded // a move may try a suspect node, because the old member stays until the new one votes
 }
 
+// predecessor returns the member whose place the next new one takes. In a renewal, that is the one that removeSurplus would choose.
+func predecessor(c Cluster) (Member, bool) {
+	if m, ok := c.firstMember(isReplacementPending); ok {
+		return m, true
+	}
+	staying := c.membersThat(isStaying)
+	if len(staying) >= c.Want && c.count(c.mayRenew) > 0 {
+		return leastNeeded(staying), true
+	}
+	return c.firstMember(Member.Leaving)
+}
+
 // crowdedPlaces returns where a successor would be no better off. While the old member still occupies its node, all nodes can look equally
 // full to the scheduler. It could then choose the node of a member that stays.
-func crowdedPlaces(c Cluster) (avoid CrowdedPlaces) {
-	leaving, ok := c.firstMember(func(m Member) bool { return m.Leaving() || isReplacementPending(m) })
+func crowdedPlaces(c Cluster) CrowdedPlaces {
+	old, ok := predecessor(c)
 	if !ok {
-		return avoid
+		return CrowdedPlaces{}
 	}
 	others := c
-	others.Members = c.membersThat(func(m Member) bool { return isStaying(m) && !isReplacementPending(m) })
-	onNode := countPlaces(c, nodeOf)[leaving.Place.Node]
-	// Only the member that joins for a move must avoid these places. If the old member is leaving already, that one has joined.
-	avoid.Strict = leaving.Moving == reasonNodeCrowded && !leaving.Leaving()
-	avoid.Nodes = noBetterPlaces(countPlaces(others, nodeOf), onNode)
-	if !avoid.Strict || onNode <= 1 { // a member that only has to leave a shared node may stay in its zone
-		avoid.Zones = noBetterPlaces(countPlaces(others, zoneOf), countPlaces(c, zoneOf)[leaving.Place.Zone])
+	others.Members = c.membersThat(func(m Member) bool { return m.Name != old.Name && isStaying(m) && !isReplacementPending(m) })
+	if old.Moving == reasonNodeCrowded && !old.Leaving() { // once it is leaving, its successor has joined
+		return noBetterPlaces(others, old.Place)
+	}
+	return CrowdedPlaces{Nodes: fullerPlaces(others, old.Place, nodeOf), Zones: fullerPlaces(others, old.Place, zoneOf)}
+}
+
+// noBetterPlaces returns where a move from a place would improve nothing. Example: if one of two members on a node moves, a node with one
+// member is no better, because it would then have two.
+func noBetterPlaces(others Cluster, from Place) CrowdedPlaces {
+	nodes := countPlaces(others, nodeOf)
+	zones := countPlaces(others, zoneOf)
+	avoid := CrowdedPlaces{Nodes: placesWithAtLeast(nodes, nodes[from.Node]), Strict: true}
+	if nodes[from.Node] == 0 { // a member that only has to leave a shared node may stay in its zone
+		avoid.Zones = placesWithAtLeast(zones, zones[from.Zone])
 	}
 	return avoid
 }
 
-// noBetterPlaces returns the nodes or zones in counts where a new member would be no better off than the member that it replaces.
-// atOldPlace is the number of members at the old place, including the one that leaves. Example: if one of two members on a node moves, a
-// node with one member is no better, because it would then have two.
-func noBetterPlaces(counts map[string]int, atOldPlace int) (places []string) {
+// fullerPlaces returns the nodes or zones that have more members than the emptiest known one.
+func fullerPlaces(others Cluster, vacated Place, of func(Place) string) []string {
+	counts := countPlaces(others, of)
+	fewest := counts[of(vacated)]
+	for _, free := range others.FreePlaces {
+		fewest = min(fewest, counts[of(free)])
+	}
+	return placesWithAtLeast(counts, fewest+1)
+}
+
+func placesWithAtLeast(counts map[string]int, members int) (places []string) {
 	for place, n := range counts {
-		if n >= max(atOldPlace-1, 1) {
+		if n >= members {
 			places = append(places, place)
 		}
 	}
@@ -116,12 +145,14 @@ func concentration(c Cluster) string {
 }
 
 // leastNeeded returns the member that the cluster needs least: one that does not vote, then an unhealthy or stuck one, then one that has
-// to be replaced anyway, then one that shares its node with the most others, then a slow one, then a follower, then the youngest.
+// to be replaced anyway, then one that shares its node, and then its zone, with the most others, then a slow one, a follower, the youngest.
+// So in a renewal, the member leaves whose place the new one has taken, even if leadership has moved since.
 func leastNeeded(ms []Member) Member {
 	nodes := countPlaces(Cluster{Members: ms}, nodeOf)
+	zones := countPlaces(Cluster{Members: ms}, zoneOf)
 	best := ms[0]
 	for _, m := range ms[1:] { // ordered by ordinal: on a tie, the later one is younger and wins
-		if compareNeed(m, best, nodes) <= 0 {
+		if compareNeed(m, best, nodes, zones) <= 0 {
 			best = m
 		}
 	}
@@ -129,13 +160,14 @@ func leastNeeded(ms []Member) Member {
 }
 
 // compareNeed returns a positive number if the cluster needs a more than b, and a negative one if it needs b more.
-func compareNeed(a, b Member, nodes map[string]int) int {
+func compareNeed(a, b Member, nodes, zones map[string]int) int {
 	return cmp.Or(
 		cmp.Compare(a.Role, b.Role),
 		compareBools(a.Healthy(), b.Healthy()),
 		compareBools(a.Stuck == "", b.Stuck == ""),
 		compareBools(!needsReplacement(a), !needsReplacement(b)),
 		cmp.Compare(nodes[b.Place.Node], nodes[a.Place.Node]),
+		cmp.Compare(zones[b.Place.Zone], zones[a.Place.Zone]),
 		compareBools(isFast(a), isFast(b)),
 		compareBools(a.Leader(), b.Leader()),
 	)

@@ -158,9 +158,13 @@ func (c Cluster) newMember() Step {
 	return CreateMember{}
 }
 
-// reusableVolumes leaves out the volumes with which a move would improve nothing.
+// reusableVolumes leaves out the volumes with which a move would improve nothing. Those beside a member that stays come last.
 func (c Cluster) reusableVolumes() []string {
 	r := c.Recovery.Reuse
 	avoid := PlacesToAvoid(c)
-	return slices.DeleteFunc(slices.Clone(r.Volumes), func(volume string) bool { return avoid.Strict && avoid.has(r.Places[volume]) })
+	isAvoided := func(volume string) bool { return avoid.has(r.Places[volume]) }
+	if avoid.Strict {
+		return slices.DeleteFunc(slices.Clone(r.Volumes), isAvoided)
+	}
+	return slices.SortedStableFunc(slices.Values(r.Volumes), func(a, b string) int { return compareBools(isAvoided(a), isAvoided(b)) })
 }

@@ -16,17 +16,22 @@ func avoidPlaces(places *v1alpha2.AvoidedPlaces, pod *corev1.Pod) {
 	affinity := ownAffinity(pod)
 	if places.Strict {
 		requireElsewhere(places, affinity.NodeAffinity)
-		return
+	} else {
+		preferElsewhere(places.Nodes, places.Zones, affinity.NodeAffinity)
 	}
-	preferred := &affinity.NodeAffinity.PreferredDuringSchedulingIgnoredDuringExecution
-	if len(places.Nodes) > 0 {
+	preferElsewhere(nil, places.CrowdedZones, affinity.NodeAffinity)
+}
+
+func preferElsewhere(nodes, zones []string, affinity *corev1.NodeAffinity) {
+	preferred := &affinity.PreferredDuringSchedulingIgnoredDuringExecution
+	if len(nodes) > 0 {
 		*preferred = append(*preferred, corev1.PreferredSchedulingTerm{
-			Weight: 100, Preference: corev1.NodeSelectorTerm{MatchFields: notOnNodes(places.Nodes)},
+			Weight: 100, Preference: corev1.NodeSelectorTerm{MatchFields: notOnNodes(nodes)},
 		})
 	}
-	if len(places.Zones) > 0 {
+	if len(zones) > 0 {
 		*preferred = append(*preferred, corev1.PreferredSchedulingTerm{
-			Weight: 50, Preference: corev1.NodeSelectorTerm{MatchExpressions: []corev1.NodeSelectorRequirement{notInZones(places.Zones)}},
+			Weight: 50, Preference: corev1.NodeSelectorTerm{MatchExpressions: []corev1.NodeSelectorRequirement{notInZones(zones)}},
 		})
 	}
 }

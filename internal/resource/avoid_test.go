@@ -40,3 +40,16 @@ func TestOnlyTheFirstPodAvoidsPlaces(t *testing.T) {
 		t.Error("the affinity of the EtcdMember has changed")
 	}
 }
+
+func TestCrowdedZonesStayAPreferenceBesideABan(t *testing.T) {
+	avoid := &v1alpha2.AvoidedPlaces{Nodes: []string{"n3"}, Strict: true, CrowdedZones: []string{"a", "b"}}
+	m := resource.Member(plainCluster(), resource.MemberIntent{Ordinal: 4, Avoid: avoid})
+	got := resource.Pod(m, resource.PodIntent{Grant: resource.GrantEmpty}).Spec.Affinity.NodeAffinity
+	if term := got.RequiredDuringSchedulingIgnoredDuringExecution.NodeSelectorTerms[0]; len(term.MatchExpressions) > 0 {
+		t.Errorf("the Pod requires %+v", term)
+	}
+	preferred := got.PreferredDuringSchedulingIgnoredDuringExecution
+	if len(preferred) != 1 || !slices.Equal(preferred[0].Preference.MatchExpressions[0].Values, avoid.CrowdedZones) {
+		t.Errorf("the Pod prefers %+v", preferred)
+	}
+}

@@ -1008,6 +1008,12 @@ spec:
                   Avoid lists where the first Pod of a new member should not run, because enough other members are there. Later Pods
                   follow the volume.
                 properties:
+                  crowdedZones:
+                    description: CrowdedZones take the Pod only if no other zone has
+                      room, even with Strict.
+                    items:
+                      type: string
+                    type: array
                   nodes:
                     description: Nodes by name.
                     items:

@@ -1,0 +1,115 @@
+package plan
+
+import (
+	"maps"
+	"slices"
+	"testing"
+)
+
+func spreadOf(c Cluster, of func(Place) string) []int {
+	return slices.Sorted(maps.Values(countPlaces(c, of)))
+}
+
+// preferredPlaces returns the places among which the affinity of the next member lets the scheduler choose.
+func preferredPlaces(c Cluster) []Place {
+	avoid := PlacesToAvoid(c)
+	if left := slices.DeleteFunc(slices.Clone(c.FreePlaces), avoid.has); len(left) > 0 {
+		return left
+	}
+	return c.FreePlaces
+}
+
+// renewAll tries each choice of the scheduler. While a member joins, leadership moves to the youngest one that is not renewed yet.
+func renewAll(t *testing.T, c Cluster) {
+	t.Helper()
+	old := c.count(needsReplacement)
+	if old == 0 {
+		return
+	}
+	for _, place := range preferredPlaces(c) {
+		next := c
+		next.Members = slices.Concat(c.Members, votersAt(place.Node+"/"+place.Zone))
+		next.Members[c.Want].Name = c.Members[c.Want-1].Name + "+"
+		next.Members[old-1].Health = Leads
+		d, _ := removeSurplus(next)
+		next.Members[old-1].Health = Serves
+		leaving, ok := d.Step.(MarkLeaving)
+		next.Members = next.membersThat(func(m Member) bool { return m.Name != leaving.Name })
+		for _, of := range []func(Place) string{nodeOf, zoneOf} {
+			if !ok || !slices.Equal(spreadOf(next, of), spreadOf(c, of)) {
+				t.Fatalf("%v becomes %v: %s", countPlaces(c, of), countPlaces(next, of), d.Message)
+			}
+		}
+		renewAll(t, next)
+	}
+}
+
+func TestMembersStaySpreadThroughoutARenewal(t *testing.T) {
+	for name, tc := range map[string]struct{ used, empty []string }{
+		"three nodes":          {used: []string{"n1", "n2", "n3"}},
+		"three zones":          {[]string{"n1/a", "n2/b", "n3/c"}, []string{"n4/a", "n5/b", "n6/c"}},
+		"five on three nodes":  {used: []string{"n1", "n2", "n3", "n1", "n2"}},
+		"five in three zones":  {[]string{"n1/a", "n2/b", "n3/c", "n4/a", "n5/b"}, []string{"n6/c", "n7/a", "n8/b"}},
+		"seven on three nodes": {used: []string{"n1", "n2", "n3", "n1", "n2", "n3", "n1"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := Cluster{Want: len(tc.used), ClusterID: 1, Listed: true, Members: votersAt(tc.used...)}
+			for _, place := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(tc.used, tc.empty)))) {
+				c.FreePlaces = append(c.FreePlaces, parsePlace(place))
+			}
+			for i := range c.Members {
+				c.Members[i].NeedsReplacement = "storage.medium"
+			}
+			renewAll(t, c)
+		})
+	}
+}
+
+func requestReplacement(m *Member) { m.ReplacementRequested, m.ReplacementRecorded = true, true }
+
+func TestAReplacementAmongFiveAvoidsOnlyTheFullZone(t *testing.T) {
+	c := Cluster{Want: 5, Members: votersAt("n1/a", "n2/b", "n3/c", "n4/a", "n5/b")}
+	requestReplacement(&c.Members[0])
+	if got := PlacesToAvoid(c); !slices.Equal(got.Zones, []string{"b"}) {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestARemovedMemberWhosePodRemainsDoesNotHideWhoLeavesNext(t *testing.T) {
+	c := Cluster{Want: 3, Members: votersAt("n4", "n1", "n2", "n2")}
+	c.Members[0].Removal = RemovalConfirmed
+	c.Members[1].NeedsReplacement = "storage.medium"
+	if got := PlacesToAvoid(c); !slices.Equal(got.Nodes, []string{"n2"}) {
+		t.Errorf("in a renewal: %+v", got)
+	}
+	c.Members[3].Moving, c.Members[3].ReplacementRecorded = reasonNodeCrowded, true
+	if got := PlacesToAvoid(c); !got.Strict {
+		t.Errorf("in a move: %+v", got)
+	}
+}
+
+func TestAnHeirPrefersAVolumeAwayFromTheMembersThatStay(t *testing.T) {
+	c := Cluster{Want: 3, Members: votersAt("n1", "n2", "n3")}
+	requestReplacement(&c.Members[2])
+	reuse := &c.Recovery.Reuse
+	reuse.Recorded, reuse.Volumes, reuse.Places = true, []string{"v1", "v3"}, map[string]Place{"v1": {Node: "n1"}, "v3": {Node: "n3"}}
+	if got := c.newMember(); got != Step(CreateHeir{"v3"}) {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestAClusterThatShrinksKeepsItsZones(t *testing.T) {
+	if got := leastNeeded(votersAt("n1/a", "n2/a", "n3/b", "n4/c")); got.Place.Zone != "a" {
+		t.Errorf("the member on %v leaves", got.Place)
+	}
+}
+
+// The Pod on a disk that hangs does not end, so the scheduler sees a member in each zone.
+func TestTheSuccessorOfAStuckMemberPrefersItsZone(t *testing.T) {
+	c := Cluster{Want: 3, Members: votersAt("n1/a", "n2/b", "n3/c")}
+	c.Members[2].Removal = RemovalConfirmed
+	c.RecentReplacements = []RecentReplacement{{Member: "c", Reason: reasonNotServing, Node: "n3"}}
+	if got := PlacesToAvoid(c); !slices.Equal(got.Nodes, []string{"n3"}) || !slices.Equal(got.CrowdedZones, []string{"a", "b"}) {
+		t.Errorf("got %+v", got)
+	}
+}
