@@ -4014,7 +4014,7 @@ spec:
                           type: integer
                         networkMilliseconds:
                           description: NetworkMilliseconds is the time to the nearest
-                            voter and back, from 50 on.
+                            voter and back, from half the heartbeat interval on.
                           format: int64
                           type: integer
                       type: object
@@ -4066,8 +4066,8 @@ spec:
                       description: Role is voter, learner or unlisted.
                       type: string
                     slow:
-                      description: Slow is SlowDisk or SlowNetwork while a voter is
-                        slow.
+                      description: Slow is SlowDisk, SlowNetwork, CPULimit or Overloaded
+                        while a voter is slow.
                       type: string
                     unhealthySince:
                       description: UnhealthySince is when a voter stopped being healthy.
@@ -5126,7 +5126,7 @@ spec:
                         type: integer
                       networkMilliseconds:
                         description: NetworkMilliseconds is the time to the nearest
-                          voter and back, from 50 on.
+                          voter and back, from half the heartbeat interval on.
                         format: int64
                         type: integer
                     type: object
@@ -5178,8 +5178,8 @@ spec:
                     description: Role is voter, learner or unlisted.
                     type: string
                   slow:
-                    description: Slow is SlowDisk or SlowNetwork while a voter is
-                      slow.
+                    description: Slow is SlowDisk, SlowNetwork, CPULimit or Overloaded
+                      while a voter is slow.
                     type: string
                   unhealthySince:
                     description: UnhealthySince is when a voter stopped being healthy.
@@ -8340,6 +8340,12 @@ spec:
                   Avoid lists where the first Pod of a new member should not run, because enough other members are there. Later Pods
                   follow the volume.
                 properties:
+                  crowdedZones:
+                    description: CrowdedZones take the Pod only if no other zone has
+                      room, even with Strict.
+                    items:
+                      type: string
+                    type: array
                   nodes:
                     description: Nodes by name.
                     items:

@@ -44,7 +44,7 @@ type MemberSummary struct {
 	// NotServing is set while a voter runs without serving.
 	// +optional
 	NotServing *NotServing `json:"notServing,omitempty"`
-	// Slow is SlowDisk or SlowNetwork while a voter is slow.
+	// Slow is SlowDisk, SlowNetwork, CPULimit or Overloaded while a voter is slow.
 	// +optional
 	Slow string `json:"slow,omitempty"`
 	// Delays are set while a voter's disk or network takes longer than is recommended.

@@ -19,7 +19,7 @@ type MemberDelays struct {
 	// DatabaseMilliseconds is the time of a write to the database, from 25 on.
 	// +optional
 	DatabaseMilliseconds int64 `json:"databaseMilliseconds,omitempty"`
-	// NetworkMilliseconds is the time to the nearest voter and back, from 50 on.
+	// NetworkMilliseconds is the time to the nearest voter and back, from half the heartbeat interval on.
 	// +optional
 	NetworkMilliseconds int64 `json:"networkMilliseconds,omitempty"`
 	// Elections counts the changes of the leader in about a quarter of an hour, from 5 on.

@@ -57,9 +57,12 @@ var Checks = []Check{
 	{"DatabaseNearQuota", Warning, "Raise `options.quotaBackendBytes`, set `options.autoCompactionRetention`, or find large keys: " +
 		"`kubectl etcd usage CLUSTER`", databaseNearQuota},
 	{"NoCompaction", Warning, "Set `options.autoCompactionRetention`. Old values fill the quota, and etcd compares no data.", noCompaction},
+	{"CPULimit", Warning, "Raise `resources.limits.cpu`, or find the busy client: `kubectl etcd top CLUSTER --clients`", atCPULimit},
+	{"Overloaded", Warning, "Raise `resources.requests.cpu`, or find the busy client: `kubectl etcd top CLUSTER --clients`", overloaded},
 	{"SlowDisk", Warning, "Use faster storage, or nodes whose disks are less busy. Each write waits for the disks of a majority.", slowDisk},
 	{"SlowDatabase", Warning, "Use faster storage, or write less at a time.", slowDatabase},
-	{"SlowNetwork", Warning, "Keep members in one region, or raise `options.electionTimeoutMilliseconds`.", slowNetwork},
+	{"SlowNetwork", Warning, "Keep members in one region, or raise `options.heartbeatIntervalMilliseconds` to three round trips, " +
+		"and `options.electionTimeoutMilliseconds` with it.", slowNetwork},
 	{"LeaderChanges", Warning, "Look for slow disks, a slow network, or too little CPU. Writes wait during each change.", leaderChanges},
 	{"ClocksApart", Warning, "Synchronize the clocks of the nodes. Certificates may count as expired, or as not valid yet.", clocksApart},
 	{RemedyFailed, Warning, "The operator tries again when limits, quota, members or data have changed.", remedyFailed},

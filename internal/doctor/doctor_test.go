@@ -186,6 +186,8 @@ var risks = map[string]func(*Subject){
 	"NoCompaction":      func(s *Subject) { s.measure(func(m *etcd.Measurements) { m.History = 5000 }) },
 	"SlowDisk":          func(s *Subject) { s.delay(delays{LogMilliseconds: 16}) },
 	"SlowDatabase":      func(s *Subject) { s.delay(delays{DatabaseMilliseconds: 64}) },
+	"CPULimit":          func(s *Subject) { s.Cluster.Status.Members[0].Slow = "CPULimit" },
+	"Overloaded":        func(s *Subject) { s.Cluster.Status.Members[0].Slow = "Overloaded" },
 	"SlowNetwork":       func(s *Subject) { s.delay(delays{NetworkMilliseconds: 100}) },
 	"LeaderChanges":     func(s *Subject) { s.delay(delays{Elections: 7}) },
 	"ClocksApart":       func(s *Subject) { s.measure(func(m *etcd.Measurements) { m.Clock = now.Add(time.Minute) }) },

@@ -11,6 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // maxClockDifference leaves room for imprecision: members report their time in whole seconds, and not at the same moment.
@@ -32,6 +33,11 @@ func (s *Subject) measuredVoters() (voters []measuredMember) {
 	return voters
 }
 
+func (s *Subject) recommended() fitness.Delays {
+	heartbeat, _ := resource.Timers(s.Cluster.Spec.Options)
+	return fitness.Settings{Heartbeat: heartbeat}.Recommended()
+}
+
 // slowMembers describes the voters that have a delay, or are slow for the cause. It begins with the worst one.
 func (s *Subject) slowMembers(what string, cause fitness.Cause, delay func(fitness.Delays) time.Duration) string {
 	hasCause := func(m measuredMember) bool { return cause != "" && m.Slow == cause }
@@ -42,7 +48,7 @@ func (s *Subject) slowMembers(what string, cause fitness.Cause, delay func(fitne
 	}
 	weight := func(m measuredMember) time.Duration {
 		if hasCause(m) {
-			return cmp.Or(delay(m.Delays), 5*delay(fitness.Recommended)) // the verdict needs that much
+			return cmp.Or(delay(m.Delays), 5*delay(s.recommended())) // the verdict needs that much
 		}
 		return delay(m.Delays)
 	}
@@ -51,7 +57,7 @@ func (s *Subject) slowMembers(what string, cause fitness.Cause, delay func(fitne
 	if took := delay(slow[0].Delays); took > 0 {
 		figure = fmt.Sprintf("took about %s in the last minutes", took)
 	}
-	worst := fmt.Sprintf("%s of %s %s; at most %s is recommended", what, slow[0].name, figure, delay(fitness.Recommended))
+	worst := fmt.Sprintf("%s of %s %s; at most %s is recommended", what, slow[0].name, figure, delay(s.recommended()))
 	return worst + alsoSlow(slow[1:], voters)
 }
 
@@ -68,6 +74,19 @@ func alsoSlow(others []measuredMember, voters int) string {
 	}
 	return "; also slow: " + strings.Join(names, ", ")
 }
+
+// starvedMembers describes the voters that lack CPU for the cause.
+func (s *Subject) starvedMembers(cause fitness.Cause) string {
+	slow := slices.DeleteFunc(s.measuredVoters(), func(m measuredMember) bool { return m.Slow != cause })
+	if len(slow) == 0 {
+		return ""
+	}
+	return slow[0].name + " has " + cause.Explain() + alsoSlow(slow[1:], len(s.measuredVoters()))
+}
+
+func atCPULimit(s *Subject) string { return s.starvedMembers(fitness.CPULimit) }
+
+func overloaded(s *Subject) string { return s.starvedMembers(fitness.Overloaded) }
 
 func slowDisk(s *Subject) string {
 	return s.slowMembers("writes to the log", fitness.SlowDisk, func(d fitness.Delays) time.Duration { return d.LogSync })
@@ -92,7 +111,7 @@ func leaderChanges(s *Subject) string {
 		return ""
 	}
 	return fmt.Sprintf("%s has seen %d changes of the leader in about a quarter of an hour; fewer than %d are normal",
-		worst.name, worst.Delays.Elections, fitness.Recommended.Elections)
+		worst.name, worst.Delays.Elections, s.recommended().Elections)
 }
 
 func clocksApart(s *Subject) string {

@@ -45,6 +45,8 @@ func TestChecksOfSpeedNameTheWorstMember(t *testing.T) {
 		{"SlowNetwork", []delays{{}, {NetworkMilliseconds: 1200}}, "",
 			"the shortest round trips of b took about 1.2s in the last minutes; at most 50ms is recommended"},
 		{"SlowNetwork", nil, "SlowNetwork", "the shortest round trips of c are slow; at most 50ms is recommended"},
+		{"CPULimit", nil, "CPULimit", "c has too low a CPU limit"},
+		{"Overloaded", nil, "Overloaded", "c has more requests than its CPU can handle"},
 		{"LeaderChanges", []delays{{Elections: 5}, {Elections: 9}}, "",
 			"b has seen 9 changes of the leader in about a quarter of an hour; fewer than 5 are normal"},
 	} {

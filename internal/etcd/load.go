@@ -21,21 +21,23 @@ const (
 
 // Counters are what a member has counted since it started. Since computes the Load between two readings.
 type Counters struct {
-	at                          time.Time
-	requests, applied, slow     float64
-	watchers                    float64
-	logSync, commit, roundTrips map[float64]float64 // histograms: upper bound in seconds -> cumulative number of operations
+	at                      time.Time
+	requests, applied, slow float64
+	watchers, cpuSeconds    float64
+	trips, tripSeconds      float64
+	logSync, commit         map[float64]float64 // histograms: upper bound in seconds -> cumulative number of operations
 }
 
-// Load is the work of a member between two readings of its Counters. The durations are 99th percentiles, and 0 without operations.
+// Load is the work of a member between two readings of its Counters. The durations are 0 without operations.
 type Load struct {
 	Requests   float64 // of clients, per second
 	Writes     float64 // changes that were applied, per second
 	SlowWrites int     // changes that took more than 100 ms to apply
 	Watchers   int
-	LogSync    time.Duration // writing to the log
-	Commit     time.Duration // writing to the database
-	RoundTrip  time.Duration // to other members and back
+	CPU        float64       // in cores
+	LogSync    time.Duration // 99th percentile of writing to the log
+	Commit     time.Duration // the same for the database
+	RoundTrip  time.Duration // mean of etcd's probes of the other members
 }
 
 // ReadCounters reads the counters of a member.
@@ -49,15 +51,20 @@ func (m *Metrics) ReadCounters(ctx context.Context, port Target) (c Counters, er
 
 func parseCounters(body io.Reader, now time.Time) (Counters, error) {
 	families, err := parseFamilies(body, requestsMetric, appliedMetric, slowAppliesMetric, watchersMetric,
-		logSyncMetric, logSyncMetric+"_bucket", commitMetric, commitMetric+"_bucket", roundTripMetric, roundTripMetric+"_bucket")
+		logSyncMetric, logSyncMetric+"_bucket", commitMetric, commitMetric+"_bucket", roundTripMetric, cpuMetric)
 	if err != nil {
 		return Counters{}, err
 	}
-	return Counters{
+	c := Counters{
 		at: now, requests: sum(families[requestsMetric]), applied: sum(families[appliedMetric]), slow: sum(families[slowAppliesMetric]),
 		watchers: sum(families[watchersMetric]), logSync: buckets(families[logSyncMetric]), commit: buckets(families[commitMetric]),
-		roundTrips: buckets(families[roundTripMetric]),
-	}, nil
+		cpuSeconds: sum(families[cpuMetric]),
+	}
+	for _, metric := range families[roundTripMetric].GetMetric() {
+		c.trips += float64(metric.GetHistogram().GetSampleCount())
+		c.tripSeconds += metric.GetHistogram().GetSampleSum()
+	}
+	return c, nil
 }
 
 // buckets merges the histograms of a metric family. It returns the cumulative count for each upper bound.
@@ -73,7 +80,7 @@ func buckets(family *dto.MetricFamily) map[float64]float64 {
 
 // Since returns the load since an earlier reading. If the member has restarted in between, the earlier counts are taken as 0.
 func (c Counters) Since(before Counters) Load {
-	if c.applied < before.applied || c.requests < before.requests {
+	if c.applied < before.applied || c.requests < before.requests || c.cpuSeconds < before.cpuSeconds {
 		before = Counters{at: before.at}
 	}
 	seconds := max(c.at.Sub(before.at).Seconds(), 0.001)
@@ -81,7 +88,8 @@ func (c Counters) Since(before Counters) Load {
 		Requests: (c.requests - before.requests) / seconds, Writes: (c.applied - before.applied) / seconds,
 		SlowWrites: int(c.slow - before.slow), Watchers: int(c.watchers),
 		LogSync: percentile99(c.logSync, before.logSync), Commit: percentile99(c.commit, before.commit),
-		RoundTrip: percentile99(c.roundTrips, before.roundTrips),
+		RoundTrip: time.Duration((c.tripSeconds - before.tripSeconds) / max(c.trips-before.trips, 1) * float64(time.Second)),
+		CPU:       (c.cpuSeconds - before.cpuSeconds) / seconds,
 	}
 }
 

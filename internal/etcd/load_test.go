@@ -47,3 +47,11 @@ func TestLoadCoversOnlyTheWorkBetweenTwoReadings(t *testing.T) {
 		t.Errorf("after a restart: %+v", got)
 	}
 }
+
+func TestLoadHasTheCPUAndTheMeanRoundTrip(t *testing.T) {
+	before := Counters{at: time.Unix(1000, 0), cpuSeconds: 1, trips: 2, tripSeconds: 0.25}
+	now, err := parseCounters(strings.NewReader(samplePage), before.at.Add(2*time.Second))
+	if got := now.Since(before); err != nil || got.CPU != 0.25 || got.RoundTrip != 125*time.Millisecond {
+		t.Errorf("got %+v, %v", got, err)
+	}
+}

@@ -22,15 +22,21 @@ const (
 	defragMetric        = "etcd_disk_defrag_inflight"
 	receivingMetric     = "etcd_network_snapshot_receive_inflights_total"
 	installingMetric    = "etcd_server_snapshot_apply_in_progress_total"
+	sendingMetric       = "etcd_network_snapshot_send_inflights_total"
+	cpuMetric           = "process_cpu_seconds_total"
+	maxProcsMetric      = "go_sched_gomaxprocs_threads"
 	startedRPCsMetric   = "grpc_server_started_total"
 )
+
+// FastSync is the bucket of etcd's histogram up to which a sync of the WAL counts as fast.
+const FastSync = 32 * time.Millisecond
 
 // Sample is what a member has counted since it started. Only the difference between two samples says how it does now.
 type Sample struct {
 	Started   time.Time // of its process
 	HasLeader bool
 	Occupied  bool // it is defragmented, or gets a snapshot from the leader
-	Scanning  bool // it reads its whole database, for a snapshot or a hash
+	Scanning  bool // it reads its whole database, for a snapshot, a hash or another member
 
 	Logged, Applied uint64 // the last committed entry in its log, and in its database
 	Elections       uint64 // changes of the leader that it has seen
@@ -38,6 +44,10 @@ type Sample struct {
 
 	Syncs, Commits       uint64 // writes to its log, and to its database
 	SyncTime, CommitTime time.Duration
+	FastSyncs            uint64 // those that took at most FastSync
+
+	CPUTime  time.Duration
+	MaxProcs uint64 // how many cores it can use; 0 if it does not report that
 
 	// By the ID of the other member:
 	Received map[uint64]uint64 // bytes of raft messages
@@ -56,7 +66,8 @@ func (m *Metrics) Sample(ctx context.Context, port Target) (s Sample, err error)
 
 func parseSample(body io.Reader) (Sample, error) {
 	families, err := parseFamilies(body, startTimeMetric, defragMetric, receivingMetric, installingMetric, startedRPCsMetric, requestsMetric,
-		loggedMetric, appliedMetric, leaderChangesMetric, lateReadsMetric, logSyncMetric, commitMetric, receivedMetric, roundTripMetric)
+		loggedMetric, appliedMetric, leaderChangesMetric, lateReadsMetric, logSyncMetric, commitMetric, receivedMetric, roundTripMetric,
+		logSyncMetric+"_bucket", sendingMetric, cpuMetric, maxProcsMetric)
 	if err != nil {
 		return Sample{}, err
 	}
@@ -65,8 +76,10 @@ func parseSample(body io.Reader) (Sample, error) {
 		Started:   time.Unix(int64(total(startTimeMetric)), 0),
 		HasLeader: total(leaderMetric) > 0,
 		Occupied:  total(defragMetric)+total(receivingMetric)+total(installingMetric) > 0,
-		Scanning:  countScans(families[startedRPCsMetric]) > countScans(families[requestsMetric]),
-		Logged:    total(loggedMetric), Applied: total(appliedMetric),
+		Scanning:  countScans(families[startedRPCsMetric]) > countScans(families[requestsMetric]) || total(sendingMetric) > 0,
+		FastSyncs: uint64(buckets(families[logSyncMetric])[FastSync.Seconds()]),
+		CPUTime:   time.Duration(sum(families[cpuMetric]) * float64(time.Second)), MaxProcs: total(maxProcsMetric),
+		Logged: total(loggedMetric), Applied: total(appliedMetric),
 		Elections: total(leaderChangesMetric), LateReads: total(lateReadsMetric),
 		Received: map[uint64]uint64{}, Trips: map[uint64]uint64{}, TripTime: map[uint64]time.Duration{},
 	}

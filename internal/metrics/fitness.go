@@ -33,7 +33,7 @@ func newVerdicts(r prometheus.Registerer) *verdicts {
 		return g
 	}
 	return &verdicts{
-		slow:       gauge("etcd_operator_member_slow", "1 while a voter has a slow disk or network. Absent otherwise."),
+		slow:       gauge("etcd_operator_member_slow", "1 while a voter has a slow disk or network, or lacks CPU. Absent otherwise."),
 		notServing: gauge("etcd_operator_member_not_serving", "1 while a voter runs without serving. Absent otherwise."),
 		shown:      map[types.NamespacedName][]verdict{},
 	}

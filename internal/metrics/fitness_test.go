@@ -22,7 +22,7 @@ func TestAVerdictHasASeriesOnlyWhileItHolds(t *testing.T) {
 # HELP etcd_operator_member_not_serving 1 while a voter runs without serving. Absent otherwise.
 # TYPE etcd_operator_member_not_serving gauge
 etcd_operator_member_not_serving{cause="NoLeader",cluster="demo",etcd_cluster="demo",member="y",namespace="b"} 1
-# HELP etcd_operator_member_slow 1 while a voter has a slow disk or network. Absent otherwise.
+# HELP etcd_operator_member_slow 1 while a voter has a slow disk or network, or lacks CPU. Absent otherwise.
 # TYPE etcd_operator_member_slow gauge
 etcd_operator_member_slow{cause="SlowDisk",cluster="demo",etcd_cluster="demo",member="x",namespace="b"} 1
 `

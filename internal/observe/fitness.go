@@ -3,6 +3,7 @@ package observe
 import (
 	"context"
 	"errors"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -94,17 +95,21 @@ func (o *Observer) nextHistory(ctx context.Context, s *State, history fitness.Hi
 	if due := history.Due(now, probes); due == fitness.NotDue || (due == fitness.Routine && !o.Histories.routine.AllowN(now, 1)) {
 		return history
 	}
-	o.addSamples(ctx, voters, probes)
+	o.addSamples(ctx, history, voters, probes)
 	return history.Next(now, probes)
 }
 
-func (o *Observer) addSamples(ctx context.Context, voters []*Member, probes []fitness.Probe) {
-	ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
-	defer cancel()
+func (o *Observer) addSamples(ctx context.Context, history fitness.History, voters []*Member, probes []fitness.Probe) {
 	var wg conc.WaitGroup
 	for i, m := range voters {
 		if p := &probes[i]; p.Answers || p.Unready { // the others are down or out of reach, and would delay the pass
+			timeout := sampleTimeout
+			if history.MayAnswerLate(p.Name) {
+				timeout = patientTimeout
+			}
 			wg.Go(func() {
+				ctx, cancel := context.WithTimeout(ctx, timeout)
+				defer cancel()
 				if sample, err := o.Peers.Sample(ctx, MetricsPort(m.Object)); err == nil {
 					p.Sample = new(fitness.Sample(sample))
 				}
@@ -125,6 +130,7 @@ func (s *State) probeVoters(now time.Time) (voters []*Member, probes []fitness.P
 		s.setHealth(m, &p)
 		s.setTimes(m, &p, now)
 		probe := fitness.Probe{Name: m.Object.Name, ID: p.ID, Serves: p.Healthy(), Leads: p.Leader(), ReadTook: m.Answer.ReadTook}
+		probe.Settings = m.FitnessSettings()
 		if isRunning(m.Pod) && !m.Answer.leadsElsewhere() {
 			probe.Answers = p.Answered() || m.Answer.IsLoginUnanswered()
 			probe.Unready = !resource.EtcdStatus(m.Pod).Ready
@@ -134,6 +140,14 @@ func (s *State) probeVoters(now time.Time) (voters []*Member, probes []fitness.P
 		probes = append(probes, probe)
 	}
 	return voters, probes
+}
+
+// FitnessSettings returns the settings by which the figures of m are judged.
+func (m *Member) FitnessSettings() fitness.Settings {
+	heartbeat, _ := resource.Timers(m.Object.Spec.Options)
+	return fitness.Settings{
+		CPULimit: resource.CPULimit(m.Pod), Heartbeat: heartbeat, PeerTLS: strings.HasPrefix(resource.PeerURLOf(m.Object), "https:"),
+	}
 }
 
 // leadsElsewhere reports whether another etcd has answered in place of the member. Its metrics would be that one's too.

@@ -71,6 +71,8 @@ func returnClients(c Cluster) (Decision, bool) {
 			why = "taking them away has not helped"
 		case m.Slow == "":
 			why = "it is not slow any more"
+		case m.LikeMajority, m.Slow.IsOfCPU():
+			why = "its disk and network are not far slower than those of the others"
 		default:
 			continue
 		}

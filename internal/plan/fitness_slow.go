@@ -11,6 +11,11 @@ import (
 // isFast reports whether nothing speaks against m as the leader. Every write waits for the leader's disk and network.
 func isFast(m Member) bool { return m.Slow == "" && m.Stuck == "" && m.Withheld == "" }
 
+// hasFastDiskAndNetwork is enough to relieve a slow leader: under load, all other members may be at their CPU limit.
+func hasFastDiskAndNetwork(m Member) bool {
+	return (m.Slow == "" || m.Slow.IsOfCPU()) && m.Stuck == "" && m.Withheld == ""
+}
+
 func andFast(is func(Member) bool) func(Member) bool {
 	return func(m Member) bool { return is(m) && isFast(m) }
 }
@@ -23,7 +28,7 @@ func relieveLeader(c Cluster) (Decision, bool) {
 	}
 	to, ok := NextLeader(c, m)
 	stopsSoon := isRestarting(to) || to.Presence != PodPresent
-	if !ok || !isFast(to) || !isStaying(to) || isSettling(to) || stopsSoon {
+	if !ok || !hasFastDiskAndNetwork(to) || !isStaying(to) || isSettling(to) || stopsSoon {
 		return noDecision()
 	}
 	return askEtcd(RelieveLeader{m.Ref(), to.Ref()}, "RelievingLeader",
@@ -70,7 +75,9 @@ func MembersSlow(c Cluster) Verdict {
 	if out := c.membersThat(func(m Member) bool { return isWithheld(m) && m.OutOfService }); len(out) > 0 {
 		message += "; the client Service leaves out " + memberNames(out) + restartNote(c)
 	}
-	if c.ManualReplacement {
+	if worst.Slow.IsOfCPU() {
+		message += "; " + worst.Slow.Advice()
+	} else if c.ManualReplacement {
 		message += "; " + onlyReports
 	}
 	return Verdict{true, string(worst.Slow), message + c.failureNote(leaderRemedy, clientsRemedy)}

@@ -7,6 +7,7 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/plugin/maintain"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
@@ -25,13 +26,25 @@ func TestTopShowsEachMember(t *testing.T) {
 		{Name: "demo-a", Role: "leader", RequestsPerSecond: 1204.4, WritesPerSecond: 33, Watchers: 12, LogMilliseconds: 64, SlowWrites: 2},
 		{Name: "demo-b", Role: "follower", DatabaseMilliseconds: 8, NetworkMilliseconds: 0.4, Lag: 1200},
 	}}
-	want := `MEMBER  ROLE      REQUESTS/S  WRITES/S  SLOW  WATCHERS    LAG    LOG  DATABASE  NETWORK
-demo-a  leader         1,204        33     2        12      0  64 ms         -        -
-demo-b  follower           0         0     0         0  1,200      -      8 ms   0.4 ms
+	want := `MEMBER  ROLE      REQUESTS/S  WRITES/S  SLOW  WATCHERS    LAG  CPU    LOG  DATABASE  NETWORK
+demo-a  leader         1,204        33     2        12      0   0m  64 ms         -        -
+demo-b  follower           0         0     0         0  1,200   0m      -      8 ms   0.4 ms
 `
 	if got := load.Text(ui.Page{}); got != want {
 		t.Errorf("got\n%s", got)
 	}
+}
+
+func TestTopNamesTheCPU(t *testing.T) {
+	s := demoState(3)
+	s.Cluster.Status.Members = []v1alpha2.MemberSummary{{Name: s.Members[2].Object.Name, Slow: "Overloaded"}}
+	out, err := testEnv{state: s, operator: func(client.Client) {}}.run(t, "top", "demo")
+	if err != nil {
+		t.Fatal(err)
+	}
+	contains(t, out, "the durations of "+s.Members[2].Object.Name, "--clients")
+	load := maintain.ClusterLoad{Members: []maintain.MemberLoad{{CPUMillicores: 98, CPULimitMillicores: 100, LacksCPU: "CPULimit"}}}
+	contains(t, load.Text(ui.Page{}), "98m/100m", "spec.resources.limits.cpu")
 }
 
 func TestTopShowsTheSameRolesAsStatus(t *testing.T) {

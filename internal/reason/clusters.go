@@ -133,7 +133,12 @@ var clusters = []Reason{
 	// Members are slow, or run without serving.
 	{"SlowDisk", "Writes to the log of a member take 50 ms or more.",
 		"Look at the disk and the node of that member. `kubectl etcd top` shows the figures."},
-	{"SlowNetwork", "A member needs 250 ms or more to reach any other one and back.", "Look at the network of that member's node."},
+	{"SlowNetwork", "A member needs at least 250 ms, and 2.5 heartbeat intervals, to reach any other one and back.",
+		"Look at the network of that member's node."},
+	{"CPULimit", "A member is throttled at its CPU limit. It is not restarted for that.",
+		"Raise the CPU limit in `spec.resources`, or find the busy client with `kubectl etcd top CLUSTER --clients`."},
+	{"Overloaded", "A member is slow while it uses all its cores, or far more CPU than another one. It is not restarted for that.",
+		"Find the busy client with `kubectl etcd top CLUSTER --clients`, or raise the CPU request in `spec.resources`."},
 	{"RelievingLeader", "A fast member takes the lead from a slow one.", "See the condition `MembersSlow`."},
 	{"WithholdingClients", "A slow member leaves the client Service. It keeps its vote.", "See the condition `MembersSlow`."},
 	{"FreeingClients", "A member that is slow or does not serve restarts, so that its clients connect to the others.",

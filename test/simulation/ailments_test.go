@@ -3,12 +3,15 @@ package simulation
 import (
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdfake"
+	"github.com/cozystack/etcd-operator/internal/plan/fitness"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // ailment is a lasting fault under which a member runs on.
@@ -26,14 +29,15 @@ var (
 	cutFromLeader = ailment{name: "a cut from the leader", Ailment: etcdfake.Ailment{CutFrom: presentLeader}}
 	packetLoss    = ailment{name: "heavy packet loss", Ailment: etcdfake.Ailment{LosesPackets: true}}
 	hangingDisk   = ailment{name: "a disk that hangs", Ailment: etcdfake.Ailment{DiskHangs: true}}
+	busyClient    = ailment{name: "a client that uses up its CPU", Ailment: etcdfake.Ailment{BusyCores: 1.5}}
 	stuckAilments = []ailment{cutFromPeers, cutOneWay, cutFromLeader, packetLoss, hangingDisk}
-	everyAilment  = append([]ailment{slowLeader, slowFollower}, stuckAilments...)
+	everyAilment  = slices.Concat([]ailment{slowLeader, slowFollower}, stuckAilments, []ailment{busyClient})
 )
 
 // presentLeader stands for the peer URL of the member that leads when the fault begins.
 const presentLeader = "leader"
 
-func (a ailment) isSlow() bool { return a.SyncTime > 0 }
+func (a ailment) isSlow() bool { return a.SyncTime > 0 || a.BusyCores > 0 }
 
 // binding says to what an ailment clings.
 type binding string
@@ -41,7 +45,40 @@ type binding string
 const (
 	ofProcess binding = "process" // a restart ends it
 	ofNode    binding = "node"    // each process that starts on the node has it
+	ofClient  binding = "client"  // when the process ends, it moves to another member of the client Service
 )
+
+// harmfulClient gives an ailment to the member that it is connected to.
+type harmfulClient struct {
+	causes etcdfake.Ailment
+	to     *process // nil while it has no connection
+	pod    *corev1.Pod
+}
+
+func (k *kubelet) connectClient(pod *corev1.Pod) {
+	a := k.client.causes
+	if limit := resource.CPULimit(pod); limit > 0 {
+		a.BusyCores = min(a.BusyCores, limit)
+	}
+	k.client.to, k.client.pod = k.find(pod.UID), pod
+	k.setAilment(pod, a)
+}
+
+// reconnectClient moves the client once its process has ended. It keeps its connection to a member that only leaves the Service.
+func (k *kubelet) reconnectClient() {
+	if k.client == nil || k.client.to != nil && k.client.to.Exited() == nil {
+		return
+	}
+	ready, _ := k.w.votersByService()
+	ready = slices.DeleteFunc(ready, func(pod *corev1.Pod) bool {
+		hasJustEnded := k.client.to != nil && pod.Name == k.client.pod.Name
+		return hasJustEnded || !isReadyPod(pod) || k.find(pod.UID) == nil || k.ailing[peerURLOf(pod)] != etcdfake.Ailment{}
+	})
+	slices.SortFunc(ready, func(a, b *corev1.Pod) int { return strings.Compare(a.Name, b.Name) })
+	if k.client.to = nil; len(ready) > 0 {
+		k.connectClient(oneOf(k.w.rng, ready...))
+	}
+}
 
 func peerURLOf(pod *corev1.Pod) string {
 	return parseFlags(slices.Concat(pod.Spec.Containers[0].Command, pod.Spec.Containers[0].Args))["initial-advertise-peer-urls"]
@@ -68,6 +105,11 @@ func (w *world) afflict(member string, a ailment, bound binding) {
 		a.CutFrom = peerURLOf(w.podOf(w.leader()))
 	}
 	pod := w.podOf(member)
+	if bound == ofClient {
+		w.kubelet.client = &harmfulClient{causes: a.Ailment}
+		w.kubelet.connectClient(pod)
+		return
+	}
 	if bound == ofNode {
 		w.kubelet.ailingNodes[pod.Spec.NodeName] = a.Ailment
 	}
@@ -91,6 +133,9 @@ func (w *world) cure(staySlow bool) {
 	}
 	maps.DeleteFunc(w.kubelet.ailing, ends)
 	maps.DeleteFunc(w.kubelet.ailingNodes, ends)
+	if c := w.kubelet.client; c != nil && ends("", c.causes) {
+		w.kubelet.client = nil
+	}
 }
 
 // routineRound is the longest time between two measurements. The fake answers at once, so no slow read prompts one.
@@ -124,7 +169,10 @@ func (r *randomHistory) fallIll(m *v1alpha2.EtcdMember, a ailment, bound binding
 	if node == nil || r.countNear(node, corev1.LabelHostname, r.livePods()) > 1 {
 		bound = ofProcess // or else that is more than one fault
 	}
-	r.logf("the %s of %s has %s", bound, m.Name, a.name)
+	if a == busyClient {
+		bound = ofClient
+	}
+	r.logf("%s has %s, which clings to the %s", m.Name, a.name, bound)
 	r.afflict(m.Name, a, bound)
 	return true
 }
@@ -150,11 +198,33 @@ func (r *randomHistory) ailUntilHealed() event {
 			return
 		}
 		r.allowRepairs()
+		if a == busyClient {
+			r.expectOnlyAReportOfCPU()
+			return
+		}
 		isRelieved := func() bool {
 			return !r.countsAsAiling(m.Name) || r.leader() != m.Name && slices.Contains(r.leftOutVoters(), m.Name)
 		}
 		if !r.whileMeasured(isRelieved) {
 			r.t.Fatalf("the slow member %s keeps the lead or its clients: %s", m.Name, r.summary())
+		}
+	}
+}
+
+// expectOnlyAReportOfCPU requires that a busy client is reported as such, and that no member loses its clients for it.
+func (x *mixed) expectOnlyAReportOfCPU() {
+	x.t.Helper()
+	isReported := func() bool {
+		slow := x.conditionOf(v1alpha2.ConditionMembersSlow)
+		return slow != nil && fitness.Cause(slow.Reason).IsOfCPU()
+	}
+	if !x.whileMeasured(isReported) {
+		x.t.Fatalf("MembersSlow is %v: %s", x.conditionOf(v1alpha2.ConditionMembersSlow), x.summary())
+	}
+	x.runFor(fitness.StaysSlow + fitness.SlowAfter)
+	for _, m := range x.members() {
+		if out := m.Spec.WithoutClients; out != nil && strings.HasPrefix(out.Reason, "Slow") {
+			x.t.Fatalf("%s loses its clients for %s: %s", m.Name, out.Reason, x.summary())
 		}
 	}
 }

@@ -5,7 +5,8 @@ import "time"
 // Ailment is a fault under which a member runs on, and answers the calls that need no quorum. The zero Ailment is none.
 type Ailment struct {
 	// These two only show in samples.
-	SyncTime time.Duration // of its log
+	SyncTime  time.Duration // of its log
+	BusyCores float64       // clients use up all the CPU that it gets, which is this much
 
 	CutFromAll bool   // it exchanges no messages with any peer
 	CutFrom    string // nor with the one that has this peer URL

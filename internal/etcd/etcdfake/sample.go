@@ -13,6 +13,9 @@ import (
 // Samples look as if clients wrote and read all the time: each member does each thing once in a period.
 const period, usualSyncTime, usualRoundTrip = 100 * time.Millisecond, 2 * time.Millisecond, time.Millisecond
 
+// A member without enough CPU waits for it in its round trips, and in three of four syncs. busyWait is the mean.
+const usualCores, busyWait = 0.01, 600 * time.Millisecond
+
 // Sample implements etcd.PeerReader. etcd serves its metrics before it serves clients, and during a defragmentation.
 func (r peerReader) Sample(ctx context.Context, port etcd.Target) (etcd.Sample, error) {
 	w := r.world
@@ -36,10 +39,9 @@ func (r peerReader) Sample(ctx context.Context, port etcd.Target) (etcd.Sample, 
 func (p *Process) count() {
 	s, n := &p.counted, uint64(max(p.world.clock.Since(p.started)-p.countedFor, 0)/period)
 	p.countedFor += time.Duration(n) * period
+	s.CPUTime += time.Duration(float64(n) * float64(period) * cmp.Or(p.ailment().BusyCores, usualCores))
 	if !p.ailment().DiskHangs {
-		s.Syncs, s.Commits = s.Syncs+n, s.Commits+n
-		s.SyncTime += time.Duration(n) * cmp.Or(p.ailment().SyncTime, usualSyncTime)
-		s.CommitTime += time.Duration(n) * cmp.Or(p.ailment().SyncTime, usualSyncTime)
+		p.countSyncs(n)
 	}
 	if p.world.checkRead(p) != nil {
 		s.LateReads += n
@@ -50,8 +52,29 @@ func (p *Process) count() {
 			s.Received[id] += n
 		}
 		s.Trips[id] += n
-		s.TripTime[id] += time.Duration(n) * usualRoundTrip
+		s.TripTime[id] += time.Duration(n) * (usualRoundTrip + p.cpuWait() + peer.process.cpuWait())
 	}
+}
+
+func (p *Process) countSyncs(n uint64) {
+	s, onDisk := &p.counted, cmp.Or(p.ailment().SyncTime, usualSyncTime)
+	s.Syncs, s.Commits = s.Syncs+n, s.Commits+n
+	s.SyncTime += time.Duration(n) * (onDisk + p.cpuWait())
+	s.CommitTime += time.Duration(n) * (onDisk + p.cpuWait())
+	switch {
+	case onDisk > etcd.FastSync:
+	case p.cpuWait() > 0:
+		s.FastSyncs += n / 4
+	default:
+		s.FastSyncs += n
+	}
+}
+
+func (p *Process) cpuWait() time.Duration {
+	if p.ailment().BusyCores > 0 {
+		return busyWait
+	}
+	return 0
 }
 
 func cloneMap[V any](from map[uint64]V) map[uint64]V {

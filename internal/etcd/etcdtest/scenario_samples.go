@@ -21,6 +21,11 @@ func sampling(t *testing.T, c *cluster) {
 	}
 
 	step(t, "the counters grow with writes", func(t *testing.T) { c.wantWritesCounted(t, "a") })
+	step(t, "a member counts its CPU time and its fast syncs", func(t *testing.T) {
+		c.waitSample(t, "a", func(s etcd.Sample) bool {
+			return c.h.Put(t, "a", 1) == nil && s.CPUTime > 0 && s.FastSyncs > 0 && s.FastSyncs <= s.Syncs
+		})
+	})
 	step(t, "each member counts the messages and round trips of the others", func(t *testing.T) {
 		c.waitSample(t, "a", func(s etcd.Sample) bool {
 			isKnown := func(id uint64) bool { return s.Trips[id] > 0 && s.TripTime[id] > 0 }

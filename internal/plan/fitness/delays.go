@@ -13,37 +13,59 @@ type Delays struct {
 	Elections int           // changes of the leader in about a quarter of an hour
 }
 
-// Recommended has the limits. etcd's FAQ names those for the disk. A round trip should take less than half the time between heartbeats.
-var Recommended = Delays{LogSync: 10 * time.Millisecond, Commit: 25 * time.Millisecond, RoundTrip: 50 * time.Millisecond, Elections: 5}
-
 // The times in which the past loses about two thirds of its weight.
 const delayMemory, electionMemory = time.Minute, 15 * time.Minute
 
-// noteDelays adds a round to the averages.
+// average is what lies behind one figure of Delays.
+type average struct {
+	value    float64
+	belowFor time.Duration // for how long it has been below its limit
+}
+
+type averages struct{ logSync, commit, roundTrip, elections average }
+
+func averagesFrom(d Delays) averages {
+	return averages{
+		logSync: average{value: float64(d.LogSync)}, commit: average{value: float64(d.Commit)},
+		roundTrip: average{value: float64(d.RoundTrip)}, elections: average{value: float64(d.Elections)},
+	}
+}
+
+// noteDelays adds a round to the averages. It drops those that include a wait for CPU.
 func (t *track) noteDelays(r round, v reading) {
+	limits := v.Recommended()
 	if v.before != nil {
-		t.elections = t.elections*fade(r.span, electionMemory) + float64(v.Sample.Elections-v.before.Elections)
-		t.Delays.Elections = noticeable(t.Delays.Elections, int(math.Round(t.elections)), Recommended.Elections)
+		a := &t.averages.elections
+		a.value = a.value*fade(r.span, electionMemory) + float64(v.Sample.Elections-v.before.Elections)
+		t.Delays.Elections = noticeable(a, r.span, t.Delays.Elections, int(math.Round(a.value)), limits.Elections)
 	}
 	if !v.isTypical() {
 		return
 	}
-	note := func(shown, average *time.Duration, latest, limit time.Duration) {
-		*average = latest + time.Duration(float64(*average-latest)*fade(r.span, delayMemory))
-		*shown = noticeable(*shown, average.Round(time.Millisecond), limit)
+	note := func(shown *time.Duration, a *average, latest, limit time.Duration, isTrue bool) {
+		a.value = float64(latest) + (a.value-float64(latest))*fade(r.span, delayMemory)
+		if !isTrue {
+			a.value = 0
+		}
+		*shown = noticeable(a, r.span, *shown, time.Duration(a.value).Round(time.Millisecond), limit)
 	}
-	note(&t.Delays.LogSync, &t.average.LogSync, v.syncs().noticed(), Recommended.LogSync)
-	note(&t.Delays.Commit, &t.average.Commit, v.commits().noticed(), Recommended.Commit)
-	note(&t.Delays.RoundTrip, &t.average.RoundTrip, v.roundTrip(), Recommended.RoundTrip)
+	isOfDisk := !r.mayWaitForCPU(v) || t.hasSlowDiskAnyway()
+	note(&t.Delays.LogSync, &t.averages.logSync, v.syncs().noticed(), limits.LogSync, isOfDisk)
+	note(&t.Delays.Commit, &t.averages.commit, v.commits().noticed(), limits.Commit, isOfDisk)
+	note(&t.Delays.RoundTrip, &t.averages.roundTrip, v.roundTrip(), limits.RoundTrip, r.hasTrueTrips(v))
 }
 
 func fade(span, memory time.Duration) float64 { return math.Exp(-span.Seconds() / memory.Seconds()) }
 
-// noticeable returns the figure to show. It appears at the limit, changes only by half or more, and goes below half the limit. So the
-// status of a cluster is not rewritten for every measurement.
-func noticeable[T int | time.Duration](shown, value, limit T) T {
+// noticeable returns the figure to show. It appears at the limit, and changes only by half or more, so that the status is rarely
+// rewritten. It goes after calmAfter below the limit, or at once below half of it.
+func noticeable[T int | time.Duration](a *average, span time.Duration, shown, value, limit T) T {
+	a.belowFor += span
+	if value >= limit {
+		a.belowFor = 0
+	}
 	switch {
-	case shown == 0 && value < limit, 2*value < limit:
+	case shown == 0 && value < limit, 2*value < limit, a.belowFor >= calmAfter:
 		return 0
 	case 2*value >= 3*shown, 3*value <= 2*shown && value >= limit:
 		return value

@@ -40,6 +40,10 @@ type Sample struct {
 
 	Syncs, Commits       uint64
 	SyncTime, CommitTime time.Duration
+	FastSyncs            uint64
+
+	CPUTime  time.Duration
+	MaxProcs uint64
 
 	Received map[uint64]uint64
 	Trips    map[uint64]uint64
@@ -72,6 +76,7 @@ func (s *Sample) continues(before *Sample) bool {
 type Probe struct {
 	Name string
 	ID   uint64
+	Settings
 
 	Serves, Leads bool
 	ReadTook      time.Duration // if it serves
@@ -93,8 +98,11 @@ type Verdict struct {
 	Stuck    Cause // why it runs without serving; it stays across a restart, until the member has served for a while
 	StuckNow bool  // the last round confirms that
 
-	Slow       Cause         // why it is slow; it stays until the member has been fast for a while
-	OutlierFor time.Duration // for how long it has been far slower than a majority, up to StaysSlow; 0 unless the last round confirms that
+	Slow Cause // why it is slow; it stays until the member has been fast for a while
+
+	// These concern only its disk and network, and are zero unless the last round confirms them.
+	OutlierFor   time.Duration // for how long it has been far slower than a majority, up to StaysSlow
+	LikeMajority bool          // a majority has been about as slow, or slower, for StaysSlow
 
 	Delays Delays
 }
@@ -102,13 +110,17 @@ type Verdict struct {
 // track is what the rounds so far say about one member.
 type track struct {
 	Verdict
-	last *Sample // the last one that was read
+	last   *Sample // the last one that was read
+	lastAt time.Time
+	cores  float64 // the CPU that it used up to then
 
+	answersLate                            bool
+	slowSyncs                              slowSyncs
+	likeMajorityFor                        time.Duration
 	leads                                  bool
 	stuckFor, slowFor, outlierFor, calmFor time.Duration
 	trips                                  map[uint64]time.Duration // the last round trip to each voter
-	average                                Delays
-	elections                              float64
+	averages                               averages
 }
 
 // History is what the rounds so far say about the voters of a cluster. Its methods leave it unchanged.
@@ -122,13 +134,16 @@ type History struct {
 func Resume(verdicts map[string]Verdict) History {
 	h := History{tracks: map[string]track{}}
 	for name, v := range verdicts {
-		h.tracks[name] = track{Verdict: v, average: v.Delays, elections: float64(v.Delays.Elections)}
+		h.tracks[name] = track{Verdict: v, averages: averagesFrom(v.Delays)}
 	}
 	return h
 }
 
 // Of returns the verdict on a member.
 func (h History) Of(name string) Verdict { return h.tracks[name].Verdict }
+
+// MayAnswerLate reports whether a member may lack the CPU to send its metrics in the usual time.
+func (h History) MayAnswerLate(name string) bool { return h.tracks[name].answersLate }
 
 // Urgency says whether a round is due.
 type Urgency uint8
@@ -182,7 +197,9 @@ func (h History) WithoutQuorum() History {
 	next := History{tracks: map[string]track{}}
 	for name, t := range h.tracks {
 		kept := Verdict{Slow: t.Slow, Delays: t.Delays}
-		next.tracks[name] = track{Verdict: kept, slowFor: t.slowFor, average: t.average, elections: t.elections}
+		next.tracks[name] = track{
+			Verdict: kept, slowFor: t.slowFor, slowSyncs: t.slowSyncs, likeMajorityFor: t.likeMajorityFor, averages: t.averages,
+		}
 	}
 	return next
 }
@@ -191,7 +208,7 @@ func (h History) WithoutQuorum() History {
 func (h History) Next(now time.Time, probes []Probe) History {
 	r := round{span: now.Sub(h.at).Abs()}
 	for _, p := range probes {
-		r.voters = append(r.voters, newReading(p, h.tracks[p.Name], probes))
+		r.voters = append(r.voters, newReading(now, p, h.tracks[p.Name], probes))
 	}
 	next := History{at: now, tracks: map[string]track{}, needsMore: hasSlowRead(probes) && r.span > 4*Interval}
 	for _, v := range r.voters {
@@ -199,8 +216,11 @@ func (h History) Next(now time.Time, probes []Probe) History {
 		t.judgeService(r, v)
 		t.judgeSpeed(r, v)
 		t.noteDelays(r, v)
+		t.answersLate = r.mayAnswerLate(v)
 		if v.Sample != nil {
 			t.last = v.Sample.about(probes)
+			t.lastAt = now
+			t.cores = v.cores
 			t.trips = v.trips
 		}
 		next.tracks[v.Name] = t
@@ -235,14 +255,19 @@ type reading struct {
 	Probe
 	before *Sample // nil unless both samples are of the same process
 	trips  map[uint64]time.Duration
+
+	cores, coresBefore float64 // the CPU that it has used in this round, and in the one before
+	wasStarved         bool    // its verdict so far is a lack of CPU
 }
 
-func newReading(p Probe, t track, all []Probe) reading {
-	v := reading{Probe: p}
+func newReading(now time.Time, p Probe, t track, all []Probe) reading {
+	v := reading{Probe: p, wasStarved: t.Slow.IsOfCPU()}
 	if !p.Sample.continues(t.last) {
 		return v
 	}
 	v.before = t.last
+	v.cores = (p.Sample.CPUTime - v.before.CPUTime).Seconds() / max(now.Sub(t.lastAt).Abs(), shortestInterval).Seconds()
+	v.coresBefore = t.cores
 	v.trips = map[uint64]time.Duration{}
 	for _, to := range all {
 		if to.Name == p.Name {
@@ -251,7 +276,7 @@ func newReading(p Probe, t track, all []Probe) reading {
 		v.trips[to.ID] = t.trips[to.ID]
 		trips := work{p.Sample.Trips[to.ID] - v.before.Trips[to.ID], p.Sample.TripTime[to.ID] - v.before.TripTime[to.ID]}
 		if trips.count > 0 {
-			v.trips[to.ID] = trips.mean()
+			v.trips[to.ID] = p.RoundTrip(trips.mean())
 		}
 	}
 	return v

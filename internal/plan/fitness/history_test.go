@@ -15,6 +15,8 @@ type voter struct {
 	syncs, entries     uint64 // in each round
 	isUnheard, isLate  bool
 	hasNoMetrics       bool
+	cores              float64
+	cpuWait            time.Duration // the mean in its syncs and round trips; one sync in four does not wait
 }
 
 // cluster plays rounds. Its voter a leads.
@@ -32,8 +34,9 @@ func newCluster() *cluster {
 			counted: Sample{
 				HasLeader: true, Received: map[uint64]uint64{}, Trips: map[uint64]uint64{}, TripTime: map[uint64]time.Duration{},
 			},
-			syncTime: 2 * time.Millisecond, tripTime: time.Millisecond, syncs: 100, entries: 100,
+			syncTime: 2 * time.Millisecond, tripTime: time.Millisecond, syncs: 100, entries: 100, cores: 0.03,
 		}
+		(*v).Heartbeat = 100 * time.Millisecond
 	}
 	c.a.Leads = true
 	c.play(2 * Interval)
@@ -67,13 +70,25 @@ func (v *voter) work(peers []*voter) Sample {
 	s.Logged += v.entries
 	s.Applied += v.entries
 	s.Syncs += v.syncs
-	s.SyncTime += time.Duration(v.syncs) * v.syncTime
+	s.SyncTime += time.Duration(v.syncs) * (v.syncTime + v.cpuWait)
+	s.CPUTime += time.Duration(v.cores * float64(Interval))
+	switch {
+	case v.syncTime > 32*time.Millisecond:
+	case v.cpuWait > 0:
+		s.FastSyncs += v.syncs / 4
+	default:
+		s.FastSyncs += v.syncs
+	}
 	if v.isLate {
 		s.LateReads++
 	}
 	for _, peer := range peers {
-		s.Trips[peer.ID]++
-		s.TripTime[peer.ID] += max(v.tripTime, peer.tripTime)
+		trip := max(v.tripTime, peer.tripTime) + v.cpuWait + peer.cpuWait
+		s.Trips[peer.ID] += 2
+		s.TripTime[peer.ID] += 3 * trip // one of the two probes connects first
+		if v.PeerTLS {
+			s.TripTime[peer.ID] += trip
+		}
 		if !peer.isUnheard {
 			s.Received[peer.ID]++
 		}

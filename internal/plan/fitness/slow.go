@@ -25,10 +25,10 @@ const (
 
 	// slowSync is five times what etcd recommends for the slowest writes to the log.
 	slowSync = 50 * time.Millisecond
-	// slowTrip is more than a round trip across an ocean takes: a member may be far away on purpose.
-	slowTrip = 250 * time.Millisecond
 	// farSlower is the factor between an outlier and a majority of the voters.
 	farSlower = 5
+	// aboutAsSlow is the factor within which members count as alike. The gap to farSlower keeps clients from going back and forth.
+	aboutAsSlow = 2
 )
 
 // work is a number of operations, with their total time.
@@ -74,8 +74,10 @@ func (v reading) roundTrip() time.Duration {
 
 // hasSlowTrips also needs a slow read, which takes one round trip. etcd's average stays high for minutes after a cut has ended.
 func (v reading) hasSlowTrips() bool {
-	return v.roundTrip() >= slowTrip && (!v.Serves || v.ReadTook >= slowTrip)
+	return v.roundTrip() >= v.slowTrip() && v.readsSlowly()
 }
+
+func (v reading) readsSlowly() bool { return !v.Serves || v.ReadTook >= v.slowTrip() }
 
 // isTypical reports whether v was measured, and had no maintenance that slows a healthy disk.
 func (v reading) isTypical() bool {
@@ -85,7 +87,8 @@ func (v reading) isTypical() bool {
 // judgeSpeed counts for how long v has been slow, or fast again.
 func (t *track) judgeSpeed(r round, v reading) {
 	t.noteLead(v)
-	cause, isOutlier := r.whySlow(v)
+	t.slowSyncs = t.slowSyncs.next(r, v)
+	cause := t.whySlow(r, v)
 	switch {
 	case cause != "":
 		t.slowFor += r.averageWeight()
@@ -95,19 +98,34 @@ func (t *track) judgeSpeed(r round, v reading) {
 		t.outlierFor = 0
 		t.calmFor += r.span
 	}
-	if isOutlier {
-		t.outlierFor = min(t.outlierFor+r.averageWeight(), StaysSlow)
-		t.OutlierFor = t.provenOutlierFor()
-	} else { // a round that misses a sample must not undo all before it
-		t.outlierFor = max(t.outlierFor-r.averageWeight(), 0)
-		t.OutlierFor = 0
-	}
+	t.compare(r, v, cause)
 	switch {
 	case cause != "" && t.slowFor >= SlowAfter:
 		t.Slow = cause
 	case t.calmFor >= calmAfter:
 		t.Slow = ""
 	}
+}
+
+// compare counts for how long the disk or network of v has been far slower than those of a majority, or like them.
+func (t *track) compare(r round, v reading, cause Cause) {
+	isOutlier, isLikeMajority := r.rank(v, cause)
+	t.OutlierFor = 0
+	switch {
+	case cause.IsOfCPU(): // if the disk proves slow too, no time is lost
+		t.outlierFor = min(t.slowSyncs.span, SlowAfter)
+	case isOutlier:
+		t.outlierFor = min(t.outlierFor+r.averageWeight(), StaysSlow)
+		t.OutlierFor = t.provenOutlierFor()
+	default: // a round that misses a sample must not undo all before it
+		t.outlierFor = max(t.outlierFor-r.averageWeight(), 0)
+	}
+	if isLikeMajority {
+		t.likeMajorityFor += r.averageWeight()
+	} else if v.isTypical() {
+		t.likeMajorityFor = 0
+	}
+	t.LikeMajority = isLikeMajority && t.likeMajorityFor >= StaysSlow
 }
 
 // provenOutlierFor counts at most SlowAfter for a leader: the lead itself may make it slow.
@@ -126,23 +144,37 @@ func (t *track) noteLead(v reading) {
 	t.leads = v.Leads
 }
 
-// whySlow returns why v was slow in this round, if it was, and whether a majority of the voters was far faster.
-func (r round) whySlow(v reading) (cause Cause, isOutlier bool) {
-	var delay func(reading) time.Duration
+// whySlow returns why v was slow in this round, or "".
+func (t *track) whySlow(r round, v reading) Cause {
+	starved := r.whyStarved(v)
 	switch {
 	case !v.isTypical():
-		return "", false
+		return ""
+	case t.hasSlowDiskAnyway():
+		return SlowDisk
+	case starved != "":
+		return starved
 	case v.hasSlowSyncs():
-		cause = SlowDisk
-		delay = func(o reading) time.Duration { return o.syncs().mean() }
-	case v.hasSlowTrips():
-		cause = SlowNetwork
-		delay = reading.roundTrip
-	default:
-		return "", false
+		return SlowDisk
+	case v.hasSlowTrips() && r.hasTrueTrips(v):
+		return SlowNetwork
+	}
+	return ""
+}
+
+// rank reports whether the disks or networks of a majority were far faster than that of v, or at least about as slow.
+func (r round) rank(v reading, cause Cause) (isOutlier, isLikeMajority bool) {
+	delay := map[Cause]func(reading) time.Duration{
+		SlowDisk:    func(o reading) time.Duration { return o.syncs().mean() },
+		SlowNetwork: reading.roundTrip,
+	}[cause]
+	if delay == nil {
+		return false, false
 	}
 	faster := r.countOthers(v, func(o reading) bool {
 		return o.Serves && o.before != nil && delay(o) > 0 && farSlower*delay(o) <= delay(v)
 	})
-	return cause, faster >= quorum.Size(len(r.voters))
+	alike := r.countOthers(v, func(o reading) bool { return o.isTypical() && aboutAsSlow*delay(o) >= delay(v) })
+	majority := quorum.Size(len(r.voters))
+	return faster >= majority, 1+alike >= majority
 }

@@ -26,6 +26,16 @@ func (c Cause) Explain() string {
 		Hangs:        "it answers neither the operator nor the leader",
 		SlowDisk:     "a slow disk",
 		SlowNetwork:  "a slow network",
+		CPULimit:     "too low a CPU limit",
+		Overloaded:   "more requests than its CPU can handle",
+	}[c]
+}
+
+// Advice returns what a person can do about a cause for which the operator takes no step, or "".
+func (c Cause) Advice() string {
+	return map[Cause]string{
+		CPULimit:   "raise spec.resources.limits.cpu, or find the busy client with kubectl etcd top CLUSTER --clients",
+		Overloaded: "find the busy client with kubectl etcd top CLUSTER --clients, or raise spec.resources.requests.cpu",
 	}[c]
 }
 
@@ -41,10 +51,12 @@ const (
 // judgeService weighs a round for or against v. A round in which its process is down, or cannot be measured, counts neither way.
 func (t *track) judgeService(r round, v reading) {
 	var cause Cause
-	if v.isSuspect() || (t.Stuck != "" && !v.Serves) {
+	if t.isInDoubt(v) {
 		cause = r.whyStuck(v)
 	}
 	switch {
+	case t.Stuck == "" && r.isOnlyBusy(v):
+		t.stuckFor = 0
 	case cause != "":
 		t.stuckFor = min(t.stuckFor+r.weight(), mostEvidence)
 	case v.Serves || v.before != nil:
@@ -61,16 +73,18 @@ func (t *track) judgeService(r round, v reading) {
 	}
 }
 
+func (t *track) isInDoubt(v reading) bool { return v.isSuspect() || (t.Stuck != "" && !v.Serves) }
+
 // whyStuck returns what keeps v from serving, or "" if it may only be busy.
 //
 // A member whose database is blocked, by a hash or a large transaction, still takes part in raft: none of the causes applies to it.
 func (r round) whyStuck(v reading) Cause {
 	leader, isKnown := r.leader()
-	isUnheard := isKnown && leader.Sample.Received[v.ID] == leader.before.Received[v.ID]
+	isUnheard := r.isUnheard(v)
 	switch {
 	case v.Sample == nil && v.Unready && isUnheard:
 		return Hangs
-	case v.Sample == nil, v.Sample.Occupied:
+	case v.Sample == nil, v.Sample.Occupied, r.isOnlyBusy(v):
 		return ""
 	case !v.Sample.HasLeader:
 		return NoLeader
@@ -81,6 +95,15 @@ func (r round) whyStuck(v reading) Cause {
 	}
 	return ""
 }
+
+// isUnheard reports whether the leader has received nothing from v.
+func (r round) isUnheard(v reading) bool {
+	leader, isKnown := r.leader()
+	return isKnown && !v.Leads && leader.Sample.Received[v.ID] == leader.before.Received[v.ID]
+}
+
+// isOnlyBusy reports whether v lacks CPU, and still answers the leader. Such a member is stuck only after an unbroken silence.
+func (r round) isOnlyBusy(v reading) bool { return r.cpuShortage(v) != "" && !r.isUnheard(v) }
 
 // whyLate returns why v fails although it is in touch with the leader, or "" if it catches up or the cluster is busy.
 func (r round) whyLate(v, leader reading) Cause {

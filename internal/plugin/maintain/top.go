@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/plan/fitness"
 	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/status"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
@@ -32,11 +34,18 @@ type MemberLoad struct {
 	Watchers   int `json:"watchers"`
 	// Lag is how many entries of the leader's log the member has not applied.
 	Lag int64 `json:"lag"`
-	// The 99th percentiles of writing to the log, of writing to the database, and of a round trip to another member. Each is absent if there
+	// CPUMillicores is what etcd has used, and CPULimitMillicores its limit, if it has one.
+	CPUMillicores      int64 `json:"cpuMillicores"`
+	CPULimitMillicores int64 `json:"cpuLimitMillicores,omitempty"`
+	// LacksCPU is CPULimit or Overloaded if the durations include a wait for CPU.
+	LacksCPU fitness.Cause `json:"lacksCPU,omitempty"`
+	// The 99th percentiles of writing to the log and to the database, and the mean round trip to the other members. Each is absent if there
 	// was no such operation.
 	LogMilliseconds      float64 `json:"logMilliseconds,omitempty"`
 	DatabaseMilliseconds float64 `json:"databaseMilliseconds,omitempty"`
 	NetworkMilliseconds  float64 `json:"networkMilliseconds,omitempty"`
+
+	recommended fitness.Delays
 }
 
 // ClusterLoad is the output of "top".
@@ -55,10 +64,11 @@ Columns:
   SLOW        how many requests took more than 100 ms to apply (or more than spec.options.warningApplyDuration)
   WATCHERS    how many watches are open on the member
   LAG         how many entries of the leader's log the member has not applied yet
+  CPU         millicores that etcd uses, and its limit; near the limit, the durations include the wait for CPU
   LOG         duration of a write to the write-ahead log; etcd recommends at most 10 ms
   DATABASE    duration of a write to the database; etcd recommends at most 25 ms
-  NETWORK     duration of a round trip to another member
-The durations are 99th percentiles: one operation in a hundred takes longer. "-" means that there was no such operation.
+  NETWORK     mean round trip to the other members; at most half the heartbeat interval is recommended
+LOG and DATABASE are 99th percentiles: one operation in a hundred takes longer. "-" means that there was no such operation.
 
 With --keys, it watches a follower for 10 seconds, and shows the writes by directory and by key. It stops early after 64 MiB.
 
@@ -202,13 +212,53 @@ func loadOf(o *remote.Observation, before, now map[string]etcd.Counters) Cluster
 		}
 		i := slices.IndexFunc(o.State.Members, func(m *observe.Member) bool { return m.Object.Name == name })
 		m, l := o.Planned.Members[i], now[name].Since(earlier)
+		settings := o.State.Members[i].FitnessSettings()
 		load.Members = append(load.Members, MemberLoad{
 			Name: name, Leader: m.Leader(), Role: status.MemberRole(m, o), Lag: int64(m.Lag),
 			RequestsPerSecond: l.Requests, WritesPerSecond: l.Writes, SlowWrites: l.SlowWrites, Watchers: l.Watchers,
-			LogMilliseconds: milliseconds(l.LogSync), DatabaseMilliseconds: milliseconds(l.Commit), NetworkMilliseconds: milliseconds(l.RoundTrip),
+			LogMilliseconds: milliseconds(l.LogSync), DatabaseMilliseconds: milliseconds(l.Commit),
+			NetworkMilliseconds: milliseconds(settings.RoundTrip(l.RoundTrip)), recommended: settings.Recommended(),
+			CPUMillicores: millicores(l.CPU), CPULimitMillicores: millicores(settings.CPULimit), LacksCPU: lackOfCPU(l, settings, m.Slow),
 		})
 	}
 	return load
+}
+
+func millicores(cores float64) int64 { return int64(cores*1000 + 0.5) }
+
+// lackOfCPU takes an overload from the operator's verdict, because two seconds do not show one.
+func lackOfCPU(l etcd.Load, settings fitness.Settings, verdict fitness.Cause) fitness.Cause {
+	switch {
+	case settings.CPULimit > 0 && l.CPU >= fitness.NearLimit*settings.CPULimit:
+		return fitness.CPULimit
+	case verdict == fitness.Overloaded:
+		return verdict
+	}
+	return ""
+}
+
+func (m MemberLoad) cpuCell() ui.Cell {
+	c := ui.Cell{Text: fmt.Sprintf("%dm", m.CPUMillicores)}
+	if m.CPULimitMillicores > 0 {
+		c.Text += fmt.Sprintf("/%dm", m.CPULimitMillicores)
+	}
+	if m.LacksCPU != "" {
+		c.Paint = ui.Yellow
+	}
+	return c
+}
+
+func (load ClusterLoad) cpuNotes() (notes []string) {
+	names := map[fitness.Cause][]string{}
+	for _, m := range load.Members {
+		if m.LacksCPU != "" {
+			names[m.LacksCPU] = append(names[m.LacksCPU], m.Name)
+		}
+	}
+	for _, cause := range slices.Sorted(maps.Keys(names)) {
+		notes = append(notes, fmt.Sprintf("the durations of %s include the wait for CPU: %s", strings.Join(names[cause], ", "), cause.Advice()))
+	}
+	return notes
 }
 
 // Text renders a row for each member.
@@ -216,9 +266,9 @@ func (load ClusterLoad) Text(p ui.Page) string {
 	t := &ui.Table{Columns: []ui.Column{
 		{Head: "MEMBER"}, {Head: "ROLE", Priority: 2}, {Head: "REQUESTS/S", Right: true}, {Head: "WRITES/S", Right: true},
 		{Head: "SLOW", Right: true, Priority: 4}, {Head: "WATCHERS", Right: true, Priority: 3}, {Head: "LAG", Right: true, Priority: 1},
-		{Head: "LOG", Right: true}, {Head: "DATABASE", Right: true}, {Head: "NETWORK", Right: true},
+		{Head: "CPU", Right: true}, {Head: "LOG", Right: true}, {Head: "DATABASE", Right: true}, {Head: "NETWORK", Right: true},
 	}}
-	duration := func(milliseconds, most float64) ui.Cell {
+	duration := func(milliseconds float64, most time.Duration) ui.Cell {
 		c := ui.Cell{Text: "-"}
 		switch {
 		case milliseconds >= 1000:
@@ -226,7 +276,7 @@ func (load ClusterLoad) Text(p ui.Page) string {
 		case milliseconds > 0:
 			c.Text = fmt.Sprintf("%.3g ms", milliseconds)
 		}
-		if milliseconds > most {
+		if milliseconds > float64(most.Milliseconds()) {
 			c.Paint = ui.Yellow
 		}
 		return c
@@ -238,8 +288,8 @@ func (load ClusterLoad) Text(p ui.Page) string {
 		}
 		t.Add(ui.Cell{Text: m.Name}, ui.Cell{Text: m.Role}, ui.Cell{Text: ui.Number(int64(m.RequestsPerSecond + 0.5))},
 			ui.Cell{Text: ui.Number(int64(m.WritesPerSecond + 0.5))}, slow, ui.Cell{Text: ui.Number(int64(m.Watchers))},
-			ui.Cell{Text: ui.Number(m.Lag)}, duration(m.LogMilliseconds, 10), duration(m.DatabaseMilliseconds, 25),
-			duration(m.NetworkMilliseconds, 50))
+			ui.Cell{Text: ui.Number(m.Lag)}, m.cpuCell(), duration(m.LogMilliseconds, m.recommended.LogSync),
+			duration(m.DatabaseMilliseconds, m.recommended.Commit), duration(m.NetworkMilliseconds, m.recommended.RoundTrip))
 	}
-	return t.Render(p)
+	return t.Render(p) + notesText(load.cpuNotes(), p)
 }

@@ -269,7 +269,7 @@ func statePaint(state string) ui.Paint {
 	case "paused":
 		return ui.Plain
 	case "starting", "joining", "catching up", "caught up", "leaving", "pausing", "not ready", "new", "no Pod", "removed", "being replaced",
-		"slow disk", "slow network":
+		"slow disk", "slow network", "at CPU limit", "overloaded":
 		return ui.Yellow
 	}
 	return ui.Red

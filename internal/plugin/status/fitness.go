@@ -15,7 +15,9 @@ import (
 // notServing is the state of a member that runs, but fails its clients.
 const notServing = "not serving"
 
-var slowStates = map[fitness.Cause]string{fitness.SlowDisk: "slow disk", fitness.SlowNetwork: "slow network"}
+var slowStates = map[fitness.Cause]string{
+	fitness.SlowDisk: "slow disk", fitness.SlowNetwork: "slow network", fitness.CPULimit: "at CPU limit", fitness.Overloaded: "overloaded",
+}
 
 // recordedSlowness returns the message of the condition MembersSlow.
 func recordedSlowness(c *v1alpha2.EtcdCluster) string {
@@ -68,7 +70,7 @@ func (a Answer) followsFromMeasurements() bool {
 func measurementNotes(c plan.Cluster) (notes []string) {
 	if slow := plan.MembersSlow(c); slow.Holds && c.Want > 0 {
 		note := slow.Message
-		if !c.ManualReplacement {
+		if !c.ManualReplacement && !fitness.Cause(slow.Reason).IsOfCPU() {
 			note += ". A member that stays far slower than a majority loses the lead and its clients. The decision above leaves that out, " +
 				"because only the operator measures"
 		}

@@ -3969,7 +3969,7 @@ spec:
                           type: integer
                         networkMilliseconds:
                           description: NetworkMilliseconds is the time to the nearest
-                            voter and back, from 50 on.
+                            voter and back, from half the heartbeat interval on.
                           format: int64
                           type: integer
                       type: object
@@ -4021,8 +4021,8 @@ spec:
                       description: Role is voter, learner or unlisted.
                       type: string
                     slow:
-                      description: Slow is SlowDisk or SlowNetwork while a voter is
-                        slow.
+                      description: Slow is SlowDisk, SlowNetwork, CPULimit or Overloaded
+                        while a voter is slow.
                       type: string
                     unhealthySince:
                       description: UnhealthySince is when a voter stopped being healthy.
@@ -5081,7 +5081,7 @@ spec:
                         type: integer
                       networkMilliseconds:
                         description: NetworkMilliseconds is the time to the nearest
-                          voter and back, from 50 on.
+                          voter and back, from half the heartbeat interval on.
                         format: int64
                         type: integer
                     type: object
@@ -5133,8 +5133,8 @@ spec:
                     description: Role is voter, learner or unlisted.
                     type: string
                   slow:
-                    description: Slow is SlowDisk or SlowNetwork while a voter is
-                      slow.
+                    description: Slow is SlowDisk, SlowNetwork, CPULimit or Overloaded
+                      while a voter is slow.
                     type: string
                   unhealthySince:
                     description: UnhealthySince is when a voter stopped being healthy.
