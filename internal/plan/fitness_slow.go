@@ -13,8 +13,10 @@ func isFast(m Member) bool { return m.Slow == "" && m.Stuck == "" && m.Withheld 
 
 // hasFastDiskAndNetwork is enough to relieve a slow leader: under load, all other members may be at their CPU limit.
 func hasFastDiskAndNetwork(m Member) bool {
-	return (m.Slow == "" || m.Slow.IsOfCPU()) && m.Stuck == "" && m.Withheld == ""
+	return !hasSlowDiskOrNetwork(m) && m.Stuck == "" && m.Withheld == ""
 }
+
+func hasSlowDiskOrNetwork(m Member) bool { return m.Slow != "" && !m.Slow.IsOfCPU() }
 
 func andFast(is func(Member) bool) func(Member) bool {
 	return func(m Member) bool { return is(m) && isFast(m) }

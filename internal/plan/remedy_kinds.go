@@ -63,7 +63,7 @@ func attemptOf(c Cluster, step Step) Attempt {
 
 // countSlowInService leaves out one member. If that one is slow again after its return, it has still helped to take it out.
 func countSlowInService(c Cluster, except string) int64 {
-	return int64(c.count(func(m Member) bool { return m.Name != except && m.Slow != "" && isStaying(m) && !isWithheld(m) }))
+	return int64(c.count(func(m Member) bool { return m.Name != except && hasSlowDiskOrNetwork(m) && isStaying(m) && !isWithheld(m) }))
 }
 
 // judgeAttempt returns the present figure, and the outcome.
@@ -72,7 +72,7 @@ func judgeAttempt(c Cluster, a Attempt) (int64, Outcome) {
 	switch a.Step {
 	case leaderRemedy:
 		leader, _ := c.firstMember(isLeader)
-		if leader.Slow == "" {
+		if !hasSlowDiskOrNetwork(leader) {
 			return 0, outcomeIf(leader.Leader() && a.Ago >= slownessTrial, Helped)
 		}
 		return 1, outcomeIf(leader.Name != a.Member || isLastAttempt, NoEffect)

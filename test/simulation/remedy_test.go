@@ -6,8 +6,6 @@ import (
 	"testing"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -16,16 +14,7 @@ import (
 // The member's metrics show no load, so only the result of the restart reveals the client.
 func TestOneRestartIsTheLastIfSlownessFollowsTheClients(t *testing.T) {
 	p := newPatient(t)
-	host := p.kubelet.find(p.podOf(p.name).UID)
-	p.afflict(p.name, slowFollower, ofProcess)
-	p.eachTurn = func() {
-		if host.Exited() != nil {
-			selected, _ := p.votersByService()
-			next := selected[slices.IndexFunc(selected, func(pod *corev1.Pod) bool { return pod.Name != p.leader() })]
-			host = p.kubelet.find(next.UID)
-			p.kubelet.setAilment(next, slowFollower.Ailment)
-		}
-	}
+	p.afflict(p.name, slowFollower, ofClient)
 	p.awaitRelief()
 	for range 3 {
 		p.runFor(3 * time.Minute)
