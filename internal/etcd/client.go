@@ -83,6 +83,8 @@ type Reader interface {
 	ClusterVersion(ctx context.Context) (string, error)
 	// HashKV hashes the member's data up to a revision; 0 means the latest. It reads the whole database, so do not use it for polling.
 	HashKV(ctx context.Context, revision int64) (HashKV, error)
+	// HashPage reads a page from the member's own state, and hashes it. Unlike HashKV, it does not block the member's commits.
+	HashPage(ctx context.Context, page Page) (PageHash, error)
 }
 
 // Changer changes a cluster through one member: its membership, leader, alarms and database.

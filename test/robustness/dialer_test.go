@@ -151,6 +151,13 @@ func (m *memberClient) HashKV(ctx context.Context, revision int64) (etcd.HashKV,
 	return m.Client.HashKV(ctx, revision)
 }
 
+func (m *memberClient) HashPage(ctx context.Context, page etcd.Page) (etcd.PageHash, error) {
+	if err := m.checkRead(ctx); err != nil {
+		return etcd.PageHash{}, err
+	}
+	return m.Client.HashPage(ctx, page)
+}
+
 func (m *memberClient) AuthStatus(ctx context.Context) (etcd.AuthStatus, error) {
 	if err := m.checkRead(ctx); err != nil {
 		return etcd.AuthStatus{}, err

@@ -66,6 +66,10 @@ func (c *cluster) requests() []authRequest {
 		{"read locally", readRight, func(ctx context.Context, e etcd.Client) error { return e.ReadLocal(ctx) }, nil},
 		{"defragment", root, func(ctx context.Context, e etcd.Client) error { return e.Defragment(ctx) }, nil},
 		{"hash", root, func(ctx context.Context, e etcd.Client) error { _, err := e.HashKV(ctx, 0); return err }, nil},
+		{"hash a page", root, func(ctx context.Context, e etcd.Client) error {
+			_, err := e.HashPage(ctx, etcd.Page{Limit: 1, Revision: 1})
+			return err
+		}, nil},
 		{"move leader", root, func(ctx context.Context, e etcd.Client) error { return e.MoveLeader(ctx, unknownID) }, etcd.ErrBadTransferee},
 		{"disarm", root, func(ctx context.Context, e etcd.Client) error {
 			return e.Disarm(ctx, etcd.Alarm{MemberID: unknownID, Type: etcd.AlarmNoSpace})

@@ -64,6 +64,7 @@ func Run(t *testing.T, start func(t *testing.T) Harness) {
 		{"without a quorum only local reads are answered", losingQuorum},
 		{"an initial member can start later", lateInitialMember},
 		{"hashes show whether members have the same data", comparingHashes},
+		{"pages show whether members have the same data", comparingPages},
 		{"members can be replaced while the alarm CORRUPT is raised", replacingCorruptMember},
 		{"the leader reports which members it is connected to", connectedPeers},
 		{"samples show how a member does", sampling},

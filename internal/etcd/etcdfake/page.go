@@ -1,0 +1,65 @@
+package etcdfake
+
+import (
+	"context"
+	"fmt"
+	"hash/crc32"
+	"maps"
+	"slices"
+
+	"github.com/cozystack/etcd-operator/internal/etcd"
+)
+
+// HashPage implements etcd.Reader (etcd: storage/mvcc.(*storeTxnCommon).rangeKeys). Unlike etcd, it lets only root read a range.
+func (c *client) HashPage(ctx context.Context, page etcd.Page) (etcd.PageHash, error) {
+	var hash etcd.PageHash
+	err := c.call(ctx, "HashPage", false, c.asRoot(func(p *Process) error {
+		switch {
+		case page.Revision < p.state().compact:
+			return etcd.ErrCompacted
+		case page.Revision > p.data.log.revision():
+			return etcd.ErrFutureRevision
+		}
+		hash = p.data.hashPage(page)
+		return nil
+	}))
+	return hash, err
+}
+
+// hashPage finds the damage of a volume in the value of the first write. Once that is overwritten, only the history has it.
+func (v *volume) hashPage(page etcd.Page) etcd.PageHash {
+	lastWrite := map[string]int{}
+	for i, key := range v.log.keys()[:page.Revision-1] {
+		if key >= page.From && (page.To == "" || key < page.To) {
+			lastWrite[key] = i
+		}
+	}
+	keys := slices.Sorted(maps.Keys(lastWrite))
+	count := min(int64(len(keys)), page.Limit)
+	hash := etcd.PageHash{Left: int64(len(keys)) - count}
+	for _, key := range keys[:count] {
+		data := fmt.Appendln(nil, key, lastWrite[key])
+		if lastWrite[key] == 0 {
+			data = fmt.Append(data, v.damage)
+		}
+		hash.Hash = crc32.Update(hash.Hash, crc32.IEEETable, data)
+		hash.Bytes += int64(len(data))
+		hash.Next = key + "\x00"
+	}
+	return hash
+}
+
+// IsDamaged reports whether the member has a value that Corrupt has changed, on its own volume or on one that it has copied.
+func (p *Process) IsDamaged() bool {
+	p.world.mu.Lock()
+	defer p.world.mu.Unlock()
+	return p.data.damage != 0
+}
+
+// Corrupt changes a value in the member's database, like World.Corrupt.
+func (p *Process) Corrupt() {
+	p.world.change(func() {
+		p.world.corruptions++
+		p.data.damage = p.world.corruptions
+	})
+}
