@@ -3735,11 +3735,20 @@ spec:
                     items:
                       type: string
                     type: array
+                  groups:
+                    description: Groups are the member IDs of the voters with equal
+                      data, if the data differs and no group has a majority.
+                    items:
+                      items:
+                        type: string
+                      type: array
+                    type: array
                   message:
                     description: Message describes the result.
                     type: string
                   revision:
-                    description: Revision at which the data was compared.
+                    description: Revision at which the data, or its last page, was
+                      compared.
                     format: int64
                     type: integer
                   verdict:
@@ -3774,6 +3783,15 @@ spec:
                 - podUID
                 - restartCount
                 - time
+                type: object
+              copiedFrom:
+                additionalProperties:
+                  items:
+                    type: string
+                  type: array
+                description: |-
+                  CopiedFrom maps the ID of each new member to the IDs of those whose database it may have copied. They count as one vote
+                  in comparisons, until one has agreed.
                 type: object
               corruptSince:
                 description: |-

@@ -10,15 +10,22 @@ const (
 	ConsistencyAgreed ConsistencyVerdict = "Agreed"
 	// ConsistencyDiverged: a majority has the same data, and the members in Diverged have other data.
 	ConsistencyDiverged ConsistencyVerdict = "Diverged"
-	// ConsistencyUnclear: no majority has the same data, or too few members answered.
+	// ConsistencyUnclear: no majority has the same data, too few members answered, or the result has expired.
 	ConsistencyUnclear ConsistencyVerdict = "Unclear"
 )
 
-// ConsistencyCheck is a comparison of the members' data at one revision, with etcd's HashKV.
+const (
+	// ConditionComparisonRequested is present once a planned replacement has requested a comparison of the members' data.
+	ConditionComparisonRequested = "ComparisonRequested"
+	// ReplaceDiverged is a value of AnnotationReplace. It gives up a member's data although no majority shows that it is wrong.
+	ReplaceDiverged = "diverged"
+)
+
+// ConsistencyCheck is a comparison of the members' data.
 type ConsistencyCheck struct {
 	// CheckedAt is when the comparison began.
 	CheckedAt metav1.Time `json:"checkedAt"`
-	// Revision at which the data was compared.
+	// Revision at which the data, or its last page, was compared.
 	Revision int64 `json:"revision"`
 	// Verdict is Agreed, Diverged or Unclear.
 	Verdict ConsistencyVerdict `json:"verdict"`
@@ -28,6 +35,9 @@ type ConsistencyCheck struct {
 	// Diverged are the member IDs of the voters whose data differs from that of a majority.
 	// +optional
 	Diverged []string `json:"diverged,omitempty"`
+	// Groups are the member IDs of the voters with equal data, if the data differs and no group has a majority.
+	// +optional
+	Groups [][]string `json:"groups,omitempty"`
 	// Message describes the result.
 	// +optional
 	Message string `json:"message,omitempty"`

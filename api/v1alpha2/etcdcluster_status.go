@@ -158,6 +158,11 @@ type EtcdClusterStatus struct {
 	// +optional
 	Consistency *ConsistencyCheck `json:"consistency,omitempty"`
 
+	// CopiedFrom maps the ID of each new member to the IDs of those whose database it may have copied. They count as one vote
+	// in comparisons, until one has agreed.
+	// +optional
+	CopiedFrom map[string][]string `json:"copiedFrom,omitempty"`
+
 	// CorruptSince is when the operator first saw etcd's alarm CORRUPT. It is unset while the alarm is not raised. Only a
 	// later comparison of the data ends the alarm.
 	// +optional

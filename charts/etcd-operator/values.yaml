@@ -74,8 +74,8 @@ limits:
   # Time after which a replacement, a rollout or a snapshot no longer counts towards its limit. Default: 10m.
   maxTurn: null
 
-# How often the operator compares the data of all members of a cluster, for example 6h. Default: 1h. With "0", and for databases of more than
-# 64 MiB, it compares them only if etcd reports damage.
+# How often the operator compares the data of all members of a cluster, for example 6h. Default: 1h. Above 64 MiB, the interval is 24 times
+# as long. "0" turns regular comparisons off.
 consistencyCheckInterval: ""
 
 log:

@@ -46,6 +46,7 @@ var Checks = []Check{
 	{"OperatorDisabled", Warning, "Remove the annotation `etcd-operator.cozystack.io/reconcile`.", operatorDisabled},
 	{"ManualReplacement", Warning, "Set `memberReplacement.mode` to `Automatic`, or watch the condition `Stalled`.", manualReplacement},
 	{"NoRoomToHeal", Warning, "Raise the ResourceQuota. The operator needs one more Pod and volume to replace a member.", noRoomToHeal},
+	{"DataUnclear", Warning, "Members may have different data. Compare them now: `kubectl etcd verify CLUSTER`", dataUnclear},
 	{"QuotaNearVolume", Warning, "Lower `options.quotaBackendBytes`, or enlarge `storage.size`.", quotaNearVolume},
 	{"SmallVolume", Warning, "Enlarge `storage.size`.", smallVolume},
 	{"VolumeGrowthBlocked", Warning, "See the condition `VolumeGrowthBlocked`.", volumeGrowthBlocked},

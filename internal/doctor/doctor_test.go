@@ -181,6 +181,9 @@ var risks = map[string]func(*Subject){
 	"NotAutoscaled": func(s *Subject) {
 		s.Cluster.Spec.VerticalAutoscaling, s.Cluster.Status.Autoscaling = true, &v1alpha2.AutoscalingStatus{Failure: "exceeded quota"}
 	},
+	"DataUnclear": func(s *Subject) {
+		s.Cluster.Status.Consistency = &v1alpha2.ConsistencyCheck{Verdict: v1alpha2.ConsistencyUnclear, Message: "not compared"}
+	},
 	"Fragmented":        func(s *Subject) { s.Planned.Members[0].DBInUse = 50 << 20 },
 	"NoMemoryRequest":   func(s *Subject) { s.Cluster.Spec.Resources = corev1.ResourceRequirements{} },
 	"NoCompaction":      func(s *Subject) { s.measure(func(m *etcd.Measurements) { m.History = 5000 }) },

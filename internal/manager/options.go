@@ -85,8 +85,8 @@ func (o *Options) AddFlags(fs *pflag.FlagSet, getenv func(string) string) {
 	fs.IntVar(&o.Workers, "max-concurrent-reconciles", o.Workers, "number of clusters, and of members, to reconcile at the same time")
 
 	fs.DurationVar(&o.ConsistencyInterval, "consistency-check-interval", o.ConsistencyInterval,
-		"time between comparisons of the data of a cluster's members; only for databases of up to 64 MiB; "+
-			"0 compares the data only when etcd reports an inconsistency")
+		"time between comparisons of the data of a cluster's members; 24 times as long above 64 MiB; "+
+			"0 turns regular comparisons off")
 
 	fs.StringVar(&o.NetworkPolicyOperator, "network-policy-operator", getenv("NETWORK_POLICY_OPERATOR"),
 		"the operator's Pods as NAMESPACE:LABEL=VALUE,..., which the NetworkPolicies of clusters admit; "+

@@ -57,6 +57,7 @@ func BuildCluster(s *State, now time.Time) plan.Cluster {
 	s.setReplacementPolicy(&c, now)
 	s.setVolumes(&c, now)
 	s.setAlarms(&c)
+	c.Consistency = s.buildConsistency(now)
 	c.FreePlaces = s.freePlaces
 	c.Versions = s.buildVersions(now)
 	c.Space = s.buildSpace()

@@ -62,22 +62,34 @@ func listVoters(s *State, observed plan.Cluster) []voter {
 	return voters
 }
 
-// CompareData compares the data of all voters in etcd's member list, which must be known. A difference counts only if a second comparison
-// confirms it.
+// CompareData compares the data of all voters in etcd's member list, which must be known.
 func (s *State) CompareData(ctx context.Context, observed plan.Cluster) consistency.Result {
-	voters := listVoters(s, observed)
-	outcome := compareVoters(ctx, voters)
-	if outcome.Agreement == consistency.Diverged {
-		outcome = outcome.Repeated(compareVoters(ctx, voters))
+	if !s.NeedsPages() {
+		return s.compareHashes(ctx, listVoters(s, observed))
+	}
+	scan := s.BeginScan(observed)
+	for ctx.Err() == nil {
+		if outcome, done := s.ContinueScan(ctx, observed, scan, func() bool { return ctx.Err() == nil }); done {
+			return outcome
+		}
+	}
+	return consistency.Result{Agreement: consistency.Unclear, Message: "the comparison has not ended: " + context.Cause(ctx).Error()}
+}
+
+// compareHashes compares by HashKV. A difference counts only if a second comparison confirms it.
+func (s *State) compareHashes(ctx context.Context, voters []voter) consistency.Result {
+	outcome := compareVoters(ctx, voters, s.origins())
+	if outcome.Differs() {
+		outcome = outcome.Repeated(compareVoters(ctx, voters, s.origins()))
 	}
 	return outcome
 }
 
 // compareVoters repeats the comparison until all hashes can be compared, at most maxRounds times.
-func compareVoters(ctx context.Context, voters []voter) consistency.Result {
+func compareVoters(ctx context.Context, voters []voter, origins consistency.Origins) consistency.Result {
 	var outcome consistency.Result
 	for range maxRounds {
-		outcome = consistency.Compare(readHashes(ctx, voters))
+		outcome = consistency.Compare(readHashes(ctx, voters), origins)
 		if !outcome.Incomparable || ctx.Err() != nil {
 			break
 		}

@@ -192,7 +192,7 @@ func (s *State) setUpgradeConditions(v *plan.Versions, now time.Time) {
 		}
 	}
 	if !v.Compared.Holds && v.Compared.Reason != "Diverged" && !plan.IsReadQuickly(s.databaseSize()) {
-		v.Compared = plan.Verdict{Holds: true, Message: "not compared, because clients would wait; etcd has raised no alarm"}
+		v.Compared = plan.Verdict{Holds: true, Message: "not compared first, because that takes long; etcd has raised no alarm"}
 	}
 	for _, m := range s.Members {
 		if st := m.Answer.Status; st != nil {

@@ -68,6 +68,11 @@ var RemovalInvariants = []Invariant{
 		"If three or more voters remain after the removal of a healthy one, the cluster tolerates one more failure.",
 		surviveOneMoreAfterRemoval,
 	},
+	{
+		"DataUndisputed",
+		"If the data differs and no majority shows which is right, the voter has failed, or is annotated with `replace=diverged`.",
+		dataUndisputed,
+	},
 	ofJoin("OutsideCanServe", "in the stage Leave, a healthy voter goes only if the outside voters have a quorum alone.", outsideCanServe),
 }
 
@@ -134,6 +139,8 @@ var ReplacementInvariants = []Invariant{
 		withinPace,
 	},
 	{"OneStuckAnHour", "If the member is `NotServing`, no other one was replaced for that within an hour.", oneStuckAnHour},
+	{"DivergedFirst", "If the member works well, no voter has other data than the majority.", divergedFirst},
+	{dataCompared, "If all members work well, their data has just been compared, or the time for that has run out.", comparedFirst},
 }
 
 func memberListKnown(c Cluster, _ Member) string {

@@ -37,10 +37,11 @@ func (c Cluster) isCured(a Alarm) bool {
 }
 
 // reportCorrupt reports a CORRUPT alarm that the operator cannot disarm. It is reached only if no member had to be replaced.
+// It comes before awaitHealth, because no Pod is ready during the alarm.
 func reportCorrupt(c Cluster) (Decision, bool) {
 	i := slices.IndexFunc(c.Alarms, func(a Alarm) bool { return a.Corrupt })
 	switch {
-	case i < 0:
+	case i < 0, c.HealthyVoters() < c.Voters(), c.Recovery.Phase == RecoveryChecking: // later rules say more
 		return noDecision()
 	case !c.DataAgrees:
 		return waitFor("ComparingData", "etcd has raised CORRUPT and refuses writes; waiting for a comparison of the members' data",

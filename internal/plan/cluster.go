@@ -68,6 +68,7 @@ type Cluster struct {
 	Space        Space
 	VolumeGrowth VolumeGrowth
 	History      History
+	Consistency  Consistency
 	Archiving    Archiving
 	Activities   Activities
 	Autoscaling  *Autoscaling // nil if it is off

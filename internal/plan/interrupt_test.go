@@ -29,7 +29,7 @@ func TestWhatHoldsBackWhichInterruption(t *testing.T) {
 		"a full database":   {"well database-fragmented", noSpace, ManualDefrag},
 		"a large database":  {"well", func(c *Cluster) { c.DBSize = 1 << 30 }, 0},
 		"a small join":      {"well", func(c *Cluster) { c.Join, c.DBSize = &Join{}, 64<<20 }, anyDefrag},
-		"a large join":      {"well", func(c *Cluster) { c.Join, c.DBSize = &Join{}, 65<<20 }, anyDefrag | Comparison},
+		"a large join":      {"well", func(c *Cluster) { c.Join, c.DBSize = &Join{}, 65<<20 }, anyDefrag},
 
 		"an evicted learner":                           {"learner evicted", nil, optional},
 		"an old Pod of a removed member":               {"removed-pod-stays pod-outdated", nil, 0},

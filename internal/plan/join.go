@@ -242,14 +242,7 @@ func outsideCanServe(c Cluster, m Member) string {
 	return fmt.Sprintf("%d of %d outside voters are healthy; alone they need %d", healthy, n, quorum.Size(n))
 }
 
-func smallDatabase(c Cluster, _ Member) string {
-	if IsReadQuickly(c.DBSize) {
-		return ""
-	}
-	return fmt.Sprintf("the database has more than %d MiB, so a comparison would keep clients waiting", quicklyRead>>20)
-}
-
-// SidesAgree reports whether the data of both sides counts as compared. A large database is exempt.
+// SidesAgree reports whether the data of both sides counts as compared.
 func SidesAgree(c Cluster) bool {
 	if !c.Listed {
 		return c.Join.Compared
@@ -257,8 +250,7 @@ func SidesAgree(c Cluster) bool {
 	if c.Join.Compared && c.count(isVoter) > 0 {
 		return true
 	}
-	isTooLarge := smallDatabase(c, Member{}) != ""
-	return oursAreWhole(c, Member{}) == "" && (c.DataAgrees || isTooLarge)
+	return oursAreWhole(c, Member{}) == "" && c.DataAgrees
 }
 
 // HasReachedStage reports whether all work of the stage is done. The stage Own ends with the step FinishJoin instead.

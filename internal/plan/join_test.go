@@ -60,16 +60,16 @@ func describeJoin(c Cluster) string {
 	return fmt.Sprintf("reached: %t, may stop: [%s]\n", HasReachedStage(c), memberNames(stoppable))
 }
 
-func TestAJoinAwaitsTheComparisonOnlyOfASmallDatabase(t *testing.T) {
-	for size, awaits := range map[int64]bool{64 << 20: true, 1 << 30: false} {
+func TestAJoinAwaitsTheComparisonAtEverySize(t *testing.T) {
+	for _, size := range []int64{64 << 20, 1 << 30} {
 		c := Cluster{ClusterID: 1, Listed: true, Want: 3, DBSize: size, Join: newJoin(JoinVote)}
 		for _, c.Members = range groupsOf(1, "well") {
 			if len(c.Members) == c.Want {
 				break
 			}
 		}
-		if SidesAgree(c) == awaits || MayInterrupt(c, Member{}, Comparison).Allowed() != awaits {
-			t.Errorf("with %d bytes, the join awaits a comparison: want %t; %s", size, awaits, oursAreWhole(c, Member{}))
+		if SidesAgree(c) || !MayInterrupt(c, Member{}, Comparison).Allowed() {
+			t.Errorf("with %d bytes, the join goes on without a comparison", size)
 		}
 	}
 }

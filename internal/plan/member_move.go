@@ -45,8 +45,11 @@ func moveMembers(c Cluster) (Decision, bool) {
 	if !ok || forbidsMoves(c) || !c.IsWhole() || !MayAdd(c, Member{}).Allowed() {
 		return noDecision()
 	}
-	return takeStep(RecordReplacement{m.Name, reason}, "MovingMember",
-		fmt.Sprintf("moving %s to another node: %s", m.Name, moveReason(c, m, reason)))
+	message := fmt.Sprintf("moving %s to another node: %s", m.Name, moveReason(c, m, reason))
+	if d, ok := awaitComparison(c, message); ok {
+		return d, ok
+	}
+	return takeStep(RecordReplacement{m.Name, reason}, "MovingMember", message)
 }
 
 // forbidsMoves reports whether the spec lets only a person replace or restart members: replacement mode Manual, or strategy OnDelete.

@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
@@ -82,6 +83,8 @@ func awaitsSuccessor(c Cluster, m Member) bool {
 	switch {
 	case isMoving(m) && (leaving || (!isUseful(m) && !enoughVotersRemain(c))):
 		return true
+	case hasDiverged(m) && m.Leader(): // the new member would copy its data
+		return false
 	case m.Role != Voter || (!c.addsBesideBroken() && !isUseful(m)) || leaving:
 		return false
 	}
@@ -155,6 +158,9 @@ func nextLost(c Cluster) (Member, string, bool) {
 	}
 	if len(lost) == 0 {
 		return Member{}, "", false
+	}
+	if i := slices.IndexFunc(lost, hasDiverged); i >= 0 { // requests wait for it
+		return lost[i], lossReason(c, lost[i]), true
 	}
 	return lost[0], lossReason(c, lost[0]), true
 }
@@ -239,6 +245,8 @@ func awaitReplacement(c Cluster) (Decision, bool) {
 		d, ok := stall("ReplacementManual", message)
 		d.Refusal = refusal
 		return d, ok
+	case dataCompared:
+		return waitForInvariant(AwaitingComparison, message, refusal, pass.RetryDelay)
 	case fleetLimit:
 		return waitForInvariant(pass.AwaitingTurn, message, refusal, pass.IdleDelay)
 	case "ReplacementBudget":

@@ -35,6 +35,9 @@ func renewMembers(c Cluster) (Decision, bool) {
 	if refusal := MayAdd(c, Member{}); !refusal.Allowed() {
 		return waitForInvariant("RenewalRefused", fmt.Sprintf("%s; cannot add a new member yet: %s", done, refusal), refusal, pass.RetryDelay)
 	}
+	if d, ok := awaitComparison(c, done); ok {
+		return d, ok
+	}
 	return takeStep(CreateMember{}, "RenewingMembers",
 		fmt.Sprintf("%s; creating a member with the new %s to replace an old one", done, old[0].NeedsReplacement))
 }

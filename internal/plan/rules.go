@@ -184,6 +184,8 @@ var repairRules = []rule{
 }
 
 var waitingRules = []rule{
+	{name: "disputed", decide: reportDispute, holds: plannedWork,
+		doc: "If the voters' data differs and no independent majority shows which is right, a person has to decide."},
 	{name: "await-replacement", decide: awaitReplacement, holds: plannedWork, join: alsoInJoin,
 		doc: "If a lost member cannot be replaced yet, the reason is reported."},
 	{name: "await-departure", decide: awaitDeparture, holds: plannedWork, join: alsoInJoin,
@@ -198,6 +200,8 @@ var waitingRules = []rule{
 		doc: "While a member is defragmented for an EtcdDefrag, it does not answer, and the operator waits. Then it records the result."},
 	{name: "relieve-follower", decide: relieveFollower, does: upkeep, turn: RolloutTurn, mayFail: true,
 		doc: "A follower that stays far slower than a majority leaves the client Service. Then its container restarts."},
+	{name: "corrupt", decide: reportCorrupt, holds: plannedWork,
+		doc: "A CORRUPT alarm waits for a comparison of the members' data. If that shows no cause, a person has to decide."},
 	{name: "await-health", decide: awaitHealth, holds: plannedWork, join: alsoInJoin,
 		doc: "Every member has to be healthy and ready."},
 	{name: "await-recovery", decide: awaitRecovery, holds: plannedWork,
@@ -207,8 +211,6 @@ var waitingRules = []rule{
 			"without them."},
 	{name: "await-stage", decide: awaitStage, holds: plannedWork, join: onlyInJoin,
 		doc: "A join waits for a comparison of the data, for its next stage, or for the stop of an outside member."},
-	{name: "corrupt", decide: reportCorrupt, holds: plannedWork,
-		doc: "A CORRUPT alarm waits for a comparison of the members' data. If that shows no cause, a person has to decide."},
 	{name: "confirm-version", decide: awaitClusterVersion, holds: plannedWork,
 		doc: "After a change of the minor version, etcd has to agree on it, and etcd converts the data of every member."},
 }
@@ -230,7 +232,7 @@ var changeRules = []rule{
 		doc: "Settings that need a restart are applied to one member at a time, the leader last, while all members are healthy."},
 	{name: "renew", decide: renewMembers, does: rollouts, holds: plannedWork, turn: RolloutTurn,
 		doc: "Settings that only a new member can have are applied by adding one and then removing an old one, the leader last."},
-	{name: "move", decide: moveMembers, does: upkeep, turn: MoveTurn,
+	{name: "move", decide: moveMembers, does: upkeep, holds: upkeep, turn: MoveTurn,
 		doc: "A member moves if its node cannot be drained otherwise, or if too many members share a node or zone while another one is free."},
 	{name: "defragment-on-request", decide: defragmentOnRequest, does: upkeep, holds: plannedWork,
 		interrupts: RequestedDefrag, turn: RolloutTurn, mayFail: true,

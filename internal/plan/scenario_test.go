@@ -245,6 +245,14 @@ func parseHealing(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven
 		c.Space.Volume = 2500 << 20
 	case "snapshot-running":
 		c.Activities.SnapshotRunning = Yes
+	case "uncompared":
+		c.Consistency.Pending = true
+	case "groups": // of members with equal data, such as (ab, c)
+		for _, names := range a.Vals {
+			c.Consistency.Groups = append(c.Consistency.Groups, strings.Split(names, ""))
+		}
+	case "wrong-data":
+		c.Consistency.GivenUp = a.Vals
 	case "data-agrees":
 		c.DataAgrees = true
 	default:
@@ -323,6 +331,7 @@ var words = map[string]func(*Member){
 	"removed":               func(m *Member) { m.Removal = RemovalConfirmed },
 	"gone":                  func(m *Member) { m.Presence = PodAndVolumeGone },
 	"lost":                  func(m *Member) { m.Lost, m.Damage, m.LossReason = true, DataLost, "DataLost" },
+	"diverged":              func(m *Member) { m.Lost, m.Damage, m.LossReason = true, DataLost, reasonDataDiverged },
 	"node-lost":             func(m *Member) { m.LossReason, m.Place.Node = reasonNodeLost, "node-of-"+m.Name },
 	"node-off":              func(m *Member) { m.LossReason, m.NodeOff = reasonNodeLost, true },
 	"up-to-date": func(m *Member) {

@@ -6,7 +6,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 )
 
-// AwaitingComparison is the reason while the deletion of an empty volume waits for a comparison of the members' data.
+// AwaitingComparison is the reason while a step waits for a comparison of the members' data.
 const AwaitingComparison = "AwaitingComparison"
 
 // makeRoom deletes an empty volume that was set aside (taken out of use, but kept), if a ResourceQuota leaves no room for the volume of a

@@ -109,7 +109,7 @@ func TestVerifySaysWhatItCosts(t *testing.T) {
 		for _, m := range s.Members {
 			m.Answer.Status.DBSizeInUse = inUse
 		}
-		if out, _ := (testEnv{state: s}).run(t, "verify", "demo"); strings.HasPrefix(out, "Warning: each member reads 1.3 GiB") != want {
+		if out, _ := (testEnv{state: s}).run(t, "verify", "demo"); strings.HasPrefix(out, "Reading up to 1.3 GiB") != want {
 			t.Errorf("with %d bytes:\n%s", inUse, out)
 		}
 	}

@@ -193,6 +193,10 @@ func (c stateClient) HashKV(_ context.Context, revision int64) (etcd.HashKV, err
 	return etcd.HashKV{Hash: c.hashes[c.member.Object.Name], Revision: max(revision, 1)}, nil
 }
 
+func (c stateClient) HashPage(context.Context, etcd.Page) (etcd.PageHash, error) {
+	return etcd.PageHash{Hash: c.hashes[c.member.Object.Name]}, nil
+}
+
 func TestVerifyComparesTheHashesOfTheMembers(t *testing.T) {
 	s := demoState(3)
 	one, other := s.Members[0].Object.Name, s.Members[1].Object.Name

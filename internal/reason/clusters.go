@@ -102,7 +102,7 @@ var clusters = []Reason{
 	{"AdmittingMember", "The operator permits a new member to start.", ""},
 	{"LearnerStarting", "The operator waits for the learner to start.", ""},
 	{"AwaitingComparison", "A comparison has to show that all voters have the same data: before a join goes on, or before an empty " +
-		"volume is deleted because a ResourceQuota leaves no room for a new one.", ""},
+		"volume is deleted because a ResourceQuota leaves no room for a new one. A planned replacement waits only for a limited time.", ""},
 	{"LearnerCatchingUp", "The learner copies the data of the leader.", ""},
 	{"LearnerStuck", "A learner did not start or catch up in the time that a database of this size needs. A new learner replaces it.", ""},
 	{"FormerSettingsFail", "A learner did not start with the settings of the voters. The next one gets those of the spec.", ""},
@@ -230,7 +230,10 @@ var clusters = []Reason{
 	{"CorruptionUnclear", "etcd has raised the alarm CORRUPT and refuses writes, but all members have the same data.",
 		"If the data is right, disarm the alarm: `etcdctl alarm disarm`. Otherwise restore the cluster from a snapshot."},
 	{"DataDiverged", "A member's data differs from that of the majority.", "The operator replaces the member."},
-	{"DataUnclear", "The data of the members could not be compared completely.", "See the message. The operator repeats the comparison."},
+	{"DataUnclear", "The data of the members could not be compared completely, or the last result has expired.",
+		"See the message. The operator repeats the comparison."},
+	{"DataDisputed", "The members' data differs, and no independent majority shows which is right. No working member is removed.",
+		"[Decide which data stays](../operations/consistency.md#if-no-majority-decides)."},
 	{"DisarmingAlarm", "The cause of an alarm is gone, and the operator disarms it.", ""},
 	{
 		"DroppingHistory",

@@ -180,6 +180,24 @@ func TestMemberWithCorruptDataIsReplacedAndTheAlarmDisarmed(t *testing.T) {
 	}
 }
 
+func TestMemberWithCorruptDataIsReplacedBeforeItIsCopied(t *testing.T) {
+	parallel(t, 4)
+	w := newBusyCluster(t, 3, manyReplacements)
+	leader, requested := w.leader(), follower(w.cluster)
+	w.corruptValue(leader)
+	w.requestReplacement(requested)
+	w.await("both members are replaced", func() {
+		w.Expect(w.memberNames()).NotTo(gomega.ContainElement(gomega.BeElementOf(leader, requested)))
+	})
+	w.awaitReady(3)
+	for _, name := range w.memberNames() {
+		w.await(name+" has the right value", func() {
+			w.Expect(bed.Holds(w.volumeDir(name), []byte(recognizableValue))).To(gomega.BeTrue())
+		})
+	}
+	w.stopAndVerify(w.load)
+}
+
 func TestMemberWithDataCorruptedWhileItWasDownIsReplaced(t *testing.T) {
 	parallel(t, 3)
 	w := newBusyCluster(t, 3, manyReplacements)

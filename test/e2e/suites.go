@@ -45,6 +45,7 @@ var suites = map[string][]string{
 		"TestMemberWithADeletedClaimIsReplaced",
 		"TestMemberWithAMissingImageIsNotReplaced",
 		"TestMemberWithCorruptDataIsReplacedAndTheAlarmDisarmed",
+		"TestMemberWithCorruptDataIsReplacedBeforeItIsCopied",
 		"TestMemberWithDamagedFilesIsReplaced",
 		"TestMemberWithDataCorruptedWhileItWasDownIsReplaced",
 		"TestMemberWithDataOfAnotherVersionIsNotReplaced",

@@ -76,6 +76,8 @@ type randomHistory struct {
 	harm          *harm // nil outside trials
 	optional      optionalSteps
 	shrinksByHand bool
+
+	hasChangedValue bool
 }
 
 // event is something that happens. It gets a member, which it may ignore.
@@ -103,6 +105,7 @@ func (r *randomHistory) afterTurn() {
 	if r.rng.IntN(5) == 0 {
 		r.runIfDue(oneOf(r.rng, "consistency", "network"), demo)
 		r.consent()
+		r.watchDamage()
 	}
 	r.checkPromise()
 	r.measureHarm()

@@ -35,6 +35,7 @@ var unreachedRules = map[string]string{
 	"await-end":     "No event keeps the Pod or the volume of a removed member from going.",
 
 	"await-recovery":          needsLuck,
+	"disputed":                needsLuck,
 	"downgrade":               needsLuck,
 	"barred":                  needsLuck,
 	"readmit":                 needsLuck,
@@ -58,7 +59,7 @@ var unreachedRules = map[string]string{
 
 const (
 	needsForeignObjects = "No event creates objects of others or from a backup, or forbids customization."
-	needsDamage         = "No event damages a database, or fills it or its volume with keys that stay."
+	needsDamage         = "No event raises CORRUPT, or fills a database or its volume with keys that stay."
 	needsImpossibleSpec = "Events ask for nothing that the API refuses or that only a person can end."
 	needsLuck           = "It takes events that coincide. A few hundred seeds reach it, but not always the default ones."
 )

@@ -77,12 +77,16 @@ func (r *randomHistory) runStorm() {
 		r.runEvent([]event{r.limitClaims, r.changeSettings, r.failWrite})
 		r.runEvent([]event{r.loseQuorum, r.restorePresent, r.restoreSnapshot})
 	}
+	if r.seed%3 == 0 {
+		r.runEvent([]event{r.changeValue})
+	}
 	r.runEvents(slices.Concat(r.commonEvents(), r.laterEvents(), r.featureEvents(), r.featureEvents()))
 	r.allowRepairs()
 	r.cure(true) // a slow member prevents no repair
 	r.checkRepair(stormBound)
 	r.checkRest()
 	r.closeChanges()
+	r.awaitEqualData()
 	r.awaitSpec()
 	r.checkFeatures()
 }

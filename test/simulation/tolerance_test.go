@@ -39,7 +39,8 @@ func (d *watchdog) checkTolerance(w *world, before []string) {
 		return m.DeletionTimestamp != nil || // version 0.5 of the operator may have begun to remove it
 			f != nil && (m.Status.IsVoter || f.Reason == v1alpha2.FailureUnschedulable || f.Reason == v1alpha2.FailurePodRefused)
 	})
-	if allServe && !isExempt && quorum.Tolerance(len(after)) < quorum.Tolerance(min(voters, int(*c.Spec.Replicas))) {
+	hasDiverged := c.Status.Consistency != nil && len(c.Status.Consistency.Diverged) > 0
+	if allServe && !isExempt && !hasDiverged && quorum.Tolerance(len(after)) < quorum.Tolerance(min(voters, int(*c.Spec.Replicas))) {
 		d.t.Fatalf("the voters %v serve, and only %v stay: %s", before, after, w.describe())
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 )
 
 // runningVersion returns a setup with three members of a version.
@@ -180,7 +181,7 @@ func (w *world) runOtherControllers(ctx context.Context) {
 				check.Compared = append(check.Compared, observe.FormatID(m.ID))
 			}
 		}
-		if old := c.Status.Consistency; old == nil || w.clock.Since(old.CheckedAt.Time) > time.Minute {
+		if old := c.Status.Consistency; old == nil || w.clock.Since(old.CheckedAt.Time) > consistency.CompareRetry {
 			c.Status.Consistency = check
 			w.must(w.store.Status().Update(ctx, c))
 		}

@@ -134,6 +134,7 @@ func (r *Reconciler) formAgain(ctx context.Context, s *observe.State) error {
 		// These describe the previous members.
 		st.Auth = onlyHeld(st.Auth)
 		st.Consistency = nil
+		st.CopiedFrom = nil
 		st.CorruptSince = nil
 		st.Compaction = nil
 		st.Replacements = nil

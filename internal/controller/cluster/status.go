@@ -169,6 +169,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 	st.HeldUp = plan.IsHeldUp(observed, d)
 	setConditions(&st, observed, d, conditions)
 	setSpare(s, observed, &st, now)
+	setConsistency(s, observed, d, &st, now)
 	setJoin(s, observed, d, &st, metav1.NewTime(now.Truncate(time.Second)))
 	setRecovery(s, observed, d, &st, metav1.NewTime(now.Truncate(time.Second)))
 	correctFutureTimes(&st, metav1.NewTime(now))

@@ -214,7 +214,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 	case plan.Nudge:
 		return nudgeLearner(ctx, s, step.Member)
 	case plan.Promote:
-		return promoteLearner(ctx, s, step.Member)
+		return r.recordAndPromote(ctx, s, step.Member)
 	case plan.UpdatePeerURL:
 		return updatePeerURL(ctx, s, step.Member, step.URL)
 	case plan.MoveLeader:

@@ -38,10 +38,11 @@ type Reconciler struct {
 	Recorder events.EventRecorder
 	Meter    Meter
 	Now      func() time.Time
-	// Period is the time between regular comparisons; 0 disables them.
+	// Period is the time between regular comparisons of a small database; 0 disables them.
 	Period time.Duration
 
-	took sync.Map // how long the last comparison of a cluster took, by its types.NamespacedName
+	scans scans
+	took  sync.Map // how long the last comparison of a cluster took, by its types.NamespacedName
 }
 
 // +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdclusters,verbs=get;list;watch
@@ -55,8 +56,10 @@ type Reconciler struct {
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	var known consistency.Comparisons
 	for _, from := range []client.Reader{r.Client, r.Observer.Live} { // the cache may not show the last comparison yet
+		cluster := &v1alpha2.EtcdCluster{}
 		var err error
-		if known, err = r.readComparisons(ctx, from, req.NamespacedName); apierrors.IsNotFound(err) {
+		if known, err = r.readComparisons(ctx, from, req.NamespacedName, cluster); apierrors.IsNotFound(err) {
+			r.scans.end(req.NamespacedName)
 			r.took.Delete(req.NamespacedName)
 			r.Meter.SetComparison(req.NamespacedName, "", time.Time{})
 			return reconcile.Result{}, nil
@@ -65,20 +68,28 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 			return reconcile.Result{}, err
 		}
 		if delay, due := known.Due(); !due || delay > 0 {
+			r.scans.end(req.NamespacedName)
 			return reconcile.Result{RequeueAfter: delay}, nil
+		}
+		if isPaged(cluster) && !r.scans.hasPlace(req.NamespacedName, known) {
+			return r.postpone(ctx, cluster, pass.IdleDelay)
 		}
 	}
 	return r.runComparison(ctx, req.NamespacedName, known)
 }
 
 // readComparisons reads the objects that show whether a comparison is due, and sets the metrics to the last recorded result.
-func (r *Reconciler) readComparisons(ctx context.Context, from client.Reader, key types.NamespacedName) (consistency.Comparisons, error) {
-	cluster := &v1alpha2.EtcdCluster{}
+func (r *Reconciler) readComparisons(
+	ctx context.Context, from client.Reader, key types.NamespacedName, cluster *v1alpha2.EtcdCluster,
+) (consistency.Comparisons, error) {
 	if err := from.Get(ctx, key, cluster); err != nil {
 		return consistency.Comparisons{}, fmt.Errorf("get EtcdCluster: %w", err)
 	}
 	// The metrics follow the status, so that an operator that has just started reports what an earlier one has found.
 	last := ptr.Deref(cluster.Status.Consistency, v1alpha2.ConsistencyCheck{})
+	if len(last.Groups) > 0 {
+		last.Verdict = v1alpha2.ConsistencyDiverged // the alert has to fire without a majority too
+	}
 	r.Meter.SetComparison(key, consistency.Agreement(last.Verdict), last.CheckedAt.Time)
 	var members v1alpha2.EtcdMemberList
 	if err := from.List(ctx, &members, client.InNamespace(key.Namespace), client.MatchingLabels{v1alpha2.LabelCluster: key.Name}); err != nil {
@@ -98,13 +109,16 @@ func (r *Reconciler) runComparison(ctx context.Context, key types.NamespacedName
 	}
 	defer state.Close()
 	if !plan.MayInterrupt(observed, plan.Member{}, plan.Comparison).Allowed() {
-		return reconcile.Result{RequeueAfter: consistency.CompareRetry}, nil
+		return r.postpone(ctx, state.Cluster, consistency.CompareRetry)
 	}
-	begun := r.Now()
-	outcome := state.CompareData(hang.Ignore(ctx), observed) // the workers limit how many databases are read at once
+	outcome, begun := r.compare(hang.Ignore(ctx), state, observed, known) // the workers limit how many databases are read at once
 	if ctx.Err() != nil {
 		return reconcile.Result{}, fmt.Errorf("compare the data of the members: %w", ctx.Err())
 	}
+	if begun.IsZero() {
+		return r.postpone(ctx, state.Cluster, scanPause)
+	}
+	r.scans.end(key)
 	known.Last, known.Took = begun, r.Now().Sub(begun)
 	r.took.Store(key, known.Took)
 	if err := r.updateStatus(ctx, state, outcome, begun); err != nil {
@@ -123,7 +137,8 @@ func (r *Reconciler) knownComparisons(c *v1alpha2.EtcdCluster, members []v1alpha
 		Now:    r.Now(),
 		Last:   c.CreationTimestamp.Time,
 
-		Awaited: isAwaited(c) || hasDivergedLeft(c),
+		Awaited:   isAwaited(c) || hasDivergedLeft(c) || hasDisputeChanged(c),
+		Requested: isRequested(c) && observe.IsComparisonPending(c, r.Now()),
 	}
 	if known.Period > 0 {
 		known.Phase = comparisonPhase(c.UID, known.Period)
@@ -165,7 +180,7 @@ func coversVoters(check *v1alpha2.ConsistencyCheck, members []v1alpha2.MemberSum
 // member is down, the change of the version waits for that member first, so no comparison is needed yet.
 func isAwaited(c *v1alpha2.EtcdCluster) bool {
 	ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady)
-	if ready != nil && ready.Reason == plan.AwaitingComparison {
+	if ready != nil && ready.Reason == plan.AwaitingComparison && !isRequested(c) {
 		return true
 	}
 	if ready != nil && ready.Reason == pass.AwaitingTurn {
@@ -201,12 +216,28 @@ func inconsistentSince(members []v1alpha2.EtcdMember) (since time.Time) {
 	return since
 }
 
+// hasDisputeChanged reports whether the data differed without a majority, and other voters would be compared now.
+func hasDisputeChanged(c *v1alpha2.EtcdCluster) bool {
+	last := c.Status.Consistency
+	return last != nil && len(last.Groups) > 0 && !coversVoters(&v1alpha2.ConsistencyCheck{Compared: last.Compared}, c.Status.Members)
+}
+
+func isRequested(c *v1alpha2.EtcdCluster) bool {
+	return meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionComparisonRequested)
+}
+
+func isPaged(c *v1alpha2.EtcdCluster) bool {
+	return !plan.MayHashAtOnce(observe.BytesInUse(c)).Allowed()
+}
+
 // comparisonPeriod returns the time between regular comparisons, or 0 if there are none.
+// A voter that has not been compared does not wait for the longer period of a large database.
 func (r *Reconciler) comparisonPeriod(c *v1alpha2.EtcdCluster) time.Duration {
-	if c.Status.DBSize != nil && !plan.IsReadQuickly(c.Status.DBSize.Value()) {
-		return 0
+	last := c.Status.Consistency
+	if last == nil || (len(last.Compared) > 0 && !coversVoters(last, c.Status.Members)) {
+		return r.Period
 	}
-	return r.Period
+	return consistency.Period(r.Period, isPaged(c))
 }
 
 // comparisonPhase returns a cluster's fixed offset within the period, which spreads the comparisons of all clusters evenly.

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -73,7 +72,11 @@ func TestTheDataOfAllVotersIsCompared(t *testing.T) {
 			if e := w.event(); !strings.HasPrefix(e, tc.event) || (e == "") != (tc.event == "") {
 				t.Errorf("the event is %q, want %q", e, tc.event)
 			}
-			if w.reconcileOnce(); w.writes != 1 || w.measured != consistency.Agreement(tc.want) {
+			measured := consistency.Diverged // with or without a majority
+			if tc.want == v1alpha2.ConsistencyAgreed {
+				measured = consistency.Agreed
+			}
+			if w.reconcileOnce(); w.writes != 1 || w.measured != measured {
 				t.Errorf("wrote %d times, measured %q", w.writes, w.measured)
 			}
 		})
@@ -218,21 +221,6 @@ func TestARegularComparisonRunsOnce(t *testing.T) {
 	}
 	if w.writes != 1 {
 		t.Errorf("compared %d times", w.writes)
-	}
-}
-
-// From the disk, a member reads these 100 MiB for three seconds, and the writes of its clients wait.
-func TestALargeDatabaseIsComparedOnlyAfterASignOfCorruption(t *testing.T) {
-	w := newWorld(t, "a", "b", "c")
-	w.changeCluster(func(c *v1alpha2.EtcdCluster) { c.Status.DBSize = new(resource.MustParse("100Mi")) })
-	w.clock.Step(1000 * time.Hour)
-	if result := w.reconcileOnce(); len(w.hashCalls) > 0 || result.RequeueAfter != 0 {
-		t.Errorf("hash requests to %v, next pass after %s", w.hashCalls, result.RequeueAfter)
-	}
-	w.changeCluster(func(c *v1alpha2.EtcdCluster) { c.Status.CorruptSince = new(metav1.NewTime(w.clock.Now())) })
-	w.clock.Step(time.Minute)
-	if w.reconcileOnce(); len(w.hashCalls) != 3 {
-		t.Errorf("etcd has raised CORRUPT, but hash requests went only to %v", w.hashCalls)
 	}
 }
 

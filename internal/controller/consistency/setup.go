@@ -16,8 +16,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/controller/watch"
 )
 
-// comparisonTimeout limits one comparison, which takes long for large databases.
-const comparisonTimeout = 10 * time.Minute
+// comparisonTimeout limits one pass. After a CORRUPT alarm, that may include HashKV of a large database.
+const comparisonTimeout = 30 * time.Minute
 
 // SetupWithManager watches the objects whose changes can make a comparison due. It compares up to workers clusters at
 // the same time.

@@ -8,6 +8,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
@@ -16,7 +18,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 )
 
-// updateStatus writes only status.consistency. The cluster controller owns the rest of the status and may write at
+// updateStatus writes status.consistency, and takes the voters that agree out of status.copiedFrom.
+// The cluster controller owns the rest of the status and may write at
 // the same time. After a conflict, updateStatus reads the object again. It records an Event if the verdict changes to one other than
 // Agreed.
 func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, found consistency.Result, begun time.Time) error {
@@ -28,6 +31,12 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, found c
 		cluster.Status.Consistency = &v1alpha2.ConsistencyCheck{
 			CheckedAt: metav1.NewTime(begun), Revision: outcome.Revision, Verdict: v1alpha2.ConsistencyVerdict(outcome.Agreement),
 			Compared: formatIDs(outcome.Compared), Diverged: formatIDs(outcome.Diverged), Message: outcome.Message,
+			Groups: disputedGroups(outcome, before),
+		}
+		if outcome.Agreement == consistency.Agreed {
+			for _, id := range cluster.Status.Consistency.Compared {
+				delete(cluster.Status.CopiedFrom, id)
+			}
 		}
 	})
 	if err != nil {
@@ -41,6 +50,36 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, found c
 		r.Recorder.Eventf(s.Cluster, nil, corev1.EventTypeWarning, "Data"+string(verdict), "Compare", "%s", outcome.Message)
 	}
 	return nil
+}
+
+// disputedGroups keeps the earlier groups after a comparison that shows nothing: a member that is down may still be the correct one.
+func disputedGroups(outcome consistency.Result, before *v1alpha2.ConsistencyCheck) (groups [][]string) {
+	if before != nil && outcome.Agreement == consistency.Unclear && !outcome.Differs() {
+		return before.Groups
+	}
+	for _, ids := range outcome.Groups {
+		groups = append(groups, formatIDs(ids))
+	}
+	return groups
+}
+
+// postpone ends a pass without the result that is due. If the last one has expired, the status no longer says that the voters agree.
+func (r *Reconciler) postpone(ctx context.Context, c *v1alpha2.EtcdCluster, delay time.Duration) (reconcile.Result, error) {
+	last := c.Status.Consistency
+	agrees := last != nil && last.Verdict == v1alpha2.ConsistencyAgreed
+	mayBeLarge := isPaged(c) || observe.BytesInUse(c) == 0
+	if !agrees || !consistency.HasExpired(r.Now().Sub(last.CheckedAt.Time), consistency.Period(r.Period, mayBeLarge)) {
+		return reconcile.Result{RequeueAfter: delay}, nil
+	}
+	expired := c.DeepCopy()
+	check := expired.Status.Consistency
+	check.Verdict = v1alpha2.ConsistencyUnclear
+	check.Message = "the members' data has not been compared since " + last.CheckedAt.UTC().Format(time.RFC3339)
+	if err := kube.PatchStatus(ctx, r.Client, c, expired); err != nil {
+		return reconcile.Result{}, client.IgnoreNotFound(err)
+	}
+	r.Recorder.Eventf(c, nil, corev1.EventTypeWarning, "DataUnclear", "Compare", "%s", check.Message)
+	return reconcile.Result{RequeueAfter: delay}, nil
 }
 
 // listedAsDiverged returns the members that an earlier comparison found to have different data, and that etcd still lists.

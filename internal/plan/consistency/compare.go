@@ -24,7 +24,7 @@ type Hash struct {
 	ID       uint64
 	Missing  string // why there is no answer; empty if there is one
 	Hash     uint32
-	Revision int64 // last revision in the hash
+	Revision int64 // last revision in the hash; 0 if the voter does not have the requested one
 	Compact  int64 // first revision in the hash
 }
 
@@ -32,8 +32,9 @@ type Hash struct {
 type Result struct {
 	Agreement Agreement
 	Revision  int64
-	Compared  []uint64 // IDs of the members whose hashes were comparable, sorted
-	Diverged  []uint64 // IDs of the members whose data differs from that of the majority, sorted
+	Compared  []uint64   // IDs of the members whose hashes were comparable, sorted
+	Diverged  []uint64   // IDs of the members whose data differs from that of the majority, sorted
+	Groups    [][]uint64 // IDs of the members with equal data, if the data differs and no group has a majority
 	Message   string
 	Answers   []Hash // the hashes that were compared
 	// Incomparable means that some hashes cover other revisions than the rest. This happens while etcd is written to or compacted.
@@ -41,9 +42,11 @@ type Result struct {
 }
 
 // Compare compares the hashes of all listed voters. Only hashes over the same revisions are comparable.
-func Compare(hashes []Hash) Result {
+// A majority counts only if it also outvotes the other voters when each copy counts with its origin.
+func Compare(hashes []Hash, origins Origins) Result {
 	answers := slices.DeleteFunc(slices.Clone(hashes), func(h Hash) bool { return h.Missing != "" })
-	group := largestGroup(answers, func(h Hash) [2]int64 { return [2]int64{h.Revision, h.Compact} })
+	hashed := slices.DeleteFunc(slices.Clone(answers), func(h Hash) bool { return h.Revision == 0 })
+	group := largestGroup(hashed, func(h Hash) [2]int64 { return [2]int64{h.Revision, h.Compact} })
 	same := largestGroup(group, func(h Hash) uint32 { return h.Hash })
 	c := Result{Agreement: Unclear, Compared: hashIDs(group), Incomparable: len(group) < len(answers), Answers: answers}
 	if len(group) > 0 {
@@ -51,9 +54,13 @@ func Compare(hashes []Hash) Result {
 	}
 	n := len(hashes)
 	need := quorum.Size(len(hashes))
+	others := slices.DeleteFunc(hashIDs(hashes), func(id uint64) bool { return slices.Contains(hashIDs(same), id) })
 	switch {
 	case n == 0 || len(same) < need:
 		c.Message = fmt.Sprintf("%d of %d voters hold the same data at revision %d; a majority needs %d", len(same), n, c.Revision, need)
+	case origins.votes(hashIDs(same)) <= origins.votes(others):
+		c.Message = fmt.Sprintf("%d of %d voters hold the same data at revision %d, but are no majority, because a copy counts with its origin",
+			len(same), n, c.Revision)
 	case len(same) == len(group):
 		c.Agreement = Agreed
 		c.Message = fmt.Sprintf("%d of %d voters hold the same data at revision %d", len(same), n, c.Revision)
@@ -62,6 +69,10 @@ func Compare(hashes []Hash) Result {
 		c.Diverged = hashIDs(slices.DeleteFunc(slices.Clone(group), func(h Hash) bool { return h.Hash == same[0].Hash }))
 		c.Message = fmt.Sprintf("%d of %d voters hold the same data at revision %d; these members hold other data: %x",
 			len(same), n, c.Revision, c.Diverged)
+	}
+	if c.Agreement == Unclear && len(same) < len(group) {
+		c.Groups = groupIDs(group)
+		c.Message += fmt.Sprintf("; these groups of members hold different data: %x", c.Groups)
 	}
 	if len(answers) > len(group) {
 		c.Message += fmt.Sprintf("; the hashes of %d cover a different range of revisions, and were not compared", len(answers)-len(group))
@@ -72,6 +83,19 @@ func Compare(hashes []Hash) Result {
 		}
 	}
 	return c
+}
+
+// Differs reports whether voters were found to hold different data.
+func (c Result) Differs() bool { return c.Agreement == Diverged || len(c.Groups) > 0 }
+
+// groupIDs returns the members with equal hashes, the largest group first.
+func groupIDs(hashes []Hash) (groups [][]uint64) {
+	for left := slices.Clone(hashes); len(left) > 0; {
+		same := largestGroup(left, func(h Hash) uint32 { return h.Hash })
+		groups = append(groups, hashIDs(same))
+		left = slices.DeleteFunc(left, func(h Hash) bool { return h.Hash == same[0].Hash })
+	}
+	return groups
 }
 
 // largestGroup returns the largest group of hashes with an equal key. If two groups are equally large, the first one wins.
@@ -113,19 +137,22 @@ func (c Result) WithEarlier(diverged []uint64) Result {
 // finds the same members. It does not count if a member's hash of the same revisions has changed in between: that member was only busy with
 // a compaction.
 func (c Result) Repeated(second Result) Result {
-	if c.Agreement != Diverged || (second.Agreement == Diverged && slices.Equal(c.Diverged, second.Diverged) && !c.isUnsettled(second)) {
+	isSame := slices.Equal(c.Diverged, second.Diverged) && slices.EqualFunc(c.Groups, second.Groups, slices.Equal)
+	if !c.Differs() || (isSame && !c.isUnsettled(second)) {
 		return second
 	}
 	second.Agreement = Unclear
 	second.Diverged = nil
+	second.Groups = nil
 	second.Message = "two comparisons had different results: " + c.Message + "; then: " + second.Message
 	return second
 }
 
-// isUnsettled reports whether a diverged member returned two different hashes of the same revisions.
+// isUnsettled reports whether a member that differs returned two different hashes of the same revisions.
 func (c Result) isUnsettled(second Result) bool {
 	return slices.ContainsFunc(c.Answers, func(a Hash) bool {
-		return slices.Contains(c.Diverged, a.ID) && slices.ContainsFunc(second.Answers, func(b Hash) bool {
+		isSuspect := slices.Contains(c.Diverged, a.ID) || len(c.Groups) > 0
+		return isSuspect && slices.ContainsFunc(second.Answers, func(b Hash) bool {
 			return b.ID == a.ID && b.Revision == a.Revision && b.Compact == a.Compact && b.Hash != a.Hash
 		})
 	})
@@ -135,7 +162,7 @@ const (
 	// CompareRetry is the shortest time from the end of a comparison to the next one while something waits for one.
 	CompareRetry = 10 * time.Second
 	// compareRest sets the pause before a comparison that is awaited but not urgent, as a multiple of the duration of the last one.
-	// Comparisons delay writes, and this limits them to a tenth of the time.
+	// Comparisons burden the members, and this limits them to a tenth of the time.
 	compareRest = 9
 	// clockResolution is the resolution of the times in status. Within it, the order of a comparison and another event is unknown.
 	clockResolution = time.Second
@@ -148,7 +175,7 @@ type Comparisons struct {
 	Phase  time.Duration // offset within the period, so that clusters are compared at different times
 	Now    time.Time
 	Last   time.Time // when the last comparison began, or the cluster was created if there was none
-	// Took is how long the last comparison took; zero if this is unknown. Members delay the writes of their clients meanwhile.
+	// Took is how long the last comparison took; zero if this is unknown.
 	Took time.Duration
 	// SuspectSince is the time since which etcd or a member has reported inconsistent data; zero if neither does.
 	SuspectSince time.Time
@@ -157,6 +184,8 @@ type Comparisons struct {
 	// Awaited means that a comparison is needed soon: a change of the minor version or the deletion of an empty volume waits for one, or a
 	// member with diverged data has left.
 	Awaited bool
+	// Requested means that a planned replacement waits for a comparison. It needs only one, so there is no long pause.
+	Requested bool
 }
 
 // Due returns the time until the next comparison, or false if none is due unless something changes.
@@ -182,6 +211,9 @@ func (c Comparisons) Due() (time.Duration, bool) {
 	}
 	if c.Awaited {
 		next = earlierTime(next, c.Last.Add(c.Took+max(CompareRetry, compareRest*c.Took)))
+	}
+	if c.Requested {
+		next = earlierTime(next, c.Last.Add(c.Took+clockResolution))
 	}
 	if next.IsZero() {
 		return 0, false

@@ -41,6 +41,7 @@ func TestOnlyAMajorityDecidesWhichDataIsRight(t *testing.T) {
 		{claim: "a single answer is no majority of three",
 			hashes: []Hash{hashOf(1, 7), noAnswer(2), noAnswer(3)}, want: Unclear, compared: []uint64{1}},
 		{claim: "no voter answers", hashes: []Hash{noAnswer(1)}, want: Unclear},
+		{claim: "all have compacted the revision", hashes: []Hash{{ID: 1}, {ID: 2}}, want: Unclear, incomparable: true},
 		{claim: "there are no voters", want: Unclear},
 		{claim: "a hash of other revisions is not compared", hashes: []Hash{hashOf(1, 6), hashOf(2, 6), otherRevisions}, want: Agreed,
 			compared: []uint64{1, 2}, incomparable: true, says: "the hashes of 1 cover a different range"},
@@ -50,7 +51,7 @@ func TestOnlyAMajorityDecidesWhichDataIsRight(t *testing.T) {
 	} {
 		t.Run(tc.claim, func(t *testing.T) {
 			before := slices.Clone(tc.hashes)
-			c := Compare(tc.hashes)
+			c := Compare(tc.hashes, nil)
 			if c.Agreement != tc.want || c.Incomparable != tc.incomparable ||
 				!slices.Equal(c.Compared, tc.compared) || !slices.Equal(c.Diverged, tc.diverged) {
 				t.Errorf("got %+v", c)
@@ -66,9 +67,9 @@ func TestOnlyAMajorityDecidesWhichDataIsRight(t *testing.T) {
 }
 
 func TestADivergenceCountsOnlyIfTwoComparisonsFindIt(t *testing.T) {
-	allAgree := Compare([]Hash{hashOf(1, 7), hashOf(2, 7), hashOf(3, 7)})
-	thirdDiffers := Compare([]Hash{hashOf(1, 7), hashOf(2, 7), hashOf(3, 6)})
-	secondDiffers := Compare([]Hash{hashOf(1, 7), hashOf(2, 6), hashOf(3, 7)})
+	allAgree := Compare([]Hash{hashOf(1, 7), hashOf(2, 7), hashOf(3, 7)}, nil)
+	thirdDiffers := Compare([]Hash{hashOf(1, 7), hashOf(2, 7), hashOf(3, 6)}, nil)
+	secondDiffers := Compare([]Hash{hashOf(1, 7), hashOf(2, 6), hashOf(3, 7)}, nil)
 	for _, tc := range []struct {
 		claim       string
 		first, then Result
@@ -101,7 +102,7 @@ func TestADivergedMemberIsRemembered(t *testing.T) {
 		{"another one differs, too", []Hash{hashOf(1, 7), hashOf(2, 6), noAnswer(3), hashOf(4, 7), hashOf(5, 7)}, Diverged, []uint64{2, 3}},
 		{"no majority agrees", []Hash{hashOf(1, 7), noAnswer(2), noAnswer(3)}, Unclear, []uint64{3}},
 	} {
-		if got := Compare(tc.now).WithEarlier([]uint64{3}); got.Agreement != tc.want || !slices.Equal(got.Diverged, tc.diverged) {
+		if got := Compare(tc.now, nil).WithEarlier([]uint64{3}); got.Agreement != tc.want || !slices.Equal(got.Diverged, tc.diverged) {
 			t.Errorf("%s: got %+v", tc.claim, got)
 		}
 	}
@@ -167,7 +168,7 @@ func TestARunningCompactionIsNoDivergence(t *testing.T) {
 		return Compare([]Hash{
 			{ID: 1, Hash: 0x40a4756d, Revision: 5002, Compact: 5002}, {ID: 2, Hash: 0x40a4756d, Revision: 5002, Compact: 5002},
 			{ID: 3, Hash: third, Revision: 5002, Compact: 5002},
-		})
+		}, nil)
 	}
 	if got := answers(0xc087df97).Repeated(answers(0x05dda77a)); got.Agreement != Unclear {
 		t.Errorf("the hash of a member changes, and the result is %s: %s", got.Agreement, got.Message)

@@ -1,0 +1,116 @@
+package consistency
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"sync"
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/consistency"
+)
+
+const (
+	// A scan begins while fewer than so many are open. That limits the traffic of a fleet, and the memory for answers.
+	maxRegularScans = 2
+	maxAwaitedScans = 4
+	maxSuspectScans = 6
+	// scanSlice is how long one pass reads pages. After scanPause, the next one observes the cluster again and goes on.
+	scanSlice = 10 * time.Second
+	scanPause = time.Second
+	// maxScanIdle frees the place of a scan whose cluster was paused, deleted or handed to another shard.
+	maxScanIdle = 5 * time.Minute
+	// maxScanTime ends a scan of members whose keys never end.
+	maxScanTime = 6 * time.Hour
+)
+
+// scans are the comparisons in pages that have begun. A new operator begins them again.
+type scans struct {
+	mu   sync.Mutex
+	open map[types.NamespacedName]openScan
+}
+
+type openScan struct {
+	*observe.Scan
+	clusterID       string
+	begun, lastPass time.Time
+}
+
+// admit gives a cluster a place, if it has one or one is free.
+func (s *scans) admit(key types.NamespacedName, known consistency.Comparisons) (openScan, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.hasPlaceLocked(key, known) {
+		return openScan{}, false
+	}
+	if s.open == nil {
+		s.open = map[types.NamespacedName]openScan{}
+	}
+	scan := s.open[key]
+	scan.lastPass = known.Now
+	s.open[key] = scan
+	return scan, true
+}
+
+func (s *scans) hasPlace(key types.NamespacedName, known consistency.Comparisons) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.hasPlaceLocked(key, known)
+}
+
+func (s *scans) hasPlaceLocked(key types.NamespacedName, known consistency.Comparisons) bool {
+	maps.DeleteFunc(s.open, func(_ types.NamespacedName, o openScan) bool { return known.Now.Sub(o.lastPass) > maxScanIdle })
+	_, isOpen := s.open[key]
+	switch {
+	case isOpen:
+		return true
+	case !known.SuspectSince.IsZero():
+		return len(s.open) < maxSuspectScans
+	case known.Awaited || known.Requested:
+		return len(s.open) < maxAwaitedScans
+	}
+	return len(s.open) < maxRegularScans
+}
+
+func (s *scans) save(key types.NamespacedName, scan openScan) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.open[key] = scan
+}
+
+func (s *scans) end(key types.NamespacedName) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.open, key)
+}
+
+// compare compares a small database, or the next pages of a large one. begun is zero until there is a result.
+func (r *Reconciler) compare(
+	ctx context.Context, state *observe.State, observed plan.Cluster, known consistency.Comparisons,
+) (outcome consistency.Result, begun time.Time) {
+	key, now := client.ObjectKeyFromObject(state.Cluster), r.Now()
+	if !state.NeedsPages() {
+		return state.CompareData(ctx, observed), now
+	}
+	scan, admitted := r.scans.admit(key, known)
+	if !admitted {
+		return outcome, time.Time{}
+	}
+	if id := state.Cluster.Status.ClusterID; scan.Scan == nil || scan.clusterID != id || scan.begun.Before(known.SuspectSince) {
+		scan = openScan{Scan: state.BeginScan(observed), clusterID: id, begun: now, lastPass: now}
+		r.scans.save(key, scan)
+	}
+	if now.Sub(scan.begun) > maxScanTime {
+		return consistency.Result{Agreement: consistency.Unclear, Message: fmt.Sprint("the comparison was given up after ", maxScanTime)}, now
+	}
+	outcome, done := state.ContinueScan(ctx, observed, scan.Scan, func() bool { return r.Now().Sub(now) < scanSlice })
+	if !done {
+		return outcome, time.Time{}
+	}
+	return outcome, scan.begun
+}

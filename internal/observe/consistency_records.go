@@ -1,0 +1,94 @@
+package observe
+
+import (
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/utils/ptr"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/consistency"
+)
+
+func (s *State) origins() consistency.Origins {
+	origins := consistency.Origins{}
+	for member, all := range s.Cluster.Status.CopiedFrom {
+		id := ParseID(member)
+		for _, origin := range all {
+			origins[id] = append(origins[id], ParseID(origin))
+		}
+	}
+	return origins
+}
+
+// CopiedFrom returns status.copiedFrom with the current learners, and without the members that have left.
+func (s *State) CopiedFrom() map[string][]string {
+	leader := s.leaderID()
+	if s.MemberList == nil || leader == 0 {
+		return s.Cluster.Status.CopiedFrom
+	}
+	origins := s.origins()
+	copies := map[string][]string{}
+	for _, m := range s.MemberList.Members {
+		if m.Learner {
+			origins.Record(m.ID, leader)
+		}
+		for _, origin := range origins[m.ID] {
+			copies[FormatID(m.ID)] = append(copies[FormatID(m.ID)], FormatID(origin))
+		}
+	}
+	return copies
+}
+
+// BytesInUse returns the data of the largest database, according to the status.
+func BytesInUse(c *v1alpha2.EtcdCluster) (most int64) {
+	for _, m := range c.Status.Members {
+		if m.DBSizeInUse != nil {
+			most = max(most, m.DBSizeInUse.Value())
+		}
+	}
+	return most
+}
+
+// NeedsPages reports whether a voter, which may be an outside member, has too much data for HashKV.
+func (s *State) NeedsPages() bool {
+	for answer := range s.answers {
+		if answer.Status != nil && !plan.MayHashAtOnce(answer.Status.DBSizeInUse).Allowed() {
+			return true
+		}
+	}
+	return false
+}
+
+// IsComparisonPending reports whether a planned replacement would have to wait for a comparison.
+func IsComparisonPending(c *v1alpha2.EtcdCluster, now time.Time) bool {
+	requested := now
+	if request := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionComparisonRequested); request != nil {
+		requested = request.LastTransitionTime.Time
+	}
+	last := ptr.Deref(c.Status.Consistency, v1alpha2.ConsistencyCheck{}).CheckedAt
+	return consistency.IsPending(requested, last.Time, now, BytesInUse(c))
+}
+
+func (s *State) buildConsistency(now time.Time) plan.Consistency {
+	c := plan.Consistency{Pending: IsComparisonPending(s.Cluster, now)}
+	for _, group := range ptr.Deref(s.Cluster.Status.Consistency, v1alpha2.ConsistencyCheck{}).Groups {
+		var names []string
+		for _, m := range s.Members {
+			if m.Entry != nil && slices.Contains(group, FormatID(m.Entry.ID)) {
+				names = append(names, m.Object.Name)
+			}
+		}
+		if len(names) > 0 {
+			c.Groups = append(c.Groups, names)
+		}
+	}
+	for _, m := range s.Members {
+		if m.Object.Annotations[v1alpha2.AnnotationReplace] == v1alpha2.ReplaceDiverged {
+			c.GivenUp = append(c.GivenUp, m.Object.Name)
+		}
+	}
+	return c
+}

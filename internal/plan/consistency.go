@@ -1,0 +1,110 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
+)
+
+// Consistency is what comparisons of the voters' data mean for the membership.
+type Consistency struct {
+	// Pending means that there is no recent comparison, and that the time to wait for one has not run out.
+	Pending bool
+	// Groups has the names of the voters with equal data, if there are several groups and none has a majority.
+	Groups [][]string
+	// GivenUp are the members whose data a person has declared wrong.
+	GivenUp []string
+}
+
+const dataCompared, reasonDataDiverged = "DataCompared", "DataDiverged"
+
+// MayHashAtOnce decides whether the voters may be compared with HashKV, which blocks a member's commits. Otherwise they are read in pages.
+func MayHashAtOnce(bytesInUse int64) Refusal {
+	if IsReadQuickly(bytesInUse) {
+		return Refusal{}
+	}
+	return Refusal{"SmallDatabase", fmt.Sprintf("the database has more than %d MiB", quicklyRead>>20)}
+}
+
+// IsCorruptionUnexplained reports whether etcd has raised CORRUPT, and no member has been removed for that.
+func IsCorruptionUnexplained(c Cluster) bool {
+	return slices.ContainsFunc(c.Alarms, func(a Alarm) bool { return a.Corrupt && !c.isCured(a) })
+}
+
+func (c Cluster) isDisputed() bool { return len(c.Consistency.Groups) > 1 && c.Join == nil }
+
+func hasDiverged(m Member) bool { return isVoter(m) && m.LossReason == reasonDataDiverged }
+
+// isReplacedByChoice reports whether a person wants a voter replaced that works well.
+func isReplacedByChoice(m Member) bool {
+	worksWell := isHealthyVoter(m) && !m.Lost && m.Stuck == "" && m.Slow == ""
+	return worksWell && m.ReplacementRequested && isStaying(m) && !m.ReplacementRecorded
+}
+
+// HasPlannedReplacement reports whether a healthy voter is about to be replaced: on request, for its settings, or for its node.
+func HasPlannedReplacement(c Cluster) bool {
+	_, _, moves := nextMove(c)
+	return (moves && !forbidsMoves(c)) || c.count(isReplacedByChoice) > 0 || c.count(c.mayRenew) > 0
+}
+
+// RequestsComparison reports whether d waits for a comparison before a planned replacement.
+func (d Decision) RequestsComparison() bool { return d.Refusal.Invariant == dataCompared }
+
+func pendingComparison(c Cluster) string {
+	if c.Consistency.Pending && c.IsWhole() && c.Voters() > 1 && !c.isDisputed() {
+		return "the members' data is compared first, because the new member copies the leader"
+	}
+	return ""
+}
+
+func comparedFirst(c Cluster, m Member) string {
+	if !isReplacedByChoice(m) {
+		return ""
+	}
+	return pendingComparison(c)
+}
+
+func divergedFirst(c Cluster, m Member) string {
+	if !isReplacedByChoice(m) {
+		return ""
+	}
+	return c.blame("has other data than the majority, and has to be replaced first", hasDiverged)
+}
+
+// awaitComparison waits before a move or a renewal.
+func awaitComparison(c Cluster, doing string) (Decision, bool) {
+	why := pendingComparison(c)
+	if why == "" {
+		return noDecision()
+	}
+	return waitForInvariant(AwaitingComparison, doing+"; "+why, Refusal{dataCompared, why}, pass.RetryDelay)
+}
+
+// dataUndisputed ignores a plain request for a healthy voter: it may be older than the comparison.
+func dataUndisputed(c Cluster, m Member) string {
+	isRepair := m.Lost || (m.ReplacementRequested && !m.Healthy())
+	if !c.isDisputed() || !isVoter(m) || m.Leaving() || isRepair || slices.Contains(c.Consistency.GivenUp, m.Name) {
+		return ""
+	}
+	return "it may have the only correct data: " + disputeMessage(c)
+}
+
+// reportDispute asks a person which data is right.
+func reportDispute(c Cluster) (Decision, bool) {
+	if !c.isDisputed() {
+		return noDecision()
+	}
+	return stall("DataDisputed", disputeMessage(c))
+}
+
+func disputeMessage(c Cluster) string {
+	var groups []string
+	for _, names := range c.Consistency.Groups {
+		groups = append(groups, strings.Join(names, ", "))
+	}
+	return "the data of " + strings.Join(groups, " differs from that of ") + ", and no independent majority shows which is right; " +
+		"make a member with the right data the leader (kubectl etcd move-leader --to), " +
+		"then annotate each EtcdMember with wrong data with etcd-operator.cozystack.io/replace=diverged"
+}

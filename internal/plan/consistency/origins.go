@@ -1,0 +1,35 @@
+package consistency
+
+import "slices"
+
+// Origins has the members that were copied and not compared since, each with the members that its data may come from.
+// A learner gets the leader's database, with any damage in it.
+type Origins map[uint64][]uint64
+
+// of returns the origins of a member. One that is no copy is its own origin.
+func (o Origins) of(id uint64) []uint64 {
+	if from := o[id]; len(from) > 0 {
+		return from
+	}
+	return []uint64{id}
+}
+
+// Record notes that a learner follows a leader. Earlier leaders stay: nothing shows which one has sent the database.
+func (o Origins) Record(learner, leader uint64) {
+	all := slices.Concat(o[learner], o.of(leader))
+	slices.Sort(all)
+	o[learner] = slices.Compact(all)
+}
+
+// votes counts those of the members that share no origin.
+func (o Origins) votes(members []uint64) (votes int) {
+	var counted []uint64
+	byOrigins := func(a, b uint64) int { return len(o.of(a)) - len(o.of(b)) }
+	for _, id := range slices.SortedStableFunc(slices.Values(members), byOrigins) {
+		if !slices.ContainsFunc(o.of(id), func(origin uint64) bool { return slices.Contains(counted, origin) }) {
+			counted = append(counted, o.of(id)...)
+			votes++
+		}
+	}
+	return votes
+}

@@ -1,0 +1,114 @@
+package consistency
+
+import (
+	"encoding/binary"
+	"hash/crc32"
+	"slices"
+	"strings"
+)
+
+const (
+	// pageBytes is the size that pages should have.
+	pageBytes = 1 << 20
+	// maxPageKeys and maxPageBytes protect a member where large values follow small ones: etcd loads a whole page before it answers.
+	maxPageKeys  = 64
+	maxPageBytes = 96 << 20
+	// maxCounted is how many keys a range should have. For each page, etcd counts all of them under a lock that writes need.
+	maxCounted = 4096
+)
+
+// Page asks for the first keys of a range. It has the fields of etcd.Page.
+type Page struct {
+	From, To string
+	Limit    int64
+	Revision int64
+}
+
+// PageHash is a voter's answer for a Page. It has the fields of etcd.PageHash.
+type PageHash struct {
+	Hash  uint32
+	Bytes int64
+	Left  int64
+	Next  string
+}
+
+// Scan walks through all keys in pages, and sums up a hash for each voter. All voters get the same requests.
+// So the revision may change between two pages, and a compaction does not undo the work.
+type Scan struct {
+	Page Page // the next one
+	Done bool
+
+	hashes  map[uint64]Hash
+	maxKeys int64
+	prefix  int // the keys of the range share this many bytes with Page.From
+}
+
+// NewScan begins a scan of these voters. largestValue is in bytes.
+func NewScan(voters []uint64, largestValue int64) *Scan {
+	s := &Scan{Page: Page{Limit: 1}, hashes: map[uint64]Hash{}, maxKeys: min(maxPageKeys, maxPageBytes/largestValue)}
+	for _, id := range voters {
+		s.hashes[id] = Hash{ID: id}
+	}
+	return s
+}
+
+// HashOf returns the hash of a voter's pages so far.
+func (s *Scan) HashOf(id uint64) Hash {
+	if h, known := s.hashes[id]; known {
+		return h
+	}
+	return Hash{ID: id, Missing: "it became a voter during the comparison"}
+}
+
+// Drop leaves a voter out of the result.
+func (s *Scan) Drop(id uint64, why string) { s.hashes[id] = Hash{ID: id, Missing: why} }
+
+// Add takes the answers of all remaining voters for s.Page, and moves on.
+func (s *Scan) Add(answers map[uint64]PageHash) {
+	var next []string
+	var bytes, left int64
+	for id, a := range answers {
+		sum := crc32.Update(s.hashes[id].Hash, crc32.IEEETable, binary.BigEndian.AppendUint32(nil, a.Hash))
+		s.hashes[id] = Hash{ID: id, Hash: sum, Revision: s.Page.Revision}
+		bytes = max(bytes, a.Bytes)
+		left = max(left, a.Left)
+		if a.Left > 0 && s.Page.isAhead(a.Next) {
+			next = append(next, a.Next)
+		}
+	}
+	switch {
+	case len(next) > 0:
+		s.Page.From = slices.Min(next) // skips no key of any voter
+		s.Page.Limit = max(1, min(2*s.Page.Limit, s.maxKeys, s.Page.Limit*pageBytes/max(bytes, 1)))
+		if left > maxCounted {
+			s.prefix++
+		}
+	case left > 0:
+		for id := range answers {
+			s.Drop(id, "its keys are out of order")
+		}
+		s.Done = true
+	case s.Page.To == "" || len(answers) == 0:
+		s.Done = true
+	default:
+		s.Page.From = s.Page.To
+		s.prefix = len(s.Page.To) - 1
+	}
+	s.prefix = min(s.prefix, len(s.Page.From))
+	s.Page.To = prefixEnd(s.Page.From[:s.prefix])
+}
+
+// isAhead reports whether the next page may begin at key. A damaged database can return any key.
+func (p Page) isAhead(key string) bool { return key > p.From && (p.To == "" || key < p.To) }
+
+// prefixEnd returns the first key after all keys with a prefix, or "" if there is none.
+func prefixEnd(prefix string) string {
+	for strings.HasSuffix(prefix, "\xff") {
+		prefix = prefix[:len(prefix)-1]
+	}
+	end := []byte(prefix)
+	if len(end) > 0 {
+		end[len(end)-1]++
+	}
+	return string(end)
+}
