@@ -179,6 +179,20 @@ func (c *client) Compact(ctx context.Context, revision int64) error {
 	})
 }
 
+// CompactTwice implements Changer.
+func (c *client) CompactTwice(ctx context.Context, revision int64) error {
+	begin := func(at int64) error {
+		return c.change(ctx, func(ctx context.Context, etcd *services) error {
+			_, err := etcd.Compact(ctx, at)
+			return err
+		})
+	}
+	if err := begin(revision - 1); err != nil {
+		return err
+	}
+	return begin(revision)
+}
+
 // Defragment implements Changer.
 func (c *client) Defragment(ctx context.Context) error {
 	return c.change(ctx, func(ctx context.Context, _ *services) error {

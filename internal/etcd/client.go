@@ -104,6 +104,9 @@ type Changer interface {
 	Disarm(ctx context.Context, alarm Alarm) error
 	// Compact drops the history before a revision. It returns ErrCompacted if that was done before.
 	Compact(ctx context.Context, revision int64) error
+	// CompactTwice begins two compactions, at the revision before this one and at this one. If the first still runs when the second begins,
+	// members store a hash only for the first.
+	CompactTwice(ctx context.Context, revision int64) error
 	// Defragment frees the space of deleted data in the member's own database. Until it is done, the member answers no reads, even if the
 	// context has ended.
 	Defragment(ctx context.Context) error
@@ -146,6 +149,8 @@ type PeerReader interface {
 	Progress(ctx context.Context, port Target) (Progress, error)
 	// Sample reads what this member has counted. It needs no login and no quorum.
 	Sample(ctx context.Context, port Target) (Sample, error)
+	// MVCC reads what this member reports about its key space and its compactions. It needs no login and no quorum.
+	MVCC(ctx context.Context, port Target) (MVCC, error)
 }
 
 // Dialer connects to members. Dial does not wait for the member: the first call does.

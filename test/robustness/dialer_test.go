@@ -63,6 +63,14 @@ func (p peers) Sample(ctx context.Context, port etcd.Target) (etcd.Sample, error
 	return p.PeerReader.Sample(ctx, port)
 }
 
+// MVCC implements etcd.PeerReader.
+func (p peers) MVCC(ctx context.Context, port etcd.Target) (etcd.MVCC, error) {
+	if err := p.checkReachable(ctx, hostOf(port.Endpoint)); err != nil {
+		return etcd.MVCC{}, err
+	}
+	return p.PeerReader.MVCC(ctx, port)
+}
+
 // hostOf returns the name of the member in a URL.
 func hostOf(url string) string {
 	_, host, _ := strings.Cut(url, "://")

@@ -92,6 +92,7 @@ func (p *Process) compact(revision int64) error {
 	}
 	s := *p.state()
 	s.compact = revision
+	s.compactions++
 	if err := p.world.commit(p, &s, ""); err != nil {
 		return changeError(err)
 	}

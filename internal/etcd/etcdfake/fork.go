@@ -13,7 +13,7 @@ func (w *World) Fork(clock clock.PassiveClock) *World {
 	defer w.mu.Unlock()
 	f := New(clock)
 	f.corruptions, f.versionsChecked, f.defragmentationTime = w.corruptions, w.versionsChecked, w.defragmentationTime
-	f.hidesLogins = w.hidesLogins
+	f.hidesLogins, f.hashCheckTime = w.hidesLogins, w.hashCheckTime
 	maps.Copy(f.firstLogs, w.firstLogs)
 	maps.Copy(f.cuts, w.cuts)
 	maps.Copy(f.ailments, w.ailments)

@@ -25,6 +25,8 @@ type state struct {
 	auth         authority
 	hiddenLogins uint64 // entries that reported indexes leave out
 	compact      int64  // revision of the last compaction
+	compactions  int64  // their number
+	unhashed     int64  // revision of the last one that began during another, so that no member has stored its hash
 	version      string // of the cluster, MAJOR.MINOR; empty until it is decided
 	target       string // of the current downgrade, MAJOR.MINOR; empty if there is none
 	alarmsLifted bool   // 3.5 only: alarms are raised but do not stop writes, because another alarm was disarmed

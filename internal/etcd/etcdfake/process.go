@@ -22,6 +22,7 @@ type Process struct {
 
 	defragmentsUntil time.Time // it answers no calls until then
 	fragmentedSize   int64     // of its database, if it ends before that
+	hashing          hashing
 
 	started    time.Time
 	countedFor time.Duration // from its start to its last sample

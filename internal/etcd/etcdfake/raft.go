@@ -11,6 +11,7 @@ const lostLogMessage = "tocommit is out of range [lastIndex]. Was the raft log c
 // settle simulates raft after an event, such as a start or a write: it elects leaders and replicates logs until nothing changes any more.
 // Each step in the condition reports whether it changed something, and the loop then begins again.
 func (w *World) settle() {
+	w.askForHashes()
 	for {
 		w.updateConnections()
 		w.dropLostLeaders()

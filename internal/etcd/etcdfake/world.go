@@ -32,6 +32,7 @@ type World struct {
 	inject          func(Call) Fault
 
 	defragmentationTime time.Duration // how long members do not answer while they are defragmented
+	hashCheckTime       time.Duration
 }
 
 // volume is a data directory.

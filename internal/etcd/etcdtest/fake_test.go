@@ -42,6 +42,7 @@ func newFake(version string) *fake {
 		world: etcdfake.New(clock), clock: clock, version: version,
 		processes: map[string]*etcdfake.Process{}, refused: map[string]*etcdfake.Exit{}, muted: map[string]bool{},
 	}
+	f.world.SetHashCheckTime(time.Second)
 	f.world.Inject(func(c etcdfake.Call) etcdfake.Fault {
 		f.mu.Lock()
 		defer f.mu.Unlock()

@@ -15,7 +15,7 @@ import (
 const intactValue, corruptValue = "sound-value", "rottenvalue"
 
 // dataChecks returns the flags for etcd's corruption checks. On 3.5 the check at start knows the peers only from a raft snapshot, so a low
-// --snapshot-count makes members write one early.
+// --snapshot-count makes members write one early. With small batches, a compaction takes a while, as in a large database.
 func dataChecks(args etcdfake.Args) []string {
 	flags := []string{"--snapshot-count=10"}
 	if strings.HasPrefix(args.Version, "3.5.") {
@@ -23,13 +23,13 @@ func dataChecks(args etcdfake.Args) []string {
 			fmt.Sprintf("--experimental-initial-corrupt-check=%t", args.CheckAtStart),
 			fmt.Sprintf("--experimental-compact-hash-check-enabled=%t", args.CheckAtCompaction))
 		if args.CheckAtCompaction {
-			flags = append(flags, "--experimental-compact-hash-check-time=1s")
+			flags = append(flags, "--experimental-compact-hash-check-time=1s", "--experimental-compaction-batch-limit=5")
 		}
 		return flags
 	}
 	flags = append(flags, fmt.Sprintf("--feature-gates=InitialCorruptCheck=%t,CompactHashCheck=%t", args.CheckAtStart, args.CheckAtCompaction))
 	if args.CheckAtCompaction {
-		flags = append(flags, "--compact-hash-check-time=1s")
+		flags = append(flags, "--compact-hash-check-time=1s", "--compaction-batch-limit=5")
 	}
 	return flags
 }

@@ -68,6 +68,7 @@ func Run(t *testing.T, start func(t *testing.T) Harness) {
 		{"members can be replaced while the alarm CORRUPT is raised", replacingCorruptMember},
 		{"the leader reports which members it is connected to", connectedPeers},
 		{"samples show how a member does", sampling},
+		{"a member without the hash of a compaction rehashes its database", repeatedHashing},
 		{"alarms are raised and disarmed separately", separateAlarms},
 		{"a member whose data differs from its peers' does not start", checkingDataAtStart},
 		{"the cluster version follows the members up, and down after a downgrade was enabled", upgradeAndDowngrade},
