@@ -17,6 +17,10 @@ func (s *State) readArchivePods(ctx context.Context, from client.Reader) error {
 	if resource.SyncRequest(s.Cluster) == "" && !slices.ContainsFunc(s.Members, func(m *Member) bool { return m.Object.Spec.Dormant }) {
 		return nil
 	}
+	return s.listArchivePods(ctx, from)
+}
+
+func (s *State) listArchivePods(ctx context.Context, from client.Reader) error {
 	var list corev1.PodList
 	err := from.List(ctx, &list, client.InNamespace(s.Cluster.Namespace), client.MatchingLabels(resource.ArchivePodLabels(s.Cluster)))
 	s.archivePods = list.Items

@@ -90,6 +90,7 @@ func (o *Observer) observe(ctx context.Context, from, unwatched client.Reader, k
 	s.fitness = o.earlierHistory(s.Cluster)
 	o.queryMembers(ctx, s)
 	o.measure(ctx, s)
+	o.trackCompactions(ctx, from, s)
 	o.readSparePlaces(ctx, unwatched, s)
 	o.matchOutside(ctx, s)
 	o.readStandby(ctx, s)

@@ -6,6 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
+	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -31,9 +32,13 @@ func (s *State) buildSpace() (space plan.Space) {
 
 // buildHistory returns the newest revision, and the compaction that the operator has planned.
 func (s *State) buildHistory(now time.Time) plan.History {
-	h := plan.History{Revision: s.Revision()}
+	h := plan.History{Revision: s.Revision(), Findings: s.compactions, BatchLimit: defaultCompactionBatch}
 	options := resource.OptionsOf(s.Cluster)
-	h.HasRetention = options != nil && options.AutoCompactionRetention != ""
+	if options != nil {
+		h.HasRetention = options.AutoCompactionRetention != ""
+		h.KeepsAll = isZeroRetention(options.AutoCompactionRetention)
+		h.BatchLimit = int64(ptr.Deref(options.CompactionBatchLimit, defaultCompactionBatch))
+	}
 	if limit := s.Cluster.Spec.Storage.MaxSize; limit != nil {
 		h.LargestQuota = resource.Quota(options, *limit)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/compaction"
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -42,6 +43,7 @@ type State struct {
 	StartupCheck *corev1.Pod
 	// archivePods are read only around a pause, a recovery or a compaction.
 	archivePods []corev1.Pod
+	compactions compaction.Findings
 	// Autoscaler is read only with spec.verticalAutoscaling.
 	Autoscaler autoscaler.Found
 	// classes are the StorageClasses of volumes that have to grow, by name. Volumes without a class are left out.

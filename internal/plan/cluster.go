@@ -284,7 +284,7 @@ func (c Cluster) firstRefusal(forSpare bool) string {
 
 // canDoWithout reports whether nothing has to wait for a step that has failed.
 func (c Cluster) canDoWithout(step Step) bool {
-	if _, compacts := step.(CompactEarly); compacts { // in a large database, etcd takes longer than a call may
+	if IsOptionalCompaction(step) { // in a large database, etcd takes longer than a call may
 		return true
 	}
 	// The member is defragmented with its clients, and the Service is right again afterwards.

@@ -246,7 +246,7 @@ var unreachedRules = map[string][]string{
 	"CPU and memory":                    {"resize-pods", "autoscale", "withdraw-recommendation", "add-memory", "unmark-memory"},
 	"first logins and customization":    {"protect", "ignored-settings"},
 	"kept volumes":                      {"retain-volumes", "make-room", "expire-volumes"},
-	"history and corrupt data":          {"compact", "compact-early", "corrupt", "disputed"},
+	"history and corrupt data":          {"compact", "compact-early", "compact-for-hash", "lead-for-hash", "corrupt", "disputed"},
 	"failed rollouts":                   {"go-back", "change-learner", "try-again", "await-trial", "rollout-failed"},
 	"other ways to change settings":     {"record-template", "adapt", "renew", "await-node", "await-deletion"},
 	"late starts, ends and pauses":      {"grant-late", "await-end", "await-pause"},

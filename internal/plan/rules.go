@@ -161,7 +161,11 @@ var repairRules = []rule{
 		doc: "If a database is full, its history is dropped, whatever the options say about compaction. Until then, deleted keys use space. " +
 			"Every half hour, members count their free space again."},
 	{name: "compact-early", decide: compactEarly, does: room, mayFail: true,
-		doc: "Without options.autoCompactionRetention, the older part of the history is dropped when 70 % of the quota are in use."},
+		doc: "Without options.autoCompactionRetention, the older part of the history is dropped from 70 % of the quota on, if that " +
+			"frees space and no client compacts in time."},
+	{name: "compact-for-hash", decide: compactForHash, does: room, mayFail: true,
+		doc: "If a member lacks the hash of the last compaction, two more revisions are dropped. Otherwise it would read its whole database " +
+			"at each of etcd's checks."},
 	{name: "defragment", decide: defragment, does: repairs, interrupts: FullDefrag,
 		doc: "If databases were full and keys have been deleted since, their space is freed in one member at a time, the leader last."},
 	{name: "shrink", decide: removeSurplus, does: repairs, holds: memberWork, join: alsoInJoin,
@@ -240,6 +244,8 @@ var changeRules = []rule{
 			"over first. With more than 64 MiB of data, the member leaves the client Service and its container restarts before that."},
 	{name: "preflight", decide: prepareVersionChange, does: rollouts, holds: rollouts, turn: RolloutTurn,
 		doc: "Before a change of the minor version, all checks have to pass. A snapshot is taken if a destination is known."},
+	{name: "lead-for-hash", decide: moveLeaderForHash, does: upkeep, mayFail: true,
+		doc: "If a member reads its whole database at each of etcd's checks, and no compaction may end that, it gets the lead."},
 	{name: "expire-volumes", decide: deleteExpiredVolumes, does: upkeep,
 		doc: "Volumes that were set aside are deleted after storage.replacedVolumeTTLSeconds, once the cluster has all its voters."},
 	{name: "keep-spare", decide: keepSpare, does: spares, mayFail: true,

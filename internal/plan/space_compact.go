@@ -6,12 +6,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cozystack/etcd-operator/internal/plan/compaction"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 )
 
-// keptHistory is how much of the history of the keys stays when the operator compacts a full database. Watches that were interrupted for a
-// moment can then resume.
-const keptHistory = 30 * time.Second
+const keptHistory = compaction.KeptHistory
 
 const (
 	// countingTimeout limits how long the operator waits after a compaction until all members report the freed space ("count" it; see
@@ -37,6 +36,10 @@ type History struct {
 	UsedAtMark   int64 // bytes in use when the compaction was planned
 	HasRetention bool  // the spec says how much history stays
 	LargestQuota int64 // the quota on volumes of spec.storage.maxSize
+
+	KeepsAll   bool  // the spec turns compaction off
+	BatchLimit int64 // rows that a compaction reads while it holds writes
+	compaction.Findings
 }
 
 // isDue reports whether the history has to be dropped, or the free space counted again.

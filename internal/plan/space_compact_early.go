@@ -15,20 +15,40 @@ import (
 //	70 %     6000       The history before the mark is dropped. That of the last 2000 revisions stays.
 //	30 %     6000       The mark is gone, until half of the quota is in use again.
 //
-// If present keys fill the database, a compaction frees nothing. So the next one waits until the database has grown again.
+// If present keys fill the database, a compaction frees nothing. The mark then moves on without one.
 
 // Shares of the quota that are in use, in percent.
 const (
 	markShare     = 50
 	compactShare  = 70 // below maxShareForSpare, and below the share at which an upgrade waits
 	archiverShare = 85 // up to here, an archiver that is behind keeps the history; afterwards its archive gets a gap
+	lastShare     = 95 // from here on, the operator relies neither on a client nor on its estimate of what is freed
 	noticedShare  = 2  // a smaller change may come from the pages of open transactions
+)
+
+const (
+	// clientCycle is after how long kube-apiserver has compacted a revision: two intervals of five minutes, and some time to notice.
+	clientCycle = 11 * time.Minute
+	// safeLead is how long before the database would be full the operator stops waiting for a client.
+	safeLead = 2 * pass.IdleDelay
+	// lastLead is the same for the history of the last seconds. NOSPACE would cost clients more than its loss.
+	lastLead = keptHistory / 2
 )
 
 // CompactEarly drops the history up to a revision while etcd still accepts writes.
 type CompactEarly struct{ Revision int64 }
 
 func (CompactEarly) step() {}
+
+// IsOptionalCompaction reports whether a step compacts a database that accepts writes. The cluster stays ready, even if it fails.
+func IsOptionalCompaction(step Step) bool {
+	switch step.(type) {
+	case CompactEarly, CompactTwice:
+		return true
+	default:
+		return false
+	}
+}
 
 // MarkChange says what happens to status.compaction.
 type MarkChange int
@@ -80,7 +100,6 @@ func (h History) hasMark() bool { return h.Planned > 0 && !h.Dropped && h.UsedAt
 func NextMark(c Cluster) MarkChange {
 	h := c.History
 	u := c.databaseUse()
-	hasShrunk := u.used < h.UsedAtMark-u.share(noticedShare) // by a compaction, perhaps that of a client
 	isYoung := h.Since < 2*pass.IdleDelay
 	lacksUse := h.Planned > 0 && !h.Dropped && h.UsedAtMark == 0
 	switch {
@@ -88,7 +107,7 @@ func NextMark(c Cluster) MarkChange {
 		return KeepMark
 	case !c.wouldLoseHistory():
 		return DropMark
-	case h.hasMark() && !hasShrunk, lacksUse && isYoung:
+	case h.hasMark() && !h.isMarkUseless(u), lacksUse && isYoung:
 		return KeepMark
 	case u.used >= u.share(markShare) && h.Revision > 0:
 		return SetMark
@@ -98,6 +117,33 @@ func NextMark(c Cluster) MarkChange {
 	return DropMark
 }
 
+// hasOutgrownMark reports whether a compaction is due by size. The history since the mark takes at least a fifth of the room of then.
+func (h History) hasOutgrownMark(u databaseUse) bool {
+	leastGrowth := max((u.quota-h.UsedAtMark)/5, u.share(1))
+	return u.used >= max(u.share(compactShare), h.UsedAtMark+leastGrowth)
+}
+
+// isMarkUseless reports whether the mark has to move on, because there is nothing to free before it.
+func (h History) isMarkUseless(u databaseUse) bool {
+	hasShrunk := u.used < h.UsedAtMark-u.share(noticedShare) // by a compaction, perhaps that of a client
+	hasOnlyNewKeys := h.Planned <= h.NewKeysUpTo && u.used < u.share(lastShare)
+	return hasShrunk || ((h.Planned <= h.CompactRevision || hasOnlyNewKeys) && h.hasOutgrownMark(u))
+}
+
+// canWait reports whether the history before the mark is still wanted, and the database has room for it.
+func (h History) canWait(u databaseUse) bool {
+	growth := max(h.Growth, (u.used-h.UsedAtMark)/max(int64(h.Since.Seconds()), 1))
+	usedAfter := func(d time.Duration) int64 { return u.used + growth*int64(d.Seconds()) }
+	switch {
+	case h.Since < keptHistory:
+		return usedAfter(lastLead) < u.quota
+	case h.ClientCompacts:
+		return u.used < u.share(lastShare) && usedAfter(safeLead) < u.quota
+	}
+	// A client's compaction fails after one of the operator, so it would never be noticed.
+	return h.Since < clientCycle && usedAfter(safeLead) < u.share(maxShareForSpare)
+}
+
 // compactEarly drops the history before the mark.
 func compactEarly(c Cluster) (Decision, bool) {
 	h := c.History
@@ -105,11 +151,9 @@ func compactEarly(c Cluster) (Decision, bool) {
 	if !c.Listed || len(c.Alarms) > 0 || !h.hasMark() || !c.wouldLoseHistory() {
 		return noDecision()
 	}
-	// The history since the mark stays. It takes at least a fifth of the room that was left then.
-	leastGrowth := max((u.quota-h.UsedAtMark)/5, u.share(1))
-	isDue := u.used >= max(u.share(compactShare), h.UsedAtMark+leastGrowth)
 	awaitsArchiver := (c.Archiving.Unsynced || c.Archiving.Down) && u.used < u.share(archiverShare)
-	if !isDue || awaitsArchiver {
+	// While a member sends a snapshot, it cannot reuse freed pages, so a compaction only adds to its file.
+	if !h.hasOutgrownMark(u) || h.isMarkUseless(u) || h.canWait(u) || awaitsArchiver || h.SendsSnapshot {
 		return noDecision()
 	}
 	return takeStep(CompactEarly{h.Planned}, "DroppingHistory", fmt.Sprintf("the database uses %d of its %d MiB; dropping its history "+

@@ -114,7 +114,7 @@ var clusters = []Reason{
 		seeObstacle,
 	},
 	{"ScaledDown", "The member is removed because `spec.replicas` was lowered.", ""},
-	{"MovingLeader", "Another member becomes the leader before the current one stops.", ""},
+	{"MovingLeader", "Another member becomes the leader before the current one stops, or to end repeated hashing of its database.", ""},
 	{"RemovingMember", "etcd removes the member from its list.", ""},
 	{"RemovalRefused", "The member cannot be removed safely now.", seeObstacle},
 	{"MemberRemoved", "etcd does not list the member any more. Its Pod and volume are deleted next.", ""},
@@ -238,7 +238,7 @@ var clusters = []Reason{
 	{
 		"DroppingHistory",
 		"The database is full or nearly so, and old values and deleted keys still use space. The operator compacts the history. " +
-			"Current keys stay.", "",
+			"It also drops two revisions if a restarted member lacks the hash of the last compaction. Current keys stay.", "",
 	},
 	{"Defragmenting", "The operator returns the free space of the databases to the volumes, one member at a time. Either an EtcdDefrag " +
 		"has requested this, or a database was full and keys have been deleted since.", ""},

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -76,8 +77,13 @@ func TestHistoryIsDroppedEarlyWhileTheClusterStaysReady(t *testing.T) {
 			return isDone(w.cluster().Status.Compaction)
 		})
 	}
+	w.overwrite(100)
 	use(55, func(mark *v1alpha2.HistoryCompaction) bool { return mark != nil })
-	use(72, func(mark *v1alpha2.HistoryCompaction) bool { return mark.Done || mark.BytesInUse > quota/100*70 })
+	marked := w.cluster().Status.Compaction.Revision
+	use(81, func(mark *v1alpha2.HistoryCompaction) bool { return mark.Done || mark.BytesInUse > quota/100*70 })
+	if err := w.servers()[0].Compact(marked); !errors.Is(err, etcd.ErrCompacted) {
+		t.Errorf("compact at the mark again: got %v", err)
+	}
 	use(20, func(mark *v1alpha2.HistoryCompaction) bool { return mark == nil })
 	w.verify()
 }

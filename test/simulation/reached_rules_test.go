@@ -24,6 +24,9 @@ var unreachedRules = map[string]string{
 	"refused-version": needsImpossibleSpec,
 	"await-pause":     needsImpossibleSpec,
 
+	"compact-for-hash": "It takes a large database that was compacted. rehash_test.go has that.",
+	"lead-for-hash":    "It takes a large database that was compacted. rehash_test.go has that.",
+
 	"restore":       "Restores name a claim, which the planner need not wait for.",
 	"compact-early": "The fake's databases do not grow with writes. full_database_test.go has that.",
 	"grant-late":    "No event keeps an initial member down while the others form the cluster.",

@@ -108,6 +108,13 @@ func (r *Reconciler) compactHistory(ctx context.Context, s *observe.State, revis
 	})
 }
 
+func compactTwice(ctx context.Context, s *observe.State, revision int64) error {
+	doing := fmt.Sprintf("drop the history before revision %d", revision)
+	return callEtcd(ctx, s.VoterClient(), doing, etcd.ErrCompacted, func(ctx context.Context, c etcd.Client) error {
+		return c.CompactTwice(ctx, revision)
+	})
+}
+
 func enableDowngrade(ctx context.Context, s *observe.State, target string) error {
 	doing := "enable the downgrade to " + target
 	return callEtcd(ctx, s.NewestClient(), doing, etcd.ErrDowngrading, func(ctx context.Context, c etcd.Client) error {

@@ -33,7 +33,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, observe
 	if d.Advances() && stepErr == nil && !d.CausesOutage {
 		r.recordStepEvent(s.Cluster, d)
 	}
-	if _, staysReady := d.Step.(plan.CompactEarly); staysReady && stepErr == nil {
+	if plan.IsOptionalCompaction(d.Step) && stepErr == nil {
 		return nil // the next pass follows at once
 	}
 	before := s.Cluster.DeepCopy()

@@ -239,6 +239,8 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 		return r.planCompaction(ctx, s)
 	case plan.Compact:
 		return r.compactHistory(ctx, s, step.Revision)
+	case plan.CompactTwice:
+		return compactTwice(ctx, s, step.Revision)
 	case plan.EnableDowngrade:
 		return enableDowngrade(ctx, s, step.Target)
 	case plan.CancelDowngrade:

@@ -1,0 +1,136 @@
+package observe
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/sourcegraph/conc"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/compaction"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// The defaults of etcd.
+const (
+	defaultHashCheckTime   = time.Minute
+	defaultCompactionBatch = 1000
+)
+
+// trackerKey has the cluster ID, because a recovery begins another history.
+type trackerKey struct {
+	uid       types.UID
+	clusterID string
+}
+
+// keptTracker is shared by the controllers that observe a cluster. None holds the lock while it waits for a member.
+type keptTracker struct {
+	mu     sync.Mutex
+	latest compaction.Tracker
+	time   time.Time
+}
+
+func (k *keptTracker) load() compaction.Tracker {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.latest
+}
+
+// store keeps the result of a round, unless that of a later one has come first.
+func (k *keptTracker) store(t compaction.Tracker, began time.Time) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if !began.Before(k.time) {
+		k.latest = t
+		k.time = began
+	}
+}
+
+func (h *Histories) trackerOf(c *v1alpha2.EtcdCluster) *keptTracker {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	key := trackerKey{c.UID, c.Status.ClusterID}
+	stored, _ := h.byCluster.Get(key)
+	kept, found := stored.(*keptTracker)
+	if !found {
+		kept = &keptTracker{}
+	}
+	h.byCluster.Set(key, kept, historyLifetime)
+	return kept
+}
+
+// trackCompactions sets s.compactions. A small database with room costs no request.
+func (o *Observer) trackCompactions(ctx context.Context, from client.Reader, s *State) {
+	if !o.measures() || !s.hasCompactionsToTrack() {
+		return
+	}
+	kept := o.Histories.trackerOf(s.Cluster)
+	tracker := kept.load()
+	listed := slices.DeleteFunc(slices.Concat(s.Members, s.Spares), func(m *Member) bool { return m.Entry == nil })
+	round := s.compactionRound(listed, o.Now())
+	if tracker.NeedsMetrics(round) {
+		o.addMVCC(ctx, listed, round.Members)
+	}
+	tracker = tracker.Next(round)
+	kept.store(tracker, round.Time)
+	s.compactions = tracker.Findings
+	if tracker.LacksHash != "" && s.listArchivePods(ctx, from) != nil { // an archiver may need the oldest revisions
+		s.compactions.LacksHash = ""
+	}
+}
+
+func (s *State) hasCompactionsToTrack() bool {
+	isOurs := s.Cluster.Status.ClusterID != "" && !resource.IsJoining(s.Cluster) && !s.isTakeOverOpen
+	return isOurs && s.MemberList != nil && slices.ContainsFunc(s.Members, func(m *Member) bool {
+		return m.Answer.Status != nil && plan.IsWorthTracking(m.Answer.Status.DBSizeInUse, quotaOf(m))
+	})
+}
+
+func (s *State) compactionRound(listed []*Member, now time.Time) compaction.Round {
+	options := cmp.Or(resource.OptionsOf(s.Cluster), &v1alpha2.EtcdOptions{})
+	round := compaction.Round{
+		Time: now, Revision: s.Revision(), Mark: ptr.Deref(s.Cluster.Status.Compaction, v1alpha2.HistoryCompaction{}).Revision,
+		CheckTime:      ptr.Deref(options.CompactHashCheckTime, metav1.Duration{Duration: defaultHashCheckTime}).Duration,
+		HasFullHashing: ptr.Deref(options.CorruptCheckTime, metav1.Duration{}).Duration > 0,
+	}
+	for _, m := range listed {
+		var p plan.Member
+		s.setTimes(m, &p, now)
+		st := m.Answer.Status
+		round.Members = append(round.Members, compaction.Member{Name: m.Object.Name, Leads: m == s.Leader(), Answers: st != nil, UpFor: p.UpFor})
+		if st != nil {
+			round.InUse = max(round.InUse, st.DBSizeInUse)
+		}
+	}
+	return round
+}
+
+func (o *Observer) addMVCC(ctx context.Context, listed []*Member, members []compaction.Member) {
+	ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
+	defer cancel()
+	var wg conc.WaitGroup
+	for i, m := range listed {
+		if members[i].Answers {
+			wg.Go(func() {
+				if metrics, err := o.Peers.MVCC(ctx, MetricsPort(m.Object)); err == nil {
+					members[i].Metrics = new(compaction.Metrics(metrics))
+				}
+			})
+		}
+	}
+	wg.Wait()
+}
+
+// isZeroRetention reports whether a retention turns etcd's compaction off, as "0" and "0s" do.
+func isZeroRetention(retention string) bool {
+	d, err := time.ParseDuration(retention)
+	return err == nil && d == 0
+}

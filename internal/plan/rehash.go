@@ -1,0 +1,63 @@
+package plan
+
+import (
+	"fmt"
+
+	"github.com/cozystack/etcd-operator/internal/plan/compaction"
+)
+
+// A member that has started since the last compaction lacks its hash. Whenever the leader asks for it, the member reads its whole
+// database, and its writes wait. docs/design/compaction.md explains that, and both remedies.
+
+// maxBatchBytes is how much a batch of an optional compaction may read. From the disk, that holds the writes of all members for 0.5 s.
+const maxBatchBytes = 16 << 20
+
+// CompactTwice drops two more revisions, up to this one, so that no leader asks for the hash of the last compaction.
+type CompactTwice struct{ Revision int64 }
+
+func (CompactTwice) step() {}
+
+// IsWorthTracking reports whether a database is so large or so full that decisions need compaction.Findings.
+func IsWorthTracking(inUse, quota int64) bool {
+	return inUse > quicklyRead || (quota > 0 && inUse >= quota/100*markShare)
+}
+
+func mindsFullHashes(c Cluster) bool {
+	return c.Listed && len(c.Alarms) == 0 && c.MostInUse() > quicklyRead
+}
+
+// mayCompactTwice reports whether two more revisions can go without harm.
+func mayCompactTwice(c Cluster) bool {
+	h := c.History
+	rows := max(h.Keys, h.Revision-h.CompactRevision, 1)
+	hasSmallBatches := c.MostInUse()/rows*min(h.BatchLimit, rows) <= maxBatchBytes
+	areAged := h.CompactRevision+compaction.RemedyRevisions <= h.AgedRevision
+	return areAged && hasSmallBatches && !h.KeepsAll && !c.Archiving.Down && !c.Archiving.Unsynced
+}
+
+// compactForHash acts as soon as the member answers, which is mostly before the leader asks.
+func compactForHash(c Cluster) (Decision, bool) {
+	h := c.History
+	if h.LacksHash == "" || !mindsFullHashes(c) || !mayCompactTwice(c) {
+		return noDecision()
+	}
+	revision := h.CompactRevision + compaction.RemedyRevisions
+	return takeStep(CompactTwice{revision}, "DroppingHistory", fmt.Sprintf("compacting two more revisions, up to %d: %s lacks the hash "+
+		"of the last compaction, and would read its whole database at each of etcd's checks", revision, h.LacksHash))
+}
+
+// moveLeaderForHash gives the lead to the member without the hash, which asks nobody for it. A transfer may cost the writes in flight,
+// so it waits for a full hash as proof.
+func moveLeaderForHash(c Cluster) (Decision, bool) {
+	if c.History.Rehashes == "" || !mindsFullHashes(c) || mayCompactTwice(c) || c.ManualReplacement {
+		return noDecision()
+	}
+	from, hasLeader := c.firstMember(func(m Member) bool { return m.Leader() })
+	to, _ := c.findMember(c.History.Rehashes)
+	canLead := isHealthyVoter(to) && isFast(to) && isStaying(to) && !isSettling(to)
+	if !hasLeader || !canLead || to.Leader() {
+		return noDecision()
+	}
+	return askEtcd(MoveLeader{from.Ref(), to.Ref()}, "MovingLeader", fmt.Sprintf("moving leadership from %[1]s to %[2]s, because as a "+
+		"follower %[2]s reads its whole database at each of etcd's checks", from.Name, to.Name))
+}

@@ -1,0 +1,27 @@
+package plan
+
+import (
+	"strconv"
+
+	"github.com/cockroachdb/datadriven"
+)
+
+func (c *Cluster) parseFindings(a datadriven.CmdArg) bool {
+	h := &c.History
+	numbers := map[string]*int64{"compacted": &h.CompactRevision, "aged": &h.AgedRevision, "keys": &h.Keys, "batch": &h.BatchLimit}
+	switch {
+	case numbers[a.Key] != nil:
+		*numbers[a.Key], _ = strconv.ParseInt(a.Vals[0], 10, 64)
+	case a.Key == "lacks-hash":
+		h.LacksHash = a.Vals[0]
+	case a.Key == "rehashes":
+		h.LacksHash, h.Rehashes = a.Vals[0], a.Vals[0]
+	case a.Key == "keeps-all":
+		h.KeepsAll = true
+	case a.Key == "sends-snapshot":
+		h.SendsSnapshot = true
+	default:
+		return false
+	}
+	return true
+}
