@@ -4,7 +4,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // RemedyRecord is a step that the operator has taken against slowness or a lack of space, with its result.
 type RemedyRecord struct {
-	// Step is MoveLeader, MoveClients, Defragment or Compact.
+	// Step is MoveLeader, MoveClients, Defragment, Compact or EndHashing.
 	Step string `json:"step"`
 	// Member is the name of the member that it concerned, if any.
 	// +optional
@@ -13,7 +13,7 @@ type RemedyRecord struct {
 	Time metav1.Time `json:"time"`
 	// Attempts counts those since the last outcome.
 	Attempts int32 `json:"attempts"`
-	// Figure names what the step should lower: SlowLeaders, SlowMembersInService, DatabaseBytes or BytesInUse.
+	// Figure names what the step should lower: SlowLeaders, SlowMembersInService, DatabaseBytes, BytesInUse or HashingMembers.
 	Figure string `json:"figure"`
 	// Before is that figure before the step.
 	Before int64 `json:"before"`

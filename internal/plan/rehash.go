@@ -15,7 +15,11 @@ const maxBatchBytes = 16 << 20
 // CompactTwice drops two more revisions, up to this one, so that no leader asks for the hash of the last compaction.
 type CompactTwice struct{ Revision int64 }
 
+// LeadForHash moves leadership to the member without the hash.
+type LeadForHash struct{ From, To Ref }
+
 func (CompactTwice) step() {}
+func (LeadForHash) step()  {}
 
 // IsWorthTracking reports whether a database is so large or so full that decisions need compaction.Findings.
 func IsWorthTracking(inUse, quota int64) bool {
@@ -23,7 +27,7 @@ func IsWorthTracking(inUse, quota int64) bool {
 }
 
 func mindsFullHashes(c Cluster) bool {
-	return c.Listed && len(c.Alarms) == 0 && c.MostInUse() > quicklyRead
+	return c.Listed && len(c.Alarms) == 0 && c.MostInUse() > quicklyRead && c.mayTry(hashingRemedy)
 }
 
 // mayCompactTwice reports whether two more revisions can go without harm.
@@ -58,6 +62,6 @@ func moveLeaderForHash(c Cluster) (Decision, bool) {
 	if !hasLeader || !canLead || to.Leader() {
 		return noDecision()
 	}
-	return askEtcd(MoveLeader{from.Ref(), to.Ref()}, "MovingLeader", fmt.Sprintf("moving leadership from %[1]s to %[2]s, because as a "+
+	return askEtcd(LeadForHash{from.Ref(), to.Ref()}, "MovingLeader", fmt.Sprintf("moving leadership from %[1]s to %[2]s, because as a "+
 		"follower %[2]s reads its whole database at each of etcd's checks", from.Name, to.Name))
 }

@@ -13,6 +13,7 @@ const (
 	clientsRemedy    RemedyStep = "MoveClients"
 	defragRemedy     RemedyStep = "Defragment"
 	compactionRemedy RemedyStep = "Compact"
+	hashingRemedy    RemedyStep = "EndHashing"
 )
 
 // slownessTrial is how long slowness has to stay away from the other members. A routine measurement may take a third of that.
@@ -28,6 +29,7 @@ var remedyKinds = map[RemedyStep]struct {
 	clientsRemedy:    {figure: "SlowMembersInService", rest: time.Hour},
 	defragRemedy:     {figure: "DatabaseBytes", pause: 10 * time.Second},
 	compactionRemedy: {figure: "BytesInUse"},
+	hashingRemedy:    {figure: "HashingMembers", pause: 5 * time.Second},
 }
 
 // Figure names what the step should lower.
@@ -54,6 +56,10 @@ func attemptOf(c Cluster, step Step) Attempt {
 	case Defragment:
 		m, _ := c.findMember(s.Member.Name)
 		return Attempt{Step: defragRemedy, Member: m.Name, Before: m.DBSize}
+	case CompactTwice:
+		return Attempt{Step: hashingRemedy, Member: c.History.LacksHash, Before: 1}
+	case LeadForHash:
+		return Attempt{Step: hashingRemedy, Member: s.To.Name, Before: 1}
 	case Compact, CompactEarly:
 		return Attempt{Step: compactionRemedy, Before: dataSize(c)}
 	default:
@@ -63,7 +69,9 @@ func attemptOf(c Cluster, step Step) Attempt {
 
 // countSlowInService leaves out one member. If that one is slow again after its return, it has still helped to take it out.
 func countSlowInService(c Cluster, except string) int64 {
-	return int64(c.count(func(m Member) bool { return m.Name != except && hasSlowDiskOrNetwork(m) && isStaying(m) && !isWithheld(m) }))
+	return int64(c.count(func(m Member) bool {
+		return m.Name != except && hasSlowDiskOrNetwork(m) && isStaying(m) && !isWithheld(m)
+	}))
 }
 
 // judgeAttempt returns the present figure, and the outcome.
@@ -82,6 +90,11 @@ func judgeAttempt(c Cluster, a Attempt) (int64, Outcome) {
 			return slow, outcomeIf(a.Ago >= slownessTrial, Helped)
 		}
 		return slow, NoEffect
+	case hashingRemedy:
+		if c.History.Rehashes == "" {
+			return 0, outcomeIf(a.Ago >= slownessTrial, Helped)
+		}
+		return 1, outcomeIf(isLastAttempt, NoEffect)
 	case defragRemedy:
 		return judgeDefragmentation(c, a, isLastAttempt)
 	default:
@@ -130,6 +143,9 @@ func (a Attempt) Report() string {
 		return fmt.Sprintf("moving leadership away from %s did not help, so the operator leaves it where it is: %s", a.Member, findLoad)
 	case a.Step == clientsRemedy:
 		return fmt.Sprintf("another member became slow after the clients had left %s, so the operator moves no more: %s", a.Member, findLoad)
+	case a.Step == hashingRemedy:
+		return fmt.Sprintf("%s still hashes its whole database at each of etcd's checks, after %d attempts to end that: "+
+			"drop the history with kubectl etcd compact", a.Member, a.Times)
 	case a.Outcome == OOMKilled:
 		return fmt.Sprintf("the defragmentation of %s ended with an OOM kill, so the operator does not repeat it: "+
 			"raise spec.resources.limits.memory, or delete keys", a.Member)

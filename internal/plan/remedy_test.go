@@ -12,6 +12,9 @@ func parseAttempt(values []string) Attempt {
 	if a.Step == defragRemedy {
 		a.Before, a.Data = 2000<<20, 100<<20
 	}
+	if a.Step == compactionRemedy {
+		a.Before, a.Data = testQuota/100*70, testQuota/100*70
+	}
 	for _, word := range values[3:] {
 		switch word {
 		case "thrice":

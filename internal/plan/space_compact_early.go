@@ -148,7 +148,7 @@ func (h History) canWait(u databaseUse) bool {
 func compactEarly(c Cluster) (Decision, bool) {
 	h := c.History
 	u := c.databaseUse()
-	if !c.Listed || len(c.Alarms) > 0 || !h.hasMark() || !c.wouldLoseHistory() {
+	if !c.Listed || len(c.Alarms) > 0 || !h.hasMark() || !c.wouldLoseHistory() || !c.mayTry(compactionRemedy) {
 		return noDecision()
 	}
 	awaitsArchiver := (c.Archiving.Unsynced || c.Archiving.Down) && u.used < u.share(archiverShare)

@@ -20,7 +20,7 @@ type optionalSteps struct {
 	taken   map[string]int // steps since the last event, by rule and name
 }
 
-var remedyRules = []string{"relieve-leader", "relieve-follower", "defragment", "compact-early"}
+var remedyRules = []string{"relieve-leader", "relieve-follower", "defragment", "compact-early", "compact-for-hash", "lead-for-hash"}
 
 // noteStep allows each step of a remedy once for each member.
 func (r *randomHistory) noteStep(rule, step string) {

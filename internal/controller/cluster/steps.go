@@ -219,6 +219,8 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 		return updatePeerURL(ctx, s, step.Member, step.URL)
 	case plan.MoveLeader:
 		return moveLeader(ctx, s, step.From, step.To)
+	case plan.LeadForHash:
+		return moveLeader(ctx, s, step.From, step.To)
 	case plan.RelieveLeader:
 		return r.relieveLeader(ctx, s, step)
 	case plan.Remove:

@@ -4835,7 +4835,7 @@ spec:
                       type: integer
                     figure:
                       description: 'Figure names what the step should lower: SlowLeaders,
-                        SlowMembersInService, DatabaseBytes or BytesInUse.'
+                        SlowMembersInService, DatabaseBytes, BytesInUse or HashingMembers.'
                       type: string
                     limitsHash:
                       description: LimitsHash covers the members with their CPU, memory,
@@ -4851,8 +4851,8 @@ spec:
                         have changed.
                       type: string
                     step:
-                      description: Step is MoveLeader, MoveClients, Defragment or
-                        Compact.
+                      description: Step is MoveLeader, MoveClients, Defragment, Compact
+                        or EndHashing.
                       type: string
                     time:
                       description: Time of the last attempt.
