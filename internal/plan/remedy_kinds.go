@@ -61,6 +61,9 @@ func attemptOf(c Cluster, step Step) Attempt {
 	case LeadForHash:
 		return Attempt{Step: hashingRemedy, Member: s.To.Name, Before: 1}
 	case Compact, CompactEarly:
+		if last := c.lastAttempt(compactionRemedy); last.Step != "" && last.Ago < c.History.Since {
+			return Attempt{} // the call is repeated after a timeout, and etcd may have freed the space already
+		}
 		return Attempt{Step: compactionRemedy, Before: dataSize(c)}
 	default:
 		return Attempt{}

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"testing"
 	"time"
 )
 
@@ -36,4 +37,14 @@ func describeRemedies(c Cluster) (text string) {
 		text += Available(c).Message + "\n"
 	}
 	return text
+}
+
+func TestRepeatedCallOfACompactionKeepsItsOutcome(t *testing.T) {
+	c := Cluster{Remedies: []Attempt{{Step: compactionRemedy, Ago: time.Minute, Outcome: Helped}}}
+	for planned, want := range map[time.Duration]bool{2 * time.Minute: false, 30 * time.Second: true} {
+		c.History.Since = planned
+		if _, got := WithAttempt(c, Compact{}, time.Time{}); got != want {
+			t.Errorf("a compaction that was planned %s ago is a new attempt: %t", planned, got)
+		}
+	}
 }
