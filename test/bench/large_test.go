@@ -47,6 +47,8 @@ func TestLargeDatabase(t *testing.T) {
 	}{
 		{"idle", func() { time.Sleep(time.Minute) }},
 		{"verify", func() { p.runPlugin("verify") }},
+		{"compact", p.compact},
+		{"lose-leader", p.loseLeader},
 		{"defragment", func() { p.runPlugin("defrag") }},
 		{"restart", p.restart},
 		{"add", func() { p.resize(4) }},
@@ -199,6 +201,26 @@ func (p *largeCluster) restart() {
 	p.roll(func(o *v1alpha2.EtcdCluster) {
 		metav1.SetMetaDataAnnotation(&o.ObjectMeta, v1alpha2.AnnotationRestartedAt, "now")
 	})
+}
+
+func (p *largeCluster) compact() {
+	etcd := p.dial()
+	defer etcd.Close()
+	newest, err := etcd.Get(p.t.Context(), "any")
+	p.must(err)
+	_, err = etcd.Compact(p.t.Context(), newest.Header.Revision, clientv3.WithCompactPhysical())
+	p.must(err)
+	time.Sleep(time.Minute) // the leader checks the hashes
+}
+
+// loseLeader deletes the leader's Pod, and prints the slowest write of each of the next ten minutes. After the operation "compact",
+// the next leader asks that member for a hash that it no longer has.
+func (p *largeCluster) loseLeader() {
+	p.must(p.deletePod(p.leader()))
+	for minute := 1; minute <= 10; minute++ {
+		time.Sleep(time.Minute)
+		fmt.Printf("minute %d: the slowest write took %.2f s\n", minute, p.load.TakeSlowest().Seconds())
+	}
 }
 
 func (p *largeCluster) upgrade() {
