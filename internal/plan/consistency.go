@@ -49,9 +49,6 @@ func HasPlannedReplacement(c Cluster) bool {
 	return (moves && !forbidsMoves(c)) || c.count(isReplacedByChoice) > 0 || c.count(c.mayRenew) > 0
 }
 
-// RequestsComparison reports whether d waits for a comparison before a planned replacement.
-func (d Decision) RequestsComparison() bool { return d.Refusal.Invariant == dataCompared }
-
 func pendingComparison(c Cluster) string {
 	if c.Consistency.Pending && c.IsWhole() && c.Voters() > 1 && !c.isDisputed() {
 		return "the members' data is compared first, because the new member copies the leader"

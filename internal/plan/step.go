@@ -327,6 +327,9 @@ type Decision struct {
 	// Recheck is how long to wait before the next pass even if nothing changes. Zero means no wait.
 	Recheck time.Duration
 
+	// RequestsComparison means that a planned replacement waits for a comparison, even if the message is about another wait.
+	RequestsComparison bool
+
 	RecoveryObstacle RecoveryObstacle // empty if there is none
 }
 

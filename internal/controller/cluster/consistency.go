@@ -23,7 +23,7 @@ func setConsistency(s *observe.State, observed plan.Cluster, d plan.Decision, st
 	request := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionComparisonRequested)
 	lasts := request != nil && now.Sub(request.LastTransitionTime.Time) < requestLifetime && plan.HasPlannedReplacement(observed)
 	conditions := condition.NewWriter(&st.Conditions, s.Cluster.Generation, now)
-	conditions.SetWhile(v1alpha2.ConditionComparisonRequested, lasts || d.RequestsComparison(), plan.AwaitingComparison,
+	conditions.SetWhile(v1alpha2.ConditionComparisonRequested, lasts || d.RequestsComparison, plan.AwaitingComparison,
 		"a planned replacement has requested a comparison of the members' data: see status.consistency")
 }
 
