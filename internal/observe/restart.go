@@ -11,7 +11,7 @@ import (
 func (s *State) buildContainer(m *Member, now time.Time) (c plan.Container) {
 	if status := resource.EtcdStatus(m.Pod); status != nil {
 		c.Obstacle = resource.ContainerRestartObstacle(m.Pod)
-		c.Restarts = int(status.RestartCount)
+		c.HasRestarted = status.RestartCount > 0
 		last := status.LastTerminationState.Terminated
 		c.WasOOMKilled = last != nil && last.Reason == "OOMKilled"
 	}

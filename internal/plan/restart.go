@@ -34,15 +34,15 @@ const (
 	RestartWindow = 30 * time.Second
 	// restartExpiry adds the time until the Pod shows that etcd stops.
 	restartExpiry = RestartWindow + 15*time.Second
-	// backOffReset is how long a container has to run until the kubelet restarts it at once again. Before that, its second restart waits
-	// for 10 s, and each later one twice as long.
+	// backOffReset is how long a container has to run until the kubelet restarts it at once again. Before that, it would be in
+	// CrashLoopBackOff for up to five minutes.
 	backOffReset = 10 * time.Minute
 )
 
 // Container is the container of a member's etcd.
 type Container struct {
 	Obstacle     string // why its Pod allows no optional restart; empty if it does
-	Restarts     int    // in this Pod, for any cause
+	HasRestarted bool   // in this Pod, for any cause
 	WasOOMKilled bool   // the one before it was
 
 	Phase RestartPhase
@@ -83,7 +83,7 @@ func restartObstacle(c Cluster, m Member) string {
 	return m.Container.Obstacle
 }
 
-func wouldBackOff(m Member) bool { return m.Container.Restarts > 1 && m.UpFor < backOffReset }
+func wouldBackOff(m Member) bool { return m.Container.HasRestarted && m.UpFor < backOffReset }
 
 // mayRestartOptionally is the gate for all optional restarts. It has to hold until the container ends. The rules add the fleet's limit.
 func mayRestartOptionally(c Cluster, m Member) bool {

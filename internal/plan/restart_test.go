@@ -11,7 +11,7 @@ func init() {
 		"container-ended":   inPhase(ContainerEnded),
 		"restart-expired":   func(m *Member) { m.Container.Since = restartExpiry },
 		"after-oom-kill":    func(m *Member) { m.Container.WasOOMKilled = true },
-		"restarted-twice":   func(m *Member) { m.Container.Restarts = 2 },
+		"has-restarted":     func(m *Member) { m.Container.HasRestarted = true },
 		"earlier-pod":       func(m *Member) { m.Container.Obstacle = "its Pod is from an earlier release" },
 		"only-for-clients":  func(m *Member) { m.IsLastRestart = true },
 	})

@@ -208,7 +208,7 @@ func slowFollower(s *faultRun, r *podRunner) error {
 	ctx, cure := context.WithCancel(s.ctx)
 	defer cure()
 	before := r.process()
-	wouldBackOff := resource.EtcdStatus(r.currentPod()).RestartCount > 1 // after earlier faults, the restart waits for ten minutes
+	wouldBackOff := resource.EtcdStatus(r.currentPod()).RestartCount > 0 // after earlier faults, the restart waits for ten minutes
 	err := s.harmNode(r, slowDisk(ctx))
 	if err == nil {
 		err = s.world.await(func(context.Context) error {

@@ -114,7 +114,7 @@ func TestRepeatedRestartsAreNoCrashesAndAvoidTheBackOff(t *testing.T) {
 	p := newPatient(t)
 	p.eachTurn = func() {
 		pod := p.podOf(p.name)
-		if end := timedExit(pod); end != nil && backOff(resource.EtcdStatus(pod).RestartCount, end) > 10*time.Second {
+		if end := timedExit(pod); end != nil && backOff(resource.EtcdStatus(pod).RestartCount, end) > time.Second {
 			t.Fatalf("the kubelet holds back %s", p.name)
 		}
 		for _, m := range stored[*v1alpha2.EtcdMember](p.world) {
