@@ -88,6 +88,33 @@ func dataUndisputed(c Cluster, m Member) string {
 	return "it may have the only correct data: " + disputeMessage(c)
 }
 
+// hasGivenUpData reports whether a person has declared the data of m wrong, or the same data of another member.
+func (c Consistency) hasGivenUpData(m Member) bool {
+	isGivenUp := func(name string) bool { return slices.Contains(c.GivenUp, name) }
+	return isGivenUp(m.Name) || slices.ContainsFunc(c.Groups, func(group []string) bool {
+		return slices.Contains(group, m.Name) && slices.ContainsFunc(group, isGivenUp)
+	})
+}
+
+// leadWithKeptData comes before any member is added, because that one copies the leader.
+func leadWithKeptData(c Cluster) (Decision, bool) {
+	if len(c.Consistency.GivenUp) == 0 {
+		return noDecision()
+	}
+	leader, ok := c.firstMember(isLeader)
+	if !ok || !c.Consistency.hasGivenUpData(leader) {
+		return noDecision()
+	}
+	isKept := func(m Member) bool { return isStaying(m) && !hasDiverged(m) && !c.Consistency.hasGivenUpData(m) }
+	to, ok := healthyVoterExcept(c, leader, isKept)
+	if !ok {
+		return stall("DataDisputed", "no member is replaced, because all healthy voters have data that was given up: bring back a member "+
+			"with the right data, or remove the annotation replace=diverged from it")
+	}
+	return askEtcd(MoveLeader{leader.Ref(), to.Ref()}, "MovingLeader",
+		fmt.Sprintf("moving leadership from %[1]s to %[2]s, because new members must not copy the data of %[1]s", leader.Name, to.Name))
+}
+
 // reportDispute asks a person which data is right.
 func reportDispute(c Cluster) (Decision, bool) {
 	if !c.isDisputed() {
@@ -101,7 +128,6 @@ func disputeMessage(c Cluster) string {
 	for _, names := range c.Consistency.Groups {
 		groups = append(groups, strings.Join(names, ", "))
 	}
-	return "the data of " + strings.Join(groups, " differs from that of ") + ", and no independent majority shows which is right; " +
-		"make a member with the right data the leader (kubectl etcd move-leader --to), " +
-		"then annotate each EtcdMember with wrong data with etcd-operator.cozystack.io/replace=diverged"
+	return "these groups of members hold different data, and none is an independent majority: (" + strings.Join(groups, "), (") + "); " +
+		"find the right data, then annotate all EtcdMembers with wrong data with etcd-operator.cozystack.io/replace=diverged"
 }

@@ -119,7 +119,7 @@ func TestTheOnlyCorrectMemberStaysUntilAPersonDecides(t *testing.T) {
 	if !slices.Contains(p.stayingVoters(), intact[0]) || p.reason() != "DataDisputed" || !slices.Contains(p.status().Risks, "DataUnclear") {
 		t.Fatalf("%s has the right data: %s", intact[0], p.summary())
 	}
-	p.tryToMoveLeader(intact[0])
+	p.tryToMoveLeader(damaged[0]) // new members must not copy it
 	p.annotateReplace(v1alpha2.ReplaceDiverged, damaged...)
 	p.expectWithin(10*time.Minute, "only the alarm is left", func() bool { return p.isIntact() && p.reason() == "CorruptionUnclear" })
 	kept := p.dial(p.processOf(intact[0]).url)
@@ -152,10 +152,6 @@ func (r *randomHistory) watchDamage() {
 		}
 	}
 	if len(check.Groups) == 0 || len(intact) == 0 || len(damaged) == 0 {
-		return
-	}
-	if slices.Contains(damaged, r.leader()) {
-		r.tryToMoveLeader(intact[0])
 		return
 	}
 	r.annotateReplace(v1alpha2.ReplaceDiverged, damaged...)

@@ -38,6 +38,7 @@ var unreachedRules = map[string]string{
 	"await-end":     "No event keeps the Pod or the volume of a removed member from going.",
 
 	"await-recovery":          needsLuck,
+	"lead-with-kept-data":     needsLuck,
 	"disputed":                needsLuck,
 	"downgrade":               needsLuck,
 	"barred":                  needsLuck,

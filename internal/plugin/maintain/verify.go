@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
@@ -41,7 +42,7 @@ Exit codes:
 
 func compareData(ctx context.Context, o *remote.Observation, out io.Writer) error {
 	outcome := o.State.CompareData(ctx, o.Planned)
-	if _, err := fmt.Fprintln(out, outcome.Message); err != nil {
+	if _, err := fmt.Fprintln(out, describeComparison(o, outcome)); err != nil {
 		return err
 	}
 	switch {
@@ -51,4 +52,17 @@ func compareData(ctx context.Context, o *remote.Observation, out io.Writer) erro
 		return cli.Exit(cli.ExitError)
 	}
 	return nil
+}
+
+// describeComparison adds the names of the members to a difference, and the next step.
+func describeComparison(o *remote.Observation, outcome consistency.Result) string {
+	if !outcome.Differs() {
+		return outcome.Message
+	}
+	text := outcome.Message
+	for _, m := range o.Planned.Members {
+		text += fmt.Sprintf("\n  %x is %s", m.ID, m.Name)
+	}
+	return text + "\nThe operator acts after its own next comparison. To start that now, request the replacement of a member that differs:" +
+		"\n  kubectl -n " + o.Cluster.Namespace + " annotate etcdmember NAME " + v1alpha2.AnnotationReplace + "=true"
 }
