@@ -17,10 +17,12 @@ import (
 // recordAndApply records a remedy before its step, so that a crash cannot hide an attempt. It adds the record to observed.
 func (r *Reconciler) recordAndApply(ctx context.Context, s *observe.State, observed *plan.Cluster, step plan.Step) error {
 	if attempts, isRemedy := plan.WithAttempt(*observed, step, r.Now()); isRemedy {
+		before := s.Cluster.DeepCopy()
 		if err := r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.Remedies = remedyRecords(attempts) }); err != nil {
 			return err
 		}
 		observed.Remedies = attempts
+		r.recordRemedyEvents(before, *observed) // this write may be the first with the outcome of another remedy
 	}
 	return r.applyStep(ctx, s, step)
 }
