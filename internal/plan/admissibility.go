@@ -70,7 +70,7 @@ var RemovalInvariants = []Invariant{
 	},
 	{
 		"DataUndisputed",
-		"If the data differs and no majority shows which is right, the voter has failed, or is annotated with `replace=diverged`.",
+		"If the data differs without a majority, the voter has `replace=diverged`, or has failed and is not the last one with its data.",
 		dataUndisputed,
 	},
 	ofJoin("OutsideCanServe", "in the stage Leave, a healthy voter goes only if the outside voters have a quorum alone.", outsideCanServe),

@@ -81,11 +81,20 @@ func awaitComparison(c Cluster, doing string) (Decision, bool) {
 
 // dataUndisputed ignores a plain request for a healthy voter: it may be older than the comparison.
 func dataUndisputed(c Cluster, m Member) string {
-	isRepair := m.Lost || (m.ReplacementRequested && !m.Healthy())
+	hasFailed := m.Lost || (m.ReplacementRequested && !m.Healthy())
+	isRepair := (m.Lost && m.DataLost()) || (hasFailed && !isLastOfGroup(c, m))
 	if !c.isDisputed() || !isVoter(m) || m.Leaving() || isRepair || slices.Contains(c.Consistency.GivenUp, m.Name) {
 		return ""
 	}
 	return "it may have the only correct data: " + disputeMessage(c)
+}
+
+// isLastOfGroup reports whether m was compared, and no other member with the same data serves and stays.
+func isLastOfGroup(c Cluster, m Member) bool {
+	return slices.ContainsFunc(c.Consistency.Groups, func(group []string) bool {
+		keepsData := func(o Member) bool { return o.Name != m.Name && slices.Contains(group, o.Name) && isUseful(o) && isStaying(o) }
+		return slices.Contains(group, m.Name) && c.count(keepsData) == 0
+	})
 }
 
 // hasGivenUpData reports whether a person has declared the data of m wrong, or the same data of another member.
