@@ -105,6 +105,8 @@ func (c Consistency) hasGivenUpData(m Member) bool {
 	})
 }
 
+func (c Cluster) hasWrongData(m Member) bool { return hasDiverged(m) || c.Consistency.hasGivenUpData(m) }
+
 // leadWithKeptData comes before any member is added, because that one copies the leader.
 func leadWithKeptData(c Cluster) (Decision, bool) {
 	if len(c.Consistency.GivenUp) == 0 {
@@ -114,8 +116,7 @@ func leadWithKeptData(c Cluster) (Decision, bool) {
 	if !ok || !c.Consistency.hasGivenUpData(leader) {
 		return noDecision()
 	}
-	isKept := func(m Member) bool { return isStaying(m) && !hasDiverged(m) && !c.Consistency.hasGivenUpData(m) }
-	to, ok := healthyVoterExcept(c, leader, isKept)
+	to, ok := healthyVoterExcept(c, leader, isStaying)
 	if !ok {
 		return stall("DataDisputed", "no member is replaced, because all healthy voters have data that was given up: bring back a member "+
 			"with the right data, or remove the annotation replace=diverged from it")
