@@ -102,10 +102,16 @@ func (c Cluster) WithRemediesJudged() Cluster {
 // isWorthAnotherTry waits until all members have their new limits. Otherwise the step would fail on the next one.
 func isWorthAnotherTry(c Cluster, a Attempt) bool {
 	isChanging := func(m Member) bool { return lacksSettings(m) || m.ResizeOpen || awaitsResize(m) || !isVoter(m) }
-	hasNewLimits := c.Limits != a.Limits && c.count(isChanging) == 0
+	hasNewLimits := c.Limits != a.Limits && c.count(isChanging) == 0 && !awaitsRoomForCopy(c, a)
 	change := max(dataSize(c)-a.Data, a.Data-dataSize(c))
 	hasNewData := dataSize(c) > 0 && change > c.databaseUse().share(changedShare)
 	return hasNewLimits || (a.Ago >= a.Step.rest() && (hasNewData || hasTroubleEnded(c, a)))
+}
+
+// awaitsRoomForCopy reports whether a defragmentation may have failed for a volume that has yet to grow.
+func awaitsRoomForCopy(c Cluster, a Attempt) bool {
+	willGrow := func(m Member) bool { return m.Disk.TooSmall && !m.Disk.Refused && m.Disk.Obstacle == "" }
+	return a.Step == defragRemedy && a.Outcome == NoEffect && c.count(willGrow) > 0
 }
 
 // FailedRemedies says which steps have not helped, and what a person can do.
