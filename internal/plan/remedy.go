@@ -104,7 +104,8 @@ func isWorthAnotherTry(c Cluster, a Attempt) bool {
 	isChanging := func(m Member) bool { return lacksSettings(m) || m.ResizeOpen || awaitsResize(m) || !isVoter(m) }
 	hasNewLimits := c.Limits != a.Limits && c.count(isChanging) == 0 && !awaitsRoomForCopy(c, a)
 	change := max(dataSize(c)-a.Data, a.Data-dataSize(c))
-	hasNewData := dataSize(c) > 0 && change > c.databaseUse().share(changedShare)
+	hasHalved := a.Step == defragRemedy && dataSize(c) <= a.Data/2 // all data may be less than changedShare
+	hasNewData := dataSize(c) > 0 && (hasHalved || change > c.databaseUse().share(changedShare))
 	return hasNewLimits || (a.Ago >= a.Step.rest() && (hasNewData || hasTroubleEnded(c, a)))
 }
 

@@ -20,6 +20,8 @@ func parseAttempt(values []string) Attempt {
 		switch word {
 		case "thrice":
 			a.Times = maxAttempts
+		case "with-twice-the-data":
+			a.Data *= 2
 		case "with-more-data":
 			a.Data = 300 << 20
 		default:
