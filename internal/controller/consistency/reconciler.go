@@ -138,7 +138,7 @@ func (r *Reconciler) knownComparisons(c *v1alpha2.EtcdCluster, members []v1alpha
 		Last:   c.CreationTimestamp.Time,
 
 		Awaited:   isAwaited(c) || hasDivergedLeft(c) || hasDisputeChanged(c),
-		Requested: isRequested(c) && observe.IsComparisonPending(c, r.Now()),
+		Requested: (isRequested(c) && observe.IsComparisonPending(c, r.Now())) || isDivergedReplaced(c),
 	}
 	if known.Period > 0 {
 		known.Phase = comparisonPhase(c.UID, known.Period)
@@ -201,6 +201,13 @@ func hasDivergedLeft(c *v1alpha2.EtcdCluster) bool {
 		return !slices.ContainsFunc(c.Status.Members, func(m v1alpha2.MemberSummary) bool {
 			return m.MemberID == id && m.Role == v1alpha2.MemberRoleVoter
 		})
+	})
+}
+
+// isDivergedReplaced reports whether a new voter serves in the place of such a member. One comparison then corrects the verdict.
+func isDivergedReplaced(c *v1alpha2.EtcdCluster) bool {
+	return hasDivergedLeft(c) && slices.ContainsFunc(c.Status.Members, func(m v1alpha2.MemberSummary) bool {
+		return m.Role == v1alpha2.MemberRoleVoter && m.Healthy && !slices.Contains(c.Status.Consistency.Compared, m.MemberID)
 	})
 }
 

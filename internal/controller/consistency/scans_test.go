@@ -127,3 +127,19 @@ func TestAResultExpiresWhileOtherClustersAreScannedButAnAlarmDoesNotWait(t *test
 		t.Errorf("after an alarm: got %+v", check)
 	}
 }
+
+func TestTheSuccessorOfADivergedMemberIsComparedWithoutALongPause(t *testing.T) {
+	w := newLargeWorld(t)
+	w.onPagesOfC(func(int) error { w.clock.Step(scanSlice); return nil })
+	w.scan()
+	w.changeCluster(func(c *v1alpha2.EtcdCluster) {
+		check := c.Status.Consistency
+		check.Verdict, check.Diverged = v1alpha2.ConsistencyDiverged, []string{"dead"}
+		check.Compared = []string{w.id("a"), w.id("b"), "dead"}
+		c.Status.Members[2].Healthy = true
+	})
+	w.clock.Step(consistency.CompareRetry)
+	if check, _ := w.scan(); check.Verdict != v1alpha2.ConsistencyAgreed {
+		t.Errorf("got %s, and the next comparison in %s", check.Verdict, w.reconcileOnce().RequeueAfter)
+	}
+}

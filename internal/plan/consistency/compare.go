@@ -184,7 +184,8 @@ type Comparisons struct {
 	// Awaited means that a comparison is needed soon: a change of the minor version or the deletion of an empty volume waits for one, or a
 	// member with diverged data has left.
 	Awaited bool
-	// Requested means that a planned replacement waits for a comparison. It needs only one, so there is no long pause.
+	// Requested means that a planned replacement waits for a comparison, or that a diverged member has a successor.
+	// That needs only one comparison, so there is no long pause.
 	Requested bool
 }
 
