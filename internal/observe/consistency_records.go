@@ -1,7 +1,6 @@
 package observe
 
 import (
-	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -72,12 +71,24 @@ func IsComparisonPending(c *v1alpha2.EtcdCluster, now time.Time) bool {
 	return consistency.IsPending(requested, last.Time, now, BytesInUse(c))
 }
 
+func (s *State) disputedGroups() (groups [][]uint64) {
+	for _, group := range ptr.Deref(s.Cluster.Status.Consistency, v1alpha2.ConsistencyCheck{}).Groups {
+		var ids []uint64
+		for _, id := range group {
+			ids = append(ids, ParseID(id))
+		}
+		groups = append(groups, ids)
+	}
+	return groups
+}
+
 func (s *State) buildConsistency(now time.Time) plan.Consistency {
 	c := plan.Consistency{Pending: IsComparisonPending(s.Cluster, now)}
-	for _, group := range ptr.Deref(s.Cluster.Status.Consistency, v1alpha2.ConsistencyCheck{}).Groups {
+	groups, origins := s.disputedGroups(), s.origins()
+	for i := range groups {
 		var names []string
 		for _, m := range s.Members {
-			if m.Entry != nil && slices.Contains(group, FormatID(m.Entry.ID)) {
+			if m.Entry != nil && !m.Entry.Learner && origins.GroupOf(m.Entry.ID, groups) == i {
 				names = append(names, m.Object.Name)
 			}
 		}

@@ -89,7 +89,7 @@ func dataUndisputed(c Cluster, m Member) string {
 	return "it may have the only correct data: " + disputeMessage(c)
 }
 
-// isLastOfGroup reports whether m was compared, and no other member with the same data serves and stays.
+// isLastOfGroup reports whether m is in a group, and no other member with the same data serves and stays.
 func isLastOfGroup(c Cluster, m Member) bool {
 	return slices.ContainsFunc(c.Consistency.Groups, func(group []string) bool {
 		keepsData := func(o Member) bool { return o.Name != m.Name && slices.Contains(group, o.Name) && isUseful(o) && isStaying(o) }

@@ -143,3 +143,19 @@ func TestTheSuccessorOfADivergedMemberIsComparedWithoutALongPause(t *testing.T) 
 		t.Errorf("got %s, and the next comparison in %s", check.Verdict, w.reconcileOnce().RequeueAfter)
 	}
 }
+
+func TestADisputeLastsWhileACopyHasTheDataOfAFormerMember(t *testing.T) {
+	w := newWorld(t, "a", "b", "c")
+	for origins, want := range map[string]string{"": "[[c]]", "dead": "[[a] [c]]", w.id("c"): "[[a c]]", "dead " + w.id("c"): "[[c]]"} {
+		w.changeCluster(func(c *v1alpha2.EtcdCluster) {
+			c.Status.Consistency = &v1alpha2.ConsistencyCheck{Groups: [][]string{{"dead"}, {w.id("c")}}}
+			c.Status.CopiedFrom = map[string][]string{w.id("a"): strings.Fields(origins)}
+		})
+		state, observed, err := w.Observer.Observe(t.Context(), demo)
+		kubetest.Must(t, err)
+		state.Close()
+		if got := fmt.Sprint(observed.Consistency.Groups); got != want {
+			t.Errorf("a is a copy of %q: got the groups %s, want %s", origins, got, want)
+		}
+	}
+}

@@ -21,6 +21,22 @@ func (o Origins) Record(learner, leader uint64) {
 	o[learner] = slices.Compact(all)
 }
 
+// GroupOf returns the index of the group that has a member's data, or -1 if that is unknown.
+// A copy that was not compared belongs to the only group with which it shares an origin.
+func (o Origins) GroupOf(id uint64, groups [][]uint64) int {
+	if i := slices.IndexFunc(groups, func(group []uint64) bool { return slices.Contains(group, id) }); i >= 0 {
+		return i
+	}
+	sharesOrigin := func(group []uint64) bool {
+		return slices.ContainsFunc(group, func(other uint64) bool { return o.votes([]uint64{id, other}) == 1 })
+	}
+	i := slices.IndexFunc(groups, sharesOrigin)
+	if slices.ContainsFunc(groups[i+1:], sharesOrigin) {
+		return -1
+	}
+	return i
+}
+
 // votes counts those of the members that share no origin.
 func (o Origins) votes(members []uint64) (votes int) {
 	var counted []uint64
