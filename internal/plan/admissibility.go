@@ -180,7 +180,9 @@ func votersWithout(c Cluster, m Member) (n, healthy int) {
 // countLucky counts the stuck voters other than m that have just served a read. They will fail the next one.
 // So may a voter whose container is about to restart.
 func countLucky(c Cluster, m Member) int {
-	return c.count(func(o Member) bool { return o.Name != m.Name && isHealthyVoter(o) && (o.Stuck != "" || o.Container.endsSoon()) })
+	return c.count(func(o Member) bool {
+		return o.Name != m.Name && isHealthyVoter(o) && (o.Stuck != "" || o.Container.endsSoon())
+	})
 }
 
 func quorumAfterRemoval(c Cluster, m Member) string {

@@ -92,7 +92,9 @@ func dataUndisputed(c Cluster, m Member) string {
 // isLastOfGroup reports whether m is in a group, and no other member with the same data serves and stays.
 func isLastOfGroup(c Cluster, m Member) bool {
 	return slices.ContainsFunc(c.Consistency.Groups, func(group []string) bool {
-		keepsData := func(o Member) bool { return o.Name != m.Name && slices.Contains(group, o.Name) && isUseful(o) && isStaying(o) }
+		keepsData := func(o Member) bool {
+			return o.Name != m.Name && slices.Contains(group, o.Name) && isUseful(o) && isStaying(o)
+		}
 		return slices.Contains(group, m.Name) && c.count(keepsData) == 0
 	})
 }
@@ -105,7 +107,9 @@ func (c Consistency) hasGivenUpData(m Member) bool {
 	})
 }
 
-func (c Cluster) hasWrongData(m Member) bool { return hasDiverged(m) || c.Consistency.hasGivenUpData(m) }
+func (c Cluster) hasWrongData(m Member) bool {
+	return hasDiverged(m) || c.Consistency.hasGivenUpData(m)
+}
 
 // leadWithKeptData comes before any member is added, because that one copies the leader.
 func leadWithKeptData(c Cluster) (Decision, bool) {
