@@ -113,11 +113,10 @@ func (c Cluster) hasWrongData(m Member) bool {
 
 // leadWithKeptData comes before any member is added, because that one copies the leader.
 func leadWithKeptData(c Cluster) (Decision, bool) {
-	if len(c.Consistency.GivenUp) == 0 {
-		return noDecision()
-	}
 	leader, ok := c.firstMember(isLeader)
-	if !ok || !c.Consistency.hasGivenUpData(leader) {
+	wouldBeCopied := hasDiverged(leader) && c.count(isJoiner) > 0 // its own replacement may wait for a person, or for the budget
+	isWrong := wouldBeCopied || c.Consistency.hasGivenUpData(leader)
+	if !ok || !isWrong {
 		return noDecision()
 	}
 	to, ok := healthyVoterExcept(c, leader, isStaying)

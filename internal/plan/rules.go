@@ -132,7 +132,7 @@ var repairRules = []rule{
 	{name: "relieve-leader", decide: relieveLeader, does: repairs, mayFail: true,
 		doc: "A leader that is far slower than a majority of the voters hands over to a fast one."},
 	{name: "lead-with-kept-data", decide: leadWithKeptData, does: repairs, holds: memberWork,
-		doc: "A leader whose data a person has given up hands over before any new member can copy it."},
+		doc: "A leader whose data has diverged, or was given up by a person, hands over before any new member can copy it."},
 	{name: "stranger", decide: removeUnknownMember, does: repairs, holds: memberWork, join: alsoInJoin,
 		doc: "If etcd lists a member without an EtcdMember, no member changes until it is removed. The operator removes it only if it " +
 			"once added it, its volume is gone, and so is the Pod of a voter."},
