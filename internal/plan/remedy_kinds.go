@@ -57,6 +57,9 @@ func attemptOf(c Cluster, step Step) Attempt {
 		m, _ := c.findMember(s.Member.Name)
 		return Attempt{Step: defragRemedy, Member: m.Name, Before: m.DBSize}
 	case CompactTwice:
+		if c.History.Rehashes == "" {
+			return Attempt{} // it only prevents a full hash, so no figure can improve
+		}
 		return Attempt{Step: hashingRemedy, Member: c.History.LacksHash, Before: 1}
 	case LeadForHash:
 		return Attempt{Step: hashingRemedy, Member: s.To.Name, Before: 1}
@@ -153,8 +156,8 @@ func (a Attempt) Report() string {
 		return fmt.Sprintf("the defragmentation of %s ended with an OOM kill, so the operator does not repeat it: "+
 			"raise spec.resources.limits.memory, or delete keys", a.Member)
 	case a.Step == defragRemedy:
-		return fmt.Sprintf("%d defragmentations of %s freed no space, so the operator does not repeat them: see the log of etcd, and "+
-			"raise spec.storage.size or options.quotaBackendBytes, or delete keys", a.Times, a.Member)
+		return fmt.Sprintf("%d defragmentations of %s freed no space, so the operator does not repeat them: see the log of etcd; "+
+			"raise spec.storage.size or options.quotaBackendBytes, delete keys, or try again with kubectl etcd defrag", a.Times, a.Member)
 	}
 	return fmt.Sprintf("a compaction freed none of %d MiB: delete keys, or raise options.quotaBackendBytes", a.Before>>20)
 }
