@@ -66,7 +66,7 @@ var Checks = []Check{
 		"and `options.electionTimeoutMilliseconds` with it.", slowNetwork},
 	{"LeaderChanges", Warning, "Look for slow disks, a slow network, or too little CPU. Writes wait during each change.", leaderChanges},
 	{"ClocksApart", Warning, "Synchronize the clocks of the nodes. Certificates may count as expired, or as not valid yet.", clocksApart},
-	{RemedyFailed, Warning, "The operator tries again when limits, quota, members or data have changed.", remedyFailed},
+	{RemedyFailed, Warning, "The operator tries again after a change of limits, quota, members or data.", remedyFailed},
 	{"Restarts", Warning, "See why the container ended: `kubectl describe pod`", manyRestarts},
 	{"FaultyVersion", Warning, "Update to the newest patch: `kubectl etcd upgrade CLUSTER --to VERSION`", faultyVersion},
 	{"NetworkPolicyNotReady", Warning, "See the condition `NetworkPolicyReady`.", networkPolicyNotReady},

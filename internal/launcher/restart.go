@@ -14,7 +14,7 @@ const RestartMessage = "the operator has restarted etcd to close the connections
 var ErrRestart = errors.New(RestartMessage)
 
 // UntilRestart returns a context that ends when the operator requests a restart: file then gets a deadline that has not passed.
-// What file has at the beginning was meant for an earlier container.
+// A deadline that is there from the start was meant for an earlier container.
 func UntilRestart(parent context.Context, file string) context.Context {
 	ctx, end := context.WithCancelCause(parent)
 	earlier := readDeadline(file)

@@ -9,7 +9,7 @@ import (
 // Clients says whether a member takes clients. This file has the one way to take them away, in two steps:
 //
 //  1. WithholdClients: the client Service leads no new connections to the member.
-//  2. PlanRestart: its container restarts. Nothing else closes its open connections, and clients of a Service keep theirs.
+//  2. BeginRestart: its container restarts. Nothing else closes its open connections, and clients of a Service keep theirs.
 //
 // The member votes all the while. At most a minority is without clients, so every quorum has a member in the Service.
 type Clients struct {

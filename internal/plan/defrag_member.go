@@ -94,7 +94,7 @@ func clearOfClients(c Cluster, m Member) (Decision, bool) {
 	case !m.OutOfService:
 		return waitFor("Defragmenting", "waiting until the client Service leaves out "+m.Name, pass.RetryDelay)
 	}
-	return planRestart(c, m, "it is defragmented next")
+	return beginRestart(c, m, "it is defragmented next")
 }
 
 // Reasons why a requested defragmentation has left the database unchanged.

@@ -48,7 +48,7 @@ func relieveFollower(c Cluster) (Decision, bool) {
 			return takeStep(WithholdClients{m.Name, string(m.Slow)}, "WithholdingClients",
 				fmt.Sprintf("taking %s out of the client Service, because it has %s; it keeps its vote", m.Name, m.Slow.Explain()))
 		case hasLingeringClients(m) && mayRestartOptionally(c, m):
-			return planRestart(c, m, "it has "+m.Slow.Explain())
+			return beginRestart(c, m, "it has "+m.Slow.Explain())
 		}
 	}
 	return noDecision()

@@ -65,7 +65,7 @@ func TestNoRemedyIsUnsafe(t *testing.T) {
 		}
 	})
 	want := []string{
-		"FreeClients", "Nothing", "PlanRestart", "RecordReplacement", "RelieveLeader", "RequestRestart", "ReturnClients", "WithholdClients",
+		"BeginRestart", "FreeClients", "Nothing", "RecordReplacement", "RelieveLeader", "RequestRestart", "ReturnClients", "WithholdClients",
 	}
 	if got := slices.Sorted(maps.Keys(taken)); !slices.Equal(got, want) {
 		t.Errorf("got the steps %v, want %v", got, want)

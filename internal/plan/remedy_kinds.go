@@ -50,7 +50,7 @@ func attemptOf(c Cluster, step Step) Attempt {
 		return Attempt{Step: leaderRemedy, Member: s.From.Name, Before: 1}
 	case WithholdClients:
 		return moveClients(s.Name, s.Reason)
-	case PlanRestart: // it may have waited for long, and most clients move only now
+	case BeginRestart: // it may have waited for long, and most clients move only now
 		m, _ := c.findMember(s.Name)
 		return moveClients(s.Name, m.Withheld)
 	case Defragment:

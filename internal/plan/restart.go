@@ -9,13 +9,13 @@ import (
 // An optional restart only closes the connections of a member that serves. It restarts the container, so the member keeps its Pod, its
 // node and its volume. Nothing is evicted, so the PodDisruptionBudget has to hold drains back first:
 //
-//	PlanRestart      The status records the restart. It counts towards the fleet's limit of rollouts.
+//	BeginRestart     The status records the restart. It counts towards the fleet's limit of rollouts.
 //	Apply            The PodDisruptionBudget needs one more member.
 //	RequestRestart   The launcher stops etcd. If the reason ends or another member fails before that: WithdrawRestart.
 //	EndRestart       The member is ready again, or the request has expired.
 type (
-	// PlanRestart records in status that the container of a member restarts next.
-	PlanRestart struct{ Name string }
+	// BeginRestart records in status that the container of a member restarts next.
+	BeginRestart struct{ Name string }
 	// RequestRestart asks the member's launcher for that restart.
 	RequestRestart struct{ Name string }
 	// WithdrawRestart takes the request back.
@@ -24,13 +24,13 @@ type (
 	EndRestart struct{}
 )
 
-func (PlanRestart) step()     {}
+func (BeginRestart) step()    {}
 func (RequestRestart) step()  {}
 func (WithdrawRestart) step() {}
 func (EndRestart) step()      {}
 
 const (
-	// RestartWindow is how long after PlanRestart the launcher may begin. A later restart would rest on an old view of the cluster.
+	// RestartWindow is how long after BeginRestart the launcher may begin. A later restart would rest on an old view of the cluster.
 	RestartWindow = 30 * time.Second
 	// restartExpiry adds the time until the Pod shows that etcd stops.
 	restartExpiry = RestartWindow + 15*time.Second
@@ -46,7 +46,7 @@ type Container struct {
 	WasOOMKilled bool   // the one before it was
 
 	Phase RestartPhase
-	Since time.Duration // since PlanRestart
+	Since time.Duration // since BeginRestart
 }
 
 // RestartPhase says how far an optional restart is.
@@ -96,11 +96,11 @@ func mayRestartOptionally(c Cluster, m Member) bool {
 	return restartObstacle(c, m) == "" && !wouldBackOff(m) && isFollower && isGoodTime && keepsQuorum
 }
 
-func planRestart(c Cluster, m Member, why string) (Decision, bool) {
+func beginRestart(c Cluster, m Member, why string) (Decision, bool) {
 	if hasOptionalRestart(m) || !mayRestartOptionally(c, m) {
 		return noDecision()
 	}
-	return takeStep(PlanRestart{m.Name}, restartReason(m),
+	return takeStep(BeginRestart{m.Name}, restartReason(m),
 		fmt.Sprintf("restarting the container of %s, so that its clients connect to other members: %s", m.Name, why))
 }
 
@@ -111,7 +111,7 @@ func restartReason(m Member) string {
 	return "FreeingClients"
 }
 
-// followRestart takes the steps after PlanRestart.
+// followRestart takes the steps after BeginRestart.
 func followRestart(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(hasOptionalRestart)
 	if !ok {

@@ -46,7 +46,7 @@ func isRollout(d Decision) bool {
 // leadsToOptionalRestart leaves out the step that takes a slow member out of the Service: that helps without a restart, too.
 func leadsToOptionalRestart(step Step) bool {
 	withhold, _ := step.(WithholdClients)
-	_, plans := step.(PlanRestart)
+	_, plans := step.(BeginRestart)
 	return plans || withhold.Reason == forDefragmentation
 }
 

@@ -13,9 +13,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// planRestart records the restart in the status, and then in the EtcdMember. The second record outlasts a restart that never takes
+// beginRestart records the restart in the status, and then in the EtcdMember. The second record outlasts a restart that never takes
 // place, so that it is not planned again.
-func (r *Reconciler) planRestart(ctx context.Context, s *observe.State, m *observe.Member) error {
+func (r *Reconciler) beginRestart(ctx context.Context, s *observe.State, m *observe.Member) error {
 	record := &v1alpha2.ContainerRestart{
 		Member: m.Object.Name, Time: metav1.NewTime(r.Now()), PodUID: string(m.Pod.UID), RestartCount: resource.EtcdStatus(m.Pod).RestartCount,
 	}

@@ -60,7 +60,7 @@ func (r *Reconciler) recordStepEvent(c *v1alpha2.EtcdCluster, d plan.Decision) {
 	switch d.Step.(type) {
 	case plan.RecordFailure, plan.WithdrawRecommendation, plan.RelieveLeader:
 		eventType = corev1.EventTypeWarning
-	case plan.WithholdClients, plan.FreeClients, plan.PlanRestart:
+	case plan.WithholdClients, plan.FreeClients, plan.BeginRestart:
 		if d.Reason != v1alpha2.ReasonDefragmenting {
 			eventType = corev1.EventTypeWarning
 		}

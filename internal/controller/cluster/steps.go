@@ -185,8 +185,8 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 		return r.patchMember(ctx, s.Find(step.Name).Object, func(m *v1alpha2.EtcdMember) { resource.UpdateLive(s.Cluster, m) })
 
 	// Restarts of containers.
-	case plan.PlanRestart:
-		return r.planRestart(ctx, s, s.Find(step.Name))
+	case plan.BeginRestart:
+		return r.beginRestart(ctx, s, s.Find(step.Name))
 	case plan.RequestRestart:
 		return r.annotatePod(ctx, s.Find(step.Name).Pod, func(pod *corev1.Pod) { resource.RequestContainerRestart(pod, s.RestartDeadline()) })
 	case plan.WithdrawRestart:

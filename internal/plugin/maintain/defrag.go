@@ -32,7 +32,7 @@ func defragCommand(s *cli.Session) *cobra.Command {
 member has taken over. A member answers no requests meanwhile, for a time that grows with its data.
 
 The command creates an EtcdDefrag, and follows it. The operator then makes drains wait. In a cluster of three or more with
-over 64 MiB of data, it also takes each member out of the client Service first, and restarts it, so that clients use the others.
+over 64 MiB of data, it also takes each member out of the client Service first, and restarts its container, so that clients leave.
 If no operator runs, or you may not create that object, the command warns, and defragments the members itself.
 
 The command begins only if all members are healthy, none is being evicted or has to restart with new settings, no
