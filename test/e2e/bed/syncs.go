@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"regexp"
 	"strconv"
 	"sync"
 	"testing"
@@ -49,22 +50,28 @@ func (b *Bed) SlowDisk(t testing.TB, member client.ObjectKey, delay time.Duratio
 func delaySyncs(ctx context.Context, t testing.TB, pid int, delay time.Duration) {
 	tracing, detach := context.WithCancel(ctx)
 	defer detach()
-	hasEnded := func() bool {
-		_, err := os.Readlink(fmt.Sprintf("/proc/%d/exe", pid))
-		return err != nil
-	}
 	go wait.Until(func() {
-		if hasEnded() { // strace would hold the delayed threads of a killed process, and so keep its Pod from ending
+		if hasEnded(pid) { // strace would hold the delayed threads of a killed process, and so keep its Pod from ending
 			detach()
 		}
 	}, processPoll, tracing.Done())
 	inject := fmt.Sprintf("--inject=fdatasync:delay_enter=%dms", delay.Milliseconds())
 	out, err := exec.CommandContext(tracing, "setpriv", "--pdeathsig=KILL", "nice", "--adjustment=-20", // every system call waits for strace
 		"strace", "--follow-forks", "--output=/dev/null", "--trace=fdatasync", inject, "--attach="+strconv.Itoa(pid)).CombinedOutput()
-	if err != nil && ctx.Err() == nil && !hasEnded() {
+	if err != nil && ctx.Err() == nil && !hasEnded(pid) {
 		t.Errorf("delay the syncs of process %d: %v: %s", pid, err, out)
 		<-ctx.Done() // another attempt would fail too
 	}
+}
+
+// pendingKill matches the status of a process whose pending signals include SIGKILL, which is the bit 0x100.
+var pendingKill = regexp.MustCompile(`(?m)^ShdPnd:.*[13579bdf]..$`)
+
+// hasEnded also holds for a killed process whose main thread strace delays. That one keeps its executable.
+func hasEnded(pid int) bool {
+	_, err := os.Readlink(fmt.Sprintf("/proc/%d/exe", pid))
+	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	return err != nil || pendingKill.Match(status)
 }
 
 // inBackground runs do until stop is called or the test ends.
