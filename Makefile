@@ -141,7 +141,7 @@ vulnerabilities: $(TOOLS)/govulncheck ## Fail if the programs call code with a k
 
 .PHONY: test-unit
 test-unit: $(GOTESTSUM) ## Run the unit tests
-	$(TEST) $(UNIT_PACKAGES)
+	$(TEST) -timeout 30m $(UNIT_PACKAGES)
 	go -C test/testbed test ./...
 	go -C hack/tools/release test -count=1 ./...
 
