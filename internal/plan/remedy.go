@@ -39,12 +39,8 @@ const (
 	OOMKilled      Outcome = "OOMKilled"
 )
 
-const (
-	// maxAttempts covers calls that etcd never got, and members that were drained meanwhile.
-	maxAttempts = 3
-	// changedShare is by how much the data has to change for another attempt, in percent of the quota.
-	changedShare = 5
-)
+// changedShare is by how much the data has to change for another attempt, in percent of the quota.
+const changedShare = 5
 
 // HasFailed reports whether the operator has stopped taking this step.
 func (a Attempt) HasFailed() bool { return a.Outcome == NoEffect || a.Outcome == OOMKilled }
@@ -59,7 +55,7 @@ func (c Cluster) lastAttempt(step RemedyStep) Attempt {
 // mayTry reports whether a rule may use a remedy now.
 func (c Cluster) mayTry(step RemedyStep) bool {
 	a := c.lastAttempt(step)
-	return !a.HasFailed() && (a.Outcome != OutcomePending || a.Ago >= step.pause())
+	return !a.HasFailed() && (a.Outcome != OutcomePending || a.Ago >= a.pause())
 }
 
 // WithAttempt returns the records that the status has to have before a step is taken. It returns false if the step needs none.

@@ -22,20 +22,34 @@ const slownessTrial = 15 * time.Minute
 // remedyKinds says what differs between the remedies.
 var remedyKinds = map[RemedyStep]struct {
 	figure string
-	pause  time.Duration // between attempts without an outcome
-	rest   time.Duration // after a failure, unless limits change: load comes and goes
+	pauses []time.Duration // after each attempt without an outcome: etcd may not have got the call. The last one ends the attempts
+	rest   time.Duration   // after a failure, unless limits change: load comes and goes
 }{
-	leaderRemedy:     {figure: "SlowLeaders", pause: 30 * time.Second, rest: time.Hour},
+	leaderRemedy:     {figure: "SlowLeaders", pauses: seconds(30, 30, 30), rest: time.Hour},
 	clientsRemedy:    {figure: "SlowMembersInService", rest: time.Hour},
-	defragRemedy:     {figure: "DatabaseBytes", pause: 10 * time.Second},
+	defragRemedy:     {figure: "DatabaseBytes", pauses: seconds(10, 30, 120, 600, 10)}, // writes fail until it works
 	compactionRemedy: {figure: "BytesInUse"},
-	hashingRemedy:    {figure: "HashingMembers", pause: 5 * time.Second},
+	hashingRemedy:    {figure: "HashingMembers", pauses: seconds(5, 5, 5)},
+}
+
+func seconds(counts ...int) (all []time.Duration) {
+	for _, n := range counts {
+		all = append(all, time.Duration(n)*time.Second)
+	}
+	return all
 }
 
 // Figure names what the step should lower.
-func (s RemedyStep) Figure() string       { return remedyKinds[s].figure }
-func (s RemedyStep) pause() time.Duration { return remedyKinds[s].pause }
-func (s RemedyStep) rest() time.Duration  { return remedyKinds[s].rest }
+func (s RemedyStep) Figure() string      { return remedyKinds[s].figure }
+func (s RemedyStep) maxAttempts() int    { return len(remedyKinds[s].pauses) }
+func (s RemedyStep) rest() time.Duration { return remedyKinds[s].rest }
+
+func (a Attempt) pause() time.Duration {
+	if a.Times < 1 || a.Times > a.Step.maxAttempts() {
+		return 0
+	}
+	return remedyKinds[a.Step].pauses[a.Times-1]
+}
 
 // attemptOf returns the remedy that a step is part of, with its figure. It is zero for other steps.
 func attemptOf(c Cluster, step Step) Attempt {
@@ -82,7 +96,7 @@ func countSlowInService(c Cluster, except string) int64 {
 
 // judgeAttempt returns the present figure, and the outcome.
 func judgeAttempt(c Cluster, a Attempt) (int64, Outcome) {
-	isLastAttempt := a.Times >= maxAttempts && a.Ago >= a.Step.pause()
+	isLastAttempt := a.Times >= a.Step.maxAttempts() && a.Ago >= a.pause()
 	switch a.Step {
 	case leaderRemedy:
 		leader, _ := c.firstMember(isLeader)

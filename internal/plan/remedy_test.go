@@ -19,7 +19,9 @@ func parseAttempt(values []string) Attempt {
 	for _, word := range values[3:] {
 		switch word {
 		case "thrice":
-			a.Times = maxAttempts
+			a.Times = 3
+		case "five-times":
+			a.Times = 5
 		case "with-twice-the-data":
 			a.Data *= 2
 		case "with-more-data":
