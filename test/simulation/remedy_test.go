@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"k8s.io/client-go/tools/events"
+
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -14,6 +16,8 @@ import (
 // The member's metrics show no load, so only the result of the restart reveals the client.
 func TestOneRestartIsTheLastIfSlownessFollowsTheClients(t *testing.T) {
 	p := newPatient(t)
+	recorder := events.NewFakeRecorder(1000)
+	p.operator.Cluster.Recorder = recorder
 	p.afflict(p.name, slowFollower, ofClient)
 	p.awaitRelief()
 	for range 3 {
@@ -24,6 +28,13 @@ func TestOneRestartIsTheLastIfSlownessFollowsTheClients(t *testing.T) {
 	slow := p.conditionOf(v1alpha2.ConditionMembersSlow).Message
 	if len(p.leftOutVoters()) > 0 || !strings.Contains(slow, "moves no more") || !slices.Contains(p.status().Risks, "RemedyFailed") {
 		t.Errorf("the Service leaves out %v, and the risks are %v: %s", p.leftOutVoters(), p.status().Risks, slow)
+	}
+	var recorded strings.Builder
+	for len(recorder.Events) > 0 {
+		recorded.WriteString(<-recorder.Events + "\n")
+	}
+	if strings.Count(recorded.String(), "Warning RemedyFailed") != 1 {
+		t.Errorf("want one Event for the failure, got:\n%s", &recorded)
 	}
 }
 

@@ -6,6 +6,7 @@ var (
 	admissible  = []string{"./internal/plan/", "-run=TestAllowedMembershipChangesAreSafe"}
 	converging  = []string{"./internal/plan/", "-run=TestEveryClusterReachesAStableState"}
 	scripted    = []string{"./internal/plan/", "-run=TestScenarios"}
+	storms      = []string{"./test/simulation/", "-run=TestRandomHistories/storm", "-failfast"}
 	memberSteps = []string{"./internal/plan/provision/", "-run=TestMemberDecisionsAreSafe"}
 )
 
@@ -216,6 +217,21 @@ var bugs = []bug{
 		},
 		suite: trials("17"), caughtBy: "test/simulation: a property of random histories",
 		message: `a possible repair ends.*`,
+	},
+	{
+		name:   "optional-restart-deletes-the-pod",
+		breaks: "A restart before a defragmentation gives the member's place to a waiting Pod.",
+		edits: []edit{{controller + "restart.go", "kube.Patch(ctx, r.Client, pod, changed); err != nil",
+			"r.Client.Delete(ctx, pod); err != nil && kube.Patch(ctx, r.Client, pod, changed) != nil"}},
+		suite: storms, caughtBy: "test/simulation: a property of random histories",
+		message: `voters served before an optional step.*`,
+	},
+	{
+		name:   "remedy-without-a-record",
+		breaks: "A defragmentation that ends with an OOM kill is repeated without end.",
+		edits:  []edit{{planner + "remedy.go", `if a.Step == "" || last.HasFailed() {`, "if true {"}},
+		suite:  storms, caughtBy: "test/simulation: a property of random histories",
+		message: `a remedy repeats without an effect.*`,
 	},
 }
 
