@@ -38,6 +38,9 @@ type ConsistencyCheck struct {
 	// Groups are the member IDs of the voters with equal data, if the data differs and no group has a majority.
 	// +optional
 	Groups [][]string `json:"groups,omitempty"`
+	// SnapshotsReceived maps each voter's ID to the number of raft snapshots since its start. One more makes it a copy of the sender.
+	// +optional
+	SnapshotsReceived map[string]int64 `json:"snapshotsReceived,omitempty"`
 	// Message describes the result.
 	// +optional
 	Message string `json:"message,omitempty"`

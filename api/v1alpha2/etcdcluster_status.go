@@ -158,7 +158,7 @@ type EtcdClusterStatus struct {
 	// +optional
 	Consistency *ConsistencyCheck `json:"consistency,omitempty"`
 
-	// CopiedFrom maps the ID of each new member to the IDs of those whose database it may have copied. They count as one vote
+	// CopiedFrom maps the ID of a member to the IDs of those whose database it may have copied. They count as one vote
 	// in comparisons, until one has agreed.
 	// +optional
 	CopiedFrom map[string][]string `json:"copiedFrom,omitempty"`

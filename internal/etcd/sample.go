@@ -21,6 +21,7 @@ const (
 	lateReadsMetric     = "etcd_server_slow_read_indexes_total"
 	defragMetric        = "etcd_disk_defrag_inflight"
 	receivingMetric     = "etcd_network_snapshot_receive_inflights_total"
+	snapshotsMetric     = "etcd_network_snapshot_receive_success"
 	installingMetric    = "etcd_server_snapshot_apply_in_progress_total"
 	sendingMetric       = "etcd_network_snapshot_send_inflights_total"
 	cpuMetric           = "process_cpu_seconds_total"
@@ -50,9 +51,10 @@ type Sample struct {
 	MaxProcs uint64 // how many cores it can use; 0 if it does not report that
 
 	// By the ID of the other member:
-	Received map[uint64]uint64 // bytes of raft messages
-	Trips    map[uint64]uint64 // round trips that were measured: etcd notes a moving average twice in 30 s
-	TripTime map[uint64]time.Duration
+	Received  map[uint64]uint64 // bytes of raft messages
+	Trips     map[uint64]uint64 // round trips that were measured: etcd notes a moving average twice in 30 s
+	TripTime  map[uint64]time.Duration
+	Snapshots map[uint64]int64 // raft snapshots that it has received
 }
 
 // Sample implements PeerReader.
@@ -67,7 +69,7 @@ func (m *Metrics) Sample(ctx context.Context, port Target) (s Sample, err error)
 func parseSample(body io.Reader) (Sample, error) {
 	families, err := parseFamilies(body, startTimeMetric, defragMetric, receivingMetric, installingMetric, startedRPCsMetric, requestsMetric,
 		loggedMetric, appliedMetric, leaderChangesMetric, lateReadsMetric, logSyncMetric, commitMetric, receivedMetric, roundTripMetric,
-		logSyncMetric+"_bucket", sendingMetric, cpuMetric, maxProcsMetric)
+		logSyncMetric+"_bucket", sendingMetric, cpuMetric, maxProcsMetric, snapshotsMetric)
 	if err != nil {
 		return Sample{}, err
 	}
@@ -81,7 +83,7 @@ func parseSample(body io.Reader) (Sample, error) {
 		CPUTime:   time.Duration(sum(families[cpuMetric]) * float64(time.Second)), MaxProcs: total(maxProcsMetric),
 		Logged: total(loggedMetric), Applied: total(appliedMetric),
 		Elections: total(leaderChangesMetric), LateReads: total(lateReadsMetric),
-		Received: map[uint64]uint64{}, Trips: map[uint64]uint64{}, TripTime: map[uint64]time.Duration{},
+		Received: map[uint64]uint64{}, Trips: map[uint64]uint64{}, TripTime: map[uint64]time.Duration{}, Snapshots: map[uint64]int64{},
 	}
 	for _, metric := range families[logSyncMetric].GetMetric() {
 		s.Syncs, s.SyncTime = operationsOf(metric)
@@ -91,6 +93,9 @@ func parseSample(body io.Reader) (Sample, error) {
 	}
 	for _, metric := range families[receivedMetric].GetMetric() {
 		s.Received[peerOf(metric, "From")] = uint64(metric.GetCounter().GetValue())
+	}
+	for _, metric := range families[snapshotsMetric].GetMetric() {
+		s.Snapshots[peerOf(metric, "From")] = int64(metric.GetCounter().GetValue())
 	}
 	for _, metric := range families[roundTripMetric].GetMetric() {
 		to := peerOf(metric, "To")

@@ -34,6 +34,8 @@ etcd_disk_backend_commit_duration_seconds_sum 2
 etcd_disk_backend_commit_duration_seconds_count 100
 # TYPE etcd_network_peer_received_bytes_total counter
 etcd_network_peer_received_bytes_total{From="a"} 4096
+# TYPE etcd_network_snapshot_receive_success counter
+etcd_network_snapshot_receive_success{From="a"} 2
 # TYPE etcd_network_peer_round_trip_time_seconds histogram
 etcd_network_peer_round_trip_time_seconds_sum{To="a"} 0.5
 etcd_network_peer_round_trip_time_seconds_count{To="a"} 4
@@ -56,7 +58,7 @@ func TestSampleHasTheCountersAndTheMaintenanceOfAMember(t *testing.T) {
 		want := Sample{
 			Started: time.Unix(1_700_000_000, 0), HasLeader: true, Logged: 90, Applied: 80, Elections: 3, LateReads: 7,
 			Syncs: 1000, SyncTime: 5 * time.Second, Commits: 100, CommitTime: 2 * time.Second,
-			FastSyncs: 900, CPUTime: 1500 * time.Millisecond, MaxProcs: 4,
+			FastSyncs: 900, CPUTime: 1500 * time.Millisecond, MaxProcs: 4, Snapshots: map[uint64]int64{0xa: 2},
 			Received: map[uint64]uint64{0xa: 4096}, Trips: map[uint64]uint64{0xa: 4}, TripTime: map[uint64]time.Duration{0xa: time.Second / 2},
 		}
 		change(&want)

@@ -11,36 +11,6 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 )
 
-func (s *State) origins() consistency.Origins {
-	origins := consistency.Origins{}
-	for member, all := range s.Cluster.Status.CopiedFrom {
-		id := ParseID(member)
-		for _, origin := range all {
-			origins[id] = append(origins[id], ParseID(origin))
-		}
-	}
-	return origins
-}
-
-// CopiedFrom returns status.copiedFrom with the current learners, and without the members that have left.
-func (s *State) CopiedFrom() map[string][]string {
-	leader := s.leaderID()
-	if s.MemberList == nil || leader == 0 {
-		return s.Cluster.Status.CopiedFrom
-	}
-	origins := s.origins()
-	copies := map[string][]string{}
-	for _, m := range s.MemberList.Members {
-		if m.Learner {
-			origins.Record(m.ID, leader)
-		}
-		for _, origin := range origins[m.ID] {
-			copies[FormatID(m.ID)] = append(copies[FormatID(m.ID)], FormatID(origin))
-		}
-	}
-	return copies
-}
-
 // BytesInUse returns the data of the largest database, according to the status.
 func BytesInUse(c *v1alpha2.EtcdCluster) (most int64) {
 	for _, m := range c.Status.Members {

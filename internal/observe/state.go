@@ -42,8 +42,9 @@ type State struct {
 	// StartupCheck is the Pod of the startup check, nil if there is none.
 	StartupCheck *corev1.Pod
 	// archivePods are read only around a pause, a recovery or a compaction.
-	archivePods []corev1.Pod
-	compactions compaction.Findings
+	archivePods   []corev1.Pod
+	raftSnapshots []raftSnapshots // only for a comparison
+	compactions   compaction.Findings
 	// Autoscaler is read only with spec.verticalAutoscaling.
 	Autoscaler autoscaler.Found
 	// classes are the StorageClasses of volumes that have to grow, by name. Volumes without a class are left out.

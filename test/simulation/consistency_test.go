@@ -130,6 +130,43 @@ func TestTheOnlyCorrectMemberStaysUntilAPersonDecides(t *testing.T) {
 	p.verify()
 }
 
+func TestAVoterThatHasReceivedASnapshotCountsWithTheSender(t *testing.T) {
+	for name, before := range map[string]func(*patient){
+		"while it runs": func(*patient) {},
+		"after a restart": func(p *patient) { // its counter begins again, and reaches the recorded number
+			p.must(p.store.Delete(p.t.Context(), p.podOf(p.name)))
+			p.runFor(time.Minute)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newCompared(t, 5<<20, 5<<20)
+			before(p)
+			p.processOf(p.leader()).Corrupt()
+			p.processOf(p.name).ReceiveSnapshot()
+			p.within(3*time.Hour, never)
+			if intact, _ := p.votersByData(); len(intact) != 1 || p.reason() != "DataDisputed" {
+				t.Errorf("%v are intact: %s", intact, p.summary())
+			}
+		})
+	}
+}
+
+func TestACorrectSpareIsNotOutvotedByCopiesOfADamagedLeader(t *testing.T) {
+	p := newCompared(t, 5<<20, 5<<20)
+	p.addNode("node-d", "zone-d")
+	p.addSpare()
+	p.processOf(p.leader()).Corrupt()
+	followers, _ := p.votersByData()
+	for _, p.name = range followers {
+		p.deleteUnusedClaimOf(p.name)
+		p.expectWithin(10*time.Minute, "the follower is replaced", p.isReplaced)
+	}
+	p.within(3*time.Hour, never)
+	if intact, _ := p.votersByData(); len(intact) == 0 {
+		t.Errorf("the right data is lost: %s", p.summary())
+	}
+}
+
 // changeValue damages one database.
 func (r *randomHistory) changeValue(m *v1alpha2.EtcdMember) {
 	if p := r.processOf(m.Name); p != nil {

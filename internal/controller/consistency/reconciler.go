@@ -111,6 +111,7 @@ func (r *Reconciler) runComparison(ctx context.Context, key types.NamespacedName
 	if !plan.MayInterrupt(observed, plan.Member{}, plan.Comparison).Allowed() {
 		return r.postpone(ctx, state.Cluster, consistency.CompareRetry)
 	}
+	r.Observer.ReadRaftSnapshots(ctx, state)
 	outcome, begun := r.compare(hang.Ignore(ctx), state, observed, known) // the workers limit how many databases are read at once
 	if ctx.Err() != nil {
 		return reconcile.Result{}, fmt.Errorf("compare the data of the members: %w", ctx.Err())

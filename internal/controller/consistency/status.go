@@ -18,10 +18,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 )
 
-// updateStatus writes status.consistency, and takes the voters that agree out of status.copiedFrom.
-// The cluster controller owns the rest of the status and may write at
-// the same time. After a conflict, updateStatus reads the object again. It records an Event if the verdict changes to one other than
-// Agreed.
+// updateStatus writes status.consistency, and updates status.copiedFrom. The cluster controller owns the rest of the status and may write
+// at the same time, so a conflict is retried. It records an Event if the verdict changes to one other than Agreed.
 func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, found consistency.Result, begun time.Time) error {
 	var before *v1alpha2.ConsistencyCheck
 	outcome := found
@@ -31,8 +29,9 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, found c
 		cluster.Status.Consistency = &v1alpha2.ConsistencyCheck{
 			CheckedAt: metav1.NewTime(begun), Revision: outcome.Revision, Verdict: v1alpha2.ConsistencyVerdict(outcome.Agreement),
 			Compared: formatIDs(outcome.Compared), Diverged: formatIDs(outcome.Diverged), Message: outcome.Message,
-			Groups: disputedGroups(outcome, before),
+			Groups: disputedGroups(outcome, before), SnapshotsReceived: s.SnapshotsReceived(),
 		}
+		cluster.Status.CopiedFrom = s.WithRaftSnapshots(cluster.Status.CopiedFrom)
 		if outcome.Agreement == consistency.Agreed {
 			for _, id := range cluster.Status.Consistency.Compared {
 				delete(cluster.Status.CopiedFrom, id)

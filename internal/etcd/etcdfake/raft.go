@@ -216,7 +216,7 @@ func (w *World) follow(p, l *Process) bool {
 		p.tokensValidAfter = l.data.log
 	}
 	if p.data.log == nil { // etcd sends a new member its database, unless it still has the whole log
-		p.data.damage = l.data.damage
+		p.receiveSnapshot(l)
 	}
 	p.data.log = l.data.log
 	l.match[p.data.memberID] = p.data.log.lastIndex()

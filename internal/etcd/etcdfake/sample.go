@@ -90,3 +90,14 @@ func (p *Process) setLeader(id uint64) {
 	}
 	p.leader = id
 }
+
+// ReceiveSnapshot gives a follower the leader's database, as if it had lagged by more entries than the leader keeps.
+func (p *Process) ReceiveSnapshot() {
+	p.world.change(func() { p.receiveSnapshot(p.world.leaderOf(p)) })
+}
+
+func (p *Process) receiveSnapshot(leader *Process) {
+	p.data.damage = leader.data.damage
+	p.counted.Snapshots = cloneMap(p.counted.Snapshots)
+	p.counted.Snapshots[leader.data.memberID]++
+}

@@ -18,7 +18,7 @@ func TestRealMetricsShowMaintenance(t *testing.T) {
 	onEachVersion(t, func(t *testing.T, version string) {
 		r := newProcesses(t, version)
 		page := r.pageAfterSnapshot(t)
-		if s := sampleOf(t, page); s.Occupied || s.Scanning {
+		if s := sampleOf(t, page); s.Occupied || s.Scanning || len(s.Snapshots) == 0 || s.Snapshots[0] > 0 {
 			t.Fatalf("a member at rest has the sample %+v", s)
 		}
 		for metric, isScan := range map[string]bool{

@@ -3,7 +3,7 @@ package consistency
 import "slices"
 
 // Origins has the members that were copied and not compared since, each with the members that its data may come from.
-// A learner gets the leader's database, with any damage in it.
+// A learner gets the leader's database, with any damage in it. So does a voter that lags far behind.
 type Origins map[uint64][]uint64
 
 // of returns the origins of a member. One that is no copy is its own origin.
@@ -19,6 +19,17 @@ func (o Origins) Record(learner, leader uint64) {
 	all := slices.Concat(o[learner], o.of(leader))
 	slices.Sort(all)
 	o[learner] = slices.Compact(all)
+}
+
+// RecordSnapshot notes that a voter has received a raft snapshot. The time is unknown, so its own copies may have that data too.
+func (o Origins) RecordSnapshot(voter, sender uint64) {
+	from := o.of(voter)
+	o[voter] = from
+	for id, origins := range o {
+		if slices.ContainsFunc(origins, func(origin uint64) bool { return slices.Contains(from, origin) }) {
+			o.Record(id, sender)
+		}
+	}
 }
 
 // GroupOf returns the index of the group that has a member's data, or -1 if that is unknown.

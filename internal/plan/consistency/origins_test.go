@@ -37,3 +37,13 @@ func TestACopyCountsWithItsOrigin(t *testing.T) {
 		}
 	}
 }
+
+func TestASnapshotAlsoReachesTheCopiesOfItsReceiver(t *testing.T) {
+	const sender, receiver, learner, other = 1, 2, 3, 4
+	origins := Origins{}
+	origins.Record(learner, receiver)
+	origins.RecordSnapshot(receiver, sender)
+	if votes := origins.votes([]uint64{sender, receiver, learner, other}); votes != 2 {
+		t.Errorf("%v gives %d votes", origins, votes)
+	}
+}

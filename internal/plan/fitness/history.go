@@ -45,9 +45,10 @@ type Sample struct {
 	CPUTime  time.Duration
 	MaxProcs uint64
 
-	Received map[uint64]uint64
-	Trips    map[uint64]uint64
-	TripTime map[uint64]time.Duration
+	Received  map[uint64]uint64
+	Trips     map[uint64]uint64
+	TripTime  map[uint64]time.Duration
+	Snapshots map[uint64]int64
 }
 
 // about returns s without the counters for others than these voters. etcd keeps those of every member that it ever had.
@@ -56,6 +57,7 @@ func (s *Sample) about(voters []Probe) *Sample {
 		return nil
 	}
 	kept := *s
+	kept.Snapshots = nil
 	kept.Received = map[uint64]uint64{}
 	kept.Trips = map[uint64]uint64{}
 	kept.TripTime = map[uint64]time.Duration{}

@@ -3706,6 +3706,14 @@ spec:
                       compared.
                     format: int64
                     type: integer
+                  snapshotsReceived:
+                    additionalProperties:
+                      format: int64
+                      type: integer
+                    description: SnapshotsReceived maps each voter's ID to the number
+                      of raft snapshots since its start. One more makes it a copy
+                      of the sender.
+                    type: object
                   verdict:
                     description: Verdict is Agreed, Diverged or Unclear.
                     type: string
@@ -3745,7 +3753,7 @@ spec:
                     type: string
                   type: array
                 description: |-
-                  CopiedFrom maps the ID of each new member to the IDs of those whose database it may have copied. They count as one vote
+                  CopiedFrom maps the ID of a member to the IDs of those whose database it may have copied. They count as one vote
                   in comparisons, until one has agreed.
                 type: object
               corruptSince:
