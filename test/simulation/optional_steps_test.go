@@ -5,6 +5,8 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
@@ -25,7 +27,7 @@ var remedyRules = []string{"relieve-leader", "relieve-follower", "defragment", "
 // noteStep allows each step of a remedy once for each member.
 func (r *randomHistory) noteStep(rule, step string) {
 	isRemedy := slices.Contains(remedyRules, rule)
-	if !isRemedy && rule != "defragment-on-request" {
+	if !isRemedy && rule != "defragment-on-request" && rule != "restart-container" {
 		return
 	}
 	o := &r.optional
@@ -56,7 +58,7 @@ func (r *randomHistory) checkVoters() {
 
 // defragmentAmongRivals requests a defragmentation that restarts members, while a Pod waits for the place of each.
 func (r *randomHistory) defragmentAmongRivals(m *v1alpha2.EtcdMember) {
-	if r.database > 0 || !r.isWhole() || !r.ready() {
+	if r.database > 0 || !r.isWhole() || r.reason() != "AsDesired" {
 		return
 	}
 	r.requestDefrag(m)
@@ -64,12 +66,13 @@ func (r *randomHistory) defragmentAmongRivals(m *v1alpha2.EtcdMember) {
 	r.kubelet.rivals = map[string]bool{}
 	for _, p := range r.kubelet.processes {
 		p.SetDBSize(300<<20, 70<<20)
-		r.kubelet.rivals[r.podByUID(p.pod).Spec.NodeName] = true
 	}
-	r.runTurns(oneOf(r.rng, 10, 40, 200))
-	if r.rng.IntN(2) == 0 {
-		r.within(2*repairBound, func() bool { return r.optional.serving == 0 })
+	for _, node := range stored[*corev1.Node](r.world) {
+		r.kubelet.rivals[node.Name] = true
 	}
+	r.within(repairBound, func() bool { return r.optional.serving > 0 })
+	r.runFor(30 * time.Second)
+	r.within(2*repairBound, func() bool { return r.optional.serving == 0 })
 	r.kubelet.rivals = nil
 }
 

@@ -71,6 +71,9 @@ func (r *randomHistory) runStorm() {
 		return
 	}
 	// Some events need a whole cluster, which is rare in a storm. So the seeds take turns to begin with each.
+	if remedies := []event{r.defragmentAmongRivals, r.fillBeyondMemory}; r.seed%2 == 0 {
+		r.runEvent([]event{remedies[r.seed/2%len(remedies)]})
+	}
 	later := r.laterEvents()
 	r.runEvent([]event{later[r.seed%len(later)]})
 	if r.set.Has(features.Recovery) && r.rng.IntN(3) > 0 {
