@@ -46,12 +46,12 @@ var clusters = []Reason{
 	{"DeletingCopies", "Pods or EtcdMembers were created from a Kubernetes backup or from exported manifests. The operator " +
 		"never used these copies, and deletes them.", ""},
 	{"ClusterFromBackup", "The EtcdCluster was created from a backup or an export, which does not contain the data of etcd. No member starts.",
-		"[Choose a snapshot, or start empty](../operations/gitops.md#restore-a-namespace). The message has the commands."},
+		"[Choose a snapshot, or start empty](../operations/velero.md#restore-a-namespace). The message has the commands."},
 	{"VolumesRetained", "A new cluster with `deletionProtection` has found volumes of a deleted cluster with its name. No member starts.",
 		"[Start with their data](../operations/storage.md#recover-data-from-a-retained-volume), or start empty with the command in the message."},
 	{"VolumesFromBackup", "Volumes of an earlier cluster with the same name were restored from a backup. No member starts on them, because " +
 		"their data may be old, and the new cluster does not start empty beside them.",
-		"[Start with the data of one of them](../operations/gitops.md#volumes-from-a-backup), or start empty with the command in the message."},
+		"[Start with the data of one of them](../operations/velero.md#volumes-from-a-backup), or start empty with the command in the message."},
 	{"ObjectUnreadable", "The operator cannot decode a field of this object, and leaves the object alone. Any kind can have this Event.",
 		"Correct or remove the field that the message names."},
 	{"ObjectRefused", "Kubernetes refuses an object that the cluster needs, for example because of a quota or a policy.",

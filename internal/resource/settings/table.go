@@ -56,5 +56,5 @@ var All = []Setting{
 	{"bootstrap", Never, "It describes the first data of a new cluster. Create another EtcdCluster instead. A running cluster can get " +
 		"[`orEmpty`](../operations/continuous-backup.md#one-manifest-for-the-first-day-and-a-disaster). You can remove bootstrap " +
 		"once the cluster has formed, and [should](../operations/backup.md#restore). You can change it while the cluster " +
-		"[waits for a decision](../operations/gitops.md#restore-a-namespace)."},
+		"[waits for a decision](../operations/velero.md#restore-a-namespace)."},
 }
