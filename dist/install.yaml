@@ -57,7 +57,6 @@ spec:
   group: etcd-operator.cozystack.io
   names:
     categories:
-    - all
     - etcd-operator
     kind: EtcdCluster
     listKind: EtcdClusterList

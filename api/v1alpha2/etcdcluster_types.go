@@ -9,7 +9,7 @@ import (
 // EtcdCluster is an etcd cluster that the operator creates and maintains.
 //
 // +kubebuilder:object:root=true
-// +kubebuilder:resource:shortName=etcd,categories={all,etcd-operator}
+// +kubebuilder:resource:shortName=etcd,categories={etcd-operator}
 // +kubebuilder:subresource:status
 // +kubebuilder:subresource:scale:specpath=.spec.replicas,statuspath=.status.readyMembers,selectorpath=.status.selector
 // +kubebuilder:printcolumn:name="Version",type=string,JSONPath=`.status.version`

@@ -25,7 +25,7 @@ func TestKindsHaveShortNamesAndCategories(t *testing.T) {
 		got[r.Name] = names{r.ShortNames, r.Categories}
 	}
 	want := map[string]names{
-		"etcdclusters":         {[]string{"etcd"}, []string{"all", "etcd-operator"}},
+		"etcdclusters":         {[]string{"etcd"}, []string{"etcd-operator"}},
 		"etcdclusters/status":  {},
 		"etcdclusters/scale":   {},
 		"etcdmembers":          {[]string{"etcdm"}, []string{"etcd-operator"}},

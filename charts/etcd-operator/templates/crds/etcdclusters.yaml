@@ -12,7 +12,6 @@ spec:
   group: etcd-operator.cozystack.io
   names:
     categories:
-    - all
     - etcd-operator
     kind: EtcdCluster
     listKind: EtcdClusterList
