@@ -105,6 +105,8 @@ func (plan *recoveryPlan) check(expect string) error {
 	return nil
 }
 
+const clientsText = "all members get new names, and the Service stays. Afterwards, restart kube-apiservers and clients that list members"
+
 func (plan *recoveryPlan) text(p ui.Page) string {
 	out := quorumLossText(plan.cluster, p)
 	if isRestore(plan.ask.Token) {
@@ -123,7 +125,7 @@ func (plan *recoveryPlan) text(p ui.Page) string {
 		if warning := plan.newerDataWarning(); warning != "" {
 			out += p.Field("Warning", warning, ui.Yellow)
 		}
-		out += plan.oldDataText(p) + plan.consentText(p)
+		out += plan.oldDataText(p) + p.Field("Clients", clientsText, ui.Plain) + plan.consentText(p)
 	}
 	head := "Others"
 	for _, other := range plan.others() {
