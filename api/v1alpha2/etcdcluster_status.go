@@ -200,6 +200,11 @@ type EtcdClusterStatus struct {
 	// +optional
 	LastSnapshot *LastSnapshot `json:"lastSnapshot,omitempty"`
 
+	// ProtectedObjects lists the Secrets and PVCs that spec.deletionProtection covers by name, such as secrets/s3.
+	// +listType=atomic
+	// +optional
+	ProtectedObjects []string `json:"protectedObjects,omitempty"`
+
 	// QuorumLoss is present while the cluster has lost its quorum. It names the remaining members, and the data that a recovery can save.
 	// +optional
 	QuorumLoss *QuorumLossStatus `json:"quorumLoss,omitempty"`

@@ -1136,6 +1136,11 @@ func (in *EtcdClusterStatus) DeepCopyInto(out *EtcdClusterStatus) {
 		*out = new(LastSnapshot)
 		(*in).DeepCopyInto(*out)
 	}
+	if in.ProtectedObjects != nil {
+		in, out := &in.ProtectedObjects, &out.ProtectedObjects
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
 	if in.QuorumLoss != nil {
 		in, out := &in.QuorumLoss, &out.QuorumLoss
 		*out = new(QuorumLossStatus)

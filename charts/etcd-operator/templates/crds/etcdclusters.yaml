@@ -4102,6 +4102,13 @@ spec:
                 required:
                 - time
                 type: object
+              protectedObjects:
+                description: ProtectedObjects lists the Secrets and PVCs that spec.deletionProtection
+                  covers by name, such as secrets/s3.
+                items:
+                  type: string
+                type: array
+                x-kubernetes-list-type: atomic
               quorumLoss:
                 description: QuorumLoss is present while the cluster has lost its
                   quorum. It names the remaining members, and the data that a recovery
