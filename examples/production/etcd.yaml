@@ -1,12 +1,18 @@
 # A cluster for one application, with snapshots in S3. Enter your store below, and first create its Secret:
 #   kubectl create secret generic s3 --from-literal=AWS_ACCESS_KEY_ID=... --from-literal=AWS_SECRET_ACCESS_KEY=...
+# The annotations keep Argo CD, Flux and Helm from pruning. If one of them manages that Secret or the Namespace, annotate these too.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
-metadata: {name: demo}
+metadata:
+  name: demo
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    helm.sh/resource-policy: keep
 spec:
   replicas: 3
   version: 3.7.4
-  deletionProtection: true
+  deletionProtection: true          # also covers the backups, and the Secrets of the store and of clients
   storage:
     size: 8Gi
     # storageClassName: fast        # use SSDs: each write waits for the disks of a majority
@@ -36,10 +42,18 @@ metadata:
     etcd-operator.cozystack.io/client-certificate-of: demo
   annotations:
     etcd-operator.cozystack.io/common-name: app
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    helm.sh/resource-policy: keep
 ---
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdSnapshotSchedule
-metadata: {name: demo}
+metadata:
+  name: demo
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    helm.sh/resource-policy: keep
 spec:
   clusterRef: {name: demo}
   schedule: "@every 1h"
