@@ -9,6 +9,20 @@ type BootstrapSpec struct {
 	Restore *RestoreSpec `json:"restore,omitempty"`
 }
 
+// FirstData is the data that a person has chosen for a waiting cluster. It takes the place of spec.bootstrap.
+type FirstData struct {
+	// UID is that of the EtcdCluster, so that the choice does not apply to a copy.
+	UID string `json:"uid"`
+
+	// Restore is the snapshot or archive. Without it, the cluster starts empty.
+	// +optional
+	Restore *RestoreSpec `json:"restore,omitempty"`
+
+	// Version is the first version of etcd, if the spec names none.
+	// +optional
+	Version string `json:"version,omitempty"`
+}
+
 // RestoreSpec names the snapshot that a cluster starts from: exactly one of source, snapshotRef and upload. It has no
 // effect once the cluster has formed.
 //

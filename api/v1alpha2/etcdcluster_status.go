@@ -235,6 +235,10 @@ type EtcdClusterStatus struct {
 	// +optional
 	FirstDataChosen bool `json:"firstDataChosen,omitempty"`
 
+	// FirstData is the choice in the annotation start-with, as it was when the cluster began to form.
+	// +optional
+	FirstData *FirstData `json:"firstData,omitempty"`
+
 	// HighestRevision is an upper bound of the cluster's revisions so far, in steps of a million. After a recovery, all
 	// revisions are above it, so that clients never mistake old data for new.
 	// +optional

@@ -52,8 +52,8 @@ const (
 	// a new UID but keeps the annotation, and so can be recognized. etcd never starts in a copied Pod, and no member uses a copied
 	// volume, because its data may be old. An EtcdCluster gets it once it has formed, and its copies wait for AnnotationStartWith.
 	AnnotationUID = "etcd-operator.cozystack.io/uid"
-	// AnnotationStartWith on an EtcdCluster that waits for a decision about its data is "nothing-UID" to start empty, or "snapshot-UID"
-	// to start from spec.bootstrap. UID is that of the EtcdCluster, so the decision does not apply to a copy.
+	// AnnotationStartWith on an EtcdCluster that waits for a decision about its data is "nothing-UID" to start empty, "snapshot-UID"
+	// to start from spec.bootstrap, or FirstData as JSON. UID is that of the EtcdCluster, so the decision does not apply to a copy.
 	AnnotationStartWith = "etcd-operator.cozystack.io/start-with"
 	// LabelSetAside on a volume is the reason why it was taken out of use. Such a volume is never used again.
 	LabelSetAside = "etcd-operator.cozystack.io/set-aside"

@@ -3777,6 +3777,338 @@ spec:
                   type: string
                 type: array
                 x-kubernetes-list-type: atomic
+              firstData:
+                description: FirstData is the choice in the annotation start-with,
+                  as it was when the cluster began to form.
+                properties:
+                  restore:
+                    description: Restore is the snapshot or archive. Without it, the
+                      cluster starts empty.
+                    properties:
+                      orEmpty:
+                        description: |-
+                          OrEmpty starts the cluster without data if the store answers that nothing lies under the prefix. Then one manifest serves
+                          the first day and the day after a disaster. A running cluster can get it too.
+                        type: boolean
+                      revisionBump:
+                        default: 1000000000
+                        description: |-
+                          RevisionBump is added to the revision of the snapshot, and all earlier revisions are marked as compacted.
+
+                          Clients that have watched the cluster since before the restore then get an error, and can list again. With 0,
+                          revisions are used twice, and such clients miss changes without noticing. The default also raises the revision to a
+                          floor from the clock, so that two restores of one snapshot share none.
+                        format: int64
+                        minimum: 0
+                        type: integer
+                      snapshotRef:
+                        description: SnapshotRef names a complete EtcdSnapshot in
+                          the same namespace. It can be a snapshot of any cluster.
+                        properties:
+                          name:
+                            default: ""
+                            description: |-
+                              Name of the referent.
+                              This field is effectively required, but due to backwards compatibility is
+                              allowed to be empty. Instances of this type with an empty value here are
+                              almost certainly wrong.
+                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            type: string
+                        type: object
+                        x-kubernetes-map-type: atomic
+                      source:
+                        description: |-
+                          Source is the exact location of a snapshot: key or pvc.subPath is required. A snapshot whose name ends in .zst
+                          is decompressed.
+                        properties:
+                          azure:
+                            description: Azure is a location in Azure Blob Storage.
+                            properties:
+                              container:
+                                description: Container is the name of an existing
+                                  container.
+                                maxLength: 63
+                                type: string
+                              credentialsSecretRef:
+                                description: CredentialsSecretRef names a Secret with
+                                  AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN.
+                                properties:
+                                  name:
+                                    default: ""
+                                    description: |-
+                                      Name of the referent.
+                                      This field is effectively required, but due to backwards compatibility is
+                                      allowed to be empty. Instances of this type with an empty value here are
+                                      almost certainly wrong.
+                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                    type: string
+                                type: object
+                                x-kubernetes-map-type: atomic
+                              endpoint:
+                                description: Endpoint is the URL of the storage account,
+                                  for example https://myaccount.blob.core.windows.net.
+                                maxLength: 512
+                                type: string
+                              key:
+                                description: Key is a prefix for new snapshots. For
+                                  a restore, it is the exact name of the blob.
+                                maxLength: 800
+                                type: string
+                              workloadIdentity:
+                                description: WorkloadIdentity logs in with a token
+                                  of a ServiceAccount.
+                                properties:
+                                  clientID:
+                                    description: ClientID is the ID of the managed
+                                      identity or application.
+                                    format: uuid
+                                    type: string
+                                  serviceAccountName:
+                                    description: ServiceAccountName is the ServiceAccount
+                                      of the Pods that access the store.
+                                    minLength: 1
+                                    type: string
+                                  tenantID:
+                                    description: TenantID is the ID of the directory.
+                                    format: uuid
+                                    type: string
+                                required:
+                                - clientID
+                                - serviceAccountName
+                                - tenantID
+                                type: object
+                            required:
+                            - container
+                            - endpoint
+                            type: object
+                          encryptionSecretRef:
+                            description: |-
+                              EncryptionSecretRef names a Secret with private keys of age in keys.txt. New data is encrypted for the first key before it
+                              leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
+                            properties:
+                              name:
+                                default: ""
+                                description: |-
+                                  Name of the referent.
+                                  This field is effectively required, but due to backwards compatibility is
+                                  allowed to be empty. Instances of this type with an empty value here are
+                                  almost certainly wrong.
+                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                type: string
+                            type: object
+                            x-kubernetes-map-type: atomic
+                          gcs:
+                            description: GCS is a location in Google Cloud Storage.
+                            properties:
+                              bucket:
+                                description: Bucket is the name of an existing bucket.
+                                maxLength: 222
+                                type: string
+                              credentialsSecretRef:
+                                description: CredentialsSecretRef names a Secret with
+                                  the key of a service account in key.json.
+                                properties:
+                                  name:
+                                    default: ""
+                                    description: |-
+                                      Name of the referent.
+                                      This field is effectively required, but due to backwards compatibility is
+                                      allowed to be empty. Instances of this type with an empty value here are
+                                      almost certainly wrong.
+                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                    type: string
+                                type: object
+                                x-kubernetes-map-type: atomic
+                              endpoint:
+                                description: Endpoint is the URL of the service. Default
+                                  https://storage.googleapis.com.
+                                maxLength: 512
+                                type: string
+                              key:
+                                description: Key is a prefix for new snapshots. For
+                                  a restore, it is the exact name of the object.
+                                maxLength: 800
+                                type: string
+                              workloadIdentity:
+                                description: WorkloadIdentity logs in with a token
+                                  of a ServiceAccount.
+                                properties:
+                                  provider:
+                                    description: Provider is projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME.
+                                    maxLength: 256
+                                    type: string
+                                  serviceAccountName:
+                                    description: ServiceAccountName is the ServiceAccount
+                                      of the Pods that access the store.
+                                    minLength: 1
+                                    type: string
+                                required:
+                                - provider
+                                - serviceAccountName
+                                type: object
+                            required:
+                            - bucket
+                            type: object
+                          pvc:
+                            description: PVC is a location on a PersistentVolumeClaim.
+                            properties:
+                              claimName:
+                                description: ClaimName is the name of the PersistentVolumeClaim.
+                                minLength: 1
+                                type: string
+                              subPath:
+                                description: SubPath is a directory for new snapshots.
+                                  For a restore, it is the exact file of the snapshot.
+                                maxLength: 800
+                                type: string
+                            required:
+                            - claimName
+                            type: object
+                          requireEncryption:
+                            description: |-
+                              RequireEncryption makes restores, standbys and verifications refuse snapshots and archived changes that are not encrypted.
+                              Without it, a restore reads them, and names them in an Event.
+                            type: boolean
+                          s3:
+                            description: S3 is a location in an S3-compatible store.
+                            properties:
+                              bucket:
+                                description: Bucket is the name of an existing bucket.
+                                  In s3://etcd/prod or etcd/prod, the part after the
+                                  name goes before Key.
+                                maxLength: 63
+                                minLength: 3
+                                type: string
+                              caSecretRef:
+                                description: CASecretRef names a Secret with the CAs
+                                  (PEM) to trust instead of the system's, by default
+                                  under the key ca.crt.
+                                properties:
+                                  key:
+                                    description: Key in the Secret. Default ca.crt.
+                                    maxLength: 253
+                                    pattern: ^[-._a-zA-Z0-9]+$
+                                    type: string
+                                  name:
+                                    default: ""
+                                    description: |-
+                                      Name of the referent.
+                                      This field is effectively required, but due to backwards compatibility is
+                                      allowed to be empty. Instances of this type with an empty value here are
+                                      almost certainly wrong.
+                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                    type: string
+                                type: object
+                                x-kubernetes-map-type: atomic
+                              credentialsSecretRef:
+                                description: |-
+                                  CredentialsSecretRef names a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and also AWS_SESSION_TOKEN if
+                                  the credentials are temporary. Unset means the identity that the cloud gives to the Pod: the web identity of
+                                  serviceAccountName, or the identity of the node.
+                                properties:
+                                  name:
+                                    default: ""
+                                    description: |-
+                                      Name of the referent.
+                                      This field is effectively required, but due to backwards compatibility is
+                                      allowed to be empty. Instances of this type with an empty value here are
+                                      almost certainly wrong.
+                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                    type: string
+                                type: object
+                                x-kubernetes-map-type: atomic
+                              endpoint:
+                                description: Endpoint is the URL of the store, for
+                                  example https://s3.example.com:9000.
+                                maxLength: 512
+                                type: string
+                              forcePathStyle:
+                                description: |-
+                                  ForcePathStyle puts the name of the bucket into the path of the URL instead of the host name. Most stores other than
+                                  Amazon's need it.
+                                type: boolean
+                              key:
+                                description: Key is a prefix for new snapshots, for
+                                  example prod/demo. For a restore, it is the exact
+                                  key of the snapshot.
+                                maxLength: 800
+                                type: string
+                              region:
+                                description: Region of the bucket. Unset means that
+                                  the store is queried for it.
+                                maxLength: 63
+                                pattern: ^[A-Za-z0-9._-]*$
+                                type: string
+                              serviceAccountName:
+                                description: |-
+                                  ServiceAccountName is the ServiceAccount of the Pods that access the store. Only its identity in the cloud is used.
+                                  Default: the default ServiceAccount of the namespace.
+                                type: string
+                            required:
+                            - bucket
+                            - endpoint
+                            type: object
+                        type: object
+                      until:
+                        description: Until restores a point from the archive of a
+                          continuous backup. Source is then the destination of its
+                          schedule. {} is the end.
+                        properties:
+                          revision:
+                            description: Revision is the last revision to restore.
+                            format: int64
+                            minimum: 1
+                            type: integer
+                          time:
+                            description: Time selects the last revision that the archiver
+                              had seen at that time, for example 2026-12-27T09:41:07Z.
+                            format: date-time
+                            type: string
+                          timeline:
+                            description: Timeline is the cluster ID of the history
+                              to use. It is needed only if several fit. "kubectl etcd
+                              archive" lists them.
+                            maxLength: 16
+                            type: string
+                        type: object
+                      upload:
+                        description: |-
+                          Upload is a snapshot on your own machine. The cluster waits until "kubectl etcd restore --from FILE --apply" sends it.
+                          That command also writes this field.
+                        properties:
+                          checksum:
+                            description: 'Checksum of the file: "sha256:" and the
+                              hexadecimal digest. Another file is refused.'
+                            pattern: ^sha256:[0-9a-f]{64}$
+                            type: string
+                          file:
+                            description: File is the name of the file. The snapshot
+                              in it may be compressed, or in a tar archive.
+                            maxLength: 255
+                            minLength: 1
+                            type: string
+                          sizeBytes:
+                            description: SizeBytes is the size of the file.
+                            format: int64
+                            minimum: 1
+                            type: integer
+                        required:
+                        - checksum
+                        - file
+                        - sizeBytes
+                        type: object
+                    type: object
+                  uid:
+                    description: UID is that of the EtcdCluster, so that the choice
+                      does not apply to a copy.
+                    type: string
+                  version:
+                    description: Version is the first version of etcd, if the spec
+                      names none.
+                    type: string
+                required:
+                - uid
+                type: object
               firstDataChosen:
                 description: FirstDataChosen is true if a person has decided with
                   which data the cluster starts.
