@@ -1205,13 +1205,26 @@ spec:
                         - file
                         - sizeBytes
                         type: object
+                      volumes:
+                        description: |-
+                          Volumes are PVCs of members of a deleted cluster. The one with the newest data is copied. If orphaned members of a cluster with
+                          this name still run, and all their PVCs are listed, the operator stops them first.
+                        items:
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                        maxItems: 16
+                        minItems: 1
+                        type: array
+                        x-kubernetes-list-type: set
                     type: object
                     x-kubernetes-validations:
                     - message: restore needs exactly one of source, snapshotRef and
-                        upload
+                        upload, or else volumes
                       optionalOldSelf: true
-                      rule: ([has(self.source), has(self.snapshotRef), has(self.upload)].filter(x,
-                        x).size() == 1) || oldSelf.hasValue() && self == oldSelf.value()
+                      rule: ([has(self.source), has(self.snapshotRef), has(self.upload),
+                        has(self.volumes)].filter(x, x).size() == 1) || oldSelf.hasValue()
+                        && self == oldSelf.value()
                     - message: until needs the bucket with the archive in source
                       optionalOldSelf: true
                       rule: (!has(self.until) || has(self.source) && !has(self.source.pvc))
@@ -4142,6 +4155,18 @@ spec:
                         - file
                         - sizeBytes
                         type: object
+                      volumes:
+                        description: |-
+                          Volumes are PVCs of members of a deleted cluster. The one with the newest data is copied. If orphaned members of a cluster with
+                          this name still run, and all their PVCs are listed, the operator stops them first.
+                        items:
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                        maxItems: 16
+                        minItems: 1
+                        type: array
+                        x-kubernetes-list-type: set
                     type: object
                   uid:
                     description: UID is that of the EtcdCluster, so that the choice

@@ -26,7 +26,7 @@ type FirstData struct {
 // RestoreSpec names the snapshot that a cluster starts from: exactly one of source, snapshotRef and upload. It has no
 // effect once the cluster has formed.
 //
-// +kubebuilder:validation:XValidation:rule="[has(self.source), has(self.snapshotRef), has(self.upload)].filter(x, x).size() == 1",message="restore needs exactly one of source, snapshotRef and upload"
+// +kubebuilder:validation:XValidation:rule="[has(self.source), has(self.snapshotRef), has(self.upload), has(self.volumes)].filter(x, x).size() == 1",message="restore needs exactly one of source, snapshotRef and upload, or else volumes"
 // +kubebuilder:validation:XValidation:rule="!has(self.until) || has(self.source) && !has(self.source.pvc)",message="until needs the bucket with the archive in source"
 // +kubebuilder:validation:XValidation:rule="has(self.until) || !has(self.source) || !has(self.source.s3) || has(self.source.s3.key) && self.source.s3.key.size() > 0",message="source.s3.key must be the exact key of the snapshot"
 // +kubebuilder:validation:XValidation:rule="has(self.until) || !has(self.source) || !has(self.source.azure) || has(self.source.azure.key) && self.source.azure.key.size() > 0",message="source.azure.key must be the exact key of the snapshot"
@@ -59,6 +59,17 @@ type RestoreSpec struct {
 	// That command also writes this field.
 	// +optional
 	Upload *SnapshotUpload `json:"upload,omitempty"`
+
+	// Volumes are PVCs of members of a deleted cluster. The one with the newest data is copied. If orphaned members of a cluster with
+	// this name still run, and all their PVCs are listed, the operator stops them first.
+	//
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:items:MinLength=1
+	// +kubebuilder:validation:items:MaxLength=253
+	// +listType=set
+	// +optional
+	Volumes []string `json:"volumes,omitempty"`
 
 	// RevisionBump is added to the revision of the snapshot, and all earlier revisions are marked as compacted.
 	//

@@ -3279,6 +3279,11 @@ func (in *RestoreSpec) DeepCopyInto(out *RestoreSpec) {
 		*out = new(SnapshotUpload)
 		**out = **in
 	}
+	if in.Volumes != nil {
+		in, out := &in.Volumes, &out.Volumes
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
 	if in.RevisionBump != nil {
 		in, out := &in.RevisionBump, &out.RevisionBump
 		*out = new(int64)
