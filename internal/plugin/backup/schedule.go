@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
@@ -110,6 +111,36 @@ func (r *scheduleRequest) run(ctx context.Context) error {
 	if err := warnOfMissingSecrets(ctx, r.Session, kube, schedule.Namespace, schedule.Spec.Destination); err != nil {
 		return err
 	}
+	if err := r.checkManifest(before, schedule); err != nil {
+		return err
+	}
+	if err := r.write(ctx, kube, before, schedule); err != nil {
+		return err
+	}
+	return r.report(schedule)
+}
+
+// checkManifest warns under GitOps. It refuses another kind of store: the next sync would merge both into an invalid destination.
+func (r *scheduleRequest) checkManifest(before, after *v1alpha2.EtcdSnapshotSchedule) error {
+	warning := cli.GitOpsWarning(before)
+	switch {
+	case warning == "":
+		return nil
+	case cli.IsInGit(before, "destination") && schemeOf(before) != schemeOf(after):
+		return fmt.Errorf("another kind of store would make the manifest of %s invalid, and a forced sync then deletes the schedule: "+
+			"change spec.destination in Git", before.Name)
+	}
+	return r.Say(r.ErrOut, "Warning: %s.\n", warning)
+}
+
+func schemeOf(schedule *v1alpha2.EtcdSnapshotSchedule) string {
+	at, _ := task.DestinationOf(schedule)
+	scheme, _, _ := strings.Cut(task.URI(at), ":")
+	return scheme
+}
+
+// write creates or changes the schedule, and fails if it sees the change undone.
+func (r *scheduleRequest) write(ctx context.Context, kube client.Client, before, schedule *v1alpha2.EtcdSnapshotSchedule) (err error) {
 	if schedule.ResourceVersion == "" {
 		err = r.Writer(kube).Create(ctx, schedule)
 	} else {
@@ -118,7 +149,13 @@ func (r *scheduleRequest) run(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("write EtcdSnapshotSchedule %s: %w", schedule.Name, err)
 	}
-	return r.report(schedule)
+	return r.WatchEdit(ctx, before, func() error {
+		now, err := r.find(ctx, kube)
+		if err == nil && !equality.Semantic.DeepEqual(now.Spec, schedule.Spec) {
+			return cli.Undone(before)
+		}
+		return err
+	})
 }
 
 // report says what the schedule does from now on.

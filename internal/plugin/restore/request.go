@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plugin/backup"
+	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/status"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -75,7 +76,7 @@ func (r *recoverRequest) edit(ctx context.Context, change func(*v1alpha2.EtcdClu
 		if asked := changed.Spec.Recovery; asked != nil && asked.TimeoutSeconds == nil {
 			asked.TimeoutSeconds = new(int32(r.validFor.of(c) / time.Second))
 		}
-		return kube.Patch(ctx, r.kube, c, changed)
+		return kube.Patch(ctx, r.kube, c, changed, cli.DecisionOwner)
 	})
 }
 
@@ -85,6 +86,11 @@ func (r *recoverRequest) request(ctx context.Context, seen *v1alpha2.EtcdCluster
 		otherHasRun := resource.LastRecoveryNumber(c) != resource.LastRecoveryNumber(seen) && recorded(c, ask.Token) == nil
 		if otherHasRun || isBeingWithdrawn(c) || !equality.Semantic.DeepEqual(openRequest(c), openRequest(seen)) {
 			return fmt.Errorf("another request has come or ended meanwhile: see kubectl etcd status %s", c.Name)
+		}
+		// The next sync would merge both requests. If the API refuses the result, a forced sync deletes the cluster.
+		if c.Spec.Recovery != nil && !isInSpec(c, ask.Token) && cli.IsInGit(c, "recovery") {
+			return fmt.Errorf("%s applies a manifest with another spec.recovery: remove that from Git first, or make this request there",
+				cli.GitOpsTool(c))
 		}
 		c.Spec.Recovery = ask.DeepCopy()
 		return nil

@@ -87,6 +87,7 @@ unavailable during the restart, so the command asks for a confirmation.
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			r.options = append(r.options, cli.DecisionOwner)
 			at := s.Clock.Now().UTC().Format(time.RFC3339)
 			r.change = func(c *v1alpha2.EtcdCluster) {
 				metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha2.AnnotationRestartedAt, at)

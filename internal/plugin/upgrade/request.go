@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -32,7 +33,8 @@ type rolloutRequest struct {
 	output  string
 
 	change   func(*v1alpha2.EtcdCluster) // applies the requested change to the cluster
-	question string                      // asked before the change; empty if no confirmation is needed
+	options  []client.PatchOption
+	question string // asked before the change; empty if no confirmation is needed
 }
 
 func (r *rolloutRequest) run(ctx context.Context, arg string) error {
@@ -131,7 +133,7 @@ func ruleMessages(err error) (all []string) {
 func (r *rolloutRequest) patch(ctx context.Context, c *v1alpha2.EtcdCluster, opts ...client.PatchOption) error {
 	wanted := c.DeepCopy()
 	r.change(wanted)
-	if err := r.kube.Patch(ctx, wanted, client.MergeFrom(c), opts...); err != nil {
+	if err := r.kube.Patch(ctx, wanted, client.MergeFrom(c), append(opts, r.options...)...); err != nil {
 		return fmt.Errorf("change EtcdCluster %s: %w", c.Name, err)
 	}
 	return nil
@@ -148,9 +150,29 @@ func (r *rolloutRequest) apply(ctx context.Context, c *v1alpha2.EtcdCluster, p P
 		return err
 	}
 	if !r.watch {
+		if err := r.WatchEdit(ctx, c, func() error { return r.readChanged(ctx, &v1alpha2.EtcdCluster{}) }); err != nil {
+			return err
+		}
 		return r.Say(r.ErrOut, "The change is requested. Follow it with: kubectl etcd status %s -w\n", c.Name)
 	}
 	return r.followRollout(ctx)
+}
+
+// readChanged reads the cluster into c, and fails if it no longer has the requested change.
+func (r *rolloutRequest) readChanged(ctx context.Context, c *v1alpha2.EtcdCluster) error {
+	switch err := r.kube.Get(ctx, r.key, c); {
+	case apierrors.IsNotFound(err):
+		return fmt.Errorf("EtcdCluster %s was deleted", r.key.Name)
+	case err != nil:
+		return fmt.Errorf("get EtcdCluster: %w", err)
+	}
+	c.Spec.Version = resource.WantedVersion(c)
+	wanted := c.DeepCopy()
+	r.change(wanted)
+	if !equality.Semantic.DeepEqual(c, wanted) {
+		return cli.Undone(c)
+	}
+	return nil
 }
 
 // outageWarning returns the warning that a user has to confirm, or "" if there is no outage.
@@ -170,13 +192,9 @@ func (r *rolloutRequest) followRollout(ctx context.Context) error {
 	defer line.End()
 	return r.Await(ctx, r.timeout, func() (bool, error) {
 		c := &v1alpha2.EtcdCluster{}
-		if err := r.kube.Get(ctx, r.key, c); err != nil {
-			if apierrors.IsNotFound(err) {
-				return false, fmt.Errorf("EtcdCluster %s was deleted", r.key.Name)
-			}
-			return false, fmt.Errorf("get EtcdCluster: %w", err)
+		if err := r.readChanged(ctx, c); err != nil {
+			return false, err
 		}
-		c.Spec.Version = resource.WantedVersion(c)
 		done, text, err := status.RolloutOutcome(c)
 		if text == status.NotSeenYet && last != "" && last != status.NotSeenYet {
 			text = "all members are updated: waiting for the operator to record it"

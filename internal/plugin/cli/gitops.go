@@ -1,0 +1,91 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// DecisionOwner owns the fields that must stay although no manifest has them. Flux removes those of managers that begin with kubectl.
+const DecisionOwner = client.FieldOwner("etcd-plugin")
+
+// selfHealTime is how long a command looks whether its edit stays. Argo CD undoes one within seconds, Flux only at its next interval.
+const selfHealTime = 8 * time.Second
+
+// GitOpsTool returns the tool that applies the manifest of o again by itself, or an empty string.
+func GitOpsTool(o metav1.Object) string {
+	for _, f := range o.GetManagedFields() {
+		if tool := toolOf(f.Manager); tool != "" {
+			return tool
+		}
+	}
+	if o.GetAnnotations()["argocd.argoproj.io/tracking-id"] != "" { // a restore from a backup may have dropped the managers
+		return "Argo CD"
+	}
+	return ""
+}
+
+func toolOf(manager string) string {
+	switch {
+	case strings.HasPrefix(manager, "argocd"):
+		return "Argo CD"
+	case manager == "kustomize-controller", manager == "helm-controller":
+		return "Flux"
+	}
+	return ""
+}
+
+// FieldManagers returns the tools that have set a field of the spec.
+func FieldManagers(o metav1.Object, field string) (all []string) {
+	for _, f := range o.GetManagedFields() {
+		var set struct {
+			Spec map[string]json.RawMessage `json:"f:spec"`
+		}
+		if f.Subresource == "" && f.FieldsV1 != nil && json.Unmarshal(f.FieldsV1.GetRawBytes(), &set) == nil && set.Spec["f:"+field] != nil {
+			all = append(all, f.Manager)
+		}
+	}
+	return all
+}
+
+// IsInGit reports whether a GitOps tool applies a manifest that has this field of the spec.
+func IsInGit(o metav1.Object, field string) bool {
+	var applied struct {
+		Spec map[string]json.RawMessage `json:"spec"`
+	}
+	_ = json.Unmarshal([]byte(o.GetAnnotations()[corev1.LastAppliedConfigAnnotation]), &applied) // server-side apply leaves none
+	isApplied := GitOpsTool(o) != "" && applied.Spec[field] != nil
+	return isApplied || slices.ContainsFunc(FieldManagers(o, field), func(manager string) bool { return toolOf(manager) != "" })
+}
+
+// GitOpsWarning returns the warning for a command that edits the settings of o, or an empty string.
+func GitOpsWarning(o metav1.Object) string {
+	if tool := GitOpsTool(o); tool != "" {
+		return fmt.Sprintf("%s manages %s, and may undo this change: make it in Git too", tool, o.GetName())
+	}
+	return ""
+}
+
+// Undone returns the error of a command that no longer finds its edit in o.
+func Undone(o metav1.Object) error {
+	if tool := GitOpsTool(o); tool != "" {
+		return fmt.Errorf("the change of %s was undone: %s manages it, so make the change in Git", o.GetName(), tool)
+	}
+	return fmt.Errorf("the change of %s was undone or replaced by somebody else", o.GetName())
+}
+
+// WatchEdit repeats check for some seconds if a GitOps tool manages o. It returns the first error.
+func (s *Session) WatchEdit(ctx context.Context, o metav1.Object, check func() error) error {
+	if s.DryRun || GitOpsTool(o) == "" {
+		return nil
+	}
+	began := s.Clock.Now()
+	return s.Await(ctx, selfHealTime, func() (bool, error) { return s.Clock.Since(began) >= selfHealTime, check() }, nil)
+}
