@@ -67,7 +67,7 @@ func archiveGrows(s *Subject) string {
 
 // sourceNotArchived finds a manifest that would come back from a disaster empty, or with old data.
 func sourceNotArchived(s *Subject) string {
-	restore := resource.RestoreOf(s.Cluster)
+	restore := resource.BootstrapOf(s.Cluster)
 	if restore == nil || !restore.OrEmpty || restore.Source == nil {
 		return ""
 	}

@@ -38,6 +38,7 @@ func readCluster(ctx context.Context, from, live client.Reader, key types.Namesp
 		func() error { return s.readObjects(ctx, from, live) },
 		func() error { return s.readDefragRequests(ctx, live) },
 		func() error { return s.readSnapshotsIfNeeded(ctx, from) },
+		func() error { return s.readEarlierBackups(ctx, from) },
 	} {
 		if err := read(); err != nil {
 			return nil, err
@@ -217,15 +218,6 @@ func (s *State) isOwnClaim(c *corev1.PersistentVolumeClaim) bool {
 		s.UnusedVolumes = append(s.UnusedVolumes, c.Name)
 	}
 	return false
-}
-
-func (s *State) buildOrigin() plan.Origin {
-	c := s.Cluster
-	return plan.Origin{
-		Namespace: c.Namespace, Name: c.Name, UID: string(c.UID),
-		Copied: resource.IsCopiedCluster(c), Protected: c.Spec.DeletionProtection, RetainedVolumes: s.UnusedVolumes,
-		StartWith: c.Annotations[v1alpha2.AnnotationStartWith],
-	}
 }
 
 func (s *State) readObjects(ctx context.Context, from, live client.Reader) error {

@@ -3,6 +3,7 @@ package plan
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 )
@@ -22,9 +23,25 @@ type Origin struct {
 
 	Copied          bool     // the EtcdCluster was created from a backup or an export
 	Protected       bool     // spec.deletionProtection
+	Orphaned        bool     // Services or the PodDisruptionBudget of a previous cluster are left, as after --cascade=orphan
 	RetainedVolumes []string // volumes that a previous cluster with this name has retained
-	StartWith       string   // value of startWithAnnotation
+	Archives        []string // URIs of the continuous backups of this name
+	Bootstrap       BootstrapKind
+
+	StartWith      string // the decision in startWithAnnotation, in the form of StartDecision
+	StartWithError string // why that annotation is invalid
 }
+
+// BootstrapKind says what spec.bootstrap names.
+type BootstrapKind string
+
+// The values of BootstrapKind.
+const (
+	BootstrapNothing    BootstrapKind = ""
+	BootstrapFixedPoint BootstrapKind = "fixed-point" // a snapshot, or a point in an archive
+	BootstrapArchiveEnd BootstrapKind = "archive-end"
+	BootstrapStandby    BootstrapKind = "standby"
+)
 
 // AwaitsStartDecision reports whether a cluster with this reason in its condition Ready waits for a decision about its first data.
 func AwaitsStartDecision(reason string) bool {
@@ -41,9 +58,10 @@ func StartDecision(uid string, fromSnapshot bool) string {
 }
 
 // askAboutFirstData holds a new cluster back if people probably expect the data of a previous one in it. It also waits while the chosen
-// snapshot is unusable, because spec.bootstrap can be changed only during this wait.
+// snapshot is unusable, because another one can be chosen only during this wait.
 func askAboutFirstData(c Cluster) (Decision, bool) {
-	if c.isFormed() || c.Recovery.HasStopped() || c.Want == 0 || len(c.InitialMembers)+len(c.Members)+len(c.Orphans)+len(c.SetAside) > 0 {
+	asksLater := c.Want == 0 && !c.Origin.Orphaned // a paused cluster would take the orphaned objects over, and lose that sign
+	if c.isFormed() || c.Recovery.HasStopped() || asksLater || len(c.InitialMembers)+len(c.Members)+len(c.Orphans)+len(c.SetAside) > 0 {
 		return noDecision()
 	}
 	reason, sign := c.signOfEarlierData()
@@ -53,24 +71,51 @@ func askAboutFirstData(c Cluster) (Decision, bool) {
 		return noDecision()
 	case decided:
 		sign = c.Restore.Obstacle
-	case c.Restore.Wanted:
-		sign += "; to start from the snapshot in spec.bootstrap, which may be old, run: " + c.Origin.annotateCommand(true)
+	case c.Origin.StartWithError != "":
+		sign = "the annotation " + startWithAnnotation + " is invalid: " + c.Origin.StartWithError
 	}
-	return stall(reason, fmt.Sprintf("%s; to choose a snapshot, run: kubectl etcd -n %s restore %s --from SNAPSHOT --apply; "+
-		"to start empty, run: %s", sign, c.Origin.Namespace, c.Origin.Name, c.startEmptyCommand()))
+	return stall(reason, sign+"; "+strings.Join(c.firstDataOffers(), "; "))
+}
+
+// firstDataOffers returns the commands that start a waiting cluster, the newest data first. None of them changes the spec.
+func (c Cluster) firstDataOffers() (offers []string) {
+	o := c.Origin
+	offer := func(purpose, command string) { offers = append(offers, "to "+purpose+", run: "+command) }
+	if o.Bootstrap == BootstrapStandby {
+		offer("follow the archive in spec.bootstrap", o.annotateCommand(true))
+		return offers
+	}
+	if len(o.RetainedVolumes) > 0 {
+		offer("start with the data of the previous cluster", o.restoreCommand("volumes"))
+	}
+	for _, uri := range o.Archives {
+		offer("start from the end of the continuous backup", o.restoreCommand("'"+strings.ReplaceAll(uri, "'", `'\''`)+"'"))
+	}
+	if o.Bootstrap == BootstrapArchiveEnd {
+		offer("start from the end of the archive in spec.bootstrap", o.annotateCommand(true))
+	}
+	offer("choose a snapshot", o.restoreCommand("SNAPSHOT"))
+	if len(c.CopiedVolumes) > 0 {
+		offer("choose a volume from the backup", o.restoreCommand("volume/PVC"))
+	}
+	if o.Bootstrap == BootstrapFixedPoint {
+		offer("start from the snapshot in spec.bootstrap, which may be old", o.annotateCommand(true))
+	}
+	offer("start empty", o.annotateCommand(false))
+	return offers
 }
 
 // signOfEarlierData returns why a new cluster needs a decision, empty if it needs none. No member starts on a volume from a backup, because
 // a voter with old data has forgotten its later votes.
 func (c Cluster) signOfEarlierData() (reason, message string) {
-	const rescue = "; docs/operations/storage.md explains how to save a snapshot of one of them"
+	isDataWanted := c.Origin.Protected || c.Origin.Orphaned
 	switch {
-	case len(c.CopiedVolumes) > 0 && !c.Restore.Wanted:
+	case len(c.CopiedVolumes) > 0 && c.Origin.Bootstrap == BootstrapNothing:
 		return reasonVolumesFromBackup, "volumes of a previous cluster with this name were restored from a backup, and no member starts on " +
-			"them, because their data may be old: " + pass.JoinNames(c.CopiedVolumes) + rescue
-	case c.Origin.Protected && len(c.Origin.RetainedVolumes) > 0:
+			"them, because their data may be old: " + pass.JoinNames(c.CopiedVolumes)
+	case isDataWanted && len(c.Origin.RetainedVolumes) > 0:
 		return reasonVolumesRetained, "a previous cluster with this name was deleted, and no member starts on the volumes with its data: " +
-			pass.JoinNames(c.Origin.RetainedVolumes) + rescue
+			pass.JoinNames(c.Origin.RetainedVolumes)
 	case c.Origin.Copied:
 		return reasonClusterFromBackup, "this EtcdCluster was created from a backup or an export, which does not contain the data of etcd" +
 			retainedVolumesNote(c)
@@ -81,9 +126,9 @@ func (c Cluster) signOfEarlierData() (reason, message string) {
 // ExpectsEarlierData reports whether a new cluster must not start empty unless a person decides so. Then an empty prefix does not prove a
 // first day: the store may have been lost too.
 func (c Cluster) ExpectsEarlierData() bool {
-	c.Restore.Wanted = false
+	c.Origin.Bootstrap = BootstrapNothing
 	reason, _ := c.signOfEarlierData()
-	return reason != ""
+	return reason != "" || c.Origin.StartWith == StartDecision(c.Origin.UID, true)
 }
 
 func (o Origin) annotateCommand(fromSnapshot bool) string {
@@ -91,12 +136,8 @@ func (o Origin) annotateCommand(fromSnapshot bool) string {
 		o.Namespace, o.Name, startWithAnnotation, StartDecision(o.UID, fromSnapshot))
 }
 
-func (c Cluster) startEmptyCommand() string {
-	if !c.Restore.Wanted {
-		return c.Origin.annotateCommand(false)
-	}
-	return fmt.Sprintf(`kubectl -n %s patch etcdcluster %s --type=merge -p '{"metadata":{"annotations":{%q:%q}},"spec":{"bootstrap":null}}'`,
-		c.Origin.Namespace, c.Origin.Name, startWithAnnotation, StartDecision(c.Origin.UID, false))
+func (o Origin) restoreCommand(from string) string {
+	return fmt.Sprintf("kubectl etcd -n %s restore %s --from %s --apply", o.Namespace, o.Name, from)
 }
 
 // retainedVolumesNote names the volumes of a previous cluster, to be appended to a message.

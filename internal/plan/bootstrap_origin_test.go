@@ -10,6 +10,14 @@ func (c *Cluster) parseOrigin(a datadriven.CmdArg) bool {
 		c.Origin.Copied = true
 	case "copied-volumes":
 		c.CopiedVolumes = a.Vals
+	case "orphaned":
+		c.Origin.Orphaned = true
+	case "bootstrap":
+		c.Origin.Bootstrap = BootstrapKind(a.Vals[0])
+	case "earlier-archives":
+		c.Origin.Archives = a.Vals
+	case "start-with-error":
+		c.Origin.StartWithError = a.Vals[0]
 	case "protected":
 		c.Origin.Protected = true
 	case "retained-volumes":

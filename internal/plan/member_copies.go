@@ -2,6 +2,8 @@ package plan
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 )
@@ -23,14 +25,24 @@ func awaitPreviousCluster(c Cluster) (Decision, bool) {
 	switch {
 	case c.isFormed(), c.Recovery.HasStopped():
 	case len(c.LeftBehind) > 0:
-		return stall("AwaitingNamesake", fmt.Sprintf("objects of a previous cluster with this name have no owner, so Kubernetes does not delete "+
-			"them: %s; they may still serve clients: delete them by name if nothing needs them any more, or create this cluster under another name",
-			pass.JoinNames(c.LeftBehind)))
+		return askAboutLeftBehind(c)
 	case len(c.PreviousObjects) > 0:
 		return waitFor("AwaitingNamesake", "waiting until Kubernetes has deleted the objects of a previous cluster with this name: "+
 			pass.JoinNames(c.PreviousObjects), pass.RetryDelay)
 	}
 	return noDecision()
+}
+
+// askAboutLeftBehind names the way to the data of orphaned members.
+func askAboutLeftBehind(c Cluster) (Decision, bool) {
+	found := "objects of a previous cluster with this name have no owner, and may still serve clients: " + pass.JoinNames(c.LeftBehind)
+	ownsVolume := slices.ContainsFunc(c.PreviousObjects, func(o string) bool { return strings.HasPrefix(o, "PersistentVolumeClaim ") })
+	if c.InMemory || ownsVolume || len(c.Origin.RetainedVolumes) == 0 {
+		return stall("AwaitingNamesake", found+"; their data may be deleted with them, so save a snapshot with etcdctl before you delete "+
+			"them by name, or create this cluster under another name")
+	}
+	return stall(reasonVolumesRetained, found+"; to stop them and start with their data, run: "+c.Origin.restoreCommand("volumes")+
+		"; for any other start, delete them by name first: their volumes stay")
 }
 
 // copiedVolumesNote names copied volumes, to be appended to the message of a cluster that matches its spec.

@@ -41,8 +41,8 @@ var formingRules = []rule{
 	{name: "namesake", decide: awaitPreviousCluster, holds: allWork, join: alsoInJoin,
 		doc: "No cluster is formed while objects of a previous cluster with the same name still exist."},
 	{name: "first-data", decide: askAboutFirstData, holds: allWork,
-		doc: "A new cluster waits for a decision about its data if it or its volumes come from a backup, or if it has deletionProtection and " +
-			"finds retained volumes of its name."},
+		doc: "A new cluster waits for a decision about its data if it or its volumes come from a backup, or if it finds retained volumes " +
+			"of its name, and has deletionProtection or follows a deletion with --cascade=orphan."},
 	{name: "restore", decide: checkRestoreSource, holds: allWork,
 		doc: "A cluster that starts from a snapshot gets no Services and no members until the snapshot is known to be usable."},
 	{name: "objects", decide: applyObjects, does: repairs, mayFail: true, join: alsoInJoin,

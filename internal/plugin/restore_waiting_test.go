@@ -8,10 +8,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 func TestRestoreGivesAWaitingClusterItsSnapshot(t *testing.T) {
-	for flags, decides := range map[string]bool{"": false, "--apply": true, "--in-place --apply": true} {
+	for flags, decides := range map[string]bool{"": false, "--apply": true, "--version 3.7.3 --apply": true, "--in-place --apply": true} {
 		c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "back", UID: "u2"}}
 		c.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Upload: &v1alpha2.SnapshotUpload{File: "old.db"}}}
 		c.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionReady, Reason: "ClusterFromBackup"}}
@@ -26,9 +27,14 @@ func TestRestoreGivesAWaitingClusterItsSnapshot(t *testing.T) {
 		if _, err := env.run(t, strings.Fields("restore back --from now "+flags)...); err != nil {
 			t.Fatal(err)
 		}
-		from, decision := c.Spec.Bootstrap.Restore, c.Annotations[v1alpha2.AnnotationStartWith]
-		if (from.SnapshotRef != nil && from.Upload == nil) != decides || (decision == "snapshot-u2") != decides {
-			t.Errorf("%q: the cluster starts from %+v, with the decision %q", flags, from, decision)
+		if from := resource.RestoreOf(c); (from.SnapshotRef != nil && from.Upload == nil) != decides {
+			t.Errorf("%q: the cluster starts from %+v", flags, from)
+		}
+		if c.Spec.Bootstrap.Restore.Upload == nil || c.Spec.Version != "" {
+			t.Errorf("%q: the spec has changed: %+v", flags, c.Spec)
+		}
+		if got := resource.WantedVersion(c); (got == "3.7.3") != strings.Contains(flags, "--version") {
+			t.Errorf("%q: the cluster starts with etcd %s", flags, got)
 		}
 	}
 }

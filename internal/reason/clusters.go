@@ -42,12 +42,13 @@ var clusters = []Reason{
 		"Check what uses the object that the message names. Then delete it, or choose another name for the cluster."},
 	{"AwaitingNamesake", "Objects of an earlier cluster with the same name still exist.",
 		"If their deletion hangs, check their finalizers. The message names those without an owner, which Kubernetes never deletes: " +
-			"delete each by its name when nothing needs it any more."},
+			"save their data, and delete each by its name."},
 	{"DeletingCopies", "Pods or EtcdMembers were created from a Kubernetes backup or from exported manifests. The operator " +
 		"never used these copies, and deletes them.", ""},
 	{"ClusterFromBackup", "The EtcdCluster was created from a backup or an export, which does not contain the data of etcd. No member starts.",
 		"[Choose a snapshot, or start empty](../operations/velero.md#restore-a-namespace). The message has the commands."},
-	{"VolumesRetained", "A new cluster with `deletionProtection` has found volumes of a deleted cluster with its name. No member starts.",
+	{"VolumesRetained", "A new cluster has found volumes of a deleted cluster with its name. No member starts, because it has " +
+		"`deletionProtection`, or the deletion used `--cascade=orphan`.",
 		"[Start with their data](../operations/storage.md#recover-data-from-a-retained-volume), or start empty with the command in the message."},
 	{"VolumesFromBackup", "Volumes of an earlier cluster with the same name were restored from a backup. No member starts on them, because " +
 		"their data may be old, and the new cluster does not start empty beside them.",

@@ -27,13 +27,21 @@ func fetchedPath(from *v1alpha2.MemberRestore) string {
 
 // RestoreOf returns which snapshot a cluster starts from, or nil if it starts without one.
 func RestoreOf(c *v1alpha2.EtcdCluster) *v1alpha2.RestoreSpec {
+	if chosen := FirstDataOf(c); chosen != nil {
+		return chosen.Restore
+	}
+	return BootstrapOf(c)
+}
+
+// BootstrapOf returns the snapshot that the manifest names, or nil.
+func BootstrapOf(c *v1alpha2.EtcdCluster) *v1alpha2.RestoreSpec {
 	if c.Spec.Bootstrap == nil {
 		return nil
 	}
 	return c.Spec.Bootstrap.Restore
 }
 
-// IsRestored reports whether spec.bootstrap has given the cluster its data, or will. A cluster that runs can get orEmpty without that.
+// IsRestored reports whether a snapshot has given the cluster its data, or will. A cluster that runs can get orEmpty without that.
 func IsRestored(c *v1alpha2.EtcdCluster) bool {
 	spec := RestoreOf(c)
 	return spec != nil && (!spec.OrEmpty || c.Status.ClusterID == "" || c.Status.RestoredFrom != nil)

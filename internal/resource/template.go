@@ -244,5 +244,5 @@ func WithoutFailedSettings(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster {
 // WantedVersion returns the version of etcd that c asks for. It is empty if the spec leaves it to the operator, and the
 // operator has not chosen one yet.
 func WantedVersion(c *v1alpha2.EtcdCluster) string {
-	return cmp.Or(c.Spec.Version, c.Status.WantedVersion)
+	return cmp.Or(c.Spec.Version, chosenVersion(c), c.Status.WantedVersion)
 }

@@ -85,7 +85,7 @@ func (s Sender) reportOutage(err error) error {
 
 // checkOrigin returns an error if the cluster did not start from the snapshot.
 func checkOrigin(c *v1alpha2.EtcdCluster, f File) error {
-	if b := c.Spec.Bootstrap; b == nil || b.Restore == nil || b.Restore.Upload == nil || b.Restore.Upload.Checksum != f.Checksum {
+	if from := resource.RestoreOf(c); from == nil || from.Upload == nil || from.Upload.Checksum != f.Checksum {
 		return fmt.Errorf("EtcdCluster %s did not start from %s: another cluster has taken its name meanwhile", c.Name, f.Path)
 	}
 	return nil

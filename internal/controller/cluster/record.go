@@ -45,6 +45,7 @@ func (r *Reconciler) identify(ctx context.Context, c *v1alpha2.EtcdCluster, obse
 // nameInitialMembers records the names of the members that form a new cluster, with the cluster token and the version of etcd.
 func (r *Reconciler) nameInitialMembers(ctx context.Context, s *observe.State, count int) error {
 	r.warnUnusedVolumes(s)
+	chosen := resource.FirstDataOf(s.Cluster)
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		st.InitialMembers = nil // a standby in memory has had one before
 		for range count {
@@ -54,7 +55,9 @@ func (r *Reconciler) nameInitialMembers(ctx context.Context, s *observe.State, c
 		st.LastOrdinal = s.LastOrdinal
 		st.WantedVersion = s.Cluster.Spec.Version
 		setToken(s, st)
-		st.FirstDataChosen = s.Cluster.Annotations[v1alpha2.AnnotationStartWith] == plan.StartDecision(string(s.Cluster.UID), true)
+		st.FirstData = chosen
+		st.FirstDataChosen = chosen != nil ||
+			s.Cluster.Annotations[v1alpha2.AnnotationStartWith] == plan.StartDecision(string(s.Cluster.UID), true)
 	})
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
+	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -152,13 +153,13 @@ func restoreOf(c *v1alpha2.EtcdCluster) *v1alpha2.RestoreSpec {
 		}
 		return spec
 	}
-	if c.Spec.Bootstrap == nil || c.Status.ClusterID != "" {
+	if c.Status.ClusterID != "" {
 		return nil
 	}
-	return c.Spec.Bootstrap.Restore
+	return resource.RestoreOf(c)
 }
 
 // MayRestore looks up the clusters for which RestoresFrom can be true.
 func MayRestore() kube.Lookup {
-	return kube.Where("mayRestore", func(c *v1alpha2.EtcdCluster) bool { return c.Spec.Bootstrap != nil || c.Status.Recovery != nil })
+	return kube.Where("mayRestore", func(c *v1alpha2.EtcdCluster) bool { return resource.RestoreOf(c) != nil || c.Status.Recovery != nil })
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plugin/backup"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/remote"
+	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/upload"
 )
 
@@ -61,8 +62,8 @@ func (r *restoreRequest) awaitsFile(ctx context.Context) bool {
 	if r.file == nil || r.kube.Get(ctx, client.ObjectKeyFromObject(r.cluster), existing) != nil || existing.Status.ClusterID != "" {
 		return false
 	}
-	b := existing.Spec.Bootstrap
-	return b != nil && b.Restore != nil && b.Restore.Upload != nil && b.Restore.Upload.Checksum == r.file.Checksum
+	from := resource.RestoreOf(existing)
+	return from != nil && from.Upload != nil && from.Upload.Checksum == r.file.Checksum
 }
 
 func (r *restoreRequest) sendFile(ctx context.Context) error {

@@ -23,9 +23,6 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 )
 
-// decisionOwner owns the fields that must stay although no manifest has them. Flux removes those of managers that begin with kubectl.
-const decisionOwner = client.FieldOwner("etcd-plugin")
-
 // promoteRequest is a call of the command "promote".
 type promoteRequest struct {
 	*cli.Session
@@ -152,7 +149,7 @@ func (r *promoteRequest) ask(ctx context.Context, c *v1alpha2.EtcdCluster) error
 	if what := v1alpha2.Overwrite(r.overwrite); what != "" {
 		metav1.SetMetaDataAnnotation(&asked.ObjectMeta, v1alpha2.AnnotationOverwriteAccess, resource.OverwriteRequest(c, what))
 	}
-	if err := r.kube.Patch(ctx, asked, client.MergeFrom(c), decisionOwner); err != nil {
+	if err := r.kube.Patch(ctx, asked, client.MergeFrom(c), cli.DecisionOwner); err != nil {
 		return fmt.Errorf("promote %s: %w", c.Name, err)
 	}
 	return nil

@@ -3,14 +3,18 @@ package restore
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -38,11 +42,10 @@ func (r *restoreRequest) waitingCluster(ctx context.Context) *v1alpha2.EtcdClust
 	return c
 }
 
-// startWaiting gives a waiting cluster its snapshot and the decision for it in one write. The API server rejects another snapshot if the
-// cluster has started meanwhile.
+// startWaiting gives a waiting cluster its first data.
 func (r *restoreRequest) startWaiting(ctx context.Context, waiting *v1alpha2.EtcdCluster) error {
-	if r.likeCluster != "" && r.likeCluster != waiting.Name {
-		return fmt.Errorf("EtcdCluster %s exists and keeps its spec: remove --like", waiting.Name)
+	if err := r.checkKeepsSpec(waiting); err != nil {
+		return err
 	}
 	restore, err := r.restoreSource(ctx)
 	if err != nil {
@@ -57,10 +60,7 @@ func (r *restoreRequest) startWaiting(ctx context.Context, waiting *v1alpha2.Etc
 		return r.Say(r.Out, "Nothing was changed. EtcdCluster %s waits for its data. With --apply, it starts from %s, with etcd %s.\n%s",
 			waiting.Name, r.from, r.cluster.Spec.Version, r.notesText("Note: "))
 	}
-	decided := waiting.DeepCopy()
-	decided.Spec.Bootstrap, decided.Spec.Version = &v1alpha2.BootstrapSpec{Restore: restore}, cmp.Or(r.version, waiting.Spec.Version)
-	metav1.SetMetaDataAnnotation(&decided.ObjectMeta, v1alpha2.AnnotationStartWith, plan.StartDecision(string(waiting.UID), true))
-	if err := r.kube.Patch(ctx, decided, client.MergeFrom(waiting), decisionOwner); err != nil {
+	if err := r.choose(ctx, waiting, restore); err != nil {
 		return fmt.Errorf("set the snapshot of EtcdCluster %s: %w", waiting.Name, err)
 	}
 	if r.file != nil {
@@ -70,4 +70,49 @@ func (r *restoreRequest) startWaiting(ctx context.Context, waiting *v1alpha2.Etc
 	}
 	return r.Say(r.Out, "EtcdCluster %[1]s starts from %[2]s.\nFollow it with: kubectl etcd status %[1]s -w\n%[3]s",
 		waiting.Name, r.from, r.notesText("Note: "))
+}
+
+// checkKeepsSpec refuses what contradicts the manifest of a waiting cluster.
+func (r *restoreRequest) checkKeepsSpec(c *v1alpha2.EtcdCluster) error {
+	switch {
+	case r.likeCluster != "" && r.likeCluster != c.Name:
+		return fmt.Errorf("EtcdCluster %s exists and keeps its spec: remove --like", c.Name)
+	case c.Spec.Standby:
+		return fmt.Errorf("EtcdCluster %[1]s is a standby, and follows the archive in its spec: see kubectl etcd status %[1]s", c.Name)
+	case r.changesVersion(c) && cli.GitOpsTool(c) != "":
+		return fmt.Errorf("EtcdCluster %s has spec.version %s, and %s manages it: change the version in Git, and remove --version",
+			c.Name, c.Spec.Version, cli.GitOpsTool(c))
+	case r.changesVersion(c):
+		r.note("--version changes spec.version from %s to %s: change your manifest too", c.Spec.Version, r.version)
+	}
+	return nil
+}
+
+func (r *restoreRequest) changesVersion(c *v1alpha2.EtcdCluster) bool {
+	return r.version != "" && c.Spec.Version != "" && r.version != c.Spec.Version
+}
+
+// choose writes the choice into an annotation, which no manifest has. It fails if the cluster has started meanwhile.
+func (r *restoreRequest) choose(ctx context.Context, seen *v1alpha2.EtcdCluster, from *v1alpha2.RestoreSpec) error {
+	return retry.RetryOnConflict(retry.DefaultRetry, func() error {
+		c := &v1alpha2.EtcdCluster{}
+		if err := r.kube.Get(ctx, client.ObjectKeyFromObject(seen), c); err != nil {
+			return err
+		}
+		if c.UID != seen.UID || resource.HasBegun(c) {
+			return errors.New("it has started or was replaced meanwhile")
+		}
+		trial := c.DeepCopy() // the API server does not validate annotations
+		trial.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: from}
+		trial.Spec.Version = cmp.Or(r.version, c.Spec.Version)
+		if err := kube.Patch(ctx, r.kube, c, trial, client.DryRunAll); err != nil {
+			return err
+		}
+		decided := c.DeepCopy()
+		metav1.SetMetaDataAnnotation(&decided.ObjectMeta, v1alpha2.AnnotationStartWith, resource.FirstDataRequest(c, from, r.version))
+		if r.changesVersion(c) {
+			decided.Spec.Version = r.version
+		}
+		return kube.Patch(ctx, r.kube, c, decided, cli.DecisionOwner)
+	})
 }

@@ -1,0 +1,82 @@
+package resource
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"sigs.k8s.io/yaml"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
+)
+
+// HasBegun reports whether the first data of a cluster is settled.
+func HasBegun(c *v1alpha2.EtcdCluster) bool {
+	return len(c.Status.InitialMembers) > 0 || c.Status.ClusterID != "" || c.Status.Recovery != nil
+}
+
+// FirstDataOf returns what a person has chosen in place of spec.bootstrap, or nil. Once the cluster has begun to form, only the status
+// counts: a tool that replaces the object removes the annotation.
+func FirstDataOf(c *v1alpha2.EtcdCluster) *v1alpha2.FirstData {
+	if HasBegun(c) {
+		return c.Status.FirstData
+	}
+	if chosen, err := ReadFirstData(c); err == nil && chosen.UID != "" && chosen.UID == string(c.UID) {
+		return &chosen
+	}
+	return nil
+}
+
+// ReadFirstData decodes the annotation start-with. The result is zero if it chooses nothing in place of spec.bootstrap.
+func ReadFirstData(c *v1alpha2.EtcdCluster) (chosen v1alpha2.FirstData, err error) {
+	text := c.Annotations[v1alpha2.AnnotationStartWith]
+	if text == "" || strings.HasPrefix(text, "snapshot-") || c.Spec.Standby || c.Spec.Join != nil {
+		return chosen, nil
+	}
+	if uid, isEmpty := strings.CutPrefix(text, "nothing-"); isEmpty {
+		return v1alpha2.FirstData{UID: uid}, nil
+	}
+	if yaml.UnmarshalStrict([]byte(text), &chosen) != nil {
+		return chosen, errors.New("it is neither nothing-UID, snapshot-UID, nor JSON with the fields of status.firstData")
+	}
+	return chosen, checkFirstData(chosen)
+}
+
+// checkFirstData checks what readers rely on. The API server checks the rest when the choice is recorded, before any member exists.
+func checkFirstData(chosen v1alpha2.FirstData) error {
+	from := chosen.Restore
+	if from == nil || !isExactlyOne(from.Source != nil, from.SnapshotRef != nil, from.Upload != nil, len(from.Volumes) > 0) {
+		return errors.New("restore needs exactly one of source, snapshotRef, upload and volumes")
+	}
+	if at := from.Source; at != nil && !isExactlyOne(at.S3 != nil, at.Azure != nil, at.GCS != nil, at.PVC != nil) {
+		return errors.New("restore.source needs exactly one of s3, azure, gcs and pvc")
+	}
+	if parsed, _ := etcdversion.Parse(chosen.Version); chosen.Version != "" && parsed.String() != chosen.Version {
+		return fmt.Errorf("version is not a version of etcd, such as %s", etcdversion.Newest())
+	}
+	return nil
+}
+
+func isExactlyOne(conditions ...bool) bool {
+	count := 0
+	for _, holds := range conditions {
+		if holds {
+			count++
+		}
+	}
+	return count == 1
+}
+
+// FirstDataRequest returns the value of the annotation start-with that starts c from a snapshot. version may be empty.
+func FirstDataRequest(c *v1alpha2.EtcdCluster, from *v1alpha2.RestoreSpec, version string) string {
+	return encodeJSON(v1alpha2.FirstData{UID: string(c.UID), Restore: from, Version: version})
+}
+
+// chosenVersion returns the version that a person has chosen, until status.wantedVersion has recorded it.
+func chosenVersion(c *v1alpha2.EtcdCluster) string {
+	if chosen := FirstDataOf(c); chosen != nil && !HasBegun(c) {
+		return chosen.Version
+	}
+	return ""
+}
