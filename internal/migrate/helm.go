@@ -28,11 +28,15 @@ const (
 	helmReleaseNamespace = "meta.helm.sh/release-namespace"
 )
 
+// fluxNamespace is the label with the namespace of an object's HelmRelease. By default, Flux stores the release there.
+const fluxNamespace = "helm.toolkit.fluxcd.io/namespace"
+
 // helmRelease is a revision of a release, as Helm 3 and 4 store it in a Secret: JSON, packed with gzip, in base64.
 type helmRelease struct {
-	Manifest string
-	Hooks    []struct{ Path, Manifest string }
-	Chart    helmChart
+	Namespace string // of its objects, unless they name another one
+	Manifest  string
+	Hooks     []struct{ Path, Manifest string }
+	Chart     helmChart
 
 	secret *corev1.Secret
 	fields map[string]json.RawMessage // all of them, to be written back unchanged
@@ -41,8 +45,8 @@ type helmRelease struct {
 // helmChart is the chart of a release. Helm does not store its subcharts.
 type helmChart struct {
 	Metadata struct {
-		Version      string
-		Dependencies []helmDependency
+		Name, Version string
+		Dependencies  []helmDependency
 	}
 	Values map[string]json.RawMessage // the defaults
 }
@@ -55,6 +59,16 @@ const (
 )
 
 var errNoRelease = errors.New("no Secret records the Helm release")
+
+// locateRelease returns where the release of an object is stored. Helm's annotation names only the namespace that it was installed into.
+func (r reader) locateRelease(ctx context.Context, o client.Object, name string) (types.NamespacedName, error) {
+	key := types.NamespacedName{Namespace: cmp.Or(o.GetAnnotations()[helmReleaseNamespace], o.GetNamespace()), Name: name}
+	revisions, err := r.listRevisions(ctx, key, nil)
+	if len(revisions) == 0 {
+		key.Namespace = cmp.Or(o.GetLabels()[fluxNamespace], key.Namespace)
+	}
+	return key, err
+}
 
 // readRelease returns the last revision of a release, which is the one that Helm uninstalls.
 func (r reader) readRelease(ctx context.Context, key types.NamespacedName) (*helmRelease, error) {
@@ -100,20 +114,30 @@ func (h *helmRelease) decode() error {
 	if err := cmp.Or(err, json.Unmarshal(text, h), json.Unmarshal(text, &h.fields)); err != nil {
 		return err
 	}
+	h.Namespace = cmp.Or(h.Namespace, h.secret.Namespace)
 	_, err = splitDocuments([]byte(h.Manifest))
 	return err
 }
 
 // documents returns the objects of the release.
-func (h *helmRelease) documents() []document {
-	all, _ := splitDocuments([]byte(h.Manifest)) // decode has checked them
+func (h *helmRelease) documents() []document { return h.documentsIn(h.Manifest) }
+
+// documentsIn returns the objects in a part of the manifest, each with its namespace.
+func (h *helmRelease) documentsIn(text string) []document {
+	all, _ := splitDocuments([]byte(text)) // a text that is no YAML has none
+	for i := range all {
+		all[i].Namespace = cmp.Or(all[i].Namespace, h.Namespace)
+	}
 	return all
 }
+
+// isStoredElsewhere reports whether only Flux can change the release. The command helm would look for its objects beside its Secrets.
+func (h *helmRelease) isStoredElsewhere() bool { return h.Namespace != h.secret.Namespace }
 
 // find returns the StatefulSet of a source, if the release has installed it.
 func (h *helmRelease) find(source joinSource) (document, bool) {
 	for _, d := range h.documents() {
-		isNamed := d.Name == source.Name && cmp.Or(d.Namespace, h.secret.Namespace) == source.Namespace
+		isNamed := d.Name == source.Name && d.Namespace == source.Namespace
 		if source.Kind == kindStatefulSet && d.Kind == "StatefulSet" && isNamed {
 			return d, true
 		}
@@ -160,7 +184,7 @@ func (r reader) takeOutOfRelease(ctx context.Context, key types.NamespacedName, 
 			continue
 		}
 		if err == nil {
-			err = r.writeManifest(ctx, release, commentOut(release.Manifest, stays))
+			err = r.writeManifest(ctx, release, release.commentOut(stays))
 		}
 		if err != nil {
 			return err
@@ -180,7 +204,7 @@ func (r reader) putBackIntoRelease(ctx context.Context, key types.NamespacedName
 		if err != nil {
 			continue // nothing was taken out of a revision that cannot be read
 		}
-		if err := r.writeManifest(ctx, release, uncomment(release.Manifest, returns)); err != nil {
+		if err := r.writeManifest(ctx, release, release.uncomment(returns)); err != nil {
 			return err
 		}
 	}
@@ -193,27 +217,22 @@ var (
 	documentSeparator = regexp.MustCompile(`(?m)^---.*\n`)
 )
 
-func commentOut(manifest string, is func(document) bool) string {
-	return editDocuments(manifest, func(text string) string {
-		if !hasDocument(text, is) {
+func (h *helmRelease) commentOut(is func(document) bool) string {
+	return editDocuments(h.Manifest, func(text string) string {
+		if !slices.ContainsFunc(h.documentsIn(text), is) {
 			return text
 		}
 		return lineOfText.ReplaceAllString(text, takenOut+"$0")
 	})
 }
 
-func uncomment(manifest string, is func(document) bool) string {
-	return editDocuments(manifest, func(text string) string {
-		if plain := takenOutPrefix.ReplaceAllString(text, ""); hasDocument(plain, is) {
+func (h *helmRelease) uncomment(is func(document) bool) string {
+	return editDocuments(h.Manifest, func(text string) string {
+		if plain := takenOutPrefix.ReplaceAllString(text, ""); slices.ContainsFunc(h.documentsIn(plain), is) {
 			return plain
 		}
 		return text
 	})
-}
-
-func hasDocument(text string, is func(document) bool) bool {
-	documents, _ := splitDocuments([]byte(text)) // a text that is no YAML has none
-	return slices.ContainsFunc(documents, is)
 }
 
 // editDocuments edits the text of each document in a manifest, and leaves every other byte as it is.

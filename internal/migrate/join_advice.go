@@ -41,6 +41,10 @@ func (j *joining) removalAdvice() string {
 func (j *joining) releaseAdvice() string {
 	release, key := j.old.release, j.record.Release
 	if !release.holdsMore(j.record.Source) {
+		if release.isStoredElsewhere() { // Flux does not uninstall a suspended HelmRelease, and resuming it would upgrade the release
+			return fmt.Sprintf(`Remove the suspended HelmRelease from Git, and then the old etcd with "kubectl delete statefulset %s -n %s".`,
+				printable.ShellWord(j.record.Source.Name), j.record.Source.Namespace)
+		}
 		return fmt.Sprintf(`Remove the old etcd with "helm uninstall %s -n %s --no-hooks".`,
 			printable.ShellWord(key.Name), printable.ShellWord(key.Namespace))
 	}
@@ -57,7 +61,7 @@ func (j *joining) releaseAdvice() string {
 		text += "Add those that give the application the address " + j.keptAddress() + ", or it loses its etcd. "
 	}
 	text += "Put them into your values file or Git after --finish, and before Flux or Argo CD resumes." + when
-	if len(address) > 0 {
+	if len(address) > 0 && !release.isStoredElsewhere() {
 		text += "\nWith your chart in place of CHART, this applies them: \"" + j.upgradeCommand(values...) + `".`
 	}
 	return text
@@ -66,7 +70,7 @@ func (j *joining) releaseAdvice() string {
 // holdsMore reports whether a release has more than the etcd of a source: it has subcharts, or objects that may be an application.
 func (h *helmRelease) holdsMore(source joinSource) bool {
 	set, _ := h.find(source)
-	return slices.ContainsFunc(h.documents(), func(d document) bool { return d.isMoreThan(set) || len(d.subcharts()) > 0 })
+	return slices.ContainsFunc(h.documents(), func(d document) bool { return d.isMoreThan(set) || len(h.subcharts(d)) > 0 })
 }
 
 // companionKinds are what the charts of etcd have beside their StatefulSet.
@@ -83,31 +87,45 @@ func (d document) isMoreThan(set document) bool {
 
 var (
 	sourceComment = regexp.MustCompile(`(?m)^# Source: (\S+?)/templates/`)
+	versionSuffix = regexp.MustCompile(`-v?\d+\.\d+.*`)
 	subchartName  = regexp.MustCompile(`/charts/([^/]+)`)
 )
 
 // subcharts returns the subcharts that lead to the template of a document, outermost first.
-func (d document) subcharts() (names []string) {
-	if source := sourceComment.FindSubmatch(d.text); source != nil {
-		for _, found := range subchartName.FindAllSubmatch(source[1], -1) {
-			names = append(names, string(found[1]))
-		}
+func (h *helmRelease) subcharts(d document) (names []string) {
+	source := sourceComment.FindSubmatch(d.text)
+	if source == nil { // Flux up to helm-controller 1.4 drops the comments
+		return h.dependencyOf(d.Labels["helm.sh/chart"])
+	}
+	for _, found := range subchartName.FindAllSubmatch(source[1], -1) {
+		names = append(names, string(found[1]))
 	}
 	return names
+}
+
+// dependencyOf returns the direct subchart that a label NAME-VERSION stands for, if any.
+func (h *helmRelease) dependencyOf(label string) []string {
+	chart := h.Chart.Metadata
+	name := versionSuffix.ReplaceAllString(label, "")
+	isParent := label == chart.Name+"-"+strings.ReplaceAll(chart.Version, "+", "_")
+	if isParent || !slices.ContainsFunc(chart.Dependencies, func(d helmDependency) bool { return cmp.Or(d.Alias, d.Name) == name }) {
+		return nil
+	}
+	return []string{name}
 }
 
 // valuePath returns the path of a value of etcd's chart within the release.
 func (h *helmRelease) valuePath(source joinSource, name string) string {
 	set, _ := h.find(source)
-	return strings.Join(append(set.subcharts(), name), ".")
+	return strings.Join(append(h.subcharts(set), name), ".")
 }
 
 // offSwitch returns the value that turns the subchart with etcd off, or an empty string if none turns off etcd alone.
 func (h *helmRelease) offSwitch(source joinSource) string {
 	set, _ := h.find(source)
-	names := set.subcharts()
+	names := h.subcharts(set)
 	goesWithIt := func(d document) bool {
-		below := d.subcharts()
+		below := h.subcharts(d)
 		return len(below) >= len(names) && slices.Equal(below[:len(names)], names) && d.isMoreThan(set)
 	}
 	if slices.ContainsFunc(h.documents(), goesWithIt) {
@@ -171,7 +189,7 @@ func (j *joining) apisixValues() []chartValue {
 		return []chartValue{host, {"externalEtcd.user", ""}} // its default is root
 	}
 	secret := cmp.Or(spec.Auth.RootCredentialsSecretRef, &corev1.LocalObjectReference{}).Name
-	if secret == "" || j.cluster.Namespace != j.record.Release.Namespace {
+	if secret == "" || j.cluster.Namespace != j.old.release.Namespace {
 		return nil
 	}
 	return []chartValue{
@@ -193,6 +211,14 @@ func asYAML(values []chartValue) string {
 	}
 	text, _ := yaml.Marshal(all) // it has only plain values
 	return lineOfText.ReplaceAllString(string(text), "    $0")
+}
+
+// upgradeAdvice says how to change a value of the release.
+func (j *joining) upgradeAdvice(v chartValue) string {
+	if j.old.release.isStoredElsewhere() {
+		return fmt.Sprintf("let Flux apply %s=%v in the values of its HelmRelease", printable.Line(v.path), v.value)
+	}
+	return `run "` + j.upgradeCommand(v) + `"`
 }
 
 // upgradeCommand returns the command that changes only these values of the release.

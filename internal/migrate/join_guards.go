@@ -10,6 +10,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -100,16 +101,23 @@ func (j *joining) checkOwner(ctx context.Context, o client.Object) {
 }
 
 func (j *joining) checkRelease(ctx context.Context, set *appsv1.StatefulSet) error {
-	key := client.ObjectKey{Namespace: cmp.Or(set.Annotations[helmReleaseNamespace], set.Namespace), Name: set.Annotations[helmReleaseName]}
-	if key.Name == "" {
+	name := set.Annotations[helmReleaseName]
+	if name == "" {
 		return nil
+	}
+	key, err := j.reader.locateRelease(ctx, set, name)
+	if err != nil {
+		return err
 	}
 	release, err := j.reader.readRelease(ctx, key)
 	isForeign := err == nil && key.Namespace != set.Namespace && !release.has(j.record.Source) // the annotation alone proves nothing there
-	if errors.Is(err, errNoRelease) || isForeign {
-		if !j.force {
-			j.refuse("no Secret records the Helm release %s: turn off its pre-upgrade Job, give its Services the annotation "+
-				"helm.sh/resource-policy=keep in the chart, and add --force", key)
+	if errors.Is(err, errNoRelease) || apierrors.IsForbidden(err) || isForeign {
+		const advice = "no Secret records the Helm release %s, or you may not read it, so it cannot be locked: turn off its pre-upgrade Job, " +
+			"and give its Services the annotation helm.sh/resource-policy=keep in the chart"
+		if j.force {
+			j.note(advice, key)
+		} else {
+			j.refuse(advice+". Then add --force", key)
 		}
 		return nil
 	}
@@ -136,8 +144,8 @@ func (j *joining) checkLock(release *helmRelease) {
 		j.note("each upgrade of the Helm release %s fails until the move is undone, or the old etcd is removed from it. One that takes "+
 			"ownership, as Flux does, fails only if the operator's chart has protection.enabled", name)
 	case release.removesMembers():
-		j.refuse(`the next upgrade of the release would remove the new members: run "%s", which may restart the old ones`,
-			j.upgradeCommand(chartValue{release.valuePath(j.record.Source, "preUpgradeJob.enabled"), false}))
+		j.refuse(`the next upgrade of the release would remove the new members: %s, which may restart the old ones`,
+			j.upgradeAdvice(chartValue{release.valuePath(j.record.Source, "preUpgradeJob.enabled"), false}))
 	default:
 		j.note("do not upgrade or roll back the Helm release %s during the move", name)
 	}
@@ -159,8 +167,8 @@ func (j *joining) checkStopHook() {
 	case release == nil:
 		j.refuse("%s: remove that hook, %s. Or add --force, and finish soon", danger, cost)
 	default:
-		j.refuse(`%s: run "%s", %s. Or add --force, and finish soon`, danger,
-			j.upgradeCommand(chartValue{release.valuePath(j.record.Source, "removeMemberOnContainerTermination"), false}), cost)
+		j.refuse(`%s: %s, %s. Or add --force, and finish soon`, danger,
+			j.upgradeAdvice(chartValue{release.valuePath(j.record.Source, "removeMemberOnContainerTermination"), false}), cost)
 	}
 }
 

@@ -93,7 +93,7 @@ func (j *joining) isOldService(d document) bool {
 }
 
 func (j *joining) isBesideSource(d document) bool {
-	return cmp.Or(d.Namespace, j.record.Release.Namespace) == j.record.Source.Namespace
+	return d.Namespace == j.record.Source.Namespace
 }
 
 // findLocked returns the Services in the namespace of the source that are locked for the new cluster.
@@ -158,17 +158,15 @@ func (j *joining) unlabelStatefulSets(ctx context.Context, namespace, uid string
 
 // unlockService changes the Service last, because only it knows the release.
 func (j *joining) unlockService(ctx context.Context, service *corev1.Service) error {
-	release := client.ObjectKey{
-		Namespace: cmp.Or(service.Annotations[helmReleaseNamespace], service.Namespace), Name: service.Annotations[annotationLockedRelease],
-	}
-	if release.Name != "" {
+	release := service.Annotations[annotationLockedRelease]
+	if release != "" {
 		if err := j.putBack(ctx, release, service); err != nil {
 			return err
 		}
 	}
 	return client.IgnoreNotFound(change(ctx, j.reader, service, func(o *corev1.Service) {
-		if release.Name != "" {
-			metav1.SetMetaDataAnnotation(&o.ObjectMeta, helmReleaseName, release.Name)
+		if release != "" {
+			metav1.SetMetaDataAnnotation(&o.ObjectMeta, helmReleaseName, release)
 		}
 		delete(o.Labels, v1alpha2.LabelJoinedInto)
 		if before := o.Annotations[annotationLabelBefore]; before != "" {
@@ -178,9 +176,13 @@ func (j *joining) unlockService(ctx context.Context, service *corev1.Service) er
 	}))
 }
 
-func (j *joining) putBack(ctx context.Context, release client.ObjectKey, service *corev1.Service) error {
+func (j *joining) putBack(ctx context.Context, name string, service *corev1.Service) error {
+	release, err := j.reader.locateRelease(ctx, service, name)
+	if err != nil {
+		return err
+	}
 	return j.reader.putBackIntoRelease(ctx, release, func(d document) bool {
-		return d.Kind == "Service" && d.Name == service.Name && cmp.Or(d.Namespace, release.Namespace) == service.Namespace
+		return d.Kind == "Service" && d.Name == service.Name && d.Namespace == service.Namespace
 	})
 }
 

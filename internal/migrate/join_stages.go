@@ -121,11 +121,18 @@ func (j *joining) complete(ctx context.Context) error {
 		steps = append(steps,
 			step{"lead the old Services to the new members", j.ensureServices},
 			step{"stop and remove one old member after the other; after the last one, there is no way back", j.retire},
-			step{"take the old Services out of their release, and away from their owners", j.keepServices},
+			j.keepStep(),
 			step{"check that the old Services and names lead to ready members", j.checkClientsView})
 	}
 	steps = append(steps, j.markSource("remove the annotation from the source", false)...)
 	return j.perform(ctx, append(steps, step{"remove spec.join", j.conclude}), "The operator runs the cluster.\n"+j.removalAdvice())
+}
+
+func (j *joining) keepStep() step {
+	if j.record.Release.Name == "" {
+		return step{"take the old Services away from their owners", j.keepServices}
+	}
+	return step{"take the old Services out of their release, and away from their owners", j.keepServices}
 }
 
 func (j *joining) vote(ctx context.Context) error {

@@ -48,7 +48,7 @@ func newJoinWorld(t *testing.T, changes ...func(*scene)) *joinWorld {
 		change(s)
 	}
 	for revision, manifest := range map[string]string{"9": "", "10": cmp.Or(s.manifest, storedManifest)} {
-		text, err := encodeRelease(map[string]any{"name": "old", "manifest": manifest, "hooks": s.hooks, "chart": s.chart})
+		text, err := encodeRelease(map[string]any{"name": "old", "namespace": "shop", "manifest": manifest, "hooks": s.hooks, "chart": s.chart})
 		kubetest.Must(t, err)
 		secret := s.addSecret("release.v"+revision, map[string][]byte{"release": text})
 		secret.Labels = map[string]string{"owner": "helm", "name": "old", "version": revision}
