@@ -11,10 +11,10 @@ var hints = map[task.Reason]string{
 	task.NoHealthyMember:    "check the status of the EtcdCluster and its members",
 	task.StreamBroken:       "check whether the member restarted or its database is damaged",
 	task.EtcdAccessDenied:   "see the condition AuthReady of the EtcdCluster, and the Secret of its spec.auth.rootCredentialsSecretRef",
-	task.StoreUnreachable:   "check s3.endpoint, s3.caSecretRef, s3.forcePathStyle, and the network policies for Pods of this namespace",
-	task.StoreMissing:       "create the bucket, or name an existing one in s3.bucket",
+	task.StoreUnreachable:   "check that the store is up, s3.caSecretRef, s3.forcePathStyle, and the network policies for Pods of this namespace",
+	task.StoreMissing:       "create the bucket",
 	task.StoreFull:          "free space in the store, or keep fewer snapshots",
-	task.StoreFailed:        "check s3.endpoint and s3.region, the clock of the node, and the log of the store",
+	task.StoreFailed:        "check s3.region, the clock of the node, and the log of the store",
 	task.ForeignObject:      nameTakenHint,
 	task.ReadBackDiffers:    "check the store and the connection to it: one of them corrupts data",
 	task.SnapshotMissing:    "find out what deletes objects from the store",
@@ -30,9 +30,9 @@ var hints = map[task.Reason]string{
 
 // cloudHints replace the hints that name fields of S3.
 var cloudHints = map[task.Reason]string{
-	task.StoreUnreachable:  "check the endpoint, and the network policies for Pods of this namespace",
-	task.StoreMissing:      "create the bucket or container, or name an existing one",
-	task.StoreFailed:       "check the endpoint, the clock of the node, and the log of the store",
+	task.StoreUnreachable:  "check that the store is up, and the network policies for Pods of this namespace",
+	task.StoreMissing:      "create the bucket or container",
+	task.StoreFailed:       "check the clock of the node, and the log of the store",
 	task.StoreAccessDenied: "correct credentialsSecretRef or workloadIdentity, or grant the role that docs/operations/stores.md names",
 }
 
@@ -40,8 +40,29 @@ var cloudHints = map[task.Reason]string{
 const nameTakenHint = "it stays unchanged, and may be a backup that you can restore by its location; give new snapshots another name, " +
 	`or replace metadata.name by metadata.generateName and use "kubectl create"`
 
-// hintFor returns the hint for a reason. If access was denied, the hint depends on the kind of store and credentials.
-func hintFor(at v1alpha2.SnapshotLocation, reason task.Reason) string {
+// hintFor returns the hint for a failed task. The place of an EtcdSnapshot is immutable, and only that of a schedule can be corrected.
+func hintFor(kind task.Kind, at v1alpha2.SnapshotLocation, reason task.Reason) string {
+	hint := storeHint(at, reason)
+	concernsPlace := reason == task.StoreMissing || reason == task.StoreUnreachable || reason == task.StoreFailed
+	switch {
+	case kind == task.Save && reason == task.SnapshotMissing:
+		return "if this EtcdSnapshot came back from a backup, retention may have deleted its data since: use a newer one; otherwise " + hint
+	case !concernsPlace:
+		return hint
+	case at.PVC != nil:
+		return "check the volume, and the node or server that has it"
+	case kind == task.Save:
+		return hint + "; if the endpoint or bucket is wrong, correct the schedule, or create another EtcdSnapshot"
+	case kind != task.Delete && kind != task.Verify:
+		return hint + "; if the endpoint or bucket is wrong, correct it"
+	case reason == task.StoreMissing:
+		return "if the bucket is gone permanently, so is the data: set deletionPolicy of the EtcdSnapshot to Retain, and delete it"
+	}
+	return hint
+}
+
+// storeHint returns the hint for a reason. If access was denied, the hint depends on the kind of store and credentials.
+func storeHint(at v1alpha2.SnapshotLocation, reason task.Reason) string {
 	const permissions = "; s3:ListBucket is needed too (docs/operations/stores.md lists all permissions)"
 	switch {
 	case (at.Azure != nil || at.GCS != nil) && cloudHints[reason] != "":
@@ -63,7 +84,7 @@ const maxMessage = 1000
 // errorMessage returns the message for users: the error and a hint. Fetch gets no hint, because the controller of the member adds its own.
 func errorMessage(kind task.Kind, at v1alpha2.SnapshotLocation, reason task.Reason, err error) string {
 	text, hint := permission.Explain(err).Error(), ""
-	if h := hintFor(at, reason); h != "" && kind != task.Fetch && kind != task.Reach {
+	if h := hintFor(kind, at, reason); h != "" && kind != task.Fetch && kind != task.Reach {
 		hint = "; " + h
 	}
 	const cut = "..."

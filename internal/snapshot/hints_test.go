@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -29,7 +30,7 @@ func TestHintsFitIntoTheTerminationMessage(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := task.ParseReport(string(text)); !strings.HasSuffix(got.Message, "; "+hintFor(at, reason)) {
+			if got := task.ParseReport(string(text)); !strings.HasSuffix(got.Message, "; "+hintFor(task.Save, at, reason)) {
 				t.Errorf("%s %s: the hint is missing in %q", reason, place, got.Message)
 			}
 		}
@@ -51,7 +52,7 @@ func TestTheHintForDeniedAccessFitsTheLocation(t *testing.T) {
 		"no Secret": {v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{}}, "serviceAccountName", "correct the Secret"},
 		"a claim":   {v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{}}, "volume", "Secret"},
 	} {
-		if got := hintFor(tc.at, task.StoreAccessDenied); !strings.Contains(got, tc.want) || strings.Contains(got, tc.unwanted) {
+		if got := hintFor(task.Save, tc.at, task.StoreAccessDenied); !strings.Contains(got, tc.want) || strings.Contains(got, tc.unwanted) {
 			t.Errorf("%s: got %q", name, got)
 		}
 	}
@@ -77,5 +78,32 @@ func TestATakenNameIsRefusedAtOnceWithTheFormThatWorks(t *testing.T) {
 	})
 	if !report.Reason.Final() || !strings.Contains(report.Message, "generateName") || string(read(t, file)) != "a backup" {
 		t.Errorf("got %+v, and the file has %q", report, read(t, file))
+	}
+}
+
+// The API rejects a change of the endpoint or bucket of an EtcdSnapshot.
+func TestHintsForAnEtcdSnapshotAskForNoChangeOfItsPlace(t *testing.T) {
+	changesPlace := regexp.MustCompile(`s3\.(bucket|endpoint)|check the endpoint|name an existing`)
+	for _, at := range []v1alpha2.SnapshotLocation{
+		{S3: &v1alpha2.S3Location{}}, {Azure: &v1alpha2.AzureLocation{}}, {GCS: &v1alpha2.GCSLocation{}}, {PVC: &v1alpha2.PVCLocation{}},
+	} {
+		for _, kind := range []task.Kind{task.Save, task.Verify, task.Delete} {
+			for reason := range hints {
+				got := errorMessage(kind, at, reason, errors.New("failed"))
+				if changesPlace.MatchString(got) || at.S3 == nil && strings.Contains(got, "s3.") {
+					t.Errorf("%s, %s at %s: %s", kind, reason, task.URI(at), got)
+				}
+			}
+		}
+	}
+}
+
+func TestHintForAMissingAdoptedSnapshotNamesRetention(t *testing.T) {
+	a := &Agent{Roots: Roots{Volume: t.TempDir()}, Now: time.Now, Progress: &Progress{}}
+	report := a.Run(t.Context(), task.Save, task.Task{
+		UID: "copy", Snapshot: "now", Adopt: true, Location: v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{}},
+	})
+	if report.Reason != task.SnapshotMissing || !strings.Contains(report.Message, "retention") {
+		t.Errorf("got %+v", report)
 	}
 }

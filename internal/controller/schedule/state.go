@@ -188,6 +188,7 @@ func planSnapshot(snapshot *v1alpha2.EtcdSnapshot) backup.ScheduledSnapshot {
 			controllerutil.ContainsFinalizer(snapshot, v1alpha2.FinalizerSnapshot),
 		DeletingSince: timeOf(snapshot.DeletionTimestamp),
 	}
+	_, planned.Copied = resource.OriginOf(snapshot)
 	if ready := meta.FindStatusCondition(snapshot.Status.Conditions, v1alpha2.ConditionReady); ready != nil {
 		planned.Message = ready.Message
 	}

@@ -214,3 +214,32 @@ func TestDeletionIsRepeatedAfterAnAttemptOnALostNode(t *testing.T) {
 	}
 	w.expectJobs("now-1", "now-delete-1", "now-delete-2")
 }
+
+// Kubernetes keeps a deleted PVC while any Pod refers to it, even a finished one.
+func TestFinishedJobsReleaseThePVC(t *testing.T) {
+	w := newWorld(t, func(s *v1alpha2.EtcdSnapshot) {
+		s.Spec.Destination = v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "backups"}}
+	})
+	claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "backups"}}
+	kubetest.Must(t, w.store.Create(t.Context(), claim))
+	w.settle()
+	w.endAgent("now-1", failedReport(task.StoreFull, "no space"))
+	w.settle()
+	w.advance(5 * time.Second)
+	w.endAgent("now-2", successReport())
+	w.settle()
+	w.expectJobs("now-1")
+
+	s := &v1alpha2.EtcdSnapshot{}
+	w.change(s, "now", func() { metav1.SetMetaDataAnnotation(&s.ObjectMeta, v1alpha2.AnnotationVerify, "1") })
+	w.settle()
+	w.endAgent(w.jobs()[1], successReport())
+	next := w.settle()
+	w.expectJobs("now-1")
+	w.advance(next.RequeueAfter)
+	w.expectJobs()
+	w.expectStatus(v1alpha2.SnapshotComplete, "Complete")
+	if !isVerified(w.snapshot()) {
+		t.Error("the result of the verification is lost")
+	}
+}

@@ -71,6 +71,7 @@ type ScheduledSnapshot struct {
 	Store     string // the destination with its credentials: if one store refuses a deletion, another may not
 	InStore   bool   // it lies at the present destination
 	Base      bool   // it belongs to the archive at the present destination
+	Copied    bool   // a backup tool has created it again, so Created says nothing about its age
 	Extra     bool   // it was taken for the archive, outside the times of the schedule
 	// Unreadable means that a restore cannot use it now: the cluster's etcd is older, or the schedule's Secret lacks its key.
 	Unreadable bool

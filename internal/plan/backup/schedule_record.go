@@ -151,8 +151,11 @@ func (s Schedule) deletedNames(names []string) []string {
 	})
 }
 
-// isOvertaken reports whether the failed snapshot o only seems newer than the last success, because a clock was ahead when o was created.
-// by is that success, and since is its creation time.
+// isOvertaken reports whether the failed snapshot o only seems newer than the last success, because a clock was ahead when o was created,
+// or because o came back from a backup. by is that success, and since is its creation time.
 func (s Schedule) isOvertaken(o ScheduledSnapshot, by Milestone, since time.Time) bool {
+	if o.Copied {
+		return slices.ContainsFunc(s.Completed(), func(complete ScheduledSnapshot) bool { return complete.Due.After(o.Due) })
+	}
 	return s.isFuture(o.Created) && !since.IsZero() && !s.isFuture(since) && (s.isFuture(o.EndedAt) || o.EndedAt.Before(by.At))
 }

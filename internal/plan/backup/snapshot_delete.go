@@ -164,3 +164,28 @@ func (s Snapshot) waitAfter(t *Attempt, pause time.Duration) time.Duration {
 	}
 	return t.Ended.Add(pause).Sub(s.Now)
 }
+
+// failedLogTime is how long a failed Job on a PVC is kept for its log.
+const failedLogTime = 5 * time.Minute
+
+// releaseClaim deletes the finished Jobs of a snapshot on a PVC, whose results are recorded by now. Kubernetes keeps a deleted PVC while
+// any Pod refers to it, even a finished one.
+func releaseClaim(s Snapshot) (SnapshotDecision, bool) {
+	d, hasEnded := reportEnd(s)
+	if !s.OnClaim || !hasEnded {
+		return SnapshotDecision{}, false
+	}
+	for _, t := range slices.Concat(s.Saves, s.Verifications) {
+		if t.State == AttemptRunning || t.JobDeleting {
+			continue
+		}
+		wait := s.waitAfter(&t, failedLogTime)
+		if t.State == AttemptSucceeded || wait <= 0 {
+			d.Step = DeleteJob{t.Job}
+			d.Recheck = AgentRecheck
+			return d, true
+		}
+		d.Recheck = max(d.Recheck, wait)
+	}
+	return d, d.Recheck > 0
+}
