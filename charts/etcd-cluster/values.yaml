@@ -6,7 +6,7 @@ fullnameOverride: ""
 # Spec of the EtcdCluster. It can have every field of the API: see docs/reference/api.md of the project. Without a version, the operator
 # chooses the newest version of etcd that it supports, and keeps it. To remove a default, set it to null.
 # With memberReplacement.spare: true, a learner on one more node takes the place of a lost member within seconds.
-# With deletionProtection: true, the cluster and the Secrets with its passwords stay when the release is uninstalled.
+# With deletionProtection: true, the cluster, its schedules and the Secrets with its passwords stay when the release is uninstalled.
 # With standby: true and bootstrap.restore, the cluster follows the archive of another one: see docs/operations/standby.md.
 spec:
   replicas: 3

@@ -179,6 +179,7 @@ var suites = map[string][]string{
 		"TestClusterFromABackupToolWaitsForADecision",
 		"TestClusterWaitsForItsSnapshot",
 		"TestClusterWithoutTLSIsSavedToAVolume",
+		"TestDeleteAllKeepsTheDataOfAnUnprotectedCluster",
 		"TestInterruptedRestoreIsRepeated",
 		"TestKilledVerificationIsRetried",
 		"TestRestoreReportsMistakesAndContinuesWhenTheyAreCorrected",
@@ -189,7 +190,9 @@ var suites = map[string][]string{
 		"TestSnapshotWaitsForItsStoreAndChangesNoForeignObjects",
 		"TestSnapshotsAreTakenVerifiedDownloadedAndDeleted",
 		"TestSnapshotsWorkInTheNamespaceOfATenant",
+		"TestSweepsLeaveAProtectedClusterItsDataBackupsAndCredentials",
 		"TestTheDeadlineOfASnapshotNamesTheQuota",
+		"TestThePVCOfAScheduleCanBeDeletedAfterClusterAndSchedule",
 	},
 	"archive": {
 		"TestArchiveOutlastsItsArchiverAGapAndAPause",

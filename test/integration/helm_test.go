@@ -81,14 +81,19 @@ func TestUpgradeNeverReplacesACluster(t *testing.T) {
 	h.run("would delete EtcdCluster store with its data", "upgrade", "shop", clusterChart, "--reset-values")
 }
 
-func TestHelmKeepsAProtectedClusterAndItsPasswords(t *testing.T) {
+func TestHelmKeepsAProtectedClusterWithItsPasswordsAndSchedules(t *testing.T) {
 	h := newHelm(t)
-	h.run("", "install", "shop", clusterChart, "--set", "spec.deletionProtection=true,rootPassword=a-long-password")
+	h.run("", "install", "shop", clusterChart, "--set", "spec.deletionProtection=true,rootPassword=a-long-password",
+		"--set", "schedules.hourly.schedule=@hourly")
 	h.run("protected EtcdCluster shop", "upgrade", "shop", clusterChart, "--set", "fullnameOverride=store")
 	h.run("", "uninstall", "shop")
 	err := kube.Get(t.Context(), client.ObjectKey{Namespace: h.namespace, Name: "shop-root"}, &corev1.Secret{})
 	if err != nil || h.cluster("shop") == nil {
 		t.Errorf("the cluster or its password is gone: %v", err)
+	}
+	err = kube.Get(t.Context(), client.ObjectKey{Namespace: h.namespace, Name: "shop-hourly"}, &v1alpha2.EtcdSnapshotSchedule{})
+	if err != nil {
+		t.Errorf("the schedule is gone: %v", err)
 	}
 }
 

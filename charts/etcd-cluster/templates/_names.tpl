@@ -62,12 +62,16 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | 
 {{- toYaml $auth -}}
 {{- end -}}
 
-{{- /* Annotations of the EtcdCluster and its Secrets. Helm, Argo CD and Flux keep a protected cluster, and the passwords that it needs. */}}
-{{- define "etcd-cluster.annotations" -}}
-{{- $all := deepCopy (.Values.annotations | default dict) }}
-{{- if (.Values.spec).deletionProtection }}
-{{- $all = merge $all (dict "helm.sh/resource-policy" "keep" "argocd.argoproj.io/sync-options" "Prune=false,Delete=false") }}
-{{- $all = merge $all (dict "kustomize.toolkit.fluxcd.io/prune" "disabled") }}
+{{- /* With these annotations, Helm, Argo CD and Flux keep a protected cluster, its passwords and its schedules. */}}
+{{- define "etcd-cluster.keep" -}}
+{{- if (.Values.spec).deletionProtection -}}
+argocd.argoproj.io/sync-options: Prune=false,Delete=false
+helm.sh/resource-policy: keep
+kustomize.toolkit.fluxcd.io/prune: disabled
 {{- end }}
-{{- toYaml $all }}
+{{- end }}
+
+{{- /* Annotations of the EtcdCluster and its Secrets. */}}
+{{- define "etcd-cluster.annotations" -}}
+{{- include "etcd-cluster.keep" . | fromYaml | merge (deepCopy (.Values.annotations | default dict)) | toYaml }}
 {{- end }}

@@ -16,6 +16,10 @@ metadata:
   namespace: {{ $.Release.Namespace }}
   labels:
     {{- include "etcd-cluster.labels" $ | nindent 4 }}
+  {{- with include "etcd-cluster.keep" $ }}
+  annotations:
+    {{- . | nindent 4 }}
+  {{- end }}
 spec:
   {{- merge (dict "clusterRef" (dict "name" $cluster)) $schedule | toYaml | nindent 2 }}
 {{- end }}

@@ -47,23 +47,7 @@ func (r *Reconciler) clustersReferencing(ctx context.Context, secret *metav1.Par
 
 // inputSecrets returns the names of all Secrets that the next step depends on.
 func inputSecrets(c *v1alpha2.EtcdCluster) []string {
-	return append(referencedSecrets(c), resource.OperatorRootName(c.Name))
-}
-
-// referencedSecrets returns the names of all Secrets with passwords that a spec names.
-func referencedSecrets(c *v1alpha2.EtcdCluster) (names []string) {
-	if c.Spec.Auth == nil {
-		return nil
-	}
-	if ref := c.Spec.Auth.RootCredentialsSecretRef; ref != nil {
-		names = append(names, ref.Name)
-	}
-	for i := range c.Spec.Auth.Users {
-		if name := c.Spec.Auth.Users[i].PasswordSecretRef.Name; name != "" {
-			names = append(names, name)
-		}
-	}
-	return names
+	return append(resource.PasswordSecrets(c), resource.OperatorRootName(c.Name))
 }
 
 // AwaitingTakeOver returns the reconciler as it runs: it skips a cluster whose take-over has not come far enough.

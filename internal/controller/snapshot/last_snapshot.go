@@ -3,6 +3,7 @@ package snapshot
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -16,7 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// LastSnapshotReconciler maintains status.lastSnapshot of the clusters, and the metrics of their snapshots.
+// LastSnapshotReconciler maintains status.lastSnapshot and status.protectedObjects of the clusters, and the metrics of their snapshots.
 type LastSnapshotReconciler struct {
 	Client client.Client
 	// Live reads from the API server, and not from the cache.
@@ -39,10 +40,11 @@ func (r *LastSnapshotReconciler) Reconcile(ctx context.Context, req reconcile.Re
 	}
 	last, verified := newestSnapshots(cluster, all.Items)
 	r.updateMetrics(cluster, last, verified)
-	if want := lastSnapshot(last); !equality.Semantic.DeepEqual(cluster.Status.LastSnapshot, want) {
-		return reconcile.Result{}, client.IgnoreNotFound(r.updateLastSnapshot(ctx, cluster, want))
+	protected, err := r.readProtectedObjects(ctx, cluster, all.Items)
+	if err != nil {
+		return reconcile.Result{}, err
 	}
-	return reconcile.Result{}, nil
+	return reconcile.Result{}, client.IgnoreNotFound(r.updateCluster(ctx, cluster, lastSnapshot(last), protected))
 }
 
 // newestSnapshots returns the newest complete snapshot of a cluster, and the newest verified one; nil if there is none.
@@ -114,8 +116,15 @@ func (r *LastSnapshotReconciler) updateMetrics(c *v1alpha2.EtcdCluster, last, ve
 	r.Meter.SetLastVerified(key, at)
 }
 
-// updateLastSnapshot writes only status.lastSnapshot. Other controllers write the rest, so it reads the object again after a
-// conflict.
-func (r *LastSnapshotReconciler) updateLastSnapshot(ctx context.Context, seen *v1alpha2.EtcdCluster, last *v1alpha2.LastSnapshot) error {
-	return kube.ChangeStatus(ctx, r.Client, r.Live, seen, func(c *v1alpha2.EtcdCluster) { c.Status.LastSnapshot = last })
+// updateCluster writes only two fields of the status. Other controllers write the rest, so it reads the object again after a conflict.
+func (r *LastSnapshotReconciler) updateCluster(
+	ctx context.Context, seen *v1alpha2.EtcdCluster, last *v1alpha2.LastSnapshot, protected []string,
+) error {
+	if equality.Semantic.DeepEqual(seen.Status.LastSnapshot, last) && slices.Equal(seen.Status.ProtectedObjects, protected) {
+		return nil
+	}
+	return kube.ChangeStatus(ctx, r.Client, r.Live, seen, func(c *v1alpha2.EtcdCluster) {
+		c.Status.LastSnapshot = last
+		c.Status.ProtectedObjects = protected
+	})
 }

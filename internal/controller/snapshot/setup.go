@@ -7,9 +7,11 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -30,12 +32,14 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
 	return nil
 }
 
-// SetupWithManager watches EtcdClusters and their EtcdSnapshots.
+// SetupWithManager watches EtcdClusters, their EtcdSnapshots, and the specs of their schedules.
 func (r *LastSnapshotReconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
 	b := ctrl.NewControllerManagedBy(mgr).
 		Named("last-snapshot").
 		For(&v1alpha2.EtcdCluster{}).
 		Watches(&v1alpha2.EtcdSnapshot{}, handler.EnqueueRequestsFromMapFunc(clusterRequest)).
+		Watches(&v1alpha2.EtcdSnapshotSchedule{}, handler.EnqueueRequestsFromMapFunc(clusterRequest),
+			builder.WithPredicates(predicate.GenerationChangedPredicate{})).
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
 	if err := shard.Complete(mgr, b, &v1alpha2.EtcdCluster{}, r); err != nil {
 		return fmt.Errorf("set up last-snapshot controller: %w", err)
@@ -44,11 +48,13 @@ func (r *LastSnapshotReconciler) SetupWithManager(mgr ctrl.Manager, workers int)
 }
 
 func clusterRequest(_ context.Context, o client.Object) []reconcile.Request {
-	s, ok := o.(*v1alpha2.EtcdSnapshot)
-	if !ok {
-		return nil
+	switch s := o.(type) {
+	case *v1alpha2.EtcdSnapshot:
+		return []reconcile.Request{{NamespacedName: clusterKey(s)}}
+	case *v1alpha2.EtcdSnapshotSchedule:
+		return []reconcile.Request{{NamespacedName: types.NamespacedName{Namespace: s.Namespace, Name: s.Spec.ClusterRef.Name}}}
 	}
-	return []reconcile.Request{{NamespacedName: clusterKey(s)}}
+	return nil
 }
 
 func clusterKey(s *v1alpha2.EtcdSnapshot) types.NamespacedName {

@@ -1,0 +1,78 @@
+package resource
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// ProtectedObjects returns status.protectedObjects of a protected cluster whose backups are in these stores. The chart's admission policy
+// reads that list.
+func ProtectedObjects(c *v1alpha2.EtcdCluster, stores []v1alpha2.SnapshotLocation) (names []string) {
+	if restore := RestoreOf(c); IsStandby(c) && restore != nil && restore.Source != nil {
+		stores = append(slices.Clone(stores), *restore.Source)
+	}
+	secrets := append(PasswordSecrets(c), certificateSecrets(c)...)
+	if c.Spec.Auth != nil {
+		secrets = append(secrets, OperatorRootName(c.Name))
+	}
+	for _, at := range stores {
+		secrets = append(secrets, task.SecretsOf(at)...)
+		if at.PVC != nil {
+			names = append(names, "persistentvolumeclaims/"+at.PVC.ClaimName)
+		}
+	}
+	for _, secret := range secrets {
+		names = append(names, "secrets/"+secret)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// PasswordSecrets returns the names of all Secrets with passwords that a spec names.
+func PasswordSecrets(c *v1alpha2.EtcdCluster) (names []string) {
+	if c.Spec.Auth == nil {
+		return nil
+	}
+	if ref := c.Spec.Auth.RootCredentialsSecretRef; ref != nil {
+		names = append(names, ref.Name)
+	}
+	for i := range c.Spec.Auth.Users {
+		if name := c.Spec.Auth.Users[i].PasswordSecretRef.Name; name != "" {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// certificateSecrets returns the Secrets for TLS that nobody can issue again unnoticed: those of users, and the operator's CAs.
+func certificateSecrets(c *v1alpha2.EtcdCluster) (names []string) {
+	if c.Spec.TLS == nil {
+		return nil
+	}
+	var refs []*corev1.LocalObjectReference
+	if client := c.Spec.TLS.Client; client != nil {
+		refs = append(refs, client.ServerSecretRef, client.OperatorClientSecretRef)
+		if client.AdditionalCASecretRef != nil {
+			names = append(names, client.AdditionalCASecretRef.Name)
+		}
+		if client.Auto != nil {
+			names = append(names, AuthorityName(c.Name, ClientPlane))
+		}
+	}
+	if peer := c.Spec.TLS.Peer; peer != nil {
+		refs = append(refs, peer.SecretRef)
+		if peer.Auto != nil {
+			names = append(names, AuthorityName(c.Name, PeerPlane))
+		}
+	}
+	for _, ref := range refs {
+		if ref != nil {
+			names = append(names, ref.Name)
+		}
+	}
+	return names
+}
