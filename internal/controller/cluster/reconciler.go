@@ -130,6 +130,7 @@ func (r *Reconciler) takeStep(
 	if err == nil || kube.IsConflict(err) {
 		return r.finishPass(ctx, state, observed, next, err)
 	}
+	r.recordUnansweredStep(state.Cluster, next, err)
 	r.line(next.Turn).GiveBack(client.ObjectKeyFromObject(state.Cluster))
 	remaining, ok := plan.WithoutStep(observed, next, plan.StepFailure{Why: err.Error(), ByQuota: kube.QuotaExceeded.IsIn(err.Error())})
 	if !ok {

@@ -212,3 +212,30 @@ func TestAStepThatCausesAnOutageGetsItsEventBeforeItsWrite(t *testing.T) {
 		}
 	}
 }
+
+// failingCompactor is an etcd whose compactions end with an error.
+type failingCompactor struct {
+	etcd.Client
+	err error
+}
+
+func (c failingCompactor) Compact(context.Context, int64) error { return c.err }
+
+// A compaction that times out still drops the history, so no later pass repeats it.
+func TestAStepWithoutAnAnswerGetsItsEvent(t *testing.T) {
+	for failure, want := range map[error]bool{etcd.ErrAmbiguous: true, etcd.ErrUnreachable: false} {
+		b := newTestReconciler(t, nil, []client.Object{etcdCluster(unchanged)})
+		answer := observe.Answer{Client: failingCompactor{err: failure}, Healthy: true, Status: &etcd.Status{}}
+		state := &observe.State{Cluster: &v1alpha2.EtcdCluster{}, Members: []*observe.Member{{Object: &v1alpha2.EtcdMember{}, Answer: answer}}}
+		kubetest.Must(t, b.live.Get(t.Context(), demo, state.Cluster))
+		recorder := events.NewFakeRecorder(9)
+		b.Recorder = recorder
+		next := plan.Decision{Step: plan.CompactEarly{Revision: 7}, Reason: "DroppingHistory", Message: "dropping the history"}
+		_, err := b.takeStep(t.Context(), state, plan.Cluster{Members: []plan.Member{{}}}, next)
+		kubetest.Must(t, err)
+		close(recorder.Events)
+		if got := <-recorder.Events; strings.Contains(got, "dropping the history; etcd did not answer") != want {
+			t.Errorf("after %q, the Event is %q", failure, got)
+		}
+	}
+}
