@@ -8,6 +8,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // Before the minor version changes, the operator takes a snapshot with the settings of a schedule.
@@ -35,5 +36,19 @@ func TestUpgradeSnapshotUsesOldestActiveSchedule(t *testing.T) {
 	}
 	if got.ActiveDeadlineSeconds == nil || *got.ActiveDeadlineSeconds != 7200 {
 		t.Error("the snapshot lacks the schedule's activeDeadlineSeconds, which a large database needs")
+	}
+}
+
+func TestCopyTakesNoUpgradeSnapshotInThePrefixOfItsOriginal(t *testing.T) {
+	for namespace, want := range map[string]bool{"prod": true, "staging": false} {
+		o := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "now", UID: "original"}}
+		o.Spec.Destination.S3 = &v1alpha2.S3Location{Bucket: "etcd", Key: "prod"}
+		kubetest.Must(t, resource.RecordOrigin(o))
+		o.Namespace, o.UID = namespace, "copy"
+		s := stateWithNewVersion()
+		s.snapshots = []*v1alpha2.EtcdSnapshot{o}
+		if wanted, built := s.buildUpgradeSnapshot(noon).Wanted, s.UpgradeSnapshot(noon) != nil; wanted != want || built != want {
+			t.Errorf("in %s, a snapshot is wanted: %t, and has a destination: %t", namespace, wanted, built)
+		}
 	}
 }

@@ -293,7 +293,7 @@ func (s *State) isRestorable(o *v1alpha2.EtcdSnapshot) bool {
 // buildUpgradeSnapshot returns the state of the snapshot that precedes a change of the minor version: taken recently, being taken, or
 // failed. It is wanted only if the cluster has snapshots or schedules.
 func (s *State) buildUpgradeSnapshot(now time.Time) (g plan.UpgradeSnapshot) {
-	g.Wanted = len(s.schedules)+len(s.snapshots) > 0
+	_, g.Wanted = s.usualSnapshotSpec()
 	var taking *v1alpha2.EtcdSnapshot
 	for _, o := range s.snapshots {
 		recent := completedRecently(o, now)
@@ -335,6 +335,7 @@ func (s *State) UpgradeSnapshot(now time.Time) *v1alpha2.EtcdSnapshot {
 
 // usualSnapshotSpec returns where and how the cluster's snapshots are stored, and false if it has none.
 func (s *State) usualSnapshotSpec() (spec v1alpha2.EtcdSnapshotSpec, ok bool) {
+	own := slices.DeleteFunc(slices.Clone(s.snapshots), resource.LiesWithOriginal)
 	switch {
 	case len(s.schedules) > 0:
 		active := max(0, slices.IndexFunc(s.schedules, func(o *v1alpha2.EtcdSnapshotSchedule) bool { return !o.Spec.Suspend }))
@@ -343,9 +344,9 @@ func (s *State) usualSnapshotSpec() (spec v1alpha2.EtcdSnapshotSpec, ok bool) {
 		spec.Compression = from.Spec.Compression
 		spec.Resources = from.Spec.Resources
 		spec.ActiveDeadlineSeconds = from.Spec.ActiveDeadlineSeconds
-	case len(s.snapshots) > 0:
-		last := max(0, slices.IndexFunc(s.snapshots, func(o *v1alpha2.EtcdSnapshot) bool { return o.Status.Phase == v1alpha2.SnapshotComplete }))
-		from := s.snapshots[last].Spec.DeepCopy()
+	case len(own) > 0:
+		last := max(0, slices.IndexFunc(own, func(o *v1alpha2.EtcdSnapshot) bool { return o.Status.Phase == v1alpha2.SnapshotComplete }))
+		from := own[last].Spec.DeepCopy()
 		spec.Destination = from.Destination
 		spec.Compression = from.Compression
 		spec.Resources = from.Resources

@@ -38,6 +38,7 @@ func (o *Operator) Controllers() []Controller {
 		{"authentication", clusters, o.Authentication.AwaitingTakeOver(), watching(p.SecretNames, o.Authentication.SetupWithManager)},
 		{"tokenkey", clusters, o.TokenKey, o.TokenKey.SetupWithManager},
 		{"connection", clusters, o.Connection.AwaitingTakeOver(), o.Connection.SetupWithManager},
+		{"leftover", clusters, o.Leftover, o.Leftover.SetupWithManager},
 		{"network", clusters, o.Network, watching(p.Policies, o.Network.SetupWithManager)},
 		{"snapshot", &v1alpha2.EtcdSnapshot{}, o.Snapshot, o.Snapshot.SetupWithManager},
 		{"last-snapshot", clusters, o.LastSnapshot, o.LastSnapshot.SetupWithManager},

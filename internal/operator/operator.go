@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/controller/consistency"
 	"github.com/cozystack/etcd-operator/internal/controller/definition"
 	"github.com/cozystack/etcd-operator/internal/controller/defrag"
+	"github.com/cozystack/etcd-operator/internal/controller/leftover"
 	"github.com/cozystack/etcd-operator/internal/controller/lookout"
 	"github.com/cozystack/etcd-operator/internal/controller/member"
 	"github.com/cozystack/etcd-operator/internal/controller/network"
@@ -43,6 +44,7 @@ type Operator struct {
 	Authentication *authentication.Reconciler
 	TokenKey       *tokenkey.Reconciler
 	Connection     *connection.Reconciler
+	Leftover       *leftover.Reconciler
 	Network        *network.Reconciler
 
 	Snapshot     *snapshot.Reconciler
@@ -110,6 +112,7 @@ func (o *Operator) wireAccess(s Settings, a Surroundings) {
 	}
 	o.TokenKey = &tokenkey.Reconciler{Client: a.Client, Live: a.Live, Recorder: a.Recorder}
 	o.Connection = &connection.Reconciler{Client: a.Client, Live: a.Live, Recorder: a.Recorder}
+	o.Leftover = &leftover.Reconciler{Client: a.Client, Live: a.Live}
 	o.Network = &network.Reconciler{Client: a.Client, Live: a.Live, Recorder: a.Recorder, Now: a.Clock.Now, Operator: s.OperatorPods}
 }
 

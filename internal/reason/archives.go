@@ -9,6 +9,8 @@ var archives = []Reason{
 		"Look for a lifecycle rule, or for `//` or `./` in the key of `spec.destination`."},
 	{"PrefixShared", "Another cluster writes to the same prefix. Neither deletes the other's data, but restores need a timeline.",
 		"Give one of the schedules another prefix."},
+	{"PrefixOfOriginal", "The schedule was copied from another namespace, and still has the original's prefix. Nothing is written there.",
+		"[Choose another prefix](../operations/velero.md#copy-a-namespace)."},
 	{"ClockAhead", "The last segment has a time in the future, and new changes get that time too.",
 		"Correct the clocks of the nodes. Restore points of that period by their revision."},
 	{"GapOpen", "The archiver has missed changes. Later ones can be restored once the next snapshot is complete.", ""},

@@ -59,6 +59,8 @@ var snapshots = []Reason{
 	{"Interrupted", "The Pod was stopped before it had finished.", ""},
 	{"BadTask", "The Job cannot process the task that it got from the operator. It is not retried.",
 		"Correct the mistake that the message names, in a new EtcdSnapshot. If it names none, report it as a bug."},
+	{"PrefixOfOriginal", "The cluster is a copy from another namespace, and the destination has the backups of its original.",
+		"[Choose another prefix](../operations/velero.md#copy-a-namespace), and create another snapshot."},
 
 	// Verification.
 	{"Verified", "The snapshot was restored into a temporary member, and its data is correct.", ""},
@@ -92,6 +94,8 @@ var schedules = []Reason{
 	{"ClusterStandby", "The cluster is a standby. Snapshots begin when it is promoted.", ""},
 	{"ClusterMissing", "The EtcdCluster does not exist.", "Create it. To save another cluster, create another EtcdSnapshotSchedule."},
 	{"InvalidSchedule", "`spec.schedule` or `spec.timeZone` is invalid.", "Correct it as the message says."},
+	{"PrefixOfOriginal", "The schedule was copied from another namespace, and still has the original's prefix. Nothing is written there.",
+		"[Choose another prefix](../operations/velero.md#copy-a-namespace)."},
 	{"NeverDue", "`spec.schedule` names a time that never comes, such as 31 February.", "Correct it."},
 	{"SecretMissing", "A Secret that the location names does not exist, or lacks a key.", "Create or correct it."},
 	{"SnapshotRefused", "Kubernetes refuses to create the EtcdSnapshot, or the PersistentVolumeClaim for snapshots.",

@@ -246,4 +246,5 @@ func giveToSchedule(pod *corev1.Pod, s *v1alpha2.EtcdSnapshotSchedule, c *v1alph
 	pod.Namespace, pod.OwnerReferences = s.Namespace, []metav1.OwnerReference{*owner}
 	pod.Labels[v1alpha2.LabelSchedule], pod.Labels[v1alpha2.LabelSnapshotOf] = s.Name, SnapshotLabel(s.Spec.ClusterRef.Name)
 	maps.Copy(pod.Labels, ArchivePodLabels(c))
+	excludeFromBackups(&pod.ObjectMeta)
 }

@@ -59,6 +59,7 @@ func Connection(c *v1alpha2.EtcdCluster, members []v1alpha2.EtcdMember, trust st
 		m.Data[ConnectionTrust] = trust
 	}
 	m.OwnerReferences = clusterOwner(c)
+	excludeFromBackups(&m.ObjectMeta)
 	return m
 }
 

@@ -32,6 +32,7 @@ func Lookout(c *v1alpha2.EtcdCluster, at v1alpha2.SnapshotLocation, in AgentInte
 	meta := clusterHelperMeta(c, LookoutName(c.Name), componentLookout)
 	meta.Labels[v1alpha2.LabelSnapshotOf] = SnapshotLabel(c.Name)
 	maps.Copy(meta.Labels, ArchivePodLabels(c))
+	excludeFromBackups(&meta)
 	pod := helperPod(meta, helperIntent{members: &c.Spec, platformUserIDs: in.PlatformUserIDs}, agent)
 	pod.Spec.RestartPolicy = corev1.RestartPolicyAlways
 	addLastingStoreAccess(&pod.Spec, at)

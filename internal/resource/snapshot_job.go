@@ -129,6 +129,7 @@ func AgentJob(s *v1alpha2.EtcdSnapshot, in AgentIntent) (*batchv1.Job, error) {
 		v1alpha2.LabelSnapshotTask: string(in.Kind),
 		v1alpha2.LabelAttempt:      strconv.Itoa(in.Number),
 	}, in.Members)
+	excludeFromBackups(&meta)
 	job := &batchv1.Job{
 		ObjectMeta: meta,
 		Spec: batchv1.JobSpec{

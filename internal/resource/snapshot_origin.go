@@ -15,6 +15,8 @@ import (
 type SnapshotOrigin struct {
 	UID types.UID `json:"uid"`
 	URI string    `json:"uri"`
+	// Namespace is empty in the annotations of older operators.
+	Namespace string `json:"namespace,omitempty"`
 	// The other fields are set once the snapshot is complete.
 	StartedAt   *metav1.Time              `json:"startedAt,omitempty"`
 	CompletedAt *metav1.Time              `json:"completedAt,omitempty"`
@@ -33,12 +35,18 @@ func OriginOf(s *v1alpha2.EtcdSnapshot) (origin SnapshotOrigin, copied bool) {
 	return origin, true
 }
 
+// LiesWithOriginal reports whether s was copied from another namespace, in whose prefix it lies. New snapshots must not follow it there.
+func LiesWithOriginal(s *v1alpha2.EtcdSnapshot) bool {
+	origin, _ := OriginOf(s)
+	return origin.Namespace != "" && origin.Namespace != s.Namespace && task.InBucket(s.Spec.Destination)
+}
+
 // RecordOrigin updates AnnotationOrigin. A copy keeps that of the original, whose UID is stored with the data.
 func RecordOrigin(s *v1alpha2.EtcdSnapshot) error {
 	if _, copied := OriginOf(s); copied {
 		return nil
 	}
-	origin := SnapshotOrigin{UID: s.UID, URI: task.URI(task.Exact(s))}
+	origin := SnapshotOrigin{UID: s.UID, Namespace: s.Namespace, URI: task.URI(task.Exact(s))}
 	if s.Status.Artifact != nil {
 		origin.StartedAt, origin.CompletedAt, origin.Artifact = s.Status.StartedAt, s.Status.CompletedAt, *s.Status.Artifact
 	}

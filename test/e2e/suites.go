@@ -182,6 +182,7 @@ var suites = map[string][]string{
 		"TestDeleteAllKeepsTheDataOfAnUnprotectedCluster",
 		"TestInterruptedRestoreIsRepeated",
 		"TestKilledVerificationIsRetried",
+		"TestNothingInACopiedNamespaceLeadsToTheOriginal",
 		"TestRestoreReportsMistakesAndContinuesWhenTheyAreCorrected",
 		"TestScheduleTakesVerifiesAndRetainsSnapshots",
 		"TestSecuredClusterIsSavedToS3OnceTheCredentialsWork",

@@ -66,6 +66,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	d, err = r.applyStep(ctx, s, d)
 	if err == nil {
 		err = r.updateStatus(ctx, s, d)
+		r.recordOrigin(ctx, s)
 	}
 	return reconcile.Result{RequeueAfter: max(d.Recheck, pass.CacheDelay)}, client.IgnoreNotFound(err)
 }

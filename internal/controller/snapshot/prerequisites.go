@@ -63,8 +63,9 @@ func (r *Reconciler) readPrerequisites(ctx context.Context, from client.Reader, 
 				"shorter name or a shorter key in its destination", len(task.KeyOf(at)), task.MaxS3Key),
 		}
 	}
+	err = s.avoidOriginal(ctx, r.Client, kind)
 	s.input.Cluster, s.input.Store = s.prerequisites.clusterObstacle, s.prerequisites.storeObstacle
-	return nil
+	return err
 }
 
 // clusterObstacle returns why no snapshot of a cluster can be taken now, empty if one can.

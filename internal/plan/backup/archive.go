@@ -111,7 +111,7 @@ func (a Archive) follows(p Archiver) bool {
 }
 
 // isOn reports whether the schedule asks for an archiver.
-func (a Archive) isOn() bool { return a.Continuous && !a.Suspended && !a.Deleting }
+func (a Archive) isOn() bool { return a.Continuous && a.mayWrite() && !a.Deleting }
 
 // hasTimeline reports whether there is a cluster to archive.
 func (a Archive) hasTimeline() bool { return !a.ClusterMissing && a.ClusterID != "" }

@@ -29,16 +29,18 @@ func (a Archive) isEnding() bool {
 	return !a.Continuous
 }
 
+func (a Archive) canPrune() bool { return !a.NoBucket && a.OfOriginal == "" }
+
 // IsOver reports whether there is nothing more to do or to say about the archive.
 func (a Archive) IsOver() bool {
 	hasPods := a.Pruner != nil || len(a.Archivers) > 0
-	hasWork := a.HasArchive && a.Recorded.PrunedFor != erased && !a.NoBucket
+	hasWork := a.HasArchive && a.Recorded.PrunedFor != erased && a.canPrune()
 	return a.isEnding() && (a.NamespaceEnding || (!hasPods && !hasWork))
 }
 
 // pruning returns the work of the next pruner, or nothing. That work changes only when a base is gone, and not with each new one.
 func (a Archive) pruning() StartPruner {
-	if a.NoBucket {
+	if !a.canPrune() {
 		return StartPruner{}
 	}
 	hasBase := slices.ContainsFunc(a.Snapshots, func(o ScheduledSnapshot) bool { return o.Base && !o.Failed })

@@ -278,6 +278,8 @@ func (a Archive) offStanding() pass.Standing {
 		return pass.Progressing.Because("TurnedOff", "spec.continuous is unset: the archive expires with its snapshots")
 	case a.Suspended:
 		return pass.Progressing.Because("Suspended", "no changes are archived: spec.suspend is true")
+	case a.OfOriginal != "":
+		return pass.Stalled.Because(PrefixOfOriginal, a.OfOriginal)
 	case a.ClusterMissing:
 		return pass.Progressing.Because("ClusterMissing", "the EtcdCluster does not exist or is being deleted")
 	}

@@ -29,7 +29,7 @@ const (
 // store gets one deletion of a complete snapshot at a time, so that a store that refuses deletions gets requests for one object and not
 // for all. Nothing waits for the deletion of a failed snapshot, which may not have stored anything.
 func deleteExpiredSnapshot(s Schedule) (ScheduleDecision, bool) {
-	if s.Disabled {
+	if s.Disabled || s.OfOriginal != "" {
 		return ScheduleDecision{}, false
 	}
 	if old, found := s.oldestFailure(); found {

@@ -35,6 +35,8 @@ type Schedule struct {
 	Disabled       bool // an annotation stops the operator for the cluster: backups go on, but none expires
 	ClusterID      string
 	Obstacle       Obstacle // something that people have to provide before a snapshot can be stored
+	// OfOriginal says that the schedule is a copy with the prefix of its original, and what to do. Nothing is written or deleted there.
+	OfOriginal string
 	// LacksClaim means that the operator has to provide a PersistentVolumeClaim for the snapshots, and it does not exist yet.
 	LacksClaim bool
 	// StoreCreated is when the claim for the snapshots was created, by the clock of the API server. It is zero for a bucket.
@@ -278,7 +280,9 @@ func runSchedule(s Schedule) (ScheduleDecision, bool) {
 		Message: withMissed("taking the snapshot that is due at "+due.Format(time.RFC3339), missed)}, true
 }
 
-func (s Schedule) takesRuns() bool { return s.Next != nil && !s.Suspended && !s.ClusterStandby }
+func (s Schedule) takesRuns() bool { return s.Next != nil && s.mayWrite() && !s.ClusterStandby }
+
+func (s Schedule) mayWrite() bool { return !s.Suspended && s.OfOriginal == "" }
 
 // runObstacle returns why no snapshot is taken for a run, empty if one is.
 func (s Schedule) runObstacle(due time.Time) string {

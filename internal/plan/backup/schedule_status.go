@@ -12,6 +12,9 @@ import (
 // SnapshotRefused is the reason if Kubernetes refuses a new EtcdSnapshot, the claim for it, or a change.
 const SnapshotRefused = "SnapshotRefused"
 
+// PrefixOfOriginal is the reason if a copy in another namespace would write among the backups of its original.
+const PrefixOfOriginal = "PrefixOfOriginal"
+
 // Standing returns whether snapshots are taken as declared, and otherwise the most important problem.
 func (s Schedule) Standing(record ScheduleRecord) pass.Standing {
 	switch trouble, found := s.worstProblem(record); {
@@ -73,6 +76,8 @@ func (s Schedule) obstacleStanding() (pass.Standing, bool) {
 		return pass.Stalled.Because("InvalidSchedule", s.Problem), true
 	case s.takesRuns() && s.NextRun().IsZero():
 		return pass.Stalled.Because("NeverDue", "spec.schedule names a date that never comes"), true
+	case s.OfOriginal != "" && !s.Suspended:
+		return pass.Stalled.Because(PrefixOfOriginal, s.OfOriginal), true
 	case s.ClusterMissing:
 		return pass.Waiting.Because("ClusterMissing", "no snapshots are taken: the EtcdCluster does not exist or is being deleted"), true
 	case s.Refused != "":

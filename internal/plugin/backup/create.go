@@ -19,6 +19,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/printable"
 	"github.com/cozystack/etcd-operator/internal/remote"
+	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -198,13 +199,13 @@ func (c *createRequest) copyLastLocation(ctx context.Context, spec *v1alpha2.Etc
 	for i := range all.Items {
 		o := &all.Items[i]
 		complete := o.Spec.ClusterRef.Name == c.cluster.Name && o.Status.Phase == v1alpha2.SnapshotComplete
-		if complete && (last == nil || o.CreationTimestamp.After(last.CreationTimestamp.Time)) {
+		if complete && !resource.LiesWithOriginal(o) && (last == nil || o.CreationTimestamp.After(last.CreationTimestamp.Time)) {
 			last = o
 		}
 	}
 	if last == nil {
 		return fmt.Errorf("no location for the snapshot: add --to s3://bucket/prefix or --to pvc://claim/directory, because %[1]s has no "+
-			"schedule and no complete snapshot yet. Or create a schedule, which gets a volume of its own: "+ScheduleHint, c.cluster.Name)
+			"schedule and no complete snapshot of its own. Or create a schedule, which gets its own volume: "+ScheduleHint, c.cluster.Name)
 	}
 	from := &last.Spec
 	spec.Destination, spec.Compression, spec.ActiveDeadlineSeconds = from.Destination, from.Compression, from.ActiveDeadlineSeconds

@@ -11,6 +11,7 @@ metadata:
     app.kubernetes.io/name: etcd
     etcd-operator.cozystack.io/cluster: db
     etcd-operator.cozystack.io/cluster-uid: 5f0c5c5e-8f0b-4a6c-9d8e-3b7a1c2d4e5f
+    velero.io/exclude-from-backup: "true"
   name: db-connection
   namespace: prod
   ownerReferences:

@@ -14,6 +14,7 @@ metadata:
     etcd-operator.cozystack.io/snapshot: nightly
     etcd-operator.cozystack.io/snapshot-of: db
     etcd-operator.cozystack.io/snapshot-task: drill
+    velero.io/exclude-from-backup: "true"
   name: nightly-drill-b318c3-1
   namespace: prod
   ownerReferences:
@@ -38,6 +39,7 @@ spec:
         etcd-operator.cozystack.io/snapshot: nightly
         etcd-operator.cozystack.io/snapshot-of: db
         etcd-operator.cozystack.io/snapshot-task: drill
+        velero.io/exclude-from-backup: "true"
     spec:
       automountServiceAccountToken: false
       containers:

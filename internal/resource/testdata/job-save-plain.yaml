@@ -11,6 +11,7 @@ metadata:
     etcd-operator.cozystack.io/snapshot: nightly
     etcd-operator.cozystack.io/snapshot-of: db
     etcd-operator.cozystack.io/snapshot-task: save
+    velero.io/exclude-from-backup: "true"
   name: nightly-2
   namespace: prod
   ownerReferences:
@@ -35,6 +36,7 @@ spec:
         etcd-operator.cozystack.io/snapshot: nightly
         etcd-operator.cozystack.io/snapshot-of: db
         etcd-operator.cozystack.io/snapshot-task: save
+        velero.io/exclude-from-backup: "true"
     spec:
       automountServiceAccountToken: false
       containers:

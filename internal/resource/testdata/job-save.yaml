@@ -13,6 +13,7 @@ metadata:
     etcd-operator.cozystack.io/snapshot-of: db
     etcd-operator.cozystack.io/snapshot-task: save
     team: storage
+    velero.io/exclude-from-backup: "true"
   name: nightly-1
   namespace: prod
   ownerReferences:
@@ -39,6 +40,7 @@ spec:
         etcd-operator.cozystack.io/snapshot-of: db
         etcd-operator.cozystack.io/snapshot-task: save
         team: storage
+        velero.io/exclude-from-backup: "true"
     spec:
       automountServiceAccountToken: false
       containers:

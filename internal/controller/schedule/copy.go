@@ -1,0 +1,24 @@
+package schedule
+
+import (
+	"context"
+	"maps"
+
+	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// recordOrigin keeps the annotation that reveals later copies. This is no step, because a policy that rejects the annotation must not
+// stop the backups. The next pass tries again, also after a conflict with a new status.
+func (r *Reconciler) recordOrigin(ctx context.Context, s *scheduleState) {
+	marked := s.schedule.DeepCopy()
+	resource.RecordScheduleOrigin(marked)
+	if s.plan.Deleting || maps.Equal(marked.Annotations, s.schedule.Annotations) {
+		return
+	}
+	if err := kube.Patch(ctx, r.Client, s.schedule, marked); err != nil && !kube.IsConflict(err) {
+		log.FromContext(ctx).Info("cannot annotate the EtcdSnapshotSchedule with its origin yet", "error", err)
+	}
+}

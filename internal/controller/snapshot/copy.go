@@ -1,0 +1,34 @@
+package snapshot
+
+import (
+	"context"
+	"fmt"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/controller/prerequisite"
+	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/plan/backup"
+	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// avoidOriginal fails a new snapshot in the prefix of a copied schedule. The plugin and upgrades take their destination from there.
+func (s *snapshotState) avoidOriginal(ctx context.Context, from client.Reader, kind task.Kind) error {
+	if kind != task.Save || s.input.Adopts {
+		return nil
+	}
+	var all v1alpha2.EtcdSnapshotScheduleList
+	if err := from.List(ctx, &all, client.InNamespace(s.snapshot.Namespace), kube.OfCluster(s.snapshot.Spec.ClusterRef.Name)); err != nil {
+		return fmt.Errorf("list EtcdSnapshotSchedules: %w", err)
+	}
+	for i := range all.Items {
+		schedule := &all.Items[i]
+		if why := resource.PrefixOfOriginal(schedule); why != "" && prerequisite.LiesAt(s.snapshot, schedule.Spec.Destination) {
+			// Final, because a waiting snapshot would go to this prefix as soon as the schedule has another one.
+			s.prerequisites.storeObstacle = backup.Obstacle{Reason: backup.PrefixOfOriginal, Message: why, Final: true}
+		}
+	}
+	return nil
+}
