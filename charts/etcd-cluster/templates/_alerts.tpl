@@ -33,9 +33,11 @@
       for: {{ .Values.alerts.availableWithinMinutes }}m
       labels: {severity: critical}
       annotations:
-        runbook_url: {{ printf "%s/healing.md" $manual | quote }}
+        runbook_url: {{ printf "%s/recovery.md#when-the-cluster-does-not-serve" $manual | quote }}
         summary: "The etcd cluster {{ $cluster }} does not serve reads and writes"
-        description: "The condition Available of the EtcdCluster has the reason. Paused clusters do not cause this alert."
+        description: >-
+          The condition Available of the EtcdCluster has the reason. The operator does not recover a lost quorum by itself: kubectl etcd
+          recover shows what is left, and changes nothing. Paused clusters do not cause this alert.
     - alert: EtcdMembersUnhealthy
       expr: |-
         max by (namespace, etcd_cluster) (etcd_operator_cluster_members{state="healthy"})
@@ -104,7 +106,7 @@
       expr: max by (namespace, etcd_cluster) (etcd_operator_consistency_check_result{verdict="Diverged"}) == 1
       labels: {severity: critical}
       annotations:
-        runbook_url: {{ printf "%s/healing.md" $manual | quote }}
+        runbook_url: {{ printf "%s/consistency.md" $manual | quote }}
         summary: "Members of {{ $cluster }} have different data"
         description: >-
           Answers depend on the member that a client asks. The operator replaces the members that differ from a majority. Without a
@@ -139,7 +141,7 @@
       for: {{ .Values.alerts.rolloutWithinMinutes }}m
       labels: {severity: warning}
       annotations:
-        runbook_url: {{ printf "%s/upgrading.md#when-a-rollout-fails" $manual | quote }}
+        runbook_url: {{ printf "%s/troubleshooting.md#2-see-what-the-operator-waits-for" $manual | quote }}
         summary: "Only {{ $value }} members of {{ $cluster }} have the settings of the spec"
         description: >-
           This has lasted for at least {{ .Values.alerts.rolloutWithinMinutes }} minutes. The condition Ready of the EtcdCluster names
@@ -172,7 +174,7 @@
       for: 5m
       labels: {severity: warning}
       annotations:
-        runbook_url: {{ printf "%s/backup.md#when-a-snapshot-fails" $manual | quote }}
+        runbook_url: {{ printf "%s/backup.md#verification" $manual | quote }}
         summary: "The last verified snapshot of {{ $which }} is too old: a newer one has been due for {{ $duration }}"
         description: >-
           This is more than alerts.verifiedWithinHours ({{ .Values.alerts.verifiedWithinHours }}). See the EtcdSnapshots: the
@@ -227,7 +229,7 @@
       for: 1m
       labels: {severity: critical}
       annotations:
-        runbook_url: {{ printf "%s/healing.md" $manual | quote }}
+        runbook_url: {{ printf "%s/recovery.md#when-the-cluster-does-not-serve" $manual | quote }}
         summary: "No member of {{ $cluster }} has had a leader for a minute, so it accepts no writes"
         description: "A majority of the members has to reach each other. kubectl etcd status shows which members run."
     - alert: EtcdLeaderChangesOften
@@ -235,7 +237,7 @@
       for: 5m
       labels: {severity: warning}
       annotations:
-        runbook_url: {{ printf "%s/tuning.md#timers" $manual | quote }}
+        runbook_url: {{ printf "%s/performance.md#if-etcd-is-slow" $manual | quote }}
         summary: "{{ $cluster }} has elected a new leader {{ $value }} times within 15 minutes"
         description: "Members are slow to answer each other. Look for slow disks, full nodes and slow networks, or raise the timers."
     - alert: EtcdDiskSlow
@@ -317,7 +319,7 @@
       for: 15m
       labels: {severity: warning}
       annotations:
-        runbook_url: {{ printf "%s/healing.md" $manual | quote }}
+        runbook_url: {{ printf "%s/healing.md#slow-and-half-dead-members" $manual | quote }}
         summary: "Member {{ $member }} fails to get writes accepted by a majority"
         description: "{{ $value }} writes a second fail. Their clients get an error, or no answer in time."
 {{- end }}

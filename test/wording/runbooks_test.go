@@ -1,0 +1,36 @@
+package wording_test
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+func TestAlertsAndTroubleshootingLeadToTheRemedy(t *testing.T) {
+	const (
+		alerts = "charts/etcd-operator/templates/_alerts.tpl"
+		outage = "recovery.md#when-the-cluster-does-not-serve"
+	)
+	link := regexp.MustCompile(`[a-z-]+\.md[#a-z0-9-]*`)
+	for _, c := range []struct{ file, after, want string }{
+		{alerts, "alert: EtcdClusterUnavailable", outage},
+		{alerts, "alert: EtcdNoLeader", outage},
+		{alerts, "alert: EtcdDataDiverged", "consistency.md"},
+		{alerts, "alert: EtcdRolloutStuck", "troubleshooting.md#2-see-what-the-operator-waits-for"},
+		{alerts, "alert: EtcdSnapshotNotVerified", "backup.md#verification"},
+		{alerts, "alert: EtcdLeaderChangesOften", "performance.md#if-etcd-is-slow"},
+		{alerts, "alert: EtcdProposalsFailing", "healing.md#slow-and-half-dead-members"},
+		{"docs/operations/troubleshooting.md", "# Troubleshooting", outage},
+		{"docs/operations/troubleshooting.md", "`QuorumLost`", outage},
+	} {
+		text, err := os.ReadFile("../../" + c.file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, rest, _ := strings.Cut(string(text), c.after)
+		if got := link.FindString(rest); got != c.want {
+			t.Errorf("%s: the first link after %q is %q, want %q", c.file, c.after, got, c.want)
+		}
+	}
+}
