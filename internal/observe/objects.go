@@ -100,6 +100,12 @@ func (s *State) isOurs(kind string, o client.Object) bool {
 	case "":
 		return s.inheritedOwner(o) != nil
 	}
+	switch o := o.(type) {
+	case *v1alpha2.EtcdMember:
+		s.previousMembers = append(s.previousMembers, o)
+	case *corev1.Pod:
+		s.previousPods = append(s.previousPods, o)
+	}
 	if resource.IsLeftBehind(o, s.Cluster.Name, s.Cluster.UID) {
 		s.LeftBehind = append(s.LeftBehind, kind+" "+o.GetName())
 	} else {

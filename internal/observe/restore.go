@@ -33,9 +33,7 @@ func (o *Observer) findSnapshot(ctx context.Context, from client.Reader, s *Stat
 		return nil
 	}
 	s.restoreSource.Wanted = true
-	if spec.Until != nil {
-		s.restoreSource.Name = "the archive"
-	}
+	s.restoreSource.Name = sourceName(spec)
 	if s.Cluster.Status.ClusterID != "" || len(s.Members) > 0 {
 		return nil
 	}
@@ -45,6 +43,9 @@ func (o *Observer) findSnapshot(ctx context.Context, from client.Reader, s *Stat
 	}
 	if found.RevisionBump == defaultRevisionBump {
 		found.MinRevision = revision.Floor(o.Now())
+	}
+	if len(spec.Volumes) > 0 {
+		return s.readRetainedVolumes(ctx, o.Live, spec.Volumes, found)
 	}
 	if up := spec.Upload; up != nil {
 		found.Upload = up.File
@@ -61,6 +62,17 @@ func (o *Observer) findSnapshot(ctx context.Context, from client.Reader, s *Stat
 		return nil
 	}
 	return s.readSnapshot(ctx, from, spec.SnapshotRef.Name, found)
+}
+
+// sourceName names the first data in messages. It is empty for a snapshot.
+func sourceName(spec *v1alpha2.RestoreSpec) string {
+	switch {
+	case spec.Until != nil:
+		return "the archive"
+	case len(spec.Volumes) > 0:
+		return "the retained volume"
+	}
+	return ""
 }
 
 // readSnapshot reads the EtcdSnapshot that the cluster starts from.

@@ -196,6 +196,9 @@ type Restore struct {
 	Name     string // name of the volume or snapshot, if a recovery has chosen it
 	Obstacle string // why no member can start from the snapshot yet; empty if one can
 	Reason   string // reason for the condition; Restoring if the obstacle may pass by itself
+
+	FromVolumes     bool // the first member is still to be created, from the newest of Recovery.Sources
+	PreviousMembers []PreviousMember
 }
 
 // Copy is a Pod or an EtcdMember that was created from a backup or an export of the operator's objects. The operator has never used it.

@@ -38,6 +38,8 @@ var formingRules = []rule{
 		doc: "No cluster is formed while a name that it needs belongs to an object outside the cluster."},
 	{name: "copies", decide: deleteCopies, does: repairs, mayFail: true, join: alsoInJoin,
 		doc: "Pods and EtcdMembers that were created from a backup or an export are deleted: nothing runs with them, and they have no data."},
+	{name: "retained-volumes", decide: readRetainedVolumes, does: repairs, holds: allWork,
+		doc: "A cluster that starts from retained volumes reads all of them. Then it stops orphaned members, and reads their volumes again."},
 	{name: "namesake", decide: awaitPreviousCluster, holds: allWork, join: alsoInJoin,
 		doc: "No cluster is formed while objects of a previous cluster with the same name still exist."},
 	{name: "first-data", decide: askAboutFirstData, holds: allWork,

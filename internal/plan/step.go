@@ -100,6 +100,8 @@ type (
 	DropVolume struct{ Volume string }
 	// DeleteCopy deletes a Pod or an EtcdMember that was created from a backup or an export.
 	DeleteCopy Copy
+	// StopPreviousMember deletes an orphaned EtcdMember of a previous cluster. Its Pod goes with it, and its volume stays.
+	StopPreviousMember struct{ Name string }
 	// DisarmAlarm disarms an alarm whose cause is gone.
 	DisarmAlarm struct{ Alarm Alarm }
 	// Defragment frees the space of deleted data in the database of a member.
@@ -248,6 +250,7 @@ func (RestoreRecord) step()         {}
 func (SetAside) step()              {}
 func (DropVolume) step()            {}
 func (DeleteCopy) step()            {}
+func (StopPreviousMember) step()    {}
 func (DisarmAlarm) step()           {}
 func (Defragment) step()            {}
 func (DefragmentOnRequest) step()   {}

@@ -38,6 +38,8 @@ func IsOfRecovery(pod *corev1.Pod) bool { return IsReader(pod) || IsSweeper(pod)
 func ReaderName(c *v1alpha2.EtcdCluster, source string, inUse bool) string {
 	if r := ActiveRecovery(c); r != nil {
 		source = fmt.Sprintln(source, r.Request.Token, inUse)
+	} else if c.Status.ClusterID == "" { // a retained volume: its reader also checks the version, which a person may correct
+		source = fmt.Sprintln(source, c.UID, c.Spec.Version, inUse)
 	}
 	return c.Name + "-read-" + digest(source, 8)
 }

@@ -19,7 +19,11 @@ func enableAuth(db string, t task.Task, password string) error {
 		return withReason(task.BadTask, fmt.Errorf("%w: the password of root is missing", errTask))
 	}
 	enabled, err := database.IsAuthEnabled(db)
-	if err == nil && (!enabled || t.Until != nil) {
+	setsRoot := !enabled || t.Until != nil
+	if t.MemberData { // root's password went with its cluster; database.ReplaceRoot says why authentication is not turned on here
+		setsRoot = enabled
+	}
+	if err == nil && setsRoot {
 		err = database.SetRoot(db, password)
 	}
 	if err != nil {

@@ -37,6 +37,8 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 		return r.deleteMember(ctx, s.Find(step.Name).Object)
 	case plan.DeleteCopy:
 		return r.deleteCopy(ctx, s.FindCopy(plan.Copy(step)))
+	case plan.StopPreviousMember:
+		return r.deleteMember(ctx, s.FindPreviousMember(step.Name))
 	case plan.StartStartupCheck:
 		return r.createStartupCheck(ctx, s)
 	case plan.EndStartupCheck:

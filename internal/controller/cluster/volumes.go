@@ -108,7 +108,8 @@ func unheardSince(m *observe.Member, p plan.Member, before *metav1.Time, now tim
 // warnUnusedVolumes records an Event that names the volumes of a previous cluster of the same name, because users may expect the new
 // cluster to use them.
 func (r *Reconciler) warnUnusedVolumes(s *observe.State) {
-	if len(s.UnusedVolumes) == 0 {
+	copiesVolume := s.Restore != nil && s.Restore.MemberData
+	if len(s.UnusedVolumes) == 0 || copiesVolume {
 		return
 	}
 	start := "starts empty"

@@ -34,10 +34,11 @@ The new cluster gets the spec of the cluster that the snapshot was taken from, i
 --like. A cluster that waits for a decision about its data, for example after a backup tool has brought it back, keeps
 its spec and starts from the snapshot.
 
-` + archiveHelp + "\n\n" + inPlaceHelp,
+` + volumesHelp + "\n\n" + archiveHelp + "\n\n" + inPlaceHelp,
 		Example: restoreExamples,
 		Annotations: cli.RequiresRights("`get` on `etcdsnapshots` and `etcdclusters`; with `--apply` also `create` on `etcdclusters`, " +
 			"or `patch` on `etcdclusters` for a cluster that waits; " +
+			"for volumes also `patch` on `etcdclusters`, `list` on `etcdmembers` and core `persistentvolumeclaims`; " +
 			"for a file also `list` on core `pods` and `create` on core `pods/portforward`; with `--in-place` `patch` on `etcdclusters`, " +
 			"`create` and `list` on `etcdsnapshots`, `list` on `etcdsnapshotschedules`, `etcdmembers` and core `persistentvolumeclaims`; " +
 			"for an archive the rights of `archive`, and `create` on core `secrets` for passwords that are gone"),
@@ -64,7 +65,8 @@ its spec and starts from the snapshot.
 	r.AddFlags(cmd)
 	flags := cmd.Flags()
 	flags.BoolVar(&r.inPlace, "in-place", false, "Replace the data of an existing cluster")
-	flags.StringVar(&r.from, "from", "", "Snapshot to restore: an EtcdSnapshot, s3://bucket/key, pvc://claim/file or ./file")
+	flags.StringVar(&r.from, "from", "", "Data to restore: an EtcdSnapshot, a location (s3://, az://, gs://, pvc://), ./file, "+
+		"volumes or volume/PVC; with --in-place also previous or present")
 	flags.StringVar(&r.likeCluster, "like", "", "EtcdCluster whose spec is copied (default: the one that the snapshot was taken from)")
 	flags.StringVar(&r.version, "version", "", "Version of etcd (default: that of the copied spec, or of the snapshot)")
 	flags.BoolVar(&r.apply, "apply", false, "Create the cluster instead of printing its manifest; with --in-place, replace the data")
@@ -82,6 +84,7 @@ const restoreExamples = `  kubectl etcd restore demo-2 --from nightly-20261121-0
   kubectl etcd restore demo-2 --from nightly-20261121-020000 --apply
   kubectl etcd restore demo -n elsewhere --from prod/nightly-20261121-020000 > demo.yaml
   kubectl etcd restore demo --from ./old.db --apply
+  kubectl etcd restore demo --from volumes --apply
   kubectl etcd restore demo --in-place --from nightly-20261121-020000 --apply
   kubectl etcd restore demo --in-place --cancel
   kubectl etcd restore demo --from s3://backup/demo/now.db --endpoint https://s3.example.com:9000 --credentials s3 --version 3.6.17

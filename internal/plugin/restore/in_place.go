@@ -160,6 +160,9 @@ func (r *restoreRequest) useSnapshot(ctx context.Context, plan *recoveryPlan) er
 		return errors.New("a file cannot be restored in place: restore it into a new cluster, or copy it to a bucket or a " +
 			"PersistentVolumeClaim, and name that location in --from")
 	}
+	if r.usesVolumes(ctx) {
+		return errors.New("retained volumes cannot be restored in place: restore them into a new cluster, or use --from previous")
+	}
 	from, err := r.restoreSource(ctx)
 	plan.data = &v1alpha2.RecoveryData{Name: r.from, Kind: v1alpha2.DataInSnapshot}
 	if r.snapshot != nil {

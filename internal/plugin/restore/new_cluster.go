@@ -43,9 +43,10 @@ type restoreRequest struct {
 	consent           consentFlags
 	point             pointFlags
 
-	snapshot *v1alpha2.EtcdSnapshot // nil if --from is a location or a file
-	file     *upload.File           // nil unless --from is a file on this machine
-	cluster  *v1alpha2.EtcdCluster  // the new cluster
+	snapshot *v1alpha2.EtcdSnapshot         // nil if --from is a location or a file
+	file     *upload.File                   // nil unless --from is a file on this machine
+	volumes  []corev1.PersistentVolumeClaim // nil unless --from names retained volumes
+	cluster  *v1alpha2.EtcdCluster          // the new cluster
 	notes    []string
 	adjust   func(*v1alpha2.EtcdClusterSpec) // changes the copied spec; nil changes nothing
 
@@ -124,7 +125,8 @@ func (r *restoreRequest) tryCreation(ctx context.Context) error {
 }
 
 func (r *restoreRequest) createCluster(ctx context.Context) error {
-	err := r.Writer(r.kube).Create(ctx, r.cluster.DeepCopy())
+	created := r.cluster.DeepCopy()
+	err := r.Writer(r.kube).Create(ctx, created)
 	r.mayHaveCreated = !apierrors.IsAlreadyExists(err) && !kube.IsBlocked(err) // the answer to a successful request can get lost
 	switch {
 	case apierrors.IsAlreadyExists(err):
@@ -132,7 +134,7 @@ func (r *restoreRequest) createCluster(ctx context.Context) error {
 	case err != nil:
 		return fmt.Errorf("create EtcdCluster %s: %w", r.cluster.Name, err)
 	}
-	return nil
+	return r.confirmVolumes(ctx, created)
 }
 
 // adviseForExisting returns the advice for a user who has named a cluster that exists already.
@@ -142,6 +144,9 @@ func (r *restoreRequest) adviseForExisting() string {
 	}
 	if isFile(r.from) {
 		return "use another name, because a file can only be restored into a new cluster"
+	}
+	if r.volumes != nil {
+		return "it does not wait for its first data, so use another name, with --from " + volumePrefix + strings.Join(claimNames(r.volumes), ",")
 	}
 	from := "--from " + ui.ShellWord(r.from)
 	if backup.IsLocation(r.from) {
@@ -180,6 +185,13 @@ func (r *restoreRequest) restoreSource(ctx context.Context) (*v1alpha2.RestoreSp
 	if isFile(r.from) {
 		return r.describeFile()
 	}
+	if r.usesVolumes(ctx) {
+		return r.volumeSource(ctx)
+	}
+	return r.snapshotSource(ctx)
+}
+
+func (r *restoreRequest) snapshotSource(ctx context.Context) (*v1alpha2.RestoreSpec, error) {
 	namespace, name, elsewhere := strings.Cut(r.from, "/")
 	if !elsewhere {
 		namespace, name = r.cluster.Namespace, r.from
@@ -325,7 +337,8 @@ func (r *restoreRequest) noteSecrets(model *v1alpha2.EtcdCluster) {
 			r.note("Secret %s must have a certificate that covers *.%s.%s.svc", secret, resource.HeadlessServiceOf(r.cluster), r.cluster.Namespace)
 		}
 	}
-	if model.Spec.Auth != nil && model.Spec.Auth.Enabled && model.Spec.Auth.RootCredentialsSecretRef != nil && !r.usesArchive() {
+	keepsRoot := !r.usesArchive() && r.volumes == nil
+	if resource.RootLoginOf(model) == v1alpha2.RootWithPassword && keepsRoot {
 		r.note("users and passwords come from the snapshot: Secret %s must have the password that root had then",
 			model.Spec.Auth.RootCredentialsSecretRef.Name)
 	}
@@ -336,6 +349,9 @@ func (r *restoreRequest) plainSpec() error {
 	spec := &r.cluster.Spec
 	if r.file != nil {
 		return r.specForFile()
+	}
+	if r.volumes != nil {
+		return r.specForVolumes()
 	}
 	if r.snapshot == nil || r.snapshot.Status.Artifact == nil {
 		if r.version == "" {

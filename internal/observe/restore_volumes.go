@@ -1,0 +1,88 @@
+package observe
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// FindPreviousMember returns an EtcdMember of a previous cluster with the same name, or nil.
+func (s *State) FindPreviousMember(name string) *v1alpha2.EtcdMember {
+	return findNamed(s.previousMembers, name)
+}
+
+// readRetainedVolumes adds the volumes that a new cluster starts from. It sets s.Restore once all are read, and none can change any more.
+func (s *State) readRetainedVolumes(ctx context.Context, live client.Reader, names []string, found *v1alpha2.MemberRestore) error {
+	s.restoreSource.FromVolumes = true
+	s.restoreSource.PreviousMembers = s.orphanedMembers()
+	var final plan.Recovery
+	for _, name := range names {
+		claim := &corev1.PersistentVolumeClaim{}
+		err := live.Get(ctx, client.ObjectKey{Namespace: s.Cluster.Namespace, Name: name}, claim)
+		if client.IgnoreNotFound(err) != nil {
+			return fmt.Errorf("get PersistentVolumeClaim %s: %w", name, err)
+		}
+		source := s.addSource(name, plan.OnVolume, resource.RestoreMemberData(name, resource.DirectoryOf(claim)))
+		if err != nil || claim.DeletionTimestamp != nil {
+			source.reject("it does not exist, or is being deleted")
+			continue
+		}
+		s.describeRetainedVolume(source, claim)
+		if source.State == plan.Read && !source.InUse {
+			final.Sources = append(final.Sources, source.DataSource)
+		}
+	}
+	if len(final.Sources) == len(names) {
+		newest, _ := final.NewestData()
+		found.Source = s.FindRecoverySource(newest.Name).Restore.Source
+		found.MemberData = true
+		s.Restore = found
+	}
+	return nil
+}
+
+func (s *State) orphanedMembers() (all []plan.PreviousMember) {
+	for _, m := range s.previousMembers {
+		if resource.IsLeftBehind(m, s.Cluster.Name, s.Cluster.UID) {
+			all = append(all, plan.PreviousMember{Name: m.Name, Volume: resource.ClaimNameOf(m), Voter: m.Status.IsVoter})
+		}
+	}
+	slices.SortFunc(all, func(a, b plan.PreviousMember) int { return cmp.Compare(a.Name, b.Name) })
+	return all
+}
+
+func (s *State) describeRetainedVolume(source *RecoverySource, claim *corev1.PersistentVolumeClaim) {
+	member := s.FindPreviousMember(claim.Labels[v1alpha2.LabelMember])
+	mounts := func(pod *corev1.Pod) bool { return slices.Contains(resource.ClaimsOf(pod), claim.Name) }
+	source.InUse = member != nil || slices.ContainsFunc(s.previousPods, mounts)
+	s.findReader(source)
+	quota := resource.Quota(resource.OptionsOf(s.Cluster), resource.NewVolumeSize(s.Cluster))
+	switch {
+	case member != nil && resource.HasOwner(claim, member.UID):
+		source.reject("it would be deleted with EtcdMember " + member.Name + ": remove its ownerReferences")
+	case member != nil && s.runsOlderMinorThan(member):
+		source.reject("its member runs a newer etcd: set spec.version to " + member.Spec.Version)
+	case source.State != plan.Read:
+	case source.Revision == 0 && !source.InUse:
+		source.reject("a running etcd has locked it: stop that, and delete the Pod " + source.reader.Name)
+	case !plan.FitsQuota(source.Bytes, quota):
+		source.reject(fmt.Sprintf("its database has %d MiB, and the quota is %d MiB: raise storage.size and options.quotaBackendBytes",
+			source.Bytes>>20, quota>>20))
+	}
+}
+
+// runsOlderMinorThan makes up for a reader, which cannot see the version of a database that is in use.
+func (s *State) runsOlderMinorThan(m *v1alpha2.EtcdMember) bool {
+	own, _ := etcdversion.Parse(s.Cluster.Spec.Version)
+	other, _ := etcdversion.Parse(m.Spec.Version)
+	return own.LessMinor(other)
+}

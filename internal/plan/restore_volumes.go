@@ -1,0 +1,69 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
+)
+
+// PreviousMember is an EtcdMember that a deleted cluster with the same name has orphaned. It may still serve.
+type PreviousMember struct {
+	Name, Volume string
+	Voter        bool
+}
+
+// readRetainedVolumes holds a new cluster back until the newest of the chosen volumes is known. Orphaned members stop only after their
+// volumes have proven readable. Each volume is then read again, because its member has taken writes meanwhile.
+func readRetainedVolumes(c Cluster) (Decision, bool) {
+	if !c.Restore.FromVolumes || c.Want == 0 {
+		return noDecision()
+	}
+	if _, isUndecided := askAboutFirstData(c); isUndecided {
+		return noDecision()
+	}
+	if why := c.retainedVolumesObstacle(); why != "" {
+		return stall(reasonVolumesRetained, fmt.Sprintf("%s; to choose other volumes, run: kubectl etcd -n %s restore %s "+
+			"--from volume/PVC,PVC --apply", why, c.Origin.Namespace, c.Origin.Name))
+	}
+	sources := c.Recovery.Sources
+	for _, s := range sources {
+		if s.State == NotRead {
+			return takeStep(ReadData{s.Name}, reasonRestoring, "reading "+s.Name+", without changing it")
+		}
+	}
+	for _, s := range sources {
+		if s.State == Reading {
+			return waitFor(reasonRestoring, "reading "+s.Name+s.Why, pass.RetryDelay)
+		}
+	}
+	if previous := c.Restore.PreviousMembers; len(previous) > 0 {
+		return takeStep(StopPreviousMember{previous[0].Name}, reasonRestoring,
+			"stopping "+previous[0].Name+" of the previous cluster; its volume stays")
+	}
+	for _, s := range sources {
+		if s.InUse {
+			return waitFor(reasonRestoring, "waiting until the Pod that uses "+s.Name+" is gone", pass.RetryDelay)
+		}
+	}
+	return noDecision()
+}
+
+// retainedVolumesObstacle returns why a person has to choose again, or "". No volume is skipped: it may have the last writes.
+func (c Cluster) retainedVolumesObstacle() string {
+	for _, m := range c.Restore.PreviousMembers {
+		isChosen := slices.ContainsFunc(c.Recovery.Sources, func(s DataSource) bool { return s.Name == m.Volume })
+		if m.Voter && !isChosen {
+			return fmt.Sprintf("%s of the previous cluster may still take writes: add its volume %s, or delete that EtcdMember", m.Name, m.Volume)
+		}
+	}
+	for _, s := range c.Recovery.Sources {
+		switch {
+		case s.State == Unreadable:
+			return s.Name + " cannot be used: " + s.Why
+		case s.State == Reading && s.ReadingFor >= readingTimeout:
+			return "still reading " + s.Name + s.Why
+		}
+	}
+	return ""
+}
