@@ -77,6 +77,9 @@ func runStart(args []string) error {
 		return createFirstData(context.Background(), o)
 	case o.successor.Release != "":
 		return startSuccessor(context.Background(), o)
+	case o.peers != "" && o.launcher.ReportsMissingTool(o.command[0]):
+		reportExit([]byte(launcher.MissingToolMessage + "\n"))
+		return nil
 	}
 	return start(o)
 }

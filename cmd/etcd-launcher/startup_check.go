@@ -23,5 +23,8 @@ func runStartupCheck(ctx context.Context, args []string) error {
 	if r.Command = flags.Args(); len(r.Command) == 0 || r.URL == "" || r.Version == "" {
 		return errors.New("rehearse needs --url, --version and a command after --")
 	}
-	return r.Run(ctx)
+	if err := r.Run(ctx); err != nil {
+		return err
+	}
+	return launcher.CheckRestoreTool(r.Command[0])
 }

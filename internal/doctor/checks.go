@@ -40,6 +40,7 @@ var Checks = []Check{
 	{"SharedZone", Warning, "Add nodes in other zones. The operator then moves members.", sharedZone},
 	{"InMemory", Warning, "Use volumes, unless you can afford to lose the data. It is gone when a majority restarts together.", inMemory},
 	{"NoBackup", Warning, "Take snapshots regularly: `kubectl etcd schedule set CLUSTER --every 30m --keep 3`", noBackup},
+	{"NoEtcdutl", Warning, "Use an image with `/usr/local/bin/etcdutl`. Without it, every restore and recovery fails.", noEtcdutl},
 	{"BackupOld", Warning, "Look at the schedule, if there is one. Take a snapshot: `kubectl etcd snapshot create CLUSTER`", backupOld},
 	{"SourceNotArchived", Warning, "Give `spec.bootstrap.restore.source` the destination of a continuous schedule.", sourceNotArchived},
 	{"ArchiveGaps", Warning, "Let etcd keep its history longer. See what can be restored: `kubectl etcd archive CLUSTER`", archiveGaps},

@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/launcher"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
@@ -148,12 +149,17 @@ var risks = map[string]func(*Subject){
 	"CAEnds": func(s *Subject) {
 		s.Cluster.Status.TLS.Client.RootsNotAfter = &metav1.Time{Time: now.Add(20 * day)}
 	},
-	"OneMember":         func(s *Subject) { s.Planned.Want = 1 },
-	"TwoMembers":        func(s *Subject) { s.Planned.Want = 2 },
-	"SharedNode":        func(s *Subject) { s.State.Members[1].Pod.Spec.NodeName = "n-a" },
-	"SharedZone":        func(s *Subject) { s.Zones["n-b"] = "east" },
-	"InMemory":          func(s *Subject) { s.Cluster.Spec.Storage.Medium = v1alpha2.StorageMediumMemory },
-	"NoBackup":          func(s *Subject) { s.Schedules, s.Cluster.Status.LastSnapshot = nil, nil },
+	"OneMember":  func(s *Subject) { s.Planned.Want = 1 },
+	"TwoMembers": func(s *Subject) { s.Planned.Want = 2 },
+	"SharedNode": func(s *Subject) { s.State.Members[1].Pod.Spec.NodeName = "n-a" },
+	"SharedZone": func(s *Subject) { s.Zones["n-b"] = "east" },
+	"InMemory":   func(s *Subject) { s.Cluster.Spec.Storage.Medium = v1alpha2.StorageMediumMemory },
+	"NoBackup":   func(s *Subject) { s.Schedules, s.Cluster.Status.LastSnapshot = nil, nil },
+	"NoEtcdutl": func(s *Subject) {
+		status := corev1.ContainerStatus{Name: "etcd"}
+		status.LastTerminationState.Terminated = &corev1.ContainerStateTerminated{Message: launcher.MissingToolMessage + "\n"}
+		s.State.Members[0].Pod.Status.ContainerStatuses[0] = status
+	},
 	"BackupOld":         func(s *Subject) { s.Cluster.Status.LastSnapshot.CompletedAt = metav1.NewTime(now.Add(-8 * day)) },
 	"BackupNotVerified": func(s *Subject) { s.Cluster.Status.LastSnapshot.Verified = false },
 	"OperatorDisabled": func(s *Subject) {

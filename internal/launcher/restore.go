@@ -85,7 +85,7 @@ func (v Volume) unpack(ctx context.Context, s Snapshot, command []string) error 
 	args = append(args, bump...)
 	runtime.LockOSThread() // Pdeathsig refers to the thread that starts the process
 	defer runtime.UnlockOSThread()
-	tool := exec.CommandContext(ctx, filepath.Join(filepath.Dir(command[0]), "etcdutl"), append(args, "--data-dir="+v.restorePath())...)
+	tool := exec.CommandContext(ctx, restoreTool(command[0]), append(args, "--data-dir="+v.restorePath())...)
 	output := &outputTail{}
 	tool.Stdout, tool.Stderr = os.Stderr, io.MultiWriter(os.Stderr, output)
 	tool.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}

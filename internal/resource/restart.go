@@ -56,6 +56,16 @@ func IsRequestedExit(end *corev1.ContainerStateTerminated) bool {
 	return end.ExitCode == 0 && strings.HasPrefix(end.Message, restartMessage)
 }
 
+// LacksEtcdutl reports whether the launcher has ended the last container of a Pod to say that.
+func LacksEtcdutl(pod *corev1.Pod) bool {
+	etcd := EtcdStatus(pod)
+	if etcd == nil {
+		return false
+	}
+	end := etcd.LastTerminationState.Terminated
+	return end != nil && IsRequestedExit(end) && strings.Contains(end.Message, "lacks etcdutl")
+}
+
 // Crashes counts the restarts of a container that the operator has not requested.
 func Crashes(pod *corev1.Pod, c corev1.ContainerStatus) int32 {
 	if c.Name != EtcdContainer {

@@ -44,7 +44,8 @@ func (b *Bed) Break(t testing.TB, version, as string) error {
 	}
 	const bin = "=/usr/local/bin/"
 	b.removeImageAtEnd(t, as)
-	return b.Image(t, EtcdImage(as), broken+bin+"etcd", original+bin+"etcd.real")
+	tool := filepath.Join(b.home, "bin", "etcd-v"+version, "etcdutl")
+	return b.Image(t, EtcdImage(as), broken+bin+"etcd", original+bin+"etcd.real", tool+bin+"etcdutl")
 }
 
 // Image creates an image from files of this machine, each given as FILE=/PATH, and loads it into every node.
