@@ -135,7 +135,7 @@ func awaitFormation(c Cluster) (Decision, bool) {
 	}
 	if m, ok := c.firstMember(c.restartsForOperator); ok {
 		return takeStep(UpdateMember{Name: m.Name}, "Bootstrapping",
-			fmt.Sprintf("restarting %s, which rejects the operator's certificate, to update its %s", m.Name, m.NeedsRestart))
+			fmt.Sprintf("restarting %s, which rejects the operator, to update its %s", m.Name, m.NeedsRestart))
 	}
 	if c.Restore.Wanted {
 		return awaitRestore(c)
@@ -182,7 +182,8 @@ func (c Cluster) cannotStart(m Member) bool {
 // take turns: if the status was lost, they have clients.
 func (c Cluster) restartsForOperator(m Member) bool {
 	hasTurn := !m.Ready || c.count(mayBeMissedVoter) == 0
-	return m.DistrustsOperator() && mayRestartForAccess(m) && hasTurn
+	isLockedOut := m.DistrustsOperator() || c.Restore.Wanted // restored data may have users that the spec did not expect
+	return isLockedOut && mayRestartForAccess(m) && hasTurn
 }
 
 // frozenSettings returns a note for a message if the spec has changed settings that only a new member can get. No member can be replaced

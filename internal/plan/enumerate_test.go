@@ -236,7 +236,7 @@ func TestNoStepIsUnsafe(t *testing.T) {
 // these rules.
 var unreachedRules = map[string][]string{
 	"annotations and objects of others": {"disabled", "names-taken", "copies", "namesake", "first-data"},
-	"take-overs and snapshots":          {"take-over", "restore"},
+	"take-overs and snapshots":          {"take-over", "restore", "retained-volumes"},
 	"outside members":                   joinRules(), // TestNoStepOfAJoinIsUnsafe enumerates those
 	"recoveries":                        {"recover", "read-remains", "reuse-volumes", "await-recovery"},
 	"certificates and authentication":   {"secure", "reconnect", "readmit", "barred", "readdress", "await-certificates", "await-auth"},

@@ -94,6 +94,11 @@ func parseRecovery(t *testing.T, d *datadriven.TestData, c *Cluster, a datadrive
 		u := lookUp(t, d, unusedStates, a.Vals[0])
 		u.Volume, u.Directory = "data-a", "data"
 		r.Unused = append(r.Unused, u)
+	case "from-volumes": // the values are orphaned voters
+		c.Restore.Wanted, c.Restore.FromVolumes = true, true
+		for _, name := range a.Vals {
+			c.Restore.PreviousMembers = append(c.Restore.PreviousMembers, PreviousMember{name, "data-" + name, true})
+		}
 	case "sources", "sources-in-use":
 		for _, v := range a.Vals {
 			s := parseDataSource(t, d, v)

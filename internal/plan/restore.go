@@ -131,8 +131,9 @@ func awaitRestore(c Cluster) (Decision, bool) {
 	return waitFor(reasonRestoring, message, etcdDelay)
 }
 
-const snapshotAuthMessage = "the snapshot has authentication enabled, and etcd rejects the operator: set spec.tls.client, and " +
-	"spec.auth.rootCredentialsSecretRef to a Secret with the password that root had when the snapshot was taken; see the condition AuthReady"
+const snapshotAuthMessage = "the snapshot has authentication enabled, and etcd rejects the operator: set spec.tls.client; " +
+	"unless that requires client certificates, also set spec.auth.rootCredentialsSecretRef to a Secret with the password that root had " +
+	"when the snapshot was taken; see the condition AuthReady"
 
 // ExtraRestoreTime returns how much longer than usual a restore may take: 15 minutes for each GiB by which the quota is above the default.
 // With less memory than data, etcdutl and etcd read the file eight times, page by page. Only the quota limits the size of data yet unread.

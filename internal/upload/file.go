@@ -23,6 +23,7 @@ type File struct {
 	ClusterVersion string
 	Revision       int64
 	DatabaseBytes  int64 // without compression
+	AuthEnabled    bool  // false also if the snapshot is compressed
 }
 
 // Describe reads the whole snapshot once, checks it, and returns its facts. A compressed snapshot is only decompressed
@@ -86,6 +87,7 @@ func (f *File) inspect(content io.Reader) error {
 		return errChecksum
 	}
 	f.ClusterVersion, f.Revision, f.DatabaseBytes = facts.ClusterVersion, facts.Revision, f.SizeBytes
+	f.AuthEnabled = facts.AuthEnabled
 	return nil
 }
 

@@ -203,7 +203,7 @@ func awaitAccess(a State) (Decision, bool) {
 	case !a.Observed.Enabled || a.Observed.LoggedIn:
 		return Decision{}, false
 	case a.PlainClients && a.Forming:
-		return authWait(pass.Stalled, "AwaitingTLS", plainTextMessage+"delete this EtcdCluster and create it again with spec.tls.client")
+		return authWait(pass.Stalled, "AwaitingTLS", plainTextMessage+a.certificateAdvice())
 	case a.PlainClients:
 		return authWait(pass.Stalled, "AwaitingTLS", plainTextMessage+"set spec.tls.client")
 	case a.Observed.RootHasNoPassword, a.Want.RootByCertificate:
@@ -219,10 +219,16 @@ func awaitAccess(a State) (Decision, bool) {
 	}
 }
 
-// adviseAccess says how to regain access if root's password is lost. The remedy works only for a cluster that has formed.
+// certificateAdvice says how to get into restored data without any password.
+func (a State) certificateAdvice() string {
+	return fmt.Sprintf("set spec.tls.client; to let the operator log in with a certificate, run: "+
+		`kubectl -n %s patch etcdcluster %s --type=merge -p '{"spec":{"tls":{"client":{"auto":{}}}}}'`, a.Namespace, a.Name)
+}
+
+// adviseAccess says how to regain access if root's password is lost. A restore in place needs a cluster that has formed.
 func adviseAccess(a State) string {
 	if a.Forming {
-		return ""
+		return "; if the password is lost, let spec.tls.client require client certificates, and the operator logs in with one"
 	}
 	return "; if the password is lost, kubectl etcd restore --in-place --from present sets it again"
 }

@@ -30,6 +30,7 @@ type Transport struct {
 	LacksPassword bool
 
 	Forming          bool  // members exist, but the cluster has not formed, or they join a running one
+	Restoring        bool  // the only initial member starts from restored data
 	TrustPublished   bool  // the trusted CAs are published
 	OperatorAccepted bool  // members will accept the operator's client certificate
 	Now              Stage // the current stage
@@ -45,10 +46,11 @@ type TransportMember struct {
 
 // NextStage returns the stage that members move to next. Only a change of the spec ends a stage that was reached: if a
 // certificate gets lost later, members stay as they are. While a cluster forms, the stage does not change, because its initial
-// members have to agree on their URLs.
+// members have to agree on their URLs. Only restored data may need more TLS for clients first, because it can have authentication on.
 func NextStage(t Transport) Stage {
+	securesRestore := t.Restoring && !t.Peers && t.Wanted
 	switch {
-	case t.Forming, !t.Peers && !t.Wanted && t.UsesPasswords, t.Now == StageMutual && t.LacksPassword:
+	case t.Forming && !securesRestore, !t.Peers && !t.Wanted && t.UsesPasswords, t.Now == StageMutual && t.LacksPassword:
 		return t.Now
 	case t.Peers && t.isSelfSigned():
 		return t.nextSelfSignedStage()

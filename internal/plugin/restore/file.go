@@ -53,6 +53,9 @@ func (r *restoreRequest) specForFile() error {
 	}
 	r.cluster.Spec.Version = upload.VersionFor(r.file.ClusterVersion)
 	upload.MakeRoom(&r.cluster.Spec, r.file.DatabaseBytes)
+	if r.file.AuthEnabled {
+		r.requireCertificates("the snapshot has authentication on")
+	}
 	return nil
 }
 

@@ -139,6 +139,11 @@ func (r *restoreRequest) planInPlace(ctx context.Context, c *v1alpha2.EtcdCluste
 	if err != nil {
 		return nil, err
 	}
+	if plan.ask.Volumes == nil {
+		r.notes = plan.notes
+		r.noteOpenness(c, c.Name)
+		plan.notes = r.notes
+	}
 	from := "--from " + ui.ShellWord(r.from)
 	switch {
 	case r.usesArchive():

@@ -47,6 +47,7 @@ type restoreRequest struct {
 	file     *upload.File                   // nil unless --from is a file on this machine
 	volumes  []corev1.PersistentVolumeClaim // nil unless --from names retained volumes
 	cluster  *v1alpha2.EtcdCluster          // the new cluster
+	model    string                         // the existing cluster whose spec it has, if any
 	notes    []string
 	adjust   func(*v1alpha2.EtcdClusterSpec) // changes the copied spec; nil changes nothing
 
@@ -81,6 +82,7 @@ func (r *restoreRequest) run(ctx context.Context) error {
 	if r.adjust != nil {
 		r.adjust(&r.cluster.Spec)
 	}
+	r.noteOpenness(r.cluster, r.model)
 	if r.version != "" {
 		r.cluster.Spec.Version = r.version
 	}
@@ -302,6 +304,7 @@ func (r *restoreRequest) copySpec(ctx context.Context) error {
 		return fmt.Errorf("get EtcdCluster: %w", err)
 	}
 	r.takeSpec(model)
+	r.model = model.Name
 	r.note("the spec is copied from %s", key.Name)
 	r.noteSecrets(model)
 	return nil

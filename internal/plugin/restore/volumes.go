@@ -137,7 +137,7 @@ func claimNames(claims []corev1.PersistentVolumeClaim) (names []string) {
 	return slices.Compact(names)
 }
 
-// specForVolumes has TLS with client certificates: the data may have users, and then only a certificate lets the operator in.
+// specForVolumes derives the spec from the volumes themselves.
 func (r *restoreRequest) specForVolumes() error {
 	if r.version == "" {
 		return errors.New("a volume does not record the spec of its cluster: apply the manifest of the cluster first, or add " +
@@ -146,10 +146,7 @@ func (r *restoreRequest) specForVolumes() error {
 	spec, claim := &r.cluster.Spec, r.volumes[0].Spec
 	spec.Storage.Size = *claim.Resources.Requests.Storage()
 	spec.Storage.StorageClassName = claim.StorageClassName
-	spec.TLS = &v1alpha2.EtcdClusterTLS{
-		Client: &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{}}, Peer: &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}},
-	}
-	r.note("the old spec is unknown, so clients need certificates: add the other settings")
+	r.requireCertificates("the data may have authentication on")
 	return nil
 }
 

@@ -82,14 +82,18 @@ func ReplaceRoot(path, password string) error {
 func IsAuthEnabled(path string) (bool, error) {
 	enabled := false
 	err := update(path, func(tx *bbolt.Tx) error {
-		auth := tx.Bucket(bucketAuth)
-		enabled = auth != nil && bytes.Equal(auth.Get(authEnabled), []byte{1})
+		enabled = hasAuth(tx)
 		return nil
 	})
 	if err != nil {
 		return false, fmt.Errorf("read whether authentication is enabled: %w", err)
 	}
 	return enabled, nil
+}
+
+func hasAuth(tx *bbolt.Tx) bool {
+	auth := tx.Bucket(bucketAuth)
+	return auth != nil && bytes.Equal(auth.Get(authEnabled), []byte{1})
 }
 
 // DeleteUsers deletes those of the users that a database has.

@@ -1,0 +1,42 @@
+package restore
+
+import (
+	"strings"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// requireCertificates gives a spec without a model TLS. With its certificate, the operator is root without knowing a password.
+func (r *restoreRequest) requireCertificates(why string) {
+	r.cluster.Spec.TLS = &v1alpha2.EtcdClusterTLS{
+		Client: &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{}}, Peer: &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}},
+	}
+	r.note("%s, so the cluster gets TLS, and its clients need certificates", why)
+}
+
+// noteOpenness names the protections that c lacks, unless it has the spec of the data's source.
+func (r *restoreRequest) noteOpenness(c *v1alpha2.EtcdCluster, model string) {
+	if r.isSpecRecorded || r.isSource(model) { // warningsText describes a recorded spec
+		return
+	}
+	hasTLS, needsCertificates := resource.WantsTLS(c, resource.ClientPlane)
+	hasPeerTLS, _ := resource.WantsTLS(c, resource.PeerPlane)
+	var lacks risks
+	lacks.add(!hasTLS || c.Spec.TLS.Client.AcceptPlaintext, "TLS for clients")
+	lacks.add(!needsCertificates, "client certificates")
+	lacks.add(!hasPeerTLS, "TLS for peers")
+	lacks.add(resource.RootLoginOf(c) == "", "authentication")
+	lacks.add(c.Spec.NetworkPolicy == nil, "a NetworkPolicy")
+	if len(lacks) > 0 {
+		r.note("%s may be more open than the source of the data. Its spec does not require: %s", c.Name, strings.Join(lacks, ", "))
+	}
+}
+
+// isSource reports whether the data is known to come from the cluster with this name.
+func (r *restoreRequest) isSource(name string) bool {
+	if r.archived != nil {
+		return r.archived.origin.Name == name && r.archived.origin.Namespace == r.cluster.Namespace
+	}
+	return r.snapshot != nil && r.snapshot.Spec.ClusterRef.Name == name && r.snapshot.Namespace == r.cluster.Namespace
+}

@@ -1,0 +1,56 @@
+package plugin
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+)
+
+func retainedClaim(name, cluster, uid string) *corev1.PersistentVolumeClaim {
+	return &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
+		Namespace: "default", Name: name, Annotations: map[string]string{v1alpha2.AnnotationMemberID: "1"},
+		Labels: map[string]string{v1alpha2.LabelCluster: cluster, v1alpha2.LabelClusterUID: uid, v1alpha2.LabelMember: name},
+	}}
+}
+
+func TestRestoreChoosesRetainedVolumes(t *testing.T) {
+	for args, want := range map[string]string{
+		"old --from volumes --like demo":     "the newest data on a, b, and",
+		"old --from volumes --version 3.7.4": "its clients need certificates",
+		"old --from volumes":                 "apply the manifest of the cluster first",
+		"new --from volume/a --like demo":    "the last writes may be only on another of a, b",
+		"new --from volumes":                 "no member of a cluster new has left a volume",
+		"new --from volume/":                 `no volume of a member has the name ""`,
+		"new --from volume/a,c":              "a and c are from different clusters",
+		"twice --from volumes":               "--from volume/d",
+		"demo --in-place --from volume/a":    "cannot be restored in place",
+	} {
+		env, aside := restoreEnv(nil), retainedClaim("aside", "old", "1")
+		aside.Labels[v1alpha2.LabelSetAside] = v1alpha2.SetAsideRecovered
+		env.objects = append(env.objects, aside, retainedClaim("a", "old", "1"), retainedClaim("b", "old", "1"),
+			retainedClaim("c", "twice", "2"), retainedClaim("d", "twice", "3"))
+		if got := fmt.Sprint(env.run(t, strings.Fields("restore "+args)...)); !strings.Contains(got, want) {
+			t.Errorf("%s: %q is missing in:\n%s", args, want, got)
+		}
+	}
+}
+
+func TestRestoreSaysWhatAnotherSpecLeavesOpen(t *testing.T) {
+	for args, want := range map[string]string{
+		"copy --from now": "",
+		"copy --from pvc://backup/now.db --like demo": "TLS for peers, a NetworkPolicy",
+		"copy --from pvc://backup/now.db --version 3.7.4 --apply": "TLS for clients, client certificates, TLS for peers, authentication, " +
+			"a NetworkPolicy",
+	} {
+		out, err := restoreEnv(nil).run(t, strings.Fields("restore "+args)...)
+		_, got, _ := strings.Cut(out, "Its spec does not require: ")
+		if got, _, _ = strings.Cut(got, "."); err != nil || got != want {
+			t.Errorf("%s: got %q and %v, want %q", args, got, err, want)
+		}
+	}
+}
