@@ -185,7 +185,7 @@ func TestOnlyTheDefaultBumpGetsAFloorFromTheClock(t *testing.T) {
 	recent := nightlySnapshot() // of a cluster that was just restored
 	recent.Name, recent.CreationTimestamp, recent.Status.Artifact.Revision = "recent", metav1.NewTime(taken), revision.Floor(taken)
 	nightly := &corev1.LocalObjectReference{Name: "nightly"}
-	for spec, want := range map[v1alpha2.RestoreSpec]int64{
+	for spec, want := range map[*v1alpha2.RestoreSpec]int64{
 		{SnapshotRef: nightly}: floor,
 		{SnapshotRef: nightly, RevisionBump: new(int64(defaultRevisionBump))}: floor,
 		{SnapshotRef: nightly, RevisionBump: new(int64(0))}:                   0,
@@ -195,7 +195,7 @@ func TestOnlyTheDefaultBumpGetsAFloorFromTheClock(t *testing.T) {
 		{Source: &recent.Spec.Destination}:                                    floor,
 	} {
 		s := restoringState()
-		s.Cluster.Spec.Bootstrap.Restore = &spec
+		s.Cluster.Spec.Bootstrap.Restore = spec
 		if s.mustFindSnapshot(t, nightlySnapshot(), recent); s.Restore.MinRevision != want {
 			t.Errorf("got %+v, want the minimum %d", s.Restore, want)
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plugin/backup"
+	"github.com/cozystack/etcd-operator/internal/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -157,7 +158,7 @@ func (r *restoreRequest) confirmVolumes(ctx context.Context, created *v1alpha2.E
 	}
 	decided := created.DeepCopy()
 	metav1.SetMetaDataAnnotation(&decided.ObjectMeta, v1alpha2.AnnotationStartWith, plan.StartDecision(string(created.UID), true))
-	if err := r.kube.Patch(ctx, decided, client.MergeFrom(created), decisionOwner); err != nil {
+	if err := r.kube.Patch(ctx, decided, client.MergeFrom(created), cli.DecisionOwner); err != nil {
 		return fmt.Errorf("EtcdCluster %s is created, but may wait until you repeat this command: %w", created.Name, err)
 	}
 	return nil

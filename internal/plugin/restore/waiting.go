@@ -56,6 +56,7 @@ func (r *restoreRequest) startWaiting(ctx context.Context, waiting *v1alpha2.Etc
 		return err
 	}
 	r.noteSecrets(waiting)
+	r.noteOpenness(waiting, waiting.Name)
 	if !r.apply {
 		return r.Say(r.Out, "Nothing was changed. EtcdCluster %s waits for its data. With --apply, it starts from %s, with etcd %s.\n%s",
 			waiting.Name, r.from, r.cluster.Spec.Version, r.notesText("Note: "))
