@@ -11,7 +11,7 @@ var hints = map[task.Reason]string{
 	task.NoHealthyMember:    "check the status of the EtcdCluster and its members",
 	task.StreamBroken:       "check whether the member restarted or its database is damaged",
 	task.EtcdAccessDenied:   "see the condition AuthReady of the EtcdCluster, and the Secret of its spec.auth.rootCredentialsSecretRef",
-	task.StoreUnreachable:   "check that the store is up, s3.caSecretRef, s3.forcePathStyle, and the network policies for Pods of this namespace",
+	task.StoreUnreachable:   "check the store, s3.caSecretRef, s3.forcePathStyle, and the network policies for Pods of this namespace",
 	task.StoreMissing:       "create the bucket",
 	task.StoreFull:          "free space in the store, or keep fewer snapshots",
 	task.StoreFailed:        "check s3.region, the clock of the node, and the log of the store",
@@ -30,7 +30,7 @@ var hints = map[task.Reason]string{
 
 // cloudHints replace the hints that name fields of S3.
 var cloudHints = map[task.Reason]string{
-	task.StoreUnreachable:  "check that the store is up, and the network policies for Pods of this namespace",
+	task.StoreUnreachable:  "check the store, and the network policies for Pods of this namespace",
 	task.StoreMissing:      "create the bucket or container",
 	task.StoreFailed:       "check the clock of the node, and the log of the store",
 	task.StoreAccessDenied: "correct credentialsSecretRef or workloadIdentity, or grant the role that docs/operations/stores.md names",

@@ -100,7 +100,7 @@ func TestTheCommandThatFreesDisksKeepsTheUndoOfARestore(t *testing.T) {
 }
 
 func TestTheAdviceForCozystackReplacesItsDefragmentation(t *testing.T) {
-	text := excerpt(t, "docs/operations/migrating.md", "### Cozystack[^#]*quotaBackendBytes[^#]*```yaml([^`]*)```")
+	text := excerpt(t, "docs/operations/migrating.md", "(?s)### Cozystack.*?quotaBackendBytes.*?```yaml([^`]*)```")
 	var policy v1alpha2.EtcdDefragPolicy
 	NewWithT(t).Expect(yaml.UnmarshalStrict([]byte(text), &policy)).To(Succeed())
 	policy.Namespace = newNamespace(t)
