@@ -1,28 +1,41 @@
 package e2e
 
 import (
+	"cmp"
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/cozystack/etcd-operator/test/e2e/manual"
 )
 
-// findTests returns all end-to-end tests in the sources of this package, regardless of build tags.
-func findTests(t *testing.T) map[string]*ast.FuncDecl {
+// parseTests returns the test files of this package by their names, regardless of build tags.
+func parseTests(t *testing.T) map[string]*ast.File {
 	t.Helper()
-	files, err := filepath.Glob("*_test.go")
+	names, err := filepath.Glob("*_test.go")
 	if err != nil {
 		t.Fatal(err)
 	}
-	all := map[string]*ast.FuncDecl{}
-	for _, name := range files {
-		file, err := parser.ParseFile(token.NewFileSet(), name, nil, 0)
-		if err != nil {
+	files := map[string]*ast.File{}
+	for _, name := range names {
+		if files[name], err = parser.ParseFile(token.NewFileSet(), name, nil, 0); err != nil {
 			t.Fatal(err)
 		}
+	}
+	return files
+}
+
+// findTests returns all end-to-end tests.
+func findTests(t *testing.T) map[string]*ast.FuncDecl {
+	t.Helper()
+	all := map[string]*ast.FuncDecl{}
+	for name, file := range parseTests(t) {
 		for _, d := range file.Decls {
 			f, ok := d.(*ast.FuncDecl)
 			if ok && f.Recv == nil && strings.HasPrefix(f.Name.Name, "Test") && f.Name.Name != "TestMain" && name != "suites_test.go" {
@@ -80,4 +93,59 @@ func TestQuickTestsAreDeterministic(t *testing.T) {
 			return true
 		})
 	}
+}
+
+// recipes are the pages and chapters whose commands users type in an emergency.
+var recipes = []string{
+	"recovery.md", "standby.md", "protection.md", "continuous-backup.md",
+	"backup.md#restore", "storage.md#recover-data-from-a-retained-volume",
+}
+
+// TestEveryCommandOfTheRecipesIsRun covers the commands in code blocks and in numbered steps.
+func TestEveryCommandOfTheRecipesIsRun(t *testing.T) {
+	run := commandsThatTestsRun(t)
+	for _, link := range recipes {
+		page, _, _ := strings.Cut(link, "#")
+		sections, err := manual.Read(page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		steps := 0
+		for _, s := range sections {
+			if link != page && link != s.Chapter {
+				continue
+			}
+			steps += len(s.Steps)
+			for _, step := range s.Steps {
+				if !slices.Contains(run[s.Link], step) {
+					t.Errorf("%s: no test passes this command to runRecipe: %s", s.Link, step.Text)
+				}
+			}
+		}
+		if steps == 0 {
+			t.Errorf("%s has no commands", link)
+		}
+	}
+}
+
+// commandsThatTestsRun returns the commands that the calls of runRecipe select, by their section.
+func commandsThatTestsRun(t *testing.T) map[string][]manual.Command {
+	t.Helper()
+	run := map[string][]manual.Command{}
+	for name, file := range parseTests(t) {
+		for node := range ast.Preorder(file) {
+			call, ok := node.(*ast.CallExpr)
+			if !ok || !strings.HasSuffix(types.ExprString(call.Fun), ".runRecipe") {
+				continue
+			}
+			link, linkErr := strconv.Unquote(types.ExprString(call.Args[0]))
+			pattern, patternErr := strconv.Unquote(types.ExprString(call.Args[1]))
+			commands, err := manual.Commands(link, pattern)
+			if err := cmp.Or(linkErr, patternErr, err); err != nil {
+				t.Errorf("%s: %s: %v", name, types.ExprString(call), err)
+			}
+			run[link] = append(run[link], commands...)
+		}
+	}
+	return run
 }

@@ -1,0 +1,83 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"os"
+	"testing"
+
+	"github.com/onsi/gomega"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/test/e2e/bed"
+)
+
+func TestRecipeRestoresASnapshotIntoANewCluster(t *testing.T) {
+	parallel(t, 3)
+	r := newReader(t, 1).start()
+	r.takeSnapshot("before-the-upgrade")
+	r.runRecipe("backup.md#restore", "")
+	r.copyNamed("demo-restored").expectData("first")
+
+	r.words["demo-restored"] = "by-manifest"
+	r.writeFile("restored.yaml", r.manifestOf("backup.md#restore"))
+	r.enter("kubectl apply -f restored.yaml")
+	r.copyNamed("by-manifest").expectData("first")
+	r.expectData("later")
+}
+
+func TestRecipeRestoresACopyOfADatabaseFile(t *testing.T) {
+	parallel(t, 3)
+	r := newReader(t, 1).start()
+	volume := r.volumeDir(r.memberNames()[0])
+	r.scale(0)
+	r.await("the member has stopped", func() { r.Expect(r.pods()).To(gomega.BeEmpty()) })
+	database, err := os.ReadFile(bed.Database(volume))
+	r.Expect(err).NotTo(gomega.HaveOccurred())
+
+	there := r.elsewhere()
+	there.writeFile("db", string(database))
+	there.runRecipe("backup.md#restore-a-copy-of-a-database-file", "")
+	there.enter("mv demo.db old.db")
+	there.runRecipe("backup.md#restore-a-file-from-your-machine", "")
+	there.copyNamed("demo").expectData("first")
+}
+
+func TestRecipeCreatesAClusterAgain(t *testing.T) {
+	parallel(t, 2)
+	r := newReader(t, 1).start()
+	old := r.get().UID
+	r.runRecipe("backup.md#create-a-cluster-again", `snapshot create|demo\.yaml|etcdcluster`)
+	r.awaitCondition(v1alpha2.ConditionReady, "False VolumesRetained")
+	r.runRecipe("backup.md#create-a-cluster-again", "--apply")
+	r.expectData("first")
+	r.Expect(r.get().UID).NotTo(gomega.Equal(old))
+}
+
+func TestRecipeMovesAClusterToAnotherNamespace(t *testing.T) {
+	parallel(t, 2)
+	r := newReader(t, 1).start()
+	there := r.elsewhere()
+	there.createSecrets()
+	r.words["-n there"] = "-n " + there.namespace
+	r.words["here/"] = r.namespace + "/"
+	r.runRecipe("backup.md#move-a-cluster-to-another-namespace", "")
+	there.copyNamed("demo").expectData("first")
+}
+
+func TestRecipeRestoresFromRetainedVolumes(t *testing.T) {
+	parallel(t, 3)
+	r := newReader(t, 3).start()
+	r.words["demo-x7k2p"] = r.memberNames()[0]
+	r.change(func(o *v1alpha2.EtcdCluster) { o.Spec.DeletionProtection = false })
+	r.awaitReady(3)
+	r.write("last")
+	r.enter("kubectl delete etcdcluster demo --cascade=foreground")
+	r.await("the password of root is gone", func() {
+		r.Expect(r.enter("kubectl get secret demo-operator-root --ignore-not-found")).To(gomega.BeEmpty())
+	})
+	r.enter("kubectl apply -f etcd.yaml")
+	r.awaitCondition(v1alpha2.ConditionReady, "False VolumesRetained")
+	r.runRecipe("storage.md#recover-data-from-a-retained-volume", "")
+	r.expectData("last")
+}
