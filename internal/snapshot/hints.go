@@ -56,7 +56,7 @@ func hintFor(kind task.Kind, at v1alpha2.SnapshotLocation, reason task.Reason) s
 	case kind != task.Delete && kind != task.Verify:
 		return hint + "; if the endpoint or bucket is wrong, correct it"
 	case reason == task.StoreMissing:
-		return "if the bucket is gone permanently, so is the data: set deletionPolicy of the EtcdSnapshot to Retain, and delete it"
+		return "bring the bucket back, or delete only the EtcdSnapshot" // the operator adds how, if its deletionPolicy is Delete
 	}
 	return hint
 }
