@@ -31,7 +31,7 @@ func PrefixOfOriginal(s *v1alpha2.EtcdSnapshotSchedule) string {
 		return ""
 	}
 	return fmt.Sprintf("EtcdSnapshotSchedule %s was copied from the namespace %.63q, whose backups are in %s, so nothing is written there: "+
-		"choose another prefix in spec.destination; if the original is gone for good, run: kubectl -n %s annotate etcdsnapshotschedule %s %s-",
+		"choose another prefix in spec.destination; if the original no longer exists, run: kubectl -n %s annotate etcdsnapshotschedule %s %s-",
 		s.Name, origin.Namespace, origin.URI, s.Namespace, s.Name, v1alpha2.AnnotationOrigin)
 }
 
