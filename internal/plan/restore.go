@@ -116,7 +116,7 @@ func awaitRestore(c Cluster) (Decision, bool) {
 	is := func(reason string) bool { return c.count(func(m Member) bool { return m.LossReason == reason }) > 0 }
 	switch {
 	case c.IsAccessDenied() && c.count(Member.DistrustsOperator) == 0:
-		return waitFor("AuthRequiredNotConfigured", snapshotAuthMessage, pass.RepairDelay)
+		return waitFor("AuthRequiredNotConfigured", snapshotAuthMessage(c.Origin), pass.RepairDelay)
 	case is(reasonSnapshotTooNew):
 		return stall(reasonSnapshotTooNew, message)
 	case c.Recovery.HasStopped():
@@ -131,9 +131,12 @@ func awaitRestore(c Cluster) (Decision, bool) {
 	return waitFor(reasonRestoring, message, etcdDelay)
 }
 
-const snapshotAuthMessage = "the snapshot has authentication enabled, and etcd rejects the operator: set spec.tls.client; " +
-	"unless that requires client certificates, also set spec.auth.rootCredentialsSecretRef to a Secret with the password that root had " +
-	"when the snapshot was taken; see the condition AuthReady"
+func snapshotAuthMessage(o Origin) string {
+	return fmt.Sprintf("the snapshot has authentication enabled, and etcd rejects the operator: let spec.tls.client require client "+
+		"certificates, or set it and spec.auth.rootCredentialsSecretRef, with the password that root had when the snapshot was taken; "+
+		`if spec.tls.client is unset, run: kubectl -n %s patch etcdcluster %s --type=merge -p '{"spec":{"tls":{"client":{"auto":{}}}}}'`,
+		o.Namespace, o.Name)
+}
 
 // ExtraRestoreTime returns how much longer than usual a restore may take: 15 minutes for each GiB by which the quota is above the default.
 // With less memory than data, etcdutl and etcd read the file eight times, page by page. Only the quota limits the size of data yet unread.

@@ -85,10 +85,8 @@ func TestSnapshotWithAuthenticationNeedsNoOldManifest(t *testing.T) {
 	c.writeStoreSecret(bucket, nil)
 	c.Expect(bucket.Put(c.ctx, "old.db", saved.snapshot)).To(gomega.Succeed())
 	c.recreate(replicas(1), restoredFrom(bucket.Location("old.db", false)))
-	c.await("the operator lacks TLS", func() {
-		c.Expect(condition(c.get(), v1alpha2.ConditionAuthReady)).To(gomega.ContainSubstring("AwaitingTLS"))
-	})
-	advice := meta.FindStatusCondition(c.get().Status.Conditions, v1alpha2.ConditionAuthReady).Message
+	c.awaitNotReady(v1alpha2.ReasonAuthRequired, "spec.tls.client")
+	advice := meta.FindStatusCondition(c.get().Status.Conditions, v1alpha2.ConditionReady).Message
 	_, command, found := strings.Cut(advice, "run: kubectl ")
 	c.Expect(found).To(gomega.BeTrue(), advice)
 	args, err := shellwords.Parse(command)

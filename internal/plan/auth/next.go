@@ -18,7 +18,7 @@ type State struct {
 
 	AllHealthy   bool   // every member exists and is healthy
 	PlainClients bool   // at least one member serves clients without TLS: no password is sent until that changes
-	Forming      bool   // the cluster has not formed yet, and its members cannot switch to TLS until it has
+	Forming      bool   // the cluster has not formed yet
 	Restored     bool   // the cluster was created from a snapshot
 	WasOn        bool   // authentication was on when etcd was last observed
 	Promoted     bool   // the cluster was a standby: the spec may declare its primary's users and roles at any time
@@ -202,8 +202,6 @@ func awaitAccess(a State) (Decision, bool) {
 	switch n := len(a.Passwords()); {
 	case !a.Observed.Enabled || a.Observed.LoggedIn:
 		return Decision{}, false
-	case a.PlainClients && a.Forming:
-		return authWait(pass.Stalled, "AwaitingTLS", plainTextMessage+a.certificateAdvice())
 	case a.PlainClients:
 		return authWait(pass.Stalled, "AwaitingTLS", plainTextMessage+"set spec.tls.client")
 	case a.Observed.RootHasNoPassword, a.Want.RootByCertificate:
@@ -217,12 +215,6 @@ func awaitAccess(a State) (Decision, bool) {
 			"(%d tried): put root's current password into the Secret of spec.auth.rootCredentialsSecretRef; to change the password, edit that "+
 			"Secret afterwards%s", n, adviseAccess(a)))
 	}
-}
-
-// certificateAdvice says how to get into restored data without any password.
-func (a State) certificateAdvice() string {
-	return fmt.Sprintf("set spec.tls.client; to let the operator log in with a certificate, run: "+
-		`kubectl -n %s patch etcdcluster %s --type=merge -p '{"spec":{"tls":{"client":{"auto":{}}}}}'`, a.Namespace, a.Name)
 }
 
 // adviseAccess says how to regain access if root's password is lost. A restore in place needs a cluster that has formed.
