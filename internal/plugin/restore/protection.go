@@ -35,9 +35,6 @@ func (r *restoreRequest) noteOpenness(c *v1alpha2.EtcdCluster, model string) {
 
 // isSource reports whether the data is known to come from the cluster with this name.
 func (r *restoreRequest) isSource(name string) bool {
-	if r.from == "" { // the archive of the model itself
-		return name != ""
-	}
 	if r.archived != nil {
 		return r.archived.origin.Name == name && r.archived.origin.Namespace == r.cluster.Namespace
 	}
