@@ -64,3 +64,13 @@ func TestRestoreKeepsTheVersionInGit(t *testing.T) {
 	env.objects = append(env.objects, c)
 	contains(t, env.transcript(t, "restore back --from now --version 3.7.4 --apply"), "change the version in Git")
 }
+
+func TestRestoreDoesNotReplaceARequestInGit(t *testing.T) {
+	env := servingEnv(v1alpha2.StorageMediumMemory).after(asks(earlierToken))
+	syncFromGit(env.state.Cluster, "recovery")
+	out, c := env.play(t, "restore demo --in-place --from last-week --force --apply")
+	contains(t, out, "remove that from Git first")
+	if c.Spec.Recovery.Token != earlierToken {
+		t.Errorf("the request is %+v", c.Spec.Recovery)
+	}
+}

@@ -16,7 +16,7 @@ import (
 )
 
 // TestClusterFromABackupToolWaitsForADecision copies a protected cluster and its snapshot to another namespace, and starts it from the
-// snapshot. A copy of that copy, which has spec.bootstrap, starts empty with the command in its message.
+// snapshot. A copy of that copy, which inherits that choice, starts empty with the command in its message.
 func TestClusterFromABackupToolWaitsForADecision(t *testing.T) {
 	parallel(t, 3)
 	c := newCluster(t, replicas(1), func(o *v1alpha2.EtcdCluster) { o.Spec.DeletionProtection = true })
@@ -49,6 +49,8 @@ func TestClusterFromABackupToolWaitsForADecision(t *testing.T) {
 	back.runPlugin("restore", back.name, "--from", "now", "--apply")
 	back.awaitReady(1)
 	c.Expect(back.value("of")).To(gomega.Equal("the original"))
+	c.Expect(testbed.Kubectl(t, "annotate", "-n", back.namespace, "etcdsnapshots/now", "etcd-operator.cozystack.io/allow-deletion=true")).
+		Error().NotTo(gomega.HaveOccurred())
 	back.deleteSnapshot("now")
 	c.Expect(store.Keys(c.ctx)).To(gomega.Equal([]string{"now.db"}), "the original still relies on the object")
 
