@@ -89,6 +89,9 @@ func (r *restoreRequest) restoreInPlace(ctx context.Context) error {
 
 // makeWay withdraws the restore that a new one replaces.
 func (r *recoverRequest) makeWay(ctx context.Context, c *v1alpha2.EtcdCluster) (*v1alpha2.EtcdCluster, error) {
+	if err := checkRequestInGit(c); err != nil {
+		return nil, err
+	}
 	c, err := r.withdrawAll(ctx, c)
 	if err == nil && openRequest(c) != nil {
 		err = fmt.Errorf("another request has come meanwhile: see kubectl etcd status %s", c.Name)

@@ -87,10 +87,8 @@ func (r *recoverRequest) request(ctx context.Context, seen *v1alpha2.EtcdCluster
 		if otherHasRun || isBeingWithdrawn(c) || !equality.Semantic.DeepEqual(openRequest(c), openRequest(seen)) {
 			return fmt.Errorf("another request has come or ended meanwhile: see kubectl etcd status %s", c.Name)
 		}
-		// The next sync would merge both requests. If the API refuses the result, a forced sync deletes the cluster.
-		if c.Spec.Recovery != nil && !isInSpec(c, ask.Token) && cli.IsInGit(c, "recovery") {
-			return fmt.Errorf("%s applies a manifest with another spec.recovery: remove that from Git first, or make this request there",
-				cli.GitOpsTool(c))
+		if err := checkRequestInGit(c); err != nil && !isInSpec(c, ask.Token) {
+			return err
 		}
 		c.Spec.Recovery = ask.DeepCopy()
 		return nil
@@ -99,6 +97,16 @@ func (r *recoverRequest) request(ctx context.Context, seen *v1alpha2.EtcdCluster
 		return fmt.Errorf("request the recovery of %s: %w", seen.Name, err)
 	}
 	return nil
+}
+
+// checkRequestInGit refuses to replace a request of the manifest. The next sync would merge both, and if the API refuses the result,
+// a forced sync deletes the cluster.
+func checkRequestInGit(c *v1alpha2.EtcdCluster) error {
+	if c.Spec.Recovery == nil || !cli.IsInGit(c, "recovery") {
+		return nil
+	}
+	return fmt.Errorf("%s applies a manifest with another spec.recovery: remove that from Git first, or make this request there",
+		cli.GitOpsTool(c))
 }
 
 // takeBack removes spec.recovery if it has this token. Otherwise fields such as force would stay, and apply to the next manifest too.
