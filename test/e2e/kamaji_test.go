@@ -13,9 +13,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
-	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -124,7 +122,9 @@ func (k *kamaji) reconcile() {
 			continue
 		}
 		files := k.sign(one.name, trusted, key)
-		program, api := k.startAPIServer(one.name, files)
+		program, api := k.startAPIServer(one.name, files, "--etcd-servers=https://"+strings.Join(k.store.Spec.Endpoints, ",https://"),
+			"--etcd-prefix=/"+one.name, "--etcd-compaction-interval=0", "--etcd-cafile=/etc/etcd-client/ca.crt",
+			"--etcd-certfile=/etc/etcd-client/tls.crt", "--etcd-keyfile=/etc/etcd-client/tls.key")
 		if one.api.Store(api); one.program != nil {
 			one.program.Kill()
 		}
@@ -150,40 +150,6 @@ func (k *kamaji) sign(name string, trusted, caKey []byte) map[string][]byte {
 	return map[string][]byte{
 		"ca.crt": trusted, "tls.crt": pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}),
 		"tls.key": pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(key)}),
-	}
-}
-
-func (k *kamaji) startAPIServer(name string, files map[string][]byte) (*bed.Program, *jsonAPI) {
-	k.t.Helper()
-	dir, port, token, own := k.t.TempDir(), bed.FreePort(k.t), rand.Text(), k.newUserCA()
-	serving := own.issue(serverSecret, func(r *pki.LeafRequest) { r.IPs = []net.IP{net.IPv4(127, 0, 0, 1)} })
-	serving["tokens"] = []byte(token + ",admin,admin,system:masters\n")
-	k.Expect(errors.Join(writeFiles(dir, serving), writeFiles(dir+"/etcd", files))).To(gomega.Succeed())
-	program, err := testbed.StartProgram(k.t, k.namespace, name, filepath.Join(testbed.Programs(), "kube-apiserver"),
-		"--etcd-servers=https://"+strings.Join(k.store.Spec.Endpoints, ",https://"), "--etcd-prefix=/"+name, "--etcd-compaction-interval=0",
-		"--etcd-cafile="+dir+"/etcd/ca.crt", "--etcd-certfile="+dir+"/etcd/tls.crt", "--etcd-keyfile="+dir+"/etcd/tls.key",
-		"--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none", "--secure-port="+port,
-		"--tls-cert-file="+dir+"/tls.crt", "--tls-private-key-file="+dir+"/tls.key", "--token-auth-file="+dir+"/tokens",
-		"--service-account-key-file="+dir+"/tls.crt", "--service-account-signing-key-file="+dir+"/tls.key",
-		"--service-account-issuer=https://localhost", "--service-cluster-ip-range=10.96.0.0/24")
-	k.Expect(err).NotTo(gomega.HaveOccurred())
-	api := &jsonAPI{url: "https://127.0.0.1:" + port, token: "Bearer " + token, transport: &http.Transport{
-		TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: pki.NewBundle(own.ca.Certificate()).Pool()},
-	}}
-	k.await("the API server of "+name+" is ready", func() {
-		expectNoRejectedCertificate(k.t, program)
-		code, _, _ := api.call(k.ctx, "/readyz", nil) // the answer is not JSON
-		k.Expect(code).To(gomega.Equal(http.StatusOK))
-	})
-	return program, api
-}
-
-func expectNoRejectedCertificate(t *testing.T, server *bed.Program) {
-	t.Helper()
-	for line := range strings.Lines(server.Output(t)) {
-		if strings.Contains(line, "x509: ") || strings.Contains(line, "remote error: tls: ") {
-			t.Fatalf("an API server and etcd do not accept each other: %s", line)
-		}
 	}
 }
 

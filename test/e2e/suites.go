@@ -259,6 +259,7 @@ var suites = map[string][]string{
 	},
 	"applications": {
 		"TestApplicationInAnotherNamespaceFollowsANewCA",
+		"TestControlPlaneGoesThroughARestoreAndALostQuorum",
 		"TestDoctorFindsNothingInTheProductionExample",
 		"TestHTTPCallsOfAPISIXWorkWithItsExample",
 		"TestMinimalExampleServes",
