@@ -23,7 +23,7 @@ type FirstData struct {
 	Version string `json:"version,omitempty"`
 }
 
-// RestoreSpec names the snapshot that a cluster starts from: exactly one of source, snapshotRef and upload. It has no
+// RestoreSpec names the snapshot that a cluster starts from: exactly one of source, snapshotRef, upload and volumes. It has no
 // effect once the cluster has formed.
 //
 // +kubebuilder:validation:XValidation:rule="[has(self.source), has(self.snapshotRef), has(self.upload), has(self.volumes)].filter(x, x).size() == 1",message="restore needs exactly one of source, snapshotRef and upload, or else volumes"
@@ -69,7 +69,7 @@ type RestoreSpec struct {
 	// +kubebuilder:validation:items:MaxLength=253
 	// +listType=set
 	// +optional
-	Volumes []string `json:"volumes,omitempty"`
+	Volumes *[]string `json:"volumes,omitempty"` // a pointer, so that Go programs can still compare a RestoreSpec
 
 	// RevisionBump is added to the revision of the snapshot, and all earlier revisions are marked as compacted.
 	//

@@ -19,7 +19,7 @@ const (
 	// The Pod template of the Job is no reliable record, because admission policies may change it.
 	AnnotationAgentResources = "etcd-operator.cozystack.io/agent-resources"
 	// AnnotationOrigin on an EtcdSnapshot repeats its UID and its result as JSON, because backup tools drop both. With it, a copy
-	// adopts the stored snapshot instead of taking a new one.
+	// adopts the stored snapshot instead of taking a new one. On an EtcdSnapshotSchedule, it has the namespace and the prefix.
 	AnnotationOrigin = "etcd-operator.cozystack.io/origin"
 	// AnnotationVerify on an EtcdSnapshot requests a verification. Each new value requests another one.
 	AnnotationVerify = "etcd-operator.cozystack.io/verify"

@@ -44,8 +44,8 @@ func (o *Observer) findSnapshot(ctx context.Context, from client.Reader, s *Stat
 	if found.RevisionBump == defaultRevisionBump {
 		found.MinRevision = revision.Floor(o.Now())
 	}
-	if len(spec.Volumes) > 0 {
-		return s.readRetainedVolumes(ctx, o.Live, spec.Volumes, found)
+	if spec.Volumes != nil {
+		return s.readRetainedVolumes(ctx, o.Live, *spec.Volumes, found)
 	}
 	if up := spec.Upload; up != nil {
 		found.Upload = up.File
@@ -69,7 +69,7 @@ func sourceName(spec *v1alpha2.RestoreSpec) string {
 	switch {
 	case spec.Until != nil:
 		return "the archive"
-	case len(spec.Volumes) > 0:
+	case spec.Volumes != nil:
 		return "the retained volume"
 	}
 	return ""

@@ -46,8 +46,11 @@ func ReadFirstData(c *v1alpha2.EtcdCluster) (chosen v1alpha2.FirstData, err erro
 // checkFirstData checks what readers rely on. The API server checks the rest when the choice is recorded, before any member exists.
 func checkFirstData(chosen v1alpha2.FirstData) error {
 	from := chosen.Restore
-	if from == nil || !isExactlyOne(from.Source != nil, from.SnapshotRef != nil, from.Upload != nil, len(from.Volumes) > 0) {
+	if from == nil || !isExactlyOne(from.Source != nil, from.SnapshotRef != nil, from.Upload != nil, from.Volumes != nil) {
 		return errors.New("restore needs exactly one of source, snapshotRef, upload and volumes")
+	}
+	if from.Volumes != nil && len(*from.Volumes) == 0 {
+		return errors.New("restore.volumes is empty")
 	}
 	if at := from.Source; at != nil && !isExactlyOne(at.S3 != nil, at.Azure != nil, at.GCS != nil, at.PVC != nil) {
 		return errors.New("restore.source needs exactly one of s3, azure, gcs and pvc")

@@ -62,7 +62,7 @@ func (r *restoreRequest) volumeSource(ctx context.Context) (*v1alpha2.RestoreSpe
 	if last, _ := lastVolumes(all, r.volumes[0].Labels[v1alpha2.LabelCluster]); len(last) > len(names) {
 		r.note("the last writes may be only on another of %s", strings.Join(claimNames(last), ", "))
 	}
-	return &v1alpha2.RestoreSpec{Volumes: names}, r.checkVolumeUsers(ctx, names)
+	return &v1alpha2.RestoreSpec{Volumes: &names}, r.checkVolumeUsers(ctx, names)
 }
 
 // checkVolumeUsers refuses volumes whose members the operator would not stop.
