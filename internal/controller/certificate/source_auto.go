@@ -119,6 +119,9 @@ func (p *plane) createAuthority(before *authorities, durations v1alpha2.AutoCert
 		if before == nil {
 			secret := resource.CertificateSecret(p.cluster, name, "")
 			secret.Data = data
+			if err := r.keepAuthorityOfOrphans(ctx, p.cluster, secret); err != nil {
+				return err
+			}
 			return r.create(ctx, secret)
 		}
 		if before.notYetValid {
