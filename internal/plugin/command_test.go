@@ -110,6 +110,7 @@ type testEnv struct {
 	onGet          func(client.Object)    // changes each object that was read
 	folder         stores.Folder          // the content of every bucket; without it, stores cannot be reached
 	readLog        func(*corev1.Pod, *corev1.PodLogOptions) ([]byte, error)
+	validate       func(kubetest.Request) error
 	onlyNamespace  bool // the user may list nothing in other namespaces
 	attach         func(*corev1.Pod, *corev1.PodExecOptions) (remotecommand.Executor, error)
 	intercept      interceptor.Funcs // gets each request first, with its context
@@ -140,7 +141,11 @@ func (st testEnv) run(t *testing.T, args ...string) (stdout string, err error) {
 		}
 		return nil
 	}
-	reader := kubetest.Intercept(build.Build(), func(r kubetest.Request, send func() error) (err error) {
+	server := build.Build()
+	if st.validate != nil {
+		server = kubetest.RefuseIf(server, st.validate)
+	}
+	reader := kubetest.Intercept(server, func(r kubetest.Request, send func() error) (err error) {
 		switch r.Verb {
 		case kubetest.Get, kubetest.List, kubetest.Create:
 			err = requestError(string(r.Verb), r.Object)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -109,6 +110,9 @@ func (r *restoreRequest) choose(ctx context.Context, seen *v1alpha2.EtcdCluster,
 		if err := kube.Patch(ctx, r.kube, c, trial, client.DryRunAll); err != nil {
 			return err
 		}
+		if r.hasOlderCRD(ctx, c) {
+			return r.chooseInSpec(ctx, c, from)
+		}
 		decided := c.DeepCopy()
 		metav1.SetMetaDataAnnotation(&decided.ObjectMeta, v1alpha2.AnnotationStartWith, resource.FirstDataRequest(c, from, r.version))
 		if r.changesVersion(c) {
@@ -116,4 +120,30 @@ func (r *restoreRequest) choose(ctx context.Context, seen *v1alpha2.EtcdCluster,
 		}
 		return kube.Patch(ctx, r.kube, c, decided, cli.DecisionOwner)
 	})
+}
+
+// hasOlderCRD reports whether the installation knows no choice in the annotation. Its CRD also prunes restore.volumes, and a dry run shows
+// that without the right to read CRDs.
+func (r *restoreRequest) hasOlderCRD(ctx context.Context, c *v1alpha2.EtcdCluster) bool {
+	trial := c.DeepCopy()
+	trial.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Volumes: &[]string{"any"}}}
+	err := r.kube.Patch(ctx, trial, client.MergeFrom(c), client.DryRunAll, client.FieldValidation(metav1.FieldValidationIgnore))
+	return err != nil && strings.Contains(err.Error(), "restore needs exactly one of")
+}
+
+// chooseInSpec is for older operators. It refuses under GitOps, where a forced sync of the earlier manifest would delete the cluster.
+func (r *restoreRequest) chooseInSpec(ctx context.Context, c *v1alpha2.EtcdCluster, from *v1alpha2.RestoreSpec) error {
+	if tool := cli.GitOpsTool(c); tool != "" {
+		return fmt.Errorf("this operator takes it only from spec.bootstrap, which %s manages: upgrade the operator and its CRDs, "+
+			"or set that field in Git and follow kubectl etcd status %s", tool, c.Name)
+	}
+	decided := c.DeepCopy()
+	decided.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: from}
+	decided.Spec.Version = cmp.Or(r.version, c.Spec.Version)
+	metav1.SetMetaDataAnnotation(&decided.ObjectMeta, v1alpha2.AnnotationStartWith, plan.StartDecision(string(c.UID), true))
+	if err := kube.Patch(ctx, r.kube, c, decided, cli.DecisionOwner); err != nil {
+		return err
+	}
+	r.note("the operator is older than this plugin, so the choice is in spec.bootstrap: change your manifest too")
+	return nil
 }
