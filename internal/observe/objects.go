@@ -104,7 +104,7 @@ func (s *State) isOurs(kind string, o client.Object) bool {
 	case *v1alpha2.EtcdMember:
 		s.previousMembers = append(s.previousMembers, o)
 	case *corev1.Pod:
-		s.previousPods = append(s.previousPods, o)
+		s.PreviousPods = append(s.PreviousPods, o)
 	}
 	if resource.IsLeftBehind(o, s.Cluster.Name, s.Cluster.UID) {
 		s.LeftBehind = append(s.LeftBehind, kind+" "+o.GetName())

@@ -46,7 +46,7 @@ func (s *State) FindClaim(name string) *corev1.PersistentVolumeClaim {
 
 // VolumeUsers returns the Pods that may hold a volume of the cluster on their nodes.
 func (s *State) VolumeUsers() []*corev1.Pod {
-	return slices.Concat(s.podsOfMembers(), s.previousPods, s.recoveryPods)
+	return slices.Concat(s.podsOfMembers(), s.PreviousPods, s.recoveryPods)
 }
 
 func (s *State) podsOfMembers() (pods []*corev1.Pod) {

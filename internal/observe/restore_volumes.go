@@ -24,6 +24,12 @@ func (s *State) FindPreviousMember(name string) *v1alpha2.EtcdMember {
 func (s *State) readRetainedVolumes(ctx context.Context, live client.Reader, names []string, found *v1alpha2.MemberRestore) error {
 	s.restoreSource.FromVolumes = true
 	s.restoreSource.PreviousMembers = s.orphanedMembers()
+	for _, pod := range s.PreviousPods {
+		if len(pod.OwnerReferences) == 0 && pod.DeletionTimestamp == nil {
+			s.restoreSource.OwnerlessPods = append(s.restoreSource.OwnerlessPods, pod.Name)
+		}
+	}
+	slices.Sort(s.restoreSource.OwnerlessPods)
 	var final plan.Recovery
 	for _, name := range names {
 		claim := &corev1.PersistentVolumeClaim{}
@@ -63,7 +69,7 @@ func (s *State) orphanedMembers() (all []plan.PreviousMember) {
 func (s *State) describeRetainedVolume(source *RecoverySource, claim *corev1.PersistentVolumeClaim) {
 	member := s.FindPreviousMember(claim.Labels[v1alpha2.LabelMember])
 	mounts := func(pod *corev1.Pod) bool { return slices.Contains(resource.ClaimsOf(pod), claim.Name) }
-	source.InUse = member != nil || slices.ContainsFunc(s.previousPods, mounts)
+	source.InUse = member != nil || slices.ContainsFunc(s.PreviousPods, mounts)
 	s.findReader(source)
 	quota := resource.Quota(resource.OptionsOf(s.Cluster), resource.NewVolumeSize(s.Cluster))
 	switch {

@@ -31,7 +31,7 @@ type State struct {
 	PreviousObjects []string // objects of a previous cluster of this name, as "Kind name"
 	LeftBehind      []string // those of them that have no owner
 	previousMembers []*v1alpha2.EtcdMember
-	previousPods    []*corev1.Pod
+	PreviousPods    []*corev1.Pod
 	// Copies are Pods and EtcdMembers that were created from a backup or an export. CopiedVolumes are such volumes that no member uses.
 	Copies        []client.Object
 	CopiedVolumes []string

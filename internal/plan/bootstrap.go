@@ -37,9 +37,10 @@ func stallForNames(c Cluster) (Decision, bool) {
 func (c Cluster) Lacks(kind ObjectKind) bool { return slices.Contains(c.Objects, Object{Kind: kind}) }
 
 // applyObjects creates or corrects a Service or the PodDisruptionBudget. The client Service is created only once MayServeClients allows it.
+// An orphaned one stays as it is until the first data is recorded, because it is the sign that makes the cluster wait for a choice.
 func applyObjects(c Cluster) (Decision, bool) {
 	for _, o := range c.Objects {
-		isTooEarly := o.Kind == ClientService && !o.Exists && !MayServeClients(c)
+		isTooEarly := o.Kind == ClientService && (!o.Exists || c.Origin.Orphaned) && !MayServeClients(c)
 		if o.Current || c.wasRefused(Apply{o.Kind}) || isTooEarly {
 			continue
 		}

@@ -199,6 +199,7 @@ type Restore struct {
 
 	FromVolumes     bool // the first member is still to be created, from the newest of Recovery.Sources
 	PreviousMembers []PreviousMember
+	OwnerlessPods   []string // of the previous cluster; they do not go with its members
 }
 
 // Copy is a Pod or an EtcdMember that was created from a backup or an export of the operator's objects. The operator has never used it.

@@ -3,6 +3,7 @@ package plan
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 )
@@ -37,14 +38,28 @@ func readRetainedVolumes(c Cluster) (Decision, bool) {
 			return waitFor(reasonRestoring, "reading "+s.Name+s.Why, pass.RetryDelay)
 		}
 	}
-	if previous := c.Restore.PreviousMembers; len(previous) > 0 {
-		return takeStep(StopPreviousMember{previous[0].Name}, reasonRestoring,
-			"stopping "+previous[0].Name+" of the previous cluster; its volume stays")
+	if d, ok := stopPreviousMembers(c); ok {
+		return d, ok
 	}
 	for _, s := range sources {
 		if s.InUse {
 			return waitFor(reasonRestoring, "waiting until the Pod that uses "+s.Name+" is gone", pass.RetryDelay)
 		}
+	}
+	return noDecision()
+}
+
+// stopPreviousMembers begins an outage, so it first waits for what later rules would wait for.
+func stopPreviousMembers(c Cluster) (Decision, bool) {
+	switch previous := c.Restore.PreviousMembers; {
+	case c.TrustUnknown && len(previous)+len(c.Restore.OwnerlessPods) > 0:
+		return awaitTrustedCAs(c)
+	case len(c.Restore.OwnerlessPods) > 0:
+		return stall(reasonVolumesRetained, fmt.Sprintf("Pods of the previous cluster have no owner; to stop them and go on, run: "+
+			"kubectl -n %s delete pod %s", c.Origin.Namespace, strings.Join(c.Restore.OwnerlessPods, " ")))
+	case len(previous) > 0:
+		return takeStep(StopPreviousMember{previous[0].Name}, reasonRestoring,
+			"stopping "+previous[0].Name+" of the previous cluster; its volume stays")
 	}
 	return noDecision()
 }

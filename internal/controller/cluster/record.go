@@ -44,6 +44,9 @@ func (r *Reconciler) identify(ctx context.Context, c *v1alpha2.EtcdCluster, obse
 
 // nameInitialMembers records the names of the members that form a new cluster, with the cluster token and the version of etcd.
 func (r *Reconciler) nameInitialMembers(ctx context.Context, s *observe.State, count int) error {
+	if err := r.checkFirstDataIsKept(ctx, s.Cluster); err != nil {
+		return err
+	}
 	r.warnUnusedVolumes(s)
 	chosen := resource.FirstDataOf(s.Cluster)
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {

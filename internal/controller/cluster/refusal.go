@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -36,10 +37,12 @@ func (r *Reconciler) dryRunMember(ctx context.Context, s *observe.State) error {
 		}
 	}
 	err := r.Client.Create(ctx, resource.Pod(m, r.podIntent()), client.DryRunAll)
-	makesRoom := func(spare *observe.Member) bool {
-		return spare.Pod != nil && kube.FitsInPlaceOf(spare.Pod, kube.Message(err))
+	givingWay := slices.Clone(s.PreviousPods)
+	for _, spare := range s.Spares {
+		givingWay = append(givingWay, spare.Pod)
 	}
-	if err != nil && slices.ContainsFunc(s.Spares, makesRoom) { // a spare gives way to a new member
+	makesRoom := func(pod *corev1.Pod) bool { return pod != nil && kube.FitsInPlaceOf(pod, kube.Message(err)) }
+	if err != nil && slices.ContainsFunc(givingWay, makesRoom) {
 		return nil
 	}
 	return err

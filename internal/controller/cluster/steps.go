@@ -38,7 +38,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 	case plan.DeleteCopy:
 		return r.deleteCopy(ctx, s.FindCopy(plan.Copy(step)))
 	case plan.StopPreviousMember:
-		return r.deleteMember(ctx, s.FindPreviousMember(step.Name))
+		return r.stopPreviousMember(ctx, s, step.Name)
 	case plan.StartStartupCheck:
 		return r.createStartupCheck(ctx, s)
 	case plan.EndStartupCheck:
