@@ -116,7 +116,11 @@ func (all *risks) addAccess(c *v1alpha2.EtcdCluster) {
 	}
 	var users []string
 	for _, u := range auth.Users {
-		users = append(users, fmt.Sprintf("%s (Secret %s, roles %v)", u.Name, u.PasswordSecretRef.Name, u.Roles))
+		login := "certificate"
+		if secret := u.PasswordSecretRef.Name; secret != "" {
+			login = "Secret " + secret
+		}
+		users = append(users, fmt.Sprintf("%s (%s, roles %v)", u.Name, login, u.Roles))
 	}
 	all.add(len(users) > 0, "these users get access: %s", strings.Join(users, ", "))
 	all.add(len(auth.Roles) > 0, "auth.roles sets what users may read and write")
