@@ -23,8 +23,5 @@ func runStartupCheck(ctx context.Context, args []string) error {
 	if r.Command = flags.Args(); len(r.Command) == 0 || r.URL == "" || r.Version == "" {
 		return errors.New("rehearse needs --url, --version and a command after --")
 	}
-	if err := r.Run(ctx); err != nil {
-		return err
-	}
-	return launcher.CheckRestoreTool(r.Command[0])
+	return r.Run(ctx)
 }

@@ -9,22 +9,13 @@ import (
 // restoreTool returns the path of etcdutl, given that of etcd.
 func restoreTool(etcd string) string { return filepath.Join(filepath.Dir(etcd), "etcdutl") }
 
-// CheckRestoreTool returns a refusal if the image with etcd at this path cannot restore data. Members run without that tool, so
-// otherwise only a disaster would show that it is missing.
-func CheckRestoreTool(etcd string) error {
-	if _, err := exec.LookPath(restoreTool(etcd)); err != nil {
-		return refuseStart(StartupCheckFailed, "the image lacks the program %s, which restores and recoveries need", restoreTool(etcd))
-	}
-	return nil
-}
-
 // MissingToolMessage is the termination message after ReportsMissingTool. It begins like RestartMessage, and so is no failure.
 const MissingToolMessage = "the operator has restarted etcd to report that the image lacks etcdutl"
 
 // ReportsMissingTool is true once in each Pod whose image lacks etcdutl. The container then exits before it touches the volume, and the
 // kubelet restarts it at once. Only an exit puts a message into the Pod's status, and an init container would delay good images too.
 func (l Launcher) ReportsMissingTool(program string) bool {
-	if filepath.Base(program) != "etcd" || CheckRestoreTool(program) == nil {
+	if _, err := exec.LookPath(restoreTool(program)); err == nil || filepath.Base(program) != "etcd" {
 		return false
 	}
 	return os.Mkdir(filepath.Join(l.StateDir, "no-etcdutl"), 0o700) == nil
