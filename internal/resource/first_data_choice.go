@@ -1,11 +1,10 @@
 package resource
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
-
-	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
@@ -37,7 +36,9 @@ func ReadFirstData(c *v1alpha2.EtcdCluster) (chosen v1alpha2.FirstData, err erro
 	if uid, isEmpty := strings.CutPrefix(text, "nothing-"); isEmpty {
 		return v1alpha2.FirstData{UID: uid}, nil
 	}
-	if yaml.UnmarshalStrict([]byte(text), &chosen) != nil {
+	decoder := json.NewDecoder(strings.NewReader(text))
+	decoder.DisallowUnknownFields()
+	if decoder.Decode(&chosen) != nil || decoder.More() {
 		return chosen, errors.New("it is neither nothing-UID, snapshot-UID, nor JSON with the fields of status.firstData")
 	}
 	return chosen, checkFirstData(chosen)

@@ -28,7 +28,7 @@ func TestTheChoiceOfFirstDataTakesThePlaceOfBootstrap(t *testing.T) {
 		"removed afterwards": {status: recorded, want: "chosen"},
 		"no data named":      {annotation: `{"uid":"u2"}`, want: "git", isInvalid: true},
 		"no store named":     {annotation: `{"uid":"u2","restore":{"source":{}}}`, want: "git", isInvalid: true},
-		"a misspelt field":   {annotation: `{"verison":"3.7.4",` + choice[1:], want: "git", isInvalid: true},
+		"an unknown field":   {annotation: `{"release":"3.7.4",` + choice[1:], want: "git", isInvalid: true},
 		"a wrong version":    {annotation: `{"version":"latest",` + choice[1:], want: "git", isInvalid: true},
 	} {
 		c := &v1alpha2.EtcdCluster{Status: tc.status}

@@ -20,8 +20,8 @@ import (
 )
 
 const (
-	// lastSeconds is the period before a disaster whose writes may be lost: five times the default of continuous.period.
-	lastSeconds        = 10 * time.Second
+	// allowedLoss is the period before a disaster whose writes may be lost: five times the default of continuous.period.
+	allowedLoss        = 10 * time.Second
 	applicationJournal = "/app/journal/"
 )
 
@@ -47,7 +47,7 @@ func (r *reader) loseNamespaceUnderLoad() (journal *traffic.Journal, lostAt time
 		return traffic.Start(ctx, j, applicationJournal, find, r.applicationDialer())
 	})
 	r.await("many writes are too old to be lost", func() {
-		r.Expect(len(ackedBefore(load.Journal, time.Now().Add(-lastSeconds)))).To(gomega.BeNumerically(">", 200))
+		r.Expect(len(ackedBefore(load.Journal, time.Now().Add(-allowedLoss)))).To(gomega.BeNumerically(">", 200))
 	})
 	var archivers corev1.PodList
 	r.Expect(testbed.List(r.ctx, &archivers, client.InNamespace(r.namespace), client.MatchingLabels{v1alpha2.LabelSchedule: r.name},
@@ -102,7 +102,7 @@ func (r *reader) startFromNothing(journal *traffic.Journal, lostAt time.Time) {
 	for _, kv := range r.request(clientv3.OpGet(applicationJournal, clientv3.WithPrefix())).Get().Kvs {
 		stored[string(kv.Key)] = string(kv.Value)
 	}
-	r.Expect(journal.Check(ackedBefore(journal, lostAt.Add(-lastSeconds)), stored)).To(gomega.Succeed())
+	r.Expect(journal.Check(ackedBefore(journal, lostAt.Add(-allowedLoss)), stored)).To(gomega.Succeed())
 	var missing time.Duration
 	for journal.Check(ackedBefore(journal, lostAt.Add(-missing)), stored) != nil {
 		missing += 100 * time.Millisecond

@@ -12,6 +12,7 @@ import (
 var unreachedRules = map[string]string{
 	"names-taken":      needsForeignObjects,
 	"copies":           needsForeignObjects,
+	"retained-volumes": needsForeignObjects,
 	"namesake":         needsForeignObjects,
 	"first-data":       needsForeignObjects,
 	"ignored-settings": needsForeignObjects,
