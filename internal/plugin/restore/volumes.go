@@ -48,9 +48,13 @@ func (r *restoreRequest) volumeSource(ctx context.Context) (*v1alpha2.RestoreSpe
 	if err != nil {
 		return nil, fmt.Errorf("list PersistentVolumeClaims: %w", err)
 	}
+	var members v1alpha2.EtcdMemberList
+	if err := r.kube.List(ctx, &members, client.InNamespace(r.cluster.Namespace)); err != nil {
+		return nil, fmt.Errorf("list EtcdMembers: %w", err)
+	}
 	all := slices.DeleteFunc(claims.Items, func(c corev1.PersistentVolumeClaim) bool { return c.DeletionTimestamp != nil })
 	if r.from == allVolumes {
-		r.volumes, err = lastVolumes(all, r.cluster.Name)
+		r.volumes, err = lastVolumes(all, members.Items, r.cluster.Name)
 	} else {
 		r.volumes, err = namedVolumes(all, strings.Split(strings.TrimPrefix(r.from, volumePrefix), ","))
 	}
@@ -59,20 +63,16 @@ func (r *restoreRequest) volumeSource(ctx context.Context) (*v1alpha2.RestoreSpe
 	}
 	names := claimNames(r.volumes)
 	r.note("the operator copies the newest data on %s, and changes nothing there", strings.Join(names, ", "))
-	if last, _ := lastVolumes(all, r.volumes[0].Labels[v1alpha2.LabelCluster]); len(last) > len(names) {
+	if last, _ := lastVolumes(all, members.Items, r.volumes[0].Labels[v1alpha2.LabelCluster]); len(last) > len(names) {
 		r.note("the last writes may be only on another of %s", strings.Join(claimNames(last), ", "))
 	}
-	return &v1alpha2.RestoreSpec{Volumes: &names}, r.checkVolumeUsers(ctx, names)
+	return &v1alpha2.RestoreSpec{Volumes: &names}, r.checkVolumeUsers(members.Items, names)
 }
 
 // checkVolumeUsers refuses volumes whose members the operator would not stop.
-func (r *restoreRequest) checkVolumeUsers(ctx context.Context, names []string) error {
-	var members v1alpha2.EtcdMemberList
-	if err := r.kube.List(ctx, &members, client.InNamespace(r.cluster.Namespace)); err != nil {
-		return fmt.Errorf("list EtcdMembers: %w", err)
-	}
-	for i := range members.Items {
-		m := &members.Items[i]
+func (r *restoreRequest) checkVolumeUsers(members []v1alpha2.EtcdMember, names []string) error {
+	for i := range members {
+		m := &members[i]
 		claim := resource.ClaimNameOf(m)
 		switch {
 		case !slices.Contains(names, claim), resource.IsCopiedMember(m):
@@ -90,7 +90,9 @@ func (r *restoreRequest) checkVolumeUsers(ctx context.Context, names []string) e
 
 // lastVolumes returns the volumes of the last members of a cluster. It does not choose between several clusters of that name, because the
 // latest one may have started empty by mistake.
-func lastVolumes(all []corev1.PersistentVolumeClaim, cluster string) ([]corev1.PersistentVolumeClaim, error) {
+func lastVolumes(
+	all []corev1.PersistentVolumeClaim, members []v1alpha2.EtcdMember, cluster string,
+) ([]corev1.PersistentVolumeClaim, error) {
 	byUID := map[string][]corev1.PersistentVolumeClaim{}
 	for _, claim := range all {
 		hasServed := claim.Annotations[v1alpha2.AnnotationMemberID] != ""
@@ -109,11 +111,26 @@ func lastVolumes(all []corev1.PersistentVolumeClaim, cluster string) ([]corev1.P
 	}
 	var choices []string
 	for _, g := range groups {
-		choices = append(choices, fmt.Sprintf("created %s: --from %s%s",
-			ui.Time(g[0].CreationTimestamp.Time), volumePrefix, strings.Join(claimNames(g), ",")))
+		choices = append(choices, fmt.Sprintf("created %s, %s: --from %s%s",
+			ui.Time(g[0].CreationTimestamp.Time), useOf(g, members), volumePrefix, strings.Join(claimNames(g), ",")))
 	}
 	slices.Sort(choices)
-	return nil, fmt.Errorf("%d clusters with the name %s have volumes, so choose one:\n%s", len(groups), cluster, strings.Join(choices, "\n"))
+	return nil, fmt.Errorf("%d clusters with the name %s have volumes, and a later one may have started empty. Choose one:\n%s",
+		len(groups), cluster, strings.Join(choices, "\n"))
+}
+
+// useOf says who uses the volumes of one cluster.
+func useOf(claims []corev1.PersistentVolumeClaim, members []v1alpha2.EtcdMember) string {
+	for i := range members {
+		switch m := &members[i]; {
+		case !slices.Contains(claimNames(claims), resource.ClaimNameOf(m)), resource.IsCopiedMember(m):
+		case metav1.GetControllerOf(m) != nil:
+			return "in use by the present cluster"
+		default:
+			return "in use by orphaned members"
+		}
+	}
+	return "not in use"
 }
 
 func namedVolumes(all []corev1.PersistentVolumeClaim, names []string) (named []corev1.PersistentVolumeClaim, _ error) {
