@@ -12,17 +12,35 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// keepAuthorityOfOrphans puts the CA of orphaned members into the Secret for a new CA. They still serve, and would reject the certificates
-// that applications get from another one. A copy from a backup has no such members, so it never shares the CA of its original.
-func (r *Reconciler) keepAuthorityOfOrphans(ctx context.Context, c *v1alpha2.EtcdCluster, secret *corev1.Secret) error {
+// readOrphans finds out whether members of a previous cluster with this name still serve. A copy from a backup has no such members.
+func (s *clusterState) readOrphans(ctx context.Context, from client.Reader) error {
+	c := s.cluster
+	if resource.HasBegun(c) {
+		return nil
+	}
 	var pods corev1.PodList
-	if err := r.Client.List(ctx, &pods, client.InNamespace(c.Namespace), client.MatchingLabels{v1alpha2.LabelCluster: c.Name}); err != nil {
+	if err := from.List(ctx, &pods, client.InNamespace(c.Namespace), client.MatchingLabels{v1alpha2.LabelCluster: c.Name}); err != nil {
 		return fmt.Errorf("list Pods: %w", err)
 	}
-	isOrphan := func(pod corev1.Pod) bool {
+	s.hasOrphans = slices.ContainsFunc(pods.Items, func(pod corev1.Pod) bool {
 		return resource.IsPreviousMember(&pod, c) && !resource.IsCopy(&pod) && pod.Status.Phase == corev1.PodRunning
+	})
+	return nil
+}
+
+// unlessOrphansServe defers a step that changes what clients read. Members orphaned during a CA rotation may still need the old CA.
+func unlessOrphansServe(due func(*plane) *step) func(*plane) *step {
+	return func(p *plane) *step {
+		if p.hasOrphans {
+			return nil
+		}
+		return due(p)
 	}
-	if !slices.ContainsFunc(pods.Items, isOrphan) {
+}
+
+// keepAuthorityOfOrphans puts the CA of orphaned members into the Secret for a new CA, so that their clients need no new certificates.
+func (r *Reconciler) keepAuthorityOfOrphans(ctx context.Context, p *plane, secret *corev1.Secret) error {
+	if !p.hasOrphans {
 		return nil
 	}
 	previous := &corev1.Secret{}

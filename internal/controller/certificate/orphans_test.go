@@ -63,3 +63,31 @@ func TestCopyGetsItsOwnCA(t *testing.T) {
 		t.Error("the copy can sign certificates for its original")
 	}
 }
+
+func TestMembersOrphanedDuringACARotationKeepTheirClients(t *testing.T) {
+	t.Parallel()
+	w := newClusterWithApplication(t, autoTLS(900*day, 900*day))
+	w.clock.Step(700 * day)
+	w.settle()
+	w.updatePods()
+	if len(parseAuthorities(w.secret("demo-ca"))) != 2 {
+		t.Fatal("no rotation has begun")
+	}
+	application, ca := w.secret("shop").Data, w.secret("demo-ca").Data
+	w.mayReject = true
+	w.createAgain()
+	w.clock.Step(2 * DefaultGrace)
+	w.settle()
+	if !equalData(application, w.secret("shop").Data) || !equalData(ca, w.secret("demo-ca").Data) {
+		t.Error("clients have another certificate or CA bundle")
+	}
+	if !resource.CanSecure(w.cluster()) {
+		t.Error("the new cluster has no certificates")
+	}
+
+	w.changeAll(&corev1.PodList{}, func(o client.Object) { resource.Identify(o, "gone") })
+	w.settle()
+	if equalData(application, w.secret("shop").Data) {
+		t.Error("without orphans, the application still has a certificate of the old CA")
+	}
+}

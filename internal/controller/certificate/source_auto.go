@@ -119,7 +119,7 @@ func (p *plane) createAuthority(before *authorities, durations v1alpha2.AutoCert
 		if before == nil {
 			secret := resource.CertificateSecret(p.cluster, name, "")
 			secret.Data = data
-			if err := r.keepAuthorityOfOrphans(ctx, p.cluster, secret); err != nil {
+			if err := r.keepAuthorityOfOrphans(ctx, p, secret); err != nil {
 				return err
 			}
 			return r.create(ctx, secret)

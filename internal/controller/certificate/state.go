@@ -37,6 +37,7 @@ type clusterState struct {
 	connection   *corev1.ConfigMap                               // <cluster>-connection, where clients read the CAs; nil if it is missing
 
 	balancerAddresses []string // names and IP addresses that a load balancer has given the Service for clients
+	hasOrphans        bool     // members of a previous cluster with this name still serve
 }
 
 // member is a member, whose EtcdMember may have yet to be created.
@@ -59,7 +60,7 @@ func (r *Reconciler) readState(ctx context.Context, from, names client.Reader, k
 		return s, nil
 	}
 	return s, errors.Join(s.readOwnObjects(ctx, from), s.readMembers(ctx, from), s.readSpecSecrets(ctx, r.Live),
-		s.readCertificates(ctx, r.Live), s.readApplications(ctx, names, r.Live), s.readBalancer(ctx, from))
+		s.readCertificates(ctx, r.Live), s.readApplications(ctx, names, r.Live), s.readBalancer(ctx, from), s.readOrphans(ctx, from))
 }
 
 // isIdle reports whether there is nothing to do: the cluster is being deleted, or has neither spec.tls nor status.tls.
