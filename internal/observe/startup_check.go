@@ -19,8 +19,12 @@ import (
 
 // needsStartupCheck reports whether the spec asks for a version or options that etcd may refuse and that no member has
 // yet. The startup check starts etcd once with them, in a separate Pod and without data; the API calls it a rehearsal. If a
-// member already has them, that member shows whether they work.
+// member already has them, that member shows whether they work. Orphaned members cannot be started again, so their successors
+// always need the check.
 func (s *State) needsStartupCheck() bool {
+	if len(s.restoreSource.PreviousMembers) > 0 {
+		return true
+	}
 	asked := s.Requested()
 	isGiven := func(m *Member) bool {
 		return m.Object.Spec.Version == asked.Spec.Version &&

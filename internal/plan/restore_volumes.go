@@ -49,19 +49,23 @@ func readRetainedVolumes(c Cluster) (Decision, bool) {
 	return noDecision()
 }
 
-// stopPreviousMembers begins an outage, so it first waits for what later rules would wait for.
+// stopPreviousMembers begins an outage, so the new cluster first needs its CAs and a passed startup check.
 func stopPreviousMembers(c Cluster) (Decision, bool) {
-	switch previous := c.Restore.PreviousMembers; {
-	case c.TrustUnknown && len(previous)+len(c.Restore.OwnerlessPods) > 0:
-		return awaitTrustedCAs(c)
-	case len(c.Restore.OwnerlessPods) > 0:
+	previous := c.Restore.PreviousMembers
+	if len(previous)+len(c.Restore.OwnerlessPods) == 0 {
+		return noDecision()
+	}
+	for _, precondition := range []func(Cluster) (Decision, bool){awaitTrustedCAs, runStartupCheck, reportStartupCheck} {
+		if d, ok := precondition(c); ok {
+			return d, ok
+		}
+	}
+	if len(c.Restore.OwnerlessPods) > 0 {
 		return stall(reasonVolumesRetained, fmt.Sprintf("Pods of the previous cluster have no owner; to stop them and go on, run: "+
 			"kubectl -n %s delete pod %s", c.Origin.Namespace, strings.Join(c.Restore.OwnerlessPods, " ")))
-	case len(previous) > 0:
-		return takeStep(StopPreviousMember{previous[0].Name}, reasonRestoring,
-			"stopping "+previous[0].Name+" of the previous cluster; its volume stays")
 	}
-	return noDecision()
+	return takeStep(StopPreviousMember{previous[0].Name}, reasonRestoring,
+		"stopping "+previous[0].Name+" of the previous cluster; its volume stays")
 }
 
 // retainedVolumesObstacle returns why a person has to choose again, or "". No volume is skipped: it may have the last writes.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -35,8 +36,26 @@ func (r *Reconciler) stopPreviousMember(ctx context.Context, s *observe.State, n
 	if err := r.checkFirstDataIsKept(ctx, s.Cluster); err != nil {
 		return err
 	}
+	if err := r.checkRootSecret(ctx, s.Cluster); err != nil {
+		return fmt.Errorf("it keeps running, because the first new member needs root's password: %w", err)
+	}
 	if err := r.dryRunMember(ctx, s); err != nil && !kube.IsDryRunUnsupported(err) {
 		return fmt.Errorf("it keeps running, because Kubernetes would refuse the first new member: %w", err)
 	}
 	return r.deleteMember(ctx, s.FindPreviousMember(name))
+}
+
+func (r *Reconciler) checkRootSecret(ctx context.Context, c *v1alpha2.EtcdCluster) error {
+	if resource.RootLoginOf(c) != v1alpha2.RootWithPassword {
+		return nil
+	}
+	name := c.Spec.Auth.RootCredentialsSecretRef.Name
+	var secret corev1.Secret
+	if err := r.Observer.Live.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: name}, &secret); client.IgnoreNotFound(err) != nil {
+		return fmt.Errorf("get Secret %s: %w", name, err)
+	}
+	if key := resource.PasswordKey(c.Spec.Auth.RootPasswordKey); len(secret.Data[key]) == 0 {
+		return fmt.Errorf("put it into the key %s of Secret %s", key, name)
+	}
+	return nil
 }

@@ -21,6 +21,8 @@ type orphans struct {
 	member  *v1alpha2.EtcdMember
 	pod     *corev1.Pod
 	others  []client.Object
+
+	startupCheck corev1.ContainerStateTerminated
 }
 
 func newOrphans() *orphans {
@@ -45,19 +47,31 @@ func (o *orphans) run(t *testing.T, admit func(kubetest.Request) error, more ...
 	report, err := task.Report{Succeeded: true, Member: &task.MemberData{Term: 2, Index: 9, Revision: 5}}.Encode()
 	kubetest.Must(t, err)
 	b.Client = kubetest.RefuseIf(b.live, func(r kubetest.Request) error {
-		if pod, ok := r.Object.(*corev1.Pod); ok && r.Verb == kubetest.Create && resource.IsReader(pod) {
-			agent := corev1.ContainerStatus{Name: resource.AgentContainer}
-			agent.State.Terminated = &corev1.ContainerStateTerminated{Message: string(report)}
-			pod.Status = corev1.PodStatus{Phase: corev1.PodSucceeded, ContainerStatuses: []corev1.ContainerStatus{agent}}
-			return nil
+		pod, isPod := r.Object.(*corev1.Pod)
+		switch isNewPod := isPod && r.Verb == kubetest.Create; {
+		case isNewPod && resource.IsReader(pod):
+			finishPod(pod, corev1.ContainerStateTerminated{Message: string(report)})
+		case isNewPod && resource.IsStartupCheck(pod):
+			finishPod(pod, o.startupCheck)
+		default:
+			return admit(r)
 		}
-		return admit(r)
+		return nil
 	})
 	for range 12 {
 		_, _ = b.Reconcile(t.Context(), reconcile.Request{NamespacedName: demo}) // Ready has the error
 	}
 	kubetest.Must(t, b.live.Get(t.Context(), demo, o.cluster))
 	return b.live
+}
+
+func finishPod(pod *corev1.Pod, exit corev1.ContainerStateTerminated) {
+	pod.Status.Phase = corev1.PodSucceeded
+	if exit.ExitCode != 0 {
+		pod.Status.Phase = corev1.PodFailed
+	}
+	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: pod.Spec.Containers[0].Name}}
+	pod.Status.ContainerStatuses[0].State.Terminated = &exit
 }
 
 func (o *orphans) expectMessage(t *testing.T, want string) {
@@ -84,6 +98,9 @@ func TestOrphanedMembersServeWhileTheNewClusterCannotStart(t *testing.T) {
 	wantTLS := func(o *orphans) {
 		o.cluster.Spec.TLS = &v1alpha2.EtcdClusterTLS{Peer: &v1alpha2.PeerTLS{SecretRef: &corev1.LocalObjectReference{Name: "gone"}}}
 	}
+	wantAuth := func(o *orphans) {
+		o.cluster.Spec.Auth = &v1alpha2.AuthSpec{Enabled: true, RootCredentialsSecretRef: &corev1.LocalObjectReference{Name: "gone"}}
+	}
 	for name, tc := range map[string]struct {
 		change   func(*orphans)
 		admit    func(kubetest.Request) error
@@ -94,6 +111,8 @@ func TestOrphanedMembersServeWhileTheNewClusterCannotStart(t *testing.T) {
 		"a quota refuses the new PVC": {same, refuseNew[*corev1.PersistentVolumeClaim]("exceeded quota"), "exceeded quota"},
 		"a policy refuses the Pod":    {same, refuseNew[*corev1.Pod]("unsigned image"), "unsigned image"},
 		"a certificate is missing":    {wantTLS, admitAll, "TLSReady"},
+		"root's Secret is missing":    {wantAuth, admitAll, "key password of Secret gone"},
+		"etcd does not start":         {func(o *orphans) { o.startupCheck.ExitCode = 1 }, admitAll, "startup check"},
 		"a Pod would stay":            {func(o *orphans) { o.pod.OwnerReferences = nil }, admitAll, "delete pod"},
 	} {
 		t.Run(name, func(t *testing.T) {
