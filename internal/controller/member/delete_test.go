@@ -12,14 +12,18 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/provision"
 )
 
-func TestAPodThatHasChangedIsDeletedOnlyIfItsMemberIsRemoved(t *testing.T) {
-	for _, removed := range []bool{false, true} {
+func TestAPodThatHasChangedIsDeletedOnlyIfItsMemberIsRemovedOrPaused(t *testing.T) {
+	for state, spec := range map[string]v1alpha2.EtcdMemberSpec{
+		"leaving": {Removal: &v1alpha2.MemberRemoval{}},
+		"removed": {Removal: &v1alpha2.MemberRemoval{Confirmed: true}},
+		"paused":  {Dormant: true},
+	} {
 		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "a", ResourceVersion: "2"}}
 		r := &Reconciler{Client: kubetest.NewClientBuilder().WithObjects(pod.DeepCopy()).Build(), Recorder: events.NewFakeRecorder(1)}
-		m := &v1alpha2.EtcdMember{Spec: v1alpha2.EtcdMemberSpec{Removal: &v1alpha2.MemberRemoval{Confirmed: removed}}}
 		pod.ResourceVersion = "1"
-		if err := r.deleteObject(t.Context(), m, pod, provision.Decision{}); (err == nil) != removed {
-			t.Errorf("removed: %t: got the error %v", removed, err)
+		err := r.deleteObject(t.Context(), &v1alpha2.EtcdMember{Spec: spec}, pod, provision.Decision{})
+		if (err != nil) != (state == "leaving") {
+			t.Errorf("%s: got the error %v", state, err)
 		}
 	}
 }

@@ -224,8 +224,11 @@ func TestARemovedMemberLosesItsPodThenItsVolume(t *testing.T) {
 func TestAPodThatChangedSinceItWasReadIsNotDeleted(t *testing.T) {
 	w := newWorld(t, nil)
 	w.settle()
-	edit(w, w.member(), func(m *v1alpha2.EtcdMember) { m.Spec.Dormant = true })
 	outdated := w.pod()
+	outdated.Status.Phase = corev1.PodFailed
+	if err := w.r.Client.Status().Update(t.Context(), outdated); err != nil {
+		t.Fatal(err)
+	}
 	outdated.ResourceVersion = "1"
 	w.r.Live = staleClient(w, outdated)
 	if _, err := w.reconcileOnce(); err != nil {

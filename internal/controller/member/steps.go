@@ -154,8 +154,9 @@ func (r *Reconciler) deleteObject(
 	ctx context.Context, m *v1alpha2.EtcdMember, o client.Object, decision provision.Decision, options ...client.DeleteOption,
 ) error {
 	same := client.Preconditions{UID: new(o.GetUID()), ResourceVersion: new(o.GetResourceVersion())}
-	if _, isPod := o.(*corev1.Pod); isPod && m.Spec.Removal != nil && m.Spec.Removal.Confirmed {
-		same.ResourceVersion = nil // a removed etcd keeps crashing, so its Pod may change faster than a busy operator acts
+	isRemoved := m.Spec.Removal != nil && m.Spec.Removal.Confirmed
+	if _, isPod := o.(*corev1.Pod); isPod && (isRemoved || m.Spec.Dormant) {
+		same.ResourceVersion = nil // its status does not matter, and in a crash loop it may change faster than a busy operator acts
 	}
 	options = append(options, same)
 	if err := r.Client.Delete(ctx, o, options...); client.IgnoreNotFound(err) != nil {
