@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
 
 // forceSync applies a cluster and its schedule as Argo CD's sync with Force does: it deletes an object whose change the API refuses.
@@ -89,8 +90,14 @@ func TestForcedSyncAfterEachCommandLosesNoData(t *testing.T) {
 		"schedule set back --every 1h --keep 3",
 		"restart back --yes --watch",
 		"restore back --in-place --from first --apply",
+		"recover back --from first --yes",
 		"upgrade back --to 3.7.4 --yes --watch",
 	} {
+		if strings.HasPrefix(command, "recover") {
+			broken := &busyCluster{c, nil}
+			broken.breakVolumes(map[string]func(string) error{c.memberNames()[0]: bed.Wipe})
+			broken.awaitQuorumLoss()
+		}
 		t.Log(c.runPlugin(strings.Fields(command)...))
 		c.awaitReady(1)
 		c.put("after", command)
