@@ -37,6 +37,8 @@ func (s *State) buildOrigin() plan.Origin {
 		o.StartWith = plan.StartDecision(o.UID, chosen.Restore != nil)
 	}
 	if resource.HasBegun(c) {
+		from := resource.RestoreOf(c)
+		o.StartedFromVolumes = from != nil && from.Volumes != nil
 		return o
 	}
 	if _, err := resource.ReadFirstData(c); err != nil {

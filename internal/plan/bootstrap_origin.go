@@ -28,8 +28,9 @@ type Origin struct {
 	Archives        []string // URIs of the continuous backups of this name
 	Bootstrap       BootstrapKind
 
-	StartWith      string // the decision in startWithAnnotation, in the form of StartDecision
-	StartWithError string // why that annotation is invalid
+	StartedFromVolumes bool   // the first member has copied a retained volume
+	StartWith          string // the decision in startWithAnnotation, in the form of StartDecision
+	StartWithError     string // why that annotation is invalid
 }
 
 // BootstrapKind says what spec.bootstrap names.
@@ -144,6 +145,9 @@ func (o Origin) restoreCommand(from string) string {
 func retainedVolumesNote(c Cluster) string {
 	if len(c.Origin.RetainedVolumes) == 0 {
 		return ""
+	}
+	if c.Origin.StartedFromVolumes {
+		return "; the data was restored from a volume, and the previous cluster's PVCs remain: " + pass.JoinNames(c.Origin.RetainedVolumes)
 	}
 	return "; no member uses the data that a previous cluster with this name left on " + pass.JoinNames(c.Origin.RetainedVolumes)
 }

@@ -20,6 +20,8 @@ func (c *Cluster) parseOrigin(a datadriven.CmdArg) bool {
 		c.Origin.StartWithError = a.Vals[0]
 	case "protected":
 		c.Origin.Protected = true
+	case "started-from-volumes":
+		c.Origin.StartedFromVolumes = true
 	case "retained-volumes":
 		c.Origin.RetainedVolumes = a.Vals
 	case "start-with":

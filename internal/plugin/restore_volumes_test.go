@@ -27,6 +27,10 @@ func TestRestoreChoosesRetainedVolumes(t *testing.T) {
 		"new --from volumes":                 "no member of a cluster new has left a volume",
 		"new --from volume/":                 `no volume of a member has the name ""`,
 		"new --from volume/a,c":              "a and c are from different clusters",
+		"new --from volume/x":                "kubectl -n default get pvc",
+		"old --from volume":                  "use --from volumes",
+		"old --from pvc/a":                   "use --from volumes",
+		"old --from data-old-1":              "use --from volumes",
 		"twice --from volumes":               "--from volume/d",
 		"demo --in-place --from volume/a":    "cannot be restored in place",
 	} {

@@ -74,7 +74,7 @@ var authentication = []Reason{
 		"After the members have restarted, restart the clients that do not [log in again](../operations/logins.md) by themselves."},
 	{
 		"AuthConflict", "A user or role of `spec.auth` already exists in etcd, and the operator did not create it.",
-		"Delete it in etcd, or remove it from the spec.",
+		"Remove it from the spec. Or delete it in etcd: its clients are locked out until the operator has recreated it.",
 	},
 	{
 		"NameTaken", "The name of the Secret for the operator's own credentials is already used by a Secret that does not belong to the cluster.",

@@ -41,6 +41,16 @@ func (o *Observation) MemberNames() (names []string) {
 	return names
 }
 
+// NotAMember returns the error for a name that no member has.
+func (o *Observation) NotAMember(name string) error {
+	if o.State.FindPreviousMember(name) != nil {
+		return fmt.Errorf("%s belongs to a previous cluster with this name: to start with its data, see kubectl etcd status %s",
+			name, o.Cluster.Name)
+	}
+	return fmt.Errorf("%s is not a member of %s, whose members are: %s", name, o.Cluster.Name,
+		cmp.Or(strings.Join(o.MemberNames(), ", "), "none"))
+}
+
 // AnyVoter returns the connection to any healthy voter.
 func (o *Observation) AnyVoter() (etcd.Client, error) {
 	if to := o.State.VoterClient(); to != nil {

@@ -281,7 +281,8 @@ func sendsPassword(s Step) bool {
 func reportUnresolved(a State) (Decision, bool) {
 	if conflicts := a.conflicts(); len(conflicts) > 0 {
 		message := fmt.Sprintf("spec.auth declares names that are in use in etcd, but not managed by the operator (%d): %s; "+
-			"choose other names, or delete these in etcd", len(conflicts), pass.JoinNames(conflicts))
+			"they keep working unchanged; rename or remove them in the spec, or delete them in etcd, which locks their clients out until the "+
+			"operator has recreated them", len(conflicts), pass.JoinNames(conflicts))
 		if a.Want.Enabled && !a.Observed.Enabled && !a.Record.Enabled {
 			message += "; authentication stays off until then"
 		}

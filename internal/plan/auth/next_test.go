@@ -120,7 +120,7 @@ func TestNextAuth(t *testing.T) {
 		{"authentication is not enabled while a declared user belongs to others", func(a *State) {
 			a.Observed.Enabled, a.Observed.Password, a.Record.Enabled = false, "", false
 			delete(a.Record.Users, "u")
-		}, Nothing{}, pass.Stalled, "AuthConflict", "or delete these in etcd; authentication stays off until then"},
+		}, Nothing{}, pass.Stalled, "AuthConflict", "has recreated them; authentication stays off until then"},
 		{"authentication that others disabled is enabled again despite a conflict", func(a *State) {
 			a.Observed.Enabled, a.Observed.Password = false, ""
 			delete(a.Record.Users, "u")

@@ -143,6 +143,7 @@ func (r *runner) adviseLogin(o *remote.Observation) {
 		return
 	}
 	_, _ = fmt.Fprintf(r.ErrOut, `Authentication is on, and no password of root is known. Name a user with --credentials-secret.
+If the users came with restored data, set spec.auth.enabled, and the operator gives root a password.
 If root has only a certificate, run etcdctl on your machine:
 
   for file in ca.crt tls.crt tls.key; do

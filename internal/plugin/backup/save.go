@@ -11,7 +11,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -92,7 +91,7 @@ func saveFromMember(ctx context.Context, s *cli.Session, o *remote.Observation, 
 	m := o.State.Find(name)
 	switch {
 	case m == nil:
-		return fmt.Errorf("%s is not a member of %s, whose members are: %s", name, o.Cluster.Name, strings.Join(o.MemberNames(), ", "))
+		return o.NotAMember(name)
 	case m.Answer.Status == nil || m.Answer.Client == nil:
 		return fmt.Errorf("%s does not answer: see kubectl etcd status %s", name, o.Cluster.Name)
 	case !slices.Contains(o.UsableVoters(), m):

@@ -68,7 +68,7 @@ func (m *Target) Find(ctx context.Context, args []string) (*remote.Observation, 
 		return nil, fmt.Errorf("%s is the spare, which refuses most requests: choose one of %s", m.Pod, strings.Join(o.MemberNames(), ", "))
 	}
 	if m.Pod != "" && o.State.Find(m.Pod) == nil {
-		return nil, fmt.Errorf("%s is not a member of %s, whose members are: %s", m.Pod, key.Name, strings.Join(o.MemberNames(), ", "))
+		return nil, o.NotAMember(m.Pod)
 	}
 	return o, nil
 }

@@ -200,7 +200,7 @@ func (r *restoreRequest) snapshotSource(ctx context.Context) (*v1alpha2.RestoreS
 	}
 	var err error
 	if r.snapshot, err = backup.GetSnapshot(ctx, r.kube, types.NamespacedName{Namespace: namespace, Name: name}); err != nil {
-		return nil, hintAtFile(err, r.from)
+		return nil, hintAtVolumes(hintAtFile(err, r.from), r.from)
 	}
 	s := backup.SnapshotOf(r.snapshot)
 	if s.Phase != string(v1alpha2.SnapshotComplete) {

@@ -29,7 +29,8 @@ func (r *restoreRequest) noteOpenness(c *v1alpha2.EtcdCluster, model string) {
 	lacks.add(resource.RootLoginOf(c) == "", "authentication")
 	lacks.add(c.Spec.NetworkPolicy == nil, "a NetworkPolicy")
 	if len(lacks) > 0 {
-		r.note("%s may be more open than the source of the data. Its spec does not require: %s", c.Name, strings.Join(lacks, ", "))
+		r.note("unless %s has the manifest of the data's source, it may be more open. Its spec does not require: %s",
+			c.Name, strings.Join(lacks, ", "))
 	}
 }
 

@@ -42,6 +42,16 @@ func (r *restoreRequest) usesVolumes(ctx context.Context) bool {
 	return err != nil
 }
 
+// hintAtVolumes adds a hint to the error about an EtcdSnapshot if --from probably means volumes.
+func hintAtVolumes(err error, from string) error {
+	for _, prefix := range []string{"volume", "pvc", "persistentvolumeclaim", "data-"} {
+		if strings.HasPrefix(strings.ToLower(from), prefix) {
+			return fmt.Errorf("%w; for retained volumes, use --from volumes, or --from volume/PVC,PVC", err)
+		}
+	}
+	return err
+}
+
 func (r *restoreRequest) volumeSource(ctx context.Context) (*v1alpha2.RestoreSpec, error) {
 	var claims corev1.PersistentVolumeClaimList
 	err := r.kube.List(ctx, &claims, client.InNamespace(r.cluster.Namespace), client.HasLabels{v1alpha2.LabelMember})
@@ -59,7 +69,7 @@ func (r *restoreRequest) volumeSource(ctx context.Context) (*v1alpha2.RestoreSpe
 		r.volumes, err = namedVolumes(all, strings.Split(strings.TrimPrefix(r.from, volumePrefix), ","))
 	}
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w\nTo list the volumes, run: kubectl -n %s get pvc -l %s", err, r.cluster.Namespace, v1alpha2.LabelMember)
 	}
 	names := claimNames(r.volumes)
 	r.note("the operator copies the newest data on %s, and changes nothing there", strings.Join(names, ", "))
@@ -104,8 +114,7 @@ func lastVolumes(
 	groups := slices.Collect(maps.Values(byUID))
 	switch len(groups) {
 	case 0:
-		return nil, fmt.Errorf("no member of a cluster %s has left a volume: name others with --from volume/PVC; see: kubectl get pvc -l %s",
-			cluster, v1alpha2.LabelMember)
+		return nil, fmt.Errorf("no member of a cluster %s has left a volume: name others with --from volume/PVC", cluster)
 	case 1:
 		return groups[0], nil
 	}
@@ -137,7 +146,7 @@ func namedVolumes(all []corev1.PersistentVolumeClaim, names []string) (named []c
 	for _, name := range names {
 		i := slices.IndexFunc(all, func(c corev1.PersistentVolumeClaim) bool { return c.Name == name })
 		if i < 0 {
-			return nil, fmt.Errorf("no volume of a member has the name %q: see: kubectl get pvc -l %s", name, v1alpha2.LabelMember)
+			return nil, fmt.Errorf("no volume of a member has the name %q", name)
 		}
 		named = append(named, all[i])
 		if all[i].Labels[v1alpha2.LabelClusterUID] != named[0].Labels[v1alpha2.LabelClusterUID] {
@@ -164,6 +173,8 @@ func (r *restoreRequest) specForVolumes() error {
 	spec, claim := &r.cluster.Spec, r.volumes[0].Spec
 	spec.Storage.Size = *claim.Resources.Requests.Storage()
 	spec.Storage.StorageClassName = claim.StorageClassName
+	r.note("the cluster has 3 members and no deletionProtection, and will not manage the users in the data: " +
+		"if you have the old manifest, apply it with deletionProtection before this command")
 	r.requireCertificates("the data may have authentication on")
 	return nil
 }
