@@ -122,7 +122,7 @@ func joinUnderAPIServer(t *testing.T) {
 	files := m.installWithCertificates()
 	k, tenant := &kamaji{cluster: m.cluster}, &kamajiTenant{name: "tenant"}
 	k.store.Spec.Endpoints = m.podNames(3)
-	program, api := k.startAPIServer(tenant.name, files)
+	program, api := k.startTenant(tenant.name, files)
 	tenant.api.Store(api)
 	tenant.keepWriting(t)
 	m.run()

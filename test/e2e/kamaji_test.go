@@ -122,15 +122,21 @@ func (k *kamaji) reconcile() {
 			continue
 		}
 		files := k.sign(one.name, trusted, key)
-		program, api := k.startAPIServer(one.name, files, "--etcd-servers=https://"+strings.Join(k.store.Spec.Endpoints, ",https://"),
-			"--etcd-prefix=/"+one.name, "--etcd-compaction-interval=0", "--etcd-cafile=/etc/etcd-client/ca.crt",
-			"--etcd-certfile=/etc/etcd-client/tls.crt", "--etcd-keyfile=/etc/etcd-client/tls.key")
+		program, api := k.startTenant(one.name, files)
 		if one.api.Store(api); one.program != nil {
 			one.program.Kill()
 		}
 		one.program, one.files = program, files
 		k.t.Logf("%s has a new API server", one.name)
 	}
+}
+
+// startTenant runs a kube-apiserver with the flags that Kamaji gives it.
+func (k *kamaji) startTenant(name string, files map[string][]byte) (*bed.Program, *jsonAPI) {
+	k.t.Helper()
+	return k.startAPIServer(name, files, "--etcd-servers=https://"+strings.Join(k.store.Spec.Endpoints, ",https://"),
+		"--etcd-prefix=/"+name, "--etcd-compaction-interval=0", "--etcd-cafile=/etc/etcd-client/ca.crt",
+		"--etcd-certfile=/etc/etcd-client/tls.crt", "--etcd-keyfile=/etc/etcd-client/tls.key")
 }
 
 // sign issues a certificate with the first CA of the file. Kamaji before 26.7.5-edge reads the key of this CA only in the form of SEC 1.
