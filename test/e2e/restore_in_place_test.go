@@ -63,6 +63,8 @@ func TestRestoreInPlaceShowsNoOldObjects(t *testing.T) {
 	c.awaitReady(3)
 	server := &envtest.Environment{ControlPlaneStartTimeout: waitLimit, BinaryAssetsDirectory: testbed.Programs()}
 	server.ControlPlane.GetAPIServer().Configure().Set("etcd-servers", c.forward()) // instead of envtest's own etcd
+	// Its compactor panics after the restore of data without compact_rev_key.
+	server.ControlPlane.GetAPIServer().Configure().Set("etcd-compaction-interval", "0")
 	config, err := server.Start()
 	c.Expect(err).NotTo(gomega.HaveOccurred())
 	t.Cleanup(func() { _ = server.Stop() })
