@@ -73,6 +73,7 @@ func (w *watchedObject) connectAPIServer() (stop func()) {
 	server := &envtest.Environment{ControlPlaneStartTimeout: waitLimit, BinaryAssetsDirectory: testbed.Programs()}
 	flags, pair := server.ControlPlane.GetAPIServer().Configure(), w.dataOfSecret(resource.OperatorClientName(w.name))
 	flags.Set("etcd-servers", strings.Replace(w.forward(), "http:", "https:", 1))
+	flags.Set("etcd-compaction-interval", "0") // the compactor panics after the restore of data without compact_rev_key
 	for flag, data := range map[string][]byte{
 		"etcd-cafile": []byte(w.connectionMap().Data["ca.crt"]), "etcd-certfile": pair["tls.crt"], "etcd-keyfile": pair["tls.key"],
 	} {
