@@ -96,7 +96,7 @@ func TestForcedSyncAfterEachCommandLosesNoData(t *testing.T) {
 		if strings.HasPrefix(command, "recover") {
 			broken := &busyCluster{c, nil}
 			broken.breakVolumes(map[string]func(string) error{c.memberNames()[0]: bed.Wipe})
-			broken.awaitQuorumLoss()
+			c.await("the quorum is lost", func() { c.Expect(c.get().Status.QuorumLoss).To(gomega.HaveField("Permanent", true)) })
 		}
 		t.Log(c.runPlugin(strings.Fields(command)...))
 		c.awaitReady(1)
