@@ -13035,8 +13035,8 @@ spec:
       reason: Forbidden
       messageExpression: >-
         (has(oldObject.metadata.ownerReferences) ? "" :
-        "if EtcdCluster " + oldObject.metadata.labels[?"etcd-operator.cozystack.io/cluster"].orValue("") + " does not exist any more," +
-        " or was created again, this volume has its retained data. Otherwise, ") +
+        "if this volume is from a deleted EtcdCluster " + oldObject.metadata.labels[?"etcd-operator.cozystack.io/cluster"].orValue("") +
+        ", it has that cluster's retained data. Otherwise, ") +
         "etcd would still count member " + oldObject.metadata.labels["etcd-operator.cozystack.io/member"] + ", whose vote and data" +
         " would be lost with this volume. " + variables.instead
     # Users with the right to annotate an EtcdMember must not change its spec, which has the decisions of the operator.
