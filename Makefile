@@ -177,7 +177,7 @@ test-oldest-kube: $(OLDEST_APISERVER) ## Run the API and RBAC tests against kube
 .PHONY: test-contract
 test-contract: $(GOTESTSUM) $(TESTBED) ## Run the tests that need real etcd: the behaviour that the operator relies on, the launcher, and snapshots in a real S3 server; CONTRACT_VERSIONS=3.5.35,3.7.4
 	$(TESTBED) build etcd-3.5.35 etcd-3.6.16 $(addprefix etcd-,$(subst $(comma), ,$(CONTRACT_VERSIONS))) s3
-	ETCD_CONTRACT_REAL=1 $(TEST) $(UNCACHED) -p 2 ./internal/etcd/etcdtest/ ./test/guard/ ./internal/snapshot/... $(ARGS)
+	ETCD_CONTRACT_REAL=1 $(TEST) $(UNCACHED) -p 2 ./internal/etcd/etcdtest/ ./test/guard/ ./internal/agent/ ./internal/snapshot/... $(ARGS)
 
 # Without micromamba, set STORES=s3,azure,gcs.
 STORES ?= s3,minio,seaweedfs,azure,gcs
@@ -191,7 +191,7 @@ bin/stores/bin/weed:
 test-stores: $(GOTESTSUM) $(TESTBED) $(STORE_SERVERS) ## Run the same tests against three S3 servers and the emulators of Azure and Google Cloud (needs npm and micromamba)
 	$(TESTBED) build s3 azure gcs
 	PATH="$(CURDIR)/bin/stores/bin:$$PATH" ETCD_CONTRACT_REAL=1 CONTRACT_STORES=$(STORES) \
-		$(TEST) -count=1 ./internal/snapshot/ -run TestEveryStore
+		$(TEST) -count=1 ./internal/agent/ -run TestEveryStore
 
 .PHONY: test-alerts
 test-alerts: $(TOOLS)/chart-render ## Evaluate the alerts of the chart with the engine of Prometheus

@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 	ctrl "sigs.k8s.io/controller-runtime"
 
+	"github.com/cozystack/etcd-operator/internal/agent"
 	"github.com/cozystack/etcd-operator/internal/manager"
-	"github.com/cozystack/etcd-operator/internal/snapshot"
 	"github.com/cozystack/etcd-operator/internal/version"
 )
 
@@ -26,7 +26,7 @@ func main() {
 	}
 	root.Flags().AddFlagSet(run.Flags())
 	root.CompletionOptions.DisableDefaultCmd = true
-	root.AddCommand(run, snapshot.Command(os.Getenv))
+	root.AddCommand(run, agent.Command(os.Getenv))
 	if err := root.ExecuteContext(ctrl.SetupSignalHandler()); err != nil {
 		fmt.Fprintln(os.Stderr, "etcd-operator:", err)
 		os.Exit(1)

@@ -25,9 +25,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/agent"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/resource"
-	"github.com/cozystack/etcd-operator/internal/snapshot"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 	"github.com/cozystack/etcd-operator/internal/upload"
 )
@@ -91,7 +91,7 @@ func TestFilesAreCheckedBeforeTheyAreSent(t *testing.T) {
 // receiver plays the first member of a new cluster: it runs the agent that waits for the uploaded snapshot.
 type receiver struct {
 	expected       upload.File
-	progress       *snapshot.Progress
+	progress       *agent.Progress
 	file           string // where the received snapshot is written
 	address        string
 	report, result chan task.Report // the agent reports to report; senderTo passes that on to result
@@ -103,13 +103,13 @@ func startReceiver(t *testing.T, expected upload.File, etcdVersion string) recei
 	if err != nil {
 		t.Fatal(err)
 	}
-	agent := &snapshot.Agent{Progress: &snapshot.Progress{}, Uploads: snapshot.NewUploads(time.Now), Now: time.Now, Log: testr.New(t)}
-	agent.Uploads.IdleTimeout = time.Second
-	go func() { _ = agent.Progress.Serve(t.Context(), listener, agent.Uploads) }()
+	fetcher := &agent.Agent{Progress: &agent.Progress{}, Uploads: agent.NewUploads(time.Now), Now: time.Now, Log: testr.New(t)}
+	fetcher.Uploads.IdleTimeout = time.Second
+	go func() { _ = fetcher.Progress.Serve(t.Context(), listener, fetcher.Uploads) }()
 	file := filepath.Join(t.TempDir(), "snapshot.db")
-	r := receiver{expected, agent.Progress, file, listener.Addr().String(), make(chan task.Report, 1), make(chan task.Report, 1)}
+	r := receiver{expected, fetcher.Progress, file, listener.Addr().String(), make(chan task.Report, 1), make(chan task.Report, 1)}
 	go func() {
-		r.report <- agent.Run(t.Context(), task.Fetch, task.Task{
+		r.report <- fetcher.Run(t.Context(), task.Fetch, task.Task{
 			Upload: expected.File, File: r.file, EtcdVersion: etcdVersion, Expect: v1alpha2.SnapshotArtifact{Checksum: expected.Checksum},
 		})
 	}()

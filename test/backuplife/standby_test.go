@@ -15,9 +15,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/agent"
 	"github.com/cozystack/etcd-operator/internal/launcher"
 	"github.com/cozystack/etcd-operator/internal/plan/auth"
-	"github.com/cozystack/etcd-operator/internal/snapshot"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive/archivetest"
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
@@ -32,8 +32,8 @@ type standby struct {
 	dir      string // its volume and its mounts
 	settings standbySettings
 	keys     string
-	timeline string          // to begin with
-	agent    *snapshot.Agent // nil while it has no Pod
+	timeline string       // to begin with
+	agent    *agent.Agent // nil while it has no Pod
 	end      func()
 }
 
@@ -73,25 +73,25 @@ func (w *world) playStandby() {
 	}
 	s.stop()
 	s.settings = settings
-	agent, t := s.newAgent(s.dir, w.stores.connect(at))
+	fetcher, t := s.newAgent(s.dir, w.stores.connect(at))
 	ctx, cancel := context.WithCancel(w.ctx)
 	done := make(chan struct{})
 	w.running.Go(func() {
 		defer close(done)
-		agent.Run(ctx, task.Fetch, t)
+		fetcher.Run(ctx, task.Fetch, t)
 	})
-	s.agent, s.end = agent, func() {
+	s.agent, s.end = fetcher, func() {
 		cancel()
 		<-done
 	}
 }
 
-func (s *standby) newAgent(dir string, bucket *connection) (*snapshot.Agent, task.Task) {
-	agent := &snapshot.Agent{
-		Roots: snapshot.Roots{Keys: dir, Promoted: filepath.Join(dir, "promoted")}, Bucket: bucket,
-		Now: time.Now, Log: logr.Discard(), Progress: &snapshot.Progress{},
+func (s *standby) newAgent(dir string, bucket *connection) (*agent.Agent, task.Task) {
+	fetcher := &agent.Agent{
+		Roots: agent.Roots{Keys: dir, Promoted: filepath.Join(dir, "promoted")}, Bucket: bucket,
+		Now: time.Now, Log: logr.Discard(), Progress: &agent.Progress{},
 	}
-	return agent, task.Task{
+	return fetcher, task.Task{
 		File: filepath.Join(dir, "snapshot.db"), DataDir: filepath.Join(dir, "data"),
 		Until:       &task.Until{Standby: true, Target: v1alpha2.ArchiveTarget{Timeline: s.timeline}},
 		EtcdVersion: s.settings.version, InitialAuth: v1alpha2.RootWithPassword,
@@ -147,9 +147,9 @@ func (l *life) promoteCopy(isBucketLost bool) (v1alpha2.ArchivePoint, string) {
 	defer func() { _ = os.RemoveAll(dir) }()
 	l.must(os.CopyFS(dir, os.DirFS(l.standby.dir)))
 	bucket.isKilled.Store(isBucketLost)
-	agent, t := l.standby.newAgent(dir, bucket)
-	l.must(os.WriteFile(agent.Roots.Promoted, []byte("true"), 0o600))
-	report := agent.Run(l.ctx, task.Fetch, t)
+	fetcher, t := l.standby.newAgent(dir, bucket)
+	l.must(os.WriteFile(fetcher.Roots.Promoted, []byte("true"), 0o600))
+	report := fetcher.Run(l.ctx, task.Fetch, t)
 	if !report.Succeeded {
 		l.fail("the promotion fails (bucket lost: %t): %s", isBucketLost, report.Message)
 	}

@@ -1,0 +1,45 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/snapshot/store"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// adopt reads the snapshot that an earlier EtcdSnapshot of this name has stored, and returns its description and the time when it was
+// stored. The expected checksum identifies it, or else the original UID. Without both, any snapshot of the operator counts.
+func (a *Agent) adopt(ctx context.Context, t task.Task) (*v1alpha2.SnapshotArtifact, time.Time, error) {
+	place, err := a.place(task.Save, t)
+	if err != nil {
+		return nil, time.Time{}, err
+	}
+	stored, err := place.Look(ctx)
+	switch {
+	case err != nil:
+		return nil, time.Time{}, err
+	case stored == nil:
+		return nil, time.Time{}, fmt.Errorf("adopt %s: %w", place.URI(), store.ErrNothing)
+	case t.Expect.Checksum == "" && (stored.UID == "" || stored.UID != cmp.Or(t.OriginalUID, stored.UID)):
+		return nil, time.Time{}, fmt.Errorf("adopt %s: %w", place.URI(), store.ErrForeign)
+	}
+	found, err := a.verifyStored(ctx, place, stored.Mark, transfer{stored: stored.Bytes, size: t.Expect.SizeBytes})
+	if errors.Is(err, errOtherSnapshot) {
+		return nil, time.Time{}, fmt.Errorf("adopt %s: %w: it is larger", place.URI(), store.ErrForeign)
+	}
+	if err != nil {
+		return nil, time.Time{}, err
+	}
+	if t.Expect.Checksum != "" && found.Checksum != t.Expect.Checksum {
+		return nil, time.Time{}, fmt.Errorf("adopt %s: %w: it has another checksum", place.URI(), store.ErrForeign)
+	}
+	found.TotalKeys, found.Duration = t.Expect.TotalKeys, t.Expect.Duration
+	// A tool that copies a bucket may drop the metadata with these facts.
+	found.EtcdVersion, found.ClusterID = cmp.Or(found.EtcdVersion, t.Expect.EtcdVersion), cmp.Or(found.ClusterID, t.Expect.ClusterID)
+	return found, stored.Modified, nil
+}

@@ -1,0 +1,83 @@
+package agent
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"iter"
+	"strings"
+	"sync"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/snapshot/store"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// lastingFolder is the store.Folder of an archiver or a standby. They run for months, so it connects again once the trusted CAs change.
+type lastingFolder struct {
+	agent *Agent
+	at    v1alpha2.SnapshotLocation
+
+	mu      sync.Mutex
+	folder  store.Folder
+	trusted []byte
+}
+
+func (a *Agent) openLasting(at v1alpha2.SnapshotLocation) (store.Folder, error) {
+	if a.Bucket != nil {
+		return a.Bucket, nil
+	}
+	f := &lastingFolder{agent: a, at: at}
+	_, err := f.current()
+	return f, err
+}
+
+func (f *lastingFolder) current() (store.Folder, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	access, err := f.agent.storeAccess()
+	if err == nil && (f.folder == nil || !bytes.Equal(access.CAs, f.trusted)) {
+		f.trusted = access.CAs
+		f.folder, err = store.OpenFolder(f.at, access)
+	}
+	return f.folder, err
+}
+
+// URI implements store.Folder.
+func (f *lastingFolder) URI() string { return strings.TrimSuffix(task.URI(f.at), "/") }
+
+// Put implements store.Folder.
+func (f *lastingFolder) Put(ctx context.Context, name string, data []byte) error {
+	folder, err := f.current()
+	if err != nil {
+		return err
+	}
+	return folder.Put(ctx, name, data)
+}
+
+// Get implements store.Folder.
+func (f *lastingFolder) Get(ctx context.Context, o store.Object) (io.ReadCloser, error) {
+	folder, err := f.current()
+	if err != nil {
+		return nil, err
+	}
+	return folder.Get(ctx, o)
+}
+
+// List implements store.Folder.
+func (f *lastingFolder) List(ctx context.Context, l store.Listing) iter.Seq2[store.Object, error] {
+	folder, err := f.current()
+	if err != nil {
+		return func(yield func(store.Object, error) bool) { yield(store.Object{}, err) }
+	}
+	return folder.List(ctx, l)
+}
+
+// Delete implements store.Folder.
+func (f *lastingFolder) Delete(ctx context.Context, name string) error {
+	folder, err := f.current()
+	if err != nil {
+		return err
+	}
+	return folder.Delete(ctx, name)
+}

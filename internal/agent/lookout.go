@@ -1,0 +1,48 @@
+package agent
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// lookoutInterval is the time between two segments of an idle cluster.
+const lookoutInterval = 30 * time.Second
+
+// lookOut reports whether the former primary of a promoted cluster still writes to its archive. It reads only names, and needs no key.
+func (a *Agent) lookOut(ctx context.Context, t task.Task) error {
+	if t.Archive == nil {
+		return withReason(task.BadTask, fmt.Errorf("%w: the UID of the promoted cluster is missing", errTask))
+	}
+	folder, err := a.openLasting(task.FolderOf(t.Location))
+	if err != nil {
+		return err
+	}
+	var watch archive.Watch
+	for ; ctx.Err() == nil; rest(ctx, lookoutInterval) {
+		listing, cancel := context.WithTimeout(ctx, listTimeout)
+		all, err := watch.Update(listing, archive.Archive{Folder: folder}, a.Now(), func(archive.Outline) bool { return true })
+		cancel()
+		state := lastSign(all, t.Archive.ClusterUID, a.Now())
+		if err != nil {
+			state.Problem = errorMessage(task.Fetch, t.Location, "", err)
+		}
+		a.Progress.setLookout(&state)
+	}
+	return nil
+}
+
+// lastSign returns the latest end of another cluster. One that writes comes first, because a paused one renews its end record.
+func lastSign(all []archive.Outline, ownUID string, now time.Time) (state task.LookoutState) {
+	for _, o := range all {
+		isWriting := o.IsWriting(now)
+		isLater := state.End == nil || o.End.Time.After(state.End.Time.Time)
+		if o.UID != ownUID && (isWriting && !state.Writing || isWriting == state.Writing && isLater) {
+			state = task.LookoutState{End: new(o.End.API()), Writing: isWriting}
+		}
+	}
+	return state
+}

@@ -1,0 +1,172 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/snapshot/database"
+	"github.com/cozystack/etcd-operator/internal/snapshot/memberdata"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// memberDir returns the data directory that a task names, on the mounted volume of a member.
+func (a *Agent) memberDir(t task.Task) (string, error) {
+	if t.Location.PVC == nil || !filepath.IsLocal(t.Location.PVC.SubPath) {
+		return "", withReason(task.BadTask, fmt.Errorf("%w: the location is not a directory on a volume", errTask))
+	}
+	return filepath.Join(a.Roots.Volume, t.Location.PVC.SubPath), nil
+}
+
+// inspectMember reads the data directory of a member.
+func (a *Agent) inspectMember(t task.Task) (*task.MemberData, error) {
+	dir, err := a.memberDir(t)
+	if err != nil {
+		return nil, err
+	}
+	found, err := memberdata.Inspect(dir)
+	if err != nil {
+		return nil, memberDataError(err)
+	}
+	if found.Revision > 0 { // otherwise etcd has locked the database
+		facts, err := database.InspectHeader(memberdata.DatabasePath(dir))
+		if err = cmp.Or(err, checkVersion(facts, t.EtcdVersion)); errors.Is(err, errTooNew) {
+			return nil, err
+		}
+	}
+	a.Log.Info("read the member's data directory", "claim", t.Location.PVC.ClaimName,
+		"term", found.Term, "index", found.Index, "revision", found.Revision)
+	return &found, nil
+}
+
+func memberDataError(err error) error {
+	if errors.Is(err, memberdata.ErrDamaged) {
+		return withReason(task.SnapshotDamaged, err)
+	}
+	if errors.As(err, new(taskError)) {
+		return err
+	}
+	return scratchError(err)
+}
+
+// copyMember copies the data directory of a member that has stopped, unless etcd has data already. The copy gets its final name only when
+// it is complete.
+func (a *Agent) copyMember(ctx context.Context, t task.Task) error {
+	if hasData(t.DataDir) {
+		a.Log.Info("the member's data directory is not copied, because etcd has data already", "dataDir", t.DataDir)
+		return nil
+	}
+	temporary := t.File + ".tmp"
+	if err := errors.Join(os.RemoveAll(temporary), os.RemoveAll(t.File)); err != nil {
+		return scratchError(fmt.Errorf("prepare the scratch directory: %w", err))
+	}
+	if err := a.copyData(ctx, t, temporary); err != nil {
+		return memberDataError(err)
+	}
+	if err := a.setAccess(t, memberdata.DatabasePath(temporary)); err != nil {
+		return err
+	}
+	if err := os.Rename(temporary, t.File); err != nil {
+		return scratchError(fmt.Errorf("rename the copy of the member's data directory: %w", err))
+	}
+	a.Log.Info("copied the member's data directory", "to", t.File)
+	return nil
+}
+
+func (a *Agent) copyData(ctx context.Context, t task.Task, to string) error {
+	if !t.FromSender { // an earlier operator has created the member
+		from, err := a.memberDir(t)
+		if err != nil {
+			return err
+		}
+		return memberdata.Copy(ctx, from, to)
+	}
+	data, err := sender{agent: a}.Read(ctx)
+	if err != nil {
+		return err
+	}
+	defer data.Close()
+	return memberdata.Unpack(data, to)
+}
+
+// sharedDirectory matches the data directory of a member that has its own subdirectory on a volume.
+var sharedDirectory = regexp.MustCompile(`^member-[0-9]+/data$`)
+
+// sweep deletes an unused data directory. That may be the root of the volume, so it deletes only what etcd keeps there.
+func (a *Agent) sweep(t task.Task) error {
+	dir, err := a.memberDir(t)
+	if err != nil {
+		return err
+	}
+	if sharedDirectory.MatchString(t.Location.PVC.SubPath) {
+		return os.RemoveAll(filepath.Dir(dir))
+	}
+	return os.RemoveAll(filepath.Join(dir, "member"))
+}
+
+// setAccess changes authentication in a database as t.Access says: it turns authentication off, sets the password of root, or does
+// nothing.
+func (a *Agent) setAccess(t task.Task, db string) error {
+	var err error
+	switch password := a.Getenv(task.EnvEtcdPassword); {
+	case t.InitialAuth != "":
+		return enableAuth(db, t, password)
+	case t.Access == v1alpha2.AccessEveryone:
+		err = database.DisableAuth(db)
+	case t.Access == v1alpha2.AccessRoot && password == "":
+		return withReason(task.BadTask, fmt.Errorf("%w: the password of root is missing", errTask))
+	case t.Access == v1alpha2.AccessRoot && t.MemberData:
+		err = database.ReplaceRoot(db, password)
+	case t.Access == v1alpha2.AccessRoot:
+		err = errors.Join(database.DeleteUsers(db, t.RemovedUsers), database.SetRoot(db, password))
+	}
+	if err != nil {
+		return scratchError(err)
+	}
+	return nil
+}
+
+// setSnapshotAccess is setAccess for a snapshot file.
+func (a *Agent) setSnapshotAccess(t task.Task, file string) error {
+	if t.Access == "" && t.InitialAuth == "" {
+		return nil
+	}
+	return changeSnapshot(file, func() error { return a.setAccess(t, file) })
+}
+
+// changeSnapshot removes the checksum at the end of a file, and appends a new one after the change.
+func changeSnapshot(file string, change func() error) error {
+	info, err := os.Stat(file)
+	if err != nil {
+		return scratchError(err)
+	}
+	if err := os.Truncate(file, info.Size()-sha256.Size); err != nil {
+		return scratchError(err)
+	}
+	if err := change(); err != nil {
+		return err
+	}
+	if err := appendChecksum(file); err != nil {
+		return scratchError(fmt.Errorf("append a new checksum to the snapshot after changing its authentication settings: %w", err))
+	}
+	return nil
+}
+
+func appendChecksum(path string) error {
+	file, err := os.OpenFile(path, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	sum := sha256.New()
+	if _, err = io.Copy(sum, file); err == nil { // the position is the end of the file now
+		_, err = file.Write(sum.Sum(nil))
+	}
+	return errors.Join(err, file.Close())
+}

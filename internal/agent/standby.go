@@ -1,0 +1,269 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/launcher"
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+	"github.com/cozystack/etcd-operator/internal/snapshot/database"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+const (
+	// followInterval applies while polls bring changes, and idleInterval otherwise. Both are below the unit of the lag in the status.
+	followInterval    = 2 * time.Second
+	idleInterval      = 4 * time.Second
+	promotionInterval = 100 * time.Millisecond
+	// reloadInterval follows a failed download or merge of the whole database.
+	reloadInterval = time.Minute
+	listTimeout    = 20 * time.Second
+)
+
+// standby is a fetch that follows its archive until the cluster is promoted. No etcd runs meanwhile: it would expire leases, and so use
+// revisions of its own.
+type standby struct {
+	pointFetch
+	kept    standbyCopy
+	surveys surveys
+	access  accessCheck
+	merging *mergeJob // nil unless the copy is being merged
+
+	ended      bool
+	isListed   bool      // the store has answered the last listing
+	changedAt  time.Time // when a poll last brought a revision
+	currentAt  time.Time // when the copy last had all that the archive had
+	nextSearch time.Time // for a snapshot that the standby's version can read
+	nextReload time.Time
+	failure    error // of the last reload
+}
+
+func newStandby(f pointFetch) (*standby, error) {
+	dir := filepath.Join(filepath.Dir(f.task.DataDir), launcher.StandbyDirectory)
+	s := &standby{pointFetch: f, kept: standbyCopy{Folder: f.bucket, dir: dir}}
+	err := s.kept.resume()
+	s.currentAt = cmp.Or(s.kept.Reached.Time, f.Now())
+	return s, err
+}
+
+// followArchive is like fetchTarget, but returns only after the promotion.
+func (f pointFetch) followArchive(ctx context.Context) (restored, []archive.Outline, error) {
+	s, err := newStandby(f)
+	if err != nil {
+		return restored{}, nil, err
+	}
+	defer s.stopMerge()
+	for ctx.Err() == nil && !s.isPromoted() {
+		interval := s.followOnce(ctx)
+		for waited := time.Duration(0); waited < interval && !s.isPromoted(); waited += promotionInterval {
+			rest(ctx, promotionInterval)
+		}
+	}
+	if err := s.promote(ctx); err != nil {
+		return restored{}, nil, err
+	}
+	return restored{s.kept.Reached, s.kept.Plain}, append(s.kept.Timelines, archive.Outline{End: s.kept.Reached}), nil
+}
+
+func rest(ctx context.Context, d time.Duration) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+}
+
+// promotion returns the content of the file that promotes the standby.
+func (s *standby) promotion() string {
+	text, _ := os.ReadFile(s.Roots.Promoted)
+	return string(text)
+}
+
+func (s *standby) isPromoted() bool { return s.promotion() != "" }
+
+// followOnce returns the time until the next poll, which follows the pace of the primary.
+func (s *standby) followOnce(ctx context.Context) time.Duration {
+	before := s.kept.Reached.Revision
+	err := s.follow(ctx)
+	if s.kept.Reached.Revision != before {
+		s.changedAt = s.Now()
+	}
+	switch {
+	case err != nil:
+		return troubleInterval
+	case s.Now().Sub(s.changedAt) >= idleInterval: // one poll may come just before a segment
+		return idleInterval
+	}
+	return followInterval
+}
+
+// follow catches up once, and publishes the result.
+func (s *standby) follow(ctx context.Context) error {
+	began := s.Now()
+	err := s.catchUp(ctx)
+	if s.kept.hasData() {
+		err = cmp.Or(err, s.keepMerged(ctx), s.checkCopy(ctx), s.checkAccess(ctx))
+	}
+	reached := s.kept.Reached
+	state := task.StandbyState{Ended: s.ended && err == nil && began.Sub(reached.Time) <= archive.EndLifetime}
+	state.Listed = s.isListed
+	switch {
+	case err != nil:
+		s.Log.Info("cannot follow the archive", "cause", err.Error())
+		state.Problem = errorMessage(task.Fetch, s.task.Location, "", err)
+	case began.Sub(reached.Time) > archive.SilenceLimit:
+		s.currentAt, state.Problem = reached.Time, "nothing is archived any more: the primary or its archiver is down"
+	default:
+		s.currentAt = began.Add(-reached.Behind)
+	}
+	if s.kept.hasData() {
+		state.Reached = new(reached.API())
+		state.Bytes = s.databaseSize()
+		state.Primary = s.describePrimary()
+	}
+	currentAt := s.currentAt
+	s.Progress.setStandby(func() *task.StandbyState {
+		now := state
+		now.Lag = max(s.Now().Sub(currentAt), 0)
+		return &now
+	})
+	return err
+}
+
+func (s *standby) databaseSize() int64 {
+	info, err := os.Stat(s.kept.snapshotOf(s.kept.Merged))
+	if err != nil {
+		return 0 // checkUsable reports that
+	}
+	return info.Size()
+}
+
+// checkCopy returns why the copy could not be promoted. After a downgrade, it first looks for a snapshot of the older version.
+func (s *standby) checkCopy(ctx context.Context) error {
+	obstacle := s.checkUsable(s.kept.snapshotOf(s.kept.Merged))
+	if !errors.Is(obstacle, errTooNew) || s.Now().Before(s.nextSearch) {
+		return obstacle
+	}
+	s.nextSearch = s.Now().Add(reloadInterval)
+	from, err := s.open(s.bucket)
+	if err != nil {
+		return err
+	}
+	reached := s.kept.Reached
+	if p, err := from.Resolve(ctx, archive.Target{Timeline: reached.Timeline}); err != nil || from.Reader.Obstacle(p.Record.Artifact) != "" {
+		return obstacle
+	}
+	if err := s.loadEnd(ctx, from, reached.Timeline, reached.Revision); err != nil {
+		return err
+	}
+	return s.checkUsable(s.kept.snapshotOf(s.kept.Merged))
+}
+
+// checkUsable returns why etcd could not start from a file with the present spec.
+func (s *standby) checkUsable(file string) error {
+	facts, err := database.InspectHeader(file)
+	if err != nil {
+		return err
+	}
+	if err := checkVersion(facts, s.task.EtcdVersion); err != nil {
+		return fmt.Errorf("%w: give the standby the version of its primary", err)
+	}
+	return checkQuota(s.task, "the standby", file)
+}
+
+// catchUp brings the copy to the end of the archive.
+func (s *standby) catchUp(ctx context.Context) error {
+	from, err := s.open(s.bucket)
+	if err != nil {
+		return err
+	}
+	if s.needsFirstLoad() {
+		least := max(1, s.kept.Plain.Encrypted) // the bucket may have lost what the copy still has
+		if err := s.loadEnd(ctx, from, cmp.Or(s.kept.Reached.Timeline, s.task.Until.Target.Timeline), least); err != nil {
+			return err
+		}
+	}
+	obstacle := s.poll(ctx, from)
+	if !s.surveys.isDue(s.Now(), s.stateAfter(obstacle)) {
+		return cmp.Or(s.surveys.finding, obstacle)
+	}
+	return s.survey(ctx, from, obstacle)
+}
+
+// needsFirstLoad reports whether the copy is empty, or has plain data from before requireEncryption was set.
+func (s *standby) needsFirstLoad() bool {
+	return !s.kept.hasData() || s.task.Location.RequireEncryption && s.kept.Plain.Count > 0
+}
+
+// poll adds the newest segments to the copy.
+func (s *standby) poll(ctx context.Context, from archive.Archive) error {
+	return s.extend(ctx, from, func(ctx context.Context, reached archive.Point) (archive.Plan, error) {
+		return from.Poll(ctx, reached, s.Now())
+	})
+}
+
+// extend adds the segments of a plan to the copy, also those before a gap.
+func (s *standby) extend(ctx context.Context, from archive.Archive, plan func(context.Context, archive.Point) (archive.Plan, error)) error {
+	listing, cancel := context.WithTimeout(ctx, listTimeout)
+	defer cancel()
+	p, err := plan(listing, s.kept.Reached)
+	s.ended, s.isListed = p.Ended, p.Revision > 0
+	return cmp.Or(s.kept.extend(ctx, from, p), err)
+}
+
+// loadEnd replaces the copy by the newest point of a timeline that can be restored, if that has at least this revision.
+func (s *standby) loadEnd(ctx context.Context, from archive.Archive, timeline string, least int64) error {
+	anyVersion := s.pointFetch // after an upgrade of the primary, the copy goes on, and checkUsable asks for the new version
+	anyVersion.task.EtcdVersion, s.ended = "", false
+	return s.reload(func() (restored, error) {
+		p, err := anyVersion.loadAtLeast(ctx, from, archive.Target{Timeline: timeline}, least)
+		return restored{p.Point, from.PlainIn(p)}, err
+	})
+}
+
+// reload replaces the copy by the temporary file that write leaves.
+func (s *standby) reload(write func() (restored, error)) error {
+	if s.Now().Before(s.nextReload) {
+		return s.failure
+	}
+	s.stopMerge()
+	point, err := write()
+	if err == nil {
+		err = s.kept.replace(s.temporary(), point)
+	}
+	if err != nil {
+		s.failure, s.nextReload = err, s.Now().Add(reloadInterval)
+	}
+	return err
+}
+
+// promote catches up once more, and writes the data to the temporary file. If the archive stays out of reach, the copy has to do: it
+// has the point that the status showed to the person who promoted it.
+func (s *standby) promote(ctx context.Context) (err error) {
+	for deadline := s.Now().Add(s.Patience); ctx.Err() == nil; rest(ctx, followInterval) {
+		s.surveys, s.nextReload = surveys{isFinal: true}, time.Time{}
+		if err = s.catchUp(ctx); err == nil || !s.Now().Before(deadline) {
+			break
+		}
+	}
+	if ctx.Err() != nil || s.needsFirstLoad() {
+		return cmp.Or(ctx.Err(), err)
+	}
+	if err != nil {
+		s.Log.Info("going on without the end of the archive", "point", s.kept.Reached.String(), "cause", err.Error())
+	}
+	s.stopMerge()
+	merged, err := s.mergeCopy(ctx)
+	if err != nil {
+		return err
+	}
+	s.kept.Reached, s.kept.Plain = merged.Point, merged.plain
+	if err := s.checkUsable(s.temporary()); err != nil {
+		return err
+	}
+	return s.admitOperator(s.temporary())
+}

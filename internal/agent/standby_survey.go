@@ -1,0 +1,214 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+)
+
+// A poll shows only the next segments of the followed timeline. A survey looks at the rest: other timelines, the primary's spec, and
+// snapshots behind a gap.
+//
+//	State      Survey                                  Listing of everything
+//	flowing    each minute                             once a day
+//	stopped    every 10 s, since a promotion is near   once a day
+//	otherwise  after 10 s, later each minute           after 10 s, later every 10 minutes
+const (
+	surveyInterval  = time.Minute
+	troubleInterval = 10 * time.Second
+	wholeInterval   = 24 * time.Hour
+	// missedHeartbeats is the silence after which something is wrong. An idle archiver stores a segment every 30 s.
+	missedHeartbeats = 75 * time.Second
+)
+
+// followState is what the last poll says of the primary.
+type followState int
+
+const (
+	flowing followState = iota
+	stopped             // it has written an end record
+	silent
+	blocked // its segments do not continue the copy
+)
+
+func (f followState) isTroubled() bool { return f == silent || f == blocked }
+
+// surveys is what a standby remembers from one survey to the next.
+type surveys struct {
+	watch   archive.Watch
+	spec    archive.RecordedSpec
+	finding error // of the last one
+	isFinal bool  // the standby is promoted
+
+	state                             followState
+	since, lastAt, dormantAt, wholeAt time.Time
+}
+
+func (s *standby) stateAfter(obstacle error) followState {
+	switch {
+	case obstacle != nil, s.surveys.isFinal:
+		return blocked
+	case s.Now().Sub(s.kept.Reached.Time) > missedHeartbeats:
+		return silent
+	case s.ended:
+		return stopped
+	}
+	return flowing
+}
+
+// isDue takes note of the state, and reports whether it is time for a survey.
+func (v *surveys) isDue(now time.Time, state followState) bool {
+	if state != v.state {
+		v.state, v.since = state, now
+		return true
+	}
+	interval := surveyInterval
+	switch {
+	case state.isTroubled():
+		interval = min(v.backOff(now), surveyInterval)
+	case state == stopped, v.finding != nil:
+		interval = troubleInterval
+	}
+	return now.Sub(v.lastAt) >= interval
+}
+
+func (v *surveys) backOff(now time.Time) time.Duration {
+	return min(max(now.Sub(v.since)/10, troubleInterval), archive.WatchInterval)
+}
+
+// list returns all timelines, and whether it has listed everything.
+func (v *surveys) list(ctx context.Context, from archive.Archive, now time.Time, own string) ([]archive.Outline, bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, listTimeout)
+	defer cancel()
+	age := now.Sub(v.wholeAt)
+	isWhole := age >= wholeInterval || v.state.isTroubled() && age >= v.backOff(now)
+	if isWhole {
+		v.watch, v.wholeAt = archive.Watch{}, now
+	}
+	wakesDormant := v.state != flowing || now.Sub(v.dormantAt) >= archive.WatchInterval
+	if wakesDormant {
+		v.dormantAt = now
+	}
+	all, err := v.watch.Update(ctx, from, now, func(o archive.Outline) bool {
+		return o.ID != own && (wakesDormant || now.Sub(o.End.Time) < time.Hour)
+	})
+	if i := slices.IndexFunc(all, func(o archive.Outline) bool { return o.ID == own }); i >= 0 {
+		v.spec, err = from.NewestSpec(ctx, all[i], v.spec)
+	}
+	return all, isWhole, err
+}
+
+// survey loads data to which no poll leads: in a new timeline, or behind a gap. obstacle is the result of the poll.
+func (s *standby) survey(ctx context.Context, from archive.Archive, obstacle error) error {
+	v, reached := &s.surveys, s.kept.Reached
+	v.lastAt = s.Now()
+	v.watch.Note(reached, s.ended)
+	all, isWhole, err := v.list(ctx, from, s.Now(), reached.Timeline)
+	var heir archive.Outline
+	if v.finding = err; err == nil {
+		heir, v.finding = s.findHeir(all)
+	}
+	if heir.ID != "" && heir.ID != reached.Timeline {
+		if v.finding = s.loadEnd(ctx, from, heir.ID, 1); v.finding == nil {
+			v.lastAt = time.Time{} // for the spec of the new timeline
+			return s.poll(ctx, from)
+		}
+	}
+	if isWhole && v.state.isTroubled() { // also beside a finding, so that a promotion gets all of the own timeline
+		obstacle = s.overcome(ctx, from, all, obstacle)
+	}
+	return cmp.Or(v.finding, obstacle)
+}
+
+// findHeir returns the timeline to follow, unless there is none, and what is wrong with the others.
+func (s *standby) findHeir(all []archive.Outline) (archive.Outline, error) {
+	own := s.kept.Reached.Timeline
+	heir, found := lastHeir(slices.Concat(s.kept.Timelines, all), own)
+	if len(all) == 0 || !found {
+		return archive.Outline{}, fmt.Errorf("%s no longer has the timeline %s", s.bucket.URI(), own)
+	}
+	s.remember(all)
+	switch rival, isShared := archive.Rival(all, heir.ID, s.Now()); {
+	case isShared && heir.DescendsFrom(rival.ID):
+		return archive.Outline{}, fmt.Errorf("the timeline %s was restored from %s, and both take writes: stop one of these clusters",
+			heir.ID, rival.ID)
+	case heir.ID == own:
+		return heir, checkSuccessors(all, heir)
+	case len(heir.Bases) == 0:
+		return archive.Outline{}, fmt.Errorf("the primary has gone on in the timeline %s, which has no snapshot yet", heir.ID)
+	}
+	return heir, nil
+}
+
+// overcome gets past the obstacle of a poll. It tries a newer snapshot first, because the segments since the copy may be of weeks.
+func (s *standby) overcome(ctx context.Context, from archive.Archive, all []archive.Outline, obstacle error) error {
+	own := archive.Outline{Timeline: archive.Timeline{ID: s.kept.Reached.Timeline}}
+	if i := slices.IndexFunc(all, func(o archive.Outline) bool { return o.ID == own.ID }); i >= 0 {
+		own = all[i]
+	}
+	nearest, _ := newestNearby(obstacle, own.ID)
+	isBehind := func() bool {
+		reached := s.kept.Reached.Revision
+		return nearest.Revision > reached || slices.ContainsFunc(own.Bases, func(b archive.Base) bool { return b.Revision > reached })
+	}
+	var failure error
+	if isBehind() {
+		failure = s.loadEnd(ctx, from, own.ID, s.kept.Reached.Revision+1)
+	}
+	err := s.extend(ctx, from, from.Continue)
+	if isBehind() {
+		s.surveys.finding = cmp.Or(s.surveys.finding, failure)
+	}
+	return err
+}
+
+// remember keeps the timelines for a promotion without the bucket. The own one stays even if it has expired, because it leads to its heir.
+func (s *standby) remember(all []archive.Outline) {
+	all = slices.Clone(all)
+	isOwn := func(o archive.Outline) bool { return o.ID == s.kept.Reached.Timeline }
+	if i := slices.IndexFunc(s.kept.Timelines, isOwn); i >= 0 && !slices.ContainsFunc(all, isOwn) {
+		all = slices.Insert(all, 0, s.kept.Timelines[i])
+	}
+	for i := range all {
+		all[i].Bases = nil
+	}
+	s.kept.Timelines = all
+}
+
+// lastHeir returns the timeline in which the cluster of another one lives now. That is a later one of the same EtcdCluster, or a child that
+// began with all its data after it had stopped. A copy beside a running primary is no heir, nor is a cluster that began empty or with old
+// data. Later entries count.
+func lastHeir(all []archive.Outline, id string) (heir archive.Outline, found bool) {
+	for _, o := range all {
+		isSameCluster := o.UID != "" && o.UID == heir.UID
+		hasTakenOver := comesAfter(o, heir) && o.HasAllOf(heir)
+		if o.ID == id || found && (o.ID == heir.ID || o.Start.After(heir.Start) && (isSameCluster || hasTakenOver)) {
+			heir, found = o, true
+		}
+	}
+	return heir, found
+}
+
+// comesAfter reports whether a timeline descends from another one that had stopped by then.
+func comesAfter(o, earlier archive.Outline) bool {
+	return o.DescendsFrom(earlier.ID) && earlier.End.Time.Before(o.Start.Add(archive.ClockSlack)) && (earlier.Ended || outlives(o, earlier))
+}
+
+func outlives(o, earlier archive.Outline) bool {
+	return o.End.Time.Sub(earlier.End.Time) > archive.SilenceLimit
+}
+
+// checkSuccessors returns an error if another cluster has taken the place of a silent primary, but lacks its newest data.
+func checkSuccessors(all []archive.Outline, own archive.Outline) error {
+	for _, o := range all {
+		if comesAfter(o, own) && outlives(o, own) {
+			return fmt.Errorf("the timeline %s goes on from older data than that of %s, which the standby keeps: to follow it, create the "+
+				"standby again with it in until.timeline", o.ID, own.ID)
+		}
+	}
+	return nil
+}

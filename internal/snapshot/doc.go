@@ -1,5 +1,0 @@
-// Package snapshot contains the agent that saves, verifies, fetches and deletes snapshots of etcd. It runs in a Pod without access to
-// Kubernetes: it receives a task.Task and answers with a task.Report.
-//
-// A snapshot counts as saved only after the agent has read it back from the store, compared it with the sent data, and opened it.
-package snapshot
