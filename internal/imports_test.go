@@ -63,12 +63,12 @@ func TestDependencyRule(t *testing.T) {
 			also: []string{"internal/plan/auth", "internal/plan/pass"}, // a standby compares users as the operator does
 			never: []string{"k8s.io/client-go",
 				"sigs.k8s.io/controller-runtime/pkg/client", module + "internal/controller", module + "internal/manager", module + "internal/plan"}},
-		{claim: "the plugin does not use controllers", from: "internal/plugin",
+		{claim: "the plugin does not use controllers", from: "internal/cmd/plugin",
 			never: []string{module + "internal/controller", module + "internal/manager"}},
-		{claim: "remote works without the plugin and the controllers", from: "internal/remote",
-			never: []string{module + "internal/plugin", module + "internal/controller", module + "internal/manager"}},
-		{claim: "the migration does not use the plugin", from: "internal/migrate", never: []string{module + "internal/plugin"}},
-		{claim: "ui knows nothing of clusters", from: "internal/plugin/ui", also: []string{"internal/bytesize", "internal/printable"},
+		{claim: "remote works without the plugin and the controllers", from: "internal/cmd/remote",
+			never: []string{module + "internal/cmd/plugin", module + "internal/controller", module + "internal/manager"}},
+		{claim: "the migration does not use the plugin", from: "internal/cmd/migrate", never: []string{module + "internal/cmd/plugin"}},
+		{claim: "ui knows nothing of clusters", from: "internal/cmd/plugin/ui", also: []string{"internal/bytesize", "internal/cmd/printable"},
 			never: slices.Concat(etcd, []string{module, "k8s.io/api", "k8s.io/client-go", "sigs.k8s.io"})},
 		{claim: "no package uses commands or tests", from: "internal", never: []string{module + "cmd", module + "test"}},
 	}

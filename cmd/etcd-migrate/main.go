@@ -16,9 +16,9 @@ import (
 	"k8s.io/utils/clock"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/cozystack/etcd-operator/internal/migrate"
+	"github.com/cozystack/etcd-operator/internal/cmd/migrate"
+	"github.com/cozystack/etcd-operator/internal/cmd/printable"
 	"github.com/cozystack/etcd-operator/internal/permission"
-	"github.com/cozystack/etcd-operator/internal/printable"
 )
 
 func main() {

@@ -15,9 +15,9 @@ import (
 	"k8s.io/utils/clock"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/cozystack/etcd-operator/internal/plugin"
-	"github.com/cozystack/etcd-operator/internal/plugin/cli"
-	"github.com/cozystack/etcd-operator/internal/printable"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/cmd/printable"
 )
 
 func main() {

@@ -19,7 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plugin/backup"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/backup"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 	"github.com/cozystack/etcd-operator/test/e2e/bed"

@@ -18,8 +18,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plugin"
-	"github.com/cozystack/etcd-operator/internal/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/test/e2e/traffic"
 )

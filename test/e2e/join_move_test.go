@@ -22,7 +22,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/migrate"
+	"github.com/cozystack/etcd-operator/internal/cmd/migrate"
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 	"github.com/cozystack/etcd-operator/test/e2e/traffic"
 )

@@ -23,7 +23,7 @@ import (
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/etcd-operator/internal/migrate"
+	"github.com/cozystack/etcd-operator/internal/cmd/migrate"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )

@@ -20,7 +20,7 @@ var (
 	// withoutGroup matches the kinds that other operators of etcd have, too.
 	withoutGroup = regexp.MustCompile(`kubectl.*` + verb + `etcd(cluster|member)s?` + kindEnd)
 	// besideOthers matches the files whose readers have another operator of etcd.
-	besideOthers = regexp.MustCompile(`/internal/migrate/|/(migrating|joining)\.md$`)
+	besideOthers = regexp.MustCompile(`/internal/cmd/migrate/|/(migrating|joining)\.md$`)
 	withCommands = regexp.MustCompile(`(\.(go|md|sh|txt|tpl|yaml|json|golden)|/Makefile)$`)
 )
 

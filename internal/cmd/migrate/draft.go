@@ -1,0 +1,307 @@
+package migrate
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	apiresource "k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/bytesize"
+	"github.com/cozystack/etcd-operator/internal/cmd/printable"
+	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/pki"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+const fileUsage = "Manifest with an EtcdCluster, whose fields replace those of the plan, and with its Secrets"
+
+// draft is a new EtcdCluster before its creation, with what the plan says about it.
+type draft struct {
+	cluster   *v1alpha2.EtcdCluster
+	given     v1alpha2.EtcdClusterSpec  // the fields in --file
+	secrets   map[string]*corev1.Secret // to be created with the cluster, by name
+	notes     []string                  // differences from the old etcd
+	obstacles []string                  // why the command must not begin, each with its remedy
+}
+
+func parseTarget(to string) (types.NamespacedName, error) {
+	parts := strings.Split(to, "/")
+	if len(parts) != 2 || slices.Contains(parts, "") {
+		return types.NamespacedName{}, fmt.Errorf("--to %q is not a cluster: use NAMESPACE/CLUSTER", to)
+	}
+	return types.NamespacedName{Namespace: parts[0], Name: parts[1]}, nil
+}
+
+func newDraft(key types.NamespacedName) draft {
+	return draft{cluster: &v1alpha2.EtcdCluster{ObjectMeta: named(key.Namespace, key.Name)}, secrets: map[string]*corev1.Secret{}}
+}
+
+func named(namespace, name string) metav1.ObjectMeta {
+	return metav1.ObjectMeta{Namespace: namespace, Name: name}
+}
+
+func (d *draft) note(format string, args ...any) {
+	d.notes = withText(d.notes, fmt.Sprintf(format, args...))
+}
+
+func (d *draft) refuse(format string, args ...any) {
+	d.obstacles = withText(d.obstacles, printable.Line(fmt.Sprintf(format, args...)))
+}
+
+// withText appends a text, unless the list has it.
+func withText(list []string, text string) []string {
+	if slices.Contains(list, text) {
+		return list
+	}
+	return append(list, text)
+}
+
+func (d *draft) addSecret(name string, data map[string][]byte) {
+	d.secrets[name] = &corev1.Secret{ObjectMeta: named(d.cluster.Namespace, name), Data: data}
+}
+
+// inheritOptions takes spec.options from the settings of an old member. These are nil if they are unknown.
+func (d *draft) inheritOptions(old *settings) {
+	if old == nil {
+		d.note("the flags of the old etcd are unknown, also those for compaction: set the options that you need in --file")
+		return
+	}
+	var lost []string
+	d.cluster.Spec.Options, lost = old.options()
+	d.noteLost(lost)
+}
+
+func (d *draft) noteLost(lost []string) {
+	if len(lost) > 0 {
+		d.note("the new members lack these settings: %s", strings.Join(lost, ", "))
+	}
+}
+
+func (d *draft) quota() int64 {
+	return resource.Quota(d.cluster.Spec.Options, d.cluster.Spec.Storage.Size)
+}
+
+// setQuota sets the quota, and enlarges volumes that are too small for it.
+func (d *draft) setQuota(bytes int64) {
+	spec := &d.cluster.Spec
+	spec.Options = cmp.Or(spec.Options, &v1alpha2.EtcdOptions{})
+	spec.Options.QuotaBackendBytes = &bytes
+	if spec.Storage.Size.IsZero() || len(spaceWarnings(bytes, spec)) > 0 {
+		const gibibyte = 1 << 30
+		spec.Storage.Size = *apiresource.NewQuantity((2*bytes+gibibyte-1)/gibibyte*gibibyte, apiresource.BinarySI)
+	}
+}
+
+// secureClients sets tls.client so that clients can connect in the same way as to the old etcd.
+func (d *draft) secureClients(old etcd.Target) *v1alpha2.ClientTLS {
+	auto := &v1alpha2.ClientAutoTLS{ClientAuthentication: v1alpha2.ClientAuthenticationNone}
+	if old.HasCertificate() {
+		auto.ClientAuthentication = v1alpha2.ClientAuthenticationRequired
+	}
+	d.cluster.Spec.TLS = &v1alpha2.EtcdClusterTLS{Client: &v1alpha2.ClientTLS{Auto: auto, AcceptPlaintext: !resource.IsSecure(old.Endpoint)}}
+	return d.cluster.Spec.TLS.Client
+}
+
+func (d *draft) rootSecretName() string { return d.cluster.Name + "-root-credentials" }
+
+// enableAuth sets spec.auth, with the password of root if old has it.
+func (d *draft) enableAuth(old etcd.Target) {
+	d.cluster.Spec.Auth = &v1alpha2.AuthSpec{Enabled: true}
+	if old.Username == etcd.Root {
+		d.cluster.Spec.Auth.RootCredentialsSecretRef = &corev1.LocalObjectReference{Name: d.rootSecretName()}
+		d.addSecret(d.rootSecretName(), map[string][]byte{
+			corev1.BasicAuthUsernameKey: []byte(etcd.Root), corev1.BasicAuthPasswordKey: []byte(old.Password.Reveal()),
+		})
+	}
+}
+
+// readFile lays the manifest of --file over the draft.
+func (d *draft) readFile(file string) error {
+	if file == "" {
+		return nil
+	}
+	given, secrets, err := readManifest(file)
+	if err != nil {
+		return fmt.Errorf("read %s: %w", file, err)
+	}
+	spec := &d.cluster.Spec
+	d.given, d.cluster.Labels, d.cluster.Annotations = given.Spec, given.Labels, given.Annotations
+	if given.Spec.TLS != nil { // two sources of certificates do not merge
+		spec.TLS = nil
+	}
+	text, err := json.Marshal(given.Spec)
+	if err := errors.Join(err, json.Unmarshal(text, spec)); err != nil {
+		return fmt.Errorf("merge %s into the plan: %w", file, err)
+	}
+	maps.DeleteFunc(d.secrets, func(name string, _ *corev1.Secret) bool { return secretKeys(spec)[name] == nil })
+	for _, secret := range secrets {
+		secret.Namespace, d.secrets[secret.Name] = d.cluster.Namespace, secret
+	}
+	return nil
+}
+
+// secretKeys returns the keys that the members of a cluster need, by the name of their Secret.
+func secretKeys(spec *v1alpha2.EtcdClusterSpec) map[string][]string {
+	all := map[string][]string{}
+	need := func(ref *corev1.LocalObjectReference, keys ...string) {
+		if ref != nil && ref.Name != "" {
+			all[ref.Name] = append(all[ref.Name], keys...)
+		}
+	}
+	auth, planes := cmp.Or(spec.Auth, &v1alpha2.AuthSpec{}), cmp.Or(spec.TLS, &v1alpha2.EtcdClusterTLS{})
+	need(auth.RootCredentialsSecretRef, resource.PasswordKey(auth.RootPasswordKey))
+	for _, user := range auth.Users {
+		need(&user.PasswordSecretRef, resource.PasswordKey(user.PasswordKey))
+	}
+	if c := planes.Client; c != nil {
+		need(c.ServerSecretRef, pki.ChainEntry, pki.PrivateKeyEntry, pki.BundleEntry)
+		need(c.OperatorClientSecretRef, pki.ChainEntry, pki.PrivateKeyEntry)
+		if ca := c.AdditionalCASecretRef; ca != nil {
+			need(&corev1.LocalObjectReference{Name: ca.Name}, resource.CAKey(ca.Key))
+		}
+	}
+	if planes.Peer != nil {
+		need(planes.Peer.SecretRef, pki.ChainEntry, pki.PrivateKeyEntry, pki.BundleEntry)
+	}
+	return all
+}
+
+// secretData returns the data that a Secret will have, or nil after it has recorded an obstacle.
+func (d *draft) secretData(ctx context.Context, r reader, name string) map[string][]byte {
+	if planned := d.secrets[name]; planned != nil {
+		return planned.Data
+	}
+	secret := &corev1.Secret{}
+	if err := r.get(ctx, d.cluster.Namespace, name, secret); err != nil {
+		d.refuse("the new cluster needs Secret %s: create it, or add it to --file (%v)", name, err)
+	}
+	return secret.Data
+}
+
+// checkRoot checks that the operator will be able to log in to the data of the old etcd.
+func (d *draft) checkRoot(ctx context.Context, r reader, old etcd.Target) {
+	auth := d.cluster.Spec.Auth
+	_, mutual := resource.WantsTLS(d.cluster, resource.ClientPlane)
+	switch {
+	case auth == nil || !auth.Enabled:
+		d.refuse("the old etcd has authentication on: set auth.enabled in --file")
+	case auth.RootCredentialsSecretRef != nil:
+		name := auth.RootCredentialsSecretRef.Name
+		password := d.secretData(ctx, r, name)[resource.PasswordKey(auth.RootPasswordKey)]
+		if len(password) == 0 {
+			return // checkSecrets reports it
+		}
+		old.Username, old.Password = etcd.Root, etcd.NewSecret(string(password))
+		if err := r.call(ctx, old, func(ctx context.Context, member etcd.Client) error { return member.LogIn(ctx) }); err != nil {
+			d.refuse("the old etcd rejects the password for Secret %s: use the present password of root (%v)", name, err)
+		}
+	case !mutual:
+		d.refuse("the operator needs the password of root: add --user root --password-file FILE")
+	}
+}
+
+// checkCreation finds what would keep the new cluster from starting.
+func (d *draft) checkCreation(ctx context.Context, r reader) {
+	c := d.cluster
+	d.checkName(ctx, r, "Service", resource.HeadlessServiceOf(c), &corev1.Service{})
+	d.checkName(ctx, r, "Service", resource.ClientServiceName(c.Name), &corev1.Service{})
+	d.checkName(ctx, r, "PodDisruptionBudget", resource.DisruptionBudgetName(c.Name), &policyv1.PodDisruptionBudget{})
+	d.checkName(ctx, r, "ConfigMap", resource.ConnectionName(c.Name), &corev1.ConfigMap{})
+	for _, plane := range autoPlanes(c) {
+		d.checkName(ctx, r, "Secret", resource.AuthorityName(c.Name, plane), &corev1.Secret{})
+	}
+	d.checkSecrets(ctx, r)
+	if err := r.Create(ctx, c.DeepCopy(), client.DryRunAll); err != nil {
+		d.refuse("the API server would refuse the new EtcdCluster: %v", err)
+	}
+}
+
+// autoPlanes returns the planes whose certificates the operator issues.
+func autoPlanes(c *v1alpha2.EtcdCluster) (all []resource.Plane) {
+	planes := cmp.Or(c.Spec.TLS, &v1alpha2.EtcdClusterTLS{})
+	if planes.Client != nil && planes.Client.Auto != nil {
+		all = append(all, resource.ClientPlane)
+	}
+	if planes.Peer != nil && planes.Peer.Auto != nil {
+		all = append(all, resource.PeerPlane)
+	}
+	return all
+}
+
+func (d *draft) checkName(ctx context.Context, r reader, kind, name string, o client.Object) {
+	switch err := r.get(ctx, d.cluster.Namespace, name, o); {
+	case err == nil:
+		d.refuse("the new cluster needs the name of %s %s, which exists: choose another name in --to", kind, name)
+	case !apierrors.IsNotFound(err):
+		d.refuse("it is unknown whether %s %s exists: %v", kind, name, err)
+	}
+}
+
+func (d *draft) checkSecrets(ctx context.Context, r reader) {
+	needed := secretKeys(&d.cluster.Spec)
+	for _, name := range slices.Sorted(maps.Keys(needed)) {
+		data := d.secretData(ctx, r, name)
+		for _, key := range needed[name] {
+			if len(data[key]) == 0 {
+				d.refuse("Secret %s lacks the key %s: add it, or name one of %q in the reference", name, key, slices.Sorted(maps.Keys(data)))
+			}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(d.secrets)) {
+		var existing corev1.Secret
+		if r.get(ctx, d.cluster.Namespace, name, &existing) != nil {
+			if err := r.Create(ctx, d.secrets[name].DeepCopy(), client.DryRunAll); err != nil {
+				d.refuse("the API server would refuse Secret %s: %v", name, err)
+			}
+		} else if !maps.EqualFunc(existing.Data, d.secrets[name].Data, bytes.Equal) {
+			d.refuse("Secret %s exists with other data: use another name", name)
+		}
+	}
+}
+
+func (d *draft) createSecrets(ctx context.Context, r reader) error {
+	for _, name := range slices.Sorted(maps.Keys(d.secrets)) {
+		if err := r.Create(ctx, d.secrets[name].DeepCopy()); client.IgnoreAlreadyExists(err) != nil {
+			return fmt.Errorf("create Secret %s: %w", name, err)
+		}
+	}
+	return nil
+}
+
+var errObstacles = errors.New("nothing was changed, because of the obstacles above")
+
+// printObstacles returns an error if there are any.
+func (d *draft) printObstacles(out io.Writer) error {
+	if len(d.obstacles) == 0 {
+		return nil
+	}
+	fmt.Fprintf(out, "%s  HAS OBSTACLES\n  - %s\n", client.ObjectKeyFromObject(d.cluster), strings.Join(d.obstacles, "\n  - "))
+	return errObstacles
+}
+
+func (d *draft) printDraft(out io.Writer) error {
+	spec := &d.cluster.Spec
+	fmt.Fprintf(out, "  The new members have volumes of %s and a quota of %s. Automatic compaction: %s.\n", spec.Storage.Size.String(),
+		bytesize.Format(d.quota()),
+		cmp.Or(strings.TrimSpace(string(spec.Options.AutoCompactionMode)+" "+spec.Options.AutoCompactionRetention), "none"))
+	if len(d.secrets) > 0 {
+		fmt.Fprintf(out, "  New Secrets: %s.\n", strings.Join(slices.Sorted(maps.Keys(d.secrets)), ", "))
+	}
+	printNotes(out, d.notes...)
+	return printManifest(out, d.cluster)
+}

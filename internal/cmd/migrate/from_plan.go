@@ -1,0 +1,96 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	apiresource "k8s.io/apimachinery/pkg/api/resource"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/etcd-operator/internal/bytesize"
+	"github.com/cozystack/etcd-operator/internal/cmd/upload"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// describeCluster drafts the new EtcdCluster from the old etcd and from --file, and checks it.
+func (f *copying) describeCluster(ctx context.Context, key types.NamespacedName) error {
+	f.draft = newDraft(key)
+	spec := &f.cluster.Spec
+	spec.Version = upload.VersionFor(f.status.Version)
+	f.inheritOptions(f.readSourcePod(ctx))
+	oldQuota := cmp.Or(f.reader.quotaOf(ctx, f.source, f.status), resource.Quota(spec.Options, apiresource.Quantity{}))
+	f.setQuota(max(oldQuota, 2*f.status.DBSize))
+	if f.authentication {
+		f.secureClients(f.source)
+		f.enableAuth(f.source)
+	}
+	if err := f.readFile(f.manifest); err != nil {
+		return err
+	}
+	spec.Version = cmp.Or(f.version, spec.Version)
+	if f.given.Options == nil || f.given.Options.QuotaBackendBytes == nil { // --file may have smaller volumes
+		spec.Options.QuotaBackendBytes = new(min(f.quota(), spec.Storage.Size.Value()/2))
+	}
+	f.compareSettings(oldQuota)
+	if f.authentication {
+		f.checkRoot(ctx, f.reader, f.source)
+	}
+	f.checkCreation(ctx, f.reader)
+	return nil
+}
+
+// readSourcePod returns the settings of the old member, or nil if it has no Pod that the user may read.
+func (f *copying) readSourcePod(ctx context.Context) *settings {
+	host, _ := splitURL(f.source.Endpoint)
+	key, isPod := podOfHost(host)
+	pod := &corev1.Pod{}
+	if !isPod || f.reader.Get(ctx, key, pod) != nil {
+		return nil
+	}
+	found, _ := f.reader.readSettings(ctx, pod) // the plan says that they are unknown
+	return found
+}
+
+func (f *copying) compareSettings(oldQuota int64) {
+	wanted, known := etcdversion.Parse(f.cluster.Spec.Version)
+	if old, _ := etcdversion.Parse(f.status.Version); known && wanted.LessMinor(old) {
+		f.refuse("etcd %s cannot read the data of %s: use a version of at least %s", wanted, old, old.MinorString())
+	}
+	switch {
+	case !plan.FitsQuota(f.status.DBSize, f.quota()):
+		f.refuse("a database of %d MiB does not fit the quota of %d MiB: raise storage.size and options.quotaBackendBytes in --file",
+			f.status.DBSize>>20, f.quota()>>20)
+	case f.quota() < oldQuota:
+		f.note("the quota shrinks from %d MiB to %d MiB", oldQuota>>20, f.quota()>>20)
+	}
+	f.notes = append(f.notes, spaceWarnings(f.quota(), &f.cluster.Spec)...)
+	switch secured, _ := resource.WantsTLS(f.cluster, resource.ClientPlane); {
+	case !resource.IsSecure(f.source.Endpoint):
+		if secured && !f.cluster.Spec.TLS.Client.AcceptPlaintext {
+			f.note("the new cluster rejects clients without TLS: to admit them, set tls.client.acceptPlaintext in --file")
+		}
+	case !secured:
+		f.note("the old etcd uses TLS, and the new cluster does not: to change that, set tls in --file")
+	case f.cluster.Spec.TLS.Client.Auto != nil:
+		f.note("the new cluster has another CA, which its clients need")
+	}
+}
+
+func (f *copying) printPlan() error {
+	if err := f.printObstacles(f.Out); err != nil {
+		return err
+	}
+	fmt.Fprintf(f.Out, "%s  etcd %s, revision %d, %s\n", f.source.Endpoint, f.status.Version, f.status.Revision,
+		bytesize.Format(f.status.DBSize))
+	fmt.Fprintf(f.Out, "  1. save a snapshot\n  2. create EtcdCluster %s with etcd %s from it\n  3. compare all keys without a lease\n",
+		f.to, f.cluster.Spec.Version)
+	if err := f.printDraft(f.Out); err != nil || f.apply {
+		return err
+	}
+	_, err := fmt.Fprintln(f.Out, "Nothing was changed. Add --apply to copy the data. Stop the writers first: later keys are not copied.")
+	return err
+}

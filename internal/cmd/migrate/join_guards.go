@@ -1,0 +1,240 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/printable"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// checkGuards refuses old members whose chart, operator or scripts would work against the move. It runs again before --finish, because
+// days may have passed.
+func (j *joining) checkGuards(ctx context.Context) error {
+	for _, s := range j.old.settings {
+		if s.isOn("disaster-recovery") {
+			j.refuse("an old member that restarts would restore a snapshot as a second cluster: upgrade its chart with " +
+				"--set disasterRecovery.enabled=false, which restarts the members")
+		}
+	}
+	for _, service := range j.services() {
+		j.checkWritable(ctx, &corev1.Service{ObjectMeta: named(j.record.Source.Namespace, service.Name)})
+	}
+	j.checkNameRight(ctx)
+	if j.old.set != nil {
+		j.checkStatefulSet(ctx, j.old.set)
+		return j.checkRelease(ctx, j.old.set)
+	}
+	for i := range j.old.pods {
+		pod := &j.old.pods[i]
+		if err := j.reader.Delete(ctx, pod.DeepCopy(), client.DryRunAll); client.IgnoreNotFound(err) != nil {
+			j.refuse("the command could not stop %s: %v", pod.Name, err)
+		}
+		if j.old.cluster == nil {
+			j.checkOwner(ctx, pod)
+		}
+	}
+	return nil
+}
+
+// checkWritable finds a missing right now, and not in the middle of the move.
+func (j *joining) checkWritable(ctx context.Context, o client.Object) {
+	nothing := client.RawPatch(types.MergePatchType, []byte("{}"))
+	if err := j.reader.Patch(ctx, o, nothing, client.DryRunAll); client.IgnoreNotFound(err) != nil {
+		j.refuse("the command could not change %s: %v", o.GetName(), err)
+	}
+}
+
+func (j *joining) checkStatefulSet(ctx context.Context, set *appsv1.StatefulSet) {
+	j.checkWritable(ctx, set.DeepCopy())
+	j.checkOwner(ctx, set)
+	if p := set.Spec.PersistentVolumeClaimRetentionPolicy; p != nil && p.WhenScaled == appsv1.DeletePersistentVolumeClaimRetentionPolicyType {
+		j.refuse(`the old volumes have to stay when their members stop: run kubectl patch statefulset %s -n %s -p `+
+			`'{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Retain"}}}'`, set.Name, set.Namespace)
+	}
+	if known := max(len(j.old.list.Members), len(j.record.Members)); int(ptr.Deref(set.Spec.Replicas, 1)) > known {
+		j.refuse(`the StatefulSet has more replicas than etcd had members: only if "etcdctl member list" shows none of its last Pods, run `+
+			`"kubectl scale statefulset %s -n %s --replicas=%d"`, set.Name, set.Namespace, known)
+	}
+}
+
+// checkOwner refuses an object that something else would start again. Other operators also remove members that they do not know.
+func (j *joining) checkOwner(ctx context.Context, o client.Object) {
+	if tool := gitOpsTool(o); tool != "" && !j.force {
+		j.refuse(`%s would start the old members again: suspend it with "flux suspend" or "argocd app set APP --sync-policy none", and `+
+			"add --force", tool)
+	}
+	ref := metav1.GetControllerOf(o)
+	if ref == nil {
+		return
+	}
+	if slices.Contains([]string{"v1", "apps/v1", v1alpha2.GroupVersion.String()}, ref.APIVersion) {
+		j.refuse("%s %s would start its Pod again: name a StatefulSet or an EtcdCluster as the source, or endpoints", ref.Kind, ref.Name)
+		return
+	}
+	owner := &unstructured.Unstructured{Object: map[string]any{"apiVersion": ref.APIVersion, "kind": ref.Kind}}
+	kind := strings.ToLower(owner.GroupVersionKind().GroupKind().String())
+	_ = j.reader.get(ctx, o.GetNamespace(), ref.Name, owner) // an unreadable owner counts as not paused
+	switch paused, _, _ := unstructured.NestedBool(owner.Object, "spec", "paused"); {
+	case paused || j.force:
+	case kind == "etcdcluster.etcd.database.coreos.com":
+		j.refuse(`the old operator would remove the new members: run kubectl patch %s %s -n %s --type=merge -p '{"spec":{"paused":true}}'`,
+			kind, printable.ShellWord(ref.Name), o.GetNamespace())
+	default:
+		j.refuse("the operator of %s would remove the new members: scale its Deployment to 0, and add --force", kind)
+	}
+}
+
+func (j *joining) checkRelease(ctx context.Context, set *appsv1.StatefulSet) error {
+	name := set.Annotations[helmReleaseName]
+	if name == "" {
+		return nil
+	}
+	key, err := j.reader.locateRelease(ctx, set, name)
+	if err != nil {
+		return err
+	}
+	release, err := j.reader.readRelease(ctx, key)
+	isForeign := err == nil && key.Namespace != set.Namespace && !release.has(j.record.Source) // the annotation alone proves nothing there
+	if errors.Is(err, errNoRelease) || apierrors.IsForbidden(err) || isForeign {
+		const advice = "no Secret records the Helm release %s, or you may not read it, so it cannot be locked: turn off its pre-upgrade Job, " +
+			"and give its Services the annotation helm.sh/resource-policy=keep in the chart"
+		if j.force {
+			j.note(advice, key)
+		} else {
+			j.refuse(advice+". Then add --force", key)
+		}
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	j.record.Release, j.old.release = key, release
+	j.checkWritable(ctx, release.secret.DeepCopy())
+	j.checkLock(release)
+	return nil
+}
+
+// checkLock says what the lock on a release does, and refuses one that it would not hold.
+func (j *joining) checkLock(release *helmRelease) {
+	name := j.record.Release.Name
+	if release.isPending() && !j.force {
+		j.refuse(`Helm is changing the release %s: wait until "helm status %[1]s -n %s" shows that it is deployed. If Helm was `+
+			"interrupted, add --force",
+			printable.ShellWord(name), printable.ShellWord(j.record.Release.Namespace))
+	}
+	canLock := slices.ContainsFunc(release.documents(), j.isOldService) || strings.Contains(release.Manifest, takenOut)
+	switch {
+	case canLock:
+		j.note("each upgrade of the Helm release %s fails until the move is undone, or the old etcd is removed from it. One that takes "+
+			"ownership, as Flux does, fails only if the operator's chart has protection.enabled", name)
+	case release.removesMembers():
+		j.refuse(`the next upgrade of the release would remove the new members: %s, which may restart the old ones`,
+			j.upgradeAdvice(chartValue{release.valuePath(j.record.Source, "preUpgradeJob.enabled"), false}))
+	default:
+		j.note("do not upgrade or roll back the Helm release %s during the move", name)
+	}
+}
+
+// checkStopHook refuses members of the Bitnami chart before version 11 that leave etcd when they stop. They return with the member list
+// of their chart, which etcd rejects while it has a new member.
+func (j *joining) checkStopHook() {
+	hooks := j.old.first().container.Lifecycle
+	if hooks == nil || hooks.PreStop == nil || hooks.PreStop.Exec == nil ||
+		!strings.Contains(strings.Join(hooks.PreStop.Exec.Command, " "), "etcd/prestop.sh") {
+		return
+	}
+	const danger = "an old member that restarts during the move would not come back, because its preStop hook removes it from etcd"
+	const cost = "which restarts the members one at a time. Writes may pause if the restarts are less than 30 s apart"
+	switch release := j.old.release; {
+	case j.force:
+		j.note("%s: drain no node, and finish soon", danger)
+	case release == nil:
+		j.refuse("%s: remove that hook, %s. Or add --force, and finish soon", danger, cost)
+	default:
+		j.refuse(`%s: %s, %s. Or add --force, and finish soon`, danger,
+			j.upgradeAdvice(chartValue{release.valuePath(j.record.Source, "removeMemberOnContainerTermination"), false}), cost)
+	}
+}
+
+// checkOwnSource refuses an old EtcdCluster that the operator is busy with, or that another join has taken.
+func (j *joining) checkOwnSource(ctx context.Context) {
+	c := j.old.cluster
+	if c == nil {
+		return
+	}
+	j.checkWritable(ctx, c.DeepCopy())
+	if isHeld(c) || c.Spec.Join != nil || !meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionReady) {
+		j.refuse(`the old EtcdCluster is not ready, or is part of another move: see "kubectl etcd explain %s -n %s"`, c.Name, c.Namespace)
+	}
+}
+
+// checkSameMembers fails if etcd has an old member that the record lacks. It would never stop. And a member with a new peer URL would
+// seem removed, and be stopped without permission.
+func (j *joining) checkSameMembers() error {
+	for _, status := range resource.ListedOutside(j.cluster) {
+		if !slices.ContainsFunc(j.record.Members, func(m retiree) bool { return m.is(status) }) {
+			return fmt.Errorf("etcd had no member at %s when the join began: go back with %s, and begin again", status.PeerURL,
+				j.commandWith("--undo"))
+		}
+	}
+	return nil
+}
+
+// recheckGuards is checkGuards for a join that has begun. Some old members may be gone.
+func (j *joining) recheckGuards(ctx context.Context) (err error) {
+	if err := cmp.Or(j.checkQuorum(), j.checkSameMembers(), j.checkRecordedPods(ctx), j.dropForeignRelease(ctx)); err != nil {
+		return err
+	}
+	j.checkForeignServices()
+	for i := range j.old.pods {
+		s, err := j.reader.readSettings(ctx, &j.old.pods[i])
+		if err != nil {
+			return err
+		}
+		j.old.settings = append(j.old.settings, s)
+	}
+	if c := j.old.cluster; c != nil && !isHeld(c) {
+		j.refuse(`the operator would start the old members again: run "kubectl annotate etcdclusters.%s %s -n %s %s=%s"`,
+			v1alpha2.GroupVersion.Group, c.Name, c.Namespace, v1alpha2.AnnotationReconcile, v1alpha2.ReconcileDisabled)
+	}
+	if j.isAt(v1alpha2.JoinLearn) && len(j.old.pods) > 0 { // no Service has moved yet
+		j.record.Services = nil
+		err = j.findServices(ctx)
+		j.checkOldServe()
+	}
+	return errors.Join(err, j.checkGuards(ctx))
+}
+
+// checkOldServe refuses to leave the stage Learn while an old member is down. New voters would raise the quorum.
+func (j *joining) checkOldServe() {
+	for _, m := range resource.ListedOutside(j.cluster) {
+		if !m.Healthy {
+			j.refuse(`the old member %s does not serve: start it again, or go back with %s`, m.Name, j.commandWith("--undo"))
+		}
+	}
+}
+
+// checkQuorum fails while etcd has no quorum. Neither way is open then, and the new members may have the only copy of the data.
+func (j *joining) checkQuorum() error {
+	if j.cluster.Status.QuorumLoss == nil {
+		return nil
+	}
+	return errors.New(`etcd has no quorum: start the old members again. If their data is gone, see "If the quorum is lost" in ` +
+		"docs/operations/joining.md")
+}

@@ -1,0 +1,368 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	apiresource "k8s.io/apimachinery/pkg/api/resource"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/upload"
+	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// oldEtcd is what the command has found out about the etcd to join.
+type oldEtcd struct {
+	workload
+	settings       []*settings // of the Pods, in their order
+	endpoints      []string    // one for each member
+	target         etcd.Target // the first endpoint
+	list           etcd.MemberList
+	answers        []etcd.Status // in the order of the endpoints
+	authentication bool
+	planes         map[resource.Plane]*oldPlane
+	isInOtherJoin  bool
+	release        *helmRelease // nil unless Helm has installed the source
+}
+
+// first returns the settings of one member. They are empty for machines.
+func (o *oldEtcd) first() *settings {
+	if len(o.settings) == 0 {
+		return &settings{pod: &corev1.Pod{}, container: &corev1.Container{}}
+	}
+	return o.settings[0]
+}
+
+// reachOld connects to an old member. It also knows the Pods that have no DNS name.
+func (j *joining) reachOld(ctx context.Context, address string) (net.Conn, error) {
+	_, port, _ := net.SplitHostPort(address)
+	for _, s := range j.old.settings {
+		if strings.HasSuffix(s.endpoint(), "//"+address) {
+			return j.reachPod(ctx, client.ObjectKeyFromObject(s.pod), port)
+		}
+	}
+	return j.reach(ctx, address)
+}
+
+// inspect reads the old etcd, and fills in the draft and the record. It changes nothing.
+func (j *joining) inspect(ctx context.Context) error {
+	for _, part := range []func(context.Context) error{
+		j.readPods, j.readCertificates, j.readAccess, j.askMembers, j.draftCluster, j.checkNetwork, j.findServices, j.checkGuards,
+	} {
+		if err := part(ctx); err != nil {
+			return err
+		}
+	}
+	j.checkMembers()
+	j.checkSpec()
+	j.checkTLS(ctx)
+	j.checkStopHook()
+	if j.old.authentication {
+		j.checkRoot(ctx, j.reader, j.old.target)
+		j.noteLogins()
+	}
+	j.record.OldSecrets, j.record.NewSecrets = j.old.first().secrets, slices.Sorted(maps.Keys(j.secrets))
+	return nil
+}
+
+func (j *joining) readPods(ctx context.Context) (err error) {
+	if j.record.Source.Kind == kindMachines {
+		j.old.endpoints = strings.Split(j.record.Source.Name, ",")
+		j.note("the machines have to resolve %s and reach these Pods, without NAT", resource.HostIn(j.cluster, "*"))
+		j.note("clients need the address of the new cluster before you stop the machines")
+		return nil
+	}
+	if j.old.workload, err = j.readWorkload(ctx); err != nil {
+		return err
+	}
+	if len(j.old.pods) == 0 {
+		return fmt.Errorf("%s has no running Pod", j.record.Source)
+	}
+	for i := range j.old.pods {
+		pod := &j.old.pods[i]
+		if !kube.IsReady(pod) {
+			return fmt.Errorf("the Pod %s is not ready: repair it first", pod.Name)
+		}
+		s, err := j.reader.readSettings(ctx, pod)
+		if err != nil {
+			return err
+		}
+		j.old.settings, j.old.endpoints = append(j.old.settings, s), append(j.old.endpoints, s.endpoint())
+	}
+	return nil
+}
+
+// readAccess completes the flags for access with what the old members have.
+func (j *joining) readAccess(ctx context.Context) (err error) {
+	target := &j.old.target
+	if *target, err = j.access.target(); err != nil {
+		return err
+	}
+	password, err := j.findPassword(ctx) // also with --user, so that its Secret outlasts the release
+	if err != nil {
+		return fmt.Errorf("read the password of root: %w", err)
+	}
+	if target.Endpoint = j.old.endpoints[0]; target.Username == "" && password != "" {
+		target.Username, target.Password = etcd.Root, etcd.NewSecret(password)
+	}
+	if !resource.IsSecure(target.Endpoint) {
+		target.TLS = nil
+		return nil
+	}
+	return j.secureAccess(target)
+}
+
+func (j *joining) findPassword(ctx context.Context) (string, error) {
+	s := j.old.first()
+	if c := j.old.cluster; c != nil && c.Spec.Auth != nil && c.Spec.Auth.RootCredentialsSecretRef != nil {
+		data, err := s.readData(ctx, c.Spec.Auth.RootCredentialsSecretRef.Name, "")
+		return data[resource.PasswordKey(c.Spec.Auth.RootPasswordKey)], err
+	}
+	text, err := s.readFile(ctx, s.flags["root-password-file"])
+	return cmp.Or(strings.TrimRight(string(text), "\n"), s.flags["root-password"]), err
+}
+
+// askMembers reads the member list, and the status of every member.
+func (j *joining) askMembers(ctx context.Context) error {
+	old := &j.old
+	err := j.reader.call(ctx, old.target, func(ctx context.Context, member etcd.Client) (err error) {
+		if old.authentication, err = checkAccess(ctx, member); err == nil {
+			old.list, err = member.Members(ctx)
+		}
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("ask %s: %w", old.target.Endpoint, explainFailure(err))
+	}
+	for _, endpoint := range old.endpoints {
+		if err := j.askMember(ctx, endpoint); err != nil {
+			return err
+		}
+	}
+	for _, m := range old.list.Members { // users may name only some machines
+		if len(old.pods) > 0 || old.hasAnswered(m.ID) || len(m.ClientURLs) == 0 {
+			continue
+		}
+		old.endpoints = append(old.endpoints, m.ClientURLs[0])
+		if err := j.askMember(ctx, m.ClientURLs[0]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (j *joining) askMember(ctx context.Context, endpoint string) error {
+	target := j.old.target
+	target.Endpoint = endpoint
+	return j.reader.call(ctx, target, func(ctx context.Context, member etcd.Client) error {
+		status, err := member.Status(ctx)
+		if err != nil {
+			return fmt.Errorf("ask %s: %w", endpoint, explainFailure(err))
+		}
+		if j.old.hasAnswered(status.MemberID) {
+			j.refuse("%s answers for the same member as another endpoint: name each member once, by an address of its own", endpoint)
+		}
+		status.DBSizeQuota = j.reader.quotaOf(ctx, target, status)
+		j.old.answers = append(j.old.answers, status)
+		return nil
+	})
+}
+
+func (o *oldEtcd) hasAnswered(id uint64) bool {
+	return slices.ContainsFunc(o.answers, func(s etcd.Status) bool { return s.MemberID == id })
+}
+
+// checkMembers checks that all members are healthy voters of one cluster, and records them.
+func (j *joining) checkMembers() {
+	old := &j.old
+	for _, m := range old.list.Members {
+		switch {
+		case old.isInOtherJoin: // the unknown members are its healthy new ones
+		case m.Learner:
+			j.refuse(`%s is a learner, and etcd allows only one: turn off a spare, or wait until it votes. If nothing runs it, run `+
+				`"etcdctl member remove %x"`, cmp.Or(m.Name, m.PeerURLs[0]), m.ID)
+		case !old.hasAnswered(m.ID):
+			j.refuse(`etcd lists the member %s, which the source lacks: start it, or run "etcdctl member remove %x"`, m.PeerURLs[0], m.ID)
+		}
+		j.checkPeerURL(m)
+	}
+	for i, status := range old.answers {
+		at := slices.IndexFunc(old.list.Members, func(m etcd.Member) bool { return m.ID == status.MemberID })
+		if at < 0 || status.ClusterID != old.list.ClusterID {
+			j.refuse("%s belongs to another etcd than %s: find out which one has your data", old.endpoints[i], old.endpoints[0])
+			continue
+		}
+		if len(status.Alarms) > 0 {
+			j.refuse(`etcd has the alarm %s: remove its cause, and run "etcdctl alarm disarm"`, status.Alarms[0].Type)
+		}
+		m := retiree{Name: old.list.Members[at].Name, PeerURL: old.list.Members[at].PeerURLs[0]}
+		if len(old.pods) > 0 {
+			m.Pod, m.Hostname = old.pods[i].Name, old.pods[i].Spec.Hostname
+		}
+		j.record.Members = append(j.record.Members, m)
+	}
+	if len(old.answers) == 1 {
+		j.note("during --finish, etcd has two voters for some time, and needs both")
+	}
+}
+
+// checkPeerURL refuses a member that new members could not connect to.
+func (j *joining) checkPeerURL(m etcd.Member) {
+	host, _ := splitURL(m.PeerURLs[0])
+	isShort := strings.Count(host, ".") < 2 && net.ParseIP(host) == nil && j.changesNamespace()
+	if isLocal(host) || isShort {
+		j.refuse(`new members cannot reach %s at %s: run "etcdctl member update %x --peer-urls=URL" with its full name`,
+			m.Name, m.PeerURLs[0], m.ID)
+	}
+	if resource.IsSecure(m.PeerURLs[0]) != j.old.hasPeerTLS() {
+		j.refuse("only some old members use TLS among each other: complete that change first")
+	}
+}
+
+func isLocal(host string) bool {
+	ip := net.ParseIP(host)
+	return host == "localhost" || ip.IsLoopback() || ip.IsUnspecified()
+}
+
+func (j *joining) changesNamespace() bool {
+	return j.record.Source.Kind != kindMachines && j.record.Source.Namespace != j.cluster.Namespace
+}
+
+// quota returns the highest quota of the old members. A new member with a lower one could stop the writes of all.
+func (o *oldEtcd) quota() (highest int64) {
+	options, _ := o.first().options()
+	for _, status := range o.answers {
+		highest = max(highest, cmp.Or(status.DBSizeQuota, resource.Quota(options, apiresource.Quantity{})))
+	}
+	return highest
+}
+
+func (j *joining) draftCluster(ctx context.Context) error {
+	old, spec := &j.old, &j.cluster.Spec
+	if err := j.inheritSpec(ctx); err != nil {
+		return err
+	}
+	spec.Replicas, spec.Version = new(int32(max(len(old.list.Members), 3)|1)), old.answers[0].Version
+	if versionWithoutProbes.MatchString(spec.Version) {
+		spec.Version = upload.VersionFor(spec.Version)
+	}
+	if _, port := splitURL(old.target.Endpoint); port != resource.ClientPort && len(old.pods) > 0 {
+		spec.ClientService = &v1alpha2.ClientServiceSpec{Port: port} // the old names of Pods will lead to this Service
+	}
+	oldSize := spec.Storage.Size
+	j.setQuota(old.quota())
+	j.draftTLS()
+	if old.authentication && (spec.Auth == nil || !spec.Auth.Enabled) {
+		j.enableAuth(old.target)
+	}
+	j.keepSignedTokens(spec)
+	err := j.readFile(j.manifest)
+	if !oldSize.IsZero() && spec.Storage.Size.Cmp(oldSize) > 0 && j.given.Storage.Size.IsZero() {
+		j.note("the volumes grow from %s to %s, because a full database has to fit twice", &oldSize, &spec.Storage.Size)
+	}
+	spec.Join = &v1alpha2.JoinSpec{
+		Endpoints: slices.Sorted(slices.Values(old.endpoints)), ClusterID: observe.FormatID(old.list.ClusterID),
+		PeerAutoTLS: j.hasSelfSignedPeers(), Stage: v1alpha2.JoinLearn,
+	}
+	return err
+}
+
+// inheritSpec takes the settings of the old members. It takes no labels, because the old Services would then select the new Pods.
+func (j *joining) inheritSpec(ctx context.Context) error {
+	switch j.record.Source.Kind {
+	case kindMachines:
+		j.inheritOptions(nil)
+		return nil
+	case kindCluster:
+		return j.inheritOwnSpec(ctx)
+	}
+	s, spec := j.old.first(), &j.cluster.Spec
+	pod := s.pod.Spec.DeepCopy()
+	var lost []string
+	spec.Options, lost = s.options()
+	j.noteLost(withoutTokenFlag(lost))
+	spec.Resources, spec.NodeSelector, spec.PriorityClassName = s.container.Resources, pod.NodeSelector, pod.PriorityClassName
+	spec.Tolerations = slices.DeleteFunc(pod.Tolerations, func(t corev1.Toleration) bool { // Kubernetes adds these to every Pod
+		return t.Key == corev1.TaintNodeNotReady || t.Key == corev1.TaintNodeUnreachable
+	})
+	if pod.Affinity != nil && pod.Affinity.NodeAffinity != nil {
+		spec.Affinity = &corev1.Affinity{NodeAffinity: pod.Affinity.NodeAffinity}
+	}
+	j.note("the new Pods have the operator's image and labels, and none of the old annotations, sidecars and rules for spreading; " +
+		"set up monitoring and backups for them")
+	volume, _ := s.volumeOf(s.flags["data-dir"])
+	if volume.PersistentVolumeClaim == nil {
+		return nil
+	}
+	claim := &corev1.PersistentVolumeClaim{}
+	err := j.reader.get(ctx, s.pod.Namespace, volume.PersistentVolumeClaim.ClaimName, claim)
+	spec.Storage = v1alpha2.StorageSpec{
+		Size: claim.Spec.Resources.Requests[corev1.ResourceStorage], StorageClassName: claim.Spec.StorageClassName,
+		PersistentVolumeClaimRetentionPolicy: &v1alpha2.PersistentVolumeClaimRetentionPolicy{WhenDeleted: v1alpha2.VolumeRetain},
+	}
+	return err
+}
+
+func (j *joining) inheritOwnSpec(ctx context.Context) error {
+	old, spec := j.old.cluster, &j.cluster.Spec
+	old.Spec.DeepCopyInto(spec)
+	spec.Bootstrap, spec.Recovery, spec.TLS, spec.HeadlessService, spec.ClientService = nil, nil, nil, "", nil
+	if old.Status.VolumeSize != nil && old.Status.VolumeSize.Cmp(spec.Storage.Size) > 0 {
+		spec.Storage.Size = *old.Status.VolumeSize
+	}
+	j.note("the operator does not heal the old members during the move")
+	j.note("schedules, snapshots and the Secrets of applications stay with the old EtcdCluster: create those for the new one")
+	if !j.changesNamespace() {
+		return nil
+	}
+	if spec.NetworkPolicy != nil {
+		spec.NetworkPolicy.Clients = clientsIn(old.Namespace, spec.NetworkPolicy.Clients)
+	}
+	for name, keys := range secretKeys(spec) {
+		secret := &corev1.Secret{}
+		if err := j.reader.get(ctx, old.Namespace, name, secret); err != nil {
+			return err
+		}
+		maps.DeleteFunc(secret.Data, func(key string, _ []byte) bool {
+			return key != corev1.BasicAuthUsernameKey && !slices.Contains(keys, key)
+		})
+		j.addSecret(name, secret.Data)
+	}
+	return nil
+}
+
+// checkSpec checks what has to be equal on both sides. --file may have changed it.
+func (j *joining) checkSpec() {
+	spec := &j.cluster.Spec
+	wanted, _ := etcdversion.Parse(spec.Version)
+	for _, status := range j.old.answers {
+		switch running, _ := etcdversion.Parse(status.Version); {
+		case running.LessMinor(etcdversion.Minors[0].Of):
+			j.refuse(`no member of the operator can join etcd %s: upgrade it to 3.5, or use "etcd-migrate from"`, status.Version)
+		case running.MinorString() != wanted.MinorString():
+			j.refuse("an old member runs etcd %s, and the new ones would run %s: use one minor version, and upgrade later", running, wanted)
+		}
+		if !plan.FitsQuota(status.DBSize, j.quota()) {
+			j.refuse(`the database nearly fills its quota: run "etcdctl defrag", or raise options.quotaBackendBytes in --file`)
+		}
+	}
+	if j.quota() < j.old.quota() {
+		j.refuse("a new member with a lower quota can stop all writes: set options.quotaBackendBytes to at least %d", j.old.quota())
+	}
+	j.obstacles = append(j.obstacles, spaceWarnings(j.quota(), spec)...)
+	if !j.old.authentication && spec.Auth != nil && spec.Auth.Enabled {
+		j.refuse("the old etcd has authentication off: set auth.enabled after the move")
+	}
+}

@@ -1,0 +1,277 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/labels"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/printable"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// Each user of the new cluster's namespace can edit the record of a join, and the command has more rights than they have. So this file
+// compares the record with the arguments, and with the objects of the source.
+
+// annotationJoinedBy on a source in another namespace confirms the record.
+const annotationJoinedBy = "etcd-operator.cozystack.io/joined-by"
+
+// loadRecord reads the record and the workload of a join that has begun.
+func (j *joining) loadRecord(ctx context.Context, args []string) error {
+	text := j.recordText()
+	if text == "" {
+		return j.noOpenJoin()
+	}
+	if err := errors.Join(json.Unmarshal([]byte(text), &j.record), j.record.check()); err != nil {
+		return fmt.Errorf("read the annotation %s: %w", annotationJoin, err)
+	}
+	if err := j.checkNamed(args); err != nil {
+		return err
+	}
+	var err error
+	if j.old.workload, err = j.readWorkload(ctx); client.IgnoreNotFound(err) != nil {
+		return err
+	}
+	if len(args) == 0 && j.needsNamedSource() {
+		return fmt.Errorf("only an annotation says that EtcdCluster %s joins %s, and the users of its namespace can edit that. "+
+			"If it is right, name the source: %s", j.to, j.record.Source.word(), j.commandFor(j.record.Source.word()+" ", j.mode()))
+	}
+	return j.findForeignServices(ctx)
+}
+
+func (j *joining) recordText() string {
+	return cmp.Or(j.cluster.Annotations[annotationJoin], j.cluster.Annotations[annotationJoined])
+}
+
+func (r *joinRecord) check() error {
+	switch s := r.Source; {
+	case s.Kind == kindMachines && s.Namespace+r.Release.Name == "" && len(r.Services) == 0:
+	case s.Kind == "" || sourceKinds[s.Kind] != s.Kind || s.Namespace == "" || s.Name == "":
+		return errors.New("it has no valid source")
+	}
+	return nil
+}
+
+func (j *joining) checkNamed(args []string) error {
+	if len(args) == 0 {
+		return nil
+	}
+	source, err := j.parseSource(args)
+	if err == nil && source != j.record.Source {
+		err = fmt.Errorf("EtcdCluster %s joins %s: choose another name in --to", j.to, j.record.Source.word())
+	}
+	return err
+}
+
+// needsNamedSource reports whether the command would reach beyond the new cluster's namespace on the word of the record alone.
+func (j *joining) needsNamedSource() bool {
+	if j.record.Source.Kind == kindMachines {
+		return j.isUnstarted() && j.mode() == "" // only the beginning connects to them, with the user's credentials
+	}
+	if j.isConcluded() {
+		return false // only Services with the label of the cluster are changed
+	}
+	return j.changesNamespace() && !slices.ContainsFunc(j.old.objects(), j.isMarked)
+}
+
+func (j *joining) mode() string {
+	switch {
+	case j.finish:
+		return "--finish"
+	case j.undo:
+		return "--undo"
+	}
+	return ""
+}
+
+// objects returns what a source names.
+func (w workload) objects() (all []client.Object) {
+	switch {
+	case w.set != nil:
+		return []client.Object{w.set}
+	case w.cluster != nil:
+		return []client.Object{w.cluster}
+	}
+	for i := range w.pods {
+		all = append(all, &w.pods[i])
+	}
+	return all
+}
+
+// mark has the source too, because a wider selector would also find the marked Pods.
+func (j *joining) mark() string { return fmt.Sprintf("%s %s", j.cluster.UID, j.record.Source) }
+
+func (j *joining) isMarked(o client.Object) bool {
+	return o.GetAnnotations()[annotationJoinedBy] == j.mark()
+}
+
+// markSource returns the step after which a source in another namespace confirms the record, or no longer does.
+func (j *joining) markSource(does string, marked bool) []step {
+	if !j.changesNamespace() {
+		return nil
+	}
+	edit := func(o client.Object) {
+		switch {
+		case marked:
+			o.SetAnnotations(merged(o.GetAnnotations(), map[string]string{annotationJoinedBy: j.mark()}))
+		case j.isMarked(o):
+			delete(o.GetAnnotations(), annotationJoinedBy)
+		}
+	}
+	return []step{{does, func(ctx context.Context) error {
+		objects := j.old.objects()
+		for _, s := range j.services() { // the Pods that vouch for them now may be gone later
+			objects = append(objects, &corev1.Service{ObjectMeta: named(j.record.Source.Namespace, s.Name)})
+		}
+		for _, o := range objects {
+			// A user who may only delete the Pods has to name the source again.
+			if err := change(ctx, j.reader, o, edit); client.IgnoreNotFound(err) != nil && !apierrors.IsForbidden(err) {
+				return err
+			}
+		}
+		return nil
+	}}}
+}
+
+// services returns the recorded Services that belong to the source, with their places in the record.
+func (j *joining) services() iter.Seq2[int, oldService] {
+	return func(yield func(int, oldService) bool) {
+		for i, s := range j.record.Services {
+			if !slices.Contains(j.foreign, s.Name) && !yield(i, s) {
+				return
+			}
+		}
+	}
+}
+
+// findForeignServices finds the recorded Services that lead elsewhere. They are no obstacle, because their owner may have changed them.
+func (j *joining) findForeignServices(ctx context.Context) error {
+	if j.isConcluded() {
+		return j.findReleasedServices(ctx)
+	}
+	for _, s := range j.record.Services {
+		service := &corev1.Service{}
+		err := j.reader.get(ctx, j.record.Source.Namespace, s.Name, service)
+		if client.IgnoreNotFound(err) != nil {
+			return err
+		}
+		if err != nil {
+			continue
+		}
+		if isOurs, err := j.belongsToJoin(ctx, s, service); err != nil {
+			return err
+		} else if !isOurs {
+			j.foreign = append(j.foreign, s.Name)
+			printNotes(j.Out, fmt.Sprintf("Service %s does not lead to %s, so it stays as it is", s.Name, j.record.Source))
+		}
+	}
+	return nil
+}
+
+func (j *joining) belongsToJoin(ctx context.Context, s oldService, service *corev1.Service) (bool, error) {
+	label := service.Labels[v1alpha2.LabelJoinedInto]
+	hasOtherLabel := label != "" && label != string(j.cluster.UID)
+	isMoved := service.Spec.ExternalName != "" || !j.leadsToOld(service) // an ExternalName keeps its selector
+	switch {
+	case j.leadsToNew(service):
+		return true, nil
+	case hasOtherLabel && isMoved: // by another join
+		return false, nil
+	case !j.changesNamespace(), j.isMarked(service), j.leadsToOld(service):
+		return true, nil
+	}
+	return j.hasMovedNames(ctx, s)
+}
+
+// checkForeignServices keeps --finish from leaving clients behind only because nothing is left to compare their Service with.
+func (j *joining) checkForeignServices() {
+	if len(j.old.pods) > 0 || j.force {
+		return
+	}
+	for _, name := range j.foreign {
+		j.refuse(`no Pod of %s shows that Service %s leads to it. If it does, run "kubectl annotate service %s -n %s %s". Otherwise add --force`,
+			j.record.Source, name, printable.ShellWord(name), printable.ShellWord(j.record.Source.Namespace),
+			printable.ShellWord(annotationJoinedBy+"="+j.mark()))
+	}
+}
+
+// leadsToOld also uses the labels that the source gives its Pods, because these may be gone.
+func (j *joining) leadsToOld(service *corev1.Service) bool {
+	var template labels.Set
+	switch w := j.old.workload; {
+	case w.set != nil:
+		template = w.set.Spec.Template.Labels
+	case w.cluster != nil:
+		template = resource.Labels(w.cluster.Name, w.cluster.UID, "member")
+	default:
+		template, _ = labels.ConvertSelectorToLabelsMap(j.record.Source.Name) // other selectors name no labels
+	}
+	s := oldService{Selector: service.Spec.Selector}
+	return s.selects(template) || slices.ContainsFunc(j.old.pods, func(pod corev1.Pod) bool { return s.selects(pod.Labels) })
+}
+
+func (j *joining) leadsToNew(service *corev1.Service) bool {
+	clients := resource.ClientService(j.cluster)
+	return maps.Equal(service.Spec.Selector, clients.Spec.Selector) ||
+		strings.HasPrefix(service.Spec.ExternalName, clients.Name+"."+clients.Namespace+".svc.")
+}
+
+// hasMovedNames reports whether moveNames has led a name under a Service to the new cluster.
+func (j *joining) hasMovedNames(ctx context.Context, s oldService) (bool, error) {
+	slice, clients := j.nameSlice(s), resource.ClientService(j.cluster)
+	for _, o := range []client.Object{slice, clients} {
+		if err := j.reader.Get(ctx, client.ObjectKeyFromObject(o), o); err != nil {
+			return false, client.IgnoreNotFound(err)
+		}
+	}
+	isNew := func(e discoveryv1.Endpoint) bool { return slices.Contains(e.Addresses, clients.Spec.ClusterIP) }
+	return slices.ContainsFunc(slice.Endpoints, isNew), nil
+}
+
+// checkRecordedPods fails if --finish would delete a Pod that the source does not have.
+func (j *joining) checkRecordedPods(ctx context.Context) error {
+	source := j.record.Source
+	if source.Kind != kindPods && source.Kind != kindCluster {
+		return nil
+	}
+	for _, m := range j.record.Members {
+		pod := &corev1.Pod{}
+		err := j.reader.get(ctx, source.Namespace, m.Pod, pod)
+		if client.IgnoreNotFound(err) != nil {
+			return err
+		}
+		if err == nil && !j.old.has(pod) && !hasEnded(pod) {
+			return fmt.Errorf("the annotation %s has Pod %s, which is no part of %s: correct the Pod's labels, or go back with %s",
+				annotationJoin, m.Pod, source, j.commandWith("--undo"))
+		}
+	}
+	return nil
+}
+
+// dropForeignRelease forgets the recorded release unless it has the source. The StatefulSet may be gone, so the release has to say that.
+func (j *joining) dropForeignRelease(ctx context.Context) error {
+	if j.record.Release.Name == "" {
+		return nil
+	}
+	release, err := j.reader.readRelease(ctx, j.record.Release)
+	if err != nil && !errors.Is(err, errNoRelease) {
+		return err
+	}
+	if err != nil || !release.has(j.record.Source) {
+		j.record.Release, release = client.ObjectKey{}, nil
+	}
+	j.old.release = release
+	return nil
+}

@@ -1,0 +1,207 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/printable"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// Others may write the old Services at any time. So the command checks what clients see before each stop and at its end, and --finish
+// does so again after the move.
+
+// ensureServices leads the old Services to the new members, and waits until Kubernetes sends clients to them.
+func (j *joining) ensureServices(ctx context.Context) error {
+	stage, end := j.stage(), j.now().Add(obstaclePatience)
+	return everySecond.Await(ctx, func() (bool, error) {
+		if err := j.refresh(ctx); err != nil || j.stage() != stage { // --undo may have returned the Services
+			return false, cmp.Or(err, errOtherRun)
+		}
+		if err := j.moveServices(ctx); err != nil {
+			return false, err
+		}
+		name, err := j.findUnserved(ctx)
+		if err == nil && name != "" && j.now().After(end) {
+			err = fmt.Errorf("no ready new member is behind Service %s: stop the tool that writes it, or repair the members", name)
+		}
+		return name == "", err
+	})
+}
+
+// findUnserved returns the name of a moved Service that does not lead to ready new members, or an empty string.
+func (j *joining) findUnserved(ctx context.Context) (string, error) {
+	for i, s := range j.services() {
+		service := &corev1.Service{}
+		err := j.reader.get(ctx, j.record.Source.Namespace, s.Name, service)
+		if client.IgnoreNotFound(err) != nil {
+			return "", err
+		}
+		if err != nil || s.isHeadless() {
+			continue
+		}
+		withEndpoints := client.ObjectKeyFromObject(service)
+		if j.changesNamespace() {
+			withEndpoints = client.ObjectKeyFromObject(j.addressHolder(i))
+		}
+		if isServed, err := j.hasNewEndpoints(ctx, withEndpoints); err != nil || !isServed || resource.IsAstray(j.cluster, service) {
+			return s.Name, err
+		}
+	}
+	return "", nil
+}
+
+// hasNewEndpoints reports whether a Service has ready endpoints, and all of them are new members with a port for clients.
+func (j *joining) hasNewEndpoints(ctx context.Context, service client.ObjectKey) (bool, error) {
+	var all discoveryv1.EndpointSliceList
+	err := j.reader.List(ctx, &all, client.InNamespace(service.Namespace), client.MatchingLabels{discoveryv1.LabelServiceName: service.Name})
+	if err != nil {
+		return false, fmt.Errorf("list the EndpointSlices of Service %s: %w", service.Name, err)
+	}
+	pods, err := j.readyNewPods(ctx)
+	isClientPort := func(p discoveryv1.EndpointPort) bool { return ptr.Deref(p.Port, 0) == resource.ClientPort }
+	isServed := false
+	for _, slice := range all.Items {
+		for _, e := range slice.Endpoints {
+			if !ptr.Deref(e.Conditions.Ready, true) {
+				continue
+			}
+			isNew := slices.ContainsFunc(pods, func(pod corev1.Pod) bool { return e.TargetRef != nil && e.TargetRef.Name == pod.Name })
+			if !isNew || !slices.ContainsFunc(slice.Ports, isClientPort) {
+				return false, err
+			}
+			isServed = true
+		}
+	}
+	return isServed, err
+}
+
+// isConcluded reports whether --finish has run to its end. The annotations alone prove nothing: users can edit them.
+func (j *joining) isConcluded() bool {
+	isOver := j.cluster.Spec.Join == nil && resource.HasJoined(j.cluster)
+	return isOver && j.cluster.Annotations[annotationJoin] == ""
+}
+
+// findReleasedServices finds the recorded Services whose label a person has removed, to use them for something else.
+func (j *joining) findReleasedServices(ctx context.Context) error {
+	for _, s := range j.record.Services {
+		service := &corev1.Service{}
+		if err := j.reader.get(ctx, j.record.Source.Namespace, s.Name, service); client.IgnoreNotFound(err) != nil {
+			return err
+		}
+		label := service.Labels[v1alpha2.LabelJoinedInto]
+		if label == string(j.cluster.UID) {
+			continue
+		}
+		j.foreign = append(j.foreign, s.Name)
+		if service.Name != "" && label == "" {
+			printNotes(j.Out, fmt.Sprintf(`Service %s has lost its label, so it stays as it is. To repair it too, first run `+
+				`"kubectl label service %[1]s -n %s %s=%s"`, service.Name, service.Namespace, v1alpha2.LabelJoinedInto, j.cluster.UID))
+		}
+	}
+	return nil
+}
+
+// repair is --finish for a cluster without spec.join: after the move, or after a recovery that has ended it.
+func (j *joining) repair(ctx context.Context) error {
+	if err := j.dropForeignRelease(ctx); err != nil {
+		return err
+	}
+	if j.changesNamespace() && j.isConcluded() && !j.isLabelled(j.old.set) { // nothing but the record speaks for the source
+		j.record.Release, j.old = client.ObjectKey{}, oldEtcd{}
+	}
+	var steps []step
+	if j.record.Source.Kind != kindMachines {
+		steps = []step{
+			{"lead the old Services to the new members", j.ensureServices},
+			{"lead the names of the old Pods to them", j.ensureNames},
+			{"take the old Services out of their release, and away from their owners", j.keepServices},
+		}
+	}
+	if !j.isConcluded() {
+		steps = append(steps, j.markSource("remove the annotation from the source", false)...)
+		steps = append(steps, step{"record the end of the join", j.conclude})
+	}
+	closing := "The old Services with the label of the cluster lead to its members."
+	if j.old.set != nil {
+		closing += "\n" + j.removalAdvice()
+	}
+	return j.perform(ctx, steps, closing)
+}
+
+// ensureNames moves the names of all old members, unless some run again: they may have joined etcd, and need their names to vote.
+func (j *joining) ensureNames(ctx context.Context) error {
+	if j.old.set != nil {
+		set := &appsv1.StatefulSet{}
+		err := j.reader.get(ctx, j.old.set.Namespace, j.old.set.Name, set)
+		if client.IgnoreNotFound(err) != nil {
+			return err
+		}
+		if replicas := ptr.Deref(set.Spec.Replicas, 1); err == nil && replicas > 0 {
+			return j.startedAgain(replicas)
+		}
+	}
+	return j.moveNames(ctx, j.record.Members)
+}
+
+// startedAgain says how to stop old members that the operator no longer knows. Their scripts may have added them as voters, so stopping
+// all at once could cost the quorum.
+func (j *joining) startedAgain(replicas int32) error {
+	source := j.record.Source
+	return fmt.Errorf(`old members run again: stop one with "kubectl scale statefulset %s -n %s --replicas=%d", and if "etcdctl member `+
+		`list" still shows it, remove it with "etcdctl member remove"`, printable.ShellWord(source.Name), source.Namespace, replicas-1)
+}
+
+// reopen sets spec.join again. A person has removed it during a loss of quorum, and the old members may be back.
+func (j *joining) reopen(ctx context.Context, args []string) error {
+	if err := j.loadRecord(ctx, args); err != nil {
+		return err
+	}
+	if j.record.Source.Kind != kindMachines && len(j.old.pods) == 0 {
+		return fmt.Errorf(`spec.join was removed, and no old member runs: start them again with their data, or run "kubectl etcd recover %s `+
+			`-n %s --force" and the command that it prints. Then run this one again`, j.cluster.Name, j.cluster.Namespace)
+	}
+	stage, err := j.formerStage(ctx)
+	if err != nil {
+		return err
+	}
+	join := &v1alpha2.JoinSpec{ClusterID: j.cluster.Status.ClusterID, Stage: stage}
+	for _, m := range resource.ListedOutside(j.cluster) {
+		if m.ClientURL != "" {
+			join.Endpoints = append(join.Endpoints, m.ClientURL)
+		}
+	}
+	join.PeerAutoTLS = resource.StageOf(j.cluster, resource.PeerPlane) == v1alpha2.TLSSelfSigned
+	write := func(ctx context.Context) error {
+		return change(ctx, j.reader, j.cluster, func(o *v1alpha2.EtcdCluster) { o.Spec.Join = cmp.Or(o.Spec.Join, join) })
+	}
+	if err := j.perform(ctx, []step{{"set spec.join again", write}}, "The join is open again."); err != nil || !j.apply {
+		return err
+	}
+	return fmt.Errorf(`run the command again when "kubectl etcd status %s -n %s" shows a quorum`, j.cluster.Name, j.cluster.Namespace)
+}
+
+// formerStage returns the stage of a join whose spec is gone. In doubt it is not Own, in which the operator removes members that are down.
+func (j *joining) formerStage(ctx context.Context) (v1alpha2.JoinStage, error) {
+	isVoter := func(m v1alpha2.MemberSummary) bool { return m.Role == v1alpha2.MemberRoleVoter }
+	switch {
+	case !slices.ContainsFunc(j.cluster.Status.Members, isVoter):
+		return v1alpha2.JoinLearn, nil
+	case j.progress().ComparedAt == nil, j.record.Source.Kind == kindMachines, len(j.record.Members) == 0:
+		return v1alpha2.JoinVote, nil
+	}
+	stopped, err := j.isStopped(ctx, 0)
+	if stopped {
+		return v1alpha2.JoinOwn, err
+	}
+	return v1alpha2.JoinVote, err
+}

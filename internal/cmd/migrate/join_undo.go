@@ -1,0 +1,144 @@
+package migrate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/printable"
+)
+
+// giveUp is --undo.
+func (j *joining) giveUp(ctx context.Context) error {
+	if err := j.checkQuorum(); err != nil {
+		return err
+	}
+	running, _, err := j.countOld(ctx)
+	if err != nil {
+		return err
+	}
+	mayVote := len(j.progress().Members) > 0 && (j.isAt(v1alpha2.JoinVote) || j.isAt(v1alpha2.JoinOwn))
+	if running == 0 && mayVote {
+		return fmt.Errorf("no old member serves, so there is no way back: continue with %s", j.commandWith("--finish"))
+	}
+	var steps []step
+	if !j.isUnstarted() && j.cluster.DeletionTimestamp == nil {
+		steps = []step{
+			{"lead the old Services to the old members", j.returnClients},
+			{"remove the new members", j.leave},
+		}
+	}
+	steps = append(steps, j.holdSource("give the old EtcdCluster back to the operator", false)...)
+	steps = append(steps, j.markSource("remove the annotation from the source", false)...)
+	locked, err := j.findLocked(ctx)
+	if err != nil {
+		return err
+	}
+	closing, err := j.afterUndo(ctx)
+	if err != nil {
+		return err
+	}
+	return j.perform(ctx, slices.Concat(steps, j.unlockStep(locked), []step{{"delete the new EtcdCluster", j.deleteCluster}}), closing)
+}
+
+// afterUndo tells members that etcd has removed from those that are only down. Those still need their data.
+func (j *joining) afterUndo(ctx context.Context) (string, error) {
+	var removed, down []string
+	for i, m := range j.record.Members {
+		stopped, err := j.isStopped(ctx, i)
+		if err != nil {
+			return "", err
+		}
+		status := j.statusOf(m)
+		switch {
+		case status.Role == v1alpha2.MemberRoleUnlisted, stopped && j.isAt(v1alpha2.JoinOwn):
+			removed = append(removed, m.Name)
+		case status.Role != "" && !status.Healthy:
+			down = append(down, m.Name)
+		}
+	}
+	closing := "The old etcd is on its own again."
+	if len(down) > 0 {
+		closing += " These members do not serve, but still vote. Start them with their data: " + strings.Join(down, ", ") + "."
+	}
+	if len(removed) > 0 {
+		closing += " These members were removed. Add them as new ones, without their old data: " + strings.Join(removed, ", ") + "."
+	}
+	return printable.Line(closing), nil
+}
+
+// countOld counts the old members that go on serving, and those that were stopped but still have a vote.
+func (j *joining) countOld(ctx context.Context) (running, leaving int, err error) {
+	for i, m := range j.record.Members {
+		switch stopped, err := j.isStopped(ctx, i); {
+		case err != nil:
+			return 0, 0, err
+		case j.statusOf(m).Role != v1alpha2.MemberRoleVoter:
+		case stopped:
+			leaving++
+		case j.statusOf(m).Healthy:
+			running++
+		}
+	}
+	return running, leaving, nil
+}
+
+// returnClients first lets the operator remove a member that was just stopped. The old etcd would count on its vote.
+func (j *joining) returnClients(ctx context.Context) error {
+	if j.cluster.Spec.Join.Stage == v1alpha2.JoinOwn {
+		err := j.await(ctx, func() (bool, error) {
+			running, leaving, err := j.countOld(ctx)
+			if err == nil && running == 0 {
+				err = errors.New("no old member serves")
+			}
+			return leaving == 0 && err == nil, err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return j.returnServices(ctx)
+}
+
+// dropProtection lets the new volumes go with their members. They would be in the way of another attempt.
+func (j *joining) dropProtection(ctx context.Context) error {
+	return change(ctx, j.reader, j.cluster.DeepCopy(), func(o *v1alpha2.EtcdCluster) {
+		if o.Spec.Join != nil && (o.Spec.Join.Stage == v1alpha2.JoinLeave || j.isUnstarted()) {
+			o.Spec.DeletionProtection, o.Spec.Storage.PersistentVolumeClaimRetentionPolicy = false, nil
+		}
+	})
+}
+
+func (j *joining) leave(ctx context.Context) error {
+	if err := j.setStage(ctx, v1alpha2.JoinLeave); err != nil {
+		return err
+	}
+	if err := j.dropProtection(ctx); err != nil {
+		return err
+	}
+	if err := j.reachStage(ctx, v1alpha2.JoinLeave); err != nil {
+		return err
+	}
+	return j.returnServices(ctx) // again: a --finish that still ran may have moved them before it saw the stage
+}
+
+func (j *joining) deleteCluster(ctx context.Context) error {
+	uid := j.cluster.UID
+	if err := j.dropProtection(ctx); err != nil {
+		return client.IgnoreNotFound(err)
+	}
+	var err error
+	if j.cluster.DeletionTimestamp == nil { // in the foreground, so that the names are free for another attempt when the command ends
+		err = j.reader.Delete(ctx, j.cluster, client.Preconditions{UID: &uid}, client.PropagationPolicy(metav1.DeletePropagationForeground))
+	}
+	if err == nil {
+		err = everySecond.Await(ctx, func() (bool, error) { return false, j.refresh(ctx) })
+	}
+	return client.IgnoreNotFound(err)
+}

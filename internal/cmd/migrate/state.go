@@ -1,0 +1,117 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/printable"
+	"github.com/cozystack/etcd-operator/internal/observe"
+)
+
+// States of a migration, in an annotation of the Secret that describes it. The Secret is created before the first change, without the
+// annotation, which also means Begun.
+const (
+	annotationState = "etcd-operator.cozystack.io/migration-state"
+	stateBegun      = "Begun"
+	stateComplete   = "Complete"
+	stateReturning  = "Returning" // --undo gives the cluster back to the earlier operator
+)
+
+// state returns Begun, Complete or Returning, or an empty string if the migration has not begun.
+func (m *migration) state(ctx context.Context) (string, error) {
+	secret := &corev1.Secret{}
+	err := m.Get(ctx, types.NamespacedName{Namespace: m.source.namespace(), Name: secretName(m.source.name())}, secret)
+	if err != nil {
+		return "", client.IgnoreNotFound(err)
+	}
+	return cmp.Or(secret.Annotations[annotationState], stateBegun), nil
+}
+
+func (m *migration) setState(ctx context.Context, state string) error {
+	return m.annotate(ctx, annotationState, state)
+}
+
+func (m *migration) annotate(ctx context.Context, annotation, value string) error {
+	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: m.source.namespace(), Name: secretName(m.source.name())}}
+	return change(ctx, m, secret, func(o *corev1.Secret) { metav1.SetMetaDataAnnotation(&o.ObjectMeta, annotation, value) })
+}
+
+// Annotations of the Secret that record what was done. Secrets of earlier versions lack them.
+const (
+	annotationRootDone = "etcd-operator.cozystack.io/migration-root-done" // root has its password
+	annotationReleased = "etcd-operator.cozystack.io/migration-released"  // this operator may take the cluster over
+	annotationReturned = "etcd-operator.cozystack.io/migration-returned"  // the earlier operator has its cluster back
+)
+
+func (m *migration) record(ctx context.Context, done string) error {
+	return m.annotate(ctx, done, "true")
+}
+
+func (m *migration) isRecorded(ctx context.Context, done string) (bool, error) {
+	secret := &corev1.Secret{}
+	key := types.NamespacedName{Namespace: m.source.namespace(), Name: secretName(m.source.name())}
+	if err := m.Get(ctx, key, secret); err != nil {
+		return false, fmt.Errorf("read the progress of the migration from Secret %s: %w", key.Name, err)
+	}
+	return secret.Annotations[done] != "", nil
+}
+
+// findSuccessor returns a reason not to go on if the earlier operator's EtcdCluster was replaced: it has the same name as
+// the one in the Secret, but another UID. While --undo runs, that is expected, because --undo creates the EtcdCluster again.
+func (m *migration) findSuccessor(ctx context.Context, state string) (reason string, err error) {
+	if state == "" || state == stateReturning {
+		return "", nil
+	}
+	now := &unstructured.Unstructured{}
+	err = m.reader.findCluster(ctx, client.ObjectKeyFromObject(m.source.Cluster), now)
+	isGone := apierrors.IsNotFound(err) || meta.IsNoMatchError(err)
+	if err != nil && !isGone {
+		return "", err
+	}
+	if isGone || now.GetUID() == m.source.Cluster.GetUID() {
+		return m.findLoss(ctx, state, isGone)
+	}
+	return fmt.Sprintf("Secret %s records the migration of an older cluster with this name, and the earlier operator's EtcdCluster was "+
+		"created since: if it is a new cluster, delete that Secret; if a tool has created the migrated cluster again, delete this "+
+		"EtcdCluster, with %s",
+		secretName(m.source.name()), deletionOf(now.GroupVersionKind().Group, client.ObjectKeyFromObject(now))), nil
+}
+
+// findLoss returns a reason not to go on if people have deleted the cluster since its migration began, or have created another one with its
+// name. The migration itself never leaves a cluster without an EtcdCluster: it creates the new one before it deletes the earlier one.
+func (m *migration) findLoss(ctx context.Context, state string, isEarlierGone bool) (reason string, err error) {
+	if state == stateComplete {
+		return "", nil // nothing is left to do
+	}
+	c, secret := &v1alpha2.EtcdCluster{}, secretName(m.source.name())
+	err = m.Get(ctx, client.ObjectKeyFromObject(m.target.Cluster), c)
+	switch {
+	case apierrors.IsNotFound(err) && isEarlierGone:
+		return fmt.Sprintf("the cluster was deleted after its migration had begun: delete Secret %s to end the migration, or try to bring the "+
+			"cluster back with --undo", secret), nil
+	case err != nil:
+		return "", client.IgnoreNotFound(err)
+	case c.Annotations[v1alpha2.AnnotationReconcile] == v1alpha2.ReconcileDisabled,
+		c.Status.ClusterID == observe.FormatID(m.source.Etcd.ClusterID):
+		return "", nil
+	}
+	return fmt.Sprintf("an EtcdCluster of %s with this name exists, but this migration did not create it: to keep it, delete Secret %s, "+
+		"which ends the migration; to continue the migration, delete that EtcdCluster, with %s", v1alpha2.GroupVersion.Group, secret,
+		deletionOf(v1alpha2.GroupVersion.Group, client.ObjectKeyFromObject(c))), nil
+}
+
+// deletionOf returns the command that deletes an EtcdCluster. It names the API group, because kubectl might otherwise
+// delete the EtcdCluster of another operator.
+func deletionOf(group string, key types.NamespacedName) string {
+	return fmt.Sprintf("kubectl delete etcdclusters.%s %s -n %s", group, printable.ShellWord(key.Name), key.Namespace)
+}

@@ -1,0 +1,155 @@
+package access
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/client-go/tools/remotecommand"
+	"k8s.io/utils/exec"
+
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/cmd/printable"
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// runner runs etcdctl in a member, for the commands "exec" and "shell".
+type runner struct{ cli.Target }
+
+func execCommand(s *cli.Session) *cobra.Command {
+	r := &runner{cli.Target{Session: s}}
+	cmd := &cobra.Command{
+		Use:   "exec CLUSTER -- ARGUMENTS...",
+		Short: "Run etcdctl in a healthy member, for example to read keys",
+		Long: `Run etcdctl in a healthy member, with its endpoint and certificates.
+
+In members that an earlier operator started, etcdctl gets no endpoint and no certificates until their next restart.
+
+With authentication, etcdctl logs in as root, or as the user in --credentials-secret or in its own flag --user. The
+password goes through the standard input, and is on no command line.
+
+The command passes on its own standard input only if etcdctl reads it: for txn, for put without a value, for passwords,
+and for watch -i.`,
+		Example: `  kubectl etcd exec demo -- get --prefix /registry --keys-only
+  kubectl etcd exec demo -- put greeting hello
+  kubectl etcd exec demo -- put greeting < greeting.txt
+  kubectl etcd exec demo -- watch greeting`,
+		Annotations: cli.RequiresRights(cli.ReadRights + "; also `create` on core `pods/exec`"),
+		Args:        cobra.MinimumNArgs(1), ValidArgsFunction: s.CompleteCluster,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			cluster := 1                  // how many arguments name the cluster; the rest is for etcdctl
+			if cmd.ArgsLenAtDash() == 0 { // --pod names a member instead
+				cluster = 0
+			}
+			if len(args) == cluster {
+				return errors.New("add the arguments of etcdctl: kubectl etcd exec CLUSTER -- ARGUMENTS")
+			}
+			o, err := r.Find(cmd.Context(), args[:cluster])
+			if err != nil {
+				return err
+			}
+			pod, err := r.healthyPod(o)
+			if err != nil {
+				return err
+			}
+			return r.runEtcdctl(cmd.Context(), o, pod, args[cluster:])
+		},
+	}
+	cmd.Flags().StringVarP(&r.Pod, "pod", "p", "", "Use this member, by the name of its Pod")
+	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
+		return fmt.Errorf("%w: put -- before the arguments of etcdctl", err)
+	})
+	return cmd
+}
+
+// healthyPod returns the Pod of the member in --pod, or of any healthy one.
+func (r *runner) healthyPod(o *remote.Observation) (*corev1.Pod, error) {
+	for i, member := range o.State.Members {
+		if o.Planned.Members[i].Healthy() && member.Pod != nil && (r.Pod == "" || r.Pod == member.Object.Name) {
+			return member.Pod, nil
+		}
+	}
+	if r.Pod != "" {
+		return nil, fmt.Errorf("%s is not healthy yet: see kubectl etcd status %s", r.Pod, o.Cluster.Name)
+	}
+	return nil, fmt.Errorf("no member of %[1]s is healthy: see kubectl etcd status %[1]s", o.Cluster.Name)
+}
+
+// login adds --user to the arguments of etcdctl, and returns the password, which etcdctl reads as the first line of its input. It changes
+// nothing if authentication is off, if the arguments name a user, or if no password is known.
+func (r *runner) login(ctx context.Context, o *remote.Observation, args []string) (all []string, password string, err error) {
+	if namesUser(args) || !o.Cluster.Status.AuthEnabled {
+		return args, "", nil
+	}
+	name, password := etcd.Root, o.State.RootPassword()
+	if r.Observer.Credentials != "" {
+		if name, password, err = r.Observer.ReadUser(ctx, o.Cluster); err != nil {
+			return nil, "", err
+		}
+	}
+	if password == "" {
+		return args, "", nil
+	}
+	return append([]string{"--user=" + name}, args...), password + "\n", nil
+}
+
+func (r *runner) runEtcdctl(ctx context.Context, o *remote.Observation, pod *corev1.Pod, args []string) error {
+	passesInput := readsInput(args)
+	named := namesUser(args)
+	args, password, err := r.login(ctx, o, args)
+	if err != nil {
+		return err
+	}
+	streams := remotecommand.StreamOptions{Stdout: printable.Exact(r.Out), Stderr: printable.Exact(r.ErrOut)}
+	switch {
+	case passesInput:
+		streams.Stdin = io.MultiReader(strings.NewReader(password), r.In)
+	case password != "": // leave our own input unread: in a script, later commands read it
+		streams.Stdin = strings.NewReader(password)
+	}
+	executor, err := r.Attach(pod, &corev1.PodExecOptions{
+		Command: append([]string{"etcdctl"}, args...), Stdin: streams.Stdin != nil, Stdout: true, Stderr: true,
+	})
+	if err != nil {
+		return err
+	}
+	err = executor.StreamWithContext(ctx, streams)
+	if failed := (exec.ExitError)(nil); errors.As(err, &failed) && failed.Exited() {
+		if !named && password == "" {
+			r.adviseLogin(o)
+		}
+		return cli.Exit(failed.ExitStatus())
+	}
+	if err != nil {
+		return fmt.Errorf("run etcdctl in %s: %w", pod.Name, err)
+	}
+	return nil
+}
+
+func namesUser(args []string) bool {
+	return slices.ContainsFunc(args, func(arg string) bool { return arg == "--user" || strings.HasPrefix(arg, "--user=") })
+}
+
+// adviseLogin says how to log in, after etcdctl has failed without a user. In a member, etcdctl has no certificate of a user.
+func (r *runner) adviseLogin(o *remote.Observation) {
+	if !o.Cluster.Status.AuthEnabled {
+		return
+	}
+	_, _ = fmt.Fprintf(r.ErrOut, `Authentication is on, and no password of root is known. Name a user with --credentials-secret.
+If the users came with restored data, set spec.auth.enabled, and the operator gives root a password.
+If root has only a certificate, run etcdctl on your machine:
+
+  for file in ca.crt tls.crt tls.key; do
+    kubectl get secret -n %[1]s %[2]s -o go-template="{{index .data \"$file\" | base64decode}}" >$file
+  done
+  kubectl port-forward -n %[1]s svc/%[3]s 2379     # in another terminal
+  etcdctl --endpoints=https://localhost:2379 --cacert=ca.crt --cert=tls.crt --key=tls.key ...
+`, o.Cluster.Namespace, resource.OperatorClientName(o.Cluster.Name), resource.ClientServiceName(o.Cluster.Name))
+}

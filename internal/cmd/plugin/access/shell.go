@@ -1,0 +1,159 @@
+package access
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"github.com/mattn/go-shellwords"
+	"github.com/spf13/cobra"
+	"golang.org/x/term"
+
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/cmd/printable"
+)
+
+func shellCommand(s *cli.Session) *cobra.Command {
+	r := &runner{cli.Target{Session: s}}
+	return &cobra.Command{
+		Use:   "shell CLUSTER",
+		Short: "Enter commands of etcdctl, one after the other",
+		Long: `Enter commands of etcdctl, one after the other. Each one runs in a healthy member, as with "kubectl etcd exec". "exit"
+or Ctrl-D ends the shell, and Ctrl-C ends the running command. Commands can also come from a file, with one command in
+each line. If one of them fails, the others still run, and the exit code is 1.
+
+Put words with spaces or with & ; | < > in quotes. Commands that read more input, such as txn, need "kubectl etcd exec".`,
+		Example: `  kubectl etcd shell demo
+  kubectl etcd shell demo < commands.txt`,
+		Annotations: cli.RequiresRights(cli.ReadRights + "; also `create` on core `pods/exec`"),
+		Args:        cobra.ExactArgs(1), ValidArgsFunction: s.CompleteCluster,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if _, err := r.Find(cmd.Context(), args); err != nil {
+				return err
+			}
+			return r.runLines(cmd.Context(), args)
+		},
+	}
+}
+
+// runLines runs each line of the input.
+func (r *runner) runLines(ctx context.Context, args []string) error {
+	typed, failed := r.IsInteractive(), error(nil)
+	read := lineReader(r.Session, args[0]+"> ")
+	for typed || ctx.Err() == nil {
+		line, err := read()
+		if errors.Is(err, io.EOF) {
+			return failed
+		}
+		if err != nil {
+			return fmt.Errorf("read a command: %w", err)
+		}
+		err = r.runLine(ctx, args, line)
+		code := cli.Exit(0)
+		switch {
+		case errors.Is(err, errEndOfShell):
+			return failed
+		case err == nil, typed && errors.Is(err, context.Canceled): // by Ctrl-C
+			continue
+		case !errors.As(err, &code): // an Exit comes from etcdctl, which has printed its error already
+			_, _ = fmt.Fprintln(r.ErrOut, "error:", err)
+		}
+		if !typed {
+			failed = cli.Exit(cli.ExitError)
+		}
+	}
+	return ctx.Err()
+}
+
+// maxCommand is the longest line of a file with commands, in bytes. It is longer than the largest request that etcd accepts by default.
+const maxCommand = 16 << 20
+
+var errEndOfShell = errors.New("the user has left the shell")
+
+// runLine runs one line of the shell. The line may begin with "etcdctl", which people type out of habit.
+func (r *runner) runLine(ctx context.Context, args []string, line string) error {
+	words, err := splitLine(line)
+	if err != nil {
+		return err
+	}
+	if len(words) > 0 && words[0] == "etcdctl" {
+		words = words[1:]
+	}
+	if len(words) == 0 {
+		return nil
+	}
+	if words[0] == "exit" || words[0] == "quit" {
+		return errEndOfShell
+	}
+	if readsInput(words) { // etcdctl would consume the following lines as its input
+		return fmt.Errorf("etcdctl reads more input for this command: use \"kubectl etcd exec %s -- %s ...\"", args[0], words[0])
+	}
+	ctx, end := untilInterrupt(ctx, r.Session)
+	defer end()
+	o, err := r.Find(ctx, args)
+	if err != nil {
+		return err
+	}
+	pod, err := r.healthyPod(o)
+	if err != nil {
+		return err
+	}
+	return r.runEtcdctl(ctx, o, pod, words)
+}
+
+// splitLine splits a line into words, as a shell does.
+func splitLine(line string) ([]string, error) {
+	parser := shellwords.NewParser()
+	words, err := parser.Parse(line)
+	if err != nil {
+		return nil, fmt.Errorf("the command cannot be read: %w", err)
+	}
+	if parser.Position >= 0 { // the parser has stopped at a shell operator, and left out the rest of the line
+		return nil, errors.New("the command has one of & ; | < > outside quotes: put the whole word in quotes, as in 'a&b'")
+	}
+	return words, nil
+}
+
+// untilInterrupt returns the context of one command. On a terminal, Ctrl-C must end only that command. But it also cancels the context of
+// the process, so the returned context is detached from that one.
+func untilInterrupt(ctx context.Context, s *cli.Session) (context.Context, context.CancelFunc) {
+	if !s.IsInteractive() {
+		return ctx, func() {}
+	}
+	return signal.NotifyContext(context.WithoutCancel(ctx), os.Interrupt, syscall.SIGTERM)
+}
+
+// lineReader returns a function that reads the next line, with a prompt and a history on a terminal.
+func lineReader(s *cli.Session, prompt string) func() (string, error) {
+	file, _ := s.In.(*os.File)
+	if !s.IsInteractive() {
+		lines := bufio.NewScanner(s.In)
+		lines.Buffer(nil, maxCommand)
+		return func() (string, error) {
+			switch {
+			case lines.Scan():
+				return lines.Text(), nil
+			case lines.Err() != nil:
+				return "", lines.Err()
+			}
+			return "", io.EOF
+		}
+	}
+	screen := term.NewTerminal(struct {
+		io.Reader
+		io.Writer
+	}{s.In, printable.Exact(s.Out)}, prompt)
+	return func() (string, error) { // raw mode only while a line is read: commands need the terminal in its usual mode
+		before, err := term.MakeRaw(int(file.Fd()))
+		if err != nil {
+			return "", err
+		}
+		line, err := screen.ReadLine()
+		return line, errors.Join(err, term.Restore(int(file.Fd()), before))
+	}
+}

@@ -1,0 +1,217 @@
+package archive
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+)
+
+// search is a call of "archive --changes".
+type search struct {
+	*source
+	keys                 selection
+	onlyDeleted          bool
+	sinceText, untilText string
+	limit                int
+
+	found changeList
+}
+
+// changeList is the output of a search.
+type changeList struct {
+	APIVersion string    `json:"apiVersion"`
+	Kind       string    `json:"kind"`
+	Since      time.Time `json:"since"`
+	Until      time.Time `json:"until,omitzero"`
+	Changes    []change  `json:"changes"`
+	// Limited means that the search has stopped at --limit.
+	Limited bool `json:"limited,omitempty"`
+	// Unknown describes the revisions that could not be searched.
+	Unknown []string `json:"unknown,omitempty"`
+}
+
+type change struct {
+	archive.Point
+	// Late means that the change may be older than its time.
+	Late    bool     `json:"late,omitempty"`
+	Created [][]byte `json:"created,omitempty"`
+	Updated [][]byte `json:"updated,omitempty"`
+	Deleted [][]byte `json:"deleted,omitempty"`
+}
+
+func (q *search) parseFlags() (err error) {
+	q.found = changeList{APIVersion: cli.Schema, Kind: "ArchiveChanges", Changes: []change{}}
+	if q.limit < 0 {
+		return fmt.Errorf("--limit is %d: use a positive number, or 0 for all", q.limit)
+	}
+	if q.found.Since, err = ParseTime(q.sinceText, q.Clock.Now()); err != nil {
+		return fmt.Errorf("--since %w", err)
+	}
+	if q.untilText == "" {
+		return nil
+	}
+	if q.found.Until, err = ParseTime(q.untilText, q.Clock.Now()); err != nil {
+		return fmt.Errorf("--until %w", err)
+	}
+	if q.found.Until.Before(q.found.Since) {
+		return fmt.Errorf("--until is %s: add a --since before that, instead of %q", ui.Time(q.found.Until), q.sinceText)
+	}
+	return nil
+}
+
+func (q *search) view(ctx context.Context) (cli.Result, error) {
+	a, release, err := Open(ctx, q.Session, q.namespace, q.at)
+	if err != nil {
+		return cli.Result{}, err
+	}
+	defer release()
+	defer ShowProgress(q.Session, &a)()
+	outlines, err := a.Select(ctx, q.timeline)
+	if err != nil {
+		return cli.Result{}, err
+	}
+	for i := len(outlines) - 1; i >= 0 && !q.found.Limited; i-- {
+		segments, err := q.segmentsOf(ctx, a, outlines[i].ID)
+		if err == nil {
+			err = q.read(ctx, a, segments)
+		}
+		if err != nil {
+			return cli.Result{}, err
+		}
+	}
+	end := outlines[len(outlines)-1].End.Time
+	return cli.Result{Object: q.found, Text: func(p ui.Page) string { return q.text(p, end) }}, nil
+}
+
+func (q *search) isTooNew(at time.Time) bool {
+	return !q.found.Until.IsZero() && at.After(q.found.Until)
+}
+
+// segmentsOf returns the segments of the searched period, and notes the gaps in it.
+func (q *search) segmentsOf(ctx context.Context, a archive.Archive, timeline string) (segments []archive.Segment, err error) {
+	all, err := a.Segments(ctx, timeline, q.found.Since)
+	isPast := map[string]bool{} // by writer: its first segment after the period may still have changes in it
+	for _, s := range all {
+		if !isPast[s.Writer] {
+			segments, isPast[s.Writer] = append(segments, s), q.isTooNew(s.Time)
+		}
+	}
+	if len(segments) > 0 && segments[0].AfterGap {
+		q.found.Unknown = append(q.found.Unknown, fmt.Sprintf("the archiver has missed revisions up to %d", segments[0].After))
+	}
+	for _, gap := range archive.Gaps(all, nil) {
+		if !q.isTooNew(gap.After.Time) {
+			q.found.Unknown = append(q.found.Unknown, fmt.Sprintf("%s, after %s", gap, ui.Time(gap.After.Time)))
+		}
+	}
+	return segments, err
+}
+
+func (q *search) read(ctx context.Context, a archive.Archive, segments []archive.Segment) error {
+	for c, err := range a.Changes(ctx, segments) {
+		switch {
+		case errors.Is(err, archive.ErrDamaged) || errors.Is(err, archive.ErrMissing):
+			q.found.Unknown = append(q.found.Unknown, err.Error())
+		case err != nil:
+			return err
+		case !c.Time.Before(q.found.Since) && !q.isTooNew(c.Time):
+			if q.add(segments[0].Timeline, c); q.found.Limited {
+				return nil
+			}
+		}
+	}
+	return nil
+}
+
+func (q *search) add(timeline string, c archive.Change) {
+	found := change{Point: archive.Point{Timeline: timeline, Revision: c.Revision, Time: c.Time}, Late: c.Late}
+	for _, row := range c.Rows {
+		kv, _ := row.Decode() // the reader of the segment has checked it
+		switch {
+		case !q.keys.has(kv.Key):
+		case row.Deleted:
+			found.Deleted = append(found.Deleted, bytes.Clone(kv.Key))
+		case kv.Version == 1:
+			found.Created = append(found.Created, bytes.Clone(kv.Key))
+		default:
+			found.Updated = append(found.Updated, bytes.Clone(kv.Key))
+		}
+	}
+	if len(found.Deleted) > 0 || !q.onlyDeleted && len(found.Created)+len(found.Updated) > 0 {
+		q.found.Changes = append(q.found.Changes, found)
+		q.found.Limited = len(q.found.Changes) == q.limit
+	}
+}
+
+func (q *search) text(p ui.Page, end time.Time) string {
+	period := fmt.Sprintf("since %s; the archive ends at %s", ui.Time(q.found.Since), ui.Time(end))
+	if q.isTooNew(end) {
+		period = fmt.Sprintf("from %s to %s", ui.Time(q.found.Since), ui.Time(q.found.Until))
+	}
+	var notes strings.Builder
+	notes.WriteString(p.Field("Searched", period, ui.Plain))
+	for _, unknown := range q.found.Unknown {
+		notes.WriteString(p.Field("Unknown", unknown, ui.Yellow))
+	}
+	if len(q.found.Changes) == 0 {
+		return notes.String() + p.Field("Found", "no such change; an earlier --since searches further back", ui.Plain)
+	}
+	if q.found.Limited {
+		notes.WriteString(p.Field("Stopped", "after "+ui.Plural(q.limit, "revision")+"; a higher --limit lists older ones", ui.Yellow))
+	}
+	return q.table(p) + "\n" + notes.String() + q.suggestion(p)
+}
+
+// suggestion offers the state before the largest deletion, or else before the newest change. Of equal deletions it takes the first, because
+// a program may delete one key after the other.
+func (q *search) suggestion(p ui.Page) string {
+	worst := q.found.Changes[0]
+	for _, c := range q.found.Changes { // the newest comes first
+		isAsLarge := len(c.Deleted) == len(worst.Deleted) && len(c.Deleted) > 0 && c.Timeline == worst.Timeline
+		if isAsLarge || len(c.Deleted) > len(worst.Deleted) {
+			worst = c
+		}
+	}
+	cluster := "CLUSTER"
+	if q.cluster != nil {
+		cluster = q.cluster.Name
+	}
+	before := archive.Point{Timeline: worst.Timeline, Revision: worst.Revision - 1}
+	return p.Field("Next", fmt.Sprintf("to plan a return to the state before revision %d:", worst.Revision), ui.Plain) +
+		p.CommandField("", q.restoreCommand(cluster, q.keys, before), ui.Plain)
+}
+
+func (q *search) table(p ui.Page) string {
+	table := ui.Table{Columns: []ui.Column{
+		{Head: "TIMELINE", Priority: 1}, {Head: "REVISION", Right: true}, {Head: "TIME"}, {Head: "CHANGE"}, {Head: "KEYS", Right: true},
+		{Head: "FIRST KEY"},
+	}}
+	all := q.found.Changes
+	for _, c := range all {
+		at := ui.Time(c.Time)
+		if c.Late {
+			at = "before " + ui.Time(c.WholeSecond().Time)
+		}
+		add := func(verb string, paint ui.Paint, keys [][]byte) {
+			if len(keys) > 0 {
+				table.Add(ui.Cell{Text: c.Timeline}, ui.Cell{Text: strconv.FormatInt(c.Revision, 10)}, ui.Cell{Text: at},
+					ui.Cell{Text: verb, Paint: paint}, ui.Cell{Text: ui.Number(len(keys))}, ui.Cell{Text: ui.Key(keys[0])})
+			}
+		}
+		add("deleted", ui.Red, c.Deleted)
+		add("updated", ui.Plain, c.Updated)
+		add("created", ui.Green, c.Created)
+	}
+	if !p.Wide && all[0].Timeline == all[len(all)-1].Timeline {
+		table.RemoveColumn(0)
+	}
+	return table.Render(p)
+}

@@ -1,0 +1,125 @@
+// Package archive has the commands that read the archive of a continuous backup: archive and restore-keys. They read the store
+// themselves, on the user's machine.
+package archive
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+)
+
+const storeRights = "`list` on `etcdsnapshotschedules`, `get` on the core `secrets` of the store; for a store that is a Service, " +
+	"in its namespace `get` on core `services`, `list` on core `pods` and `create` on core `pods/portforward`"
+
+// Commands returns the commands of this package.
+func Commands(s *cli.Session) []*cobra.Command {
+	return []*cobra.Command{archiveCommand(s), restoreKeysCommand(s)}
+}
+
+func archiveCommand(s *cli.Session) *cobra.Command {
+	q := &search{source: &source{Session: s}}
+	var output string
+	cmd := &cobra.Command{
+		Use:   "archive CLUSTER|URL",
+		Short: "Show what a continuous backup can restore, or find the revisions that changed keys",
+		Long: `Draw the timelines in the archive of a continuous backup: the periods that can be restored, gaps, and snapshots.
+With --changes, list the revisions that have written or deleted keys with a prefix, newest first. Values are never shown.
+In JSON and YAML, keys are in base64.
+
+Times may be "10m ago", 14:30, "yesterday 14:30", "2026-12-27 09:41 UTC" or 2026-12-27T09:41:07Z. A time without a zone
+is local. The output is in UTC.
+
+The plugin reads the store with the Secrets of the schedule, or with those in the flags. It reaches a Service through
+the port forwarding of the API server. To use your own credentials, as you must for a store with workload identity only,
+set KUBECTL_ETCD_LOCAL_CREDENTIALS=true and the variables of the store.
+
+The variables are:
+  S3      AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, and perhaps AWS_SESSION_TOKEN
+  Azure   AZURE_STORAGE_SAS_TOKEN or AZURE_STORAGE_KEY
+  Google  GOOGLE_APPLICATION_CREDENTIALS, with the path of the key of a service account`,
+		Example: `  kubectl etcd archive demo
+  kubectl etcd archive demo --changes /app/ --deleted --since 6h
+  kubectl etcd archive s3://etcd/prod/demo --region eu-west-1 --credentials s3`,
+		Annotations: cli.RequiresRights("`get` on `etcdclusters`, " + storeRights),
+		Args:        cobra.ExactArgs(1), ValidArgsFunction: s.CompleteCluster,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			view, err := q.chooseView(cmd.Flags())
+			if err != nil {
+				return err
+			}
+			if err := q.find(cmd.Context(), args[0]); err != nil {
+				return err
+			}
+			return q.addHint(s.Show(cmd.Context(), view, output))
+		},
+	}
+	q.addFlags(cmd)
+	flags := cmd.Flags()
+	flags.StringVar(&q.keys.prefix, "changes", "", `List the changes of the keys with this prefix; "" means all keys`)
+	flags.BoolVar(&q.keys.exact, "exact", false, "Take --changes as one whole key")
+	flags.BoolVar(&q.onlyDeleted, "deleted", false, "List only revisions that have deleted a key")
+	flags.StringVar(&q.sinceText, "since", "1h ago", "Time of the oldest change to list")
+	flags.StringVar(&q.untilText, "until", "", "Time of the newest change to list (default: the end of the archive)")
+	flags.IntVar(&q.limit, "limit", 20, "Largest number of revisions to list; 0 means all")
+	cli.OutputFlag(cmd, &output, "table", "wide", "json", "yaml")
+	return cmd
+}
+
+func (q *search) chooseView(flags *pflag.FlagSet) (cli.View, error) {
+	if flags.Changed("changes") {
+		return q.view, q.parseFlags()
+	}
+	for _, name := range []string{"exact", "deleted", "since", "until", "limit"} {
+		if flags.Changed(name) {
+			return nil, fmt.Errorf("--%s needs --changes PREFIX", name)
+		}
+	}
+	return q.viewTimelines, nil
+}
+
+func restoreKeysCommand(s *cli.Session) *cobra.Command {
+	r := &keyRestore{source: &source{Session: s}}
+	cmd := &cobra.Command{
+		Use:   "restore-keys CLUSTER --prefix PREFIX --until TIME",
+		Short: "Bring keys back as they were at a time, in the running cluster",
+		Long: `Give the keys with a prefix the values that they had at a time or a revision, from the archive of a continuous backup.
+Deleted keys come back, changed keys are overwritten, and newer keys are deleted. Without --apply, the command only shows that.
+
+Clients see ordinary writes with new revisions, in transactions of up to 128 keys. A key that a client changes meanwhile
+stays as it is, and the exit code is 1. After an interruption, the printed command continues.
+
+A key gets its lease again if that still exists. Otherwise it is left out, because it may be the lock of a client that is gone.
+
+The plugin downloads one snapshot into the directory for temporary files, and holds the selected keys in memory.
+The help of "archive" describes times and the access to the store.`,
+		Example: `  kubectl etcd restore-keys demo --prefix /app/ --until "10m ago"
+  kubectl etcd restore-keys demo --prefix /app/ --until-revision 48210 --only-missing --apply`,
+		Annotations: cli.RequiresRights("those of `archive` and `copy-keys`"),
+		Args:        cobra.ExactArgs(1), ValidArgsFunction: s.CompleteCluster,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			r.apply = r.apply && !s.DryRun
+			return r.addHint(r.run(cmd.Context(), args[0]))
+		},
+	}
+	r.addFlags(cmd)
+	flags := cmd.Flags()
+	flags.StringVar(&r.keys.prefix, "prefix", "", `Beginning of the names of the keys; "" means all keys`)
+	flags.BoolVar(&r.keys.exact, "exact", false, "Take --prefix as one whole key")
+	flags.StringVar(&r.until, "until", "", "Time whose state to bring back")
+	flags.Int64Var(&r.untilRevision, "until-revision", 0, "Revision whose state to bring back")
+	flags.StringVar(&r.from, "from", "", "URL of the archive (default: that of the cluster's schedule)")
+	flags.BoolVar(&r.onlyMissing, "only-missing", false, "Only bring deleted keys back: overwrite and delete nothing")
+	flags.BoolVar(&r.renewLeases, "renew-leases", false, "Grant ended leases again with their full TTL, so that their keys come back")
+	flags.Int64Var(&r.plannedAt, "planned-at", 0, "Revision of the plan that you have read: keys that were written later stay as they are")
+	flags.BoolVar(&r.listAll, "list-all", false, "List each key, instead of the first ten of each kind")
+	flags.BoolVar(&r.apply, "apply", false, "Change the keys")
+	flags.BoolVarP(&r.apply, "yes", "y", false, "The same as --apply")
+	s.DryRunFlag(cmd)
+	s.TimeoutFlag(cmd)
+	_ = cmd.MarkFlagRequired("prefix") // fails only for a flag that does not exist
+	cli.ExclusiveFlags(cmd, "until", "until-revision")
+	return cmd
+}

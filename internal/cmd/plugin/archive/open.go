@@ -1,0 +1,252 @@
+package archive
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"os"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
+	"github.com/cozystack/etcd-operator/internal/snapshot/store"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// ErrNoAccess: the Pods of the operator may still be able to read the archive.
+var ErrNoAccess = errors.New("this machine cannot read the archive")
+
+// localCredentials is the variable that makes the plugin use the credentials in its environment. It never does so unasked, because
+// whoever may edit a schedule chooses the address that gets them.
+const localCredentials = "KUBECTL_ETCD_LOCAL_CREDENTIALS" //nolint:gosec // the name of a variable
+
+// googleKeyFile is the variable with the path of a key, as Google's tools know it.
+const googleKeyFile = "GOOGLE_APPLICATION_CREDENTIALS"
+
+// probeTimeout limits the wait for a store behind a firewall.
+const probeTimeout = 20 * time.Second
+
+// Open opens the archive at a location, with the Secrets in a namespace. It reaches a store that is a Service through the port
+// forwarding of the API server; release ends that.
+func Open(
+	ctx context.Context, s *cli.Session, namespace string, at v1alpha2.SnapshotLocation,
+) (a archive.Archive, release func(), err error) {
+	if !task.InBucket(at) {
+		return a, nil, fmt.Errorf("%s has no archive: continuous backup needs a bucket", task.URI(at))
+	}
+	ctx, release = context.WithCancel(ctx)
+	o := opener{Session: s, namespace: namespace, at: task.Source(at), kube: sync.OnceValues(s.Kubernetes)}
+	if a, err = o.open(ctx); err != nil {
+		release()
+	}
+	return a, release, err
+}
+
+type opener struct {
+	*cli.Session
+	namespace string
+	at        v1alpha2.SnapshotLocation
+	kube      func() (client.Client, error) // called only if needed, so that a bucket can be read without Kubernetes
+}
+
+func (o opener) open(ctx context.Context) (a archive.Archive, err error) {
+	if a.Keys, err = o.keys(ctx); err != nil {
+		return a, err
+	}
+	a.Reader = task.Reader{Keys: a.Keys.Names(), KnowsKeys: o.at.EncryptionSecretRef != nil, RefusesPlain: o.at.RequireEncryption}
+	access, err := o.access(ctx)
+	if err != nil {
+		return a, err
+	}
+	if a.Folder, err = o.OpenFolder(o.at, access); err == nil {
+		err = probe(ctx, a.Folder)
+	}
+	if errors.Is(err, store.ErrUnreachable) || errors.Is(err, context.DeadlineExceeded) {
+		return a, fmt.Errorf("%w: %w", ErrNoAccess, err)
+	}
+	return a, err
+}
+
+func probe(ctx context.Context, folder store.Folder) error {
+	ctx, stop := context.WithTimeout(ctx, probeTimeout)
+	defer stop()
+	for _, err := range folder.List(ctx, store.Listing{Shallow: true}) {
+		return err
+	}
+	return nil
+}
+
+// secret returns the data of a Secret of the location, if it has what the location needs.
+func (o opener) secret(ctx context.Context, name string) (map[string][]byte, error) {
+	kube, err := o.kube()
+	if err != nil {
+		return nil, err
+	}
+	secret := &corev1.Secret{}
+	switch err := kube.Get(ctx, types.NamespacedName{Namespace: o.namespace, Name: name}, secret); {
+	case apierrors.IsForbidden(err):
+		return nil, fmt.Errorf("%w: read Secret %s: %w", ErrNoAccess, name, err)
+	case err != nil:
+		return nil, fmt.Errorf("read Secret %s in namespace %s: %w", name, o.namespace, err)
+	}
+	for _, need := range task.NeedsOf(o.at) {
+		if key := need.Lacks(secret.Data); need.Secret == name && key != "" {
+			return nil, fmt.Errorf("read %s: Secret %s has no key %s", need.Content, name, key)
+		}
+	}
+	return secret.Data, nil
+}
+
+func (o opener) keys(ctx context.Context) (keys encryption.Keys, err error) {
+	ref := o.at.EncryptionSecretRef
+	if ref == nil {
+		return keys, nil
+	}
+	data, err := o.secret(ctx, ref.Name)
+	if err != nil {
+		return keys, err
+	}
+	if keys, err = encryption.ParseKeys(data[task.KeysFile]); err != nil {
+		return keys, fmt.Errorf("read %s of Secret %s: %w", task.KeysFile, ref.Name, err)
+	}
+	return keys, nil
+}
+
+func (o opener) access(ctx context.Context) (access store.Access, err error) {
+	login, err := o.login(ctx)
+	if err != nil {
+		return access, err
+	}
+	access.Secret = func(key string) string { return string(login[key]) }
+	if s3 := o.at.S3; s3 != nil && s3.CASecretRef != nil {
+		data, err := o.secret(ctx, s3.CASecretRef.Name)
+		if err != nil {
+			return access, err
+		}
+		access.CAs = data[cmp.Or(s3.CAKey, task.TrustKey)]
+	}
+	if err := o.forward(ctx, &access); err != nil {
+		return access, fmt.Errorf("%w: %w", ErrNoAccess, err)
+	}
+	return access, nil
+}
+
+func hasLocalLogin(s *cli.Session) bool {
+	isSet, _ := strconv.ParseBool(s.Getenv(localCredentials))
+	return isSet
+}
+
+func (o opener) login(ctx context.Context) (map[string][]byte, error) {
+	if hasLocalLogin(o.Session) {
+		return o.localLogin()
+	}
+	if ref := task.CredentialsOf(o.at); ref != nil {
+		return o.secret(ctx, ref.Name)
+	}
+	return nil, fmt.Errorf("%w: %s names no Secret with credentials, and only Pods have a workload identity. To use your own, set %s=true "+
+		"and %s", ErrNoAccess, task.URI(o.at), localCredentials, o.variables())
+}
+
+func (o opener) variables() string {
+	switch {
+	case o.at.Azure != nil:
+		return task.AzureSASToken + " or " + task.AzureKey
+	case o.at.GCS != nil:
+		return googleKeyFile
+	}
+	return task.S3AccessKey + " with " + task.S3SecretKey
+}
+
+func (o opener) localLogin() (map[string][]byte, error) {
+	login := map[string][]byte{}
+	for _, key := range []string{task.S3AccessKey, task.S3SecretKey, task.S3SessionToken, task.AzureKey, task.AzureSASToken} {
+		login[key] = []byte(o.Getenv(key))
+	}
+	isSet := len(login[task.S3AccessKey]) > 0 && len(login[task.S3SecretKey]) > 0
+	switch {
+	case o.at.Azure != nil:
+		isSet = len(login[task.AzureKey])+len(login[task.AzureSASToken]) > 0
+	case o.at.GCS != nil:
+		key, err := os.ReadFile(o.Getenv(googleKeyFile))
+		if err != nil {
+			return nil, fmt.Errorf("read the file in %s: %w", googleKeyFile, err)
+		}
+		login[task.GoogleKey], isSet = key, true
+	}
+	if !isSet {
+		return nil, fmt.Errorf("%s needs %s", localCredentials, o.variables())
+	}
+	return login, nil
+}
+
+// forward sets access.Dial if the store is a Service. Its connections end with ctx.
+func (o opener) forward(ctx context.Context, access *store.Access) error {
+	endpoint, errURL := url.Parse(task.EndpointOf(o.at))
+	kube, errKube := o.kube()
+	if canBeService := errURL == nil && errKube == nil; !canBeService {
+		return nil
+	}
+	host, port := endpoint.Hostname(), cmp.Or(endpoint.Port(), map[string]string{"http": "80", "https": "443"}[endpoint.Scheme])
+	backend, err := remote.FindBackend(ctx, kube, o.namespace, host, port)
+	if backend == nil {
+		return err
+	}
+	config, err := o.RESTConfig()
+	if err != nil {
+		return err
+	}
+	forwarder, err := remote.NewForwarder(config)
+	access.Dial = func(request context.Context, network, address string) (net.Conn, error) {
+		// The name of the bucket may come before the host. Other hosts issue tokens.
+		if !strings.HasSuffix("."+address, "."+net.JoinHostPort(host, port)) {
+			return new(net.Dialer).DialContext(request, network, address)
+		}
+		conn, err := forwarder.ConnectBackend(*backend)
+		if err == nil {
+			context.AfterFunc(ctx, func() { _ = conn.Close() })
+		}
+		return conn, err
+	}
+	return err
+}
+
+// PlainNotice names the objects of a plan that are not encrypted, if the archive was opened with keys. Otherwise it returns "".
+func PlainNotice(a archive.Archive, p archive.Plan) string {
+	if len(a.Keys.Names()) == 0 {
+		return ""
+	}
+	return a.PlainIn(p).Notice()
+}
+
+// ShowProgress makes the long work of an archive show its progress. end removes the line from a terminal.
+func ShowProgress(s *cli.Session, a *archive.Archive) (end func()) {
+	line := ui.NewProgress(s.ErrOut)
+	var current archive.Step
+	var began, shown time.Time
+	a.Progress = func(step archive.Step, done, total int64) {
+		now := s.Clock.Now()
+		if step != current {
+			current, began = step, now
+		} else if now.Sub(shown) < 100*time.Millisecond {
+			return
+		}
+		shown = now
+		line.Update(strings.ToUpper(string(step[:1]))+string(step[1:]), ui.Bar(done, total, now.Sub(began)))
+	}
+	return line.End
+}

@@ -1,0 +1,213 @@
+package archive
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/bytesize"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/backup"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// keyRestore is a call of "restore-keys".
+type keyRestore struct {
+	*source
+	rules
+	from, until    string
+	untilRevision  int64
+	listAll, apply bool
+
+	name   string // of the cluster
+	past   past
+	noRoom string // why the edits do not fit into the quota
+}
+
+// past is what the archive has of the selected keys.
+type past struct {
+	archive.Plan
+	keys        []archive.KeyValue // sorted
+	ttls        map[int64]int64    // by lease
+	plainNotice string
+}
+
+func (r *keyRestore) run(ctx context.Context, name string) (err error) {
+	target, err := r.parseFlags(name)
+	if err != nil {
+		return err
+	}
+	members := &cli.Target{Session: r.Session}
+	_, cluster, err := connect(ctx, members, r.name) // before the download, which can take minutes
+	if err != nil {
+		return err
+	}
+	target.Own = cluster.Status.ClusterID
+	if err := r.find(ctx, cmp.Or(r.from, r.name)); err != nil {
+		return err
+	}
+	a, release, err := Open(ctx, r.Session, r.namespace, r.at)
+	if err != nil {
+		return err
+	}
+	defer release()
+	a.MaxBytes = task.MaxBytesFor(resource.Quota(resource.OptionsOf(cluster), resource.NewVolumeSize(cluster)))
+	if r.past, err = r.readPast(ctx, a, target); err != nil {
+		return err
+	}
+	return r.planAndWrite(ctx, a, members)
+}
+
+func (r *keyRestore) planAndWrite(ctx context.Context, a archive.Archive, members *cli.Target) error {
+	editor, cluster, err := connect(ctx, members, r.name)
+	if err != nil {
+		return err
+	}
+	d, err := r.compare(ctx, editor, r.past.keys)
+	if err != nil {
+		return fmt.Errorf("compare with the keys of %s: %w", r.name, err)
+	}
+	status, err := editor.Status(ctx)
+	if err != nil {
+		return fmt.Errorf("read the size of the database of %s: %w", r.name, err)
+	}
+	r.noRoom = lackOfRoom(cluster, status, d.pending())
+	if r.apply && r.noRoom != "" {
+		return errors.New("nothing was changed: " + r.noRoom)
+	}
+	if _, err := fmt.Fprint(r.Out, r.planText(r.Page(false), d, r.canUndo(ctx, a, d))); err != nil || !r.apply {
+		return err
+	}
+	return r.write(ctx, editor, d)
+}
+
+func (r *keyRestore) parseFlags(cluster string) (t archive.Target, err error) {
+	if r.name, err = cli.ClusterName(cluster); err != nil {
+		return t, err
+	}
+	t = archive.Target{Revision: r.untilRevision, Timeline: strings.ToLower(r.timeline)}
+	switch {
+	case r.from != "" && !backup.IsLocation(r.from):
+		return t, fmt.Errorf("--from is %q: use the URL of an archive, such as s3://bucket/prefix", r.from)
+	case r.untilRevision < 0 || r.plannedAt < 0:
+		return t, errors.New("--until-revision and --planned-at must be positive")
+	case r.untilRevision > 0:
+		return t, nil
+	case r.until == "":
+		return t, fmt.Errorf("add --until or --until-revision; this finds the revision of a change: kubectl etcd archive %s --changes %s",
+			r.name, shellBytes(r.keys.prefix))
+	}
+	if t.Time, err = ParseTime(r.until, r.Clock.Now()); err != nil {
+		return t, fmt.Errorf("--until %w", err)
+	}
+	return t, nil
+}
+
+func connect(ctx context.Context, members *cli.Target, cluster string) (etcd.KeyEditor, *v1alpha2.EtcdCluster, error) {
+	o, err := members.Find(ctx, []string{cluster})
+	if err != nil {
+		return nil, nil, err
+	}
+	voter, err := o.AnyVoter()
+	if err != nil {
+		return nil, nil, err
+	}
+	editor, able := etcd.KeyEditorOf(voter)
+	if !able {
+		return nil, nil, errors.New("this connection to etcd does not support changing keys")
+	}
+	return editor, o.Cluster, nil
+}
+
+// lackOfRoom returns why the edits would fill the quota, which stops the writes of all clients, or "". Deleted keys keep their room until
+// a compaction.
+func lackOfRoom(c *v1alpha2.EtcdCluster, status etcd.Status, edits []etcd.Edit) string {
+	const rowBytes = 64 // beside key and value
+	var needed int64
+	for _, e := range edits {
+		needed += int64(len(e.Key) + len(e.Value) + rowBytes)
+	}
+	needed += needed / 2 // pages are never full
+	quota := cmp.Or(max(status.DBSizeQuota, 0), resource.Quota(resource.OptionsOf(c), resource.NewVolumeSize(c)))
+	free := max(quota-status.DBSizeInUse, 0)
+	if needed <= free {
+		return ""
+	}
+	return fmt.Sprintf("the keys need about %s, but only %s of the quota are free: raise spec.options.quotaBackendBytes, or free the room "+
+		"of deleted keys with \"kubectl etcd compact %s\"", bytesize.Format(needed), bytesize.Format(free), c.Name)
+}
+
+func (r *keyRestore) readPast(ctx context.Context, a archive.Archive, t archive.Target) (past, error) {
+	defer ShowProgress(r.Session, &a)()
+	dir, err := os.MkdirTemp("", "kubectl-etcd-")
+	if err != nil {
+		return past{}, fmt.Errorf("make room for the snapshot: %w", err)
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	base := filepath.Join(dir, "snapshot.db")
+	plan, err := downloadBase(ctx, a, t, base)
+	if err != nil {
+		return past{}, err
+	}
+	keys, leases, err := a.ReadPrefix(ctx, plan, base, []byte(r.keys.prefix))
+	keys = slices.DeleteFunc(keys, func(kv archive.KeyValue) bool { return !r.keys.has(kv.Key) })
+	p := past{plan, keys, map[int64]int64{}, PlainNotice(a, plan)}
+	for _, l := range leases {
+		p.ttls[l.ID] = l.TTL
+	}
+	return p, err
+}
+
+// downloadBase takes an older snapshot for a damaged one.
+func downloadBase(ctx context.Context, a archive.Archive, t archive.Target, path string) (archive.Plan, error) {
+	for damage := error(nil); ; {
+		plan, err := a.Resolve(ctx, t)
+		if err != nil {
+			return plan, errors.Join(damage, err)
+		}
+		if err = a.DownloadFile(ctx, plan, path); !errors.Is(err, archive.ErrDamaged) {
+			return plan, err
+		}
+		damage, t.Avoid = err, append(t.Avoid, plan.Base.Snapshot.Name)
+	}
+}
+
+// canUndo reports whether the archive has the values that would be overwritten or deleted.
+func (r *keyRestore) canUndo(ctx context.Context, a archive.Archive, d *difference) bool {
+	if r.cluster == nil || r.cluster.Status.ClusterID == "" {
+		return false
+	}
+	end, err := a.Resolve(ctx, archive.Target{Timeline: r.cluster.Status.ClusterID})
+	return err == nil && !slices.ContainsFunc(d.pending(), func(e etcd.Edit) bool { return e.ModRevision > end.Revision })
+}
+
+func (r *keyRestore) write(ctx context.Context, editor etcd.KeyEditor, d *difference) error {
+	edits, progress := d.pending(), ui.NewProgress(r.ErrOut)
+	w := keyWriter{editor: editor, living: d.living, ttls: r.past.ttls, onProgress: func(done int) {
+		progress.Update("", fmt.Sprintf("Changing keys: %s of %s", ui.Number(done), ui.Number(len(edits))))
+	}}
+	err := w.writeAll(ctx, edits)
+	progress.End()
+	if err != nil {
+		return fmt.Errorf("stopped after %s of %s keys: %w\nThis command continues:\n  %s", ui.Number(w.written), ui.Number(len(edits)), err,
+			r.applyCommand(d))
+	}
+	if len(edits) > 0 {
+		p := r.Page(false)
+		_, err = fmt.Fprint(r.Out, p.Field("Done", "changed "+ui.Plural(w.written, "key"), ui.Green)+r.groupsText(p, w.refused))
+	}
+	if left := len(d.groups[changedSince]) + len(w.refused[changedSince]) + len(w.refused[tooLarge]); left > 0 {
+		return fmt.Errorf("could not bring back %s; a new plan shows what still differs", ui.Plural(left, "key"))
+	}
+	return err
+}

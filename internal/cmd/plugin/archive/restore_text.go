@@ -1,0 +1,111 @@
+package archive
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+)
+
+// listedKeys is how many keys of each fate are listed without --list-all.
+const listedKeys = 10
+
+var fateTexts = [fates]struct {
+	name, sign, reason string
+	paint              ui.Paint
+}{
+	created:      {"Create", "+", "deleted since then", ui.Green},
+	overwritten:  {"Overwrite", "~", "changed since then", ui.Yellow},
+	deleted:      {"Delete", "-", "created since then", ui.Red},
+	notMissing:   {"Leave", " ", "written since then, because of --only-missing", ui.Plain},
+	leaseEnded:   {"Leave", " ", "whose lease has ended; --renew-leases grants it again", ui.Plain},
+	changedSince: {"Leave", "!", "that a client has changed after the plan", ui.Yellow},
+	tooLarge:     {"Leave", "!", "too large for a request: raise spec.options.maxRequestBytes", ui.Red},
+}
+
+func (r *keyRestore) planText(p ui.Page, d *difference, canUndo bool) string {
+	text := p.CommandField("Restore", fmt.Sprintf("%s in %s", r.keys, r.name), ui.Plain) +
+		p.Field("As of", fmt.Sprintf("%s, revision %d of timeline %s", ui.Time(r.past.Time), r.past.Revision, r.past.Timeline), ui.Plain) +
+		r.groupsText(p, d.groups)
+	if d.equal > 0 {
+		text += p.Field("Unchanged", ui.Plural(d.equal, "key"), ui.Plain)
+	}
+	for _, warning := range r.warnings(d, canUndo) {
+		text += p.Field("Warning", warning, ui.Yellow)
+	}
+	switch {
+	case len(d.pending()) == 0:
+		return text + "\nThere is nothing to change.\n"
+	case !r.apply:
+		return text + "\nNothing was changed. To apply this plan:\n  " + p.ScopeCommands(r.applyCommand(d)) + "\n"
+	case canUndo:
+		present := archive.Point{Timeline: r.cluster.Status.ClusterID, Revision: cmp.Or(r.plannedAt, d.revision)}
+		text += p.CommandField("Way back", r.restoreCommand(r.name, r.keys, present), ui.Plain)
+	}
+	return text + "\n"
+}
+
+func (r *keyRestore) warnings(d *difference, canUndo bool) (all []string) {
+	if until := r.past.UncertainUntil; !until.IsZero() {
+		all = append(all, fmt.Sprintf("no archiver was watching at the wanted time, so writes from before it may be missing. "+
+			"The archive has them as of %s", ui.Time(archive.Point{Time: until}.WholeSecond().Time)))
+	}
+	for _, end := range r.past.PassedOver {
+		all = append(all, PassedOverText(end))
+	}
+	if r.past.plainNotice != "" {
+		all = append(all, r.past.plainNotice)
+	}
+	if r.noRoom != "" {
+		all = append(all, r.noRoom)
+	}
+	if len(r.past.keys) == 0 {
+		all = append(all, "no such key existed then: check the prefix and the time")
+	}
+	if d.held > 0 {
+		all = append(all, "this overwrites or deletes "+ui.Plural(d.held, "key")+" with a lease, which a running client may hold as a lock")
+	}
+	if !canUndo && len(d.groups[overwritten])+len(d.groups[deleted]) > 0 {
+		all = append(all, "the archive may lack the values that this overwrites or deletes. To keep them, take a snapshot first")
+	}
+	return all
+}
+
+// PassedOverText names the end of a timeline that a plan leaves behind.
+func PassedOverText(end archive.Point) string {
+	return fmt.Sprintf("this leaves out timeline %[1]s, which reaches revision %[2]d at %[3]s: --timeline %[1]s chooses it",
+		end.Timeline, end.Revision, ui.Time(end.Time))
+}
+
+func (r *keyRestore) groupsText(p ui.Page, all groups) string {
+	var out strings.Builder
+	indent := strings.Repeat(" ", ui.Margin)
+	for f, edits := range all {
+		t := fateTexts[f]
+		if len(edits) > 0 {
+			out.WriteString(p.Field(t.name, ui.Plural(len(edits), "key")+" "+t.reason, ui.Plain))
+		}
+		for i, e := range edits {
+			if i == listedKeys && !r.listAll {
+				out.WriteString(indent + p.Paint("  and "+ui.Number(len(edits)-i)+" more (--list-all)", ui.Dim) + "\n")
+				break
+			}
+			out.WriteString(indent + p.Paint(t.sign+" "+ui.Key(e.Key), t.paint) + "\n")
+		}
+	}
+	return out.String()
+}
+
+// applyCommand names revisions instead of times, so that it means the same whenever it runs.
+func (r *keyRestore) applyCommand(d *difference) string {
+	text := r.restoreCommand(r.name, r.keys, r.past.Point)
+	if r.onlyMissing {
+		text += " --only-missing"
+	}
+	if r.renewLeases {
+		text += " --renew-leases"
+	}
+	return fmt.Sprintf("%s --planned-at %d --apply", text, cmp.Or(r.plannedAt, d.revision))
+}

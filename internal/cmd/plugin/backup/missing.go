@@ -1,0 +1,40 @@
+package backup
+
+import (
+	"context"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// missingClaim returns the name of the claim of a location, if that is known not to exist. Many users may not read claims.
+func missingClaim(ctx context.Context, kube client.Reader, namespace string, at v1alpha2.SnapshotLocation) string {
+	if at.PVC == nil {
+		return ""
+	}
+	err := kube.Get(ctx, types.NamespacedName{Namespace: namespace, Name: at.PVC.ClaimName}, &corev1.PersistentVolumeClaim{})
+	if !apierrors.IsNotFound(err) {
+		return ""
+	}
+	return at.PVC.ClaimName
+}
+
+// warnOfMissingSecrets warns of the Secrets of a location that do not exist. They may be created later.
+func warnOfMissingSecrets(ctx context.Context, s *cli.Session, kube client.Reader, namespace string, at v1alpha2.SnapshotLocation) error {
+	for _, name := range task.SecretsOf(at) {
+		err := kube.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, &corev1.Secret{})
+		if !apierrors.IsNotFound(err) { // many users may not read Secrets
+			continue
+		}
+		if err := s.Say(s.ErrOut, "Warning: there is no Secret %s. Snapshots fail until you create it.\n", name); err != nil {
+			return err
+		}
+	}
+	return nil
+}

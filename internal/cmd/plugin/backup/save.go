@@ -1,0 +1,219 @@
+package backup
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"hash"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cozystack/etcd-operator/internal/bytesize"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/observe"
+)
+
+func saveCommand(s *cli.Session) *cobra.Command {
+	var force bool
+	var member string
+	cmd := &cobra.Command{
+		Use:   "save CLUSTER FILE",
+		Short: "Save a snapshot to a file on this machine",
+		Long: `Save a snapshot to a file on this machine. The data comes from a member, if possible a healthy follower, through the
+port forwarding of the API server. The command verifies etcd's checksum, and the file appears only when it is
+complete. You can restore it with "etcdutl snapshot restore".
+
+If the connection is too slow for the writes of the cluster, the command stops before the database of the member
+reaches its quota.
+
+With --member, the data comes from that member, even without a quorum. It may then lack acknowledged writes. etcd checks
+passwords only with a quorum, so this does not work with a login by password.
+
+The file has all keys and values unencrypted. Only you can read it.`,
+		Example:     `  kubectl etcd snapshot save demo demo.db`,
+		Annotations: cli.RequiresRights(cli.ReadRights),
+		Args:        cobra.ExactArgs(2),
+		ValidArgsFunction: func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
+			if len(args) == 1 {
+				return nil, cobra.ShellCompDirectiveDefault
+			}
+			return s.CompleteCluster(cmd, args, begun)
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			key, err := s.ClusterKey(args[0])
+			if err != nil {
+				return err
+			}
+			obs, err := s.NewObserver()
+			if err != nil {
+				return err
+			}
+			if err := checkOverwrite(args[1], force); err != nil {
+				return err
+			}
+			o, err := obs.Observe(cmd.Context(), key)
+			if err != nil {
+				return err
+			}
+			if member != "" && o.Unreachable == nil {
+				return saveFromMember(cmd.Context(), s, o, member, args[1], force)
+			}
+			return SaveToFile(cmd.Context(), s, o, o.UsableVoters(), args[1], force)
+		},
+	}
+	cmd.Flags().BoolVar(&force, "force", false, "Overwrite an existing file")
+	cmd.Flags().StringVar(&member, "member", "", "Member whose data is saved, even if it is not healthy")
+	s.TimeoutFlag(cmd)
+	return cmd
+}
+
+// checkOverwrite returns an error if the file exists and must not be overwritten.
+func checkOverwrite(file string, force bool) error {
+	if _, err := os.Lstat(file); err == nil && !force {
+		return fmt.Errorf("%s already exists: use another name, or add --force", file)
+	} else if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return fmt.Errorf("check whether the file exists: %w", err)
+	}
+	return nil
+}
+
+// saveFromMember saves the data of a member that answers, whether it is healthy or not.
+func saveFromMember(ctx context.Context, s *cli.Session, o *remote.Observation, name, file string, force bool) error {
+	m := o.State.Find(name)
+	switch {
+	case m == nil:
+		return o.NotAMember(name)
+	case m.Answer.Status == nil || m.Answer.Client == nil:
+		return fmt.Errorf("%s does not answer: see kubectl etcd status %s", name, o.Cluster.Name)
+	case !slices.Contains(o.UsableVoters(), m):
+		fmt.Fprintf(s.ErrOut, "warning: %s is not a healthy voter, so its data may lack acknowledged writes\n", name)
+	}
+	return SaveToFile(ctx, s, o, []*observe.Member{m}, file, force)
+}
+
+// saveFromPod saves the data of the member in --pod.
+func saveFromPod(ctx context.Context, m *cli.Target, file string, force bool) error {
+	if err := checkOverwrite(file, force); err != nil {
+		return err
+	}
+	o, err := m.Find(ctx, nil)
+	if err != nil {
+		return err
+	}
+	return SaveToFile(ctx, m.Session, o, m.Answering(o), file, force)
+}
+
+// SaveToFile saves the data of the first member in from that accepts the request for a snapshot.
+func SaveToFile(ctx context.Context, s *cli.Session, o *remote.Observation, from []*observe.Member, file string, force bool) error {
+	if o.Unreachable != nil {
+		return fmt.Errorf("reach the members: %w", o.Unreachable)
+	}
+	if len(from) == 0 {
+		return fmt.Errorf("no member of %[1]s is healthy enough for a snapshot: see kubectl etcd status %[1]s. To save the data of a "+
+			"member anyway: kubectl etcd snapshot save %[1]s FILE --member MEMBER", o.Cluster.Name)
+	}
+	ctx, end := context.WithCancelCause(ctx) // ends the stream
+	defer end(nil)
+	var refusals []error
+	for _, m := range from {
+		data, size, err := s.Stream(ctx, m.Answer.Client)
+		if err != nil {
+			refusals = append(refusals, fmt.Errorf("request a snapshot from %s: %w", m.Object.Name, err))
+			continue
+		}
+		go watchFreeSpace(ctx, s, m, quotaOf(o, m.Object.Name), end)
+		return writeFile(ctx, s, m.Object.Name, data, size, file, force)
+	}
+	return errors.Join(refusals...)
+}
+
+// redrawInterval is the shortest time between two updates of the progress bar.
+const redrawInterval = 100 * time.Millisecond
+
+// writeFile writes a stream to a temporary file, and renames the file when it is complete.
+func writeFile(ctx context.Context, s *cli.Session, member string, data io.Reader, size int64, file string, force bool) (err error) {
+	partial, err := os.CreateTemp(filepath.Dir(file), "."+filepath.Base(file)+".*.tmp") // readable by its owner only
+	if err != nil {
+		return fmt.Errorf("create the file: %w", err)
+	}
+	defer func() {
+		_ = partial.Close()
+		_ = os.Remove(partial.Name()) // does nothing after the file was renamed
+	}()
+	line, begun := ui.NewProgress(s.ErrOut), s.Clock.Now()
+	writer := &checksumWriter{to: partial, size: size, body: sha256.New(), whole: sha256.New()}
+	drawn := time.Time{}
+	writer.report = func(done int64) {
+		if now := s.Clock.Now(); now.Sub(drawn) >= redrawInterval {
+			drawn = now
+			line.Update("streaming from "+member, ui.Bar(done, size, now.Sub(begun)))
+		}
+	}
+	_, err = io.Copy(writer, data)
+	line.End()
+	switch {
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
+	case err != nil:
+		return fmt.Errorf("stream from %s: after %s of %s: %w", member, bytesize.Format(writer.done), bytesize.Format(size), err)
+	}
+	if err := writer.verifyChecksum(); err != nil {
+		return fmt.Errorf("stream from %s: %w", member, err)
+	}
+	if err := errors.Join(partial.Sync(), partial.Close()); err != nil {
+		return fmt.Errorf("write the file: %w", err)
+	}
+	if err := checkOverwrite(file, force); err != nil {
+		return err
+	}
+	if err := os.Rename(partial.Name(), file); err != nil {
+		return fmt.Errorf("rename the file: %w", err)
+	}
+	took := s.Clock.Since(begun)
+	_, err = fmt.Fprintf(s.Out, "%s: %s from %s in %s (%s), checksum verified\nsha256:%s\n", file, bytesize.Format(size), member,
+		ui.Duration(took), ui.Rate(size, took), hex.EncodeToString(writer.whole.Sum(nil)))
+	return err
+}
+
+// checksumWriter writes a snapshot, and verifies the SHA-256 checksum at its end.
+type checksumWriter struct {
+	to          io.Writer
+	size, done  int64
+	body, whole hash.Hash // of the data before the checksum, and of the whole file
+	tail        []byte    // the checksum that the member has sent
+	report      func(done int64)
+}
+
+// Write implements io.Writer.
+func (s *checksumWriter) Write(p []byte) (int, error) {
+	n, err := s.to.Write(p)
+	_, _ = s.whole.Write(p[:n])
+	inBody := min(max(s.size-sha256.Size-s.done, 0), int64(n))
+	_, _ = s.body.Write(p[:inBody])
+	s.tail = append(s.tail, p[inBody:n]...)
+	s.done += int64(n)
+	if s.done > s.size {
+		return n, errors.New("received more data than the member had announced")
+	}
+	s.report(s.done)
+	return n, err
+}
+
+func (s *checksumWriter) verifyChecksum() error {
+	switch {
+	case s.done < s.size:
+		return fmt.Errorf("the stream ended after %d of %d bytes", s.done, s.size)
+	case len(s.tail) != sha256.Size || string(s.body.Sum(nil)) != string(s.tail):
+		return errors.New("the data does not match its checksum, so no file was written")
+	}
+	return nil
+}

@@ -1,0 +1,56 @@
+package backup
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/bytesize"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/observe"
+)
+
+// spaceCheckInterval is how often the size of the member's database is checked during a stream.
+const spaceCheckInterval = 2 * time.Second
+
+// watchFreeSpace ends the stream of a snapshot when the member's database has used up half of the room that it had below its quota.
+//
+// etcd frees no pages while it streams. With a slow connection, the database grows with every write, and when it
+// reaches its quota, the whole cluster stops accepting writes.
+func watchFreeSpace(ctx context.Context, s *cli.Session, m *observe.Member, quota int64, end context.CancelCauseFunc) {
+	ticks := s.Clock.NewTicker(spaceCheckInterval)
+	defer ticks.Stop()
+	before := quota - m.Answer.Status.DBSize
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticks.C():
+		}
+		if now, err := m.Answer.Client.Status(ctx); err == nil && hasTooLittleSpace(now, quota, before) {
+			end(fmt.Errorf("stopped to protect the cluster: this connection is too slow, and the database of %s has grown to %s "+
+				"meanwhile. At %s, etcd would stop accepting writes. Use \"kubectl etcd snapshot create\" instead",
+				m.Object.Name, bytesize.Format(now.DBSize), bytesize.Format(quota)))
+			return
+		}
+	}
+}
+
+// quotaOf returns the quota of a member's database, or the default if it is unknown.
+func quotaOf(o *remote.Observation, member string) int64 {
+	for _, m := range o.Planned.Members {
+		if m.Name == member && m.Quota > 0 {
+			return m.Quota
+		}
+	}
+	return v1alpha2.DefaultQuotaBackendBytes
+}
+
+// hasTooLittleSpace reports whether the room below the quota is less than half of before, the room when the stream began. A database
+// that was full from the beginning has none to lose, and can always be saved.
+func hasTooLittleSpace(now etcd.Status, quota, before int64) bool {
+	return before > 0 && quota-now.DBSize < before/2
+}

@@ -1,0 +1,91 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/remotecommand"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/etcd"
+)
+
+// idleConnection is how long an unused connection to a member is kept.
+const idleConnection = 10 * RefreshInterval
+
+// RESTConfig returns the address of Kubernetes and the user's identity, from the kubeconfig and the flags.
+func (s *Session) RESTConfig() (*rest.Config, error) {
+	config, err := s.flags.ToRESTConfig()
+	if err != nil {
+		return nil, fmt.Errorf("read kubeconfig: %w", err)
+	}
+	return config, nil
+}
+
+// Kubernetes returns a client of the Kubernetes API.
+func (s *Session) Kubernetes() (client.Client, error) {
+	kube, _, _, err := s.Connect()
+	return kube, err
+}
+
+// NewObserver returns an Observer with the user's rights, and with the user of etcd in --credentials-secret.
+func (s *Session) NewObserver() (*remote.Observer, error) {
+	reader, dialer, failure, err := s.Connect()
+	if err != nil {
+		return nil, err
+	}
+	return &remote.Observer{Reader: reader, Dialer: dialer, Credentials: s.credentials, Failure: failure, Now: s.Clock.Now}, nil
+}
+
+// connectLive connects to the Kubernetes cluster of the kubeconfig.
+func (s *Session) connectLive() (client.Client, etcd.Dialer, func(pod string) error, error) {
+	config, err := s.RESTConfig()
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	config.QPS, config.Burst = 50, 100 // above the defaults of client-go, because a person waits for the output
+	reader, forwarder, err := remote.Connect(config, s.ErrOut)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	metrics := etcd.NewMetrics(forwarder.Adapter())
+	s.Measure, s.ReadCounters, s.ReadMetrics = metrics.Measure, metrics.ReadCounters, metrics.ReadText
+	return reader, etcd.NewPool(forwarder.Adapter(), s.Clock, idleConnection), forwarder.Failure, nil
+}
+
+func (s *Session) attachLive(pod *corev1.Pod, command *corev1.PodExecOptions) (remotecommand.Executor, error) {
+	config, err := s.RESTConfig()
+	if err != nil {
+		return nil, err
+	}
+	return remote.NewExecutor(config, pod, command)
+}
+
+func (s *Session) readPodLog(ctx context.Context, pod *corev1.Pod, options *corev1.PodLogOptions) ([]byte, error) {
+	config, err := s.RESTConfig()
+	if err != nil {
+		return nil, err
+	}
+	return remote.ReadLog(ctx, config, pod, options)
+}
+
+// Streamer starts to stream the data of a member. It returns the stream and its size, including the checksum at the
+// end.
+type Streamer func(ctx context.Context, from etcd.Client) (stream io.Reader, size int64, err error)
+
+func streamSnapshot(ctx context.Context, from etcd.Client) (io.Reader, int64, error) {
+	saver, able := etcd.SaverOf(from)
+	if !able {
+		return nil, 0, errors.New("this connection to etcd does not support snapshots")
+	}
+	snapshot, err := saver.Snapshot(ctx)
+	if err != nil {
+		return nil, 0, err
+	}
+	return snapshot, snapshot.Bytes, nil
+}

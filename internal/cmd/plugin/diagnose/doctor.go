@@ -1,0 +1,165 @@
+package diagnose
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/autoscaler"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/doctor"
+	"github.com/cozystack/etcd-operator/internal/observe"
+)
+
+// Report is the output of "doctor" for one cluster.
+type Report struct {
+	Name      string `json:"name"`
+	Namespace string `json:"namespace"`
+	// Findings are what the checks have found, problems first.
+	Findings []doctor.Finding `json:"findings"`
+	// Notes say what could not be checked, and why.
+	Notes []string `json:"notes,omitempty"`
+
+	unreachable bool
+}
+
+// ReportList is the output of "doctor".
+type ReportList struct {
+	metav1.TypeMeta `json:",inline"`
+	Items           []Report `json:"items"`
+	// Note says what was left out for all clusters.
+	Note string `json:"note,omitempty"`
+
+	allNamespaces bool
+}
+
+// exit returns the exit code as an error, or nil for 0. Problems and warnings give ExitDegraded. Without any, unreachable members give
+// ExitError, because their checks did not run.
+func (l ReportList) exit() error {
+	if slices.ContainsFunc(l.Items, func(d Report) bool { return len(d.Findings) > 0 && d.Findings[0].Severity != doctor.Advice }) {
+		return cli.Exit(cli.ExitDegraded)
+	}
+	if slices.ContainsFunc(l.Items, func(d Report) bool { return d.unreachable }) {
+		return cli.Exit(cli.ExitError)
+	}
+	return nil
+}
+
+func examine(ctx context.Context, s *cli.Session, obs *remote.Observer, key types.NamespacedName) (Report, error) {
+	d := Report{Name: key.Name, Namespace: key.Namespace}
+	o, err := obs.Observe(ctx, key)
+	if err != nil {
+		return d, err
+	}
+	subject := &doctor.Subject{Now: o.At, Cluster: o.Cluster, OperatorAbsentFor: o.OperatorAbsentFor, Planned: o.Planned}
+	subject.Planned.Want = remote.WantedMembers(o.Cluster)
+	d.noteError("reach the members", o.Unreachable)
+	d.unreachable = o.Unreachable != nil
+	if subject.Planned.Want == 0 {
+		d.Notes = append(d.Notes, "the cluster is paused: its members were not checked")
+	}
+	if o.Unreachable == nil {
+		subject.State = o.State
+		subject.Measurements, err = remote.ForEachMember(ctx, o, s.Measure)
+		d.noteError("read the metrics of the members", err)
+	}
+	d.readSurroundings(ctx, obs.Reader, subject)
+	d.readZones(ctx, obs.Reader, subject)
+	d.readMovedServices(ctx, obs.Reader, subject)
+	d.Findings = doctor.Examine(subject)
+	return d, nil
+}
+
+func (d *Report) noteError(doing string, err error) {
+	if err != nil {
+		d.Notes = append(d.Notes, "cannot "+doing+": "+remote.ShortError(err))
+	}
+}
+
+// readSurroundings reads the snapshot schedules, the ResourceQuotas and the autoscaler. Many users lack the rights for some of
+// these, so an error only becomes a note.
+func (d *Report) readSurroundings(ctx context.Context, reader client.Reader, subject *doctor.Subject) {
+	var schedules v1alpha2.EtcdSnapshotScheduleList
+	var quotas corev1.ResourceQuotaList
+	err := reader.List(ctx, &schedules, client.InNamespace(d.Namespace))
+	d.noteError("read the schedules of snapshots", err)
+	subject.SchedulesKnown = err == nil
+	for i := range schedules.Items {
+		if schedules.Items[i].Spec.ClusterRef.Name == d.Name {
+			subject.Schedules = append(subject.Schedules, schedules.Items[i])
+		}
+	}
+	d.noteError("read the quotas of the namespace", reader.List(ctx, &quotas, client.InNamespace(d.Namespace)))
+	subject.Quotas = quotas.Items
+	// Most clusters have no autoscaler, so the lack of that right is not worth a note.
+	if subject.Autoscaler, err = autoscaler.Find(ctx, reader, subject.Cluster, subject.Now); !apierrors.IsForbidden(err) {
+		d.noteError("look for an autoscaler", err)
+	}
+}
+
+// readMovedServices looks in all namespaces if the user may, because a join can come from another one.
+func (d *Report) readMovedServices(ctx context.Context, reader client.Reader, subject *doctor.Subject) {
+	services, err := observe.MovedServices(ctx, reader, subject.Cluster, "")
+	if apierrors.IsForbidden(err) {
+		services, err = observe.MovedServices(ctx, reader, subject.Cluster, d.Namespace)
+	}
+	d.noteError("read the Services of the former etcd", err)
+	subject.MovedServices = services
+}
+
+func (d *Report) readZones(ctx context.Context, reader client.Reader, subject *doctor.Subject) {
+	var nodes corev1.NodeList
+	d.noteError("read the zones of the nodes", reader.List(ctx, &nodes))
+	subject.Zones = map[string]string{}
+	for i := range nodes.Items {
+		if zone := nodes.Items[i].Labels[corev1.LabelTopologyZone]; zone != "" {
+			subject.Zones[nodes.Items[i].Name] = zone
+		}
+	}
+}
+
+// Text renders the findings and notes of each cluster.
+func (l ReportList) Text(p ui.Page) string {
+	var b strings.Builder
+	for i, d := range l.Items {
+		if i > 0 {
+			b.WriteString("\n")
+		}
+		fmt.Fprintf(&b, "%s (%s)\n", p.Paint(d.Name, ui.Bold), d.Namespace)
+		p := p
+		if l.allNamespaces {
+			p.Namespace = d.Namespace
+		}
+		for _, f := range d.Findings {
+			colour := map[doctor.Severity]ui.Paint{doctor.Problem: ui.Red, doctor.Warning: ui.Yellow}[f.Severity]
+			b.WriteString(p.Field(string(f.Severity), f.Check+": "+f.Evidence, colour))
+			b.WriteString(p.Field("", strings.ReplaceAll(f.Remedy, "`", ""), ui.Plain))
+		}
+		switch {
+		case len(d.Findings)+len(d.Notes)+len(l.Note) == 0:
+			fmt.Fprintf(&b, "%d checks have found nothing.\n", len(doctor.Checks))
+		case len(d.Findings) == 0:
+			b.WriteString("Some checks were not possible. The others have found nothing.\n")
+		}
+		for _, text := range d.Notes {
+			b.WriteString(p.Field("Note", text, ui.Dim))
+		}
+	}
+	if len(l.Items) == 0 {
+		return "There is no EtcdCluster here; use -A for all namespaces.\n"
+	}
+	if l.Note != "" {
+		b.WriteString("\n" + p.Field("Note", l.Note, ui.Dim))
+	}
+	return b.String()
+}

@@ -1,0 +1,115 @@
+package diagnose
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/doctor"
+	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/unreadable"
+)
+
+// maxLive is the largest number of clusters whose members are asked without --live. Each member takes two forwarded ports.
+const maxLive = 10
+
+// examineAll checks the cluster that an argument names, or all of the namespace or of all namespaces.
+func examineAll(ctx context.Context, s *cli.Session, args []string, all, live bool) (ReportList, error) {
+	list := ReportList{TypeMeta: metav1.TypeMeta{APIVersion: cli.Schema, Kind: "DiagnosisList"}, Items: []Report{}, allNamespaces: all}
+	obs, err := s.NewObserver()
+	switch {
+	case err != nil:
+		return list, err
+	case len(args) == 0:
+		err = list.addClusters(ctx, s, obs, live)
+		return list, err
+	case all:
+		return list, errors.New("--all-namespaces checks all clusters: remove the name, or use -n")
+	}
+	key, err := s.ClusterKey(args[0])
+	if err != nil {
+		return list, err
+	}
+	d, err := examine(ctx, s, obs, key)
+	list.Items = append(list.Items, d)
+	return list, err
+}
+
+// addClusters adds a report for each cluster, the worst first.
+func (l *ReportList) addClusters(ctx context.Context, s *cli.Session, obs *remote.Observer, live bool) error {
+	namespace, err := s.Namespace()
+	if err != nil {
+		return err
+	}
+	if l.allNamespaces {
+		namespace = ""
+	}
+	clusters, err := remote.ListClusters(ctx, obs.Reader, namespace)
+	if err != nil {
+		return err
+	}
+	if live || len(clusters) <= maxLive {
+		l.addLive(ctx, s, obs, clusters)
+	} else {
+		l.addRecorded(ctx, remote.ShareLists(obs.Reader, namespace), clusters, s.Clock.Now())
+	}
+	slices.SortStableFunc(l.Items, func(a, b Report) int { return cmp.Compare(a.rank(), b.rank()) })
+	return ctx.Err()
+}
+
+func (d *Report) rank() int {
+	if d.unreachable {
+		return 0 // it may be as bad as any
+	}
+	return doctor.Rank(d.Findings)
+}
+
+func (l *ReportList) addLive(ctx context.Context, s *cli.Session, obs *remote.Observer, clusters []v1alpha2.EtcdCluster) {
+	for i := 0; i < len(clusters) && ctx.Err() == nil; i++ {
+		key := client.ObjectKeyFromObject(&clusters[i])
+		d, err := examine(ctx, s, obs, key)
+		if apierrors.IsNotFound(obs.Reader.Get(ctx, key, &v1alpha2.EtcdCluster{})) {
+			continue // it was deleted meanwhile
+		}
+		if err != nil {
+			d.fail(err)
+		}
+		l.Items = append(l.Items, d)
+	}
+}
+
+// fail turns an error into a note, because one cluster must not hide the others.
+func (d *Report) fail(err error) {
+	d.noteError("check this cluster", err)
+	d.Findings, d.unreachable = []doctor.Finding{}, true
+}
+
+// addRecorded asks no member, and needs no request for any single cluster.
+func (l *ReportList) addRecorded(ctx context.Context, lists client.Reader, clusters []v1alpha2.EtcdCluster, now time.Time) {
+	l.Note = fmt.Sprintf("the state of these %d clusters is the one that the operator has recorded. To ask the members, and to check "+
+		"their clocks, history and zones, name a cluster or add --live", len(clusters))
+	for i := range clusters {
+		c := &clusters[i]
+		d := Report{Name: c.Name, Namespace: c.Namespace}
+		if err := unreadable.Error(c); err != nil {
+			d.fail(err)
+		} else {
+			c.Spec.Version = resource.WantedVersion(c)
+			subject := &doctor.Subject{Now: now, Cluster: c, OperatorAbsentFor: remote.OperatorAbsence(ctx, lists, c, now)}
+			subject.Planned.Want = remote.WantedMembers(c)
+			d.readSurroundings(ctx, lists, subject)
+			d.Findings = doctor.ExamineRecorded(subject)
+		}
+		l.Items = append(l.Items, d)
+	}
+}

@@ -1,0 +1,88 @@
+package maintain
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/backup"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/etcd"
+)
+
+func compactCommand(s *cli.Session) *cobra.Command {
+	m := &cli.Target{Session: s}
+	var keep int64
+	var yes bool
+	cmd := m.Command("compact CLUSTER", "Drop the history of the keys",
+		`Drop the history of the keys: all values that were overwritten or deleted. The present values stay. Clients that watch
+or read older revisions get an error. Then "kubectl etcd defrag" returns the space to the volumes.
+
+If a continuous backup may still need this history, the command warns. On a terminal, it also asks first.
+
+To let etcd do this regularly, set spec.options.autoCompactionRetention.`,
+		`  kubectl etcd compact demo
+  kubectl etcd compact demo --keep 10000`, func(ctx context.Context, o *remote.Observation) error {
+			if keep < 0 {
+				return errors.New("--keep must not be negative")
+			}
+			to, err := o.AnyVoter()
+			if err != nil {
+				return err
+			}
+			status, err := to.Status(ctx)
+			if err != nil {
+				return fmt.Errorf("read the revision: %w", err)
+			}
+			revision := status.Revision - keep
+			if revision < 1 {
+				_, err := fmt.Fprintf(m.Out, "There are only %s revisions: nothing to drop.\n", ui.Number(status.Revision))
+				return err
+			}
+			risksGap := warnOfGaps(ctx, m, o.Cluster, revision)
+			if m.DryRun {
+				return m.Would("drop the history before revision %s", ui.Number(revision))
+			}
+			if risksGap && !yes && m.IsInteractive() { // a script that stops here lets the database fill
+				if err := m.Confirm(ctx, "Drop the history anyway?"); err != nil {
+					return err
+				}
+			}
+			if err := to.Compact(ctx, revision); err != nil && !errors.Is(err, etcd.ErrCompacted) {
+				return fmt.Errorf("compact revision %d: %w", revision, err)
+			}
+			_, err = fmt.Fprintf(m.Out, "The history before revision %s is dropped.\n", ui.Number(revision))
+			return err
+		})
+	cmd.Flags().Int64Var(&keep, "keep", 0, "How many of the newest revisions to keep")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "Confirm, even if an archive may get a gap")
+	s.DryRunFlag(cmd)
+	return cmd
+}
+
+// warnOfGaps names the archives that may lack changes before revision, and reports whether there are any.
+func warnOfGaps(ctx context.Context, m *cli.Target, c *v1alpha2.EtcdCluster, revision int64) (found bool) {
+	schedules, err := backup.SchedulesOf(ctx, m.Observer.Reader, c.Namespace, c.Name)
+	if err != nil { // many users may not list schedules
+		_, _ = fmt.Fprintf(m.ErrOut, "Warning: cannot check whether an archive needs the history: %s\n", remote.ShortError(err))
+	}
+	for i := range schedules {
+		s := &schedules[i]
+		archive := backup.ArchiveOf(s)
+		if archive == nil || archive.Archiving || s.Spec.Suspend || hasReached(s.Status.Continuous, c.Status.ClusterID, revision) {
+			continue
+		}
+		found = true
+		_, _ = fmt.Fprintf(m.ErrOut, "Warning: the archive of %s may get a gap that cannot be restored: %s\n", s.Name, archive.Message)
+	}
+	return found
+}
+
+func hasReached(archive *v1alpha2.ContinuousStatus, timeline string, revision int64) bool {
+	return archive != nil && archive.Timeline == timeline && archive.End != nil && archive.End.Revision >= revision
+}

@@ -1,0 +1,172 @@
+package maintain
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/util/wait"
+
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// defragRequest is a call of the command "defrag".
+type defragRequest struct {
+	cli.Target
+	yes bool
+}
+
+func defragCommand(s *cli.Session) *cobra.Command {
+	m := &defragRequest{Target: cli.Target{Session: s}}
+	cmd := m.Command("defrag CLUSTER", "Return the free space of the databases to the volumes",
+		`Return the free space of the databases to the volumes: one member after the other, and the leader last, after another
+member has taken over. A member answers no requests meanwhile, for a time that grows with its data.
+
+The command creates an EtcdDefrag, and follows it. The operator then makes drains wait. In a cluster of three or more with
+over 64 MiB of data, it also takes each member out of the client Service first, and restarts its container, so that clients leave.
+If no operator runs, or you may not create that object, the command warns, and defragments the members itself.
+
+The command begins only if all members are healthy, none is being evicted or has to restart with new settings, no
+snapshot is being taken, and the operator defragments none. Each volume needs room for a copy of the data.`,
+		`  kubectl etcd defrag demo
+  kubectl etcd defrag -p demo-x7k2b`, m.defragment)
+	cmd.Flags().BoolVarP(&m.yes, "yes", "y", false,
+		"Skip the confirmation for clusters of one or two members, which are unavailable during the command")
+	cmd.Annotations = cli.RequiresRights(cli.ReadRights +
+		"; also `list` on `etcdsnapshots`, and `create`, `get` and `delete` on `etcddefrags`")
+	s.DryRunFlag(cmd)
+	s.TimeoutFlag(cmd)
+	return cmd
+}
+
+func (m *defragRequest) defragment(ctx context.Context, o *remote.Observation) error {
+	if err := m.mayDefragment(ctx, o); err != nil {
+		return err
+	}
+	stopsServing := o.Planned.Voters() < 3
+	if stopsServing {
+		_, _ = fmt.Fprintln(m.ErrOut, "Warning: with fewer than three members, the cluster does not serve while a database is defragmented.")
+	}
+	if m.DryRun {
+		return m.Would("defragment %s", cmp.Or(m.Pod, strings.Join(o.MemberNames(), ", ")))
+	}
+	if stopsServing && !m.yes {
+		if err := m.Confirm(ctx, "Defragment anyway?"); err != nil {
+			return err
+		}
+	}
+	kube, err := m.Kubernetes()
+	if err != nil {
+		return err
+	}
+	defrag, obstacle := m.askOperator(ctx, kube, o)
+	if obstacle == nil {
+		return m.carryOut(ctx, kube, defrag)
+	}
+	if err := m.checkProbes(o); err != nil {
+		return err
+	}
+	_, _ = fmt.Fprintf(m.ErrOut, "Warning: %v. So clients of the Service wait for each member, and you must drain no node.\n", obstacle)
+	return m.defragmentDirectly(ctx, o)
+}
+
+func (m *defragRequest) defragmentDirectly(ctx context.Context, o *remote.Observation) error {
+	for i, member := range m.Answering(o) {
+		name := member.Object.Name
+		if i > 0 { // observe again: a member may have failed, or the leader may have changed
+			var err error
+			if o, err = m.Find(ctx, []string{o.Cluster.Name}); err == nil {
+				err = m.mayDefragment(ctx, o)
+			}
+			if err != nil {
+				return fmt.Errorf("stopped before defragmenting %s: %w", name, err)
+			}
+		}
+		if err := m.defragmentOne(ctx, o, o.State.Find(name)); err != nil {
+			return fmt.Errorf("defragment %s: %w", name, err)
+		}
+	}
+	return nil
+}
+
+// mayDefragment returns an error if it is unsafe to defragment now. A member answers no requests while it is defragmented.
+func (m *defragRequest) mayDefragment(ctx context.Context, o *remote.Observation) error {
+	activities, err := observe.ReadActivities(ctx, m.Observer.Reader, o.Cluster)
+	if err != nil {
+		return fmt.Errorf("look for running snapshots: %w", err)
+	}
+	o.Planned.Activities = activities
+	for _, member := range o.Planned.Members {
+		if refusal := plan.MayInterrupt(o.Planned, member, plan.ManualDefrag); !refusal.Allowed() {
+			return fmt.Errorf("cannot defragment now: %s; see kubectl etcd status %s", refusal.Why, o.Cluster.Name)
+		}
+	}
+	return m.defragObstacle(o)
+}
+
+// defragObstacle returns an error if one of the chosen members cannot be defragmented.
+func (m *defragRequest) defragObstacle(o *remote.Observation) error {
+	targets, standing := plan.SelectDefragTargets(o.Planned, plan.DefragRule{All: true})
+	if standing.Reason != "" {
+		return errors.New(standing.Message)
+	}
+	for _, t := range targets {
+		if t.Fail != "" && (m.Pod == "" || m.Pod == t.Name) {
+			return fmt.Errorf("%s is not defragmented: %s", t.Name, t.Message)
+		}
+	}
+	return nil
+}
+
+func (m *defragRequest) checkProbes(o *remote.Observation) error {
+	for _, member := range m.Answering(o) {
+		if resource.NeedsLongerProbe(member.Object, member.Pod, member.Answer.Status.DBSizeInUse) {
+			return fmt.Errorf("the liveness probe of %s would restart it during the defragmentation: to give its Pod a longer probe, "+
+				"run \"kubectl etcd restart %s\" first", member.Object.Name, o.Cluster.Name)
+		}
+	}
+	return nil
+}
+
+func (m *defragRequest) defragmentOne(ctx context.Context, o *remote.Observation, member *observe.Member) error {
+	if remote.IsLeader(member) {
+		if _, err := handOver(ctx, o, member); err != nil && !errors.Is(err, etcd.ErrNotLeader) {
+			return err
+		}
+	}
+	before, began := member.Answer.Status.DBSize, m.Clock.Now()
+	if err := member.Answer.Client.Defragment(ctx); err != nil {
+		return err
+	}
+	took := m.Clock.Since(began)
+	after, err := awaitAnswer(ctx, member.Answer.Client)
+	if err != nil {
+		return err
+	}
+	return m.printResult(member.Object.Name, before, after.DBSize, took)
+}
+
+// awaitAnswer waits until a member serves linearizable reads again. Only then may the next member be defragmented.
+func awaitAnswer(ctx context.Context, member etcd.Client) (status etcd.Status, err error) {
+	const patience = time.Minute
+	failed := error(nil)
+	err = wait.PollUntilContextTimeout(ctx, 100*time.Millisecond, patience, true, func(ctx context.Context) (bool, error) {
+		if failed = member.Read(ctx); failed == nil {
+			status, failed = member.Status(ctx)
+		}
+		return failed == nil, nil
+	})
+	if err != nil {
+		return status, fmt.Errorf("wait until the member serves again: %w", errors.Join(err, failed))
+	}
+	return status, nil
+}

@@ -1,0 +1,130 @@
+package maintain
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/bytesize"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+)
+
+const (
+	// keepDefragFor is how long the EtcdDefrag of the command stays after its end, in seconds.
+	keepDefragFor = 3600
+	// defragPatience is longer than the probes allow for all members of a cluster.
+	defragPatience = 3 * time.Hour
+	// quietFor is how long a message has to stand to be printed. Many pass within a second while a member restarts.
+	quietFor = 30 * time.Second
+
+	noFurtherMember = "A member that has begun is finished, and no other begins"
+)
+
+// askOperator creates an EtcdDefrag. It returns an error if the operator cannot do the work.
+func (m *defragRequest) askOperator(ctx context.Context, kube client.Client, o *remote.Observation) (*v1alpha2.EtcdDefrag, error) {
+	if o.OperatorAbsentFor > 0 || o.Planned.Disabled {
+		return nil, errors.New("no operator works on this cluster")
+	}
+	defrag := &v1alpha2.EtcdDefrag{ObjectMeta: metav1.ObjectMeta{Namespace: o.Cluster.Namespace, GenerateName: o.Cluster.Name + "-"}}
+	defrag.Spec = v1alpha2.EtcdDefragSpec{Rule: &v1alpha2.DefragRule{All: true}, TTLSecondsAfterFinished: new(int32(keepDefragFor))}
+	defrag.Spec.ClusterRef.Name = o.Cluster.Name
+	if m.Pod != "" {
+		defrag.Spec.Members = []string{m.Pod}
+	}
+	trial := defrag.DeepCopy()
+	if err := kube.Create(ctx, trial, client.DryRunAll); err != nil {
+		return nil, fmt.Errorf("cannot create an EtcdDefrag: %s", remote.ShortError(err))
+	}
+	if len(trial.Spec.Members) != len(defrag.Spec.Members) {
+		return nil, errors.New("the operator is too old to defragment a single member")
+	}
+	return defrag, nil
+}
+
+// carryOut creates an EtcdDefrag and reports its progress. If the command ends first, it begins with no further member.
+func (m *defragRequest) carryOut(ctx context.Context, kube client.Client, defrag *v1alpha2.EtcdDefrag) error {
+	if err := createDefrag(ctx, kube, defrag); err != nil {
+		return fmt.Errorf("create an EtcdDefrag: %w", err)
+	}
+	_, _ = fmt.Fprintf(m.ErrOut, "The operator carries out EtcdDefrag %s.\n", defrag.Name)
+	progress := &defragProgress{defragRequest: m, since: m.Clock.Now()}
+	err := m.Await(ctx, max(m.Timeout, defragPatience), func() (bool, error) {
+		if err := kube.Get(ctx, client.ObjectKeyFromObject(defrag), defrag); err != nil {
+			return false, err
+		}
+		progress.report(defrag.Status)
+		return defrag.Status.CompletedAt != nil, nil
+	}, func() error { return errors.New(progress.message) })
+	switch {
+	case apierrors.IsNotFound(err):
+		return fmt.Errorf("EtcdDefrag %s was deleted. %s", defrag.Name, noFurtherMember)
+	case err != nil:
+		return errors.Join(fmt.Errorf("wait for EtcdDefrag %s: %w", defrag.Name, err), m.withdraw(ctx, kube, defrag))
+	case defrag.Status.Phase != v1alpha2.EtcdDefragPhaseComplete:
+		return errors.New(progress.message)
+	}
+	return nil
+}
+
+// createDefrag waits for the answer even if the command ends, because withdraw needs the generated name.
+func createDefrag(ctx context.Context, kube client.Client, defrag *v1alpha2.EtcdDefrag) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	ctx, end := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
+	defer end()
+	return kube.Create(ctx, defrag)
+}
+
+func (m *defragRequest) withdraw(ctx context.Context, kube client.Client, defrag *v1alpha2.EtcdDefrag) error {
+	ctx, end := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
+	defer end()
+	if err := client.IgnoreNotFound(kube.Delete(ctx, defrag)); err != nil {
+		return fmt.Errorf("it goes on until you delete it: %w", err)
+	}
+	_, _ = fmt.Fprintf(m.ErrOut, "EtcdDefrag %s is withdrawn. %s.\n", defrag.Name, noFurtherMember)
+	return nil
+}
+
+// defragProgress prints each result of an EtcdDefrag once, and what it waits for.
+type defragProgress struct {
+	*defragRequest
+	printed []string  // members
+	since   time.Time // of the last result
+
+	message      string
+	messageSince time.Time // zero once it is printed
+}
+
+func (p *defragProgress) report(status v1alpha2.EtcdDefragStatus) {
+	for _, member := range status.Members {
+		if member.Outcome != v1alpha2.DefragOutcomeDefragmented || slices.Contains(p.printed, member.Name) {
+			continue
+		}
+		_ = p.printResult(member.Name, member.DBSizeBefore, member.DBSizeAfter, p.Clock.Since(p.since))
+		p.printed, p.since = append(p.printed, member.Name), p.Clock.Now()
+	}
+	ready := meta.FindStatusCondition(status.Conditions, v1alpha2.ConditionReady)
+	switch {
+	case ready == nil:
+	case ready.Message != p.message:
+		p.message, p.messageSince = ready.Message, p.Clock.Now()
+	case !p.messageSince.IsZero() && p.Clock.Since(p.messageSince) >= quietFor:
+		_, _ = fmt.Fprintln(p.ErrOut, p.message)
+		p.messageSince = time.Time{}
+	}
+}
+
+func (m *defragRequest) printResult(member string, before, after int64, took time.Duration) error {
+	_, err := fmt.Fprintf(m.Out, "%s: %s -> %s in %s\n", member, bytesize.Format(before), bytesize.Format(after), ui.Duration(took))
+	return err
+}

@@ -1,0 +1,145 @@
+package maintain
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/plan"
+)
+
+func moveLeaderCommand(s *cli.Session) *cobra.Command {
+	m, to := &cli.Target{Session: s}, ""
+	var cmd *cobra.Command
+	cmd = m.Command("move-leader CLUSTER", "Make another member the leader",
+		`Make another member the leader. Clients notice nothing. Without --to, the command chooses the member as the operator does.
+The operator may move the lead again later, for example before it restarts the leader.`,
+		`  kubectl etcd move-leader demo
+  kubectl etcd move-leader demo --to demo-c9qpd`, func(ctx context.Context, o *remote.Observation) error {
+			leader, chosen := o.State.Leader(), cmd.Flags().Changed("to")
+			switch {
+			case chosen && o.State.Find(to) == nil:
+				return fmt.Errorf("--to %q is not a member of %s, whose members are: %s", to, o.Cluster.Name, strings.Join(o.MemberNames(), ", "))
+			case leader == nil:
+				return fmt.Errorf("%[1]s has no leader: see kubectl etcd status %[1]s", o.Cluster.Name)
+			case m.Pod != "" && leader.Object.Name != m.Pod:
+				return m.Say(m.Out, "%s does not lead: nothing to do.\n", m.Pod)
+			case chosen:
+				return moveLeaderTo(ctx, s, o, o.State.Find(to))
+			}
+			return moveLeaderAway(ctx, s, o)
+		})
+	cmd.Flags().StringVar(&to, "to", "", "Name of the member that is to lead. It must be a healthy voter, and not slow unless the leader is")
+	cmd.Flags().Lookup("pod").Usage = "Name of a member's Pod: do nothing unless this member is the leader. " +
+		"The name of the cluster can then be left out"
+	cmd.Aliases = []string{"forfeit-leadership"}
+	s.DryRunFlag(cmd)
+	return cmd
+}
+
+const (
+	leadMoved     = "%s leads now, instead of %s.\n"
+	leadWouldMove = "move the lead from %s to %s"
+)
+
+func moveLeaderAway(ctx context.Context, s *cli.Session, o *remote.Observation) error {
+	if o.Planned.Voters() < 2 {
+		return errors.New("the leader is the only voter, so no other member can lead")
+	}
+	leader := o.State.Leader()
+	if s.DryRun {
+		to, ok := nextLeader(o, leader)
+		if !ok {
+			return noOtherLeader(o)
+		}
+		return s.Would(leadWouldMove, leader.Object.Name, to.Name)
+	}
+	switch next, err := handOver(ctx, o, leader); {
+	case errors.Is(err, etcd.ErrNotLeader):
+		return s.Say(s.Out, "%s no longer leads: nothing to do.\n", leader.Object.Name)
+	case err != nil:
+		return err
+	case next == "":
+		return noOtherLeader(o)
+	default:
+		return s.Say(s.Out, leadMoved, next, leader.Object.Name)
+	}
+}
+
+func noOtherLeader(o *remote.Observation) error {
+	return fmt.Errorf("%s still leads, because no other voter is healthy: see kubectl etcd status %s",
+		o.State.Leader().Object.Name, o.Cluster.Name)
+}
+
+func moveLeaderTo(ctx context.Context, s *cli.Session, o *remote.Observation, to *observe.Member) error {
+	leader, name := o.State.Leader(), to.Object.Name
+	if to == leader {
+		return s.Say(s.Out, "%s leads already: nothing to do.\n", name)
+	}
+	if why := whyUnfitToLead(o, to); why != "" {
+		return fmt.Errorf("%s cannot lead, because it %s: see kubectl etcd status %s", name, why, o.Cluster.Name)
+	}
+	if s.DryRun {
+		return s.Would(leadWouldMove, leader.Object.Name, name)
+	}
+	switch err := transfer(ctx, leader, to); {
+	case errors.Is(err, etcd.ErrNotLeader):
+		return fmt.Errorf("%s has lost the lead meanwhile: run the command again", leader.Object.Name)
+	case err != nil:
+		return err
+	}
+	return s.Say(s.Out, leadMoved, name, leader.Object.Name)
+}
+
+// whyUnfitToLead returns what keeps a member from leading, or "". All writes wait while such a member fails to take over.
+func whyUnfitToLead(o *remote.Observation, m *observe.Member) string {
+	i := slices.Index(o.State.Members, m)
+	if i < 0 {
+		return "is the spare, which has no vote"
+	}
+	leader := o.Planned.Members[slices.Index(o.State.Members, o.State.Leader())]
+	switch planned := o.Planned.Members[i]; {
+	case planned.Role == plan.Learner:
+		return "is a learner, which has no vote yet"
+	case planned.Leaving():
+		return "is leaving the cluster"
+	case planned.Stopping():
+		return "is stopping"
+	case !slices.Contains(o.UsableVoters(), m), planned.Stuck != "":
+		return "is not healthy"
+	case planned.Slow != "" && leader.Slow == "":
+		return "has " + planned.Slow.Explain()
+	}
+	return ""
+}
+
+// handOver transfers leadership to the voter that the operator would choose, and returns its name. If there is none, it returns "".
+func handOver(ctx context.Context, o *remote.Observation, from *observe.Member) (next string, err error) {
+	to, ok := nextLeader(o, from)
+	if !ok {
+		return "", nil
+	}
+	if err := transfer(ctx, from, o.State.Find(to.Name)); err != nil {
+		return "", err
+	}
+	return to.Name, nil
+}
+
+func nextLeader(o *remote.Observation, from *observe.Member) (plan.Member, bool) {
+	return plan.NextLeader(o.Planned, o.Planned.Members[slices.Index(o.State.Members, from)])
+}
+
+func transfer(ctx context.Context, from, to *observe.Member) error {
+	if err := from.Answer.Client.MoveLeader(ctx, to.Answer.Status.MemberID); err != nil {
+		return fmt.Errorf("transfer the leadership to %s: %w", to.Object.Name, err)
+	}
+	return nil
+}

@@ -1,0 +1,317 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	pluginarchive "github.com/cozystack/etcd-operator/internal/cmd/plugin/archive"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/backup"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+const archiveHelp = `With --until or --until-revision, the data comes from the archive of a continuous backup: that of the cluster, of the
+one in --like, or at the prefix in --from. A prefix alone, which ends in a slash, stands for the end of its archive.
+Without --like, a new cluster gets the spec that the archive has recorded, so the bucket and its keys are enough.
+Writers of the bucket can change that spec. So the command shows it with its risks, and asks on a terminal.`
+
+// pointFlags select a point of an archive.
+type pointFlags struct {
+	time, timeline string
+	revision       int64
+	standby        bool
+}
+
+func (f *pointFlags) addFlags(cmd *cobra.Command) {
+	flags := cmd.Flags()
+	flags.StringVar(&f.time, "until", "", `Time to restore from an archive, such as 2026-12-27T09:41:07Z or "10m ago"`)
+	flags.Int64Var(&f.revision, "until-revision", 0, "Last revision to restore from an archive")
+	flags.StringVar(&f.timeline, "timeline", "", `Timeline of the archive, if several fit; "kubectl etcd archive" lists them`)
+	flags.BoolVar(&f.standby, "standby", false, `Keep following the archive, and serve only after "kubectl etcd promote"`)
+	cmd.MarkFlagsMutuallyExclusive("until", "until-revision", "standby")
+	cmd.MarkFlagsMutuallyExclusive("in-place", "standby")
+}
+
+// check refuses empty values. A script with an unset variable would otherwise restore the end of the archive.
+func (f *pointFlags) check(cmd *cobra.Command) error {
+	switch given := cmd.Flags().Changed; {
+	case given("until") && f.time == "":
+		return errors.New(`--until is empty: name a time, such as "10m ago"`)
+	case given("until-revision") && f.revision < 1:
+		return errors.New("--until-revision must be 1 or more")
+	}
+	return nil
+}
+
+func (f *pointFlags) target(now time.Time) (archive.Target, error) {
+	target := archive.Target{Revision: f.revision, Timeline: strings.ToLower(strings.TrimSpace(f.timeline))}
+	if f.time == "" {
+		return target, nil
+	}
+	var err error
+	target.Time, err = pluginarchive.ParseTime(f.time, now.Truncate(time.Second))
+	return target, err
+}
+
+func (r *restoreRequest) usesArchive() bool {
+	isPrefix := backup.IsLocation(r.from) && strings.HasSuffix(r.from, "/") && !strings.HasPrefix(r.from, "pvc:")
+	return isPrefix || r.point != pointFlags{}
+}
+
+// archiveSource returns the point to restore. If the bucket can be read from here, it also sets r.archived.
+func (r *restoreRequest) archiveSource(ctx context.Context) (*v1alpha2.RestoreSpec, error) {
+	target, err := r.point.target(r.Clock.Now())
+	if err != nil {
+		return nil, err
+	}
+	at, err := r.archiveLocation(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := r.requireEncryption(&at); err != nil {
+		return nil, err
+	}
+	r.from = task.URI(at)
+	until := &v1alpha2.ArchiveTarget{Revision: target.Revision, Timeline: target.Timeline}
+	if !target.Time.IsZero() {
+		until.Time = &metav1.Time{Time: target.Time.Truncate(time.Second)}
+	}
+	switch err := r.resolve(ctx, at, target); {
+	case errors.Is(err, pluginarchive.ErrNoAccess):
+		r.note("the operator looks for %s before it changes anything: %v", targetText(until), err)
+	case err != nil:
+		return nil, err
+	default:
+		r.notePoint(target)
+		if !r.point.standby || len(r.archived.PassedOver) > 0 { // the manifest of a standby has to outlast the timeline
+			until.Timeline = r.archived.Timeline
+		}
+		if target.Time.Nanosecond() != 0 { // the API has whole seconds
+			until.Time, until.Revision = nil, r.archived.Revision
+		}
+	}
+	return &v1alpha2.RestoreSpec{Source: &at, Until: until}, nil
+}
+
+// requireEncryption applies --require-encryption, also to the location of a schedule.
+func (r *restoreRequest) requireEncryption(at *v1alpha2.SnapshotLocation) error {
+	at.RequireEncryption = at.RequireEncryption || r.RequiresEncryption()
+	if at.RequireEncryption && at.EncryptionSecretRef == nil {
+		return fmt.Errorf("--require-encryption needs keys, but the schedule for %s has no encryptionSecretRef", task.URI(*at))
+	}
+	return nil
+}
+
+// archivedPoint is what the plugin has read about a point.
+type archivedPoint struct {
+	archive.Plan
+	origin client.ObjectKey // the EtcdCluster of its timeline
+}
+
+func (r *restoreRequest) resolve(ctx context.Context, at v1alpha2.SnapshotLocation, target archive.Target) error {
+	from, release, err := pluginarchive.Open(ctx, r.Session, r.cluster.Namespace, at)
+	if err != nil {
+		return err
+	}
+	defer release()
+	if named := (&v1alpha2.EtcdCluster{}); r.kube.Get(ctx, r.namedCluster(), named) == nil {
+		target.Own, from.Reader.Version = named.Status.ClusterID, resource.WantedVersion(named)
+	}
+	from.Reader.Version = cmp.Or(r.version, from.Reader.Version)
+	found, err := from.Resolve(ctx, target)
+	if err == nil {
+		found.Record.Spec, err = from.SpecAt(ctx, found)
+	}
+	if err == nil {
+		err = from.CheckEncryption(ctx, found)
+	}
+	if err != nil {
+		return fmt.Errorf("restore from %s: %w", r.from, err)
+	}
+	if key := missingKey(found, from.Keys); key != "" {
+		return fmt.Errorf("%s is encrypted for %s: --encryption must name a Secret that has its private key", r.from, key)
+	}
+	r.archived = &archivedPoint{Plan: found}
+	if notice := pluginarchive.PlainNotice(from, found); notice != "" {
+		r.note("%s; --require-encryption refuses it", notice)
+	}
+	timelines, err := from.OutlinesFor(ctx, found.Timeline)
+	for _, o := range timelines {
+		if o.ID == found.Timeline {
+			r.archived.origin = client.ObjectKey{Namespace: o.Namespace, Name: o.Name}
+		}
+	}
+	return err
+}
+
+// namedCluster returns the cluster whose data the user asks for: the one in --like, or else the one to restore.
+func (r *restoreRequest) namedCluster() client.ObjectKey {
+	return client.ObjectKey{Namespace: r.cluster.Namespace, Name: cmp.Or(r.likeCluster, r.cluster.Name)}
+}
+
+// missingKey returns a key of a plan that is not among keys, or "".
+func missingKey(p archive.Plan, keys encryption.Keys) encryption.KeyName {
+	needed := []encryption.KeyName{encryption.KeyName(p.Record.Artifact.EncryptedFor)}
+	for _, s := range p.Segments {
+		if s.After < p.Revision {
+			needed = append(needed, s.Key)
+		}
+	}
+	if i := slices.IndexFunc(needed, func(key encryption.KeyName) bool { return key != "" && !keys.Has(key) }); i >= 0 {
+		return needed[i]
+	}
+	return ""
+}
+
+func (r *restoreRequest) notePoint(target archive.Target) {
+	p := r.archived
+	r.note("the point is revision %s of timeline %s, which the cluster had at %s", ui.Number(p.Revision), p.Timeline, ui.Time(p.Time))
+	if !p.UncertainUntil.IsZero() {
+		r.note("the archiver was catching up or had a wrong clock until %s, so writes from before %s may be missing: --until-revision is exact",
+			ui.Time(p.UncertainUntil), ui.Time(target.Time))
+	}
+	for _, end := range p.PassedOver {
+		r.note("%s", pluginarchive.PassedOverText(end))
+	}
+	if p.NewerSnapshot != "" {
+		r.note("this leaves out a snapshot that is newer than the archive: --from %s chooses it", ui.ShellWord(p.NewerSnapshot))
+	}
+}
+
+// archiveLocation returns the prefix in --from, or else that of the cluster's continuous backup. A schedule with the same prefix saves
+// the flags of the store.
+func (r *restoreRequest) archiveLocation(ctx context.Context) (at v1alpha2.SnapshotLocation, err error) {
+	name := r.namedCluster().Name
+	known, err := archivesOf(ctx, r.kube, r.namedCluster())
+	switch {
+	case r.isListed != nil:
+		return r.listedLocation(ctx, known)
+	case r.from != "":
+		return r.namedArchive(known)
+	case err != nil:
+		return at, err
+	case len(known) == 0:
+		return at, fmt.Errorf("%s has no continuous backup: add --like CLUSTER, or --from with the prefix of an archive, such as "+
+			"s3://bucket/prefix/", name)
+	case len(known) > 1:
+		return at, fmt.Errorf("%s has several archives: choose one, as with %s or %s", name, choiceOf(known, 0), choiceOf(known, 1))
+	}
+	return known[0], r.CheckNoStore()
+}
+
+// listedLocation returns the archive that the status lists. If it has no schedule any more, its snapshots show where it is.
+func (r *restoreRequest) listedLocation(ctx context.Context, known []v1alpha2.SnapshotLocation) (at v1alpha2.SnapshotLocation, err error) {
+	if i := slices.IndexFunc(known, r.isListed); i >= 0 {
+		return known[i], nil
+	}
+	var list v1alpha2.EtcdSnapshotList
+	if err := r.kube.List(ctx, &list, client.InNamespace(r.cluster.Namespace)); err != nil {
+		return at, fmt.Errorf("list EtcdSnapshots: %w", err)
+	}
+	slices.SortStableFunc(list.Items, func(a, b v1alpha2.EtcdSnapshot) int { return b.CreationTimestamp.Compare(a.CreationTimestamp.Time) })
+	for i := range list.Items {
+		s := &list.Items[i]
+		if place := task.FolderOf(s.Spec.Destination); s.Spec.ClusterRef.Name == r.cluster.Name && resource.IsBase(s) && r.isListed(place) {
+			return place, nil
+		}
+	}
+	return at, fmt.Errorf("no schedule or snapshot of %s leads to %s any more: choose other data", r.cluster.Name, r.from)
+}
+
+func (r *restoreRequest) namedArchive(known []v1alpha2.SnapshotLocation) (at v1alpha2.SnapshotLocation, err error) {
+	switch named := withURI(known, strings.TrimSuffix(r.from, "/")+"/"); {
+	case r.CheckNoStore() != nil:
+	case len(named) == 1:
+		return named[0], nil
+	case len(named) > 1:
+		return at, fmt.Errorf("%s is in several stores: choose one, as with %s or %s", r.from, choiceOf(named, 0), choiceOf(named, 1))
+	}
+	if backup.IsLocation(r.from) {
+		at, err = r.Parse(r.from, nil)
+	}
+	if err == nil && !task.InBucket(at) {
+		err = fmt.Errorf("%s is no archive: remove --from, or name the prefix of a continuous backup, such as s3://bucket/prefix/", r.from)
+	}
+	return task.FolderOf(at), err
+}
+
+func withURI(all []v1alpha2.SnapshotLocation, uri string) []v1alpha2.SnapshotLocation {
+	return slices.DeleteFunc(slices.Clone(all), func(at v1alpha2.SnapshotLocation) bool { return task.URI(at) != uri })
+}
+
+// choiceOf returns the flags that tell one archive from the others.
+func choiceOf(all []v1alpha2.SnapshotLocation, i int) string {
+	if uri := task.URI(all[i]); len(withURI(all, uri)) == 1 {
+		return "--from " + ui.ShellWord(uri)
+	}
+	return backup.FlagsFor(all[i])
+}
+
+func archivesOf(ctx context.Context, kube client.Reader, cluster client.ObjectKey) (all []v1alpha2.SnapshotLocation, err error) {
+	var list v1alpha2.EtcdSnapshotScheduleList
+	if err := kube.List(ctx, &list, client.InNamespace(cluster.Namespace)); err != nil {
+		return nil, fmt.Errorf("list EtcdSnapshotSchedules: %w", err)
+	}
+	for i := range list.Items {
+		s := &list.Items[i]
+		isListed := slices.ContainsFunc(all, func(at v1alpha2.SnapshotLocation) bool { return task.SamePlace(at, s.Spec.Destination) })
+		if s.Spec.ClusterRef.Name == cluster.Name && (s.Spec.Continuous != nil || s.Status.Continuous != nil) && !isListed {
+			all = append(all, task.FolderOf(s.Spec.Destination))
+		}
+	}
+	return all, nil
+}
+
+// useArchive makes a point of an archive the source of the plan.
+func (r *restoreRequest) useArchive(ctx context.Context, plan *recoveryPlan) error {
+	from, err := r.archiveSource(ctx)
+	if err != nil {
+		return err
+	}
+	plan.ask.Source, plan.ask.Until, plan.notes = from.Source, from.Until, r.notes
+	plan.data = &v1alpha2.RecoveryData{Name: r.from, Kind: v1alpha2.DataInArchive}
+	if p := r.archived; p != nil {
+		if plan.data.ClusterID, plan.data.Revision = p.Timeline, p.Revision; p.Timeline == plan.cluster.Status.ClusterID {
+			plan.data.WrittenAt, plan.loss = &metav1.Time{Time: p.WholeAt()}, "all writes after "+ui.Time(p.WholeAt())
+		}
+	}
+	return nil
+}
+
+func targetText(until *v1alpha2.ArchiveTarget) string {
+	switch {
+	case until.Time != nil:
+		return "the data of " + ui.Time(until.Time.Time)
+	case until.Revision > 0:
+		return "revision " + ui.Number(until.Revision)
+	}
+	return "the end of the archive"
+}
+
+// sourceFlags returns the flags that select the same data again, also after "10m ago" has come to mean another time. until may be nil.
+func sourceFlags(at v1alpha2.SnapshotLocation, until *v1alpha2.ArchiveTarget) string {
+	text, until := backup.FlagsFor(at), cmp.Or(until, &v1alpha2.ArchiveTarget{})
+	if until.Time != nil {
+		text += " --until " + until.Time.UTC().Format(time.RFC3339)
+	}
+	if until.Revision > 0 {
+		text += fmt.Sprint(" --until-revision ", until.Revision)
+	}
+	if until.Timeline != "" {
+		text += " --timeline " + ui.ShellWord(until.Timeline)
+	}
+	return text
+}

@@ -1,0 +1,102 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/upload"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// useArchivedSpec gives the new cluster the spec that the archive has recorded, and makes up for the Secrets that are gone.
+func (r *restoreRequest) useArchivedSpec(ctx context.Context) error {
+	record, origin := r.archived.Record, r.archived.origin
+	spec, err := record.ClusterSpec()
+	if err != nil {
+		return fmt.Errorf("%w: add --like CLUSTER to use another spec", err)
+	}
+	r.isSpecRecorded = true // also without one: removing it is enough to turn TLS and authentication off
+	if spec == nil {
+		r.note("the archive has no spec, so this one has only the version and size from its snapshot: add the other settings")
+		r.cluster.Spec.Version = upload.VersionFor(record.Artifact.EtcdVersion)
+		upload.MakeRoom(&r.cluster.Spec, record.Artifact.SizeBytes)
+		return nil
+	}
+	spec.Version = cmp.Or(spec.Version, upload.VersionFor(record.Artifact.EtcdVersion))
+	r.takeSpec(&v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: origin.Namespace, Name: origin.Name}, Spec: *spec})
+	r.note("the spec is that of %s, as the archive has recorded it; schedules are not part of it", origin)
+	if tls := r.cluster.Spec.TLS; tls != nil {
+		r.replaceCertificates(ctx, tls)
+	}
+	if auth := r.cluster.Spec.Auth; auth != nil {
+		r.replacePassword(ctx, resource.RootUser, auth.RootCredentialsSecretRef, auth.RootPasswordKey)
+		for _, u := range auth.Users {
+			r.replacePassword(ctx, u.Name, &u.PasswordSecretRef, u.PasswordKey)
+		}
+	}
+	r.noteSecrets(r.cluster)
+	return nil
+}
+
+// isGone reports whether a Secret is named and certainly does not exist.
+func (r *restoreRequest) isGone(ctx context.Context, ref *corev1.LocalObjectReference) bool {
+	return ref != nil && ref.Name != "" &&
+		apierrors.IsNotFound(r.kube.Get(ctx, client.ObjectKey{Namespace: r.cluster.Namespace, Name: ref.Name}, &corev1.Secret{}))
+}
+
+// replaceCertificates lets the operator issue the certificates whose Secrets are gone.
+func (r *restoreRequest) replaceCertificates(ctx context.Context, tls *v1alpha2.EtcdClusterTLS) {
+	if tls.Peer != nil && r.isGone(ctx, tls.Peer.SecretRef) {
+		r.note("Secret %s does not exist, so the operator issues the certificates of peers", tls.Peer.SecretRef.Name)
+		tls.Peer.SecretRef, tls.Peer.Auto = nil, &v1alpha2.PeerAutoTLS{}
+	}
+	c := cmp.Or(tls.Client, &v1alpha2.ClientTLS{})
+	if r.isGone(ctx, c.ServerSecretRef) || r.isGone(ctx, c.OperatorClientSecretRef) {
+		r.note("a Secret of tls.client does not exist, so the operator issues these certificates: clients need its new CA")
+		if c.Auto = (&v1alpha2.ClientAutoTLS{}); c.OperatorClientSecretRef == nil {
+			c.Auto.ClientAuthentication = v1alpha2.ClientAuthenticationNone
+		}
+		c.ServerSecretRef, c.OperatorClientSecretRef = nil, nil
+	}
+	if ca := c.AdditionalCASecretRef; ca != nil && r.isGone(ctx, &corev1.LocalObjectReference{Name: ca.Name}) {
+		r.note("Secret %s does not exist, so tls.client.additionalCASecretRef is left out", ca.Name)
+		c.AdditionalCASecretRef = nil
+	}
+	if c.CertManager != nil || tls.Peer != nil && tls.Peer.CertManager != nil {
+		r.note("no member starts until cert-manager and the issuers in spec.tls exist")
+	}
+}
+
+// replacePassword prepares a Secret with a new password if that of a user is gone. Several users may share a Secret.
+func (r *restoreRequest) replacePassword(ctx context.Context, user string, ref *corev1.LocalObjectReference, key string) {
+	if !r.isGone(ctx, ref) {
+		return
+	}
+	i := slices.IndexFunc(r.passwords, func(s *corev1.Secret) bool { return s.Name == ref.Name })
+	if i < 0 {
+		i, r.passwords = len(r.passwords), append(r.passwords, &corev1.Secret{
+			ObjectMeta: metav1.ObjectMeta{Namespace: r.cluster.Namespace, Name: ref.Name}, Data: map[string][]byte{},
+		})
+	}
+	r.passwords[i].Data[resource.PasswordKey(key)] = []byte(rand.Text())
+	r.note("Secret %s was not found, so --apply creates it with a new password for %s: put the old one there if clients still use it",
+		ref.Name, user)
+}
+
+func (r *restoreRequest) createPasswords(ctx context.Context) error {
+	for _, secret := range r.passwords {
+		if err := r.kube.Create(ctx, secret); client.IgnoreAlreadyExists(err) != nil {
+			return fmt.Errorf("EtcdCluster %s is created, but waits for its passwords: create Secret %s: %w", r.cluster.Name, secret.Name, err)
+		}
+	}
+	return nil
+}

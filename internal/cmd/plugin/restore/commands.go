@@ -1,0 +1,164 @@
+// Package restore has the commands "restore", "recover" and "promote". They show a plan, request it from the operator, and follow it.
+package restore
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/backup"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+)
+
+// Commands returns the commands of this package.
+func Commands(s *cli.Session) []*cobra.Command {
+	return []*cobra.Command{restoreCommand(s), recoverCommand(s), promoteCommand(s)}
+}
+
+func restoreCommand(s *cli.Session) *cobra.Command {
+	r := &restoreRequest{Session: s}
+	cmd := &cobra.Command{
+		Use:   "restore NEW --from SNAPSHOT",
+		Short: "Restore a snapshot or a point in time into a new cluster, or with --in-place into an existing one",
+		Long: `Restore a snapshot into a new cluster. The command prints the manifest of the new cluster; with --apply, it creates the
+cluster instead.
+
+SNAPSHOT is an EtcdSnapshot, as NAME or NAMESPACE/NAME, the exact location of a snapshot, as s3://bucket/key or
+pvc://claim/file, or a file on this machine, as ./old.db. A file is sent to the first member through the port forwarding
+of the API server; it can come from "kubectl etcd snapshot save" or "etcdctl snapshot save".
+
+The new cluster gets the spec of the cluster that the snapshot was taken from, if that still exists, or of the one in
+--like. A cluster that waits for a decision about its data, for example after a backup tool has brought it back, keeps
+its spec and starts from the snapshot.
+
+` + volumesHelp + "\n\n" + archiveHelp + "\n\n" + inPlaceHelp,
+		Example: restoreExamples,
+		Annotations: cli.RequiresRights("`get` on `etcdsnapshots` and `etcdclusters`; with `--apply` also `create` on `etcdclusters`, " +
+			"or `patch` on `etcdclusters` for a cluster that waits; " +
+			"for volumes also `patch` on `etcdclusters`, `list` on `etcdmembers` and core `persistentvolumeclaims`; " +
+			"for a file also `list` on core `pods` and `create` on core `pods/portforward`; with `--in-place` `patch` on `etcdclusters`, " +
+			"`create` and `list` on `etcdsnapshots`, `list` on `etcdsnapshotschedules`, `etcdmembers` and core `persistentvolumeclaims`; " +
+			"for an archive the rights of `archive`, and `create` on core `secrets` for passwords that are gone"),
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			r.apply = (r.apply || r.yes) && !s.DryRun
+			if err := cmp.Or(r.point.check(cmd), r.checkFlags()); err != nil {
+				return err
+			}
+			key, err := s.ClusterKey(args[0])
+			if err != nil {
+				return err
+			}
+			if r.kube, err = s.Kubernetes(); err != nil {
+				return err
+			}
+			r.cluster = &v1alpha2.EtcdCluster{
+				TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha2.GroupVersion.String(), Kind: "EtcdCluster"},
+				ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name},
+			}
+			return r.dispatch(cmd.Context())
+		},
+	}
+	r.AddFlags(cmd)
+	flags := cmd.Flags()
+	flags.BoolVar(&r.inPlace, "in-place", false, "Replace the data of an existing cluster")
+	flags.StringVar(&r.from, "from", "", "Data to restore: an EtcdSnapshot, a location (s3://, az://, gs://, pvc://), ./file, "+
+		"volumes or volume/PVC; with --in-place also previous or present")
+	flags.StringVar(&r.likeCluster, "like", "", "EtcdCluster whose spec is copied (default: the one that the snapshot was taken from)")
+	flags.StringVar(&r.version, "version", "", "Version of etcd (default: that of the copied spec, or of the snapshot)")
+	flags.BoolVar(&r.apply, "apply", false, "Create the cluster instead of printing its manifest; with --in-place, replace the data")
+	flags.BoolVarP(&r.yes, "yes", "y", false, "Like --apply, and do not ask before a cluster gets the spec that an archive has recorded")
+	s.DryRunFlag(cmd)
+	s.TimeoutFlag(cmd)
+	cli.OutputFlag(cmd, &r.output, "yaml", "json")
+	r.consent.addFlags(cmd)
+	r.point.addFlags(cmd)
+	_ = cmd.RegisterFlagCompletionFunc("from", backup.CompleteSnapshot(s))
+	return cmd
+}
+
+const restoreExamples = `  kubectl etcd restore demo-2 --from nightly-20261121-020000
+  kubectl etcd restore demo-2 --from nightly-20261121-020000 --apply
+  kubectl etcd restore demo -n elsewhere --from prod/nightly-20261121-020000 > demo.yaml
+  kubectl etcd restore demo --from ./old.db --apply
+  kubectl etcd restore demo --from volumes --apply
+  kubectl etcd restore demo --in-place --from nightly-20261121-020000 --apply
+  kubectl etcd restore demo --in-place --cancel
+  kubectl etcd restore demo --from s3://backup/demo/now.db --endpoint https://s3.example.com:9000 --credentials s3 --version 3.6.17
+  kubectl etcd restore demo-old --like demo --until "10m ago" --apply
+  kubectl etcd restore demo --in-place --until-revision 48211 --apply
+  kubectl etcd restore demo --from s3://backup/demo/ --region eu-west-1 --credentials s3 --encryption backup-keys --apply`
+
+const inPlaceHelp = `With --in-place, the command shows a plan to replace the data of an existing cluster, and --apply carries it out. The
+cluster keeps its name, Services, certificates and users, and does not serve for some seconds. "--from previous" brings
+the replaced data back. With "--from present", the cluster keeps its data, and the password of etcd's user root is reset
+to the one that the operator knows. Both need volumes: for a cluster in memory, the way back is a snapshot.
+
+The request stays after Ctrl-C, until --valid-for has passed. --cancel withdraws it, and fails if that is too late. A
+second restore replaces one that can still be withdrawn. --cancel, --expect, --force, --node-off and --valid-for need
+--in-place.`
+
+func recoverCommand(s *cli.Session) *cobra.Command {
+	r, drill := &recoverRequest{Session: s}, false
+	cmd := &cobra.Command{
+		Use:   "recover CLUSTER",
+		Short: "Show what is left after a loss of quorum, and recover the cluster",
+		Long: `Show what is left of a cluster that has lost its quorum, and the plan of a recovery: its source, the writes that it
+may lose, and the other copies of the data. With --yes, recover the cluster, or follow the recovery that runs already.
+
+The operator prepares a new member with the newest data, stops the old members, and forms the cluster again. The
+cluster keeps its name, Services, certificates and users. Data on the old volumes is set aside. While a member may have
+newer data, the command uses a snapshot only if --expect or --from names it.
+
+The request stays after Ctrl-C, until --valid-for has passed. --cancel withdraws it, and fails if that is too late.
+
+A cluster whose members can still come back is not recovered: repair them instead. If you know that a node is switched
+off, name it with --node-off. Only --force gives up members that could come back, with the data that only they have.
+
+With --drill, the command tries this on a copy of a cluster that serves. It creates the copy from a snapshot, deletes
+the volumes of a majority, recovers it, compares its data, and deletes it. This needs as much room as the cluster itself.`,
+		Example: `  kubectl etcd recover demo
+  kubectl etcd recover demo --yes
+  kubectl etcd recover demo --yes --node-off worker-2 --node-off worker-3
+  kubectl etcd recover demo --yes --from nightly-20261121-020000
+  kubectl etcd recover demo --cancel
+  kubectl etcd recover demo --drill`,
+		Annotations: cli.RequiresRights("`get` on `etcdclusters`, with `--from` also on `etcdsnapshots`; with `--yes` or `--cancel` " +
+			"also `patch` on `etcdclusters`. With `--drill`, the rights of `snapshot save` and of " +
+			"`restore` with a file; also `patch` and `delete` on `etcdclusters`, `get`, `patch` and `delete` on core `persistentvolumeclaims`, " +
+			"and `delete` on core `pods`"),
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: s.CompleteCluster,
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			if r.key, err = s.ClusterKey(args[0]); err != nil {
+				return err
+			}
+			if r.kube, err = s.Kubernetes(); err != nil {
+				return err
+			}
+			if !drill {
+				r.yes = r.yes && !s.DryRun
+				return r.run(cmd.Context())
+			}
+			if !r.timeout.isSet {
+				r.timeout.Duration = drillTimeout
+			}
+			return r.drill(cmd.Context())
+		},
+	}
+	flags := cmd.Flags()
+	flags.BoolVar(&drill, "drill", false, "Try a recovery on a copy of the cluster")
+	flags.BoolVarP(&r.yes, "yes", "y", false, "Recover the cluster")
+	s.DryRunFlag(cmd)
+	flags.StringVar(&r.from, "from", "", "EtcdSnapshot, or volume or archive that the plan lists, to use instead of the newest data")
+	r.addFlags(cmd)
+	r.timeout.Duration = 10 * time.Minute
+	flags.Var(&r.timeout, "timeout",
+		"How long to wait until the cluster serves again; with --drill, the limit for each wait, 30m unless set"+growsWithQuota)
+	cli.OutputFlag(cmd, &r.output, "text", "json", "yaml")
+	_ = cmd.RegisterFlagCompletionFunc("from", backup.CompleteSnapshot(s))
+	return cmd
+}

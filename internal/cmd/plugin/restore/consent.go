@@ -1,0 +1,73 @@
+package restore
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/plan"
+)
+
+// consentFlags are the flags that "recover" and "restore --in-place" share.
+type consentFlags struct {
+	force, cancel bool
+	nodesOff      []string
+	expect        string
+	validFor      optionalDuration
+}
+
+// usualValidity is the API's default for spec.recovery.timeoutSeconds.
+var usualValidity = optionalDuration{Duration: plan.ConsentTimeout}
+
+func (f *consentFlags) addFlags(cmd *cobra.Command) {
+	flags := cmd.Flags()
+	flags.StringArrayVar(&f.nodesOff, "node-off", nil, "Node that is switched off, although Kubernetes only sees that it does not respond")
+	flags.BoolVar(&f.force, "force", false,
+		"Give up members that could come back and data in memory that cannot be saved, and stop members early if no node has room")
+	flags.StringVar(&f.expect, "expect", "", "Change nothing unless the source of the plan has this name")
+	f.validFor = usualValidity
+	flags.Var(&f.validFor, "valid-for", "Time after which the request expires, unless members have begun to stop"+growsWithQuota)
+	flags.BoolVar(&f.cancel, "cancel", false, "Withdraw the recovery or restore that waits or runs")
+}
+
+// text returns the flags that a suggested command has to repeat.
+func (f *consentFlags) text() (out string) {
+	if f.force {
+		out += " --force"
+	}
+	for _, node := range f.nodesOff {
+		out += " --node-off " + ui.ShellWord(node)
+	}
+	if f.validFor.isSet {
+		out += " --valid-for " + f.validFor.String()
+	}
+	return out
+}
+
+func (f *consentFlags) isSet() bool { return f.cancel || f.shapesRequest() }
+
+// shapesRequest reports whether a flag for a new request differs from its default. Scripts may pass the default to any command.
+func (f *consentFlags) shapesRequest() bool {
+	return f.force || len(f.nodesOff) > 0 || f.expect != "" || f.validFor.Duration != plan.ConsentTimeout
+}
+
+func (f *consentFlags) check(from string) error {
+	switch {
+	case f.cancel && (from != "" || f.shapesRequest()):
+		return errors.New("--cancel withdraws whichever request is open: remove --from, --expect, --force, --node-off and --valid-for")
+	case f.validFor.Duration < time.Second || f.validFor.Duration > 24*time.Hour:
+		return errors.New("--valid-for must be between 1s and 24h")
+	}
+	return nil
+}
+
+// addTo returns a request with the consent of the flags added.
+func (f *consentFlags) addTo(request v1alpha2.RecoverySpec) v1alpha2.RecoverySpec {
+	request.Force = request.Force || f.force
+	request.NodesOff = slices.Compact(slices.Sorted(slices.Values(slices.Concat(request.NodesOff, f.nodesOff))))
+	return request
+}

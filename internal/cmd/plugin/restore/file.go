@@ -1,0 +1,91 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/backup"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/cmd/upload"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// isFile reports whether --from names a file on this machine, and neither an EtcdSnapshot nor a location in a store.
+func isFile(from string) bool {
+	return !backup.IsLocation(from) && (filepath.IsAbs(from) || strings.HasPrefix(from, "./") || strings.HasPrefix(from, "../") ||
+		slices.Contains([]string{".db", ".zst", ".gz", ".tgz", ".tar", ".bz2", ".zip", ".xz"}, filepath.Ext(from)))
+}
+
+// hintAtFile adds a hint to the error about an EtcdSnapshot if a file has its name. The snapshots of k3s and RKE2 have no extension.
+func hintAtFile(err error, from string) error {
+	if info, missing := os.Stat(from); missing == nil && !info.IsDir() {
+		return fmt.Errorf("%w; for the file of this name, use --from %s", err, ui.ShellWord("./"+from))
+	}
+	return err
+}
+
+func (r *restoreRequest) describeFile() (*v1alpha2.RestoreSpec, error) {
+	file, err := upload.Describe(r.from)
+	if err != nil {
+		return nil, err
+	}
+	r.file = &file
+	if !r.apply && !r.DryRun {
+		r.note("this manifest does not contain the snapshot: to create the cluster and send the file, run the same command with --apply")
+	}
+	return &v1alpha2.RestoreSpec{Upload: &file.SnapshotUpload}, nil
+}
+
+// specForFile derives the spec from the file itself.
+func (r *restoreRequest) specForFile() error {
+	if r.version == "" && r.file.Revision == 0 {
+		return errors.New("the version of etcd is unknown, because the snapshot is compressed: add --version VERSION, or " +
+			"--like CLUSTER to copy the spec of a cluster")
+	}
+	r.cluster.Spec.Version = upload.VersionFor(r.file.ClusterVersion)
+	upload.MakeRoom(&r.cluster.Spec, r.file.DatabaseBytes)
+	if r.file.AuthEnabled {
+		r.requireCertificates("the snapshot has authentication on")
+	}
+	return nil
+}
+
+// awaitsFile reports whether the cluster exists already, and still waits for this same file. That happens after an interrupted upload.
+func (r *restoreRequest) awaitsFile(ctx context.Context) bool {
+	existing := &v1alpha2.EtcdCluster{}
+	if r.file == nil || r.kube.Get(ctx, client.ObjectKeyFromObject(r.cluster), existing) != nil || existing.Status.ClusterID != "" {
+		return false
+	}
+	from := resource.RestoreOf(existing)
+	return from != nil && from.Upload != nil && from.Upload.Checksum == r.file.Checksum
+}
+
+func (r *restoreRequest) sendFile(ctx context.Context) error {
+	config, err := r.RESTConfig()
+	if err != nil {
+		return err
+	}
+	forwarder, err := remote.NewForwarder(config)
+	if err != nil {
+		return err
+	}
+	line, begun := ui.NewProgress(r.ErrOut), r.Clock.Now()
+	defer line.End()
+	sender := upload.Sender{Kube: r.kube, Connect: forwarder.Connect, Report: func(activity string, sent, total int64) {
+		figures := ""
+		if total > 0 {
+			figures = ui.Bar(sent, total, r.Clock.Since(begun))
+		}
+		line.Update(activity, figures)
+	}}
+	return sender.Send(ctx, client.ObjectKeyFromObject(r.cluster), *r.file)
+}

@@ -1,0 +1,328 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/backup"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// These values of --from stand for volumes instead of a snapshot.
+const (
+	previousData = "previous" // the data that the last recovery has replaced
+	presentData  = "present"  // the data of the present members
+)
+
+// beforeRestore follows the name of the cluster in the name of the snapshot that is taken before a restore.
+const beforeRestore = "-before-restore-"
+
+func (r *restoreRequest) checkFlags() error {
+	switch {
+	case !r.inPlace && r.consent.isSet():
+		return errors.New("--cancel, --expect, --force, --node-off and --valid-for are for an existing cluster: add --in-place")
+	case r.inPlace && r.likeCluster+r.version != "":
+		return errors.New("--like and --version are for new clusters: with --in-place, the cluster keeps its spec")
+	case r.consent.cancel && r.point != pointFlags{}:
+		return errors.New("--cancel withdraws whichever request is open: remove --until, --until-revision and --timeline")
+	case r.from == "" && !r.consent.cancel && !r.usesArchive():
+		return errors.New(`required flag(s) "from" not set`)
+	}
+	return r.consent.check(r.from)
+}
+
+// restoreInPlace replaces the data of an existing cluster. Without --apply, it only says what would happen.
+func (r *restoreRequest) restoreInPlace(ctx context.Context) error {
+	recovery := &recoverRequest{
+		Session: r.Session, consentFlags: r.consent, kube: r.kube, key: client.ObjectKeyFromObject(r.cluster), yes: r.apply,
+		timeout: optionalDuration{Duration: time.Hour}, output: "text",
+	}
+	if r.Timeout > 0 {
+		recovery.timeout = optionalDuration{Duration: r.Timeout, isSet: true}
+	}
+	if recovery.cancel {
+		return recovery.cancelRequests(ctx)
+	}
+	c, err := recovery.getSettled(ctx)
+	if err != nil {
+		return err
+	}
+	plan, err := r.planInPlace(ctx, c)
+	if err != nil {
+		return err
+	}
+	replaces, err := plan.noteOpenRequest()
+	if err != nil {
+		return err
+	}
+	save := r.planSnapshot(ctx, plan)
+	if err := recovery.show(plan); err != nil || !r.apply {
+		return err
+	}
+	if replaces { // before the snapshot, during which the earlier restore could pass its point of no return
+		if c, err = recovery.makeWay(ctx, c); err != nil {
+			return err
+		}
+	}
+	if err := r.savePresentData(ctx, save); err != nil {
+		return err
+	}
+	if err := recovery.request(ctx, c, &plan.ask); err != nil {
+		return err
+	}
+	return recovery.follow(ctx, c, plan.ask.Token, true)
+}
+
+// makeWay withdraws the restore that a new one replaces.
+func (r *recoverRequest) makeWay(ctx context.Context, c *v1alpha2.EtcdCluster) (*v1alpha2.EtcdCluster, error) {
+	if err := checkRequestInGit(c); err != nil {
+		return nil, err
+	}
+	c, err := r.withdrawAll(ctx, c)
+	if err == nil && openRequest(c) != nil {
+		err = fmt.Errorf("another request has come meanwhile: see kubectl etcd status %s", c.Name)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("the new restore was not requested: %w", err)
+	}
+	return c, nil
+}
+
+// noteOpenRequest adds a note about an earlier request, and reports whether the restore has to withdraw that first.
+func (plan *recoveryPlan) noteOpenRequest() (replaces bool, err error) {
+	c, open := plan.cluster, openRequest(plan.cluster)
+	switch active := resource.ActiveRecovery(c); {
+	case open == nil:
+		return false, nil
+	case resource.IsFormingAgain(c), observe.AwaitsOtherData(c): // another restore is the way out if no new member starts
+		plan.notes = append(plan.notes, "this restore replaces the "+requestName(open)+". The previous members are gone already")
+		return false, nil
+	case active != nil && !observe.CanCancel(active):
+		return false, tooLate(c)
+	case !isRestore(open.Token):
+		return false, fmt.Errorf("a %s is requested already: first withdraw it with: %s", requestName(open), cancelCommand(c.Name, open.Token))
+	}
+	plan.notes = append(plan.notes, "this restore withdraws and replaces the "+requestName(open))
+	return true, nil
+}
+
+func (r *restoreRequest) planInPlace(ctx context.Context, c *v1alpha2.EtcdCluster) (plan *recoveryPlan, err error) {
+	if resource.IsStandby(c) {
+		return nil, fmt.Errorf("%s is a standby: promote it first, or restore into a new cluster", c.Name)
+	}
+	number := max(r.Clock.Now().Unix(), resource.LastRecoveryNumber(c)+1)
+	if isInSpec(c, resource.RecoveryToken(resource.RestoreToken, c.UID, number)) {
+		number++
+	}
+	plan = newPlan(c, r.consent.addTo(v1alpha2.RecoverySpec{Token: resource.RecoveryToken(resource.RestoreToken, c.UID, number)}))
+	switch {
+	case r.usesArchive():
+		err = r.useArchive(ctx, plan)
+	case r.from == previousData:
+		err = r.usePreviousData(ctx, plan)
+	case r.from == presentData:
+		err = r.usePresentData(ctx, plan)
+	default:
+		err = r.useSnapshot(ctx, plan)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if plan.ask.Volumes == nil {
+		r.notes = plan.notes
+		r.noteOpenness(c, c.Name)
+		plan.notes = r.notes
+	}
+	from := "--from " + ui.ShellWord(r.from)
+	switch {
+	case r.usesArchive():
+		from = sourceFlags(*plan.ask.Source, plan.ask.Until)
+	case backup.IsLocation(r.from):
+		from = backup.FlagsFor(*plan.ask.Source)
+		plan.notes = append(plan.notes, "this location was not read yet. The operator reads it before any member stops")
+	case r.from == previousData: // each restore changes what that word means
+		from += " --expect " + plan.ask.Volumes[0]
+	}
+	plan.next = fmt.Sprintf("kubectl etcd restore %s --in-place %s%s --apply", c.Name, from, r.consent.text())
+	r.offerSnapshots(ctx, plan)
+	return plan, nil
+}
+
+// useSnapshot makes the snapshot in --from the source of the plan. One that the cluster cannot use becomes a source with a problem.
+func (r *restoreRequest) useSnapshot(ctx context.Context, plan *recoveryPlan) error {
+	if isFile(r.from) {
+		return errors.New("a file cannot be restored in place: restore it into a new cluster, or copy it to a bucket or a " +
+			"PersistentVolumeClaim, and name that location in --from")
+	}
+	if r.usesVolumes(ctx) {
+		return errors.New("retained volumes cannot be restored in place: restore them into a new cluster, or use --from previous")
+	}
+	from, err := r.restoreSource(ctx)
+	plan.data = &v1alpha2.RecoveryData{Name: r.from, Kind: v1alpha2.DataInSnapshot}
+	if r.snapshot != nil {
+		*plan.data = snapshotCopy(plan.cluster, r.snapshot)
+		if meta.IsStatusConditionFalse(r.snapshot.Status.Conditions, v1alpha2.ConditionVerified) {
+			r.note("to use it anyway: kubectl etcd restore %s --in-place %s", plan.cluster.Name, backup.FlagsFor(task.Exact(r.snapshot)))
+		}
+	}
+	if plan.notes = r.notes; plan.data.Problem != "" {
+		return nil
+	}
+	if err == nil {
+		plan.ask.SnapshotRef, plan.ask.Source = from.SnapshotRef, from.Source
+	}
+	return err
+}
+
+func snapshotCopy(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) v1alpha2.RecoveryData {
+	data := resource.SnapshotData(c, s)
+	data.Problem = observe.SnapshotObstacle(c, s)
+	return data
+}
+
+// offeredSnapshots is how many usable snapshots a plan lists, and how many unusable ones.
+const offeredSnapshots = 3
+
+// offerSnapshots adds the newest other snapshots of the cluster to the plan.
+func (r *restoreRequest) offerSnapshots(ctx context.Context, plan *recoveryPlan) {
+	c := plan.cluster
+	var list v1alpha2.EtcdSnapshotList
+	if err := r.kube.List(ctx, &list, client.InNamespace(c.Namespace)); err != nil {
+		plan.notes = append(plan.notes, fmt.Sprintf("cannot list the other snapshots: %v", err))
+		return
+	}
+	slices.SortStableFunc(list.Items, func(a, b v1alpha2.EtcdSnapshot) int { return b.CreationTimestamp.Compare(a.CreationTimestamp.Time) })
+	byUsability, more := map[bool]int{}, 0
+	for i := range list.Items {
+		s := &list.Items[i]
+		if s.Spec.ClusterRef.Name != c.Name || plan.uses(s.Name) || plan.findCopy(s.Name) != nil {
+			continue
+		}
+		data := snapshotCopy(c, s)
+		usable := data.Problem == ""
+		if byUsability[usable]++; byUsability[usable] > offeredSnapshots {
+			more++
+		} else {
+			plan.copies = append(plan.copies, data)
+		}
+	}
+	if more > 0 {
+		plan.notes = append(plan.notes, fmt.Sprintf("for %s, see: kubectl etcd snapshot list %s", ui.Plural(more, "older snapshot"), c.Name))
+	}
+}
+
+// usePreviousData makes the data that the last recovery has replaced the source of the plan.
+func (r *restoreRequest) usePreviousData(ctx context.Context, plan *recoveryPlan) error {
+	c := plan.cluster
+	var claims corev1.PersistentVolumeClaimList
+	err := r.kube.List(ctx, &claims, client.InNamespace(c.Namespace), client.MatchingLabels{v1alpha2.LabelClusterUID: string(c.UID)})
+	if err != nil {
+		return fmt.Errorf("list PersistentVolumeClaims: %w", err)
+	}
+	names, before := resource.PreviousData(claims.Items)
+	switch {
+	case len(names) == 0 && isInMemory(c):
+		return fmt.Errorf("%[1]s has no previous data, because its members are in memory: look for a snapshot %[1]s%[2]sNUMBER with: "+
+			"kubectl etcd snapshot list %[1]s", c.Name, beforeRestore)
+	case len(names) == 0:
+		return fmt.Errorf("%s has no previous data: it was never recovered or restored in place, or the old volumes were "+
+			"deleted after storage.replacedVolumeTTLSeconds", c.Name)
+	}
+	plan.useVolumes("the data from before "+ui.Time(before), names)
+	plan.loss = previousLoss
+	return nil
+}
+
+// usePresentData makes the volumes of the present voters the source of the plan.
+func (r *restoreRequest) usePresentData(ctx context.Context, plan *recoveryPlan) error {
+	c := plan.cluster
+	if isInMemory(c) {
+		return fmt.Errorf("--from present needs volumes, but the members of %s are in memory: restore a snapshot instead", c.Name)
+	}
+	var members v1alpha2.EtcdMemberList
+	if err := r.kube.List(ctx, &members, client.InNamespace(c.Namespace), client.MatchingLabels{v1alpha2.LabelCluster: c.Name}); err != nil {
+		return fmt.Errorf("list EtcdMembers: %w", err)
+	}
+	var names []string
+	for i := range members.Items {
+		if m := &members.Items[i]; m.Status.IsVoter {
+			names = append(names, resource.ClaimNameOf(m))
+		}
+	}
+	if len(names) == 0 {
+		return fmt.Errorf("--from present needs the data of a voter, but %s has no voter", c.Name)
+	}
+	if plan.useVolumes("the present data", names); c.Status.QuorumLoss == nil {
+		plan.loss = "none, if the operator can read a majority of these volumes"
+	}
+	plan.notes = append(plan.notes, "root gets the password that the operator knows")
+	return nil
+}
+
+func (plan *recoveryPlan) useVolumes(what string, names []string) {
+	plan.ask.Volumes, plan.data = names, &v1alpha2.RecoveryData{Name: what + ", on " + strings.Join(names, ", ")}
+}
+
+// planSnapshot returns the snapshot to take before the data is replaced, because the old volumes keep that data only for a while. It
+// returns nil if none is needed or possible. For a cluster in memory, the operator takes it.
+func (r *restoreRequest) planSnapshot(ctx context.Context, plan *recoveryPlan) *v1alpha2.EtcdSnapshot {
+	const none = ". No snapshot is taken first, because "
+	c := plan.cluster
+	if r.from == presentData || isInMemory(c) {
+		return nil
+	}
+	if !serves(c) {
+		plan.saving = none + c.Name + " does not serve"
+		return nil
+	}
+	spec, err := backup.DefaultSpec(ctx, r.kube, client.ObjectKeyFromObject(c))
+	if err != nil { // the error may advise flags of that command, which "restore" does not have
+		plan.saving = none + fmt.Sprintf("\"kubectl etcd snapshot create %s\" would fail: %v", c.Name, err)
+		return nil
+	}
+	plan.saving = ". The command first takes a snapshot of it"
+	return &v1alpha2.EtcdSnapshot{Spec: spec, ObjectMeta: metav1.ObjectMeta{
+		Namespace: c.Namespace, Name: c.Name + beforeRestore + r.Clock.Now().UTC().Format("20060102-150405"),
+	}}
+}
+
+// savePresentData takes the snapshot o, unless that is nil.
+func (r *restoreRequest) savePresentData(ctx context.Context, o *v1alpha2.EtcdSnapshot) error {
+	if o == nil {
+		return nil
+	}
+	if err := r.kube.Create(ctx, o); err != nil {
+		return fmt.Errorf("save the present data: %w", err)
+	}
+	if _, err := backup.AwaitSnapshot(ctx, r.Session, r.kube, o, time.Hour); err != nil {
+		return fmt.Errorf("the snapshot of the present data did not complete, so the restore was not started: %w", err)
+	}
+	return r.Say(r.ErrOut, "The present data is saved as EtcdSnapshot %s.\n", o.Name)
+}
+
+func serves(c *v1alpha2.EtcdCluster) bool {
+	return meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionAvailable)
+}
+
+func isInMemory(c *v1alpha2.EtcdCluster) bool {
+	return c.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
+}
+
+// keptSeconds returns how long data that was set aside stays.
+func keptSeconds(c *v1alpha2.EtcdCluster) int64 {
+	return ptr.Deref(c.Spec.Storage.ReplacedVolumeTTLSeconds, 24*60*60)
+}

@@ -1,0 +1,229 @@
+package restore
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/status"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/observe"
+)
+
+// recoveryPlan is what a call of "recover" or "restore --in-place" does. The preview and the real call print the same plan.
+type recoveryPlan struct {
+	cluster *v1alpha2.EtcdCluster
+	ask     v1alpha2.RecoverySpec
+	data    *v1alpha2.RecoveryData  // the source; nil if there is none
+	copies  []v1alpha2.RecoveryData // all known copies, possibly with the source
+	loss    string                  // set if the possible loss does not follow from data
+	saving  string                  // says whether the plugin takes a snapshot first
+	joins   bool                    // ask was made before this call
+	notes   []string
+	next    string // the command that carries out the plan
+}
+
+// newPlan returns the plan that the status has for a request that names no data.
+func newPlan(c *v1alpha2.EtcdCluster, ask v1alpha2.RecoverySpec) *recoveryPlan {
+	plan := &recoveryPlan{cluster: c, ask: ask}
+	if loss := c.Status.QuorumLoss; loss != nil {
+		if plan.data = loss.Data; loss.Data != nil {
+			plan.copies = append(plan.copies, *loss.Data)
+		}
+		plan.copies = append(plan.copies, loss.Others...)
+	}
+	return plan
+}
+
+func (plan *recoveryPlan) findCopy(name string) *v1alpha2.RecoveryData {
+	if i := slices.IndexFunc(plan.copies, func(d v1alpha2.RecoveryData) bool { return d.Name == name }); i >= 0 {
+		return &plan.copies[i]
+	}
+	return nil
+}
+
+func (plan *recoveryPlan) others() []v1alpha2.RecoveryData {
+	return slices.DeleteFunc(slices.Clone(plan.copies), func(d v1alpha2.RecoveryData) bool { return plan.uses(d.Name) })
+}
+
+func (plan *recoveryPlan) uses(name string) bool {
+	return plan.data != nil && plan.data.Name == name || slices.Contains(plan.ask.Volumes, name)
+}
+
+// membersIn returns the members that a loss of quorum has left in one of these states.
+func (plan *recoveryPlan) membersIn(states ...v1alpha2.RemainingState) (names []string) {
+	for _, m := range cmp.Or(plan.cluster.Status.QuorumLoss, &v1alpha2.QuorumLossStatus{}).Members {
+		if slices.Contains(states, m.State) {
+			names = append(names, m.Name)
+		}
+	}
+	return names
+}
+
+func (plan *recoveryPlan) survivors() []string {
+	return plan.membersIn(v1alpha2.MemberRunning, v1alpha2.MemberStartable)
+}
+
+// newerDataWarning returns a warning if the source is a snapshot although members still have data, or "".
+func (plan *recoveryPlan) newerDataWarning() string {
+	data, survivors := plan.data, plan.survivors()
+	if data == nil || len(survivors) == 0 {
+		return ""
+	}
+	if data.Kind == v1alpha2.DataInArchive && !plan.surpasses(survivors) {
+		return fmt.Sprintf("%s may have newer data than the archive %s", strings.Join(survivors, " and "), data.Name)
+	}
+	ofMember := slices.ContainsFunc(survivors, func(name string) bool { return strings.HasSuffix(data.Name, name) })
+	if data.Kind == v1alpha2.DataInSnapshot || data.Kind == "" && !ofMember && len(plan.ask.Volumes) == 0 { // earlier operators set no kind
+		return fmt.Sprintf("%s may have newer data than the snapshot %s", strings.Join(survivors, " and "), data.Name)
+	}
+	return ""
+}
+
+// surpasses reports whether the data of each of these members is known, and older than the source.
+func (plan *recoveryPlan) surpasses(members []string) bool {
+	return !slices.ContainsFunc(members, func(member string) bool {
+		return !slices.ContainsFunc(plan.copies, func(d v1alpha2.RecoveryData) bool {
+			return strings.HasSuffix(d.Name, member) && d.Problem == "" && d.Revision > 0 && d.Revision < plan.data.Revision
+		})
+	})
+}
+
+// check returns an error if the source cannot be used, or is not the expected one.
+func (plan *recoveryPlan) check(expect string) error {
+	switch data := plan.data; {
+	case expect != "" && data == nil:
+		return fmt.Errorf("the source is no longer %s, and there is no other one: nothing was changed", expect)
+	case expect != "" && !plan.uses(expect):
+		return fmt.Errorf("the source is %s now, not %s: nothing was changed. To agree to this plan, use: %s", data.Name, expect, plan.next)
+	case data != nil && data.Problem != "":
+		return fmt.Errorf("%s cannot be used: %s", data.Name, data.Problem)
+	}
+	return nil
+}
+
+const clientsText = "all members get new names, and the Service stays. Afterwards, restart kube-apiservers and clients that list members"
+
+func (plan *recoveryPlan) text(p ui.Page) string {
+	out := quorumLossText(plan.cluster, p)
+	if isRestore(plan.ask.Token) {
+		out += "The restore replaces all data of " + p.Paint(plan.cluster.Name, ui.Bold) + " with that of the source.\n\n"
+	}
+	if plan.joins {
+		out += status.RecoveryText(observe.SummarizeRequest(plan.cluster), plan.cluster.Name, p)
+	}
+	switch data := plan.data; {
+	case data == nil:
+		out += p.Field("Source", plan.noSourceText(), ui.Red)
+	case data.Problem != "":
+		out += p.Field("Source", copyText(data), ui.Red)
+	default:
+		out += p.Field("Source", dataText(data), ui.Plain) + p.Field("Loss", cmp.Or(plan.loss, lossText(data, nil)), ui.Plain)
+		if warning := plan.newerDataWarning(); warning != "" {
+			out += p.Field("Warning", warning, ui.Yellow)
+		}
+		out += plan.oldDataText(p) + p.Field("Clients", clientsText, ui.Plain) + plan.consentText(p)
+	}
+	head := "Others"
+	for _, other := range plan.others() {
+		out += p.Field(head, copyText(&other), ui.Plain)
+		head = ""
+	}
+	for _, note := range plan.notes {
+		out += p.Field("Note", note, ui.Plain)
+	}
+	return out
+}
+
+func (plan *recoveryPlan) noSourceText() string {
+	switch {
+	case plan.cluster.Status.QuorumLoss == nil:
+		return "the operator has not chosen one yet"
+	case len(plan.copies) > 0:
+		return "none: no copy of the data can be used now"
+	case len(plan.survivors()) > 0:
+		return "none: the operator has not been able to read the data of " + strings.Join(plan.survivors(), " and ") + " so far"
+	}
+	return "none: no member has data, and the operator knows no snapshot"
+}
+
+// oldDataText says what happens to the present data, and how to get it back.
+func (plan *recoveryPlan) oldDataText(p ui.Page) string {
+	c := plan.cluster
+	switch loss := c.Status.QuorumLoss; {
+	case loss != nil && len(loss.Members) > 0 && len(plan.survivors()) == 0:
+		return p.Field("Old data", "no member has any left, so there is no way back", ui.Plain)
+	case isInMemory(c):
+		return plan.memoryText(p)
+	case keptSeconds(c) == 0:
+		return p.Field("Old data", "all members stop, and new ones replace them. The present data is then deleted, because "+
+			"storage.replacedVolumeTTLSeconds is 0"+plan.saving, ui.Yellow) + p.Field("Way back", "only from a snapshot", ui.Yellow)
+	}
+	return p.Field("Old data", "all members stop, and new ones replace them. The present data stays on the old volumes for "+
+		ui.Seconds(keptSeconds(c))+plan.saving, ui.Plain) + p.CommandField("Way back", restoreCommandLine(c.Name, previousData), ui.Plain)
+}
+
+func (plan *recoveryPlan) memoryText(p ui.Page) string {
+	const ends = "all members end, and their data in memory with them"
+	c := plan.cluster
+	if serves(c) && c.Status.QuorumLoss == nil {
+		failure := "If that fails, no member ends"
+		if plan.ask.Force {
+			failure = "If that fails, the restore goes on without a way back"
+		}
+		return p.Field("Old data", ends+". The operator first takes a snapshot, which lacks later writes. "+failure, ui.Yellow) +
+			p.CommandField("Way back", restoreCommandLine(c.Name, c.Name+beforeRestore+"NUMBER"), ui.Plain)
+	}
+	out := p.Field("Old data", ends, ui.Yellow)
+	if running := plan.membersIn(v1alpha2.MemberRunning); len(running) > 0 {
+		return out + p.Field("Way back", "none. To keep a copy, save it first:", ui.Yellow) +
+			p.CommandField("", fmt.Sprintf("kubectl etcd snapshot save %[1]s %[1]s.db --member %[2]s", c.Name, ui.ShellWord(running[0])), ui.Plain)
+	}
+	return out + p.Field("Way back", "none", ui.Yellow)
+}
+
+// consentText says what --force and --node-off agree to.
+func (plan *recoveryPlan) consentText(p ui.Page) (out string) {
+	if plan.ask.Force {
+		out += p.Field("Force", "members that could come back are given up, with the data that only they have. If no node has room for "+
+			"one more member, all stop before the new one is ready", ui.Yellow)
+	}
+	if nodes := plan.ask.NodesOff; len(nodes) > 0 {
+		out += p.Field("Nodes off", strings.Join(nodes, ", ")+": the operator neither reads nor stops the members there. One that still "+
+			"ran would serve old data", ui.Yellow)
+	}
+	return out
+}
+
+// nextText ends a preview with the next step.
+func (plan *recoveryPlan) nextText(p ui.Page) string {
+	var advice string
+	c, command := plan.cluster, plan.next
+	switch {
+	case remote.WantedMembers(c) == 0:
+		advice = c.Name + " is paused: set spec.replicas above 0, and then use:"
+	case plan.needsForce() && len(plan.ask.NodesOff) == 0:
+		return p.Field("Next", "repair the members: the cluster serves again as soon as a majority runs, so the operator refuses this plan. "+
+			"If their nodes will not come back, delete these nodes, or name them with --node-off. To give the members up, add --force", ui.Bold)
+	case plan.data == nil && !plan.joins:
+		advice, command = "name the location of any snapshot:", restoreCommandLine(c.Name, "LOCATION")
+		if len(plan.survivors()) > 0 {
+			advice = "members still have data: see what the operator waits for, with kubectl etcd status " + c.Name +
+				". To do without their data, " + advice
+		}
+	case plan.needsForce():
+		advice = "the operator accepts this only if no majority can come back without these nodes:"
+	default:
+		return p.CommandField("Next", command, ui.Bold)
+	}
+	return p.Field("Next", advice, ui.Bold) + p.CommandField("", command, ui.Bold)
+}
+
+// needsForce reports whether the plan gives up a quorum that could come back, without the consent to that.
+func (plan *recoveryPlan) needsForce() bool {
+	loss := plan.cluster.Status.QuorumLoss
+	return loss != nil && !loss.Permanent && !plan.ask.Force && !isRestore(plan.ask.Token)
+}

@@ -1,0 +1,72 @@
+package restore
+
+import (
+	"context"
+	"slices"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	pluginarchive "github.com/cozystack/etcd-operator/internal/cmd/plugin/archive"
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// findNewer adds the timelines of the standby's own site, which its Pod cannot see. They have newer data if this cluster was promoted
+// before, and was then created again from its old manifest.
+func (r *promoteRequest) findNewer(ctx context.Context, c *v1alpha2.EtcdCluster, p *promotion) {
+	own := archive.Outline{Timeline: archive.Timeline{ID: p.Reached.Timeline, Start: p.Reached.Time.Time}}
+	if since := p.Comparison.Since; since != nil {
+		own.Start = since.Time
+	}
+	for _, from := range p.Comparison.Ancestors {
+		own.Ancestors = append(own.Ancestors, archive.Point{Timeline: from.Timeline, Revision: from.Revision})
+	}
+	all := slices.Concat(r.archivedTimelines(ctx, c, p), r.savedTimelines(ctx, c, p))
+	ends := archive.Newer(all, own)
+	slices.SortStableFunc(ends, func(a, b archive.Point) int { return b.Time.Compare(a.Time) })
+	for _, end := range ends {
+		if !slices.ContainsFunc(p.Comparison.Newer, func(known v1alpha2.ArchivePoint) bool { return known.Timeline == end.Timeline }) {
+			p.Comparison.Newer = append(p.Comparison.Newer, end.API())
+		}
+	}
+}
+
+// archivedTimelines lists the archives of the cluster's schedules.
+func (r *promoteRequest) archivedTimelines(ctx context.Context, c *v1alpha2.EtcdCluster, p *promotion) (all []archive.Outline) {
+	places, err := archivesOf(ctx, r.kube, client.ObjectKeyFromObject(c))
+	if err != nil {
+		p.unchecked = append(p.unchecked, "whether the archives of this site have newer data: "+remote.ShortError(err))
+	}
+	for _, at := range places {
+		at.EncryptionSecretRef = nil // names need no key
+		from, release, err := pluginarchive.Open(ctx, r.Session, c.Namespace, at)
+		if err == nil {
+			var found []archive.Outline
+			found, err = from.Outlines(ctx)
+			all = append(all, found...)
+			release()
+		}
+		if err != nil {
+			p.unchecked = append(p.unchecked, "whether "+task.URI(at)+" has newer data: "+err.Error())
+		}
+	}
+	return all
+}
+
+// savedTimelines returns what the EtcdSnapshots of the cluster show. That works without access to the store.
+func (r *promoteRequest) savedTimelines(ctx context.Context, c *v1alpha2.EtcdCluster, p *promotion) (all []archive.Outline) {
+	var list v1alpha2.EtcdSnapshotList
+	if err := r.kube.List(ctx, &list, client.InNamespace(c.Namespace)); err != nil {
+		p.unchecked = append(p.unchecked, "whether an EtcdSnapshot has newer data: "+remote.ShortError(err))
+	}
+	for i := range list.Items {
+		s := &list.Items[i]
+		if a := s.Status.Artifact; s.Spec.ClusterRef.Name == c.Name && a != nil && a.ClusterID != "" && s.Status.CompletedAt != nil {
+			end := archive.Point{Timeline: a.ClusterID, Revision: a.Revision, Time: s.Status.CompletedAt.Time}
+			all = append(all, archive.Outline{Timeline: archive.Timeline{ID: a.ClusterID}, End: end, Ended: true})
+		}
+	}
+	return all
+}

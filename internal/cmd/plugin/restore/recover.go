@@ -1,0 +1,179 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// recoverRequest is a call of the command "recover", or of "restore --in-place".
+type recoverRequest struct {
+	*cli.Session
+	consentFlags
+	kube    client.Client
+	key     types.NamespacedName
+	yes     bool
+	timeout optionalDuration
+	output  string
+	from    string
+}
+
+func (r *recoverRequest) run(ctx context.Context) error {
+	if err := r.check(r.from); err != nil {
+		return err
+	}
+	if r.cancel {
+		return r.cancelRequests(ctx)
+	}
+	c, err := r.getSettled(ctx)
+	if err != nil {
+		return err
+	}
+	if c.Status.QuorumLoss == nil && openRequest(c) == nil {
+		return r.Print(cli.Result{Text: func(p ui.Page) string { return p.ScopeCommands(noLossText(c)) }, Object: c.Status.Recovery}, r.output)
+	}
+	if resource.IsJoining(c) {
+		return fmt.Errorf(`%s is joining another etcd: start its old members again. If their data is gone, make sure that none can start, `+
+			`and first run: kubectl patch etcdclusters.%s %[1]s -n %[3]s --type=merge -p '{"spec":{"join":null}}'`,
+			c.Name, v1alpha2.GroupVersion.Group, c.Namespace)
+	}
+	plan, err := r.plan(ctx, c)
+	if err != nil {
+		return err
+	}
+	if err := r.show(plan); err != nil || !r.yes {
+		return err
+	}
+	return r.carryOut(ctx, plan)
+}
+
+// getSettled returns the cluster. With --yes, it first waits for the end of a request that was just withdrawn, instead of joining it.
+func (r *recoverRequest) getSettled(ctx context.Context) (*v1alpha2.EtcdCluster, error) {
+	if c, err := r.get(ctx); err != nil || !r.yes || !isRequestEnding(c) {
+		return c, err
+	}
+	return r.awaitAnswer(ctx, func(c *v1alpha2.EtcdCluster) bool { return !isRequestEnding(c) })
+}
+
+// isRequestEnding reports whether the operator still has to end the last request, or to replace the token that it has used.
+func isRequestEnding(c *v1alpha2.EtcdCluster) bool {
+	loss := c.Status.QuorumLoss
+	return isBeingWithdrawn(c) || loss != nil && openRequest(c) == nil && recorded(c, loss.Token) != nil
+}
+
+// plan returns the plan of the request that is open, or else that of a new one.
+func (r *recoverRequest) plan(ctx context.Context, c *v1alpha2.EtcdCluster) (plan *recoveryPlan, err error) {
+	if open := openRequest(c); open != nil {
+		plan, err = r.planToJoin(c, open)
+	} else {
+		plan = newPlan(c, r.addTo(v1alpha2.RecoverySpec{Token: c.Status.QuorumLoss.Token}))
+		err = r.chooseSource(ctx, plan)
+	}
+	if err != nil {
+		return nil, err
+	}
+	plan.next = "kubectl etcd recover " + c.Name + " --yes" + r.text()
+	if r.from != "" {
+		plan.next += " --from " + ui.ShellWord(r.from)
+	} else if plan.data != nil {
+		plan.next += " --expect " + ui.ShellWord(plan.data.Name)
+	}
+	return plan, nil
+}
+
+// planToJoin returns the plan of an open request. Nodes that are off, and --force, can still be added to it.
+func (r *recoverRequest) planToJoin(c *v1alpha2.EtcdCluster, open *v1alpha2.RecoverySpec) (*recoveryPlan, error) {
+	plan := newPlan(c, r.addTo(*open))
+	plan.joins = true
+	if recovery := recorded(c, open.Token); recovery != nil && recovery.Data != nil {
+		plan.data = recovery.Data
+	} else if name := namedSource(open); name != "" {
+		plan.data = cmp.Or(plan.findCopy(name), &v1alpha2.RecoveryData{Name: name})
+	}
+	if r.from != "" && !plan.uses(r.from) {
+		return nil, fmt.Errorf("a %s is requested already, and does not use %s: follow it without --from, or first withdraw it with: %s",
+			requestName(open), r.from, cancelCommand(c.Name, open.Token))
+	}
+	if r.validFor.isSet {
+		plan.notes = append(plan.notes, "--valid-for does not change a request that was made before")
+		r.validFor = usualValidity
+	}
+	return plan, nil
+}
+
+// chooseSource makes the data in --from the source of the plan.
+func (r *recoverRequest) chooseSource(ctx context.Context, plan *recoveryPlan) error {
+	switch listed := cmp.Or(plan.findCopy(r.from), &v1alpha2.RecoveryData{}); {
+	case r.from == "":
+	case listed.Kind == v1alpha2.DataOnVolume:
+		plan.data, plan.ask.Volumes = listed, []string{r.from}
+	case listed.Kind != v1alpha2.DataInMember:
+		restore := &restoreRequest{Session: r.Session, kube: r.kube, from: r.from, cluster: plan.cluster}
+		if listed.Kind == v1alpha2.DataInArchive {
+			restore.from, restore.isListed = plan.listedArchive(listed.Name)
+		}
+		if restore.usesArchive() {
+			restore.point.timeline = listed.ClusterID
+			return restore.useArchive(ctx, plan)
+		}
+		return restore.useSnapshot(ctx, plan)
+	case !plan.uses(r.from):
+		return fmt.Errorf("%s is a member in memory, and the operator chooses among those itself: remove --from", r.from)
+	}
+	return nil
+}
+
+// listedArchive returns the prefix of an archive in the status, and a test for its store. If several stores have that prefix, each name
+// but the first has the host.
+func (plan *recoveryPlan) listedArchive(name string) (uri string, isAt func(v1alpha2.SnapshotLocation) bool) {
+	uri, _, _ = strings.Cut(name, "/ at ")
+	uri = strings.TrimSuffix(uri, "/") + "/"
+	return uri, func(at v1alpha2.SnapshotLocation) bool {
+		withHost := observe.ArchiveNameWithHost(at)
+		return name == withHost || name == task.URI(at) && plan.findCopy(withHost) == nil
+	}
+}
+
+// show prints the plan, in a preview with the next step. It returns an error if the plan must not be carried out.
+func (r *recoverRequest) show(plan *recoveryPlan) error {
+	refusal := plan.check(r.expect)
+	if r.yes || refusal != nil && r.output == "text" {
+		return cmp.Or(r.Print(cli.Result{Text: func(p ui.Page) string { return plan.text(p) + "\n" }}, "text"), refusal)
+	}
+	preview := cli.Result{Object: plan.cluster.Status.Recovery, Text: func(p ui.Page) string {
+		return plan.text(p) + plan.nextText(p) + "\nThis is a preview: nothing was changed.\n"
+	}}
+	if loss := plan.cluster.Status.QuorumLoss.DeepCopy(); loss != nil {
+		loss.Data, loss.Others = plan.data, plan.others()
+		preview.Object = loss
+	}
+	return cmp.Or(r.Print(preview, r.output), refusal)
+}
+
+func (r *recoverRequest) carryOut(ctx context.Context, plan *recoveryPlan) error {
+	if !plan.joins || r.force || len(r.nodesOff) > 0 {
+		if warning := plan.newerDataWarning(); warning != "" && r.expect+r.from+namedSource(&plan.ask) == "" {
+			return fmt.Errorf("%s, so nothing was changed. Repair the members, or agree to the backup with: %s", warning, plan.next)
+		}
+		if err := r.request(ctx, plan.cluster, &plan.ask); err != nil {
+			return err
+		}
+	}
+	return r.follow(ctx, plan.cluster, plan.ask.Token, !plan.joins)
+}
+
+func (r *recoverRequest) get(ctx context.Context) (*v1alpha2.EtcdCluster, error) {
+	return remote.GetCluster(ctx, r.kube, r.key)
+}

@@ -1,0 +1,307 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/client-go/util/retry"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/backup"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/status"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+const (
+	// refusalPatience is how long a refusal by the operator has to last until follow treats it as final.
+	refusalPatience = 10 * time.Second
+	// answerPatience is the longest wait for the operator's answer to a withdrawal.
+	answerPatience = 2 * time.Minute
+)
+
+// recorded returns status.recovery if it has this token, or nil.
+func recorded(c *v1alpha2.EtcdCluster, token string) *v1alpha2.RecoveryStatus {
+	if r := c.Status.Recovery; r != nil && r.Request.Token == token {
+		return r
+	}
+	return nil
+}
+
+func isInSpec(c *v1alpha2.EtcdCluster, token string) bool {
+	return c.Spec.Recovery != nil && c.Spec.Recovery.Token == token
+}
+
+// openRequest returns a copy of the newest request that waits or runs, or nil.
+func openRequest(c *v1alpha2.EtcdCluster) *v1alpha2.RecoverySpec {
+	switch active := resource.ActiveRecovery(c); {
+	case observe.UnrecordedRequest(c) != nil, active != nil && isInSpec(c, active.Request.Token):
+		return c.Spec.Recovery.DeepCopy()
+	case active != nil:
+		return active.Request.DeepCopy()
+	}
+	return nil
+}
+
+// isBeingWithdrawn reports whether the open request was withdrawn, and the operator has not answered yet.
+func isBeingWithdrawn(c *v1alpha2.EtcdCluster) bool {
+	r := c.Status.Recovery
+	return observe.CanCancel(r) && observe.UnrecordedRequest(c) == nil &&
+		(openRequest(c).Cancel || r.FollowsSpec && !isInSpec(c, r.Request.Token))
+}
+
+func isRestore(token string) bool { return strings.HasPrefix(token, string(resource.RestoreToken)) }
+
+// edit reads the cluster, lets change alter spec.recovery, and writes it. If the cluster has changed in between, edit begins again.
+func (r *recoverRequest) edit(ctx context.Context, change func(*v1alpha2.EtcdCluster) error) error {
+	return retry.RetryOnConflict(retry.DefaultRetry, func() error {
+		c, err := r.get(ctx)
+		if err != nil {
+			return err
+		}
+		changed := c.DeepCopy()
+		if err := change(changed); err != nil || equality.Semantic.DeepEqual(c.Spec.Recovery, changed.Spec.Recovery) {
+			return err
+		}
+		// The operator takes a request without timeoutSeconds for one of an earlier plugin, whose removal is no withdrawal.
+		if asked := changed.Spec.Recovery; asked != nil && asked.TimeoutSeconds == nil {
+			asked.TimeoutSeconds = new(int32(r.validFor.of(c) / time.Second))
+		}
+		return kube.Patch(ctx, r.kube, c, changed, cli.DecisionOwner)
+	})
+}
+
+// request writes ask into spec.recovery, unless another request has come or gone since the plan was made for seen.
+func (r *recoverRequest) request(ctx context.Context, seen *v1alpha2.EtcdCluster, ask *v1alpha2.RecoverySpec) error {
+	err := r.edit(ctx, func(c *v1alpha2.EtcdCluster) error {
+		otherHasRun := resource.LastRecoveryNumber(c) != resource.LastRecoveryNumber(seen) && recorded(c, ask.Token) == nil
+		if otherHasRun || isBeingWithdrawn(c) || !equality.Semantic.DeepEqual(openRequest(c), openRequest(seen)) {
+			return fmt.Errorf("another request has come or ended meanwhile: see kubectl etcd status %s", c.Name)
+		}
+		if err := checkRequestInGit(c); err != nil && !isInSpec(c, ask.Token) {
+			return err
+		}
+		c.Spec.Recovery = ask.DeepCopy()
+		return nil
+	})
+	if err != nil {
+		return fmt.Errorf("request the recovery of %s: %w", seen.Name, err)
+	}
+	return nil
+}
+
+// checkRequestInGit refuses to replace a request of the manifest. The next sync would merge both, and if the API refuses the result,
+// a forced sync deletes the cluster.
+func checkRequestInGit(c *v1alpha2.EtcdCluster) error {
+	if c.Spec.Recovery == nil || !cli.IsInGit(c, "recovery") {
+		return nil
+	}
+	return fmt.Errorf("%s applies a manifest with another spec.recovery: remove that from Git first, or make this request there",
+		cli.GitOpsTool(c))
+}
+
+// takeBack removes spec.recovery if it has this token. Otherwise fields such as force would stay, and apply to the next manifest too.
+func (r *recoverRequest) takeBack(ctx context.Context, token string) error {
+	err := r.edit(ctx, func(c *v1alpha2.EtcdCluster) error {
+		if isInSpec(c, token) {
+			c.Spec.Recovery = nil
+		}
+		return nil
+	})
+	if err != nil {
+		return fmt.Errorf("remove spec.recovery from the EtcdCluster: %w", err)
+	}
+	return nil
+}
+
+// follow prints what the operator does until the cluster serves again. If the operator refuses a request that this command has made,
+// follow takes it back: otherwise it could take effect later, when nobody expects it.
+func (r *recoverRequest) follow(ctx context.Context, c *v1alpha2.EtcdCluster, token string, isOwn bool) error {
+	began := r.Clock.Now()
+	c, refusal, err := r.awaitOutcome(ctx, c, token)
+	switch recovery := recorded(c, token); {
+	case err != nil:
+		return fmt.Errorf("%w\n%s", err, r.staysText(c, token))
+	case refusal != "" && isOwn:
+		return errors.Join(fmt.Errorf("the operator does not recover %s: %s", c.Name, refusal), r.takeBack(ctx, token))
+	case refusal != "":
+		return fmt.Errorf("the operator does not recover %s: %s\n%s", c.Name, refusal, r.staysText(c, token))
+	case recovery == nil:
+		return fmt.Errorf("somebody has withdrawn or replaced the request: see kubectl etcd status %s", c.Name)
+	case recovery.Phase == v1alpha2.RecoveryFailed:
+		return errors.Join(errors.New(recovery.Message), r.takeBack(ctx, token))
+	}
+	return errors.Join(r.Say(r.Out, "%s", recoveredText(c, r.Clock.Since(began), r.wayBack(ctx, c))), r.takeBack(ctx, token))
+}
+
+// awaitOutcome waits until a request has ended or is refused. It always returns the last state of the cluster that it has seen.
+func (r *recoverRequest) awaitOutcome(
+	ctx context.Context, c *v1alpha2.EtcdCluster, token string,
+) (last *v1alpha2.EtcdCluster, refusal string, err error) {
+	line, text, notRefusedAt := ui.NewProgress(r.ErrOut), "waiting for the operator", r.Clock.Now()
+	line.Keep = true
+	timeout := r.timeout.of(c)
+	err = r.Await(ctx, timeout, func() (bool, error) {
+		read, err := r.get(ctx)
+		if err != nil {
+			return false, err
+		}
+		if c = read; hasEnded(c, token) {
+			return true, nil
+		}
+		s := cmp.Or(observe.SummarizeRequest(c), &observe.RequestSummary{Message: cmp.Or(status.PublishedAnswer(c).Message, text)})
+		text = s.Message
+		line.Update(text, "")
+		if s.State != observe.RequestNoEffect || c.Spec.Recovery != nil && !isInSpec(c, token) {
+			notRefusedAt = r.Clock.Now()
+		} else if r.Clock.Since(notRefusedAt) > refusalPatience {
+			refusal = text
+		}
+		return refusal != "", nil
+	}, func() error {
+		return fmt.Errorf("the recovery of %s has not ended after %s: %s", r.key.Name, timeout, text)
+	})
+	return c, refusal, err
+}
+
+// hasEnded reports whether a request is gone, has failed, or has led to a cluster that serves.
+func hasEnded(c *v1alpha2.EtcdCluster, token string) bool {
+	r := recorded(c, token)
+	if r == nil {
+		return !isInSpec(c, token) || c.Spec.Recovery.Cancel
+	}
+	return r.Phase == v1alpha2.RecoveryFailed || r.ServingSince != nil && serves(c)
+}
+
+// cancelRequests is --cancel.
+func (r *recoverRequest) cancelRequests(ctx context.Context) error {
+	c, err := r.get(ctx)
+	if err != nil {
+		return err
+	}
+	if r.DryRun && (openRequest(c) != nil || c.Spec.Recovery != nil) {
+		return r.previewCancel(c)
+	}
+	if openRequest(c) != nil {
+		_, err := r.withdrawAll(ctx, c)
+		return err
+	}
+	text, last := c.Name+" has no request that waits or runs.\n", c.Status.Recovery
+	if asked := c.Spec.Recovery; asked != nil {
+		if err := r.takeBack(ctx, asked.Token); err != nil {
+			return err
+		}
+		text, last = text+"spec.recovery had no effect any more, and is removed.\n", recorded(c, asked.Token)
+	}
+	switch {
+	case last == nil:
+	case last.Phase == v1alpha2.RecoveryFailed:
+		text += "The last one has not replaced the data: " + last.Message + "\n"
+	default:
+		return tooLate(c)
+	}
+	return r.Say(r.Out, "%s", text)
+}
+
+func (r *recoverRequest) previewCancel(c *v1alpha2.EtcdCluster) error {
+	last := c.Status.Recovery
+	isMeant := last != nil && (resource.ActiveRecovery(c) != nil || isInSpec(c, last.Request.Token))
+	if isMeant && resource.IsFinal(last) {
+		return tooLate(c)
+	}
+	return r.Would("withdraw the request of %s", c.Name)
+}
+
+// withdrawAll withdraws the open request of c, and the one that it was about to replace. It returns the cluster after that.
+func (r *recoverRequest) withdrawAll(ctx context.Context, c *v1alpha2.EtcdCluster) (*v1alpha2.EtcdCluster, error) {
+	open, earlier := openRequest(c), resource.ActiveRecovery(c)
+	c, err := r.withdraw(ctx, open)
+	if err == nil && earlier != nil && earlier.Request.Token != open.Token {
+		return r.withdraw(ctx, &earlier.Request)
+	}
+	return c, err
+}
+
+// withdraw withdraws one request, and waits for the operator's answer. It returns an error unless the withdrawal was in time.
+func (r *recoverRequest) withdraw(ctx context.Context, request *v1alpha2.RecoverySpec) (*v1alpha2.EtcdCluster, error) {
+	token := request.Token
+	if err := r.edit(ctx, func(c *v1alpha2.EtcdCluster) error { return setCancel(c, token) }); err != nil {
+		return nil, fmt.Errorf("withdraw the request: %w", err)
+	}
+	c, err := r.awaitAnswer(ctx, func(c *v1alpha2.EtcdCluster) bool {
+		if recovery := recorded(c, token); recovery != nil {
+			return !observe.CanCancel(recovery)
+		}
+		return c.Status.ObservedGeneration >= c.Generation
+	})
+	if err != nil {
+		return nil, fmt.Errorf("%w\nThe withdrawal stays in spec.recovery, and it is unknown whether it was in time. Ask again with: %s",
+			err, cancelCommand(r.key.Name, token))
+	}
+	if recovery := recorded(c, token); recovery != nil && recovery.Phase != v1alpha2.RecoveryFailed {
+		return nil, errors.Join(tooLate(c), r.edit(ctx, func(c *v1alpha2.EtcdCluster) error {
+			if isInSpec(c, token) {
+				c.Spec.Recovery.Cancel = false // the recovery may still need force and nodesOff
+			}
+			return nil
+		}))
+	}
+	if err := r.takeBack(ctx, token); err != nil {
+		return nil, err
+	}
+	return c, r.Say(r.Out, "%s", withdrawnText(c, request))
+}
+
+// setCancel sets cancel in the request with this token, unless that would have no effect.
+func setCancel(c *v1alpha2.EtcdCluster, token string) error {
+	switch open, recovery := openRequest(c), recorded(c, token); {
+	case open == nil, recovery != nil && !observe.CanCancel(recovery):
+	case open.Token != token:
+		return fmt.Errorf("another request has replaced it meanwhile: see kubectl etcd status %s", c.Name)
+	default:
+		open.Cancel, c.Spec.Recovery = true, open
+	}
+	return nil
+}
+
+func (r *recoverRequest) awaitAnswer(ctx context.Context, answered func(*v1alpha2.EtcdCluster) bool) (c *v1alpha2.EtcdCluster, err error) {
+	line, patience := ui.NewProgress(r.ErrOut), min(r.timeout.Duration, answerPatience)
+	defer line.End()
+	err = r.Await(ctx, patience, func() (done bool, err error) {
+		if c, err = r.get(ctx); err != nil {
+			return false, err
+		}
+		if done = answered(c); !done {
+			line.Update("waiting for the operator to end the request", "")
+		}
+		return done, nil
+	}, func() error {
+		return fmt.Errorf("the operator has not answered within %s: see kubectl etcd status %s", patience, r.key.Name)
+	})
+	return c, err
+}
+
+// wayBack returns the command that brings back the data from before a restore, or "" if none is known to work.
+func (r *recoverRequest) wayBack(ctx context.Context, c *v1alpha2.EtcdCluster) string {
+	if !isInMemory(c) {
+		if c.Status.Recovery.LostSince != nil || keptSeconds(c) == 0 {
+			return ""
+		}
+		return restoreCommandLine(c.Name, previousData)
+	}
+	name := fmt.Sprint(c.Name, beforeRestore, resource.LastRecoveryNumber(c))
+	saved, err := backup.GetSnapshot(ctx, r.kube, client.ObjectKey{Namespace: c.Namespace, Name: name})
+	if err != nil || saved.Status.Phase != v1alpha2.SnapshotComplete {
+		return ""
+	}
+	return restoreCommandLine(c.Name, name)
+}

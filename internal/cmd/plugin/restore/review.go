@@ -1,0 +1,151 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/cmd/printable"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// reviewSpec shows a spec that comes from a bucket, and asks on a terminal. Writers of the bucket choose that spec, and the new
+// cluster decrypts the data.
+func (r *restoreRequest) reviewSpec(ctx context.Context) error {
+	if !r.isSpecRecorded {
+		return nil
+	}
+	spec := r.cluster.Spec.DeepCopy()
+	if !r.IsInteractive() { // the output of a script ends up in logs
+		hideValues(&spec.Customization)
+	}
+	text, err := cli.YAML(map[string]any{"spec": spec})
+	if err != nil {
+		return fmt.Errorf("show the spec: %w", err)
+	}
+	const review = "EtcdCluster %s gets this spec from the bucket. Anyone with write access may have changed it.\n\n%s\n%s"
+	_, err = fmt.Fprintf(r.ErrOut, review, r.cluster.Name, text, r.warningsText(""))
+	if err != nil || r.yes || !r.IsInteractive() {
+		return err
+	}
+	if _, err := fmt.Fprint(r.ErrOut, r.notesText("Note: ")); err != nil {
+		return err
+	}
+	r.notes = nil
+	return r.Confirm(ctx, "Create it?")
+}
+
+func hideValues(c *v1alpha2.Customization) {
+	for i := range c.Env {
+		c.Env[i].Value = "(hidden)"
+	}
+	for name := range c.ExtraArgs {
+		c.ExtraArgs[name] = "(hidden)"
+	}
+}
+
+// warningsText returns the risks of a spec that comes from a bucket, each on one line that starts with before.
+func (r *restoreRequest) warningsText(before string) string {
+	if !r.isSpecRecorded {
+		return ""
+	}
+	var all risks
+	all.addNetwork(&r.cluster.Spec)
+	all.addAccess(r.cluster)
+	all.addTrust(cmp.Or(r.cluster.Spec.TLS, &v1alpha2.EtcdClusterTLS{}))
+	all.addPods(&r.cluster.Spec)
+	var out strings.Builder
+	for _, risk := range all {
+		out.WriteString(before + "Warning: " + printable.Line(risk) + ".\n")
+	}
+	return out.String()
+}
+
+// risks say what exposes the data of a cluster, or runs other code beside it.
+type risks []string
+
+func (all *risks) add(applies bool, format string, args ...any) {
+	if applies {
+		*all = append(*all, fmt.Sprintf(format, args...))
+	}
+}
+
+// addFields adds one risk that names the fields that are set.
+func (all *risks) addFields(risk string, isSet map[string]bool) {
+	maps.DeleteFunc(isSet, func(_ string, set bool) bool { return !set })
+	all.add(len(isSet) > 0, "%s: %s", risk, strings.Join(slices.Sorted(maps.Keys(isSet)), ", "))
+}
+
+func (all *risks) addNetwork(spec *v1alpha2.EtcdClusterSpec) {
+	service := cmp.Or(spec.ClientService, &v1alpha2.ClientServiceSpec{})
+	all.add(cmp.Or(service.Type, corev1.ServiceTypeClusterIP) != corev1.ServiceTypeClusterIP,
+		"clientService.type is %s, so clients outside Kubernetes can connect", service.Type)
+	all.addFields("the cluster claims names", map[string]bool{
+		"clientService.hosts": len(service.Hosts) > 0, "headlessService": spec.HeadlessService != "",
+	})
+	all.addFields("other controllers may act on", map[string]bool{
+		"additionalMetadata": spec.AdditionalMetadata != nil, "clientService.annotations": len(service.Annotations) > 0,
+	})
+	all.add(spec.NetworkPolicy == nil, "there is no networkPolicy, so Pods of all namespaces may be able to connect")
+	policy := cmp.Or(spec.NetworkPolicy, &v1alpha2.NetworkPolicySpec{})
+	isOutside := func(p v1alpha2.NetworkPeer) bool { return p.Namespace+p.CIDR != "" || p.NamespaceLabels != nil }
+	all.add(slices.ContainsFunc(policy.Clients, isOutside), "networkPolicy.clients admits other namespaces or addresses")
+	all.add(slices.ContainsFunc(policy.Metrics, isOutside), "networkPolicy.metrics admits other namespaces or addresses")
+}
+
+func (all *risks) addAccess(c *v1alpha2.EtcdCluster) {
+	hasTLS, needsCertificates := resource.WantsTLS(c, resource.ClientPlane)
+	if hasTLS && c.Spec.TLS.Client.AcceptPlaintext {
+		hasTLS, needsCertificates = false, false
+	}
+	all.add(!hasTLS, "clients connect without TLS")
+	hasPeerTLS, _ := resource.WantsTLS(c, resource.PeerPlane)
+	all.add(!hasPeerTLS, "members connect to each other without TLS, so port 2380 gives the data away")
+	auth := cmp.Or(c.Spec.Auth, &v1alpha2.AuthSpec{})
+	all.add(!auth.Enabled && !needsCertificates, "authentication is off: clients need neither a password nor a certificate")
+	all.add(!auth.Enabled && needsCertificates, "authentication is off: each client with a certificate may read and write all keys")
+	if ref := auth.RootCredentialsSecretRef; ref != nil {
+		all.add(true, "root gets the password in Secret %s", ref.Name)
+	}
+	var users []string
+	for _, u := range auth.Users {
+		login := "certificate"
+		if secret := u.PasswordSecretRef.Name; secret != "" {
+			login = "Secret " + secret
+		}
+		users = append(users, fmt.Sprintf("%s (%s, roles %v)", u.Name, login, u.Roles))
+	}
+	all.add(len(users) > 0, "these users get access: %s", strings.Join(users, ", "))
+	all.add(len(auth.Roles) > 0, "auth.roles sets what users may read and write")
+}
+
+func (all *risks) addTrust(tls *v1alpha2.EtcdClusterTLS) {
+	clients, peers := cmp.Or(tls.Client, &v1alpha2.ClientTLS{}), cmp.Or(tls.Peer, &v1alpha2.PeerTLS{})
+	if ca := clients.AdditionalCASecretRef; ca != nil {
+		all.add(true, "the CAs in Secret %s can issue a certificate for root", ca.Name)
+	}
+	all.addFields("members trust the CAs that their certificates come from", map[string]bool{
+		"tls.client.serverSecretRef": clients.ServerSecretRef != nil, "tls.client.certManager": clients.CertManager != nil,
+		"tls.peer.secretRef": peers.SecretRef != nil, "tls.peer.certManager": peers.CertManager != nil,
+	})
+}
+
+func (all *risks) addPods(spec *v1alpha2.EtcdClusterSpec) {
+	all.addFields("members may run other code", map[string]bool{
+		"imageRepository": spec.ImageRepository != "", "imageTagSuffix": spec.ImageTagSuffix != "",
+		"imagePullSecrets": len(spec.ImagePullSecrets) > 0, "extraArgs": len(spec.ExtraArgs) > 0, "env": len(spec.Env) > 0,
+	})
+	all.addFields("the spec chooses the nodes and disks that get the data", map[string]bool{
+		"affinity": spec.Affinity != nil, "nodeSelector": len(spec.NodeSelector) > 0, "tolerations": len(spec.Tolerations) > 0,
+		"schedulerName": spec.SchedulerName != "", "priorityClassName": spec.PriorityClassName != "",
+		"storage.storageClassName": spec.Storage.StorageClassName != nil,
+	})
+	all.add(spec.Options != nil && spec.Options.LogLevel == "debug", "options.logLevel is debug, so keys appear in the logs")
+}

@@ -1,0 +1,171 @@
+package restore
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+func noLossText(c *v1alpha2.EtcdCluster) string {
+	ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady)
+	if ready != nil && ready.Reason == v1alpha2.ReasonQuorumLost {
+		return c.Name + " has lost its quorum just now. The operator is checking which data is left: try again in a few seconds.\n"
+	}
+	return fmt.Sprintf("%[1]s has not lost its quorum, so there is nothing to recover.\n"+
+		"To go back to earlier data, use: kubectl etcd restore %[1]s --in-place --from SNAPSHOT\n", c.Name)
+}
+
+// remainingPaint is the colour of what is left of a member.
+var remainingPaint = map[v1alpha2.RemainingState]ui.Paint{
+	v1alpha2.MemberRunning: ui.Green, v1alpha2.MemberStartable: ui.Yellow, v1alpha2.MemberLost: ui.Red,
+}
+
+func quorumLossText(c *v1alpha2.EtcdCluster, p ui.Page) string {
+	loss := c.Status.QuorumLoss
+	if loss == nil {
+		return ""
+	}
+	var out strings.Builder
+	fmt.Fprintf(&out, "%s has lost its quorum since %s.\n\n", p.Paint(c.Name, ui.Bold), ui.Time(loss.Since.Time))
+	t := &ui.Table{Fold: true, Columns: []ui.Column{{Head: "MEMBER"}, {Head: "STATE"}, {Head: "PROBLEM"}}}
+	for _, m := range loss.Members {
+		t.Add(ui.Cell{Text: m.Name}, ui.Cell{Text: strings.ToLower(string(m.State)), Paint: remainingPaint[m.State]},
+			ui.Cell{Text: ui.OrDash(m.Message)})
+	}
+	if len(loss.Members) > 0 {
+		out.WriteString(t.Render(p) + "\n")
+	}
+	return out.String()
+}
+
+func restoreCommandLine(cluster, from string) string {
+	return fmt.Sprintf("kubectl etcd restore %s --in-place --from %s", cluster, from)
+}
+
+func cancelCommand(cluster, token string) string {
+	if isRestore(token) {
+		return "kubectl etcd restore " + cluster + " --in-place --cancel"
+	}
+	return "kubectl etcd recover " + cluster + " --cancel"
+}
+
+func dataText(data *v1alpha2.RecoveryData) string {
+	text := strings.TrimSpace(strings.ToLower(string(data.Kind)) + " " + data.Name)
+	if data.Revision > 0 {
+		text += ", revision " + ui.Number(data.Revision)
+	}
+	return text
+}
+
+// copyText describes a copy of the data with its age, or with the reason why it cannot be used.
+func copyText(data *v1alpha2.RecoveryData) string {
+	switch {
+	case data.Problem != "":
+		return dataText(data) + " (unusable: " + data.Problem + ")"
+	case data.WrittenAt != nil:
+		return dataText(data) + ", all writes until " + ui.Time(data.WrittenAt.Time)
+	}
+	return dataText(data)
+}
+
+const previousLoss = "all writes since this data was replaced, and any that it lacked then"
+
+// lossText says which acknowledged writes may be missing in the data. until is nil while the previous members may still take writes.
+func lossText(data *v1alpha2.RecoveryData, until *metav1.Time) string {
+	switch {
+	case data.Complete:
+		return "none: this data has every acknowledged write"
+	case data.WrittenAt == nil || until.Before(data.WrittenAt):
+		return "unknown: writes of any age may be missing"
+	case until == nil:
+		return "writes since " + ui.Time(data.WrittenAt.Time) + " may be missing"
+	}
+	return fmt.Sprintf("writes between %s and %s may be missing", ui.Time(data.WrittenAt.Time), ui.Time(until.Time))
+}
+
+func recoveredText(c *v1alpha2.EtcdCluster, took time.Duration, wayBack string) string {
+	r := c.Status.Recovery
+	loss := lossText(r.Data, cmp.Or(r.StoppedAt, r.ServingSince))
+	wasSetAside := r.Data.Kind == v1alpha2.DataOnVolume && r.PreviousClusterID != "" && r.Data.ClusterID != r.PreviousClusterID
+	if wasSetAside && r.Data.WrittenAt == nil {
+		loss = previousLoss
+	}
+	text := fmt.Sprintf("%s serves again, %s after the request, with the data of %s.\nLost writes: %s.\n",
+		c.Name, ui.Duration(took), dataText(r.Data), loss)
+	if wayBack != "" {
+		text += "To get the replaced data back: " + wayBack + "\n"
+	}
+	if remote.WantedMembers(c) > 1 {
+		text += "The other members join now. Follow it with: kubectl etcd status " + c.Name + " -w\n"
+	}
+	return text
+}
+
+// namedSource returns the data that a request names, or "" if it leaves the choice to the operator.
+func namedSource(request *v1alpha2.RecoverySpec) string {
+	switch {
+	case request.SnapshotRef != nil:
+		return request.SnapshotRef.Name
+	case request.Source != nil:
+		return task.URI(*request.Source)
+	}
+	return strings.Join(request.Volumes, ", ")
+}
+
+// requestName returns a name such as "restore from nightly".
+func requestName(request *v1alpha2.RecoverySpec) string {
+	name := "recovery"
+	if isRestore(request.Token) {
+		name = "restore"
+	}
+	if source := namedSource(request); source != "" {
+		name += " from " + source
+	}
+	return name
+}
+
+// staysText says what becomes of a request that the command no longer follows.
+func (r *recoverRequest) staysText(c *v1alpha2.EtcdCluster, token string) string {
+	follow := "Follow it with: kubectl etcd status " + c.Name + " -w"
+	validity := r.validFor.of(c)
+	if isInSpec(c, token) {
+		validity = observe.ValidityOf(c, *c.Spec.Recovery)
+	}
+	until := ui.Seconds(int64(validity/time.Second)) + " after the operator has accepted it"
+	switch recovery := recorded(c, token); {
+	case recovery == nil:
+	case !observe.CanCancel(recovery):
+		return "The operator continues, and the request can no longer be withdrawn.\n" + follow
+	case recovery.ExpiresAt != nil:
+		until = ui.Time(recovery.ExpiresAt.Time)
+	}
+	return fmt.Sprintf("The request stays, and the operator may still replace the data. It is valid until %s.\nWithdraw it with: %s\n%s",
+		until, cancelCommand(c.Name, token), follow)
+}
+
+func withdrawnText(c *v1alpha2.EtcdCluster, request *v1alpha2.RecoverySpec) string {
+	text := fmt.Sprintf("The %s is withdrawn in time: it has not replaced the data of %s.\n", requestName(request), c.Name)
+	if recorded(c, request.Token) == nil {
+		return text + "If a manifest has the request, remove it there too: its token is still valid.\n"
+	}
+	if !serves(c) {
+		text += "Members that it has stopped start again. Follow it with: kubectl etcd status " + c.Name + " -w\n"
+	}
+	return text
+}
+
+func tooLate(c *v1alpha2.EtcdCluster) error {
+	r := c.Status.Recovery
+	return fmt.Errorf("it is too late to withdraw the %s that began at %s: its phase is %s, and the previous members never start again. "+
+		"See kubectl etcd status %s", requestName(&r.Request), ui.Time(r.StartedAt.Time), r.Phase, c.Name)
+}

@@ -1,0 +1,193 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/backup"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// These values of --from stand for volumes of a deleted cluster.
+const (
+	allVolumes   = "volumes" // those of the previous cluster with the same name
+	volumePrefix = "volume/" // followed by names of PVCs, with commas
+)
+
+const volumesHelp = `"--from volumes" uses the volumes that a deleted cluster with the same name has left, and "--from volume/PVC,PVC" those
+that you name. The operator copies the one with the newest data, and needs no old password. Members that still run
+after "kubectl delete --cascade=orphan" are stopped first.`
+
+// usesVolumes reports whether --from names volumes. An EtcdSnapshot that it names comes first.
+func (r *restoreRequest) usesVolumes(ctx context.Context) bool {
+	key := client.ObjectKey{Namespace: r.cluster.Namespace, Name: r.from}
+	if name, isNamed := strings.CutPrefix(r.from, volumePrefix); isNamed {
+		key = client.ObjectKey{Namespace: strings.TrimSuffix(volumePrefix, "/"), Name: name}
+	} else if r.from != allVolumes {
+		return false
+	}
+	_, err := backup.GetSnapshot(ctx, r.kube, key)
+	return err != nil
+}
+
+// hintAtVolumes adds a hint to the error about an EtcdSnapshot if --from probably means volumes.
+func hintAtVolumes(err error, from string) error {
+	for _, prefix := range []string{"volume", "pvc", "persistentvolumeclaim", "data-"} {
+		if strings.HasPrefix(strings.ToLower(from), prefix) {
+			return fmt.Errorf("%w; for retained volumes, use --from volumes, or --from volume/PVC,PVC", err)
+		}
+	}
+	return err
+}
+
+func (r *restoreRequest) volumeSource(ctx context.Context) (*v1alpha2.RestoreSpec, error) {
+	var claims corev1.PersistentVolumeClaimList
+	err := r.kube.List(ctx, &claims, client.InNamespace(r.cluster.Namespace), client.HasLabels{v1alpha2.LabelMember})
+	if err != nil {
+		return nil, fmt.Errorf("list PersistentVolumeClaims: %w", err)
+	}
+	var members v1alpha2.EtcdMemberList
+	if err := r.kube.List(ctx, &members, client.InNamespace(r.cluster.Namespace)); err != nil {
+		return nil, fmt.Errorf("list EtcdMembers: %w", err)
+	}
+	all := slices.DeleteFunc(claims.Items, func(c corev1.PersistentVolumeClaim) bool { return c.DeletionTimestamp != nil })
+	if r.from == allVolumes {
+		r.volumes, err = lastVolumes(all, members.Items, r.cluster.Name)
+	} else {
+		r.volumes, err = namedVolumes(all, strings.Split(strings.TrimPrefix(r.from, volumePrefix), ","))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w\nTo list the volumes, run: kubectl -n %s get pvc -l %s", err, r.cluster.Namespace, v1alpha2.LabelMember)
+	}
+	names := claimNames(r.volumes)
+	r.note("the operator copies the newest data on %s, and changes nothing there", strings.Join(names, ", "))
+	if last, _ := lastVolumes(all, members.Items, r.volumes[0].Labels[v1alpha2.LabelCluster]); len(last) > len(names) {
+		r.note("the last writes may be only on another of %s", strings.Join(claimNames(last), ", "))
+	}
+	return &v1alpha2.RestoreSpec{Volumes: &names}, r.checkVolumeUsers(members.Items, names)
+}
+
+// checkVolumeUsers refuses volumes whose members the operator would not stop.
+func (r *restoreRequest) checkVolumeUsers(members []v1alpha2.EtcdMember, names []string) error {
+	for i := range members {
+		m := &members[i]
+		claim := resource.ClaimNameOf(m)
+		switch {
+		case !slices.Contains(names, claim), resource.IsCopiedMember(m):
+		case metav1.GetControllerOf(m) != nil:
+			return fmt.Errorf("%s belongs to a member of EtcdCluster %s: restore a snapshot of that, or wait until its deletion is complete",
+				claim, m.Spec.ClusterName)
+		case m.Spec.ClusterName != r.cluster.Name:
+			return fmt.Errorf("the orphaned member %s may still write to %s: restore it under the name %s", m.Name, claim, m.Spec.ClusterName)
+		default:
+			r.note("the orphaned member %s stops, and its clients wait until the new cluster serves", m.Name)
+		}
+	}
+	return nil
+}
+
+// lastVolumes returns the volumes of the last members of a cluster. It does not choose between several clusters of that name, because the
+// latest one may have started empty by mistake.
+func lastVolumes(
+	all []corev1.PersistentVolumeClaim, members []v1alpha2.EtcdMember, cluster string,
+) ([]corev1.PersistentVolumeClaim, error) {
+	byUID := map[string][]corev1.PersistentVolumeClaim{}
+	for _, claim := range all {
+		hasServed := claim.Annotations[v1alpha2.AnnotationMemberID] != ""
+		if claim.Labels[v1alpha2.LabelCluster] == cluster && hasServed && !resource.IsAside(&claim) {
+			uid := claim.Labels[v1alpha2.LabelClusterUID]
+			byUID[uid] = append(byUID[uid], claim)
+		}
+	}
+	groups := slices.Collect(maps.Values(byUID))
+	switch len(groups) {
+	case 0:
+		return nil, fmt.Errorf("no member of a cluster %s has left a volume: name others with --from volume/PVC", cluster)
+	case 1:
+		return groups[0], nil
+	}
+	var choices []string
+	for _, g := range groups {
+		choices = append(choices, fmt.Sprintf("created %s, %s: --from %s%s",
+			ui.Time(g[0].CreationTimestamp.Time), useOf(g, members), volumePrefix, strings.Join(claimNames(g), ",")))
+	}
+	slices.Sort(choices)
+	return nil, fmt.Errorf("%d clusters with the name %s have volumes, and a later one may have started empty. Choose one:\n%s",
+		len(groups), cluster, strings.Join(choices, "\n"))
+}
+
+// useOf says who uses the volumes of one cluster.
+func useOf(claims []corev1.PersistentVolumeClaim, members []v1alpha2.EtcdMember) string {
+	for i := range members {
+		switch m := &members[i]; {
+		case !slices.Contains(claimNames(claims), resource.ClaimNameOf(m)), resource.IsCopiedMember(m):
+		case metav1.GetControllerOf(m) != nil:
+			return "in use by the present cluster"
+		default:
+			return "in use by orphaned members"
+		}
+	}
+	return "not in use"
+}
+
+func namedVolumes(all []corev1.PersistentVolumeClaim, names []string) (named []corev1.PersistentVolumeClaim, _ error) {
+	for _, name := range names {
+		i := slices.IndexFunc(all, func(c corev1.PersistentVolumeClaim) bool { return c.Name == name })
+		if i < 0 {
+			return nil, fmt.Errorf("no volume of a member has the name %q", name)
+		}
+		named = append(named, all[i])
+		if all[i].Labels[v1alpha2.LabelClusterUID] != named[0].Labels[v1alpha2.LabelClusterUID] {
+			return nil, fmt.Errorf("%s and %s are from different clusters: name the volumes of one", names[0], name)
+		}
+	}
+	return named, nil
+}
+
+func claimNames(claims []corev1.PersistentVolumeClaim) (names []string) {
+	for i := range claims {
+		names = append(names, claims[i].Name)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// specForVolumes derives the spec from the volumes themselves.
+func (r *restoreRequest) specForVolumes() error {
+	if r.version == "" {
+		return errors.New("a volume does not record the spec of its cluster: apply the manifest of the cluster first, or add " +
+			"--like CLUSTER, or --version VERSION")
+	}
+	spec, claim := &r.cluster.Spec, r.volumes[0].Spec
+	spec.Storage.Size = *claim.Resources.Requests.Storage()
+	spec.Storage.StorageClassName = claim.StorageClassName
+	r.note("the cluster has 3 members and no deletionProtection, and will not manage the users in the data: " +
+		"if you have the old manifest, apply it with deletionProtection before this command")
+	r.requireCertificates("the data may have authentication on")
+	return nil
+}
+
+// confirmVolumes keeps a cluster that was just created from asking what to do about the volumes that it starts from.
+func (r *restoreRequest) confirmVolumes(ctx context.Context, created *v1alpha2.EtcdCluster) error {
+	if r.volumes == nil || r.DryRun {
+		return nil
+	}
+	decided := created.DeepCopy()
+	metav1.SetMetaDataAnnotation(&decided.ObjectMeta, v1alpha2.AnnotationStartWith, plan.StartDecision(string(created.UID), true))
+	if err := r.kube.Patch(ctx, decided, client.MergeFrom(created), cli.DecisionOwner); err != nil {
+		return fmt.Errorf("EtcdCluster %s is created, but may wait until you repeat this command: %w", created.Name, err)
+	}
+	return nil
+}

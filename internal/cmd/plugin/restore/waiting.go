@@ -1,0 +1,149 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/util/retry"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// dispatch chooses the kind of restore. A cluster that waits for its first data has none to replace, so --in-place makes no difference.
+func (r *restoreRequest) dispatch(ctx context.Context) error {
+	if waiting := r.waitingCluster(ctx); waiting != nil && !r.consent.cancel && !r.point.standby {
+		return r.startWaiting(ctx, waiting)
+	}
+	if r.inPlace {
+		return r.restoreInPlace(ctx)
+	}
+	return r.run(ctx)
+}
+
+// waitingCluster returns the named cluster if it exists and waits for a decision about its first data, otherwise nil.
+func (r *restoreRequest) waitingCluster(ctx context.Context) *v1alpha2.EtcdCluster {
+	c := &v1alpha2.EtcdCluster{}
+	if r.kube.Get(ctx, client.ObjectKeyFromObject(r.cluster), c) != nil {
+		return nil
+	}
+	ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady)
+	if ready == nil || !plan.AwaitsStartDecision(ready.Reason) {
+		return nil
+	}
+	return c
+}
+
+// startWaiting gives a waiting cluster its first data.
+func (r *restoreRequest) startWaiting(ctx context.Context, waiting *v1alpha2.EtcdCluster) error {
+	if err := r.checkKeepsSpec(waiting); err != nil {
+		return err
+	}
+	restore, err := r.restoreSource(ctx)
+	if err != nil {
+		return err
+	}
+	r.cluster.Spec.Version = cmp.Or(r.version, resource.WantedVersion(waiting))
+	if err := r.checkVersion(); err != nil {
+		return err
+	}
+	r.noteSecrets(waiting)
+	r.noteOpenness(waiting, waiting.Name)
+	if !r.apply {
+		return r.Say(r.Out, "Nothing was changed. EtcdCluster %s waits for its data. With --apply, it starts from %s, with etcd %s.\n%s",
+			waiting.Name, r.from, r.cluster.Spec.Version, r.notesText("Note: "))
+	}
+	if err := r.choose(ctx, waiting, restore); err != nil {
+		return fmt.Errorf("set the snapshot of EtcdCluster %s: %w", waiting.Name, err)
+	}
+	if r.file != nil {
+		if err := r.sendFile(ctx); err != nil {
+			return err
+		}
+	}
+	return r.Say(r.Out, "EtcdCluster %[1]s starts from %[2]s.\nFollow it with: kubectl etcd status %[1]s -w\n%[3]s",
+		waiting.Name, r.from, r.notesText("Note: "))
+}
+
+// checkKeepsSpec refuses what contradicts the manifest of a waiting cluster.
+func (r *restoreRequest) checkKeepsSpec(c *v1alpha2.EtcdCluster) error {
+	switch {
+	case r.likeCluster != "" && r.likeCluster != c.Name:
+		return fmt.Errorf("EtcdCluster %s exists and keeps its spec: remove --like", c.Name)
+	case c.Spec.Standby:
+		return fmt.Errorf("EtcdCluster %[1]s is a standby, and follows the archive in its spec: see kubectl etcd status %[1]s", c.Name)
+	case r.changesVersion(c) && cli.GitOpsTool(c) != "":
+		return fmt.Errorf("EtcdCluster %s has spec.version %s, and %s manages it: change the version in Git, and remove --version",
+			c.Name, c.Spec.Version, cli.GitOpsTool(c))
+	case r.changesVersion(c):
+		r.note("--version changes spec.version from %s to %s: change your manifest too", c.Spec.Version, r.version)
+	}
+	return nil
+}
+
+func (r *restoreRequest) changesVersion(c *v1alpha2.EtcdCluster) bool {
+	return r.version != "" && c.Spec.Version != "" && r.version != c.Spec.Version
+}
+
+// choose writes the choice into an annotation, which no manifest has. It fails if the cluster has started meanwhile.
+func (r *restoreRequest) choose(ctx context.Context, seen *v1alpha2.EtcdCluster, from *v1alpha2.RestoreSpec) error {
+	return retry.RetryOnConflict(retry.DefaultRetry, func() error {
+		c := &v1alpha2.EtcdCluster{}
+		if err := r.kube.Get(ctx, client.ObjectKeyFromObject(seen), c); err != nil {
+			return err
+		}
+		if c.UID != seen.UID || resource.HasBegun(c) {
+			return errors.New("it has started or was replaced meanwhile")
+		}
+		trial := c.DeepCopy() // the API server does not validate annotations
+		trial.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: from}
+		trial.Spec.Version = cmp.Or(r.version, c.Spec.Version)
+		if err := kube.Patch(ctx, r.kube, c, trial, client.DryRunAll); err != nil {
+			return err
+		}
+		if r.hasOlderCRD(ctx, c) {
+			return r.chooseInSpec(ctx, c, from)
+		}
+		decided := c.DeepCopy()
+		metav1.SetMetaDataAnnotation(&decided.ObjectMeta, v1alpha2.AnnotationStartWith, resource.FirstDataRequest(c, from, r.version))
+		if r.changesVersion(c) {
+			decided.Spec.Version = r.version
+		}
+		return kube.Patch(ctx, r.kube, c, decided, cli.DecisionOwner)
+	})
+}
+
+// hasOlderCRD reports whether the installation knows no choice in the annotation. Its CRD also prunes restore.volumes, and a dry run shows
+// that without the right to read CRDs.
+func (r *restoreRequest) hasOlderCRD(ctx context.Context, c *v1alpha2.EtcdCluster) bool {
+	trial := c.DeepCopy()
+	trial.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Volumes: &[]string{"any"}}}
+	err := r.kube.Patch(ctx, trial, client.MergeFrom(c), client.DryRunAll, client.FieldValidation(metav1.FieldValidationIgnore))
+	return err != nil && strings.Contains(err.Error(), "restore needs exactly one of")
+}
+
+// chooseInSpec is for older operators. It refuses under GitOps, where a forced sync of the earlier manifest would delete the cluster.
+func (r *restoreRequest) chooseInSpec(ctx context.Context, c *v1alpha2.EtcdCluster, from *v1alpha2.RestoreSpec) error {
+	if tool := cli.GitOpsTool(c); tool != "" {
+		return fmt.Errorf("this operator takes it only from spec.bootstrap, which %s manages: upgrade the operator and its CRDs, "+
+			"or set that field in Git and follow kubectl etcd status %s", tool, c.Name)
+	}
+	decided := c.DeepCopy()
+	decided.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: from}
+	decided.Spec.Version = cmp.Or(r.version, c.Spec.Version)
+	metav1.SetMetaDataAnnotation(&decided.ObjectMeta, v1alpha2.AnnotationStartWith, plan.StartDecision(string(c.UID), true))
+	if err := kube.Patch(ctx, r.kube, c, decided, cli.DecisionOwner); err != nil {
+		return err
+	}
+	r.note("the operator is older than this plugin, so the choice is in spec.bootstrap: change your manifest too")
+	return nil
+}

@@ -1,0 +1,80 @@
+package plugin
+
+import (
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/access"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/archive"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/backup"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/diagnose"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/maintain"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/restore"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/status"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/upgrade"
+	"github.com/cozystack/etcd-operator/internal/version"
+)
+
+// Command returns the command kubectl-etcd.
+func Command(s *cli.Session) *cobra.Command {
+	root := &cobra.Command{
+		Use:   "kubectl-etcd",
+		Short: "Show etcd clusters, upgrade and restart them, and take snapshots",
+		Long: `Show the state of etcd clusters and what the operator does with them. Upgrade and restart clusters, take snapshots,
+and restore them. Defragment databases, and run etcdctl.
+
+The argument is the name of a cluster, not of a Pod: NAME or etcdcluster/NAME.
+
+Every command that changes a cluster takes --dry-run, which outranks --yes and --apply. Only exec and shell pass their
+commands on unseen. --yes works wherever --apply does. Commands that may take long have --timeout.
+
+The plugin connects to members through the port forwarding of the API server. For that, you need get on
+etcdclusters, list on etcdmembers and pods, and create on pods/portforward.
+
+Some clusters need more rights:
+  with TLS                  get on ConfigMaps, for the trusted CAs
+  with client certificates  get on the Secret CLUSTER-operator-tls
+  with authentication       get on the Secret CLUSTER-operator-root
+  during upgrades           list on etcdsnapshots and etcdsnapshotschedules (also during defragmentations)
+Without one of these rights, the plugin shows the last status that the operator has written, and says so. It also reads
+PersistentVolumeClaims, Services and PodDisruptionBudgets. If you may not read them, it assumes that they are correct.`,
+		Version:       version.Get().String(),
+		Annotations:   map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl etcd"},
+		SilenceUsage:  true,
+		SilenceErrors: true,
+	}
+	s.Bind(root)
+	root.AddCommand(status.Commands(s)...)
+	root.AddCommand(diagnose.Commands(s)...)
+	root.AddCommand(upgrade.Commands(s)...)
+	root.AddCommand(backup.Commands(s)...)
+	root.AddCommand(archive.Commands(s)...)
+	root.AddCommand(restore.Commands(s)...)
+	root.AddCommand(access.Commands(s)...)
+	root.AddCommand(maintain.Commands(s)...)
+	root.AddCommand(replacedCommands()...)
+	root.SetFlagErrorFunc(addUsage)
+	acceptSpellings(root)
+	addUsageToArgs(root)
+	addScope(s, root)
+	return root
+}
+
+// replacedCommands returns hidden commands for adding and removing members by hand, which would work against the operator. Each of them
+// only fails, with a message that says what to do instead.
+func replacedCommands() (all []*cobra.Command) {
+	for use, instead := range map[string]string{
+		"add-member": "the operator adds members: raise spec.replicas, for example with \"kubectl scale etcdcluster CLUSTER --replicas=5\"",
+		"leave": "the operator would replace a member that leaves: to have fewer members, lower spec.replicas, for example with " +
+			"\"kubectl scale etcdcluster CLUSTER --replicas=3\"",
+		"remove-member": "the operator would add a new member for one that you remove: to replace a member, use " +
+			"\"kubectl annotate etcdmember MEMBER etcd-operator.cozystack.io/replace=true\"; to have fewer, lower spec.replicas",
+	} {
+		all = append(all, &cobra.Command{
+			Use: use, Hidden: true, DisableFlagParsing: true, RunE: func(*cobra.Command, []string) error { return errors.New(instead) },
+		})
+	}
+	return all
+}

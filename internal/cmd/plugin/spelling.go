@@ -1,0 +1,65 @@
+package plugin
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/timetable"
+)
+
+// flagKinds has the kinds of objects that a flag names, in any command.
+var flagKinds = map[string][]string{
+	"pod": {"pod", "etcdmember", "etcdm"}, "member": {"pod", "etcdmember", "etcdm"}, "node-off": {"node"},
+	"credentials": {"secret"}, "ca": {"secret"}, "secret": {"secret"}, "service-account": {"serviceaccount", "sa"},
+	"like": {"etcd", "etcdcluster", "etcdsnapshotschedule", "etcdss"}, "from": {"etcdsnapshot", "persistentvolumeclaim"},
+}
+
+// acceptSpellings lets the flags of cmd and all its subcommands take the usual spellings of their values.
+func acceptSpellings(cmd *cobra.Command) {
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if f.Value.Type() == "duration" || flagKinds[f.Name] != nil || f.Name == "version" || f.Name == "file" {
+			f.Value = lenientValue{f.Value, f.Name}
+			if f.DefValue == "0s" || f.DefValue == "[]" {
+				f.DefValue = "" // pflag recognizes these as empty only in its own types
+			}
+		}
+	})
+	for _, sub := range cmd.Commands() {
+		acceptSpellings(sub)
+	}
+}
+
+type lenientValue struct {
+	pflag.Value
+	flag string
+}
+
+// Set implements pflag.Value.
+func (v lenientValue) Set(text string) error {
+	switch {
+	case v.Type() == "duration":
+		d, err := timetable.ParseDuration(text)
+		if err != nil {
+			return err
+		}
+		if d < 0 && v.flag == "timeout" {
+			return errors.New("a timeout cannot be negative")
+		}
+		text = d.String()
+	case v.flag == "version":
+		text = strings.TrimPrefix(text, "v")
+	case strings.HasPrefix(text, "~/"): // shells do not expand it in --from=~/file
+		home, err := os.UserHomeDir()
+		if err != nil {
+			return err
+		}
+		text = filepath.Join(home, text[1:])
+	}
+	return v.Value.Set(cli.TrimKind(text, flagKinds[v.flag]...))
+}

@@ -1,0 +1,302 @@
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/quorum"
+	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/unreadable"
+)
+
+// Of returns the status of a cluster from an observation. It is pure.
+func Of(o *remote.Observation) Cluster {
+	s := Recorded(o.Cluster, o.At)
+	s.Members = buildMembers(o)
+	if o.State != nil {
+		r, turns := buildRollout(o, s.Operator)
+		s.Rollout = r
+		for i, turn := range turns {
+			s.Members[i].Turn = turn
+		}
+	}
+	s.Notes = append(s.Notes, operatorAbsentNote(o)...)
+	if o.Unreachable != nil && s.Join.isLearning() { // a learner takes no clients, and only the operator knows the outside members
+		return s
+	}
+	if o.Unreachable != nil {
+		s.Notes = append(s.Notes, fmt.Sprintf("cannot reach the members, so this is %s: %s",
+			statusAge(s.StatusAgeSeconds), remote.ShortError(o.Unreachable)))
+		return s
+	}
+	s.Source = Live
+	s.Alarms, s.Spare = listAlarms(o), liveSpare(o.Planned)
+	s.Health = clusterHealth(healthInputs{
+		available: plan.Available(o.Planned), degraded: plan.Degraded(o.Planned).Holds || len(s.Alarms) > 0,
+		status: o.Decision.Status, reason: o.Decision.Reason, paused: o.Planned.Want == 0, unknown: o.Planned.IsQuorumUnknown(),
+	})
+	s.Health = degradedIfUnfit(stalledIfSecretMissing(s.Health, o.Cluster), o.Cluster)
+	s.Quorum = quorumOf(o.Planned.Voters(), o.Planned.HealthyVoters())
+	s.showJoin()
+	s.MembersReady = 0
+	for _, m := range o.Planned.Members {
+		if m.Role == plan.Voter && m.Healthy() && m.Ready {
+			s.MembersReady++
+		}
+	}
+	if s.Leader = ""; o.State.Leader() != nil {
+		s.Leader = o.State.Leader().Object.Name
+	}
+	s.setFigures(o)
+	s.FromHere = expectedInstead(s.Operator.Answer, answerOf(o.Decision))
+	s.Notes = append(s.Notes, buildNotes(o, s.StatusAgeSeconds)...)
+	return s
+}
+
+// expectedInstead returns here if the operator should have reported that, and has not.
+func expectedInstead(reported, here Answer) *Answer {
+	if reported.followsFromMeasurements() || here.Reason == reported.Reason && here.Outlook == reported.Outlook {
+		return nil
+	}
+	return &here
+}
+
+// Recorded returns the status that the operator has recorded in the EtcdCluster.
+func Recorded(c *v1alpha2.EtcdCluster, now time.Time) Cluster {
+	st := &c.Status
+	secured := resource.StageOf(c, resource.ClientPlane) != v1alpha2.TLSPlain
+	if len(st.InitialMembers) == 0 && st.ClusterID == "" { // no member exists yet, and the first ones start as the spec says
+		secured, _ = resource.WantsTLS(c, resource.ClientPlane)
+	}
+	s := Cluster{
+		TypeMeta: metav1.TypeMeta{APIVersion: cli.Schema, Kind: "ClusterStatus"},
+		Name:     c.Name, Namespace: c.Namespace,
+		Source: FromStatus, StatusAgeSeconds: statusAgeSeconds(c, now),
+		MembersWanted: remote.WantedMembers(c), MembersReady: int(st.ReadyMembers),
+		Version: cmp.Or(st.Version, resource.WantedVersion(c)), ClusterID: st.ClusterID, Leader: st.Leader,
+		Endpoint: resource.ServiceURL(c, secured),
+		Operator: PublishedAnswer(c),
+		Recovery: observe.SummarizeRequest(c), Standby: st.Standby,
+		TwoPrimaries: resource.MessageWith(c, v1alpha2.ConditionTwoPrimaries, v1alpha2.ReasonFormerPrimaryRuns),
+		AccessKept:   resource.MessageWith(c, v1alpha2.ConditionAuthReady, v1alpha2.ReasonAccessKept),
+		Members:      []Member{}, Spare: recordedSpare(st),
+	}
+	if last := st.LastSnapshot; last != nil {
+		s.LastSnapshot = &LastSnapshot{
+			Name: last.Name, AgeSeconds: max(int64(now.Sub(last.CompletedAt.Time).Seconds()), 0), SizeBytes: last.SizeBytes,
+			Revision: last.Revision, Verified: last.Verified,
+		}
+	}
+	s.BackupMissing = slices.Contains(observe.RecordedRisks(c), "NoBackup")
+	voters, healthy := 0, 0
+	for i := range st.Members {
+		m := recordedMember(&st.Members[i], st.Leader)
+		s.Members = append(s.Members, m)
+		for _, a := range m.Alarms {
+			s.Alarms = append(s.Alarms, a+" on "+m.Name)
+		}
+		if st.Members[i].Role == v1alpha2.MemberRoleVoter {
+			voters++
+			if m.Healthy {
+				healthy++
+			}
+		}
+		if d := m.Database; d != nil && (s.Database == nil || d.SizeBytes > s.Database.SizeBytes) {
+			s.Database = &Database{SizeBytes: d.SizeBytes, InUseBytes: d.InUseBytes, QuotaBytes: configuredQuota(c)}
+		}
+	}
+	s.Quorum = quorumOf(voters, healthy)
+	s.Rollout = recordedRollout(c, s.Operator)
+	s.Health = stalledIfSecretMissing(recordedHealth(c, len(s.Alarms) > 0, s.Operator.Answer), c)
+	s.Health, s.Slow = degradedIfUnfit(s.Health, c), recordedSlowness(c)
+	s.setJoin(c)
+	return s
+}
+
+func quorumOf(voters, healthy int) Quorum {
+	q := Quorum{Voters: voters, Healthy: healthy}
+	if voters > 0 {
+		q.MustAgree = quorum.Size(voters)
+		q.MayFail = max(healthy-q.MustAgree, 0)
+	}
+	return q
+}
+
+func configuredQuota(c *v1alpha2.EtcdCluster) int64 {
+	return resource.Quota(c.Spec.Options, resource.NewVolumeSize(c))
+}
+
+// statusAgeSeconds returns the age of the recorded status. The API server keeps the time of its last change in managedFields.
+func statusAgeSeconds(c *v1alpha2.EtcdCluster, now time.Time) *int64 {
+	var last time.Time
+	for _, f := range c.ManagedFields {
+		if f.Subresource == "status" && f.Time != nil && f.Time.After(last) {
+			last = f.Time.Time
+		}
+	}
+	if last.IsZero() {
+		return nil
+	}
+	return new(max(int64(now.Sub(last)/time.Second), 0))
+}
+
+// PublishedAnswer returns the operator's last decision, as far as the conditions Ready and Stalled of the cluster show it.
+func PublishedAnswer(c *v1alpha2.EtcdCluster) Operator {
+	if err := unreadable.Error(c); err != nil {
+		return Operator{Behind: "cannot " + err.Error()}
+	}
+	if kube.OwnerOf(c) == "" {
+		return Operator{Behind: "no running installation of the operator selects this cluster"}
+	}
+	ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady)
+	if ready == nil || c.Status.ObservedGeneration == 0 {
+		return Operator{Behind: "the operator has not seen this cluster yet: it may still be starting, or not be running"}
+	}
+	o := Operator{Answer: Answer{Outlook: pass.Progressing.String(), Reason: ready.Reason, Message: ready.Message}}
+	switch {
+	case ready.Status == metav1.ConditionTrue:
+		o.Outlook = pass.Ready.String()
+	case meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionStalled):
+		o.Outlook = pass.Stalled.String()
+	}
+	if c.Status.ObservedGeneration != c.Generation {
+		o.Behind = fmt.Sprintf("the operator has not seen the latest change of the spec: it is generation %d, last seen %d",
+			c.Generation, c.Status.ObservedGeneration)
+	}
+	return o
+}
+
+// answerOf converts a decision of the operator's rules, so that it can be compared with PublishedAnswer. Waiting becomes progressing,
+// because the conditions do not distinguish the two.
+func answerOf(d plan.Decision) Answer {
+	outlook := d.Status
+	if outlook == pass.Waiting {
+		outlook = pass.Progressing
+	}
+	return Answer{Outlook: outlook.String(), Reason: d.Reason, Message: d.Message}
+}
+
+// setFigures sets the figures of the cluster from the members that have answered: the lowest versions, the largest database and the
+// newest revision.
+func (s *Cluster) setFigures(o *remote.Observation) {
+	s.Version, s.StorageVersion, s.Database = "", "", nil
+	for _, m := range s.Members {
+		if m.Source != Live {
+			continue
+		}
+		if s.Version == "" || etcdversion.IsOlder(m.Version, s.Version) {
+			s.Version = m.Version
+		}
+		if s.StorageVersion == "" || etcdversion.IsOlder(m.StorageVersion, s.StorageVersion) {
+			s.StorageVersion = m.StorageVersion
+		}
+		if d := m.Database; d != nil && (s.Database == nil || d.SizeBytes > s.Database.SizeBytes) {
+			s.Database = new(*d)
+		}
+	}
+	if s.Version == "" {
+		s.Version = o.Cluster.Spec.Version
+	}
+	s.Revision = newestRevision(o)
+}
+
+// newestRevision returns the newest revision that a member has reported.
+func newestRevision(o *remote.Observation) (newest int64) {
+	for i, m := range o.State.Members {
+		if o.Planned.Members[i].Answered() {
+			newest = max(newest, m.Answer.Status.Revision)
+		}
+	}
+	return newest
+}
+
+// listAlarms returns the alarms that the members have reported, without duplicates.
+func listAlarms(o *remote.Observation) []string {
+	var out []string
+	for i, m := range o.State.Members {
+		if !o.Planned.Members[i].Answered() {
+			continue
+		}
+		for _, a := range m.Answer.Status.Alarms {
+			text := string(a.Type)
+			if a.MemberID != 0 {
+				text += " on " + memberName(o, a.MemberID)
+			}
+			if !slices.Contains(out, text) {
+				out = append(out, text)
+			}
+		}
+	}
+	slices.Sort(out)
+	return out
+}
+
+// memberName returns the name of the member with this ID, or the ID.
+func memberName(o *remote.Observation, id uint64) string {
+	for _, m := range o.Planned.Members {
+		if m.ID == id {
+			return m.Name
+		}
+	}
+	return observe.FormatID(id)
+}
+
+// buildNotes returns notes about missing information.
+func buildNotes(o *remote.Observation, statusAgeSeconds *int64) []string {
+	var out, old []string
+	for i, m := range o.State.Members {
+		if err := o.Failures[m.Object.Name]; err != nil {
+			out = append(out, fmt.Sprintf("%s cannot be reached from here: %s", m.Object.Name, remote.ShortError(err)))
+		}
+		if p := o.Planned.Members[i]; !p.Answered() && memberSummary(o.Cluster, p.Name) != nil && memberSummary(o.Cluster, p.Name).DBSize != nil {
+			old = append(old, p.Name)
+		}
+	}
+	if len(old) > 0 {
+		out = append(out, fmt.Sprintf("the figures of %s are %s", strings.Join(old, ", "), statusAge(statusAgeSeconds)))
+	}
+	if len(o.Unreadable) > 0 {
+		out = append(out, fmt.Sprintf("you may not read all objects of these kinds, so they are assumed to be correct: %s",
+			strings.Join(o.Unreadable, ", ")))
+	}
+	return out
+}
+
+// operatorAbsentNote returns a note if the operator is not running. It would be easy to overlook otherwise: members
+// keep serving, and the last status still looks fine.
+func operatorAbsentNote(o *remote.Observation) []string {
+	if o.OperatorAbsentFor == 0 {
+		return nil
+	}
+	return []string{absenceText(o.OperatorAbsentFor) + ". Members keep serving, but are not repaired or changed"}
+}
+
+func absenceText(absence time.Duration) string {
+	since := "no operator was found"
+	if absence != remote.NotInstalled {
+		since = "it was last active " + ui.Seconds(int64(absence.Seconds())) + " ago"
+	}
+	return "the operator is not running: " + since
+}
+
+func statusAge(seconds *int64) string {
+	if seconds == nil {
+		return "from the last status"
+	}
+	return fmt.Sprintf("from the last status, %s old", ui.Seconds(*seconds))
+}

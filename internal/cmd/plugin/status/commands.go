@@ -1,0 +1,178 @@
+// Package status has the commands "status" and "explain". It turns an observation into models, which are also the documented JSON
+// output. The files that end in _text.go render these models, and are pure.
+package status
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/kube"
+)
+
+// Commands returns the commands of this package.
+func Commands(s *cli.Session) []*cobra.Command {
+	return []*cobra.Command{statusCommand(s), explainCommand(s)}
+}
+
+const exitCodes = `Exit codes:
+  0  healthy, or paused or a standby as requested
+  1  error
+  2  degraded: it serves, but a member has failed or is slow, an alarm is raised, or the spec needs your attention
+  3  unavailable: it does not serve linearizable reads and writes; or unknown: too few members can be asked
+With several clusters, the worst one counts.`
+
+func statusCommand(s *cli.Session) *cobra.Command {
+	var v cli.ListFlags
+	var pod string
+	cmd := &cobra.Command{
+		Use:   "status [CLUSTER]",
+		Short: "Show the state of a cluster, or a line for each cluster",
+		Long: `Show the state of a cluster: its members, as they answer now, and what the operator does and why. Without a name, show
+a line for each cluster, the worst first, from the status that the operator has written.
+
+LAG is how many entries of the leader's log a member has not applied yet. The line "Expected" appears if the operator
+should have reported something else by now, according to its own rules. "kubectl etcd explain" shows the details.
+
+` + exitCodes,
+		Example: `  kubectl etcd status demo
+  kubectl etcd status demo -w
+  kubectl etcd status -A
+  kubectl etcd status demo -o json | jq .health`,
+		Annotations: cli.RequiresRights(cli.ReadRights + "; without a name, or for completion, `list` on `etcdclusters`. To show when the " +
+			"first snapshot comes, `list` on `etcdsnapshotschedules`"),
+		Args:              cobra.MaximumNArgs(1),
+		ValidArgsFunction: s.CompleteCluster,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			p, err := statusView(cmd.Context(), s, args, pod, v.All)
+			if err != nil {
+				return err
+			}
+			return s.ShowOrWatch(cmd.Context(), p, v)
+		},
+	}
+	v.AddFlags(cmd, "clusters")
+	cmd.Flags().StringVarP(&pod, "pod", "p", "", "Show the cluster of this member, if no cluster is named")
+	return cmd
+}
+
+func explainCommand(s *cli.Session) *cobra.Command {
+	var output string
+	cmd := &cobra.Command{
+		Use:   "explain CLUSTER",
+		Short: "Explain what the operator does with a cluster, and which changes it refuses",
+		Long: `Explain what the operator does with a cluster and why, and which changes it refuses.
+
+The plugin runs the operator's own rules on what it sees. So it also shows what the operator would do while it is not
+running, and whether the decision that the operator last reported differs from the plugin's result.`,
+		Example:           `  kubectl etcd explain demo`,
+		Annotations:       cli.RequiresRights(cli.ReadRights),
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: s.CompleteCluster,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			key, err := s.ClusterKey(args[0])
+			if err != nil {
+				return err
+			}
+			obs, err := s.NewObserver()
+			if err != nil {
+				return err
+			}
+			o, err := obs.Observe(cmd.Context(), key)
+			if err != nil {
+				return err
+			}
+			e := Explain(o)
+			return s.Print(cli.Result{Text: e.Text, Object: e}, output)
+		},
+	}
+	cli.OutputFlag(cmd, &output, "text", "json", "yaml")
+	return cmd
+}
+
+func statusView(ctx context.Context, s *cli.Session, args []string, pod string, all bool) (cli.View, error) {
+	obs, err := s.NewObserver()
+	if err != nil {
+		return nil, err
+	}
+	if len(args) == 0 && pod != "" {
+		key, err := s.ClusterOf(ctx, obs.Reader, pod)
+		return clusterView(obs, key), err
+	}
+	if len(args) == 0 {
+		namespace, err := s.Namespace()
+		if err != nil {
+			return nil, err
+		}
+		return listView(s, obs, namespace, all), nil
+	}
+	if all {
+		return nil, errors.New("--all-namespaces lists all clusters: remove the name, or use -n")
+	}
+	key, err := s.ClusterKey(args[0])
+	return clusterView(obs, key), err
+}
+
+func clusterView(obs *remote.Observer, key types.NamespacedName) cli.View {
+	return func(ctx context.Context) (cli.Result, error) {
+		o, err := obs.Observe(ctx, key)
+		if err != nil {
+			return cli.Result{}, err
+		}
+		c := Of(o)
+		c.ReadSchedules(ctx, obs.Reader, o.At)
+		return cli.Result{Text: c.Text, Object: c, Code: c.Health.ExitCode()}, nil
+	}
+}
+
+func listView(s *cli.Session, obs *remote.Observer, namespace string, all bool) cli.View {
+	if all {
+		namespace = ""
+	}
+	return func(ctx context.Context) (cli.Result, error) {
+		found, err := remote.ListClusters(ctx, obs.Reader, namespace)
+		if err != nil {
+			return cli.Result{}, err
+		}
+		list := ClusterList{
+			TypeMeta: metav1.TypeMeta{APIVersion: cli.Schema, Kind: "ClusterStatusList"},
+			Items:    make([]Cluster, len(found)),
+		}
+		worst, absences := Healthy, map[string]time.Duration{}
+		for i := range found {
+			list.Items[i] = Recorded(&found[i], s.Clock.Now())
+			shard := kube.OwnerOf(&found[i])
+			if _, known := absences[shard]; !known {
+				absences[shard] = remote.OperatorAbsence(ctx, obs.Reader, &found[i], s.Clock.Now())
+			}
+			if absences[shard] > 0 {
+				list.Items[i].Operator.Behind = absenceText(absences[shard])
+			}
+			if h := list.Items[i].Health; h.ExitCode() > worst.ExitCode() {
+				worst = h
+			}
+		}
+		slices.SortStableFunc(list.Items, worstFirst)
+		text := func(p ui.Page) string { return list.Text(p, all) }
+		if len(found) == 0 {
+			text = func(ui.Page) string { return noClustersMessage(namespace) }
+		}
+		return cli.Result{Text: text, Object: list, Code: worst.ExitCode()}, nil
+	}
+}
+
+func noClustersMessage(namespace string) string {
+	if namespace == "" {
+		return "There is no EtcdCluster.\n"
+	}
+	return fmt.Sprintf("There is no EtcdCluster in namespace %q; use -A for all namespaces.\n", namespace)
+}

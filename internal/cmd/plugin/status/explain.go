@@ -1,0 +1,123 @@
+package status
+
+import (
+	"fmt"
+	"reflect"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
+)
+
+// overdueSeconds is how long the operator may take for a step that is due. It covers the longest pause between two
+// reconcile passes (30 s) and a change of the leader among the operator's replicas.
+const overdueSeconds = 60
+
+// Explain evaluates the operator's rules on an observation. It is pure.
+func Explain(o *remote.Observation) Explanation {
+	e := Explanation{
+		TypeMeta: metav1.TypeMeta{APIVersion: cli.Schema, Kind: "Explanation"},
+		Name:     o.Cluster.Name, Namespace: o.Cluster.Namespace,
+		Operator: PublishedAnswer(o.Cluster), OperatorAgeSeconds: statusAgeSeconds(o.Cluster, o.At), Verdicts: []Verdict{},
+	}
+	if o.State != nil {
+		e.Rollout, _ = buildRollout(o, e.Operator)
+	}
+	if o.Unreachable != nil {
+		e.Notes = append(e.Notes, "cannot reach the members, so the rules cannot be evaluated: "+remote.ShortError(o.Unreachable))
+		return e
+	}
+	e.Notes = append(measurementNotes(o.Planned), buildNotes(o, e.OperatorAgeSeconds)...)
+	e.Decision = DecisionOf(o.Decision)
+	e.Verdicts = buildVerdicts(o.Planned)
+	here := answerOf(o.Decision)
+	e.Agrees = e.Operator.Behind == "" && here.Outlook == e.Operator.Outlook && here.Reason == e.Operator.Reason
+	if !e.Agrees {
+		e.Difference = explainDifference(e)
+	}
+	return e
+}
+
+// DecisionOf describes a decision of the operator's rules.
+func DecisionOf(d plan.Decision) *Decision {
+	return &Decision{
+		Answer: Answer{d.Status.String(), d.Reason, d.Message},
+		Rule:   d.Rule, RuleDoc: plan.RuleDoc(d.Rule), Step: stepText(d.Step),
+		Refusal: d.Refusal.String(), RecheckSeconds: d.Recheck.Seconds(),
+	}
+}
+
+// explainDifference returns the likely causes why the operator's last reported decision differs from the one that the plugin has made.
+func explainDifference(e Explanation) string {
+	switch {
+	case e.Operator.followsFromMeasurements():
+		return "that step follows from the operator's measurements, which this command does not have"
+	case e.OperatorAgeSeconds == nil:
+		return "the operator has not reported anything yet: it is starting, not running, or not responsible for this namespace"
+	case e.Decision.Step != "" && *e.OperatorAgeSeconds > overdueSeconds:
+		return fmt.Sprintf("a step is due, but the operator has not reported anything for %s: "+
+			"it is not running, lacks permissions, or gets other answers from Kubernetes and etcd than this command: see its log",
+			ui.Seconds(*e.OperatorAgeSeconds))
+	case e.Operator.Outlook == pass.Progressing.String():
+		return "the operator is making changes, and may be between two steps"
+	}
+	return "the operator checks at least every 30 s: if its decision still differs in a minute, it is not running, or gets other " +
+		"answers from Kubernetes and etcd than this command"
+}
+
+// stepText names a step with its arguments, for example "Promote demo-abc12". It is empty if there is no step.
+func stepText(s plan.Step) string {
+	if _, nothing := s.(plan.Nothing); nothing || s == nil {
+		return ""
+	}
+	value := reflect.ValueOf(s)
+	text := []string{plan.StepName(s)}
+	for i := range value.NumField() {
+		switch field := value.Field(i).Interface().(type) {
+		case plan.Ref:
+			text = append(text, field.Name)
+		case uint64:
+			text = append(text, observe.FormatID(field))
+		case bool:
+			if field {
+				text = append(text, "as "+strings.ToLower(value.Type().Field(i).Name))
+			}
+		default:
+			text = append(text, fmt.Sprint(field))
+		}
+	}
+	return strings.Join(text, " ")
+}
+
+// buildVerdicts lists which changes of each member the rules allow now, and whether a new member can be added.
+func buildVerdicts(c plan.Cluster) []Verdict {
+	out := []Verdict{verdictOf("", "add", plan.MayAdd(c, plan.Member{}))}
+	for _, m := range c.Members {
+		switch {
+		case m.Role == plan.Learner:
+			out = append(out, verdictOf(m.Name, "promote", plan.MayPromote(c, m)), verdictOf(m.Name, "remove", plan.MayRemove(c, m)))
+		case m.Role == plan.Voter:
+			out = append(out, verdictOf(m.Name, "remove", plan.MayRemove(c, m)))
+		case !m.Leaving():
+			out = append(out, verdictOf(m.Name, "add", plan.MayAdd(c, m)))
+		}
+	}
+	for _, s := range c.UnknownMembers {
+		m := plan.Member{ID: s.ID, Role: plan.Voter}
+		if s.Learner {
+			m.Role = plan.Learner
+		}
+		out = append(out, verdictOf(observe.FormatID(s.ID), "remove", plan.MayRemove(c, m)))
+	}
+	return out
+}
+
+func verdictOf(member, change string, no plan.Refusal) Verdict {
+	return Verdict{Member: member, Change: change, Allowed: no.Allowed(), Invariant: no.Invariant, Why: no.Why}
+}

@@ -1,0 +1,85 @@
+package status
+
+import (
+	"cmp"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/fitness"
+)
+
+// notServing is the state of a member that runs, but fails its clients.
+const notServing = "not serving"
+
+var slowStates = map[fitness.Cause]string{
+	fitness.SlowDisk: "slow disk", fitness.SlowNetwork: "slow network", fitness.CPULimit: "at CPU limit", fitness.Overloaded: "overloaded",
+}
+
+// recordedSlowness returns the message of the condition MembersSlow.
+func recordedSlowness(c *v1alpha2.EtcdCluster) string {
+	if slow := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionMembersSlow); slow != nil && remote.WantedMembers(c) > 0 {
+		return slow.Message
+	}
+	return ""
+}
+
+// degradedIfUnfit turns Healthy into Degraded if the operator has found a member that is slow or does not serve.
+func degradedIfUnfit(h Health, c *v1alpha2.EtcdCluster) Health {
+	isUnfit := func(m v1alpha2.MemberSummary) bool { return m.Slow != "" || m.NotServing != nil }
+	if h == Healthy && slices.ContainsFunc(c.Status.Members, isUnfit) {
+		return Degraded
+	}
+	return h
+}
+
+// showVerdict puts the operator's verdict into the state of m, unless that has a worse problem. A member that loses packets answers a
+// read now and then, so one answer does not make it "ok".
+func (m *Member) showVerdict() {
+	switch {
+	case m.State == v1alpha2.FailureNotServing, m.State == "ok" && m.NotServing != "":
+		m.State = notServing
+	case m.State == "ok" && m.Slow != "":
+		m.State = cmp.Or(slowStates[fitness.Cause(m.Slow)], m.Slow)
+	}
+}
+
+// failingState describes a member that runs without serving, before the operator has a verdict. It returns "" for any other member.
+func failingState(p plan.Member, quorumServes bool) string {
+	hasHadClients := p.Ready || p.WasReady()
+	switch {
+	case p.Healthy():
+	case p.Answered() && !quorumServes:
+		return "no quorum"
+	case p.Stopping():
+	case p.Answered() && hasHadClients, p.Starting && p.WasReady(), p.Access == plan.LoginUnanswered && quorumServes && hasHadClients:
+		return notServing
+	}
+	return ""
+}
+
+// followsFromMeasurements reports whether a is a step that depends on a comparison of the members' speed, which the status does not have.
+func (a Answer) followsFromMeasurements() bool {
+	return slices.Contains([]string{"RelievingLeader", "WithholdingClients", "FreeingClients"}, a.Reason)
+}
+
+// measurementNotes say where the decision of the plugin may differ from that of the operator, because only the operator measures.
+func measurementNotes(c plan.Cluster) (notes []string) {
+	if slow := plan.MembersSlow(c); slow.Holds && c.Want > 0 {
+		note := slow.Message
+		if !c.ManualReplacement && !fitness.Cause(slow.Reason).IsOfCPU() {
+			note += ". A member that stays far slower than a majority loses the lead and its clients. The decision above leaves that out, " +
+				"because only the operator measures"
+		}
+		notes = append(notes, note)
+	}
+	for _, m := range c.Members {
+		if m.StuckNow {
+			notes = append(notes, "the decision assumes that "+m.Name+" is still stuck. The operator measures that again before each step")
+		}
+	}
+	return notes
+}

@@ -1,0 +1,238 @@
+package status
+
+import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/backup"
+	"github.com/cozystack/etcd-operator/internal/observe"
+)
+
+// Health is the health of a cluster, in one word.
+type Health string
+
+// The values of Health.
+const (
+	Healthy     Health = "Healthy"     // all voters answer
+	Paused      Health = "Paused"      // its members are stopped, because the spec has replicas 0
+	Standby     Health = "Standby"     // it follows an archive, and serves after its promotion
+	Degraded    Health = "Degraded"    // it serves, but a member has failed or is slow, or an alarm is raised
+	Stalled     Health = "Stalled"     // it serves, but the spec cannot be met without help
+	Joining     Health = "Joining"     // it joins a running etcd, whose voters all answer
+	Forming     Health = "Forming"     // it has not formed yet
+	Starting    Health = "Starting"    // its members are starting
+	Unavailable Health = "Unavailable" // it does not serve linearizable reads and writes
+	Unknown     Health = "Unknown"     // too few members can be asked, or the operator has not seen it yet
+)
+
+// Source is where figures come from.
+type Source string
+
+// The values of Source.
+const (
+	Live       Source = "Live"       // from the member itself
+	FromStatus Source = "FromStatus" // from the status of the EtcdCluster, as last written by the operator
+)
+
+// Cluster is the output of "status" for one cluster.
+type Cluster struct {
+	metav1.TypeMeta `json:",inline"`
+	Name            string `json:"name"`
+	Namespace       string `json:"namespace"`
+	// Health in one word. The exit code follows from it.
+	Health Health `json:"health"`
+	// Source is Live, or FromStatus if the members could not be reached.
+	Source Source `json:"source"`
+	// StatusAgeSeconds is the time since the operator last wrote the status. It is absent if the operator never did.
+	StatusAgeSeconds *int64 `json:"statusAgeSeconds,omitempty"`
+	// MembersWanted is spec.replicas. 0 means paused.
+	MembersWanted int `json:"membersWanted"`
+	// MembersReady is the number of healthy voters whose Pods are ready.
+	MembersReady int    `json:"membersReady"`
+	Quorum       Quorum `json:"quorum"`
+	// Version is the lowest etcd version of a running member, or else the version in the spec.
+	Version string `json:"version"`
+	// StorageVersion is the version of the data. etcd 3.5 does not report it.
+	StorageVersion string `json:"storageVersion,omitempty"`
+	// ClusterID is etcd's cluster ID in hexadecimal. It is empty until the cluster has formed.
+	ClusterID string `json:"clusterID,omitempty"`
+	// Endpoint is the URL for clients in the Kubernetes cluster.
+	Endpoint string `json:"endpoint"`
+	// Leader is the name of the leader.
+	Leader string `json:"leader,omitempty"`
+	// Revision is the newest revision of the data that a member has reported.
+	Revision int64 `json:"revision,omitempty"`
+	// Database is the largest database of a member.
+	Database *Database `json:"database,omitempty"`
+	// LastSnapshot is the newest complete EtcdSnapshot of the cluster. It is absent if there is none.
+	LastSnapshot *LastSnapshot `json:"lastSnapshot,omitempty"`
+	// BackupMissing is true if there is neither a snapshot nor an active schedule.
+	BackupMissing bool `json:"backupMissing,omitempty"`
+	// Archives are the continuous backups of the cluster.
+	Archives []backup.Archive `json:"archives,omitempty"`
+	// Slow names the worst member and the cause, while members are slow.
+	Slow string `json:"slow,omitempty"`
+	// Alarms that members have raised, for example "NOSPACE on demo-abc12".
+	Alarms   []string `json:"alarms,omitempty"`
+	Operator Operator `json:"operator"`
+	// Rollout is the progress of rolling out the spec. It is absent if all members are up to date.
+	Rollout *Rollout `json:"rollout,omitempty"`
+	// Recovery is the request for a recovery or a restore in place. It is absent if there is none, or if it has succeeded.
+	Recovery *observe.RequestSummary `json:"recovery,omitempty"`
+	// Standby says how far a standby has followed its archive.
+	Standby *v1alpha2.StandbyStatus `json:"standby,omitempty"`
+	// TwoPrimaries is set while the former primary of a promoted cluster runs, and AccessKept while its users differ from spec.auth.
+	TwoPrimaries string `json:"twoPrimaries,omitempty"`
+	AccessKept   string `json:"accessKept,omitempty"`
+	// FromHere is the result of the operator's rules on what the plugin sees. It is absent if the operator has reported
+	// the same.
+	FromHere *Answer  `json:"fromHere,omitempty"`
+	Members  []Member `json:"members"`
+	Spare    Spare    `json:"spare,omitzero"`
+	// Join is absent unless the cluster joins a running etcd.
+	Join *Join `json:"join,omitempty"`
+	// Notes say which information is missing, and why.
+	Notes []string `json:"notes,omitempty"`
+
+	// firstSnapshot says when the first snapshot comes. It is empty if there is one already, or if this is unknown.
+	firstSnapshot    string
+	scheduleProblems []string // of those that are not ready
+}
+
+// ClusterList is the output of "status" for several clusters, from the status that the operator has written.
+type ClusterList struct {
+	metav1.TypeMeta `json:",inline"`
+	Items           []Cluster `json:"items"`
+}
+
+// Quorum counts the voters of a cluster.
+type Quorum struct {
+	Voters  int `json:"voters"`
+	Healthy int `json:"healthy"`
+	// MustAgree is the number of voters that are a majority.
+	MustAgree int `json:"mustAgree"`
+	// MayFail is how many healthy voters can fail before the cluster becomes unavailable.
+	MayFail int `json:"mayFail"`
+}
+
+// Database is the size of etcd's database.
+type Database struct {
+	SizeBytes  int64 `json:"sizeBytes"`
+	InUseBytes int64 `json:"inUseBytes,omitempty"`
+	// QuotaBytes is the size at which etcd stops accepting writes.
+	QuotaBytes int64 `json:"quotaBytes,omitempty"`
+}
+
+// LastSnapshot is the newest complete snapshot of a cluster.
+type LastSnapshot struct {
+	Name       string `json:"name"`
+	AgeSeconds int64  `json:"ageSeconds"`
+	SizeBytes  int64  `json:"sizeBytes"`
+	Revision   int64  `json:"revision,omitempty"`
+	// Verified is true if the snapshot was restored into a temporary member and had the expected data.
+	Verified bool `json:"verified"`
+}
+
+// Answer is what the operator's rules say about a cluster. The operator reports it in the conditions, and the plugin computes it too.
+type Answer struct {
+	// Outlook is the status of the cluster: fulfilled, working, waiting or stuck.
+	Outlook string `json:"outlook,omitempty"`
+	Reason  string `json:"reason,omitempty"`
+	Message string `json:"message,omitempty"`
+}
+
+// Operator is what the operator has last reported about the cluster.
+type Operator struct {
+	Answer `json:",inline"`
+	// Behind is set if the operator has not seen the current spec, and says which generation it has seen.
+	Behind string `json:"behind,omitempty"`
+}
+
+// Member describes one member.
+type Member struct {
+	Name string `json:"name"`
+	// ID is etcd's member ID in hexadecimal.
+	ID string `json:"id,omitempty"`
+	// Role is leader, follower, learner or unlisted; or voter if the leader is unknown.
+	Role string `json:"role"`
+	// State describes the member in one or two words, for people. It is "ok" if there is no problem.
+	State string `json:"state"`
+	// Trouble describes the problem of the member.
+	Trouble string `json:"trouble,omitempty"`
+	Healthy bool   `json:"healthy"`
+	// Slow and NotServing are the causes that the operator has found, for example SlowDisk and NoLeader.
+	Slow       string `json:"slow,omitempty"`
+	NotServing string `json:"notServing,omitempty"`
+	// WithoutClients is true if the client Service leaves the member out. It is absent if the Pods could not be read.
+	WithoutClients bool `json:"withoutClients,omitempty"`
+	// Ready is true if the Pod of the member is ready.
+	Ready bool `json:"ready"`
+	// Source of the figures below.
+	Source           Source `json:"source"`
+	Version          string `json:"version,omitempty"`
+	StorageVersion   string `json:"storageVersion,omitempty"`
+	RaftIndex        uint64 `json:"raftIndex,omitempty"`
+	RaftAppliedIndex uint64 `json:"raftAppliedIndex,omitempty"`
+	// Lag is how many entries of the leader's log the member has not applied yet.
+	Lag      *int64    `json:"lag,omitempty"`
+	Term     uint64    `json:"term,omitempty"`
+	Database *Database `json:"database,omitempty"`
+	Alarms   []string  `json:"alarms,omitempty"`
+	// Node that runs the Pod.
+	Node string `json:"node,omitempty"`
+	// Restarts of the etcd container. It is absent if there is no Pod.
+	Restarts *int32 `json:"restarts,omitempty"`
+	// Turn is the progress of a rollout for this member. It is empty if there is no rollout.
+	Turn Turn `json:"turn,omitempty"`
+	// Endpoint is the URL of the member for clients in the Kubernetes cluster.
+	Endpoint string `json:"endpoint,omitempty"`
+}
+
+// Explanation is the output of "explain": the result of the operator's rules on what the plugin sees, and which changes
+// of members they allow.
+type Explanation struct {
+	metav1.TypeMeta `json:",inline"`
+	Name            string `json:"name"`
+	Namespace       string `json:"namespace"`
+	// Decision is absent if the members could not be reached: then the rules cannot be evaluated.
+	Decision *Decision `json:"decision,omitempty"`
+	// Operator is what the operator has last reported.
+	Operator Operator `json:"operator"`
+	// OperatorAgeSeconds is the time since the operator last wrote the status. It is absent if the operator never did.
+	OperatorAgeSeconds *int64 `json:"operatorAgeSeconds,omitempty"`
+	// Rollout is the progress of rolling out the spec. It is absent if all members are up to date.
+	Rollout *Rollout `json:"rollout,omitempty"`
+	// Agrees is true if the operator has reported the same as Decision.
+	Agrees bool `json:"agrees"`
+	// Difference has the likely causes why the operator has reported something else than Decision. It is empty if Agrees is true.
+	Difference string `json:"difference,omitempty"`
+	// Verdicts say which changes of each member are allowed now.
+	Verdicts []Verdict `json:"verdicts"`
+	Notes    []string  `json:"notes,omitempty"`
+}
+
+// Decision is the result of the operator's rules, with its reasons.
+type Decision struct {
+	Answer `json:",inline"`
+	// Rule is the name of the rule that decided, and RuleDoc describes it.
+	Rule    string `json:"rule"`
+	RuleDoc string `json:"ruleDoc"`
+	// Step that the operator takes next, for example "Promote demo-abc12". It is empty if there is none.
+	Step string `json:"step,omitempty"`
+	// Refusal is the invariant that forbids the step of the rule, with the numbers. It is empty if none does.
+	Refusal string `json:"refusal,omitempty"`
+	// RecheckSeconds is the time until the operator checks the cluster again if nothing changes.
+	RecheckSeconds float64 `json:"recheckSeconds"`
+}
+
+// Verdict says whether a change of a member is allowed now.
+type Verdict struct {
+	// Member is the name of the member. It is empty for a new member.
+	Member string `json:"member,omitempty"`
+	// Change is add, promote or remove.
+	Change  string `json:"change"`
+	Allowed bool   `json:"allowed"`
+	// Invariant that forbids the change, and Why it does, with the numbers.
+	Invariant string `json:"invariant,omitempty"`
+	Why       string `json:"why,omitempty"`
+}

@@ -1,0 +1,179 @@
+package status
+
+import (
+	"slices"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// RolloutPhase is the phase of a rollout, in one word.
+type RolloutPhase string
+
+// The phases of a rollout.
+const (
+	RolloutChecking RolloutPhase = "Checking" // no member was changed yet
+	RolloutRolling  RolloutPhase = "Rolling"  // some members have the new settings, or are getting them
+	RolloutAwaiting RolloutPhase = "Awaiting" // Pods have to be deleted by hand: spec.updateStrategy is OnDelete
+	RolloutFailed   RolloutPhase = "Failed"   // a member failed to start, and all members keep their earlier settings
+	RolloutStopped  RolloutPhase = "Stopped"  // it does not continue without help
+)
+
+// Rollout is the progress of rolling out the spec to the members.
+type Rollout struct {
+	Phase RolloutPhase `json:"phase"`
+	// Updated is how many of the Members run with the settings of the spec.
+	Updated int `json:"updated"`
+	Members int `json:"members"`
+	// FromVersion is the version that all members ran last, ToVersion the version in the spec.
+	FromVersion string `json:"fromVersion,omitempty"`
+	ToVersion   string `json:"toVersion"`
+	// Changes are the fields of the spec for which members still have to be restarted or replaced.
+	Changes []string `json:"changes,omitempty"`
+	// Checks are the conditions that must be met before members get another version.
+	Checks []v1alpha2.RolloutCheck `json:"checks,omitempty"`
+	// Failed is the member that did not start with the new settings, in the phase Failed.
+	Failed *v1alpha2.FailedRollout `json:"failed,omitempty"`
+
+	cluster string // its name, for commands
+}
+
+// Turn says where one member stands in a rollout: whether it has had its turn, has it now, or still waits for it.
+type Turn string
+
+// The values of Turn.
+const (
+	TurnDone   Turn = "done"
+	TurnNow    Turn = "now"        // its Pod is being replaced, or it is joining or leaving
+	TurnNext   Turn = "next"       // it is the next member
+	TurnLater  Turn = "later"      // other members are before it
+	TurnPod    Turn = "delete Pod" // it gets the new settings when its Pod is deleted
+	TurnFailed Turn = "failed"     // it failed to start with the new settings
+)
+
+// recordedRollout returns the rollout according to the recorded status, or nil if all members are up to date.
+func recordedRollout(c *v1alpha2.EtcdCluster, published Operator) *Rollout {
+	r := &Rollout{
+		Updated: int(c.Status.UpdatedMembers), Members: len(c.Status.Members),
+		FromVersion: c.Status.Version, ToVersion: resource.WantedVersion(c),
+	}
+	if r.Updated >= r.Members || remote.WantedMembers(c) == 0 {
+		return nil
+	}
+	r.setPhase(c, published)
+	return r
+}
+
+// buildRollout returns the rollout according to the objects of the members, and the turn of each member.
+func buildRollout(o *remote.Observation, published Operator) (*Rollout, []Turn) {
+	r := &Rollout{Members: len(o.State.Members), FromVersion: o.Cluster.Status.Version, ToVersion: o.Cluster.Spec.Version}
+	turns, outdated := make([]Turn, r.Members), false
+	for i, m := range o.State.Members {
+		changes := PendingChanges(o.Cluster, m)
+		r.Changes = MergeChanges(r.Changes, changes)
+		turns[i] = turnOf(o, i, len(changes) > 0)
+		outdated = outdated || o.Planned.Members[i].PodOutdated || o.Planned.Members[i].Resize.IsActive()
+		if turns[i] == TurnDone {
+			r.Updated++
+		}
+	}
+	if len(r.Changes) == 0 && !outdated || remote.WantedMembers(o.Cluster) == 0 {
+		return nil, nil
+	}
+	r.setPhase(o.Cluster, published)
+	if r.Phase == RolloutChecking && slices.Contains(turns, TurnNow) {
+		r.Phase = RolloutRolling
+	}
+	switch r.Phase {
+	case RolloutRolling, RolloutAwaiting:
+		markNext(o.Planned.Members, turns)
+	default:
+		r.keepOnlyFailedTurn(o.Planned.Members, turns)
+	}
+	return r, turns
+}
+
+// turnOf returns the turn of member i. differs is true if its EtcdMember lacks settings of the cluster's spec. All such members get
+// TurnLater here, and so do outdated members in memory; markNext then picks the next one.
+func turnOf(o *remote.Observation, i int, differs bool) Turn {
+	switch p := o.Planned.Members[i]; {
+	case differs, p.PodOutdated && p.CannotRestart:
+		return TurnLater
+	case p.PodOutdated && o.Cluster.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete:
+		return TurnPod
+	case p.PodOutdated, p.Resize.IsActive(), p.Leaving(), p.Role != plan.Voter, o.Unreachable == nil && !p.Healthy(), !p.Ready:
+		return TurnNow
+	}
+	return TurnDone
+}
+
+// MergeChanges appends the changes in more that all does not have yet.
+func MergeChanges(all, more []string) []string {
+	for _, text := range more {
+		if !slices.Contains(all, text) {
+			all = append(all, text)
+		}
+	}
+	return all
+}
+
+// PendingChanges returns the fields for which a member has to be restarted or replaced.
+func PendingChanges(c *v1alpha2.EtcdCluster, m *observe.Member) []string {
+	if m.Object.Spec.Removal != nil {
+		return nil
+	}
+	d := resource.Differences(c, m.Object, true)
+	return slices.Concat(d.Restart, d.Grow, d.Replace)
+}
+
+// setPhase sets the phase of the rollout, from the recorded status.
+func (r *Rollout) setPhase(c *v1alpha2.EtcdCluster, published Operator) {
+	r.cluster = c.Name
+	if t := c.Status.Template; t != nil {
+		r.FromVersion = t.Version
+	}
+	if s := c.Status.Rollout; s != nil {
+		r.Checks = slices.Clone(s.Checks)
+		if f := s.Failed; f != nil && f.Template == resource.TemplateHash(resource.Template(c)) {
+			r.Failed = f.DeepCopy()
+		}
+	}
+	switch {
+	case r.Failed != nil:
+		r.Phase = RolloutFailed
+	case published.Behind == "" && published.Outlook == pass.Stalled.String():
+		r.Phase = RolloutStopped
+	case c.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete:
+		r.Phase = RolloutAwaiting
+	case r.Updated == 0:
+		r.Phase = RolloutChecking
+	default:
+		r.Phase = RolloutRolling
+	}
+}
+
+// markNext marks the member that is next, unless one is being updated. Like the operator, it takes the leader last.
+func markNext(members []plan.Member, turns []Turn) {
+	next := -1
+	for i, p := range members {
+		if turns[i] == TurnLater && (next < 0 || members[next].Leader() && !p.Leader()) {
+			next = i
+		}
+	}
+	if next >= 0 && !slices.Contains(turns, TurnNow) {
+		turns[next] = TurnNext
+	}
+}
+
+// keepOnlyFailedTurn clears all turns, except that of the member that failed.
+func (r *Rollout) keepOnlyFailedTurn(members []plan.Member, turns []Turn) {
+	for i, p := range members {
+		if turns[i] = ""; r.Failed != nil && p.Name == r.Failed.Member {
+			turns[i] = TurnFailed
+		}
+	}
+}

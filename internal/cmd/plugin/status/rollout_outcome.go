@@ -1,0 +1,64 @@
+package status
+
+import (
+	"errors"
+	"fmt"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// NotSeenYet is the text until the operator acts on the change. It also appears after the last member is updated, until
+// the operator has recorded that.
+const NotSeenYet = "waiting for the operator to see the change"
+
+// RolloutOutcome describes the progress of a rollout. It returns an error if the rollout does not continue without
+// help.
+func RolloutOutcome(c *v1alpha2.EtcdCluster) (done bool, text string, err error) {
+	o := PublishedAnswer(c)
+	r := recordedRollout(c, o)
+	switch {
+	case o.Behind != "" || isOtherFailure(c, o):
+		return false, NotSeenYet, nil
+	case remote.WantedMembers(c) == 0:
+		return true, "paused: members get the changes when the cluster resumes", nil
+	case r == nil && !isRecorded(c):
+		return false, NotSeenYet, nil
+	case r == nil && meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionReady):
+		return true, fmt.Sprintf("done: %s, version %s", ui.Plural(len(c.Status.Members), "member"), c.Status.Version), nil
+	case r == nil:
+		return false, o.sentence(), nil
+	}
+	switch text = fmt.Sprintf("%d/%d  %s", r.Updated, r.Members, o.sentence()); r.Phase {
+	case RolloutFailed:
+		return false, text, fmt.Errorf("%s (%s)", r.sentence(), failureText(r.Failed))
+	case RolloutStopped:
+		return false, text, errors.New("the rollout is stalled: " + o.sentence())
+	default:
+		return false, text, nil
+	}
+}
+
+// isOtherFailure reports whether the failed rollout or startup check in the status belongs to earlier settings than the present ones.
+// observedGeneration cannot answer that: a restart is requested by an annotation, and annotations do not change the generation.
+func isOtherFailure(c *v1alpha2.EtcdCluster, o Operator) bool {
+	r := c.Status.Rollout
+	switch {
+	case r == nil:
+		return false
+	case r.Failed != nil:
+		return r.Failed.Template != resource.TemplateHash(resource.Template(c))
+	}
+	return o.Reason == v1alpha2.ReasonRehearsalFailed && r.Rehearsal != nil && r.Rehearsal.Template != resource.StartupCheckHash(c)
+}
+
+// isRecorded reports whether the operator has recorded that all members got the requested settings. If the restart
+// annotation was removed in the meantime, no restart is requested.
+func isRecorded(c *v1alpha2.EtcdCluster) bool {
+	t, at := c.Status.Template, c.Annotations[v1alpha2.AnnotationRestartedAt]
+	return t != nil && t.Version == c.Spec.Version && (at == "" || t.RestartedAt == at)
+}

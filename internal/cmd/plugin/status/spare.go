@@ -1,0 +1,38 @@
+package status
+
+import (
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/plan"
+)
+
+// Spare says whether a spare could take the place of a lost voter at once. It is zero if the spec asks for none.
+type Spare struct {
+	Ready   bool   `json:"ready"`
+	Message string `json:"message"`
+}
+
+func liveSpare(c plan.Cluster) Spare {
+	v := plan.SpareReady(c)
+	return Spare{v.Holds, v.Message}
+}
+
+func recordedSpare(st *v1alpha2.EtcdClusterStatus) Spare {
+	if c := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionSpareReady); c != nil {
+		return Spare{c.Status == metav1.ConditionTrue, c.Message}
+	}
+	return Spare{}
+}
+
+func (s Spare) text(p ui.Page) string {
+	switch {
+	case s.Message == "":
+		return ""
+	case s.Ready:
+		return p.Field("Spare", s.Message, ui.Plain)
+	}
+	return p.Field("Spare", s.Message, ui.Yellow)
+}

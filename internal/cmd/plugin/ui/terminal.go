@@ -1,0 +1,46 @@
+package ui
+
+import (
+	"io"
+	"os"
+	"strings"
+
+	"golang.org/x/term"
+
+	"github.com/cozystack/etcd-operator/internal/cmd/printable"
+)
+
+// Control sequences of a terminal: switch to another screen without a cursor and without wrapping long lines, and back;
+// move to the top, and to the start of the line; clear the rest of the line, and of the screen. They need a printable.Writer.
+var (
+	EnterScreen = control("?1049h", "?25l", "?7l")
+	LeaveScreen = control("?7h", "?25h", "?1049l")
+	home        = control("H")
+	lineStart   = control("G")
+	clearLine   = control("K")
+	clearBelow  = control("J")
+)
+
+func control(codes ...string) string {
+	begin := printable.Escape + "["
+	return begin + strings.Join(codes, begin)
+}
+
+// TerminalSize returns the size of the terminal in columns and rows, if out is a terminal.
+func TerminalSize(out io.Writer) (width, height int, isTerminal bool) {
+	file, ok := printable.Exact(out).(*os.File)
+	if !ok || !term.IsTerminal(int(file.Fd())) {
+		return 0, 0, false
+	}
+	width, height, err := term.GetSize(int(file.Fd()))
+	return width, height, err == nil
+}
+
+// FitToScreen replaces the content of the screen by text, cut to its height.
+func FitToScreen(text string, height int) string {
+	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
+	if height > 0 && len(lines) > height {
+		lines = append(lines[:height-1], "…")
+	}
+	return home + strings.Join(lines, clearLine+"\n") + clearLine + clearBelow
+}

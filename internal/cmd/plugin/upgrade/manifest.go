@@ -1,0 +1,52 @@
+package upgrade
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
+)
+
+// checkManifest looks at what happens when the manifest of a cluster is applied again, with its earlier version. The API refuses some ways
+// back, and a forced apply then deletes the cluster with its data.
+func (p *Proposal) checkManifest(c *v1alpha2.EtcdCluster) {
+	by := slices.DeleteFunc(cli.FieldManagers(c, "version"), func(manager string) bool {
+		return strings.HasPrefix(manager, "kubectl") || manager == "etcd-migrate"
+	})
+	if len(by) > 0 {
+		p.Notes = append(p.Notes, "spec.version was set by "+strings.Join(by, ", ")+", which may revert the change: change it there too")
+	} else if warning := cli.GitOpsWarning(c); warning != "" {
+		p.Notes = append(p.Notes, warning)
+	}
+	if c.Spec.DeletionProtection || p.Refused != "" {
+		return
+	}
+	const danger = "the API would refuse the earlier version in the manifest, and a forced apply then deletes the cluster"
+	isFromGit := cli.GitOpsTool(c) != ""
+	switch applied := appliedVersion(c); {
+	case isFromGit && len(by) > 0 && !hasWayBack(c, p.ToVersion, p.FromVersion),
+		isFromGit && slices.Contains(cli.FieldManagers(c, "version"), "kubectl-etcd"): // an earlier call has hidden the version in Git
+		p.Refused, p.First = danger+": change the version in Git, or set spec.deletionProtection first", nil
+	case !hasWayBack(c, p.ToVersion, applied), len(by) > 0 && !hasWayBack(c, p.ToVersion, p.FromVersion):
+		p.Notes = append(p.Notes, danger+": change it there too")
+	}
+}
+
+func hasWayBack(c *v1alpha2.EtcdCluster, next, earlier string) bool {
+	from, knowsNext := etcdversion.Parse(next)
+	to, knowsEarlier := etcdversion.Parse(earlier)
+	inMemory := c.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
+	return !knowsNext || !knowsEarlier || etcdversion.CheckChange(from, to, inMemory).Refusal == ""
+}
+
+// appliedVersion returns the version in the last "kubectl apply", or an empty string.
+func appliedVersion(c *v1alpha2.EtcdCluster) string {
+	var applied v1alpha2.EtcdCluster
+	_ = json.Unmarshal([]byte(c.Annotations[corev1.LastAppliedConfigAnnotation]), &applied)
+	return applied.Spec.Version
+}
