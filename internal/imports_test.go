@@ -52,8 +52,9 @@ func TestDependencyRule(t *testing.T) {
 			never: []string{module + "internal/etcd"}},
 		{claim: "the snapshot controller does not call etcd", from: "internal/controller/snapshot", never: etcd},
 		{claim: "observe does not use controllers", from: "internal/observe", never: []string{module + "internal/controller"}},
-		{claim: "controllers do not use the manager", from: "internal/controller", never: []string{module + "internal/manager"}},
-		{claim: "the controllers are wired without the manager", from: "internal/operator", never: []string{module + "internal/manager"}},
+		{claim: "controllers do not use their wiring", from: "internal/controller", never: []string{module + "internal/operator"}},
+		{claim: "runtime does not use controllers", from: "internal/runtime", never: []string{module + "internal/controller"}},
+		{claim: "the operator does not use the code of the commands", from: "cmd/etcd-operator", never: []string{module + "internal/cmd"}},
 		{claim: "tasks of snapshot agents use only the API types", from: "internal/snapshot/task", never: slices.Concat(etcd,
 			[]string{"k8s.io/client-go/", "sigs.k8s.io/controller-runtime/pkg/client", module + "internal/plan"})},
 		{claim: "the API contains only types", from: "api", never: slices.Concat(etcd, []string{"k8s.io/client-go/", module + "internal"})},
@@ -62,11 +63,11 @@ func TestDependencyRule(t *testing.T) {
 		{claim: "agents do not access Kubernetes", from: "internal/agent",
 			also: []string{"internal/plan/auth", "internal/plan/pass"}, // a standby compares users as the operator does
 			never: []string{"k8s.io/client-go",
-				"sigs.k8s.io/controller-runtime/pkg/client", module + "internal/controller", module + "internal/manager", module + "internal/plan"}},
+				"sigs.k8s.io/controller-runtime/pkg/client", module + "internal/controller", module + "internal/operator", module + "internal/plan"}},
 		{claim: "the plugin does not use controllers", from: "internal/cmd/plugin",
-			never: []string{module + "internal/controller", module + "internal/manager"}},
+			never: []string{module + "internal/controller", module + "internal/operator"}},
 		{claim: "remote works without the plugin and the controllers", from: "internal/cmd/remote",
-			never: []string{module + "internal/cmd/plugin", module + "internal/controller", module + "internal/manager"}},
+			never: []string{module + "internal/cmd/plugin", module + "internal/controller", module + "internal/operator"}},
 		{claim: "the migration does not use the plugin", from: "internal/cmd/migrate", never: []string{module + "internal/cmd/plugin"}},
 		{claim: "ui knows nothing of clusters", from: "internal/cmd/plugin/ui", also: []string{"internal/bytesize", "internal/cmd/printable"},
 			never: slices.Concat(etcd, []string{module, "k8s.io/api", "k8s.io/client-go", "sigs.k8s.io"})},
@@ -96,16 +97,14 @@ func TestDependencyRule(t *testing.T) {
 	}
 }
 
-// TestControllersDoNotImportEachOther takes every folder of internal/controller for a controller, unless it is listed as shared. So the
-// rule also holds for a new one.
+// TestControllersDoNotImportEachOther takes every folder of internal/controller for a controller. Shared code is in internal/runtime.
 func TestControllersDoNotImportEachOther(t *testing.T) {
-	shared := []string{"condition", "prerequisite", "requeue", "shard", "takeover", "turn", "watch"}
-	checkApart(t, "internal/controller", shared)
+	checkApart(t, "internal/controller", nil)
 }
 
 // TestEveryControllerStaysInItsShard exempts only the two controllers that do not work for a single cluster's owner.
 func TestEveryControllerStaysInItsShard(t *testing.T) {
-	exempt := []string{"internal/controller/definition", "internal/controller/shard"}
+	exempt := []string{"internal/controller/definition", "internal/runtime/shard"}
 	eachFile(t, func(path string) {
 		if !isBelow(path, "internal") || filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go") {
 			return

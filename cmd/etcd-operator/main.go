@@ -9,7 +9,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"github.com/cozystack/etcd-operator/internal/agent"
-	"github.com/cozystack/etcd-operator/internal/manager"
+	"github.com/cozystack/etcd-operator/internal/operator/manager"
 	"github.com/cozystack/etcd-operator/internal/version"
 )
 

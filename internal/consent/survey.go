@@ -14,7 +14,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/etcd-operator/internal/hang"
+	"github.com/cozystack/etcd-operator/internal/runtime/hang"
 )
 
 // maxAddresses is the most addresses about which one survey asks Kubernetes. Tenants choose the member list and its DNS names.

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/connectivity"
 
-	"github.com/cozystack/etcd-operator/internal/hang"
+	"github.com/cozystack/etcd-operator/internal/runtime/hang"
 )
 
 // Adapter connects to real members. Each connection has a single endpoint, so that every answer comes from a known member.

@@ -11,7 +11,7 @@ import (
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/cozystack/etcd-operator/internal/hang"
+	"github.com/cozystack/etcd-operator/internal/runtime/hang"
 )
 
 // notDecided is the version that etcd reports for a cluster whose members have not agreed on one yet.

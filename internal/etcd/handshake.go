@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"net/url"
 
-	"github.com/cozystack/etcd-operator/internal/hang"
+	"github.com/cozystack/etcd-operator/internal/runtime/hang"
 )
 
 // ErrHandshake: the server does not speak TLS, its certificate is not trusted, or it does not trust the client's certificate.

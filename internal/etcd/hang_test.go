@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
-	"github.com/cozystack/etcd-operator/internal/hang"
+	"github.com/cozystack/etcd-operator/internal/runtime/hang"
 )
 
 func TestEveryKindOfCallSaysThatItHangs(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 
-	"github.com/cozystack/etcd-operator/internal/hang"
+	"github.com/cozystack/etcd-operator/internal/runtime/hang"
 )
 
 // The metrics that Measure reads.

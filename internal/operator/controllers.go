@@ -9,7 +9,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/defrag"
-	"github.com/cozystack/etcd-operator/internal/controller/shard"
+	"github.com/cozystack/etcd-operator/internal/runtime/shard"
 )
 
 // Controller is a reconciler as a manager runs it.

@@ -23,10 +23,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/controller/schedule"
 	"github.com/cozystack/etcd-operator/internal/controller/snapshot"
 	"github.com/cozystack/etcd-operator/internal/controller/tokenkey"
-	"github.com/cozystack/etcd-operator/internal/controller/turn"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/runtime/slot"
 )
 
 // Operator has the reconcilers of one process. To run them, use Register or Controllers.
@@ -135,10 +135,10 @@ func (o *Operator) wireBackups(s Settings, a Surroundings) {
 	}
 }
 
-func (o *Operator) newLine(places int, running func(context.Context, client.Reader, string) (turn.Work, error)) *turn.Line {
-	return &turn.Line{
+func (o *Operator) newLine(places int, running func(context.Context, client.Reader, string) (slot.Work, error)) *slot.Line {
+	return &slot.Line{
 		Places: places, MaxTurn: o.settings.Limits.MaxTurn, Now: o.around.Clock.Now,
-		Running: func(ctx context.Context) (turn.Work, error) {
+		Running: func(ctx context.Context) (slot.Work, error) {
 			return running(ctx, o.around.Cache, o.settings.ShardName)
 		},
 	}

@@ -24,8 +24,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdtest"
-	"github.com/cozystack/etcd-operator/internal/manager"
 	"github.com/cozystack/etcd-operator/internal/operator"
+	"github.com/cozystack/etcd-operator/internal/operator/manager"
 )
 
 // operatorLog has everything that the operator has logged.

@@ -25,7 +25,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/manager"
+	"github.com/cozystack/etcd-operator/internal/operator/manager"
 )
 
 // asOperator is the variable that turns this program into the operator. One process can have only one manager.

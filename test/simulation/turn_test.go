@@ -12,20 +12,20 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/cluster"
-	"github.com/cozystack/etcd-operator/internal/controller/turn"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/runtime/slot"
 )
 
 func TestReplacementWaitsForItsTurnAndThenHoldsAPlace(t *testing.T) {
 	w := runningOn(t, zonalFirstConsumer)
-	running := func() turn.Work {
+	running := func() slot.Work {
 		work, err := cluster.RunningReplacements(t.Context(), w.store, v1alpha2.DefaultShard)
 		w.must(err)
 		return work
 	}
-	others := turn.Work{{Name: "other"}: w.clock.Now()}
-	w.operator.Cluster.Replacements = &turn.Line{
-		Places: 1, MaxTurn: 24 * time.Hour, Now: w.clock.Now, Running: func(context.Context) (turn.Work, error) { return others, nil },
+	others := slot.Work{{Name: "other"}: w.clock.Now()}
+	w.operator.Cluster.Replacements = &slot.Line{
+		Places: 1, MaxTurn: 24 * time.Hour, Now: w.clock.Now, Running: func(context.Context) (slot.Work, error) { return others, nil },
 	}
 	w.destroyNodes(w.nodesInZoneOf(w.members()[0].Name)...)
 	w.runTurns(50)
@@ -53,12 +53,12 @@ func (w *world) countRollouts() int {
 
 // limitRollouts gives the operator a new line with one place, as after a restart.
 func (w *world) limitRollouts(taken bool) {
-	others := turn.Work{}
+	others := slot.Work{}
 	if taken {
 		others[client.ObjectKey{Name: "other"}] = w.clock.Now()
 	}
-	w.operator.Cluster.Rollouts = &turn.Line{
-		Places: 1, MaxTurn: 24 * time.Hour, Now: w.clock.Now, Running: func(context.Context) (turn.Work, error) { return others, nil },
+	w.operator.Cluster.Rollouts = &slot.Line{
+		Places: 1, MaxTurn: 24 * time.Hour, Now: w.clock.Now, Running: func(context.Context) (slot.Work, error) { return others, nil },
 	}
 }
 

@@ -14,11 +14,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/controller/requeue"
-	"github.com/cozystack/etcd-operator/internal/controller/shard"
-	"github.com/cozystack/etcd-operator/internal/controller/takeover"
-	"github.com/cozystack/etcd-operator/internal/controller/watch"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
+	"github.com/cozystack/etcd-operator/internal/runtime/shard"
+	"github.com/cozystack/etcd-operator/internal/runtime/takeover"
+	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
 // SetupWithManager watches EtcdClusters, whose status says when members are healthy, and the operator's own Secrets. The Secrets that specs

@@ -15,12 +15,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/controller/requeue"
-	"github.com/cozystack/etcd-operator/internal/controller/turn"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
+	"github.com/cozystack/etcd-operator/internal/runtime/slot"
 )
 
 // Meter receives the metrics of clusters. All methods are safe for concurrent use.
@@ -52,9 +52,9 @@ type Reconciler struct {
 	PlatformUserIDs               bool            // Pods get no user and group IDs, so that the platform assigns them
 	Proxy                         []corev1.EnvVar // variables that name the proxy to the store of snapshots
 
-	Replacements *turn.Line // limits how many clusters replace a member at once
-	Rollouts     *turn.Line // limits how many clusters roll out settings at once
-	Moves        *turn.Line // limits how many clusters move a member at once
+	Replacements *slot.Line // limits how many clusters replace a member at once
+	Rollouts     *slot.Line // limits how many clusters roll out settings at once
+	Moves        *slot.Line // limits how many clusters move a member at once
 
 	sightings sightings
 }

@@ -13,9 +13,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/controller/requeue"
-	"github.com/cozystack/etcd-operator/internal/controller/shard"
-	"github.com/cozystack/etcd-operator/internal/controller/watch"
+	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
+	"github.com/cozystack/etcd-operator/internal/runtime/shard"
+	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
 // SetupWithManager watches EtcdClusters and all objects that carry their label or belong to them. It reconciles up to workers clusters

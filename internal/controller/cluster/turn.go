@@ -11,12 +11,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/controller/condition"
-	"github.com/cozystack/etcd-operator/internal/controller/turn"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 	"github.com/cozystack/etcd-operator/internal/plan/precedence"
+	"github.com/cozystack/etcd-operator/internal/runtime/condition"
+	"github.com/cozystack/etcd-operator/internal/runtime/slot"
 )
 
 // limitNames says, for messages, what limits each line.
@@ -25,7 +25,7 @@ var limitNames = map[plan.Turn]string{
 }
 
 // line returns nil, which has no limit, for work that needs no turn.
-func (r *Reconciler) line(t plan.Turn) *turn.Line {
+func (r *Reconciler) line(t plan.Turn) *slot.Line {
 	switch t {
 	case plan.ReplacementTurn:
 		return r.Replacements
@@ -72,7 +72,7 @@ func (r *Reconciler) askForTurn(ctx context.Context, c *v1alpha2.EtcdCluster, ob
 		unreadySince = ready.LastTransitionTime.Time
 	}
 	claim := precedence.OfCluster(t.Rank(observed), unreadySince, r.Now())
-	return r.line(t).Ask(ctx, turn.Ticket{Key: client.ObjectKeyFromObject(c), Claim: claim})
+	return r.line(t).Ask(ctx, slot.Ticket{Key: client.ObjectKeyFromObject(c), Claim: claim})
 }
 
 // setRollingOut records whether a rollout has its turn. The end of a wait is progress, so the deadline begins again.
@@ -88,7 +88,7 @@ func setRollingOut(st *v1alpha2.EtcdClusterStatus, observed *plan.Cluster, d pla
 }
 
 // RunningRollouts returns the clusters of a shard that are rolling out settings, or restarting a container.
-func RunningRollouts(ctx context.Context, cached client.Reader, shard string) (turn.Work, error) {
+func RunningRollouts(ctx context.Context, cached client.Reader, shard string) (slot.Work, error) {
 	return runningWork(ctx, cached, shard, func(st *v1alpha2.EtcdClusterStatus) time.Time {
 		if rolling := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionRollingOut); rolling != nil {
 			return rolling.LastTransitionTime.Time
@@ -101,7 +101,7 @@ func RunningRollouts(ctx context.Context, cached client.Reader, shard string) (t
 }
 
 // RunningReplacements returns the clusters of a shard that are replacing a member.
-func RunningReplacements(ctx context.Context, cached client.Reader, shard string) (turn.Work, error) {
+func RunningReplacements(ctx context.Context, cached client.Reader, shard string) (slot.Work, error) {
 	return runningWork(ctx, cached, shard, replacingSince)
 }
 
@@ -121,7 +121,7 @@ func replacingSince(st *v1alpha2.EtcdClusterStatus) time.Time {
 }
 
 // RunningMoves returns the clusters of a shard that are moving a member to another node.
-func RunningMoves(ctx context.Context, cached client.Reader, shard string) (turn.Work, error) {
+func RunningMoves(ctx context.Context, cached client.Reader, shard string) (slot.Work, error) {
 	return runningWork(ctx, cached, shard, func(st *v1alpha2.EtcdClusterStatus) time.Time {
 		for _, r := range st.Replacements {
 			remains := slices.ContainsFunc(st.Members, func(m v1alpha2.MemberSummary) bool { return m.Name == r.Member })
@@ -136,12 +136,12 @@ func RunningMoves(ctx context.Context, cached client.Reader, shard string) (turn
 // runningWork returns the clusters of a shard for which since is not zero, except those that are held up.
 func runningWork(
 	ctx context.Context, cached client.Reader, shard string, since func(*v1alpha2.EtcdClusterStatus) time.Time,
-) (turn.Work, error) {
+) (slot.Work, error) {
 	var clusters v1alpha2.EtcdClusterList
 	if err := cached.List(ctx, &clusters, client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("list EtcdClusters: %w", err)
 	}
-	work := turn.Work{}
+	work := slot.Work{}
 	for i := range clusters.Items {
 		c := &clusters.Items[i]
 		began := since(&c.Status)

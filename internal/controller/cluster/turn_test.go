@@ -12,9 +12,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/controller/turn"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/runtime/slot"
 )
 
 // fleet has many clusters, of which only decisions and statuses are real. It is their cache too.
@@ -31,9 +31,9 @@ func newFleet(t *testing.T, size, places int) *fleet {
 	for i := range size {
 		f.clusters = append(f.clusters, *etcdCluster(func(c *v1alpha2.EtcdCluster) { c.Name = fmt.Sprintf("c%04d", i) }))
 	}
-	line := func(of func(context.Context, client.Reader, string) (turn.Work, error)) *turn.Line {
-		running := func(ctx context.Context) (turn.Work, error) { return of(ctx, f, v1alpha2.DefaultShard) }
-		return &turn.Line{Places: places, MaxTurn: 10 * time.Minute, Now: f.clock.Now, Running: running}
+	line := func(of func(context.Context, client.Reader, string) (slot.Work, error)) *slot.Line {
+		running := func(ctx context.Context) (slot.Work, error) { return of(ctx, f, v1alpha2.DefaultShard) }
+		return &slot.Line{Places: places, MaxTurn: 10 * time.Minute, Now: f.clock.Now, Running: running}
 	}
 	f.Now, f.Replacements, f.Rollouts = f.clock.Now, line(RunningReplacements), line(RunningRollouts)
 	f.Moves = line(RunningMoves)

@@ -23,11 +23,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/controller/requeue"
-	"github.com/cozystack/etcd-operator/internal/controller/shard"
-	"github.com/cozystack/etcd-operator/internal/controller/watch"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
+	"github.com/cozystack/etcd-operator/internal/runtime/shard"
+	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
 // Reconciler deletes all leftovers in one pass, because restored applications start meanwhile, and the order is free.

@@ -16,11 +16,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/controller/prerequisite"
-	"github.com/cozystack/etcd-operator/internal/controller/requeue"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/provision"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/runtime/prerequisite"
+	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 )
 
 // Reconciler reconciles EtcdMembers, with one step per pass. After a crash, the next pass continues from the state

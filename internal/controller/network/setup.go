@@ -10,9 +10,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/controller/requeue"
-	"github.com/cozystack/etcd-operator/internal/controller/shard"
-	"github.com/cozystack/etcd-operator/internal/controller/watch"
+	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
+	"github.com/cozystack/etcd-operator/internal/runtime/shard"
+	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
 // SetupWithManager watches EtcdClusters, and their policies unless that informer is nil. The controller does not wait for a take-over,

@@ -14,8 +14,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/controller/turn"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
+	"github.com/cozystack/etcd-operator/internal/runtime/slot"
 )
 
 // Meter keeps the metrics of snapshots. All methods are safe for concurrent use.
@@ -47,7 +47,7 @@ type Reconciler struct {
 	// Proxy holds the environment variables, such as HTTPS_PROXY, with which agents reach the store.
 	Proxy []corev1.EnvVar
 	// Agents limits how many snapshots are saved or verified at once.
-	Agents *turn.Line
+	Agents *slot.Line
 }
 
 // +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdsnapshots,verbs=get;list;watch;patch

@@ -12,12 +12,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/controller/condition"
-	"github.com/cozystack/etcd-operator/internal/controller/turn"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 	"github.com/cozystack/etcd-operator/internal/plan/precedence"
+	"github.com/cozystack/etcd-operator/internal/runtime/condition"
+	"github.com/cozystack/etcd-operator/internal/runtime/slot"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -41,7 +41,7 @@ func (r *Reconciler) decide(ctx context.Context, s *snapshotState) backup.Snapsh
 	return waiting
 }
 
-func (s *snapshotState) ticket(step backup.RunAgent) turn.Ticket {
+func (s *snapshotState) ticket(step backup.RunAgent) slot.Ticket {
 	attempt := precedence.Snapshot{Due: s.snapshot.CreationTimestamp.Time}
 	saves := step.Kind != backup.VerifyAgent
 	if saves && step.Number > 1 {
@@ -54,7 +54,7 @@ func (s *snapshotState) ticket(step backup.RunAgent) turn.Ticket {
 			attempt.LastSnapshot = last.CompletedAt.Time
 		}
 	}
-	return turn.Ticket{Key: client.ObjectKeyFromObject(s.snapshot), Claim: precedence.OfSnapshot(attempt, s.input.Now)}
+	return slot.Ticket{Key: client.ObjectKeyFromObject(s.snapshot), Claim: precedence.OfSnapshot(attempt, s.input.Now)}
 }
 
 // queuedFor returns how long the snapshot has been waiting for its turn.
@@ -76,12 +76,12 @@ func (s *snapshotState) setQueued(st *v1alpha2.EtcdSnapshotStatus, conditions co
 
 // RunningAgents returns the snapshots of a shard that a Job saves or verifies. Only the newest one of each cluster counts, so that one
 // cluster cannot take all places.
-func RunningAgents(ctx context.Context, cached client.Reader, shard string) (turn.Work, error) {
+func RunningAgents(ctx context.Context, cached client.Reader, shard string) (slot.Work, error) {
 	var jobs batchv1.JobList
 	if err := cached.List(ctx, &jobs, client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("list Jobs: %w", err)
 	}
-	work, newest := turn.Work{}, map[types.NamespacedName]types.NamespacedName{}
+	work, newest := slot.Work{}, map[types.NamespacedName]types.NamespacedName{}
 	for i := range jobs.Items {
 		job := &jobs.Items[i]
 		owner, began := metav1.GetControllerOfNoCopy(job), job.CreationTimestamp.Time

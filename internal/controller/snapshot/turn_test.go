@@ -13,10 +13,10 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/controller/turn"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
 	"github.com/cozystack/etcd-operator/internal/plan/precedence"
+	"github.com/cozystack/etcd-operator/internal/runtime/slot"
 )
 
 func scheduled(s *v1alpha2.EtcdSnapshot) {
@@ -25,9 +25,9 @@ func scheduled(s *v1alpha2.EtcdSnapshot) {
 
 // limit gives the operator a new line with one place, as after a restart.
 func (w *world) limit(taken bool) {
-	w.Agents = &turn.Line{Places: 1, MaxTurn: time.Minute, Now: w.clock.Now, Running: func(context.Context) (turn.Work, error) {
+	w.Agents = &slot.Line{Places: 1, MaxTurn: time.Minute, Now: w.clock.Now, Running: func(context.Context) (slot.Work, error) {
 		if taken {
-			return turn.Work{{Name: "other"}: w.clock.Now()}, nil
+			return slot.Work{{Name: "other"}: w.clock.Now()}, nil
 		}
 		return nil, nil
 	}}
@@ -121,7 +121,7 @@ func TestOnlyAnOverdueSnapshotGoesBeforeADegradedCluster(t *testing.T) {
 		w.limit(true)
 		w.settle()
 		w.advance(waited)
-		w.Agents.Ask(t.Context(), turn.Ticket{Key: types.NamespacedName{Namespace: "ns"}, Claim: precedence.Claim{Rank: -1}})
+		w.Agents.Ask(t.Context(), slot.Ticket{Key: types.NamespacedName{Namespace: "ns"}, Claim: precedence.Claim{Rank: -1}})
 		w.Agents.Places++
 		w.settle()
 		w.expectJobs(jobs...)
@@ -142,7 +142,7 @@ func TestSnapshotWithoutAJobKeepsNoPlace(t *testing.T) {
 	_, err := w.reconcileOnce(t.Context(), snapshotKey)
 	kubetest.Must(t, err)
 	w.expectStatus(v1alpha2.SnapshotPending, v1alpha2.ReasonNameTaken)
-	if w.Agents.Ask(t.Context(), turn.Ticket{}) > 0 {
+	if w.Agents.Ask(t.Context(), slot.Ticket{}) > 0 {
 		t.Error("another snapshot has to wait")
 	}
 }

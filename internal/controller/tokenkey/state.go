@@ -12,9 +12,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/controller/prerequisite"
 	"github.com/cozystack/etcd-operator/internal/plan/signing"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/runtime/prerequisite"
 )
 
 // copySuffix follows the name of the mounted Secret in the name of its copy.

@@ -1,7 +1,7 @@
-// Package turn limits how many clusters do the same heavy work at once. internal/plan/precedence decides who goes first.
+// Package slot limits how many clusters do the same heavy work at once. internal/plan/precedence decides who goes first.
 //
 // It stores nothing: the objects in Kubernetes show who is at work, so a limit also holds after a restart of the operator.
-package turn
+package slot
 
 import (
 	"context"

@@ -15,9 +15,9 @@ import (
 	ctrlmetrics "sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/controller/shard"
 	"github.com/cozystack/etcd-operator/internal/metrics"
 	"github.com/cozystack/etcd-operator/internal/operator"
+	"github.com/cozystack/etcd-operator/internal/runtime/shard"
 )
 
 // Shard says which clusters this installation manages. The zero value means all.

@@ -24,8 +24,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
-	"github.com/cozystack/etcd-operator/internal/controller/requeue"
 	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 )
 
 func TestTheWaitAfterManyErrorsIsLimitedToSeconds(t *testing.T) {
@@ -133,7 +133,7 @@ func TestHangingClustersDoNotDelayOthers(t *testing.T) {
 }
 
 func TestEveryControllerUsesThisPackage(t *testing.T) {
-	setups, err := filepath.Glob("../*/setup.go")
+	setups, err := filepath.Glob("../../controller/*/setup.go")
 	if err != nil || len(setups) < 3 {
 		t.Fatalf("found %v: %v", setups, err)
 	}

@@ -21,8 +21,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
-	"github.com/cozystack/etcd-operator/internal/controller/watch"
-	"github.com/cozystack/etcd-operator/internal/hang"
+	"github.com/cozystack/etcd-operator/internal/runtime/hang"
+	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
 func request(name string) reconcile.Request {

@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/controller/requeue"
+	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 )
 
 // Complete builds a controller for objects of this kind. With the manager from Keeper.SetupWithManager, r works only on those whose
