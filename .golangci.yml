@@ -230,7 +230,7 @@ linters:
       - path: ^cmd/[^/]+/main\.go$
         linters: [forbidigo]
         text: (os\.Exit|context\.Background)
-      - path-except: ^internal/(consent|controller|etcd|etcdauth|observe|runtime)/
+      - path-except: ^internal/(controller|egress|etcd|etcdauth|observe|runtime)/
         linters: [forbidigo]
         text: conc\.WaitGroup
       - path: ^(test/|hack/)

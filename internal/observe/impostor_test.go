@@ -24,7 +24,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/consent"
+	"github.com/cozystack/etcd-operator/internal/egress"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcd/impostor"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
@@ -69,8 +69,8 @@ func (j *impostorJoin) look(ctx context.Context, t *testing.T) (*State, plan.Clu
 	api := kubetest.NewClientBuilder().WithObjects(append(j.others, j.cluster.DeepCopy(), pod)...).
 		WithIndex(&corev1.Pod{}, "status.podIP", podIP).Build()
 	counting := kubetest.Intercept(api, func(_ kubetest.Request, send func() error) error { j.requests.Add(1); return send() })
-	machines, _ := consent.Parse([]string{"shop=198.51.100.0/24"})
-	j.Cached, j.Live, j.Locator = api, api, (&consent.Gate{Rules: machines, Resolver: j, Live: counting}).For
+	machines, _ := egress.Parse([]string{"shop=198.51.100.0/24"})
+	j.Cached, j.Live, j.Locator = api, api, (&egress.Gate{Rules: machines, Resolver: j, Live: counting}).For
 	s, seen, err := j.Observe(ctx, client.ObjectKeyFromObject(j.cluster))
 	kubetest.Must(t, err)
 	t.Cleanup(s.Close)

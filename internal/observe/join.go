@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/consent"
+	"github.com/cozystack/etcd-operator/internal/egress"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -110,7 +110,7 @@ func (s *State) problemOf(e *etcd.Member) string {
 	for _, endpoint := range s.clientURLsOf(e) {
 		switch c := s.join.contactAt(endpoint); {
 		case c == nil || c.Healthy:
-		case errors.Is(c.Err, consent.ErrNotAllowed) && s.Cluster.Spec.Join.Stage == v1alpha2.JoinOwn:
+		case errors.Is(c.Err, egress.ErrNotAllowed) && s.Cluster.Spec.Join.Stage == v1alpha2.JoinOwn:
 			return endpoint + " no longer leads to an allowed address, as is usual after a stop"
 		default:
 			return s.problemAt(c).Message
@@ -129,7 +129,7 @@ func (s *State) problemAt(c *contact) plan.Verdict {
 	}
 	hasTLS, _ := resource.WantsTLS(s.Cluster, resource.ClientPlane)
 	switch {
-	case errors.Is(c.Err, consent.ErrNotAllowed):
+	case errors.Is(c.Err, egress.ErrNotAllowed):
 		return plan.Verdict{Holds: true, Reason: "JoinNotAllowed", Message: c.Err.Error()}
 	case errors.Is(c.Err, errForeignEtcd), errors.Is(c.Err, errTwin), errors.Is(c.Err, etcd.ErrBadAnswer):
 		return rejected(c.Err.Error())

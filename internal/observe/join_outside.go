@@ -11,7 +11,7 @@ import (
 	"github.com/sourcegraph/conc"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/consent"
+	"github.com/cozystack/etcd-operator/internal/egress"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -27,7 +27,7 @@ var errTwin = errors.New("it has the ID of this cluster, but not its history, as
 // joinState is what one observation has read about the outside members.
 type joinState struct {
 	queried  bool
-	locate   consent.Locator
+	locate   egress.Locator
 	contacts []*contact
 	members  []outsideMember // in etcd's member list
 	barred   string

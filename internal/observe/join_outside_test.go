@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/consent"
+	"github.com/cozystack/etcd-operator/internal/egress"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/pki"
@@ -55,7 +55,7 @@ func TestJoinNeedsTheSameKindOfPeerCertificates(t *testing.T) {
 			c.Status.TLS = &v1alpha2.TLSStatus{Peer: &v1alpha2.PlaneTLSStatus{Bundle: "hash"}}
 		}
 		o := &Observer{Live: kubetest.NewClient(resource.TrustConfigMap(c, resource.PeerPlane, "hash", ca)), Certificates: etcd.Adapter{}}
-		at := &peerURL{url: "https://old-0:2380", Place: consent.Place{Address: peer.Listener.Addr().String()}}
+		at := &peerURL{url: "https://old-0:2380", Place: egress.Place{Address: peer.Listener.Addr().String()}}
 		got := o.firstMismatch(t.Context(), c, []*peerURL{at})
 		if !strings.Contains(got, tc.want) || tc.want == "" && got != "" {
 			t.Errorf("%s: %q, want %q", name, got, tc.want)
@@ -76,8 +76,8 @@ func TestJoinGivesEtcdDistinctAndPlainNames(t *testing.T) {
 func TestJoinAsksNoConsentForAStoppedMember(t *testing.T) {
 	for stage, asks := range map[v1alpha2.JoinStage]bool{v1alpha2.JoinLearn: true, v1alpha2.JoinOwn: false} {
 		s := &State{Cluster: &v1alpha2.EtcdCluster{Spec: v1alpha2.EtcdClusterSpec{Join: &v1alpha2.JoinSpec{Stage: stage}}}}
-		s.join.contacts = []*contact{{url: "url", Answer: Answer{Err: consent.ErrNotAllowed}}}
-		if got := s.problemOf(&etcd.Member{ClientURLs: []string{"url"}}); (got == consent.ErrNotAllowed.Error()) != asks {
+		s.join.contacts = []*contact{{url: "url", Answer: Answer{Err: egress.ErrNotAllowed}}}
+		if got := s.problemOf(&etcd.Member{ClientURLs: []string{"url"}}); (got == egress.ErrNotAllowed.Error()) != asks {
 			t.Errorf("%s: %s", stage, got)
 		}
 	}

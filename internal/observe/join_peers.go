@@ -14,14 +14,14 @@ import (
 	"github.com/sourcegraph/conc"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/consent"
+	"github.com/cozystack/etcd-operator/internal/egress"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // peerURL is a peer URL of an outside member, and where it leads.
 type peerURL struct {
-	consent.Place
+	egress.Place
 	url    string
 	member *outsideMember
 	err    error
@@ -45,7 +45,7 @@ func (o *Observer) checkPeers(ctx context.Context, s *State) {
 		s.join.members[i].remote = true
 	}
 	for _, p := range peers {
-		isStopped := errors.Is(p.err, consent.ErrNoAddress) && s.recordOf(p.member.entry).PeerURL != ""
+		isStopped := errors.Is(p.err, egress.ErrNoAddress) && s.recordOf(p.member.entry).PeerURL != ""
 		if p.err != nil && !isStopped {
 			p.member.located = false
 			s.join.barred = cmp.Or(s.join.barred, "the peer URL "+p.err.Error())

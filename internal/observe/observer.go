@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/consent"
+	"github.com/cozystack/etcd-operator/internal/egress"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -39,7 +39,7 @@ type Observer struct {
 	Timeout time.Duration
 	// Locator says where a cluster in a namespace may reach the etcd that it joins, and Certificates reads what such a peer
 	// presents. Without Locator, the health of outside members comes from the status.
-	Locator      func(namespace string) consent.Locator
+	Locator      func(namespace string) egress.Locator
 	Certificates etcd.CertificateReader
 	// AllowCustomization lets clusters have custom images, flags and variables.
 	AllowCustomization bool

@@ -16,9 +16,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/consent"
 	"github.com/cozystack/etcd-operator/internal/controller/schedule"
 	"github.com/cozystack/etcd-operator/internal/controller/snapshot"
+	"github.com/cozystack/etcd-operator/internal/egress"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/metrics"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -48,7 +48,7 @@ type Surroundings struct {
 	Peers        etcd.PeerReader
 	Certificates etcd.CertificateReader
 	// Locator says, for one observation, where a cluster in a namespace may reach the etcd that it joins.
-	Locator func(namespace string) consent.Locator
+	Locator func(namespace string) egress.Locator
 
 	// ReadProgress and ReadFetch ask the agent in a Pod. If they are nil, nobody asks.
 	ReadProgress func(ctx context.Context, ip string) (*v1alpha2.SnapshotProgress, error)
@@ -66,7 +66,7 @@ type Process struct {
 	SecretNames cache.Cache    // has the metadata of all Secrets
 	Policies    cache.Informer // reports changes of NetworkPolicies; may be nil
 	Meter       *metrics.Meter
-	JoinRules   []consent.Rule
+	JoinRules   []egress.Rule
 }
 
 // Surroundings returns the real ones: Kubernetes through the manager, and members and agents through the network.
@@ -74,7 +74,7 @@ func (p Process) Surroundings() Surroundings {
 	now := clock.RealClock{}
 	pods := &podDialer{pods: p.Manager.GetClient(), tcp: net.Dialer{Timeout: dialTimeout}}
 	members := etcd.Adapter{ConnectPod: pods.connectPod, Connect: pods.connectAddress, SmallWindow: true}
-	gate := &consent.Gate{Rules: p.JoinRules, Live: p.Manager.GetAPIReader(), Resolver: net.DefaultResolver}
+	gate := &egress.Gate{Rules: p.JoinRules, Live: p.Manager.GetAPIReader(), Resolver: net.DefaultResolver}
 	archivers := &schedule.Monitor{Clock: now, Ask: schedule.AskArchiver}
 	return Surroundings{
 		Client:        p.Manager.GetClient(),

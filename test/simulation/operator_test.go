@@ -16,8 +16,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/consent"
 	"github.com/cozystack/etcd-operator/internal/controller/cluster"
+	"github.com/cozystack/etcd-operator/internal/egress"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/metrics"
@@ -53,7 +53,7 @@ func (w *world) surroundings() operator.Surroundings {
 		Client: w.faults.wrapClient(w.store, w.cache), Cache: fleet{w.cache, w}, Live: w.store, SecretNames: w.cache,
 		Clock: w.clock, Random: rand.NewChaCha8(seed), Recorder: &events.FakeRecorder{}, Meter: meter,
 		Dialer: w.dialer, Peers: w.etcd.Peers(), Certificates: w.etcd.CertificateReader(),
-		Locator: func(string) consent.Locator { return w.locate }, ReadFetch: w.readFetch,
+		Locator: func(string) egress.Locator { return w.locate }, ReadFetch: w.readFetch,
 	}
 	if w.sizes != nil {
 		around.Client = interceptor.NewClient(around.Client.(client.WithWatch), interceptor.Funcs{SubResourcePatch: w.sizes.patchSubresource})

@@ -11,7 +11,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/consent"
+	"github.com/cozystack/etcd-operator/internal/egress"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdfake"
 	"github.com/cozystack/etcd-operator/internal/observe"
@@ -35,12 +35,12 @@ func (o outside) args(i int) etcdfake.Args {
 	}
 }
 
-func (w *world) locate(_ context.Context, url string) (consent.Place, error) {
+func (w *world) locate(_ context.Context, url string) (egress.Place, error) {
 	if w.outside.barred != "" && strings.HasSuffix(url, w.outside.barred) {
-		return consent.Place{}, fmt.Errorf("%s %w", url, consent.ErrNotAllowed)
+		return egress.Place{}, fmt.Errorf("%s %w", url, egress.ErrNotAllowed)
 	}
 	_, address, _ := strings.Cut(url, "://")
-	return consent.Place{Address: address, Local: true}, nil
+	return egress.Place{Address: address, Local: true}, nil
 }
 
 func (w *world) outsider(i int) *etcdfake.Process { return w.etcd.Process(w.outside.args(i).ClientURL) }

@@ -7,7 +7,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	ctrlmetrics "sigs.k8s.io/controller-runtime/pkg/metrics"
 
-	"github.com/cozystack/etcd-operator/internal/consent"
+	"github.com/cozystack/etcd-operator/internal/egress"
 	"github.com/cozystack/etcd-operator/internal/metrics"
 	"github.com/cozystack/etcd-operator/internal/operator"
 )
@@ -45,8 +45,8 @@ func (o *Options) resolve(mgr ctrl.Manager) (operator.Settings, error) {
 	return s, err
 }
 
-func joinRules(texts []string) ([]consent.Rule, error) {
-	rules, err := consent.Parse(texts)
+func joinRules(texts []string) ([]egress.Rule, error) {
+	rules, err := egress.Parse(texts)
 	if err != nil {
 		return nil, fmt.Errorf("--join-allow: %w", err)
 	}

@@ -1,8 +1,8 @@
-// Package consent decides at which addresses a cluster may reach the running etcd that it joins.
+// Package egress decides at which addresses a cluster may reach the running etcd that it joins.
 //
 // Tenants choose the endpoints, the member list behind them, and where their Services lead. So a name proves nothing: only its IP addresses
 // count. Each has to belong to a Pod in the namespace of the cluster, unless an administrator allows more.
-package consent
+package egress
 
 import (
 	"context"
