@@ -104,7 +104,7 @@ func TestControllersDoNotImportEachOther(t *testing.T) {
 
 // TestEveryControllerStaysInItsShard exempts only the two controllers that do not work for a single cluster's owner.
 func TestEveryControllerStaysInItsShard(t *testing.T) {
-	exempt := []string{"internal/controller/definition", "internal/runtime/shard"}
+	exempt := []string{"internal/controller/crdprotection", "internal/runtime/shard"}
 	eachFile(t, func(path string) {
 		if !isBelow(path, "internal") || filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go") {
 			return

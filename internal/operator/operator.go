@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/controller/cluster"
 	"github.com/cozystack/etcd-operator/internal/controller/connection"
 	"github.com/cozystack/etcd-operator/internal/controller/consistency"
-	"github.com/cozystack/etcd-operator/internal/controller/definition"
+	"github.com/cozystack/etcd-operator/internal/controller/crdprotection"
 	"github.com/cozystack/etcd-operator/internal/controller/defrag"
 	"github.com/cozystack/etcd-operator/internal/controller/leftover"
 	"github.com/cozystack/etcd-operator/internal/controller/lookout"
@@ -38,7 +38,7 @@ type Operator struct {
 	Consistency  *consistency.Reconciler
 	Defrag       *defrag.Reconciler
 	DefragPolicy *defrag.PolicyReconciler
-	Definition   *definition.Reconciler
+	Definition   *crdprotection.Reconciler
 
 	Certificate    *certificate.Reconciler
 	Authentication *authentication.Reconciler
@@ -97,7 +97,7 @@ func (o *Operator) wireMembers(s Settings, a Surroundings) {
 	}
 	o.Defrag = &defrag.Reconciler{Client: a.Client, ObserveCluster: o.Observer.ObserveCluster, Recorder: a.Recorder, Now: a.Clock.Now}
 	o.DefragPolicy = &defrag.PolicyReconciler{Client: a.Client, ObserveCluster: o.Observer.ObserveCluster, Now: a.Clock.Now}
-	o.Definition = &definition.Reconciler{Client: a.Client}
+	o.Definition = &crdprotection.Reconciler{Client: a.Client}
 }
 
 func (o *Operator) wireAccess(s Settings, a Surroundings) {

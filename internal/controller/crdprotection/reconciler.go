@@ -1,11 +1,11 @@
-// Package definition protects the CustomResourceDefinitions from deletion while there are EtcdClusters, because
+// Package crdprotection protects the CustomResourceDefinitions from deletion while there are EtcdClusters, because
 // Kubernetes would delete all clusters with them. For example, "kubectl delete -f install.yaml" would delete them. It also
 // protects them while there are EtcdSnapshots with the policy Delete: these may be the last copies of a lost cluster, and
 // the operator would delete the stored data.
 //
 // The protection is a ValidatingAdmissionPolicy. The operator creates it at run time: if it were part of the
 // installation, the same command would delete it too.
-package definition
+package crdprotection
 
 import (
 	"context"
