@@ -17,11 +17,11 @@ import (
 	"github.com/cozystack/etcd-operator/internal/controller/crdprotection"
 	"github.com/cozystack/etcd-operator/internal/controller/defrag"
 	"github.com/cozystack/etcd-operator/internal/controller/leftover"
-	"github.com/cozystack/etcd-operator/internal/controller/lookout"
 	"github.com/cozystack/etcd-operator/internal/controller/member"
 	"github.com/cozystack/etcd-operator/internal/controller/network"
 	"github.com/cozystack/etcd-operator/internal/controller/schedule"
 	"github.com/cozystack/etcd-operator/internal/controller/snapshot"
+	"github.com/cozystack/etcd-operator/internal/controller/splitbrain"
 	"github.com/cozystack/etcd-operator/internal/controller/tokenkey"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -51,7 +51,7 @@ type Operator struct {
 	LastSnapshot *snapshot.LastSnapshotReconciler
 	Schedule     *schedule.Reconciler
 	Archive      *schedule.ArchiveReconciler
-	Lookout      *lookout.Reconciler
+	Lookout      *splitbrain.Reconciler
 
 	settings Settings
 	around   Surroundings
@@ -130,7 +130,7 @@ func (o *Operator) wireBackups(s Settings, a Surroundings) {
 		Reconciler: o.Schedule, Hear: a.HearArchivers,
 		Agent: resource.AgentIntent{OperatorImage: s.OperatorImage, PlatformUserIDs: s.PlatformChoosesIDs, Proxy: s.Proxy},
 	}
-	o.Lookout = &lookout.Reconciler{
+	o.Lookout = &splitbrain.Reconciler{
 		Client: a.Client, Recorder: a.Recorder, Meter: a.Meter, Now: a.Clock.Now, Ask: a.ReadFetch, Agent: o.Archive.Agent,
 	}
 }

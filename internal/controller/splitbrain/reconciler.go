@@ -1,6 +1,6 @@
-// Package lookout reports two primaries. A bucket cannot stop the former primary of a promoted cluster, but its archive shows that it runs.
+// Package splitbrain reports two primaries. A bucket cannot stop the former primary of a promoted cluster, but its archive shows that it runs.
 // The operator itself reaches no store, so a small Pod lists that archive.
-package lookout
+package splitbrain
 
 import (
 	"cmp"
