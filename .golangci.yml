@@ -153,7 +153,7 @@ linters:
           list-mode: strict
           files: ["**/internal/plan/*.go", "**/internal/plan/**/*.go", "**/internal/quorum/*.go", "**/internal/etcdversion/*.go", "!$test"]
           allow: [cmp, encoding/binary, errors, fmt, hash/crc32, iter, maps, math, slices, sort, strconv, strings, time,
-            github.com/cozystack/etcd-operator/internal/quorum, github.com/cozystack/etcd-operator/internal/plan/pass,
+            github.com/cozystack/etcd-operator/internal/quorum, github.com/cozystack/etcd-operator/internal/plan/progress,
             github.com/cozystack/etcd-operator/internal/plan$, github.com/cozystack/etcd-operator/internal/plan/compaction,
             github.com/cozystack/etcd-operator/internal/plan/fitness, github.com/cozystack/etcd-operator/internal/etcdversion]
         pki:

@@ -61,7 +61,7 @@ func TestDependencyRule(t *testing.T) {
 		{claim: "backup formats and stores work without Kubernetes and the agent", from: "internal/snapshot", never: []string{"k8s.io/client-go",
 			"sigs.k8s.io/controller-runtime/pkg/client", module + "internal/agent", module + "internal/plan"}},
 		{claim: "agents do not access Kubernetes", from: "internal/agent",
-			also: []string{"internal/plan/auth", "internal/plan/pass"}, // a standby compares users as the operator does
+			also: []string{"internal/plan/auth", "internal/plan/progress"}, // a standby compares users as the operator does
 			never: []string{"k8s.io/client-go",
 				"sigs.k8s.io/controller-runtime/pkg/client", module + "internal/controller", module + "internal/operator", module + "internal/plan"}},
 		{claim: "the plugin does not use controllers", from: "internal/cmd/plugin",
@@ -122,7 +122,7 @@ func TestEveryControllerStaysInItsShard(t *testing.T) {
 
 // TestPlannersDoNotImportEachOther keeps the topics apart, because hack/suites.txt selects the tests of a change by its folder.
 func TestPlannersDoNotImportEachOther(t *testing.T) {
-	checkApart(t, "internal/plan", []string{"pass", "fitness", "compaction"}, "defrag")
+	checkApart(t, "internal/plan", []string{"progress", "fitness", "compaction"}, "defrag")
 }
 
 // checkApart checks that parent and its folders do not depend on each other, except on the shared folders. Those in mayUseParent may

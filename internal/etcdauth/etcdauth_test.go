@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdfake"
 	"github.com/cozystack/etcd-operator/internal/etcdauth"
 	"github.com/cozystack/etcd-operator/internal/plan/auth"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 const (
@@ -115,7 +115,7 @@ func (o *operator) passUntilDone(t *testing.T) auth.Decision {
 
 func (o *operator) expectReady(t *testing.T) {
 	t.Helper()
-	if d := o.passUntilDone(t); d.Status != pass.Ready {
+	if d := o.passUntilDone(t); d.Status != progress.Ready {
 		t.Fatalf("got %+v", d)
 	}
 }
@@ -202,7 +202,7 @@ func TestUsersAndRolesOfOthersAreNotReadOneByOne(t *testing.T) {
 	o.expectReady(t)
 	callsInPass := func() int {
 		before := o.calls
-		if d, err := o.pass(t); err != nil || d.Status != pass.Ready {
+		if d, err := o.pass(t); err != nil || d.Status != progress.Ready {
 			t.Fatalf("got %+v, %v", d, err)
 		}
 		return o.calls - before
@@ -244,7 +244,7 @@ func TestUserKeepsAccessThatMovesToAnotherRole(t *testing.T) {
 			declare(c.before, probe(auth.AccessRead), nil)
 			o.expectReady(t)
 			declare(c.after, c.leftInOne, probe(auth.AccessRead))
-			for status := pass.Progressing; status != pass.Ready; {
+			for status := progress.Progressing; status != progress.Ready; {
 				d, err := o.pass(t)
 				if err != nil {
 					t.Fatal(err)

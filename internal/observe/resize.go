@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -71,7 +71,7 @@ func (s *State) resizeFacts(m *Member, wanted corev1.ResourceRequirements, begun
 	if !begun {
 		return f
 	}
-	if r, _ := resource.ResizeOf(m.Object, m.Pod); !r.Asked.IsZero() && r.Asked.Sub(now) < pass.ClockSkew {
+	if r, _ := resource.ResizeOf(m.Object, m.Pod); !r.Asked.IsZero() && r.Asked.Sub(now) < progress.ClockSkew {
 		refusal, delay := answerOfNode(m.Pod)
 		f.Asked = true
 		f.AskedAgo = timeSince(r.Asked, now)

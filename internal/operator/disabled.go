@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/shard"
 )
@@ -49,7 +49,7 @@ func (o *Operator) unlessDisabled(c Controller) reconcile.Reconciler {
 			result, err = c.Reconcile(ctx, req)
 		}
 		if errors.Is(err, errDisabled) {
-			return reconcile.Result{RequeueAfter: pass.IdleDelay}, nil // the controller may not watch the annotation
+			return reconcile.Result{RequeueAfter: progress.IdleDelay}, nil // the controller may not watch the annotation
 		}
 		return result, err
 	})

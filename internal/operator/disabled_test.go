@@ -11,7 +11,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 func requestFor(name string) reconcile.Request {
@@ -65,7 +65,7 @@ func TestOnlyListedControllersGetPassesForADisabledCluster(t *testing.T) {
 			listed++
 			continue
 		}
-		if result, err := c.Reconcile(t.Context(), requestFor("demo")); err != nil || result.RequeueAfter != pass.IdleDelay {
+		if result, err := c.Reconcile(t.Context(), requestFor("demo")); err != nil || result.RequeueAfter != progress.IdleDelay {
 			t.Errorf("%s does not wait: %+v, %v", c.Name, result, err)
 		}
 	}

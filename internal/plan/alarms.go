@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // disarmAlarms disarms a CORRUPT alarm once its member is gone and the remaining voters hold the same data. It disarms a NOSPACE alarm once
@@ -45,7 +45,7 @@ func reportCorrupt(c Cluster) (Decision, bool) {
 		return noDecision()
 	case !c.DataAgrees:
 		return waitFor("ComparingData", "etcd has raised CORRUPT and refuses writes; waiting for a comparison of the members' data",
-			pass.RetryDelay)
+			progress.RetryDelay)
 	}
 	about := ""
 	if id := c.Alarms[i].ID; id != 0 {

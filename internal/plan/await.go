@@ -3,7 +3,7 @@ package plan
 import (
 	"fmt"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
@@ -12,7 +12,7 @@ import (
 func awaitHealth(c Cluster) (Decision, bool) {
 	if failing := c.membersThat(func(m Member) bool { return m.AwaitsFirst != "" }); len(failing) > 0 {
 		return waitFor("MemberFailing", fmt.Sprintf("%d of %d members have failed%s; %s", len(failing), len(c.Members),
-			memberProblems(failing), outlook(c, failing[0])), pass.RetryDelay)
+			memberProblems(failing), outlook(c, failing[0])), progress.RetryDelay)
 	}
 	if broken := c.membersThat(func(m Member) bool { return m.DataUnusable() && !m.Lost }); len(broken) > 0 {
 		return stall("MemberBroken", fmt.Sprintf("%d of %d members are lost or cannot use their data%s", len(broken), len(c.Members),
@@ -22,7 +22,7 @@ func awaitHealth(c Cluster) (Decision, bool) {
 	if len(unready) == 0 {
 		return noDecision()
 	}
-	every := pass.RepairDelay
+	every := progress.RepairDelay
 	if _, starting := c.firstMember(func(m Member) bool { return m.Starting || (m.Healthy() && !m.Ready) }); starting {
 		every = etcdDelay
 	}
@@ -46,7 +46,7 @@ func outlook(c Cluster, m Member) string {
 func awaitDeletion(c Cluster) (Decision, bool) {
 	if held := c.membersThat(awaitsPodDeletion); len(held) > 0 {
 		return waitFor("AwaitingPodDeletion", fmt.Sprintf("%d of %d members get their new settings when you delete their Pods: %s",
-			len(held), len(c.Members), memberNames(held)), pass.IdleDelay)
+			len(held), len(c.Members), memberNames(held)), progress.IdleDelay)
 	}
 	old := c.membersThat(needsReplacement)
 	if len(old) == 0 {
@@ -54,26 +54,26 @@ func awaitDeletion(c Cluster) (Decision, bool) {
 	}
 	return waitFor("AwaitingReplacement", fmt.Sprintf("%d of %d members have to be replaced to get the new %s: %s; annotate their "+
 		"EtcdMembers with etcd-operator.cozystack.io/replace=true, one after the other, or set spec.updateStrategy.type to RollingUpdate",
-		len(old), len(c.Members), old[0].NeedsReplacement, memberNames(old)), pass.IdleDelay)
+		len(old), len(c.Members), old[0].NeedsReplacement, memberNames(old)), progress.IdleDelay)
 }
 
 func awaitCertificates(c Cluster) (Decision, bool) {
 	if c.TLSProblem != "" {
-		return waitFor("AwaitingCertificates", "members keep their current certificates: "+c.TLSProblem, pass.RepairDelay)
+		return waitFor("AwaitingCertificates", "members keep their current certificates: "+c.TLSProblem, progress.RepairDelay)
 	}
 	waiting := c.membersThat(func(m Member) bool { return m.LacksCertificate && (m.PodOutdated || c.needsRoll(m)) })
 	if len(waiting) == 0 {
 		return noDecision()
 	}
 	return waitFor("AwaitingCertificates", "these members restart with new settings once their deleted certificates are replaced: "+
-		memberNames(waiting), pass.RetryDelay)
+		memberNames(waiting), progress.RetryDelay)
 }
 
 func awaitAuthentication(c Cluster) (Decision, bool) {
 	if c.AuthPending == "" {
 		return noDecision()
 	}
-	return waitFor("AuthPending", c.AuthPending, pass.RepairDelay)
+	return waitFor("AuthPending", c.AuthPending, progress.RepairDelay)
 }
 
 // desiredMessage returns the message for a cluster that matches its spec.
@@ -93,7 +93,7 @@ func memberNames(ms []Member) string {
 	for i, m := range ms {
 		s[i] = m.Name
 	}
-	return pass.JoinNames(s)
+	return progress.JoinNames(s)
 }
 
 // memberProblems returns the problems of members, to be appended to a message.
@@ -107,5 +107,5 @@ func memberProblems(ms []Member) string {
 	if len(s) == 0 {
 		return ""
 	}
-	return "; " + pass.JoinNames(s)
+	return "; " + progress.JoinNames(s)
 }

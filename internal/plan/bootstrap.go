@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
@@ -16,7 +16,7 @@ func reportDisabled(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	return waitFor("ReconcilingDisabled",
-		"the annotation etcd-operator.cozystack.io/reconcile=disabled stops the operator for this cluster; remove it to continue", pass.IdleDelay)
+		"the annotation etcd-operator.cozystack.io/reconcile=disabled stops the operator for this cluster; remove it to continue", progress.IdleDelay)
 }
 
 // reportNameConflicts keeps a new cluster from forming while a foreign object has a name that the cluster needs. For a cluster that has
@@ -59,7 +59,7 @@ func awaitObjects(c Cluster) (Decision, bool) {
 	case len(c.NameConflicts) > 0:
 		return stallForNames(c)
 	case c.firstRefusal(false) != "":
-		return waitFor("ObjectRefused", "Kubernetes refuses a step: "+c.firstRefusal(false), pass.RepairDelay)
+		return waitFor("ObjectRefused", "Kubernetes refuses a step: "+c.firstRefusal(false), progress.RepairDelay)
 	case c.Lacks(ClientService):
 		return waitFor("RecordingMember",
 			"the client Service is created once the member IDs and volumes of a majority of the voters are recorded", etcdDelay)
@@ -88,7 +88,7 @@ func createInitialMembers(c Cluster) (Decision, bool) {
 			"not forming a second cluster; restore the status of this EtcdCluster, or save the data of a volume first and start a new cluster from "+
 			"it, as docs/operations/storage.md describes: the volumes may be deleted together with this EtcdCluster", c.volumesWithoutMembers()))
 	case c.Want == 0:
-		return Decision{Step: Nothing{}, Status: pass.Ready, Reason: "Paused", Recheck: pass.IdleDelay,
+		return Decision{Step: Nothing{}, Status: progress.Ready, Reason: "Paused", Recheck: progress.IdleDelay,
 			Message: "paused before the first start; set replicas above 0 to start the cluster"}, true
 	}
 	if c.Restore.Wanted {
@@ -102,7 +102,7 @@ func isPaused(m Member) bool { return m.ShouldPause && m.Recorded && !m.Leaving(
 // resumeUnrecorded resumes a paused cluster whose status was lost. When its members answer, the status is recorded again.
 func resumeUnrecorded(c Cluster) (Decision, bool) {
 	if c.Want == 0 {
-		return Decision{Step: Nothing{}, Status: pass.Ready, Reason: "Paused", Recheck: pass.IdleDelay,
+		return Decision{Step: Nothing{}, Status: progress.Ready, Reason: "Paused", Recheck: progress.IdleDelay,
 			Message: fmt.Sprintf("%d members are paused; set replicas above 0 to resume them", c.count(isPaused))}, true
 	}
 	return resumeMembers(c)
@@ -112,7 +112,7 @@ func awaitRoot(c Cluster) (Decision, bool) {
 	if !c.RootUnprepared {
 		return noDecision()
 	}
-	return waitFor("AuthPending", "no member starts until it can start with authentication: "+c.AuthPending, pass.RepairDelay)
+	return waitFor("AuthPending", "no member starts until it can start with authentication: "+c.AuthPending, progress.RepairDelay)
 }
 
 // awaitFormation creates the initial members, lets them start, and records the cluster ID once they have formed the cluster.
@@ -145,7 +145,7 @@ func awaitFormation(c Cluster) (Decision, bool) {
 	message := fmt.Sprintf("waiting until %d of %d initial members have formed the cluster%s%s", need, len(c.InitialMembers),
 		memberProblems(c.Members), c.frozenSettings())
 	if c.isOverdue() {
-		return waitFor("BootstrapFailed", message, pass.RetryDelay)
+		return waitFor("BootstrapFailed", message, progress.RetryDelay)
 	}
 	return waitFor("Bootstrapping", message, etcdDelay)
 }
@@ -223,5 +223,5 @@ func (c Cluster) volumesWithoutMembers() string {
 	for _, a := range c.SetAside {
 		names = append(names, a.Volume)
 	}
-	return pass.JoinNames(names)
+	return progress.JoinNames(names)
 }

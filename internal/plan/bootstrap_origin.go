@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // Reasons of a new cluster that waits for a decision about its data. The validation of spec.bootstrap names them too.
@@ -113,10 +113,10 @@ func (c Cluster) signOfEarlierData() (reason, message string) {
 	switch {
 	case len(c.CopiedVolumes) > 0 && c.Origin.Bootstrap == BootstrapNothing:
 		return reasonVolumesFromBackup, "volumes of a previous cluster with this name were restored from a backup, and no member starts on " +
-			"them, because their data may be old: " + pass.JoinNames(c.CopiedVolumes)
+			"them, because their data may be old: " + progress.JoinNames(c.CopiedVolumes)
 	case isDataWanted && len(c.Origin.RetainedVolumes) > 0:
 		return reasonVolumesRetained, "a previous cluster with this name was deleted, and no member starts on the volumes with its data: " +
-			pass.JoinNames(c.Origin.RetainedVolumes)
+			progress.JoinNames(c.Origin.RetainedVolumes)
 	case c.Origin.Copied:
 		return reasonClusterFromBackup, "this EtcdCluster was created from a backup or an export, which does not contain the data of etcd" +
 			retainedVolumesNote(c)
@@ -147,7 +147,7 @@ func retainedVolumesNote(c Cluster) string {
 		return ""
 	}
 	if c.Origin.StartedFromVolumes {
-		return "; the data was restored from a volume, and the previous cluster's PVCs remain: " + pass.JoinNames(c.Origin.RetainedVolumes)
+		return "; the data was restored from a volume, and the previous cluster's PVCs remain: " + progress.JoinNames(c.Origin.RetainedVolumes)
 	}
-	return "; no member uses the data that a previous cluster with this name left on " + pass.JoinNames(c.Origin.RetainedVolumes)
+	return "; no member uses the data that a previous cluster with this name left on " + progress.JoinNames(c.Origin.RetainedVolumes)
 }

@@ -3,7 +3,7 @@ package plan
 import (
 	"fmt"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
@@ -132,13 +132,13 @@ func IsDataUnusable(m Member) bool { return m.DataUnusable() || m.Lost }
 // Progressing reports whether the cluster moves towards its spec.
 func Progressing(c Cluster, d Decision) Verdict {
 	switch {
-	case d.Status == pass.Ready && c.Want == 0:
+	case d.Status == progress.Ready && c.Want == 0:
 		return Verdict{false, "Paused", d.Message}
-	case d.Status == pass.Ready:
+	case d.Status == progress.Ready:
 		return Verdict{false, "Reconciled", d.Message}
-	case d.Status == pass.Stalled:
+	case d.Status == progress.Stalled:
 		return Verdict{false, d.Reason, d.Message}
-	case d.Status == pass.Waiting && c.isOverdue() && d.Reason != pass.AwaitingTurn:
+	case d.Status == progress.Waiting && c.isOverdue() && d.Reason != progress.AwaitingTurn:
 		return Verdict{false, "DeadlineExceeded", fmt.Sprintf("no progress for %s: %s", c.ProgressDeadline, d.Message)}
 	}
 	return Verdict{true, d.Reason, d.Message}

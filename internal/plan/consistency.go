@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // Consistency is what comparisons of the voters' data mean for the membership.
@@ -76,7 +76,7 @@ func awaitComparison(c Cluster, doing string) (Decision, bool) {
 	if why == "" {
 		return noDecision()
 	}
-	return waitForInvariant(AwaitingComparison, doing+"; "+why, Refusal{dataCompared, why}, pass.RetryDelay)
+	return waitForInvariant(AwaitingComparison, doing+"; "+why, Refusal{dataCompared, why}, progress.RetryDelay)
 }
 
 // dataUndisputed ignores a plain request for a healthy voter: it may be older than the comparison.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // DefragRule selects the members whose databases are worth a defragmentation: all of them, or those with more free space than FreeSpace. A
@@ -58,7 +58,7 @@ type DefragTarget struct {
 
 // SelectDefragTargets lists all members that are not leaving, in the order in which they are defragmented, the leader last. If the cluster
 // is not in a state for a defragmentation, it returns no members, and the Standing says why.
-func SelectDefragTargets(c Cluster, rule DefragRule) ([]DefragTarget, pass.Standing) {
+func SelectDefragTargets(c Cluster, rule DefragRule) ([]DefragTarget, progress.Standing) {
 	members := c.membersThat(isStaying)
 	if obstacle := defragObstacle(c, members, rule.Only); obstacle.Reason != "" {
 		return nil, obstacle
@@ -94,26 +94,26 @@ func SelectDefragTargets(c Cluster, rule DefragRule) ([]DefragTarget, pass.Stand
 		}
 		targets = append(targets, target)
 	}
-	return targets, pass.Standing{}
+	return targets, progress.Standing{}
 }
 
 // defragObstacle returns why no member is defragmented, or the zero Standing.
-func defragObstacle(c Cluster, members []Member, named []string) pass.Standing {
+func defragObstacle(c Cluster, members []Member, named []string) progress.Standing {
 	switch {
 	case c.Want == 0:
-		return pass.Waiting.Because("Paused", "the cluster is paused")
+		return progress.Waiting.Because("Paused", "the cluster is paused")
 	case isCorrupt(c):
-		return pass.Stalled.Because("CorruptAlarm", "etcd has raised CORRUPT, so no member is defragmented")
+		return progress.Stalled.Because("CorruptAlarm", "etcd has raised CORRUPT, so no member is defragmented")
 	case !c.isFormed(), !c.Listed, len(members) == 0, slices.ContainsFunc(members, func(m Member) bool { return !m.Healthy() }):
-		return pass.Waiting.Because("ClusterNotReady", "waiting until all members are healthy")
+		return progress.Waiting.Because("ClusterNotReady", "waiting until all members are healthy")
 	}
 	for _, name := range named {
 		if !slices.ContainsFunc(members, func(m Member) bool { return m.Name == name }) {
-			return pass.Stalled.Because("DefragFailed",
+			return progress.Stalled.Because("DefragFailed",
 				fmt.Sprintf("nothing was defragmented: spec.members names %q, but the members are %s", name, memberNames(members)))
 		}
 	}
-	return pass.Standing{}
+	return progress.Standing{}
 }
 
 // defragmentationRisk returns why a defragmentation could damage the data of m, or "" if it could not. If etcd before 3.5.6 crashes

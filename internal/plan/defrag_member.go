@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // Defragmentation is the progress of a member's defragmentation that an EtcdDefrag has requested.
@@ -92,7 +92,7 @@ func clearOfClients(c Cluster, m Member) (Decision, bool) {
 		return takeStep(WithholdClients{m.Name, forDefragmentation}, "Defragmenting",
 			fmt.Sprintf("taking %s out of the client Service, because it is defragmented next", m.Name))
 	case !m.OutOfService:
-		return waitFor("Defragmenting", "waiting until the client Service leaves out "+m.Name, pass.RetryDelay)
+		return waitFor("Defragmenting", "waiting until the client Service leaves out "+m.Name, progress.RetryDelay)
 	}
 	return beginRestart(c, m, "it is defragmented next")
 }
@@ -116,5 +116,5 @@ func awaitDefragmentation(c Cluster) (Decision, bool) {
 		return takeStep(RecordDefragmentation{m.Ref(), ""}, "Defragmenting", "recording the result of the defragmentation of "+m.Name)
 	}
 	return waitFor("Defragmenting", fmt.Sprintf("the database of %s is being defragmented; the member does not answer until that is done",
-		m.Name), pass.RetryDelay)
+		m.Name), progress.RetryDelay)
 }

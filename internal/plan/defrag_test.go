@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // Free space is size minus inUse. The rules standard, share and quota select a member with more than 200 MiB free. From 32 MiB of free
@@ -68,11 +68,11 @@ func TestWhichMembersAreDefragmentedAndInWhichOrder(t *testing.T) {
 		t.Errorf("want only b to fail, because a defragmentation in etcd 3.5.5 may damage data: %+v", targets)
 	}
 	c.Members[1].Health = Answers
-	if _, standing := SelectDefragTargets(c, DefragRule{All: true}); standing.Status != pass.Waiting {
+	if _, standing := SelectDefragTargets(c, DefragRule{All: true}); standing.Status != progress.Waiting {
 		t.Errorf("an unhealthy member: %+v", standing)
 	}
 	c.Alarms = []Alarm{{ID: 1, Corrupt: true}}
-	if _, standing := SelectDefragTargets(c, DefragRule{All: true}); standing.Status != pass.Stalled {
+	if _, standing := SelectDefragTargets(c, DefragRule{All: true}); standing.Status != progress.Stalled {
 		t.Errorf("a damaged member: %+v", standing)
 	}
 }

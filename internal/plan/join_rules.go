@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 type (
@@ -32,7 +32,7 @@ func ifSpecFits(decide func(Cluster) (Decision, bool)) func(Cluster) (Decision, 
 func enterCluster(c Cluster) (Decision, bool) {
 	switch {
 	case c.isInStage(JoinLeave) && HasReachedStage(c):
-		return waitFor("Left", "etcd lists none of the operator's members: delete this EtcdCluster", pass.IdleDelay)
+		return waitFor("Left", "etcd lists none of the operator's members: delete this EtcdCluster", progress.IdleDelay)
 	case c.isFormed():
 		return noDecision()
 	case !c.Listed:
@@ -68,13 +68,13 @@ func reportNoContact(c Cluster) (Decision, bool) {
 	if contact.Holds {
 		return stall(contact.Reason, message)
 	}
-	return waitFor("OutsideUnreachable", message, pass.RetryDelay)
+	return waitFor("OutsideUnreachable", message, progress.RetryDelay)
 }
 
 func awaitOutside(c Cluster) (Decision, bool) {
 	down := c.outside().membersThat(isNotHealthy)
 	return waitFor("OutsideMemberDown", fmt.Sprintf("waiting until these outside members are healthy, or removed from etcd: %s%s",
-		memberNames(down), memberProblems(down)), pass.RetryDelay)
+		memberNames(down), memberProblems(down)), progress.RetryDelay)
 }
 
 // reachOutside holds the later rules back without a member list, and ends the join when that list has no outside member.
@@ -89,7 +89,7 @@ func reachOutside(c Cluster) (Decision, bool) {
 	}
 	return waitFor("QuorumLost", fmt.Sprintf("%d of %d voters are healthy: start the others again, with their data. If that is "+
 		"gone, remove spec.join, and run kubectl etcd recover with --force%s",
-		c.HealthyVoters(), c.Voters(), memberProblems(slices.Concat(c.Join.Outside, c.Members))), pass.RetryDelay)
+		c.HealthyVoters(), c.Voters(), memberProblems(slices.Concat(c.Join.Outside, c.Members))), progress.RetryDelay)
 }
 
 // mayServeUnseen reports whether etcd may have a quorum that the operator does not reach. A voter is ready only with a quorum. A learner
@@ -137,12 +137,12 @@ func withdrawMembers(c Cluster) (Decision, bool) {
 	}
 	left := c.membersThat(func(m Member) bool { return isStaying(m) || isListedAsLeaving(m) })
 	if len(left) == 0 {
-		return waitFor("CleaningUp", "waiting until the Pods and volumes of the removed members are gone", pass.RetryDelay)
+		return waitFor("CleaningUp", "waiting until the Pods and volumes of the removed members are gone", progress.RetryDelay)
 	}
 	m := leastNeeded(left)
 	if refusal := MayRemove(c, m); m.Role != Unlisted && !refusal.Allowed() {
 		return waitForInvariant("RemovalRefused", fmt.Sprintf("cannot remove %s yet: %s%s", m.Name, refusal, memberProblems(c.Join.Outside)),
-			refusal, pass.RetryDelay)
+			refusal, progress.RetryDelay)
 	}
 	return takeStep(MarkLeaving{m.Name, "Left", isVoter(m)}, "Leaving", "the stage is Leave: removing "+m.Name)
 }
@@ -173,11 +173,11 @@ func keepLearner(c Cluster) (Decision, bool) {
 	}
 	switch {
 	case c.isInStage(JoinLearn) && HasReachedStage(c):
-		return waitFor("Learning", "a learner follows the running cluster: "+adviceAfterLearning(c), pass.RepairDelay)
+		return waitFor("Learning", "a learner follows the running cluster: "+adviceAfterLearning(c), progress.RepairDelay)
 	case refusal.Allowed() || (c.count(isJoiner) == 0 && c.count(isStaying) >= c.Want):
 		return noDecision()
 	case refusal.Invariant == invariantAddresses: // DNS may still have the address of a Pod that has just restarted
-		return waitForInvariant("JoinNotAllowed", "no member joins: "+refusal.String(), refusal, pass.RetryDelay)
+		return waitForInvariant("JoinNotAllowed", "no member joins: "+refusal.String(), refusal, progress.RetryDelay)
 	}
 	return stallForFit(refusal)
 }
@@ -220,21 +220,21 @@ func awaitStage(c Cluster) (Decision, bool) {
 		return awaitOutside(c)
 	case c.Join.Compared:
 		return waitFor("Voting", fmt.Sprintf("%d members vote beside %d outside members: move the clients, and set spec.join.stage to Own",
-			c.Want, len(c.Join.Outside)), pass.RepairDelay)
+			c.Want, len(c.Join.Outside)), progress.RepairDelay)
 	case c.Join.Diverged != "":
 		return stall("JoinUnsafe", "an outside member has other data than the majority: "+c.Join.Diverged+
 			"; remove it from etcd, or set spec.join.stage to Leave")
 	}
-	return waitFor(AwaitingComparison, "waiting until a comparison finds the same data on both sides; see status.consistency", pass.RetryDelay)
+	return waitFor(AwaitingComparison, "waiting until a comparison finds the same data on both sides; see status.consistency", progress.RetryDelay)
 }
 
 func awaitStops(c Cluster) (Decision, bool) {
 	if silent := c.outside().membersThat(isNotHealthy); len(silent) > 0 {
 		return waitFor("RetiringMember", "these outside members are removed once the leader no longer hears from them: "+memberNames(silent)+
-			memberProblems(silent), pass.RetryDelay)
+			memberProblems(silent), progress.RetryDelay)
 	}
 	if refusal := MayStop(c, c.Join.Outside[0]); !refusal.Allowed() {
-		return waitForInvariant("Joining", "no outside member may stop yet: "+refusal.String(), refusal, pass.RetryDelay)
+		return waitForInvariant("Joining", "no outside member may stop yet: "+refusal.String(), refusal, progress.RetryDelay)
 	}
-	return waitFor("AwaitingStop", "stop one of these outside members, and keep its data: "+memberNames(c.Join.Outside), pass.RetryDelay)
+	return waitFor("AwaitingStop", "stop one of these outside members, and keep its data: "+memberNames(c.Join.Outside), progress.RetryDelay)
 }

@@ -3,7 +3,7 @@ package plan
 import (
 	"fmt"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // bringUpJoining takes the next step for a new member. It is added to etcd as a learner, gets the permission to start on an empty volume,
@@ -17,7 +17,7 @@ func bringUpJoining(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	if refusal := MayAdd(c, m); !refusal.Allowed() {
-		return waitForInvariant("JoinRefused", fmt.Sprintf("cannot add %s yet: %s", m.Name, refusal), refusal, pass.RetryDelay)
+		return waitForInvariant("JoinRefused", fmt.Sprintf("cannot add %s yet: %s", m.Name, refusal), refusal, progress.RetryDelay)
 	}
 	return askEtcd(AddLearner{m.Name}, "AddingLearner", fmt.Sprintf("adding %s to etcd as a learner", m.Name))
 }
@@ -47,7 +47,7 @@ func bringUpMember(c Cluster, m Member) (Decision, bool) {
 		down := c.membersThat(func(o Member) bool { return isVoter(o) && !isHealthyVoter(o) })
 		if refusal.Invariant == "QuorumWithoutLearner" && len(down) > 0 { // this may last, and hides the later rules that would name the voter
 			return waitForInvariant(reason, fmt.Sprintf("%s; repair %s, or have it replaced with the annotation "+
-				"etcd-operator.cozystack.io/replace%s", message, memberNames(down), memberProblems(down)), refusal, pass.RetryDelay)
+				"etcd-operator.cozystack.io/replace%s", message, memberNames(down), memberProblems(down)), refusal, progress.RetryDelay)
 		}
 		return waitForInvariant(reason, message, refusal, etcdDelay)
 	}
@@ -69,11 +69,11 @@ func updateMemberList(c Cluster) (Decision, bool) {
 // maxGapBetweenApplyAndCommitIndex).
 func awaitStart(c Cluster, m Member) (Decision, bool) {
 	message := fmt.Sprintf("waiting until the learner %s has started%s%s", m.Name, memberProblems([]Member{m}), c.quotaAdvice(m))
-	if m.SilentFor < pass.RepairDelay {
+	if m.SilentFor < progress.RepairDelay {
 		return waitFor("LearnerStarting", message, etcdDelay)
 	}
 	d, ok := askEtcd(Nudge{m.Ref()}, "LearnerStarting", message)
-	d.Recheck = pass.RetryDelay
+	d.Recheck = progress.RetryDelay
 	return d, ok
 }
 
@@ -89,7 +89,7 @@ func addMembers(c Cluster) (Decision, bool) {
 	}
 	if !refusal.Allowed() {
 		return waitForInvariant("GrowRefused",
-			fmt.Sprintf("the cluster has %d of %d members, but cannot add one yet: %s", have, c.Want, refusal), refusal, pass.RetryDelay)
+			fmt.Sprintf("the cluster has %d of %d members, but cannot add one yet: %s", have, c.Want, refusal), refusal, progress.RetryDelay)
 	}
 	if m, ok := c.firstMember(isReplacementPending); ok {
 		return takeStep(c.newMember(), "ReplacingMember", fmt.Sprintf("creating a member to replace %s", m.Name))

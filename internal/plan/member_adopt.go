@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // adoptVolumes handles volumes whose EtcdMember is gone. If the volume belongs to a voter, the EtcdMember is created again. Otherwise the
@@ -80,7 +80,7 @@ func removeUnknownMember(c Cluster) (Decision, bool) {
 			"the membership is not changed until you remove it from etcd (etcdctl member remove)", id))
 	case c.awaitsRemains(s):
 		return waitFor("UnknownMember",
-			fmt.Sprintf("etcd lists member %s, which has no EtcdMember: waiting until its Pod and volume are gone", id), pass.RetryDelay)
+			fmt.Sprintf("etcd lists member %s, which has no EtcdMember: waiting until its Pod and volume are gone", id), progress.RetryDelay)
 	case s.Name != "" && !s.Learner && c.ManualReplacement:
 		return stall("UnknownMember", fmt.Sprintf("etcd lists member %s, whose EtcdMember and volume are gone: "+
 			"remove it from etcd, or set spec.memberReplacement.mode to Automatic", id))
@@ -91,7 +91,7 @@ func removeUnknownMember(c Cluster) (Decision, bool) {
 	}
 	if refusal := MayRemove(c, Member{ID: s.ID, Role: role}); !refusal.Allowed() {
 		return waitForInvariant("RemovalRefused",
-			fmt.Sprintf("cannot remove member %s, whose EtcdMember and volume are gone: %s", id, refusal), refusal, pass.RetryDelay)
+			fmt.Sprintf("cannot remove member %s, whose EtcdMember and volume are gone: %s", id, refusal), refusal, progress.RetryDelay)
 	}
 	return askEtcd(RemoveUnknownMember{s.ID}, "RemovingStranger",
 		fmt.Sprintf("removing member %s from etcd: its EtcdMember and volume are gone", id))

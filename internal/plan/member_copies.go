@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // deleteCopies deletes Pods and EtcdMembers that were created from a backup or an export. Otherwise their names and labels could pass for
@@ -28,14 +28,14 @@ func awaitPreviousCluster(c Cluster) (Decision, bool) {
 		return askAboutLeftBehind(c)
 	case len(c.PreviousObjects) > 0:
 		return waitFor("AwaitingNamesake", "waiting until Kubernetes has deleted the objects of a previous cluster with this name: "+
-			pass.JoinNames(c.PreviousObjects), pass.RetryDelay)
+			progress.JoinNames(c.PreviousObjects), progress.RetryDelay)
 	}
 	return noDecision()
 }
 
 // askAboutLeftBehind names the way to the data of orphaned members.
 func askAboutLeftBehind(c Cluster) (Decision, bool) {
-	found := "objects of a previous cluster with this name have no owner, and may still serve clients: " + pass.JoinNames(c.LeftBehind)
+	found := "objects of a previous cluster with this name have no owner, and may still serve clients: " + progress.JoinNames(c.LeftBehind)
 	ownsVolume := slices.ContainsFunc(c.PreviousObjects, func(o string) bool { return strings.HasPrefix(o, "PersistentVolumeClaim ") })
 	if c.InMemory || ownsVolume || len(c.Origin.RetainedVolumes) == 0 {
 		return stall("AwaitingNamesake", found+"; their data may be deleted with them, so save a snapshot with etcdctl before you delete "+
@@ -50,5 +50,5 @@ func copiedVolumesNote(c Cluster) string {
 	if len(c.CopiedVolumes) == 0 {
 		return ""
 	}
-	return "; no member uses the volumes that were restored from a backup: " + pass.JoinNames(c.CopiedVolumes)
+	return "; no member uses the volumes that were restored from a backup: " + progress.JoinNames(c.CopiedVolumes)
 }

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // finishDeparture records that etcd no longer lists a leaving member. A member leaves in four steps: it is marked as leaving, it is removed
@@ -85,7 +85,7 @@ func healthyVoterExcept(c Cluster, m Member, kinds ...func(Member) bool) (Member
 	mayLead := func(o Member) bool { return isHealthyVoter(o) && o.Name != m.Name && !c.hasWrongData(o) } // learners copy the leader
 	for _, is := range kinds {
 		if fit := c.membersThat(func(o Member) bool { return mayLead(o) && is(o) }); len(fit) > 0 {
-			return fit[int(c.SinceLastStep/pass.RepairDelay)%len(fit)], true
+			return fit[int(c.SinceLastStep/progress.RepairDelay)%len(fit)], true
 		}
 	}
 	return Member{}, false
@@ -99,7 +99,7 @@ func awaitRemoval(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	refusal := MayRemove(c, m)
-	return waitForInvariant("RemovalRefused", fmt.Sprintf("cannot remove %s yet: %s", m.Name, refusal), refusal, pass.RetryDelay)
+	return waitForInvariant("RemovalRefused", fmt.Sprintf("cannot remove %s yet: %s", m.Name, refusal), refusal, progress.RetryDelay)
 }
 
 // removeSurplus marks the least needed member as leaving if there are more members than wanted. One extra member is allowed while it joins
@@ -117,7 +117,7 @@ func removeSurplus(c Cluster) (Decision, bool) {
 	}
 	m := leastNeeded(staying)
 	if refusal := MayRemove(c, m); m.Role != Unlisted && !refusal.Allowed() {
-		return waitForInvariant("ShrinkRefused", fmt.Sprintf("cannot remove %s yet: %s", m.Name, refusal), refusal, pass.RetryDelay)
+		return waitForInvariant("ShrinkRefused", fmt.Sprintf("cannot remove %s yet: %s", m.Name, refusal), refusal, progress.RetryDelay)
 	}
 	reason := "ScaledDown"
 	if needsReplacement(m) {
@@ -142,7 +142,7 @@ func awaitDeparture(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	return waitFor("CleaningUp",
-		fmt.Sprintf("waiting until the Pods and volumes of removed members are gone: %s", memberNames(going)), pass.RetryDelay)
+		fmt.Sprintf("waiting until the Pods and volumes of removed members are gone: %s", memberNames(going)), progress.RetryDelay)
 }
 
 // awaitEnd reports removed members whose Pod or volume still exists after endTimeout. It comes late among the rules: etcd has removed these
@@ -153,10 +153,10 @@ func awaitEnd(c Cluster) (Decision, bool) {
 	switch {
 	case len(pods) > 0:
 		return waitFor("CleaningUp", fmt.Sprintf("the Pods of removed members do not stop: %s; look at their nodes for the cause, or delete "+
-			"the Pods with kubectl delete pod --force", memberNames(pods)), pass.RepairDelay)
+			"the Pods with kubectl delete pod --force", memberNames(pods)), progress.RepairDelay)
 	case len(volumes) > 0:
 		return waitFor("CleaningUp", fmt.Sprintf("the volumes of removed members are still Terminating: %s; kubectl describe pvc shows "+
-			"which Pods still use them", memberNames(volumes)), pass.RepairDelay)
+			"which Pods still use them", memberNames(volumes)), progress.RepairDelay)
 	}
 	return noDecision()
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 const (
@@ -232,7 +232,7 @@ func awaitReplacement(c Cluster) (Decision, bool) {
 		refusal := cmp.Or(MayRemove(c, m), MayAdd(c, Member{}))
 		return waitForInvariant("ReplacementRefused",
 			fmt.Sprintf("%s has to be replaced (%s), but cannot be removed yet: %s", m.Name, replacementReason(c, m), refusal), refusal,
-			pass.RetryDelay)
+			progress.RetryDelay)
 	}
 	m, _, ok := nextLost(c)
 	if !ok {
@@ -246,13 +246,13 @@ func awaitReplacement(c Cluster) (Decision, bool) {
 		d.Refusal = refusal
 		return d, ok
 	case dataCompared:
-		return waitForInvariant(AwaitingComparison, message, refusal, pass.RetryDelay)
+		return waitForInvariant(AwaitingComparison, message, refusal, progress.RetryDelay)
 	case fleetLimit:
-		return waitForInvariant(pass.AwaitingTurn, message, refusal, pass.IdleDelay)
+		return waitForInvariant(progress.AwaitingTurn, message, refusal, progress.IdleDelay)
 	case "ReplacementBudget":
-		return waitForInvariant("ReplacementBudgetSpent", message, refusal, pass.RepairDelay)
+		return waitForInvariant("ReplacementBudgetSpent", message, refusal, progress.RepairDelay)
 	}
-	return waitForInvariant("ReplacementRefused", message, refusal, pass.RetryDelay)
+	return waitForInvariant("ReplacementRefused", message, refusal, progress.RetryDelay)
 }
 
 // ProblemRequested is the Problem of a member that has no other one than that a user wants it replaced.

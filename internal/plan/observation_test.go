@@ -3,7 +3,7 @@ package plan
 import (
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // observe fills c with the planner's input for the simulated cluster w: the part of the true state that the operator could see. It reuses
@@ -12,7 +12,7 @@ func (w *world) observe(c *Cluster) {
 	members, objects := c.Members[:0], c.Objects[:0]
 	*c = Cluster{
 		Want: w.want, ManualReplacement: w.manualReplacement, InMemory: w.memory, Listed: w.answers(), OrdinalsRecorded: true,
-		ProgressDeadline: pass.IdleDelay, Rollout: w.rollout(),
+		ProgressDeadline: progress.IdleDelay, Rollout: w.rollout(),
 		Objects: append(objects, Object{Kind: ClientService, Exists: w.clientService, Current: w.clientService}),
 	}
 	w.observeActivities(c)
@@ -167,7 +167,7 @@ func (w *world) observeTemplate(m *Member, actual realMember) {
 	}
 	m.PodOutdated = isPodOutdated(actual) && !w.memory
 	m.HasRecordedTemplate, m.HasNewTemplate = actual.template == w.recordedTemplate, w.hasNewTarget() && actual.template == target
-	if m.UpFor = pass.IdleDelay; w.overdue {
+	if m.UpFor = progress.IdleDelay; w.overdue {
 		m.UpFor = time.Hour
 	}
 	if actual.process == down || w.overdue && actual.process == starting {

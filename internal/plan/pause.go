@@ -3,7 +3,7 @@ package plan
 import (
 	"fmt"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
@@ -67,7 +67,7 @@ func stopMembers(c Cluster) (Decision, bool) {
 		return takeStep(PauseMember{active[0].Name}, "Pausing", fmt.Sprintf("pausing %s, the leader, last", active[0].Name))
 	case len(stopping) > 0:
 		return waitFor("Pausing", fmt.Sprintf("waiting until the Pods of paused members have stopped: %s", memberNames(stopping)),
-			pass.RetryDelay)
+			progress.RetryDelay)
 	}
 	return noDecision()
 }
@@ -87,7 +87,7 @@ func reportPaused(c Cluster) (Decision, bool) {
 	if n := c.count(isStaying) - len(lost); n != 1 {
 		paused = fmt.Sprintf("%d members are paused and keep their volumes; set replicas above 0 to resume them", n)
 	}
-	d := Decision{Step: Nothing{}, Status: pass.Ready, Reason: "Paused", Message: paused, Recheck: pass.IdleDelay}
+	d := Decision{Step: Nothing{}, Status: progress.Ready, Reason: "Paused", Message: paused, Recheck: progress.IdleDelay}
 	if len(lost) > 0 {
 		d.Message += fmt.Sprintf(", and to replace %d without data%s", len(lost), memberProblems(lost))
 	}

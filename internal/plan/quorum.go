@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
@@ -16,7 +16,7 @@ func reportAccessDenied(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	reason, message := c.accessProblem()
-	return waitFor(reason, message+adviseOutage(c), pass.RetryDelay)
+	return waitFor(reason, message+adviseOutage(c), progress.RetryDelay)
 }
 
 // adviseOutage names the way out if the operator needs a restart to get access, and access to replace the voter that prevents the restart.
@@ -88,10 +88,10 @@ func reportNoMemberList(c Cluster) (Decision, bool) {
 		return noDecision()
 	case c.Voters() == 0 && c.JoinGivenUp: // nothing shows whether the outside members are back
 		return waitFor("QuorumLost", "only the learner of a join is left, and spec.join was removed: set it again if the outside members "+
-			"are back. If their data is gone: "+adviseRecovery(c), pass.RetryDelay)
+			"are back. If their data is gone: "+adviseRecovery(c), progress.RetryDelay)
 	case c.Voters() == 0 && c.count(func(m Member) bool { return m.Recorded }) > 0:
 		return waitFor("QuorumLost", "no member that is known to vote is left, and the others cannot form a majority: nothing is changed"+
-			memberProblems(c.Members), pass.RetryDelay)
+			memberProblems(c.Members), progress.RetryDelay)
 	case c.Voters() == 0:
 		return stall("NoMembers", "all voters and their volumes are gone: "+adviseRecovery(c))
 	}
@@ -108,14 +108,14 @@ func reportSilentVoters(c Cluster) (Decision, bool) {
 	case starting >= need && !c.isOverdue():
 		return waitFor("Starting", "the cluster is starting and does not serve yet: "+memberStandings(c), etcdDelay)
 	case c.IsQuorumUnknown():
-		return waitFor("ClusterUnreachable", unknownQuorumMessage(c)+refusedRecovery(c), pass.RetryDelay)
+		return waitFor("ClusterUnreachable", unknownQuorumMessage(c)+refusedRecovery(c), progress.RetryDelay)
 	case c.HealthyVoters() >= need:
-		return waitFor("ClusterUnreachable", "the cluster serves, but has not returned its member list in time", pass.RetryDelay)
+		return waitFor("ClusterUnreachable", "the cluster serves, but has not returned its member list in time", progress.RetryDelay)
 	case c.count(isAnswering) == 0:
-		return waitFor("ClusterUnreachable", memberStandings(c)+refusedRecovery(c), pass.RetryDelay)
+		return waitFor("ClusterUnreachable", memberStandings(c)+refusedRecovery(c), progress.RetryDelay)
 	}
 	return waitFor("QuorumLost", memberStandings(c)+"; nothing is changed, and the cluster recovers by itself when enough voters start"+
-		refusedRecovery(c), pass.RetryDelay)
+		refusedRecovery(c), progress.RetryDelay)
 }
 
 // adviseRecovery says how people recover a cluster that has lost its quorum permanently.

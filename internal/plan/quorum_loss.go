@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
@@ -83,7 +83,7 @@ func memberStandings(c Cluster) string {
 	var parts []string
 	for remains, what := range []string{"answering", "could start", "data lost"} {
 		if members := names[Remains(remains)]; len(members) > 0 {
-			parts = append(parts, what+": "+pass.JoinNames(members))
+			parts = append(parts, what+": "+progress.JoinNames(members))
 		}
 	}
 	return text + "; " + strings.Join(parts, "; ") + c.Rollout.rollbackMessage()

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
@@ -328,7 +328,7 @@ func replaceAllMembers(c Cluster) (Decision, bool) {
 	r := c.Recovery
 	left := c.membersThat(func(m Member) bool { return !m.Stopped() || !isEndOverdue(m) })
 	if len(left)+len(r.StrayPods) > 0 {
-		names := strings.TrimSpace(memberNames(left) + " " + pass.JoinNames(r.StrayPods))
+		names := strings.TrimSpace(memberNames(left) + " " + progress.JoinNames(r.StrayPods))
 		return c.awaitInRecovery("waiting until the previous members are gone: " + names)
 	}
 	return finishSuccessor(c)
@@ -383,7 +383,7 @@ func (c Cluster) failRecovery(why string) (Decision, bool) {
 
 func (c Cluster) awaitInRecovery(message string) (Decision, bool) {
 	if c.Recovery.Phase == RecoveryChecking {
-		return waitFor("RecoveryPending", message, pass.RetryDelay)
+		return waitFor("RecoveryPending", message, progress.RetryDelay)
 	}
-	return waitFor(reasonRecovering, message, pass.RetryDelay)
+	return waitFor(reasonRecovering, message, progress.RetryDelay)
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // afterFailureOf returns the cluster as the pass sees it after its next step, want, has failed.
@@ -37,7 +37,7 @@ func TestClusterStaysReadyDuringALongEarlyCompaction(t *testing.T) {
 	c := parseCluster(t, &datadriven.TestData{Input: "a well leader uses-70\nb well uses-70\nc well uses-70"})
 	c.History = History{Revision: 6000, Planned: 4000, Since: time.Hour, UsedAtMark: testQuota / 2}
 	c = afterFailureOf(t, c, CompactEarly{4000}, "context deadline exceeded")
-	if d := Next(c); d.Status != pass.Ready {
+	if d := Next(c); d.Status != progress.Ready {
 		t.Errorf("the cluster is %s, with the reason %s: %s", d.Status, d.Reason, d.Message)
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 type (
@@ -142,9 +142,9 @@ func continueResize(m Member) (Decision, bool) {
 		return takeStep(FinishResize{m.Name}, reasonResizing, m.Name+" runs with its new resources")
 	case m.Resize.Why != "":
 		return waitFor(reasonResizing, fmt.Sprintf("waiting up to %s for the node of %s: %s", delayedResizeTimeout, m.Name, m.Resize.Why),
-			pass.RetryDelay)
+			progress.RetryDelay)
 	}
-	return waitFor(reasonResizing, fmt.Sprintf("waiting until %s has run with its new resources", m.Name), pass.RetryDelay)
+	return waitFor(reasonResizing, fmt.Sprintf("waiting until %s has run with its new resources", m.Name), progress.RetryDelay)
 }
 
 // hasUntriedSettings reports whether the EtcdMember of m has settings that its Pod lacks.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // Reasons of a restore, with the same values as in package v1alpha2.
@@ -97,7 +97,7 @@ func checkRestoreSource(c Cluster) (Decision, bool) {
 	case c.isFormed(), !c.Restore.Wanted, c.Restore.Obstacle == "", len(c.Members) > 0, paused:
 		return noDecision()
 	case c.Restore.Reason == reasonRestoring:
-		return waitFor(reasonRestoring, c.Restore.Obstacle, pass.RepairDelay)
+		return waitFor(reasonRestoring, c.Restore.Obstacle, progress.RepairDelay)
 	}
 	return stall(c.Restore.Reason, c.Restore.Obstacle)
 }
@@ -116,7 +116,7 @@ func awaitRestore(c Cluster) (Decision, bool) {
 	is := func(reason string) bool { return c.count(func(m Member) bool { return m.LossReason == reason }) > 0 }
 	switch {
 	case c.IsAccessDenied() && c.count(Member.DistrustsOperator) == 0:
-		return waitFor("AuthRequiredNotConfigured", snapshotAuthMessage(c.Origin), pass.RepairDelay)
+		return waitFor("AuthRequiredNotConfigured", snapshotAuthMessage(c.Origin), progress.RepairDelay)
 	case is(reasonSnapshotTooNew):
 		return stall(reasonSnapshotTooNew, message)
 	case c.Recovery.HasStopped():
@@ -124,9 +124,9 @@ func awaitRestore(c Cluster) (Decision, bool) {
 	case c.count(func(m Member) bool { return m.DataLost() }) > 0:
 		return stall(reasonRestoreFailed, message+"; the snapshot is unchanged: delete this EtcdCluster, and create it again")
 	case is(reasonRestoreFailed):
-		return waitFor(reasonRestoreFailed, message, pass.RepairDelay)
+		return waitFor(reasonRestoreFailed, message, progress.RepairDelay)
 	case c.isOverdue():
-		return waitFor("BootstrapFailed", message, pass.RetryDelay)
+		return waitFor("BootstrapFailed", message, progress.RetryDelay)
 	}
 	return waitFor(reasonRestoring, message, etcdDelay)
 }

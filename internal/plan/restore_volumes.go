@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // PreviousMember is an EtcdMember that a deleted cluster with the same name has orphaned. It may still serve.
@@ -35,7 +35,7 @@ func readRetainedVolumes(c Cluster) (Decision, bool) {
 	}
 	for _, s := range sources {
 		if s.State == Reading {
-			return waitFor(reasonRestoring, "reading "+s.Name+s.Why, pass.RetryDelay)
+			return waitFor(reasonRestoring, "reading "+s.Name+s.Why, progress.RetryDelay)
 		}
 	}
 	if d, ok := stopPreviousMembers(c); ok {
@@ -43,7 +43,7 @@ func readRetainedVolumes(c Cluster) (Decision, bool) {
 	}
 	for _, s := range sources {
 		if s.InUse {
-			return waitFor(reasonRestoring, "waiting until the Pod that uses "+s.Name+" is gone", pass.RetryDelay)
+			return waitFor(reasonRestoring, "waiting until the Pod that uses "+s.Name+" is gone", progress.RetryDelay)
 		}
 	}
 	return noDecision()

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
@@ -51,7 +51,7 @@ func awaitSettled(c Cluster, prefix string) (Decision, bool) {
 		return noDecision()
 	}
 	return waitFor("Settling", fmt.Sprintf("%s; waiting until these members have been running for %s and are less than %d entries "+
-		"behind the leader: %s", prefix, healthInterval, maxLag, memberNames(settling)), pass.RetryDelay)
+		"behind the leader: %s", prefix, healthInterval, maxLag, memberNames(settling)), progress.RetryDelay)
 }
 
 // isNotTemplateFault reports whether the failure of m comes from its environment or its data. Settings are not rolled back for that.

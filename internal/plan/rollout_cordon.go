@@ -3,7 +3,7 @@ package plan
 import (
 	"fmt"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // mayFindNoNode reports whether a restart of m could cause a long outage: its node is cordoned, so its next Pod may find no node, and a
@@ -23,7 +23,7 @@ func awaitNode(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	return waitFor("RestartRefused", fmt.Sprintf("cannot restart %s to update its %s: it might find no node, and the cluster would not "+
-		"serve%s", m.Name, m.NeedsRestart, cordonNote(c)), pass.RepairDelay)
+		"serve%s", m.Name, m.NeedsRestart, cordonNote(c)), progress.RepairDelay)
 }
 
 // moveAfterDowngrade returns a reason to cancel a downgrade if a member cannot restart on its cordoned node, but could move to another

@@ -3,7 +3,7 @@ package plan
 import (
 	"fmt"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // needsReplacement reports whether m lacks settings that only a new member can have.
@@ -33,7 +33,7 @@ func renewMembers(c Cluster) (Decision, bool) {
 		return d, wait
 	}
 	if refusal := MayAdd(c, Member{}); !refusal.Allowed() {
-		return waitForInvariant("RenewalRefused", fmt.Sprintf("%s; cannot add a new member yet: %s", done, refusal), refusal, pass.RetryDelay)
+		return waitForInvariant("RenewalRefused", fmt.Sprintf("%s; cannot add a new member yet: %s", done, refusal), refusal, progress.RetryDelay)
 	}
 	if d, ok := awaitComparison(c, done); ok {
 		return d, ok

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // needsRestart reports whether m lacks settings that it gets with a restart. This file has the rules that restart members to apply
@@ -36,7 +36,7 @@ func awaitTrustedCAs(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	return waitFor("AwaitingCertificates", "waiting for the certificates of spec.tls; see the condition TLSReady",
-		pass.RepairDelay)
+		progress.RepairDelay)
 }
 
 // hasWrongTemplate reports whether m has settings that Kubernetes refuses, or that were rolled back before it restarted with them.
@@ -185,7 +185,7 @@ func rollMembers(c Cluster) (Decision, bool) {
 		return d, wait
 	}
 	if refusal := MayInterrupt(c, m, Restart); !refusal.Allowed() {
-		return waitForInvariant("RestartRefused", fmt.Sprintf("cannot restart %s yet: %s", m.Name, refusal), refusal, pass.RetryDelay)
+		return waitForInvariant("RestartRefused", fmt.Sprintf("cannot restart %s yet: %s", m.Name, refusal), refusal, progress.RetryDelay)
 	}
 	if to, ok := leaderDuringRoll(c, m); ok && m.Leader() {
 		return askEtcd(MoveLeader{m.Ref(), to.Ref()}, "MovingLeader",
@@ -236,7 +236,7 @@ func awaitRestart(c Cluster) (Decision, bool) {
 	}
 	m := restarting[0]
 	if !getsNewPod(m) {
-		return waitFor(restartReason(m), "waiting until the container of "+m.Name+" restarts, or that request expires", pass.RetryDelay)
+		return waitFor(restartReason(m), "waiting until the container of "+m.Name+" restarts, or that request expires", progress.RetryDelay)
 	}
 	if m.LossReason == podRefused && m.Healthy() {
 		return waitFor("RestartingMember", fmt.Sprintf("%s keeps its current Pod, because Kubernetes refuses the next one%s", m.Name,

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 func joinRules() (names []string) {
@@ -55,7 +55,7 @@ func TestNextEnforcesWhatARowDeclares(t *testing.T) {
 		return func(Cluster) (Decision, bool) { return takeStep(s, "Test", "test") }
 	}
 	waits := func(holds work) rule {
-		return rule{name: "wait", holds: holds, decide: func(Cluster) (Decision, bool) { return waitFor("Test", "test", pass.IdleDelay) }}
+		return rule{name: "wait", holds: holds, decide: func(Cluster) (Decision, bool) { return waitFor("Test", "test", progress.IdleDelay) }}
 	}
 	restart := func(member string, by Interruption) rule {
 		return rule{name: "restart", decide: takes(UpdateMember{Name: member}), does: rollouts, holds: spares, interrupts: by}
@@ -87,7 +87,7 @@ func TestNothingWaitsForASpareThatKubernetesRefuses(t *testing.T) {
 	c := clusterOf(t, "a well leader", "b well", "c well")
 	c.Spare.Wanted = true
 	c, goesOn := WithoutStep(c, Next(c), StepFailure{Why: "exceeded quota"})
-	if d := Next(c); !goesOn || d.Status != pass.Ready || d.Recheck > pass.RepairDelay {
+	if d := Next(c); !goesOn || d.Status != progress.Ready || d.Recheck > progress.RepairDelay {
 		t.Errorf("the pass goes on: %t, with %+v", goesOn, d)
 	}
 	if got := SpareReady(c).Message; !strings.Contains(got, "exceeded quota") {

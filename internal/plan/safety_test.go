@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // violation returns why a decision is wrong or unsafe, or "" if it is not. It judges by the true state of the simulated cluster w, and does
@@ -22,7 +22,7 @@ func violation(w *world, d Decision) string {
 		return "a decision without a step has no recheck"
 	case d.Step == Step(Nothing{}):
 		return waitViolation(w, d)
-	case d.Status != pass.Progressing:
+	case d.Status != progress.Progressing:
 		return "a decision with a step does not have StatusProgressing"
 	case w.isForSpare(d.Step):
 		return new(*w).actOnSpare(d.Step)
@@ -32,9 +32,9 @@ func violation(w *world, d Decision) string {
 
 func waitViolation(w *world, d Decision) string {
 	switch {
-	case d.Status == pass.Progressing:
+	case d.Status == progress.Progressing:
 		return "a decision without a step has StatusProgressing"
-	case d.Status == pass.Ready && !w.matchesSpec():
+	case d.Status == progress.Ready && !w.matchesSpec():
 		return "the decision has StatusReady, but the cluster does not match its spec"
 	}
 	return ""
@@ -312,7 +312,7 @@ func TestAllowedMembershipChangesAreSafe(t *testing.T) {
 func TestNoStepWhileDisabledOrUnformedWithANameConflict(t *testing.T) {
 	var c Cluster
 	check := func(w *world, reason string) {
-		if d := Next(c); d.Step != Step(Nothing{}) || d.Status == pass.Ready || d.Reason != reason {
+		if d := Next(c); d.Step != Step(Nothing{}) || d.Status == progress.Ready || d.Reason != reason {
 			t.Fatalf("%s: %s %s\n%s", reason, d.Reason, describe(d.Step), describeWorld(w))
 		}
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // TestScenarios runs the scenarios in testdata/next. Record changes with -rewrite, then review the diff: users will see these messages.
@@ -368,7 +368,7 @@ var words = map[string]func(*Member){
 	"volume-marked":        func(m *Member) { m.VolumeRecordsVote = true },
 	"restore-failed":       func(m *Member) { m.LossReason, m.RecoversItself = "RestoreFailed", true },
 	"snapshot-too-new":     func(m *Member) { m.LossReason, m.RecoversItself = "SnapshotTooNew", true },
-	"not-answering":        func(m *Member) { m.SilentFor = pass.RepairDelay },
+	"not-answering":        func(m *Member) { m.SilentFor = progress.RepairDelay },
 	"recovers-itself":      func(m *Member) { m.RecoversItself = true },
 	"failing":              func(m *Member) { m.AwaitsFirst = "is replaced if this happens 2 times in a row" },
 	"broken":               func(m *Member) { m.Damage = DataUnusable },

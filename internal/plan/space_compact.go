@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/compaction"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 const keptHistory = compaction.KeptHistory
@@ -84,6 +84,6 @@ func countFreeSpace(c Cluster, full []Member) (Decision, bool) {
 	}
 	d, ok := askEtcd(UpdatePeerURL{m.Ref(), m.ListedPeerURL}, "DroppingHistory",
 		"the database is full; waiting until all members report the space that the dropped history has freed")
-	d.Recheck = pass.RetryDelay
+	d.Recheck = progress.RetryDelay
 	return d, ok
 }

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // Without a retention, the history grows until the database is full, and is dropped then. The operator drops its older part before that.
@@ -30,7 +30,7 @@ const (
 	// clientCycle is after how long kube-apiserver has compacted a revision: two intervals of five minutes, and some time to notice.
 	clientCycle = 11 * time.Minute
 	// safeLead is how long before the database would be full the operator stops waiting for a client.
-	safeLead = 2 * pass.IdleDelay
+	safeLead = 2 * progress.IdleDelay
 	// lastLead is the same for the history of the last seconds. NOSPACE would cost clients more than its loss.
 	lastLead = keptHistory / 2
 )
@@ -100,7 +100,7 @@ func (h History) hasMark() bool { return h.Planned > 0 && !h.Dropped && h.UsedAt
 func NextMark(c Cluster) MarkChange {
 	h := c.History
 	u := c.databaseUse()
-	isYoung := h.Since < 2*pass.IdleDelay
+	isYoung := h.Since < 2*progress.IdleDelay
 	lacksUse := h.Planned > 0 && !h.Dropped && h.UsedAtMark == 0
 	switch {
 	case c.ObservedID == 0, len(c.Alarms) > 0:
@@ -162,4 +162,4 @@ func compactEarly(c Cluster) (Decision, bool) {
 }
 
 // recheck returns how soon a database with a young record may have grown by much. No watch reports that.
-func (h History) recheck() time.Duration { return max(h.Since/4, pass.RetryDelay) }
+func (h History) recheck() time.Duration { return max(h.Since/4, progress.RetryDelay) }

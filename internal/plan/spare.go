@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // Spare describes the learner that waits to take the place of a lost voter. It is not in Cluster.Members, so no other rule waits for it.
@@ -190,7 +190,7 @@ func enlistSpare(c Cluster) (Decision, bool) {
 		return takeStep(EnlistSpare{m.Name}, "EnlistingSpare", fmt.Sprintf("the cluster needs a voter: the spare %s becomes one", m.Name))
 	case c.Spare.UnreadyFor < spareSilence:
 		return waitFor("EnlistingSpare", fmt.Sprintf("the cluster needs a voter: waiting up to %s for an answer of the spare %s",
-			spareSilence, m.Name), pass.RetryDelay)
+			spareSilence, m.Name), progress.RetryDelay)
 	}
 	return noDecision()
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // Standby is a restore that has not ended: its only member follows an archive, and starts etcd after the promotion.
@@ -78,16 +78,16 @@ func awaitPromotion(c Cluster) (Decision, bool) {
 	case s.Asked:
 		return promoteStandby(c)
 	case !s.HasData:
-		return waitFor(reasonRestoring, "the standby has no data yet: "+s.Problem+problems, pass.RetryDelay)
+		return waitFor(reasonRestoring, "the standby has no data yet: "+s.Problem+problems, progress.RetryDelay)
 	case s.IsBehind():
-		return waitFor("StandbyBehind", "the standby is behind: "+cmp.Or(s.Problem, "it is catching up")+problems, pass.RepairDelay)
+		return waitFor("StandbyBehind", "the standby is behind: "+cmp.Or(s.Problem, "it is catching up")+problems, progress.RepairDelay)
 	case s.Unfit() != "":
-		return waitFor(reasonStandbyUnfit, "a promotion would not serve: "+s.Unfit(), pass.RepairDelay)
+		return waitFor(reasonStandbyUnfit, "a promotion would not serve: "+s.Unfit(), progress.RepairDelay)
 	case c.count(isOutdatedPod) > 0:
-		return waitFor(reasonRestoring, "waiting for the standby's Pod with the current settings"+problems, pass.RetryDelay)
+		return waitFor(reasonRestoring, "waiting for the standby's Pod with the current settings"+problems, progress.RetryDelay)
 	}
 	promote := fmt.Sprintf("kubectl etcd -n %s promote %s", c.Origin.Namespace, c.Origin.Name)
-	return Decision{Step: Nothing{}, Status: pass.Ready, Reason: reasonStandby, Recheck: pass.RepairDelay,
+	return Decision{Step: Nothing{}, Status: progress.Ready, Reason: reasonStandby, Recheck: progress.RepairDelay,
 		Message: "following the archive; to make the cluster serve: " + promote + laterSettings(c)}, true
 }
 
@@ -143,11 +143,11 @@ func promoteStandby(c Cluster) (Decision, bool) {
 	s := c.Standby
 	switch locksOut := s.Obstacle != "" && !s.AuthOff; {
 	case s.Unsecured, s.Lacks != "", s.Distrusts, locksOut:
-		return waitFor(reasonStandbyUnfit, "the promotion waits: "+s.Unfit(), pass.RetryDelay)
+		return waitFor(reasonStandbyUnfit, "the promotion waits: "+s.Unfit(), progress.RetryDelay)
 	case s.Loading:
-		return waitFor(reasonRestoring, "the promotion waits for the first data: "+s.Problem, pass.RetryDelay)
+		return waitFor(reasonRestoring, "the promotion waits for the first data: "+s.Problem, progress.RetryDelay)
 	case c.count(isOutdatedPod) > 0, !s.Compared && c.SinceLastStep < standbyPatience:
-		return waitFor(reasonRestoring, "the promotion waits for the standby's Pod"+memberProblems(c.Members), pass.RetryDelay)
+		return waitFor(reasonRestoring, "the promotion waits for the standby's Pod"+memberProblems(c.Members), progress.RetryDelay)
 	}
 	return takeStep(RecordPromotion{KeepsAccess: !s.AuthOff}, reasonRestoring, "promoting the standby")
 }

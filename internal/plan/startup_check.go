@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // StartupResult is the result of a startup check: etcd starts once with the settings of the spec, alone and without data.
@@ -160,7 +160,7 @@ func reportStartupCheck(c Cluster) (Decision, bool) {
 	case r.Pod.Obstacle != "":
 		message += ": " + r.Pod.Obstacle
 	}
-	return waitFor(reasonStartupCheck, message, pass.RetryDelay)
+	return waitFor(reasonStartupCheck, message, progress.RetryDelay)
 }
 
 // reportIgnoredSettings may last for ever, so it comes after the rules that it would hide.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // Ref identifies a member by its EtcdMember and its ID in etcd. Steps contain a Ref instead of a Member, so that two steps are equal
@@ -320,7 +320,7 @@ func StepName(s Step) string {
 type Decision struct {
 	Step         Step
 	Rule         string // the rule that decided
-	Status       pass.Status
+	Status       progress.Status
 	Reason       string  // one CamelCase word
 	Message      string  // the step, or the condition that is waited for, with numbers; it only changes with the situation
 	Refusal      Refusal // the invariant that forbids the step of the rule, if it waits because of that

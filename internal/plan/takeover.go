@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // TakeOver is the state of a cluster that version 0.5 of the operator created, until this operator manages it like any other. Such a
@@ -72,12 +72,12 @@ func takeOver(c Cluster) (Decision, bool) {
 func replaceRecords(c Cluster) (Decision, bool) {
 	switch {
 	case !c.TakeOver.Secured:
-		return waitFor(reasonTakingOver, "waiting until the certificates of the members are copied"+prefixed(": ", c.TLSProblem), pass.RetryDelay)
+		return waitFor(reasonTakingOver, "waiting until the certificates of the members are copied"+prefixed(": ", c.TLSProblem), progress.RetryDelay)
 	case !c.isFormed() && c.ObservedID != 0:
 		return takeStep(RecordCluster{c.ObservedID}, reasonTakingOver, fmt.Sprintf("recording the cluster ID %x", c.ObservedID))
 	case !c.isFormed():
 		return waitFor(reasonTakingOver, "the cluster ID is not recorded: waiting until a member answers"+memberProblems(c.Members),
-			pass.RetryDelay)
+			progress.RetryDelay)
 	}
 	if d, ok := convertMembers(c); ok {
 		return d, ok
@@ -144,14 +144,14 @@ func removeUnfinishedMembers(c Cluster) (Decision, bool) {
 	switch {
 	case !c.Listed:
 		return waitFor(reasonTakingOver, fmt.Sprintf("waiting for etcd's member list, to find out whether %s is a member%s", m.Name,
-			memberProblems(c.Members)), pass.RetryDelay)
+			memberProblems(c.Members)), progress.RetryDelay)
 	case m.Role == Unlisted && m.BeingDeleted:
 		return takeStep(ReleaseMember{m.Name}, reasonTakingOver, "deleting the EtcdMember of "+m.Name+": etcd does not list it")
 	case m.Role == Unlisted:
 		return takeStep(DeleteMember{m.Name}, reasonTakingOver, "deleting the EtcdMember of "+m.Name+": it has not joined the cluster")
 	}
 	if refusal := MayRemove(c, m); !refusal.Allowed() {
-		return waitForInvariant(reasonTakingOver, fmt.Sprintf("cannot remove %s yet: %s", m.Name, refusal), refusal, pass.RetryDelay)
+		return waitForInvariant(reasonTakingOver, fmt.Sprintf("cannot remove %s yet: %s", m.Name, refusal), refusal, progress.RetryDelay)
 	}
 	return removeMember(c, m)
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
@@ -56,7 +56,7 @@ func awaitTurn(d Decision, why string) (Decision, work) {
 		return Decision{}, 0
 	}
 	refusal := Refusal{fleetLimit, why}
-	wait, _ := waitForInvariant(pass.AwaitingTurn, "members get new settings, but not yet: "+refusal.String(), refusal, pass.IdleDelay)
+	wait, _ := waitForInvariant(progress.AwaitingTurn, "members get new settings, but not yet: "+refusal.String(), refusal, progress.IdleDelay)
 	wait.Rule = d.Rule
 	return wait, rollouts
 }
@@ -109,10 +109,10 @@ func needsRepair(m Member) bool {
 
 // IsRollingOut reports whether the cluster counts towards the limit of rollouts after d. was is the result of the previous pass.
 func IsRollingOut(c Cluster, d Decision, was bool) bool {
-	if d.Status == pass.Ready || d.Status == pass.Stalled || !hasLimitedRollout(c) {
+	if d.Status == progress.Ready || d.Status == progress.Stalled || !hasLimitedRollout(c) {
 		return false
 	}
-	return was || hasRolloutBegun(c) || (isRollout(d) && d.Reason != pass.AwaitingTurn)
+	return was || hasRolloutBegun(c) || (isRollout(d) && d.Reason != progress.AwaitingTurn)
 }
 
 // Rank orders the clusters in a line. The lowest comes first, and 0 is for a cluster that a wait endangers.

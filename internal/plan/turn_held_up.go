@@ -1,17 +1,17 @@
 package plan
 
-import "github.com/cozystack/etcd-operator/internal/plan/pass"
+import "github.com/cozystack/etcd-operator/internal/plan/progress"
 
 // IsHeldUp reports whether the cluster only waits for a node, a disk, a quota or a person after d. It has no place in any line then,
 // because a turn measures work. It goes on without asking again.
 func IsHeldUp(c Cluster, d Decision) bool {
 	switch {
-	case d.Status == pass.Ready, d.Advances(), c.SinceLastStep < pass.ObstacleGrace, c.count(isCopying) > 0:
+	case d.Status == progress.Ready, d.Advances(), c.SinceLastStep < progress.ObstacleGrace, c.count(isCopying) > 0:
 		return false
-	case d.Status == pass.Stalled, d.StepFailed, c.Disabled, c.count(meetsObstacle) > 0:
+	case d.Status == progress.Stalled, d.StepFailed, c.Disabled, c.count(meetsObstacle) > 0:
 		return true
 	}
-	return c.SinceLastStep >= pass.SlowStartGrace && c.count(isBeingPrepared) > 0
+	return c.SinceLastStep >= progress.SlowStartGrace && c.count(isBeingPrepared) > 0
 }
 
 func isCopying(m Member) bool { return isLearner(m) && isStaying(m) && !m.Down && m.LossReason == "" }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 func TestOnlyAClusterThatCannotWorkIsHeldUp(t *testing.T) {
@@ -20,28 +20,28 @@ func TestOnlyAClusterThatCannotWorkIsHeldUp(t *testing.T) {
 		decision Decision
 		after    time.Duration
 	}{
-		{"learner down just-unschedulable", waits, pass.ObstacleGrace},
-		{"learner refused-by-quota", waits, pass.ObstacleGrace},
-		{"well pod-refused", waits, pass.ObstacleGrace},
-		{"well expansion-refused", waits, pass.ObstacleGrace},
-		{"voter node-down", waits, pass.ObstacleGrace},
-		{"learner node-down", waits, pass.ObstacleGrace},
-		{"well", stalls, pass.ObstacleGrace},
-		{"well", AwaitRepair(creates, "exceeded quota"), pass.ObstacleGrace},
-		{"learner pending", waits, pass.SlowStartGrace},
-		{"well expanding", waits, pass.SlowStartGrace},
-		{"voter lost node-lost, learner pending", waits, pass.SlowStartGrace},
+		{"learner down just-unschedulable", waits, progress.ObstacleGrace},
+		{"learner refused-by-quota", waits, progress.ObstacleGrace},
+		{"well pod-refused", waits, progress.ObstacleGrace},
+		{"well expansion-refused", waits, progress.ObstacleGrace},
+		{"voter node-down", waits, progress.ObstacleGrace},
+		{"learner node-down", waits, progress.ObstacleGrace},
+		{"well", stalls, progress.ObstacleGrace},
+		{"well", AwaitRepair(creates, "exceeded quota"), progress.ObstacleGrace},
+		{"learner pending", waits, progress.SlowStartGrace},
+		{"well expanding", waits, progress.SlowStartGrace},
+		{"voter lost node-lost, learner pending", waits, progress.SlowStartGrace},
 		{"voter node-down, learner starting", waits, never},
 		{"voter leaving unschedulable pending", waits, never},
 		{"voter starting", waits, never},
 		{"voter node-down", creates, never},
-		{"well pod-refused", Decision{Step: Nothing{}, Status: pass.Ready}, never},
+		{"well pod-refused", Decision{Step: Nothing{}, Status: progress.Ready}, never},
 	} {
 		var c Cluster
 		for i, words := range strings.Split(tc.members, ",") {
 			c.Members = append(c.Members, parseMember(t, nil, i, "m "+words))
 		}
-		for _, idle := range []time.Duration{0, pass.ObstacleGrace, pass.SlowStartGrace} {
+		for _, idle := range []time.Duration{0, progress.ObstacleGrace, progress.SlowStartGrace} {
 			c.SinceLastStep = idle
 			if got := IsHeldUp(c, tc.decision); got != (idle >= tc.after) {
 				t.Errorf("%s, %s: held up after %s: %t", tc.members, tc.decision.Status, idle, got)
@@ -68,7 +68,7 @@ func TestWhichChangesOfTheVersionHoldAPlace(t *testing.T) {
 			Input:   "a well leader recorded-template\nb well recorded-template\nc well recorded-template",
 		})
 		tc.change(&c.Versions)
-		if holds := IsRollingOut(c, Decision{Status: pass.Waiting}, true); holds != tc.holds {
+		if holds := IsRollingOut(c, Decision{Status: progress.Waiting}, true); holds != tc.holds {
 			t.Errorf("%s holds a place: %t", name, holds)
 		}
 	}

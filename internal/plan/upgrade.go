@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // Versions are the observed versions of the members and of the cluster, as their sources report them. An unknown version is empty.
@@ -287,11 +287,11 @@ func awaitClusterVersion(c Cluster) (Decision, bool) {
 	}
 	if !etcdversion.IsOfMinor(v.Cluster, low) {
 		return waitFor("AwaitingClusterVersion", fmt.Sprintf("all members run etcd %s; waiting until the cluster version is %s, too",
-			low.MinorString(), low.MinorString()), pass.RetryDelay)
+			low.MinorString(), low.MinorString()), progress.RetryDelay)
 	}
 	if behind := v.memberNotOnStorage(low); behind != "" {
 		return waitFor("AwaitingClusterVersion", fmt.Sprintf("all members run etcd %s; waiting until the data of %s has that version, too",
-			low.MinorString(), behind), pass.RetryDelay)
+			low.MinorString(), behind), progress.RetryDelay)
 	}
 	return noDecision()
 }

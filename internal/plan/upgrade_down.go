@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // cancelDowngrade cancels a downgrade of etcd's minor version if a member has to join, if a member failed with the older version, or if
@@ -87,12 +87,12 @@ func enableDowngrade(c Cluster) (Decision, bool) {
 		return askEtcd(EnableDowngrade{v.Downgrade.Target}, "EnablingDowngrade",
 			fmt.Sprintf("enabling the downgrade to %s in etcd", v.Downgrade.Target))
 	case v.Enabled == Unknown:
-		return waitFor("EnablingDowngrade", "waiting until a member reports whether the downgrade is enabled", pass.RetryDelay)
+		return waitFor("EnablingDowngrade", "waiting until a member reports whether the downgrade is enabled", progress.RetryDelay)
 	case !etcdversion.IsOfMinor(v.Cluster, target):
-		return waitFor("EnablingDowngrade", fmt.Sprintf("waiting until the cluster version is %s", v.Downgrade.Target), pass.RetryDelay)
+		return waitFor("EnablingDowngrade", fmt.Sprintf("waiting until the cluster version is %s", v.Downgrade.Target), progress.RetryDelay)
 	case behind != "":
 		return waitFor("EnablingDowngrade",
-			fmt.Sprintf("waiting until etcd has converted the data of %s to version %s", behind, v.Downgrade.Target), pass.RetryDelay)
+			fmt.Sprintf("waiting until etcd has converted the data of %s to version %s", behind, v.Downgrade.Target), progress.RetryDelay)
 	}
 	return takeStep(RecordDowngrade{Downgrade{v.Downgrade.Target, Lowering}}, "Downgrading",
 		fmt.Sprintf("the data of all members is ready for etcd %s; the members restart with it next", v.Downgrade.Target))
@@ -111,7 +111,7 @@ func lowerMembers(c Cluster) (Decision, bool) {
 	case high.WithoutPatch() == target.WithoutPatch() && v.Enabled == No:
 		return finishDowngrade(v)
 	case high.WithoutPatch() == target.WithoutPatch():
-		return waitFor("AwaitingDowngrade", "all members run the older version; waiting until etcd ends the downgrade", pass.RetryDelay)
+		return waitFor("AwaitingDowngrade", "all members run the older version; waiting until etcd ends the downgrade", progress.RetryDelay)
 	case v.Enabled == No && !slices.ContainsFunc(v.Members, isLowered):
 		return takeStep(RecordDowngrade{Downgrade{v.Downgrade.Target, Enabling}}, "EnablingDowngrade",
 			"starting the downgrade again: it was cancelled in etcd before any member had the older version")
@@ -139,7 +139,7 @@ func raiseMembers(c Cluster) (Decision, bool) {
 		return noDecision()
 	case !etcdversion.IsOfMinor(v.Cluster, low) || v.memberNotOnStorage(low) != "":
 		return waitFor("CancellingDowngrade",
-			fmt.Sprintf("waiting until the cluster version is %s again", low.MinorString()), pass.RetryDelay)
+			fmt.Sprintf("waiting until the cluster version is %s again", low.MinorString()), progress.RetryDelay)
 	}
 	return takeStep(RecordDowngrade{}, "DowngradeCancelled",
 		fmt.Sprintf("the downgrade is cancelled: all members run etcd %s", low.MinorString()))

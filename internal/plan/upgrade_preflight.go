@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // Check is the result of one preflight check: a condition that has to hold before the minor version of etcd changes.
@@ -202,7 +202,7 @@ func prepareVersionChange(c Cluster) (Decision, bool) {
 	snapshot := checks[last]
 	if FailingChecks(conditions) != "" {
 		return waitFor("PreflightFailed", fmt.Sprintf("cannot change etcd to %s yet: %s", v.Wanted, FailingChecks(checks[:last])),
-			pass.RetryDelay)
+			progress.RetryDelay)
 	}
 	switch {
 	case !startup.OK: // other rules take care of the startup check
@@ -222,9 +222,9 @@ func takeUpgradeSnapshot(v Versions) (Decision, bool) {
 	switch s := v.UpgradeSnapshot; {
 	case s.Taking != "":
 		return waitFor("AwaitingSnapshot",
-			fmt.Sprintf("waiting for the snapshot %s before etcd changes to %s%s", s.Taking, v.Wanted, s.progress()), pass.RetryDelay)
+			fmt.Sprintf("waiting for the snapshot %s before etcd changes to %s%s", s.Taking, v.Wanted, s.progress()), progress.RetryDelay)
 	case s.Failed != "":
-		return waitFor("SnapshotFailed", fmt.Sprintf("cannot change etcd to %s without a snapshot: %s", v.Wanted, s.Failed), pass.RepairDelay)
+		return waitFor("SnapshotFailed", fmt.Sprintf("cannot change etcd to %s without a snapshot: %s", v.Wanted, s.Failed), progress.RepairDelay)
 	}
 	return takeStep(TakeSnapshotNow{}, "TakingSnapshot", fmt.Sprintf("taking a snapshot before etcd changes to %s", v.Wanted))
 }

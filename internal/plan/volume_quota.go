@@ -3,7 +3,7 @@ package plan
 import (
 	"fmt"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // AwaitingComparison is the reason while a step waits for a comparison of the members' data.
@@ -25,7 +25,7 @@ func makeRoom(c Cluster) (Decision, bool) {
 				"volume of %s, and all %d voters have the same data", a.Volume, m.Name, c.Voters()))
 		case m.Role != Unlisted: // no wait while etcd does not list m, so that a later rule can add it meanwhile
 			return waitFor(AwaitingComparison, fmt.Sprintf("a quota leaves no room for the volume of %s; to make room, the operator deletes the "+
-				"empty volume %s as soon as a comparison shows that all voters have the same data", m.Name, a.Volume), pass.RetryDelay)
+				"empty volume %s as soon as a comparison shows that all voters have the same data", m.Name, a.Volume), progress.RetryDelay)
 		}
 	}
 	return noDecision()

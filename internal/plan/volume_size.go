@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // Disk describes how the size of a member's volume compares with the wanted size. The zero value means that it is large enough, or that the
@@ -83,7 +83,7 @@ func awaitExpansion(c Cluster) (Decision, bool) {
 	if !ok {
 		return noDecision()
 	}
-	return waitFor("ExpandingVolume", fmt.Sprintf("waiting until the volume of %s is expanded: %s", m.Name, m.Disk.Progress), pass.RetryDelay)
+	return waitFor("ExpandingVolume", fmt.Sprintf("waiting until the volume of %s is expanded: %s", m.Name, m.Disk.Progress), progress.RetryDelay)
 }
 
 // awaitVolumes reports why volumes are still smaller than wanted. Nothing else waits for that.
@@ -106,7 +106,7 @@ func awaitVolumes(c Cluster) (Decision, bool) {
 	case m.Disk.Refused:
 		return stall("VolumeExpansionRefused", fmt.Sprintf("%s; the volume of %s: %s", n, m.Name, m.Disk.Progress))
 	}
-	return waitFor("ExpandingVolume", fmt.Sprintf("%s; the volume of %s: %s", n, m.Name, m.Disk.Progress), pass.RepairDelay)
+	return waitFor("ExpandingVolume", fmt.Sprintf("%s; the volume of %s: %s", n, m.Name, m.Disk.Progress), progress.RepairDelay)
 }
 
 // awaitsLargerVolume reports whether m is down because its volume is full, and only a new member can have a larger one. While m is down, no

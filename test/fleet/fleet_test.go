@@ -21,7 +21,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 const (
@@ -184,7 +184,7 @@ func (o *operator) measureStart() {
 // measureRest watches until each cluster has had its turn of all routine work. The operator reads the metrics of members in the first
 // check after five minutes, so a shorter time would have the turns of all clusters, or of none.
 func (o *operator) measureRest() cost {
-	const seconds = int((5*time.Minute + pass.IdleDelay) / time.Second)
+	const seconds = int((5*time.Minute + progress.IdleDelay) / time.Second)
 	before, c := o.usage(), cost{Clusters: o.clusters}
 	for range seconds {
 		time.Sleep(time.Second)
@@ -212,14 +212,14 @@ func (o *operator) measureRest() cost {
 // measureHanging lets each tenth cluster stop answering while its Pods stay ready, and deletes Pods of others.
 func (o *operator) measureHanging() {
 	o.members.eachCluster(func(name string, c *cluster) { c.hangs, c.gap = strings.HasSuffix(name, "0"), 0 })
-	time.Sleep(pass.IdleDelay)
+	time.Sleep(progress.IdleDelay)
 	before := o.usage()
 	var reactions []time.Duration
 	for n := range deletedPods {
 		time.Sleep(time.Second)
 		reactions = append(reactions, o.replacePod(o.key(2*n+1)).Round(time.Millisecond))
 	}
-	time.Sleep(pass.IdleDelay + 10*time.Second - time.Since(before.at))
+	time.Sleep(progress.IdleDelay + 10*time.Second - time.Since(before.at))
 	after, gap := o.usage(), time.Duration(0)
 	o.members.eachCluster(func(_ string, c *cluster) {
 		if !c.hangs {

@@ -16,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // full runs each scenario with every kind of fault at each write, and checks after each run that the operator stops writing.
@@ -312,7 +312,7 @@ func (w *world) verifyNoWrites() {
 	w.t.Helper()
 	const settling, resting = 30, 190
 	w.runTurns(settling)
-	w.clock.Step(pass.ObstacleGrace) // then a stalled cluster reports that it is held up
+	w.clock.Step(progress.ObstacleGrace) // then a stalled cluster reports that it is held up
 	w.runTurns(settling)
 	before := len(w.faults.writeNames)
 	was := stored[*v1alpha2.EtcdCluster](w)

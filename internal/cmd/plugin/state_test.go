@@ -17,7 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -140,8 +140,8 @@ func publishStatus(s *observe.State, ago time.Duration) {
 		}
 		meta.SetStatusCondition(&st.Conditions, metav1.Condition{Type: kind, Status: status, Reason: reason, Message: message})
 	}
-	set(v1alpha2.ConditionReady, d.Status == pass.Ready, d.Reason, d.Message)
-	set(v1alpha2.ConditionStalled, d.Status == pass.Stalled, d.Reason, d.Message)
+	set(v1alpha2.ConditionReady, d.Status == progress.Ready, d.Reason, d.Message)
+	set(v1alpha2.ConditionStalled, d.Status == progress.Stalled, d.Reason, d.Message)
 	available, degraded := plan.Available(seen), plan.Degraded(seen)
 	set(v1alpha2.ConditionAvailable, available.Holds, available.Reason, available.Message)
 	set(v1alpha2.ConditionDegraded, degraded.Holds, degraded.Reason, degraded.Message)

@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -58,8 +58,8 @@ func (c *idleCache) restFor(ctx context.Context, key types.NamespacedName, input
 	if was.check == nil || now.After(was.check.expires) || !was.check.isUnchanged(ctx) {
 		return 0
 	}
-	c.remember(key, inputs, now.Add(pass.IdleDelay))
-	return pass.IdleDelay
+	c.remember(key, inputs, now.Add(progress.IdleDelay))
+	return progress.IdleDelay
 }
 
 // allowQuickCheck gives the next entry of a cluster a quick check.

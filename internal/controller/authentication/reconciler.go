@@ -25,7 +25,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/auth"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -81,10 +81,10 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if err != nil {
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
-	if next >= pass.CacheDelay {
+	if next >= progress.CacheDelay {
 		r.idle.remember(req.NamespacedName, known, r.Now().Add(next))
 	}
-	return reconcile.Result{RequeueAfter: max(next, pass.CacheDelay)}, nil
+	return reconcile.Result{RequeueAfter: max(next, progress.CacheDelay)}, nil
 }
 
 // isIdle reports whether there is nothing to do: the cluster is stopped, no member runs, or nothing is
@@ -130,14 +130,14 @@ func (r *Reconciler) reconcileLive(ctx context.Context, key types.NamespacedName
 	}
 	defer observed.Close()
 	if isIdle(observed.Cluster) {
-		return pass.CacheDelay, nil
+		return progress.CacheDelay, nil
 	}
 	logsIn, prepares := chooseWork(observed, seen.LacksAccess())
 	if !logsIn && !prepares {
-		return pass.RepairDelay, nil
+		return progress.RepairDelay, nil
 	}
 	if isUndeclared(observed.Cluster) && observed.Cluster.Status.Auth == nil { // restored from a snapshot: only record Adopted
-		return pass.CacheDelay, r.updateStatus(ctx, &authState{cluster: observed.Cluster, hasNoRecord: true}, auth.Decision{}, false)
+		return progress.CacheDelay, r.updateStatus(ctx, &authState{cluster: observed.Cluster, hasNoRecord: true}, auth.Decision{}, false)
 	}
 	s, err := r.readState(ctx, observed, seen.IsWhole())
 	if err != nil {
@@ -201,7 +201,7 @@ var errNoVoterAnswers = errors.New("no voting member answers")
 // waitForMembers returns the decision to wait until a member answers.
 func waitForMembers(err error) auth.Decision {
 	return auth.Decision{
-		Step: auth.Nothing{}, Status: pass.Waiting, Reason: v1alpha2.ReasonAwaitingWholeCluster, Recheck: pass.RepairDelay,
+		Step: auth.Nothing{}, Status: progress.Waiting, Reason: v1alpha2.ReasonAwaitingWholeCluster, Recheck: progress.RepairDelay,
 		Message: "cannot read users and roles from etcd: " + err.Error(),
 	}
 }
@@ -209,7 +209,7 @@ func waitForMembers(err error) auth.Decision {
 // waitForPermission returns the decision to wait until a user changes the quota or policy that rejects the operator's own Secret.
 func waitForPermission(err error) auth.Decision {
 	return auth.Decision{
-		Step: auth.Nothing{}, Status: pass.Stalled, Reason: v1alpha2.ReasonSecretRefused, Recheck: pass.RepairDelay,
+		Step: auth.Nothing{}, Status: progress.Stalled, Reason: v1alpha2.ReasonSecretRefused, Recheck: progress.RepairDelay,
 		Message: "Kubernetes rejects the Secret with the operator's credentials for etcd: " + err.Error(),
 	}
 }
@@ -217,7 +217,7 @@ func waitForPermission(err error) auth.Decision {
 // waitForName returns the decision to wait while a Secret of another owner has the name that the operator needs for its own.
 func waitForName(name string) auth.Decision {
 	return auth.Decision{
-		Step: auth.Nothing{}, Status: pass.Stalled, Reason: v1alpha2.ReasonNameTaken, Recheck: pass.RepairDelay,
+		Step: auth.Nothing{}, Status: progress.Stalled, Reason: v1alpha2.ReasonNameTaken, Recheck: progress.RepairDelay,
 		Message: "Secret " + name + " exists, but does not belong to this cluster: delete the Secret, or use another name for the cluster",
 	}
 }
@@ -226,10 +226,10 @@ func waitForName(name string) auth.Decision {
 func (r *Reconciler) applyStep(ctx context.Context, s *authState, client etcd.Client) (time.Duration, error) {
 	d := auth.Next(s.auth)
 	if _, isNothing := d.Step.(auth.Nothing); isNothing {
-		if d.Status == pass.Ready && s.canForget() {
+		if d.Status == progress.Ready && s.canForget() {
 			return 0, r.deleteRecord(ctx, s)
 		}
-		if d.Status == pass.Ready {
+		if d.Status == progress.Ready {
 			r.allowQuickCheck(s)
 		}
 		return r.finishPass(ctx, s, d, false)

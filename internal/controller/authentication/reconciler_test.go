@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -68,7 +68,7 @@ func TestAuthenticationWaitsForAllMembers(t *testing.T) {
 	for range 40 {
 		_, err := w.pass()
 		kubetest.Must(t, err)
-		w.clock.Step(pass.RepairDelay)
+		w.clock.Step(progress.RepairDelay)
 	}
 	if w.cluster().Status.AuthEnabled {
 		t.Fatal("authentication was enabled while a member was down")

@@ -14,7 +14,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan/auth"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -121,7 +121,7 @@ func (r *Reconciler) deleteRecord(ctx context.Context, s *authState) error {
 		return err
 	}
 	s.hasNoRecord = true
-	return r.updateStatus(ctx, s, auth.Decision{Step: auth.Nothing{}, Status: pass.Ready}, false)
+	return r.updateStatus(ctx, s, auth.Decision{Step: auth.Nothing{}, Status: progress.Ready}, false)
 }
 
 func (r *Reconciler) deleteSecret(ctx context.Context, secret *corev1.Secret) error {

@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/auth"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
 
@@ -25,7 +25,7 @@ func (r *Reconciler) finishPass(ctx context.Context, s *authState, d auth.Decisi
 	if s.auth.Want.Enabled && s.observedEtcd() && !s.auth.Observed.Enabled && !acted {
 		d.Message = "authentication is off, so every client that can connect has full access: " + d.Message
 	}
-	if d.Status == pass.Ready {
+	if d.Status == progress.Ready {
 		d.Message = strings.Join(append([]string{d.Message}, s.remarks...), "; ")
 	}
 	return d.Recheck, r.updateStatus(ctx, s, d, acted)
@@ -45,7 +45,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *authState, d auth.Deci
 		if s.observedEtcd() {
 			after.Status.AuthEnabled = s.auth.Observed.Enabled
 		}
-		conditions.Set(v1alpha2.ConditionAuthReady, d.Status == pass.Ready, d.Reason, d.Message)
+		conditions.Set(v1alpha2.ConditionAuthReady, d.Status == progress.Ready, d.Reason, d.Message)
 	}
 	if !equality.Semantic.DeepEqual(before.Status, after.Status) {
 		if err := kube.PatchStatus(ctx, r.Client, before, after.DeepCopy()); err != nil {
@@ -68,9 +68,9 @@ func (r *Reconciler) recordEvents(c *v1alpha2.EtcdCluster, d auth.Decision, acte
 	case acted && !changesOnlyRecord:
 		r.Recorder.Eventf(c, nil, corev1.EventTypeNormal, d.Reason, "Authenticate", "%s", d.Message)
 	case acted, d.Reason == "", was != nil && was.Reason == d.Reason:
-	case d.Status == pass.Ready:
+	case d.Status == progress.Ready:
 		r.Recorder.Eventf(c, nil, corev1.EventTypeNormal, "AuthAsDesired", "Authenticate", "%s", d.Message)
-	case d.Status == pass.Stalled, d.Reason == v1alpha2.ReasonCredentialsMissing:
+	case d.Status == progress.Stalled, d.Reason == v1alpha2.ReasonCredentialsMissing:
 		r.Recorder.Eventf(c, nil, corev1.EventTypeWarning, d.Reason, "Authenticate", "%s", d.Message)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -43,8 +43,8 @@ func (r *Reconciler) noticeAuthentication(ctx context.Context, c *v1alpha2.EtcdC
 	if voters := r.Observer.VoterTargets(observed); len(voters) > 0 {
 		r.idle.allowQuickCheck(key, r.Now(), func(ctx context.Context) bool { return r.isAuthOff(ctx, voters[0]) })
 	}
-	r.idle.remember(key, c.Status.ClusterID, r.Now().Add(pass.IdleDelay))
-	return reconcile.Result{RequeueAfter: pass.IdleDelay}, nil
+	r.idle.remember(key, c.Status.ClusterID, r.Now().Add(progress.IdleDelay))
+	return reconcile.Result{RequeueAfter: progress.IdleDelay}, nil
 }
 
 func (r *Reconciler) isAuthOff(ctx context.Context, at etcd.Target) bool {

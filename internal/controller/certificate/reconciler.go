@@ -20,7 +20,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/plan/trust"
 )
 
@@ -125,11 +125,11 @@ func (r *Reconciler) confirmStep(ctx context.Context, req reconcile.Request, bef
 	confirmed := nextStep(s, planes)
 	if confirmed == nil || confirmed.description != step.description {
 		log.FromContext(ctx).V(1).Info("the cache is outdated, so the step is not taken", "cached", step.description)
-		return reconcile.Result{RequeueAfter: pass.CacheDelay}, nil
+		return reconcile.Result{RequeueAfter: progress.CacheDelay}, nil
 	}
 	taken, err := r.takeStep(ctx, s, planes, confirmed)
 	if err == nil && s.isQuiet(taken) {
-		return reconcile.Result{RequeueAfter: pass.CacheDelay}, nil
+		return reconcile.Result{RequeueAfter: progress.CacheDelay}, nil
 	}
 	return r.finishPass(ctx, s, planes, taken, err)
 }
@@ -183,7 +183,7 @@ func (r *Reconciler) finishPass(
 		return reconcile.Result{}, err
 	}
 	if step != nil {
-		return reconcile.Result{RequeueAfter: pass.CacheDelay}, nil
+		return reconcile.Result{RequeueAfter: progress.CacheDelay}, nil
 	}
 	hasProblem := len(problems) > 0
 	return reconcile.Result{RequeueAfter: recheckAfter(planes, hasProblem)}, nil

@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -55,9 +55,9 @@ func joinProgress(
 ) *v1alpha2.JoinStatus {
 	st := &v1alpha2.JoinStatus{Revision: before.Revision}
 	switch {
-	case plan.HasReachedStage(observed) && (d.Status != pass.Stalled || observed.Join.Stage == plan.JoinLeave):
+	case plan.HasReachedStage(observed) && (d.Status != progress.Stalled || observed.Join.Stage == plan.JoinLeave):
 		st.Reached = s.Cluster.Spec.Join.Stage
-	case d.Status == pass.Stalled:
+	case d.Status == progress.Stalled:
 		st.Obstacle = d.Message
 	}
 	if s.Cluster.Status.ClusterID == "" {

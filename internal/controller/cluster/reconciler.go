@@ -18,7 +18,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 	"github.com/cozystack/etcd-operator/internal/runtime/slot"
 )
@@ -110,7 +110,7 @@ func (r *Reconciler) confirmStep(
 	observed.RefusedSteps = refused
 	if confirmed := r.decide(ctx, state.Cluster, observed); confirmed.Step != next.Step || !state.Cluster.DeletionTimestamp.IsZero() {
 		log.FromContext(ctx).V(1).Info("the cache is outdated, so the step is not taken", "cached", next.Step, "live", confirmed.Step)
-		return reconcile.Result{RequeueAfter: pass.CacheDelay}, nil
+		return reconcile.Result{RequeueAfter: progress.CacheDelay}, nil
 	}
 	return r.takeStep(ctx, state, observed, next)
 }
@@ -163,7 +163,7 @@ func (r *Reconciler) finishPass(
 	if err := errors.Join(stepErr, statusErr); err != nil {
 		return reconcile.Result{}, err
 	}
-	return reconcile.Result{RequeueAfter: max(next.Recheck, pass.CacheDelay), Priority: priorityOf(state.Cluster, observed, next)}, nil
+	return reconcile.Result{RequeueAfter: max(next.Recheck, progress.CacheDelay), Priority: priorityOf(state.Cluster, observed, next)}, nil
 }
 
 // priorityOf returns the priority of the next pass. With nil, it depends on how slow this pass was.

@@ -21,7 +21,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
@@ -112,9 +112,9 @@ func (r *Reconciler) recordTransition(ctx context.Context, before, after *v1alph
 	was := meta.FindStatusCondition(before.Status.Conditions, v1alpha2.ConditionReady)
 	switch {
 	case was != nil && was.Reason == d.Reason:
-	case d.Status == pass.Ready:
+	case d.Status == progress.Ready:
 		r.Recorder.Eventf(after, nil, corev1.EventTypeNormal, d.Reason, "Observe", "%s", d.Message)
-	case d.Status == pass.Stalled || d.NeedsAttention():
+	case d.Status == progress.Stalled || d.NeedsAttention():
 		r.Recorder.Eventf(after, nil, corev1.EventTypeWarning, d.Reason, "Observe", "%s", d.Message)
 		log.FromContext(ctx).Info(d.Message, "rule", d.Rule, "reason", d.Reason)
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
 	"github.com/cozystack/etcd-operator/internal/plan/precedence"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 	"github.com/cozystack/etcd-operator/internal/runtime/slot"
 )
@@ -41,7 +41,7 @@ func (r *Reconciler) line(t plan.Turn) *slot.Line {
 func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster, observed plan.Cluster) plan.Decision {
 	observed.NoTurn = map[plan.Turn]string{}
 	next := plan.Next(observed)
-	askAgain := pass.IdleDelay
+	askAgain := progress.IdleDelay
 	for next.Turn != 0 && observed.NoTurn[next.Turn] == "" {
 		delay := r.askForTurn(ctx, c, observed, next.Turn)
 		if delay == 0 {
@@ -81,7 +81,7 @@ func setRollingOut(st *v1alpha2.EtcdClusterStatus, observed *plan.Cluster, d pla
 	is := plan.IsRollingOut(*observed, d, was)
 	conditions.SetWhile(v1alpha2.ConditionRollingOut, is, "RolloutBegun", "members get new settings")
 	last := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionProgressing)
-	if is && !was && last != nil && last.Reason == pass.AwaitingTurn {
+	if is && !was && last != nil && last.Reason == progress.AwaitingTurn {
 		st.LastProgressTime = &metav1.Time{Time: now.Truncate(time.Second)}
 		observed.SinceLastStep = 0
 	}
@@ -108,12 +108,12 @@ func RunningReplacements(ctx context.Context, cached client.Reader, shard string
 // replacingSince returns the time of the first open replacement. Learners that fail in a row would otherwise renew the turn for ever.
 func replacingSince(st *v1alpha2.EtcdClusterStatus) time.Time {
 	ready := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionReady)
-	if ready == nil || ready.Status == metav1.ConditionTrue || ready.Reason == pass.AwaitingTurn {
+	if ready == nil || ready.Status == metav1.ConditionTrue || ready.Reason == progress.AwaitingTurn {
 		return time.Time{}
 	}
 	for _, r := range st.Replacements {
 		// A replacement is over if the cluster has been ready since. The condition is written a moment after the record.
-		if !plan.IsMove(r.Reason) && ready.LastTransitionTime.Sub(r.Time.Time) < pass.IdleDelay {
+		if !plan.IsMove(r.Reason) && ready.LastTransitionTime.Sub(r.Time.Time) < progress.IdleDelay {
 			return r.Time.Time
 		}
 	}

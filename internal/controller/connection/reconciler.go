@@ -15,7 +15,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/pki"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -57,7 +57,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	}
 	err = r.write(ctx, s)
 	if apierrors.IsAlreadyExists(err) {
-		return reconcile.Result{RequeueAfter: pass.CacheDelay}, nil
+		return reconcile.Result{RequeueAfter: progress.CacheDelay}, nil
 	}
 	if err != nil {
 		return reconcile.Result{}, fmt.Errorf("write ConfigMap %s: %w", s.want.Name, err)

@@ -20,7 +20,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/hang"
 )
@@ -72,7 +72,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 			return reconcile.Result{RequeueAfter: delay}, nil
 		}
 		if isPaged(cluster) && !r.scans.hasPlace(req.NamespacedName, known) {
-			return r.postpone(ctx, cluster, pass.IdleDelay)
+			return r.postpone(ctx, cluster, progress.IdleDelay)
 		}
 	}
 	return r.runComparison(ctx, req.NamespacedName, known)
@@ -184,7 +184,7 @@ func isAwaited(c *v1alpha2.EtcdCluster) bool {
 	if ready != nil && ready.Reason == plan.AwaitingComparison && !isRequested(c) {
 		return true
 	}
-	if ready != nil && ready.Reason == pass.AwaitingTurn {
+	if ready != nil && ready.Reason == progress.AwaitingTurn {
 		return false // the result would expire during the wait
 	}
 	fails := func(name string) bool {

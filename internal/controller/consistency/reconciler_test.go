@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdfake"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // A member counts as diverged only if a majority of the voters agrees on other data. A difference without such a majority is Unclear.
@@ -317,7 +317,7 @@ func TestStatusWrittenByOthersIsPreserved(t *testing.T) {
 	w.conflicts = 1000 // every attempt fails, so the result is left to a later pass
 	before := w.cluster().Status.Consistency.CheckedAt
 	w.clock.Step(2 * time.Hour)
-	if result := w.reconcileOnce(); result.RequeueAfter != pass.CacheDelay || !w.cluster().Status.Consistency.CheckedAt.Equal(&before) {
+	if result := w.reconcileOnce(); result.RequeueAfter != progress.CacheDelay || !w.cluster().Status.Consistency.CheckedAt.Equal(&before) {
 		t.Errorf("next pass after %s", result.RequeueAfter)
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/defrag"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // Reconciler carries out EtcdDefrags, with one write per pass.
@@ -81,7 +81,7 @@ func (r *Reconciler) advance(ctx context.Context, before *v1alpha2.EtcdDefrag) (
 	}
 	next, after := defrag.Next(s.run), before.DeepCopy()
 	if r.setStatus(after, next); !equality.Semantic.DeepEqual(before.Status, after.Status) {
-		return pass.CacheDelay, r.publish(ctx, before, after, next.Standing)
+		return progress.CacheDelay, r.publish(ctx, before, after, next.Standing)
 	}
 	if next.Request != "" {
 		err = r.request(ctx, before, s.members[next.Request])

@@ -21,7 +21,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/defrag"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 	"github.com/cozystack/etcd-operator/internal/timetable"
 )
@@ -94,11 +94,11 @@ func (r *PolicyReconciler) advance(
 	if len(ended) > limit {
 		oldest := &ended[0]
 		err := client.IgnoreNotFound(r.Client.Delete(ctx, oldest, client.Preconditions{UID: ptr.To(oldest.UID)}))
-		return pass.CacheDelay, err
+		return progress.CacheDelay, err
 	}
 	standing, next, err := r.runIfDue(ctx, policy, lastFailed)
-	if standing.Status == pass.Ready && lastFailed {
-		standing = pass.Waiting.Because(v1alpha2.ReasonDefragFailed, "EtcdDefrag "+ended[len(ended)-1].Name+" failed: see its status")
+	if standing.Status == progress.Ready && lastFailed {
+		standing = progress.Waiting.Because(v1alpha2.ReasonDefragFailed, "EtcdDefrag "+ended[len(ended)-1].Name+" failed: see its status")
 	}
 	condition.NewWriter(&st.Conditions, policy.Generation, r.Now()).SetStanding(standing)
 	return next, err
@@ -108,10 +108,10 @@ func (r *PolicyReconciler) advance(
 // and when to look again.
 func (r *PolicyReconciler) runIfDue(
 	ctx context.Context, policy *v1alpha2.EtcdDefragPolicy, lastFailed bool,
-) (pass.Standing, time.Duration, error) {
+) (progress.Standing, time.Duration, error) {
 	state, problem := r.stateOf(policy)
 	if problem != "" {
-		return pass.Stalled.Because(v1alpha2.ReasonInvalidSchedule, problem), 0, nil
+		return progress.Stalled.Because(v1alpha2.ReasonInvalidSchedule, problem), 0, nil
 	}
 	state.LastFailed = lastFailed
 	due := state.OpenWindow()
@@ -121,10 +121,10 @@ func (r *PolicyReconciler) runIfDue(
 	key := client.ObjectKey{Namespace: policy.Namespace, Name: policy.Spec.ClusterRef.Name}
 	cluster, err := r.ObserveCluster(ctx, key)
 	if apierrors.IsNotFound(err) {
-		return pass.Waiting.Because(v1alpha2.ReasonClusterMissing, "there is no EtcdCluster "+key.Name), defrag.PolicyRecheck, nil
+		return progress.Waiting.Because(v1alpha2.ReasonClusterMissing, "there is no EtcdCluster "+key.Name), defrag.PolicyRecheck, nil
 	}
 	if err != nil {
-		return pass.Standing{}, 0, fmt.Errorf("observe EtcdCluster %s: %w", key.Name, err)
+		return progress.Standing{}, 0, fmt.Errorf("observe EtcdCluster %s: %w", key.Name, err)
 	}
 	if !ruleOf(policy.Spec.Rule).SelectsAny(cluster) {
 		return defrag.NothingToReclaim, state.UntilNextWindow(), nil
@@ -136,13 +136,13 @@ func (r *PolicyReconciler) runIfDue(
 	}
 	err = r.Client.Create(ctx, created)
 	if kube.IsBlocked(err) {
-		return pass.Waiting.Because(v1alpha2.ReasonDefragFailed, "Kubernetes refuses new EtcdDefrags: "+err.Error()), defrag.PolicyRecheck, nil
+		return progress.Waiting.Because(v1alpha2.ReasonDefragFailed, "Kubernetes refuses new EtcdDefrags: "+err.Error()), defrag.PolicyRecheck, nil
 	}
 	if err != nil && !apierrors.IsAlreadyExists(err) {
-		return pass.Standing{}, 0, fmt.Errorf("create EtcdDefrag %s: %w", created.Name, err)
+		return progress.Standing{}, 0, fmt.Errorf("create EtcdDefrag %s: %w", created.Name, err)
 	}
 	policy.Status.LastScheduleTime = &metav1.Time{Time: due}
-	return pass.Ready.Because(v1alpha2.ReasonDefragmenting, "EtcdDefrag "+created.Name+" was created and has not finished yet"),
+	return progress.Ready.Because(v1alpha2.ReasonDefragmenting, "EtcdDefrag "+created.Name+" was created and has not finished yet"),
 		defrag.PolicyRecheck, nil
 }
 

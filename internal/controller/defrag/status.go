@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/defrag"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
 
@@ -27,9 +27,9 @@ func (r *Reconciler) setStatus(etcdDefrag *v1alpha2.EtcdDefrag, d defrag.Decisio
 		st.StartedAt = &metav1.Time{Time: r.Now()}
 	}
 	switch {
-	case d.Status == pass.Ready:
+	case d.Status == progress.Ready:
 		st.Phase = v1alpha2.EtcdDefragPhaseComplete
-	case d.Status == pass.Stalled:
+	case d.Status == progress.Stalled:
 		st.Phase = v1alpha2.EtcdDefragPhaseFailed
 	case st.StartedAt != nil:
 		st.Phase = v1alpha2.EtcdDefragPhaseRunning
@@ -42,13 +42,13 @@ func (r *Reconciler) setStatus(etcdDefrag *v1alpha2.EtcdDefrag, d defrag.Decisio
 	condition.NewWriter(&st.Conditions, etcdDefrag.Generation, r.Now()).SetStanding(d.Standing)
 }
 
-func (r *Reconciler) publish(ctx context.Context, before, after *v1alpha2.EtcdDefrag, standing pass.Standing) error {
+func (r *Reconciler) publish(ctx context.Context, before, after *v1alpha2.EtcdDefrag, standing progress.Standing) error {
 	if err := kube.PatchStatus(ctx, r.Client, before, after.DeepCopy()); err != nil {
 		return err
 	}
 	if hasEnded(after) {
 		kind := corev1.EventTypeNormal
-		if standing.Status == pass.Stalled {
+		if standing.Status == progress.Stalled {
 			kind = corev1.EventTypeWarning
 		}
 		r.Recorder.Eventf(before, nil, kind, standing.Reason, "Defragment", "%s", standing.Message)

@@ -23,7 +23,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 	"github.com/cozystack/etcd-operator/internal/runtime/shard"
@@ -68,7 +68,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
 	if inUse {
-		return reconcile.Result{RequeueAfter: pass.IdleDelay}, nil
+		return reconcile.Result{RequeueAfter: progress.IdleDelay}, nil
 	}
 	for _, o := range found {
 		err = errors.Join(err, r.delete(ctx, o))

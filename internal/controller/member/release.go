@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 )
@@ -35,7 +35,7 @@ func (r *Reconciler) releaseMember(ctx context.Context, key types.NamespacedName
 		if err := r.labelVolume(ctx, s); err != nil {
 			return reconcile.Result{}, err
 		}
-		return reconcile.Result{RequeueAfter: pass.CacheDelay}, nil
+		return reconcile.Result{RequeueAfter: progress.CacheDelay}, nil
 	}
 	before := s.member.DeepCopy()
 	resource.Release(s.member)

@@ -9,7 +9,7 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -24,13 +24,13 @@ type state struct {
 // decision is at most one write, or else the condition. Without both, the condition goes.
 type decision struct {
 	create, update, remove *networkingv1.NetworkPolicy
-	pass.Standing
+	progress.Standing
 }
 
 func (d decision) writes() bool { return d.create != nil || d.update != nil || d.remove != nil }
 
 func stall(reason, format string, args ...any) decision {
-	return decision{Standing: pass.Stalled.Because(reason, fmt.Sprintf(format, args...))}
+	return decision{Standing: progress.Stalled.Because(reason, fmt.Sprintf(format, args...))}
 }
 
 func (s *state) isOurs(p *networkingv1.NetworkPolicy) bool {
@@ -55,7 +55,7 @@ func (s *state) decide() decision {
 	if taken != nil {
 		return stall(v1alpha2.ReasonNameTaken, "NetworkPolicy %s exists and does not belong to this cluster: give it another name", taken[0])
 	}
-	return decision{Standing: pass.Ready.Because(v1alpha2.ReasonPoliciesCurrent, "the NetworkPolicies match spec.networkPolicy")}
+	return decision{Standing: progress.Ready.Because(v1alpha2.ReasonPoliciesCurrent, "the NetworkPolicies match spec.networkPolicy")}
 }
 
 // decideRemoval keeps the policies while another one applies to the members. That one denies all that it does not name, so the members
@@ -75,7 +75,7 @@ func (s *state) decideRemoval() decision {
 	if ours != nil && others != nil {
 		return stall(v1alpha2.ReasonPoliciesStillNeeded, "the NetworkPolicies of this cluster stay, because others (%s) might cut the "+
 			"members off without them. If yours allow all connections of the cluster, run: kubectl delete networkpolicy --namespace %s %s",
-			pass.JoinNames(others), s.cluster.Namespace, strings.Join(ours, " "))
+			progress.JoinNames(others), s.cluster.Namespace, strings.Join(ours, " "))
 	}
 	return d
 }

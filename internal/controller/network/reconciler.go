@@ -16,7 +16,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
@@ -59,7 +59,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		return reconcile.Result{}, err
 	}
 	if d.writes() {
-		return reconcile.Result{RequeueAfter: pass.CacheDelay}, nil
+		return reconcile.Result{RequeueAfter: progress.CacheDelay}, nil
 	}
 	return r.publish(ctx, c, d.Standing)
 }
@@ -82,7 +82,7 @@ func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster) (decis
 			"this operator writes no NetworkPolicies, and existing ones stay in force: "+
 				"an administrator has to set networkPolicy.forClusters in the operator's chart"), nil
 	case !isRecorded(c):
-		return decision{Standing: pass.Progressing.Because(v1alpha2.ReasonPoliciesPending, "creating the NetworkPolicies")}, nil
+		return decision{Standing: progress.Progressing.Because(v1alpha2.ReasonPoliciesPending, "creating the NetworkPolicies")}, nil
 	}
 	var policies networkingv1.NetworkPolicyList
 	if err := r.Live.List(ctx, &policies, client.InNamespace(c.Namespace)); err != nil {
@@ -118,24 +118,24 @@ func (r *Reconciler) write(ctx context.Context, d decision) (err error) {
 	return nil
 }
 
-func (r *Reconciler) publish(ctx context.Context, c *v1alpha2.EtcdCluster, s pass.Standing) (result reconcile.Result, err error) {
+func (r *Reconciler) publish(ctx context.Context, c *v1alpha2.EtcdCluster, s progress.Standing) (result reconcile.Result, err error) {
 	after := c.DeepCopy()
 	conditions := condition.NewWriter(&after.Status.Conditions, c.Generation, r.Now())
 	if s.Reason == "" {
 		conditions.Remove(v1alpha2.ConditionNetworkPolicyReady)
 	} else {
-		conditions.Set(v1alpha2.ConditionNetworkPolicyReady, s.Status == pass.Ready, s.Reason, s.Message)
+		conditions.Set(v1alpha2.ConditionNetworkPolicyReady, s.Status == progress.Ready, s.Reason, s.Message)
 	}
 	if !equality.Semantic.DeepEqual(c.Status, after.Status) {
 		if err := kube.PatchStatus(ctx, r.Client, c, after); err != nil {
 			return result, err
 		}
-		if s.Status == pass.Stalled {
+		if s.Status == progress.Stalled {
 			r.Recorder.Eventf(c, nil, corev1.EventTypeWarning, s.Reason, "Isolate", "%s", s.Message)
 		}
 	}
-	if s.Status != pass.Ready {
-		result.RequeueAfter = pass.IdleDelay // no watch reports foreign policies or new permissions
+	if s.Status != progress.Ready {
+		result.RequeueAfter = progress.IdleDelay // no watch reports foreign policies or new permissions
 	}
 	return result, nil
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/prerequisite"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -54,7 +54,7 @@ func (r *ArchiveReconciler) Reconcile(ctx context.Context, req reconcile.Request
 	if err == nil && d.Step == backup.ArchiveStep(backup.Nothing{}) {
 		err = r.publish(ctx, s)
 	}
-	return reconcile.Result{RequeueAfter: max(d.Recheck, pass.CacheDelay)}, client.IgnoreNotFound(err)
+	return reconcile.Result{RequeueAfter: max(d.Recheck, progress.CacheDelay)}, client.IgnoreNotFound(err)
 }
 
 func (r *ArchiveReconciler) forget(key types.NamespacedName) {

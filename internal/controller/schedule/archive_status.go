@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/metrics"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
 
@@ -30,7 +30,7 @@ func (r *ArchiveReconciler) publish(ctx context.Context, s *archiveState) error 
 		after.Status.Continuous = nil
 		conditions.Remove(v1alpha2.ConditionArchiving)
 	case standing.Reason != "":
-		conditions.Set(v1alpha2.ConditionArchiving, standing.Status == pass.Ready, standing.Reason, standing.Message)
+		conditions.Set(v1alpha2.ConditionArchiving, standing.Status == progress.Ready, standing.Reason, standing.Message)
 	}
 	r.measure(s, record, meta.FindStatusCondition(after.Status.Conditions, v1alpha2.ConditionArchiving))
 	if equality.Semantic.DeepEqual(before.Status, after.Status) {
@@ -40,7 +40,7 @@ func (r *ArchiveReconciler) publish(ctx context.Context, s *archiveState) error 
 		return err
 	}
 	was := meta.FindStatusCondition(before.Status.Conditions, v1alpha2.ConditionArchiving)
-	needsPeople := standing.Status > pass.Progressing || standing.Reason == backup.PrefixShared || standing.Reason == backup.ClockAhead
+	needsPeople := standing.Status > progress.Progressing || standing.Reason == backup.PrefixShared || standing.Reason == backup.ClockAhead
 	if needsPeople && (was == nil || was.Reason != standing.Reason) {
 		r.Recorder.Eventf(before, nil, corev1.EventTypeWarning, standing.Reason, "Archive", "%s", standing.Message)
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/metrics"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 )
 
@@ -68,7 +68,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		err = r.updateStatus(ctx, s, d)
 		r.recordOrigin(ctx, s)
 	}
-	return reconcile.Result{RequeueAfter: max(d.Recheck, pass.CacheDelay)}, client.IgnoreNotFound(err)
+	return reconcile.Result{RequeueAfter: max(d.Recheck, progress.CacheDelay)}, client.IgnoreNotFound(err)
 }
 
 // missesSnapshot reports whether status.active names a snapshot that was not found. Either it was deleted, or the cache is outdated.

@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/metrics"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
 
@@ -100,7 +100,7 @@ func metaTime(t time.Time) *metav1.Time {
 
 // recordEvents records an Event for a step that has a reason, and a Warning if the condition Ready reports a new problem. standing is
 // the state that the conditions report.
-func (r *Reconciler) recordEvents(s *scheduleState, d backup.ScheduleDecision, standing pass.Standing) {
+func (r *Reconciler) recordEvents(s *scheduleState, d backup.ScheduleDecision, standing progress.Standing) {
 	if d.Reason != "" {
 		kind := corev1.EventTypeNormal
 		if d.Missed > 0 || d.Step == backup.ScheduleStep(backup.ResetRuns{}) {
@@ -109,7 +109,7 @@ func (r *Reconciler) recordEvents(s *scheduleState, d backup.ScheduleDecision, s
 		r.Recorder.Eventf(s.schedule, s.eventObject(d.Step), kind, d.Reason, "Schedule", "%s", d.Message)
 	}
 	was := meta.FindStatusCondition(s.schedule.Status.Conditions, v1alpha2.ConditionReady)
-	if standing.Status > pass.Progressing && (was == nil || was.Reason != standing.Reason) {
+	if standing.Status > progress.Progressing && (was == nil || was.Reason != standing.Reason) {
 		r.Recorder.Eventf(s.schedule, nil, corev1.EventTypeWarning, standing.Reason, "Schedule", "%s", standing.Message)
 	}
 }

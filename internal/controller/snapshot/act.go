@@ -16,7 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -131,7 +131,7 @@ func (r *Reconciler) readNamespaceDeletion(ctx context.Context, s *snapshotState
 // reason, the conditions stay as they are.
 func (s *snapshotState) waitInstead(reason, message string) backup.SnapshotDecision {
 	d := backup.SnapshotDecision{
-		Step: backup.Nothing{}, Record: s.input.Record, Status: pass.Waiting, Reason: reason, Message: message, Recheck: backup.ObstacleRecheck,
+		Step: backup.Nothing{}, Record: s.input.Record, Status: progress.Waiting, Reason: reason, Message: message, Recheck: backup.ObstacleRecheck,
 	}
 	if d.Record.Phase == "" {
 		d.Record.Phase = backup.SnapshotPending

@@ -7,7 +7,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -36,7 +36,7 @@ func (r *Reconciler) recordEvents(before, after *v1alpha2.EtcdSnapshot, d backup
 	case over && d.Basis != nil:
 		r.Meter.CountAttempt(clusterKey(after), string(v1alpha2.SnapshotComplete))
 		kind = corev1.EventTypeNormal
-	case began, d.Reason == pass.AwaitingTurn:
+	case began, d.Reason == progress.AwaitingTurn:
 		kind = corev1.EventTypeNormal
 	}
 	if reason != "" {
@@ -58,7 +58,7 @@ func eventFor(before, after *v1alpha2.EtcdSnapshot, d backup.SnapshotDecision) (
 		return eventRetried, d.Failed.Reason + ": " + ready.Message
 	case before.Status.Attempts == 0 && after.Status.Attempts > 0:
 		return eventStarted, startMessage(after, d)
-	case d.Reason != "" && was.Reason != d.Reason && (d.Status == pass.Waiting || d.Status == pass.Stalled):
+	case d.Reason != "" && was.Reason != d.Reason && (d.Status == progress.Waiting || d.Status == progress.Stalled):
 		return eventWaiting, d.Reason + ": " + d.Message
 	}
 	return "", ""

@@ -14,8 +14,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
 	"github.com/cozystack/etcd-operator/internal/plan/precedence"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 	"github.com/cozystack/etcd-operator/internal/runtime/slot"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -35,7 +35,7 @@ func (r *Reconciler) decide(ctx context.Context, s *snapshotState) backup.Snapsh
 		return d
 	}
 	message := fmt.Sprintf("other snapshots come first, and limits.snapshots allows %d at a time", r.Agents.Places)
-	waiting := s.waitInstead(pass.AwaitingTurn, message)
+	waiting := s.waitInstead(progress.AwaitingTurn, message)
 	waiting.Problem, waiting.Recheck = d.Problem, delay
 	waiting.Verifying.Waits = false // nothing is missing, so nobody is warned
 	return waiting
@@ -67,7 +67,7 @@ func queuedFor(st *v1alpha2.EtcdSnapshotStatus, now time.Time) time.Duration {
 
 // setQueued records the beginning of a wait. At its end, it moves the deadline.
 func (s *snapshotState) setQueued(st *v1alpha2.EtcdSnapshotStatus, conditions condition.Writer, d backup.SnapshotDecision) {
-	waits := d.Reason == pass.AwaitingTurn
+	waits := d.Reason == progress.AwaitingTurn
 	if !waits && queuedFor(st, s.input.Now) > 0 {
 		st.AcceptedAt = &metav1.Time{Time: s.input.Created.Truncate(time.Second)}
 	}

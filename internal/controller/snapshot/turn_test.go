@@ -14,8 +14,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
 	"github.com/cozystack/etcd-operator/internal/plan/precedence"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/runtime/slot"
 )
 
@@ -45,7 +45,7 @@ func TestWaitingForATurnUsesNothingOfTheDeadline(t *testing.T) {
 	w.limit(true)
 	w.settle()
 	w.advance(5 * time.Hour)
-	w.expectStatus(v1alpha2.SnapshotPending, pass.AwaitingTurn, "limits.snapshots allows 1")
+	w.expectStatus(v1alpha2.SnapshotPending, progress.AwaitingTurn, "limits.snapshots allows 1")
 	w.expectJobs()
 
 	w.limit(false)
@@ -58,7 +58,7 @@ func TestWaitingForATurnUsesNothingOfTheDeadline(t *testing.T) {
 	w.expectRunning(v1alpha2.DefaultShard, 0)
 	w.advance(time.Minute)
 	w.advance(5 * time.Hour)
-	w.expectStatus(v1alpha2.SnapshotStarted, pass.AwaitingTurn)
+	w.expectStatus(v1alpha2.SnapshotStarted, progress.AwaitingTurn)
 
 	w.limit(false)
 	w.settle()
@@ -76,9 +76,9 @@ func TestSnapshotHasNoPlaceWhileItsPodCannotStart(t *testing.T) {
 		pod   *corev1.PodStatus
 		grace time.Duration
 	}{
-		"quota": {nil, pass.ObstacleGrace},
-		"node":  {&corev1.PodStatus{Phase: corev1.PodPending, Conditions: []corev1.PodCondition{noNode}}, pass.ObstacleGrace},
-		"disk":  {new(waitingAgent("ContainerCreating", "")), pass.SlowStartGrace},
+		"quota": {nil, progress.ObstacleGrace},
+		"node":  {&corev1.PodStatus{Phase: corev1.PodPending, Conditions: []corev1.PodCondition{noNode}}, progress.ObstacleGrace},
+		"disk":  {new(waitingAgent("ContainerCreating", "")), progress.SlowStartGrace},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, scheduled)
@@ -176,7 +176,7 @@ func TestThousandScheduledSnapshotsTakeTurnsWithTheEndangeredFirst(t *testing.T)
 		if round < 2 { // the first ones find no line, and the degraded ones follow
 			want = slices.Clone(due[20:])
 		}
-		due = slices.DeleteFunc(due, func(s *snapshotState) bool { return w.decide(t.Context(), s).Reason != pass.AwaitingTurn })
+		due = slices.DeleteFunc(due, func(s *snapshotState) bool { return w.decide(t.Context(), s).Reason != progress.AwaitingTurn })
 		if !slices.Equal(due, want) {
 			t.Fatalf("round %d: the wrong snapshots began: %d wait, want %d", round, len(due), len(want))
 		}

@@ -19,7 +19,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/plan/signing"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
@@ -66,7 +66,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		err := r.takeStep(ctx, s, step)
 		if err == nil {
 			log.FromContext(ctx).Info("keeping the keys for signed tokens", "step", step.Action, "object", step.Name)
-			return reconcile.Result{RequeueAfter: pass.CacheDelay}, nil
+			return reconcile.Result{RequeueAfter: progress.CacheDelay}, nil
 		}
 		if kube.IsBlocked(err) {
 			r.Recorder.Eventf(s.cluster, nil, corev1.EventTypeWarning, "TokenKeyRefused", "Authenticate",

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // mostAuthSteps limits the steps from any state until nothing is left to do. The operator needs fewer.
@@ -34,7 +34,7 @@ func TestAuthSettlesFromEveryStateWithoutLockingOutTheOperator(t *testing.T) {
 		checkAuthDecision(t, w, d)
 		checkAuthRests(t, w, d, rests)
 		worlds := []authWorld{w.afterStep(t, d.Step, false), w.afterStep(t, d.Step, true)}
-		if d.Status != pass.Progressing || len(seen)%disturbOneIn == 0 {
+		if d.Status != progress.Progressing || len(seen)%disturbOneIn == 0 {
 			worlds = append(worlds, w.changes()...)
 		}
 		for _, next := range worlds {
@@ -102,7 +102,7 @@ func checkAuthDecision(t *testing.T, w authWorld, d Decision) {
 	switch {
 	case d.Rule == "" || d.Reason == "" || d.Message == "":
 		t.Fatalf("the decision does not say why: %+v", d)
-	case rests == (d.Recheck == 0), rests != (d.Status != pass.Progressing):
+	case rests == (d.Recheck == 0), rests != (d.Status != progress.Progressing):
 		if d.Recheck == 0 || d.Rule != "root" {
 			t.Fatalf("want either a step or a wait: %+v", d)
 		}
@@ -142,7 +142,7 @@ func checkAuthRest(t *testing.T, w authWorld, d Decision) {
 	want, loggedIn := authWants[w.want], w.auth().Observed.LoggedIn
 	switch {
 	case !loggedIn:
-		if d.Status != pass.Stalled || w.recordedEnabled {
+		if d.Status != progress.Stalled || w.recordedEnabled {
 			t.Fatalf("etcd rejects the operator, but the decision is %+v: %+v", d, w)
 		}
 		return
@@ -161,7 +161,7 @@ func checkAuthRest(t *testing.T, w authWorld, d Decision) {
 	conflict := len(want.Users) > 0 && (w.foreignU || w.u.password == passwordless) || len(want.Roles) > 0 && w.foreignR
 	missing := w.want == 4 || w.want == 6 // the entries of authWants that lack a Secret
 	waiting := want.Enabled && !w.authOn
-	if fulfilled := d.Status == pass.Ready; fulfilled != (!conflict && !missing && !waiting) {
+	if fulfilled := d.Status == progress.Ready; fulfilled != (!conflict && !missing && !waiting) {
 		t.Fatalf("conflict %t, missing %t, waiting %t, and %+v: %+v", conflict, missing, waiting, d, w)
 	}
 }

@@ -1,6 +1,6 @@
 package auth
 
-import "github.com/cozystack/etcd-operator/internal/plan/pass"
+import "github.com/cozystack/etcd-operator/internal/plan/progress"
 
 // FirstStart says what the initial members of a new cluster have in their first data.
 type FirstStart struct {
@@ -17,13 +17,13 @@ func Prepare(a State, first FirstStart) Decision {
 	case !first.Enabled && a.Record.Enabled:
 		d, _ = takeAuthStep(RecordAuth{false}, "DisablingAuth", "recording that the cluster starts without authentication")
 	case first.Password && !known && a.Want.Root == "":
-		d, _ = authWait(pass.Waiting, "CredentialsMissing", "waiting for the Secret with the password of root")
+		d, _ = authWait(progress.Waiting, "CredentialsMissing", "waiting for the Secret with the password of root")
 	case first.Password && !known:
 		d, _ = takeAuthStep(RecordPassword{rootName, a.Want.Root}, "PreparingRoot", "recording the password that root starts with")
 	case first.Enabled && !a.Record.Enabled:
 		d, _ = takeAuthStep(RecordAuth{true}, "EnablingAuth", "recording that the cluster starts with authentication")
 	default:
-		d, _ = authWait(pass.Waiting, "AwaitingWholeCluster", "users and roles are created once the cluster has formed")
+		d, _ = authWait(progress.Waiting, "AwaitingWholeCluster", "users and roles are created once the cluster has formed")
 	}
 	return d
 }

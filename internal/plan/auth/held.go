@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // A standby waits for months, so its spec and Secrets may be older than the users that it gets from its primary. After the promotion, the
@@ -145,7 +145,7 @@ func reportHeld(a State) (Decision, bool) {
 	if len(texts) == 0 {
 		return Decision{}, false
 	}
-	return Decision{Step: Nothing{}, Status: pass.Ready, Reason: "AccessKept", Recheck: pass.IdleDelay, Message: fmt.Sprintf(
+	return Decision{Step: Nothing{}, Status: progress.Ready, Reason: "AccessKept", Recheck: progress.IdleDelay, Message: fmt.Sprintf(
 		"the access of the former primary is kept: %s; update spec.auth and its Secrets, or apply them as they are with: kubectl annotate "+
-			"--overwrite etcd %s -n %s etcd-operator.cozystack.io/overwrite-access=all-%s", pass.JoinNames(texts), a.Name, a.Namespace, a.UID)}, true
+			"--overwrite etcd %s -n %s etcd-operator.cozystack.io/overwrite-access=all-%s", progress.JoinNames(texts), a.Name, a.Namespace, a.UID)}, true
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // rootName is the user that etcd requires before authentication can be enabled, and the role that allows everything.
@@ -100,7 +100,7 @@ type Permission struct {
 type Decision struct {
 	Step    Step
 	Rule    string // the rule that decided
-	Status  pass.Status
+	Status  progress.Status
 	Reason  string        // one CamelCase word
 	Message string        // for people; contains neither passwords nor fingerprints
 	Recheck time.Duration // time until the next pass if nothing changes
@@ -137,7 +137,7 @@ func Next(a State) Decision {
 	for _, r := range authRules {
 		if d, ok := r.decide(a); ok {
 			if a.PlainClients && sendsPassword(d.Step) {
-				d, _ = authWait(pass.Waiting, "AwaitingTLS", "waiting for all members to serve clients over TLS: no password is sent in plain text")
+				d, _ = authWait(progress.Waiting, "AwaitingTLS", "waiting for all members to serve clients over TLS: no password is sent in plain text")
 			}
 			d.Rule = r.name
 			return d
@@ -150,7 +150,7 @@ func Next(a State) Decision {
 	case a.Observed.Enabled:
 		state = "on"
 	}
-	return Decision{Step: Nothing{}, Rule: "steady", Status: pass.Ready, Reason: "AsDesired", Recheck: pass.IdleDelay,
+	return Decision{Step: Nothing{}, Rule: "steady", Status: progress.Ready, Reason: "AsDesired", Recheck: progress.IdleDelay,
 		Message: fmt.Sprintf("authentication is %s; declared users: %d, declared roles: %d", state, len(a.Want.Users), len(a.Want.Roles))}
 }
 
@@ -188,11 +188,11 @@ func (a State) NeedsRole(name string) bool {
 }
 
 func takeAuthStep(s Step, reason, format string, args ...any) (Decision, bool) {
-	return Decision{Step: s, Status: pass.Progressing, Reason: reason, Message: fmt.Sprintf(format, args...), Recheck: pass.Immediately}, true
+	return Decision{Step: s, Status: progress.Progressing, Reason: reason, Message: fmt.Sprintf(format, args...), Recheck: progress.Immediately}, true
 }
 
-func authWait(o pass.Status, reason, message string) (Decision, bool) {
-	return Decision{Step: Nothing{}, Status: o, Reason: reason, Message: message, Recheck: pass.RepairDelay}, true
+func authWait(o progress.Status, reason, message string) (Decision, bool) {
+	return Decision{Step: Nothing{}, Status: o, Reason: reason, Message: message, Recheck: progress.RepairDelay}, true
 }
 
 const plainTextMessage = "authentication is on, but members serve clients without TLS, and the operator sends no password in plain text: "
@@ -203,15 +203,15 @@ func awaitAccess(a State) (Decision, bool) {
 	case !a.Observed.Enabled || a.Observed.LoggedIn:
 		return Decision{}, false
 	case a.PlainClients:
-		return authWait(pass.Stalled, "AwaitingTLS", plainTextMessage+"set spec.tls.client")
+		return authWait(progress.Stalled, "AwaitingTLS", plainTextMessage+"set spec.tls.client")
 	case a.Observed.RootHasNoPassword, a.Want.RootByCertificate:
-		return authWait(pass.Stalled, "RootRefused", "authentication is on, and root can log in only with a certificate: let spec.tls.client "+
+		return authWait(progress.Stalled, "RootRefused", "authentication is on, and root can log in only with a certificate: let spec.tls.client "+
 			"require client certificates, with the common name root for the operator (auto: {clientAuthentication: Required} does both)")
 	case n == 0:
-		return authWait(pass.Stalled, "AuthRequiredNotConfigured",
+		return authWait(progress.Stalled, "AuthRequiredNotConfigured",
 			"authentication is on, but no credentials are configured: name a Secret with root's password in spec.auth.rootCredentialsSecretRef")
 	default:
-		return authWait(pass.Stalled, "RootRefused", fmt.Sprintf("authentication is on, but etcd rejects all known passwords of root "+
+		return authWait(progress.Stalled, "RootRefused", fmt.Sprintf("authentication is on, but etcd rejects all known passwords of root "+
 			"(%d tried): put root's current password into the Secret of spec.auth.rootCredentialsSecretRef; to change the password, edit that "+
 			"Secret afterwards%s", n, adviseAccess(a)))
 	}
@@ -245,7 +245,7 @@ func enableAuth(a State) (Decision, bool) {
 	case !a.Want.Enabled || a.Observed.Enabled || !a.isRootReady() || (!a.Record.Enabled && len(a.missing())+len(a.conflicts()) > 0):
 		return Decision{}, false
 	case !a.AllHealthy:
-		return authWait(pass.Waiting, "AwaitingWholeCluster", "waiting for all members to be healthy before authentication is enabled")
+		return authWait(progress.Waiting, "AwaitingWholeCluster", "waiting for all members to be healthy before authentication is enabled")
 	case !a.Record.Enabled:
 		return takeAuthStep(RecordAuth{true}, "EnablingAuth", "recording that authentication is about to be enabled")
 	default:
@@ -282,20 +282,20 @@ func reportUnresolved(a State) (Decision, bool) {
 	if conflicts := a.conflicts(); len(conflicts) > 0 {
 		message := fmt.Sprintf("spec.auth declares names that are in use in etcd, but not managed by the operator (%d): %s; "+
 			"they keep working unchanged; rename or remove them in the spec, or delete them in etcd, which locks their clients out until the "+
-			"operator has recreated them", len(conflicts), pass.JoinNames(conflicts))
+			"operator has recreated them", len(conflicts), progress.JoinNames(conflicts))
 		if a.Want.Enabled && !a.Observed.Enabled && !a.Record.Enabled {
 			message += "; authentication stays off until then"
 		}
-		return authWait(pass.Stalled, "AuthConflict", message)
+		return authWait(progress.Stalled, "AuthConflict", message)
 	}
 	for _, u := range a.Observed.Users {
 		if u.NoPassword {
-			return authWait(pass.Stalled, "AuthConflict", fmt.Sprintf("user %s was created without a password, and etcd never adds one: "+
+			return authWait(progress.Stalled, "AuthConflict", fmt.Sprintf("user %s was created without a password, and etcd never adds one: "+
 				"delete the user in etcd, and the operator creates it again with the password in its Secret", u.Name))
 		}
 	}
 	if missing := a.missing(); len(missing) > 0 {
-		return authWait(pass.Waiting, "CredentialsMissing", fmt.Sprintf("waiting for %s", pass.JoinNames(missing)))
+		return authWait(progress.Waiting, "CredentialsMissing", fmt.Sprintf("waiting for %s", progress.JoinNames(missing)))
 	}
 	return Decision{}, false
 }

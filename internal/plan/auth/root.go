@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // ensureRoot creates user and role root before authentication is enabled, and gives root the password in its Secret.
@@ -101,10 +101,10 @@ func reportPasswordlessRoot(a State) (Decision, bool) {
 	patch := func(field string) string {
 		return fmt.Sprintf(`kubectl patch etcdcluster %s -n %s --type=merge -p '{"spec":{"auth":{%s}}}'`, a.Name, a.Namespace, field)
 	}
-	d, ok := authWait(pass.Stalled, "RootWithoutPassword", "root was created without a password, and etcd adds none while authentication "+
+	d, ok := authWait(progress.Stalled, "RootWithoutPassword", "root was created without a password, and etcd adds none while authentication "+
 		"is on; to keep root as it is, run "+patch(`"rootCredentialsSecretRef":null`)+"; to set the password, run "+patch(`"enabled":false`)+
 		", wait for AuthReady, and set enabled to true again: meanwhile, every client that can connect has full access")
-	d.Recheck = pass.IdleDelay
+	d.Recheck = progress.IdleDelay
 	return d, ok
 }
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 const (
@@ -196,11 +196,11 @@ func NextArchive(a Archive) ArchiveDecision {
 func (a Archive) nextLook() time.Duration {
 	switch all, best := a.onDuty(), a.best(); {
 	case slices.ContainsFunc(all, a.awaits):
-		return pass.RetryDelay
+		return progress.RetryDelay
 	case a.isOn() && a.Serves && (len(a.Archivers) != 1 || !a.follows(best) || best.NeedsSnapshot != 0):
 		return silenceLimit
 	}
-	return pass.IdleDelay
+	return progress.IdleDelay
 }
 
 func (a Archive) awaits(p Archiver) bool {

@@ -3,7 +3,7 @@ package backup
 import (
 	"slices"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
@@ -91,18 +91,18 @@ func deleteReaders(a Archive) ArchiveDecision {
 func (a Archive) isSealed() bool { return a.Stopped && a.orderedEnd() != 0 && a.best().isSealed() }
 
 // endStanding describes the archive of a paused cluster.
-func (a Archive) endStanding() pass.Standing {
+func (a Archive) endStanding() progress.Standing {
 	const unsealed = "the cluster is paused, and the archive has no end record"
 	switch obstacle := a.best().Obstacle; {
 	case a.isSealed():
-		return pass.Ready.Because("Sealed", "the cluster is paused, and the archive has all its changes")
+		return progress.Ready.Because("Sealed", "the cluster is paused, and the archive has all its changes")
 	case a.orderedEnd() != 0 && !slices.Contains([]string{"", "NoHealthyMember", "Interrupted"}, obstacle.Reason): // these are expected
-		return pass.Waiting.Because(obstacle.Reason, unsealed+": "+obstacle.Message)
+		return progress.Waiting.Because(obstacle.Reason, unsealed+": "+obstacle.Message)
 	}
 	for _, v := range a.Volumes {
 		if why := v.Problem + a.RefusedSteps[ReadVolume{v.Member}]; why != "" {
-			return pass.Waiting.Because("EndUnknown", unsealed+": the volume of "+v.Member+" cannot be read: "+why)
+			return progress.Waiting.Because("EndUnknown", unsealed+": the volume of "+v.Member+" cannot be read: "+why)
 		}
 	}
-	return pass.Progressing.Because("Sealing", unsealed+" yet")
+	return progress.Progressing.Because("Sealing", unsealed+" yet")
 }

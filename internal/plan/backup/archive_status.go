@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 const (
@@ -252,12 +252,12 @@ func (a Archive) isAtRest() bool { return a.Stopped && !a.best().Spooling }
 
 // Archiving returns whether the newest changes can be restored, and otherwise the most important problem. The reason is empty while that
 // is unknown. Messages contain nothing that changes by itself.
-func (a Archive) Archiving(r ArchiveRecord) pass.Standing {
+func (a Archive) Archiving(r ArchiveRecord) progress.Standing {
 	switch best := a.best(); {
 	case !a.isOn() || !a.hasTimeline():
 		return a.offStanding()
 	case best.isUnknown():
-		return pass.Standing{}
+		return progress.Standing{}
 	case !best.answers():
 		return a.absentStanding(best)
 	case a.Stopped:
@@ -268,22 +268,22 @@ func (a Archive) Archiving(r ArchiveRecord) pass.Standing {
 	return cmp.Or(a.damage(r), a.followingStanding())
 }
 
-func (a Archive) offStanding() pass.Standing {
+func (a Archive) offStanding() progress.Standing {
 	switch why := a.pruneProblem(); {
 	case why != "":
-		return pass.Waiting.Because("PruningFailed", "old changes cannot be deleted: "+why)
+		return progress.Waiting.Because("PruningFailed", "old changes cannot be deleted: "+why)
 	case a.Deleting:
-		return pass.Progressing.Because("Deleting", "the schedule is being deleted")
+		return progress.Progressing.Because("Deleting", "the schedule is being deleted")
 	case !a.Continuous:
-		return pass.Progressing.Because("TurnedOff", "spec.continuous is unset: the archive expires with its snapshots")
+		return progress.Progressing.Because("TurnedOff", "spec.continuous is unset: the archive expires with its snapshots")
 	case a.Suspended:
-		return pass.Progressing.Because("Suspended", "no changes are archived: spec.suspend is true")
+		return progress.Progressing.Because("Suspended", "no changes are archived: spec.suspend is true")
 	case a.OfOriginal != "":
-		return pass.Stalled.Because(PrefixOfOriginal, a.OfOriginal)
+		return progress.Stalled.Because(PrefixOfOriginal, a.OfOriginal)
 	case a.ClusterMissing:
-		return pass.Progressing.Because("ClusterMissing", "the EtcdCluster does not exist or is being deleted")
+		return progress.Progressing.Because("ClusterMissing", "the EtcdCluster does not exist or is being deleted")
 	}
-	return pass.Progressing.Because("ClusterNotReady", "archiving begins when the cluster has formed")
+	return progress.Progressing.Because("ClusterNotReady", "archiving begins when the cluster has formed")
 }
 
 // startObstacle returns why no new archiver starts, or nothing.
@@ -294,30 +294,30 @@ func (a Archive) startObstacle() Obstacle {
 	return cmp.Or(a.Obstacle, a.Access)
 }
 
-func (a Archive) absentStanding(p Archiver) pass.Standing {
+func (a Archive) absentStanding(p Archiver) progress.Standing {
 	switch obstacle := a.startObstacle(); {
 	case obstacle.Reason != "":
-		return pass.Waiting.Because(obstacle.Reason, obstacle.Message)
+		return progress.Waiting.Because(obstacle.Reason, obstacle.Message)
 	case p.isSilent():
-		return pass.Waiting.Because("ArchiverSilent", p.Name+" does not answer the operator on port 8080")
+		return progress.Waiting.Because("ArchiverSilent", p.Name+" does not answer the operator on port 8080")
 	case p.Problem != "":
-		return pass.Waiting.Because("ArchiverFailing", p.Name+" does not run: "+p.Problem)
+		return progress.Waiting.Because("ArchiverFailing", p.Name+" does not run: "+p.Problem)
 	}
-	return pass.Progressing.Because("ArchiverStarting", "the archiver is starting")
+	return progress.Progressing.Because("ArchiverStarting", "the archiver is starting")
 }
 
-func (a Archive) behindStanding(p Archiver) pass.Standing {
+func (a Archive) behindStanding(p Archiver) progress.Standing {
 	switch limit := a.Period + lagAllowance; {
 	case p.Obstacle.Reason != "":
-		return pass.Waiting.Because(p.Obstacle.Reason, "changes are not archived: "+p.Obstacle.Message)
+		return progress.Waiting.Because(p.Obstacle.Reason, "changes are not archived: "+p.Obstacle.Message)
 	case p.CaughtUp:
-		return pass.Waiting.Because("ArchiveBehind", fmt.Sprintf("the archive is more than %s behind the cluster", limit))
+		return progress.Waiting.Because("ArchiveBehind", fmt.Sprintf("the archive is more than %s behind the cluster", limit))
 	}
-	return pass.Progressing.Because("ArchiverStarting", "the archiver is catching up")
+	return progress.Progressing.Because("ArchiverStarting", "the archiver is catching up")
 }
 
 // damage returns why stored changes cannot be restored, or nothing.
-func (a Archive) damage(r ArchiveRecord) pass.Standing {
+func (a Archive) damage(r ArchiveRecord) progress.Standing {
 	until := "until a snapshot is complete"
 	if why := a.RefusedSteps[TakeBase{}]; why != "" {
 		until += ", but none can be created: " + why
@@ -327,46 +327,46 @@ func (a Archive) damage(r ArchiveRecord) pass.Standing {
 	}
 	switch gap, isOpen := r.OpenGap(); {
 	case a.LacksBase() && a.Obstacle.Reason != "":
-		return pass.Waiting.Because(a.Obstacle.Reason, "changes are archived, but cannot be restored: "+a.Obstacle.Message)
+		return progress.Waiting.Because(a.Obstacle.Reason, "changes are archived, but cannot be restored: "+a.Obstacle.Message)
 	case a.LacksBase() && a.best().Unlisted != "":
-		return pass.Waiting.Because("SnapshotNotListed", fmt.Sprintf("the store does not list the complete snapshot %s, so changes cannot be "+
+		return progress.Waiting.Because("SnapshotNotListed", fmt.Sprintf("the store does not list the complete snapshot %s, so changes cannot be "+
 			"restored: look for a rule that deletes objects, and for // or ./ in the destination's key", a.best().Unlisted))
 	case isOpen && !r.Since.IsZero():
-		return pass.Waiting.Because("GapOpen", fmt.Sprintf("the archive lacks changes between the revisions %d and %d: later ones cannot be "+
+		return progress.Waiting.Because("GapOpen", fmt.Sprintf("the archive lacks changes between the revisions %d and %d: later ones cannot be "+
 			"restored %s", gap.After.Revision, gap.ResumedAt, until))
 	case a.LacksBase():
-		return pass.Progressing.Because("SnapshotNeeded", "changes are archived, but cannot be restored "+until)
+		return progress.Progressing.Because("SnapshotNeeded", "changes are archived, but cannot be restored "+until)
 	case r.Proof.Outcome == VerificationFailed:
-		return pass.Waiting.Because("ProofFailed", "the archive does not lead to the snapshot "+r.Proof.Message)
+		return progress.Waiting.Because("ProofFailed", "the archive does not lead to the snapshot "+r.Proof.Message)
 	}
-	return pass.Standing{}
+	return progress.Standing{}
 }
 
 // LacksBase reports whether the newest changes have no snapshot to build on, after a gap or in a new timeline.
 func (a Archive) LacksBase() bool { return a.neededBase() != 0 }
 
 // followingStanding also names problems that do not keep changes from being restored yet.
-func (a Archive) followingStanding() pass.Standing {
+func (a Archive) followingStanding() progress.Standing {
 	const following = "every change is archived"
 	if obstacle := a.startObstacle(); obstacle.Reason != "" {
-		return pass.Ready.Because(obstacle.Reason, following+", but no new archiver could start: "+obstacle.Message)
+		return progress.Ready.Because(obstacle.Reason, following+", but no new archiver could start: "+obstacle.Message)
 	}
 	for _, p := range a.onDuty() {
 		if why := cmp.Or(p.Problem, p.Obstacle.Message); why != "" && !p.Outdated && a.best().Outdated {
-			return pass.Ready.Because("ArchiverFailing", following+" with the earlier settings, because "+p.Name+" fails: "+why)
+			return progress.Ready.Because("ArchiverFailing", following+" with the earlier settings, because "+p.Name+" fails: "+why)
 		}
 	}
 	switch best, why := a.best(), a.pruneProblem(); {
 	case best.Rival != "":
-		return pass.Ready.Because(PrefixShared, following+", but another cluster writes to the same prefix: "+best.Rival+
+		return progress.Ready.Because(PrefixShared, following+", but another cluster writes to the same prefix: "+best.Rival+
 			"; give one of the schedules another prefix")
 	case !best.AheadUntil.IsZero():
-		return pass.Ready.Because(ClockAhead, following+", but a clock was wrong: restore by revision, because times are unreliable until "+
+		return progress.Ready.Because(ClockAhead, following+", but a clock was wrong: restore by revision, because times are unreliable until "+
 			best.AheadUntil.UTC().Format(time.RFC3339))
 	case why != "":
-		return pass.Ready.Because("PruningFailed", following+", but old ones cannot be deleted: "+why)
+		return progress.Ready.Because("PruningFailed", following+", but old ones cannot be deleted: "+why)
 	}
-	return pass.Ready.Because(Following, following)
+	return progress.Ready.Because(Following, following)
 }
 
 // Following is the reason of the condition Archiving while nothing is wrong.

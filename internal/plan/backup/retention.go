@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // Retention says which complete snapshots are kept. A snapshot is kept if at least one of the rules keeps it.
@@ -73,7 +73,7 @@ const (
 func (s Schedule) ClaimSize(database int64) (target, minimum int64) {
 	young := int64(0)
 	if s.Retention.KeepFor > 0 && s.Next != nil {
-		for due := s.Next(s.Now); !due.IsZero() && due.Sub(s.Now) <= s.Retention.KeepFor && young < pass.MaxCountedRuns; due = s.Next(due) {
+		for due := s.Next(s.Now); !due.IsZero() && due.Sub(s.Now) <= s.Retention.KeepFor && young < progress.MaxCountedRuns; due = s.Next(due) {
 			young++
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // Overlap says what happens if a run is due while the snapshot of an earlier run is still in progress.
@@ -261,7 +261,7 @@ func runSchedule(s Schedule) (ScheduleDecision, bool) {
 		return ScheduleDecision{Step: ResetRuns{}, Reason: "ClockSetBack",
 			Message: "the creation time of the schedule is in the future, so the clock was set back: scheduling snapshots from now on"}, true
 	}
-	due, missed, found := pass.LastRun(s.Next, from, s.Now)
+	due, missed, found := progress.LastRun(s.Next, from, s.Now)
 	if !found {
 		return ScheduleDecision{}, false
 	}
@@ -305,8 +305,8 @@ func withMissed(message string, missed int64) string {
 	switch {
 	case missed == 0:
 		return message
-	case missed >= pass.MaxCountedRuns:
-		return fmt.Sprintf("%s; more than %d earlier runs were missed", message, pass.MaxCountedRuns)
+	case missed >= progress.MaxCountedRuns:
+		return fmt.Sprintf("%s; more than %d earlier runs were missed", message, progress.MaxCountedRuns)
 	}
 	return fmt.Sprintf("%s; earlier runs that were missed: %d", message, missed)
 }
@@ -339,7 +339,7 @@ func (s Schedule) LastRun() (last time.Time) {
 
 // isFuture reports whether t was recorded by a clock that has been set back since. Small differences are normal corrections of a
 // clock.
-func (s Schedule) isFuture(t time.Time) bool { return t.After(s.Now.Add(pass.ClockSkew)) }
+func (s Schedule) isFuture(t time.Time) bool { return t.After(s.Now.Add(progress.ClockSkew)) }
 
 // activeSnapshots returns the snapshots that are in progress, except those whose deletion is overdue.
 func (s Schedule) activeSnapshots() (active []ScheduledSnapshot) {
@@ -371,5 +371,5 @@ func (s Schedule) recheckAfter() time.Duration {
 			left = min(left, at.Sub(s.Now))
 		}
 	}
-	return max(left, pass.CacheDelay)
+	return max(left, progress.CacheDelay)
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // SnapshotRefused is the reason if Kubernetes refuses a new EtcdSnapshot, the claim for it, or a change.
@@ -16,34 +16,34 @@ const SnapshotRefused = "SnapshotRefused"
 const PrefixOfOriginal = "PrefixOfOriginal"
 
 // Standing returns whether snapshots are taken as declared, and otherwise the most important problem.
-func (s Schedule) Standing(record ScheduleRecord) pass.Standing {
+func (s Schedule) Standing(record ScheduleRecord) progress.Standing {
 	switch trouble, found := s.worstProblem(record); {
 	case found:
 		return trouble
 	case s.Suspended:
-		return pass.Ready.Because("Suspended", "no snapshots are taken: spec.suspend is true")
+		return progress.Ready.Because("Suspended", "no snapshots are taken: spec.suspend is true")
 	case s.ClusterPaused:
-		return pass.Ready.Because("ClusterPaused", "no snapshots are taken while the cluster is paused")
+		return progress.Ready.Because("ClusterPaused", "no snapshots are taken while the cluster is paused")
 	case s.ClusterStandby:
-		return pass.Ready.Because("ClusterStandby", "no snapshots are taken until the standby is promoted")
+		return progress.Ready.Because("ClusterStandby", "no snapshots are taken until the standby is promoted")
 	case record.Success.Snapshot == "":
-		return pass.Ready.Because("NoSnapshotYet", "no snapshot is complete yet")
+		return progress.Ready.Because("NoSnapshotYet", "no snapshot is complete yet")
 	}
-	return pass.Ready.Because("SnapshotComplete", "the last snapshot is complete: "+record.Success.Snapshot)
+	return progress.Ready.Because("SnapshotComplete", "the last snapshot is complete: "+record.Success.Snapshot)
 }
 
 // worstProblem returns the problem that people should know first.
-func (s Schedule) worstProblem(record ScheduleRecord) (pass.Standing, bool) {
-	failing := func() (pass.Standing, bool) {
-		return pass.Waiting.Because("SnapshotFailed", fmt.Sprintf("failed snapshots since the last success: %d; the last one: %s",
+func (s Schedule) worstProblem(record ScheduleRecord) (progress.Standing, bool) {
+	failing := func() (progress.Standing, bool) {
+		return progress.Waiting.Because("SnapshotFailed", fmt.Sprintf("failed snapshots since the last success: %d; the last one: %s",
 			record.Failures, record.Failure)), record.Failures > 0
 	}
-	overdue := func() (pass.Standing, bool) {
+	overdue := func() (progress.Standing, bool) {
 		due, _ := s.Due(record)
-		return pass.Waiting.Because("SnapshotOverdue", fmt.Sprintf("a snapshot was due at %s, and none has been completed since",
+		return progress.Waiting.Because("SnapshotOverdue", fmt.Sprintf("a snapshot was due at %s, and none has been completed since",
 			due.UTC().Format(time.RFC3339))), !due.IsZero() && s.Now.Sub(due) > s.SnapshotTimeout+hangTimeout
 	}
-	for _, check := range []func() (pass.Standing, bool){
+	for _, check := range []func() (progress.Standing, bool){
 		s.deletionStanding, s.obstacleStanding, s.keyStanding, failing, overdue, s.damageStanding, s.refusalStanding, s.undeletedStanding,
 		s.unverifiedStanding,
 	} {
@@ -51,41 +51,41 @@ func (s Schedule) worstProblem(record ScheduleRecord) (pass.Standing, bool) {
 			return standing, true
 		}
 	}
-	return pass.Standing{}, false
+	return progress.Standing{}, false
 }
 
 // deletionStanding reports that the schedule is being deleted, or what keeps its deletion from finishing.
-func (s Schedule) deletionStanding() (pass.Standing, bool) {
-	for _, check := range []func() (pass.Standing, bool){s.refusalStanding, s.undeletedStanding} {
+func (s Schedule) deletionStanding() (progress.Standing, bool) {
+	for _, check := range []func() (progress.Standing, bool){s.refusalStanding, s.undeletedStanding} {
 		if standing, found := check(); found && s.Deleting {
 			return standing, true
 		}
 	}
 	if len(s.Snapshots) == 0 && s.HasArchive {
-		return pass.Progressing.Because("Deleting", "the archive is being deleted: see the condition Archiving; "+
+		return progress.Progressing.Because("Deleting", "the archive is being deleted: see the condition Archiving; "+
 			"to keep the archive, set deletionPolicy to Retain"), s.Deleting
 	}
-	return pass.Progressing.Because("Deleting", fmt.Sprintf("the schedule is being deleted; snapshots to delete first: %d",
+	return progress.Progressing.Because("Deleting", fmt.Sprintf("the schedule is being deleted; snapshots to delete first: %d",
 		len(s.Snapshots))), s.Deleting
 }
 
 // obstacleStanding returns why no snapshot can be taken at all.
-func (s Schedule) obstacleStanding() (pass.Standing, bool) {
+func (s Schedule) obstacleStanding() (progress.Standing, bool) {
 	switch {
 	case s.Problem != "":
-		return pass.Stalled.Because("InvalidSchedule", s.Problem), true
+		return progress.Stalled.Because("InvalidSchedule", s.Problem), true
 	case s.takesRuns() && s.NextRun().IsZero():
-		return pass.Stalled.Because("NeverDue", "spec.schedule names a date that never comes"), true
+		return progress.Stalled.Because("NeverDue", "spec.schedule names a date that never comes"), true
 	case s.OfOriginal != "" && !s.Suspended:
-		return pass.Stalled.Because(PrefixOfOriginal, s.OfOriginal), true
+		return progress.Stalled.Because(PrefixOfOriginal, s.OfOriginal), true
 	case s.ClusterMissing:
-		return pass.Waiting.Because("ClusterMissing", "no snapshots are taken: the EtcdCluster does not exist or is being deleted"), true
+		return progress.Waiting.Because("ClusterMissing", "no snapshots are taken: the EtcdCluster does not exist or is being deleted"), true
 	case s.Refused != "":
-		return pass.Waiting.Because(SnapshotRefused, s.Refused), true
+		return progress.Waiting.Because(SnapshotRefused, s.Refused), true
 	case !s.Suspended && s.Obstacle.Reason != "":
-		return pass.Waiting.Because(s.Obstacle.Reason, s.Obstacle.Message+": no snapshot can be stored"), true
+		return progress.Waiting.Because(s.Obstacle.Reason, s.Obstacle.Message+": no snapshot can be stored"), true
 	}
-	return pass.Standing{}, false
+	return progress.Standing{}, false
 }
 
 // WithoutKey returns the kept snapshots whose key has left the Secret.
@@ -94,35 +94,35 @@ func (s Schedule) WithoutKey() []ScheduledSnapshot {
 }
 
 // keyStanding reports the first of them. Right after the change, somebody may still have the key.
-func (s Schedule) keyStanding() (pass.Standing, bool) {
+func (s Schedule) keyStanding() (progress.Standing, bool) {
 	all := s.WithoutKey()
 	if len(all) == 0 {
-		return pass.Standing{}, false
+		return progress.Standing{}, false
 	}
-	return pass.Waiting.Because("KeyMissing", fmt.Sprintf("%s cannot be restored: the Secret in encryptionSecretRef lacks the private key "+
+	return progress.Waiting.Because("KeyMissing", fmt.Sprintf("%s cannot be restored: the Secret in encryptionSecretRef lacks the private key "+
 		"of %s; add it to keys.txt, or delete the snapshots that need it", all[0].Name, all[0].LostKey)), true
 }
 
 // damageStanding reports that the newest snapshot with a conclusive verification has failed that verification.
-func (s Schedule) damageStanding() (pass.Standing, bool) {
+func (s Schedule) damageStanding() (progress.Standing, bool) {
 	var latest ScheduledSnapshot
 	for _, snapshot := range s.Completed() {
 		if snapshot.Finding != "" {
 			latest = snapshot
 		}
 	}
-	return pass.Waiting.Because("VerificationFailed", "the verification of "+latest.Name+
+	return progress.Waiting.Because("VerificationFailed", "the verification of "+latest.Name+
 		" found that its data is wrong: see its condition Verified"), latest.Finding == VerificationFailed
 }
 
 // refusalStanding reports that Kubernetes rejects the step that is due, for example because a policy denies deletions.
-func (s Schedule) refusalStanding() (pass.Standing, bool) {
-	return pass.Waiting.Because(SnapshotRefused, s.ChangeRefused), s.ChangeRefused != ""
+func (s Schedule) refusalStanding() (progress.Standing, bool) {
+	return progress.Waiting.Because(SnapshotRefused, s.ChangeRefused), s.ChangeRefused != ""
 }
 
 // undeletedStanding reports the first snapshot whose deletion is overdue. Incomplete snapshots do not count: their deletion ends
 // by itself, because they may not have stored anything.
-func (s Schedule) undeletedStanding() (pass.Standing, bool) {
+func (s Schedule) undeletedStanding() (progress.Standing, bool) {
 	for _, snapshot := range s.Snapshots {
 		if !snapshot.Complete || !snapshot.DeletesData || !s.isDeletionOverdue(snapshot) {
 			continue
@@ -131,19 +131,19 @@ func (s Schedule) undeletedStanding() (pass.Standing, bool) {
 		if !strings.Contains(message, keepDataHint) {
 			message += "; " + keepDataHint
 		}
-		return pass.Waiting.Because("SnapshotNotDeleted", message), true
+		return progress.Waiting.Because("SnapshotNotDeleted", message), true
 	}
-	return pass.Standing{}, false
+	return progress.Standing{}, false
 }
 
 // unverifiedStanding reports that the last verification was inconclusive.
-func (s Schedule) unverifiedStanding() (pass.Standing, bool) {
+func (s Schedule) unverifiedStanding() (progress.Standing, bool) {
 	var last ScheduledSnapshot
 	for _, snapshot := range s.Completed() {
 		if at := snapshot.Verification.StartedAt; at.After(last.Verification.StartedAt) && !s.isFuture(at) {
 			last = snapshot
 		}
 	}
-	return pass.Waiting.Because("VerificationInconclusive", fmt.Sprintf("the last verification, of %s, was inconclusive: %s",
+	return progress.Waiting.Because("VerificationInconclusive", fmt.Sprintf("the last verification, of %s, was inconclusive: %s",
 		last.Name, last.Verification.Message)), s.VerificationPeriod > 0 && last.Verification.Outcome == VerificationInconclusive
 }

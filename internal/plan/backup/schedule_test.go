@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 var eight = time.Date(2026, 3, 1, 8, 0, 0, 0, time.UTC)
@@ -97,7 +97,7 @@ func TestRunIsTakenOrSkipped(t *testing.T) {
 			if d.Step != ScheduleStep(Nothing{}) {
 				return
 			}
-			if d.Recheck < pass.CacheDelay || d.Recheck > scheduleRecheck {
+			if d.Recheck < progress.CacheDelay || d.Recheck > scheduleRecheck {
 				t.Errorf("next pass after %s", d.Recheck)
 			}
 		})
@@ -166,7 +166,7 @@ func TestScheduleKeepsItsRateAfterAClockJump(t *testing.T) {
 			if n := run(30); n < c.want-1 || n > c.want+1 {
 				t.Errorf("%d snapshots, want %d", n, c.want)
 			}
-			if nextCalls > 3*pass.MaxCountedRuns {
+			if nextCalls > 3*progress.MaxCountedRuns {
 				t.Errorf("%d calls of Next", nextCalls)
 			}
 		})
@@ -175,8 +175,8 @@ func TestScheduleKeepsItsRateAfterAClockJump(t *testing.T) {
 
 func TestCountOfMissedRunsIsLimited(t *testing.T) {
 	now := eight.AddDate(60, 0, 0).Add(30 * time.Second)
-	due, missed, found := pass.LastRun(minutely, eight, now)
-	if !found || !due.Equal(now.Truncate(time.Minute)) || missed != pass.MaxCountedRuns {
+	due, missed, found := progress.LastRun(minutely, eight, now)
+	if !found || !due.Equal(now.Truncate(time.Minute)) || missed != progress.MaxCountedRuns {
 		t.Errorf("the last run is %s, after %d missed ones", due, missed)
 	}
 	half := func(after time.Time) time.Time { // runs every minute, but only in the first half of a year
@@ -186,7 +186,7 @@ func TestCountOfMissedRunsIsLimited(t *testing.T) {
 		}
 		return next
 	}
-	if due, _, _ = pass.LastRun(half, eight, time.Date(2030, 12, 24, 0, 0, 0, 0, time.UTC)); due != time.Date(2030, 6, 30, 23, 59, 0, 0,
+	if due, _, _ = progress.LastRun(half, eight, time.Date(2030, 12, 24, 0, 0, 0, 0, time.UTC)); due != time.Date(2030, 6, 30, 23, 59, 0, 0,
 		time.UTC) {
 		t.Errorf("the last run is %s", due)
 	}
@@ -236,63 +236,63 @@ func TestStatusThatAScheduleReports(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*Schedule)
 		record ScheduleRecord
-		want   pass.Standing
+		want   progress.Standing
 	}{
-		"no snapshot yet": {nil, ScheduleRecord{}, pass.Ready.Because("NoSnapshotYet", "no snapshot is complete yet")},
+		"no snapshot yet": {nil, ScheduleRecord{}, progress.Ready.Because("NoSnapshotYet", "no snapshot is complete yet")},
 		"complete": {nil, ScheduleRecord{Success: Milestone{Snapshot: "a"}},
-			pass.Ready.Because("SnapshotComplete", "the last snapshot is complete: a")},
+			progress.Ready.Because("SnapshotComplete", "the last snapshot is complete: a")},
 		"invalid schedule": {func(s *Schedule) { s.Next, s.Problem = nil, "why" }, ScheduleRecord{},
-			pass.Stalled.Because("InvalidSchedule", "why")},
+			progress.Stalled.Because("InvalidSchedule", "why")},
 		"never due": {func(s *Schedule) { s.Next = func(time.Time) time.Time { return time.Time{} } }, ScheduleRecord{},
-			pass.Stalled.Because("NeverDue", "spec.schedule names a date that never comes")},
+			progress.Stalled.Because("NeverDue", "spec.schedule names a date that never comes")},
 		"a missing cluster is reported before failed snapshots": {func(s *Schedule) { s.ClusterMissing = true }, ScheduleRecord{Failures: 1},
-			pass.Waiting.Because("ClusterMissing", "no snapshots are taken: the EtcdCluster does not exist or is being deleted")},
+			progress.Waiting.Because("ClusterMissing", "no snapshots are taken: the EtcdCluster does not exist or is being deleted")},
 		"failed snapshots are reported even while suspended": {func(s *Schedule) { s.Suspended = true },
 			ScheduleRecord{Failures: 4, Failure: "a: full"},
-			pass.Waiting.Because("SnapshotFailed", "failed snapshots since the last success: 4; the last one: a: full")},
+			progress.Waiting.Because("SnapshotFailed", "failed snapshots since the last success: 4; the last one: a: full")},
 		"a failed verification is reported despite a later inconclusive one": {func(s *Schedule) {
 			s.Snapshots = []ScheduledSnapshot{
 				verifiedAt("a", 1, VerificationPassed), verifiedAt("b", 3, VerificationFailed), verifiedAt("c", 4, VerificationInconclusive),
 			}
-		}, ScheduleRecord{Success: Milestone{Snapshot: "c"}}, pass.Waiting.Because("VerificationFailed",
+		}, ScheduleRecord{Success: Milestone{Snapshot: "c"}}, progress.Waiting.Because("VerificationFailed",
 			"the verification of b found that its data is wrong: see its condition Verified")},
 		"inconclusive verification": {func(s *Schedule) {
 			s.VerificationPeriod = time.Hour
 			s.Snapshots = []ScheduledSnapshot{verifiedAt("a", 0.5, VerificationPassed), verifiedAt("b", 1, VerificationInconclusive)}
-		}, ScheduleRecord{Success: Milestone{Snapshot: "b"}}, pass.Waiting.Because("VerificationInconclusive",
+		}, ScheduleRecord{Success: Milestone{Snapshot: "b"}}, progress.Waiting.Because("VerificationInconclusive",
 			"the last verification, of b, was inconclusive: because")},
 		"inconclusive verification that the schedule did not request": {func(s *Schedule) {
 			s.Snapshots = []ScheduledSnapshot{verifiedAt("b", 1, VerificationInconclusive)}
-		}, ScheduleRecord{Success: Milestone{Snapshot: "b"}}, pass.Ready.Because("SnapshotComplete", "the last snapshot is complete: b")},
+		}, ScheduleRecord{Success: Milestone{Snapshot: "b"}}, progress.Ready.Because("SnapshotComplete", "the last snapshot is complete: b")},
 		"Kubernetes refuses a new EtcdSnapshot": {func(s *Schedule) { s.Refused = "exceeded quota" },
 			ScheduleRecord{Success: Milestone{Snapshot: "a"}},
-			pass.Waiting.Because("SnapshotRefused", "exceeded quota")},
+			progress.Waiting.Because("SnapshotRefused", "exceeded quota")},
 		"missing Secret": {func(s *Schedule) {
 			s.Obstacle = Obstacle{Reason: "SecretMissing", Message: "Secret s is not there"}
-		}, ScheduleRecord{}, pass.Waiting.Because("SecretMissing", "Secret s is not there: no snapshot can be stored")},
-		"refused deletion": {addUndeletableSnapshot, ScheduleRecord{Success: Milestone{Snapshot: "b"}}, pass.Waiting.Because(
+		}, ScheduleRecord{}, progress.Waiting.Because("SecretMissing", "Secret s is not there: no snapshot can be stored")},
+		"refused deletion": {addUndeletableSnapshot, ScheduleRecord{Success: Milestone{Snapshot: "b"}}, progress.Waiting.Because(
 			"SnapshotNotDeleted",
 			"a cannot be deleted: the store says 403; to keep the data and delete only the EtcdSnapshot, set deletionPolicy to Retain")},
 		"refused deletion, while the schedule is deleted": {func(s *Schedule) {
 			addUndeletableSnapshot(s)
 			s.Deleting = true
-		}, ScheduleRecord{}, pass.Waiting.Because("SnapshotNotDeleted",
+		}, ScheduleRecord{}, progress.Waiting.Because("SnapshotNotDeleted",
 			"a cannot be deleted: the store says 403; to keep the data and delete only the EtcdSnapshot, set deletionPolicy to Retain")},
 		"a recent deletion is not reported": {func(s *Schedule) { addUndeletableSnapshot(s); s.Snapshots[0].DeletingSince = s.Now },
-			ScheduleRecord{}, pass.Ready.Because("NoSnapshotYet", "no snapshot is complete yet")},
+			ScheduleRecord{}, progress.Ready.Because("NoSnapshotYet", "no snapshot is complete yet")},
 		"an overdue deletion of a failed snapshot is not reported": {func(s *Schedule) {
 			addUndeletableSnapshot(s)
 			s.Snapshots[0].Complete, s.Snapshots[0].Failed = false, true
-		}, ScheduleRecord{}, pass.Ready.Because("NoSnapshotYet", "no snapshot is complete yet")},
+		}, ScheduleRecord{}, progress.Ready.Because("NoSnapshotYet", "no snapshot is complete yet")},
 		"passed verification after a failed one": {func(s *Schedule) {
 			s.Snapshots = []ScheduledSnapshot{verifiedAt("a", 1, VerificationFailed), verifiedAt("b", 3, VerificationPassed)}
-		}, ScheduleRecord{Success: Milestone{Snapshot: "b"}}, pass.Ready.Because("SnapshotComplete", "the last snapshot is complete: b")},
+		}, ScheduleRecord{Success: Milestone{Snapshot: "b"}}, progress.Ready.Because("SnapshotComplete", "the last snapshot is complete: b")},
 		"suspended": {func(s *Schedule) { s.Suspended = true }, ScheduleRecord{},
-			pass.Ready.Because("Suspended", "no snapshots are taken: spec.suspend is true")},
+			progress.Ready.Because("Suspended", "no snapshots are taken: spec.suspend is true")},
 		"paused cluster": {func(s *Schedule) { s.ClusterPaused = true }, ScheduleRecord{},
-			pass.Ready.Because("ClusterPaused", "no snapshots are taken while the cluster is paused")},
+			progress.Ready.Because("ClusterPaused", "no snapshots are taken while the cluster is paused")},
 		"a deleted schedule reports no problem of its spec": {func(s *Schedule) { s.Deleting, s.Problem = true, "why" }, ScheduleRecord{},
-			pass.Progressing.Because("Deleting", "the schedule is being deleted; snapshots to delete first: 0")},
+			progress.Progressing.Because("Deleting", "the schedule is being deleted; snapshots to delete first: 0")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := scheduleAt(1, c.change).Standing(c.record); got != c.want {

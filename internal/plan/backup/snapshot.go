@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // Times for snapshots.
@@ -161,7 +161,7 @@ type SnapshotDecision struct {
 	Step   SnapshotStep
 	Rule   string         // the rule that decided
 	Record SnapshotRecord // the record after the step
-	Status pass.Status
+	Status progress.Status
 	// Reason and Message are for people. Without a reason the previous ones stay.
 	Reason, Message string
 	Failed          *Attempt // the attempt that was found to have failed in this pass
@@ -231,7 +231,7 @@ func decideSnapshot(s Snapshot) SnapshotDecision {
 }
 
 // report returns a decision without a step. The record stays as it is, except that an empty phase becomes Pending.
-func (s Snapshot) report(status pass.Status, reason, message string, recheck time.Duration) SnapshotDecision {
+func (s Snapshot) report(status progress.Status, reason, message string, recheck time.Duration) SnapshotDecision {
 	record := s.Record
 	if record.Phase == "" {
 		record.Phase = SnapshotPending
@@ -240,7 +240,7 @@ func (s Snapshot) report(status pass.Status, reason, message string, recheck tim
 }
 
 func (s Snapshot) take(step SnapshotStep) SnapshotDecision {
-	d := s.report(pass.Progressing, "", "", AgentRecheck)
+	d := s.report(progress.Progressing, "", "", AgentRecheck)
 	d.Step = step
 	return d
 }
@@ -283,7 +283,7 @@ func doubledDelay(number int, longest time.Duration) time.Duration {
 func syncSnapshotFinalizer(s Snapshot) (SnapshotDecision, bool) {
 	switch {
 	case s.Deleting && !s.HasFinalizer:
-		return s.report(pass.Progressing, "", "", 0), true
+		return s.report(progress.Progressing, "", "", 0), true
 	case s.HasFinalizer && !s.DeleteStored:
 		if d, busy := s.stopDeletion(); busy {
 			return d, true

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 const keepDataHint = "to keep the data and delete only the EtcdSnapshot, set deletionPolicy to Retain"
@@ -20,7 +20,7 @@ func interruptAttempts(s Snapshot) (SnapshotDecision, bool) {
 	// An attempt may have stored something. Once its Job is gone, only the record shows that.
 	if begun := s.countAttempts(); begun > s.Record.Attempts {
 		message := fmt.Sprintf("recording that attempt %d had begun to save the snapshot, so that any data it stored is deleted too", begun)
-		d := s.report(pass.Progressing, "Deleting", message, pass.CacheDelay)
+		d := s.report(progress.Progressing, "Deleting", message, progress.CacheDelay)
 		d.Record.Attempts = begun
 		return d, true
 	}
@@ -41,7 +41,7 @@ func (s Snapshot) stopFirstRunning(attempts []Attempt, reason, message string) (
 	if i < 0 {
 		return SnapshotDecision{}, false
 	}
-	d := s.report(pass.Progressing, reason, fmt.Sprintf("%s (Job %s)", message, attempts[i].Job), AgentRecheck)
+	d := s.report(progress.Progressing, reason, fmt.Sprintf("%s (Job %s)", message, attempts[i].Job), AgentRecheck)
 	switch t := attempts[i]; {
 	case !t.JobDeleting:
 		d.Step = DeleteJob{t.Job}
@@ -62,7 +62,7 @@ func deleteStored(s Snapshot) (SnapshotDecision, bool) {
 	case s.countAttempts() == 0 && !s.beganBefore(), s.Ending:
 		return s.take(RemoveSnapshotFinalizer{}), true
 	case s.NeededBy != "" && (t == nil || t.State != AttemptRunning):
-		return s.report(pass.Waiting, "InUse",
+		return s.report(progress.Waiting, "InUse",
 			fmt.Sprintf("EtcdCluster %s is being restored from the stored data, which is deleted afterwards", s.NeededBy),
 			ObstacleRecheck), true
 	case s.canGiveUpDeletion(t):
@@ -112,7 +112,7 @@ func (s Snapshot) deleteAfter(t *Attempt) SnapshotDecision {
 	if wait <= 0 {
 		return s.runDelete(t.Number + 1)
 	}
-	return s.report(pass.Waiting, t.Reason, fmt.Sprintf("%s; the next attempt begins %s later", message, pause), min(wait, maxRetryDelay))
+	return s.report(progress.Waiting, t.Reason, fmt.Sprintf("%s; the next attempt begins %s later", message, pause), min(wait, maxRetryDelay))
 }
 
 func (s Snapshot) runDelete(number int) SnapshotDecision {
@@ -122,7 +122,7 @@ func (s Snapshot) runDelete(number int) SnapshotDecision {
 			again = maxRetryDelay
 		}
 		message := fmt.Sprintf("the stored data cannot be deleted: %s; %s", s.Store.Message, keepDataHint)
-		return s.report(pass.Waiting, s.Store.Reason, message, again)
+		return s.report(progress.Waiting, s.Store.Reason, message, again)
 	}
 	d := s.run(DeleteAgent, number, "")
 	if number == 1 {
@@ -135,7 +135,7 @@ func (s Snapshot) runDelete(number int) SnapshotDecision {
 // reportDeleting reports only the first attempt. During later ones the message of the previous failure stays, because it says why
 // there is another attempt.
 func (s Snapshot) reportDeleting(t *Attempt) SnapshotDecision {
-	d := s.report(pass.Progressing, "", "", AgentRecheck)
+	d := s.report(progress.Progressing, "", "", AgentRecheck)
 	if t.Number == 1 {
 		d.Reason = "Deleting"
 		d.Message = fmt.Sprintf("deleting the stored data in Job %s", t.Job)

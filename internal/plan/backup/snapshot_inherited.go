@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // awaitInherited waits for a Job that version 0.5 of the operator created for this snapshot, because two Jobs must not write the same
@@ -14,7 +14,7 @@ func awaitInherited(s Snapshot) (SnapshotDecision, bool) {
 		return SnapshotDecision{}, false
 	}
 	t := s.Inherited[0]
-	d := s.report(pass.Progressing, "Saving",
+	d := s.report(progress.Progressing, "Saving",
 		fmt.Sprintf("waiting for the end of Job %s, which version 0.5 of the operator has created; then attempt 1 begins", t.Job), AgentRecheck)
 	if t.Outdated && !t.JobDeleting {
 		d.Step = DeleteJob{t.Job}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // deleteOldSaves deletes the Jobs of failed attempts except the last, which is kept for its log. This file has the rules of NextSnapshot
@@ -24,9 +24,9 @@ func deleteOldSaves(s Snapshot) (SnapshotDecision, bool) {
 
 // reportEnd keeps the later rules from running once the snapshot is complete or has failed permanently.
 func reportEnd(s Snapshot) (SnapshotDecision, bool) {
-	status := pass.Ready
+	status := progress.Ready
 	if s.Record.Phase == SnapshotFailed {
-		status = pass.Stalled
+		status = progress.Stalled
 	}
 	return s.report(status, "", "", 0), s.Record.Final()
 }
@@ -69,7 +69,7 @@ func saveRunning(s Snapshot) (SnapshotDecision, bool) {
 	if t == nil || t.State != AttemptRunning {
 		return SnapshotDecision{}, false
 	}
-	d := s.report(pass.Progressing, "Saving", fmt.Sprintf("%s: attempt %d runs in Job %s", s.activity(), t.Number, t.Job), AgentRecheck)
+	d := s.report(progress.Progressing, "Saving", fmt.Sprintf("%s: attempt %d runs in Job %s", s.activity(), t.Number, t.Job), AgentRecheck)
 	d.Record = SnapshotRecord{Phase: SnapshotStarted, Attempts: t.Number, AnsweredRequest: s.Record.AnsweredRequest}
 	if t.Message != "" {
 		d.Message = fmt.Sprintf("%s: attempt %d waits in Job %s: %s", s.activity(), t.Number, t.Job, t.Message)
@@ -85,7 +85,7 @@ func saveSucceeded(s Snapshot) (SnapshotDecision, bool) {
 	if t == nil || t.State != AttemptSucceeded {
 		return SnapshotDecision{}, false
 	}
-	d := s.report(pass.Ready, "Complete", t.Message, 0)
+	d := s.report(progress.Ready, "Complete", t.Message, 0)
 	d.Record = SnapshotRecord{Phase: SnapshotComplete, Attempts: t.Number, AnsweredRequest: s.Record.AnsweredRequest}
 	d.Basis = t
 	return d, true
@@ -100,7 +100,7 @@ func saveFailed(s Snapshot) (SnapshotDecision, bool) {
 	if t == nil {
 		t = &Attempt{Number: s.countAttempts(), State: AttemptFailed, Reason: "Interrupted", Message: "its Job was deleted", Ended: s.Now}
 	}
-	d := s.report(pass.Waiting, t.Reason, "", AgentRecheck)
+	d := s.report(progress.Waiting, t.Reason, "", AgentRecheck)
 	d.Record = SnapshotRecord{Phase: SnapshotStarted, Attempts: t.Number, Ended: t.Ended, AnsweredRequest: s.Record.AnsweredRequest}
 	if t.Ended.IsZero() || t.Ended.After(s.Now) {
 		d.Record.Ended = s.Now
@@ -109,7 +109,7 @@ func saveFailed(s Snapshot) (SnapshotDecision, bool) {
 	d.Message = fmt.Sprintf("attempt %d failed: %s; the next one begins %s later", t.Number, t.Message, retryDelayAfter(t.Number))
 	switch {
 	case t.Final, s.Adopts && t.ConcernsStored:
-		d.Status = pass.Stalled
+		d.Status = progress.Stalled
 		d.Record.Phase = SnapshotFailed
 		d.Recheck = 0
 		d.Message = fmt.Sprintf("attempt %d failed, and another one would fail too: %s", t.Number, t.Message)
@@ -129,7 +129,7 @@ func (s Snapshot) end() time.Time { return s.Created.Add(s.Deadline) }
 
 // giveUp returns the decision at the deadline.
 func (s Snapshot) giveUp(why string) SnapshotDecision {
-	d := s.report(pass.Stalled, "DeadlineExceeded", fmt.Sprintf("the snapshot was not complete within %s: %s", s.Deadline, why), 0)
+	d := s.report(progress.Stalled, "DeadlineExceeded", fmt.Sprintf("the snapshot was not complete within %s: %s", s.Deadline, why), 0)
 	d.Record.Phase = SnapshotFailed
 	return d
 }
@@ -144,7 +144,7 @@ func (s Snapshot) nextAttemptAt() time.Time {
 
 // saveReplaced gives up if the cluster to save is gone. The cluster that now has its name holds other data.
 func saveReplaced(s Snapshot) (SnapshotDecision, bool) {
-	d := s.report(pass.Stalled, s.Cluster.Reason, s.Cluster.Message, 0)
+	d := s.report(progress.Stalled, s.Cluster.Reason, s.Cluster.Message, 0)
 	d.Record.Phase = SnapshotFailed
 	return d, s.Replaced
 }
@@ -177,7 +177,7 @@ func saveTooLate(s Snapshot) (SnapshotDecision, bool) {
 // awaitRetry waits out the delay between a failed attempt and the next one.
 func awaitRetry(s Snapshot) (SnapshotDecision, bool) {
 	wait := s.nextAttemptAt().Sub(s.Now)
-	return s.report(pass.Waiting, "", "", wait), wait > 0
+	return s.report(progress.Waiting, "", "", wait), wait > 0
 }
 
 // saveObstacle waits while the cluster cannot be read or the store cannot be used. If waiting does not help, the snapshot fails.
@@ -187,10 +187,10 @@ func saveObstacle(s Snapshot) (SnapshotDecision, bool) {
 		missing = s.Store
 	}
 	if missing.Final {
-		d := s.report(pass.Stalled, missing.Reason, missing.Message, 0)
+		d := s.report(progress.Stalled, missing.Reason, missing.Message, 0)
 		d.Record.Phase = SnapshotFailed
 		return d, true
 	}
 	left := s.end().Sub(s.Now)
-	return s.report(pass.Waiting, missing.Reason, missing.Message, min(ObstacleRecheck, left)), missing.Reason != ""
+	return s.report(progress.Waiting, missing.Reason, missing.Message, min(ObstacleRecheck, left)), missing.Reason != ""
 }

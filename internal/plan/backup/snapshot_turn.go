@@ -3,12 +3,12 @@ package backup
 import (
 	"slices"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // IsHeldUp reports whether an attempt to save or verify only waits for Kubernetes. It then has no place among the running snapshots.
 func (s Snapshot) IsHeldUp() bool {
 	return slices.ContainsFunc(slices.Concat(s.Saves, s.Verifications), func(t Attempt) bool {
-		return t.UnstartedFor >= pass.SlowStartGrace || (t.LacksRoom && t.UnstartedFor >= pass.ObstacleGrace)
+		return t.UnstartedFor >= progress.SlowStartGrace || (t.LacksRoom && t.UnstartedFor >= progress.ObstacleGrace)
 	})
 }

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 const verifyingFormat = "verifying the snapshot by restoring it into a temporary member (attempt %d)"
@@ -35,7 +35,7 @@ func verifySnapshot(s Snapshot) (SnapshotDecision, bool) {
 }
 
 func (s Snapshot) reportVerifying(t *Attempt) SnapshotDecision {
-	d := s.report(pass.Ready, "", "", AgentRecheck)
+	d := s.report(progress.Ready, "", "", AgentRecheck)
 	d.Verifying = Verifying{Message: fmt.Sprintf(verifyingFormat, t.Number)}
 	if t.Message != "" {
 		why := cmp.Or(s.Store.Message, t.Message)
@@ -58,7 +58,7 @@ func (s Snapshot) judgeVerification(t *Attempt) SnapshotDecision {
 		return s.endVerification(VerificationInconclusive, t)
 	}
 	if wait := s.waitAfter(t, retryDelayAfter(t.Number)); wait > 0 {
-		d := s.report(pass.Ready, "", "", min(wait, maxRetryDelay))
+		d := s.report(progress.Ready, "", "", min(wait, maxRetryDelay))
 		d.Verifying.Message = fmt.Sprintf("verification attempt %d was inconclusive: %s; the next one begins %s later",
 			t.Number, t.Message, retryDelayAfter(t.Number))
 		return d
@@ -77,7 +77,7 @@ func (s Snapshot) runVerification(number int) SnapshotDecision {
 }
 
 func (s Snapshot) endVerification(outcome VerificationOutcome, t *Attempt) SnapshotDecision {
-	d := s.report(pass.Ready, "", "", AgentRecheck)
+	d := s.report(progress.Ready, "", "", AgentRecheck)
 	d.Record.AnsweredRequest = s.Request
 	d.Outcome = outcome
 	d.Basis = t

@@ -3,7 +3,7 @@ package defrag
 import (
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // Policy is the state of an EtcdDefragPolicy in one pass.
@@ -32,7 +32,7 @@ const (
 // present time once the last EtcdDefrag is old enough.
 func (p Policy) OpenWindow() time.Time {
 	last := p.LastRun
-	if last.After(p.Now.Add(pass.ClockSkew)) { // the clock was set back
+	if last.After(p.Now.Add(progress.ClockSkew)) { // the clock was set back
 		last = time.Time{}
 	}
 	if p.Next == nil {
@@ -51,25 +51,25 @@ func (p Policy) OpenWindow() time.Time {
 			from = t
 		}
 	}
-	due, _, _ := pass.LastRun(p.Next, from, p.Now)
+	due, _, _ := progress.LastRun(p.Next, from, p.Now)
 	return due
 }
 
 // WhyNotNow returns why no EtcdDefrag is created now, whatever the databases look like, or false if one may be created. due is the result
 // of OpenWindow.
-func (p Policy) WhyNotNow(due time.Time) (pass.Standing, bool) {
+func (p Policy) WhyNotNow(due time.Time) (progress.Standing, bool) {
 	switch {
 	case p.Suspended:
-		return pass.Ready.Because("Suspended", "spec.suspend is true"), true
+		return progress.Ready.Because("Suspended", "spec.suspend is true"), true
 	case p.Unfinished != "" && (p.Next == nil || !p.MayOverlap):
-		return pass.Ready.Because("Defragmenting", "waiting until EtcdDefrag "+p.Unfinished+" has ended"), true
+		return progress.Ready.Because("Defragmenting", "waiting until EtcdDefrag "+p.Unfinished+" has ended"), true
 	case due.IsZero() && p.Next == nil:
-		return pass.Ready.Because("OutsideWindow", "the last EtcdDefrag is too recent: without a schedule, the policy waits an hour "+
+		return progress.Ready.Because("OutsideWindow", "the last EtcdDefrag is too recent: without a schedule, the policy waits an hour "+
 			"for the next one, or a day after a failure"), true
 	case due.IsZero():
-		return pass.Ready.Because("OutsideWindow", "waiting for the next scheduled time"), true
+		return progress.Ready.Because("OutsideWindow", "waiting for the next scheduled time"), true
 	}
-	return pass.Standing{}, false
+	return progress.Standing{}, false
 }
 
 // UntilNextWindow returns how long to wait before OpenWindow may have another result, or 0 to wait for a change of the policy.
@@ -82,7 +82,7 @@ func (p Policy) UntilNextWindow() time.Duration {
 	}
 	next := p.Next(p.Now)
 	if next.IsZero() {
-		return pass.IdleDelay
+		return progress.IdleDelay
 	}
 	return min(next.Sub(p.Now), PolicyRecheck)
 }

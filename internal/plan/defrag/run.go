@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // Run is the state of an unfinished EtcdDefrag in one pass.
@@ -77,9 +77,9 @@ type Progress struct {
 	Result
 }
 
-// Decision is the new status of an EtcdDefrag. It is complete with pass.Ready, and has failed with pass.Stalled.
+// Decision is the new status of an EtcdDefrag. It is complete with progress.Ready, and has failed with progress.Stalled.
 type Decision struct {
-	pass.Standing
+	progress.Standing
 	Turns   []Turn
 	Request string // the member whose turn it is; empty if there is none
 }
@@ -90,7 +90,7 @@ const RunRecheck = 10 * time.Second
 const reasonMemberGone = "MemberGone"
 
 // NothingToReclaim is the standing of an EtcdDefrag or a policy whose rule selects no member.
-var NothingToReclaim = pass.Ready.Because("NothingToReclaim",
+var NothingToReclaim = progress.Ready.Because("NothingToReclaim",
 	"nothing to defragment: spec.rule selects no member; deleted keys count as free space only after a compaction")
 
 // HasStarted reports whether the members are selected.
@@ -115,13 +115,13 @@ func Next(r Run) Decision {
 	d := Decision{Turns: r.Turns}
 	switch {
 	case !r.HasStarted() && r.isTooLate():
-		d.Standing = pass.Stalled.Because("DeadlineExceeded", "the defragmentation could not begin within spec.startingDeadlineSeconds")
+		d.Standing = progress.Stalled.Because("DeadlineExceeded", "the defragmentation could not begin within spec.startingDeadlineSeconds")
 	case r.earlierRun() != "":
-		d.Standing = pass.Waiting.Because("AwaitingDefrag", "waiting for the end of EtcdDefrag "+r.earlierRun())
+		d.Standing = progress.Waiting.Because("AwaitingDefrag", "waiting for the end of EtcdDefrag "+r.earlierRun())
 	case r.HasStarted():
 		return r.followTurns()
 	case r.Cluster == nil:
-		d.Standing = pass.Waiting.Because("ClusterMissing", "there is no EtcdCluster "+r.ClusterName)
+		d.Standing = progress.Waiting.Because("ClusterMissing", "there is no EtcdCluster "+r.ClusterName)
 	default:
 		return r.selectTurns()
 	}
@@ -197,7 +197,7 @@ func (r Run) updatedTurn(t Turn) Turn {
 	return t
 }
 
-func summarizeTurns(turns []Turn) pass.Standing {
+func summarizeTurns(turns []Turn) progress.Standing {
 	count := map[Outcome]int{}
 	reclaimed := int64(0)
 	failure := ""
@@ -211,13 +211,13 @@ func summarizeTurns(turns []Turn) pass.Standing {
 	summary := fmt.Sprintf("%d of %d members defragmented, which freed %d MiB", count[Done], len(turns), reclaimed>>20)
 	switch {
 	case count[Pending] > 0:
-		return pass.Progressing.Because("Defragmenting", summary+" so far")
+		return progress.Progressing.Because("Defragmenting", summary+" so far")
 	case failure != "":
-		return pass.Stalled.Because("DefragFailed", summary+"; "+failure)
+		return progress.Stalled.Because("DefragFailed", summary+"; "+failure)
 	case count[Done] > 0:
-		return pass.Ready.Because("Defragmented", summary)
+		return progress.Ready.Because("Defragmented", summary)
 	case slices.ContainsFunc(turns, func(t Turn) bool { return t.Reason == reasonMemberGone }):
-		return pass.Ready.Because(reasonMemberGone, "nothing was defragmented: the members that spec.rule selected have left the cluster")
+		return progress.Ready.Because(reasonMemberGone, "nothing was defragmented: the members that spec.rule selected have left the cluster")
 	}
 	return NothingToReclaim
 }

@@ -3,7 +3,7 @@ package provision
 import (
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // Step is one change for one member.
@@ -70,7 +70,7 @@ func Next(p Objects) Decision {
 	}
 	r = expandClaim(p, r)
 	if r.Step == Nothing && p.Restoring && p.Wanted && !p.Disabled { // no watch reports changes of the Secrets that a snapshot needs
-		r.Recheck = pass.RepairDelay
+		r.Recheck = progress.RepairDelay
 	}
 	if r.Step == DeletePod && (p.StopsForRecovery || p.ShouldPause || p.RemovalConfirmed) {
 		r.StopWithin = shortGrace
@@ -83,9 +83,9 @@ func chooseMemberStep(p Objects) Decision {
 	case !p.Wanted, p.Disabled:
 		return Decision{}
 	case p.Pod.isOwn() && p.Pod.NodeDead:
-		return Decision{Step: AbandonPod, Message: "the node of the Pod is gone or shut down", Recheck: pass.RepairDelay}
+		return Decision{Step: AbandonPod, Message: "the node of the Pod is gone or shut down", Recheck: progress.RepairDelay}
 	case p.Pod.Orphaned:
-		return Decision{Step: AdoptPod, Message: "the Pod of the member is older than its EtcdMember", Recheck: pass.CacheDelay}
+		return Decision{Step: AdoptPod, Message: "the Pod of the member is older than its EtcdMember", Recheck: progress.CacheDelay}
 	case p.RemovalConfirmed:
 		return removeParts(p)
 	}
@@ -199,10 +199,10 @@ func restartOutdatedPod(p Objects) Decision {
 	case p.Volume.Deleting && (p.PodOutdated || p.retryReason() != ""):
 		return p.keepLastUser()
 	case p.PodOutdated && p.MissingMounts != "":
-		return Decision{Message: "not restarting the Pod: waiting until " + p.awaitedObjects(), Recheck: pass.RetryDelay}
+		return Decision{Message: "not restarting the Pod: waiting until " + p.awaitedObjects(), Recheck: progress.RetryDelay}
 	case p.PodOutdated:
 		return Decision{
-			Step: RestartPod, Message: "the member has to restart", Recheck: pass.RetryDelay,
+			Step: RestartPod, Message: "the member has to restart", Recheck: progress.RetryDelay,
 		}
 	default:
 		return retryPod(p)

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // This file decides on the certificates of one plane: either the connections among members (peers), or those from clients. Between
@@ -138,7 +138,7 @@ type Decision struct {
 	Restart         []string    // members that run with another bundle than recorded, to restart one at a time
 	RestartTogether bool        // no quorum of the running members accepts each other: restart them all together
 	Reconnect       bool        // members in Restart reject others: restart them one at a time, although not all members are healthy
-	Status          pass.Status
+	Status          progress.Status
 	Reason          string
 	Message         string
 	Recheck         time.Duration

@@ -6,15 +6,15 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // explain fills in the phase, status and message of a decision about certificates: how far the change is, and what it waits for.
 func (t Plane) explain(d *Decision) {
-	d.Status = pass.Progressing
-	d.Recheck = pass.RetryDelay
+	d.Status = progress.Progressing
+	d.Recheck = progress.RetryDelay
 	if len(d.Publish)+len(d.Give) > 0 {
-		d.Recheck = pass.Immediately
+		d.Recheck = progress.Immediately
 	}
 	retired := t.retiredCAs(d.Bundle)
 	switch {
@@ -39,8 +39,8 @@ func (t Plane) explain(d *Decision) {
 	default:
 		t.reportSettled(d)
 	}
-	if len(d.Publish)+len(d.Give)+len(d.Restart) == 0 && d.Status == pass.Progressing {
-		d.Status = pass.Waiting
+	if len(d.Publish)+len(d.Give)+len(d.Restart) == 0 && d.Status == progress.Progressing {
+		d.Status = progress.Waiting
 	}
 }
 
@@ -68,17 +68,17 @@ func (t Plane) explainExpired(d *Decision) {
 	switch {
 	case d.RestartTogether && !t.allExpired():
 		d.Message = fmt.Sprintf("no quorum of the %d members accepts each other's certificates: restarting %s together",
-			len(t.Members), pass.JoinNames(d.Restart))
+			len(t.Members), progress.JoinNames(d.Restart))
 	case len(helpless) > 0:
-		d.Status = pass.Stalled
-		d.Recheck = pass.RepairDelay
+		d.Status = progress.Stalled
+		d.Recheck = progress.RepairDelay
 		d.Message = fmt.Sprintf("the certificates of all %d members have expired, and there is no valid one for %s",
-			len(t.Members), pass.JoinNames(helpless))
+			len(t.Members), progress.JoinNames(helpless))
 	case len(d.Give) > 0:
 		d.Message = fmt.Sprintf("the certificates of all %d members have expired: replacing those of %s at once", len(t.Members), d.recipients())
 	case d.RestartTogether:
 		d.Message = fmt.Sprintf("the certificates of all %d members have expired: restarting %s together", len(t.Members),
-			pass.JoinNames(d.Restart))
+			progress.JoinNames(d.Restart))
 	default:
 		d.Message = fmt.Sprintf("waiting for %d of %d members to present their new certificates: %s", len(t.awaitedMembers()), len(t.Members),
 			t.awaitedMessage())
@@ -99,7 +99,7 @@ func (t Plane) explainRotation(d *Decision) {
 	case len(d.Give) == 0 && len(t.awaitedMembers()) == 0 && left > 0:
 		d.Message = fmt.Sprintf("every member trusts the CAs %s; clients have until %s to trust the new CA %s",
 			d.Bundle.Short(), t.formatTimeIn(left), fresh.Short())
-		d.Recheck = min(left, pass.RepairDelay)
+		d.Recheck = min(left, progress.RepairDelay)
 	default:
 		d.Phase = PhaseLeaves
 		d.Reason = "ReplacingCertificates"
@@ -108,10 +108,10 @@ func (t Plane) explainRotation(d *Decision) {
 			d.Message += fmt.Sprintf("; client %s has until %s to use its new certificate", c.Name, t.formatTimeIn(t.Grace-c.For))
 		}
 		if held := t.membersOfFormerSource(); len(held) > 0 {
-			d.Message += fmt.Sprintf("; until they restart, members present certificates of the previous source: %s", pass.JoinNames(held))
+			d.Message += fmt.Sprintf("; until they restart, members present certificates of the previous source: %s", progress.JoinNames(held))
 		}
 		if held := t.clientsOfFormerCAs(); len(held) > 0 {
-			d.Message += fmt.Sprintf("; the previous CA stays trusted, because there is no other certificate for %s", pass.JoinNames(held))
+			d.Message += fmt.Sprintf("; the previous CA stays trusted, because there is no other certificate for %s", progress.JoinNames(held))
 		}
 	}
 }
@@ -151,7 +151,7 @@ func (t Plane) bundleMessage(d *Decision) string {
 	message := fmt.Sprintf("%d of %d members have the CA bundle %s", len(t.Members)-len(union(d.Publish, d.Restart)), len(t.Members),
 		d.Bundle.Short())
 	if len(d.Restart) > 0 {
-		message += "; members that have to restart for it: " + pass.JoinNames(d.Restart)
+		message += "; members that have to restart for it: " + progress.JoinNames(d.Restart)
 	}
 	return message
 }
@@ -174,7 +174,7 @@ func (t Plane) certificatesMessage(d *Decision) string {
 		message += "; waiting for " + waited
 	}
 	if lacking := t.membersLacking(); len(d.Give) == 0 && len(t.awaitedMembers()) == 0 && len(lacking) > 0 {
-		message += "; there is no certificate that all members and clients accept for " + pass.JoinNames(lacking)
+		message += "; there is no certificate that all members and clients accept for " + progress.JoinNames(lacking)
 	}
 	return message
 }
@@ -199,7 +199,7 @@ func (t Plane) awaitedMessage() string {
 		}
 		s = append(s, fmt.Sprintf("%s to present certificate %s (%s)", m.Name, shortID(m.Given.Leaf.Serial), shows))
 	}
-	return pass.JoinNames(s)
+	return progress.JoinNames(s)
 }
 
 // newCAs returns the wanted CAs that clients may not trust yet, and how long clients still have to do so.
@@ -234,9 +234,9 @@ func (t Plane) retiredCAs(bundle TrustedCAs) (old TrustedCAs) {
 
 func (t Plane) reportSettled(d *Decision) {
 	d.Phase = PhaseSettled
-	d.Status = pass.Ready
+	d.Status = progress.Ready
 	d.Reason = "CertificatesValid"
-	d.Recheck = pass.IdleDelay
+	d.Recheck = progress.IdleDelay
 	var first, renew time.Time
 	for _, m := range t.Members {
 		if l := m.Given.Leaf; first.IsZero() || l.Expires.Before(first) {
@@ -251,7 +251,7 @@ func (t Plane) reportSettled(d *Decision) {
 		d.Message += ", the first of which expires at " + t.formatTimeIn(first.Sub(t.Now))
 	}
 	if left := renew.Sub(t.Now); left > 0 {
-		d.Recheck = min(left, pass.IdleDelay)
+		d.Recheck = min(left, progress.IdleDelay)
 	}
 }
 
@@ -265,7 +265,7 @@ func (d *Decision) recipients() string {
 	for i, h := range d.Give {
 		to[i] = h.To
 	}
-	return pass.JoinNames(to)
+	return progress.JoinNames(to)
 }
 
 func union(a, b []string) []string { return TrustedCAs(a).with(b) }

@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 const maxMessage = 32768
@@ -61,8 +61,8 @@ func (w Writer) SetWhile(kind string, holds bool, reason, message string) {
 }
 
 // SetStanding sets Ready, Reconciling and Stalled, as kubectl, Helm and Flux read them (kstatus).
-func (w Writer) SetStanding(s pass.Standing) {
-	w.Set(v1alpha2.ConditionReady, s.Status == pass.Ready, s.Reason, s.Message)
-	w.SetWhile(v1alpha2.ConditionReconciling, s.Status == pass.Progressing || s.Status == pass.Waiting, s.Reason, s.Message)
-	w.SetWhile(v1alpha2.ConditionStalled, s.Status == pass.Stalled, s.Reason, s.Message)
+func (w Writer) SetStanding(s progress.Standing) {
+	w.Set(v1alpha2.ConditionReady, s.Status == progress.Ready, s.Reason, s.Message)
+	w.SetWhile(v1alpha2.ConditionReconciling, s.Status == progress.Progressing || s.Status == progress.Waiting, s.Reason, s.Message)
+	w.SetWhile(v1alpha2.ConditionStalled, s.Status == progress.Stalled, s.Reason, s.Message)
 }

@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/runtime/hang"
 )
 
@@ -155,9 +155,9 @@ func (b *background) slowDown(req reconcile.Request, p *runningPass) {
 	b.stuck.Delete(req)
 	select {
 	case <-p.hangs:
-		if ptr.Deref(p.result.Priority, 0) < 0 && p.result.RequeueAfter >= pass.RetryDelay {
+		if ptr.Deref(p.result.Priority, 0) < 0 && p.result.RequeueAfter >= progress.RetryDelay {
 			b.stuck.Insert(req)
-			p.result.RequeueAfter = max(p.result.RequeueAfter, min(time.Duration(b.stuck.Len())*stuckShare, pass.IdleDelay))
+			p.result.RequeueAfter = max(p.result.RequeueAfter, min(time.Duration(b.stuck.Len())*stuckShare, progress.IdleDelay))
 		}
 	default:
 	}
@@ -222,10 +222,10 @@ func (b *background) finish(ctx context.Context, req reconcile.Request, p *runni
 	after, priority := p.result.RequeueAfter, ptr.Deref(p.result.Priority, 0)
 	if p.err != nil {
 		log.FromContext(ctx).Error(p.err, "Reconciler error")
-		after = pass.RetryDelay
+		after = progress.RetryDelay
 	}
 	if p.outdated {
-		after, priority = pass.CacheDelay, max(priority, 0)
+		after, priority = progress.CacheDelay, max(priority, 0)
 	}
 	if after > 0 {
 		enqueue(b.queue, req, after, priority)

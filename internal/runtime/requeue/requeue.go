@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // FirstDelay is the wait after the first error, and MaxDelay the longest wait.
@@ -49,7 +49,7 @@ func Wrap(r reconcile.Reconciler) reconcile.Reconciler {
 		result.Priority = cmp.Or(result.Priority, &priority)
 		switch {
 		case kube.IsConflict(err):
-			result.RequeueAfter = pass.CacheDelay
+			result.RequeueAfter = progress.CacheDelay
 		case kube.IsNamespaceEnding(err):
 			log.FromContext(ctx).V(1).Info("the namespace is being deleted", "refused", err.Error())
 			result.RequeueAfter = MaxDelay

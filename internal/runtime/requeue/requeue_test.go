@@ -24,7 +24,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 )
 
@@ -53,7 +53,7 @@ func TestOnlyConflictsAndErrorsFromAnEndingNamespaceAreSuppressed(t *testing.T) 
 		again     time.Duration // expected RequeueAfter; the inner reconciler asks for a minute
 	}{
 		"no error":                          {again: time.Minute},
-		"a conflict":                        {err: fmt.Errorf("patch Pod: %w", conflict), again: pass.CacheDelay},
+		"a conflict":                        {err: fmt.Errorf("patch Pod: %w", conflict), again: progress.CacheDelay},
 		"a denial with a conflict's code":   {err: denied, want: denied, again: time.Minute},
 		"no permission":                     {err: refused, want: refused, again: time.Minute},
 		"a namespace that is being deleted": {err: fmt.Errorf("create Pod: %w", terminating), again: requeue.MaxDelay},

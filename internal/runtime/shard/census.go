@@ -8,7 +8,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // Census returns the shards that should run, and for each whether it is this one. The default shard is always among them, because new
@@ -19,7 +19,7 @@ func (k *Keeper) Census(elected <-chan struct{}) map[string]bool {
 	default:
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), pass.RetryDelay) //nolint:forbidigo // a scrape brings no context
+	ctx, cancel := context.WithTimeout(context.Background(), progress.RetryDelay) //nolint:forbidigo // a scrape brings no context
 	defer cancel()
 	var clusters v1alpha2.EtcdClusterList
 	if err := k.Client.List(ctx, &clusters, client.UnsafeDisableDeepCopy); err != nil {

@@ -23,7 +23,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/ownership"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 	"github.com/cozystack/etcd-operator/internal/unreadable"
 )
@@ -87,7 +87,7 @@ func (k *Keeper) SetupWithManager(mgr ctrl.Manager, workers int) (ctrl.Manager, 
 // Reconcile takes one step for a cluster, or for the name of one that does not exist.
 func (k *Keeper) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	key := req.NamespacedName
-	c, step, err := k.decide(ctx, k.Client, key, pass.RetryDelay)
+	c, step, err := k.decide(ctx, k.Client, key, progress.RetryDelay)
 	if err != nil {
 		return reconcile.Result{}, err
 	}
@@ -174,25 +174,25 @@ func (k *Keeper) takeStep(ctx context.Context, key types.NamespacedName, c *v1al
 		return 0, nil
 	case ownership.Close:
 		k.gates.with(key, func(g *gate) { g.open = false; g.wakeVisitors(0) })
-		return pass.CacheDelay, nil
+		return progress.CacheDelay, nil
 	case ownership.Drain:
 		k.gates.with(key, func(g *gate) {
 			if g.uid != c.UID || kube.OwnerOf(c) != k.Name || waited >= drainTimeout {
 				g.cancelPasses()
 			}
 		})
-		return pass.RetryDelay, nil
+		return progress.RetryDelay, nil
 	case ownership.AwaitOwner:
 		if waited >= overlapAfter && !w.warned {
 			w.warned = true
 			k.Recorder.Eventf(c, nil, corev1.EventTypeWarning, "ShardsOverlap", "Take",
 				"shard %s selects this cluster, but shard %s keeps it", k.Name, kube.OwnerOf(c))
 		}
-		return pass.RetryDelay, nil
+		return progress.RetryDelay, nil
 	case ownership.Open:
 		return k.openGate(ctx, key, c, w)
 	default:
-		return pass.CacheDelay, k.recordOwner(ctx, key, w.step)
+		return progress.CacheDelay, k.recordOwner(ctx, key, w.step)
 	}
 }
 
@@ -225,7 +225,7 @@ func (k *Keeper) openGate(ctx context.Context, key types.NamespacedName, cached 
 		priority = requeue.Healing
 	}
 	if c, err := k.confirm(ctx, key, ownership.Open); c == nil || c.UID != cached.UID {
-		return pass.CacheDelay, err
+		return progress.CacheDelay, err
 	}
 	w.foreign = ""
 	k.gates.with(key, func(g *gate) { g.open, g.uid = true, cached.UID; g.wakeVisitors(priority) })

@@ -14,7 +14,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // minSilence is how long even a released Lease must stay unchanged, so that another replica of its shard can take it first.
@@ -72,7 +72,7 @@ func (k *Keeper) checkNamespace(ctx context.Context) error {
 	if k.Name == v1alpha2.DefaultShard || k.leases.together.Load() {
 		return nil
 	}
-	s, err := k.readLease(ctx, v1alpha2.DefaultShard, pass.RetryDelay)
+	s, err := k.readLease(ctx, v1alpha2.DefaultShard, progress.RetryDelay)
 	if err != nil {
 		return err
 	}

@@ -12,8 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
 	"github.com/cozystack/etcd-operator/internal/plan/precedence"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 const (
@@ -60,7 +60,7 @@ func (l *Line) Ask(ctx context.Context, t Ticket) time.Duration {
 	now := l.Now()
 	if err := l.refresh(ctx, now); err != nil {
 		log.FromContext(ctx).Error(err, "cannot count the running work")
-		return pass.RetryDelay
+		return progress.RetryDelay
 	}
 	own := precedence.Ticket{Namespace: t.Key.Namespace, Name: t.Key.Name, Claim: t.Claim}
 	if last, ok := l.waiting[t.Key]; ok {
@@ -75,7 +75,7 @@ func (l *Line) Ask(ctx context.Context, t Ticket) time.Duration {
 		l.granted[t.Key] = now
 		return 0
 	}
-	delay := min(time.Duration(1+ahead/l.Places)*pass.RetryDelay, pass.IdleDelay) // the end of a long line asks seldom
+	delay := min(time.Duration(1+ahead/l.Places)*progress.RetryDelay, progress.IdleDelay) // the end of a long line asks seldom
 	l.waiting[t.Key] = waiter{own, now.Add(delay + patience)}
 	return delay
 }
@@ -102,7 +102,7 @@ func (l *Line) refresh(ctx context.Context, now time.Time) error {
 	if l.waiting == nil {
 		l.waiting, l.granted = map[types.NamespacedName]waiter{}, Work{}
 	}
-	if now.Sub(l.readAt).Abs() < pass.RetryDelay {
+	if now.Sub(l.readAt).Abs() < progress.RetryDelay {
 		return nil
 	}
 	running, err := l.Running(ctx)

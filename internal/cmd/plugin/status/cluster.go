@@ -18,7 +18,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/unreadable"
@@ -167,12 +167,12 @@ func PublishedAnswer(c *v1alpha2.EtcdCluster) Operator {
 	if ready == nil || c.Status.ObservedGeneration == 0 {
 		return Operator{Behind: "the operator has not seen this cluster yet: it may still be starting, or not be running"}
 	}
-	o := Operator{Answer: Answer{Outlook: pass.Progressing.String(), Reason: ready.Reason, Message: ready.Message}}
+	o := Operator{Answer: Answer{Outlook: progress.Progressing.String(), Reason: ready.Reason, Message: ready.Message}}
 	switch {
 	case ready.Status == metav1.ConditionTrue:
-		o.Outlook = pass.Ready.String()
+		o.Outlook = progress.Ready.String()
 	case meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionStalled):
-		o.Outlook = pass.Stalled.String()
+		o.Outlook = progress.Stalled.String()
 	}
 	if c.Status.ObservedGeneration != c.Generation {
 		o.Behind = fmt.Sprintf("the operator has not seen the latest change of the spec: it is generation %d, last seen %d",
@@ -185,8 +185,8 @@ func PublishedAnswer(c *v1alpha2.EtcdCluster) Operator {
 // because the conditions do not distinguish the two.
 func answerOf(d plan.Decision) Answer {
 	outlook := d.Status
-	if outlook == pass.Waiting {
-		outlook = pass.Progressing
+	if outlook == progress.Waiting {
+		outlook = progress.Progressing
 	}
 	return Answer{Outlook: outlook.String(), Reason: d.Reason, Message: d.Message}
 }

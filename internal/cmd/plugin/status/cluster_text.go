@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/backup"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // Text renders the status of one cluster.
@@ -170,9 +170,9 @@ func (a Answer) sentence() string {
 
 func statusPaint(status string) ui.Paint {
 	switch status {
-	case pass.Stalled.String():
+	case progress.Stalled.String():
 		return ui.Red
-	case pass.Progressing.String(), pass.Waiting.String():
+	case progress.Progressing.String(), progress.Waiting.String():
 		return ui.Yellow
 	}
 	return ui.Plain
@@ -345,9 +345,9 @@ func messageCell(s Cluster) string {
 		return s.Operator.Behind
 	case s.Recovery != nil && (s.Recovery.CanCancel || s.Health == Healthy):
 		return "recovery " + requestStates[s.Recovery.State].Text + ": " + s.Recovery.Message
-	case s.Slow != "" && s.Operator.Outlook == pass.Ready.String():
+	case s.Slow != "" && s.Operator.Outlook == progress.Ready.String():
 		return s.Slow
-	case s.Health == Healthy && s.Operator.Outlook == pass.Ready.String():
+	case s.Health == Healthy && s.Operator.Outlook == progress.Ready.String():
 		return ""
 	}
 	return s.Operator.Message

@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
 // overdueSeconds is how long the operator may take for a step that is due. It covers the longest pause between two
@@ -64,7 +64,7 @@ func explainDifference(e Explanation) string {
 		return fmt.Sprintf("a step is due, but the operator has not reported anything for %s: "+
 			"it is not running, lacks permissions, or gets other answers from Kubernetes and etcd than this command: see its log",
 			ui.Seconds(*e.OperatorAgeSeconds))
-	case e.Operator.Outlook == pass.Progressing.String():
+	case e.Operator.Outlook == progress.Progressing.String():
 		return "the operator is making changes, and may be between two steps"
 	}
 	return "the operator checks at least every 30 s: if its decision still differs in a minute, it is not running, or gets other " +

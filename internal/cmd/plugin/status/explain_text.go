@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/reason"
 )
 
@@ -48,7 +48,7 @@ func nextText(d Decision) string {
 		return "checks again immediately after the step"
 	case d.Step != "":
 		return fmt.Sprintf("checks again %gs after the step", d.RecheckSeconds)
-	case d.Outlook == pass.Stalled.String():
+	case d.Outlook == progress.Stalled.String():
 		return fmt.Sprintf("needs your help; checks again in %gs, or when something changes", d.RecheckSeconds)
 	}
 	return fmt.Sprintf("checks again in %gs, or when something changes", d.RecheckSeconds)

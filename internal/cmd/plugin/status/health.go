@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/unreadable"
 )
 
@@ -44,14 +44,14 @@ type healthInputs struct {
 	available plan.Verdict
 	unknown   bool // too few members answer, although Kubernetes reports a majority as ready
 	degraded  bool
-	status    pass.Status
+	status    progress.Status
 	reason    string // of the operator's decision
 	paused    bool   // the spec has replicas 0
 }
 
 func clusterHealth(v healthInputs) Health {
 	switch {
-	case v.paused && !v.available.Holds && v.status != pass.Stalled:
+	case v.paused && !v.available.Holds && v.status != progress.Stalled:
 		return Paused // or pausing
 	case v.available.Reason == v1alpha2.ReasonBootstrapping:
 		return Forming
@@ -59,7 +59,7 @@ func clusterHealth(v healthInputs) Health {
 		return healthWithoutQuorum(v)
 	case v.degraded:
 		return Degraded
-	case v.status == pass.Stalled:
+	case v.status == progress.Stalled:
 		return Stalled
 	}
 	return Healthy
@@ -72,7 +72,7 @@ func healthWithoutQuorum(v healthInputs) Health {
 		return Standby
 	case v.reason == v1alpha2.ReasonStandbyBehind, v.reason == v1alpha2.ReasonStandbyUnfit:
 		return Degraded
-	case v.available.Reason == v1alpha2.ReasonStandby && v.status != pass.Stalled:
+	case v.available.Reason == v1alpha2.ReasonStandby && v.status != progress.Stalled:
 		return Forming
 	case v.reason == "Starting", v.reason == "Resuming":
 		return Starting
@@ -96,8 +96,8 @@ func recordedHealth(c *v1alpha2.EtcdCluster, alarmed bool, published Answer) Hea
 		degraded: alarmed || meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionDegraded),
 		reason:   published.Reason, paused: remote.WantedMembers(c) == 0,
 	}
-	if published.Outlook == pass.Stalled.String() {
-		v.status = pass.Stalled
+	if published.Outlook == progress.Stalled.String() {
+		v.status = progress.Stalled
 	}
 	return clusterHealth(v)
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -52,7 +52,7 @@ func (s *Cluster) showJoin() {
 	case s.Join == nil, s.Health != Healthy:
 	case s.Quorum.Healthy < s.Quorum.Voters:
 		s.Health = Degraded
-	case s.Operator.Outlook == pass.Stalled.String():
+	case s.Operator.Outlook == progress.Stalled.String():
 		s.Health = Stalled
 	default:
 		s.Health = Joining

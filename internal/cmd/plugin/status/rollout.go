@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -145,7 +145,7 @@ func (r *Rollout) setPhase(c *v1alpha2.EtcdCluster, published Operator) {
 	switch {
 	case r.Failed != nil:
 		r.Phase = RolloutFailed
-	case published.Behind == "" && published.Outlook == pass.Stalled.String():
+	case published.Behind == "" && published.Outlook == progress.Stalled.String():
 		r.Phase = RolloutStopped
 	case c.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete:
 		r.Phase = RolloutAwaiting

@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
-	"github.com/cozystack/etcd-operator/internal/plan/pass"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -115,7 +115,7 @@ func Propose(o *remote.Observation, change func(*v1alpha2.EtcdCluster)) Proposal
 	}
 	d := plan.Next(seen)
 	p.First = status.DecisionOf(d)
-	if d.Status == pass.Stalled && p.Refused == "" {
+	if d.Status == progress.Stalled && p.Refused == "" {
 		p.Refused = d.Reason + ": " + d.Message
 	}
 	return p
