@@ -75,7 +75,7 @@ func (s *State) WasStandby() bool {
 
 func (s *State) comparePrimary(p *task.Primary) *v1alpha2.StandbyComparison {
 	overwrite := resource.OverwriteOf(s.Cluster)
-	t := plan.Takeover{
+	t := plan.PromotionCheck{
 		Name: s.Cluster.Name, Own: siteOf(s.Cluster), AuthOn: p.AuthEnabled, RootAccepted: p.RootAccepted,
 		ReplacesRoot: overwrite != "", ReplacesAll: overwrite == v1alpha2.OverwriteAll,
 	}

@@ -31,7 +31,7 @@ type Standby struct {
 	Distrusts bool   // its Pod holds the copy in memory, and its CAs would reject the operator or new members
 
 	Compared bool   // its Pod has compared it with the primary
-	Obstacle string // see Takeover
+	Obstacle string // see PromotionCheck
 	AuthOff  bool   // the primary's clients need no login
 }
 

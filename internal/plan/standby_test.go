@@ -35,23 +35,23 @@ func TestAnOldStandbyIsNeitherAvailableNorDegraded(t *testing.T) {
 	}
 }
 
-func TestATakeoverNamesTheEditThatItNeeds(t *testing.T) {
+func TestAPromotionCheckNamesTheEditThatItNeeds(t *testing.T) {
 	secured := Site{TLS: true, EnablesAuth: true, RootSecret: "root"}
 	certified := Site{TLS: true, ClientCertificates: true, EnablesAuth: true}
 	for name, c := range map[string]struct {
-		Takeover
+		PromotionCheck
 		edit string
 	}{
-		"both open":            {Takeover{}, ""},
-		"both secured":         {Takeover{Own: secured, AuthOn: true, RootAccepted: true}, ""},
-		"without TLS":          {Takeover{AuthOn: true, ReplacesRoot: true}, "set spec.tls.client and spec.auth"},
-		"without a login":      {Takeover{Own: Site{TLS: true}, AuthOn: true}, "with rootCredentialsSecretRef"},
-		"with an old password": {Takeover{Own: secured, AuthOn: true}, "Secret root lacks the password"},
-		"root is replaced":     {Takeover{Own: secured, AuthOn: true, ReplacesRoot: true}, ""},
-		"both by certificate":  {Takeover{Own: certified, Primary: &certified, AuthOn: true}, ""},
-		"root got a password":  {Takeover{Own: certified, Primary: &secured, AuthOn: true}, "name a Secret with it"},
-		"the primary is open":  {Takeover{Own: secured}, "set spec.auth.enabled to false"},
-		"and that is known":    {Takeover{Own: secured, ReplacesAll: true}, ""},
+		"both open":            {PromotionCheck{}, ""},
+		"both secured":         {PromotionCheck{Own: secured, AuthOn: true, RootAccepted: true}, ""},
+		"without TLS":          {PromotionCheck{AuthOn: true, ReplacesRoot: true}, "set spec.tls.client and spec.auth"},
+		"without a login":      {PromotionCheck{Own: Site{TLS: true}, AuthOn: true}, "with rootCredentialsSecretRef"},
+		"with an old password": {PromotionCheck{Own: secured, AuthOn: true}, "Secret root lacks the password"},
+		"root is replaced":     {PromotionCheck{Own: secured, AuthOn: true, ReplacesRoot: true}, ""},
+		"both by certificate":  {PromotionCheck{Own: certified, Primary: &certified, AuthOn: true}, ""},
+		"root got a password":  {PromotionCheck{Own: certified, Primary: &secured, AuthOn: true}, "name a Secret with it"},
+		"the primary is open":  {PromotionCheck{Own: secured}, "set spec.auth.enabled to false"},
+		"and that is known":    {PromotionCheck{Own: secured, ReplacesAll: true}, ""},
 	} {
 		if got := c.Obstacle(); !strings.Contains(got, c.edit) || (got == "") != (c.edit == "") {
 			t.Errorf("%s: got %q, want %q", name, got, c.edit)
@@ -59,7 +59,7 @@ func TestATakeoverNamesTheEditThatItNeeds(t *testing.T) {
 	}
 }
 
-func TestATakeoverSaysWhatClientsNeed(t *testing.T) {
+func TestAPromotionCheckSaysWhatClientsNeed(t *testing.T) {
 	own, shared := Site{TLS: true, OwnCA: true}, Site{TLS: true}
 	for _, c := range []struct {
 		own, primary Site
@@ -74,7 +74,7 @@ func TestATakeoverSaysWhatClientsNeed(t *testing.T) {
 		{Site{Version: "3.6.16"}, Site{Version: "3.7.4"}, "the primary has etcd 3.7.4: set spec.version to 3.7.4"},
 		{Site{VolumeSize: 1 << 30}, Site{VolumeSize: 2 << 30}, "the primary has larger volumes: set spec.storage.size to 2048Mi"},
 	} {
-		if got := strings.Join(Takeover{Name: "demo", Own: c.own, Primary: &c.primary}.Differences(), "; "); got != c.want {
+		if got := strings.Join(PromotionCheck{Name: "demo", Own: c.own, Primary: &c.primary}.Differences(), "; "); got != c.want {
 			t.Errorf("got %q, want %q", got, c.want)
 		}
 	}

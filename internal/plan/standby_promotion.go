@@ -14,8 +14,8 @@ type Site struct {
 	RootSecret         string
 }
 
-// Takeover compares a standby with its primary.
-type Takeover struct {
+// PromotionCheck compares a standby with its primary.
+type PromotionCheck struct {
 	Name    string
 	Own     Site
 	Primary *Site // nil if the archive has no spec
@@ -27,7 +27,7 @@ type Takeover struct {
 }
 
 // Obstacle returns why a promotion would lock out the operator or the clients, with the edit that prevents it. It may be empty.
-func (t Takeover) Obstacle() string {
+func (t PromotionCheck) Obstacle() string {
 	const isOn = "the primary has authentication on: "
 	own := t.Own
 	replacesRoot := t.ReplacesRoot && own.EnablesAuth
@@ -48,7 +48,7 @@ func (t Takeover) Obstacle() string {
 	return t.rootObstacle()
 }
 
-func (t Takeover) rootObstacle() string {
+func (t PromotionCheck) rootObstacle() string {
 	remedy := ""
 	if t.Own.EnablesAuth {
 		remedy = ", or replace it by promoting with --overwrite root"
@@ -63,7 +63,7 @@ func (t Takeover) rootObstacle() string {
 }
 
 // Differences returns what else changes with a promotion, first for clients.
-func (t Takeover) Differences() (all []string) {
+func (t PromotionCheck) Differences() (all []string) {
 	if need := t.clientsNeed(); need != "" {
 		all = append(all, need)
 	}
@@ -84,7 +84,7 @@ func (t Takeover) Differences() (all []string) {
 	return all
 }
 
-func (t Takeover) clientsNeed() string {
+func (t PromotionCheck) clientsNeed() string {
 	own := t.Own
 	primary := t.Own
 	if t.Primary != nil {
