@@ -30,7 +30,7 @@ func BuildCluster(s *State, now time.Time) plan.Cluster {
 		LeftBehind:       s.LeftBehind,
 		CopiedVolumes:    s.CopiedVolumes,
 		Origin:           s.buildOrigin(),
-		TakeOver:         s.buildTakeOver(now),
+		LegacyAdoption:   s.buildLegacyAdoption(now),
 		TrustUnknown:     s.Cluster.Status.ClusterID == "" && len(s.Members) == 0 && !resource.CanSecure(s.Cluster),
 		RootUnprepared:   s.isRootUnprepared(),
 		LacksMutualTrust: s.lacksMutualTrust(),

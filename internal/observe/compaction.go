@@ -88,7 +88,7 @@ func (o *Observer) trackCompactions(ctx context.Context, from client.Reader, s *
 }
 
 func (s *State) hasCompactionsToTrack() bool {
-	isOurs := s.Cluster.Status.ClusterID != "" && !resource.IsJoining(s.Cluster) && !s.isTakeOverOpen
+	isOurs := s.Cluster.Status.ClusterID != "" && !resource.IsJoining(s.Cluster) && !s.isLegacyAdoptionOpen
 	return isOurs && s.MemberList != nil && slices.ContainsFunc(s.Members, func(m *Member) bool {
 		return m.Answer.Status != nil && plan.IsWorthTracking(m.Answer.Status.DBSizeInUse, quotaOf(m))
 	})

@@ -87,7 +87,7 @@ func (o *Observer) nextHistory(ctx context.Context, s *State, history fitness.Hi
 	if s.MemberList == nil && s.wantedMembers() == 0 { // after a pause, the members may run elsewhere
 		return fitness.History{}
 	}
-	if s.MemberList == nil || s.Cluster.Status.ClusterID == "" || resource.IsJoining(s.Cluster) || s.isTakeOverOpen {
+	if s.MemberList == nil || s.Cluster.Status.ClusterID == "" || resource.IsJoining(s.Cluster) || s.isLegacyAdoptionOpen {
 		return history.WithoutQuorum()
 	}
 	now := o.Now()

@@ -37,8 +37,8 @@ type State struct {
 	CopiedVolumes []string
 	NameConflicts map[plan.ObjectKind]string // foreign objects with a name that the cluster needs, as "Kind name"
 	UnusedVolumes []string                   // volumes that a previous cluster of this name retained
-	// isTakeOverOpen is true while the operator takes over the cluster from version 0.5.
-	isTakeOverOpen bool
+	// isLegacyAdoptionOpen is true while the operator takes over the cluster from version 0.5.
+	isLegacyAdoptionOpen bool
 	// Orphans are volumes of this cluster without an EtcdMember. SetAside are volumes that were taken out of use.
 	Orphans, SetAside []*corev1.PersistentVolumeClaim
 	// StartupCheck is the Pod of the startup check, nil if there is none.

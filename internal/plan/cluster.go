@@ -31,14 +31,14 @@ type Cluster struct {
 	Standby  Standby
 	Recovery Recovery
 
-	Objects         []Object // Services and PodDisruptionBudget whose names are free, in the order in which they are created
-	PreviousObjects []string // objects that are left of a previous cluster with the same name, as "Kind name"
-	LeftBehind      []string // the PreviousObjects that have no owner, so that Kubernetes does not delete them
-	Copies          []Copy   // objects that a backup tool or a person has created from an export of the operator's objects
-	CopiedVolumes   []string // such copies of volumes that no member uses: their data may be old
-	NameConflicts   []string // objects outside this cluster that have a needed name, as "Kind name"
-	Origin          Origin   // signs of a previous cluster with data
-	TakeOver        TakeOver // only if version 0.5 of the operator created the cluster
+	Objects         []Object       // Services and PodDisruptionBudget whose names are free, in the order in which they are created
+	PreviousObjects []string       // objects that are left of a previous cluster with the same name, as "Kind name"
+	LeftBehind      []string       // the PreviousObjects that have no owner, so that Kubernetes does not delete them
+	Copies          []Copy         // objects that a backup tool or a person has created from an export of the operator's objects
+	CopiedVolumes   []string       // such copies of volumes that no member uses: their data may be old
+	NameConflicts   []string       // objects outside this cluster that have a needed name, as "Kind name"
+	Origin          Origin         // signs of a previous cluster with data
+	LegacyAdoption  LegacyAdoption // only if version 0.5 of the operator created the cluster
 
 	Orphans            []Orphan         // volumes of this cluster without an EtcdMember
 	SetAside           []SetAsideVolume // volumes that were taken out of use and are kept for a while

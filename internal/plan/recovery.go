@@ -134,7 +134,7 @@ func Recovering(c Cluster, d Decision) (Verdict, RecoveryObstacle) {
 		return Verdict{true, reasonRecovering, d.Message}, d.RecoveryObstacle
 	case r.Phase != RecoveryChecking && !r.Requested:
 		return r.Inactive, ""
-	case !c.Disabled && !c.TakeOver.Open:
+	case !c.Disabled && !c.LegacyAdoption.Open:
 		d, _ = decideRecovery(c)
 	}
 	return Verdict{true, "RecoveryPending", d.Message}, d.RecoveryObstacle

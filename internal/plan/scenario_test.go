@@ -96,17 +96,17 @@ func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.Cmd
 	case "disabled":
 		c.Disabled = true
 	case "take-over": // the phase and how long ago it began, or nothing before the first step
-		c.TakeOver.Open, c.TakeOver.Secured = true, true
+		c.LegacyAdoption.Open, c.LegacyAdoption.Secured = true, true
 		if len(a.Vals) > 1 {
-			c.TakeOver.Phase = TakeOverPhase(a.Vals[0])
-			c.TakeOver.PhaseFor, _ = time.ParseDuration(a.Vals[1])
+			c.LegacyAdoption.Phase = LegacyAdoptionPhase(a.Vals[0])
+			c.LegacyAdoption.PhaseFor, _ = time.ParseDuration(a.Vals[1])
 		}
 	case "unsecured":
-		c.TakeOver.Secured = false
+		c.LegacyAdoption.Secured = false
 	case "unstarted":
-		c.TakeOver.Unstarted = true
+		c.LegacyAdoption.Unstarted = true
 	case "conflict":
-		c.TakeOver.Conflict = "demo-x answers for another cluster than c1"
+		c.LegacyAdoption.Conflict = "demo-x answers for another cluster than c1"
 	case "name-conflicts":
 		c.NameConflicts = a.Vals
 	case "previous-objects":

@@ -165,7 +165,7 @@ type (
 	// CancelDowngrade cancels the downgrade in etcd.
 	CancelDowngrade struct{}
 	// RecordTakeOver records in status how far the take-over of a cluster of version 0.5 is.
-	RecordTakeOver struct{ Phase TakeOverPhase }
+	RecordTakeOver struct{ Phase LegacyAdoptionPhase }
 	// ShareVolume makes the cluster a second owner of the volume of an inherited member: one that version 0.5 of the operator created.
 	ShareVolume struct{ Name string }
 	// ConvertMember records the address, the data directory and the settings of an inherited member in its EtcdMember.

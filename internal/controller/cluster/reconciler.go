@@ -180,7 +180,7 @@ func priorityOf(c *v1alpha2.EtcdCluster, observed plan.Cluster, d plan.Decision)
 // updateMetrics sets the gauges of the cluster. A cluster that version 0.5 of the operator created has no gauges until this operator has
 // the certificates to query its members. Nor has one that joins and has no clients yet: it would raise alerts for days.
 func (r *Reconciler) updateMetrics(c *v1alpha2.EtcdCluster, observed plan.Cluster) {
-	if (observed.TakeOver.Open && !observed.TakeOver.Secured) || (observed.Join != nil && observed.Lacks(plan.ClientService)) {
+	if (observed.LegacyAdoption.Open && !observed.LegacyAdoption.Secured) || (observed.Join != nil && observed.Lacks(plan.ClientService)) {
 		return
 	}
 	r.Meter.SetCluster(client.ObjectKeyFromObject(c), observed)

@@ -27,14 +27,14 @@ func (s *State) inheritedOwner(o metav1.Object) *Member {
 	return s.Members[i]
 }
 
-// buildTakeOver describes how far the operator has taken over a cluster that its version 0.5 has created.
-func (s *State) buildTakeOver(now time.Time) plan.TakeOver {
-	if !s.isTakeOverOpen {
-		return plan.TakeOver{}
+// buildLegacyAdoption describes how far the operator has taken over a cluster that its version 0.5 has created.
+func (s *State) buildLegacyAdoption(now time.Time) plan.LegacyAdoption {
+	if !s.isLegacyAdoptionOpen {
+		return plan.LegacyAdoption{}
 	}
-	t := plan.TakeOver{Open: true, Unstarted: s.isUnstarted(), Secured: resource.CanSecure(s.Cluster), Conflict: s.takeOverConflict()}
+	t := plan.LegacyAdoption{Open: true, Unstarted: s.isUnstarted(), Secured: resource.CanSecure(s.Cluster), Conflict: s.takeOverConflict()}
 	if record := s.Cluster.Status.TakeOver; record != nil {
-		t.Phase = plan.TakeOverPhase(record.Phase)
+		t.Phase = plan.LegacyAdoptionPhase(record.Phase)
 		t.PhaseFor = timeSince(record.Since.Time, now)
 	}
 	return t

@@ -7,28 +7,28 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
-// TakeOver is the state of a cluster that version 0.5 of the operator created, until this operator manages it like any other. Such a
+// LegacyAdoption is the state of a cluster that version 0.5 of the operator created, until this operator manages it like any other. Such a
 // cluster keeps its Pods, volumes, names and settings. Only its records and labels change.
 //
 // The operator first records the state of the members, and changes labels last. It takes each step for all members before the next one
 // begins. Every step can be repeated, and none affects version 0.5, which can manage the cluster again until the first new member joins.
-type TakeOver struct {
-	Open      bool          // a member is not converted yet, or the status does not say that the take-over is complete
-	Unstarted bool          // no member has ever had a Pod
-	Phase     TakeOverPhase // as recorded in status; empty before the first step
-	PhaseFor  time.Duration // how long ago that phase began
-	Secured   bool          // the certificates and CAs that the next Pods of the members mount exist
-	Conflict  string        // why the cluster cannot be taken over until a person has repaired it; empty if it can
+type LegacyAdoption struct {
+	Open      bool                // a member is not converted yet, or the status does not say that the take-over is complete
+	Unstarted bool                // no member has ever had a Pod
+	Phase     LegacyAdoptionPhase // as recorded in status; empty before the first step
+	PhaseFor  time.Duration       // how long ago that phase began
+	Secured   bool                // the certificates and CAs that the next Pods of the members mount exist
+	Conflict  string              // why the cluster cannot be taken over until a person has repaired it; empty if it can
 }
 
-// TakeOverPhase is the progress of a take-over.
-type TakeOverPhase string
+// LegacyAdoptionPhase is the progress of a take-over.
+type LegacyAdoptionPhase string
 
 // Phases of a take-over.
 const (
-	TakeOverPreparing TakeOverPhase = "Preparing" // members get records and labels
-	TakeOverSettling  TakeOverPhase = "Settling"  // all Pods have their labels, and the endpoints of the Services catch up
-	TakeOverComplete  TakeOverPhase = "Complete"
+	LegacyAdoptionPreparing LegacyAdoptionPhase = "Preparing" // members get records and labels
+	LegacyAdoptionSettling  LegacyAdoptionPhase = "Settling"  // all Pods have their labels, and the endpoints of the Services catch up
+	LegacyAdoptionComplete  LegacyAdoptionPhase = "Complete"
 )
 
 // settlingTime is how long Services keep their previous selectors after all Pods have the new labels. Endpoints follow Pods and Services by
@@ -48,7 +48,7 @@ func isVoterOnRecord(m Member) bool { return m.Role == Voter && m.ID != 0 }
 // takeOver decides the next step of a take-over. Until that is complete, no other rule changes the cluster: members without the new labels
 // would seem to be missing, and their volumes would seem to belong to others.
 func takeOver(c Cluster) (Decision, bool) {
-	t := c.TakeOver
+	t := c.LegacyAdoption
 	switch {
 	case !t.Open:
 		return noDecision()
@@ -59,19 +59,19 @@ func takeOver(c Cluster) (Decision, bool) {
 	case t.Conflict != "":
 		return stall("MadeByEarlierOperator", "an earlier operator created this cluster, and this one cannot take it over: "+
 			t.Conflict+"; until that is repaired, the operator changes nothing")
-	case t.Phase == "" || t.Phase == TakeOverComplete: // an earlier operator may have created members after an earlier take-over
-		return beginTakeOver(c)
+	case t.Phase == "" || t.Phase == LegacyAdoptionComplete: // an earlier operator may have created members after an earlier take-over
+		return beginLegacyAdoption(c)
 	case c.count(isInherited) > 0:
 		return replaceRecords(c)
 	}
-	return finishTakeOver(c)
+	return finishLegacyAdoption(c)
 }
 
 // replaceRecords converts the voters that version 0.5 created, and removes its other members. First the certificates have to be copied,
 // and the cluster ID recorded.
 func replaceRecords(c Cluster) (Decision, bool) {
 	switch {
-	case !c.TakeOver.Secured:
+	case !c.LegacyAdoption.Secured:
 		return waitFor(reasonTakingOver, "waiting until the certificates of the members are copied"+prefixed(": ", c.TLSProblem), progress.RetryDelay)
 	case !c.isFormed() && c.ObservedID != 0:
 		return takeStep(RecordCluster{c.ObservedID}, reasonTakingOver, fmt.Sprintf("recording the cluster ID %x", c.ObservedID))
@@ -85,12 +85,12 @@ func replaceRecords(c Cluster) (Decision, bool) {
 	return removeUnfinishedMembers(c)
 }
 
-// beginTakeOver records the first phase. If all members are converted, only the record of an earlier take-over was lost.
-func beginTakeOver(c Cluster) (Decision, bool) {
+// beginLegacyAdoption records the first phase. If all members are converted, only the record of an earlier take-over was lost.
+func beginLegacyAdoption(c Cluster) (Decision, bool) {
 	if c.count(isInherited) == 0 && c.count(lacksLabels) == 0 {
-		return takeStep(RecordTakeOver{TakeOverSettling}, reasonTakingOver, allLabelled)
+		return takeStep(RecordTakeOver{LegacyAdoptionSettling}, reasonTakingOver, allLabelled)
 	}
-	return takeStep(RecordTakeOver{TakeOverPreparing}, reasonTakingOver, "taking over a cluster of an earlier operator: its Pods, "+
+	return takeStep(RecordTakeOver{LegacyAdoptionPreparing}, reasonTakingOver, "taking over a cluster of an earlier operator: its Pods, "+
 		"volumes and settings stay as they are")
 }
 
@@ -99,8 +99,8 @@ func startAgain(c Cluster) (Decision, bool) {
 	const why = "the cluster has never started, so the operator creates new members"
 	m := c.Members[0]
 	switch {
-	case c.TakeOver.Phase != TakeOverComplete:
-		return takeStep(RecordTakeOver{TakeOverComplete}, reasonTakingOver, why)
+	case c.LegacyAdoption.Phase != LegacyAdoptionComplete:
+		return takeStep(RecordTakeOver{LegacyAdoptionComplete}, reasonTakingOver, why)
 	case !m.VolumeShared:
 		return takeStep(ShareVolume{m.Name}, reasonTakingOver, "making the cluster an owner of the volume of "+m.Name)
 	case m.BeingDeleted:
@@ -158,18 +158,18 @@ func removeUnfinishedMembers(c Cluster) (Decision, bool) {
 
 func lacksLabels(m Member) bool { return !m.Labelled }
 
-// finishTakeOver waits until all Pods and volumes have their labels, and then for settlingTime. It needs neither etcd nor certificates,
+// finishLegacyAdoption waits until all Pods and volumes have their labels, and then for settlingTime. It needs neither etcd nor certificates,
 // because people may pause the cluster or change its settings meanwhile.
-func finishTakeOver(c Cluster) (Decision, bool) {
+func finishLegacyAdoption(c Cluster) (Decision, bool) {
 	m, unlabelled := c.firstMember(lacksLabels)
-	switch t := c.TakeOver; {
-	case t.Phase == TakeOverPreparing && unlabelled:
+	switch t := c.LegacyAdoption; {
+	case t.Phase == LegacyAdoptionPreparing && unlabelled:
 		return waitFor(reasonTakingOver,
 			"waiting until the Pod and the volume of "+m.Name+" have the labels of this version of the operator", etcdDelay)
-	case t.Phase == TakeOverPreparing:
-		return takeStep(RecordTakeOver{TakeOverSettling}, reasonTakingOver, allLabelled)
+	case t.Phase == LegacyAdoptionPreparing:
+		return takeStep(RecordTakeOver{LegacyAdoptionSettling}, reasonTakingOver, allLabelled)
 	case t.PhaseFor < settlingTime:
 		return waitFor(reasonTakingOver, "waiting until the Services' endpoints reflect the new labels of the Pods", settlingTime-t.PhaseFor)
 	}
-	return takeStep(RecordTakeOver{TakeOverComplete}, reasonTakingOver, "the cluster of an earlier operator is taken over")
+	return takeStep(RecordTakeOver{LegacyAdoptionComplete}, reasonTakingOver, "the cluster of an earlier operator is taken over")
 }
