@@ -25,7 +25,7 @@ type setup func(mgr ctrl.Manager, workers int) error
 
 // Controllers lists all controllers that the settings turn on. Register uses this list, so a test that runs it misses none.
 func (o *Operator) Controllers() []Controller {
-	p := o.around.process
+	p := o.deps.process
 	clusters := &v1alpha2.EtcdCluster{}
 	schedules := &v1alpha2.EtcdSnapshotSchedule{}
 	all := []Controller{
@@ -43,7 +43,7 @@ func (o *Operator) Controllers() []Controller {
 		{"snapshot", &v1alpha2.EtcdSnapshot{}, o.Snapshot, o.Snapshot.SetupWithManager},
 		{"last-snapshot", clusters, o.LastSnapshot, o.LastSnapshot.SetupWithManager},
 		{"schedule", schedules, o.Schedule, o.Schedule.SetupWithManager},
-		{"archive", schedules, o.Archive, watching(o.around.archivers, o.Archive.SetupWithManager)},
+		{"archive", schedules, o.Archive, watching(o.deps.archivers, o.Archive.SetupWithManager)},
 		{"lookout", clusters, o.Lookout, o.Lookout.SetupWithManager},
 	}
 	if o.settings.ProtectDefinitions {
@@ -63,7 +63,7 @@ func watching[S any](source S, with func(ctrl.Manager, int, S) error) setup {
 
 // Register adds the controllers to the manager. The surroundings must come from a Process.
 func (o *Operator) Register(ctx context.Context) error {
-	mgr := o.around.process.Manager
+	mgr := o.deps.process.Manager
 	canDefrag, err := defrag.IsInstalled(ctx, mgr, o.settings.WatchNamespaces)
 	if err != nil {
 		return err

@@ -28,7 +28,7 @@ func TestEveryControllerInTheSourceIsListed(t *testing.T) {
 		}
 	}
 	listed := []string{"shard"} // the manager's own
-	for _, c := range New(Settings{ProtectDefinitions: true}, Surroundings{Clock: clock.RealClock{}}).Controllers() {
+	for _, c := range New(Settings{ProtectDefinitions: true}, Dependencies{Clock: clock.RealClock{}}).Controllers() {
 		listed = append(listed, c.Name)
 	}
 	slices.Sort(written)

@@ -57,7 +57,7 @@ func (o *Operator) unlessDisabled(c Controller) reconcile.Reconciler {
 
 // checkEnabled asks the cache about the cluster of an object. The controller itself handles objects that are gone.
 func (o *Operator) checkEnabled(ctx context.Context, kind client.Object, key client.ObjectKey) error {
-	cached := &disablingReader{o.around.Client}
+	cached := &disablingReader{o.deps.Client}
 	object := kind.DeepCopyObject().(client.Object)
 	err := cached.Get(ctx, key, object, client.UnsafeDisableDeepCopy)
 	if _, isCluster := object.(*v1alpha2.EtcdCluster); err == nil && !isCluster {

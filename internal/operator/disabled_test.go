@@ -27,7 +27,7 @@ func operatorSeeing(cached, live string) *Operator {
 		m.Spec.ClusterName = c.Name
 		return kubetest.NewClientBuilder().WithObjects(c, m).Build()
 	}
-	return New(Settings{ProtectDefinitions: true}, Surroundings{Client: store(cached), Live: store(live), Clock: clock.RealClock{}})
+	return New(Settings{ProtectDefinitions: true}, Dependencies{Client: store(cached), Live: store(live), Clock: clock.RealClock{}})
 }
 
 func TestNewControllerLeavesADisabledClusterAlone(t *testing.T) {

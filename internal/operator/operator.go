@@ -54,20 +54,20 @@ type Operator struct {
 	Lookout      *splitbrain.Reconciler
 
 	settings Settings
-	around   Surroundings
+	deps     Dependencies
 }
 
 // New returns an operator that remembers nothing. It makes no call and starts no goroutine.
-func New(s Settings, a Surroundings) *Operator {
+func New(s Settings, a Dependencies) *Operator {
 	a.Live = &disablingReader{a.Live}
-	o := &Operator{Observer: newObserver(s, a), settings: s, around: a}
+	o := &Operator{Observer: newObserver(s, a), settings: s, deps: a}
 	o.wireMembers(s, a)
 	o.wireAccess(s, a)
 	o.wireBackups(s, a)
 	return o
 }
 
-func newObserver(s Settings, a Surroundings) *observe.Observer {
+func newObserver(s Settings, a Dependencies) *observe.Observer {
 	observer := &observe.Observer{
 		Cached: a.Client, Live: a.Live, Recent: utilcache.NewExpiringWithClock(a.Clock), Now: a.Clock.Now,
 		Dialer: a.Dialer, Peers: a.Peers, Certificates: a.Certificates, Locator: a.Locator, ReadFetch: a.ReadFetch,
@@ -79,7 +79,7 @@ func newObserver(s Settings, a Surroundings) *observe.Observer {
 	return observer
 }
 
-func (o *Operator) wireMembers(s Settings, a Surroundings) {
+func (o *Operator) wireMembers(s Settings, a Dependencies) {
 	o.Cluster = &cluster.Reconciler{
 		Client: a.Client, Observer: o.Observer, Recorder: a.Recorder, Meter: a.Meter, Now: a.Clock.Now,
 		OperatorImage: s.OperatorImage, EtcdRepository: s.EtcdImageRepository, PlatformUserIDs: s.PlatformChoosesIDs, Proxy: s.Proxy,
@@ -100,7 +100,7 @@ func (o *Operator) wireMembers(s Settings, a Surroundings) {
 	o.Definition = &crdprotection.Reconciler{Client: a.Client}
 }
 
-func (o *Operator) wireAccess(s Settings, a Surroundings) {
+func (o *Operator) wireAccess(s Settings, a Dependencies) {
 	o.Certificate = &certificate.Reconciler{
 		Client: a.Client, Live: a.Live, Names: a.SecretNames, Certificates: a.Certificates,
 		Recorder: a.Recorder, Meter: a.Meter, Now: a.Clock.Now, Random: a.Random,
@@ -116,7 +116,7 @@ func (o *Operator) wireAccess(s Settings, a Surroundings) {
 	o.Network = &network.Reconciler{Client: a.Client, Live: a.Live, Recorder: a.Recorder, Now: a.Clock.Now, Operator: s.OperatorPods}
 }
 
-func (o *Operator) wireBackups(s Settings, a Surroundings) {
+func (o *Operator) wireBackups(s Settings, a Dependencies) {
 	o.Snapshot = &snapshot.Reconciler{
 		Client: a.Client, Live: a.Live, Recorder: a.Recorder, Meter: a.Meter, Now: a.Clock.Now, Progress: a.ReadProgress,
 		OperatorImage: s.OperatorImage, EtcdRepository: s.EtcdImageRepository, PlatformUserIDs: s.PlatformChoosesIDs, Proxy: s.Proxy,
@@ -137,9 +137,9 @@ func (o *Operator) wireBackups(s Settings, a Surroundings) {
 
 func (o *Operator) newLine(places int, running func(context.Context, client.Reader, string) (slot.Work, error)) *slot.Line {
 	return &slot.Line{
-		Places: places, MaxTurn: o.settings.Limits.MaxTurn, Now: o.around.Clock.Now,
+		Places: places, MaxTurn: o.settings.Limits.MaxTurn, Now: o.deps.Clock.Now,
 		Running: func(ctx context.Context) (slot.Work, error) {
-			return running(ctx, o.around.Cache, o.settings.ShardName)
+			return running(ctx, o.deps.Cache, o.settings.ShardName)
 		},
 	}
 }

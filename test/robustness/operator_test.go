@@ -80,12 +80,12 @@ func (w *world) addControllers(mgr ctrl.Manager, o *operatorProcess) error {
 	settings.OperatorImage = "operator"
 	settings.ConsistencyInterval = comparisonPeriod
 	settings.OperatorPods = &v1alpha2.NetworkPeer{Namespace: "system"} // policies are written, but nothing enforces them
-	around := operator.Process{Manager: mgr, SecretNames: mgr.GetCache(), Meter: metrics.New(prometheus.NewRegistry())}.Surroundings()
-	o.connections = around.Dialer.(io.Closer)
-	around.Dialer = dialer{o.interference, around.Dialer, w.observer}
-	around.Peers = peers{o.interference, around.Peers}
-	around.Certificates = handshakes{o.interference, around.Certificates}
-	return operator.New(settings, around).Register(w.ctx)
+	deps := operator.Process{Manager: mgr, SecretNames: mgr.GetCache(), Meter: metrics.New(prometheus.NewRegistry())}.Dependencies()
+	o.connections = deps.Dialer.(io.Closer)
+	deps.Dialer = dialer{o.interference, deps.Dialer, w.observer}
+	deps.Peers = peers{o.interference, deps.Peers}
+	deps.Certificates = handshakes{o.interference, deps.Certificates}
+	return operator.New(settings, deps).Register(w.ctx)
 }
 
 // keepOperatorRunning starts an operator, and a new one shortly after each crash.

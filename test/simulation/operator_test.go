@@ -46,20 +46,20 @@ func (w *world) startOperator() {
 	w.memberReconciler = w.controllers["member"]
 }
 
-func (w *world) surroundings() operator.Surroundings {
+func (w *world) surroundings() operator.Dependencies {
 	var seed [32]byte
 	copy(seed[:], fmt.Sprint(w.clock.Now().UnixMilli(), w.objects.writes))
-	around := operator.Surroundings{
+	deps := operator.Dependencies{
 		Client: w.faults.wrapClient(w.store, w.cache), Cache: fleet{w.cache, w}, Live: w.store, SecretNames: w.cache,
 		Clock: w.clock, Random: rand.NewChaCha8(seed), Recorder: &events.FakeRecorder{}, Meter: meter,
 		Dialer: w.dialer, Peers: w.etcd.Peers(), Certificates: w.etcd.CertificateReader(),
 		Locator: func(string) egress.Locator { return w.locate }, ReadFetch: w.readFetch,
 	}
 	if w.sizes != nil {
-		around.Client = interceptor.NewClient(around.Client.(client.WithWatch), interceptor.Funcs{SubResourcePatch: w.sizes.patchSubresource})
-		around.Live = kubetest.Intercept(w.store, w.sizes.listAutoscalers)
+		deps.Client = interceptor.NewClient(deps.Client.(client.WithWatch), interceptor.Funcs{SubResourcePatch: w.sizes.patchSubresource})
+		deps.Live = kubetest.Intercept(w.store, w.sizes.listAutoscalers)
 	}
-	return around
+	return deps
 }
 
 // fleet is a cache that also has the other clusters of a busy operator.

@@ -29,7 +29,7 @@ func addControllers(ctx context.Context, mgr ctrl.Manager, o Options) error {
 			return fmt.Errorf("watch NetworkPolicies: %w", err)
 		}
 	}
-	return operator.New(settings, process.Surroundings()).Register(ctx)
+	return operator.New(settings, process.Dependencies()).Register(ctx)
 }
 
 // resolve returns the settings, with those that no flag sets directly.

@@ -32,8 +32,8 @@ const (
 	dialTimeout = 2 * time.Second
 )
 
-// Surroundings are all the ways in which the controllers reach the world.
-type Surroundings struct {
+// Dependencies are all the ways in which the controllers reach the world.
+type Dependencies struct {
 	Client      client.Client // reads from the cache, and writes to the API server
 	Cache       client.Reader // the bare cache, which also returns objects that cannot be decoded
 	Live        client.Reader // reads from the API server
@@ -69,14 +69,14 @@ type Process struct {
 	JoinRules   []egress.Rule
 }
 
-// Surroundings returns the real ones: Kubernetes through the manager, and members and agents through the network.
-func (p Process) Surroundings() Surroundings {
+// Dependencies returns the real ones: Kubernetes through the manager, and members and agents through the network.
+func (p Process) Dependencies() Dependencies {
 	now := clock.RealClock{}
 	pods := &podDialer{pods: p.Manager.GetClient(), tcp: net.Dialer{Timeout: dialTimeout}}
 	members := etcd.Adapter{ConnectPod: pods.connectPod, Connect: pods.connectAddress, SmallWindow: true}
 	gate := &egress.Gate{Rules: p.JoinRules, Live: p.Manager.GetAPIReader(), Resolver: net.DefaultResolver}
 	archivers := &schedule.Monitor{Clock: now, Ask: schedule.AskArchiver}
-	return Surroundings{
+	return Dependencies{
 		Client:        p.Manager.GetClient(),
 		Cache:         p.Manager.GetCache(),
 		Live:          p.Manager.GetAPIReader(),
