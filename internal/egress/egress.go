@@ -54,9 +54,9 @@ type Resolver interface {
 
 // Gate applies the rules.
 type Gate struct {
-	Rules    []Rule
-	Live     client.Reader // the cache has only the operator's own Pods
-	Resolver Resolver
+	Rules     []Rule
+	APIReader client.Reader // the cache has only the operator's own Pods
+	Resolver  Resolver
 }
 
 // Place is where a URL leads.

@@ -115,7 +115,7 @@ func (s *survey) judge(ctx context.Context, addresses []netip.Addr, port string)
 
 func (s *survey) hasServiceAt(ctx context.Context, address netip.Addr, port string) (bool, error) {
 	services, err := askOnce(s, "services", func() (list corev1.ServiceList, err error) {
-		err = s.Live.List(ctx, &list, client.InNamespace(s.namespace))
+		err = s.APIReader.List(ctx, &list, client.InNamespace(s.namespace))
 		return list, err
 	})
 	return slices.ContainsFunc(services.Items, func(service corev1.Service) bool { return isAt(service, address, port) }), err
@@ -126,7 +126,7 @@ func (s *survey) withoutPodsOf(ctx context.Context, namespace string, addresses 
 	open := slices.Clone(addresses)
 	for _, address := range addresses {
 		pods, err := askOnce(s, namespace+"/"+address.String(), func() (list corev1.PodList, err error) {
-			err = s.Live.List(ctx, &list, client.InNamespace(namespace), client.MatchingFields{"status.podIP": address.String()})
+			err = s.APIReader.List(ctx, &list, client.InNamespace(namespace), client.MatchingFields{"status.podIP": address.String()})
 			return list, err
 		})
 		if err != nil {

@@ -51,7 +51,7 @@ func (o *Observer) readDeclaredPassword(ctx context.Context, c *v1alpha2.EtcdClu
 	}
 	var secret corev1.Secret
 	key := types.NamespacedName{Namespace: c.Namespace, Name: c.Spec.Auth.RootCredentialsSecretRef.Name}
-	if err := o.Live.Get(ctx, key, &secret); err != nil {
+	if err := o.APIReader.Get(ctx, key, &secret); err != nil {
 		return nil, fmt.Errorf("get the password of root: %w", err)
 	}
 	entry := resource.PasswordKey(c.Spec.Auth.RootPasswordKey)

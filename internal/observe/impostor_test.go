@@ -70,7 +70,7 @@ func (j *impostorJoin) look(ctx context.Context, t *testing.T) (*State, plan.Clu
 		WithIndex(&corev1.Pod{}, "status.podIP", podIP).Build()
 	counting := kubetest.Intercept(api, func(_ kubetest.Request, send func() error) error { j.requests.Add(1); return send() })
 	machines, _ := egress.Parse([]string{"shop=198.51.100.0/24"})
-	j.Cached, j.Live, j.Locator = api, api, (&egress.Gate{Rules: machines, Resolver: j, Live: counting}).For
+	j.Cached, j.APIReader, j.Locator = api, api, (&egress.Gate{Rules: machines, Resolver: j, APIReader: counting}).For
 	s, seen, err := j.Observe(ctx, client.ObjectKeyFromObject(j.cluster))
 	kubetest.Must(t, err)
 	t.Cleanup(s.Close)

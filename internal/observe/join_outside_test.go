@@ -54,7 +54,7 @@ func TestJoinNeedsTheSameKindOfPeerCertificates(t *testing.T) {
 		if c.Name = "demo"; !tc.selfSigned {
 			c.Status.TLS = &v1alpha2.TLSStatus{Peer: &v1alpha2.PlaneTLSStatus{Bundle: "hash"}}
 		}
-		o := &Observer{Live: kubetest.NewClient(resource.TrustConfigMap(c, resource.PeerPlane, "hash", ca)), Certificates: etcd.Adapter{}}
+		o := &Observer{APIReader: kubetest.NewClient(resource.TrustConfigMap(c, resource.PeerPlane, "hash", ca)), Certificates: etcd.Adapter{}}
 		at := &peerURL{url: "https://old-0:2380", Place: egress.Place{Address: peer.Listener.Addr().String()}}
 		got := o.firstMismatch(t.Context(), c, []*peerURL{at})
 		if !strings.Contains(got, tc.want) || tc.want == "" && got != "" {

@@ -93,7 +93,7 @@ func (o *Observer) firstMismatch(ctx context.Context, c *v1alpha2.EtcdCluster, p
 	if len(peers) == 0 {
 		return ""
 	}
-	trusted, unread := readPlaneTrust(ctx, o.Live, c, resource.PeerPlane, resource.BundleOf(c, resource.PeerPlane))
+	trusted, unread := readPlaneTrust(ctx, o.APIReader, c, resource.PeerPlane, resource.BundleOf(c, resource.PeerPlane))
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
 	found := make([]string, len(peers))

@@ -28,7 +28,7 @@ func TestMissingKindIsNotReportedAsMissingCluster(t *testing.T) {
 			return apierrors.NewNotFound(schema.GroupResource{Resource: "etcdmembers"}, "")
 		},
 	}).Build()
-	o := &Observer{Cached: reader, Live: reader, Now: time.Now}
+	o := &Observer{Cached: reader, APIReader: reader, Now: time.Now}
 	if _, _, err := o.Observe(t.Context(), client.ObjectKeyFromObject(cluster)); err == nil || apierrors.IsNotFound(err) {
 		t.Errorf("got %v", err)
 	}

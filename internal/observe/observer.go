@@ -19,8 +19,8 @@ import (
 // Observer reads the state of clusters.
 type Observer struct {
 	// Cached may be out of date; Live must not be. Without a cache both are the same.
-	Cached, Live client.Reader
-	Dialer       etcd.Dialer
+	Cached, APIReader client.Reader
+	Dialer            etcd.Dialer
 	// Global reads Nodes, and the clusters of all namespaces. It is nil if the operator may not do that.
 	Global client.Reader
 	// Recent keeps answers about kinds that Cached does not have. If it is nil, each observation asks again.
@@ -53,7 +53,7 @@ func (o *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Stat
 
 // ObserveLive reads the cluster without the cache, which is necessary before a write.
 func (o *Observer) ObserveLive(ctx context.Context, key types.NamespacedName) (*State, plan.Cluster, error) {
-	return o.ObserveFrom(ctx, o.Live, key)
+	return o.ObserveFrom(ctx, o.APIReader, key)
 }
 
 // ObserveFrom is ObserveLive for a caller that chooses which kinds may come from the cache.
@@ -72,7 +72,7 @@ func (o *Observer) ObserveCluster(ctx context.Context, key types.NamespacedName)
 }
 
 func (o *Observer) observe(ctx context.Context, from, unwatched client.Reader, key types.NamespacedName) (*State, plan.Cluster, error) {
-	s, err := readCluster(ctx, from, o.Live, key)
+	s, err := readCluster(ctx, from, o.APIReader, key)
 	if err != nil {
 		return nil, plan.Cluster{}, err
 	}

@@ -18,8 +18,8 @@ const recentLifetime = time.Minute
 
 // recentReader stands in for a cache of the kinds that the operator does not watch, such as StorageClasses. It ignores selectors.
 type recentReader struct {
-	live    client.Reader
-	answers *cache.Expiring
+	apiReader client.Reader
+	answers   *cache.Expiring
 	// refreshes makes it ask every time. It still keeps the answer, so that the next observation through the cache agrees with this one.
 	refreshes bool
 }
@@ -31,17 +31,17 @@ type recentAnswer struct {
 
 func (o *Observer) unwatched(refreshes bool) client.Reader {
 	if o.Recent == nil {
-		return o.Live
+		return o.APIReader
 	}
-	return recentReader{o.Live, o.Recent, refreshes}
+	return recentReader{o.APIReader, o.Recent, refreshes}
 }
 
 func (r recentReader) Get(ctx context.Context, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
-	return r.read(key.String(), o, func() error { return r.live.Get(ctx, key, o, opts...) })
+	return r.read(key.String(), o, func() error { return r.apiReader.Get(ctx, key, o, opts...) })
 }
 
 func (r recentReader) List(ctx context.Context, list client.ObjectList, opts ...client.ListOption) error {
-	return r.read(new(client.ListOptions).ApplyOptions(opts).Namespace, list, func() error { return r.live.List(ctx, list, opts...) })
+	return r.read(new(client.ListOptions).ApplyOptions(opts).Namespace, list, func() error { return r.apiReader.List(ctx, list, opts...) })
 }
 
 func (r recentReader) read(name string, into runtime.Object, ask func() error) error {

@@ -14,10 +14,10 @@ import (
 
 func TestAnAnswerIsUsedAgainUntilItIsOldOrALiveObservationReplacesIt(t *testing.T) {
 	api, clock := kubetest.NewClient(), testingclock.NewFakeClock(time.Time{})
-	o := &Observer{Live: api, Recent: cache.NewExpiringWithClock(clock)}
-	expect := func(live bool, want class) {
+	o := &Observer{APIReader: api, Recent: cache.NewExpiringWithClock(clock)}
+	expect := func(apiReader bool, want class) {
 		t.Helper()
-		if got := readClass(t.Context(), o.unwatched(live), "fast"); got != want {
+		if got := readClass(t.Context(), o.unwatched(apiReader), "fast"); got != want {
 			t.Errorf("got %v, want %v", got, want)
 		}
 	}

@@ -226,7 +226,7 @@ func (o *Observer) readBequests(ctx context.Context, s *State) {
 	}
 	s.volumePlaces = map[string]plan.Place{}
 	for _, claim := range s.claims() {
-		usable, _ := nodesAtVolume(ctx, o.Live, claim, nodes.Items)
+		usable, _ := nodesAtVolume(ctx, o.APIReader, claim, nodes.Items)
 		s.volumePlaces[claim.Name] = commonPlace(usable)
 	}
 }

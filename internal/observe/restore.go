@@ -45,7 +45,7 @@ func (o *Observer) findSnapshot(ctx context.Context, from client.Reader, s *Stat
 		found.MinRevision = revision.Floor(o.Now())
 	}
 	if spec.Volumes != nil {
-		return s.readRetainedVolumes(ctx, o.Live, *spec.Volumes, found)
+		return s.readRetainedVolumes(ctx, o.APIReader, *spec.Volumes, found)
 	}
 	if up := spec.Upload; up != nil {
 		found.Upload = up.File

@@ -80,7 +80,7 @@ func TestMemberTargetUsesAvailableCertificates(t *testing.T) {
 	} {
 		t.Run(claim, func(t *testing.T) {
 			reader := kubetest.NewClient(tc.objects...)
-			o := &Observer{Cached: reader, Live: reader, ClientURL: ClientURL}
+			o := &Observer{Cached: reader, APIReader: reader, ClientURL: ClientURL}
 			named := func(name string) *Member {
 				return &Member{Object: &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: name}}}
 			}

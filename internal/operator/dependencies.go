@@ -36,7 +36,7 @@ const (
 type Dependencies struct {
 	Client      client.Client // reads from the cache, and writes to the API server
 	Cache       client.Reader // the bare cache, which also returns objects that cannot be decoded
-	Live        client.Reader // reads from the API server
+	APIReader   client.Reader // reads from the API server
 	SecretNames client.Reader // gets and lists all Secrets as PartialObjectMetadata
 
 	Clock    clock.Clock
@@ -74,12 +74,12 @@ func (p Process) Dependencies() Dependencies {
 	now := clock.RealClock{}
 	pods := &podDialer{pods: p.Manager.GetClient(), tcp: net.Dialer{Timeout: dialTimeout}}
 	members := etcd.Adapter{ConnectPod: pods.connectPod, Connect: pods.connectAddress, SmallWindow: true}
-	gate := &egress.Gate{Rules: p.JoinRules, Live: p.Manager.GetAPIReader(), Resolver: net.DefaultResolver}
+	gate := &egress.Gate{Rules: p.JoinRules, APIReader: p.Manager.GetAPIReader(), Resolver: net.DefaultResolver}
 	archivers := &schedule.Monitor{Clock: now, Ask: schedule.AskArchiver}
 	return Dependencies{
 		Client:        p.Manager.GetClient(),
 		Cache:         p.Manager.GetCache(),
-		Live:          p.Manager.GetAPIReader(),
+		APIReader:     p.Manager.GetAPIReader(),
 		SecretNames:   p.SecretNames,
 		Clock:         now,
 		Random:        rand.Reader,

@@ -27,7 +27,7 @@ func operatorSeeing(cached, live string) *Operator {
 		m.Spec.ClusterName = c.Name
 		return kubetest.NewClientBuilder().WithObjects(c, m).Build()
 	}
-	return New(Settings{ProtectDefinitions: true}, Dependencies{Client: store(cached), Live: store(live), Clock: clock.RealClock{}})
+	return New(Settings{ProtectDefinitions: true}, Dependencies{Client: store(cached), APIReader: store(live), Clock: clock.RealClock{}})
 }
 
 func TestNewControllerLeavesADisabledClusterAlone(t *testing.T) {
@@ -45,7 +45,7 @@ func TestNewControllerLeavesADisabledClusterAlone(t *testing.T) {
 		for name, kind := range map[string]client.Object{"demo": &v1alpha2.EtcdCluster{}, "a": &v1alpha2.EtcdMember{}} {
 			acts := false
 			unaware := reconcile.Func(func(ctx context.Context, _ reconcile.Request) (reconcile.Result, error) {
-				err := o.Observer.Live.Get(ctx, requestFor("demo").NamespacedName, &v1alpha2.EtcdCluster{})
+				err := o.Observer.APIReader.Get(ctx, requestFor("demo").NamespacedName, &v1alpha2.EtcdCluster{})
 				acts = err == nil
 				return reconcile.Result{}, err
 			})

@@ -59,7 +59,7 @@ type Operator struct {
 
 // New returns an operator that remembers nothing. It makes no call and starts no goroutine.
 func New(s Settings, a Dependencies) *Operator {
-	a.Live = &disablingReader{a.Live}
+	a.APIReader = &disablingReader{a.APIReader}
 	o := &Operator{Observer: newObserver(s, a), settings: s, deps: a}
 	o.wireMembers(s, a)
 	o.wireAccess(s, a)
@@ -69,7 +69,7 @@ func New(s Settings, a Dependencies) *Operator {
 
 func newObserver(s Settings, a Dependencies) *observe.Observer {
 	observer := &observe.Observer{
-		Cached: a.Client, Live: a.Live, Recent: utilcache.NewExpiringWithClock(a.Clock), Now: a.Clock.Now,
+		Cached: a.Client, APIReader: a.APIReader, Recent: utilcache.NewExpiringWithClock(a.Clock), Now: a.Clock.Now,
 		Dialer: a.Dialer, Peers: a.Peers, Certificates: a.Certificates, Locator: a.Locator, ReadFetch: a.ReadFetch,
 		Histories: observe.NewHistories(a.Clock), ClientURL: observe.ClientURL, AllowCustomization: s.AllowCustomization,
 	}
@@ -88,7 +88,7 @@ func (o *Operator) wireMembers(s Settings, a Dependencies) {
 		Moves:        o.newLine(plan.MaxMoves, cluster.RunningMoves),
 	}
 	o.Member = &member.Reconciler{
-		Client: a.Client, Live: a.Live, ObserveCluster: o.Observer.ObserveCluster, Recorder: a.Recorder, Now: a.Clock.Now,
+		Client: a.Client, APIReader: a.APIReader, ObserveCluster: o.Observer.ObserveCluster, Recorder: a.Recorder, Now: a.Clock.Now,
 		OperatorImage: s.OperatorImage, EtcdRepository: s.EtcdImageRepository, PlatformUserIDs: s.PlatformChoosesIDs, Proxy: s.Proxy,
 		WatchNodes: s.CanWatchNodes(), AllowCustomization: s.AllowCustomization, FetchProgress: a.ReadProgress,
 	}
@@ -102,29 +102,29 @@ func (o *Operator) wireMembers(s Settings, a Dependencies) {
 
 func (o *Operator) wireAccess(s Settings, a Dependencies) {
 	o.Certificate = &certificate.Reconciler{
-		Client: a.Client, Live: a.Live, Names: a.SecretNames, Certificates: a.Certificates,
+		Client: a.Client, APIReader: a.APIReader, Names: a.SecretNames, Certificates: a.Certificates,
 		Recorder: a.Recorder, Meter: a.Meter, Now: a.Clock.Now, Random: a.Random,
 		ClientURL: observe.ClientURL, ClusterDomain: strings.Trim(s.ClusterDomain, "."), Grace: certificate.DefaultGrace,
 	}
 	o.Authentication = &authentication.Reconciler{
-		Client: a.Client, Live: a.Live, Names: a.SecretNames, Observer: o.Observer, Dialer: a.Dialer,
+		Client: a.Client, APIReader: a.APIReader, Names: a.SecretNames, Observer: o.Observer, Dialer: a.Dialer,
 		Recorder: a.Recorder, Now: a.Clock.Now, Random: a.Random,
 	}
-	o.TokenKey = &tokenkey.Reconciler{Client: a.Client, Live: a.Live, Recorder: a.Recorder}
-	o.Connection = &connection.Reconciler{Client: a.Client, Live: a.Live, Recorder: a.Recorder}
-	o.Leftover = &leftover.Reconciler{Client: a.Client, Live: a.Live}
-	o.Network = &network.Reconciler{Client: a.Client, Live: a.Live, Recorder: a.Recorder, Now: a.Clock.Now, Operator: s.OperatorPods}
+	o.TokenKey = &tokenkey.Reconciler{Client: a.Client, APIReader: a.APIReader, Recorder: a.Recorder}
+	o.Connection = &connection.Reconciler{Client: a.Client, APIReader: a.APIReader, Recorder: a.Recorder}
+	o.Leftover = &leftover.Reconciler{Client: a.Client, APIReader: a.APIReader}
+	o.Network = &network.Reconciler{Client: a.Client, APIReader: a.APIReader, Recorder: a.Recorder, Now: a.Clock.Now, Operator: s.OperatorPods}
 }
 
 func (o *Operator) wireBackups(s Settings, a Dependencies) {
 	o.Snapshot = &snapshot.Reconciler{
-		Client: a.Client, Live: a.Live, Recorder: a.Recorder, Meter: a.Meter, Now: a.Clock.Now, Progress: a.ReadProgress,
+		Client: a.Client, APIReader: a.APIReader, Recorder: a.Recorder, Meter: a.Meter, Now: a.Clock.Now, Progress: a.ReadProgress,
 		OperatorImage: s.OperatorImage, EtcdRepository: s.EtcdImageRepository, PlatformUserIDs: s.PlatformChoosesIDs, Proxy: s.Proxy,
 		Agents: o.newLine(s.Limits.Snapshots, snapshot.RunningAgents),
 	}
-	o.LastSnapshot = &snapshot.LastSnapshotReconciler{Client: a.Client, Live: a.Live, Meter: a.Meter}
+	o.LastSnapshot = &snapshot.LastSnapshotReconciler{Client: a.Client, APIReader: a.APIReader, Meter: a.Meter}
 	o.Schedule = &schedule.Reconciler{
-		Client: a.Client, Live: a.Live, Names: a.SecretNames, Recorder: a.Recorder, Meter: a.Meter, Now: a.Clock.Now,
+		Client: a.Client, APIReader: a.APIReader, Names: a.SecretNames, Recorder: a.Recorder, Meter: a.Meter, Now: a.Clock.Now,
 	}
 	o.Archive = &schedule.ArchiveReconciler{
 		Reconciler: o.Schedule, Hear: a.HearArchivers,

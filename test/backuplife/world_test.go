@@ -227,7 +227,7 @@ func (w *world) startOperator() {
 	monitor := &schedule.Monitor{Clock: clock.RealClock{}, Ask: w.ask}
 	w.must(monitor.Start(ctx, newsQueue{hasNews: &w.hasNews}))
 	r := &schedule.Reconciler{
-		Client: w.kube, Live: w.kube, Names: w.kube, Recorder: &events.FakeRecorder{},
+		Client: w.kube, APIReader: w.kube, Names: w.kube, Recorder: &events.FakeRecorder{},
 		Meter: metrics.New(prometheus.NewRegistry()), Now: time.Now,
 	}
 	w.controllers = []reconcile.Reconciler{r, &schedule.ArchiveReconciler{Reconciler: r, Hear: monitor.Hear}}

@@ -50,14 +50,14 @@ func (w *world) surroundings() operator.Dependencies {
 	var seed [32]byte
 	copy(seed[:], fmt.Sprint(w.clock.Now().UnixMilli(), w.objects.writes))
 	deps := operator.Dependencies{
-		Client: w.faults.wrapClient(w.store, w.cache), Cache: fleet{w.cache, w}, Live: w.store, SecretNames: w.cache,
+		Client: w.faults.wrapClient(w.store, w.cache), Cache: fleet{w.cache, w}, APIReader: w.store, SecretNames: w.cache,
 		Clock: w.clock, Random: rand.NewChaCha8(seed), Recorder: &events.FakeRecorder{}, Meter: meter,
 		Dialer: w.dialer, Peers: w.etcd.Peers(), Certificates: w.etcd.CertificateReader(),
 		Locator: func(string) egress.Locator { return w.locate }, ReadFetch: w.readFetch,
 	}
 	if w.sizes != nil {
 		deps.Client = interceptor.NewClient(deps.Client.(client.WithWatch), interceptor.Funcs{SubResourcePatch: w.sizes.patchSubresource})
-		deps.Live = kubetest.Intercept(w.store, w.sizes.listAutoscalers)
+		deps.APIReader = kubetest.Intercept(w.store, w.sizes.listAutoscalers)
 	}
 	return deps
 }

@@ -54,7 +54,7 @@ func (obs *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Ob
 	o.OperatorAbsentFor = OperatorAbsence(ctx, obs.Reader, c, o.At)
 	lenient := &lenientReader{Reader: obs.Reader}
 	observer := &observe.Observer{
-		Cached: lenient, Live: lenient, Dialer: dialer, ClientURL: observe.ClientURL, Now: obs.Now, Timeout: obs.extraTimeout(ctx, key),
+		Cached: lenient, APIReader: lenient, Dialer: dialer, ClientURL: observe.ClientURL, Now: obs.Now, Timeout: obs.extraTimeout(ctx, key),
 		AllowCustomization: allowsCustomization(c),
 	}
 	state, seen, err := observer.Observe(ctx, key)

@@ -120,7 +120,7 @@ func (r *Reconciler) readInputs(ctx context.Context, c *v1alpha2.EtcdCluster) (s
 
 // secretVersion returns a text that changes whenever a Secret is created, changed or deleted.
 func (r *Reconciler) secretVersion(ctx context.Context, key types.NamespacedName) (string, error) {
-	from, secret := r.Live, client.Object(&corev1.Secret{})
+	from, secret := r.APIReader, client.Object(&corev1.Secret{})
 	if r.Names != nil {
 		from, secret = r.Names, secretMetadata()
 	}
@@ -131,7 +131,7 @@ func (r *Reconciler) secretVersion(ctx context.Context, key types.NamespacedName
 // readSecret reads a Secret past the cache, nil if it does not exist.
 func (r *Reconciler) readSecret(ctx context.Context, namespace, name string) (*corev1.Secret, error) {
 	secret := &corev1.Secret{}
-	err := r.Live.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, secret)
+	err := r.APIReader.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, secret)
 	if apierrors.IsNotFound(err) {
 		return nil, nil //nolint:nilnil // nil means that there is none
 	}

@@ -10,13 +10,13 @@ func TestARecheckAsksKubernetesOnlyIfEtcdHasChangedOrAfterAnHour(t *testing.T) {
 	w, requests := settledWorld(t), 0
 	w.Names = w.store
 	w.advance()
-	w.Live = kubetest.Intercept(w.store, func(_ kubetest.Request, send func() error) error {
+	w.APIReader = kubetest.Intercept(w.store, func(_ kubetest.Request, send func() error) error {
 		if w.inPass {
 			requests++
 		}
 		return send()
 	})
-	w.Observer.Live = w.Live
+	w.Observer.APIReader = w.APIReader
 	w.calls.Store(0)
 	if w.advance(); requests > 0 || w.calls.Load() == 0 {
 		t.Errorf("%d requests to Kubernetes and %d to etcd", requests, w.calls.Load())

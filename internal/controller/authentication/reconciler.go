@@ -35,8 +35,8 @@ const etcdTimeout = 5 * time.Second
 // Reconciler keeps the authentication of a cluster as declared, one step per pass.
 type Reconciler struct {
 	Client client.Client
-	// Live reads past the cache. It also reads the Secrets that specs name, which the cache does not hold.
-	Live client.Reader
+	// APIReader reads past the cache. It also reads the Secrets that specs name, which the cache does not hold.
+	APIReader client.Reader
 	// Names has the metadata of all Secrets. If it is nil, Live reads them.
 	Names    client.Reader
 	Observer *observe.Observer
@@ -123,7 +123,7 @@ func recordWithoutSpec(c *v1alpha2.EtcdCluster) *v1alpha2.AuthStatus {
 // reconcileLive reads past the cache, takes at most one step, and reports it. It returns the time until the next pass.
 func (r *Reconciler) reconcileLive(ctx context.Context, key types.NamespacedName) (time.Duration, error) {
 	// No step depends on Services or the budget, and the name of a CA bundle has the hash of its content.
-	from := kube.Mix(r.Observer.Live, r.Observer.Cached, &corev1.Service{}, &policyv1.PodDisruptionBudget{}, &corev1.ConfigMap{})
+	from := kube.Mix(r.Observer.APIReader, r.Observer.Cached, &corev1.Service{}, &policyv1.PodDisruptionBudget{}, &corev1.ConfigMap{})
 	observed, seen, err := r.Observer.ObserveFrom(ctx, from, key)
 	if err != nil {
 		return 0, fmt.Errorf("read the state of the cluster: %w", err)

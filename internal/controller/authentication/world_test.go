@@ -68,10 +68,10 @@ func newWorld(t *testing.T, auth *v1alpha2.AuthSpec) *world {
 	})
 	w.store = kubetest.NewClientBuilder().WithStatusSubresource(&v1alpha2.EtcdCluster{}, &v1alpha2.EtcdMember{}).Build()
 	observer := &observe.Observer{
-		Cached: w.store, Live: w.store, Dialer: w.etcd.Dialer(), ClientURL: observe.ClientURL, Now: w.clock.Now,
+		Cached: w.store, APIReader: w.store, Dialer: w.etcd.Dialer(), ClientURL: observe.ClientURL, Now: w.clock.Now,
 	}
 	w.Reconciler = &Reconciler{
-		Client: w.writes.Client(w.store), Live: w.store, Observer: observer, Dialer: observer.Dialer, Recorder: w.recorder, Now: w.clock.Now,
+		Client: w.writes.Client(w.store), APIReader: w.store, Observer: observer, Dialer: observer.Dialer, Recorder: w.recorder, Now: w.clock.Now,
 		Random: rand.Reader,
 	}
 	w.createCluster(auth)

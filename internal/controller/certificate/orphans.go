@@ -44,7 +44,7 @@ func (r *Reconciler) keepAuthorityOfOrphans(ctx context.Context, p *plane, secre
 		return nil
 	}
 	previous := &corev1.Secret{}
-	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(secret), previous); client.IgnoreNotFound(err) != nil {
+	if err := r.APIReader.Get(ctx, client.ObjectKeyFromObject(secret), previous); client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("get Secret %s: %w", secret.Name, err)
 	}
 	if len(parseAuthorities(previous)) > 0 {

@@ -47,8 +47,8 @@ type Meter interface {
 // Reconciler brings the certificates and CAs of a cluster in line with its spec. Each pass writes at most one object besides the status.
 type Reconciler struct {
 	Client client.Client
-	// Live reads from the API server. The cache of Client lacks Secrets without the cluster's labels.
-	Live client.Reader
+	// APIReader reads from the API server. The cache of Client lacks Secrets without the cluster's labels.
+	APIReader client.Reader
 	// Names lists the metadata of all Secrets, to find those of applications.
 	Names client.Reader
 	// Certificates reads by handshake which certificate a member shows.
@@ -105,9 +105,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 
 // confirmStep decides again from a live read, because the cache may be stale, and takes the step only if it is still the next one.
 func (r *Reconciler) confirmStep(ctx context.Context, req reconcile.Request, before *clusterState, step *step) (reconcile.Result, error) {
-	from, names := r.Live, r.Live
+	from, names := r.APIReader, r.APIReader
 	if step.onlyRecords {
-		from, names = kube.Mix(r.Client, r.Live, &v1alpha2.EtcdCluster{}), r.Names
+		from, names = kube.Mix(r.Client, r.APIReader, &v1alpha2.EtcdCluster{}), r.Names
 	}
 	s, err := r.readState(ctx, from, names, req.NamespacedName)
 	if apierrors.IsNotFound(err) {

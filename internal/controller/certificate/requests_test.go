@@ -21,7 +21,7 @@ func TestAHandshakeIsRecordedWithoutLists(t *testing.T) {
 	w := newWorld(t, autoTLS(90*day, 900*day))
 	w.settle()
 	w.startMembers()
-	w.Live, w.writes.Log = kubetest.Refuse[any](w.store, kubetest.List, kubetest.ErrCut), nil
+	w.APIReader, w.writes.Log = kubetest.Refuse[any](w.store, kubetest.List, kubetest.ErrCut), nil
 	if _, err := w.pass(); err != nil || len(w.writes.Log) == 0 || !strings.HasPrefix(w.writes.Log[0], "update") {
 		t.Errorf("wrote %v: %v", w.writes.Log, err)
 	}

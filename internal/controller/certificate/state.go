@@ -59,8 +59,8 @@ func (r *Reconciler) readState(ctx context.Context, from, names client.Reader, k
 	if s.isIdle() {
 		return s, nil
 	}
-	return s, errors.Join(s.readOwnObjects(ctx, from), s.readMembers(ctx, from), s.readSpecSecrets(ctx, r.Live),
-		s.readCertificates(ctx, r.Live), s.readApplications(ctx, names, r.Live), s.readBalancer(ctx, from), s.readOrphans(ctx, from))
+	return s, errors.Join(s.readOwnObjects(ctx, from), s.readMembers(ctx, from), s.readSpecSecrets(ctx, r.APIReader),
+		s.readCertificates(ctx, r.APIReader), s.readApplications(ctx, names, r.APIReader), s.readBalancer(ctx, from), s.readOrphans(ctx, from))
 }
 
 // isIdle reports whether there is nothing to do: the cluster is being deleted, or has neither spec.tls nor status.tls.

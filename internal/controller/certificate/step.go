@@ -358,7 +358,7 @@ func (r *Reconciler) create(ctx context.Context, o client.Object) error {
 	err := r.Client.Create(ctx, o)
 	if apierrors.IsAlreadyExists(err) {
 		existing, ok := o.DeepCopyObject().(client.Object)
-		if err := r.Live.Get(ctx, client.ObjectKeyFromObject(o), existing); !ok || err != nil {
+		if err := r.APIReader.Get(ctx, client.ObjectKeyFromObject(o), existing); !ok || err != nil {
 			return fmt.Errorf("get %s %s: %w", kindOf(o), o.GetName(), err)
 		}
 		labels, cluster := existing.GetLabels(), o.GetLabels()[v1alpha2.LabelCluster]

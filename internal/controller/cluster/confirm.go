@@ -14,7 +14,7 @@ import (
 // confirmingReader returns the reader for the second observation. A step that is not listed here reads everything from the API server.
 // None of the listed ones changes etcd's member list, stops a member or deletes anything.
 func (r *Reconciler) confirmingReader(c *v1alpha2.EtcdCluster, step plan.Step) client.Reader {
-	live := r.Observer.Live
+	live := r.Observer.APIReader
 	cached := r.Observer.Cached
 	if followsFromSpec(c, step) {
 		return kube.Mix(cached, live, &v1alpha2.EtcdCluster{})

@@ -39,7 +39,7 @@ func TestANewClusterReadsVolumesAgainBeforeAnEmptyStart(t *testing.T) {
 	c := etcdCluster(func(c *v1alpha2.EtcdCluster) { c.Status.InitialMembers, c.Status.LastOrdinal = []string{"a"}, 1 })
 	for step, want := range map[plan.Step]int{plan.CreateInitialMember{}: 1, plan.GrantEmptyStart{}: 3, plan.RecordCluster{}: 3} {
 		b, live, ctx := newTestReconciler(t, nil, nil), 0, t.Context()
-		b.Observer.Live = kubetest.Intercept(b.live, func(kubetest.Request, func() error) error { live++; return nil })
+		b.Observer.APIReader = kubetest.Intercept(b.live, func(kubetest.Request, func() error) error { live++; return nil })
 		from := b.confirmingReader(c, step)
 		_, _ = from.List(ctx, &corev1.PodList{}), from.List(ctx, &corev1.PersistentVolumeClaimList{})
 		if _ = from.List(ctx, &v1alpha2.EtcdMemberList{}); live != want {

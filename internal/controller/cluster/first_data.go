@@ -51,7 +51,7 @@ func (r *Reconciler) checkRootSecret(ctx context.Context, c *v1alpha2.EtcdCluste
 	}
 	name := c.Spec.Auth.RootCredentialsSecretRef.Name
 	var secret corev1.Secret
-	if err := r.Observer.Live.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: name}, &secret); client.IgnoreNotFound(err) != nil {
+	if err := r.Observer.APIReader.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: name}, &secret); client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("get Secret %s: %w", name, err)
 	}
 	if key := resource.PasswordKey(c.Spec.Auth.RootPasswordKey); len(secret.Data[key]) == 0 {

@@ -67,7 +67,7 @@ func (r *Reconciler) createMember(ctx context.Context, s *observe.State, intent 
 // removed, the member seems to be missing, and the attempt to create it leads here.
 func (r *Reconciler) restoreLabels(ctx context.Context, wanted *v1alpha2.EtcdMember) error {
 	existing := &v1alpha2.EtcdMember{}
-	if err := r.Observer.Live.Get(ctx, client.ObjectKeyFromObject(wanted), existing); err != nil {
+	if err := r.Observer.APIReader.Get(ctx, client.ObjectKeyFromObject(wanted), existing); err != nil {
 		return fmt.Errorf("get existing EtcdMember %s: %w", wanted.Name, err)
 	}
 	if resource.ClusterUID(existing) != resource.ClusterUID(wanted) {

@@ -141,7 +141,7 @@ func (r *Reconciler) takeStep(
 		return r.finishPass(ctx, state, remaining, next, nil)
 	}
 	// The refusal may have taken long, and parts of state may come from the cache.
-	return r.confirmStep(ctx, r.Observer.Live, client.ObjectKeyFromObject(state.Cluster), next, remaining.RefusedSteps)
+	return r.confirmStep(ctx, r.Observer.APIReader, client.ObjectKeyFromObject(state.Cluster), next, remaining.RefusedSteps)
 }
 
 // finishPass updates status, Events and metrics, and returns when to reconcile again. A step that failed is no progress:

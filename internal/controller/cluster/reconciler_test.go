@@ -52,7 +52,7 @@ func newTestReconciler(t *testing.T, cached, live []client.Object) *testReconcil
 	b.Reconciler = &Reconciler{
 		Client: b.live,
 		Observer: &observe.Observer{
-			Cached: b.cached, Live: b.live, Dialer: etcdfake.New(now).Dialer(), ClientURL: observe.ClientURL, Now: now.Now,
+			Cached: b.cached, APIReader: b.live, Dialer: etcdfake.New(now).Dialer(), ClientURL: observe.ClientURL, Now: now.Now,
 		},
 		Recorder: events.NewFakeRecorder(100), Meter: metrics.New(prometheus.NewRegistry()), Now: now.Now,
 	}

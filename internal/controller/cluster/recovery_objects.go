@@ -95,7 +95,7 @@ func (r *Reconciler) createSuccessorPod(ctx context.Context, s *observe.State, n
 // checkStoreAccess returns an error if the objects for fetching the snapshot of m are missing or incomplete.
 func (r *Reconciler) checkStoreAccess(ctx context.Context, m *v1alpha2.EtcdMember) error {
 	for _, o := range resource.StoreNeeds(m) {
-		if err := r.Observer.Live.Get(ctx, client.ObjectKeyFromObject(o), o); err != nil {
+		if err := r.Observer.APIReader.Get(ctx, client.ObjectKeyFromObject(o), o); err != nil {
 			return fmt.Errorf("get access to the snapshot: %w", err)
 		}
 		if secret, is := o.(*corev1.Secret); is && len(resource.StoreLacks(m, secret)) > 0 {
@@ -151,7 +151,7 @@ func (r *Reconciler) readData(ctx context.Context, s *observe.State, name string
 func (r *Reconciler) createTransferSecret(ctx context.Context, c *v1alpha2.EtcdCluster) error {
 	const life = 100 * 365 * 24 * time.Hour
 	secret := resource.TransferSecret(c)
-	if err := r.Observer.Live.Get(ctx, client.ObjectKeyFromObject(secret), &corev1.Secret{}); !apierrors.IsNotFound(err) {
+	if err := r.Observer.APIReader.Get(ctx, client.ObjectKeyFromObject(secret), &corev1.Secret{}); !apierrors.IsNotFound(err) {
 		return err
 	}
 	ca, err := pki.NewAuthority(pki.AuthorityRequest{Cluster: "transfer", Life: life, Now: r.Now(), Random: rand.Reader})

@@ -27,7 +27,7 @@ func (r *Reconciler) setRisks(ctx context.Context, s *observe.State, observed pl
 	}
 	var risks []string
 	var err error
-	subject.MovedServices, err = observe.MovedServices(ctx, r.Observer.Live, s.Cluster, s.Cluster.Namespace)
+	subject.MovedServices, err = observe.MovedServices(ctx, r.Observer.APIReader, s.Cluster, s.Cluster.Namespace)
 	if err != nil && slices.Contains(s.Cluster.Status.Risks, doctor.OldServiceAstray) { // an alert must not end for a failed request
 		risks = append(risks, doctor.OldServiceAstray)
 	}

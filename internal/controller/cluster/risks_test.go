@@ -46,7 +46,7 @@ func TestFailedListOfServicesEndsNoRisk(t *testing.T) {
 	api, refusal := kubetest.NewClientBuilder().Build(), errors.New("too many requests")
 	r := &Reconciler{
 		Client: api, Meter: metrics.New(prometheus.NewRegistry()), Now: func() time.Time { return noon },
-		Observer: &observe.Observer{Live: kubetest.Intercept(api, func(kubetest.Request, func() error) error { return refusal })},
+		Observer: &observe.Observer{APIReader: kubetest.Intercept(api, func(kubetest.Request, func() error) error { return refusal })},
 	}
 	c := etcdCluster(unchanged)
 	c.Status.Join, c.Status.Risks = &v1alpha2.JoinStatus{Reached: v1alpha2.JoinOwn}, []string{doctor.OldServiceAstray}

@@ -26,9 +26,9 @@ const conflictRecheck = 30 * time.Second
 // Reconciler writes the ConfigMap of a cluster, at most once per pass.
 type Reconciler struct {
 	Client client.Client
-	// Live reads from the API server instead of the cache.
-	Live     client.Reader
-	Recorder events.EventRecorder
+	// APIReader reads from the API server instead of the cache.
+	APIReader client.Reader
+	Recorder  events.EventRecorder
 }
 
 // +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdclusters,verbs=get;list;watch
@@ -43,7 +43,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if err != nil || s.isCurrent() {
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
-	if s, err = r.readState(ctx, r.Live, req.NamespacedName); err != nil || s.isCurrent() {
+	if s, err = r.readState(ctx, r.APIReader, req.NamespacedName); err != nil || s.isCurrent() {
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
 	if s.have != nil && !s.isOurs() {

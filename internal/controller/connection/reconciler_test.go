@@ -34,7 +34,7 @@ func newWorld(t *testing.T, change func(*v1alpha2.EtcdCluster)) *world {
 	w := &world{t: t, recorder: events.NewFakeRecorder(100)}
 	w.store = kubetest.NewClientBuilder().WithStatusSubresource(&v1alpha2.EtcdCluster{}, &v1alpha2.EtcdMember{}).Build()
 	counted := w.writes.Client(w.store)
-	w.Reconciler = &Reconciler{Client: counted, Live: w.store, Recorder: w.recorder}
+	w.Reconciler = &Reconciler{Client: counted, APIReader: w.store, Recorder: w.recorder}
 	c := &v1alpha2.EtcdCluster{
 		ObjectMeta: metav1.ObjectMeta{Namespace: demo.Namespace, Name: demo.Name, UID: "u1"},
 		Status:     v1alpha2.EtcdClusterStatus{ClusterID: "c1"},

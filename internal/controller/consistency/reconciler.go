@@ -55,7 +55,7 @@ type Reconciler struct {
 // itself.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	var known consistency.Comparisons
-	for _, from := range []client.Reader{r.Client, r.Observer.Live} { // the cache may not show the last comparison yet
+	for _, from := range []client.Reader{r.Client, r.Observer.APIReader} { // the cache may not show the last comparison yet
 		cluster := &v1alpha2.EtcdCluster{}
 		var err error
 		if known, err = r.readComparisons(ctx, from, req.NamespacedName, cluster); apierrors.IsNotFound(err) {

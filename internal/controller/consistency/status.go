@@ -23,7 +23,7 @@ import (
 func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, found consistency.Result, begun time.Time) error {
 	var before *v1alpha2.ConsistencyCheck
 	outcome := found
-	err := kube.ChangeStatus(ctx, r.Client, r.Observer.Live, s.Cluster, func(cluster *v1alpha2.EtcdCluster) {
+	err := kube.ChangeStatus(ctx, r.Client, r.Observer.APIReader, s.Cluster, func(cluster *v1alpha2.EtcdCluster) {
 		before = cluster.Status.Consistency
 		outcome = found.WithEarlier(listedAsDiverged(before, s.MemberList))
 		cluster.Status.Consistency = &v1alpha2.ConsistencyCheck{

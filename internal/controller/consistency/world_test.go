@@ -73,7 +73,7 @@ func newWorld(t *testing.T, initialMembers ...string) *world {
 	w.Reconciler = &Reconciler{
 		Client: w.store, Meter: w, Recorder: w.recorder, Now: w.clock.Now, Period: time.Hour,
 		Observer: &observe.Observer{
-			Cached: w.store, Live: w.store, Dialer: w.etcd.Dialer(), ClientURL: observe.ClientURL, Now: w.clock.Now,
+			Cached: w.store, APIReader: w.store, Dialer: w.etcd.Dialer(), ClientURL: observe.ClientURL, Now: w.clock.Now,
 		},
 	}
 	ids := map[string]uint64{}

@@ -32,8 +32,8 @@ import (
 
 // Reconciler deletes all leftovers in one pass, because restored applications start meanwhile, and the order is free.
 type Reconciler struct {
-	Client client.Client
-	Live   client.Reader // reads past the cache, which lacks the Pods of Jobs
+	Client    client.Client
+	APIReader client.Reader // reads past the cache, which lacks the Pods of Jobs
 }
 
 // +kubebuilder:rbac:groups="",resources=configmaps;pods;secrets,verbs=list;watch;delete
@@ -62,7 +62,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	found, inUse, err := findLeftovers(ctx, r.Client, req.NamespacedName)
 	if len(found) > 0 && !inUse {
-		found, inUse, err = findLeftovers(ctx, r.Live, req.NamespacedName)
+		found, inUse, err = findLeftovers(ctx, r.APIReader, req.NamespacedName)
 	}
 	if len(found) == 0 {
 		return reconcile.Result{}, client.IgnoreNotFound(err)

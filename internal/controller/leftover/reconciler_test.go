@@ -69,7 +69,7 @@ func TestOnlyWhatLeadsToTheOriginalIsDeleted(t *testing.T) {
 				builder = builder.WithObjects(o)
 			}
 			store := builder.Build()
-			_, err := (&Reconciler{Client: store, Live: store}).Reconcile(t.Context(), reconcile.Request{
+			_, err := (&Reconciler{Client: store, APIReader: store}).Reconcile(t.Context(), reconcile.Request{
 				NamespacedName: client.ObjectKeyFromObject(c),
 			})
 			kubetest.Must(t, err)

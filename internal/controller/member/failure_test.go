@@ -231,7 +231,7 @@ func TestAnIdleMemberIsReadOnlyFromTheCache(t *testing.T) {
 	w.settle()
 	edit(w, w.pod(), func(p *corev1.Pod) { p.Status = status(running, exited(1, crashOutput), 9) })
 	w.settle()
-	w.r.Live = interceptor.NewClient(w.api, interceptor.Funcs{
+	w.r.APIReader = interceptor.NewClient(w.api, interceptor.Funcs{
 		Get: func(_ context.Context, _ client.WithWatch, key client.ObjectKey, _ client.Object, _ ...client.GetOption) error {
 			t.Errorf("read %s from the API server", key.Name)
 			return nil

@@ -30,7 +30,7 @@ func (r *Reconciler) readLastNode(ctx context.Context, s *memberState) provision
 	volume := &corev1.PersistentVolume{}
 	if name == "" || s.member.Status.Incarnation == nil || !s.ownsClaim() || s.claim.Spec.VolumeName == "" ||
 		r.Client.Get(ctx, types.NamespacedName{Name: name}, node) != nil ||
-		r.Live.Get(ctx, types.NamespacedName{Name: s.claim.Spec.VolumeName}, volume) != nil {
+		r.APIReader.Get(ctx, types.NamespacedName{Name: s.claim.Spec.VolumeName}, volume) != nil {
 		return provision.LastNode{}
 	}
 	return provision.LastNode{

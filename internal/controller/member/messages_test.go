@@ -25,7 +25,7 @@ func (w *world) reportFailedMount(pod types.UID) {
 		ObjectMeta:     metav1.ObjectMeta{Namespace: w.key.Namespace, Name: "mount"},
 		InvolvedObject: corev1.ObjectReference{Name: w.key.Name, UID: pod}, Reason: "FailedMount", Message: "the disk is busy",
 	}).Build()
-	w.r.Live = interceptor.NewClient(w.api, interceptor.Funcs{
+	w.r.APIReader = interceptor.NewClient(w.api, interceptor.Funcs{
 		List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, opts ...client.ListOption) error {
 			if _, ok := list.(*corev1.EventList); ok {
 				c = events

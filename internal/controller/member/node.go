@@ -175,7 +175,7 @@ func (r *Reconciler) readDataPlacement(ctx context.Context, s *memberState) erro
 		return nil
 	}
 	volume := &corev1.PersistentVolume{}
-	if err := r.Live.Get(ctx, types.NamespacedName{Name: s.claim.Spec.VolumeName}, volume); err != nil {
+	if err := r.APIReader.Get(ctx, types.NamespacedName{Name: s.claim.Spec.VolumeName}, volume); err != nil {
 		return r.ignoreForbidden(ctx, "get PersistentVolume", client.IgnoreNotFound(err))
 	}
 	if volume.Spec.NodeAffinity == nil || volume.Spec.NodeAffinity.Required == nil {

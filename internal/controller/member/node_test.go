@@ -312,7 +312,7 @@ func TestAMemberIsNotLostBecauseOfMissingReadPermissions(t *testing.T) {
 	for _, kind := range []string{"nodes", "persistentvolumes", "list"} {
 		w := newScheduledMember(t, onNodes(corev1.LabelHostname, corev1.NodeSelectorOpIn, "n1.example"), nil)
 		w.setNode("n1", downNode)
-		w.r.Client, w.r.Live = forbiddingClient(w, kind), forbiddingClient(w, kind)
+		w.r.Client, w.r.APIReader = forbiddingClient(w, kind), forbiddingClient(w, kind)
 		for range 3 {
 			w.settle()
 		}

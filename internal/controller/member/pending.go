@@ -35,7 +35,7 @@ func (r *Reconciler) readWait(ctx context.Context, s *memberState) provision.Wai
 	}
 	var events corev1.EventList
 	ofPod := client.MatchingFields{"involvedObject.uid": string(s.pod.UID)}
-	if err := r.Live.List(ctx, &events, client.InNamespace(s.pod.Namespace), ofPod); err != nil {
+	if err := r.APIReader.List(ctx, &events, client.InNamespace(s.pod.Namespace), ofPod); err != nil {
 		log.FromContext(ctx).V(1).Info("cannot read the Events of the Pod", "error", err.Error())
 		if c := meta.FindStatusCondition(s.member.Status.Conditions, v1alpha2.ConditionPodPending); c != nil && s.isRecordedPod() {
 			return provision.Wait{Reason: c.Reason, Message: c.Message}

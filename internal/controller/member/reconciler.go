@@ -26,10 +26,10 @@ import (
 // Reconciler reconciles EtcdMembers, with one step per pass. After a crash, the next pass continues from the state
 // that it observes.
 type Reconciler struct {
-	Client   client.Client
-	Live     client.Reader // reads from the API server, past the cache
-	Recorder events.EventRecorder
-	Now      func() time.Time
+	Client    client.Client
+	APIReader client.Reader // reads from the API server, past the cache
+	Recorder  events.EventRecorder
+	Now       func() time.Time
 
 	OperatorImage  string // image that contains the launcher as /etcd-launcher
 	EtcdRepository string // etcd image without its tag
@@ -107,7 +107,7 @@ func (r *Reconciler) takeStep(ctx context.Context, s *memberState, next provisio
 		return next, err
 	}
 	if s.isPartlyCached { // the step that follows may depend on anything
-		live, _, err := r.decide(ctx, r.Live, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(s.member)})
+		live, _, err := r.decide(ctx, r.APIReader, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(s.member)})
 		if err != nil {
 			return next, err
 		}
@@ -130,7 +130,7 @@ func (r *Reconciler) decideConfirmed(ctx context.Context, req reconcile.Request)
 	if light, confirmed := r.confirmLightly(ctx, req, s, next); light != nil {
 		return light, confirmed, nil
 	}
-	return r.decide(ctx, r.Live, req)
+	return r.decide(ctx, r.APIReader, req)
 }
 
 func (r *Reconciler) decide(ctx context.Context, from client.Reader, req reconcile.Request) (*memberState, provision.Decision, error) {
@@ -142,9 +142,9 @@ func (r *Reconciler) decide(ctx context.Context, from client.Reader, req reconci
 		return nil, provision.Decision{}, fmt.Errorf("read the state of the member: %w", err)
 	}
 	if c := unscheduledCondition(s.pod); c != nil {
-		s.unscheduled = prerequisite.ExplainUnscheduled(ctx, r.Live, s.pod, c.Message)
+		s.unscheduled = prerequisite.ExplainUnscheduled(ctx, r.APIReader, s.pod, c.Message)
 	}
-	if err := s.readFetchInputs(ctx, r.Live); err != nil {
+	if err := s.readFetchInputs(ctx, r.APIReader); err != nil {
 		return nil, provision.Decision{}, fmt.Errorf("read the state of the member: %w", err)
 	}
 	s.backOff = s.readBackOff(r.Now())

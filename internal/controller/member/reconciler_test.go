@@ -230,7 +230,7 @@ func TestAPodThatChangedSinceItWasReadIsNotDeleted(t *testing.T) {
 		t.Fatal(err)
 	}
 	outdated.ResourceVersion = "1"
-	w.r.Live = staleClient(w, outdated)
+	w.r.APIReader = staleClient(w, outdated)
 	if _, err := w.reconcileOnce(); err != nil {
 		t.Fatal(err)
 	}
@@ -250,7 +250,7 @@ func TestAGrantIsNotUsedIfTheMemberChangedSinceItWasRead(t *testing.T) {
 	edit(w, w.member(), func(m *v1alpha2.EtcdMember) {
 		m.Status.Incarnation = &v1alpha2.MemberIncarnation{MemberID: "a1", VolumeUID: "volume"}
 	})
-	w.r.Live = staleClient(w, before)
+	w.r.APIReader = staleClient(w, before)
 	w.r.Client = staleClient(w, before)
 	if _, err := w.reconcileOnce(); err != nil {
 		t.Fatal(err)

@@ -21,7 +21,7 @@ import (
 // A member of version 0.5 that is not taken over yet keeps the finalizer while its cluster exists, because the member first has to be
 // removed from etcd. It is checked again later: when a namespace is deleted, a member may be deleted before its cluster.
 func (r *Reconciler) releaseMember(ctx context.Context, key types.NamespacedName) (reconcile.Result, error) {
-	s, err := readState(ctx, r.Live, key)
+	s, err := readState(ctx, r.APIReader, key)
 	if err != nil {
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}

@@ -77,7 +77,7 @@ func newWorld(t *testing.T, change func(*v1alpha2.EtcdCluster)) *world {
 // restartOperator replaces the operator by a new one without memory.
 func (w *world) restartOperator() {
 	w.r = &Reconciler{
-		Client: w.api, Live: w.api, ObserveCluster: w.observeCluster, Recorder: &events.FakeRecorder{Events: w.events},
+		Client: w.api, APIReader: w.api, ObserveCluster: w.observeCluster, Recorder: &events.FakeRecorder{Events: w.events},
 		Now:           func() time.Time { return w.now },
 		OperatorImage: "operator:dev", EtcdRepository: "registry.example/etcd",
 	}

@@ -24,10 +24,10 @@ import (
 // Reconciler writes the NetworkPolicies of a cluster, at most one per pass.
 type Reconciler struct {
 	Client client.Client
-	// Live reads from the API server instead of the cache.
-	Live     client.Reader
-	Recorder events.EventRecorder
-	Now      func() time.Time
+	// APIReader reads from the API server instead of the cache.
+	APIReader client.Reader
+	Recorder  events.EventRecorder
+	Now       func() time.Time
 	// Operator selects the operator's own Pods. It is nil unless the administrator allows NetworkPolicies.
 	Operator *v1alpha2.NetworkPeer
 }
@@ -42,7 +42,7 @@ type Reconciler struct {
 // Reconcile takes one step, or publishes the condition. A cluster without the field and the condition causes no request.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	var c *v1alpha2.EtcdCluster
-	for _, from := range []client.Reader{r.Client, r.Live} {
+	for _, from := range []client.Reader{r.Client, r.APIReader} {
 		c = &v1alpha2.EtcdCluster{}
 		if err := from.Get(ctx, req.NamespacedName, c); err != nil || !needsPass(c) {
 			return reconcile.Result{}, client.IgnoreNotFound(err)
@@ -85,7 +85,7 @@ func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster) (decis
 		return decision{Standing: progress.Progressing.Because(v1alpha2.ReasonPoliciesPending, "creating the NetworkPolicies")}, nil
 	}
 	var policies networkingv1.NetworkPolicyList
-	if err := r.Live.List(ctx, &policies, client.InNamespace(c.Namespace)); err != nil {
+	if err := r.APIReader.List(ctx, &policies, client.InNamespace(c.Namespace)); err != nil {
 		return decision{}, fmt.Errorf("list NetworkPolicies: %w", err)
 	}
 	var pods corev1.PodList

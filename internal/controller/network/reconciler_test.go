@@ -40,7 +40,7 @@ func newWorld(t *testing.T, objects ...client.Object) *world {
 		return send()
 	})
 	w.Reconciler = &Reconciler{
-		Client: counted, Live: w.kube, Recorder: &events.FakeRecorder{}, Now: time.Now, Operator: &v1alpha2.NetworkPeer{Namespace: "system"},
+		Client: counted, APIReader: w.kube, Recorder: &events.FakeRecorder{}, Now: time.Now, Operator: &v1alpha2.NetworkPeer{Namespace: "system"},
 	}
 	return w
 }
@@ -160,9 +160,9 @@ func TestNoPolicyIsWrittenWhileTheOperatorIsDisabled(t *testing.T) {
 func TestRefusalsAreReportedUntilTheyEnd(t *testing.T) {
 	w, no := newWorld(t), kubetest.Forbidden("networkpolicies", "no")
 	allowed := w.Client
-	w.Live = kubetest.Refuse[any](w.kube, kubetest.List, no)
+	w.APIReader = kubetest.Refuse[any](w.kube, kubetest.List, no)
 	w.expect(v1alpha2.ReasonPolicyRefused, "")
-	w.Live, w.Client = w.kube, kubetest.Refuse[any](allowed, kubetest.Create, no)
+	w.APIReader, w.Client = w.kube, kubetest.Refuse[any](allowed, kubetest.Create, no)
 	w.expect(v1alpha2.ReasonPolicyRefused, "")
 	w.Client = allowed
 	w.expect(v1alpha2.ReasonPoliciesCurrent, allPolicies)

@@ -41,7 +41,7 @@ type ArchiveReconciler struct {
 func (r *ArchiveReconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	s, err := r.readArchive(ctx, r.Client, req.NamespacedName)
 	if s != nil && backup.NextArchive(s.archive).Step != backup.ArchiveStep(backup.Nothing{}) {
-		s, err = r.readArchive(ctx, r.Live, req.NamespacedName)
+		s, err = r.readArchive(ctx, r.APIReader, req.NamespacedName)
 	}
 	if err != nil {
 		return reconcile.Result{}, err
@@ -118,11 +118,11 @@ func (r *ArchiveReconciler) write(ctx context.Context, s *archiveState, step bac
 // startPruner leaves the window to the oldest stored snapshot if another schedule shares the archive: its retention may be longer.
 func (r *ArchiveReconciler) startPruner(ctx context.Context, s *archiveState, step backup.StartPruner) error {
 	var all v1alpha2.EtcdSnapshotScheduleList
-	if err := r.Live.List(ctx, &all, client.InNamespace(s.schedule.Namespace)); err != nil {
+	if err := r.APIReader.List(ctx, &all, client.InNamespace(s.schedule.Namespace)); err != nil {
 		return fmt.Errorf("list EtcdSnapshotSchedules: %w", err)
 	}
 	var snapshots v1alpha2.EtcdSnapshotList
-	if err := r.Live.List(ctx, &snapshots, client.InNamespace(s.schedule.Namespace)); err != nil {
+	if err := r.APIReader.List(ctx, &snapshots, client.InNamespace(s.schedule.Namespace)); err != nil {
 		return fmt.Errorf("list EtcdSnapshots: %w", err)
 	}
 	settings := task.ArchiveSettings{Erase: step.Erase, Timelines: s.knownTimelines(), Avoid: s.unreliableObjects()}

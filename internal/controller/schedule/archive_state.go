@@ -83,8 +83,8 @@ func (r *ArchiveReconciler) checkSecrets(ctx context.Context, schedule *v1alpha2
 	if known, _ := stored.(checkedStore); known.versions == store.versions && known.obstacle.Reason != v1alpha2.ReasonStoreUnreadable {
 		return known
 	}
-	if store.obstacle = prerequisite.MissingFor(ctx, r.Live, key.Namespace, at); store.obstacle.Reason == "" {
-		public, err := prerequisite.PublicKey(ctx, r.Live, key.Namespace, at)
+	if store.obstacle = prerequisite.MissingFor(ctx, r.APIReader, key.Namespace, at); store.obstacle.Reason == "" {
+		public, err := prerequisite.PublicKey(ctx, r.APIReader, key.Namespace, at)
 		if store.publicKey = string(public); err != nil {
 			store.obstacle = backup.Obstacle{Reason: v1alpha2.ReasonStoreUnreadable, Message: err.Error()}
 		}

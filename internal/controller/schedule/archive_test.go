@@ -28,7 +28,7 @@ func TestArchiveBeginsWithOneArchiverAndOneSnapshotWhicheverWriteFails(t *testin
 func TestFollowingArchiveCausesNoRequests(t *testing.T) {
 	w, archiver := followingWorld(t)
 	w.writes.Log = nil
-	w.Live = kubetest.RefuseIf(w.store, func(r kubetest.Request) error { t.Errorf("read past the cache: %+v", r); return nil })
+	w.APIReader = kubetest.RefuseIf(w.store, func(r kubetest.Request) error { t.Errorf("read past the cache: %+v", r); return nil })
 	clear(w.answers) // as after a restart of the operator
 	for i := range int64(5) {
 		w.expect("Following", 1)

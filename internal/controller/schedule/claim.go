@@ -52,7 +52,7 @@ func (r *Reconciler) enlargeClaim(ctx context.Context, s *scheduleState) {
 		return
 	}
 	claim := &corev1.PersistentVolumeClaim{}
-	err := r.Live.Get(ctx, client.ObjectKey{Namespace: s.schedule.Namespace, Name: claimName(s.schedule)}, claim)
+	err := r.APIReader.Get(ctx, client.ObjectKey{Namespace: s.schedule.Namespace, Name: claimName(s.schedule)}, claim)
 	size, enough := s.plan.ClaimSize(databaseSize(s.cluster)) // a claim that requests less than enough is enlarged to size
 	if err == nil && claim.Spec.Resources.Requests.Storage().Value() < enough {
 		larger := claim.DeepCopy()
@@ -82,7 +82,7 @@ func (r *Reconciler) lookAtClaim(ctx context.Context, s *scheduleState, isUrgent
 		return last
 	}
 	claim := &corev1.PersistentVolumeClaim{}
-	err := r.Live.Get(ctx, client.ObjectKey{Namespace: key.Namespace, Name: claimName(s.schedule)}, claim)
+	err := r.APIReader.Get(ctx, client.ObjectKey{Namespace: key.Namespace, Name: claimName(s.schedule)}, claim)
 	seen := seenClaim{at: s.plan.Now, created: claim.CreationTimestamp.Time}
 	seen.isMissing = apierrors.IsNotFound(err) || claim.DeletionTimestamp != nil || claim.Status.Phase == corev1.ClaimLost
 	r.claims.Store(key, seen)

@@ -27,7 +27,7 @@ func TestAScheduleDoesNotShortenTheWindowOfAnother(t *testing.T) {
 		other.Name, other.Spec.Destination.S3.Key = "daily", prefix
 		api := fake.NewClientBuilder().WithScheme(scheme).WithObjects(own, other).Build()
 		r, s := &ArchiveReconciler{Reconciler: &Reconciler{}}, &archiveState{scheduleState: &scheduleState{schedule: own}}
-		r.Client, r.Live = api, api
+		r.Client, r.APIReader = api, api
 		g.Expect(r.write(t.Context(), s, backup.StartPruner{KeepSince: time.Unix(1000, 0)})).To(gomega.Succeed())
 		var pods corev1.PodList
 		g.Expect(api.List(t.Context(), &pods)).To(gomega.Succeed())

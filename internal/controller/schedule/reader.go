@@ -47,7 +47,7 @@ func (r *Reconciler) readKeys(ctx context.Context, schedule *v1alpha2.EtcdSnapsh
 	if known, _ := stored.(knownKeys); known.version == version {
 		return known.names, true
 	}
-	keys, err := prerequisite.Keys(ctx, r.Live, key.Namespace, at)
+	keys, err := prerequisite.Keys(ctx, r.APIReader, key.Namespace, at)
 	if err != nil && !apierrors.IsNotFound(err) && !errors.Is(err, encryption.ErrBadKey) {
 		return nil, false
 	}

@@ -23,8 +23,8 @@ import (
 // Reconciler executes EtcdSnapshotSchedules, one write per pass.
 type Reconciler struct {
 	Client client.Client
-	// Live reads from the API server, and not from the cache.
-	Live client.Reader
+	// APIReader reads from the API server, and not from the cache.
+	APIReader client.Reader
 	// Names is a cache with the metadata of all Secrets.
 	Names    client.Reader
 	Recorder events.EventRecorder
@@ -58,7 +58,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	}
 	d := backup.NextSchedule(s.plan)
 	if d.Step != backup.ScheduleStep(backup.Nothing{}) || s.missesSnapshot() {
-		if s, err = r.readState(ctx, r.Live, req.NamespacedName, now); err != nil {
+		if s, err = r.readState(ctx, r.APIReader, req.NamespacedName, now); err != nil {
 			return reconcile.Result{}, client.IgnoreNotFound(err)
 		}
 		d = backup.NextSchedule(s.plan)

@@ -159,9 +159,9 @@ func (r *Reconciler) checkStore(ctx context.Context, s *scheduleState) {
 	if !doubt {
 		return
 	}
-	s.plan.Obstacle = prerequisite.MissingFor(ctx, r.Live, s.schedule.Namespace, destination)
+	s.plan.Obstacle = prerequisite.MissingFor(ctx, r.APIReader, s.schedule.Namespace, destination)
 	if operatorProvides && s.plan.Obstacle.Reason == v1alpha2.ReasonClaimMissing { // a claim that has lost its volume has this reason too
-		exists, err := prerequisite.Exists(ctx, r.Live, &corev1.PersistentVolumeClaim{}, s.schedule.Namespace, destination.PVC.ClaimName)
+		exists, err := prerequisite.Exists(ctx, r.APIReader, &corev1.PersistentVolumeClaim{}, s.schedule.Namespace, destination.PVC.ClaimName)
 		s.plan.LacksClaim = err == nil && !exists
 	}
 }

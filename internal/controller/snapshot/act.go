@@ -101,7 +101,7 @@ func (r *Reconciler) awaitExistingJob(
 	ctx context.Context, s *snapshotState, d backup.SnapshotDecision, job *batchv1.Job,
 ) (backup.SnapshotDecision, error) {
 	there := &batchv1.Job{}
-	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(job), there); err != nil {
+	if err := r.APIReader.Get(ctx, client.ObjectKeyFromObject(job), there); err != nil {
 		return d, fmt.Errorf("get Job %s: %w", job.Name, err)
 	}
 	if resource.ControlledBy(there, s.snapshot.UID) {

@@ -20,9 +20,9 @@ import (
 // LastSnapshotReconciler maintains status.lastSnapshot and status.protectedObjects of the clusters, and the metrics of their snapshots.
 type LastSnapshotReconciler struct {
 	Client client.Client
-	// Live reads from the API server, and not from the cache.
-	Live  client.Reader
-	Meter Meter
+	// APIReader reads from the API server, and not from the cache.
+	APIReader client.Reader
+	Meter     Meter
 }
 
 // Reconcile finds the newest complete snapshot of a cluster and records it.
@@ -123,7 +123,7 @@ func (r *LastSnapshotReconciler) updateCluster(
 	if equality.Semantic.DeepEqual(seen.Status.LastSnapshot, last) && slices.Equal(seen.Status.ProtectedObjects, protected) {
 		return nil
 	}
-	return kube.ChangeStatus(ctx, r.Client, r.Live, seen, func(c *v1alpha2.EtcdCluster) {
+	return kube.ChangeStatus(ctx, r.Client, r.APIReader, seen, func(c *v1alpha2.EtcdCluster) {
 		c.Status.LastSnapshot = last
 		c.Status.ProtectedObjects = protected
 	})

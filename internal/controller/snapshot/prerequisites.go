@@ -55,7 +55,7 @@ func (r *Reconciler) readPrerequisites(ctx context.Context, from client.Reader, 
 	if kind == task.Delete { // the key may be gone by now
 		at.EncryptionSecretRef = nil
 	}
-	s.prerequisites.storeObstacle = prerequisite.MissingFor(ctx, r.Live, s.snapshot.Namespace, at)
+	s.prerequisites.storeObstacle = prerequisite.MissingFor(ctx, r.APIReader, s.snapshot.Namespace, at)
 	if task.InBucket(at) && len(task.KeyOf(at)) > task.MaxS3Key {
 		s.prerequisites.storeObstacle = backup.Obstacle{
 			Reason: string(task.BadTask), Final: true,

@@ -33,12 +33,12 @@ type Meter interface {
 // Reconciler takes, verifies and deletes the snapshots that EtcdSnapshots describe, one step per pass.
 type Reconciler struct {
 	Client client.Client
-	// Live reads from the API server. It also reads objects that the cache does not hold: Pods of the snapshot's Jobs, and Secrets and
+	// APIReader reads from the API server. It also reads objects that the cache does not hold: Pods of the snapshot's Jobs, and Secrets and
 	// claims of users.
-	Live     client.Reader
-	Recorder events.EventRecorder
-	Meter    Meter
-	Now      func() time.Time
+	APIReader client.Reader
+	Recorder  events.EventRecorder
+	Meter     Meter
+	Now       func() time.Time
 	// Progress queries the agent (the process in a snapshot's Job) at this IP address for its progress.
 	Progress func(ctx context.Context, ip string) (*v1alpha2.SnapshotProgress, error)
 
@@ -83,7 +83,7 @@ func (r *Reconciler) reconcileOnce(ctx context.Context, key types.NamespacedName
 		return d.Recheck, errors.Join(r.recordOrigin(ctx, s), r.updateStatus(ctx, s, d))
 	}
 	progress := s.progress
-	if s, err = r.readState(ctx, r.Live, key); err != nil {
+	if s, err = r.readState(ctx, r.APIReader, key); err != nil {
 		return 0, err
 	}
 	s.progress = progress

@@ -115,7 +115,7 @@ func TestMarkForDeletionExpires(t *testing.T) {
 // TestASnapshotWithAnUnreadableSecretFailsAtItsDeadline has an API server that cannot decrypt a Secret.
 func TestASnapshotWithAnUnreadableSecretFailsAtItsDeadline(t *testing.T) {
 	w := newWorld(t, nil)
-	w.Live = kubetest.Refuse[*corev1.Secret](w.store, kubetest.Get, apierrors.NewInternalError(errors.New("unable to transform key")))
+	w.APIReader = kubetest.Refuse[*corev1.Secret](w.store, kubetest.Get, apierrors.NewInternalError(errors.New("unable to transform key")))
 	for range 10 {
 		_, err := w.pass()
 		kubetest.Must(t, err)

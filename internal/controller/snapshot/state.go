@@ -236,7 +236,7 @@ func (r *Reconciler) explainWaiting(ctx context.Context, job *batchv1.Job, pod *
 	case pod == nil:
 		return cmp.Or(r.podRefusal(ctx, job), message)
 	case pod.Spec.NodeName == "" && message != "":
-		return prerequisite.ExplainUnscheduled(ctx, r.Live, pod, message)
+		return prerequisite.ExplainUnscheduled(ctx, r.APIReader, pod, message)
 	}
 	return message
 }
@@ -264,7 +264,7 @@ func (r *Reconciler) findSidecars(ctx context.Context, s *snapshotState) error {
 // podOf returns the newest Pod of a Job, nil if there is none. It reads from the API server, because the cache lacks these Pods.
 func (r *Reconciler) podOf(ctx context.Context, job *batchv1.Job) (*corev1.Pod, error) {
 	var pods corev1.PodList
-	err := r.Live.List(ctx, &pods, client.InNamespace(job.Namespace), client.MatchingLabels{batchv1.JobNameLabel: job.Name})
+	err := r.APIReader.List(ctx, &pods, client.InNamespace(job.Namespace), client.MatchingLabels{batchv1.JobNameLabel: job.Name})
 	if err != nil {
 		return nil, fmt.Errorf("list Pods of Job %s: %w", job.Name, err)
 	}

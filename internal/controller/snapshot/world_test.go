@@ -53,8 +53,8 @@ func newWorld(t *testing.T, change func(*v1alpha2.EtcdSnapshot)) *world {
 		WithStatusSubresource(&v1alpha2.EtcdCluster{}, &v1alpha2.EtcdMember{}, &v1alpha2.EtcdSnapshot{}, &batchv1.Job{}).Build()
 	w.registry = prometheus.NewRegistry()
 	w.Reconciler = &Reconciler{
-		Client: w.writes.Client(kubetest.Intercept(w.store, w.serve)),
-		Live:   w.store, Recorder: w.recorder, Meter: metrics.New(w.registry), Now: w.clock.Now,
+		Client:    w.writes.Client(kubetest.Intercept(w.store, w.serve)),
+		APIReader: w.store, Recorder: w.recorder, Meter: metrics.New(w.registry), Now: w.clock.Now,
 		OperatorImage: "operator:dev", EtcdRepository: "registry.example/etcd",
 	}
 	cluster := &v1alpha2.EtcdCluster{

@@ -29,9 +29,9 @@ import (
 
 // Reconciler keeps the keys of a cluster, with one write per pass.
 type Reconciler struct {
-	Client   client.Client
-	Live     client.Reader // reads past the cache
-	Recorder events.EventRecorder
+	Client    client.Client
+	APIReader client.Reader // reads past the cache
+	Recorder  events.EventRecorder
 }
 
 // +kubebuilder:rbac:groups="",resources=secrets,verbs=get;list;watch;create;update;delete
@@ -56,7 +56,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	s, err := readState(ctx, r.Client, req.NamespacedName)
 	if err == nil && len(s.steps()) > 0 {
-		s, err = readState(ctx, r.Live, req.NamespacedName)
+		s, err = readState(ctx, r.APIReader, req.NamespacedName)
 	}
 	if err != nil {
 		return reconcile.Result{}, client.IgnoreNotFound(err)

@@ -28,7 +28,7 @@ func TestLossAndRefusalAreReportedAndOtherSecretsStay(t *testing.T) {
 	theirs := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "theirs"}}
 	store, recorder := kubetest.NewClientBuilder().WithObjects(c, m, pod, theirs).Build(), events.NewFakeRecorder(100)
 	writes := kubetest.Writes{FailAt: 2, Err: apierrors.NewForbidden(corev1.Resource("secrets"), "", errors.New("exceeded quota"))}
-	r := &Reconciler{Client: writes.Client(store), Live: store, Recorder: recorder}
+	r := &Reconciler{Client: writes.Client(store), APIReader: store, Recorder: recorder}
 	for range 10 {
 		if _, err := r.Reconcile(t.Context(), reconcile.Request{NamespacedName: client.ObjectKeyFromObject(c)}); !apierrors.IsForbidden(err) {
 			kubetest.Must(t, err)

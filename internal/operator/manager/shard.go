@@ -66,7 +66,7 @@ func guardManager(mgr ctrl.Manager, o Options, leaseNamespace string) (ctrl.Mana
 	recorder := operator.NewRecorder(mgr)
 	keeper := &shard.Keeper{
 		Name: o.Shard.name(), Selector: selector, LeaseNamespace: leaseNamespace, LeaseDuration: leaseDuration, StartRate: o.Limits.StartRate,
-		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Recorder: recorder, Now: clock.RealClock{}.Now,
+		Client: mgr.GetClient(), APIReader: mgr.GetAPIReader(), Recorder: recorder, Now: clock.RealClock{}.Now,
 	}
 	metrics.AddShards(ctrlmetrics.Registry, func() map[string]bool { return keeper.Census(mgr.Elected()) })
 	return keeper.SetupWithManager(guardedManager{mgr, recorder}, o.Workers)

@@ -25,21 +25,21 @@ import (
 // MissingFor checks the Secrets or the claim that a snapshot store needs. The result has an empty Reason if nothing is missing. live reads
 // past the cache, which does not hold the objects of users. An object that cannot be read counts as missing: an error would end the
 // reconcile pass before it checks its deadlines.
-func MissingFor(ctx context.Context, live client.Reader, namespace string, at v1alpha2.SnapshotLocation) backup.Obstacle {
-	lacks, err := findMissing(ctx, live, namespace, at)
+func MissingFor(ctx context.Context, apiReader client.Reader, namespace string, at v1alpha2.SnapshotLocation) backup.Obstacle {
+	lacks, err := findMissing(ctx, apiReader, namespace, at)
 	if err != nil {
 		return backup.Obstacle{Reason: v1alpha2.ReasonStoreUnreadable, Message: "cannot read the Secret or claim for the store: " + err.Error()}
 	}
 	return lacks
 }
 
-func findMissing(ctx context.Context, live client.Reader, namespace string, at v1alpha2.SnapshotLocation) (backup.Obstacle, error) {
+func findMissing(ctx context.Context, apiReader client.Reader, namespace string, at v1alpha2.SnapshotLocation) (backup.Obstacle, error) {
 	secret := &corev1.Secret{}
 	for _, need := range task.NeedsOf(at) {
 		problem := "does not exist"
 		if secret.Name != need.Secret {
 			secret = &corev1.Secret{}
-			if _, err := Exists(ctx, live, secret, namespace, need.Secret); err != nil {
+			if _, err := Exists(ctx, apiReader, secret, namespace, need.Secret); err != nil {
 				return backup.Obstacle{}, err
 			}
 		}
@@ -52,7 +52,7 @@ func findMissing(ctx context.Context, live client.Reader, namespace string, at v
 		}
 	}
 	if at.PVC != nil {
-		return missingClaim(ctx, live, namespace, at.PVC.ClaimName)
+		return missingClaim(ctx, apiReader, namespace, at.PVC.ClaimName)
 	}
 	return backup.Obstacle{}, nil
 }
@@ -91,9 +91,9 @@ func Keys(ctx context.Context, from client.Reader, namespace string, at v1alpha2
 	return keys, nil
 }
 
-func missingClaim(ctx context.Context, live client.Reader, namespace, name string) (backup.Obstacle, error) {
+func missingClaim(ctx context.Context, apiReader client.Reader, namespace, name string) (backup.Obstacle, error) {
 	claim := &corev1.PersistentVolumeClaim{}
-	there, err := Exists(ctx, live, claim, namespace, name)
+	there, err := Exists(ctx, apiReader, claim, namespace, name)
 	var missing string
 	switch {
 	case err != nil:

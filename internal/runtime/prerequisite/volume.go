@@ -18,17 +18,17 @@ const annotationSelectedNode = "volume.kubernetes.io/selected-node"
 
 // ExplainUnscheduled returns why no node accepts a Pod. message is the scheduler's explanation, which does not say why a claim of the Pod
 // has no volume. ExplainUnscheduled adds that, or names the missing StorageClass instead.
-func ExplainUnscheduled(ctx context.Context, live client.Reader, pod *corev1.Pod, message string) string {
+func ExplainUnscheduled(ctx context.Context, apiReader client.Reader, pod *corev1.Pod, message string) string {
 	for _, v := range pod.Spec.Volumes {
 		if v.PersistentVolumeClaim == nil {
 			continue
 		}
 		claim := &corev1.PersistentVolumeClaim{}
 		key := types.NamespacedName{Namespace: pod.Namespace, Name: v.PersistentVolumeClaim.ClaimName}
-		if live.Get(ctx, key, claim) != nil || claim.Status.Phase != corev1.ClaimPending {
+		if apiReader.Get(ctx, key, claim) != nil || claim.Status.Phase != corev1.ClaimPending {
 			continue
 		}
-		missing, waits := missingClass(ctx, live, claim)
+		missing, waits := missingClass(ctx, apiReader, claim)
 		switch {
 		case missing != "":
 			return fmt.Sprintf("PersistentVolumeClaim %s gets no volume: %s", claim.Name, missing)
@@ -42,7 +42,7 @@ func ExplainUnscheduled(ctx context.Context, live client.Reader, pod *corev1.Pod
 
 // missingClass returns a message if a pending claim has no StorageClass that exists. waits is true if the claim only waits for its Pod to
 // get a node (WaitForFirstConsumer), so the claim is not why the Pod has none.
-func missingClass(ctx context.Context, live client.Reader, claim *corev1.PersistentVolumeClaim) (missing string, waits bool) {
+func missingClass(ctx context.Context, apiReader client.Reader, claim *corev1.PersistentVolumeClaim) (missing string, waits bool) {
 	name := claim.Spec.StorageClassName
 	if name == nil { // Kubernetes would have set the default one
 		return "it names no StorageClass, and none is the default: annotate a StorageClass with " +
@@ -52,7 +52,7 @@ func missingClass(ctx context.Context, live client.Reader, claim *corev1.Persist
 		return "", false
 	}
 	var c storagev1.StorageClass
-	err := live.Get(ctx, types.NamespacedName{Name: *name}, &c)
+	err := apiReader.Get(ctx, types.NamespacedName{Name: *name}, &c)
 	if apierrors.IsNotFound(err) {
 		return fmt.Sprintf("the StorageClass %s does not exist: check the name, or create it", *name), false
 	}

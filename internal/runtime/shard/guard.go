@@ -105,7 +105,7 @@ func (g *guard) Reconcile(ctx context.Context, req reconcile.Request) (reconcile
 		return g.lastPass(ctx, req, last)
 	}
 	defer gates.leave(cluster, v)
-	p := permit{shard: g.keeper.Name, kind: g.kind, object: req.NamespacedName, cluster: cluster, uid: uid, live: g.keeper.Live}
+	p := permit{shard: g.keeper.Name, kind: g.kind, object: req.NamespacedName, cluster: cluster, uid: uid, apiReader: g.keeper.APIReader}
 	return g.next.Reconcile(context.WithValue(ctx, permitKey{}, p), req)
 }
 

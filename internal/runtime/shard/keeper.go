@@ -47,10 +47,10 @@ type Keeper struct {
 	StartRate int
 
 	// Client and Live also return objects that cannot be decoded, so that the other controllers get to report them.
-	Client   client.Client
-	Live     client.Reader
-	Recorder events.EventRecorder
-	Now      func() time.Time
+	Client    client.Client
+	APIReader client.Reader
+	Recorder  events.EventRecorder
+	Now       func() time.Time
 
 	gates  gates
 	leases leaseWatch
@@ -201,7 +201,7 @@ func (k *Keeper) confirm(ctx context.Context, key types.NamespacedName, step own
 	if err := k.checkNamespace(ctx); err != nil {
 		return nil, err
 	}
-	c, confirmed, err := k.decide(ctx, k.Live, key, 0)
+	c, confirmed, err := k.decide(ctx, k.APIReader, key, 0)
 	if confirmed != step {
 		c = nil
 	}

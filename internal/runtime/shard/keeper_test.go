@@ -71,7 +71,7 @@ func (w world) install(name, selector string) installation {
 	kubetest.Must(w.t, err)
 	k := &Keeper{
 		Name: name, Selector: parsed, LeaseNamespace: "system", LeaseDuration: time.Minute,
-		Client: w.store, Live: w.store, Recorder: events.NewFakeRecorder(100), Now: w.clock.Now,
+		Client: w.store, APIReader: w.store, Recorder: events.NewFakeRecorder(100), Now: w.clock.Now,
 	}
 	q := workqueue.NewTypedRateLimitingQueue(requeue.RateLimiter())
 	w.t.Cleanup(q.ShutDown)

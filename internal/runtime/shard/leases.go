@@ -49,7 +49,7 @@ func (k *Keeper) readLease(ctx context.Context, shard string, maxAge time.Durati
 		return s, nil
 	}
 	var lease coordinationv1.Lease
-	err := k.Live.Get(ctx, types.NamespacedName{Namespace: k.LeaseNamespace, Name: kube.LeaseOf(shard)}, &lease)
+	err := k.APIReader.Get(ctx, types.NamespacedName{Namespace: k.LeaseNamespace, Name: kube.LeaseOf(shard)}, &lease)
 	if client.IgnoreNotFound(err) != nil {
 		return s, fmt.Errorf("get the Lease of shard %s: %w", shard, err)
 	}

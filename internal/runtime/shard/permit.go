@@ -25,7 +25,7 @@ type permit struct {
 	kind            reflect.Type
 	object, cluster types.NamespacedName
 	uid             types.UID
-	live            client.Reader
+	apiReader       client.Reader
 }
 
 type permitKey struct{}
@@ -53,7 +53,7 @@ func (p permit) checkWrite(ctx context.Context) error {
 	case p.shard == v1alpha2.DefaultShard:
 		return nil
 	}
-	if c, err := readCluster(ctx, p.live, p.cluster); err != nil || !p.covers(p.cluster, c, c.UID != "") {
+	if c, err := readCluster(ctx, p.apiReader, p.cluster); err != nil || !p.covers(p.cluster, c, c.UID != "") {
 		return apierrors.NewConflict(schema.GroupResource{Resource: "object"}, p.object.Name, cmp.Or(err, errNotOwned))
 	}
 	return nil
